@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Handles REST requests without sockets. openapi/aryavarth.yaml is the contract.
+/* The REST API, without sockets: routing, authorization and the handlers. openapi/aryavarth.yaml is
+ * the contract.
+ *
+ * Each request is a state machine (struct ary_call) that the http layer drives with the functions
+ * below. Each step returns what http must do next. A step does not wait for a commit, the disk or
+ * the network: it parks the call, and a callback wakes the call later.
  *
  * Threads: any number of calls may run at once, each on one thread at a time. */
 #ifndef ARY_API_API_H
@@ -22,17 +27,16 @@ struct ary_api_options {
 	uint64_t target_bytes_max;  /* longer request targets get 414 */
 	uint64_t header_bytes_max;  /* more bytes of request headers get 431 */
 	uint64_t header_fields_max; /* more request header fields get 431 */
-	uint64_t flight_bytes_max;  /* limit for all requests in progress, see below */
-	uint64_t watchers_max;	    /* clients that read GET /changes at once */
-	uint64_t gzip_bytes_min;    /* smaller bodies of ours stay uncompressed; 0: all do */
+	uint64_t flight_bytes_max;  /* memory budget of all requests in flight */
+	uint64_t watchers_max;	    /* limit on concurrent clients of GET /changes */
+	uint64_t gzip_bytes_min;    /* shorter generated bodies are not gzipped; 0: none is */
 	const char *cors_origin;    /* NULL: none; "*"; or a comma-separated list of origins */
-	const char
-		*host_names; /* names that clients may use for the server, see api/message/host.h */
+	const char *host_names;	    /* allowed Host names; see api/message/host.h */
 	const char *version;
 	bool is_encrypted; /* clients use https:// */
 };
 
-/* The phase of its life that the server is in. */
+/* The server's lifecycle phase. */
 enum ary_phase { ARY_PHASE_STARTING, ARY_PHASE_SERVING, ARY_PHASE_DRAINING };
 
 /* Copies OPTIONS. Returns owned. The server starts in ARY_PHASE_STARTING: it answers probes, and
@@ -42,107 +46,110 @@ struct ary_api *ary_api_create(const struct ary_api_options *options);
 /* Takes API (NULL is fine). No call may be in progress. */
 void ary_api_destroy(struct ary_api *api);
 
-/* Sets how far replay is, for /readyz. */
+/* Sets the progress of log replay, for /readyz. */
 void ary_api_set_progress(struct ary_api *api, uint64_t done_bytes, uint64_t total_bytes);
 
-/* Sets whether the store is waiting for another process that has its directory open, for
+/* Sets whether the store is waiting for another process to unlock the data directory, for
  * /readyz. */
 void ary_api_set_locked_out(struct ary_api *api, bool is_locked_out);
 
 /* Serves requests from REPLICA from now on. Borrows REPLICA. */
 void ary_api_set_serving(struct ary_api *api, struct ary_replica *replica);
 
-/* This machine belongs to CLUSTER (borrowed), or waits until it does. Call this before there are
- * any requests. */
+/* Sets the CLUSTER (borrowed) that this node belongs to, or waits to join. Call before the first
+ * request. */
 void ary_api_set_cluster(struct ary_api *api, struct ary_cluster *cluster);
 
 struct ary_upstream;
 
-/* Requests for keys that live in other stores go there with UPSTREAM (borrowed). Call this before
- * there are any requests. */
+/* Sets the client UPSTREAM (borrowed) that proxies requests to other shards. Call before the first
+ * request. */
 void ary_api_set_upstream(struct ary_api *api, struct ary_upstream *upstream);
 
 struct ary_tokens;
 
-/* From now on, callers may do only what TOKENS (taken) say. If a caller may do something else now,
- * its streams end, and its requests are decided anew at their next step. A request that waits for a
- * key or for more of its body takes that step when the wait ends. Threads: one at a time. */
+/* Replaces the token table with TOKENS (taken). If a caller's permissions have changed, its streams
+ * end, and its requests are authorized again at their next step. A request that waits for a key or
+ * for more of its body takes that step when the wait ends. Threads: one at a time. */
 void ary_api_set_tokens(struct ary_api *api, struct ary_tokens *tokens);
 
 /* From now on readiness probes fail. Requests are still answered, with `Connection: close`. */
 void ary_api_set_draining(struct ary_api *api);
 
-/* From now on, requests that wait for a reader thread get 503, so that a stop does not take as long
- * as all their reads. */
+/* From now on, requests that wait for a reader thread get 503, so that shutdown need not wait for
+ * all their reads. */
 void ary_api_cancel_reads(struct ary_api *api);
 bool ary_api_are_reads_cancelled(struct ary_api *api);
 
-/* Checks the head of CALL: its target, method, headers and limits. RESPOND: the request is refused,
- * and call->response says why. */
+/* Admission: checks the head of CALL (target, method, headers and limits). Returns RESPOND if the
+ * request is refused; call->response then has the error. */
 enum ary_step ary_api_admit(struct ary_api *api, struct ary_call *call);
 
-/* The part of flight_bytes_max that requests in progress hold: bodies that have arrived, and
- * responses that clients have not taken yet. http holds these bytes, so it takes them from the
- * budget and gives them back. Returns borrowed until API is destroyed. */
+/* The memory budget of requests in flight, limited to flight_bytes_max. It counts received bodies
+ * and unsent responses. The http layer holds these bytes, so it acquires and releases them. Returns
+ * borrowed until API is destroyed. */
 struct ary_budget *ary_api_flight_bytes(struct ary_api *api);
 
-/* The part of flight_bytes_max that is reserved for bodies announced as longer than one piece. At
- * most half of flight_bytes_max can be reserved, so that clients that only announce long bodies
- * leave the rest to others. http takes and gives back these bytes, too. Returns borrowed until API
- * is destroyed. */
+/* The budget of reservations for bodies announced as longer than one chunk. Its limit is half of
+ * flight_bytes_max, so that clients that only announce long bodies cannot starve other clients. The
+ * http layer acquires and releases these bytes, too. Returns borrowed until API is destroyed. */
 struct ary_budget *ary_api_chunk_bytes(struct ary_api *api);
 
-/* The places for clients that read changes. Each HAND_OVER has taken one. Returns borrowed until
- * API is destroyed. */
+/* The budget of slots for change feed clients. A step that returns HIJACK has acquired one slot.
+ * Returns borrowed until API is destroyed. */
 struct ary_budget *ary_api_watchers(struct ary_api *api);
 
-/* Replaces the response to CALL, after a HAND_OVER that the system has no descriptor or memory for
- * (503). */
+/* Replaces the response to CALL with a 503. Call if a HIJACK fails for lack of a file descriptor or
+ * memory. */
 ARY_COLD void ary_api_refuse_watcher(struct ary_api *api, struct ary_call *call);
 
-/* Fills call->response for a body that is not accepted, or a value that cannot be sent.
- * - TOO_LARGE: the body is longer than its limit (413), or the request may not have one (400).
- * - BUSY: the bytes do not fit in the budgets above now (503).
+/* Fills call->response for a body that is not accepted, or a value that cannot be sent. STATUS is
+ * the reason:
+ * - TOO_LARGE: the body is longer than its limit (413), or the request may not have a body (400).
+ * - BUSY: the budget `flight_bytes` or `chunk_bytes` is used up (503).
  * - NO_MEMORY: there is no memory for the bytes (503). */
 ARY_COLD void ary_api_refuse_body(struct ary_api *api, struct ary_call *call,
 				  enum ary_status status);
 
-/* Fills call->response for a body that is streamed and breaks off, because nothing has come for too
- * long (400), or because the server stops (503). */
+/* Fills call->response for a streamed body that is aborted, by the idle timeout (400) or by
+ * shutdown (503). */
 ARY_COLD void ary_api_abort_body(struct ary_api *api, struct ary_call *call);
 
-/* Stores a piece of a body that has more to come. call->body holds the piece, which has chunk_bytes
- * bytes. Pieces are stored one by one, so that no more of the body has to be in memory. PARK: park,
- * call ary_api_launch, and call ary_api_finish_chunk after `wake`. RESPOND: the piece is refused,
- * and so is the rest of the body. */
+/* Begins to store one chunk of a long body, but not the last chunk. call->body holds the chunk,
+ * which has `chunk_bytes` bytes. Only one chunk of a body is in memory at a time. Returns:
+ * - PARK: park, call ary_api_launch, and call ary_api_finish_chunk after `wake`.
+ * - RESPOND: the chunk is refused, and so is the rest of the body. */
 enum ary_step ary_api_begin_chunk(struct ary_api *api, struct ary_call *call);
 
-/* Call this after the wake for a piece. GO_ON: the piece is stored, and call->body is empty and may
- * be filled again. RESPOND: as for ary_api_begin_chunk. */
+/* Call after the `wake` for a chunk. Returns GO_ON if the chunk is stored: call->body is empty and
+ * may be filled again. Returns RESPOND if the chunk and the rest of the body are refused. */
 enum ary_step ary_api_finish_chunk(struct ary_api *api, struct ary_call *call);
 
-/* Takes the next bytes of the body of a call that `is_streamed`, from the front of DATA.
- * GO_ON: go on reading. If DATA is not empty, the call is not streamed any more. Collect the rest,
- * including DATA.
- * PARK: at least one byte is left in DATA. Park, call ary_api_launch, and call ary_api_finish_chunk
- * after `wake`. Then take the rest.
- * RESPOND: the rest of the body is refused. */
+/* Consumes the next body bytes of a call that `is_streamed`, from the front of DATA. Returns:
+ * - GO_ON: keep reading. If DATA is not empty, the call is no longer streamed: buffer the rest of
+ *   the body, including DATA.
+ * - PARK: at least one byte is left in DATA. Park, call ary_api_launch, and call
+ *   ary_api_finish_chunk after `wake`. Then call this function with the rest.
+ * - RESPOND: the rest of the body is refused. */
 enum ary_step ary_api_take(struct ary_api *api, struct ary_call *call, struct ary_bytes *data);
 
-/* Call this when the body is complete. Returns RESPOND, PARK or HAND_OVER. */
+/* Runs the handler of CALL. Call when the body is complete. Returns RESPOND, PARK or HIJACK. */
 enum ary_step ary_api_begin(struct ary_api *api, struct ary_call *call);
 
-/* Starts the work of CALL, which is parked. call->wake is called exactly once for it, possibly
- * before this returns. */
+/* Starts the asynchronous work of the parked CALL. call->wake is called exactly once for this
+ * launch, possibly before this returns. */
 void ary_api_launch(struct ary_api *api, struct ary_call *call);
 
-/* Call this after `wake`, unless ary_api_begin_chunk parked CALL. RESPOND: call->response is
- * complete. PARK: CALL needs another step, for example because the value has changed in the
- * meantime. Park and launch it once more. HAND_OVER: as from ary_api_begin. */
+/* Call after `wake`, unless CALL was parked for a chunk of its body. Returns:
+ * - RESPOND: call->response is complete.
+ * - PARK: CALL needs another step, for example because the value has changed meanwhile. Park and
+ *   launch CALL again.
+ * - HIJACK: see ARY_STEP_HIJACK. */
 ARY_MUST_CHECK enum ary_step ary_api_finish(struct ary_api *api, struct ary_call *call);
 
-/* Fills call->response for a request that http itself refuses, with problem SLUG of
- * api/message/problem.h, its STATUS, and a DETAIL. The connection is closed after the response. */
+/* Fills call->response for a request that the http layer itself refuses. SLUG names the problem
+ * (api/message/problem.h), STATUS is its HTTP status, and DETAIL explains it. The connection is
+ * closed after the response. */
 ARY_COLD void ary_api_refuse(struct ary_api *api, struct ary_call *call, unsigned status,
 			     const char *slug, const char *detail);
 

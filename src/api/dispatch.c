@@ -83,7 +83,7 @@ void ary_api_release_call(struct ary_call *call)
 		ary_read_job_finish(&call->cold.job);
 }
 
-/* ---- The head of a request ---- */
+/* ---- Admission: checks of the request head ---- */
 
 static enum ary_step check_method(struct ary_call *call)
 {
@@ -143,7 +143,7 @@ static enum ary_step decode_key(struct ary_call *call, struct ary_bytes path)
 						 call->key);
 		return ARY_STEP_GO_ON;
 	}
-	/* There is no valid key until this one is decoded. */
+	/* An error response must not name the key while it is still encoded. */
 	call->key = (struct ary_bytes){NULL, 0};
 	status = ary_base64url_decode(text, &call->key_storage);
 	if (status == ARY_INVALID)
@@ -183,8 +183,8 @@ static enum ary_step find_route(struct ary_api *api, struct ary_call *call)
 	return decode_key(call, target.path);
 }
 
-/* Finds out who sends CALL, and for what. A wrong token is refused whatever the target is. But the
- * counts and the access log have the route of that request, too. */
+/* Routes CALL and authenticates the caller. A bad token takes precedence over a bad target. Routing
+ * still comes first, so that metrics and the access log have the route. */
 static enum ary_step identify(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step found = find_route(api, call);
@@ -193,8 +193,8 @@ static enum ary_step identify(struct ary_api *api, struct ary_call *call)
 	return known != ARY_STEP_GO_ON ? known : found;
 }
 
-/* Probes are always answered. Otherwise an orchestrator would restart a server that is only
- * busy. */
+/* Refuses CALL on the probe port or above the connection limit. Health probes always pass, or an
+ * orchestrator would restart a server that is only busy. */
 static enum ary_step check_connection(struct ary_call *call)
 {
 	if (call->route != NULL && call->route->is_probe)
@@ -253,8 +253,8 @@ static enum ary_step refuse_parameter(struct ary_call *call)
 				   known);
 }
 
-/* An unknown parameter is an error where parameters matter. If a mistyped one were ignored, the
- * client would get another result than it asked for. */
+/* Refuses unknown and repeated parameters, unless the route ignores its query. Ignoring a mistyped
+ * parameter would give the client a result that it did not ask for. */
 static enum ary_step check_query(struct ary_call *call)
 {
 	struct ary_bytes query = call->query;
@@ -275,8 +275,8 @@ static enum ary_step check_query(struct ary_call *call)
 	return ARY_STEP_GO_ON;
 }
 
-/* If pages of all origins may call the server, they still may not use the password that a person
- * has given to the browser, which adds it to their requests. */
+/* CSRF check for POST. The origin `*` does not cover a request with a Basic password, because the
+ * browser adds the user's saved password to the requests of any page. */
 static enum ary_step check_origin(struct ary_api *api, struct ary_call *call)
 {
 	const char *origins = api->options.cors_origin;
@@ -295,8 +295,8 @@ static enum ary_step refuse_any_body(struct ary_call *call)
 				   "only writes, and DELETE with lock, accept a body");
 }
 
-/* Gateways send requests without a body as chunked ones. Whether such a body is empty shows only
- * when it arrives, and ary_api_refuse_body refuses its first bytes. */
+/* Sets and checks the body limit. Gateways send bodyless requests as chunked, so a chunked body
+ * passes here. If it is forbidden, ary_api_refuse_body refuses its first bytes. */
 static enum ary_step check_body(struct ary_api *api, struct ary_call *call)
 {
 	const struct ary_request *request = &call->request;
@@ -331,8 +331,8 @@ static enum ary_step check_phase(struct ary_api *api, struct ary_call *call)
 	return ary_problem_respond(call, ARY_PROBLEM_STARTING, "the log is being read");
 }
 
-/* Checks the head of CALL, the cheapest checks first. What the caller may do is decided before
- * anything else that depends on the route. */
+/* Checks the head of CALL, the cheapest checks first. Authorization comes before every other check
+ * that depends on the route. */
 static enum ary_step admit(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step;
@@ -367,8 +367,8 @@ static enum ary_step admit(struct ary_api *api, struct ary_call *call)
 
 /* ---- The steps of a request ---- */
 
-/* Notes the method and what the general header fields say. This must come before any response is
- * composed. */
+/* Records the method, the headers present, the request id and the start time in CALL. Must run
+ * before any response is composed. */
 static void enter(struct ary_api *api, struct ary_call *call)
 {
 	call->method = ary_method_parse(call->request.method);
@@ -377,8 +377,8 @@ static void enter(struct ary_api *api, struct ary_call *call)
 	ary_timing_begin(api, call);
 }
 
-/* Adds the request id if the client sent one, or if the response is an error, so that the client
- * can refer to it. If another store has passed the request on, that one adds it. */
+/* Adds X-Request-Id if the client sent one, or if the response is an error that the client may want
+ * to report. For a successful proxied request, the proxying shard adds the header. */
 static void add_request_id(struct ary_call *call)
 {
 	struct ary_bytes id = call->request_id;
@@ -411,8 +411,8 @@ static void add_common_fields(struct ary_api *api, struct ary_call *call)
 		ary_timing_add_field(api, call);
 }
 
-/* Adds the headers that every response has. If memory runs out, the response is replaced by a short
- * one, which gets these headers too, if there is memory for them. */
+/* Adds the headers that every response has. If memory runs out, the response becomes a short 503,
+ * which gets these headers too if they fit. */
 static void finish_fields(struct ary_api *api, struct ary_call *call)
 {
 	ary_response_handle_oom(&call->response);
@@ -424,7 +424,7 @@ static void finish_fields(struct ary_api *api, struct ary_call *call)
 	}
 }
 
-/* A kept response has these headers already. */
+/* Finalizes the response to CALL. A cached response already has the common headers. */
 static void complete(struct ary_api *api, struct ary_call *call)
 {
 	if (call->response.status == 503)

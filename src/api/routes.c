@@ -28,7 +28,7 @@ static const char *const list_parameters[] = {
 	"prefix", "start",     "after",	  "end",   "limit",	  "reverse",
 	"next",	  "delimiter", "include", "count", "consistency", NULL,
 };
-/* Terraform sends the address of a state, with its `fence`, in all methods. */
+/* GET accepts `fence` too, because Terraform uses one state URL for all methods. */
 static const char *const get_parameters[] = {"at",	    "history", "limit", "next",
 					     "consistency", "fence",   NULL};
 static const char *const add_parameters[] = {"prefix", "ttl", "durability", NULL};
@@ -160,7 +160,8 @@ static const struct ary_action changes_variants[] = {
 	{.selector = NULL},
 };
 
-/* All keys together. The path may end with a slash. */
+/* The route of the key collection: list, create with a generated key, and prefix delete. The path
+ * may end with a slash. */
 #define COLLECTION(target) \
 	{ \
 		.path = (target), \
@@ -194,7 +195,7 @@ static const struct ary_action changes_variants[] = {
 		}, \
 	}
 
-/* One key, as bytes or in base64. */
+/* The route of one key, which is percent-encoded or in base64url. */
 #define KEY(target, in_base64) \
 	{ \
 		.path = (target), \
@@ -237,7 +238,7 @@ static const struct ary_action changes_variants[] = {
 		}, \
 	}
 
-/* What people and monitors read. */
+/* A GET action that accepts any query: for pages, probes and reports. */
 #define REPORT(needed, answer) \
 	[ARY_GET] = {.permission = (needed), .ignores_query = true, .begin = (answer)}
 

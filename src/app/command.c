@@ -38,8 +38,8 @@ static enum ary_exit usage_error(const struct ary_command *command, const char *
 	return ARY_EXIT_USAGE;
 }
 
-/* Refuses the number of arguments because of WHAT. HINT says what to type instead; it may be
- * NULL. */
+/* Prints a usage error about the number of arguments. WHAT is the message. HINT says what to type
+ * instead; it may be NULL. */
 static enum ary_exit refuse_count(const struct ary_command *command, const char *what,
 				  const char *hint)
 {
@@ -77,14 +77,15 @@ static enum ary_exit run(const struct ary_command *command, struct ary_config *c
 		return refuse_count(command, "an argument is missing", command->if_missing);
 	if (config->argument_count > command->arguments_max)
 		return refuse_count(command, "too many arguments", command->if_too_many);
-	/* A successful command prints no messages, whatever the store had to do for it. */
+	/* Only `serve` logs below WARN: other commands stay silent about routine work of the
+	 * store. */
 	ary_diag_set_level(command->bit == ARY_FOR_SERVE ? config->log_level : ARY_DIAG_WARN);
 	enum ary_exit code = ary_served_options_inherit(command->bit, config);
 	return code == ARY_EXIT_OK ? command->run(config) : code;
 }
 
-/* Finds the command in WORDS: the first word that is neither an option nor the value of one. False:
- * there is none, and ERR has the reason. */
+/* Sets *OUT to the index of the command in WORDS: the first word that is neither an option nor an
+ * option's value. Returns false, with the reason in ERR, if there is none. */
 static bool find_command(int count, char *const *words, int *out, struct ary_error *err)
 {
 	int at = 0;

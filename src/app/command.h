@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* The commands of the program: one table, from which main runs them and help shows them. */
+/* The command-line program. One table (command_table.c) lists the subcommands, and drives dispatch,
+ * help, the manual page and shell completion.
+ *
+ * The folder commands implements the subcommands; `serve` has a folder of its own. Each ary_cmd_*
+ * function gets the parsed options, with the number of arguments already checked. It prints its
+ * results to standard output and its errors to standard error, and returns the exit status. */
 #ifndef ARY_APP_COMMAND_H
 #define ARY_APP_COMMAND_H
 
@@ -11,8 +16,8 @@
 /* The exit statuses of the program. Scripts rely on these numbers. */
 enum ary_exit {
 	ARY_EXIT_OK = 0,
-	/* get, rm: no such key; set --if-absent: the key exists; health: not ready; serve: stopped
-	 * by a second signal; salvage: something is lost */
+	/* A negative answer. get, rm: no such key; set --if-absent: the key exists; health: not
+	 * ready; serve: stopped by a second signal; salvage: some data is lost. */
 	ARY_EXIT_MISS = 1,
 	ARY_EXIT_USAGE = 2, /* the command line or the environment is wrong; nothing was done */
 	ARY_EXIT_STORE = 3, /* store, server, disk, input or output failed; see standard error */
@@ -22,13 +27,13 @@ struct ary_command {
 	const char *name;
 	unsigned bit;	       /* its ARY_FOR_ bit */
 	const char *arguments; /* as shown in the synopsis; empty when there are none */
-	const char *choices;   /* the words that the first argument can be; NULL: any */
+	const char *choices;   /* valid first arguments, for completion; NULL: any */
 	size_t arguments_min;
 	size_t arguments_max;
-	const char *help;     /* one line */
-	const char *more;     /* what else a user needs to know, in sentences */
-	const char *examples; /* lines that work as they are, each with a newline; may be NULL */
-	/* Hints what to type, for too few and for too many arguments; may be NULL. */
+	const char *help;     /* one-line summary */
+	const char *more;     /* the longer description, in sentences */
+	const char *examples; /* runnable lines, each with a newline; may be NULL */
+	/* Hints shown for too few and for too many arguments; may be NULL. */
 	const char *if_missing;
 	const char *if_too_many;
 	enum ary_exit (*run)(const struct ary_config *config);
@@ -40,7 +45,7 @@ const struct ary_command *ary_commands(size_t *count_out);
 /* The command called NAME, or NULL. */
 const struct ary_command *ary_command_find(const char *name);
 
-/* Prints to standard error that there is no command WORD, and which one was probably meant. Returns
+/* Prints to standard error that WORD is not a command, and suggests a similar command. Returns
  * ARY_EXIT_USAGE. */
 enum ary_exit ary_command_unknown(const char *word);
 

@@ -10,8 +10,8 @@ static bool has_choices(const struct ary_option *option)
 	return option->kind == ARY_KIND_DURABILITY || option->kind == ARY_KIND_LEVEL;
 }
 
-/* Writes the words that OPTION takes, with spaces between them. The help has them as "a, b or
- * c". */
+/* Writes the values that OPTION accepts, separated by spaces. They are parsed from its help text,
+ * "a, b or c". */
 static void put_choices(FILE *out, const struct ary_option *option)
 {
 	char text[ARY_OPTION_TEXT_BYTES];
@@ -52,7 +52,8 @@ static void put_flags(FILE *out, const struct ary_command *command)
 	fputs("--help", out);
 }
 
-/* What can follow a flag. After all others, bash offers files. */
+/* Writes a `case` branch for each flag with a fixed set of values. After other flags, bash offers
+ * file names. */
 static void put_bash_values(FILE *out)
 {
 	size_t count;
@@ -103,7 +104,7 @@ void ary_completion_bash(FILE *out)
 
 /* ---- zsh ---- */
 
-/* Writes the first SIZE bytes of TEXT for a description between single quotes. */
+/* Writes the first SIZE bytes of TEXT, escaped for a single-quoted zsh description. */
 static void put_quoted(FILE *out, const char *text, size_t size)
 {
 	for (size_t i = 0; i < size; i++) {

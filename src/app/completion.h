@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes the scripts with which shells complete our command lines, from the tables of commands and
- * options. */
+/* Generates shell completion scripts from the tables of commands and options. */
 #ifndef ARY_APP_COMPLETION_H
 #define ARY_APP_COMPLETION_H
 

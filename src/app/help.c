@@ -28,7 +28,7 @@ static const struct {
 
 enum { EXIT_COUNT = sizeof(exit_rows) / sizeof(exit_rows[0]) };
 
-/* Writes TEXT, broken between words. The line has COLUMN characters already. The next lines are
+/* Writes TEXT with word wrap. The current line already has COLUMN characters. Further lines are
  * indented by INDENT. */
 static void wrap(FILE *out, int column, int indent, const char *text)
 {
@@ -116,7 +116,7 @@ static void print_option(FILE *out, const struct ary_option *option)
 	wrap(out, 0, 8, facts);
 }
 
-/* Prints the options of COMMAND that are for tuning, or else the others, under TITLE. */
+/* Prints COMMAND's options under TITLE: with TUNING only the tuning options, otherwise the rest. */
 static void print_options(FILE *out, const struct ary_command *command, bool tuning,
 			  const char *title)
 {
@@ -337,7 +337,7 @@ static void print_markdown(FILE *out)
 
 /* ---- The command help ---- */
 
-/* Prints what CONFIG asks for, if that is not for people to read as it is. */
+/* Handles --man, --markdown, --bash and --zsh. Returns false if CONFIG has none of them. */
 static bool print_for_programs(const struct ary_config *config)
 {
 	if (config->man)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The program. command.c finds the command to run. */
+/* The entry point. command.c finds the command to run. */
 #include <signal.h>
 #include <stdlib.h>
 

@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 
-/* Which try from now on fails; 0: none. Only tests set it. */
+/* Counts down to the allocation that must fail; 0: none fails. Only tests set it. */
 static atomic_ulong fail_countdown;
 static atomic_bool fail_forever;
 static atomic_bool failed;
@@ -26,7 +26,7 @@ bool ary_alloc_failed(void)
 	return atomic_load(&failed);
 }
 
-/* Counts one try. Returns whether it must fail. */
+/* Counts one allocation. Returns whether it must fail. */
 static bool must_fail(void)
 {
 	unsigned long left = atomic_load_explicit(&fail_countdown, memory_order_relaxed);
@@ -83,7 +83,7 @@ char *ary_strdup(const char *text)
 	return copy;
 }
 
-/* Not inline: no compiler must see the size, or it would use the string instruction again. */
+/* Not inline: a compiler that sees the size would emit the slow x86 string instruction. */
 void ary_block_clear(void *block, size_t size)
 {
 	memset(block, 0, size);

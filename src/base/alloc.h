@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Memory: allocation, and quick ways to clear and to copy a struct.
+/* Memory allocation, and fast ways to clear and to copy a struct.
  *
  * There are two kinds of sizes. For sizes that the program chooses, the functions abort if memory
  * runs out. For sizes that a peer or a disk chooses (bodies, values, keys, scan buffers), the
@@ -25,27 +25,28 @@ ARY_MUST_CHECK void *ary_try_alloc(size_t size);
 /* As ary_try_alloc, zeroed. */
 ARY_MUST_CHECK void *ary_try_alloc_zeroed(size_t size);
 
-/* Resizes POINTER, or allocates if it is NULL. NULL: out of memory, POINTER is as it was. */
+/* Resizes POINTER, or allocates if it is NULL. NULL: out of memory, and POINTER is unchanged. */
 ARY_MUST_CHECK void *ary_try_realloc(void *pointer, size_t size);
 
 /* Copies TEXT. Returns owned. Aborts if memory runs out. */
 char *ary_strdup(const char *text);
 
-/* Set SIZE bytes at BLOCK to zero, and copy SIZE bytes from FROM to TO, which must not overlap. For
- * structs of some hundred bytes: for an assignment of that size, gcc emits an x86 string
- * instruction, which takes as long to start as a cache miss. Threads: any. */
+/* memset to zero, and memcpy (FROM and TO must not overlap), for structs of a few hundred bytes.
+ * For an assignment of that size, gcc emits an x86 string instruction, which takes as long to start
+ * as a cache miss. Threads: any. */
 void ary_block_clear(void *block, size_t size);
 void ary_block_copy(void *to, const void *from, size_t size);
 
-/* Whether a test wants this try to fail; it counts as a try. For code that gets memory in another
- * way than from the functions above. */
+/* Fault injection: counts one allocation, and returns whether a test wants it to fail. For code
+ * that gets memory without the ary_try_ functions. */
 bool ary_alloc_try_fails(void);
 
-/* For tests: makes the N-th try from now fail (1 is the next), and all later ones too if FOREVER.
- * An N of 0 turns failing off. Counts the tries of all threads. */
+/* Fault injection, for tests: makes the N-th ary_try_ allocation from now fail (1 is the next), and
+ * all later ones too if FOREVER. An N of 0 turns injection off. Counts the allocations of all
+ * threads. */
 void ary_alloc_fail_at(unsigned long n, int forever);
 
-/* For tests: whether a try was made to fail since ary_alloc_fail_at turned failing on. */
+/* For tests: whether an allocation was made to fail since ary_alloc_fail_at turned injection on. */
 bool ary_alloc_failed(void);
 
 #endif

@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: MIT */
-/* Compiler attributes under one set of names. */
+/* Macros for compiler attributes. */
 #ifndef ARY_BASE_ATTR_H
 #define ARY_BASE_ATTR_H
 
-/* The caller must look at the result. */
+/* The caller must use the result. */
 #define ARY_MUST_CHECK __attribute__((warn_unused_result))
-/* printf-style: parameter number TEXT is the format, number FIRST the first of its values. */
+/* Checks a printf-style format. TEXT and FIRST are the positions of the format and of its first
+ * argument. */
 #define ARY_PRINTF(text, first) __attribute__((format(printf, text, first)))
 /* Never returns. */
 #define ARY_NORETURN __attribute__((noreturn))
-/* Rarely called. The compiler places such functions, and the code that leads to them, apart. The
- * code that a usual request runs is then close together. That helps because the kernel's code
- * replaces it in the processor's cache, so it is fetched again for each request. */
+/* Rarely called. The compiler moves such functions, and the branches that call them, out of the hot
+ * path. A compact hot path matters because the kernel's code evicts it from the instruction cache,
+ * so it is fetched again for each request. */
 #define ARY_COLD __attribute__((cold))
 
-/* Not checked by ThreadSanitizer, which takes very long for each vector that a codec loads. The
- * copies and system calls that fill and send the same buffers are checked. */
+/* Not checked by ThreadSanitizer, which is very slow for each vector that a codec loads. The copies
+ * and system calls that fill and send the same buffers are still checked. */
 #define ARY_NO_RACE_CHECK __attribute__((no_sanitize("thread")))
 
 /* Lock contracts, which clang checks with -Wthread-safety. Other compilers ignore them. */

@@ -9,7 +9,7 @@
 
 struct alphabet {
 	char digits[65];
-	uint8_t values[256]; /* of each digit, plus 1; 0: the byte is no digit */
+	uint8_t values[256]; /* by byte: its value as a digit, plus 1; 0: not a digit */
 };
 
 /* clang-format off */
@@ -80,7 +80,8 @@ bool ary_base64url_encode(struct ary_bytes bytes, struct ary_buf *out)
 	return true;
 }
 
-/* False: one of the four characters is no digit. Its value is then -1, which sets the high bits. */
+/* Decodes four digits to three bytes. False: a character is not a digit. Its value is then -1,
+ * which sets the high bits. */
 static inline bool decode_group(const struct alphabet *alphabet, const uint8_t *text, uint8_t *out)
 {
 	const uint8_t *values = alphabet->values;
@@ -93,7 +94,7 @@ static inline bool decode_group(const struct alphabet *alphabet, const uint8_t *
 	return group >> 24 == 0;
 }
 
-/* Decodes the last 2 or 3 digits. In canonical text, the bits that make no whole byte are zero. */
+/* Decodes the last 2 or 3 digits. In canonical text, the unused trailing bits are zero. */
 static bool decode_last(const struct alphabet *alphabet, struct ary_bytes text, uint8_t *out)
 {
 	const uint8_t group[4] = {text.data[0], text.data[1], text.size == 3 ? text.data[2] : 'A',
@@ -106,7 +107,7 @@ static bool decode_last(const struct alphabet *alphabet, struct ary_bytes text, 
 	return true;
 }
 
-/* How many bytes TEXT encodes, which has no padding. */
+/* The number of bytes that the unpadded TEXT encodes. */
 static size_t decoded_size(struct ary_bytes text)
 {
 	return text.size / 4 * 3 + text.size % 4 * 3 / 4;
@@ -145,7 +146,7 @@ static enum ary_status decode(const struct alphabet *alphabet, struct ary_bytes 
 	return ARY_OK;
 }
 
-/* TEXT without its padding. The decoder refuses what is left of wrong padding. */
+/* Returns TEXT without its padding. Wrong padding leaves a '=', which the decoder refuses. */
 static struct ary_bytes without_padding(struct ary_bytes text)
 {
 	if (text.size > 0 && text.size % 4 == 0)

@@ -16,8 +16,8 @@ void ary_base64_encode(struct ary_bytes bytes, uint8_t *out);
  * INVALID: not base64. NO_MEMORY. OUT is untouched on failure. */
 ARY_MUST_CHECK enum ary_status ary_base64_decode(struct ary_bytes text, struct ary_buf *out);
 
-/* Decodes TEXT to OUT. False: TEXT is not canonical, or does not encode OUT.size bytes. OUT is
- * undefined then. */
+/* Decodes TEXT to OUT. False: TEXT is not canonical, or does not encode exactly OUT.size bytes; the
+ * bytes of OUT are then undefined. */
 ARY_MUST_CHECK bool ary_base64_decode_exactly(struct ary_bytes text, struct ary_span out);
 
 /* Appends BYTES in the alphabet for URLs, without padding. False: out of memory. */

@@ -120,7 +120,7 @@ bool ary_buf_append(struct ary_buf *buf, struct ary_bytes bytes)
 	return true;
 }
 
-/* How many characters the text has; negative: it cannot be formatted. */
+/* Returns the length of the formatted text; negative: it cannot be formatted. */
 ARY_PRINTF(1, 0)
 static int measure(const char *format, va_list values)
 {

@@ -41,8 +41,8 @@ int ary_bytes_compare(struct ary_bytes a, struct ary_bytes b);
 /* Whether BYTES equal TEXT, ignoring the case of ASCII letters. */
 bool ary_bytes_are_caseless(struct ary_bytes bytes, const char *text);
 
-/* Returns BYTES without the first SIZE of them, which must be there. The result borrows from
- * BYTES. */
+/* Returns BYTES without their first SIZE bytes. SIZE must be at most BYTES.size. The result borrows
+ * from BYTES. */
 static inline struct ary_bytes ary_bytes_skip(struct ary_bytes bytes, size_t size)
 {
 	return (struct ary_bytes){.data = bytes.data + size, .size = bytes.size - size};
@@ -52,8 +52,8 @@ static inline struct ary_bytes ary_bytes_skip(struct ary_bytes bytes, size_t siz
  * borrows from BYTES. */
 struct ary_bytes ary_bytes_trim(struct ary_bytes bytes);
 
-/* Returns BYTES from the first one on that is no white space in JSON (space, tab, newline, carriage
- * return). The result borrows from BYTES. */
+/* Returns BYTES without leading JSON white space (space, tab, newline, carriage return). The result
+ * borrows from BYTES. */
 struct ary_bytes ary_bytes_skip_space(struct ary_bytes bytes);
 
 /* Returns BYTES without the byte order mark (U+FEFF) that some editors write before the first line.
@@ -69,8 +69,9 @@ bool ary_bytes_printable(struct ary_bytes bytes);
 
 bool ary_bytes_start_with(struct ary_bytes bytes, struct ary_bytes prefix);
 
-/* Owns `capacity` bytes at `data`, of which `size` are in use. All zero is a valid empty buffer.
- * The capacity at least doubles when it grows, so appending n bytes costs O(n). */
+/* A growing buffer. Owns `capacity` bytes at `data`, of which `size` are in use. All zero is a
+ * valid empty buffer. The capacity at least doubles when it grows, so appending n bytes costs
+ * O(n). */
 struct ary_buf {
 	uint8_t *data;
 	size_t size;
@@ -93,8 +94,8 @@ ARY_MUST_CHECK static inline bool ary_buf_append_nul(struct ary_buf *buf)
  * formatted; the buffer is as it was. */
 ARY_MUST_CHECK bool ary_buf_printf(struct ary_buf *buf, const char *format, ...) ARY_PRINTF(2, 3);
 
-/* Sets OUT to the smallest byte string that is greater than all strings that begin with PREFIX. OUT
- * is empty if there is no such string. False: out of memory. */
+/* The exclusive end of a prefix scan: sets OUT to the smallest byte string that is greater than all
+ * strings that begin with PREFIX. OUT is empty if there is no such string. False: out of memory. */
 ARY_MUST_CHECK bool ary_bytes_prefix_end(struct ary_bytes prefix, struct ary_buf *out);
 
 /* Returns a view of the bytes in BUF, borrowed until BUF changes. */

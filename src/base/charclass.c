@@ -83,8 +83,9 @@ bool ary_bytes_are_above(struct ary_bytes bytes, uint8_t least)
 	return true;
 }
 
-/* Which bytes may follow a first byte. The narrow ranges exclude overlong forms (E0, F0),
- * surrogates (ED) and everything above U+10FFFF (F4). */
+/* The number of continuation bytes after the lead byte FIRST, and the valid range of the first one.
+ * The narrow ranges exclude overlong forms (E0, F0), surrogates (ED) and everything above U+10FFFF
+ * (F4). */
 static struct ary_utf8 lead_of(uint8_t first)
 {
 	if (first < 0x80)
@@ -103,7 +104,7 @@ static struct ary_utf8 lead_of(uint8_t first)
 		return (struct ary_utf8){3, 0x80, 0xbf};
 	if (first == 0xf4)
 		return (struct ary_utf8){3, 0x80, 0x8f};
-	return (struct ary_utf8){1, 1, 0}; /* no byte is in this range */
+	return (struct ary_utf8){1, 1, 0}; /* invalid lead byte: an empty range */
 }
 
 /* The size of the character at AT, where there are SIZE bytes (at least 1); 0: it is not valid. */
@@ -122,7 +123,7 @@ static size_t character_size(const uint8_t *at, size_t size)
 }
 
 struct stops {
-	uint8_t set[16]; /* as for ary_simd_utf8_span */
+	uint8_t set[16]; /* a bit set, in the layout of ary_simd_utf8_span */
 	/* A coarser test that needs no table: each stop is below `least`, or is one of `others`. */
 	int8_t least;
 	uint8_t others[2];
@@ -140,7 +141,8 @@ static bool is_stop(const struct stops *stops, uint8_t byte)
 	return (stops->set[byte & 15] >> (byte >> 4) & 1) != 0;
 }
 
-/* Whether the chunk at AT is ASCII without STOPS for certain. Other bytes are negative. */
+/* Whether the chunk at AT is certainly ASCII without STOPS. Non-ASCII bytes are negative in the
+ * signed comparison, so they are below `least`. */
 static inline bool is_ascii_chunk(const struct stops *stops, const uint8_t *at)
 {
 	ary_chunk chunk = ary_chunk_load(at);
@@ -150,7 +152,7 @@ static inline bool is_ascii_chunk(const struct stops *stops, const uint8_t *at)
 		(ary_chunk)((chunk == stops->others[0]) | (chunk == stops->others[1])));
 }
 
-/* Goes on from DONE, where a character begins. */
+/* The portable part of ary_utf8_span. Starts at offset DONE, which is a character boundary. */
 static size_t span_from(struct ary_bytes bytes, size_t done, const struct stops *stops)
 {
 	while (done < bytes.size) {
@@ -195,7 +197,8 @@ bool ary_utf8_valid(struct ary_bytes bytes)
 	return ary_utf8_span(bytes, ARY_STOPS_NONE) == bytes.size;
 }
 
-/* Takes bytes from the front of *BYTES until the current character is complete. */
+/* Consumes bytes from the front of *BYTES until the current character is complete. False: one of
+ * them is not a valid continuation byte. */
 static bool continue_character(struct ary_utf8 *utf8, struct ary_bytes *bytes)
 {
 	for (; utf8->more > 0 && bytes->size > 0; *bytes = ary_bytes_skip(*bytes, 1)) {
@@ -214,7 +217,7 @@ bool ary_utf8_update(struct ary_utf8 *utf8, struct ary_bytes bytes, enum ary_sto
 
 	if (span == bytes.size)
 		return true;
-	/* The rest is valid only as the beginning of a character that the next piece completes. */
+	/* The rest is valid only as the beginning of a character that the next chunk completes. */
 	*utf8 = lead_of(bytes.data[span]);
 	bytes = ary_bytes_skip(bytes, span + 1);
 	return utf8->low <= utf8->high && bytes.size < utf8->more &&

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What text consists of: classes of bytes, and UTF-8. The classes come from a table, because the
- * server looks up every byte of a request's head. */
+/* Character classes and UTF-8 validation. The classes come from a table, because the server looks
+ * up every byte of a request's head. */
 #ifndef ARY_BASE_CHARCLASS_H
 #define ARY_BASE_CHARCLASS_H
 
@@ -10,8 +10,8 @@
 #include "base/bytes.h"
 
 enum {
-	ARY_BYTE_TOKEN = 1, /* RFC 9110 section 5.6.2: a method, the name of a field */
-	ARY_BYTE_HOST = 2,  /* RFC 3986 section 3.2.2: a name or an address, without brackets */
+	ARY_BYTE_TOKEN = 1, /* RFC 9110 section 5.6.2: a method or a header name */
+	ARY_BYTE_HOST = 2,  /* RFC 3986 section 3.2.2: a host name or address, without brackets */
 	ARY_BYTE_PATH = 4,  /* needs no percent-encoding in a path that we write */
 };
 
@@ -54,7 +54,7 @@ bool ary_bytes_are_above(struct ary_bytes bytes, uint8_t least);
  * U+0000 counts as valid here. */
 bool ary_utf8_valid(struct ary_bytes bytes);
 
-/* Sets of ASCII characters that end a text. */
+/* Sets of ASCII characters at which a scan of text stops. */
 enum ary_stops {
 	ARY_STOPS_NONE,
 	ARY_STOPS_NUL,
@@ -67,15 +67,15 @@ enum ary_stops {
 /* The size of the longest prefix of BYTES that is valid UTF-8 and has none of STOPS. */
 size_t ary_utf8_span(struct ary_bytes bytes, enum ary_stops stops);
 
-/* Checks UTF-8 that comes in pieces. All zero at the start. */
+/* The state of a streaming UTF-8 validator, whose input comes in chunks. All zero at the start. */
 struct ary_utf8 {
 	uint8_t more; /* bytes that the current character still needs; 0: it is complete */
-	uint8_t low;  /* the next of them must be from `low` to `high` */
+	uint8_t low;  /* the next continuation byte must be from `low` to `high` */
 	uint8_t high;
 };
 
-/* Checks BYTES, the next piece. False: it has one of STOPS, or cannot be there in valid UTF-8. UTF8
- * must then not be used any more. */
+/* Validates BYTES, the next chunk of the text. False: the chunk has one of STOPS, or makes the text
+ * invalid UTF-8. UTF8 must then not be used any more. */
 bool ary_utf8_update(struct ary_utf8 *utf8, struct ary_bytes bytes, enum ary_stops stops);
 
 #endif

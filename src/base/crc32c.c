@@ -4,8 +4,8 @@
 
 #include "base/simd/simd.h"
 
-/* CRC is linear: the entry of a byte is the exclusive-or of the entries of its bits. So the
- * compiler can make a table of 256 numbers from eight, and nothing has to run at the start. */
+/* CRC is linear: the table entry of a byte is the XOR of the entries of its bits. So the compiler
+ * can expand eight numbers to a table of 256, and no code has to fill it at startup. */
 #define BIT(n, bit, value) (((n) & (bit)) != 0 ? (value) : 0u)
 #define ENTRY(n, a, b, c, d, e, f, g, h) \
 	(BIT(n, 0x80, a) ^ BIT(n, 0x40, b) ^ BIT(n, 0x20, c) ^ BIT(n, 0x10, d) ^ \
@@ -45,14 +45,14 @@ static const uint32_t slices[8][256] = {
 	       0x493c7d27)},
 };
 
-/* Four bytes, the first one lowest, whatever the byte order of the machine. */
+/* Loads four bytes as little-endian, whatever the byte order of the host. */
 static uint32_t load_little(const uint8_t *bytes)
 {
 	return (uint32_t)bytes[0] | (uint32_t)bytes[1] << 8 | (uint32_t)bytes[2] << 16 |
 	       (uint32_t)bytes[3] << 24;
 }
 
-/* Not a loop over the slices, because gcc would make that four times slower. */
+/* Adds eight bytes to STATE. Unrolled by hand: gcc makes a loop here four times slower. */
 static uint32_t step_eight(uint32_t state, const uint8_t *bytes)
 {
 	uint32_t low = load_little(bytes) ^ state;

@@ -27,7 +27,7 @@ void ary_diag_set_clock(void (*clock)(char out[ARY_DIAG_TIME_BYTES]))
 	format_time = clock;
 }
 
-/* How many characters snprintf, which returned MADE, has written to SIZE bytes. */
+/* The number of characters that snprintf wrote to a buffer of SIZE bytes, if it returned MADE. */
 static size_t written_size(int made, size_t size)
 {
 	if (made < 0)
@@ -76,8 +76,8 @@ void ary_diag(enum ary_diag_level level, const char *event, const char *format, 
 	for (size_t i = 0; i < size; i++)
 		if (line[i] == '\n' || line[i] == '\r')
 			line[i] = ' ';
-	/* The newline replaces the terminator. Standard error has no buffer, so one fwrite is one
-	 * write. If it fails, there is no other place to report it. */
+	/* The newline replaces the terminator. Standard error is unbuffered, so one fwrite is one
+	 * write. If that write fails, there is nowhere else to report it. */
 	line[size++] = '\n';
 	ary_diag_write(line, size);
 }
@@ -87,7 +87,7 @@ size_t ary_diag_escape(struct ary_bytes text, char *out, size_t size)
 	static const char digits[] = "0123456789abcdef";
 	size_t at = 0;
 
-	/* Leaves room for the longest form of a byte. */
+	/* Leaves room for the longest escape, `\xNN`. */
 	for (size_t i = 0; i < text.size && at + 4 <= size; i++) {
 		uint8_t c = text.data[i];
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Messages for people: one line per event to standard error, as logfmt
- * (`level=warn event=sync_failed log=42 error="..."`). The *log* is the data log; these are *diag*.
- * Only src/env reads a clock. If there is one (ary_diag_set_clock), each line begins with the time.
+/* Log messages: one line per event to standard error, as logfmt (`level=warn event=sync_failed
+ * log=42 error="..."`). The code calls them *diag*, because *log* means the data log. Only src/env
+ * reads a clock, so lines have a timestamp only after ary_diag_set_clock.
  *
  * Threads: any; each line is written with one call, so that lines never mix.
- * Limits: a line is cut at 1024 bytes. */
+ * Limits: a line is truncated at 1024 bytes. */
 #ifndef ARY_BASE_DIAG_H
 #define ARY_BASE_DIAG_H
 
@@ -25,31 +25,32 @@ bool ary_diag_is_enabled(enum ary_diag_level level);
 
 enum { ARY_DIAG_TIME_BYTES = 25, ARY_DIAG_START_BYTES = 32 };
 
-/* Lets each line begin with the time, which CLOCK writes to OUT as `2026-12-20T08:49:37.123Z`. It
- * is called on any thread. NULL (the default): lines have no time. Set it before threads start. */
+/* Makes each line begin with a timestamp, which CLOCK writes to OUT as `2026-12-20T08:49:37.123Z`.
+ * CLOCK is called on any thread. NULL (the default): lines have no timestamp. Set the clock before
+ * threads start. */
 void ary_diag_set_clock(void (*clock)(char out[ARY_DIAG_TIME_BYTES]));
 
-/* Writes to OUT how a line begins: `time=... `, or nothing if there is no clock. Returns the number
- * of characters, without the terminator. */
+/* Writes the prefix of a line to OUT: `time=... `, or nothing if no clock is set. Returns the
+ * number of characters, without the terminator. */
 size_t ary_diag_start(char out[ARY_DIAG_START_BYTES]);
 
-/* Writes one line. EVENT is one word that people can search for. FORMAT makes the rest
+/* Writes one log message. EVENT is one word that people can search for. FORMAT makes the rest
  * (`key=value ...`). Pass values that have spaces or come from outside through ary_diag_quote. */
 ARY_COLD void ary_diag(enum ary_diag_level level, const char *event, const char *format, ...)
 	ARY_PRINTF(3, 4);
 
-/* Writes one line that says why something failed: `error="..."`, the text of ERR. */
+/* Writes one log message with the text of ERR, as `error="..."`. */
 ARY_COLD void ary_diag_failure(enum ary_diag_level level, const char *event,
 			       const struct ary_error *err);
 
 enum { ARY_DIAG_QUOTED_BYTES = 512 };
 
-/* Quotes TEXT for a diag line into OUT: in double quotes, with \xNN for quotes, backslashes,
- * control and non-ASCII bytes, cut to fit. Returns OUT. */
+/* Quotes TEXT for a log message into OUT: in double quotes, with \xNN for quotes, backslashes,
+ * control and non-ASCII bytes, truncated to fit. Returns OUT. */
 const char *ary_diag_quote(const char *text, char out[ARY_DIAG_QUOTED_BYTES]);
 
-/* Writes TEXT to OUT as ary_diag_quote does, but without the quotes, and at most SIZE bytes without
- * a terminator. Returns their number. */
+/* Escapes TEXT as ary_diag_quote does, but adds no quotes and no terminator. Writes at most SIZE
+ * bytes to OUT, and returns their number. */
 size_t ary_diag_escape(struct ary_bytes text, char *out, size_t size);
 
 /* Writes whole lines that the caller has composed. */

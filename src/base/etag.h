@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the number in an entity tag, also if a proxy has changed the tag. */
+/* Parses the revision in an ETag, even if a proxy has changed the ETag. */
 #ifndef ARY_BASE_ETAG_H
 #define ARY_BASE_ETAG_H
 
@@ -9,10 +9,10 @@
 #include "base/attr.h"
 #include "base/bytes.h"
 
-/* Reads TEXT, what an entity tag has between its quotes: a number, as ary_parse_u64 reads it.
- * Proxies that compress a reply append the name of the coding: "2-gzip" (Apache, Caddy), "2--gzip"
- * (Jetty), "2;gzip" or "2/gzip". The number still identifies the value. False: TEXT is something
- * else; OUT is untouched. */
+/* Parses TEXT, an ETag without its quotes: a number, as for ary_parse_u64. Proxies that compress a
+ * response append the name of the content coding: "2-gzip" (Apache, Caddy), "2--gzip" (Jetty),
+ * "2;gzip" or "2/gzip". The number still identifies the value. False: TEXT has another form; OUT is
+ * untouched. */
 ARY_MUST_CHECK bool ary_etag_read(struct ary_bytes text, uint64_t *out);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* This macro makes the library declare its input as const. */
+/* Makes zlib declare its input as const. */
 #define ZLIB_CONST
 #include "base/gzip.h"
 
@@ -11,7 +11,7 @@
 #include "base/check.h"
 #include "base/number.h"
 
-/* The largest window, and the gzip format. */
+/* WINDOW_BITS: 15 selects the largest window, and 16 the gzip format. */
 enum { WINDOW_BITS = 15 + 16, MEMORY_LEVEL = 8, STEP_BYTES = 4096, UNPACKED_BYTES = 16384 };
 
 static void *zlib_alloc(void *context, unsigned count, unsigned size)
@@ -52,7 +52,7 @@ bool ary_gzip(struct ary_bytes bytes, enum ary_gzip_effort effort, struct ary_bu
 
 struct ary_gunzip {
 	z_stream stream;
-	bool is_complete; /* nothing has come since the end of a file */
+	bool is_complete; /* the input so far ends with a complete gzip stream */
 	uint8_t out[UNPACKED_BYTES];
 };
 
@@ -77,7 +77,7 @@ void ary_gunzip_close(struct ary_gunzip *gunzip)
 	free(gunzip);
 }
 
-/* Takes one step. Returns the status of the library. */
+/* Calls inflate once, and advances *PACKED. Returns zlib's status. */
 static int inflate_some(z_stream *stream, struct ary_bytes *packed)
 {
 	stream->next_in = packed->data;
@@ -98,7 +98,7 @@ enum ary_status ary_gunzip_inflate(struct ary_gunzip *gunzip, struct ary_bytes *
 	stream->avail_out = UNPACKED_BYTES;
 	while (status == Z_OK && stream->avail_out > 0 &&
 	       (packed->size > 0 || !gunzip->is_complete)) {
-		/* Files that were compressed one by one may follow each other. */
+		/* The input may be several gzip files, concatenated. */
 		if (gunzip->is_complete)
 			(void)inflateReset(stream);
 		status = inflate_some(stream, packed);
@@ -108,7 +108,7 @@ enum ary_status ary_gunzip_inflate(struct ary_gunzip *gunzip, struct ary_bytes *
 	}
 	if (status == Z_MEM_ERROR)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to unpack");
-	/* BUF_ERROR: more bytes are needed. */
+	/* Z_BUF_ERROR only means that more input is needed. */
 	if (status != Z_OK && status != Z_BUF_ERROR)
 		return ary_fail(err, ARY_CORRUPT, "gzip cannot unpack this: %s",
 				stream->msg != NULL ? stream->msg : "it is damaged");

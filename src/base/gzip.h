@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* Compresses bytes with gzip (RFC 1952), and unpacks them. In src/, only base may include <zlib.h>.
+/* gzip compression and decompression (RFC 1952). In src/, only base may include <zlib.h>.
  *
- * Threads: any; each unpacking belongs to one at a time. */
+ * Threads: any; one thread at a time for each struct ary_gunzip. */
 #ifndef ARY_BASE_GZIP_H
 #define ARY_BASE_GZIP_H
 
 #include "base/bytes.h"
 #include "base/status.h"
 
-/* How much work to spend: FAST if the result is for one client, BEST if it is kept for all. */
+/* The compression level: FAST if the result is for one client, BEST if it is cached for all. */
 enum ary_gzip_effort { ARY_GZIP_FAST = 1, ARY_GZIP_BEST = 9 };
 
 /* Appends BYTES, compressed, to OUT. The same BYTES and EFFORT give the same result. Uses
@@ -17,23 +17,24 @@ enum ary_gzip_effort { ARY_GZIP_FAST = 1, ARY_GZIP_BEST = 9 };
 ARY_MUST_CHECK bool ary_gzip(struct ary_bytes bytes, enum ary_gzip_effort effort,
 			     struct ary_buf *out);
 
-/* Unpacks compressed bytes, which come cut anywhere. Takes about 50 KiB of memory. */
+/* A streaming decompressor, whose input may be split anywhere. Uses about 50 KiB of memory. */
 struct ary_gunzip;
 
 /* Returns owned, or NULL: no memory. */
 ARY_MUST_CHECK struct ary_gunzip *ary_gunzip_open(void);
 
-/* Takes GUNZIP, which may be NULL. */
+/* Frees GUNZIP, which may be NULL. */
 void ary_gunzip_close(struct ary_gunzip *gunzip);
 
-/* Takes bytes from the front of PACKED, and sets *OUT to what they unpack to; returns borrowed
- * until the next call. *OUT is empty only if all of PACKED was taken and nothing more comes of it.
- * CORRUPT: these are no such bytes. NO_MEMORY. */
+/* Consumes bytes from the front of PACKED, and sets *OUT to the decompressed bytes; returns
+ * borrowed until the next call. *OUT is empty only if all of PACKED is consumed and no output is
+ * pending.
+ * CORRUPT if the input is not valid gzip. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_gunzip_inflate(struct ary_gunzip *gunzip,
 						  struct ary_bytes *packed, struct ary_bytes *out,
 						  struct ary_error *err);
 
-/* Whether the compressed bytes may end here. */
+/* Whether the input so far ends with a complete gzip stream. */
 bool ary_gunzip_is_complete(const struct ary_gunzip *gunzip);
 
 #endif

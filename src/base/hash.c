@@ -4,8 +4,8 @@
 #include <nettle/sha2.h>
 #include <stdlib.h>
 #if defined(HAVE_XXH3_DISPATCH)
-/* Without this, the header would replace the plain functions. These do not choose instructions, and
- * are faster for keys. */
+/* Without this, xxh_x86dispatch.h would replace the plain XXH3 functions. The plain ones have no
+ * run-time dispatch, and are faster for keys. */
 #define XXH_DISPATCH_DISABLE_REPLACE
 #include <xxh_x86dispatch.h>
 #endif
@@ -26,8 +26,8 @@ uint64_t ary_hash(const struct ary_hash_secret *secret, struct ary_bytes bytes)
 
 #if defined(HAVE_XXH3_DISPATCH)
 
-/* The library chooses instructions at its first call with more than 240 bytes, without a lock. So
- * that call must come before there are threads. */
+/* xxhash selects its instructions, without a lock, in its first call with more than 240 bytes. So
+ * that call must come before threads start. */
 __attribute__((constructor)) static void choose(void)
 {
 	static const struct ary_hash_secret secret;
@@ -107,7 +107,7 @@ void ary_sha2_add(struct ary_sha2 *sha2, struct ary_bytes bytes)
 		sha512_update(&sha2->context.sha512, bytes.size, bytes.data);
 }
 
-/* Uses a copy, because the library resets its state when it returns a digest. */
+/* Works on a copy, because nettle resets the state when it returns a digest. */
 void ary_sha2_digest(const struct ary_sha2 *sha2, uint8_t *out)
 {
 	struct ary_sha2 copy = *sha2;

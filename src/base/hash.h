@@ -20,8 +20,8 @@ uint32_t ary_crc32c_more(uint32_t crc, const void *data, size_t size);
 
 enum { ARY_HASH_SECRET_BYTES = 192 };
 
-/* The secret of one index, filled with random bytes by its owner. Clients choose the keys: without
- * a secret, they could choose keys that all collide. */
+/* The hash key of one index, filled with random bytes by its owner. It prevents hash flooding:
+ * without a secret, clients could choose keys that all collide. */
 struct ary_hash_secret {
 	uint8_t bytes[ARY_HASH_SECRET_BYTES];
 };
@@ -29,8 +29,8 @@ struct ary_hash_secret {
 /* The hash of BYTES under SECRET (XXH3, 64 bits). */
 uint64_t ary_hash(const struct ary_hash_secret *secret, struct ary_bytes bytes);
 
-/* The same hash, for inputs of a KiB or more. Uses the widest vector instructions that the
- * processor has, if the library can choose them. */
+/* As ary_hash, for inputs of a KiB or more. Uses the widest vector instructions that the processor
+ * has, if xxhash has run-time dispatch. */
 uint64_t ary_hash_long(const struct ary_hash_secret *secret, struct ary_bytes bytes);
 
 enum { ARY_SHA256_BYTES = 32, ARY_SHA512_BYTES = 64 };
@@ -39,14 +39,14 @@ enum { ARY_SHA256_BYTES = 32, ARY_SHA512_BYTES = 64 };
 void ary_sha256(struct ary_bytes bytes, uint8_t out[ARY_SHA256_BYTES]);
 void ary_sha512(struct ary_bytes bytes, uint8_t out[ARY_SHA512_BYTES]);
 
-/* A digest of bytes that are added piece by piece. */
+/* An incremental SHA-2 digest. */
 struct ary_sha2;
 
-/* Begins a digest, by the algorithm whose digests have DIGEST_BYTES (ARY_SHA256_BYTES or
+/* Begins a SHA-256 or SHA-512 digest, chosen by DIGEST_BYTES (ARY_SHA256_BYTES or
  * ARY_SHA512_BYTES). Returns owned; NULL: out of memory. */
 ARY_MUST_CHECK struct ary_sha2 *ary_sha2_create(size_t digest_bytes);
 
-/* Takes SHA2 (NULL is fine). */
+/* Frees SHA2 (NULL is fine). */
 void ary_sha2_destroy(struct ary_sha2 *sha2);
 
 /* Adds BYTES. */

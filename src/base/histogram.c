@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/histogram.h"
 
-/* Fine enough for a GET of some microseconds, and for a disk that needs a second. */
+/* The buckets cover a GET of some microseconds as well as a disk that needs a second. */
 const struct ary_histogram_bound ary_histogram_bounds[ARY_HISTOGRAM_BOUNDS] = {
 	{25000, "0.000025"}, {50000, "0.00005"},  {100000, "0.0001"},  {250000, "0.00025"},
 	{500000, "0.0005"},  {1000000, "0.001"},  {2500000, "0.0025"}, {5000000, "0.005"},

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Counts durations by their length, in the form that Prometheus reads.
+/* A latency histogram with fixed buckets, for Prometheus.
  *
- * Threads: one adds. Any thread may read at the same time; it may then see a duration in one figure
- * and not yet in another. */
+ * Threads: one writer. Any thread may read at the same time; it may then see a duration in one
+ * counter and not yet in another. */
 #ifndef ARY_BASE_HISTOGRAM_H
 #define ARY_BASE_HISTOGRAM_H
 
@@ -11,22 +11,22 @@
 
 enum { ARY_HISTOGRAM_BOUNDS = 18 };
 
-/* The longest duration of each bucket but the last one, which has no limit. */
+/* The inclusive upper bound of a bucket. The last bucket has none. */
 struct ary_histogram_bound {
 	uint64_t ns;
-	const char *seconds; /* as text */
+	const char *seconds; /* the same bound in seconds, as text */
 };
 
 extern const struct ary_histogram_bound ary_histogram_bounds[ARY_HISTOGRAM_BOUNDS];
 
 /* All zero: nothing was counted. */
 struct ary_histogram {
-	_Atomic uint64_t counts[ARY_HISTOGRAM_BOUNDS + 1]; /* of each bucket alone */
+	_Atomic uint64_t counts[ARY_HISTOGRAM_BOUNDS + 1]; /* per bucket, not cumulative */
 	_Atomic uint64_t sum_ns;
 };
 
-/* Adds AMOUNT to NUMBER, which only the calling thread changes. So this costs no more than an
- * ordinary addition. */
+/* Adds AMOUNT to NUMBER, a counter that only the calling thread writes. That needs no atomic
+ * read-modify-write, so it costs no more than an ordinary addition. */
 static inline void ary_count_own(_Atomic uint64_t *number, uint64_t amount)
 {
 	atomic_store_explicit(number, atomic_load_explicit(number, memory_order_relaxed) + amount,

@@ -41,7 +41,7 @@ static uint8_t lower(uint8_t c)
 	return c >= 'A' && c <= 'Z' ? (uint8_t)(c | 0x20) : c;
 }
 
-/* Removes the suffix of a size from TEXT. Returns by how many bits it shifts the number. */
+/* Removes a size suffix such as "k" or "MiB" from TEXT. Returns its factor as a shift; 0: none. */
 static unsigned take_suffix(struct ary_bytes *text)
 {
 	static const char letters[] = "kmgtp";
@@ -101,7 +101,7 @@ bool ary_parse_duration(struct ary_bytes text, uint64_t unit_ms, uint64_t *out)
 	return true;
 }
 
-/* Two digits at a time take half of the divisions. Each line of the log has two long numbers. */
+/* Formatting two digits at a time halves the divisions. Each record has two long numbers. */
 static const char two_digits[] =
 	"00010203040506070809101112131415161718192021222324252627282930313233343536373839"
 	"40414243444546474849505152535455565758596061626364656667686970717273747576777879"
@@ -130,8 +130,8 @@ static const uint8_t hex_digits[256] = {
 	['c'] = 13, ['d'] = 14, ['e'] = 15, ['f'] = 16,
 };
 
-/* This reads checksums. There is no branch for each digit, because no processor could predict
- * it. */
+/* Branchless: the digits of a checksum are random, so a branch for each digit could not be
+ * predicted. */
 bool ary_parse_hex32(const uint8_t digits[8], uint32_t *out)
 {
 	uint32_t value = 0;
@@ -149,8 +149,7 @@ bool ary_parse_hex32(const uint8_t digits[8], uint32_t *out)
 	return true;
 }
 
-/* Stores the highest byte first. Not a loop, because gcc would not turn that into a single
- * store. */
+/* Stores VALUE as big-endian. Not a loop, because gcc would not turn that into a single store. */
 static void store_big(uint64_t value, uint8_t out[8])
 {
 	out[0] = (uint8_t)(value >> 56);
@@ -163,7 +162,8 @@ static void store_big(uint64_t value, uint8_t out[8])
 	out[7] = (uint8_t)value;
 }
 
-/* Makes all digits at once: each nibble gets a byte of its own, and those over 9 become letters. */
+/* SWAR: spreads the nibbles to one byte each, and turns all of them into digits at once. Nibbles
+ * over 9 become letters. */
 void ary_format_hex32(uint32_t value, uint8_t out[8])
 {
 	uint64_t digits = value;

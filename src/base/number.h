@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads and writes numbers as text. Reading has none of the surprises of strtoull: no sign, no
- * white space, no wrap. */
+/* Parses and formats numbers. Parsing is stricter than strtoull: no sign, no white space, no
+ * wraparound. */
 #ifndef ARY_BASE_NUMBER_H
 #define ARY_BASE_NUMBER_H
 
@@ -23,9 +23,9 @@ ARY_MUST_CHECK bool ary_parse_size(struct ary_bytes text, uint64_t *out);
 
 #define ARY_DAY_MS UINT64_C(86400000)
 
-/* Reads a length of time such as 90, 500ms, 30s, 15m, 12h, 7d or 2w. *OUT is its number of units of
- * UNIT_MS milliseconds; a number alone counts these units, too. False: TEXT is not a length of
- * time, or not a whole number of units; OUT is untouched. */
+/* Parses a duration such as 90, 500ms, 30s, 15m, 12h, 7d or 2w. *OUT is the duration in units of
+ * UNIT_MS milliseconds; a number without a suffix is in these units, too. False: TEXT is not a
+ * duration, or not a whole number of units; OUT is untouched. */
 ARY_MUST_CHECK bool ary_parse_duration(struct ary_bytes text, uint64_t unit_ms, uint64_t *out);
 
 static inline uint64_t ary_min_u64(uint64_t a, uint64_t b)
@@ -43,7 +43,8 @@ enum { ARY_U64_DIGITS_MAX = 20, ARY_HEX32_DIGITS = 8 };
 /* Writes VALUE in decimal, without a terminator. Returns the number of digits. */
 size_t ary_format_u64(uint64_t value, uint8_t out[ARY_U64_DIGITS_MAX]);
 
-/* Reads exactly eight lower-case hexadecimal digits. False: they are not; OUT is untouched. */
+/* Parses exactly eight lower-case hexadecimal digits. False: DIGITS has another character; OUT is
+ * untouched. */
 ARY_MUST_CHECK bool ary_parse_hex32(const uint8_t digits[ARY_HEX32_DIGITS], uint32_t *out);
 
 /* Writes eight lower-case hexadecimal digits, without a terminator. */

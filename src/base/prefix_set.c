@@ -13,7 +13,7 @@ static struct ary_bytes text_of(const struct ary_prefixes *set, size_t i)
 	return ary_buf_view(&set->items[i].text);
 }
 
-/* The number of prefixes that are less than BYTES, or equal to them. */
+/* Binary search: the number of prefixes that are less than or equal to BYTES. */
 static size_t count_up_to(const struct ary_prefixes *set, struct ary_bytes bytes)
 {
 	size_t low = 0;
@@ -30,8 +30,8 @@ static size_t count_up_to(const struct ary_prefixes *set, struct ary_bytes bytes
 	return low;
 }
 
-/* Everything between a prefix and a string that begins with it begins with it, too. So only the
- * last prefix that is not greater than BYTES can be the one. */
+/* Only the last prefix that is not greater than BYTES can match. The reason: every string that
+ * sorts between a prefix and a match of it also begins with that prefix. */
 bool ary_prefixes_contain(const struct ary_prefixes *set, struct ary_bytes bytes)
 {
 	size_t count = count_up_to(set, bytes);
@@ -91,7 +91,7 @@ static bool reserve(struct ary_prefixes *set)
 	return true;
 }
 
-/* Removes the prefixes from AT on that begin with PREFIX. */
+/* Removes the prefixes that begin with PREFIX, starting at index AT. */
 static void drop_below(struct ary_prefixes *set, size_t at, struct ary_bytes prefix)
 {
 	size_t end = at;

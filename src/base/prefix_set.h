@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* A set of prefixes. A byte string is within the set if it begins with one of them.
+/* A set of key prefixes. A byte string matches the set if it begins with one of them.
  *
- * The prefixes are in byte order, and none begins with another one, so the longer one of two such
- * prefixes is left out.
- * Threads: any may read a set that nobody changes. */
+ * The prefixes are sorted in byte order. No prefix begins with another one: of two such prefixes,
+ * only the shorter is stored.
+ * Threads: any may read a set while no thread changes it. */
 #ifndef ARY_BASE_PREFIX_SET_H
 #define ARY_BASE_PREFIX_SET_H
 
@@ -14,7 +14,7 @@
 
 struct ary_prefix {
 	struct ary_buf text;
-	struct ary_buf range_end; /* see ary_bytes_prefix_end */
+	struct ary_buf range_end; /* ary_bytes_prefix_end of `text` */
 };
 
 /* All zero is the empty set. */
@@ -24,21 +24,22 @@ struct ary_prefixes {
 	size_t capacity;
 };
 
-/* Adds a copy of PREFIX. An empty one stands for all byte strings. False: out of memory, and the
- * set is as it was. */
+/* Adds a copy of PREFIX. An empty PREFIX matches all byte strings. False: out of memory, and SET is
+ * unchanged. */
 ARY_MUST_CHECK bool ary_prefixes_add(struct ary_prefixes *set, struct ary_bytes prefix);
 
 /* Frees the prefixes; SET is then empty and can be used again. */
 void ary_prefixes_release(struct ary_prefixes *set);
 
-/* Whether BYTES are within SET. If so, everything that begins with BYTES is, too. */
+/* Whether BYTES begin with a prefix of SET. If so, every string that begins with BYTES matches SET,
+ * too. */
 bool ary_prefixes_contain(const struct ary_prefixes *set, struct ary_bytes bytes);
 
-/* Whether anything that begins with PREFIX is within SET. */
+/* Whether any string that begins with PREFIX matches SET. */
 bool ary_prefixes_overlap(const struct ary_prefixes *set, struct ary_bytes prefix);
 
-/* Finds the next part of SET that begins with PREFIX, as a prefix of its own. *AT is 0 before the
- * first call. Returns false after the last part. *OUT borrows from SET or PREFIX. */
+/* Iterates over the intersection of SET and PREFIX: sets *OUT to its next prefix. *AT must be 0
+ * before the first call. Returns false after the last prefix. *OUT borrows from SET or PREFIX. */
 bool ary_prefixes_next_below(const struct ary_prefixes *set, struct ary_bytes prefix, size_t *at,
 			     struct ary_bytes *out);
 

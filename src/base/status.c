@@ -61,7 +61,8 @@ static void drop_half_character(char *text)
 		text[start - 1] = '\0';
 }
 
-/* An error text is one line, but file names and the texts of libraries may contain anything. */
+/* Replaces control characters by spaces. An error text is one line, but file names and the messages
+ * of libraries may contain anything. */
 static void keep_one_line(char *text)
 {
 	for (; *text != '\0'; text++)
@@ -69,7 +70,7 @@ static void keep_one_line(char *text)
 			*text = ' ';
 }
 
-/* Makes TEXT of at most SIZE bytes with its terminator. */
+/* Formats one line into TEXT, truncated to SIZE bytes including the terminator. */
 ARY_PRINTF(3, 0)
 static void make_text(char *text, size_t size, const char *format, va_list values)
 {
@@ -89,7 +90,7 @@ enum ary_status ary_fail(struct ary_error *err, enum ary_status status, const ch
 
 	if (err == NULL)
 		return status;
-	/* Made in a separate buffer, because a value may be the old text of ERR. */
+	/* Formats into a separate buffer, because an argument may be the old text of ERR. */
 	va_start(values, format);
 	make_text(text, sizeof(text), format, values);
 	va_end(values);
@@ -138,7 +139,8 @@ enum ary_status ary_fail_errno(struct ary_error *err, int os_errno, const char *
 
 	if (err == NULL)
 		return status;
-	/* If the text is too long, the path is cut, because people need the reason. */
+	/* If the text is too long, truncate the caller's part (such as a path), because people need
+	 * the reason. */
 	why = strerror_r(os_errno, buffer, sizeof(buffer));
 	va_start(values, format);
 	make_text(what, sizeof(what) - strnlen(why, sizeof(buffer)) - strlen(": "), format, values);

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* What can go wrong, by name: a code for programs, one line of text for people.
+/* Error handling: a status code for programs, and one line of text for people.
  *
- * Threads: everything here works on the caller's own memory. */
+ * src/base is the lowest layer: errors, assertions, log messages, allocation, byte strings,
+ * checksums and text codecs. It uses no other layer. It opens no files, starts no threads and reads
+ * no clock.
+ *
+ * Threads: all functions here work on the caller's own memory. */
 #ifndef ARY_BASE_STATUS_H
 #define ARY_BASE_STATUS_H
 
@@ -43,10 +47,10 @@ enum ary_status {
 
 enum { ARY_ERROR_TEXT_BYTES = 256 };
 
-/* Why an operation failed. `text` is one line without a newline, cut to fit. */
+/* Why an operation failed. `text` is one line without a newline, truncated to fit. */
 struct ary_error {
 	enum ary_status status;
-	int os_errno; /* 0 when the operating system had no part in it */
+	int os_errno; /* 0 unless a system call failed */
 	char text[ARY_ERROR_TEXT_BYTES];
 };
 
@@ -67,9 +71,10 @@ ARY_COLD enum ary_status ary_fail(struct ary_error *err, enum ary_status status,
 ARY_COLD enum ary_status ary_fail_errno(struct ary_error *err, int os_errno, const char *format,
 					...) ARY_PRINTF(3, 4);
 
-/* Whether ERR is a lack of disk space, memory or descriptors, which may pass. A machine that ended
- * for that might be started too often, and stay down. Some file systems find out only in a sync
- * that there is no space, and the outcome of the writes before it is unknown then. */
+/* Whether ERR may be transient: a lack of disk space, memory or file descriptors. A node that
+ * exited on such an error might be restarted too often, and then stay down. ENOSPC and EDQUOT count
+ * with any status: some file systems report them only in fsync, which leaves the outcome of earlier
+ * writes unknown. */
 bool ary_error_is_transient(const struct ary_error *err);
 
 /* Puts a context made from FORMAT and ": " before the text of ERR (may be NULL). Returns ERR's

@@ -7,8 +7,8 @@
 
 #define NAME_OF(name, bytes_max) #name,
 
-/* The members of a change; the first COMMON_COUNT are those of every command, and the others only
- * those of a Set. */
+/* The JSON members of a change. The first COMMON_COUNT are valid in every command, the rest only in
+ * a Set. */
 static const char *const members[] = {
 	"cmd",
 	"key",
@@ -100,7 +100,7 @@ static enum ary_status go_to_next(struct ary_change_array *array, bool *end_out,
 	if (array->has_begun && next != ',' && next != ']')
 		return ary_fail(err, ARY_CORRUPT, "not JSON: a comma or ] is missing");
 	*rest = ary_bytes_skip(*rest, 1);
-	/* An array may be empty, and no comma may be at its end. */
+	/* An empty array is valid, but a trailing comma is not. */
 	*end_out = next == ']' || (!array->has_begun && peek(rest) == ']');
 	if (*end_out && next == '[')
 		*rest = ary_bytes_skip(*rest, 1);

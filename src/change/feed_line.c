@@ -16,7 +16,8 @@ static bool put_flag(struct ary_buf *out, const char *name, bool is_set)
 	return !is_set || ary_buf_printf(out, ",\"%s\":true", name);
 }
 
-/* Ends the line that begins at START with its checksum. Takes it back if it is not IS_WHOLE. */
+/* Appends the checksum to the line that begins at START. If IS_WHOLE is false or memory runs out,
+ * removes the line from OUT and returns false. */
 static bool end(struct ary_buf *out, size_t start, bool is_whole)
 {
 	if (is_whole && ary_buf_printf(out, ",\"crc\":\"%08" PRIx32 "\"}\n",

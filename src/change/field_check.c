@@ -4,7 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
-/* Times from 1973 to 5138 in milliseconds, which are these years in seconds and microseconds. */
+/* An expiry below EXPIRES_MS_MIN (1973 in milliseconds, 5138 in seconds) is taken for seconds. One
+ * from EXPIRES_US_MIN (2001 in microseconds) to EXPIRES_US_MAX is taken for microseconds. */
 #define EXPIRES_MS_MIN UINT64_C(100000000000)
 #define EXPIRES_US_MIN UINT64_C(1000000000000000)
 #define EXPIRES_US_MAX UINT64_C(4102444800000000) /* the year 2100 */
@@ -12,7 +13,7 @@
 #define ITSELF(name, bytes_max) {#name, #name},
 
 /* clang-format off */
-/* Other spellings of a field, in any case and without `_` and `-`. */
+/* Likely misspellings of each field. They are compared ignoring case, `_` and `-`. */
 static const struct {
 	const char *spelling;
 	const char *field;
@@ -89,7 +90,7 @@ static enum ary_status check_name(const struct ary_fields *fields, const char *n
 
 enum ary_status ary_field_check_line(const struct ary_fields *fields, bool is_set)
 {
-	/* Most lines have only what they must have: a key, and a Set has a value. */
+	/* Fast path: most lines have only the required fields, a key and (in a Set) a value. */
 	const size_t needed = 1U + is_set + ary_fields_has(fields, "cmd");
 	enum ary_status status = ARY_OK;
 	const char *name;

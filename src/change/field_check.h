@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Refuses fields that would be misunderstood: people write `expires` in seconds, or `if-match`.
- * Lines of our own log are not checked. Private to src/log.
+/* Refuses fields that would be misunderstood: people write `expires` in seconds, or `if-match` for
+ * `if_seq`. Records of our own log are not checked. Private to src/change.
  *
  * Threads: as log/decode_json.h. */
 #ifndef ARY_CHANGE_FIELD_CHECK_H
@@ -8,17 +8,17 @@
 
 #include "log/decode_json.h"
 
-/* Checks EXPIRES_MS (0: there is none), which somebody wrote. CORRUPT: it can only be meant in
- * another unit than milliseconds. */
+/* Checks EXPIRES_MS from a user's input (0: no expiry). CORRUPT if the number only makes sense as
+ * seconds or microseconds. */
 ARY_MUST_CHECK enum ary_status ary_field_check_expires(const struct ary_fields *fields,
 						       uint64_t expires_ms);
 
-/* Returns EXPIRES_MS, or an earlier time if ary_field_check_expires would take it for microseconds.
- * Both are then more than 30,000 years away. */
+/* Returns EXPIRES_MS, lowered if necessary so that ary_field_check_expires does not take it for
+ * microseconds. A lowered expiry is still more than 30,000 years away. */
 uint64_t ary_field_check_limit_expires(uint64_t expires_ms);
 
-/* Checks the names of the fields of a Set or a removal in a line. CORRUPT: one of them has no
- * meaning there, or is another spelling of a field that has one. */
+/* Checks the field names of a Set line or an Rm line. CORRUPT if a field has no meaning in that
+ * command, or is a misspelling of a known field. */
 ARY_MUST_CHECK enum ary_status ary_field_check_line(const struct ary_fields *fields, bool is_set);
 
 #endif

@@ -5,7 +5,7 @@
 #include "base/number.h"
 #include "change/field_check.h"
 
-/* The field ttl is a number of seconds, or a text such as "15m". */
+/* Reads `ttl`: a number of seconds, or a duration string such as "15m". */
 static enum ary_status read_ttl(const struct ary_fields *fields, uint64_t *out)
 {
 	const json_t *ttl = json_object_get(fields->object, "ttl");
@@ -39,8 +39,8 @@ static enum ary_status read_set(const struct ary_fields *fields, struct ary_chan
 	return status;
 }
 
-/* Reads the number that the key must have. It may be a text: the ETag of a reply, with its quotes
- * or without, as scripts put it into JSON. */
+/* Reads `if_seq`, the revision that the key must have. It may also be a string: an ETag with or
+ * without its quotes, as scripts copy it from a response into JSON. */
 static enum ary_status read_if_seq(const struct ary_fields *fields, uint64_t *out)
 {
 	struct ary_bytes tag;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the fields of a change, which are the same in a line and in an array. Private to src/log.
+/* Reads the fields of a change, which are the same in a line and in an array. Private to
+ * src/change.
  *
  * Threads: as log/decode_json.h. */
 #ifndef ARY_CHANGE_FIELDS_H
@@ -8,7 +9,7 @@
 #include "change/change.h"
 #include "log/decode_json.h"
 
-/* Reads a Set, Rm or Check, says OP, to OUT, which a failure leaves as it is. */
+/* Reads FIELDS as the command OP (Set, Rm or Check) into OUT. On failure OUT is untouched. */
 ARY_MUST_CHECK enum ary_status ary_change_read(const struct ary_fields *fields,
 					       enum ary_change_op op, struct ary_change *out);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* People sometimes send a file that has no lines of JSON. Its first bytes say what it is. Private
- * to src/log.
+/* Hints for error messages. People sometimes import a file that is not JSON Lines, and its first
+ * bytes show its real format. Private to src/change.
  *
  * Threads: any. */
 #ifndef ARY_CHANGE_FORMAT_HINT_H
@@ -8,8 +8,8 @@
 
 #include "base/bytes.h"
 
-/* Says what LINE, which is not a JSON object, is instead, and what to do. Returns NULL if this is
- * unknown. */
+/* Returns a hint for LINE, which is not a JSON object: its real format, and how to convert it.
+ * NULL: the format is unknown. */
 const char *ary_format_hint(struct ary_bytes line);
 
 #endif

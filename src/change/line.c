@@ -13,7 +13,7 @@
 #include "log/record.h"
 #include "log/record_private.h"
 
-/* The commands by their names in foreign lines. */
+/* The command names that are accepted in lines without a checksum. */
 static const struct {
 	const char *name;
 	enum ary_change_op op;
@@ -24,7 +24,7 @@ static const struct {
 	{"Mark", ARY_CHANGE_MARK},
 };
 
-/* How the lines begin that only a feed has. Lines of a log have a seq of at least 1. */
+/* The start of a line that only a feed can have: records of the log have a seq of at least 1. */
 static const char feed_start[] = "{\"seq\":0,";
 
 static const struct ary_field_names prefix_field = {"prefix", "prefix_b64"};
@@ -57,7 +57,7 @@ static struct ary_change change_of(const struct ary_record *record, enum ary_cha
 	};
 }
 
-/* Reads RECORD, a line of our own log, as a command. */
+/* Converts RECORD, a record of our own log, to a change. */
 static enum ary_status read_record(const struct ary_record *record, struct ary_change *out,
 				   struct ary_error *err)
 {
@@ -77,7 +77,7 @@ static enum ary_status read_record(const struct ary_record *record, struct ary_c
 	return ARY_OK;
 }
 
-/* Decodes a line of our own log. Its checksum is right. */
+/* Decodes a record of our own log. The caller has verified its checksum. */
 static enum ary_status decode_log_line(struct ary_bytes line, struct ary_buf *scratch,
 				       struct ary_change *out, struct ary_error *err)
 {
@@ -97,14 +97,14 @@ static enum ary_status decode_reset(const struct ary_fields *fields, struct ary_
 	return status;
 }
 
-/* Reads the number NAME, if it is there. */
+/* Reads the number field NAME, if it is present. */
 static enum ary_status read_optional(const struct ary_fields *fields, const char *name,
 				     uint64_t *out)
 {
 	return ary_fields_has(fields, name) ? ary_fields_number(fields, name, 0, out) : ARY_OK;
 }
 
-/* Decodes the Mark of a feed or of a log. */
+/* Decodes a Mark, from a feed or from the log. */
 static enum ary_status decode_mark(const struct ary_fields *fields, struct ary_change *out)
 {
 	struct ary_change change = {.op = ARY_CHANGE_MARK};
@@ -180,8 +180,8 @@ static enum ary_status decode_flat(const struct ary_fields *fields, struct ary_c
 
 	if (status != ARY_OK)
 		return status;
-	/* A filter may have removed seq and checksum from lines of our own log, including control
-	 * lines. */
+	/* A filter may have stripped seq and checksum from records of our own log, so the names of
+	 * control records are accepted, too. */
 	if (!find_command(name, &op) && ary_record_op_of(name) == ARY_OP_UNKNOWN)
 		return ary_fields_refuse(fields, "cmd",
 					 ary_bytes_equal(name, ary_bytes_of("Check"))
@@ -191,7 +191,7 @@ static enum ary_status decode_flat(const struct ary_fields *fields, struct ary_c
 	return decode_command(fields, op, out);
 }
 
-/* Decodes ROOT, an object with one member: the name of the command, with its fields. */
+/* Decodes the form `{"Set":{...}}`: ROOT has one member, whose name is the command. */
 static enum ary_status decode_tagged(struct ary_fields *fields, json_t *root,
 				     struct ary_change *out)
 {
@@ -212,7 +212,7 @@ static enum ary_status decode_tagged(struct ary_fields *fields, json_t *root,
 	return decode_command(fields, op, out);
 }
 
-/* Whether OWN, a line of ours, has the checksum that FIELDS state. */
+/* Whether OWN, the line in our canonical encoding, has the same checksum as `crc` in FIELDS. */
 static bool has_their_checksum(const struct ary_fields *fields, const struct ary_buf *own)
 {
 	static const char before[] = ",\"crc\":\"";
@@ -223,7 +223,7 @@ static bool has_their_checksum(const struct ary_fields *fields, const struct ary
 	       memcmp(trailer + sizeof(before) - 1, json_string_value(crc), ARY_HEX32_DIGITS) == 0;
 }
 
-/* Writes the line of a feed with FIELDS as the feed did. */
+/* Decodes the Mark or Reset in FIELDS to OUT, and encodes it again into OWN as the feed did. */
 static enum ary_status rewrite_feed_line(const struct ary_fields *fields, struct ary_buf *own,
 					 struct ary_change *out)
 {
@@ -249,7 +249,7 @@ static enum ary_status rewrite_feed_line(const struct ary_fields *fields, struct
 	return done ? ARY_OK : ary_fail(fields->err, ARY_NO_MEMORY, "no memory to check a line");
 }
 
-/* Writes the LINE of a log as the log has it. */
+/* Decodes the record in LINE to OUT, and encodes it again into OWN as the log has it. */
 static enum ary_status rewrite_log_line(const struct ary_fields *fields, struct ary_bytes line,
 					struct ary_buf *own, struct ary_change *out)
 {
@@ -262,9 +262,9 @@ static enum ary_status rewrite_log_line(const struct ary_fields *fields, struct 
 	return status == ARY_OK ? ary_record_encode(&record, own) : status;
 }
 
-/* Decodes LINE, whose checksum is not that of its bytes. Another program may have written a line of
- * ours anew, with other spaces, escapes, numbers, or another order of the fields. Then the checksum
- * is still that of the line as we write it. */
+/* Decodes LINE, whose checksum does not match its bytes. Another program may have reformatted a
+ * line of ours, with other spaces, escapes, number formats or field order. Such a line is accepted
+ * if the checksum matches our canonical encoding of it. */
 static enum ary_status decode_rewritten(const struct ary_fields *fields, struct ary_bytes line,
 					struct ary_change *out)
 {
@@ -289,7 +289,7 @@ static enum ary_status decode_rewritten(const struct ary_fields *fields, struct 
 	return status;
 }
 
-/* Whether LINE is of a feed, and not of a log. */
+/* Whether LINE has seq 0, so that it comes from a feed and not from the log. */
 static bool is_feed_line(struct ary_bytes line)
 {
 	const size_t size = sizeof(feed_start) - 1;
@@ -297,7 +297,7 @@ static bool is_feed_line(struct ary_bytes line)
 	return line.size > size && memcmp(line.data, feed_start, size) == 0;
 }
 
-/* Decodes ROOT, the object of LINE, which is not in a log. */
+/* Decodes ROOT, the parsed LINE, which is a Mark or is not an intact record of the log. */
 static enum ary_status decode_object(struct ary_fields *fields, json_t *root, struct ary_bytes line,
 				     struct ary_change *out)
 {
@@ -327,7 +327,7 @@ enum ary_status ary_change_decode(struct ary_bytes line, struct ary_buf *scratch
 	}
 	if (!is_feed_line(line) && ary_record_intact(line)) {
 		status = decode_log_line(line, scratch, out, err);
-		/* The Mark of a feed has fields that no log has. */
+		/* Parse a Mark again: in a feed it has fields that the record decoder ignores. */
 		if (status != ARY_OK || out->op != ARY_CHANGE_MARK)
 			return status;
 		scratch->size = 0;
@@ -357,7 +357,8 @@ static bool append_attributes(struct ary_buf *out, const struct ary_attributes *
 {
 	struct ary_attributes attributes = *stored;
 
-	/* A line with a checksum can store any expiry, and the decoder must accept this line. */
+	/* A stored value can have any expiry. Limit it, so that the decoder does not refuse this
+	 * line for having microseconds. */
 	attributes.expires_ms = ary_field_check_limit_expires(attributes.expires_ms);
 	if (!ary_buf_reserve(out, (size_t)ary_attributes_bytes_max(&attributes)))
 		return false;

@@ -3,7 +3,7 @@
 
 #include "log/json_string.h"
 
-enum { BOM_FIRST = 0xef /* of a byte order mark */ };
+enum { BOM_FIRST = 0xef /* first byte of a UTF-8 byte order mark */ };
 
 /* Returns how many bytes at the front of TEXT belong to the string. */
 static size_t scan_string(struct ary_object_scan *scan, struct ary_bytes text)
@@ -16,12 +16,12 @@ static size_t scan_string(struct ary_object_scan *scan, struct ary_bytes text)
 		return size;
 	scan->is_escaped = text.data[size] == '\\';
 	scan->is_in_string = text.data[size] != '"';
-	/* No string has a newline. */
+	/* A JSON string cannot contain a newline, so a newline ends the scan. */
 	scan->has_ended = text.data[size] == '\n';
 	return size + 1;
 }
 
-/* Whether an object may begin here. */
+/* Whether a `{` here belongs to the current object, instead of beginning the next one. */
 static bool may_begin(const struct ary_object_scan *scan)
 {
 	if (scan->depth == 0)
@@ -29,7 +29,7 @@ static bool may_begin(const struct ary_object_scan *scan)
 	return scan->last == ':' || scan->last == '[' || (scan->last == ',' && scan->depth > 1);
 }
 
-/* Looks at BYTE, which is in no string. False: the object ends before it. */
+/* Scans BYTE, which is outside strings. False: the scan has ended, and BYTE is not consumed. */
 static bool take_byte(struct ary_object_scan *scan, uint8_t byte)
 {
 	switch (byte) {

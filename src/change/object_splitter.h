@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds out where the JSON objects in a text end. There may be a newline behind each, or none, and
- * an object may have several lines. This does not check that they are valid.
+/* Splits a stream of text into JSON objects, without validating them. An object may span several
+ * lines, and need not be followed by a newline.
  *
- * Threads: any. Limits: none. The text may come cut anywhere, and the time is linear in its
- * length. */
+ * Threads: any. Limits: none. The text may arrive in chunks that are split anywhere, and the time
+ * is linear in its length. */
 #ifndef ARY_CHANGE_OBJECT_SPLITTER_H
 #define ARY_CHANGE_OBJECT_SPLITTER_H
 
@@ -13,22 +13,22 @@
 
 #include "base/bytes.h"
 
-/* All zero at the start of each object. */
+/* The state of the splitter. All zero at the start of each object. */
 struct ary_object_scan {
-	bool has_ended;	   /* out */
-	bool has_object;   /* out: the last bracket was closed */
-	uint64_t newlines; /* out: how many newlines are within the object */
+	bool has_ended;	   /* out: the scan of this object is finished */
+	bool has_object;   /* out: the outermost bracket was closed */
+	uint64_t newlines; /* out: the number of newlines inside the object */
 	/* Private. */
 	uint64_t depth; /* how many brackets are open */
 	bool is_in_string;
 	bool is_escaped; /* the last byte in the string was a backslash */
-	uint8_t last;	 /* the last byte outside strings that was no space */
+	uint8_t last;	 /* the last byte outside strings, white space aside */
 };
 
-/* Returns how many bytes at the front of TEXT belong to the object. The scan pauses behind its last
- * bracket, and it ends with the newline after that, or if another object begins. It also ends if a
- * line cannot belong to it, for example because a quote is missing in the line before. Blank lines,
- * and lines that begin otherwise, count as objects. */
+/* Returns how many bytes at the front of TEXT belong to the current object. The scan pauses after
+ * the object's closing bracket. It ends with the newline after that, or where another object
+ * begins. It also ends if a line cannot belong to the object, for example because the previous line
+ * lacks a quote. Blank lines, and lines that do not begin with a brace, count as objects. */
 size_t ary_object_scan(struct ary_object_scan *scan, struct ary_bytes text);
 
 #endif

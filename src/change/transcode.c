@@ -15,8 +15,8 @@ enum {
 	SURROGATES_END = 0xe000,
 };
 
-/* Finds out from the first bytes of TEXT what it is. JSON has no zero bytes, and begins with ASCII:
- * so one of the first two bytes of UTF-16 is zero if they are no byte order mark. */
+/* Detects the encoding from the first bytes of TEXT. JSON has no zero bytes, and begins with ASCII.
+ * So UTF-16 begins with a byte order mark, or one of its first two bytes is zero. */
 static enum ary_status find_form(struct ary_transcoder *transcoder, struct ary_bytes *text,
 				 struct ary_error *err)
 {
@@ -30,7 +30,8 @@ static enum ary_status find_form(struct ary_transcoder *transcoder, struct ary_b
 	} else if (is_second ? first == 0 : first < 0x80 && text->size > 1 && text->data[1] == 0) {
 		transcoder->form = ARY_TRANSCODE_UTF16;
 		transcoder->high_at = 1;
-		/* The first byte was taken for a character, which it is with this one, too. */
+		/* If the first byte came alone, it was already passed on as ASCII. Skip its zero
+		 * high byte. */
 		*text = ary_bytes_skip(*text, is_second);
 	} else if (!is_second && first < 0x80 && text->size == 1) {
 		transcoder->form = ARY_TRANSCODE_BEGUN;
@@ -42,7 +43,7 @@ static enum ary_status find_form(struct ary_transcoder *transcoder, struct ary_b
 				       : ary_fail(err, ARY_NO_MEMORY, "no memory for text");
 }
 
-/* Writes CHARACTER, which is no surrogate, to OUT. Returns how many bytes it has. */
+/* Writes CHARACTER, which is not a surrogate, to OUT as UTF-8. Returns the number of bytes. */
 static size_t put_utf8(uint32_t character, uint8_t *out)
 {
 	unsigned more = character < 0x80 ? 0 : character < 0x800 ? 1 : character < 0x10000 ? 2 : 3;
@@ -54,8 +55,8 @@ static size_t put_utf8(uint32_t character, uint8_t *out)
 	return more + 1;
 }
 
-/* Takes UNIT, the next two bytes. *CHARACTER_OUT is 0 if it is the first half of a pair. False: it
- * cannot be there. */
+/* Decodes UNIT, the next UTF-16 code unit. *CHARACTER_OUT is 0 if UNIT is a high surrogate. False:
+ * UNIT is 0, or a surrogate is unpaired. */
 static bool take_unit(struct ary_transcoder *transcoder, uint32_t unit, uint32_t *character_out)
 {
 	const bool is_low = unit >= LOW_SURROGATES && unit < SURROGATES_END;

@@ -10,25 +10,26 @@
 #include "store/raftlog/raft_log.h"
 
 enum {
-	/* Shorter than most elections take, so that a machine that begins knows in time whether it
-	 * should lead. */
+	/* The interval between probes. It is shorter than a typical election, so that a starting
+	 * node knows in time whether its clock is fit for a leader. */
 	PROBE_MS = 200,
-	/* A smaller difference after a report ends it. So one that wavers is not reported again and
-	 * again. */
+	/* Hysteresis: a reported skew counts as gone only at this value or below. So a skew near
+	 * the limit is not logged again and again. */
 	AGREE_MS_MAX = ARY_CLOCK_OFF_MS / 2,
-	/* A machine whose clock differs more from most others should not lead. */
+	/* A node whose clock differs by more than this from a majority of the others should not be
+	 * the leader. */
 	SKEW_MS_MAX = 60000,
-	/* Two looks at the same clocks can differ by less. */
+	/* Smaller changes of an offset are measurement noise. */
 	STEP_MS = 5,
 };
 
-/* ---- Asking ---- */
+/* ---- Probes ---- */
 
 static void send_probe(struct ary_cluster *cluster, size_t peer, uint64_t now_ms)
 {
 	struct ary_buf frame = {0};
 
-	/* If it is lost, the next one is not. */
+	/* A lost probe does no harm: the next one follows soon. */
 	if (ary_wire_put_numbers(&frame, ARY_FRAME_CLOCK, &now_ms, 1))
 		(void)ary_peers_send(cluster->peers, peer, ary_buf_view(&frame));
 	ary_buf_release(&frame);
@@ -58,12 +59,12 @@ bool ary_clock_skew_handle_reply(struct ary_cluster *cluster, size_t from, struc
 
 	if (wire.is_bad || peer_ms > ARY_SEQ_MAX || sent_ms > now_ms)
 		return !wire.is_bad;
-	/* Each clock leaves out parts of a millisecond. */
+	/* The bounds are 1 ms wider, because both clocks round down to milliseconds. */
 	int64_t min_ms = (int64_t)peer_ms - (int64_t)now_ms - 1;
 	int64_t max_ms = (int64_t)peer_ms - (int64_t)sent_ms + 1;
 	ary_mutex_lock(&cluster->lock);
-	/* What was known stays as far as the reply allows it. So a late one does no harm, and no
-	 * difference is assumed before one is certain. */
+	/* Keep the previous offset (at first: our own), clamped to the bounds from this reply. So a
+	 * slow reply does no harm, and no skew is assumed before it is certain. */
 	if ((clocks->known >> from & 1) == 0)
 		*offset_ms = clocks->offsets_ms[cluster->options.peers.self];
 	if (*offset_ms < min_ms)
@@ -84,9 +85,9 @@ int64_t ary_clock_skew_ahead_ms(const struct ary_cluster *cluster, size_t peer)
 		       : 0;
 }
 
-/* ---- Who is right ---- */
+/* ---- Finding wrong clocks ---- */
 
-/* Returns how many clocks of VOTERS differ by more than a minute from that at PEER. */
+/* Returns how many clocks of VOTERS differ by more than a minute from the clock of PEER. */
 static int count_apart(const int64_t offsets_ms[ARY_PEERS_MAX], uint32_t voters, size_t peer)
 {
 	int count = 0;
@@ -110,14 +111,14 @@ uint32_t ary_clock_skew_find_wrong(const int64_t offsets_ms[ARY_PEERS_MAX], uint
 	return wrong == voters ? 0 : wrong;
 }
 
-/* ---- This machine's clock ---- */
+/* ---- This node's clock ---- */
 
 static bool is_step(int64_t a_ms, int64_t b_ms)
 {
 	return llabs(a_ms - b_ms) >= STEP_MS;
 }
 
-/* Notes how this machine's wall clock is set now. */
+/* Updates the offset between this node's wall clock and its monotonic clock. */
 static void sample_own_clock(struct ary_cluster *cluster)
 {
 	struct ary_clock_skew *clocks = &cluster->clocks;
@@ -127,7 +128,8 @@ static void sample_own_clock(struct ary_cluster *cluster)
 	int64_t after_ms = (int64_t)ary_monotonic_ms(cluster->options.env);
 	bool is_known = (clocks->known >> self & 1) != 0;
 
-	/* If the thread was interrupted between the looks, they say little. */
+	/* Skip the sample if the thread was interrupted between the readings, or if the offset has
+	 * hardly changed. */
 	if (is_known && (is_step(before_ms, after_ms) ||
 			 !is_step(wall_ms - after_ms, clocks->offsets_ms[self])))
 		return;
@@ -137,8 +139,8 @@ static void sample_own_clock(struct ary_cluster *cluster)
 	ary_mutex_unlock(&cluster->lock);
 }
 
-/* Finds out whose clocks are wrong, and lets the store go by this machine's clock, or by a right
- * one if this is wrong. */
+/* Finds out which clocks are wrong, and sets the store's clock: to this node's, or to a good
+ * voter's if this node's is wrong. */
 static void choose_store_clock(struct ary_cluster *cluster, const struct ary_view *view)
 {
 	struct ary_clock_skew *clocks = &cluster->clocks;
@@ -159,7 +161,7 @@ static void choose_store_clock(struct ary_cluster *cluster, const struct ary_vie
 	ary_raft_log_set_clock(atomic_load(&cluster->store), (uint64_t)clocks->store_offset_ms);
 }
 
-/* ---- Reports ---- */
+/* ---- Log messages ---- */
 
 static void report(struct ary_cluster *cluster, size_t peer)
 {
@@ -183,7 +185,7 @@ static void report(struct ary_cluster *cluster, size_t peer)
 	}
 }
 
-/* BEFORE: the machines whose clocks were wrong at the last look. */
+/* Warns when this node's clock has become wrong. BEFORE is the previous value of `wrong`. */
 static void report_own(const struct ary_cluster *cluster, uint32_t before)
 {
 	if ((cluster->clocks.wrong & ~before) >> cluster->options.peers.self & 1)
@@ -208,7 +210,7 @@ void ary_clock_skew_tick(struct ary_cluster *cluster, uint64_t now_ms)
 		if (view.ids[peer] == 0 || peer == cluster->options.peers.self)
 			continue;
 		report(cluster, peer);
-		/* Without a connection from there, the reply would be lost. */
+		/* Without an incoming connection from the peer, its reply would be lost. */
 		if (ary_cluster_is_reachable(cluster, peer))
 			send_probe(cluster, peer, now_ms);
 	}

@@ -9,7 +9,7 @@
 #include "cluster/cluster_private.h"
 #include "log/filename.h"
 
-/* ---- What several threads use ---- */
+/* ---- Helpers for all threads ---- */
 
 static uint64_t id_at_locked(const struct ary_cluster *cluster, size_t peer)
 	ARY_REQUIRES(&cluster->lock)
@@ -60,7 +60,7 @@ void ary_cluster_leave(struct ary_cluster *cluster)
 void ary_cluster_close_gate(struct ary_cluster *cluster)
 {
 	atomic_store(&cluster->is_closed, true);
-	/* A machine that takes a copy may have vanished. */
+	/* Do not wait for a peer that is copying our store: it may have vanished. */
 	ary_peers_abort_copies(cluster->peers);
 	while (!ary_flight_wait(&cluster->peer_requests, 1000))
 		continue;
@@ -100,8 +100,8 @@ void ary_cluster_enqueue(struct ary_cluster *cluster, struct ary_inbound_message
 
 /* ---- Messages ---- */
 
-/* Checks one of the records that INBOUND brings, with SEQ, and notes its term in *TERM. *BATCH is
- * the last seq of its batch. */
+/* Validates LINE, the entry with SEQ in INBOUND, and appends its term to `terms`. *TERM is the term
+ * so far; a Term record changes it. Sets *BATCH to the last seq of the entry's batch. */
 static bool check_record(struct ary_inbound_message *inbound, struct ary_bytes line,
 			 struct ary_buf *scratch, uint64_t seq, uint64_t *term, uint64_t *batch)
 {
@@ -113,7 +113,8 @@ static bool check_record(struct ary_inbound_message *inbound, struct ary_bytes l
 	if (record.op == ARY_OP_TERM)
 		*term = record.term;
 	if (record.op == ARY_OP_MEMBERS) {
-		/* It comes alone: see struct ary_raft_message. */
+		/* A configuration entry must be alone in its message: see struct
+		 * ary_raft_message. */
 		inbound->members = ARY_NEW(struct ary_members);
 		if (inbound->message.count != 1 ||
 		    ary_members_read(record.members, inbound->members, NULL) != ARY_OK)
@@ -125,7 +126,7 @@ static bool check_record(struct ary_inbound_message *inbound, struct ary_bytes l
 			      (struct ary_bytes){(const uint8_t *)term, sizeof(*term)});
 }
 
-/* Checks the records that INBOUND brings: whole batches, with rising seqs. */
+/* Validates the entries in INBOUND: they must be whole batches, with consecutive seqs. */
 static bool check_records(struct ary_inbound_message *inbound)
 {
 	const struct ary_raft_message *message = &inbound->message;
@@ -206,7 +207,7 @@ static bool handle_frame(void *context, size_t from, enum ary_frame_kind kind,
 	case ARY_FRAME_COPY_DONE:
 		break;
 	}
-	/* A later version may say more. */
+	/* Ignore other frames: a later version may send kinds that we do not know. */
 	return true;
 }
 
@@ -219,7 +220,7 @@ static void handle_lost(void *context, size_t to)
 
 /* ---- Start and stop ---- */
 
-/* Reads who this machine is. */
+/* Reads this node's identity (the file NODE), and its term and vote. */
 static enum ary_status read_files(struct ary_cluster *cluster, struct ary_error *err)
 {
 	enum ary_status status = ary_dir_open(cluster->options.env, cluster->options.path, true,
@@ -230,9 +231,9 @@ static enum ary_status read_files(struct ary_cluster *cluster, struct ary_error 
 	return status == ARY_OK ? ary_vote_read(cluster->root, &cluster->vote, err) : status;
 }
 
-/* Makes this machine one that a cluster can tell from all others. Until now, its directory may have
- * been copied to others, with NODE. The number of the store stays if it has data, so that backups
- * go on with the cluster that it founds. */
+/* Gives a node that was standalone until now a fresh id: its directory, with NODE, may have been
+ * copied to other hosts. If the node has data, the store id stays, so that backups continue with
+ * the cluster that the node bootstraps. */
 static enum ary_status ensure_unique_id(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_node *node = &cluster->node;
@@ -276,7 +277,8 @@ enum ary_status ary_cluster_start(const struct ary_cluster_options *options,
 	enum ary_status status = read_files(cluster, err);
 	if (status == ARY_OK)
 		status = ary_random(options->env, &session, sizeof(session), err);
-	/* No answer to a process that was here before is taken for one to this. */
+	/* Request ids start at a random number, so that a reply to an earlier process at this
+	 * address matches none of ours. */
 	cluster->read_index.number = session;
 	cluster->forwards.id = session;
 	cluster->forwards.start_id = session;
@@ -331,11 +333,12 @@ void ary_cluster_prepare(struct ary_cluster *cluster, struct ary_store_options *
 	options->members = cluster->members.count > 0 ? &cluster->members : NULL;
 }
 
-/* If no other machine has been there for so long, none will lead. It takes a moment to renew a
- * connection. */
+/* A leadership transfer gives up when no successor has been reachable for this long. The delay
+ * leaves time for a reconnect. */
 enum { ALONE_MS = 500 };
 
-/* Returns until when this machine waits for another one to lead, at most until END_MS. */
+/* Returns when to stop waiting for a leadership transfer: at END_MS, or earlier if no successor is
+ * reachable. */
 static uint64_t transfer_deadline_ms(const struct ary_cluster *cluster, uint64_t end_ms)
 {
 	uint64_t alone_ms = atomic_load(&cluster->alone_ms);
@@ -358,7 +361,7 @@ void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeo
 	ary_mutex_unlock(&cluster->lock);
 	ary_replicator_wake(store);
 	ary_mutex_lock(&cluster->lock);
-	/* The other machine leads as soon as this one has heard of it. */
+	/* The transfer is complete when this node has heard from the new leader. */
 	uint64_t due_ms = end_ms;
 	while (is_leader && (cluster->view.is_leader || cluster->view.leader == 0) &&
 	       now_ms < due_ms) {
@@ -370,19 +373,21 @@ void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeo
 	ary_cluster_leave(cluster);
 }
 
-/* ---- The end ---- */
+/* ---- Catching up before a shutdown ---- */
 
 enum {
-	/* A leader that is there answers at once, unless its disk or the network is slow. */
+	/* How long to wait for the leader. It answers at once, unless its disk or the network is
+	 * slow. */
 	CATCH_UP_MS = 1000,
 	CATCH_UP_POLL_MS = 50,
 };
 
-/* The last read of this machine. It is its own, and no client's. */
+/* A ReadIndex read that a follower makes for itself before it stops. It completes when the follower
+ * has applied every acknowledged write. */
 struct last_read {
 	struct ary_read read;
 	struct ary_cluster *cluster;
-	bool is_done; /* guarded by the lock of the cluster */
+	bool is_done; /* guarded by the cluster's lock */
 };
 
 static void end_last_read(struct ary_read *read)
@@ -396,7 +401,7 @@ static void end_last_read(struct ary_read *read)
 	ary_mutex_unlock(&cluster->lock);
 }
 
-/* Waits a moment for LAST, and returns whether it is done. */
+/* Waits briefly for the read LAST, and returns whether it is done. */
 static bool await_last_read(struct last_read *last)
 {
 	struct ary_cluster *cluster = last->cluster;
@@ -409,7 +414,7 @@ static bool await_last_read(struct last_read *last)
 	return is_done;
 }
 
-/* Whether another machine leads, and this one takes records from it. */
+/* Whether this node follows a reachable leader, and accepts entries from it. */
 static bool is_following(struct ary_cluster *cluster)
 {
 	ary_mutex_lock(&cluster->lock);
@@ -431,7 +436,7 @@ void ary_cluster_catch_up(struct ary_cluster *cluster)
 	ary_read_index_begin(&cluster->read_index, &last.read);
 	while (!is_done && is_following(cluster) && ary_monotonic_ms(cluster->options.env) < end_ms)
 		is_done = await_last_read(&last);
-	/* No client waits for a read any more. */
+	/* Aborting all reads is safe, because no client waits for a read any more. */
 	if (!is_done)
 		ary_read_index_abort_all(&cluster->read_index);
 	while (!is_done)

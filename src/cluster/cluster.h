@@ -1,16 +1,28 @@
 /* SPDX-License-Identifier: MIT */
-/* This machine as one of several that share a store. It connects the agreement
- * (cluster/raft/raft.h), the log (store/raftlog/raft_log.h) and the other machines
- * (cluster/transport/peers.h).
+/* One node of a Raft cluster that replicates a store. This folder connects the Raft state machine
+ * (cluster/raft/raft.h), the store's log, which is also the Raft log (store/raftlog/raft_log.h),
+ * and the connections to the peers (cluster/transport/peers.h). A Raft entry is one record of the
+ * log, and its Raft index is the record's seq. To apply an entry is to put it into the store's
+ * index.
+ *
+ * Invariants:
+ * - A write is acknowledged and applied only after a quorum has synced it. Followers forward writes
+ *   to the leader (forward.h).
+ * - Reads are linearizable, by ReadIndex (read_index.h).
+ * - The term and the vote are durable before any message of that term is sent.
+ * - Membership changes by one member at a time (membership.h).
+ *
+ * A new or lagging node gets a snapshot install: a *copy* of another node's segment files
+ * (state_transfer.c). The file SNAPSHOT has nothing to do with that.
  *
  * Use:
- * 1. ary_cluster_start. The machine now talks to the others.
- * 2. ary_cluster_join waits until it belongs to a cluster, and copies the store if it has to.
+ * 1. ary_cluster_start. The node now talks to its peers.
+ * 2. ary_cluster_join waits until the node belongs to a cluster, and copies the store if needed.
  * 3. ary_cluster_prepare fills in the options with which the store is opened.
  * 4. ary_replica_clustered (replica.h).
  * 5. After the store is closed: ary_cluster_stop.
  *
- * Threads: the agreement runs on the commit thread. */
+ * Threads: Raft runs on the store's commit thread. */
 #ifndef ARY_CLUSTER_CLUSTER_H
 #define ARY_CLUSTER_CLUSTER_H
 
@@ -27,96 +39,100 @@ struct ary_cluster;
 struct ary_cluster_options {
 	struct ary_env *env;
 	const char *path;		/* the store's directory; borrowed until the stop */
-	const char *version;		/* of this program; borrowed until the stop */
-	struct ary_peers_options peers; /* without `handler` */
-	uint64_t election_ms;		/* without a leader for so long, another one is elected */
+	const char *version;		/* this program's version; borrowed until the stop */
+	struct ary_peers_options peers; /* `handler` is set by ary_cluster_start */
+	uint64_t election_ms;		/* Raft's election timeout */
 	uint64_t heartbeat_ms;
-	/* Called once, on any thread, if this machine has fallen so far behind that it must copy
-	 * the store again. The caller stops everything and begins anew. */
+	/* Called once, on any thread, if this node has fallen so far behind that it needs a
+	 * snapshot install (a new copy of the store). The caller stops everything and starts
+	 * again. */
 	void (*must_copy)(void *context);
-	/* Called on any thread, perhaps often, if a damaged line was read. If the store is opened
-	 * anew, it heals. */
+	/* Called on any thread, perhaps often, if a damaged line was read. Reopening the store
+	 * heals it. */
 	void (*damaged)(void *context, const struct ary_error *err);
-	/* Called once, on any thread, if this machine cannot take part any more because of ERR.
-	 * A new start may help. */
+	/* Called once, on any thread, if ERR keeps this node from taking part in the cluster any
+	 * longer. A restart may help. */
 	void (*failed)(void *context, const struct ary_error *err);
 	void *context;
 };
 
-/* Returns owned. IO: the port cannot be used, or the directory not be written. CORRUPT: a file of
- * this machine's is damaged; the text says what to do. */
+/* Starts listening and connecting to the peers. Returns owned. IO if the port cannot be used, or
+ * the directory cannot be written. CORRUPT if a file of this node is damaged; the text says what to
+ * do. */
 ARY_MUST_CHECK enum ary_status ary_cluster_start(const struct ary_cluster_options *options,
 						 struct ary_cluster **out, struct ary_error *err);
 
 /* Takes CLUSTER (NULL is fine). The store must be closed. */
 void ary_cluster_stop(struct ary_cluster *cluster);
 
-/* Waits until this machine belongs to a cluster and has a store that can be opened. A new cluster
- * needs all machines at once.
- * INVALID: two machines have data, or their lists of machines differ. CANCELLED: by
- * ary_cluster_cancel. IO, NO_SPACE: the store could not be copied. */
+/* Waits until this node belongs to a cluster and has a store that can be opened. To bootstrap a new
+ * cluster, all its nodes must be running.
+ * INVALID if two nodes have data, or their --peers lists differ. CANCELLED after
+ * ary_cluster_cancel. IO or NO_SPACE if the store could not be copied. */
 ARY_MUST_CHECK enum ary_status ary_cluster_join(struct ary_cluster *cluster, struct ary_error *err);
 
-/* The store is damaged; ERR says where. Gets what is missing from the other machines, and returns
- * as ary_cluster_join does. If its last records are damaged, this machine does not know what it has
- * confirmed, and joins as a new one. CORRUPT, with the same ERR: it belongs to no cluster. */
+/* Repairs a damaged store by copying another node's. On entry, ERR says where the damage is.
+ * Returns as ary_cluster_join does. If the last entries are damaged, this node cannot know what it
+ * has acknowledged, and rejoins under a new id. CORRUPT, with ERR unchanged, if the node belongs to
+ * no cluster. */
 ARY_MUST_CHECK enum ary_status ary_cluster_heal(struct ary_cluster *cluster, struct ary_error *err);
 
-/* Ends ary_cluster_join and ary_cluster_heal. Threads: any. */
+/* Cancels a running ary_cluster_join or ary_cluster_heal. Threads: any. */
 void ary_cluster_cancel(struct ary_cluster *cluster);
 
 void ary_cluster_prepare(struct ary_cluster *cluster, struct ary_store_options *options);
 
-/* ---- What others may know ---- */
+/* ---- Status ---- */
 
 enum {
 	ARY_VERSION_BYTES = 32,
-	/* Clocks that differ by so many milliseconds are reported. */
+	/* A clock skew of this many milliseconds is reported. */
 	ARY_CLOCK_OFF_MS = 1000,
 };
 
 struct ary_cluster_member {
 	char address[ARY_MEMBER_ADDRESS_BYTES];
-	uint64_t seq;	 /* the last record that it has, as the leader knows it; 0: unknown */
-	bool is_voter;	 /* false: it has joined, and is still catching up, or it is a copy */
-	bool is_learner; /* it never votes */
+	uint64_t seq;	 /* its match index, as the leader knows it; 0: unknown */
+	bool is_voter;	 /* false: a learner, or a new member that is still catching up */
+	bool is_learner; /* a read replica, which never votes */
 	bool is_connected;
-	bool is_full;	    /* its disk takes no records */
-	bool has_lost_data; /* the node at its address is not this member any more */
+	bool is_full;	    /* its disk is full */
+	bool has_lost_data; /* the node at its address now has another id */
 	bool is_lagging;    /* it has not answered the leader, or not caught up, for some time */
-	char version[ARY_VERSION_BYTES]; /* of its program; empty: unknown */
-	bool knows_placement;		 /* it has said that its program does */
-	bool has_clock;			 /* the next one is known */
-	int64_t ahead_ms; /* by how much its clock is ahead of that of the machine that says so */
+	char version[ARY_VERSION_BYTES]; /* its program version; empty: unknown */
+	bool knows_placement;		 /* its HELLO said that its program supports sharding */
+	bool has_clock;			 /* `ahead_ms` is known */
+	int64_t ahead_ms;		 /* how far its clock is ahead of this node's */
 };
 
-/* Why writes fail although a machine leads. */
+/* Why writes fail although there is a leader. */
 enum ary_cluster_stall {
 	ARY_STALL_NONE,
 	ARY_STALL_LEADER_FULL, /* the disk of the leader is full */
-	ARY_STALL_NO_QUORUM,   /* most machines do not confirm the last write */
+	ARY_STALL_NO_QUORUM,   /* no quorum acknowledges writes */
 };
 
 struct ary_cluster_state {
-	size_t self;	 /* in `members`; SIZE_MAX: this machine is none of them */
-	size_t leader;	 /* in `members`; SIZE_MAX: none is known */
-	bool is_forming; /* this machine waits until all are there */
-	bool is_copying; /* this machine copies the store of another one */
-	bool is_removed; /* the others have removed this machine */
+	size_t self;	 /* index in `members`; SIZE_MAX: this node is no member */
+	size_t leader;	 /* index in `members`; SIZE_MAX: no leader is known */
+	bool is_forming; /* this node waits for the others, to bootstrap or join a cluster */
+	bool is_copying; /* this node is copying another node's store */
+	bool is_removed; /* this node was removed from the cluster */
 	uint64_t term;
-	uint64_t seq; /* of the last record in this machine's index */
+	uint64_t seq; /* the last entry that this node has applied */
 	enum ary_cluster_stall stall;
-	uint64_t lag_ms;    /* for so long this machine has not had what the leader has */
-	uint64_t elections; /* that this machine has seen since its start */
-	uint64_t forwarded; /* writes that it has sent to the leader */
+	uint64_t lag_ms;    /* how long this node has been behind the leader */
+	uint64_t elections; /* leader changes that this node has seen since its start */
+	uint64_t forwarded; /* writes that this node has forwarded to the leader */
 	struct ary_cluster_member members[ARY_MEMBERS_MAX];
 	size_t count;
 };
 
-/* Threads: any. */
+/* Fills OUT with the state of the cluster, as this node sees it. Threads: any. */
 void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state *out);
 
-/* Lets another machine lead, and waits until one does, for at most TIMEOUT_MS. */
+/* Leadership transfer: if this node is the leader, makes another voter the leader. Waits for that
+ * for at most TIMEOUT_MS. */
 void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeout_ms);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What the files of a cluster share. */
+/* The state of a cluster node, and the functions that the files of this folder share. A PEER is an
+ * index into the table of connections (cluster/transport/peers.h). An ID is a Raft member id. */
 #ifndef ARY_CLUSTER_CLUSTER_PRIVATE_H
 #define ARY_CLUSTER_CLUSTER_PRIVATE_H
 
@@ -18,82 +19,84 @@
 #include "store/datadir/node_file.h"
 #include "store/raftlog/read.h"
 
-/* What a machine has said with HELLO. */
+/* What a peer has said about itself in its HELLO frame. */
 struct ary_hello {
 	bool is_known;
 	uint64_t id;
-	uint64_t cluster; /* 0: none */
+	uint64_t cluster; /* the id of its cluster; 0: none */
 	bool has_data;
-	uint64_t peers_hash; /* of its --peers */
-	uint64_t known_as;   /* the id of the member that it expects at this machine's address */
-	uint64_t lost_id;    /* see struct ary_node */
-	char version[ARY_VERSION_BYTES]; /* of its program; empty: it does not say it */
-	uint64_t committed; /* it knows the members as of this seq, or later; 0: it does not say */
-	uint64_t format;    /* the highest format version that it reads; 0: it does not say */
+	uint64_t peers_hash; /* hash of its --peers list */
+	uint64_t known_as;   /* the member id that the peer expects at this node's address */
+	uint64_t lost_id;    /* its id before it lost acknowledged entries; 0: none */
+	char version[ARY_VERSION_BYTES]; /* its program version; empty: not sent */
+	uint64_t committed; /* its commit index; `known_as` is at least this recent; 0: not sent */
+	uint64_t format;    /* the highest format version that it reads; 0: not sent */
 };
 
-/* What the commit thread has published last. */
+/* The Raft state as the commit thread has last published it for the other threads. */
 struct ary_view {
 	uint64_t term;
-	uint64_t leader; /* the id of a member; 0: none is known */
-	bool is_leader;	 /* this machine, and all that was committed before is in its index */
-	/* By place: */
-	uint64_t ids[ARY_PEERS_MAX];	    /* of the members; 0: no member belongs there */
-	uint64_t match_seqs[ARY_PEERS_MAX]; /* the last seq that it has, as far as known */
-	uint64_t committed;		    /* this machine knows them as of this seq, or later */
-	uint32_t voters;		    /* a bit for each place */
-	uint32_t learners;		    /* the same */
-	int voter_count;		    /* with those that have no place */
-	uint32_t full;			    /* whose disks take no records; a machine that follows
-					    * only knows it of itself */
-	uint32_t lagging;		    /* who does not keep up, if this node leads */
-	int writable_voters; /* voters that could store a record now, if this machine leads */
+	uint64_t leader; /* the leader's member id; 0: no leader is known */
+	bool is_leader;	 /* this node is the leader, and has applied all entries of earlier terms */
+	/* Indexed by peer: */
+	uint64_t ids[ARY_PEERS_MAX];	    /* member ids; 0: that peer is no member */
+	uint64_t match_seqs[ARY_PEERS_MAX]; /* match indexes, as far as known */
+	uint64_t committed; /* the commit index; the members in `ids` are at least this recent */
+	uint32_t voters;    /* bit mask of the peers that are voters */
+	uint32_t learners;  /* bit mask of the peers that are learners */
+	int voter_count;    /* includes voters that have no peer index */
+	/* Bit mask of the peers with a full disk. A follower knows only its own bit. */
+	uint32_t full;
+	uint32_t lagging;    /* bit mask of the peers that do not keep up; leader only */
+	int writable_voters; /* voters that could store an entry now; leader only */
 };
 
-/* What the leader has said last about all machines, and how long this one has been behind. */
+/* The leader's last progress report on all members, and how long this node has been behind. */
 struct ary_progress {
-	uint64_t broadcast_ms;		/* the commit thread's own: when this machine said it */
-	uint64_t ids[ARY_MEMBERS_MAX];	/* of the members */
-	uint64_t seqs[ARY_MEMBERS_MAX]; /* of each; 0: unknown */
-	bool are_full[ARY_MEMBERS_MAX]; /* their disks */
+	uint64_t broadcast_ms;		/* when this node last sent a report; commit thread only */
+	uint64_t ids[ARY_MEMBERS_MAX];	/* member ids */
+	uint64_t seqs[ARY_MEMBERS_MAX]; /* match index of each member; 0: unknown */
+	bool are_full[ARY_MEMBERS_MAX]; /* whether each member's disk is full */
 	bool are_lagging[ARY_MEMBERS_MAX];
 	enum ary_cluster_stall stall;
-	uint64_t goal_seq; /* the leader had so much at `goal_ms` */
+	uint64_t goal_seq; /* the leader's last applied seq at `goal_ms`; measures our lag */
 	uint64_t goal_ms;
 };
 
-/* So many packets with records can be on their way to a machine. One that falls behind gets larger
- * ones, and not more. */
+/* The most AppendEntries sends that may be in flight to one follower. A follower that falls behind
+ * gets larger messages, not more. */
 enum { ARY_INFLIGHT_MAX = 32 };
 
-/* What is sent to a machine while this one leads. */
+/* The leader's pipeline of AppendEntries to one follower. */
 struct ary_pipeline {
 	struct ary_raft_message
-		wanted;	     /* the last one with records that the agreement wants to send */
-	uint64_t connection; /* over which they go; 0: none go */
+		/* libraft's latest AppendEntries with entries, which says how far to send */
+		wanted;
+	uint64_t connection; /* the number of the connection in use; 0: the pipeline is idle */
 	uint64_t begun_ms;
-	uint64_t first;	    /* the seq of the record before the first one that was sent */
-	uint64_t last;	    /* of the last one */
-	uint64_t last_term; /* its term */
-	bool is_rejected;   /* the machine has said that it lacks some of them */
-	/* What it has not confirmed yet, oldest first: */
+	uint64_t first;	    /* the seq before the first entry that was sent */
+	uint64_t last;	    /* the seq of the last entry that was sent */
+	uint64_t last_term; /* the term of entry `last` */
+	bool is_rejected;   /* the follower has rejected an AppendEntries */
+	/* The sends that the follower has not acknowledged yet, oldest first: */
 	struct {
-		uint64_t last; /* the seq of the last record */
+		uint64_t last; /* the seq of its last entry */
 		uint64_t bytes;
 	} inflight[ARY_INFLIGHT_MAX];
 	size_t count;
-	uint64_t bytes; /* of all */
+	uint64_t bytes; /* the sum over `inflight` */
 };
 
-/* What a machine has said last to this one as its leader. */
+/* A follower's last AppendEntries result, as the leader remembers it. */
 struct ary_follower_reply {
 	uint64_t heard_ms;
-	bool is_full; /* its disk takes no records */
+	bool is_full; /* the follower's disk is full */
 };
 
-/* A follower keeps up as long as it reaches one goal after the other in time. */
+/* Lag detection: a follower keeps up as long as it reaches each goal in time. It then gets the next
+ * goal. */
 struct ary_lag_goal {
-	uint64_t seq; /* that was committed at `set_ms` */
+	uint64_t seq; /* the commit index at `set_ms` */
 	uint64_t set_ms;
 };
 
@@ -107,111 +110,117 @@ struct ary_cluster {
 	struct ary_cond changed;
 	struct ary_hello hellos[ARY_PEERS_MAX];
 	struct ary_node node;
-	struct ary_members members; /* of the cluster that this machine founds */
+	struct ary_members members; /* the initial members, if this node bootstraps the cluster */
 	struct ary_view view;
 	struct ary_progress progress;
-	struct ary_clock_skew clocks; /* in part */
-	uint64_t elections;	      /* how often another machine began to lead */
-	bool is_removed;	      /* the others have removed this machine */
+	struct ary_clock_skew clocks; /* only some of its fields are guarded by `lock` */
+	uint64_t elections;	      /* how many leader changes this node has seen */
+	bool is_removed;	      /* this node was removed from the cluster */
 	bool is_cancelled;
-	struct ary_link *copy_link; /* over which the store comes; NULL: it does not */
+	struct ary_link *copy_link; /* the connection of a store copy in progress; NULL: none */
 	bool is_stepping_down;
 	bool has_data;
 
-	/* The opener's own: what this machine still has of its damaged store, and the place of the
-	 * machine whose store it has copied last. */
+	/* Opener thread only: the entries that this node still has of its damaged store, and the
+	 * peer whose store it copied last. */
 	struct ary_surviving_tail surviving_tail;
 	size_t copied_from;
 
-	/* Stored by this machine, and told to others. It is set before any message of that term
-	 * leaves. */
+	/* The durable current term, with which this node confirms ReadIndex rounds. It is set
+	 * before any message of that term is sent. */
 	_Atomic uint64_t stored_term;
 	_Atomic(struct ary_store *) store; /* NULL: not open */
-	_Atomic uint64_t uncommitted_ms;   /* a write waits since then; 0: none does */
-	_Atomic uint64_t alone_ms;	   /* since then no other machine was there that could lead
-					    * instead; 0: one was */
-	struct ary_replicator replicator;  /* what the store calls */
-	struct ary_flight peer_requests;   /* threads that serve other machines */
-	_Atomic bool is_closed;		   /* to them */
-	_Atomic bool is_broken;		   /* it takes no part any more; nobody may wait */
+	/* since when a write has been waiting for a quorum; 0: none is waiting */
+	_Atomic uint64_t uncommitted_ms;
+	/* since when a leadership transfer has found no successor; 0: it found one */
+	_Atomic uint64_t alone_ms;
+	struct ary_replicator replicator; /* the callbacks for the store */
+	struct ary_flight peer_requests;  /* counts the threads that use the store for a peer */
+	_Atomic bool is_closed; /* the gate is closed: no new peer request may use the store */
+	_Atomic bool is_broken; /* this node has failed and left Raft; no request may wait */
 
 	struct ary_inbox inbox;
 	struct ary_forwards forwards;
 	struct ary_read_index read_index;
 	struct ary_membership membership;
 
-	/* The commit thread's own: */
+	/* Commit thread only: */
 	struct ary_raft *raft;
 	struct ary_vote vote;
 	struct ary_peer_health health;
 	struct ary_raft_log_reader readers[ARY_PEERS_MAX];
-	struct ary_pipeline pipelines[ARY_PEERS_MAX];	  /* also by place */
-	struct ary_follower_reply replies[ARY_PEERS_MAX]; /* too */
-	struct ary_lag_goal goals[ARY_PEERS_MAX];	  /* too */
-	struct ary_replicator_group group;		  /* in progress; `last` 0: none */
+	struct ary_pipeline pipelines[ARY_PEERS_MAX];	  /* indexed by peer */
+	struct ary_follower_reply replies[ARY_PEERS_MAX]; /* indexed by peer */
+	struct ary_lag_goal goals[ARY_PEERS_MAX];	  /* indexed by peer */
+	struct ary_replicator_group group; /* the group being replicated; `last` 0: none */
 	uint64_t group_first;
 	uint64_t group_term;
-	struct ary_shared_frames *group_frames;	   /* its messages; NULL: not made yet */
-	const struct ary_inbound_message *inbound; /* the one that is being handled */
-	uint64_t trim_seq;    /* the others must copy what comes before; 0: nothing */
-	struct ary_buf frame; /* what is sent next */
+	struct ary_shared_frames *group_frames;	   /* the group as frames; NULL: not encoded yet */
+	const struct ary_inbound_message *inbound; /* the message that is being handled */
+	/* entries up to this seq cannot be sent: tell libraft; 0: nothing to tell */
+	uint64_t trim_seq;
+	struct ary_buf frame; /* buffer for the next frame to send */
 };
 
-/* The id of the machine at PEER, by its own word; 0: it has not said it, or does not belong to
- * this cluster. A machine that has lost its disk has another id than the member that was there. */
+/* Returns the id that PEER has stated in its HELLO; 0 if it has sent none, or does not belong to
+ * this cluster. A node that has lost its disk has another id than the member that was at its
+ * address. */
 uint64_t ary_cluster_id_at(struct ary_cluster *cluster, size_t peer);
 
-/* Whether the machine at PEER is connected in both directions, so that what it has said last still
- * holds. SIZE_MAX: there is none. */
+/* Whether PEER is connected in both directions, so that its last HELLO still holds. False if PEER
+ * is SIZE_MAX. */
 bool ary_cluster_is_reachable(const struct ary_cluster *cluster, size_t peer);
 
-/* Whether the machine at PEER can also help to decide. As long as its store is not open, it knows
- * no members. */
+/* Whether PEER is reachable and knows this node as a member, so that it can take part in a quorum.
+ * A peer knows no members until its store is open. */
 bool ary_cluster_can_participate(struct ary_cluster *cluster, size_t peer);
 
-/* Returns the place of the machine with ID; SIZE_MAX: it has not said that it is there. */
+/* Returns the peer index of the node with ID; SIZE_MAX if no HELLO has stated that id. */
 size_t ary_cluster_peer_of(struct ary_cluster *cluster, uint64_t id);
 
-/* Returns the store for a thread that serves another machine, until ary_cluster_leave. NULL: it is
- * not open, or about to close. */
+/* Returns the store for a thread that serves a peer, borrowed until ary_cluster_leave. NULL if the
+ * store is not open, or is about to close. */
 struct ary_store *ary_cluster_enter(struct ary_cluster *cluster);
 void ary_cluster_leave(struct ary_cluster *cluster);
 
-/* Lets no such thread in any more, and waits for those that are there. */
+/* Makes ary_cluster_enter return NULL from now on, and waits until all threads have left. */
 void ary_cluster_close_gate(struct ary_cluster *cluster);
 
-/* If another machine leads, waits until this one has every write that was acknowledged before, and
- * knows that it is committed. Gives up after a moment. */
+/* On a follower, waits until it has applied every write that was acknowledged before this call.
+ * Gives up after about a second. */
 void ary_cluster_catch_up(struct ary_cluster *cluster);
 
 /* Copies the published view. */
 void ary_cluster_view(struct ary_cluster *cluster, struct ary_view *out);
 
-/* If this machine leads, tells the others now and then how far each one is. Threads: commit. */
+/* On the leader, periodically sends the match index of each member to all peers. Threads: the
+ * commit thread. */
 void ary_cluster_broadcast_progress(struct ary_cluster *cluster, uint64_t now_ms);
 
-/* Takes the body of what the machine at FROM has told so. False: it is not valid. */
+/* Handles the BODY of a progress report from peer FROM. False: BODY is invalid. */
 bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struct ary_bytes body);
 
-/* Says why no write can be stored now. Returns borrowed for ever. */
+/* Returns a text that says why no write can be stored now. The text is static. */
 const char *ary_cluster_unavailable_reason(struct ary_cluster *cluster);
 
-/* This machine leads: gives WRITE to the store, or to `membership`. */
+/* On the leader: gives WRITE to the store, or to `membership` if it is a membership change. */
 void ary_cluster_submit(struct ary_cluster *cluster, struct ary_store *store,
 			struct ary_write *write);
 
-/* Takes INBOUND for the commit thread. */
+/* Takes INBOUND, and queues it for the commit thread. Drops it if the inbox is full or the store is
+ * not open. */
 void ary_cluster_enqueue(struct ary_cluster *cluster, struct ary_inbound_message *inbound);
 
-/* Sends MESSAGE; see struct ary_raft_driver. Threads: the commit thread, as the next two. */
+/* Sends the Raft MESSAGE; this is `send` of struct ary_raft_driver. Threads: the commit thread. */
 void ary_cluster_send(void *context, const struct ary_raft_message *message);
 
-/* If this machine leads, tells the others at once what is committed. They would hear it only with
- * the next message, which may never come. Threads: commit. */
+/* On the leader, sends the commit index to the followers at once. Otherwise they would learn it
+ * only from the next AppendEntries, which may never come. Threads: the commit thread. */
 void ary_cluster_broadcast_commit(struct ary_cluster *cluster);
 
-/* A machine answers records, or a sign of this one, with RESULT. Call the first one before the
- * agreement takes it, and the second one afterwards: it sends what had to wait. */
+/* Handle RESULT, a follower's AppendEntries result. Call ary_cluster_note_result before Raft
+ * receives RESULT. Call ary_cluster_send_more afterwards: it sends the entries that waited for room
+ * in the pipeline. Threads: the commit thread. */
 void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_raft_message *result);
 void ary_cluster_send_more(struct ary_cluster *cluster, const struct ary_raft_message *result);
 
@@ -220,67 +229,72 @@ uint64_t ary_cluster_hash_peers(const struct ary_peers_options *peers);
 /* Appends the body of HELLO; see struct ary_peers_handler. */
 bool ary_cluster_put_hello(void *context, size_t to, struct ary_buf *out);
 
-/* Whether the sender of a HELLO may get a place; see struct ary_peers_handler. */
+/* Whether the unknown sender of a HELLO may become a peer; see struct ary_peers_handler. */
 bool ary_cluster_admit_peer(void *context, struct ary_bytes body);
 
-/* Takes the body of a HELLO from machine FROM. */
+/* Handles the BODY of a HELLO from peer FROM. False: BODY is invalid, or the peer belongs to
+ * another cluster. */
 bool ary_cluster_handle_hello(struct ary_cluster *cluster, size_t from, struct ary_bytes body);
 
-/* Publishes who leads. If that has changed, requests that wait for a leader go on. */
+/* Publishes the Raft state in `view`. If the leader or the term has changed, resumes the requests
+ * that wait for a leader. */
 void ary_cluster_publish(struct ary_cluster *cluster);
 
-/* Lets the machine lead that has most of the log, if its clock is not wrong. Threads: the commit
- * thread. */
+/* Tries a leadership transfer to the reachable voter with the highest match index. Prefers voters
+ * whose clock is right. Threads: the commit thread. */
 ARY_MUST_CHECK enum ary_status ary_cluster_yield_leadership(struct ary_cluster *cluster,
 							    struct ary_error *err);
 
-/* Copies the store of the machine at FROM, and removes what this one had. After a failure it has no
- * store, and must copy one again. WANTS_LEADER: only if that machine leads. */
+/* Snapshot install: replaces this node's store by a copy from peer FROM. After a failure the node
+ * may have no store, and must copy again. With WANTS_LEADER, a node that was a member before gets
+ * the copy only if FROM is the leader. */
 ARY_MUST_CHECK enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from,
 						     bool wants_leader, struct ary_error *err);
 
-/* The store is open, and is to be copied from another machine. Keeps the records that the copy may
- * lack (cluster/repair/surviving_tail.h), if that is possible. Threads: commit. */
+/* Prepares an open store for a snapshot install. Saves the entries that the copy may lack in KEPT
+ * (cluster/repair/surviving_tail.h), if that is possible. Threads: the commit thread. */
 ARY_MUST_CHECK enum ary_status ary_cluster_keep_tail(struct ary_cluster *cluster,
 						     struct ary_error *err);
 
-/* Opens the folder of logs, and locks it unless LOCK_OUT is NULL. The caller closes both, also
- * after a failure. */
+/* Opens the folder of the segments, and locks the store unless LOCK_OUT is NULL. The caller closes
+ * both, also after a failure. */
 ARY_MUST_CHECK enum ary_status ary_cluster_open_logs(struct ary_cluster *cluster,
 						     struct ary_dir **logs_out,
 						     struct ary_file **lock_out,
 						     struct ary_error *err);
 
-/* Until this machine got the lock of the store, `cluster recover` may have made a new machine of
- * it, or somebody may have emptied the directory of a member. INVALID then. Threads: the one that
- * has the lock. */
+/* Checks that the file NODE still has this node's id; INVALID if not. Before this process got the
+ * store's lock, `cluster recover` may have changed the id, or an operator may have emptied a
+ * member's directory. Threads: the thread that holds the store's lock. */
 ARY_MUST_CHECK enum ary_status ary_cluster_check_node(struct ary_cluster *cluster,
 						      struct ary_error *err);
 
-/* STORE is open. If this machine has founded a cluster with it, notes that it belongs to that. */
+/* Call this when STORE is open. If this node has just bootstrapped a cluster with STORE, writes the
+ * cluster's id to the file NODE. */
 ARY_MUST_CHECK enum ary_status ary_cluster_bootstrap(struct ary_cluster *cluster,
 						     struct ary_store *store,
 						     struct ary_error *err);
 
-/* Changes what this machine says of itself, durably. */
+/* Replaces this node's identity by NODE, durably. */
 ARY_MUST_CHECK enum ary_status ary_cluster_set_node(struct ary_cluster *cluster,
 						    const struct ary_node *node,
 						    struct ary_error *err);
 
-/* Sends the store's files on LINK; see struct ary_peers_handler. */
+/* Snapshot install, sender's side: sends the segment files on LINK; see struct
+ * ary_peers_handler. */
 void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_bytes body);
 
-/* Finds out whether this machine has data already. */
+/* Sets `has_data`: whether this node's directory already has segments with data. */
 ARY_MUST_CHECK enum ary_status ary_cluster_detect_data(struct ary_cluster *cluster,
 						       struct ary_error *err);
 
-/* Members find each other by their addresses. So this one must be where the others expect it.
- * INVALID: it is not. */
+/* Checks that MEMBERS lists this node under the address at which it runs, because members find each
+ * other by address. INVALID if MEMBERS has another address for it. */
 ARY_MUST_CHECK enum ary_status ary_cluster_check_members(const struct ary_cluster *cluster,
 							 const struct ary_members *members,
 							 struct ary_error *err);
 
-/* The order that the store calls; see store/core/replicator.h. */
+/* The callbacks through which the store replicates its writes; see store/core/replicator.h. */
 extern const struct ary_replicator ary_cluster_replicator;
 
 #endif

@@ -12,17 +12,18 @@
 #include "store/core/upload.h"
 
 enum {
-	/* A write waits so long for a leader. An election takes two of these at most, unless many
-	 * machines compete. */
+	/* How many election timeouts a write waits for a leader. An election takes at most two,
+	 * unless many candidates compete. */
 	TIMEOUT_ELECTIONS = 4,
-	/* A leader that does not answer for so long is lost, although it seems to be there. */
+	/* A leader that does not answer a write in this time counts as lost, even if it is still
+	 * connected. */
 	REPLY_TIMEOUT_MS = 10000,
-	/* The leader gets more writes only when it has answered some of these. What waits here does
-	 * not hold up the messages by which machines know that the others are there. */
+	/* Backpressure: with this many bytes unanswered, further writes wait on this node. So they
+	 * do not delay Raft's messages on the same connection. */
 	SENT_BYTES_MAX = 4 << 20,
 };
 
-/* A write of a client of this machine. */
+/* A write of one of this node's clients. */
 struct ary_forward {
 	TAILQ_ENTRY(ary_forward) link;
 	struct ary_forwards *forwards;
@@ -30,11 +31,11 @@ struct ary_forward {
 	void (*done)(struct ary_write *write);
 	void *context;
 	uint64_t begun_ms;
-	/* If it was sent: */
+	/* Set once the write has been sent: */
 	uint64_t id;
-	size_t to; /* the place of the machine that has it */
+	size_t to; /* the peer to which it was sent */
 	uint64_t bytes;
-	uint64_t deadline_ms; /* for the reply */
+	uint64_t deadline_ms; /* when the leader's reply is overdue */
 };
 
 void ary_forwards_init(struct ary_forwards *forwards, struct ary_cluster *cluster)
@@ -65,9 +66,9 @@ static uint64_t now_ms(const struct ary_forwards *forwards)
 	return ary_monotonic_ms(forwards->cluster->options.env);
 }
 
-/* ---- Writes of this machine's clients ---- */
+/* ---- Writes of this node's clients ---- */
 
-/* Gives the write back to its owner. */
+/* Frees FORWARD, and calls the write's original `done`. */
 static void finish(struct ary_forward *forward)
 {
 	struct ary_write *write = forward->write;
@@ -88,7 +89,8 @@ static void fail(struct ary_forward *forward, enum ary_status status, const char
 	finish(forward);
 }
 
-/* Nobody knows whether the write was stored. A part alone is no value, though. */
+/* Fails a write whose outcome is unknown, with UNCERTAIN. A part of an upload gets BUSY instead,
+ * because a part alone changes no value. */
 static void fail_lost(struct ary_forward *forward)
 {
 	if (forward->write->op == ARY_WRITE_PART)
@@ -99,9 +101,9 @@ static void fail_lost(struct ary_forward *forward)
 		     "stored");
 }
 
-/* Handles the result of a write, which a store has decided. If that machine does not lead any more,
- * the write waits for the one that does. But others of the same client may have come after it, and
- * may have been stored by now. Then it must not follow them. */
+/* Handles the result of a write. If the node that had it is no longer the leader, the write waits
+ * for the next leader. An upload or a bounded write fails instead: later writes of the same client
+ * may have been stored by now, and a retry would reorder them. */
 static void finalize(struct ary_forward *forward)
 {
 	struct ary_forwards *forwards = forward->forwards;
@@ -134,7 +136,8 @@ static void submit_locally(struct ary_forward *forward)
 	ary_cluster_submit(cluster, atomic_load(&cluster->store), forward->write);
 }
 
-/* An upload goes to one leader. A new one does not have its first parts. */
+/* Whether WRITE belongs to an upload that began in another term than TERM. A new leader does not
+ * have the first parts of such an upload. */
 static bool is_of_old_leader(const struct ary_write *write, uint64_t term)
 {
 	if (write->upload == NULL)
@@ -144,9 +147,9 @@ static bool is_of_old_leader(const struct ary_write *write, uint64_t term)
 	return ary_upload_tag(write->upload) != term;
 }
 
-/* Sends the first write that waits to the leader of TERM, which is at PEER. False: it goes on
- * waiting. A new leader refuses writes until it knows what was committed before. So it gets a
- * single one at first, and no other can overtake that. */
+/* Sends the first waiting write to PEER, the leader of TERM. False: the write keeps waiting. A new
+ * leader refuses writes until it has committed an entry of its term. So it first gets a single
+ * write as a probe, which no later write can overtake. */
 static bool send_first_locked(struct ary_forwards *forwards, size_t peer, uint64_t term)
 	ARY_REQUIRES(&forwards->lock)
 {
@@ -183,7 +186,7 @@ static bool send_first_locked(struct ary_forwards *forwards, size_t peer, uint64
 	return done;
 }
 
-/* Passes on the first write that waits. False: there is none, or it goes on waiting. */
+/* Submits or forwards the first waiting write. False: there is none, or it must keep waiting. */
 static bool dispatch_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&forwards->lock)
 {
 	struct ary_forward *forward = TAILQ_FIRST(&forwards->waiting);
@@ -198,7 +201,8 @@ static bool dispatch_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&f
 		return peer != SIZE_MAX && peer != forwards->cluster->options.peers.self &&
 		       send_first_locked(forwards, peer, view.term);
 	TAILQ_REMOVE(&forwards->waiting, forward, link);
-	/* This one may be stored before a write whose answer is still to come. */
+	/* This local write may overtake an unanswered probe, so stop treating that write as the
+	 * probe. */
 	if (!is_old)
 		forwards->probe_id = 0;
 	ary_mutex_unlock(&forwards->lock);
@@ -210,8 +214,8 @@ static bool dispatch_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&f
 	return true;
 }
 
-/* Passes on what waits, as far as possible. One thread at a time does so, to keep the order. It
- * looks again before it ends, so the others need not wait for it. */
+/* Dispatches as many waiting writes as possible. Only one thread at a time does so, to keep their
+ * order. That thread checks the queue again before it stops, so other threads return at once. */
 static void pump(struct ary_forwards *forwards)
 {
 	ary_mutex_lock(&forwards->lock);
@@ -260,11 +264,11 @@ void ary_forwards_end_upload(struct ary_forwards *forwards, const struct ary_upl
 
 	ary_cluster_view(cluster, &view);
 	size_t peer = ary_cluster_peer_of(cluster, view.leader);
-	/* A new term has ended the upload already. */
+	/* Send nothing unless a remote leader has the upload. A new term has ended it already. */
 	if (peer == SIZE_MAX || peer == cluster->options.peers.self ||
 	    ary_upload_tag(upload) != view.term)
 		return;
-	/* If this is lost, the leader drops the parts later. */
+	/* If this frame is lost, the leader drops the parts after a timeout. */
 	if (ary_wire_put_numbers(&frame, ARY_FRAME_UPLOAD_END, &number, 1))
 		(void)ary_peers_send(cluster->peers, peer, ary_buf_view(&frame));
 	ary_buf_release(&frame);
@@ -280,7 +284,7 @@ static void take_sent_locked(struct ary_forwards *forwards, struct ary_forward *
 		forwards->probe_id = 0;
 }
 
-/* Ends the writes that are with the machine at PEER, or whose reply is late at NOW_MS. */
+/* Fails the writes that were sent to PEER, and the writes whose reply is overdue at NOW_MS. */
 static void fail_sent(struct ary_forwards *forwards, size_t peer, uint64_t now_ms)
 {
 	struct ary_forward_list lost = TAILQ_HEAD_INITIALIZER(lost);
@@ -306,7 +310,8 @@ void ary_forwards_peer_lost(struct ary_forwards *forwards, size_t peer)
 	fail_sent(forwards, peer, 0);
 }
 
-/* Ends the writes that have waited for too long. While a leader answers others, they may wait. */
+/* Fails the waiting writes that have timed out. Each answer of the leader to another write restarts
+ * their timeout. */
 static void expire_waiting(struct ary_forwards *forwards, uint64_t now_ms)
 {
 	uint64_t timeout_ms = TIMEOUT_ELECTIONS * forwards->cluster->options.election_ms;
@@ -339,7 +344,8 @@ void ary_forwards_leader_changed(struct ary_forwards *forwards)
 
 	ary_cluster_view(forwards->cluster, &view);
 	size_t leader = ary_cluster_peer_of(forwards->cluster, view.leader);
-	/* The leader before may have sent its replies already. */
+	/* The old leader's replies may still be in flight, so its writes get one more election
+	 * timeout. */
 	ary_mutex_lock(&forwards->lock);
 	for (struct ary_forward *forward = TAILQ_FIRST(&forwards->sent); forward != NULL;
 	     forward = TAILQ_NEXT(forward, link)) {
@@ -350,8 +356,8 @@ void ary_forwards_leader_changed(struct ary_forwards *forwards)
 	pump(forwards);
 }
 
-/* Returns whether the machine that had the write does not lead, and has not stored it. It may also
- * be about to end, or its disk may have failed. Then another one will lead. */
+/* Whether STATUS means that the peer did not store the write, and another leader may. The peer is
+ * not the leader, or is shutting down, or its disk has failed. */
 static bool is_refusal(enum ary_status status)
 {
 	return status == ARY_NOT_LEADER || status == ARY_CANCELLED || status == ARY_SHUTDOWN ||
@@ -377,12 +383,13 @@ bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer, stru
 		if (was_probe)
 			forwards->ready_term = forwards->probe_term;
 	}
-	/* Nothing has been sent after it yet, and nothing may be. */
+	/* A refused probe goes back to the head of the queue. No write was sent after it, and none
+	 * may overtake it. */
 	bool waits_again = is_refused && was_probe;
 	if (waits_again)
 		TAILQ_INSERT_HEAD(&forwards->waiting, forward, link);
 	ary_mutex_unlock(&forwards->lock);
-	/* It may have been given up. */
+	/* FORWARD is NULL if the write has timed out already. */
 	if (forward == NULL || waits_again)
 		return true;
 	if (!is_read) {
@@ -392,7 +399,7 @@ bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer, stru
 	if (is_refused)
 		forward->write->status = ARY_NOT_LEADER;
 	finalize(forward);
-	/* What was refused is not sent again at once. */
+	/* Do not resend a refused write at once; the next tick does that. */
 	if (!is_refused)
 		pump(forwards);
 	if (atomic_load(&forwards->cluster->is_broken))
@@ -404,7 +411,8 @@ void ary_forwards_tick(struct ary_forwards *forwards, uint64_t now_ms)
 {
 	fail_sent(forwards, SIZE_MAX, now_ms);
 	expire_waiting(forwards, now_ms);
-	/* A new leader refuses writes until it knows what was committed before. */
+	/* Retry, because a new leader refuses writes until it has committed an entry of its
+	 * term. */
 	pump(forwards);
 	ary_forwards_close_idle_uploads(forwards, now_ms);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The leader's side of cluster/forward.h: writes of other machines' clients. */
+/* The leader's side of write forwarding (cluster/forward.h): stores the writes that peers send. */
 #include <stdlib.h>
 
 #include "base/alloc.h"
@@ -7,21 +7,21 @@
 #include "cluster/write_codec.h"
 #include "store/core/upload.h"
 
-/* So long an upload of another machine may rest. Its client may be slow. */
+/* How long a forwarded upload may be idle. Its client may be slow. */
 enum { UPLOAD_IDLE_MS = 600000 };
 
-/* An upload of a client of another machine. */
+/* An upload that a peer forwards part by part. */
 struct ary_forwarded_upload {
 	SLIST_ENTRY(ary_forwarded_upload) link;
 	struct ary_upload *upload;
 	size_t from;
 	uint64_t number;
 	uint64_t used_ms;
-	uint64_t writes; /* in progress */
-	bool is_closed;	 /* its number means another upload now */
+	uint64_t writes; /* how many of its writes are in progress */
+	bool is_closed;	 /* look-ups skip it, because the peer may reuse `number` */
 };
 
-/* A write of a client of another machine. */
+/* A write that a peer has forwarded. */
 struct forwarded_write {
 	struct ary_forwards *forwards;
 	size_t from;
@@ -32,7 +32,7 @@ struct forwarded_write {
 	struct ary_forwarded_upload *upload;
 };
 
-/* ---- Uploads of other machines' clients ---- */
+/* ---- Forwarded uploads ---- */
 
 static void free_if_unused_locked(struct ary_forwards *forwards,
 				  struct ary_forwarded_upload *upload) ARY_REQUIRES(&forwards->lock)
@@ -56,8 +56,8 @@ static struct ary_forwarded_upload *find_upload_locked(const struct ary_forwards
 	return upload;
 }
 
-/* Returns the upload of GUEST's write. NULL: this machine does not have its first part, or there is
- * no memory. */
+/* Returns the upload to which FORWARDED belongs; the first part begins a new upload. NULL if this
+ * node did not get the first part, or has no memory. */
 static struct ary_forwarded_upload *find_upload(const struct forwarded_write *forwarded,
 						struct ary_store *store)
 {
@@ -116,7 +116,7 @@ bool ary_forwards_handle_upload_end(struct ary_forwards *forwards, size_t peer,
 	return !wire.is_bad;
 }
 
-/* Ends the uploads that have rested since BEFORE_MS. */
+/* Closes the uploads that have been idle since BEFORE_MS. */
 static void close_uploads(struct ary_forwards *forwards, uint64_t before_ms)
 {
 	struct ary_forwarded_upload *next;
@@ -142,7 +142,7 @@ void ary_forwards_close_uploads(struct ary_forwards *forwards)
 	close_uploads(forwards, UINT64_MAX);
 }
 
-/* ---- Writes of other machines' clients ---- */
+/* ---- Forwarded writes ---- */
 
 static void free_forwarded(struct forwarded_write *forwarded)
 {
@@ -151,7 +151,7 @@ static void free_forwarded(struct forwarded_write *forwarded)
 	free(forwarded);
 }
 
-/* The write of GUEST (taken) is done: sends its result. */
+/* Sends the result of the finished write to its peer. Takes FORWARDED. */
 static void reply(struct forwarded_write *forwarded)
 {
 	struct ary_forwards *forwards = forwarded->forwards;
@@ -188,7 +188,7 @@ static void submit(struct forwarded_write *forwarded, struct ary_store *store)
 	first->done = forwarded_done;
 	first->context = forwarded;
 	first->timing = forwarded->decoded.is_timed ? &forwarded->timing : NULL;
-	/* The other machine limits how many bytes it sends. */
+	/* The peer already limits how many bytes it sends, so the queue's limit need not apply. */
 	first->is_bounded = true;
 	if (forwarded->decoded.upload != 0)
 		forwarded->upload = find_upload(forwarded, store);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What a machine keeps of its own logs while it copies those of another one, because they are
- * damaged, or lack too much. */
+/* Saves the last entries of this node before a snapshot install replaces its segments, because they
+ * are damaged or too far behind. */
 #include <inttypes.h>
 
 #include "base/diag.h"
@@ -9,7 +9,7 @@
 #include "store/core/log_cursor.h"
 #include "store/raftlog/raft_log.h"
 
-/* Writes KEPT while the store is open. */
+/* Writes the uncommitted entries of the open store, or at least its last entry, to KEPT. */
 static enum ary_status keep_tail(struct ary_cluster *cluster, struct ary_dir *logs,
 				 struct ary_error *err)
 {
@@ -46,14 +46,15 @@ enum ary_status ary_cluster_keep_tail(struct ary_cluster *cluster, struct ary_er
 	ary_dir_close(logs);
 	if (status == ARY_OK)
 		return ARY_OK;
-	/* The disk is full. */
+	/* KEPT could not be written, typically because the disk is full. Without it, only a copy
+	 * from the leader is safe. */
 	ary_diag(ARY_DIAG_INFO, "needs_leader",
 		 "hint=\"only the machine that leads can send its store\"");
-	/* If a file was left, it would be taken for what this copy may lack. */
+	/* A leftover KEPT would be mistaken for the tail that belongs to this copy. */
 	return ary_kept_file_remove(cluster->root, err);
 }
 
-/* Finds out what is left of the store. */
+/* Scans the damaged store, and sets `surviving_tail`. */
 static enum ary_status find_surviving_tail(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_dir *logs = NULL;
@@ -70,8 +71,8 @@ static enum ary_status find_surviving_tail(struct ary_cluster *cluster, struct a
 	return status;
 }
 
-/* Gives up the promises of this machine together with its id. The leader replaces the member that
- * it was. */
+/* Gives this node a new id, which frees it from the votes and acknowledgements of the old id. The
+ * leader then replaces the old member by the new one. */
 static enum ary_status rejoin_as_new_node(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_node node = {.is_copying = true,
@@ -82,7 +83,7 @@ static enum ary_status rejoin_as_new_node(struct ary_cluster *cluster, struct ar
 		 "hint=\"this machine may have lost records that it has confirmed, so it joins the "
 		 "cluster as a new one\"");
 	cluster->surviving_tail = (struct ary_surviving_tail){.first = 0};
-	/* An earlier attempt may have kept records, and they are the old member's. */
+	/* An earlier attempt may have written KEPT. Its entries belong to the old member. */
 	enum ary_status status = ary_kept_file_remove(cluster->root, err);
 	if (status == ARY_OK)
 		status = ary_node_random_id(cluster->options.env, &node.id, err);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* How machines become a cluster, and how one of them gets the store.
+/* Bootstrap and join: how nodes form a cluster, and how a node gets the store.
  *
- * A new cluster forms only when all machines of the list are there. The one that has data founds
- * it, or else the first of the list. The others copy its files. So does a machine that has
- * fallen too far behind. */
+ * A new cluster forms only when all nodes of --peers are running. The node that has data bootstraps
+ * it (the *founder*); if none has data, the first node of the list does. The other nodes copy the
+ * founder's segments (snapshot install). So does a member that has fallen too far behind. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,17 +23,17 @@ enum {
 	POLL_MS = 50,
 	RETRY_MS = 200,
 	RETRY_MS_MAX = 10000,
-	/* After so many looks, a machine says for which others it waits. */
+	/* After this many polls, a node logs what it is waiting for. */
 	QUIET_POLLS = 20,
-	/* At first, only the leader is asked for its store: for as long as so many elections take,
-	 * and until each machine was asked so often. */
+	/* At first, a node accepts a copy of the store only from the leader: for this many election
+	 * timeouts, and until it has asked each peer this many times. */
 	LEADER_ELECTIONS = 4,
 	LEADER_ROUNDS = 2,
-	/* So many looks after it has found out that it cannot join, it ends. */
+	/* A node that cannot join waits for this many polls before it exits. */
 	LINGER_POLLS = 10,
 };
 
-/* ---- Greetings ---- */
+/* ---- HELLO frames ---- */
 
 uint64_t ary_cluster_hash_peers(const struct ary_peers_options *peers)
 {
@@ -57,7 +57,8 @@ bool ary_cluster_put_hello(void *context, size_t to, struct ary_buf *out)
 	uint64_t known_as = cluster->view.ids[to];
 	uint64_t committed = cluster->view.committed;
 	ary_mutex_unlock(&cluster->lock);
-	/* A machine whose copy is not complete has nothing to offer. */
+	/* A node with an incomplete copy states no cluster and no data, so that no peer copies from
+	 * it. */
 	return ary_wire_put_number(out, node.id) &&
 	       ary_wire_put_number(out, node.is_copying ? 0 : node.cluster) &&
 	       ary_wire_put_number(out, has_data ? 1 : 0) &&
@@ -68,12 +69,12 @@ bool ary_cluster_put_hello(void *context, size_t to, struct ary_buf *out)
 	       ary_wire_put_number(out, ARY_FORMAT_VERSION_MAX);
 }
 
-/* Reads what ary_cluster_put_hello has written. False: it has another form. */
+/* Parses what ary_cluster_put_hello has written. False: BODY is malformed. */
 static bool read_hello(struct ary_bytes body, struct ary_hello *out)
 {
 	struct ary_wire wire = {.rest = body};
 
-	/* In an initializer, the order would be the compiler's. */
+	/* Assignments, because C does not define the order of evaluation in an initializer. */
 	out->is_known = true;
 	out->id = ary_wire_number(&wire);
 	out->cluster = ary_wire_number(&wire);
@@ -81,12 +82,12 @@ static bool read_hello(struct ary_bytes body, struct ary_hello *out)
 	out->peers_hash = ary_wire_number(&wire);
 	out->known_as = ary_wire_number(&wire);
 	bool is_good = !wire.is_bad;
-	/* Version 0.1.0 does not send the rest. */
+	/* Version 0.1.0 does not send the following fields. */
 	out->lost_id = ary_wire_number(&wire);
 	struct ary_bytes version = ary_wire_text(&wire);
 	out->committed = ary_wire_number(&wire);
 	out->format = ary_wire_number(&wire);
-	/* People see it, so it must be plain text. */
+	/* The version is shown to users, so it must be plain text. */
 	if (version.size >= sizeof(out->version) || !ary_record_type_valid(version))
 		version.size = 0;
 	if (version.size > 0)
@@ -95,7 +96,8 @@ static bool read_hello(struct ary_bytes body, struct ary_hello *out)
 	return is_good;
 }
 
-/* The cluster that this machine is to join may have got more members since its list was written. */
+/* A joining node admits a node of any cluster: the cluster may have gained members since --peers
+ * was written. */
 bool ary_cluster_admit_peer(void *context, struct ary_bytes body)
 {
 	struct ary_cluster *cluster = context;
@@ -105,7 +107,8 @@ bool ary_cluster_admit_peer(void *context, struct ary_bytes body)
 	bool joins = cluster->node.cluster == 0 || cluster->node.is_copying;
 	uint64_t own = cluster->node.cluster;
 	ary_mutex_unlock(&cluster->lock);
-	/* A member may have come while this machine was away, and lead by now. */
+	/* A member of our own cluster may have been added while this node was down, and may be the
+	 * leader by now. */
 	return read_hello(body, &hello) && hello.cluster != 0 && (joins || hello.cluster == own);
 }
 
@@ -146,15 +149,15 @@ enum ary_status ary_cluster_detect_data(struct ary_cluster *cluster, struct ary_
 	return status;
 }
 
-/* ---- Forming a cluster ---- */
+/* ---- Bootstrap ---- */
 
-/* What the machines have said. */
+/* A summary of the HELLOs of all connected peers. */
 struct census {
-	size_t known;	   /* how many have said something, this one included */
-	size_t with_data;  /* the place of one that has data; SIZE_MAX: none */
-	size_t also_data;  /* the place of another one; SIZE_MAX: none */
-	size_t member;	   /* the place of one that belongs to a cluster; SIZE_MAX: none */
-	size_t other_list; /* the place of one with another list; SIZE_MAX: none */
+	size_t known;	   /* how many nodes are known, this one included */
+	size_t with_data;  /* a peer that has data; SIZE_MAX: none */
+	size_t also_data;  /* a second peer that has data; SIZE_MAX: none */
+	size_t member;	   /* a peer that belongs to a cluster; SIZE_MAX: none */
+	size_t other_list; /* a peer with another --peers list; SIZE_MAX: none */
 };
 
 static void count_data(struct census *census, size_t peer)
@@ -185,13 +188,13 @@ static struct census take_census_locked(const struct ary_cluster *cluster)
 		const struct ary_hello *hello = &cluster->hellos[peer];
 		bool is_self = peer == peers->self;
 
-		/* One that has gone may come back with other data. */
+		/* Ignore the HELLO of a disconnected peer: it may come back with other data. */
 		if (!is_self && !has_hello_locked(cluster, peer))
 			continue;
 		census.known++;
 		if (is_self ? cluster->has_data && !cluster->node.is_copying : hello->has_data)
 			count_data(&census, peer);
-		/* One that knows this machine is the best. */
+		/* Prefer a member that already knows this node's id. */
 		if (!is_self && hello->cluster != 0 &&
 		    (census.member == SIZE_MAX || hello->known_as == cluster->node.id))
 			census.member = peer;
@@ -201,7 +204,7 @@ static struct census take_census_locked(const struct ary_cluster *cluster)
 	return census;
 }
 
-/* Fills in the members: all machines of the list. */
+/* Makes every node of --peers a voter of the new cluster. */
 static void set_initial_members_locked(struct ary_cluster *cluster) ARY_REQUIRES(&cluster->lock)
 {
 	const struct ary_peers_options *peers = &cluster->options.peers;
@@ -218,13 +221,14 @@ static void set_initial_members_locked(struct ary_cluster *cluster) ARY_REQUIRES
 	}
 }
 
-/* Whether this machine has data that would be lost if it copied that of others. */
+/* Whether this node has data of its own, which a copy of the cluster's store would destroy. */
 static bool has_own_data_locked(const struct ary_cluster *cluster) ARY_REQUIRES(&cluster->lock)
 {
 	return cluster->has_data && cluster->node.cluster == 0 && !cluster->node.is_copying;
 }
 
-/* Finds what is in the way of a cluster. */
+/* Fails with INVALID if CENSUS shows that this node can neither bootstrap nor join a cluster, and
+ * with CANCELLED after ary_cluster_cancel. */
 static enum ary_status check_census_locked(const struct ary_cluster *cluster,
 					   const struct census *census, struct ary_error *err)
 	ARY_REQUIRES(&cluster->lock)
@@ -233,7 +237,8 @@ static enum ary_status check_census_locked(const struct ary_cluster *cluster,
 
 	if (cluster->is_cancelled)
 		return ary_fail(err, ARY_CANCELLED, "stopped while waiting for others");
-	/* This machine only waits until one of the others has a store for it. */
+	/* A member has nothing to check. It only waits for a peer from which it can copy the
+	 * store. */
 	if (cluster->node.cluster != 0)
 		return ARY_OK;
 	if (census->member != SIZE_MAX && has_own_data_locked(cluster))
@@ -257,8 +262,8 @@ static enum ary_status check_census_locked(const struct ary_cluster *cluster,
 	return ARY_OK;
 }
 
-/* Returns the place of the machine that has the store, or founds the cluster. SIZE_MAX: nobody can
- * say yet. */
+/* Returns the peer to copy the store from, or this node's own index if it is to bootstrap the
+ * cluster. SIZE_MAX: not known yet. */
 static size_t find_source_locked(const struct ary_cluster *cluster, const struct census *census)
 	ARY_REQUIRES(&cluster->lock)
 {
@@ -267,14 +272,14 @@ static size_t find_source_locked(const struct ary_cluster *cluster, const struct
 	if (census->member != SIZE_MAX)
 		return cluster->hellos[census->member].known_as == cluster->node.id ? census->member
 										    : SIZE_MAX;
-	/* The others wait until it says that it has founded the cluster. */
+	/* Only the founder proceeds. The other nodes wait until its HELLO states a cluster id. */
 	size_t founder = census->with_data != SIZE_MAX ? census->with_data : 0;
 	bool bootstraps = founder == peers->self && census->known == peers->count &&
 			  cluster->node.cluster == 0;
 	return bootstraps ? founder : SIZE_MAX;
 }
 
-/* Says for which machines this one waits. */
+/* Logs which nodes of --peers have sent no HELLO yet. */
 static void report_missing_locked(const struct ary_cluster *cluster) ARY_REQUIRES(&cluster->lock)
 {
 	const struct ary_peers_options *peers = &cluster->options.peers;
@@ -287,7 +292,7 @@ static void report_missing_locked(const struct ary_cluster *cluster) ARY_REQUIRE
 	}
 }
 
-/* Says what this machine waits for, if the cluster to which MEMBER belongs does not know it. */
+/* Logs that the cluster of peer MEMBER does not know this node, and which command adds it. */
 static void report_not_member_locked(const struct ary_cluster *cluster, size_t member)
 	ARY_REQUIRES(&cluster->lock)
 {
@@ -303,8 +308,9 @@ static void report_not_member_locked(const struct ary_cluster *cluster, size_t m
 			 self);
 }
 
-/* Waits until it is clear what this machine does. OK: *FROM_OUT is the place of the machine that
- * has the store. It is this one's if it has the store, or founds the cluster. */
+/* Waits until this node knows where its store comes from. On OK, *FROM_OUT is the peer to copy
+ * from. It is this node's own index if the node has its store already, or bootstraps the
+ * cluster. */
 static enum ary_status await_cluster(struct ary_cluster *cluster, size_t *from_out,
 				     struct ary_error *err)
 {
@@ -335,7 +341,7 @@ static enum ary_status await_cluster(struct ary_cluster *cluster, size_t *from_o
 			report_not_member_locked(cluster, census.member);
 		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, POLL_MS);
 	}
-	/* The others are to hear what is wrong, too, before this machine ends. */
+	/* Stay up briefly, so that the peers get our HELLO and report the problem, too. */
 	for (unsigned i = 0; status == ARY_INVALID && i < LINGER_POLLS; i++)
 		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, POLL_MS);
 	if (status == ARY_OK && !is_member && *from_out == self)
@@ -356,7 +362,7 @@ void ary_cluster_cancel(struct ary_cluster *cluster)
 
 /* ---- Joining ---- */
 
-/* Returns the next machine after FROM that belongs to the cluster. */
+/* Returns the next peer after FROM that belongs to a cluster, round-robin. */
 static size_t next_member(struct ary_cluster *cluster, size_t from)
 {
 	size_t count = ary_peers_count(cluster->peers);
@@ -374,8 +380,8 @@ static size_t next_member(struct ary_cluster *cluster, size_t from)
 	return from;
 }
 
-/* Waits a while before the next attempt, so that the other machines do not read their logs for this
- * one all the time. False: ary_cluster_cancel was called. */
+/* Backs off before the next attempt to copy, so that the peers do not read their segments for this
+ * node all the time. False: ary_cluster_cancel was called. */
 static bool pause_copy(struct ary_cluster *cluster, uint64_t begun_ms)
 {
 	uint64_t took_ms = ary_monotonic_ms(cluster->options.env) - begun_ms;
@@ -389,7 +395,8 @@ static bool pause_copy(struct ary_cluster *cluster, uint64_t begun_ms)
 	return goes_on;
 }
 
-/* Finds the records that an interrupted copy has kept. After a complete one they are useless. */
+/* If a copy was interrupted, loads `surviving_tail` from KEPT. Otherwise KEPT is obsolete, and is
+ * removed. */
 static enum ary_status load_kept_file(struct ary_cluster *cluster, struct ary_error *err)
 {
 	if (cluster->surviving_tail.first > 0)
@@ -410,15 +417,18 @@ enum ary_status ary_cluster_join(struct ary_cluster *cluster, struct ary_error *
 
 	if (status == ARY_OK)
 		status = await_cluster(cluster, &from, err);
-	/* What came from there could not be opened: that machine may be damaged, too. */
+	/* The last copy from that peer could not be opened. The peer may be damaged too, so try
+	 * another. */
 	if (status == ARY_OK && from != self && from == cluster->copied_from)
 		from = next_member(cluster, from);
 	uint64_t begun_ms = ary_monotonic_ms(cluster->options.env);
-	/* Another machine may itself be far behind. But if none can lead, any will do. */
+	/* Prefer the leader, because a follower may itself be far behind. If no leader appears in
+	 * time, any member will do. */
 	uint64_t leader_only_end_ms = begun_ms + LEADER_ELECTIONS * cluster->options.election_ms;
 	while (status == ARY_OK && from != self &&
 	       ary_cluster_copy_from(cluster, from, wants_leader, err) != ARY_OK) {
-		/* No machine leads yet, or the network broke. But a full disk needs a person. */
+		/* Retry if there is no leader yet or the network broke. A full disk, or a locked or
+		 * changed directory, needs an operator. */
 		if (!is_reported)
 			ary_diag_failure(ARY_DIAG_WARN, "copy_failed", err);
 		is_reported = true;
@@ -445,7 +455,7 @@ enum ary_status ary_cluster_bootstrap(struct ary_cluster *cluster, struct ary_st
 	enum ary_status status = ary_cluster_check_node(cluster, err);
 	if (status != ARY_OK || node.cluster != 0)
 		return status;
-	/* Backups of the store go on with the cluster. */
+	/* The cluster inherits the store's id, so that backups of the store continue. */
 	node.cluster = ary_store_id(store, NULL);
 	node.store_id = 0;
 	if (node.cluster == 0)

@@ -11,13 +11,13 @@
 #include "cluster/cluster_private.h"
 
 enum {
-	/* A machine that is to be added must answer within this time. */
+	/* A request fails if its node does not answer, or cannot take over, within this time. */
 	HELLO_TIMEOUT_MS = 2000,
-	/* How long a change that is written may take until most machines have it. */
+	/* How long a configuration entry may take to reach a quorum. */
 	COMMIT_TIMEOUT_MS = 10000,
-	/* So often the leader looks for members that have lost records. */
+	/* How often the leader checks for members that have lost entries. */
 	LOST_CHECK_MS = 1000,
-	/* A member that lacks at most so many records can vote. */
+	/* A standby is promoted to voter when it lacks at most this many entries. */
 	VOTER_LAG_MAX = 10000,
 };
 
@@ -25,10 +25,10 @@ struct ary_member_request {
 	STAILQ_ENTRY(ary_member_request) link;
 	struct ary_write *write;
 	enum ary_member_op op;
-	char address[ARY_MEMBER_ADDRESS_BYTES];	  /* of a member; ADD: of the new machine */
-	char successor[ARY_MEMBER_ADDRESS_BYTES]; /* REPLACE */
+	char address[ARY_MEMBER_ADDRESS_BYTES];	  /* of the member; when adding: of the new node */
+	char successor[ARY_MEMBER_ADDRESS_BYTES]; /* for REPLACE: the new node */
 	uint64_t deadline_ms;
-	uint64_t seq; /* it is done when this record is committed; 0: not written yet */
+	uint64_t seq; /* the request is done when this entry is committed; 0: not written yet */
 };
 
 void ary_membership_init(struct ary_membership *membership, struct ary_cluster *cluster)
@@ -110,7 +110,7 @@ static struct ary_member_request *take_first(struct ary_membership *membership)
 	return request;
 }
 
-/* Ends REQUEST (taken). The text of a failure is in its write. */
+/* Completes REQUEST (taken) with STATUS. The error text of a failure is already in its write. */
 static void finish_request(struct ary_membership *membership, struct ary_member_request *request,
 			   enum ary_status status)
 {
@@ -124,12 +124,12 @@ static void finish_first(struct ary_membership *membership, enum ary_status stat
 	finish_request(membership, take_first(membership), status);
 }
 
-/* Ends REQUEST (taken), which this machine cannot finish. */
+/* Fails REQUEST (taken), which this node cannot finish. */
 static void give_up(struct ary_membership *membership, struct ary_member_request *request)
 {
 	enum ary_status status = ARY_NOT_LEADER;
 
-	/* The next leader may have its record. */
+	/* The configuration entry is in the log, and the next leader may still commit it. */
 	if (request->seq != 0)
 		status = ary_fail(&request->write->error, ARY_UNCERTAIN,
 				  "most machines have not confirmed this in time, or another one "
@@ -169,7 +169,7 @@ static void remove_member(struct ary_members *members, const struct ary_member *
 		(--members->count - i) * sizeof(*members->all));
 }
 
-/* Whether the member itself is there, and not a machine that has its address only. */
+/* Whether MEMBER is reachable under its own id. Another node at the same address does not count. */
 static bool is_present(const struct ary_membership *membership, const struct ary_member *member)
 {
 	struct ary_cluster *cluster = membership->cluster;
@@ -195,7 +195,7 @@ static bool has_wrong_clock(const struct ary_membership *membership,
 	return peer != SIZE_MAX && (membership->cluster->clocks.wrong >> peer & 1) != 0;
 }
 
-/* Whether MEMBERS can decide with those that are there. */
+/* Whether a quorum of the voters in MEMBERS can take part in Raft right now. */
 static bool has_quorum(const struct ary_membership *membership, const struct ary_members *members)
 {
 	size_t voters = 0;
@@ -212,7 +212,7 @@ static bool has_quorum(const struct ary_membership *membership, const struct ary
 	return present > voters / 2;
 }
 
-/* Writes MEMBERS to the log. *SEQ_OUT: the seq of that record. */
+/* Appends a configuration entry with MEMBERS to the Raft log. Sets *SEQ_OUT to its seq. */
 static enum ary_status propose(struct ary_membership *membership, const struct ary_members *members,
 			       uint64_t now_ms, uint64_t *seq_out, struct ary_error *err)
 {
@@ -220,8 +220,8 @@ static enum ary_status propose(struct ary_membership *membership, const struct a
 	const struct ary_members *current = ary_raft_members(raft);
 	struct ary_raft_view view;
 
-	/* libraft keeps the progress of members by their places, and sorts it anew only if their
-	 * number changes. */
+	/* libraft tracks the progress of members by their position in the list, and rebuilds that
+	 * table only if their number changes. So the order must stay the same. */
 	for (size_t i = 0; members->count == current->count && i < current->count; i++)
 		ARY_CHECK(members->all[i].id == current->all[i].id);
 	enum ary_status status = ary_raft_change_members(raft, now_ms, members, err);
@@ -230,17 +230,18 @@ static enum ary_status propose(struct ary_membership *membership, const struct a
 	return status;
 }
 
-/* ---- One request ----
- * Each function returns OK if the request goes on or has written its change, which *SEQ_OUT says
- * then. Another status ends the request only. A failure of the log is in *BROKEN_OUT. */
+/* ---- One attempt at a request ----
+ * Each function returns OK if the request must wait, or has written its change; the request's `seq`
+ * is then set. Another status fails only the request. A failure of Raft or of the log is in
+ * `raft_status`. */
 
 struct attempt {
 	struct ary_membership *membership;
 	struct ary_member_request *request;
-	struct ary_members members; /* as they are now */
+	struct ary_members members; /* a copy of the current members, to be edited */
 	uint64_t now_ms;
 	enum ary_status raft_status;
-	struct ary_error *err; /* of the log */
+	struct ary_error *err; /* describes a failure in `raft_status` */
 };
 
 static enum ary_status write_change(struct attempt *attempt)
@@ -251,8 +252,8 @@ static enum ary_status write_change(struct attempt *attempt)
 	return ARY_OK;
 }
 
-/* Finds out who is at ADDRESS, and whether it can be let in. As long as nobody has said anything,
- * OUT is not `is_known`. */
+/* Connects to the node at ADDRESS, and checks that it may join. OUT gets its HELLO; `is_known` is
+ * false until that has arrived. */
 static enum ary_status check_new_node(struct attempt *attempt, const char *address,
 				      struct ary_hello *out)
 {
@@ -270,7 +271,8 @@ static enum ary_status check_new_node(struct attempt *attempt, const char *addre
 	uint64_t own = cluster->node.cluster;
 	ary_mutex_unlock(&cluster->lock);
 	out->is_known = out->is_known && is_reachable;
-	/* A machine of another cluster may answer only while it starts. */
+	/* Only the HELLO of a reachable node counts. A node of another cluster may answer only
+	 * while it starts, so it can time out here. */
 	if (!out->is_known)
 		return attempt->now_ms < attempt->request->deadline_ms
 			       ? ARY_OK
@@ -287,7 +289,7 @@ static enum ary_status check_new_node(struct attempt *attempt, const char *addre
 	return ARY_OK;
 }
 
-/* Lets the machine at ADDRESS in, as soon as it says who it is. ROLE: standby or copy. */
+/* Adds the node at ADDRESS as a member, once its HELLO has arrived. ROLE is standby or learner. */
 static enum ary_status add(struct attempt *attempt, const char *address, enum ary_member_role role,
 			   uint64_t replaces)
 {
@@ -325,7 +327,8 @@ static enum ary_status remove_at(struct attempt *attempt, const char *address)
 	if (members->count == 1)
 		return ary_fail(err, ARY_CONFLICT, "%s is the only member", address);
 	if (member->id == membership->cluster->node.id) {
-		/* The next leader gets the request. */
+		/* The leader does not remove itself. It transfers leadership, and the next leader
+		 * gets the request. */
 		attempt->raft_status =
 			ary_cluster_yield_leadership(membership->cluster, attempt->err);
 		return attempt->now_ms < attempt->request->deadline_ms
@@ -367,8 +370,9 @@ static enum ary_status replace(struct attempt *attempt)
 		return ary_fail(err, ARY_CONFLICT,
 				"%s is there, with its data; nothing is to be replaced",
 				request->address);
-	/* The member is gone for good. Its successor is there, but can only come after it, as
-	 * libraft keeps the progress of members by their places in the list. */
+	/* The member is gone for good, and its successor is running. Remove the member first and
+	 * add the successor in a second change, because libraft tracks progress by position in the
+	 * list. */
 	status = remove_at(attempt, request->address);
 	if (request->seq != 0) {
 		request->op = is_learner ? ARY_MEMBER_ADD_LEARNER : ARY_MEMBER_ADD;
@@ -377,7 +381,8 @@ static enum ary_status replace(struct attempt *attempt)
 	return status;
 }
 
-/* Lets the machine at ADDRESS lead. It gets the request then, and finds it done. */
+/* Transfers leadership to the member at ADDRESS. The request is then forwarded to the new leader,
+ * which finds it done. */
 static enum ary_status transfer_leadership(struct attempt *attempt, const char *address)
 {
 	struct ary_membership *membership = attempt->membership;
@@ -434,10 +439,10 @@ static enum ary_status try_request(struct attempt *attempt)
 	return ARY_INVALID;
 }
 
-/* ---- What follows from earlier requests ---- */
+/* ---- Changes that the leader makes without a request ---- */
 
-/* Gives a vote to a member that has caught up, or removes one whose successor has caught up.
- * *DONE_OUT: a change was written. */
+/* Promotes a standby that has caught up to voter, or removes a member whose successor has caught
+ * up. Writes at most one change. */
 static enum ary_status promote_or_retire(struct ary_membership *membership, uint64_t now_ms,
 					 struct ary_error *err)
 {
@@ -483,7 +488,7 @@ static void replace_lost_done(struct ary_write *write)
 	free(write);
 }
 
-/* Replaces a member that has lost records by the machine that it is now. */
+/* Replaces a member that has lost entries by the same node under its new id. */
 static void replace_lost(struct ary_membership *membership, uint64_t now_ms)
 {
 	struct ary_cluster *cluster = membership->cluster;
@@ -564,8 +569,8 @@ enum ary_status ary_membership_run(struct ary_membership *membership, uint64_t n
 		return promote_or_retire(membership, now_ms, err);
 	}
 	enum ary_status status = run_first(membership, request, now_ms, err);
-	/* If this machine is the only voter, it is committed already. Whoever goes gets the answer
-	 * before the connection ends. */
+	/* If this node is the only voter, the change is committed already. Answer now, so that a
+	 * removed node gets the reply before its connection is closed. */
 	if (status == ARY_OK)
 		finish_committed(membership);
 	return status;

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* Changes who belongs to a cluster, and who leads it. Only one member comes, goes or gets a vote
- * at a time, so that any majority before a change has a machine in common with any majority after
- * it.
+/* Raft membership changes and leadership transfer. These are single-server changes, without joint
+ * consensus: only one member is added, removed or promoted at a time. So every quorum before a
+ * change overlaps every quorum after it.
  *
- * A machine that is added first copies the store, then follows, and gets a vote when it has caught
- * up. The members in the log say how far that is, so another leader goes on with it. One that is
- * added as a copy never votes, so nobody waits for it.
+ * A new node first copies the store, then follows as a non-voting standby, and is promoted to voter
+ * when it has caught up. The roles are in the log, so a new leader continues the process. A learner
+ * (read replica) is never promoted, so no quorum waits for it.
  *
- * A request is an ary_write with the op ARY_WRITE_MEMBERS, because it must find the leader like any
- * write (forward.h). It has only a wish.
+ * A request is an ary_write with the op ARY_WRITE_MEMBERS, because it must reach the leader like
+ * any write (forward.h). It carries only a struct ary_membership_request.
  *
- * A member that has lost records which it had confirmed comes back with another id, and names the
- * old one. The leader replaces that member without a request.
+ * A member that has lost acknowledged entries comes back with a new id, and states its old id in
+ * its HELLO. The leader replaces that member without a request.
  *
  * Threads: any may call ary_membership_begin. The rest belongs to the commit thread. */
 #ifndef ARY_CLUSTER_MEMBERSHIP_H
@@ -36,37 +36,40 @@ enum ary_member_op {
 	ARY_MEMBER_OPS,
 };
 
-/* What is to be changed. */
+/* A requested membership change or leadership transfer. */
 struct ary_membership_request {
 	enum ary_member_op op;
-	struct ary_bytes address;   /* of a member; ADD: of the new machine */
-	struct ary_bytes successor; /* REPLACE */
+	struct ary_bytes address;   /* of the member; when adding: of the new node */
+	struct ary_bytes successor; /* for REPLACE: the address of the new node */
 };
 
 struct ary_membership {
 	struct ary_cluster *cluster;
 	struct ary_mutex lock;			 /* guards `requests` */
 	struct ary_member_request_list requests; /* only the first one is handled */
-	size_t adding;	      /* the place of a machine that is to come, or SIZE_MAX */
-	uint64_t lost_due_ms; /* when to look again for members that lost records */
+	size_t adding;				 /* the peer that is being added; SIZE_MAX: none */
+	uint64_t lost_due_ms; /* when to check again for members that lost entries */
 };
 
 void ary_membership_init(struct ary_membership *membership, struct ary_cluster *cluster);
 void ary_membership_release(struct ary_membership *membership);
 
-/* Takes WRITE. Its `done` gets: OK: the change has begun, and cannot be lost. NOT_LEADER.
- * NOT_FOUND: there is no such member. INVALID, CONFLICT, BUSY: the text says why nothing was
- * changed. */
+/* Queues the membership request WRITE, and takes it until its `done`. The status is then:
+ * - OK: the change, or its first step, is committed and cannot be lost.
+ * - NOT_LEADER, or UNCERTAIN if the change is in the log but not known to be committed.
+ * - NOT_FOUND: there is no such member.
+ * - INVALID, CONFLICT, BUSY: nothing was changed; the text says why. */
 void ary_membership_begin(struct ary_membership *membership, struct ary_write *write);
 
-/* Goes on with what is to be changed, if this machine leads. */
+/* Advances the pending membership change. On a follower it only aborts the queued requests. */
 ARY_MUST_CHECK enum ary_status ary_membership_run(struct ary_membership *membership,
 						  uint64_t now_ms, struct ary_error *err);
 
-/* Ends all requests with NOT_LEADER. Threads: any. */
+/* Fails all queued requests with NOT_LEADER, or with UNCERTAIN if the change is in the log already.
+ * Threads: any. */
 void ary_membership_abort_all(struct ary_membership *membership);
 
-/* Whether the machine at PEER is to become a member. */
+/* Whether the current request is adding PEER as a member. */
 bool ary_membership_is_adding(const struct ary_membership *membership, size_t peer);
 
 #endif

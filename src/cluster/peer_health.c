@@ -10,12 +10,12 @@
 
 enum {
 	POLL_MS = 200,
-	/* A machine may be away for so long, because connections are also renewed. */
+	/* A shorter absence is not reported, because healthy peers also reconnect. */
 	ABSENCE_MS_MIN = 1000,
 	NAMES_BYTES = ARY_MEMBERS_MAX * ARY_MEMBER_ADDRESS_BYTES,
 };
 
-/* Notes whether the member at PEER is there, and reports a change. */
+/* Notes whether PEER is reachable, and logs when it is lost or back. */
 static void check_peer(struct ary_cluster *cluster, size_t peer, uint64_t now_ms)
 {
 	struct ary_peer_health *health = &cluster->health;
@@ -35,7 +35,7 @@ static void check_peer(struct ary_cluster *cluster, size_t peer, uint64_t now_ms
 	health->is_lost[peer] = is_lost;
 }
 
-/* Reports that too few voters are there to decide, and which ones are missing. */
+/* Logs when too few voters are reachable for a quorum, and which voters are missing. */
 static void check_quorum(struct ary_cluster *cluster, const struct ary_view *view)
 {
 	struct ary_peer_health *health = &cluster->health;
@@ -67,14 +67,15 @@ static void report_removed(void)
 		 "directory before you use it again\"");
 }
 
-/* Whether another machine knows later members than this one, and this one is not among them. */
+/* Whether this node was removed: a peer with a higher commit index does not know it as a member.
+ * Logs the removal once. */
 static bool is_removed(struct ary_cluster *cluster)
 {
 	struct ary_replicated_log log;
 	bool is_removed = false;
 
 	ary_raft_log_describe(atomic_load(&cluster->store), &log);
-	/* One that is joining may not be in its own log yet. */
+	/* A joining node may not be a member in its own log yet. */
 	if (ary_members_find(log.members, cluster->node.id) == NULL)
 		return false;
 	ary_mutex_lock(&cluster->lock);

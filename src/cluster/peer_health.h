@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Tells the operator of this machine, once each, which other members are lost and back, that too
- * few are there to decide, and that this machine was removed.
+/* Logs changes in the health of the cluster, once each: a member is lost or back, the quorum is
+ * lost, or this node was removed.
  *
  * Threads: the commit thread. */
 #ifndef ARY_CLUSTER_PEER_HEALTH_H
@@ -14,17 +14,17 @@
 struct ary_cluster;
 
 struct ary_peer_health {
-	uint64_t due_ms;		 /* when to look again */
-	uint64_t seen_ms[ARY_PEERS_MAX]; /* when the member was there last; 0: it is none */
-	bool is_lost[ARY_PEERS_MAX];	 /* and that was reported */
-	bool lacks_quorum;		 /* so was that */
+	uint64_t due_ms;		 /* when to check again */
+	uint64_t seen_ms[ARY_PEERS_MAX]; /* by peer: when it was last reachable; 0: no member */
+	bool is_lost[ARY_PEERS_MAX];	 /* by peer: it was logged as lost */
+	bool lacks_quorum;		 /* the loss of the quorum was logged */
 };
 
-/* Looks whether there is something to tell. */
+/* Checks the peers, if that is due, and logs what has changed. */
 void ary_peer_health_check(struct ary_cluster *cluster, uint64_t now_ms);
 
-/* The store is closed. If this machine was removed, says so again: the last messages are those that
- * people read. */
+/* Call this when the store closes. If this node was removed, logs that again, because operators
+ * read the last log messages. */
 void ary_peer_health_report_removal(const struct ary_cluster *cluster);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The commit thread's side of a cluster. The store calls ary_cluster_replicator, which lets the
- * agreement decide. The agreement calls back to store and send. */
+/* Drives Raft on the commit thread. The store calls ary_cluster_replicator, whose functions feed
+ * messages, ticks and groups of entries to Raft. Raft calls back through struct ary_raft_driver to
+ * store and send. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,11 +15,12 @@
 #include "store/raftlog/raft_log.h"
 
 enum {
-	/* A leader waits for so long until most machines have a group, and longer if it is large.
-	 * Machines whose disks are full answer, but do not take it. */
+	/* How long the leader waits for a quorum to store a group; longer for a large group. The
+	 * limit is needed because a follower with a full disk answers heartbeats, but stores
+	 * nothing. */
 	QUORUM_TIMEOUT_MS = 10000,
 	GROUP_BYTES_PER_MS = 100,
-	/* So long after this machine has tried to let another one lead, it tries again. */
+	/* The pause between attempts to transfer leadership because of a wrong clock. */
 	TRANSFER_RETRY_MS = 10000,
 };
 
@@ -32,7 +34,7 @@ static uint64_t now_ms(const struct ary_cluster *cluster)
 	return ary_monotonic_ms(cluster->options.env);
 }
 
-/* ---- Storing, for the agreement ---- */
+/* ---- Storage callbacks for Raft ---- */
 
 static enum ary_status store_vote(void *context, uint64_t term, uint64_t vote,
 				  struct ary_error *err)
@@ -50,7 +52,8 @@ static enum ary_status truncate_log(void *context, uint64_t seq, struct ary_erro
 {
 	struct ary_cluster *cluster = context;
 
-	/* Other records may come in the place of those that the readers have seen. */
+	/* Reset the position of each follower's log reader: other entries may replace the truncated
+	 * ones. */
 	for (size_t i = 0; i < ARY_PEERS_MAX; i++)
 		cluster->readers[i].cursor.has_position = false;
 	return ary_raft_log_truncate(store_of(cluster), seq, err);
@@ -113,7 +116,8 @@ static enum ary_status apply(void *context, uint64_t seq, struct ary_error *err)
 
 /* ---- Receiving ---- */
 
-/* This machine lacks records that no other one can send any more. */
+/* Begins a snapshot install, because the leader of TERM can no longer send the entries that this
+ * node lacks. Marks that in NODE, and calls `must_copy`. */
 static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term, struct ary_error *err)
 {
 	ary_mutex_lock(&cluster->lock);
@@ -124,7 +128,8 @@ static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term, st
 	ary_mutex_unlock(&cluster->lock);
 	if (!is_first)
 		return ARY_OK;
-	/* Only a leader of this term or a later one has all that this machine has confirmed. */
+	/* Persist TERM: only a leader of this term or a later one has every entry that this node
+	 * has acknowledged. */
 	enum ary_status status =
 		store_vote(cluster, term, term == cluster->vote.term ? cluster->vote.voted_for : 0,
 			   err);
@@ -133,7 +138,7 @@ static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term, st
 	if (status != ARY_OK)
 		return status;
 	status = ary_node_write(cluster->root, &node, err);
-	/* What was kept may have taken the last room. */
+	/* KEPT may have used up the last disk space. Give it up, and try again. */
 	if (status == ARY_NO_SPACE && ary_kept_file_remove(cluster->root, NULL) == ARY_OK)
 		status = ary_node_write(cluster->root, &node, err);
 	if (status != ARY_OK)
@@ -143,8 +148,8 @@ static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term, st
 	return ARY_OK;
 }
 
-/* Returns the time in MESSAGE, an APPEND; 0: it may be long ago. A new leader goes by its own clock
- * only after it has committed a record of its term. */
+/* Returns the leader's time in MESSAGE, an AppendEntries; 0 if that time may be stale. A new leader
+ * uses its own clock only after it has committed an entry of its term. */
 static uint64_t leader_time_ms(const struct ary_raft_message *message)
 {
 	bool is_ready_leader = message->seq_term == message->term &&
@@ -160,38 +165,42 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 	struct ary_raft_message *message = &inbound->message;
 	struct ary_replicated_log log;
 
-	/* What this machine confirmed now would not be in the copy. */
+	/* Acknowledge nothing while a snapshot install is pending: the copy would lack those
+	 * entries. */
 	if (cluster->node.is_copying)
 		return ARY_OK;
 	ary_raft_log_describe(store, &log);
 	if (message->kind == ARY_RAFT_INSTALL_SNAPSHOT) {
 		if (message->term < cluster->vote.term)
 			return ARY_OK;
-		/* It may also have other records there, which were never committed. */
+		/* Our uncommitted entry at that seq may have another term than the leader's. */
 		bool has_conflict = message->seq > log.committed &&
 				    ary_replicator_term_of(log.terms, log.term_count,
 							   message->seq) != message->seq_term;
 		if (log.last < message->seq || has_conflict)
 			return begin_copy(cluster, message->term, err);
-		/* It was sent before this machine had copied the store. The answer to an empty
-		 * message tells the leader that this is done. */
+		/* This InstallSnapshot is stale: the node has copied the store since. Treat it as a
+		 * heartbeat, whose result tells the leader that the install is done. */
 		message->kind = ARY_RAFT_APPEND_ENTRIES;
 	}
-	/* All records up to the base are committed, so the leader has the same ones. libraft does
-	 * not know their terms any more. It would refuse the message, and the leader would try
-	 * lower and lower ones. */
+	/* Turn a message from before our log's base into a heartbeat at the base. Entries up to the
+	 * base are committed, so they match the leader's. libraft no longer knows their terms, so
+	 * it would reject the message, and the leader would try ever lower seqs. */
 	if (message->kind == ARY_RAFT_APPEND_ENTRIES && message->seq < log.base) {
 		message->seq = log.base;
 		message->seq_term = ary_replicator_term_of(log.terms, log.term_count, log.base);
 		message->count = 0;
 	}
-	/* The records may still be on their way, and the leader would send them again. */
+	/* Drop a commit hint for entries that are still in flight. Rejecting it would make the
+	 * leader resend them. */
 	if (inbound->is_commit_hint && message->seq > log.last)
 		return ARY_OK;
-	/* A machine whose disk is full falls behind, and goes on when it has room. */
+	/* With a full disk, treat the message as a heartbeat. The node catches up when it has room
+	 * again. */
 	if (message->count > 0 && !ary_raft_log_has_room(store, inbound->lines.size))
 		message->count = 0;
-	/* What this machine has after these records may be of an earlier leader. */
+	/* Commit only up to the last entry of this message: our later entries may be from an
+	 * earlier leader. */
 	if (message->kind == ARY_RAFT_APPEND_ENTRIES)
 		message->committed = ary_min_u64(message->committed, message->seq + message->count);
 	message->terms = (const void *)inbound->terms.data;
@@ -208,8 +217,8 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 	return status;
 }
 
-/* Takes the messages that are there before END_MS. IN_GROUP: leaves those of another leader,
- * because they may have records in the place of the group. *HAS_MORE_OUT: there are more. */
+/* Handles the messages in the inbox, until END_MS. With IN_GROUP, stops at an AppendEntries of a
+ * later term, because it may overwrite the open group. Sets *HAS_MORE_OUT if messages are left. */
 static enum ary_status receive_all(struct ary_cluster *cluster, bool in_group, uint64_t end_ms,
 				   bool *has_more_out, struct ary_error *err)
 {
@@ -231,7 +240,7 @@ static enum ary_status receive_all(struct ary_cluster *cluster, bool in_group, u
 	return status;
 }
 
-/* ---- The order ---- */
+/* ---- The replicator's callbacks ---- */
 
 static void fail(struct ary_cluster *cluster, const struct ary_error *err)
 {
@@ -242,7 +251,8 @@ static void fail(struct ary_cluster *cluster, const struct ary_error *err)
 	ary_mutex_unlock(&cluster->lock);
 	if (atomic_exchange(&cluster->is_broken, true))
 		return;
-	/* What this ends may wait for another leader. */
+	/* Abort membership requests first: they then wait for another leader in `forwards`, which
+	 * is drained next. */
 	ary_membership_abort_all(&cluster->membership);
 	ary_forwards_tick(&cluster->forwards, UINT64_MAX);
 	ary_read_index_tick(&cluster->read_index, UINT64_MAX);
@@ -270,7 +280,8 @@ static enum ary_status start_raft(struct ary_cluster *cluster, struct ary_error 
 	};
 	struct ary_replicated_log log;
 
-	/* Until the store was open, another process could have it, and vote. */
+	/* Read the term and the vote again: until we locked the store, another process could have
+	 * voted. */
 	enum ary_status status = ary_vote_read(cluster->root, &cluster->vote, err);
 	ary_raft_log_describe(store_of(cluster), &log);
 	if (status == ARY_OK)
@@ -279,7 +290,8 @@ static enum ary_status start_raft(struct ary_cluster *cluster, struct ary_error 
 		status = ary_random(cluster->options.env, &options.seed, sizeof(options.seed), err);
 	if (status != ARY_OK)
 		return status;
-	/* A machine that has copied the store has no vote yet. */
+	/* After a snapshot install, the log may have a later term than the one stored. The node has
+	 * not voted in that term. */
 	uint64_t term = ary_replicator_term_of(log.terms, log.term_count, log.last);
 	if (cluster->vote.term < term)
 		cluster->vote = (struct ary_vote){.term = term};
@@ -293,7 +305,8 @@ static void start(void *context, struct ary_store *store)
 	struct ary_cluster *cluster = context;
 	struct ary_error err;
 
-	/* A machine that copies this store must learn the cluster's id. */
+	/* Set the cluster's id before peers can use the store: a node that copies the store must
+	 * learn that id. */
 	enum ary_status status = ary_cluster_bootstrap(cluster, store, &err);
 	atomic_store(&cluster->store, store);
 	if (status == ARY_OK)
@@ -304,8 +317,8 @@ static void start(void *context, struct ary_store *store)
 		fail(cluster, &err);
 }
 
-/* Returns the place of the voter that has most of the log, apart from this machine and those of
- * EXCEPT, a bit for each place. SIZE_MAX: there is none. */
+/* Returns the participating voter with the highest match index, other than this node and the peers
+ * in the bit mask EXCEPT. SIZE_MAX: there is none. */
 static size_t find_successor(struct ary_cluster *cluster, uint32_t except)
 {
 	const struct ary_view *view = &cluster->view;
@@ -337,8 +350,8 @@ enum ary_status ary_cluster_yield_leadership(struct ary_cluster *cluster, struct
 	return ary_raft_transfer_leadership(cluster->raft, now_ms(cluster), view->ids[best], err);
 }
 
-/* If the clock of this machine is wrong, and another one can lead whose clock is right, lets that
- * one lead, now or after the next election. */
+/* If this node's clock is wrong and a voter with a right clock is available, avoids being the
+ * leader: transfers leadership to that voter, and defers in elections. */
 static enum ary_status yield_if_clock_wrong(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_raft *raft = cluster->raft;
@@ -352,17 +365,17 @@ static enum ary_status yield_if_clock_wrong(struct ary_cluster *cluster, struct 
 		return ARY_OK;
 	enum ary_status status =
 		ary_raft_transfer_leadership(raft, now_ms(cluster), cluster->view.ids[best], err);
-	/* Writes wait from here on. If the other one does not begin to lead, they go on for a while
-	 * before the next attempt. */
+	/* A transfer in progress blocks writes. Pause before the next attempt, so that writes can
+	 * proceed if this one fails. */
 	if (!ary_raft_may_write(raft))
 		cluster->clocks.transfer_due_ms = now_ms(cluster) + TRANSFER_RETRY_MS;
 	return status;
 }
 
-/* Hears the other machines, and does what is due. A slow disk may take records more slowly than
- * they come. So this ends after a while, because clients wait, too. But no time passes for the
- * agreement before it has heard all: the leader's sign of life may be among the rest.
- * *HAS_MORE_OUT: there are more messages. */
+/* Handles the inbox, then ticks Raft and does the other periodic work. A slow disk may store
+ * entries more slowly than they arrive, and clients wait too. So this returns after one heartbeat
+ * interval, with *HAS_MORE_OUT set. Raft gets no tick until the inbox is empty, because the
+ * leader's heartbeat may still be in it. */
 static enum ary_status process_events(struct ary_cluster *cluster, bool *has_more_out,
 				      struct ary_error *err)
 {
@@ -444,12 +457,12 @@ static enum ary_status submit(void *context, const struct ary_replicator_group *
 	end_group(cluster);
 	if (status == ARY_CANCELLED)
 		return status;
-	/* The group stays in the log, and others may have it. */
+	/* The outcome is unknown: the group stays in the log, and followers may have it. */
 	fail(cluster, err);
 	return ARY_UNCERTAIN;
 }
 
-/* Waits until the group is committed, another machine leads, or the time is up. */
+/* Waits until the group is committed, this node loses leadership, or the timeout expires. */
 static enum ary_status await_group(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_raft *raft = cluster->raft;

@@ -11,9 +11,9 @@
 #include "store/raftlog/raft_log.h"
 
 enum {
-	/* A question or its answer may be lost. */
+	/* An open round is resent after this time, because a request or its reply may be lost. */
 	RESEND_MS = 100,
-	/* A read waits so long for a leader. */
+	/* How many election timeouts a read waits for a leader. */
 	TIMEOUT_ELECTIONS = 4,
 };
 
@@ -64,9 +64,9 @@ static void finish(struct ary_read *list, enum ary_status status)
 	}
 }
 
-/* ---- Asking ---- */
+/* ---- Rounds ---- */
 
-/* Sends a frame of KIND with NUMBERS to the machine at PEER. If it is lost, it is sent again. */
+/* Sends a frame of KIND with NUMBERS to PEER. A loss does no harm, because the round is resent. */
 static void send_numbers(struct ary_read_index *reads, size_t peer, enum ary_frame_kind kind,
 			 const uint64_t *numbers, size_t count)
 {
@@ -77,7 +77,7 @@ static void send_numbers(struct ary_read_index *reads, size_t peer, enum ary_fra
 	ary_buf_release(&frame);
 }
 
-/* Sends the open question: to the leader, or to all others if this machine leads. */
+/* Sends the request of the open round: a follower to the leader, the leader to all other voters. */
 static void send_round_locked(struct ary_read_index *reads, const struct ary_view *view)
 	ARY_REQUIRES(&reads->lock)
 {
@@ -97,7 +97,7 @@ static void send_round_locked(struct ary_read_index *reads, const struct ary_vie
 	}
 }
 
-/* Whether most voters have answered the question that this machine asks as the leader. */
+/* On the leader: whether a quorum has confirmed the term of the open round. */
 static bool is_confirmed_locked(const struct ary_read_index *reads, const struct ary_view *view)
 	ARY_REQUIRES(&reads->lock)
 {
@@ -109,8 +109,8 @@ static bool is_confirmed_locked(const struct ary_read_index *reads, const struct
 	return 2 * __builtin_popcount(acks & view->voters) > view->voter_count;
 }
 
-/* Begins the next question if there is none, and reads wait for one. Reads that can go on at once
- * are moved to *READY. */
+/* Starts the next round, if none is open, reads are waiting, and a leader is known. Reads that can
+ * proceed at once are moved to *READY. */
 static void start_round_locked(struct ary_read_index *reads, struct ary_read **ready)
 	ARY_REQUIRES(&reads->lock)
 {
@@ -152,7 +152,7 @@ void ary_read_index_leader_changed(struct ary_read_index *reads)
 	struct ary_read *ready = NULL;
 
 	ary_mutex_lock(&reads->lock);
-	/* The answer could be that of a leader which was replaced. */
+	/* Abandon the open round: its reply could come from a deposed leader. */
 	move(&reads->round.reads, &reads->waiting);
 	reads->round.is_open = false;
 	start_round_locked(reads, &ready);
@@ -179,7 +179,7 @@ void ary_read_index_applied(struct ary_read_index *reads, uint64_t seq)
 	finish(ready, ARY_OK);
 }
 
-/* Moves the reads of LIST whose time is over to EXPIRED. */
+/* Moves the reads of LIST whose deadline has passed to EXPIRED. */
 static void take_expired(struct ary_read **list, uint64_t now_ms, struct ary_read **expired)
 {
 	while (*list != NULL) {
@@ -224,9 +224,10 @@ void ary_read_index_abort_all(struct ary_read_index *reads)
 	finish(all, ARY_NOT_LEADER);
 }
 
-/* ---- Questions from other machines ---- */
+/* ---- Confirming the leader's term ---- */
 
-/* Another machine leads, or thinks so, and asks whether its term is still this one's. */
+/* PEER believes that it is the leader. Confirms its term if that is still this node's current
+ * term. */
 bool ary_read_index_handle_confirm(struct ary_read_index *reads, size_t peer, struct ary_bytes body)
 {
 	struct ary_wire wire = {.rest = body};
@@ -265,9 +266,9 @@ bool ary_read_index_handle_confirmed(struct ary_read_index *reads, size_t peer,
 	return !wire.is_bad;
 }
 
-/* ---- Reads of other machines' clients ---- */
+/* ---- Reads on followers ---- */
 
-/* A question of another machine, which this one answers as the leader. */
+/* A follower's ReadIndex request, which this node answers as the leader. */
 struct peer_request {
 	struct ary_read read;
 	struct ary_read_index *reads;
@@ -275,7 +276,8 @@ struct peer_request {
 	uint64_t number;
 };
 
-/* The leader is confirmed, so its index has all that was acknowledged. */
+/* Replies with the read index. A quorum has confirmed this leader, so it has applied every
+ * acknowledged write. */
 static void answer_request(struct ary_read *read)
 {
 	struct peer_request *request = read->context;
@@ -288,8 +290,8 @@ static void answer_request(struct ary_read *read)
 		const uint64_t numbers[] = {request->number, view.term, ary_visibility_seq(store),
 					    ary_raft_log_now_ms(store)};
 
-		/* The other machine takes the record with that seq for one of this term or an
-		 * earlier one. The next term is stored before any of its records. */
+		/* Check the term after reading the seq: the follower assumes that this entry is of
+		 * this term or an earlier one. A later term is stored before any of its entries. */
 		if (view.is_leader && atomic_load(&cluster->stored_term) == view.term)
 			send_numbers(request->reads, request->from, ARY_FRAME_READ_INDEX_DONE,
 				     numbers, 4);
@@ -323,8 +325,8 @@ bool ary_read_index_handle_request(struct ary_read_index *reads, size_t peer, st
 	return true;
 }
 
-/* Lets the commit thread know that the records up to SEQ are committed, which the leader would
- * otherwise say only with its next message. */
+/* Tells the commit thread that the entries up to SEQ are committed, by a locally made heartbeat.
+ * Otherwise it would learn that only from the leader's next AppendEntries. */
 static void push_commit_hint(struct ary_cluster *cluster, size_t peer, uint64_t term, uint64_t seq,
 			     uint64_t time_ms)
 {
@@ -357,7 +359,7 @@ bool ary_read_index_handle_reply(struct ary_read_index *reads, size_t peer, stru
 
 	if (store == NULL)
 		return !wire.is_bad;
-	/* Values expire by the leader's time, also for these reads. */
+	/* Take over the leader's time first, so that these reads expire values by it. */
 	ary_raft_log_note_time(store, time_ms);
 	ary_mutex_lock(&reads->lock);
 	bool is_ours = round->is_open && round->number == number && round->term == term;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* Makes reads linearizable: a read sees every write that was acknowledged before it began, on
- * whichever machine either was.
+/* ReadIndex: makes reads linearizable. A read on any node sees every write that was acknowledged,
+ * on any node, before the read began. No lease is used.
  *
- * A machine that leads may have been replaced without knowing it. So it asks the others whether its
- * term is still theirs. If most say so, nothing can have been committed elsewhere, and it may
- * answer. Another machine asks the leader, which does the same and says how far it is. The read
- * waits until this machine is as far.
+ * A leader may have been deposed without knowing it. So it asks the voters to confirm its term. If
+ * a quorum does, no other leader can have committed anything, and the read may proceed. A follower
+ * asks the leader, which confirms its term in the same way and replies with its last applied seq:
+ * the read index. The read then waits until the follower has applied that seq.
  *
- * All reads that begin while a question is out share the next one.
+ * Reads are batched: all reads that begin during one round share the next round.
  *
  * Threads: any. */
 #ifndef ARY_CLUSTER_READ_INDEX_H
@@ -23,26 +23,27 @@
 
 struct ary_cluster;
 
-/* A read that waits, allocated by the caller, borrowed until `done`. */
+/* A read that waits for ReadIndex. The caller allocates it; it is borrowed until `done`. */
 struct ary_read {
 	/* Called exactly once, on any thread. It must not block. */
 	void (*done)(struct ary_read *read);
 	void *context;
-	/* OK: the store can be read now. NOT_LEADER: no machine leads, or too few are there. */
+	/* OK: the store can be read now. NOT_LEADER: there is no leader, or no quorum. */
 	enum ary_status status;
 	/* Private. */
 	struct ary_read *next;
-	uint64_t seq; /* it waits until this machine is so far */
+	uint64_t seq; /* the read index: the read waits until this seq is applied */
 	uint64_t deadline_ms;
 };
 
-/* What is being asked. */
+/* One ReadIndex round: the leader confirms its term with a quorum, or a follower asks the leader
+ * for the read index. */
 struct ary_read_round {
-	struct ary_read *reads; /* that it is for */
+	struct ary_read *reads; /* the reads that this round serves */
 	uint64_t number;
 	uint64_t term;
 	uint64_t sent_ms;
-	unsigned acks; /* a bit for each machine, by its place */
+	unsigned acks; /* bit mask of the peers that have confirmed the term */
 	bool is_open;
 };
 
@@ -50,9 +51,9 @@ struct ary_read_index {
 	struct ary_cluster *cluster;
 	struct ary_mutex lock; /* guards the rest */
 	struct ary_read_round round;
-	uint64_t number;	    /* of the last question */
-	struct ary_read *waiting;   /* for the next question */
-	struct ary_read *unapplied; /* until this machine is as far as the leader was */
+	uint64_t number;	    /* the number of the last round */
+	struct ary_read *waiting;   /* reads that wait for the next round */
+	struct ary_read *unapplied; /* reads that wait until their read index is applied */
 };
 
 void ary_read_index_init(struct ary_read_index *reads, struct ary_cluster *cluster);
@@ -61,20 +62,20 @@ void ary_read_index_release(struct ary_read_index *reads);
 /* Begins READ (borrowed until its `done`, which may be called before this returns). */
 void ary_read_index_begin(struct ary_read_index *reads, struct ary_read *read);
 
-/* Another machine leads, or none. */
+/* Call this when the leader or the term has changed. Restarts the open round. */
 void ary_read_index_leader_changed(struct ary_read_index *reads);
 
-/* This machine's index has all records up to SEQ. */
+/* This node has applied all entries up to SEQ. Completes the reads that waited for them. */
 void ary_read_index_applied(struct ary_read_index *reads, uint64_t seq);
 
-/* Asks again what was not answered, and ends reads that have waited for too long. */
+/* Resends an unanswered round, and fails the reads that have timed out. */
 void ary_read_index_tick(struct ary_read_index *reads, uint64_t now_ms);
 
-/* Ends all reads, when the store is about to close. Those of this machine's clients have ended, and
- * none of other machines' follow. */
+/* Fails all reads with NOT_LEADER. Call this when the store is about to close: the reads of this
+ * node's clients have ended, and no more come from peers. */
 void ary_read_index_abort_all(struct ary_read_index *reads);
 
-/* Take the bodies of frames from the machine at PEER. False: the body is not valid. */
+/* Handle the BODY of a ReadIndex frame from PEER. False: BODY is invalid. */
 bool ary_read_index_handle_confirm(struct ary_read_index *reads, size_t peer,
 				   struct ary_bytes body);
 bool ary_read_index_handle_confirmed(struct ary_read_index *reads, size_t peer,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* On one machine the store itself orders the writes. On several, the one that leads does
+/* A standalone store orders its writes itself. In a cluster, writes go to the leader
  * (cluster/forward.h). */
 #include <stdbool.h>
 #include <stdlib.h>
@@ -13,7 +13,7 @@
 
 struct ary_replica {
 	struct ary_store *store;
-	struct ary_cluster *cluster; /* NULL: the store is on this machine only */
+	struct ary_cluster *cluster; /* NULL: the store is standalone */
 	struct ary_flight writes;
 	struct ary_mutex lock;
 	_Atomic bool closed; /* the gate; set under `lock` */
@@ -60,9 +60,9 @@ struct ary_store *ary_replica_store(struct ary_replica *replica)
 	return replica->store;
 }
 
-/* The owner of WRITE gets the result before the write stops to count as in flight. So after a drain
- * nobody waits for one. The owner may propose the write again, also from within its `done`, so
- * `done` is restored first. */
+/* Calls the original `done` of WRITE, and only then stops counting WRITE as in flight. So after a
+ * drain, no caller still waits for a result. `done` is restored first, because the caller may
+ * propose the write again, even from within `done`. */
 static void write_done(struct ary_write *write)
 {
 	struct ary_replica *replica = write->replica_context;
@@ -100,7 +100,7 @@ static void refuse_compaction(struct ary_compaction_request *request)
 	request->done(request);
 }
 
-/* This holds the lock while it asks the store, so that no request begins to wait after the gate was
+/* Holds the lock while it calls the store, so that no request begins to wait after the gate was
  * closed. */
 void ary_replica_compact(struct ary_replica *replica, struct ary_compaction_request *request)
 {
@@ -113,8 +113,8 @@ void ary_replica_compact(struct ary_replica *replica, struct ary_compaction_requ
 		refuse_compaction(request);
 }
 
-/* A compaction may take long, and so may a question about the past. So the requests that wait for
- * them are answered here. Closing the store cancels the compaction itself. */
+/* A compaction or a history query may take long, so the requests that wait for one are refused
+ * here. Closing the store cancels the compaction itself. */
 void ary_replica_close_gate(struct ary_replica *replica)
 {
 	ary_mutex_lock(&replica->lock);

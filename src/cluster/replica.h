@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides the order of writes. The server writes through it, and does not know whether one machine
- * decides or several. Commands that open a directory themselves write to the store directly.
+/* The server's entry point for writes. It hides whether the store is standalone or replicated by a
+ * cluster. Commands that open a directory themselves write to the store directly.
  *
  * It is also the gate for a shutdown. After the gate is closed, no new write enters, and
  * ary_replica_drain waits until the earlier writes have their replies.
@@ -18,17 +18,17 @@ struct ary_cluster;
 struct ary_read;
 struct ary_replica;
 
-/* Creates a cluster of one machine over STORE. Borrows STORE. Returns owned. */
+/* Creates the replica of a standalone STORE. Borrows STORE. Returns owned. */
 struct ary_replica *ary_replica_solo(struct ary_store *store);
 
-/* Creates this machine's place in CLUSTER, over STORE. Borrows both. Returns owned. */
+/* Creates the replica of a STORE that CLUSTER replicates. Borrows both. Returns owned. */
 struct ary_replica *ary_replica_clustered(struct ary_store *store, struct ary_cluster *cluster);
 
-/* Returns the cluster, borrowed; NULL: the store is on this machine only. */
+/* Returns the cluster, borrowed; NULL if the store is standalone. */
 struct ary_cluster *ary_replica_cluster(const struct ary_replica *replica);
 
-/* Waits until a read sees every write that was acknowledged before this call, on whichever machine;
- * see cluster/read_index.h. Only for a cluster. */
+/* ReadIndex: calls the `done` of READ once the store has every write that any node acknowledged
+ * before this call; see cluster/read_index.h. Only for a cluster. */
 void ary_replica_read(struct ary_replica *replica, struct ary_read *read);
 
 /* Takes REPLICA (NULL is fine). No write may be in flight. */
@@ -46,17 +46,18 @@ void ary_replica_compact(struct ary_replica *replica, struct ary_compaction_requ
 /* The store for reading. Returns borrowed until the store is closed. */
 struct ary_store *ary_replica_store(struct ary_replica *replica);
 
-/* Closes the gate. Everything that is proposed from now on gets SHUTDOWN. Requests that wait for a
- * compaction get it, too, on this thread. */
+/* Closes the gate. Every write that is proposed from now on fails with SHUTDOWN. So do the requests
+ * that wait for a compaction, on this thread. */
 void ary_replica_close_gate(struct ary_replica *replica);
 
-/* Hears no other machine any more, and gives none anything from the store. Until then, reads and
- * writes in progress need their answers. Before that, this machine hears what is committed, so that
- * its directory has every acknowledged write. Call this before the store is closed. */
+/* Stops serving the peers and receiving their Raft messages. Reads and writes in progress need
+ * those messages, so they must have ended. A follower first catches up with the leader's commit
+ * index, so that its directory has every acknowledged write. Call this before the store is
+ * closed. */
 void ary_replica_leave_cluster(struct ary_replica *replica);
 
-/* Waits until no write is in flight, for at most TIMEOUT_MS. OK. BUSY: the time was up. The gate
- * must be closed. */
+/* Waits until no write is in flight. BUSY if that takes longer than TIMEOUT_MS. The gate must be
+ * closed. */
 ARY_MUST_CHECK enum ary_status ary_replica_drain(struct ary_replica *replica, uint64_t timeout_ms);
 
 #endif

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* Sends the messages of the agreement, and the records that they announce.
+/* Log replication: sends Raft's messages, and fills each AppendEntries with its entries, which
+ * libraft does not have. AppendEntries are pipelined, with a limit on the bytes in flight.
  *
- * libraft wants to send all that a machine lacks whenever it has not answered for a heartbeat. But
- * connections lose nothing as long as they last. So each record is sent once, and again only if its
- * connection has broken, or the machine says that it has not got it. What a machine that falls
- * behind lacks comes from the log, in fewer and larger messages. */
+ * libraft wants to resend all that a follower lacks whenever the follower has not answered within a
+ * heartbeat. But a TCP connection loses nothing as long as it lasts. So each entry is sent once,
+ * and again only if its connection broke or the follower rejected it. A follower that falls behind
+ * is served from the log on disk, in fewer and larger messages. */
 #include <string.h>
 
 #include "base/diag.h"
@@ -13,10 +14,11 @@
 #include "store/raftlog/raft_log.h"
 
 enum {
-	/* So many bytes of records go into one message, if they are not one batch. The others hear
-	 * from this machine with each message. */
+	/* The target size of the entries in one message; a batch is never split. Each message also
+	 * serves as a heartbeat, so it must not take long. */
 	MESSAGE_BYTES = 1 << 20,
-	/* If so much is on its way to a machine, the rest waits until it has some of that. */
+	/* Flow control: with this many bytes in flight to a follower, further entries wait for an
+	 * acknowledgement. */
 	INFLIGHT_BYTES_MAX = 8 << 20,
 };
 
@@ -25,9 +27,9 @@ static struct ary_store *store_of(const struct ary_cluster *cluster)
 	return atomic_load(&cluster->store);
 }
 
-/* ---- What is on its way ---- */
+/* ---- Entries in flight ---- */
 
-/* Notes which records the machine of PIPELINE has. */
+/* Removes the sends from PIPELINE that the follower has acknowledged, by its match index. */
 static void drop_acked(struct ary_cluster *cluster, struct ary_pipeline *pipeline)
 {
 	uint64_t seq = ary_raft_match_seq(cluster->raft, pipeline->wanted.peer_id);
@@ -48,8 +50,9 @@ static bool has_room(const struct ary_pipeline *pipeline)
 	return pipeline->count < ARY_INFLIGHT_MAX && pipeline->bytes < INFLIGHT_BYTES_MAX;
 }
 
-/* Whether what was sent to a machine before MESSAGE is still on its way over CONNECTION. A machine
- * that refuses records may have no space for them, so it does not get them again at once. */
+/* Whether MESSAGE continues PIPELINE on CONNECTION, so that the entries in flight need no resend.
+ * After a rejection they are resent, but not within an election timeout of the pipeline's start:
+ * the follower's disk may be full. */
 static bool is_in_flight(const struct ary_cluster *cluster, const struct ary_pipeline *pipeline,
 			 const struct ary_raft_message *message, uint64_t connection)
 {
@@ -61,9 +64,9 @@ static bool is_in_flight(const struct ary_cluster *cluster, const struct ary_pip
 			pipeline->begun_ms + cluster->options.election_ms);
 }
 
-/* ---- Records ---- */
+/* ---- Entries ---- */
 
-/* Returns how many bytes of LINES go into one message, and counts them in *COUNT. */
+/* Returns how many bytes of LINES go into one message. Sets *COUNT to the number of those lines. */
 static size_t chunk_bytes(struct ary_bytes lines, uint64_t *count)
 {
 	size_t size = 0;
@@ -76,8 +79,8 @@ static size_t chunk_bytes(struct ary_bytes lines, uint64_t *count)
 	return size;
 }
 
-/* Returns borrowed: the group that was just written, in messages like MESSAGE, whose `seq` is that
- * before the group. NULL: no memory. */
+/* Returns borrowed: the open group, encoded once for all followers as AppendEntries like MESSAGE.
+ * The `seq` of MESSAGE is the one before the group, and is advanced to its end. NULL: no memory. */
 static struct ary_shared_frames *pack_group(struct ary_cluster *cluster,
 					    struct ary_raft_message *message)
 {
@@ -105,7 +108,8 @@ static struct ary_shared_frames *pack_group(struct ary_cluster *cluster,
 	return cluster->group_frames;
 }
 
-/* Reads records from the log. CHUNK gets at most its own count. False: there are none to send. */
+/* Reads the entries after SEQ from the log into CHUNK, up to its limits, for peer TO. False: there
+ * are none to send. If they are no longer in the log, sets `trim_seq`. */
 static bool read_entries(struct ary_cluster *cluster, size_t to, uint64_t seq,
 			 struct ary_raft_log_chunk *chunk)
 {
@@ -125,8 +129,8 @@ static bool read_entries(struct ary_cluster *cluster, size_t to, uint64_t seq,
 	return status == ARY_OK && chunk->count > 0;
 }
 
-/* Returns owned: a message like MESSAGE with records after its `seq`, up to LAST. NULL: there is
- * none. */
+/* Returns owned: an AppendEntries like MESSAGE, with entries from the log after its `seq`, at most
+ * up to LAST. Advances that `seq` past them. NULL: there is nothing to send. */
 static struct ary_shared_frames *pack_entries(struct ary_cluster *cluster, size_t to,
 					      struct ary_raft_message *message, uint64_t last)
 {
@@ -147,7 +151,7 @@ static struct ary_shared_frames *pack_entries(struct ary_cluster *cluster, size_
 	return ary_shared_frames_create(&frame);
 }
 
-/* Sends the next records that machine TO lacks, up to LAST. False: none were sent. */
+/* Sends the next entries that peer TO lacks, at most up to LAST. False: none were sent. */
 static bool send_entries(struct ary_cluster *cluster, size_t to, uint64_t last)
 {
 	struct ary_pipeline *pipeline = &cluster->pipelines[to];
@@ -158,8 +162,9 @@ static bool send_entries(struct ary_cluster *cluster, size_t to, uint64_t last)
 
 	message.seq = pipeline->last;
 	message.seq_term = pipeline->last_term;
-	/* Mostly the group that was just written is what the others lack. If it is large and has
-	 * batches, the log is read, because only records have their limits. */
+	/* Usually the follower lacks just the open group, which is in memory. A large group with
+	 * batches is read from the log instead, because only the decoded records show where a batch
+	 * ends. */
 	if (group->last > 0 && group->last <= last && message.seq + 1 == cluster->group_first &&
 	    (!group->has_batch || group->lines.size <= INFLIGHT_BYTES_MAX))
 		shared = pack_group(cluster, &message);
@@ -189,7 +194,8 @@ static void send_without_entries(struct ary_cluster *cluster, size_t to,
 		(void)ary_peers_send(cluster->peers, to, ary_buf_view(frame));
 }
 
-/* Sends what machine TO lacks, as far as there is room. False: nothing was sent. */
+/* Sends the entries that peer TO lacks, as far as its pipeline has room. False: nothing was
+ * sent. */
 static bool send_wanted(struct ary_cluster *cluster, size_t to)
 {
 	struct ary_pipeline *pipeline = &cluster->pipelines[to];
@@ -202,8 +208,8 @@ static bool send_wanted(struct ary_cluster *cluster, size_t to)
 	return is_sent;
 }
 
-/* Sends MESSAGE, an SEND_APPEND_ENTRIES, and the records that it announces, unless they are on
- * their way. */
+/* Sends the AppendEntries MESSAGE with those of its entries that are not in flight yet. If no entry
+ * can be sent, sends a heartbeat. */
 static void send_append_entries(struct ary_cluster *cluster, size_t to,
 				struct ary_raft_message *message, uint64_t connection)
 {
@@ -223,8 +229,9 @@ static void send_append_entries(struct ary_cluster *cluster, size_t to,
 	if (send_wanted(cluster, to))
 		return;
 	message->count = 0;
-	/* The answer says whether all that was sent has come. If the log does not have the rest any
-	 * more, the machine must refuse the message, so that it gets the files. */
+	/* Put the heartbeat after the last entry sent, so that its result tells whether all have
+	 * arrived. But if the log no longer has the next entries, keep libraft's seq: the follower
+	 * must reject the message to get a snapshot install. */
 	if (pipeline->last == last || !has_room(pipeline)) {
 		message->seq = pipeline->last;
 		message->seq_term = pipeline->last_term;
@@ -247,7 +254,8 @@ static void send_message(struct ary_cluster *cluster, const struct ary_raft_mess
 		send_append_entries(cluster, to, &copy, connection);
 		return;
 	}
-	/* It gets the files, and then what comes after them. */
+	/* Reset the pipeline: the follower copies the store, and replication resumes after that
+	 * copy. */
 	if (message->kind == ARY_RAFT_INSTALL_SNAPSHOT)
 		cluster->pipelines[to].connection = 0;
 	send_without_entries(cluster, to, &copy);
@@ -283,13 +291,15 @@ void ary_cluster_send(void *context, const struct ary_raft_message *message)
 {
 	struct ary_cluster *cluster = context;
 
-	/* The machine that is to lead may be about to end, too. */
+	/* Send the commit index before a leadership transfer: the new leader may be about to stop,
+	 * too. */
 	if (message->kind == ARY_RAFT_TIMEOUT_NOW)
 		ary_cluster_broadcast_commit(cluster);
 	send_message(cluster, message);
 }
 
-/* Returns what was sent to the machine that answers with RESULT. NULL: that is over. */
+/* Returns the pipeline to the sender of RESULT, and sets *TO to its peer index. NULL if the
+ * pipeline is idle, or belongs to another term. */
 static struct ary_pipeline *pipeline_of(struct ary_cluster *cluster,
 					const struct ary_raft_message *result, size_t *to)
 {

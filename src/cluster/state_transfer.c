@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* How a machine gets the whole store of another one: as the files of its logs. */
+/* Snapshot install (state transfer): a node gets the whole store of a peer, as a copy of its
+ * segment files. The receiver pulls them over a connection of its own. Raft's InstallSnapshot
+ * message only tells it to do so. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -18,8 +20,8 @@
 
 enum {
 	COPY_CHUNK_BYTES = 256 * 1024,
-	/* A copy is synced in pieces of this size. Otherwise the system would write much at once,
-	 * and others with data on the same disk would wait for it. */
+	/* The receiver syncs after this many bytes. Otherwise the kernel would flush a lot at once,
+	 * and stall other users of the disk. */
 	SYNC_BYTES = 8 << 20,
 	CONNECT_TIMEOUT_MS = 2000,
 };
@@ -39,7 +41,7 @@ static enum ary_status send_numbers(struct ary_link *link, enum ary_frame_kind k
 	return status;
 }
 
-/* Says what comes next; see struct announcement. */
+/* Sends a frame of KIND with two numbers, which says what comes next; see struct announcement. */
 static enum ary_status announce(struct ary_link *link, enum ary_frame_kind kind, uint64_t first,
 				uint64_t second, struct ary_error *err)
 {
@@ -48,7 +50,7 @@ static enum ary_status announce(struct ary_link *link, enum ary_frame_kind kind,
 	return send_numbers(link, kind, numbers, 2, err);
 }
 
-/* Sends what SEGMENT had when it was taken. */
+/* Sends SEGMENT, up to the size that it had when the list of segments was taken. */
 static enum ary_status send_segment(struct ary_link *link, const struct ary_pinned_segment *segment,
 				    uint8_t *chunk, struct ary_error *err)
 {
@@ -77,7 +79,7 @@ struct verification {
 	uint64_t bytes;
 };
 
-/* Ends the verification if nobody waits for it any more. */
+/* Called for each verified line. Cancels the verification if LINK has been closed. */
 static enum ary_status check_cancelled(void *context, const struct ary_scan_line *line,
 				       struct ary_error *err)
 {
@@ -92,7 +94,8 @@ static enum ary_status check_cancelled(void *context, const struct ary_scan_line
 		       : ARY_OK;
 }
 
-/* The other machine gives up its own logs for these, and may have whole what is damaged here. */
+/* Verifies all segments before they are sent. The receiver deletes its own segments for them, and
+ * may have an intact version of a line that is damaged here. */
 static enum ary_status verify_segments(struct ary_store *store, const struct ary_link *link,
 				       struct ary_error *err)
 {
@@ -110,13 +113,13 @@ static enum ary_status verify_segments(struct ary_store *store, const struct ary
 	return status;
 }
 
-/* What another machine has asked for. */
+/* A peer's request for a copy of the store. */
 struct copy_request {
-	bool was_member;    /* it belongs to the cluster */
-	uint64_t term;	    /* the last one that it knows */
-	uint64_t kept_from; /* it has kept its records from this seq on; 0: none */
-	bool has_data;	    /* which it will give up */
-	bool wants_leader;  /* others may be far behind */
+	bool was_member;    /* the peer already belongs to the cluster */
+	uint64_t term;	    /* the peer's current term */
+	uint64_t kept_from; /* the first seq in the peer's surviving tail; 0: it has none */
+	bool has_data;	    /* the peer has segments, which it will delete for the copy */
+	bool wants_leader;  /* only the leader is to send: a follower may be far behind */
 };
 
 static enum ary_status send_segments(struct ary_cluster *cluster, struct ary_store *store,
@@ -142,9 +145,9 @@ static enum ary_status send_segments(struct ary_cluster *cluster, struct ary_sto
 				: status;
 }
 
-/* A machine that belonged to the cluster before may have helped to commit records that others lack.
- * So it may only copy from the leader, of the last term that it knows or a later one. Or it has
- * kept its records from a seq on, and copies from any machine that has all before them. */
+/* A former member may have been part of the quorum for entries that some followers lack. So it may
+ * copy only from the leader, of its own term or a later one. The exception: if it has saved its
+ * entries from `kept_from` on, any node that has all earlier entries may send. */
 void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_bytes body)
 {
 	struct ary_cluster *cluster = context;
@@ -153,10 +156,10 @@ void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_byt
 	struct ary_view view;
 	struct ary_error err;
 
-	/* In an initializer, the order would be the compiler's. */
+	/* Assignments, because C does not define the order of evaluation in an initializer. */
 	request.was_member = ary_wire_number(&wire) != 0;
 	request.term = ary_wire_number(&wire);
-	/* Earlier versions do not send the rest, which is 0 then. */
+	/* Earlier versions do not send the following fields, which then read as 0. */
 	request.kept_from = ary_wire_number(&wire);
 	request.has_data = ary_wire_number(&wire) != 0;
 	request.wants_leader = ary_wire_number(&wire) != 0;
@@ -164,7 +167,7 @@ void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_byt
 	struct ary_store *store = ary_cluster_enter(cluster);
 	if (store == NULL)
 		return;
-	/* The other machine takes nothing while it syncs what it has got. */
+	/* The receiver reads nothing while it syncs, so a stalled connection is no error. */
 	ary_link_allow_pauses(link);
 	bool may_send = request.kept_from > 0 && !request.wants_leader
 				? ary_visibility_seq(store) + 1 >= request.kept_from
@@ -177,7 +180,7 @@ void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_byt
 
 /* ---- Receiving the files ---- */
 
-/* A copy that is being made. */
+/* The receiver's state during one copy of the store. */
 struct copy {
 	struct ary_cluster *cluster;
 	struct ary_link *link;
@@ -188,7 +191,7 @@ struct copy {
 	struct ary_error *err;
 };
 
-/* NODE says this now. */
+/* Updates the node's identity in memory, after the file NODE has changed. */
 static void note_node(struct ary_cluster *cluster, const struct ary_node *node)
 {
 	ary_mutex_lock(&cluster->lock);
@@ -211,7 +214,7 @@ enum ary_status ary_cluster_check_node(struct ary_cluster *cluster, struct ary_e
 	const struct ary_node *node = &cluster->node;
 	struct ary_node stored;
 	enum ary_status status = ary_node_read(cluster->root, &stored, err);
-	/* Who empties the directory of a machine that is not a member yet takes nothing from it. */
+	/* An emptied directory is fine if the node is no member yet: it had nothing to lose. */
 	bool is_same = stored.id == node->id || (stored.id == 0 && node->cluster == 0);
 
 	return status == ARY_OK && !is_same
@@ -292,12 +295,14 @@ static enum ary_status receive_segment(struct copy *copy, uint64_t number, uint6
 	return status == ARY_OK ? closed : status;
 }
 
-/* The other machine begins to send. Until then, this one keeps its old logs. */
+/* Waits until the peer begins to send, and only then removes this node's old segments. NEXT gets
+ * the frame that announces the first file. */
 static enum ary_status begin_copy(struct copy *copy, struct announcement *next)
 {
 	struct ary_cluster *cluster = copy->cluster;
 	struct ary_node node = cluster->node;
-	/* Earlier versions do not say how much they have, only that it is enough. */
+	/* Earlier versions send no COPY_HEAD. That they send at all means that they have every
+	 * entry before our surviving tail. */
 	uint64_t head = ary_max_u64(cluster->surviving_tail.first, 1) - 1;
 	enum ary_status status = receive_numbers(copy, next);
 
@@ -307,7 +312,8 @@ static enum ary_status begin_copy(struct copy *copy, struct announcement *next)
 	}
 	if (status != ARY_OK)
 		return status;
-	/* The logs that come do not lead to these files, and may need the space. */
+	/* Remove the archive: the copied segments do not refer to its files, and may need the
+	 * space. */
 	status = ary_archive_remove(cluster->options.env, cluster->options.path, copy->err);
 	if (status != ARY_OK)
 		return status;
@@ -367,7 +373,7 @@ static enum ary_status send_request(struct copy *copy, bool wants_leader)
 			    copy->err);
 }
 
-/* Lets ary_cluster_cancel break LINK; NULL: not any more. */
+/* Registers LINK, so that ary_cluster_cancel can break it. NULL unregisters it. */
 static void set_copy_link(struct ary_cluster *cluster, struct ary_link *link)
 {
 	ary_mutex_lock(&cluster->lock);
@@ -377,7 +383,8 @@ static void set_copy_link(struct ary_cluster *cluster, struct ary_link *link)
 	ary_mutex_unlock(&cluster->lock);
 }
 
-/* While this machine waited for the others, a command may have written to its directory. */
+/* Fails with INVALID if a command has changed this node's directory, or written data to it, while
+ * the node waited for its peers. */
 static enum ary_status check_unused(struct copy *copy)
 {
 	const struct ary_node *node = &copy->cluster->node;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What clients and probes may know about a cluster. Only the leader knows how far each machine is,
- * so it tells the others. */
+/* The cluster's status, for clients and health probes. Only the leader knows each member's match
+ * index, so it broadcasts a progress report: a list of pairs of numbers, mostly (id, seq). */
 #include <stdio.h>
 #include <string.h>
 
@@ -8,17 +8,17 @@
 #include "store/feed/feed.h"
 
 enum {
-	/* How often the leader tells it. */
+	/* How often the leader broadcasts its progress report. */
 	BROADCAST_MS = 200,
-	/* A write that waits longer for the other machines is reported. */
+	/* A write that waits longer than this for a quorum is reported as a stall. */
 	COMMIT_MS_MAX = 2000,
 };
 
-/* In the place of an id: the next number is the id of a member that lags. No member has this id, so
- * older programs ignore the pair. */
+/* Marks a pair (LAGGING_TAG, id of a lagging member) in a progress report. No member has this value
+ * as its id, so older programs ignore the pair. */
 static const uint64_t LAGGING_TAG = UINT64_MAX;
 
-/* What is in the way of writes, if this machine leads. STORE: open. */
+/* On the leader: returns why writes are stalled, if they are. STORE is open. */
 static enum ary_cluster_stall find_stall(struct ary_cluster *cluster, struct ary_store *store,
 					 uint64_t now_ms)
 {
@@ -33,18 +33,18 @@ static enum ary_cluster_stall find_stall(struct ary_cluster *cluster, struct ary
 									  : ARY_STALL_NONE;
 }
 
-/* Appends what is in the way of writes, and then whose disks are full and who lags. Older programs
- * take that for another progress of these machines, and ignore it. */
+/* Appends the second part of a progress report: the stall reason, then the members that have a full
+ * disk or lag. Older programs read these pairs as further (id, seq) pairs, and ignore them. */
 static bool put_stall(struct ary_cluster *cluster, const struct ary_view *view, uint64_t now_ms,
 		      struct ary_buf *frame)
 {
 	struct ary_store *store = atomic_load(&cluster->store);
-	/* No member has the id 0. */
+	/* The pair (0, stall reason) begins this part. No member has the id 0. */
 	bool fits = ary_wire_put_number(frame, 0) &&
 		    ary_wire_put_number(frame, find_stall(cluster, store, now_ms));
 
 	for (size_t peer = 0; fits && peer < ARY_PEERS_MAX; peer++) {
-		/* The obstacle says it of this machine. */
+		/* The leader's own full disk is already in the stall reason. */
 		if ((view->full >> peer & 1) != 0 && peer != cluster->options.peers.self)
 			fits = ary_wire_put_number(frame, view->ids[peer]) &&
 			       ary_wire_put_number(frame, 0);
@@ -77,7 +77,7 @@ void ary_cluster_broadcast_progress(struct ary_cluster *cluster, uint64_t now_ms
 	}
 	if (fits && put_stall(cluster, &view, now_ms, &frame)) {
 		ary_frame_end(&frame, start);
-		/* What is lost comes again. */
+		/* A lost report does no harm: the next one follows soon. */
 		for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++) {
 			if (peer != self && view.ids[peer] != 0)
 				(void)ary_peers_send(cluster->peers, peer, ary_buf_view(&frame));
@@ -86,7 +86,7 @@ void ary_cluster_broadcast_progress(struct ary_cluster *cluster, uint64_t now_ms
 	ary_buf_release(&frame);
 }
 
-/* Returns where PROGRESS has member ID; ARY_MEMBERS_MAX: nowhere. */
+/* Returns the position of member ID in PROGRESS; ARY_MEMBERS_MAX if it is not there. */
 static size_t find_member(const struct ary_progress *progress, uint64_t id)
 {
 	size_t i = 0;
@@ -96,7 +96,7 @@ static size_t find_member(const struct ary_progress *progress, uint64_t id)
 	return i;
 }
 
-/* Reads what ary_cluster_broadcast_progress has written. False: it has another form. */
+/* Parses what ary_cluster_broadcast_progress has written. False: BODY is malformed. */
 static bool read_progress(struct ary_bytes body, struct ary_progress *out)
 {
 	struct ary_wire wire = {.rest = body};
@@ -143,7 +143,7 @@ bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struc
 	memcpy(progress->are_full, received.are_full, sizeof(received.are_full));
 	memcpy(progress->are_lagging, received.are_lagging, sizeof(received.are_lagging));
 	progress->stall = received.stall;
-	/* Until it has reached the goal, this machine keeps it, so that the time counts. */
+	/* Keep the old goal until this node has reached it, so that `goal_ms` measures the lag. */
 	if (seq >= progress->goal_seq) {
 		progress->goal_seq = goal;
 		progress->goal_ms = ary_monotonic_ms(cluster->options.env);
@@ -152,8 +152,8 @@ bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struc
 	return true;
 }
 
-/* Notes in OUT how far the member at PLACE is, and whether its disk is full, as far as this machine
- * knows. */
+/* Fills OUT with the match index of PEER, and whether it lags or has a full disk, as far as this
+ * node knows. */
 static void add_progress_locked(const struct ary_cluster *cluster, size_t peer,
 				struct ary_cluster_member *out) ARY_REQUIRES(&cluster->lock)
 {
@@ -175,8 +175,8 @@ static void add_progress_locked(const struct ary_cluster *cluster, size_t peer,
 	}
 }
 
-/* Whether the node at PLACE has another id than the member there. It draws a new one if its
- * directory is empty, or if it may have lost records that it had confirmed. */
+/* Whether the node at PEER has another id than the member at that address. A node draws a new id if
+ * its directory is empty, or if it may have lost acknowledged entries. */
 static bool has_lost_data_locked(const struct ary_cluster *cluster, size_t peer)
 	ARY_REQUIRES(&cluster->lock)
 {
@@ -185,13 +185,14 @@ static bool has_lost_data_locked(const struct ary_cluster *cluster, size_t peer)
 
 	if (peer != cluster->options.peers.self)
 		return id != 0 && hello->is_known && id != hello->id;
-	/* Without a store, this node knows only from the others whom they expect here. */
+	/* Without a store, this node learns only from the peers' HELLOs which id they expect at its
+	 * address. */
 	for (size_t other = 0; id == 0 && other < ARY_PEERS_MAX; other++)
 		id = cluster->hellos[other].known_as;
 	return id != 0 && id != cluster->node.id;
 }
 
-/* Adds the machine at PLACE to OUT. */
+/* Appends PEER to the members of OUT. */
 static void add_member_locked(struct ary_cluster *cluster, size_t peer,
 			      struct ary_cluster_state *out) ARY_REQUIRES(&cluster->lock)
 {
@@ -202,7 +203,7 @@ static void add_member_locked(struct ary_cluster *cluster, size_t peer,
 	member->is_voter = (view->voters >> peer & 1) != 0;
 	member->is_learner = (view->learners >> peer & 1) != 0;
 	member->has_lost_data = has_lost_data_locked(cluster, peer);
-	/* What the leader remembers of such a member is not true any more. */
+	/* If the member has lost its data, the leader's match index for it is stale. */
 	if (!member->has_lost_data)
 		add_progress_locked(cluster, peer, member);
 	snprintf(member->version, sizeof(member->version), "%s",
@@ -249,7 +250,7 @@ void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state 
 	out->elections = cluster->elections;
 	if (!cluster->view.is_leader && out->seq < progress->goal_seq)
 		out->lag_ms = now_ms - progress->goal_ms;
-	/* Until the members are known, those of --peers are expected. */
+	/* Until the members are known, list the nodes of --peers. */
 	bool is_known = store != NULL && cluster->view.term != 0;
 	for (size_t peer = 0; peer < ARY_PEERS_MAX && out->count < ARY_MEMBERS_MAX; peer++) {
 		if (is_known ? cluster->view.ids[peer] == 0 : peer >= cluster->options.peers.count)

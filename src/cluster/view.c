@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What the commit thread tells others about the cluster: who leads, and who belongs to it. */
+/* Publishes the Raft state from the commit thread to the other threads: the leader, the members,
+ * and their progress. */
 #include <inttypes.h>
 
 #include "base/diag.h"
@@ -23,8 +24,9 @@ static void report_leader(const struct ary_cluster *cluster, const struct ary_vi
 }
 
 enum {
-	/* A machine that has been silent for longer may be paused. This is more than one election,
-	 * so that a leader is ready as long as most machines answer it. */
+	/* A follower that is silent for longer counts as unresponsive; it may be paused. This is
+	 * more than one election timeout, so that a leader stays ready as long as a quorum answers
+	 * it. */
 	SILENT_ELECTIONS = 2,
 	SILENT_MS_MIN = 2000,
 };
@@ -34,8 +36,8 @@ static uint64_t silent_ms_max(const struct ary_cluster *cluster)
 	return ary_max_u64(SILENT_ELECTIONS * cluster->options.election_ms, SILENT_MS_MIN);
 }
 
-/* Notes whether the member at PEER answers, and gets the committed records in time. Under load it
- * always lacks some, so their number says little. */
+/* Marks PEER as lagging in VIEW unless it answers, and gets the committed entries in time. Lag is
+ * measured in time, because under load a follower always lacks some entries. */
 static void check_lag(struct ary_cluster *cluster, size_t peer, struct ary_view *view)
 {
 	struct ary_lag_goal *goal = &cluster->goals[peer];
@@ -50,7 +52,8 @@ static void check_lag(struct ary_cluster *cluster, size_t peer, struct ary_view 
 	view->lagging |= (uint32_t)(now_ms - goal->set_ms > silent_ms_max(cluster)) << peer;
 }
 
-/* Notes whether the disk of the member at PEER has room, and whether it could store a record. */
+/* Notes in VIEW whether the disk of PEER is full, and whether PEER is a voter that could store an
+ * entry now. */
 static void check_disk(struct ary_cluster *cluster, size_t peer, struct ary_view *view)
 {
 	const struct ary_follower_reply *reply = &cluster->replies[peer];
@@ -65,14 +68,14 @@ static void check_disk(struct ary_cluster *cluster, size_t peer, struct ary_view
 	view->writable_voters += (view->voters >> peer & 1) != 0 && is_responsive && !is_full;
 }
 
-/* Says who the members are, where, and how far. */
+/* Fills VIEW with the members: their ids, roles and match indexes, by peer index. */
 static void fill_members(struct ary_cluster *cluster, struct ary_view *view)
 {
 	const struct ary_members *members = ary_raft_members(cluster->raft);
 	struct ary_replicated_log log;
 
-	/* One that is being removed keeps its place until that is committed, so that it gets
-	 * its replies. */
+	/* Start with the committed members: a member that is being removed stays in the view until
+	 * the removal is committed, so that it still gets its replies. */
 	ary_raft_log_describe(atomic_load(&cluster->store), &log);
 	view->committed = log.committed;
 	for (size_t i = 0; i < log.members->count; i++) {
@@ -104,7 +107,7 @@ bool ary_cluster_is_reachable(const struct ary_cluster *cluster, size_t peer)
 	       ary_peers_has_incoming(cluster->peers, peer);
 }
 
-/* Whether the machine at PEER has said that it knows this one as a member. */
+/* Whether the HELLO of PEER says that it knows this node as a member of its cluster. */
 static bool is_known_at(struct ary_cluster *cluster, size_t peer)
 {
 	const struct ary_hello *hello = &cluster->hellos[peer];
@@ -121,12 +124,14 @@ bool ary_cluster_can_participate(struct ary_cluster *cluster, size_t peer)
 	return ary_cluster_is_reachable(cluster, peer) && is_known_at(cluster, peer);
 }
 
-/* Tells machines that have become members, or are none any more. */
+/* Pauses the connections to peers that are not needed, and resumes the others. Sends a new HELLO to
+ * each peer that was added, removed or replaced since BEFORE. */
 static void update_connections(struct ary_cluster *cluster, const struct ary_view *before,
 			       const struct ary_view *view)
 {
 	for (size_t peer = 0; peer < ary_peers_count(cluster->peers); peer++) {
-		/* One that knows this machine may have become a member while this one was away. */
+		/* Also connect to a peer that knows this node: it may have become a member while
+		 * this node was down. */
 		bool is_wanted = view->ids[peer] != 0 || is_known_at(cluster, peer) ||
 				 ary_membership_is_adding(&cluster->membership, peer);
 
@@ -147,8 +152,8 @@ void ary_cluster_publish(struct ary_cluster *cluster)
 	struct ary_view view = {.term = now.term,
 				.leader = now.leader,
 				.is_leader = now.is_ready_leader};
-	/* A leader that cannot know yet what was committed does not count. A removed machine has
-	 * none, although it may still remember one. */
+	/* This node does not count as the leader until it has committed an entry of its term. A
+	 * removed node has no leader, although libraft may still remember one. */
 	if ((view.leader == cluster->node.id && !view.is_leader) || cluster->is_removed)
 		view.leader = 0;
 	fill_members(cluster, &view);

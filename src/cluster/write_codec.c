@@ -16,8 +16,9 @@ static bool put_set(struct ary_buf *out, const struct ary_match_set *set)
 	return done;
 }
 
-/* Added to the op of a write that belongs to a move. Its number and its step follow the write. An
- * earlier version refuses such an op, and so it does not take the write for an ordinary one. */
+/* Added to the op of a write that belongs to a move between shards. The move's number and placement
+ * step follow the write. An earlier version refuses such an op, and so cannot mistake the write for
+ * an ordinary one. */
 enum { OF_MOVE = 256 };
 
 static bool put_move(struct ary_buf *out, const struct ary_write *write)
@@ -60,8 +61,8 @@ static uint64_t count_of(const struct ary_write *first)
 	return count;
 }
 
-/* ---- Wishes ----
- * On the wire a wish is the number of a part, a key and a value. */
+/* ---- Membership changes ----
+ * On the wire, a change uses the fields `part`, `key` and `value` of an ordinary write. */
 
 static struct ary_write flatten(const struct ary_write *write)
 {
@@ -106,8 +107,8 @@ bool ary_write_codec_put(struct ary_buf *out, const struct ary_write *first, uin
 	return done && ary_wire_put_text(out, first->by);
 }
 
-/* Reads a set, whose seqs go to *SEQS, which moves on. There is room for them: each took 8 bytes of
- * the frame. */
+/* Decodes the set of a precondition. Stores its seqs at *SEQS, and advances *SEQS. There is room
+ * for them, because each took 8 bytes of the frame. */
 static void read_set(struct ary_wire *wire, uint64_t **seqs, struct ary_match_set *out)
 {
 	uint64_t kind = ary_wire_number(wire);
@@ -123,7 +124,8 @@ static void read_set(struct ary_wire *wire, uint64_t **seqs, struct ary_match_se
 		*(*seqs)++ = ary_wire_number(wire);
 }
 
-/* Reads what put_move has written for WRITE, one of DECODED. A step comes alone. */
+/* Decodes what put_move has written for WRITE, one write of DECODED. A placement step is never part
+ * of a batch. */
 static void read_move(struct ary_wire *wire, struct ary_decoded_write *decoded,
 		      struct ary_write *write)
 {
@@ -163,8 +165,8 @@ static void read_one(struct ary_wire *wire, uint64_t **seqs, struct ary_decoded_
 		read_move(wire, decoded, out);
 }
 
-/* Reads who wrote all of WRITE. That comes last, because earlier versions neither send nor expect
- * it, and ignore what follows the writes. */
+/* Decodes the author (`by`) of all writes in WRITE. It comes last, because earlier versions neither
+ * send nor expect it, and ignore what follows the writes. */
 static void read_by(struct ary_wire *wire, struct ary_decoded_write *write)
 {
 	if (wire->is_bad || wire->rest.size == 0)
@@ -220,7 +222,7 @@ void ary_write_codec_release(struct ary_decoded_write *write)
 
 /* ---- Results ---- */
 
-/* The number of the write that made the batch fail, from 1 on; 0: none did. */
+/* Returns the 1-based position of the write that made the batch fail; 0: none did. */
 static uint64_t failed_of(const struct ary_write *first)
 {
 	uint64_t number = 1;
@@ -293,7 +295,7 @@ bool ary_write_codec_read_result(struct ary_wire *wire, struct ary_write *first)
 		write->seq = seq;
 		write->replaced = replaced;
 		write->time_ms = time_ms;
-		/* A write that failed may be tried again, and must keep what it asks for. */
+		/* A failed write may be retried, so it must keep the expiry that it asked for. */
 		if (first->status == ARY_OK)
 			write->attributes.expires_ms = expires_ms;
 		if (number++ == failed)

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* Calls the implementation of each operation, and checks what all implementations require. */
+/* Dispatches each operation to the env's implementation, and checks the arguments. */
 #include "env/env.h"
 
 #include <string.h>
 
 #include "base/check.h"
 
-/* Names come from the program or from a listing, never from a peer. */
+/* File names come from the program or from a listing, never from the network. */
 static void check_name(const char *name)
 {
 	ARY_CHECK(name[0] != '\0' && strchr(name, '/') == NULL);

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* The interface to the system: the program uses the files of a store, clocks and random bytes only
- * through it.
+/* The operating system abstraction layer. src/env wraps files, clocks, threads and processes. This
+ * header is the part that tests replace for fault injection, so all access to a store's files, to
+ * clocks and to random bytes must go through it.
  *
- * The program uses the posix implementation (posix*.c). Tests have two others: a machine in memory,
- * whose power can fail at any call, and one that passes calls on and fails the n-th.
- * A directory handle stands for the store's directory or for its folder of logs. All names are
- * relative to it and have no slash.
+ * The program uses the POSIX implementation (posix*.c). Tests have two others: an in-memory env
+ * that simulates a power failure at any call, and a wrapper that fails the n-th call.
+ * A directory handle stands for the store's directory or for its folder of segments. All names are
+ * relative to the handle and have no slash.
  *
  * A function that fails fills `err` (may be NULL) with a text that names the file. Statuses follow
  * ary_fail_errno. Calls that a signal interrupts (EINTR) are retried here. If that happens too
- * often to be chance, the operation fails with IO. A sync is never retried.
+ * often to be chance, the operation fails with IO. An fsync is never retried.
  * Threads: several threads may use one handle at once, also for read_at during write_at. */
 #ifndef ARY_ENV_ENV_H
 #define ARY_ENV_ENV_H
@@ -74,7 +75,7 @@ struct ary_env_ops {
 				  struct ary_error *err);
 };
 
-/* Every handle of an implementation begins with one of these, and so with its environment. */
+/* Base structs: every handle of an implementation begins with one, which links to its env. */
 struct ary_env {
 	const struct ary_env_ops *ops;
 };
@@ -90,8 +91,7 @@ struct ary_env *ary_env_posix(void);
 
 /* Opens the directory PATH, which must not be a symbolic link. Returns owned.
  * CREATE: creates the directory if it is missing (0700; the parent must exist) and makes it durable
- * in its parent. A directory that exists already is made durable there, too, if that is
- * possible. */
+ * in its parent. If the directory exists already, its parent is fsynced too, where possible. */
 ARY_MUST_CHECK enum ary_status ary_dir_open(struct ary_env *env, const char *path, bool create,
 					    struct ary_dir **out, struct ary_error *err);
 
@@ -103,11 +103,11 @@ void ary_dir_close(struct ary_dir *dir);
 ARY_MUST_CHECK enum ary_status ary_dir_list(struct ary_dir *dir, ary_name_visit visit,
 					    void *context, struct ary_error *err);
 
-/* Makes creations, renames and removals in DIR durable. Never retried.
- * UNSUPPORTED: the file system does not sync directories (some network and shared ones). */
+/* Calls fsync on DIR, which makes creations, renames and removals in it durable. Never retried.
+ * UNSUPPORTED if the file system cannot sync directories (some network and shared ones). */
 ARY_MUST_CHECK enum ary_status ary_dir_sync(struct ary_dir *dir, struct ary_error *err);
 
-/* The same for callers that go on without it. So UNSUPPORTED is OK here. */
+/* As ary_dir_sync, but returns OK instead of UNSUPPORTED. */
 ARY_MUST_CHECK enum ary_status ary_dir_sync_if_able(struct ary_dir *dir, struct ary_error *err);
 
 /* Renames FROM to TO and replaces TO if it exists, atomically. */
@@ -117,24 +117,24 @@ ARY_MUST_CHECK enum ary_status ary_dir_rename(struct ary_dir *dir, const char *f
 ARY_MUST_CHECK enum ary_status ary_dir_unlink(struct ary_dir *dir, const char *name,
 					      struct ary_error *err);
 
-/* The same, but a file that is not there is OK. A caller whom a leftover does not disturb may
- * ignore the result. */
+/* As ary_dir_unlink, but a missing file is OK. Callers may ignore the result if a leftover file
+ * does no harm. */
 enum ary_status ary_dir_unlink_if_there(struct ary_dir *dir, const char *name,
 					struct ary_error *err);
 
 /* Takes an exclusive lock on the directory FOLDER itself and on file NAME of DIR. Creates the file
- * if it is missing, and writes the process id into it. Returns owned.
- * If somebody removes or replaces the file, the lock on FOLDER remains. On a file system that
- * cannot lock a directory, the file is the only lock. The process holds the lock until it has
- * closed the file and FOLDER, or until it ends, for whatever reason.
- * LOCKED: there is another holder. The text names its process id, says that the holder only reads,
- * or says how to find it. */
+ * if it is missing, and writes the process id into it. Returns owned. If the file is removed or
+ * replaced, the lock on FOLDER remains. On a file system that cannot lock a directory, the file is
+ * the only lock. The process holds the lock until it has closed the file and FOLDER, or until it
+ * ends, for whatever reason.
+ * LOCKED if there is another holder. The error text names the holder's process id, says that the
+ * holder only reads, or says how to find the holder. */
 ARY_MUST_CHECK enum ary_status ary_dir_lock(struct ary_dir *dir, const char *name,
 					    struct ary_dir *folder, struct ary_file **out,
 					    struct ary_error *err);
 
-/* As ary_dir_lock, for readers: creates and writes nothing, and keeps out only those who take the
- * exclusive lock. NOT_FOUND: there is no file NAME, but FOLDER is locked. */
+/* As ary_dir_lock, but takes a shared lock, for readers. Creates and writes nothing, and conflicts
+ * only with the exclusive lock. NOT_FOUND if file NAME is missing; FOLDER is still locked then. */
 ARY_MUST_CHECK enum ary_status ary_dir_lock_shared(struct ary_dir *dir, const char *name,
 						   struct ary_dir *folder, struct ary_file **out,
 						   struct ary_error *err);
@@ -185,8 +185,8 @@ ARY_MUST_CHECK enum ary_status ary_file_truncate(struct ary_file *file, uint64_t
 						 struct ary_error *err);
 
 /* Calls fdatasync. After OK, everything written to the file and its size are durable. After a
- * failure nobody can know which contents are durable, because the kernel drops what it could not
- * write. The caller must then stop writing, and not try again. */
+ * failure it is unknown which contents are durable, because the kernel drops the pages that it
+ * could not write. The caller must then stop writing, and must not retry. */
 ARY_MUST_CHECK enum ary_status ary_file_sync(struct ary_file *file, struct ary_error *err);
 
 /* Maps the first BYTES of FILE into memory if the system can, including those that the file does
@@ -196,7 +196,7 @@ ARY_MUST_CHECK enum ary_status ary_file_sync(struct ary_file *file, struct ary_e
  * on the file must be written only through FILE. */
 void ary_file_map(struct ary_file *file, uint64_t bytes);
 
-/* Milliseconds since 1970; may jump either way. For people and for expiry, never for order. */
+/* Milliseconds since 1970; may jump either way. For display and expiry, never for ordering. */
 uint64_t ary_wall_ms(struct ary_env *env);
 
 /* Nanoseconds since some start; never runs backwards. */

@@ -46,7 +46,7 @@ int ary_output_error(int fd)
 
 void ary_standard_streams_secure(void)
 {
-	/* These stay open as long as the process runs. */
+	/* The substitutes stay open as long as the process runs. */
 	static int substitutes[3];
 
 	for (int fd = 0; fd <= 2; fd++) {

@@ -20,11 +20,11 @@ bool ary_is_terminal(int fd);
 /* Whether this process belongs to a terminal, and gets SIGHUP when that is closed. */
 bool ary_has_terminal(void);
 
-/* Whether descriptor FD is a pipe that nobody reads any more. */
+/* Whether descriptor FD is a pipe whose read end is closed. */
 bool ary_is_broken_pipe(int fd);
 
-/* Some file systems (network shares) say only at the close that a disk is full. Closes a duplicate
- * of FD. Returns the error number; 0: all is well, or FD is not open. */
+/* Checks FD for a delayed write error by closing a duplicate of it: some file systems (network
+ * shares) report a full disk only on close. Returns the errno; 0: no error, or FD is not open. */
 int ary_output_error(int fd);
 
 /* Opens a substitute for each of the descriptors 0, 1 and 2 that is closed. Reads from 0 and writes
@@ -35,8 +35,8 @@ void ary_standard_streams_secure(void);
 struct ary_input;
 
 /* Whether PATH can be opened and read more than once. "-", a pipe and a terminal cannot. A PATH
- * that does not exist counts as one that can: opening it reports the error. *BYTES_OUT is the size
- * of a regular file, otherwise 0. */
+ * that does not exist counts as repeatable: opening it reports the error. *BYTES_OUT is the size of
+ * a regular file, otherwise 0. */
 bool ary_input_repeatable(const char *path, uint64_t *bytes_out);
 
 /* Opens PATH for reading; "-" is standard input. Returns owned. NOT_FOUND, IO. */
@@ -48,7 +48,7 @@ ARY_MUST_CHECK enum ary_status ary_input_open(const char *path, struct ary_input
 ARY_MUST_CHECK enum ary_status ary_input_read(struct ary_input *input, void *data, size_t size,
 					      size_t *got_out, struct ary_error *err);
 
-/* Whether INPUT has a byte, or its end, within WAIT_MS. Regular files always have. */
+/* Whether INPUT becomes readable (data or EOF) within WAIT_MS. Always true for a regular file. */
 bool ary_input_has_more(const struct ary_input *input, int wait_ms);
 
 /* Takes INPUT (may be NULL); standard input stays open. */

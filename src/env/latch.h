@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Lets one thread wait until another one has done something, once.
+/* A one-shot latch: one thread waits until another thread opens it.
  *
- * Threads: one waits, and one opens. */
+ * Threads: one thread waits, and one opens. */
 #ifndef ARY_ENV_LATCH_H
 #define ARY_ENV_LATCH_H
 
@@ -21,7 +21,7 @@ void ary_latch_init(struct ary_latch *latch);
 /* After this, the thread that waits may release LATCH at once. */
 void ary_latch_open(struct ary_latch *latch);
 
-/* Waits until LATCH is open, but no longer than LIMIT_MS. Returns whether it is. */
+/* Waits until LATCH is open, for at most LIMIT_MS. Returns whether LATCH is open. */
 bool ary_latch_wait_ms(struct ary_latch *latch, uint64_t limit_ms);
 
 /* Waits until LATCH is open, and releases it. */

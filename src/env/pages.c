@@ -11,8 +11,8 @@
 #include "base/number.h"
 #include "env/thread.h"
 
-/* A process that has reached its limit of maps cannot cut one in two. Then it keeps the addresses
- * and gives back only the memory. */
+/* munmap cannot split a mapping once the process has reached its limit of mappings. In that case,
+ * keeps the addresses and frees only the memory. */
 static void unmap(uint8_t *from, size_t bytes)
 {
 	if (bytes > 0 && munmap(from, bytes) != 0)
@@ -39,7 +39,7 @@ void *ary_pages_try_alloc(size_t bytes)
 	return base + before;
 }
 
-/* This is only advice, and not every system knows it. */
+/* MADV_HUGEPAGE is only a hint, and not every system has it. */
 void ary_pages_prefer_huge(void *pages, size_t bytes)
 {
 #if defined(MADV_HUGEPAGE)
@@ -55,13 +55,14 @@ void ary_pages_free(void *pages, size_t bytes)
 	unmap(pages, bytes);
 }
 
-/* Only the GNU C library has these settings. It keeps freed memory in each of its arenas, and would
- * give most reader threads an arena of their own. */
+/* Only glibc has these settings. glibc keeps freed memory in each of its arenas, and would give
+ * most reader threads an arena of their own. */
 void ary_pages_retain_freed(void)
 {
 #if defined(M_MMAP_THRESHOLD) && defined(M_TRIM_THRESHOLD) && defined(M_ARENA_MAX)
 	enum { HEAP_BLOCK_BYTES_MAX = 4 << 20, RETAINED_BYTES_MAX = 8 << 20 };
-	/* One for each event loop that the server has by default, and three for other threads. */
+	/* One arena for each event loop that the server has by default, and three for other
+	 * threads. */
 	int arenas = (int)ary_min_u64(ary_thread_cpu_count(), 9) + 2;
 
 	/* NOLINTBEGIN(concurrency-mt-unsafe): there is only one thread yet */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Memory in whole pages, for large and long-lived data that is read at scattered places.
+/* Page-level allocation with mmap, for large and long-lived data with random access.
  *
  * Threads: any. */
 #ifndef ARY_ENV_PAGES_H
@@ -9,17 +9,16 @@
 
 #include "base/attr.h"
 
-/* The size of a large page on common processors. Memory taken here begins at a multiple of it. */
+/* The size of a huge page on common processors. Allocations here are aligned to it. */
 enum { ARY_PAGES_HUGE_BYTES = 2 * 1024 * 1024 };
 
-/* BYTES zeroed bytes; returns owned (ary_pages_free), or NULL. BYTES is a multiple of
- * ARY_PAGES_HUGE_BYTES. A page takes no memory before it is touched. Tests can make this fail,
- * like the tries of base/alloc.h. */
+/* Allocates BYTES zeroed bytes. Returns owned (ary_pages_free), or NULL. BYTES is a multiple of
+ * ARY_PAGES_HUGE_BYTES. A page takes no memory before it is touched. Tests can make this fail, like
+ * the ary_try_* functions of base/alloc.h. */
 ARY_MUST_CHECK void *ary_pages_try_alloc(size_t bytes);
 
-/* Asks the system to use large pages for the BYTES at PAGES, which nobody has touched yet. A
- * processor remembers where a few thousand pages are. For any other page it must first look that up
- * in memory. */
+/* Asks the kernel to use transparent huge pages for the BYTES at PAGES, which must be untouched.
+ * This saves TLB misses: the TLB covers only a few thousand pages. */
 void ary_pages_prefer_huge(void *pages, size_t bytes);
 
 /* Takes the BYTES at PAGES, and gives their memory back to the system. */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The operating system as an environment: its files, clocks and random bytes, and the table of all
- * its operations. */
+/* The POSIX implementation of env: files, clocks, random bytes, and the table of all operations. */
 #include "env/posix_private.h"
 
 #include <errno.h>
@@ -19,12 +18,12 @@
 
 enum { TRIES_MAX = 100 };
 
-/* Longer reads are system calls: the cost of the call matters little, and the disk is asked for all
- * bytes at once. A map would ask for one page after the other. What was read through a map also
- * counts as memory of the process, and large values would take much of it. */
+/* Longer reads use pread instead of the memory map. The system call matters little then, and the
+ * disk is asked for all bytes at once, not one page fault at a time. Pages read through a map also
+ * count as resident memory of the process, and large values would take much of it. */
 enum { MAPPED_READ_BYTES_MAX = 8 * 1024 };
 
-/* Scans of a log and the parts of large values are read in pieces of at least this size. */
+/* Scans of a segment and the parts of large values are read in chunks of at least this size. */
 enum { SEQUENTIAL_BYTES_MIN = 128 * 1024 };
 
 _Static_assert(sizeof(off_t) == sizeof(uint64_t), "files grow past 2 GiB");
@@ -115,7 +114,7 @@ enum ary_status ary_posix_open(struct posix_dir *dir, const char *name, int flag
 	status = check_regular(fd, dir, name, err);
 	if (status != ARY_OK) {
 		(void)close(fd);
-		/* The next try would fail if the new file stayed. */
+		/* Removes the file just created: a retry with O_EXCL would fail otherwise. */
 		if (flags & O_EXCL)
 			(void)unlinkat(dir->fd, name, 0);
 		return status;
@@ -179,14 +178,14 @@ static enum ary_status file_size(struct ary_file *file, uint64_t *out, struct ar
 	return ARY_OK;
 }
 
-/* Reads from the map. False: the caller must use a system call. The map is never read beyond the
- * known end of the file. */
+/* Reads from the memory map. False: the caller must use a system call. The map is never read beyond
+ * the known end of the file. */
 static bool read_mapped(struct posix_file *self, uint64_t offset, void *data, size_t size)
 {
 	if (self->map == NULL || size > MAPPED_READ_BYTES_MAX)
 		return false;
-	/* If event loops use RWF_NOWAIT for short reads, only cold ones come here. A page fault and
-	 * the later unmapping cost more than a system call. */
+	/* If event loops use RWF_NOWAIT for short reads, only page cache misses come here. A page
+	 * fault and the later unmapping cost more than a system call. */
 	if (atomic_load_explicit(&self->is_random, memory_order_relaxed) &&
 	    !atomic_load_explicit(&self->lacks_nowait, memory_order_relaxed))
 		return false;
@@ -238,8 +237,9 @@ static bool is_nowait_refused(void)
 	return errno == EOPNOTSUPP || errno == ENOSYS || errno == EPERM || errno == EINVAL;
 }
 
-/* Does not use the map, where a missing page would block the thread. Without RWF_NOWAIT it asks
- * mincore first. Only a page that is evicted between that and the read can block then. */
+/* Reads only from the page cache. Does not use the memory map, where a page fault would block the
+ * thread. Without RWF_NOWAIT, asks mincore first. The read can then block only if a page is evicted
+ * between mincore and the read. */
 static enum ary_status file_read_cached(struct ary_file *file, uint64_t offset, void *data,
 					size_t size, size_t *read_out, struct ary_error *err)
 {
@@ -284,7 +284,7 @@ static enum ary_status file_write_at(struct ary_file *file, uint64_t offset, con
 
 		if (put > 0)
 			done += (size_t)put;
-		else if (put == 0 || !ary_posix_retry(&tries)) /* 0: it would never end */
+		else if (put == 0 || !ary_posix_retry(&tries)) /* retrying 0 never ends */
 			status = ary_fail_errno(err, put == 0 ? EIO : errno,
 						"cannot write %s at byte %llu", self->path,
 						(unsigned long long)offset + done);
@@ -301,7 +301,7 @@ static enum ary_status file_truncate(struct ary_file *file, uint64_t size, struc
 	unsigned tries = 0;
 	int result;
 
-	/* Before the cut, so that no reader looks in the map for bytes that are gone. */
+	/* Shrinks the size before ftruncate, so that no reader uses the map beyond the new end. */
 	if (self->map != NULL && atomic_load(&self->mapped_size) > size)
 		atomic_store(&self->mapped_size, size);
 	do {

@@ -26,8 +26,7 @@ static struct posix_dir *dir_of(struct ary_dir *dir)
 	return (struct posix_dir *)dir;
 }
 
-/* Returns PATH without slashes at its end; owned. The system follows "link/" whatever the flags
- * say. */
+/* Returns PATH without trailing slashes; owned. The kernel follows "link/" even with O_NOFOLLOW. */
 static char *trim_path(const char *path)
 {
 	char *trimmed = ary_strdup(path);
@@ -65,8 +64,8 @@ static int open_directory(int at, const char *path, int more_flags)
 }
 
 /* Syncs the directory PATH, which is open as FD. A file system that does not sync directories
- * reports one of several errors. EBADF: it syncs only what is open for writing, and no directory
- * can be. */
+ * reports one of several errors. EBADF means that it syncs only descriptors that are open for
+ * writing, which a directory never is. */
 static enum ary_status sync_open(int fd, const char *path, struct ary_error *err)
 {
 	int os_errno;
@@ -79,7 +78,8 @@ static enum ary_status sync_open(int fd, const char *path, struct ary_error *err
 	return ary_fail_errno(err, os_errno, "cannot sync directory %s", path);
 }
 
-/* UNSUPPORTED counts as OK here: the owner of the directory gets that error when it syncs it. */
+/* Opens and fsyncs PATH. UNSUPPORTED counts as OK here: the caller gets that error later, when it
+ * syncs its own directory. */
 static enum ary_status sync_directory(const char *path, struct ary_error *err)
 {
 	enum ary_status status;
@@ -108,12 +108,12 @@ static enum ary_status create_directory(const char *path, struct ary_error *err)
 	parent = parent_of(path);
 	status = sync_directory(parent, result == 0 ? err : NULL);
 	free(parent);
-	/* A process that created the directory may have ended before that was durable. A failure
-	 * does not matter: then the directory is most likely old, and its parent belongs to
-	 * somebody else. */
+	/* The directory existed. The parent was synced anyway, because the creator may have crashed
+	 * before its fsync. A failure does not matter: the directory is then most likely old, and
+	 * its parent belongs to another user. */
 	if (result != 0)
 		return ARY_OK;
-	/* Otherwise the next start would rely on a directory that may not be durable. */
+	/* Undoes the mkdir, or the next start would rely on a directory that may not be durable. */
 	if (status != ARY_OK)
 		(void)rmdir(path);
 	return status;
@@ -281,7 +281,8 @@ enum ary_status ary_posix_dir_space(struct ary_dir *dir, bool exact, uint64_t *f
 	} while (result != 0 && ary_posix_retry(&tries));
 	if (result != 0)
 		return ary_fail_errno(err, errno, "cannot see the space of %s", self->path);
-	/* A file system that reports no size is not treated as full: a write will tell. */
+	/* A file system that reports no size is not treated as full. If it is, a write will
+	 * fail. */
 	bool is_known = space.f_blocks > 0;
 	*free_bytes_out = is_known ? (uint64_t)space.f_bavail * space.f_frsize : UNKNOWN_BYTES;
 	*total_bytes_out = is_known ? (uint64_t)space.f_blocks * space.f_frsize : UNKNOWN_BYTES;

@@ -45,9 +45,9 @@ static bool read_lock_line(char *line, const char *id, uint64_t *out)
 	return pid != NULL && ary_parse_u64(ary_bytes_of(pid + 1), out) && *out > 0;
 }
 
-/* Asks the system which process has the exclusive lock on the file or directory FD. False: unknown.
- * The system may list the locks of some file systems (btrfs) under another device, and does not
- * list those of processes in other containers. */
+/* Looks in /proc/locks for the process that has the exclusive lock on the file or directory FD.
+ * False: unknown. The kernel may list the locks of some file systems (btrfs) under another device,
+ * and does not list the locks of processes in other containers. */
 static bool find_holder(int fd, uint64_t *out)
 {
 	char line[LOCK_LINE_BYTES];
@@ -89,13 +89,15 @@ static bool read_pid(struct posix_dir *dir, const char *name, uint64_t *out)
 	return ary_parse_u64((struct ary_bytes){line, (size_t)(end - line)}, out);
 }
 
-/* Reports who has the lock on FD, which is file NAME of DIR or the folder next to it. */
+/* Fails with LOCKED and names the holder of FD, which is file NAME of DIR or the folder beside
+ * it. */
 static enum ary_status fail_locked(struct posix_dir *dir, const char *name, int fd,
 				   struct ary_error *err)
 {
 	uint64_t pid;
 
-	/* Readers do not write their id, so the one in the file is not theirs. */
+	/* Holders of a shared lock do not write their process id, so the id in the file is
+	 * stale. */
 	if (take_lock(fd, LOCK_SH) == ARY_OK) {
 		(void)flock(fd, LOCK_UN);
 		return ary_fail(err, ARY_LOCKED,
@@ -112,8 +114,9 @@ static enum ary_status fail_locked(struct posix_dir *dir, const char *name, int 
 			dir->path);
 }
 
-/* A failure does not matter: the id only helps people, and a store must open on a full disk, too.
- * The id of an earlier holder is removed first, so that no message names it. */
+/* Writes the process id to the lock FILE. Errors are ignored: the id is only for messages, and a
+ * store must open on a full disk, too. Truncates first, so that no message names an earlier
+ * holder. */
 static void write_pid(struct ary_file *file)
 {
 	char line[PID_LINE_BYTES];

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Mapped files, for reading. If the system cannot read a page of a mapped file, it sends SIGBUS,
- * which would end the program. The handler here replaces the page by an empty one and marks the map
- * as broken. A reader checks the mark after it has copied, and then reads by a system call, which
- * reports the error. */
+/* Read-only memory maps that survive I/O errors. If the kernel cannot read a mapped page, it sends
+ * SIGBUS, which would end the program. The handler here replaces the page by a zero page and marks
+ * the map as broken. A reader checks `is_broken` after it has copied, and then falls back to a
+ * system call, which reports the error. */
 #include "env/posix_private.h"
 
 #include <errno.h>
@@ -20,8 +20,8 @@
 #include "base/check.h"
 #include "base/number.h"
 
-/* The handler may walk the list at any time, so no item is ever freed. An unused one has a `base`
- * of NULL, and the next map takes it. */
+/* An item of the list `maps`. The SIGBUS handler may walk the list at any time, so no item is ever
+ * freed. An unused item has a `base` of NULL, and is reused for the next map. */
 struct posix_map {
 	uint8_t *_Atomic base;
 	_Atomic size_t bytes;
@@ -32,13 +32,13 @@ struct posix_map {
 static struct posix_map *_Atomic maps;
 static pthread_mutex_t maps_lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_once_t prepare_once = PTHREAD_ONCE_INIT;
-static struct ary_budget address_space; /* how many bytes all maps together may take */
+static struct ary_budget address_space; /* address space that all maps together may take */
 static struct sigaction action_before;
 static size_t page_bytes;
 
-/* Marks every map that may contain ADDRESS. While another thread takes or gives back an item, two
- * maps may seem to; a needless mark only costs system calls. Returns the page; NULL: no map has
- * it. */
+/* Marks every map that may contain ADDRESS as broken. While another thread registers or unregisters
+ * a map, two maps may seem to contain it; a needless mark only costs system calls. Returns the
+ * page; NULL: ADDRESS is in no map. */
 static uint8_t *mark_maps(uintptr_t address)
 {
 	uint8_t *page = NULL;
@@ -55,7 +55,7 @@ static uint8_t *mark_maps(uintptr_t address)
 	return page;
 }
 
-/* The mark is set before the page is replaced, so no reader sees an empty page without it. */
+/* Sets `is_broken` before replacing the page, so a reader that sees the zero page sees the flag. */
 static bool replace_page(uintptr_t address)
 {
 	uint8_t *page = mark_maps(address);
@@ -64,8 +64,8 @@ static bool replace_page(uintptr_t address)
 				    MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) != MAP_FAILED;
 }
 
-/* A signal that is not about a map from here goes to the earlier handler: a missing page causes it
- * again after the return, and a signal that a process has sent is sent again. */
+/* A SIGBUS that is not about one of our maps goes to the previous handler. A fault repeats by
+ * itself after the return. A signal that a process has sent is raised again. */
 static void handle_sigbus(int number, siginfo_t *info, void *context)
 {
 	int errno_before = errno;
@@ -91,8 +91,9 @@ static void install_handler(void)
 	ARY_CHECK(sigaction(SIGBUS, &action, &action_before) == 0);
 }
 
-/* Half of the addresses of the process, which end at its first stack. The other half is for memory.
- * A map is as long as its file may become, and some kernels give a process only 256 GiB. */
+/* Half of the address space of the process, which ends at the main stack. The other half is left
+ * for allocations. A map is as long as its file may become, and some kernels give a process only
+ * 256 GiB. */
 static uint64_t address_space_bytes(void)
 {
 	uint64_t last = getauxval(AT_RANDOM);
@@ -115,7 +116,7 @@ static struct posix_map *find_free_locked(void)
 	return map;
 }
 
-/* Takes an item of the list for [BASE, BASE + BYTES). */
+/* Puts [BASE, BASE + BYTES) into a free or new item of the list `maps`. */
 static struct posix_map *register_map(uint8_t *base, size_t bytes)
 {
 	ARY_CHECK(pthread_mutex_lock(&maps_lock) == 0);
@@ -135,7 +136,7 @@ static struct posix_map *register_map(uint8_t *base, size_t bytes)
 	return map;
 }
 
-/* Whether there are enough addresses, so that maps do not take those that memory needs. */
+/* Whether the address space is 64-bit and unlimited, so that maps cannot starve allocations. */
 static bool has_address_space(void)
 {
 	struct rlimit limit;
@@ -157,7 +158,7 @@ struct posix_map *ary_posix_map_create(int fd, size_t bytes)
 		ary_budget_give(&address_space, bytes);
 		return NULL;
 	}
-	/* Reads are scattered, so the system need not read ahead. This is only advice. */
+	/* Reads are random, so turns readahead off. This is only a hint. */
 	(void)madvise(base, bytes, MADV_RANDOM);
 	return register_map(base, bytes);
 }
@@ -176,7 +177,7 @@ void ary_posix_map_release(struct posix_map *map)
 	uint8_t *base = atomic_load(&map->base);
 	size_t bytes = atomic_load(&map->bytes);
 
-	/* The item goes first, because freed addresses may be used for something else at once. */
+	/* Unregisters before munmap, because the freed addresses may be reused at once. */
 	unregister_map(map);
 	ARY_CHECK(munmap(base, bytes) == 0);
 	ary_budget_give(&address_space, bytes);
@@ -191,7 +192,7 @@ bool ary_posix_map_read(struct posix_map *map, uint64_t offset, void *data, size
 	    atomic_load_explicit(&map->is_broken, memory_order_relaxed))
 		return false;
 	memcpy(data, atomic_load_explicit(&map->base, memory_order_relaxed) + offset, size);
-	/* Keeps the processor from reading the mark before the copy. */
+	/* Keeps the processor from reading `is_broken` before the copy. */
 	atomic_thread_fence(memory_order_acquire);
 	return !atomic_load_explicit(&map->is_broken, memory_order_relaxed);
 }
@@ -222,7 +223,7 @@ bool ary_posix_map_is_resident(struct posix_map *map, int fd, uint64_t offset, s
 	if (map != NULL && offset + size <= atomic_load(&map->bytes) &&
 	    !atomic_load(&map->is_broken))
 		return are_resident(atomic_load(&map->base) + first, bytes, page);
-	/* A map that is never touched reads nothing. */
+	/* A temporary map for mincore. It is never touched, so it causes no disk read. */
 	void *start = mmap(NULL, bytes, PROT_READ, MAP_SHARED, fd, (off_t)first);
 
 	if (start == MAP_FAILED)

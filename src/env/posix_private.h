@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What the source files of the posix environment share: its handles and its operations. env/env.h
- * says what the operations do.
+/* Handles and operations shared by the files of the POSIX env. env/env.h says what the operations
+ * do.
  *
  * Threads: handles do not change after they are opened, except for the atomic fields of a file. */
 #ifndef ARY_ENV_POSIX_PRIVATE_H
@@ -24,9 +24,9 @@ struct posix_file {
 	struct ary_file file;
 	int fd;
 	char *path;
-	struct posix_map *map;	      /* owned; NULL: it is read by system calls only */
+	struct posix_map *map;	      /* owned; NULL: the file is not mapped */
 	_Atomic uint64_t mapped_size; /* bytes of the file that may be read through the map */
-	atomic_bool lacks_nowait;     /* the system has refused RWF_NOWAIT for it */
+	atomic_bool lacks_nowait;     /* RWF_NOWAIT was refused for this file */
 	atomic_bool is_random;	      /* readahead is off */
 };
 
@@ -35,8 +35,8 @@ struct posix_file {
  * must not wait any longer. TRIES begins with 0. */
 bool ary_posix_retry(unsigned *tries);
 
-/* Opens NAME in DIR with FLAGS of open(2), in addition to those that every file gets, and checks
- * that it is a regular file. Returns owned. */
+/* Opens NAME in DIR with FLAGS of open(2), in addition to O_CLOEXEC, O_NOFOLLOW and O_NOCTTY, and
+ * checks that it is a regular file. Returns owned. */
 ARY_MUST_CHECK enum ary_status ary_posix_open(struct posix_dir *dir, const char *name, int flags,
 					      struct posix_file **out, struct ary_error *err);
 

@@ -15,7 +15,7 @@
 
 struct ary_process {
 	pid_t pid;
-	int input;	      /* the end of a pipe that leads to the command */
+	int input;	      /* write end of the pipe to the command */
 	bool is_input_closed; /* the command has closed its standard input */
 };
 
@@ -50,8 +50,8 @@ static char **make_environment(const char *const *variables, size_t count)
 	return all;
 }
 
-/* The command must not inherit that this process ignores some signals, nor its open files: a
- * connection would then stay open as long as something that the command has started. */
+/* The command must inherit neither the ignored signals of this process nor its open files. An
+ * inherited connection would stay open as long as any child of the command runs. */
 static int prepare(posix_spawn_file_actions_t *actions, posix_spawnattr_t *attributes, int input)
 {
 	sigset_t defaults;

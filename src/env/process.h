@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Runs a command of the user in the shell. Its standard input comes from this process; its output
- * and errors go where those of this process go.
+/* Runs a command of the user in the shell. Its standard input comes from this process; it inherits
+ * standard output and standard error.
  *
  * Threads: each process belongs to one thread. SIGPIPE must be ignored. */
 #ifndef ARY_ENV_PROCESS_H
@@ -18,13 +18,13 @@ ARY_MUST_CHECK enum ary_status ary_process_start(const char *command, const char
 						 size_t count, struct ary_process **out,
 						 struct ary_error *err);
 
-/* Gives BYTES to the command, and waits until it has room for them. What a command does not want to
- * read is dropped. IO. */
+/* Writes BYTES to the command's standard input, and blocks while the pipe is full. The bytes are
+ * dropped if the command has closed its input. Fails with IO. */
 ARY_MUST_CHECK enum ary_status ary_process_write(struct ary_process *process,
 						 struct ary_bytes bytes, struct ary_error *err);
 
-/* Takes PROCESS: ends its standard input and waits until it has ended. Returns its exit status; for
- * a command that a signal ended, 128 and the number of the signal, as the shell does. */
+/* Takes PROCESS: closes its standard input and waits until it exits. Returns its exit status, or
+ * 128 plus the signal number if a signal killed it, as the shell does. */
 int ary_process_wait(struct ary_process *process);
 
 #endif

@@ -16,7 +16,7 @@ static uint64_t microseconds(struct timeval time)
 	return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_usec;
 }
 
-/* /proc/self/statm begins with the pages of the address space, and those in memory. */
+/* /proc/self/statm begins with the virtual size and the resident size, in pages. */
 static void read_memory(struct ary_rusage *out)
 {
 	char text[128];
@@ -35,8 +35,8 @@ static void read_memory(struct ary_rusage *out)
 	out->resident_bytes = resident * page_bytes;
 }
 
-/* Since Linux 6.2 the size of the folder is the number of its entries. To count the entries of ten
- * thousand connections would take milliseconds. */
+/* Counts the open descriptors. Since Linux 6.2, the size of /proc/self/fd is that count. Listing
+ * the folder would take milliseconds with ten thousand connections. */
 static uint64_t count_files(void)
 {
 	struct stat status;

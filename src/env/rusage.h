@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* What this process uses of the machine. Threads: any. */
+/* Resource usage of this process. Threads: any. */
 #ifndef ARY_ENV_RUSAGE_H
 #define ARY_ENV_RUSAGE_H
 
 #include <stdint.h>
 
-/* A figure that the system does not tell is 0. */
+/* A statistic that the system does not report is 0. */
 struct ary_rusage {
 	uint64_t cpu_us;
 	uint64_t resident_bytes;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Tells the service manager that started this program how far it is, as sd_notify(3) does. */
+/* Reports the program's state to the service manager (systemd), as sd_notify(3) does. */
 #ifndef ARY_ENV_SD_NOTIFY_H
 #define ARY_ENV_SD_NOTIFY_H
 

@@ -12,7 +12,7 @@
 
 enum { THREAD_NAME_BYTES = 16 }; /* the kernel's limit, with the terminator */
 
-/* See struct ary_flight. */
+/* The top bit of `count` in struct ary_flight: a thread waits for the count to reach 0. */
 static const size_t AWAITED = ~(SIZE_MAX >> 1);
 
 void ary_mutex_init(struct ary_mutex *mutex)
@@ -159,8 +159,8 @@ void ary_flight_enter(struct ary_flight *flight)
 	atomic_fetch_add(&flight->count, 1);
 }
 
-/* A thread that finds the count at 0 may free the flight. So nobody touches it after that, except
- * the one that has taken WATCHED away, for which the thread waits. */
+/* A waiter that finds the count at 0 may free FLIGHT. So after the decrement, only the thread that
+ * has cleared AWAITED touches FLIGHT; the waiter waits for that thread's signal. */
 void ary_flight_leave(struct ary_flight *flight)
 {
 	size_t before = atomic_load(&flight->count);
@@ -177,7 +177,7 @@ void ary_flight_leave(struct ary_flight *flight)
 	ary_mutex_unlock(&flight->mutex);
 }
 
-/* Asks the last one to signal. False: nothing is in progress. */
+/* Sets AWAITED, so that the last thread to leave signals. False: nothing is in flight. */
 static bool set_awaited(struct ary_flight *flight)
 {
 	size_t count = atomic_load(&flight->count);
@@ -195,11 +195,11 @@ bool ary_flight_wait(struct ary_flight *flight, uint64_t timeout_ms)
 	bool in_time = true;
 
 	ary_mutex_lock(&flight->mutex);
-	/* Somebody may enter as soon as it is empty. */
+	/* Loops, because another thread may enter as soon as the count is 0. */
 	while (in_time && is_empty && set_awaited(flight)) {
 		while (in_time && !flight->has_emptied)
 			in_time = wait_until(&flight->empty, &flight->mutex, deadline);
-		/* Without WATCHED, the last one is about to signal. */
+		/* If AWAITED is already clear, the last thread to leave is about to signal. */
 		is_empty = flight->has_emptied ||
 			   (atomic_fetch_and(&flight->count, ~AWAITED) & AWAITED) == 0;
 		while (is_empty && !flight->has_emptied)
@@ -217,9 +217,9 @@ static void *run(void *context)
 	return NULL;
 }
 
-/* Creates the thread with all signals except SIGBUS blocked. It inherits the mask of its creator,
- * so there is no moment in which a signal could reach it. SIGBUS is about what the thread itself
- * does (posix_map.c), and would end the program if it were blocked. */
+/* Creates the thread with all signals except SIGBUS blocked. A thread inherits the mask of its
+ * creator, so no signal can reach it even briefly. SIGBUS comes from the thread's own page faults
+ * (posix_map.c), and would end the program if it were blocked. */
 static int create_blocked(struct ary_thread *thread)
 {
 	sigset_t all;
@@ -278,7 +278,7 @@ unsigned ary_thread_cpu_count(void)
 {
 	cpu_set_t set;
 
-	/* A container may be confined to fewer processors than the machine has. */
+	/* A container may be confined to fewer processors than the host has. */
 	if (sched_getaffinity(0, sizeof(set), &set) == 0 && CPU_COUNT(&set) > 0)
 		return (unsigned)CPU_COUNT(&set);
 	long online = sysconf(_SC_NPROCESSORS_ONLN);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Threads, the mutexes, conditions and counts that they share, and waiting for descriptors.
- * Other folders of src/ use this header instead of <pthread.h>, <sys/epoll.h> and <sys/eventfd.h>.
+/* Threads, mutexes, condition variables, read-write locks, wait groups and wake-ups. Other folders
+ * of src/ use this header instead of <pthread.h>, <sys/epoll.h> and <sys/eventfd.h>.
  *
- * If a mutex, condition or lock cannot be made or used, that is a bug or a broken system. The
- * program then stops (ARY_CHECK), so none of these functions needs an error path. */
+ * If a mutex, condition variable or lock cannot be made or used, that is a bug or a broken system.
+ * The program then stops (ARY_CHECK), so none of these functions needs an error path. */
 #ifndef ARY_ENV_THREAD_H
 #define ARY_ENV_THREAD_H
 
@@ -31,8 +31,8 @@ struct ary_cond {
 
 void ary_cond_init(struct ary_cond *cond);
 void ary_cond_release(struct ary_cond *cond);
-/* Waits until another thread signals COND. It may also return without that, so the caller checks in
- * a loop what it waits for. */
+/* Waits until another thread signals COND. Spurious wake-ups are possible, so the caller checks its
+ * predicate in a loop. */
 void ary_cond_wait(struct ary_cond *cond, struct ary_mutex *mutex) ARY_REQUIRES(mutex);
 /* As ary_cond_wait, for at most TIMEOUT_MS. False: the time has passed. */
 bool ary_cond_wait_ms(struct ary_cond *cond, struct ary_mutex *mutex, uint64_t timeout_ms)
@@ -54,14 +54,15 @@ void ary_rwlock_read(struct ary_rwlock *lock);
 void ary_rwlock_write(struct ary_rwlock *lock);
 void ary_rwlock_unlock(struct ary_rwlock *lock);
 
-/* Counts what is in progress, such as requests, and waits until nothing is. The thread that has
- * waited may release it at once, if nobody can enter any more.
+/* A wait group: counts operations in flight, such as requests, and lets a thread wait until there
+ * are none. After its wait, that thread may release the group at once, if no thread can enter any
+ * more.
  * Threads: any may enter and leave; one at a time may wait. */
 struct ary_flight {
-	atomic_size_t count; /* the highest bit: a thread waits, and the last one must signal */
+	atomic_size_t count; /* top bit: a thread waits, so the last to leave must signal */
 	struct ary_mutex mutex;
 	struct ary_cond empty;
-	bool has_emptied; /* guarded by `mutex`: the last one has signalled */
+	bool has_emptied; /* guarded by `mutex`: the last to leave has signalled */
 };
 
 void ary_flight_init(struct ary_flight *flight);
@@ -70,7 +71,7 @@ void ary_flight_release(struct ary_flight *flight);
 void ary_flight_enter(struct ary_flight *flight);
 void ary_flight_leave(struct ary_flight *flight);
 
-/* Waits until nothing is in progress. False: TIMEOUT_MS passed first. */
+/* Waits until no operation is in flight. False: TIMEOUT_MS passed first. */
 bool ary_flight_wait(struct ary_flight *flight, uint64_t timeout_ms);
 
 /* A named thread that runs FUNCTION(CONTEXT) once. All signals except SIGBUS are blocked in it. */
@@ -96,7 +97,7 @@ void ary_thread_sleep(uint64_t timeout_ms);
 /* How many processors this process may use; at least 1. */
 unsigned ary_thread_cpu_count(void);
 
-/* Ends the wait of an ary_poller. An eventfd, which counts what is given. */
+/* An eventfd that interrupts the wait of an ary_poller. */
 struct ary_wake {
 	int fd;
 };

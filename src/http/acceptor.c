@@ -14,13 +14,13 @@
 
 /* ---- All loops ---- */
 
-/* After this many, the loop serves its connections, and learns of the others at its next wait. */
+/* After this many accepts, the loop serves its connections. The rest wait for its next turn. */
 enum { ACCEPTS_MAX = 16 };
 
 /* The connections that were accepted for one loop. */
 struct inbox {
-	_Atomic unsigned connections; /* of the loop, including those in here */
-	_Atomic bool is_filled;	      /* costs less to read than taking the lock */
+	_Atomic unsigned connections; /* of the loop, including the queued ones */
+	_Atomic bool is_filled;	      /* `fds` is not empty; can be read without the lock */
 	struct ary_mutex lock;	      /* protects what follows */
 	struct ary_buf fds;	      /* an array of int */
 	struct ary_wake *wake;	      /* NULL: the loop is not running */
@@ -184,7 +184,7 @@ void ary_acceptor_leave(struct ary_acceptor *acceptor, unsigned loop, unsigned c
 
 /* ---- One loop ---- */
 
-/* If the system has no room for a connection, the loop does not listen for this long. */
+/* Pause in listening after the system has run out of descriptors or memory. */
 enum { PAUSE_MS = 100 };
 
 void ary_listener_init(struct ary_listener *listener, struct ary_acceptor *acceptor, unsigned loop,
@@ -220,8 +220,8 @@ static void pause_listening(struct ary_listener *listener, uint64_t now_ms)
 	listener->listens_from_ms = now_ms + PAUSE_MS;
 }
 
-/* While there is no room, the loop must not listen: a waiting connection would end each wait at
- * once. */
+/* The loop must not listen while it is at the connection limit: a connection in the backlog would
+ * end each wait at once. */
 static void update_listening(struct ary_listener *listener, uint64_t now_ms)
 {
 	if (listener->acceptor == NULL || fd_of(listener->acceptor) < 0)

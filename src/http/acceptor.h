@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* The listening socket of all loops, and the accepted connections that no loop has taken yet.
+/* Accepts connections and balances them over the event loops (least connections).
  *
- * The loop that notices a new connection accepts it, and hands it to the loop with the fewest
- * connections. It stays there until it ends. So connections that arrive together do not all become
- * the work of one or two threads while the other processors are idle. The library could not ensure
+ * The loop that notices a new connection accepts it, and queues it for the loop with the fewest
+ * connections. The connection stays with that loop until it ends. So a burst of connections does
+ * not land on one or two threads while the other processors are idle. libmicrohttpd cannot ensure
  * this: if several of its loops listen on one socket, a new connection wakes all of them, and the
- * first one accepts all that are waiting.
+ * first loop accepts the whole backlog.
  * Threads: any; LOOP is the number of the caller's own loop. */
 #ifndef ARY_HTTP_ACCEPTOR_H
 #define ARY_HTTP_ACCEPTOR_H
@@ -19,24 +19,24 @@
 
 struct ary_acceptor;
 
-/* For loops 0 to LOOPS - 1, which have at most CONNECTIONS_MAX connections together. Borrows
- * LISTEN_FD until no loop accepts any more; -1: all connections come from ary_acceptor_give.
- * Returns owned. */
+/* Creates an acceptor for loops 0 to LOOPS - 1, which have at most CONNECTIONS_MAX connections
+ * together. Borrows LISTEN_FD until no loop accepts any more; -1: all connections come from
+ * ary_acceptor_give. Returns owned. */
 struct ary_acceptor *ary_acceptor_create(int listen_fd, unsigned loops, unsigned connections_max);
 
 /* Takes ACCEPTOR (NULL is fine), and closes the connections that no loop has taken. */
 void ary_acceptor_destroy(struct ary_acceptor *acceptor);
 
-/* Sets LOOP's wake-up to WAKE (borrowed until the next call for LOOP; NULL: none). It is given when
- * another loop has accepted a connection for LOOP, and at once if such a connection is there
- * already. */
+/* Sets LOOP's wake-up to WAKE (borrowed until the next call for LOOP; NULL: none). WAKE is
+ * signalled when another loop has accepted a connection for LOOP, and at once if such a connection
+ * is queued already. */
 void ary_acceptor_set_wake(struct ary_acceptor *acceptor, unsigned loop, struct ary_wake *wake);
 
 /* Whether there is room for one more connection. */
 bool ary_acceptor_has_room(const struct ary_acceptor *acceptor);
 
-/* Accepts some of the waiting connections, on LOOP's thread. BUSY: there is no descriptor or memory
- * for another one. */
+/* Accepts some connections from the backlog, on LOOP's thread. BUSY if descriptors or memory have
+ * run out. */
 ARY_MUST_CHECK enum ary_status ary_acceptor_accept(struct ary_acceptor *acceptor, unsigned loop);
 
 /* Gives connection FD, a non-blocking socket, to the loop with the fewest connections, as if it had
@@ -50,38 +50,37 @@ int ary_acceptor_take(struct ary_acceptor *acceptor, unsigned loop);
 /* Reports that COUNT of the connections that LOOP has taken have ended. */
 void ary_acceptor_leave(struct ary_acceptor *acceptor, unsigned loop, unsigned count);
 
-/* A loop's side of the acceptor: when the loop listens, and which connections are its own. Threads:
- * the loop's. */
+/* One event loop's side of the acceptor: decides when the loop listens, and counts the loop's
+ * connections. Threads: the loop's. */
 struct ary_listener {
 	struct ary_acceptor *acceptor; /* NULL: the loop does not listen, and gets no connections */
-	unsigned loop;		       /* its number in the acceptor */
+	unsigned loop;		       /* the loop's number in the acceptor */
 	struct ary_poller *poller;
-	unsigned connections; /* taken, and not known to have ended */
+	unsigned connections; /* taken by the loop, and not known to have ended */
 	bool is_closed;
 	bool is_listening;
-	uint64_t listens_from_ms; /* later than now if the system had no room */
+	/* in the future while accepting is paused for lack of resources */
+	uint64_t listens_from_ms;
 	uint64_t checked_ms;
 };
 
-/* Initializes LISTENER, which listens through WATCH from its first wait on. Borrows ACCEPTOR and
- * WATCH. */
+/* Initializes LISTENER, which listens through POLLER from its first wait on. Borrows ACCEPTOR and
+ * POLLER. */
 void ary_listener_init(struct ary_listener *listener, struct ary_acceptor *acceptor, unsigned loop,
 		       struct ary_poller *poller);
 
-/* Ends the wake-ups for connections that other loops accept for this one. LISTENER must have been
- * closed, or never have waited. */
+/* Unregisters the loop's wake-up from the acceptor. LISTENER must have been closed, or never have
+ * waited. */
 void ary_listener_release(struct ary_listener *listener);
 
 /* Stops using the listening socket for good. */
 void ary_listener_close(struct ary_listener *listener);
 
-/* How many milliseconds the loop may wait at NOW_MS, as far as the listener is concerned; -1: for
- * ever. */
+/* Milliseconds from NOW_MS until the listener resumes after a pause; -1: it is not paused. */
 int64_t ary_listener_wait_ms(const struct ary_listener *listener, uint64_t now_ms);
 
-/* Waits for events for at most TIMEOUT_MS (negative: for ever), and accepts waiting connections. A
- * loop that always has work never waits. It still looks for connections here, once a
- * millisecond. */
+/* Waits for events for at most TIMEOUT_MS (negative: for ever), and accepts waiting connections.
+ * With a timeout of 0 (a busy loop), polls for connections at most once a millisecond. */
 void ary_listener_wait(struct ary_listener *listener, int timeout_ms, uint64_t now_ms);
 
 /* A new connection for the loop, as a non-blocking socket; -1: there is none. Returns owned. */

@@ -66,11 +66,10 @@ void ary_body_memory_release(struct ary_buf *body, struct ary_budget *flight_byt
 	ary_buf_release(body);
 }
 
-/* Of an unwanted body, the server discards up to twice what it would have accepted, within these
- * limits. */
+/* The server discards up to twice the allowed size of a refused body, clamped to these limits. */
 enum { DRAIN_BYTES_MIN = 64 * 1024, DRAIN_BYTES_MAX = 8 * 1024 * 1024 };
 
-/* The largest --max-value-bytes. */
+/* Most bytes to discard after an early reply: the largest --max-value-bytes. */
 enum { LINGER_BYTES_MAX = 1024 * 1024 * 1024 };
 
 void ary_body_begin(struct ary_body *body, struct ary_api *api, struct ary_call *call)
@@ -157,13 +156,13 @@ unsigned ary_body_abort(struct ary_body *body, int fd)
 	else
 		ary_api_refuse_body(body->api, body->call, ARY_SHUTDOWN);
 	unsigned status = body->call->response.status;
-	/* A client that has gone gets nothing, and nobody minds. */
+	/* A failed send does not matter: the client has gone. */
 	bool is_sent = ary_reply_send_early(fd, &body->call->response, false);
 	(void)is_sent;
 	return status;
 }
 
-/* The most bytes that the body can have in all, and the most that can be in memory at a time. */
+/* The size limit of the whole body. buffer_bytes_max is the limit of the part in memory. */
 static uint64_t body_bytes_max(const struct ary_call *call)
 {
 	return call->request.has_length ? call->request.length : call->body_bytes_max;
@@ -184,7 +183,7 @@ enum ary_status ary_body_buffer(struct ary_body *body, struct ary_bytes *data)
 	enum ary_status status;
 
 	note_progress(body);
-	/* What was passed on before, as it arrived, had no limit. */
+	/* `received_bytes` may exceed the limit already: bytes that were streamed had no limit. */
 	if (body->received_bytes > bytes_max || data->size > bytes_max - body->received_bytes)
 		return ARY_TOO_LARGE;
 	tls.size = (size_t)ary_min_u64(tls.size, buffer_bytes_max(call) - call->body.size);

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* Receives the body of one request: keeps up to one piece of it, refuses it if it is too long, or
- * discards it.
+/* Receives the body of one request: buffers up to one chunk of it, refuses it if it is too long, or
+ * discards it. A chunk here is the unit in which a long body is stored, not an HTTP chunk.
  *
- * The exchange decides what happens to a piece. If a body is announced as longer than one piece,
- * room for a piece is reserved before the client is asked for any of it. So such a body is refused
- * for lack of room at that moment or never.
+ * The exchange (http/exchange.h) decides what happens to a full chunk. If Content-Length exceeds
+ * one chunk, memory for a chunk is reserved before the client is asked for the body. So such a body
+ * is refused for lack of memory up front or never.
  *
- * The memory of a body grows with the bytes that have arrived, not with the length that the client
- * announced. It counts among the bytes in flight of all connections.
+ * The buffer of a body grows with the bytes that have arrived, not with the length that the client
+ * announced. It is charged to the budget of bytes in flight, which all connections share.
  * Threads: the loop's; all loops share the budgets. */
 #ifndef ARY_HTTP_BODY_H
 #define ARY_HTTP_BODY_H
@@ -18,52 +18,53 @@
 #include "base/status.h"
 #include "env/thread.h"
 
-/* The bodies that are arriving at one loop. */
+/* Tracks the request bodies that one event loop is receiving, so that a shutdown can wait for
+ * them. */
 struct ary_inbound_bodies {
 	struct ary_flight bodies;
-	_Atomic uint64_t last_ms; /* when the last piece of any of them came */
+	_Atomic uint64_t last_ms; /* when bytes of any of these bodies last arrived */
 };
 
 /* All zero: no body is being received. */
 struct ary_body {
 	struct ary_api *api;
 	struct ary_call *call;
-	uint64_t received_bytes;	    /* bytes of the body that were kept */
-	uint64_t drained_bytes;		    /* bytes of it that were discarded */
-	uint64_t reserved_bytes;	    /* taken from the budget for pieces */
-	struct ary_inbound_bodies *inbound; /* the body counts there; NULL: nowhere */
+	uint64_t received_bytes;	    /* bytes of the body that were accepted */
+	uint64_t drained_bytes;		    /* bytes of the body that were discarded */
+	uint64_t reserved_bytes;	    /* taken from the budget for chunks */
+	struct ary_inbound_bodies *inbound; /* tracks this body; or NULL */
 };
 
 /* Begins the body of CALL, which may have been refused already. Borrows CALL until
  * ary_body_end. */
 void ary_body_begin(struct ary_body *body, struct ary_api *api, struct ary_call *call);
 
-/* Checks that there is room for the body of an admitted call, so that a body without a chance is
- * refused before the client sends it. Reserves room only if the body is announced as longer than a
- * piece. Otherwise nothing is reserved, because it costs a client nothing to announce a body. OK,
- * BUSY, NO_MEMORY. */
+/* Checks that there is memory for the body of an admitted call, so that a body that cannot fit is
+ * refused before the client sends it. Reserves memory only if Content-Length exceeds one chunk.
+ * Otherwise nothing is reserved, because it costs a client nothing to announce a body. Fails with
+ * BUSY or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_body_make_room(struct ary_body *body);
 
-/* Counts the body in INBOUND (borrowed), until its request has a reply, or the body is refused. */
+/* Counts the body in INBOUND (borrowed) until its request has a reply or the body is refused. */
 void ary_body_track(struct ary_body *body, struct ary_inbound_bodies *inbound);
 
-/* Frees the memory of the body and gives back what was reserved. The rest of the body is not kept;
+/* Frees the buffer of the body and returns its reservation. The rest of the body is not buffered;
  * the count of discarded bytes starts again at 0. */
 void ary_body_release(struct ary_body *body);
 
-/* As ary_body_release, whatever became of the body, and forgets the call. */
+/* Calls ary_body_release if a body was begun, and resets BODY, which forgets the call. */
 void ary_body_end(struct ary_body *body);
 
-/* Keeps the front of DATA, the next bytes of the body, and removes it from DATA. If DATA is not
- * empty afterwards, the call's body is a whole piece, and more of the body follows. OK; TOO_LARGE;
- * BUSY or NO_MEMORY, only for a body that was not announced as longer than a piece. */
+/* Moves the front of DATA, the next bytes of the body, into the call's buffer. If DATA is not empty
+ * afterwards, the buffer holds a full chunk, and more of the body follows. Fails with TOO_LARGE.
+ * Also fails with BUSY or NO_MEMORY, but only if no chunk was reserved for the body. */
 ARY_MUST_CHECK enum ary_status ary_body_buffer(struct ary_body *body, struct ary_bytes *data);
 
-/* As ary_api_take, for DATA, the next bytes of the body. */
+/* Passes DATA, the next bytes of a streamed body, to ary_api_take, and returns its result. */
 enum ary_step ary_body_stream(struct ary_body *body, struct ary_bytes *data);
 
-/* Tells the client at the other end of socket FD why the body ends before its time. The connection
- * ends with this reply. Returns its status. */
+/* Sends an error reply on socket FD, which tells the client why its body is aborted. The connection
+ * ends with this reply. Returns the HTTP status of the reply. */
 unsigned ary_body_abort(struct ary_body *body, int fd);
 
 /* Discards DATA, the next bytes of the body. False: the discard limit is exceeded.
@@ -79,8 +80,8 @@ bool ary_body_is_last(const struct ary_body *body, struct ary_bytes data);
 /* Whether the rest of the body is known to be short enough to be discarded. */
 bool ary_body_is_short(const struct ary_body *body);
 
-/* The memory of a body. Its capacity is what the body takes of the budget, so only the functions
- * below may change it. */
+/* A body's buffer. Its capacity is charged to the budget, so only the functions below may change
+ * the capacity. */
 
 /* Copies DATA to the end of BODY, which must not get longer than SIZE_MAX bytes. BUSY: its memory
  * does not fit into FLIGHT_BYTES. NO_MEMORY. BODY is unchanged on failure. */

@@ -5,8 +5,8 @@
 
 #include "net/socket.h"
 
-/* How often the peers are checked. So the memory of a peer that has left is not held for long, and
- * one check per second costs next to nothing. */
+/* How often to check for peers that have gone. This frees their memory soon, and one check per
+ * second costs next to nothing. */
 enum { CHECK_MS = 1000 };
 
 /* The kinds in which the connection waits for bytes from the peer. */

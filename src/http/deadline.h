@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Ends connections that take too long.
+/* Connection timeouts: a defence against slow clients (Slowloris).
  *
- * Otherwise a client that sends or reads one byte at a time could hold a connection for ever. All
- * deadlines of one kind have the same length, so each kind has a queue in order of time. Setting,
- * clearing and expiring a deadline cost O(1).
+ * Without them, a client that sends or reads one byte at a time could hold a connection for ever.
+ * All deadlines of one kind have the same timeout, so each kind has a FIFO queue sorted by time.
+ * Setting, clearing and expiring a deadline cost O(1).
  * Threads: the loop's only. */
 #ifndef ARY_HTTP_DEADLINE_H
 #define ARY_HTTP_DEADLINE_H
@@ -30,7 +30,7 @@ struct ary_deadline {
 	uint64_t at_ms;
 	int fd;		   /* shut down when the deadline expires */
 	bool was_at_eof;   /* the last check found that the peer had gone */
-	bool keeps_output; /* only reading ends, so that the peer can be told why */
+	bool keeps_output; /* shut down only reading, so that an error reply can be sent */
 };
 
 struct ary_deadline_queue {
@@ -43,38 +43,38 @@ struct ary_deadlines {
 	uint64_t checked_ms; /* when the peers were last checked */
 };
 
-/* Initializes DEADLINES: none is set, and their lengths come from OPTIONS. */
+/* Initializes DEADLINES: none is set, and the timeouts come from OPTIONS. */
 void ary_deadlines_init(struct ary_deadlines *deadlines, const struct ary_server_options *options);
 
 /* Initializes DEADLINE for socket FD; it is unset. */
 void ary_deadline_init(struct ary_deadline *deadline, int fd);
 
-/* Sets DEADLINE (borrowed until it is cleared) to expire when the time for KIND has passed after
- * NOW_MS. Replaces what was set before. */
+/* Sets DEADLINE (borrowed until it is cleared) to NOW_MS plus the timeout of KIND. Replaces its
+ * earlier setting. */
 void ary_deadline_set(struct ary_deadlines *deadlines, struct ary_deadline *deadline,
 		      enum ary_deadline_kind kind, uint64_t now_ms);
 
 void ary_deadline_clear(struct ary_deadlines *deadlines, struct ary_deadline *deadline);
 
-/* Milliseconds from NOW_MS to the next deadline or to the next check of the peers, whichever comes
- * first. 0: it is due now. -1: there is none. */
+/* Milliseconds from NOW_MS to the next deadline or to the next check for peers that have gone,
+ * whichever comes first. 0: it is due now. -1: there is none. */
 int64_t ary_deadlines_wait_ms(const struct ary_deadlines *deadlines, uint64_t now_ms);
 
 /* Shuts down the sockets whose deadline has expired at NOW_MS, and clears these deadlines. */
 void ary_deadlines_expire(struct ary_deadlines *deadlines, uint64_t now_ms);
 
-/* Ends the reading from all sockets that wait for a body, so that their peers can be told why it
- * ends. False: there are none. */
+/* Shuts down reading on all sockets that wait for a body, so that their clients can still get an
+ * error reply. False: there are no such sockets. */
 bool ary_deadlines_abort_bodies(struct ary_deadlines *deadlines);
 
 /* Shuts down the sockets that wait for bytes (of a head, a body or the next request) from a peer
  * that has gone, and clears their deadlines. All that the peer sent must have been read.
  *
- * The library can miss that a client left if the system reports this together with the client's
- * last bytes. This function checks at most once a second, and acts if two checks in a row find the
- * same: by then the library has done whatever it still had to do.
+ * libmicrohttpd can miss that a client left if the system reports this together with the client's
+ * last bytes. This function checks at most once a second, and acts if two checks in a row find EOF:
+ * by then libmicrohttpd has finished its pending work.
  *
- * A peer that has only ended its own side and waits for a reply is left alone here. The library may
+ * A peer that has only half-closed and waits for a reply is left alone here. libmicrohttpd may
  * still close the connection if it was suspended meanwhile. */
 void ary_deadlines_drop_gone(struct ary_deadlines *deadlines, uint64_t now_ms);
 

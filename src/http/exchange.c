@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* The library calls on_target for the request line and on_completed at the end of a request. In
- * between, it calls on_request for the head, for each piece of the body, at the end of the body,
- * after a suspension, and at each run while the request is held.
+/* libmicrohttpd (MHD) calls on_target for the request line and on_completed at the end of a
+ * request. In between, it calls on_request for the head, for each read of the body, at the end of
+ * the body, after a suspension, and at each run while the request is held.
  *
- * If a response is queued in the call for the head, the library ends the connection after it. So
- * requests are answered in a later call, unless their body must not be sent at all. */
+ * If a response is queued in the call for the head, MHD ends the connection after it. So requests
+ * are answered in a later call, unless their body must not be sent at all. */
 #include "http/exchange.h"
 
 #include <stdlib.h>
@@ -22,11 +22,11 @@
 enum state {
 	STATE_IDLE,    /* between requests; the request line may have arrived */
 	STATE_BODY,    /* receives the body, then begins the call */
-	STATE_STORING, /* waits in the middle of the body until a piece of it is stored */
+	STATE_STORING, /* waits in the middle of the body until a chunk is stored */
 	STATE_DRAIN,   /* the response is set; discards the rest of the body, then replies */
-	STATE_REPLIED, /* replied in the middle of the body; discards some of the rest, then ends */
+	STATE_REPLIED, /* replied outside MHD; discards some more of the body, then ends */
 	STATE_PARKED,  /* waits for its reply */
-	STATE_REPLY,   /* the library sends the response */
+	STATE_REPLY,   /* MHD sends the response */
 };
 
 struct exchange {
@@ -34,8 +34,8 @@ struct exchange {
 	struct MHD_Connection *connection;
 	struct ary_deadline deadline;
 	enum state state;
-	bool has_slot;	   /* counts among the served connections; else it is surplus */
-	bool is_in_flight; /* counted in the flight */
+	bool has_slot;	   /* has a connection slot; otherwise the connection is surplus */
+	bool is_in_flight; /* counted in `flight` */
 	bool is_gone;	   /* the connection has ended before its reply was ready */
 	struct ary_http_request *request; /* NULL between two requests */
 	struct ary_waiter waiter;
@@ -49,7 +49,7 @@ static void set_deadline(struct exchange *exchange, enum ary_deadline_kind kind)
 
 /* ---- Connections ---- */
 
-/* A surplus connection becomes a normal one as soon as there is a place. */
+/* A surplus (over the limit) connection becomes a normal one as soon as a slot is free. */
 static void take_slot(struct exchange *exchange)
 {
 	if (!exchange->has_slot)
@@ -97,9 +97,8 @@ static void destroy(struct exchange *exchange)
 	free(exchange);
 }
 
-/* Handles the end of the connection. Destroys EXCHANGE (NULL is fine), unless its reply is not
- * ready yet. In that case EXCHANGE keeps its place, so that there are never more exchanges than
- * places. */
+/* Handles the end of the connection. Destroys EXCHANGE (NULL is fine), unless its reply is still
+ * pending. Then EXCHANGE keeps its slot, so that there are never more exchanges than slots. */
 static void disconnect(struct exchange *exchange)
 {
 	if (exchange == NULL)
@@ -136,7 +135,7 @@ void ary_exchange_on_connection(void *context, struct MHD_Connection *connection
 /* ---- The end of a request ---- */
 
 /* A request counts as in flight once it has arrived completely or is refused. Before that, its body
- * counts among the arrivals. A shutdown waits for both. */
+ * counts in `inbound`. A shutdown waits for both. */
 static void enter_flight(struct exchange *exchange)
 {
 	if (exchange->is_in_flight)
@@ -146,12 +145,12 @@ static void enter_flight(struct exchange *exchange)
 	ary_flight_enter(exchange->shared->flight);
 }
 
-/* Each part of a body may take as long as a whole reply. */
+/* Restarts the reply timeout for each part of a response body. */
 static void begin_part(void *context)
 {
 	struct exchange *exchange = context;
 
-	/* The connection may have waited for this part. */
+	/* Frees the waiter, in case the connection was suspended for this part. */
 	ARY_CHECK(ary_waiters_poll(&exchange->shared->waiters, &exchange->waiter));
 	set_deadline(exchange, ARY_DEADLINE_REPLY);
 }
@@ -173,7 +172,7 @@ static void end_wait(void *context)
 	ary_waiters_wake(&exchange->shared->waiters, &exchange->waiter);
 }
 
-/* The connection outlives a streamed body only if its last chunk is sent. */
+/* Reaps the connection of a streamed reply, unless the reply ends with its last HTTP chunk. */
 static void end_stream(void *context, bool is_whole)
 {
 	struct exchange *exchange = context;
@@ -182,9 +181,9 @@ static void end_stream(void *context, bool is_whole)
 		ary_waiters_reap(&exchange->shared->waiters, exchange->connection);
 }
 
-/* Nothing else is left to do with the body of the request, so only the reply stays in memory while
- * the client takes it. A value is read before its size in memory is known, so for a moment each
- * loop may hold one value more than the budget allows. */
+/* Queues the response. Frees the request body first, so only the reply stays in memory while it is
+ * sent. A value is read before it is charged, so each loop may briefly exceed the budget by one
+ * value. */
 static enum MHD_Result reply(struct exchange *exchange)
 {
 	struct ary_budget *flight_bytes = ary_api_flight_bytes(exchange->shared->api);
@@ -215,13 +214,13 @@ static enum MHD_Result reply_early(struct exchange *exchange)
 	return reply(exchange);
 }
 
-/* api calls this when the reply to a parked call is ready. */
+/* The api layer calls this when the reply to a parked call is ready. */
 static void wake(struct ary_call *call)
 {
 	end_wait(call->http_context);
 }
 
-/* As wake: api calls this when a parked call waits for a key. */
+/* The api layer calls this when a parked call starts to wait for a key to change (long poll). */
 static void await_key(struct ary_call *call)
 {
 	struct exchange *exchange = call->http_context;
@@ -230,9 +229,8 @@ static void await_key(struct ary_call *call)
 			       exchange->deadline.fd);
 }
 
-/* Parks the request until its result is there; the library reads no more of it in the meantime. In
- * the middle of a body the connection must be suspended, because the library would pass on the rest
- * of the body again and again. */
+/* Parks the request until its result is ready; MHD reads no more of it meanwhile. In the middle of
+ * a body the connection must be suspended, or MHD would deliver the rest again and again. */
 static enum MHD_Result park(struct exchange *exchange, enum state state)
 {
 	struct ary_call *call = &exchange->request->call;
@@ -248,7 +246,7 @@ static enum MHD_Result park(struct exchange *exchange, enum state state)
 	return MHD_YES;
 }
 
-/* Lets another thread send the reply, or refuses the request if that is not possible. */
+/* Hands the connection to the watchers thread, or refuses the request if that is not possible. */
 static enum MHD_Result hijack(struct exchange *exchange)
 {
 	struct ary_exchanges *shared = exchange->shared;
@@ -260,7 +258,7 @@ static enum MHD_Result hijack(struct exchange *exchange)
 		.is_chunked = exchange->request->accepts_chunked,
 	};
 
-	/* Without memory for the head, the response is an error by now. */
+	/* The status is not 200 if memory for the response head has run out. */
 	if (exchange->request->call.response.status != 200 ||
 	    !ary_hijack(&args, &exchange->request->call)) {
 		ary_budget_give(ary_api_watchers(shared->api), 1);
@@ -325,10 +323,9 @@ void *ary_exchange_on_target(void *context, const char *target, struct MHD_Conne
 	return exchange;
 }
 
-/* Sends the reply before or in the middle of a body, which the library cannot do. The connection
- * ends with this reply, but some more of the body is discarded first: closing a socket with unread
- * data resets the connection, and the client could lose the reply. A surplus connection ends at
- * once, because probes need its place. */
+/* Sends the reply before or in the middle of a body, which MHD cannot do. Lingering close: more of
+ * the body is discarded first, because closing with unread data resets the connection, and the
+ * client could lose the reply. A surplus connection closes at once, to leave room for probes. */
 static enum MHD_Result reply_directly(struct exchange *exchange)
 {
 	struct ary_call *call = &exchange->request->call;
@@ -452,9 +449,8 @@ static enum MHD_Result reply_in_body(struct exchange *exchange)
 	return reply_directly(exchange);
 }
 
-/* Has a piece of the body stored. The library keeps the bytes of the next piece, and passes them on
- * after the suspension. There must be some: otherwise nothing would happen until the client sends
- * more. */
+/* Stores a full chunk of the body. MHD keeps the first bytes of the next chunk, and delivers them
+ * after the suspension. There must be some, or nothing would happen until the client sends more. */
 static enum MHD_Result store_chunk(struct exchange *exchange)
 {
 	if (exchange->shared->is_closing)
@@ -464,7 +460,7 @@ static enum MHD_Result store_chunk(struct exchange *exchange)
 	return reply_in_body(exchange);
 }
 
-/* Passes on what has come. Each line may take as long as a whole body. */
+/* Passes DATA of a streamed body to the api layer. Each line restarts the body timeout. */
 static enum MHD_Result stream(struct exchange *exchange, struct ary_bytes *data)
 {
 	struct ary_bytes before = *data;
@@ -478,7 +474,7 @@ static enum MHD_Result stream(struct exchange *exchange, struct ary_bytes *data)
 	return step == ARY_STEP_RESPOND ? reply_in_body(exchange) : MHD_YES;
 }
 
-/* Each MiB may take as long as a short body. */
+/* Buffers DATA, and stores each full chunk. Each MiB restarts the body timeout. */
 static enum MHD_Result buffer_body(struct exchange *exchange, struct ary_bytes *data)
 {
 	struct ary_call *call = &exchange->request->call;
@@ -493,14 +489,13 @@ static enum MHD_Result buffer_body(struct exchange *exchange, struct ary_bytes *
 	ary_api_refuse_body(exchange->shared->api, call, status);
 	if (call->body_bytes_max > 0)
 		return reply_in_body(exchange);
-	/* The request may not have a body. Discards it as if the head had been refused. */
+	/* This request must not have a body. Discards the body as if the head had been refused. */
 	exchange->state = STATE_DRAIN;
 	return MHD_YES;
 }
 
-/* Discards DATA. If a refused body has no announced length, it may turn out to be too long to
- * discard. Its reply is then sent before its end. After the reply, each MiB may take as long as a
- * piece of an accepted body. */
+/* Discards DATA. A refused body without Content-Length may turn out too long to discard. The reply
+ * is then sent before the body ends. After the reply, each MiB restarts the body timeout. */
 static enum MHD_Result drain(struct exchange *exchange, struct ary_bytes *data)
 {
 	struct ary_body *body = &exchange->request->body;
@@ -516,7 +511,7 @@ static enum MHD_Result drain(struct exchange *exchange, struct ary_bytes *data)
 	return has_replied ? MHD_NO : reply_in_body(exchange);
 }
 
-/* The library will pass on the rest of DATA again, and more bytes may have arrived by then. */
+/* MHD delivers the unconsumed rest of DATA again, and more bytes may have arrived by then. */
 static enum MHD_Result handle_body(struct exchange *exchange, struct ary_bytes *data)
 {
 	enum MHD_Result result = MHD_YES;
@@ -532,7 +527,7 @@ static enum MHD_Result handle_body(struct exchange *exchange, struct ary_bytes *
 	return result;
 }
 
-/* The suspension is over. Each piece may take as long as a whole body. */
+/* Continues with the body after a chunk was stored, and restarts the body timeout. */
 static enum MHD_Result resume_body(struct exchange *exchange)
 {
 	exchange->state = STATE_BODY;

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-/* Takes each request of a connection from the library to the api layer, and its reply back.
+/* The state machine of a connection: carries each request from libmicrohttpd to the api layer, and
+ * the reply back.
  *
  * The states of a request:
  *   IDLE -> BODY -> PARKED -> REPLY -> IDLE  waits in PARKED, unless its reply is ready at once
- *   BODY -> PASSING -> BODY                  for each piece of a long body, while it is stored
+ *   BODY -> STORING -> BODY                  for each chunk of a long body, while it is stored
  *   IDLE or BODY -> DRAIN -> REPLY           refused; the rest of the body is discarded first
  *   IDLE -> REPLY                            refused without reading the body; the connection ends
- *   IDLE, BODY or DRAIN -> SPENT             refused; the reply is sent before the end of a long
+ *   IDLE, BODY or DRAIN -> REPLIED           refused; the reply is sent before the end of a long
  *                                            body, and the connection ends
- *   BODY -> SPENT                            another thread sends the reply (http/hijack.h)
+ *   BODY -> REPLIED                          another thread sends the reply (http/hijack.h)
  *
  * A connection has one exchange at a time, so the object lives as long as the connection. If the
  * connection ends while its request waits, the object lives until the reply is ready.
@@ -32,49 +33,49 @@
 #include "http/suspend.h"
 #include "http/watch/watchers.h"
 
-/* What to expect of the HTTP library in use, which can be newer than the one at build time.
+/* Properties of the libmicrohttpd version at run time, which can be newer than at build time.
  *
- * The http layer relies on three things that the library does but its manual does not promise: a
- * request can be held without a response (http/suspend.h), and a connection needs no more memory
- * than its heads take (http/header_space.h). It also relies on a suspended connection's socket
- * being in no list of events (http/hijack.h). The layer relies on all this only with versions
- * that were tested. With any other version, requests are suspended, connections have twice the
- * memory, and no socket is taken away from the library. */
+ * The http layer relies on three undocumented behaviours, but only with tested versions:
+ * - A request can be held without a response (http/suspend.h).
+ * - A connection needs no more memory than its heads take (http/header_space.h).
+ * - The socket of a suspended connection is in no epoll set (http/hijack.h).
+ * With any other version, requests are suspended, connections have twice the memory, and no socket
+ * is taken away from libmicrohttpd. */
 struct ary_library {
-	bool is_tested; /* it was tested, and works in detail as this layer expects */
-	/* The library can refuse by itself what two programs could understand in two ways, and does
-	 * so in its strict mode. Other versions need ary_request_check_layout. */
+	bool is_tested; /* this version is known to have the behaviours above */
+	/* This version's strict mode refuses ambiguous requests (request smuggling) by itself.
+	 * Other versions need ary_request_check_layout. */
 	bool is_strict;
 };
 
-/* What the exchanges of one loop share. */
+/* State shared by the exchanges of one event loop. */
 struct ary_exchanges {
 	struct ary_api *api;
 	struct ary_flight *flight;
 	struct ary_budget *slots;
 	struct ary_reply_cache *replies;
 	struct ary_library library;
-	struct ary_watchers *watchers; /* borrowed; NULL: no client can read changes */
-	int dead_fd;		       /* takes the place of sockets that change hands */
-	struct ary_request_pool pool;  /* free ones, to be used again */
-	size_t room_bytes; /* of each connection, for the heads of a request and its reply */
+	struct ary_watchers *watchers; /* borrowed; NULL: watches are not served */
+	int dead_fd;		       /* a socket at EOF, which replaces hijacked sockets */
+	struct ary_request_pool pool;  /* free request objects, for reuse */
+	size_t room_bytes; /* memory of each connection for the heads of a request and its reply */
 	struct ary_deadlines deadlines;
-	uint64_t now_ns;     /* of this turn of the loop */
-	uint64_t now_ms;     /* the same, in milliseconds */
-	bool is_for_probes;  /* answer nothing else */
+	uint64_t now_ns;     /* when this turn of the event loop began */
+	uint64_t now_ms;     /* `now_ns` in milliseconds */
+	bool is_for_probes;  /* this loop answers only health probes */
 	bool is_closing;     /* the loop ends: requests that have not begun are dropped */
 	bool has_changed;    /* connections may have come or gone in this turn of the loop */
-	bool has_read_value; /* in this turn, see ary_finalize_defer */
+	bool has_read_value; /* a small value was read in this turn, see ary_finalize_defer */
 	struct ary_waiters waiters;
 	struct ary_inbound_bodies inbound;
 	struct ary_request_stats *traffic; /* borrowed from `api` */
-	struct ary_access_log *access_log; /* NULL: none is wanted */
+	struct ary_access_log *access_log; /* NULL: access logging is off */
 };
 
 /* The on_orphan callback of `waiters`, see http/suspend.h. */
 void ary_exchange_on_orphan(struct ary_waiter *waiter);
 
-/* The library's callbacks; CONTEXT is the struct ary_exchanges. */
+/* libmicrohttpd's callbacks; CONTEXT is the struct ary_exchanges. */
 void ary_exchange_on_connection(void *context, struct MHD_Connection *connection, void **socket,
 				enum MHD_ConnectionNotificationCode code);
 void *ary_exchange_on_target(void *context, const char *target, struct MHD_Connection *connection);

@@ -110,8 +110,8 @@ bool ary_finalize_find_cached(const struct ary_exchanges *shared, struct ary_htt
 	return request->cached != NULL;
 }
 
-/* A deferred value is not charged to the flight bytes yet. So it must be small beside the memory
- * that its connection has anyway. Only tested versions of the library are known to ask again. */
+/* A deferred value is not charged to the bytes in flight yet. So it must be small compared to its
+ * connection's own memory. Only tested versions of libmicrohttpd are known to call back again. */
 bool ary_finalize_defer(struct ary_exchanges *shared, const struct ary_http_request *request)
 {
 	enum { DEFERRED_BYTES_MAX = 4096 };

@@ -5,21 +5,20 @@
 #include <string.h>
 
 enum {
-	/* The library's record of a field, a parameter or a cookie. */
+	/* libmicrohttpd's entry for a field, a query parameter or a cookie. */
 	ENTRY_BYTES = 64,
-	/* The same, the bytes between a name and its value, the end of the line, and a little white
-	 * space. */
+	/* Overhead of a field: ENTRY_BYTES, the separator after the name, the line end, and a
+	 * little white space. */
 	FIELD_BYTES = 72,
-	/* The library rounds up. */
+	/* libmicrohttpd rounds its allocations up. */
 	ROUNDING_BYTES = 16,
 	/* ROUNDING_BYTES, the request line without its target, and the empty line. */
 	LINE_BYTES = 48,
-	/* A byte of a key in a target or a Location. */
+	/* One percent-encoded byte of a key in a target or a Location. */
 	ENCODED_BYTES = 3,
 	/* The rest of a target or a Location with a key: the path before it, and a short query. */
 	PATH_BYTES = 64,
-	/* Metadata in the head of a reply: 4 KiB as it is stored, and what each of 64 names takes
-	 * in addition as a field. */
+	/* Metadata in the head of a reply: 4 KiB as stored, plus the field overhead of 64 names. */
 	METADATA_BYTES = 4096 + 64 * 16,
 	/* The head of a reply, without a Location and without metadata. */
 	REPLY_HEAD_BYTES = 2048,
@@ -30,16 +29,16 @@ static size_t larger(size_t a, size_t b)
 	return a > b ? a : b;
 }
 
-/* The total is what heads at their limits need, and no more. For each request, the library writes
- * zeros over one and a half times as much memory, and it asks the system for pages if the total is
- * above 32 KiB.
+/* The total is just enough for heads at their limits, because memory here costs time. For each
+ * request, libmicrohttpd writes zeros over one and a half times as much memory, and it asks the
+ * system for pages if the total is above 32 KiB.
  *
  * There is always room for a target at its limit and a reply without a Location or metadata. The
  * path of a key takes at most three bytes for each byte of the key, in a target and in a Location.
  * Beside such a path there is also room for a Location or for metadata, whichever is longer.
  *
  * A target with a long authority or a long query can leave too little room if everything else is at
- * its limit too. White space and cookies can as well, because the library copies cookies. A write
+ * its limit too. White space and cookies can as well, because libmicrohttpd copies cookies. A write
  * is then refused, and a read is refused if its reply turns out to be too long.
  *
  * The limits are options, whose ranges are too small for these sums to overflow. */
@@ -58,7 +57,7 @@ static size_t left_of(size_t room, size_t bytes)
 	return room > bytes ? room - bytes : 0;
 }
 
-/* The memory of the library's copies of the cookies. */
+/* The memory of libmicrohttpd's copies of the cookies. */
 static size_t cookie_bytes(const struct ary_request *request)
 {
 	size_t bytes = 0;

@@ -2,8 +2,8 @@
 /* Checks that a connection has enough memory left for the head of a reply.
  *
  * The head of a request and the head of its reply share the memory of the connection. If the
- * reply's head does not fit, the library closes the connection, and the client does not learn what
- * became of its write. So the space is checked before a write is carried out. Only empty lines
+ * reply's head does not fit, libmicrohttpd closes the connection, and the client does not learn the
+ * outcome of its write. So the space is checked before a write is carried out. Only empty lines
  * before a request line are not counted.
  * Threads: the loop's. */
 #ifndef ARY_HTTP_HEADER_SPACE_H
@@ -16,7 +16,7 @@
 #include "api/message/call.h"
 #include "http/server.h"
 
-/* More than the library itself adds to the head of a reply. */
+/* Upper bound of the bytes that libmicrohttpd itself adds to the head of a reply. */
 enum { ARY_HEADER_SPACE_LIBRARY_BYTES = 256 };
 
 /* The bytes that a connection needs for a request head within OPTIONS and for the head of its
@@ -25,14 +25,14 @@ enum { ARY_HEADER_SPACE_LIBRARY_BYTES = 256 };
 size_t ary_header_space_total(const struct ary_server_options *options);
 
 /* How many of TOTAL bytes remain for the head of the reply after the head of REQUEST, which
- * CONNECTION has just received. ENTRY_COUNT: how many fields, parameters and cookies the library
- * has noted. */
+ * CONNECTION has just received. ENTRY_COUNT: how many fields, parameters and cookies libmicrohttpd
+ * has parsed. */
 size_t ary_header_space_after_head(struct MHD_Connection *connection,
 				   const struct ary_request *request, size_t entry_count,
 				   size_t total);
 
 /* How many of BYTES remain after the trailers of the body that CONNECTION has just received.
- * IS_TESTED: the library keeps trailers where they were received, so the white space between them
+ * IS_TESTED: libmicrohttpd keeps trailers where they were received, so the white space between them
  * can be counted. */
 size_t ary_header_space_after_trailers(struct MHD_Connection *connection, bool is_tested,
 				       size_t bytes);

@@ -5,13 +5,13 @@
 #include "http/reply.h"
 #include "net/socket.h"
 
-/* What the end of a watcher needs to resume the library's connection. */
+/* Context of resume(), which resumes the connection in libmicrohttpd when a watcher ends. */
 struct resumer {
 	struct ary_waiters *waiters;
 	struct ary_waiter *waiter;
 };
 
-/* Called on the thread of the watchers. */
+/* Called on the watchers thread, or directly by ary_hijack. */
 static void resume(void *context)
 {
 	struct resumer resumer = *(struct resumer *)context;
@@ -20,7 +20,7 @@ static void resume(void *context)
 	ary_waiters_wake(resumer.waiters, resumer.waiter);
 }
 
-/* Makes the subscription complete, except for its socket. */
+/* Creates the subscription for CALL, with the head of the reply but without a socket. */
 static struct ary_subscription *prepare(const struct ary_hijack *args, const struct ary_call *call)
 {
 	struct ary_subscription *subscription = ary_subscription_create(&call->changes);

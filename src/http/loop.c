@@ -34,10 +34,10 @@ struct ary_loop {
 	bool is_quiesced;
 };
 
-/* ---- The library ---- */
+/* ---- libmicrohttpd ---- */
 
-/* The library would end the target at a %00, so that two keys would become one. The api layer
- * decodes the target as it was received. */
+/* Turns off libmicrohttpd's percent-decoding, which would end the target at a %00, so that two keys
+ * would become one. The api layer decodes the target as it was received. */
 static size_t leave_escaped(void *context, struct MHD_Connection *connection, char *text)
 {
 	size_t size = 0;
@@ -49,7 +49,7 @@ static size_t leave_escaped(void *context, struct MHD_Connection *connection, ch
 	return size;
 }
 
-/* Clients cause most of the library's messages, so they are only for debugging. */
+/* Clients cause most of libmicrohttpd's log messages, so these get the debug level. */
 __attribute__((format(printf, 2, 0))) static void log_message(void *context, const char *format,
 							      va_list values)
 {
@@ -126,7 +126,7 @@ static int wait_ms(struct ary_loop *loop)
 	return least_ms < INT_MAX ? (int)least_ms : INT_MAX;
 }
 
-/* Does what other threads have requested. False: the loop must end. */
+/* Handles quiesce and stop requests from other threads. False: the loop must end. */
 static bool handle_commands(struct ary_loop *loop)
 {
 	bool goes_on;
@@ -143,8 +143,8 @@ static bool handle_commands(struct ary_loop *loop)
 	return goes_on;
 }
 
-/* Gets the number from the library itself. If the library closes a new connection at once for lack
- * of memory, it may not report that connection. */
+/* Updates the number of connections from libmicrohttpd's own count. If libmicrohttpd closes a new
+ * connection at once for lack of memory, it may not report that connection. */
 static void count_connections(struct ary_loop *loop)
 {
 	const union MHD_DaemonInfo *info =
@@ -164,8 +164,8 @@ static void take_connections(struct ary_loop *loop)
 	}
 }
 
-/* If there is work to do at once, does not look at the events first: the library does that
- * itself. */
+/* One iteration of the event loop. Skips the wait if there is work to do at once: libmicrohttpd
+ * polls its sockets itself. */
 static void turn(struct ary_loop *loop, int wait_ms)
 {
 	struct ary_exchanges *exchanges = &loop->exchanges;
@@ -193,8 +193,8 @@ static void run(void *context)
 
 	while (handle_commands(loop))
 		turn(loop, wait_ms(loop));
-	/* Clients that may send changes for ever are told that this ends. The library would close
-	 * their sockets first. */
+	/* Sends an error reply to clients that still stream a request body, which may never end.
+	 * MHD_stop_daemon would close their sockets without a reply. */
 	if (!ary_deadlines_abort_bodies(&loop->exchanges.deadlines))
 		return;
 	for (int i = 0; i < ARY_WAITERS_RUNS; i++)
@@ -203,7 +203,7 @@ static void run(void *context)
 		turn(loop, wait_ms(loop));
 }
 
-/* ---- From outside ---- */
+/* ---- Called by other threads ---- */
 
 static void release(struct ary_loop *loop)
 {

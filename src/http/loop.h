@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* One event loop of the library, and the thread that drives it.
+/* One event loop: a libmicrohttpd daemon, and our own thread that drives it.
  *
- * The library has an epoll thread of its own, but that one blocks although there is work when
- * exactly k x 128 connections are ready. This does not happen if another thread waits on the
- * library's epoll descriptor and runs the library without a timeout.
+ * libmicrohttpd has its own epoll thread, but that thread blocks although there is work when
+ * exactly k x 128 connections are ready. This does not happen if our thread waits on the daemon's
+ * epoll descriptor and calls MHD_run, which never waits.
  * Threads: create, start, quiesce and stop belong to one thread. That thread may call take and turn
  * only if the loop has no thread of its own. */
 #ifndef ARY_HTTP_LOOP_H
@@ -20,15 +20,15 @@ struct ary_loop_options {
 	struct ary_api *api;	       /* borrowed until stop */
 	struct ary_flight *flight;     /* borrowed until stop */
 	struct ary_budget *slots;      /* borrowed until stop */
-	struct ary_watchers *watchers; /* borrowed until stop; NULL: no client can read changes */
+	struct ary_watchers *watchers; /* borrowed until stop; NULL: watches are not served */
 	struct ary_acceptor *acceptor; /* borrowed until stop; NULL: the loop does not listen */
 	unsigned index;		       /* this loop's number in the acceptor */
 	unsigned connections_max;      /* of all loops together */
-	bool is_for_probes;	       /* answer nothing else */
-	const char *library_version;   /* reported by the library; borrowed until create returns */
+	bool is_for_probes;	       /* this loop answers only health probes */
+	const char *library_version;   /* of libmicrohttpd; borrowed until create returns */
 };
 
-/* What to expect of the library's VERSION, as in "0.9.75". */
+/* The properties of libmicrohttpd's VERSION, such as "0.9.75". */
 struct ary_library ary_loop_library_of(const char *version);
 
 /* Creates a loop, which gets its connections from the acceptor. Returns owned. BUSY, IO,
@@ -36,7 +36,8 @@ struct ary_library ary_loop_library_of(const char *version);
 ARY_MUST_CHECK enum ary_status ary_loop_create(const struct ary_loop_options *options,
 					       struct ary_loop **out, struct ary_error *err);
 
-/* Starts a thread that drives LOOP. BUSY, NO_MEMORY: LOOP has no thread, and can be stopped. */
+/* Starts a thread that drives LOOP. After BUSY or NO_MEMORY, LOOP has no thread and can be
+ * stopped. */
 ARY_MUST_CHECK enum ary_status ary_loop_start(struct ary_loop *loop, struct ary_error *err);
 
 /* Takes connection FD, a non-blocking socket, as if LOOP had accepted it. False: FD was closed. */
@@ -50,9 +51,9 @@ void ary_loop_turn(struct ary_loop *loop, int wait_ms_max);
 void ary_loop_quiesce(struct ary_loop *loop);
 void ary_loop_await_quiesced(struct ary_loop *loop);
 
-/* Waits until no body is arriving at LOOP any more, and the requests with these bodies have their
- * replies. Also returns at END_MS, by the monotonic clock, or if nothing of any body has come for
- * two seconds since BEGIN_MS. */
+/* Waits until LOOP receives no more request bodies, and the requests with these bodies have their
+ * replies. Also returns at END_MS (monotonic clock), or when no body has made progress for two
+ * seconds, counted from BEGIN_MS at the earliest. */
 void ary_loop_await_bodies(struct ary_loop *loop, uint64_t begin_ms, uint64_t end_ms);
 
 /* Takes LOOP (NULL is fine): closes its connections and ends its thread. LOOP must have been

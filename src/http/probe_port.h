@@ -15,8 +15,8 @@ enum { ARY_PROBE_CONNECTIONS_MAX = 64 };
 
 struct ary_probe_port;
 
-/* Answers the probes for API (borrowed until stop) at the address in OPTIONS, with the limits there
- * for requests. *BOUND_OUT is the address in use. Returns owned. IO, BUSY, NO_MEMORY. */
+/* Answers the probes for API (borrowed until stop), with the address and the request limits in
+ * OPTIONS. *BOUND_OUT is the address in use. Returns owned. Fails with IO, BUSY or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_probe_port_start(const struct ary_server_options *options,
 						    struct ary_api *api,
 						    struct ary_address *bound_out,

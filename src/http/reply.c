@@ -18,11 +18,10 @@
 
 /* ---- Replies ---- */
 
-/* A response that this server composed is refused for lack of room only if it takes more than
- * this. */
+/* A generated response (not a stored value) up to this size is never refused for lack of memory. */
 enum { COMPOSED_BYTES = 64 * 1024 };
 
-/* Holds a body while the library sends it. */
+/* Holds a body while libmicrohttpd sends it. */
 struct held {
 	struct ary_buf owned;
 	struct ary_value value;
@@ -36,15 +35,15 @@ struct held {
 	struct ary_bytes part;
 	uint64_t part_offset;
 	bool is_preparing;	 /* another thread prepares the next part, or has done so */
-	bool is_part_lost;	 /* it cannot be read */
+	bool is_part_lost;	 /* the part could not be read */
 	struct ary_read_job job; /* reads a part that is not in the page cache */
 	struct ary_reply_progress progress;
 };
 
-/* How much of a streamed body the library asks for at a time; it has a buffer of this size. */
+/* How much of a streamed body libmicrohttpd asks for at a time; it has a buffer of this size. */
 enum { BLOCK_BYTES = 64 * 1024 };
 
-/* The same for a BODY from the large VALUE: a whole part, which takes one system call to send. */
+/* The block size for a BODY from the large VALUE: a whole part, sent with one system call. */
 static size_t block_bytes_of(const struct ary_value *value, struct ary_bytes body)
 {
 	return (size_t)ary_max_u64(ary_min_u64(value->large.part_bytes, body.size), 1);
@@ -116,7 +115,7 @@ static uint64_t library_size(size_t size)
 	return size == ARY_BODY_SIZE_UNKNOWN ? MHD_SIZE_UNKNOWN : size;
 }
 
-/* The library never reads a body that it does not send. */
+/* Body reader of a size-only reply. Never called: libmicrohttpd reads only bodies that it sends. */
 static ssize_t refuse_to_read(void *context, uint64_t position, char *data, size_t size)
 {
 	(void)context;
@@ -126,7 +125,7 @@ static ssize_t refuse_to_read(void *context, uint64_t position, char *data, size
 	return MHD_CONTENT_READER_END_WITH_ERROR;
 }
 
-/* Makes a body of the library from RESPONSE's, which needs no memory to be freed afterwards. */
+/* Makes a libmicrohttpd response from RESPONSE's body, which has no memory to free afterwards. */
 static struct MHD_Response *make_plain_body(const struct ary_response *response)
 {
 	union {
@@ -142,7 +141,8 @@ static struct MHD_Response *make_plain_body(const struct ary_response *response)
 								      NULL);
 }
 
-/* Reads the part at `part_offset` of HELD's value. False: only a reader thread may do that. */
+/* Reads the part at `part_offset` of HELD's value. False: the read would block, so a reader thread
+ * must do it. */
 static bool read_part(struct held *held, bool may_block, struct ary_span target)
 {
 	struct ary_error err;
@@ -164,7 +164,7 @@ static void read_cold_part(void *context)
 {
 	struct held *held = context;
 
-	/* An event loop cannot end while one of its connections waits. */
+	/* Gives up during a shutdown: an event loop cannot end while a connection waits. */
 	if (ary_api_are_reads_cancelled(held->progress.api))
 		held->is_part_lost = true;
 	else
@@ -200,14 +200,15 @@ static bool load_part(struct held *held, uint64_t offset, struct ary_span target
 	return false;
 }
 
-/* The result with which a reader ends HELD's body. */
+/* Reports the end of HELD's body, and returns the matching result for libmicrohttpd's body
+ * reader. */
 static ssize_t end_body(const struct held *held, bool is_whole)
 {
 	held->progress.end(held->progress.context, is_whole);
 	return is_whole ? MHD_CONTENT_READER_END_OF_STREAM : MHD_CONTENT_READER_END_WITH_ERROR;
 }
 
-/* Gives the library the next bytes of a large value. If they cannot be read, the connection is
+/* Gives libmicrohttpd the next bytes of a large value. If they cannot be read, the connection is
  * closed, because the client was already told the size. */
 static ssize_t read_large(void *context, uint64_t position, char *data, size_t size)
 {
@@ -226,7 +227,8 @@ static ssize_t read_large(void *context, uint64_t position, char *data, size_t s
 		size = left;
 	if (held->part.data != (uint8_t *)data)
 		memcpy(data, held->part.data + skipped, size);
-	/* The next part of any client reuses these buffers, which are in the processor's cache. */
+	/* Frees the part at once, so that the next part of any client reuses its buffers while they
+	 * are in the CPU cache. */
 	if (size == left) {
 		held->part.size = 0;
 		ary_value_release_part(&held->value);
@@ -250,7 +252,7 @@ static bool must_prepare(struct held *held)
 	return held->is_preparing;
 }
 
-/* Gives the library the next bytes of a body that is made while it is sent. */
+/* Gives libmicrohttpd the next bytes of a body that is made while it is sent. */
 static ssize_t read_source(void *context, uint64_t position, char *data, size_t size)
 {
 	struct held *held = context;
@@ -277,7 +279,7 @@ static ssize_t read_source(void *context, uint64_t position, char *data, size_t 
 	return (ssize_t)size;
 }
 
-/* Makes a body of the library from BODY, which HELD holds. */
+/* Makes a libmicrohttpd response from BODY, whose memory is in HELD. */
 static struct MHD_Response *make_held_body(struct held *held, struct ary_bytes body)
 {
 	union {
@@ -298,7 +300,7 @@ static struct MHD_Response *make_held_body(struct held *held, struct ary_bytes b
 								      release_held, held);
 }
 
-/* Moves what must outlive RESPONSE to *OUT. */
+/* Moves the body's memory, which must outlive RESPONSE, to *OUT. */
 static void hold(struct ary_response *response, struct held *out)
 {
 	out->owned = response->owned;
@@ -311,8 +313,8 @@ static void hold(struct ary_response *response, struct held *out)
 	response->source = (struct ary_body_source){0};
 }
 
-/* Makes a body of the library from RESPONSE's, and moves the memory that holds it there. The charge
- * in INITIAL is given back when that memory is freed. */
+/* Makes a libmicrohttpd response from RESPONSE's body, and moves the body's memory into it. The
+ * charge in INITIAL is given back when that memory is freed. */
 static struct MHD_Response *make_body(struct ary_response *response, const struct held *initial)
 {
 	struct MHD_Response *made;
@@ -354,7 +356,7 @@ static enum MHD_Result queue_made(struct MHD_Connection *connection, unsigned st
 	return result;
 }
 
-/* Replies when the real response could not be made. */
+/* Queues an empty 500, when the real response could not be made. */
 static enum MHD_Result queue_bare(struct MHD_Connection *connection)
 {
 	struct MHD_Response *made =
@@ -381,14 +383,14 @@ static const char *request_id(const struct ary_response *response)
 	return "-";
 }
 
-/* Makes a response of the library from RESPONSE, which is empty afterwards. NULL: this failed. */
+/* Makes a libmicrohttpd response from RESPONSE, which is empty afterwards. NULL on failure. */
 static struct MHD_Response *make(struct ary_response *response, const struct held *initial)
 {
 	struct MHD_Response *made = NULL;
 
 	if (response->status)
 		made = make_body(response, initial);
-	/* Frees what has not moved into the library's response. */
+	/* Gives back the charge for memory that has not moved into libmicrohttpd's response. */
 	if (initial->charged_bytes > 0)
 		ary_budget_give(initial->flight_bytes, held_bytes(response));
 	if (made != NULL && !add_fields(made, response)) {
@@ -402,8 +404,8 @@ static struct MHD_Response *make(struct ary_response *response, const struct hel
 	return made;
 }
 
-/* A response that closes its connection says so in its head, so it cannot be sent on another
- * one. The body of a large value is read for one connection. */
+/* A response with `Connection: close` cannot be reused on another connection. Nor can a large
+ * value, whose body is read for one connection. */
 static bool is_cacheable(const struct ary_response *response, const struct ary_reply_cache *replies)
 {
 	return response->value_seq != 0 && !response->close &&
@@ -448,7 +450,7 @@ enum MHD_Result ary_reply_queue_cached(struct MHD_Connection *connection,
 	return MHD_queue_response(connection, response->status, cached);
 }
 
-/* ---- Replies that this program sends itself ---- */
+/* ---- Replies that bypass libmicrohttpd ---- */
 
 static bool write_line(struct ary_buf *out, const char *name, const char *value)
 {

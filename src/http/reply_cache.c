@@ -7,7 +7,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 
-/* The memory of a reply apart from its body and its header values: the library's record of the
+/* The memory of a reply apart from its body and its header values: libmicrohttpd's record of the
  * reply, and of each field with its name. */
 enum { OVERHEAD_BYTES = 512, FIELD_OVERHEAD_BYTES = 128 };
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* The reply cache of one event loop.
+/* The reply cache of one event loop: a direct-mapped cache of replies to GETs.
  *
- * A loop keeps replies to GETs, to send them again, because most of the cost of a GET is to read
- * the value and to compose the head. A reply is found by the seq of its value. No other value ever
- * has the same seq, so a kept reply is never out of date. The index knows whether a key still has
- * that seq. A replaced reply stays in memory until every client that gets it has taken it.
+ * Most of the cost of a GET is to read the value and to compose the head. A reply is found by the
+ * seq of its value. No other value ever has the same seq, so a cached reply is never stale. The
+ * index knows whether a key still has that seq. An evicted reply stays in memory until every client
+ * that gets it has taken it.
  *
  * Admission: a reply is cached on its second read. Most values of a large store are read once in a
  * long time, and caching their replies would evict the hot ones and miss the processor's caches.
@@ -18,35 +18,35 @@
 #include <stdint.h>
 
 /* The most memory that a cached reply may take, including its head and the record that holds its
- * body. Larger replies are not kept. */
+ * body. Larger replies are not cached. */
 enum { ARY_REPLY_CACHE_ENTRY_BYTES_MAX = 4096 };
 
 struct ary_reply_cache_entry {
-	uint64_t seq;	      /* 0: none */
+	uint64_t seq;	      /* of the value; 0: the slot is empty */
 	uint64_t modified_ms; /* as in struct ary_response */
 	bool has_last_modified;
 	uint64_t body_bytes;
 	struct MHD_Response *made;
-	uint64_t candidate_seq; /* private: of the last reply that asked for this slot */
+	uint64_t candidate_seq; /* private: seq of the last cache miss in this slot */
 };
 
-/* A reply is stored at its seq modulo `count`, and replaces the one that was there. */
+/* Direct-mapped: a reply is stored at its seq modulo `count`, and evicts the entry in that slot. */
 struct ary_reply_cache {
 	struct ary_reply_cache_entry *entries;
 	size_t count; /* a power of two, or 0 */
 };
 
-/* Keeps replies of at most BYTES_MAX in all, rounded down to a power of two. Keeps none if
- * BYTES_MAX is less than one reply may take. Aborts if memory is out (this runs at the start). */
+/* Sizes the cache for BYTES_MAX, rounded down to a power of two. Caches nothing if BYTES_MAX is
+ * less than one entry. Aborts if out of memory (this runs at startup). */
 void ary_reply_cache_init(struct ary_reply_cache *replies, uint64_t bytes_max);
 
-/* Whether a reply can be kept whose body and FIELD_COUNT header values take BYTES. */
+/* Whether a reply is small enough to cache. BYTES: its body and its FIELD_COUNT header values. */
 bool ary_reply_cache_fits(const struct ary_reply_cache *replies, uint64_t bytes,
 			  size_t field_count);
 
-/* The cached reply for the value with SEQ. NULL: there is none, or at NOW_MS the value has a
- * Last-Modified and the reply has none, or the other way round, after the clock was set back.
- * Returns borrowed until the next ary_reply_cache_put. */
+/* The cached reply for the value with SEQ. Returns borrowed until the next ary_reply_cache_put.
+ * NULL if there is none. Also NULL if the reply lacks a Last-Modified that is due at NOW_MS, or has
+ * one that is not due any more because the clock was set back. */
 struct MHD_Response *ary_reply_cache_find(const struct ary_reply_cache *replies, uint64_t seq,
 					  uint64_t now_ms);
 
@@ -54,7 +54,7 @@ struct MHD_Response *ary_reply_cache_find(const struct ary_reply_cache *replies,
  * last miss of its slot was the same value. */
 bool ary_reply_cache_admit(struct ary_reply_cache *replies, uint64_t seq);
 
-/* Copies KEPT, whose seq is not 0, and takes the reply in it. That must fit, see
+/* Copies the entry CACHED, whose seq is not 0, and takes its reply. The reply must fit, see
  * ary_reply_cache_fits. */
 void ary_reply_cache_put(struct ary_reply_cache *replies,
 			 const struct ary_reply_cache_entry *cached);

@@ -7,7 +7,7 @@
 #include "env/env.h"
 #include "http/header_space.h"
 
-/* More objects get free only if that many requests were in progress at once. */
+/* Size limit of the pool. It is reached only if that many requests were in progress at once. */
 enum { FREE_MAX = 128 };
 
 enum { FIELDS_FIRST = 16 };
@@ -134,5 +134,3 @@ void ary_request_pool_release(struct ary_request_pool *pool)
 	}
 	pool->count = 0;
 }
-
-/* ---- Requests in progress ---- */

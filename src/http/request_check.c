@@ -9,7 +9,7 @@
 struct check {
 	const struct ary_request *request;
 	uint64_t seen;	   /* a bit for each enum ary_field_id that is present, as in a call */
-	uint64_t repeated; /* a bit for each that is present more than once */
+	uint64_t repeated; /* a bit for each field id that is present more than once */
 	bool is_http_1_0;
 	struct ary_request_framing *framing;
 	struct ary_request_error *error;
@@ -184,7 +184,7 @@ static bool check_expect(struct check *check)
 
 		if (field->id != ARY_FIELD_EXPECT)
 			continue;
-		/* The library handles the expectation only if it is the only one in its field. */
+		/* libmicrohttpd handles the expectation only if it is the only one in its field. */
 		if (!ary_bytes_are_caseless(field->value, "100-continue"))
 			return refuse(check, EXPECTATION, "only 100-continue can be expected");
 		check->framing->expects_continue = !check->is_http_1_0;
@@ -204,11 +204,11 @@ bool ary_request_check(const struct ary_request *request, struct ary_bytes versi
 	       check_singles(&check) && check_expect(&check);
 }
 
-/* ---- Where the head lies ---- */
+/* ---- Layout of the head in the receive buffer ---- */
 
-/* The library hands out the words of the request line as strings. A NUL would end a string early,
- * so a PUT of /keys/a<NUL>b would change the key a. The strings are where they were received. So in
- * a valid line, each word begins one byte after the end of the word before it. */
+/* libmicrohttpd hands out the words of the request line as strings. A NUL would end a string early,
+ * so a PUT of /keys/a<NUL>b would change the key a. The strings point into the receive buffer. So
+ * in a valid line, each word begins one byte after the end of the word before it. */
 static bool is_line_whole(const struct ary_request_layout *layout)
 {
 	const char *target = layout->target_start;
@@ -218,10 +218,10 @@ static bool is_line_whole(const struct ary_request_layout *layout)
 	       target + layout->request->target.size + 1 == (const char *)layout->version.data;
 }
 
-/* The library appends a folded line to the name of its field, not to the value. A `Content-Length:`
- * that is folded before its number would become a field with another name, and the body would be
- * taken for the next request. The longer name is in new memory. Every other name is before its
- * value. */
+/* libmicrohttpd appends a folded line to the name of its field, not to the value. A
+ * `Content-Length:` that is folded before its number would become a field with another name, and
+ * the body would be taken for the next request. The longer name is in new memory. Every other name
+ * is before its value. */
 static bool has_folded_field(const struct ary_request *request)
 {
 	for (size_t i = 0; i < request->field_count; i++) {
@@ -234,9 +234,9 @@ static bool has_folded_field(const struct ary_request *request)
 	return false;
 }
 
-/* The library also hands out the values of fields as strings, and takes a field without a name for
- * the end of the head. What follows would be taken for the next request. All strings are where they
- * were received, and the ends of lines were overwritten by NULs. So in a valid head, each name
+/* libmicrohttpd also hands out the values of fields as strings, and takes a field without a name
+ * for the end of the head. What follows would be taken for the next request. All strings point into
+ * the receive buffer, and the ends of lines were overwritten by NULs. So in a valid head, each name
  * begins one line end after the value before it, and two line ends follow the last value. */
 static bool are_fields_whole(const struct ary_request *request, struct ary_bytes version)
 {

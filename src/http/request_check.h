@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Refuses requests that the library accepts although RFC 9110 and RFC 9112 forbid them.
+/* Refuses requests that libmicrohttpd accepts although RFC 9110 and RFC 9112 forbid them.
  *
- * Two programs on the way could understand such a request in two ways, so its meaning is not
- * guessed.
+ * This prevents request smuggling: a proxy and this server could parse such a request differently.
  * Threads: any; works on the caller's memory. */
 #ifndef ARY_HTTP_REQUEST_CHECK_H
 #define ARY_HTTP_REQUEST_CHECK_H
@@ -19,7 +18,7 @@ struct ary_request_error {
 	const char *detail;
 };
 
-/* What a valid head says about its message. */
+/* How the body of a valid request is framed, according to its head. */
 struct ary_request_framing {
 	bool is_chunked;
 	bool has_length;
@@ -32,15 +31,15 @@ struct ary_request_framing {
 bool ary_request_check(const struct ary_request *request, struct ary_bytes version,
 		       struct ary_request_framing *framing, struct ary_request_error *error);
 
-/* A head as the library hands it out; the strings are where they were received. */
+/* A request head as parsed by libmicrohttpd; the strings point into its receive buffer. */
 struct ary_request_layout {
-	const struct ary_request *request; /* its method, target and fields */
+	const struct ary_request *request; /* has the method, target and fields */
 	const char *target_start;	   /* not to be read: it may have been overwritten */
 	struct ary_bytes version;
 };
 
 /* Checks LAYOUT, of a head that ary_request_check has accepted. The addresses of the strings show
- * what the library hides: a NUL, a folded field, a field without a name. False: *ERROR says what
+ * what libmicrohttpd hides: a NUL, a folded field, a field without a name. False: *ERROR says what
  * is wrong. */
 bool ary_request_check_layout(const struct ary_request_layout *layout,
 			      struct ary_request_error *error);

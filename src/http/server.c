@@ -16,14 +16,14 @@
 
 struct ary_server {
 	struct ary_flight flight;
-	struct ary_budget slots; /* for the connections that are served */
+	struct ary_budget slots; /* one for each connection that is not surplus */
 	int listen_fd;		 /* -1 after it was closed */
 	struct ary_api *api;	 /* borrowed */
 	struct ary_watchers *watchers;
 	struct ary_upstream *upstream;
 	struct ary_acceptor *acceptor;
 	struct ary_tls_terminator *tls; /* NULL: no TLS */
-	uint64_t drained_ms;		/* until when ary_server_drain could wait; 0: not called */
+	uint64_t drained_ms;		/* deadline of ary_server_drain; 0: not called */
 	unsigned loop_count;
 	struct ary_loop *loops[];
 };
@@ -66,7 +66,7 @@ static enum ary_status start_loops(struct ary_server *server, struct ary_loop_op
 	"{\"type\":\"/problems/bad-request\",\"title\":\"Bad request\",\"status\":400," \
 	"\"detail\":\"this port speaks HTTPS; write https:// instead of http://\"}\n"
 
-/* The answer to a request without TLS. No loop gets to know of it. */
+/* The reply to plain HTTP on the TLS port. Such a request never reaches an event loop. */
 static const char plain_reply[] =
 	"HTTP/1.1 400 Bad Request\r\nContent-Type: application/problem+json\r\n"
 	"X-Content-Type-Options: nosniff\r\nCache-Control: no-store\r\n"

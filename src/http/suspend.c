@@ -3,12 +3,13 @@
 
 #include "base/check.h"
 
-/* Asking a held request once costs about a hundredth of a suspension. So up to this many turns,
+/* Polling a held request once costs about a hundredth of a suspension. So up to this many turns,
  * holding costs less than suspending. Most commits take fewer turns. */
 enum { TURNS_MAX = 64 };
 
-/* The library can have work that this module does not know of, for example while a head arrives in
- * several pieces. That work must not wait until the next reply is ready. */
+/* Longest sleep while requests are held. libmicrohttpd can have work that this module does not know
+ * of, for example while a head arrives in several packets. That work must not wait until the next
+ * reply is ready. */
 enum { HELD_POLL_MS = 1 };
 
 void ary_waiters_init(struct ary_waiters *waiters, struct ary_wake *wake,
@@ -26,9 +27,9 @@ void ary_waiters_release(struct ary_waiters *waiters)
 	ary_mutex_release(&waiters->lock);
 }
 
-/* After a suspension the library reads from the connection first. If the client has half-closed,
- * it takes that for an abort, and drops the reply. But it asks for the reply first if the
- * connection has a timeout of its own. So it gets one until then, which never expires. */
+/* Workaround: after a resume, libmicrohttpd reads from the connection first. It takes a half-close
+ * for an abort, and drops the reply. But it asks for the reply first if the connection has its own
+ * timeout. So the connection gets a timeout that never expires, until the reply is ready. */
 static void suspend(struct ary_waiter *waiter)
 {
 	static const unsigned WEEK_SECONDS = 7 * 24 * 3600;
@@ -90,7 +91,7 @@ bool ary_waiters_abandon(struct ary_waiters *waiters, struct ary_waiter *waiter)
 		waiters->held--;
 		waiter->state = ARY_WAITER_ORPHANED;
 		return true;
-	case ARY_WAITER_SUSPENDED: /* the library should not end it while it is suspended */
+	case ARY_WAITER_SUSPENDED: /* should not happen while it is suspended */
 		waiter->state = ARY_WAITER_ORPHANED;
 		return true;
 	case ARY_WAITER_ORPHANED:
@@ -102,7 +103,7 @@ bool ary_waiters_abandon(struct ary_waiters *waiters, struct ary_waiter *waiter)
 	}
 }
 
-/* ---- Answers ---- */
+/* ---- Ready replies ---- */
 
 void ary_waiters_wake(struct ary_waiters *waiters, struct ary_waiter *waiter)
 {
@@ -166,9 +167,9 @@ void ary_waiters_note_work(struct ary_waiters *waiters)
 	waiters->runs_due = ARY_WAITERS_RUNS;
 }
 
-/* The library frees a connection that a body reader has closed only when it next looks at it. A
- * resumed connection gets no more events, and the search for timeouts stops at the oldest open
- * connection. But the library looks at each connection with a timeout of its own in every run. */
+/* Workaround: if a body reader closes a connection, libmicrohttpd frees it only on its next visit.
+ * A resumed connection gets no more events, and the timeout scan stops at the oldest open
+ * connection. But every run visits each connection that has its own timeout, so this sets one. */
 void ary_waiters_reap(struct ary_waiters *waiters, struct MHD_Connection *connection)
 {
 	(void)MHD_set_connection_option(connection, MHD_CONNECTION_OPTION_TIMEOUT, 1U);

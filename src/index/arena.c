@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "env/pages.h"
 
-/* Blocks up to this size have lists of their exact size, so keys of up to 1 KiB waste only the
+/* Up to this many units, each size has its own size class, so keys of up to 1 KiB waste only the
  * rounding to 8 bytes. Above, each class is an eighth larger than the one before. */
 enum { EXACT_UNITS_MAX = 160 };
 
@@ -34,10 +34,10 @@ void ary_arena_init(struct ary_arena *arena)
 	}
 }
 
-/* Chunks are large pages: a look-up reads scattered places, and with small pages it would also wait
- * to learn where the page is. A growing index would ask the system for each small page, too. The
- * first chunk is ordinary memory and not zeroed, because a small index does not touch most of it. A
- * program that opens many stores would otherwise mostly wait for the system to map it. */
+/* Chunks use huge pages. A look-up reads scattered addresses, so small pages would add TLB misses,
+ * and a growing index would take a page fault for each of them. The first chunk is ordinary memory
+ * and not zeroed, because a small index does not touch most of it. A program that opens many stores
+ * would otherwise spend most of its time mapping that chunk. */
 void *ary_arena_try_alloc_chunk(uint32_t number)
 {
 	if (number == 0)
@@ -65,7 +65,7 @@ void ary_arena_release(struct ary_arena *arena)
 	*arena = (struct ary_arena){0};
 }
 
-/* The smallest class that holds UNITS. */
+/* The smallest size class that holds UNITS. */
 static uint32_t class_above(const struct ary_arena *arena, uint32_t units)
 {
 	if (units <= EXACT_UNITS_MAX)
@@ -77,7 +77,7 @@ static uint32_t class_above(const struct ary_arena *arena, uint32_t units)
 	return class;
 }
 
-/* The largest class that fits into UNITS. */
+/* The largest size class that fits into UNITS. */
 static uint32_t class_below(const struct ary_arena *arena, uint32_t units)
 {
 	if (units >= ARY_ARENA_BLOCK_UNITS_MAX)
@@ -118,7 +118,7 @@ static uint32_t pop(struct ary_arena *arena, uint32_t class)
 	return handle;
 }
 
-/* Adds UNITS of unused memory to the lists, in blocks as large as possible. */
+/* Adds UNITS of unused memory at HANDLE to the free lists, in blocks as large as possible. */
 static void push_span(struct ary_arena *arena, uint32_t handle, uint32_t units)
 {
 	while (units > 0) {
@@ -130,7 +130,7 @@ static void push_span(struct ary_arena *arena, uint32_t handle, uint32_t units)
 	}
 }
 
-/* The first class from CLASS on that has a free block; class_count when none has. */
+/* The first size class from CLASS on that has a free block; `class_count` if there is none. */
 static uint32_t class_with_block(const struct ary_arena *arena, uint32_t class)
 {
 	while (class < arena->class_count) {
@@ -180,8 +180,8 @@ static void trim_to(struct ary_arena *arena, uint32_t keep)
 	atomic_store_explicit(&arena->chunk_count, count, memory_order_relaxed);
 }
 
-/* How much can be taken for certain, whatever the sizes: each chunk may end in a rest that is
- * smaller than the largest block. Free blocks are not counted. */
+/* A lower bound for the units that can be allocated, whatever the block sizes: each chunk may end
+ * in an unusable rest that is smaller than the largest block. Free lists are not counted. */
 static uint64_t units_available(const struct ary_arena *arena)
 {
 	uint64_t spare = arena->chunk_count - arena->chunk_used;
@@ -217,7 +217,7 @@ static void begin_chunk(struct ary_arena *arena)
 	arena->next_unit = arena->chunk_used << ARY_ARENA_CHUNK_SHIFT;
 	arena->units_left = ARY_ARENA_CHUNK_UNITS;
 	if (arena->chunk_used == 0) {
-		/* Handle 0 is no block. */
+		/* Skip unit 0, because 0 is the null handle. */
 		arena->next_unit++;
 		arena->units_left--;
 	}

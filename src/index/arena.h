@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-/* The memory of an index: blocks behind 32-bit handles, which are half the size of a pointer. A
- * block never moves. An entry is a block that has 24 bytes and then the key.
+/* The arena allocator of an index. Blocks are addressed by 32-bit handles, which are half the size
+ * of a pointer. A block never moves. An entry is a block with a header of 24 bytes and then the
+ * key.
  *
- * A handle counts units of 8 bytes across chunks of 2 MiB; 0 is no block. A freed block goes to the
- * list of its size and is used again. If that list is empty, a larger free block is cut before a
- * new chunk is begun.
+ * A handle counts units of 8 bytes across chunks of 2 MiB; 0 is the null handle. A freed block goes
+ * to the free list of its size class and is used again. If that list is empty, a larger free block
+ * is split before a new chunk is begun.
  * Threads: one writer. Any thread may call ary_arena_memory_bytes, and ary_arena_at for a handle
  * that it got under a lock.
- * Limits: 32 GiB; a block has at most ARY_ARENA_BLOCK_BYTES_MAX. Free blocks are not joined. Chunks
- * in use are returned only by release. */
+ * Limits: 32 GiB; a block has at most ARY_ARENA_BLOCK_BYTES_MAX. Free blocks are not coalesced.
+ * Only ary_arena_release frees chunks that were used. */
 #ifndef ARY_INDEX_ARENA_H
 #define ARY_INDEX_ARENA_H
 
@@ -33,35 +34,36 @@ enum {
 };
 
 struct ary_arena {
-	uint64_t **chunks;	      /* ARY_ARENA_CHUNKS_MAX of them, NULL where there is none */
-	_Atomic uint32_t chunk_count; /* chunks held; those from chunk_used on are untouched */
+	uint64_t **chunks;	      /* ARY_ARENA_CHUNKS_MAX pointers; NULL: not allocated */
+	_Atomic uint32_t chunk_count; /* allocated chunks; untouched from `chunk_used` on */
 	uint32_t chunk_used;
-	uint32_t next_unit;  /* the first unit never used, in the last used chunk */
-	uint32_t units_left; /* from there to that chunk's end */
+	uint32_t next_unit;  /* bump pointer: the first unused unit of the last used chunk */
+	uint32_t units_left; /* from `next_unit` to the end of its chunk */
 	uint32_t class_count;
-	uint32_t class_units[ARY_ARENA_CLASSES_MAX];	 /* ascending */
-	uint32_t class_head[ARY_ARENA_CLASSES_MAX];	 /* first free block, 0: none */
-	uint64_t class_bits[ARY_ARENA_CLASSES_MAX / 64]; /* set if there is a free block */
+	uint32_t class_units[ARY_ARENA_CLASSES_MAX];	 /* block sizes, ascending */
+	uint32_t class_head[ARY_ARENA_CLASSES_MAX];	 /* free lists; 0: empty */
+	uint64_t class_bits[ARY_ARENA_CLASSES_MAX / 64]; /* a bit for each non-empty free list */
 };
 
-/* Aborts if memory is out (the program chooses the size of the chunk list). */
+/* Aborts if memory runs out (the program chooses the size of the chunk list). */
 void ary_arena_init(struct ary_arena *arena);
 void ary_arena_release(struct ary_arena *arena);
 
 /* How many units a block of SIZE bytes takes. */
 uint32_t ary_arena_block_units(const struct ary_arena *arena, size_t size);
 
-/* Makes sure that blocks of UNITS in all (sums of ary_arena_block_units) can be taken without
- * failing. False: out of memory, or the arena would get too large; nothing changed. */
+/* Reserves room, so that allocating blocks of UNITS in total (a sum of ary_arena_block_units)
+ * cannot fail. False: out of memory, or the arena would get too large; nothing changed. */
 ARY_MUST_CHECK bool ary_arena_ensure(struct ary_arena *arena, uint64_t units);
 
-/* Gives back all untouched chunks except the first of them. */
+/* Frees all untouched chunks but one. */
 void ary_arena_trim(struct ary_arena *arena);
 
-/* Takes a block of SIZE bytes, not zeroed, aligned to 8. Room must have been ensured. */
+/* Allocates a block of SIZE bytes, not zeroed, aligned to 8. The caller must have reserved room
+ * with ary_arena_ensure. */
 uint32_t ary_arena_alloc(struct ary_arena *arena, size_t size);
 
-/* Frees the block HANDLE, which was taken with SIZE. No reader may still see it. */
+/* Frees the block HANDLE, which was allocated with SIZE. No reader may still see it. */
 void ary_arena_free(struct ary_arena *arena, uint32_t handle, size_t size);
 
 uint64_t ary_arena_memory_bytes(const struct ary_arena *arena);
@@ -71,23 +73,23 @@ uint64_t ary_arena_memory_bytes(const struct ary_arena *arena);
 ARY_MUST_CHECK void *ary_arena_try_alloc_chunk(uint32_t number);
 void ary_arena_free_chunk(uint32_t number, void *chunk);
 
-/* The block HANDLE; returns borrowed until it is given back. */
+/* The address of the block HANDLE; returns borrowed until the block is freed. */
 static inline void *ary_arena_at(const struct ary_arena *arena, uint32_t handle)
 {
 	return arena->chunks[handle >> ARY_ARENA_CHUNK_SHIFT] +
 	       (handle & (ARY_ARENA_CHUNK_UNITS - 1));
 }
 
-/* An entry as it is stored.
- * Threads: the key and its size never change while the block lives. So a thread that keeps it
- * alive, by the lock of the tree or of the shard, can read them freely. The other fields need the
- * shard's lock. That is why `key_size` shares no field with a part of the location. */
+/* An index entry with its key, packed as it is stored in the arena.
+ * Threads: the key and its size never change while the block lives. So a thread that keeps the
+ * block alive, by the lock of the tree or of the stripe, can read them freely. The other fields
+ * need the stripe's lock. That is why `key_size` shares no field with a part of the location. */
 struct ary_blob {
-	/* the seq, and in the lowest bit whether the value has an expiry time */
-	uint64_t seq_and_flag;
+	uint64_t seq_and_flag; /* the seq, shifted left; the lowest bit: the value has a TTL */
 	uint32_t offset_low;
-	/* With an expiry time: the number of the timer, which has the size. So an entry gains and
-	 * loses a TTL in place, and one without a TTL pays nothing for it. */
+	/* The size of the record. With a TTL: the number of the timer instead, which holds that
+	 * size. So an entry gains and loses a TTL in place, and entries without a TTL pay
+	 * nothing. */
 	uint32_t size;
 	uint32_t slot;
 	uint16_t offset_high;
@@ -115,7 +117,7 @@ static inline bool ary_blob_has_timer(const struct ary_blob *blob)
 	return (blob->seq_and_flag & 1) != 0;
 }
 
-/* The key of blob HANDLE; returns borrowed until it is given back. */
+/* The key of blob HANDLE; returns borrowed until the blob is freed. */
 static inline struct ary_bytes ary_blob_key(const struct ary_arena *arena, uint32_t handle)
 {
 	const struct ary_blob *blob = ary_blob_at(arena, handle);
@@ -123,13 +125,14 @@ static inline struct ary_bytes ary_blob_key(const struct ary_arena *arena, uint3
 	return (struct ary_bytes){blob->key, blob->key_size};
 }
 
-/* Takes a blob of ARENA (room must have been ensured) for a copy of KEY with ENTRY. */
+/* Allocates a blob in ARENA with ENTRY and a copy of KEY. The caller must have reserved room with
+ * ary_arena_ensure. */
 uint32_t ary_blob_create(struct ary_arena *arena, struct ary_bytes key,
 			 const struct ary_entry *entry);
 
 void ary_blob_destroy(struct ary_arena *arena, uint32_t handle);
 
-/* These two copy `size` as it is, and know no timers. */
+/* Unpack and pack an entry. Both copy `size` as it is, even if it is the number of a timer. */
 void ary_blob_read(const struct ary_blob *blob, struct ary_entry *out);
 void ary_blob_write(struct ary_blob *blob, const struct ary_entry *entry);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Searching, and inserting into leaves that have room. btree_split.c changes the shape of the
- * tree. */
+/* B+-tree search, and insertion into leaves that have room. btree_split.c splits and merges
+ * nodes. */
 #include "index/btree.h"
 
 #include <string.h>
@@ -50,7 +50,7 @@ static struct difference compare(struct ary_bytes a, struct ary_bytes b)
 }
 
 /* The bit of KEY, which must not be empty, at POSITION. INSIDE: the position is known to be in KEY.
- * There are no branches, because half of the bits are 1 and no processor could predict which. */
+ * Branchless, because the bits of keys are unpredictable. */
 static inline unsigned bit_at(struct ary_bytes key, unsigned position, bool inside)
 {
 	size_t at = position / ARY_RUN_POSITIONS_PER_BYTE;
@@ -61,9 +61,10 @@ static inline unsigned bit_at(struct ary_bytes key, unsigned position, bool insi
 	return bits << 7 >> (ARY_RUN_POSITIONS_PER_BYTE - 1 - in_byte) & 1;
 }
 
-/* Walks the positions as if they were the branches of a binary trie. Only positions up to LIMIT
- * count: after a bit of 0, larger ones belong to the other branch. Masks make the choices, because
- * compilers turn conditional expressions into branches here. */
+/* Blind search, as in a Patricia trie: treats the `diffs` of RUN as the branching bits, and returns
+ * the index of the best match for KEY. Only positions up to `limit` count: after a 0 bit, larger
+ * ones belong to the other branch. Bit masks make the choices, because compilers turn conditional
+ * expressions into branches here. */
 static inline unsigned walk(const struct ary_run *run, struct ary_bytes key, bool inside)
 {
 	unsigned best = 0;
@@ -90,8 +91,9 @@ unsigned ary_run_guess(const struct ary_run *run, struct ary_bytes key)
 	return walk(run, key, false);
 }
 
-/* Finds KEY's place from the key that shares most with it, which is at SLOT's index. All keys that
- * share more with that key than KEY does are on the same side of KEY. */
+/* Finds the slot of KEY. On entry, SLOT has the index of the best match: the key with the longest
+ * common prefix with KEY. All keys that share a longer prefix with the best match than KEY does are
+ * on the same side of KEY. */
 static void find_from(const struct ary_arena *arena, const struct ary_run *run,
 		      struct ary_bytes key, struct ary_run_slot *slot)
 {
@@ -120,7 +122,8 @@ static uint16_t position_between(const struct ary_arena *arena, struct ary_bytes
 	return compare(key, ary_blob_key(arena, run->handles[index])).position;
 }
 
-/* Sets in SLOT where KEY, which belongs at its index, differs from its neighbours. */
+/* Sets `before` and `after` of SLOT: the bit positions where KEY differs from its two
+ * neighbours. */
 static void compare_neighbours(const struct ary_arena *arena, const struct ary_run *run,
 			       struct ary_bytes key, struct ary_run_slot *slot)
 {
@@ -209,8 +212,8 @@ void ary_run_insert_at(const struct ary_arena *arena, struct ary_run *run, unsig
 
 /* ---- The children of an inner node ---- */
 
-/* The highest bit is inverted, so that signed numbers compare like the bytes: processors can
- * compare several signed numbers at once. */
+/* The highest bit is inverted, so that signed comparison gives byte order: SIMD instructions
+ * compare signed numbers. */
 int32_t ary_inner_word(struct ary_bytes key, size_t skip)
 {
 	uint32_t word = 0;
@@ -230,8 +233,8 @@ static void prefetch_node(const struct ary_tree *tree, uint32_t handle)
 		__builtin_prefetch(node + at);
 }
 
-/* Whether KEY begins with the bytes that all keys of NODE share and that its words leave out.
- * SHARED: how many of these bytes are known to be equal. */
+/* Whether KEY begins with the common prefix of NODE: the `skip` bytes that its words leave out. The
+ * first SHARED bytes are already known to match. */
 static bool has_skipped(const struct ary_tree *tree, const struct ary_inner *node,
 			struct ary_bytes key, size_t shared)
 {
@@ -243,8 +246,8 @@ static bool has_skipped(const struct ary_tree *tree, const struct ary_inner *nod
 	       memcmp(key.data + shared, bytes + shared, node->skip - shared) == 0;
 }
 
-/* Updates *SHARED for the descent to CHILD: a key between two others has all bytes that they
- * share. */
+/* Updates *SHARED, the length of the known common prefix, for the descent to CHILD. A key between
+ * two separators begins with their common prefix. */
 static void note_shared(const struct ary_inner *node, unsigned child, size_t *shared)
 {
 	if (child > 0 && child < node->run.count)
@@ -281,9 +284,9 @@ unsigned ary_inner_child_near(const struct ary_tree *tree, const struct ary_inne
 	return child;
 }
 
-/* If the words do not decide, the child is mostly one of the two next to the guess. Both are
- * prefetched before the key of the guess is compared, so that the processor waits for key and child
- * at the same time. */
+/* If the words do not decide, the child is usually one of the two next to the guess. Both are
+ * prefetched before the guessed key is compared, so that the cache misses of key and child
+ * overlap. */
 unsigned ary_inner_child_of(const struct ary_tree *tree, const struct ary_inner *node,
 			    struct ary_bytes key, size_t *shared)
 {
@@ -305,10 +308,11 @@ void ary_tree_init(struct ary_tree *tree, struct ary_arena *arena)
 	*tree = (struct ary_tree){.arena = arena};
 }
 
-/* Each key may split a leaf. There are two bounds for the inner nodes, and the lower one counts.
- * Each key may split a node on every level and add a root. But a node that was just split or joined
- * takes a quarter of its room in keys before it is full again. So many keys together need at most
- * as many nodes as there are, and for each level one more per quarter of a node. */
+/* Each key may split a leaf. For the inner nodes, the lower of two bounds applies:
+ * - `singly`: each key may split a node on every level and add a root.
+ * - `jointly`: a node that was just split or merged takes a quarter of its capacity before it is
+ *   full again. So the keys need at most as many new nodes as there are now, plus one on each level
+ *   for every quarter of a node's capacity. */
 uint64_t ary_tree_insert_units(const struct ary_tree *tree, uint64_t keys)
 {
 	uint64_t levels = tree->height + UINT64_C(1);
@@ -361,8 +365,8 @@ static unsigned guess_ahead(const struct ary_tree *tree, const struct ary_run *r
 	return guess;
 }
 
-/* Moves HINT from an inner node to the child for KEY, if the node's words decide. Otherwise it
- * prefetches the key to compare, for step_by_guess. */
+/* Descends HINT from an inner node to the child for KEY, if the node's words decide. Otherwise
+ * prefetches the key that step_by_guess will compare. */
 static void step_by_words(const struct ary_tree *tree, struct ary_bytes key,
 			  struct ary_tree_hint *hint, size_t *shared)
 {
@@ -378,7 +382,7 @@ static void step_by_words(const struct ary_tree *tree, struct ary_bytes key,
 	prefetch_node(tree, hint->leaf);
 }
 
-/* Moves HINT to the child for KEY by comparing keys. */
+/* Descends HINT to the child for KEY by comparing keys. */
 static void step_by_guess(const struct ary_tree *tree, struct ary_bytes key,
 			  struct ary_tree_hint *hint, size_t *shared)
 {
@@ -431,8 +435,8 @@ static bool insert_at_hint(struct ary_tree *tree, const struct ary_tree_hint *hi
 	return true;
 }
 
-/* LEAF has changed, so the guesses for it are not valid any more. If it was split (WAS_SPLIT), it
- * is not known either which half a key belongs to. */
+/* Drops the guesses of the COUNT hints that point to LEAF, which has changed. If WAS_SPLIT, also
+ * drops their leaf, because a key may now belong to either half. */
 static void invalidate_hints(struct ary_tree_hint *hint, size_t count, uint32_t leaf,
 			     bool was_split)
 {

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Order: a B+-tree of handles, with its nodes in the same arena as the entries.
+/* A B+-tree that keeps the entries in key order. It stores handles, and its nodes are in the same
+ * arena as the entries.
  *
- * An inner node has the first key below each of its children, except the first child. The keys are
- * handles of the same entries, so no key is stored twice.
- * Threads: all calls need the caller's lock, but the writer may read without it. */
+ * An inner node has a separator for each child but the first: the lowest key of that subtree.
+ * Separators are handles of the same entries, so no key is stored twice.
+ * Threads: the caller must hold the tree's lock, but the writer may read without it. */
 #ifndef ARY_INDEX_BTREE_H
 #define ARY_INDEX_BTREE_H
 
@@ -14,7 +15,7 @@
 #include "index/arena.h"
 #include "index/radix_sort.h"
 
-/* How many keys ary_tree_find_leaves takes at most. */
+/* The most keys that one call of ary_tree_find_leaves takes. */
 enum { ARY_TREE_BATCH_MAX = 16 };
 
 struct ary_tree {
@@ -26,7 +27,7 @@ struct ary_tree {
 
 struct ary_leaf;
 
-/* A place between two keys, or at one. */
+/* A position in the tree: at a key, or between two keys. */
 struct ary_cursor {
 	const struct ary_leaf *leaf; /* NULL: after the last key */
 	unsigned index;
@@ -35,38 +36,39 @@ struct ary_cursor {
 /* Initializes an empty tree. Borrows ARENA; the nodes are freed with it. */
 void ary_tree_init(struct ary_tree *tree, struct ary_arena *arena);
 
-/* How many units of ARENA inserting KEYS keys takes at most. */
+/* An upper bound for the arena units that inserting KEYS keys needs. */
 uint64_t ary_tree_insert_units(const struct ary_tree *tree, uint64_t keys);
 
-/* Inserts HANDLE, whose key must not exist yet. ary_tree_insert_units must have been ensured.
- * Returns the leaf that had to be split, or 0. */
+/* Inserts HANDLE, whose key must not exist yet. The caller must have reserved ary_tree_insert_units
+ * in the arena. Returns the leaf that had to be split, or 0. */
 uint32_t ary_tree_insert(struct ary_tree *tree, uint32_t handle);
 
-/* Where a key belongs that is not in the tree. All zero: unknown. */
+/* An insertion hint: where a new key belongs in the tree. All zero: unknown. */
 struct ary_tree_hint {
-	uint32_t leaf; /* valid until it is split or any key is removed; 0: unknown */
+	uint32_t leaf; /* valid until this leaf is split or any key is removed; 0: unknown */
 	bool guessed;
-	unsigned guess; /* if GUESSED: the likely place in the leaf, valid until that changes */
+	/* if `guessed`: the likely index in the leaf, valid until the leaf changes */
+	unsigned guess;
 };
 
-/* Finds where each of COUNT KEYS belongs; unknown while the tree is empty. The searches go down the
- * tree side by side, so that the processor waits for the nodes of all of them at the same time. */
+/* Finds an insertion hint for each of COUNT KEYS; the hints are unknown while the tree is empty.
+ * The searches descend interleaved, so that their cache misses overlap. */
 void ary_tree_find_leaves(const struct ary_tree *tree, const struct ary_bytes *keys, size_t count,
 			  struct ary_tree_hint *hints_out);
 
-/* As ary_tree_insert, for a key that belongs at HINT[0]. The places of MORE keys follow it.
- * The call updates them, so that they can be used next. */
+/* As ary_tree_insert, with the insertion hint HINT[0]. The hints for MORE later keys follow in the
+ * same array. The call updates them, so that they stay valid. */
 void ary_tree_insert_next(struct ary_tree *tree, struct ary_tree_hint *hint, size_t more,
 			  uint32_t handle);
 
-/* Builds TREE, which must be empty, from ITEMS that ary_sort_items has sorted. It overwrites ITEMS.
- * ARENA must have room for all nodes. */
+/* Bulk load: builds TREE, which must be empty, from ITEMS that ary_sort_items has sorted.
+ * Overwrites ITEMS. The arena must have room for all nodes. */
 void ary_tree_build(struct ary_tree *tree, struct ary_sort_item *items, size_t count);
 
 /* Removes HANDLE, which must be in the tree. Its entry must still exist. */
 void ary_tree_remove(struct ary_tree *tree, uint32_t handle);
 
-/* The place of the first key >= FROM (> FROM if AFTER); returns borrowed until the tree changes. */
+/* Returns a cursor at the first key >= FROM (> FROM if AFTER), valid until the tree changes. */
 struct ary_cursor ary_tree_seek(const struct ary_tree *tree, struct ary_bytes from, bool after);
 
 /* Returns the handle at CURSOR, and moves CURSOR to the next one; 0 after the last key. */

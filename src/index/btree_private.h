@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: MIT */
-/* The nodes of the tree, for the files that implement it.
+/* The node layout of the B+-tree, for the files that implement it.
  *
- * A node has a sorted run of handles. For each handle, the run stores the position at which its key
- * first differs from the key before. These positions are enough to find the one key that shares
- * most with a wanted key. Comparing the two keys then gives the place of the wanted key. A binary
- * search would look at five keys, each a cache miss. Storing pieces of the keys would cost more
+ * Nodes are searched like a Patricia trie ("blind search"). A node has a sorted array of handles,
+ * its run. For each handle, the run stores the bit position at which its key first differs from the
+ * previous key. These positions are enough to find the key that has the longest common prefix with
+ * a search key. One comparison of these two keys then gives the slot of the search key. A binary
+ * search would read five keys, each a cache miss. Storing fragments of the keys would cost more
  * memory, and help little if keys share prefixes.
  *
- * An inner node also stores a word for each of its keys: the four bytes that follow the bytes
- * shared by all keys of the node. Comparing all words takes a few instructions. It nearly always
- * finds the child, without a look at any key. The keys themselves are compared, as in a leaf, if a
- * word is equal to that of the wanted key, or if the wanted key does not begin with the shared
- * bytes. Leaves have no words, because these would cost four bytes a key.
+ * An inner node also stores a word for each of its keys: the four bytes after the common prefix of
+ * all keys of the node. Comparing all words takes a few instructions, and nearly always finds the
+ * child without reading a key. The keys themselves are compared, as in a leaf, if a word equals
+ * that of the search key, or if the search key lacks the common prefix. Leaves have no words,
+ * because these would cost four bytes a key.
  * Threads: as btree.h. */
 #ifndef ARY_INDEX_BTREE_PRIVATE_H
 #define ARY_INDEX_BTREE_PRIVATE_H
@@ -24,9 +25,9 @@
 #include "index/arena.h"
 #include "index/btree.h"
 
-/* A position in a key counts 16 for each byte before it. Added to this are 0 for whether the byte
- * exists at all (a key that ends is before those that go on), or 1 to 8 for one of its bits, from
- * the highest. Positions that do not fit into 16 bits are all UNKNOWN; a run that ever had one is
+/* A bit position in a key is 16 times the index of the byte, plus 1 to 8 for its bits, from the
+ * highest. Plus 0 stands for whether the byte exists at all, because a key that ends sorts before
+ * longer ones. Positions that do not fit into 16 bits are all UNKNOWN; a run that ever had one is
  * searched by comparing keys. */
 enum {
 	ARY_RUN_KEYS_MAX = 32,
@@ -36,32 +37,35 @@ enum {
 
 struct ary_run {
 	uint16_t count;
-	uint16_t farthest;		  /* no position is larger */
-	uint16_t diffs[ARY_RUN_KEYS_MAX]; /* the first one has no meaning */
+	uint16_t farthest; /* an upper bound of `diffs` */
+	/* the first bit position where each key differs from the previous key; [0] has no
+	 * meaning */
+	uint16_t diffs[ARY_RUN_KEYS_MAX];
 	uint32_t handles[ARY_RUN_KEYS_MAX];
 };
 
 struct ary_leaf {
 	struct ary_run run;
-	uint32_t next; /* the leaf after it, or 0 */
+	uint32_t next; /* the next leaf in key order, or 0 */
 };
 
-/* run.handles[i] is the first key below children[i + 1]. */
+/* An inner node. The separator run.handles[i] is the lowest key in the subtree children[i + 1]. */
 struct ary_inner {
 	struct ary_run run;
-	uint32_t skip; /* the words begin after so many bytes, which all keys of the run share */
-	int32_t words[ARY_RUN_KEYS_MAX]; /* INT32_MAX if there is no key */
+	uint32_t skip; /* length of the common prefix of the run; the words begin after it */
+	int32_t words[ARY_RUN_KEYS_MAX]; /* 4 bytes of each key; INT32_MAX: no key */
 	uint32_t children[ARY_RUN_KEYS_MAX + 1];
 };
 
-/* Creates an empty leaf. Room must have been ensured. */
+/* Allocates an empty leaf. The caller must have reserved room with ary_arena_ensure. */
 uint32_t ary_tree_new_leaf(struct ary_tree *tree);
 
-/* Where a key is or belongs, and where it differs from its neighbours there. */
+/* The result of a search in a run: where the key is, or where it would be inserted. */
 struct ary_run_slot {
 	unsigned index; /* of the key, or of the first larger one */
 	bool found;
-	uint16_t before; /* these two are set only if not found */
+	/* unless found: the bit positions where the key differs from its neighbours */
+	uint16_t before;
 	uint16_t after;
 };
 
@@ -69,8 +73,8 @@ struct ary_run_slot {
 void ary_run_find(const struct ary_arena *arena, const struct ary_run *run, struct ary_bytes key,
 		  struct ary_run_slot *out);
 
-/* The index in RUN of the key that shares most with KEY, found without looking at any key. 0 if
- * only the keys can tell. */
+/* Blind search: returns the index of the key in RUN that has the longest common prefix with KEY,
+ * without reading any key of RUN. Returns 0 if only comparing keys can decide. */
 unsigned ary_run_guess(const struct ary_run *run, struct ary_bytes key);
 
 /* Inserts HANDLE at SLOT; RUN must not be full. */
@@ -80,13 +84,14 @@ void ary_run_insert(struct ary_run *run, const struct ary_run_slot *slot, uint32
 void ary_run_insert_at(const struct ary_arena *arena, struct ary_run *run, unsigned index,
 		       uint32_t handle);
 
-/* Creates an empty inner node. Room must have been ensured. */
+/* Allocates an empty inner node. The caller must have reserved room with ary_arena_ensure. */
 uint32_t ary_inner_new(struct ary_tree *tree);
 
-/* The word of KEY after SKIP bytes, which KEY has, as if zeros followed it. */
+/* The four bytes of KEY after its first SKIP bytes, padded with zeros, as a comparable word. KEY
+ * must have at least SKIP bytes. */
 int32_t ary_inner_word(struct ary_bytes key, size_t skip);
 
-/* Computes the words of NODE again. Needed after a direct change of its run. */
+/* Recomputes `skip` and `words` of NODE. Needed after a direct change of its run. */
 void ary_inner_update_words(const struct ary_tree *tree, struct ary_inner *node);
 
 /* Inserts the key of HANDLE at INDEX, where it must belong. The caller must update the children. */
@@ -95,12 +100,12 @@ void ary_inner_insert_key(const struct ary_tree *tree, struct ary_inner *node, u
 
 void ary_inner_remove_key(struct ary_inner *node, unsigned index);
 
-/* The child of NODE that holds KEY, if any does. *SHARED: how many bytes of KEY are known to be the
- * same in all keys below NODE; 0 at the root. It is updated for the child. */
+/* The index of the child of NODE whose subtree would hold KEY. *SHARED: how many leading bytes of
+ * KEY are known to match all keys below NODE; 0 at the root. The call updates it for the child. */
 unsigned ary_inner_child_of(const struct ary_tree *tree, const struct ary_inner *node,
 			    struct ary_bytes key, size_t *shared);
 
-/* As ary_inner_child_of, but compares only the words. False: they do not decide, and nothing
+/* As ary_inner_child_of, but compares only the words. False: the words do not decide, and nothing
  * changed. */
 bool ary_inner_child_by_words(const struct ary_tree *tree, const struct ary_inner *node,
 			      struct ary_bytes key, size_t *shared, unsigned *child_out);

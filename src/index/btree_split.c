@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Changes of the tree's shape: splitting and joining nodes.
+/* B+-tree rebalancing: splits and merges nodes.
  *
- * A full inner node is split on the way down, so that its parent always has room and an insertion
- * passes each level once. A node that falls below a quarter is joined with a neighbour below the
- * same parent, or takes some of its keys. Neither needs memory, so a removal cannot fail. */
+ * Splits are preemptive: a full inner node is split on the way down, so that its parent always has
+ * room and an insertion passes each level once. A node that falls below a quarter full is merged
+ * with a sibling, or takes some of the sibling's keys. Neither needs memory, so a removal cannot
+ * fail. */
 #include <string.h>
 
 #include "base/check.h"
@@ -12,11 +13,11 @@
 
 enum {
 	HALF = ARY_RUN_KEYS_MAX / 2,
-	/* Splitting the last leaf for a key after all others leaves it nearly full. Otherwise keys
-	 * that come in order would leave every leaf half empty. */
+	/* Where the last leaf is split for a key that is greater than all others. The leaf stays
+	 * nearly full, because ascending keys would otherwise leave every leaf half empty. */
 	APPEND_SPLIT = ARY_RUN_KEYS_MAX - ARY_RUN_KEYS_MAX / 16,
 	KEYS_MIN = ARY_RUN_KEYS_MAX / 4,
-	/* Joined nodes keep some room, so that the next insertion does not split them again. */
+	/* A merged node keeps some room, so that the next insertion does not split it again. */
 	MERGED_MAX = ARY_RUN_KEYS_MAX / 4 * 3,
 	/* 2^32 keys in nodes of at least 8 children need 11 levels. */
 	LEVELS_MAX = 12,
@@ -28,7 +29,7 @@ static void remove_from_run(struct ary_run *run, unsigned index)
 {
 	size_t behind = (size_t)run->count - index - 1;
 
-	/* The two neighbours differ at the first of the two positions. */
+	/* The two neighbours of the removed key differ at the lower of the two bit positions. */
 	if (behind > 0 && run->diffs[index] < run->diffs[index + 1])
 		run->diffs[index + 1] = run->diffs[index];
 	memmove(run->handles + index, run->handles + index + 1, behind * sizeof(run->handles[0]));
@@ -36,7 +37,7 @@ static void remove_from_run(struct ary_run *run, unsigned index)
 	run->count--;
 }
 
-/* Moves the handles from INDEX on to EMPTY, which must have none. */
+/* Moves the handles of RUN from INDEX on to the empty run EMPTY. */
 static void split_run(struct ary_run *run, unsigned index, struct ary_run *empty)
 {
 	size_t moved = (size_t)run->count - index;
@@ -48,7 +49,7 @@ static void split_run(struct ary_run *run, unsigned index, struct ary_run *empty
 	run->count = (uint16_t)index;
 }
 
-/* How many bytes all keys of NODE share for certain. */
+/* A lower bound for the length of the common prefix of all keys of NODE. */
 static size_t shared_bytes(const struct ary_inner *node)
 {
 	unsigned least = ARY_RUN_UNKNOWN;
@@ -118,13 +119,14 @@ uint32_t ary_tree_new_leaf(struct ary_tree *tree)
 
 /* ---- Inserting ---- */
 
-/* A place during a descent: child INDEX of PARENT. PARENT is NULL at the root. */
+/* The edge by which a descent reached a node: child `index` of `parent`. NULL `parent`: the
+ * root. */
 struct edge {
 	struct ary_inner *parent;
 	unsigned index;
 };
 
-/* Puts a new root above the root, so that it can be split like any other node. */
+/* Adds a new root above the old one, so that the old root can be split like any other node. */
 static void grow_root(struct ary_tree *tree, struct edge *edge)
 {
 	uint32_t handle = ary_inner_new(tree);
@@ -136,7 +138,8 @@ static void grow_root(struct ary_tree *tree, struct edge *edge)
 	tree->height++;
 }
 
-/* Links RIGHT, whose first key is that of FIRST, after the node at EDGE. */
+/* Links the new node RIGHT into the parent, after the node at EDGE. FIRST is the handle of the
+ * lowest key below RIGHT. */
 static void link_right(struct ary_tree *tree, const struct edge *edge, uint32_t first,
 		       uint32_t right)
 {
@@ -149,7 +152,7 @@ static void link_right(struct ary_tree *tree, const struct edge *edge, uint32_t 
 	ary_inner_insert_key(tree, parent, edge->index, first);
 }
 
-/* Splits the full NODE at EDGE into halves. Returns the right one. */
+/* Splits NODE, the full node at EDGE, into halves. Returns the right half. */
 static struct ary_inner *split_inner(struct ary_tree *tree, struct edge *edge,
 				     struct ary_inner *node)
 {
@@ -251,10 +254,10 @@ struct path {
 	unsigned children[LEVELS_MAX];
 };
 
-/* Two neighbours and the key of PARENT between them. */
+/* Two adjacent siblings, and the separator between them in `parent`. */
 struct pair {
 	struct ary_inner *parent;
-	unsigned index; /* of that key, and of the left child */
+	unsigned index; /* of the separator, and of the left child */
 	bool leaves;
 	struct ary_run *left_run;
 	struct ary_run *right_run;
@@ -282,8 +285,8 @@ static void replace_key(const struct ary_tree *tree, struct ary_inner *node, uns
 	ary_inner_insert_key(tree, node, index, handle);
 }
 
-/* The first key below the last child on PATH is now FIRST. That key is in the lowest node in which
- * the path does not take the first child. */
+/* Updates the separator of the leaf at the end of PATH, whose lowest key is now FIRST. The
+ * separator is in the lowest node where PATH does not take the first child. */
 static void replace_first(const struct ary_tree *tree, const struct path *path, uint32_t first)
 {
 	for (uint32_t i = tree->height; i-- > 0;) {
@@ -299,7 +302,7 @@ static void append(const struct ary_tree *tree, struct ary_run *run, uint32_t ha
 	ary_run_insert_at(tree->arena, run, run->count, handle);
 }
 
-/* The first key of the right leaf goes to the end of the left one. */
+/* Moves the first key of the right leaf to the end of the left leaf. */
 static void leaf_to_left(const struct ary_tree *tree, const struct pair *pair)
 {
 	append(tree, pair->left_run, pair->right_run->handles[0]);
@@ -314,9 +317,9 @@ static void leaf_to_right(const struct ary_tree *tree, const struct pair *pair)
 	remove_from_run(pair->left_run, last);
 }
 
-/* The parent's key moves down to the left node, with the first child of the right node. The first
- * key of the right node replaces it in the parent. The caller corrects the parent's positions once,
- * after all moves. */
+/* Rotates left: the separator moves down to the left node, with the first child of the right node.
+ * The first key of the right node becomes the separator. The caller corrects the parent's `diffs`
+ * once, after all rotations. */
 static void inner_to_left(const struct ary_tree *tree, const struct pair *pair)
 {
 	struct ary_inner *left = (struct ary_inner *)pair->left_run;
@@ -412,10 +415,11 @@ static void merge(struct ary_tree *tree, const struct pair *pair)
 	drop_right(tree, pair);
 }
 
-/* If child CHILD of PARENT has too few keys, joins it with a neighbour or moves some keys there. */
+/* If child CHILD of PARENT has too few keys, merges it with a sibling or moves keys over from
+ * it. */
 static void rebalance(struct ary_tree *tree, struct ary_inner *parent, unsigned child, bool leaves)
 {
-	/* A node of either kind begins with its run. */
+	/* Leaves and inner nodes both begin with their run. */
 	const struct ary_run *run = ary_arena_at(tree->arena, parent->children[child]);
 
 	if (run->count >= KEYS_MIN)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Fills an index with many keys at once. Puts update only the table and note the new keys. At the
- * end, these are sorted, and the tree is built from them. */
+/* Bulk load of an index. Puts update only the hash table, and collect the new keys. At the end, the
+ * keys are sorted, and the B+-tree is built bottom-up from them. */
 #include <stdlib.h>
 
 #include "base/alloc.h"
@@ -10,10 +10,10 @@
 
 enum {
 	FIRST_CAPACITY = 1024,
-	/* Free slots in each shard, whatever the number of its keys. */
+	/* Extra free slots in each stripe, however many keys it has. */
 	SPARE_SLOTS = 16,
-	/* An eighth of each leaf stays free. Full leaves would save a byte a key at a start, and
-	 * lose more than that with the first keys put after it, each of which would split a
+	/* Fill factor: an eighth of each leaf stays free. Full leaves would save a byte a key at
+	 * startup, but then lose more than that, because each of the first new keys would split a
 	 * leaf. */
 	LEAF_KEYS = ARY_RUN_KEYS_MAX - ARY_RUN_KEYS_MAX / 8,
 	INNER_CHILDREN = LEAF_KEYS + 1,
@@ -55,7 +55,7 @@ static uint64_t node_count(uint64_t items, bool leaves)
 	return (items + each - 1) / each;
 }
 
-/* How many units of the arena the tree of KEYS keys takes at most. */
+/* An upper bound for the arena units that a tree of KEYS keys needs. */
 static uint64_t build_units(const struct ary_tree *tree, uint64_t keys)
 {
 	uint64_t nodes = node_count(keys, true);
@@ -89,7 +89,7 @@ static uint32_t make_leaf(struct ary_tree *tree, const struct ary_sort_item *ite
 	return handle;
 }
 
-/* The children are the words of ITEMS. */
+/* Builds an inner node. The `word` of each of ITEMS is the handle of a child. */
 static uint32_t make_inner(struct ary_tree *tree, const struct ary_sort_item *items, size_t count)
 {
 	uint32_t handle = ary_inner_new(tree);
@@ -102,8 +102,8 @@ static uint32_t make_inner(struct ary_tree *tree, const struct ary_sort_item *it
 	return handle;
 }
 
-/* Where the key before ITEMS differs from the last of their keys: at the least difference between
- * neighbours. */
+/* The bit position where the key before ITEMS differs from their last key: the lowest `diff` of all
+ * ITEMS. */
 static uint16_t least_diff(const struct ary_sort_item *items, size_t count)
 {
 	uint16_t least = UINT16_MAX;
@@ -113,10 +113,10 @@ static uint16_t least_diff(const struct ary_sort_item *items, size_t count)
 	return least;
 }
 
-/* Makes nodes of ITEMS, which are keys or the nodes below, and returns how many. Each node gets an
- * item, which has the node's handle as its word, and the node's first key. These items replace the
- * first ones of ITEMS: a node is stored only after its own items have been read. All nodes get
- * nearly the same number of items, so that none has too few. */
+/* Builds one level of the tree from ITEMS, which are keys or the nodes of the level below. Returns
+ * the number of new nodes. Each new node gets an item for the next level, with the node's handle in
+ * `word` and its lowest key in `handle`. These items overwrite the front of ITEMS, which has been
+ * read by then. All nodes get nearly the same number of items, so that none is underfull. */
 static size_t build_level(struct ary_tree *tree, struct ary_sort_item *items, size_t count,
 			  bool leaves)
 {
@@ -157,12 +157,12 @@ void ary_tree_build(struct ary_tree *tree, struct ary_sort_item *items, size_t c
 	tree->root = (uint32_t)items[0].word;
 }
 
-/* Makes room for KEYS keys in shards that have none. This is a hint: it stops if memory is out. */
+/* Presizes the empty stripes for KEYS keys in total. Best effort: stops if memory runs out. */
 static void expect_keys(struct ary_index *index, uint64_t keys)
 {
 	uint64_t each = keys / ARY_INDEX_STRIPES;
-	/* A sixteenth more, because some shards get more keys than others. Otherwise these would
-	 * grow shortly before the end. */
+	/* A sixteenth more, because some stripes get more keys than others. These stripes would
+	 * otherwise have to grow shortly before the end. */
 	uint64_t capacity = (each + each / 16) * 5 / 4 + SPARE_SLOTS;
 
 	if (keys == 0 || capacity > UINT32_MAX)
@@ -173,8 +173,8 @@ static void expect_keys(struct ary_index *index, uint64_t keys)
 	}
 }
 
-/* Gives back memory of shards that use less than half of their slots, as far as there is memory to
- * move the slots. */
+/* Shrinks the stripes that use less than half of their slots. Best effort: stops if there is no
+ * memory for the rehash. */
 static void shrink_stripes(struct ary_index *index)
 {
 	for (unsigned i = 0; i < ARY_INDEX_STRIPES; i++) {
@@ -196,7 +196,7 @@ void ary_index_bulk_begin(struct ary_index *index, uint64_t keys_expected)
 	expect_keys(index, keys_expected);
 }
 
-/* A walk through all slots. */
+/* An iterator over all slots of the hash table. */
 struct slot_cursor {
 	uint32_t stripe;
 	uint32_t slot;
@@ -220,7 +220,8 @@ static uint32_t next_handle(const struct ary_index *index, struct slot_cursor *c
 	return 0;
 }
 
-/* Notes all keys of the table, because not all were noted when they were put. False: no memory. */
+/* Collects all keys from the hash table, because the list that the puts made was dropped. False: no
+ * memory. */
 static bool collect(struct ary_index *index, size_t count)
 {
 	struct slot_cursor cursor = {0};
@@ -235,7 +236,7 @@ static bool collect(struct ary_index *index, size_t count)
 	return true;
 }
 
-/* False: no memory to sort all keys at once, and nothing changed. */
+/* Sorts all keys and builds the tree from them. False: not enough memory, and nothing changed. */
 static bool build_tree(struct ary_index *index)
 {
 	size_t count = ary_index_count(index);

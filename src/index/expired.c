@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The writer's way from the expiry queue to the entries. */
+/* The functions of index.h that lead from timers in the expiry queue to their entries. For the
+ * writer. */
 #include "index/index_private.h"
 
 struct ary_expiry_queue *ary_index_expiry_queue(struct ary_index *index)

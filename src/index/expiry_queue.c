@@ -11,20 +11,20 @@
 
 enum { BLOCK_TIMERS = 32 };
 
-/* A timer is a word for each clock, and a handle. A word has the expiry in its high bits, and a
- * part of the record's size in so many low bits. */
+/* A timer is a 64-bit word for each clock, and a handle. A word has the expiry in its high bits.
+ * The record's size is split across the low bits of both words, with these widths. */
 enum { STORE_SIZE_BITS = 11, STEADY_SIZE_BITS = 32 - STORE_SIZE_BITS };
 
 struct ary_expiry_block {
 	_Atomic uint64_t words[BLOCK_TIMERS][ARY_CLOCKS]; /* changed under the queue's lock */
-	uint32_t handles[BLOCK_TIMERS]; /* of a free timer: the number of the next free one */
+	uint32_t handles[BLOCK_TIMERS]; /* in a free timer: the link of the free list */
 	uint32_t queued;		/* a bit for each timer that is neither free nor taken */
 };
 
 enum {
 	CHUNK_BLOCKS = ARY_ARENA_CHUNK_BYTES / sizeof(struct ary_expiry_block),
 	CHUNK_TIMERS = CHUNK_BLOCKS * BLOCK_TIMERS,
-	/* A timer is smaller than an entry with a key, so the arena is full first. */
+	/* A timer is smaller than an entry with a key, so the arena reaches this limit first. */
 	CHUNKS_MAX = ARY_ARENA_CHUNKS_MAX,
 };
 
@@ -69,7 +69,7 @@ static bool is_queued(const struct ary_expiry_queue *queue, uint32_t number)
 	return (block_at(queue, number / BLOCK_TIMERS)->queued & bit_of(number)) != 0;
 }
 
-/* Returns a word with TIME_MS, or the latest time that fits, above the low BITS of SIZE. */
+/* Packs TIME_MS, clamped to fit, and the low BITS of SIZE into one word. */
 static uint64_t pack(uint64_t time_ms, uint32_t size, unsigned bits)
 {
 	return ary_min_u64(time_ms, UINT64_MAX >> bits) << bits | (size & ((1U << bits) - 1));
@@ -148,7 +148,7 @@ static uint32_t expired_of(const struct ary_expiry_block *block, struct ary_inst
 	return expired;
 }
 
-/* ---- The tree. The caller of each function holds the lock. ---- */
+/* ---- The tournament tree. The caller of each function holds the lock. ---- */
 
 /* Sets the leaf of BLOCK to EARLIEST, and updates the nodes above it as far as they change. */
 static void set_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_instant earliest)
@@ -165,8 +165,8 @@ static void set_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_
 	}
 }
 
-/* A timer of BLOCK has changed its expiry from BEFORE to AFTER; NEVER stands for not queued. Only
- * if it was the block's earliest are the other timers read. */
+/* Updates the leaf of BLOCK after a timer's expiry has changed from BEFORE to AFTER; NEVER stands
+ * for not queued. Rescans the block only if that timer was its earliest. */
 static void update_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_instant before,
 			struct ary_instant after)
 {
@@ -204,7 +204,7 @@ static struct ary_instant root_of(const struct ary_expiry_queue *queue)
 	return queue->leaf_count > 0 ? queue->tree[1] : NEVER;
 }
 
-/* Returns the queued timer that expires first by CLOCK. The root must not have UINT64_MAX. */
+/* Returns the queued timer that expires first by CLOCK. The queue must not be empty. */
 static uint32_t find_earliest(const struct ary_expiry_queue *queue, enum ary_clock clock)
 {
 	uint64_t earliest_ms = queue->tree[1].ms[clock];
@@ -219,7 +219,7 @@ static uint32_t find_earliest(const struct ary_expiry_queue *queue, enum ary_clo
 	return number;
 }
 
-/* ---- Room ---- */
+/* ---- Allocation ---- */
 
 static bool add_chunk(struct ary_expiry_queue *queue)
 {
@@ -272,7 +272,7 @@ bool ary_expiry_queue_ensure(struct ary_expiry_queue *queue, uint64_t more)
 	return true;
 }
 
-/* Returns the number of a free timer, or else of an untouched one. */
+/* Allocates a timer: from the free list, or else the next untouched one. Returns its number. */
 static uint32_t allocate_locked(struct ary_expiry_queue *queue) ARY_REQUIRES(&queue->lock)
 {
 	uint32_t number = queue->first_free;
@@ -398,7 +398,7 @@ void ary_expiry_queue_rebase(struct ary_expiry_queue *queue, struct ary_instant 
 	ary_mutex_unlock(&queue->lock);
 }
 
-/* ---- Figures ---- */
+/* ---- Statistics ---- */
 
 struct ary_instant ary_expiry_queue_next(struct ary_expiry_queue *queue)
 {
@@ -427,7 +427,7 @@ bool ary_expiry_queue_has_expired(struct ary_expiry_queue *queue, struct ary_ins
 	return has_expired;
 }
 
-/* Returns the next node in pre-order that is not below NODE. 0: there is none. */
+/* Returns the next node in pre-order after the subtree of NODE. 0: there is none. */
 static uint32_t node_beside(uint32_t node)
 {
 	while (node % 2 == 1)

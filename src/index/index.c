@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* Look-ups, puts and removals: a hash table of entries, and the tree that has the same entries in
- * order.
+/* Look-ups, puts and removals: the striped hash table, kept in step with the B+-tree.
  *
- * Lock order: the tree's lock, then that of one shard, then the expiry queue's. A new key appears
- * in tree and shard while both are held, and a removed key goes from both. Its entry and its timer
- * are freed afterwards, when no reader can have them. An entry that is overwritten changes in place
- * under its shard's lock alone, so a page takes that lock for each entry that it copies.
+ * Lock order: the tree's lock, then that of one stripe, then the expiry queue's. A key is added to
+ * or removed from tree and stripe while the tree's lock is held. The entry and timer of a removed
+ * key are freed afterwards, when no reader can see them. An overwrite changes the entry in place
+ * under its stripe's lock alone, so a range scan takes that lock for each entry that it copies.
  *
- * The table uses open addressing with linear probing. It does not store the hashes: 8 bytes a slot
- * would be more than a tenth of the index, and a hash is needed again only if a shard grows or a
- * key is removed. Then it is computed from the key. One byte of the hash is stored as a tag: at a
- * load of 0.8, a search for a missing key passes 13 slots, and without the tag it would wait for
- * the memory of 13 keys. */
+ * The table uses open addressing with linear probing. It does not store the hashes, because 8 bytes
+ * a slot would be more than a tenth of the index. A hash is needed again only if a stripe grows or
+ * a key is removed, and is then computed from the key. One byte of the hash is stored as a tag: at
+ * a load factor of 0.8, a search for a missing key probes 13 slots, which would be 13 cache misses
+ * without the tag. */
 #include "index/index.h"
 
 #include <stdlib.h>
@@ -62,8 +61,8 @@ static struct ary_stripe *stripe_of(struct ary_index *index, uint64_t hash)
 	return &index->stripes[hash >> 58];
 }
 
-/* Where the search for HASH starts: its low half, scaled to the capacity. That need not be a power
- * of two, so a shard can grow by half. */
+/* The home slot of HASH, where probing starts: its low 32 bits, scaled to CAPACITY. CAPACITY need
+ * not be a power of two, so a stripe can grow by half. */
 static uint32_t home_of(uint64_t hash, uint32_t capacity)
 {
 	return (uint32_t)(((hash & UINT32_MAX) * capacity) >> 32);
@@ -86,7 +85,7 @@ static uint64_t hash_of(const struct ary_index *index, uint32_t handle)
 	return ary_hash(&index->secret, ary_blob_key(&index->arena, handle));
 }
 
-/* The slot of KEY; the shard's capacity if KEY does not exist. */
+/* The slot of KEY; the stripe's capacity if KEY does not exist. */
 static uint32_t find_slot(const struct ary_index *index, struct ary_bytes key, uint64_t hash)
 {
 	const struct ary_stripe *stripe = &index->stripes[hash >> 58];
@@ -124,8 +123,8 @@ void ary_index_prefetch(const struct ary_index *index, uint64_t hash)
 	__builtin_prefetch(&stripe->handles[home_of(hash, stripe->capacity)]);
 }
 
-/* Prefetches the entry that HASH most likely belongs to. Call it when the memory that
- * ary_index_prefetch asked for has arrived. */
+/* Prefetches the entry that HASH most likely belongs to. Call it after ary_index_prefetch, once the
+ * slots have had time to reach the cache. */
 static void prefetch_entry(const struct ary_index *index, uint64_t hash)
 {
 	const struct ary_stripe *stripe = &index->stripes[hash >> 58];
@@ -155,7 +154,7 @@ bool ary_index_get_unlocked(struct ary_index *index, struct ary_bytes key, uint6
 
 bool ary_index_get(struct ary_index *index, struct ary_bytes key, struct ary_entry *out)
 {
-	/* Damaged lines, and people, can name such keys. */
+	/* Such an overlong key can come from a damaged record or from a user. */
 	if (key.size > ARY_INDEX_KEY_BYTES_MAX)
 		return false;
 	uint64_t hash = ary_index_hash(index, key);
@@ -201,8 +200,8 @@ static void rehash(const struct ary_index *index, const struct ary_stripe *from,
 	}
 }
 
-/* Only the writer changes a shard, so it fills the new slots while readers still use the old ones,
- * and takes the lock only to exchange them. */
+/* Only the writer changes a stripe, so it rehashes into the new slots while readers still use the
+ * old ones. It takes the lock only to swap them. */
 bool ary_index_resize(struct ary_index *index, struct ary_stripe *stripe, uint32_t capacity)
 {
 	struct ary_stripe other = {.capacity = capacity};
@@ -229,7 +228,7 @@ bool ary_index_resize(struct ary_index *index, struct ary_stripe *stripe, uint32
 	return true;
 }
 
-/* Makes room in STRIPE for one more key, in addition to those that exist or are reserved. */
+/* Makes room in STRIPE for one more key, in addition to the existing and reserved ones. */
 static bool ensure_slot(struct ary_index *index, struct ary_stripe *stripe)
 {
 	uint64_t wanted = (uint64_t)stripe->count + stripe->reserved + 1;
@@ -302,7 +301,7 @@ static void insert_into_stripe(struct ary_stripe *stripe, uint32_t handle, uint6
 	stripe->count++;
 }
 
-/* Gives the entry HANDLE a timer, if ENTRY, which it has just been set to, has a TTL. */
+/* Adds a timer to the entry HANDLE, which has just been set to ENTRY, if ENTRY has a TTL. */
 static void add_timer(struct ary_index *index, uint32_t handle, const struct ary_entry *entry)
 {
 	if (!entry->has_ttl)
@@ -313,9 +312,9 @@ static void add_timer(struct ary_index *index, uint32_t handle, const struct ary
 		ary_expiry_queue_add(&index->expiry_queue, handle, &timer);
 }
 
-/* Inserts the key of PUT, which does not exist yet, under the tree's lock unless in bulk. HINT: its
- * place in the tree, and those of the LEFT puts after it. Room has been ensured, so nothing here
- * can fail. */
+/* Inserts the key of PUT, which does not exist yet. The caller holds the tree's lock, except in a
+ * bulk load. HINT is the key's insertion hint, followed by the hints of the LEFT later puts. Memory
+ * has been reserved, so nothing here can fail. */
 static void insert(struct ary_index *index, const struct ary_index_put *put,
 		   struct ary_tree_hint *hint, size_t left)
 {
@@ -336,7 +335,7 @@ static void insert(struct ary_index *index, const struct ary_index_put *put,
 	ary_rwlock_unlock(&stripe->lock);
 }
 
-/* Sets BLOB to ENTRY, except for the number of its timer. Returns that number. */
+/* Writes ENTRY to BLOB, but keeps the timer number in BLOB's `size`. Returns that number. */
 static uint32_t write_around_timer(struct ary_blob *blob, const struct ary_entry *entry)
 {
 	uint32_t number = blob->size;
@@ -346,7 +345,7 @@ static uint32_t write_around_timer(struct ary_blob *blob, const struct ary_entry
 	return number;
 }
 
-/* Replaces the entry HANDLE, which is the `old` of PUT. */
+/* Overwrites the entry HANDLE with that of PUT. The `old` of PUT must be the current entry. */
 static void overwrite(struct ary_index *index, uint32_t handle, const struct ary_index_put *put)
 {
 	struct ary_stripe *stripe = stripe_of(index, put->hash);
@@ -367,7 +366,8 @@ static void overwrite(struct ary_index *index, uint32_t handle, const struct ary
 	ary_rwlock_unlock(&stripe->lock);
 }
 
-/* HINT and LEFT as for insert. */
+/* Inserts or overwrites one key. HINT is its insertion hint, followed by those of LEFT later
+ * puts. */
 static enum ary_status put_one(struct ary_index *index, struct ary_index_put *put,
 			       struct ary_tree_hint *hint, size_t left)
 {
@@ -390,8 +390,8 @@ static enum ary_status put_one(struct ary_index *index, struct ary_index_put *pu
 	return ARY_OK;
 }
 
-/* Finds where in the tree the keys of PUTS belong that do not exist yet. Returns whether there are
- * any. */
+/* Finds an insertion hint in the tree for each new key of PUTS. Returns whether there is a new
+ * key. */
 static bool find_hints(const struct ary_index *index, const struct ary_index_put *puts,
 		       size_t count, struct ary_tree_hint *hints_out)
 {
@@ -456,8 +456,8 @@ enum ary_status ary_index_put(struct ary_index *index, struct ary_bytes key,
 	return ARY_OK;
 }
 
-/* Empties SLOT. The next key of its chain that may be there moves into it, and so on. So no slot is
- * ever marked as deleted, and searches do not get longer with each removed key. */
+/* Backward-shift deletion: empties the slot HOLE, and moves later keys of the probe sequence back
+ * where they may go. So the table has no tombstones, and removals do not make searches longer. */
 static void remove_from_stripe(const struct ary_index *index, struct ary_stripe *stripe,
 			       uint32_t hole)
 {

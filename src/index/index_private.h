@@ -16,13 +16,13 @@
 
 enum {
 	ARY_INDEX_STRIPES = 64,
-	/* A slot of a shard: a handle and a tag. */
+	/* A slot of the hash table: a handle and a tag. */
 	ARY_STRIPE_SLOT_BYTES = sizeof(uint32_t) + sizeof(uint8_t),
 };
 
-/* A part of the hash table, with a lock of its own, so that readers rarely wait for the writer. The
- * writer changes it only under the write lock, but may read it without a lock. Other threads hold
- * the read lock while they search and while they use the entry. */
+/* Lock striping: a part of the hash table with its own lock, so that readers rarely wait for the
+ * writer. The writer changes a stripe only under the write lock, but may read it without a lock.
+ * Other threads hold the read lock while they search and while they use the entry. */
 struct ary_stripe {
 	struct ary_rwlock lock;
 	/* One allocation: `capacity` handles, then as many tags. A tag is 8 bits of the key's
@@ -34,35 +34,35 @@ struct ary_stripe {
 	uint32_t reserved; /* slots reserved in addition to `count` */
 };
 
-/* The keys that were put while the index is filled in bulk, ready to be sorted. Each key is noted
- * when it is put, because looking up all keys again later takes as long as sorting them. All zero:
- * nothing is noted. */
+/* The keys of a bulk load, ready to be sorted. Each key is collected when it is put, because
+ * reading all keys again later takes as long as sorting them. All zero: keys are not being
+ * collected. */
 struct ary_gather {
 	struct ary_sort_item *items;
 	size_t count;
 	size_t capacity;
-	bool whole; /* the items are all keys of the index */
+	bool whole; /* `items` has every key of the index */
 };
 
 struct ary_index {
 	struct ary_hash_secret secret;
 	struct ary_arena arena; /* the entries, and the nodes of the tree */
 	struct ary_stripe stripes[ARY_INDEX_STRIPES];
-	_Atomic uint64_t stripe_bytes; /* of the slots of all shards */
+	_Atomic uint64_t stripe_bytes; /* the size of the slot arrays of all stripes */
 	struct ary_rwlock tree_lock;
 	struct ary_tree tree;
 	struct ary_expiry_queue expiry_queue; /* of the entries with a TTL */
 	_Atomic uint64_t count;
 	/* Used only by the writer. */
 	uint64_t reserved_keys;
-	uint64_t reserved_units; /* for the entries of these keys */
+	uint64_t reserved_units; /* arena units for the entries of the reserved keys */
 	uint64_t unused_keys;	 /* reserved, but not put yet */
 	uint64_t reserved_timers;
-	bool bulk;		  /* the tree is empty until ary_index_bulk_end */
+	bool bulk;		  /* a bulk load runs: the tree is empty until ary_index_bulk_end */
 	struct ary_gather gather; /* in use while `bulk` is set */
 };
 
-/* Copies the entry HANDLE. The caller is the writer, or holds the lock of the entry's shard. */
+/* Copies the entry HANDLE. The caller is the writer, or holds the lock of the entry's stripe. */
 static inline void ary_index_copy(const struct ary_index *index, uint32_t handle,
 				  struct ary_entry *out)
 {
@@ -76,21 +76,21 @@ static inline void ary_index_copy(const struct ary_index *index, uint32_t handle
 	out->expiry = timer.expiry;
 }
 
-/* Copies the entry HANDLE, whose key is KEY. */
+/* Copies the entry HANDLE, whose key is KEY, under the read lock of its stripe. */
 void ary_index_read(struct ary_index *index, uint32_t handle, struct ary_bytes key,
 		    struct ary_entry *out);
 
-/* Changes STRIPE to have CAPACITY slots, which must be more than it has keys. Readers go on
+/* Rehashes STRIPE into CAPACITY slots, which must be more than it has keys. Readers go on
  * meanwhile. False: out of memory, nothing changed. */
 ARY_MUST_CHECK bool ary_index_resize(struct ary_index *index, struct ary_stripe *stripe,
 				     uint32_t capacity);
 
-/* Notes HANDLE, whose key KEY is new, while the index is filled in bulk. If there is no memory for
- * it, everything noted is dropped. */
+/* Collects HANDLE, whose key KEY is new, during a bulk load. If memory runs out, drops all
+ * collected keys. */
 void ary_gather_add(struct ary_gather *gather, uint32_t handle, struct ary_bytes key);
 
-/* Frees everything, and notes nothing from here on. Called when a key was removed, and at the
- * end. */
+/* Frees the collected keys, and stops collecting. Called when a key is removed during a bulk load,
+ * and at its end. */
 void ary_gather_drop(struct ary_gather *gather);
 
 #endif

@@ -7,9 +7,8 @@
 
 #include "base/bytes.h"
 
-/* The keys >= FROM (> FROM if AFTER) and < TO. An empty FROM is before the first key, an empty TO
- * is after the last one. REVERSE: they are visited from the last one to the first. Borrows FROM and
- * TO. */
+/* The keys >= `from` (> `from` if `after`) and < `to`. An empty `from` or `to` is unbounded. With
+ * `reverse`, the keys are visited in descending order. Borrows `from` and `to`. */
 struct ary_key_range {
 	struct ary_bytes from;
 	bool after;

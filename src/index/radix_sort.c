@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* A group of items that share DEPTH bytes is sorted by the next 8 bytes. Items that share these,
- * too, form a group of their own, which is sorted by the 8 bytes after them. A key that ends within
- * 8 bytes is filled up with zeros, so it may tie with a key that has zeros there. */
+/* In-place MSD radix sort. A group of items with a common prefix of `depth` bytes is sorted by the
+ * next 8 bytes, their word. Items with equal words form a new group, which is sorted by the 8 bytes
+ * after that. A key that ends within a word is padded with zeros, so it may tie with a key that has
+ * zeros there. */
 #include "index/radix_sort.h"
 
 #include <stdbool.h>
@@ -14,10 +15,10 @@ enum {
 	WORD_BITS = 64,
 	DIGIT_BITS = 8,
 	DIGITS = 1 << DIGIT_BITS,
-	/* Up to so many items, insertion sort is quicker than counting digits. */
+	/* Up to this many items, insertion sort is faster than a radix pass. */
 	SMALL_ITEMS = 40,
 	PREFETCH_ITEMS = 16,
-	/* Fewer items are sorted before a thread would have started. */
+	/* Below this many items, the sort ends before a second thread would have started. */
 	HALVES_ITEMS_MIN = 1 << 16,
 };
 
@@ -25,10 +26,10 @@ struct group {
 	struct ary_sort_item *items;
 	size_t count;
 	size_t depth;
-	uint16_t diff; /* of its first item, once sorted */
+	uint16_t diff; /* the `diff` that its first item gets after sorting */
 };
 
-/* Not a loop, because gcc would not turn that into a single load. */
+/* Big-endian load. Not a loop, because gcc would not turn that into a single load. */
 static uint64_t load_big(const uint8_t *bytes)
 {
 	return (uint64_t)bytes[0] << 56 | (uint64_t)bytes[1] << 48 | (uint64_t)bytes[2] << 40 |
@@ -36,7 +37,7 @@ static uint64_t load_big(const uint8_t *bytes)
 	       (uint64_t)bytes[6] << 8 | (uint64_t)bytes[7];
 }
 
-/* The word at BYTES of a key, which ends after REST more bytes. */
+/* The 8 key bytes at BYTES as a big-endian word, padded with zeros if only REST are left. */
 static uint64_t word_of(const uint8_t *bytes, size_t rest)
 {
 	uint64_t word = 0;
@@ -92,8 +93,8 @@ static unsigned digit_of(const struct ary_sort_item *item, unsigned shift)
 	return (unsigned)(item->word >> shift) & (DIGITS - 1);
 }
 
-/* Moves each item to the others with the same digit, in place. ENDS_OUT: where the items of each
- * digit end. */
+/* One pass of American flag sort: moves each item into the bucket of its digit, in place. ENDS_OUT
+ * gets the end of each bucket. */
 static void distribute(struct ary_sort_item *items, size_t count, unsigned shift,
 		       size_t ends_out[DIGITS])
 {
@@ -113,15 +114,15 @@ static void distribute(struct ary_sort_item *items, size_t count, unsigned shift
 			struct ary_sort_item *item = &items[next[digit]];
 			unsigned other = digit_of(item, shift);
 
-			/* If this is the item's own digit, it is swapped with itself. */
+			/* An item that is already in its bucket is swapped with itself. */
 			swap_items(item, &items[next[other]++]);
 		}
 	}
 }
 
-/* Distributes the items by the highest bits in which their words differ, because keys with few
- * different letters use only some bits of each byte. False: all words are equal. *SHIFT_OUT: how
- * many lower bits are left to sort by. */
+/* One radix pass on the highest 8 bits from where the words differ. The digit is not aligned to
+ * bytes, because keys with a small alphabet use only some bits of each byte. False: all words are
+ * equal. *SHIFT_OUT: how many lower bits are left to sort by. */
 static bool distribute_highest(struct ary_sort_item *items, size_t count, size_t ends_out[DIGITS],
 			       unsigned *shift_out)
 {
@@ -158,8 +159,8 @@ static void sort_words(struct ary_sort_item *items, size_t count)
 	}
 }
 
-/* The position at which two keys differ that have the words A and B at DEPTH, if neither key ends
- * before it. */
+/* The bit position at which two keys differ, given their different words A and B at DEPTH. Correct
+ * only if neither key ends before that position. */
 static uint16_t diff_of(size_t depth, uint64_t a, uint64_t b)
 {
 	unsigned bit = (unsigned)__builtin_clzll(a ^ b);
@@ -168,8 +169,8 @@ static uint16_t diff_of(size_t depth, uint64_t a, uint64_t b)
 	return position < ARY_RUN_UNKNOWN ? (uint16_t)position : ARY_RUN_UNKNOWN;
 }
 
-/* Sorts the keys of TIES, which all have the same word, that end in this word or right after it.
- * They come before the others, the shorter ones first. The others are the group to sort next. */
+/* TIES all have the same word. Moves the keys that end within or with this word to the front, the
+ * shorter ones first. Returns the longer keys, as the group to sort next. */
 static struct group sort_short_keys(struct group ties)
 {
 	struct ary_sort_item *items = ties.items;
@@ -186,7 +187,7 @@ static struct group sort_short_keys(struct group ties)
 	}
 	for (size_t i = 0; i < ended; i++) {
 		items[i].diff = ties.diff;
-		/* fix_diffs sets the next position: it depends only on the size of this key. */
+		/* fix_diffs sets the next `diff`, which depends only on the size of this key. */
 		ties.diff = ARY_RUN_UNKNOWN;
 	}
 	return (struct group){items + ended, ties.count - ended, depth, ties.diff};
@@ -194,8 +195,8 @@ static struct group sort_short_keys(struct group ties)
 
 static void sort_group(const struct ary_arena *arena, struct group group);
 
-/* GROUP is sorted by words. Sorts the groups of equal words in it, except the largest. It returns
- * that one, so calls nest only as deep as a group can be halved. */
+/* GROUP is sorted by words. Sorts its subgroups of equal words, except the largest, which it
+ * returns for the caller's loop. So the recursion depth is logarithmic. */
 /* NOLINTNEXTLINE(misc-no-recursion): no deeper than that */
 static struct group sort_ties(const struct ary_arena *arena, struct group group)
 {
@@ -277,8 +278,8 @@ static void sort_half(void *context)
 	sort_loaded(half->arena, half->group);
 }
 
-/* The items are in the order of their highest bits. Returns a place near the middle where these
- * bits change; 0 or COUNT if there is none. */
+/* ENDS are the bucket ends of COUNT distributed items. Returns a bucket boundary near the middle; 0
+ * or COUNT if there is none. */
 static size_t split_of(const size_t ends[DIGITS], size_t count)
 {
 	unsigned digit = 0;
@@ -288,8 +289,8 @@ static size_t split_of(const size_t ends[DIGITS], size_t count)
 	return ends[digit] < count || digit == 0 ? ends[digit] : ends[digit - 1];
 }
 
-/* The position at which the last of the first LESSER items differs from the next one, after both
- * halves have been sorted. */
+/* The bit position at which the greatest key of the first LESSER items differs from the least key
+ * of the rest. */
 static uint16_t diff_between(const struct ary_sort_item *items, size_t lesser, size_t count)
 {
 	uint64_t last = 0;
@@ -320,8 +321,8 @@ static void sort_in_halves(const struct ary_arena *arena, struct ary_sort_item *
 	do_both(halves, sort_half);
 }
 
-/* If the key ends before the bit in which the words differ, it differs from the next one where it
- * ends. */
+/* Corrects `diff` after short keys: a key that ends before the bit in which the words differ
+ * differs from the next key at its end. */
 static void fix_diffs(struct ary_sort_item *items, size_t count)
 {
 	for (size_t i = 1; i < count; i++) {

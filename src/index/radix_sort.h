@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Sorts many handles by their keys, and finds where each key differs from the one before.
+/* Radix sort of handles by their keys, for the bulk load. Also finds the bit position where each
+ * key differs from the previous one.
  *
- * Most comparisons need only 8 bytes of the key, which are stored beside the handle. A key itself
- * is read once for each 8 bytes that it shares with others.
- * Threads: one caller, and one more thread while very many handles are sorted. */
+ * Most comparisons need only 8 bytes of the key, which are cached beside the handle. A key itself
+ * is read once for each 8 bytes of prefix that it shares with other keys.
+ * Threads: one caller, and a second thread while very many handles are sorted. */
 #ifndef ARY_INDEX_RADIX_SORT_H
 #define ARY_INDEX_RADIX_SORT_H
 
@@ -14,10 +15,10 @@
 #include "index/arena.h"
 
 struct ary_sort_item {
-	uint64_t word; /* while sorting: 8 bytes of the key, the first one highest */
+	uint64_t word; /* while sorting: 8 bytes of the key, big-endian */
 	uint32_t handle;
 	uint16_t key_size;
-	uint16_t diff; /* as in a run; the first item's has no meaning */
+	uint16_t diff; /* as `diffs` of struct ary_run; no meaning in the first item */
 };
 
 /* Prepares ITEM for ary_sort_items: HANDLE, whose key is KEY. */

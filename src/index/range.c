@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Visits keys in order, forwards or backwards, and counts them. A leaf knows the next leaf, but not
- * the one before it, because that would cost memory for every key. So going backwards takes one
- * more descent from the root for each leaf. */
+/* Range scans, forwards or backwards, and range counts. A leaf links to the next leaf but not to
+ * the previous one, because that would cost memory for every key. So a backward scan descends from
+ * the root again for each leaf. */
 #include "base/check.h"
 #include "index/btree_private.h"
 #include "index/index_private.h"
@@ -26,8 +26,8 @@ static const struct ary_leaf *last_leaf(const struct ary_tree *tree, uint32_t ha
 static const struct ary_leaf *leaf_before(const struct ary_tree *tree, struct ary_bytes key)
 {
 	uint32_t handle = tree->root;
-	uint32_t before = 0; /* the lowest node to the left of the descent */
-	uint32_t levels = 0; /* how many levels that is above the leaves */
+	uint32_t before = 0; /* the lowest subtree to the left of the search path */
+	uint32_t levels = 0; /* the height of `before` above the leaves */
 	size_t shared = 0;
 
 	for (uint32_t level = tree->height; level > 0; level--) {
@@ -43,7 +43,7 @@ static const struct ary_leaf *leaf_before(const struct ary_tree *tree, struct ar
 	return before != 0 ? last_leaf(tree, before, levels) : NULL;
 }
 
-/* The place after the last key < TO, or after the last key of all if TO is empty. */
+/* Returns a cursor after the last key < TO, or after the last key of all if TO is empty. */
 static struct ary_cursor seek_back(const struct ary_tree *tree, struct ary_bytes to)
 {
 	const struct ary_leaf *leaf;
@@ -69,8 +69,8 @@ static uint32_t previous(const struct ary_tree *tree, struct ary_cursor *cursor)
 }
 
 /* Counts the keys from CURSOR to END, which must not be before CURSOR. Passes at most
- * COUNTED_LEAVES leaves, and moves CURSOR to where it stopped. When END is reached, CURSOR is after
- * the last key. */
+ * COUNTED_LEAVES leaves, and moves CURSOR to where it stopped. If END is reached, sets CURSOR to
+ * the end of the tree. */
 static uint64_t count_keys(const struct ary_tree *tree, struct ary_cursor *cursor,
 			   const struct ary_cursor *end)
 {
@@ -91,7 +91,7 @@ static uint64_t count_keys(const struct ary_tree *tree, struct ary_cursor *curso
 	return count;
 }
 
-/* Whether KEY is not after RANGE, in the order in which RANGE is visited. */
+/* Whether a scan of RANGE has not yet passed its far bound at KEY. */
 static bool is_within(const struct ary_key_range *range, struct ary_bytes key)
 {
 	int order;
@@ -130,7 +130,7 @@ void ary_index_page(struct ary_index *index, const struct ary_key_range *range,
 	ary_rwlock_unlock(&index->tree_lock);
 }
 
-/* Whether RANGE can have a key. */
+/* False if the bounds of RANGE make it empty. */
 static bool may_have_any(const struct ary_key_range *range)
 {
 	return range->to.size == 0 || ary_bytes_compare(range->from, range->to) < 0;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads lines in the form in which this program writes them, in one pass. Text without escapes is
- * not copied. Lines in any other form are left to decode_json.c. Only that code refuses a line, so
- * that both ways agree on what is damage. */
+/* The fast path of the record decoder: parses lines in the canonical form that this program writes,
+ * in one pass. Text without escapes is not copied. Lines in any other form fall back to
+ * decode_json.c. Only the fallback refuses a line with a valid checksum, so that both paths agree
+ * on what is damage. */
 #include "log/record.h"
 
 #include <string.h>
@@ -20,7 +21,7 @@ struct cursor {
 	const uint8_t *end; /* where the trailer begins */
 };
 
-/* How a string is written. */
+/* How a string is encoded in the line. */
 enum kind {
 	PLAIN, /* without escapes: the bytes are the text */
 	ESCAPED,
@@ -52,8 +53,8 @@ static inline bool skip(struct cursor *cursor, size_t size)
 	return true;
 }
 
-/* Whether LITERAL comes next. This is a macro so that the compiler knows the size: the comparison
- * then takes two instructions, and each line needs six. */
+/* Whether LITERAL comes next. A macro, so that the compiler knows the size: a comparison then takes
+ * two instructions, and each line needs six comparisons. */
 #define FOLLOWS(cursor, literal) \
 	((size_t)((cursor)->end - (cursor)->at) >= sizeof(literal) - 1 && \
 	 memcmp((cursor)->at, literal, sizeof(literal) - 1) == 0)
@@ -62,7 +63,7 @@ static inline bool skip(struct cursor *cursor, size_t size)
 #define TAKE(cursor, literal) \
 	(FOLLOWS(cursor, literal) && skip(cursor, sizeof(literal) - 1))
 
-/* Eight bytes, the first one lowest, whatever the byte order of the machine. */
+/* Loads eight bytes as little-endian, whatever the byte order of the host. */
 static inline uint64_t load_little(const uint8_t *bytes)
 {
 	return (uint64_t)bytes[0] | (uint64_t)bytes[1] << 8 | (uint64_t)bytes[2] << 16 |
@@ -70,9 +71,9 @@ static inline uint64_t load_little(const uint8_t *bytes)
 	       (uint64_t)bytes[6] << 48 | (uint64_t)bytes[7] << 56;
 }
 
-/* Appends the digits at AT, at most eight, to *NUMBER, and returns how many there are. All are read
- * at once: digits become their values, zeros replace the bytes after them, and then neighbours are
- * joined three times. */
+/* Appends the decimal digits at AT, at most eight, to *NUMBER, and returns how many there are. SWAR
+ * parses all at once: digits become their values, the bytes after them are shifted out, and
+ * adjacent values are combined in three steps. */
 static inline unsigned append_digits(const uint8_t *at, uint64_t *number)
 {
 	static const uint32_t powers[] = {1,	  10,	   100,	     1000,     10000,
@@ -93,8 +94,8 @@ static inline unsigned append_digits(const uint8_t *at, uint64_t *number)
 	return count;
 }
 
-/* Reads up to 17 bytes. That is safe at the end of a line, too, because the trailer is longer and
- * does not begin with a digit. */
+/* Parses a number, reading up to 17 bytes ahead. That is safe at the end of a line, too, because
+ * the trailer is longer and does not begin with a digit. */
 static inline bool take_number(struct cursor *cursor, uint64_t *out)
 {
 	const uint8_t *first = cursor->at;
@@ -118,7 +119,7 @@ static struct ary_bytes rest_of(const struct cursor *cursor)
 	return (struct ary_bytes){cursor->at, (size_t)(cursor->end - cursor->at)};
 }
 
-/* Takes the next SIZE bytes as a string, and its closing quote. */
+/* Consumes the next SIZE bytes as a string, and its closing quote. */
 static bool close_string(struct cursor *cursor, size_t size, struct text *out)
 {
 	if (size >= rest_of(cursor).size || cursor->at[size] != '"')
@@ -127,10 +128,10 @@ static bool close_string(struct cursor *cursor, size_t size, struct text *out)
 	return skip(cursor, size + 1);
 }
 
-/* Reads a string whose opening quote has been read, and its closing quote. One pass finds the end
- * of a string without escapes and validates it.
- * IS_LAST: the string should end before the trailer. Its end is then not searched for after an
- * escape: if the string ends earlier, ary_json_string_unescape refuses the quote. */
+/* Parses a string after its opening quote, including its closing quote. One pass finds the end of a
+ * string without escapes and validates it.
+ * IS_LAST: the string should end right before the trailer, so the closing quote is not searched for
+ * after an escape. If the string ends earlier, ary_json_string_unescape refuses the quote. */
 static bool take_text(struct cursor *cursor, bool is_last, struct text *out)
 {
 	struct ary_bytes rest = rest_of(cursor);
@@ -140,7 +141,8 @@ static bool take_text(struct cursor *cursor, bool is_last, struct text *out)
 		return close_string(cursor, plain, out);
 	rest = ary_bytes_skip(rest, plain);
 	rest.size = is_last ? rest.size - 1 : ary_json_string_span(rest);
-	/* Base64 and hexadecimal digits have no escapes: decoding refuses such a string. */
+	/* A BASE64 or HEX string keeps its kind: it must have no escapes, so decoding refuses
+	 * it. */
 	if (out->kind == PLAIN)
 		out->kind = ESCAPED;
 	/* Escapes are ASCII, so the text is UTF-8 if and only if the decoded text is. */
@@ -175,7 +177,7 @@ static bool take_meta(struct cursor *cursor, struct parts *out)
 	if (TAKE(cursor, ",\"" #name "\":\"") && !take_string(cursor, &out->name)) \
 		return false;
 
-/* Reads what a Set says about its value. */
+/* Parses the attributes of a Set. */
 static bool take_attributes(struct cursor *cursor, struct parts *out)
 {
 	ARY_ATTRIBUTE_WORDS(TAKE_WORD)
@@ -198,7 +200,7 @@ static bool take_prev(struct cursor *cursor, struct parts *out)
 	return take_number(cursor, &out->record.prev) && out->record.prev > 0;
 }
 
-/* The name of a token has no character that needs an escape. */
+/* Parses `by`, the name of an access token. Such a name never needs an escape. */
 static bool take_by(struct cursor *cursor, struct parts *out)
 {
 	struct text by = {.kind = PLAIN};
@@ -211,8 +213,8 @@ static bool take_by(struct cursor *cursor, struct parts *out)
 	return true;
 }
 
-/* Whether the string at the front of REST ends with the last byte, which is a quote. If it ends
- * earlier, more fields follow the value, and they must be read. */
+/* Whether the string at the front of REST is closed by the last byte of REST, which is a quote. If
+ * it is closed earlier, more fields follow the value, and they must be parsed. */
 static bool is_one_string(struct ary_bytes rest)
 {
 	return memchr(rest.data, '"', rest.size) == rest.data + rest.size - 1 ||
@@ -263,7 +265,7 @@ static bool take_set(struct cursor *cursor, bool with_value, struct parts *out)
 	out->record.op = ARY_OP_SET;
 	if (!take_key(cursor, out))
 		return false;
-	/* Most lines say nothing about their value: then one comparison does the work of six. */
+	/* Fast path: most records have no attributes, and one comparison then replaces six. */
 	if (FOLLOWS(cursor, ",\"value"))
 		return take_value(cursor, with_value, out);
 	if (!take_attributes(cursor, out) || !take_prev(cursor, out) || !take_by(cursor, out) ||
@@ -416,8 +418,8 @@ static size_t room_for(const struct text *text)
 	return text->kind != PLAIN ? text->raw.size + 1 : 0;
 }
 
-/* Decodes TEXT. *OUT borrows from the line if TEXT is plain, and else from SCRATCH. INVALID: it is
- * not well formed. */
+/* Decodes TEXT. *OUT borrows from the line if TEXT is plain, and else from SCRATCH. INVALID if TEXT
+ * is malformed. */
 static enum ary_status resolve(const struct text *text, struct ary_buf *scratch,
 			       struct ary_bytes *out)
 {
@@ -449,7 +451,7 @@ static enum ary_status resolve(const struct text *text, struct ary_buf *scratch,
 
 static enum ary_status check_sizes(const struct ary_record *record)
 {
-	/* This is so in most lines. */
+	/* Fast path for most records: a Set without `type` and `encoding`. */
 	if (record->op == ARY_OP_SET ARY_ATTRIBUTE_WORDS(IS_EMPTY))
 		return ARY_OK;
 	bool fits = ARY_ATTRIBUTE_WORDS(IS_VALID) ary_record_type_valid(record->durability) &&
@@ -517,7 +519,7 @@ bool ary_record_intact(struct ary_bytes line)
 	const uint8_t *trailer = line.data + body_bytes;
 	if (memcmp(trailer, ",\"crc\":\"", 8) != 0 || memcmp(trailer + 16, "\"}\n", 3) != 0)
 		return false;
-	/* Writing the expected digits is quicker than reading those in the line. */
+	/* Formatting the expected digits is faster than parsing the digits in the line. */
 	ary_format_hex32(ary_crc32c(line.data, body_bytes), digits);
 	return memcmp(trailer + 8, digits, sizeof(digits)) == 0;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads lines of any valid form through the JSON library: with another order of fields, unknown
- * fields, or spaces and escapes that this program does not write. */
+/* The slow path of the record decoder: parses any valid line with jansson, also one with another
+ * order of fields, unknown fields, or spaces and escapes that this program does not write. */
 #include "log/decode_json.h"
 
 #include <stdlib.h>
@@ -13,8 +13,8 @@
 #include "log/record.h"
 #include "log/record_private.h"
 
-/* Whether the JSON library has failed to get memory on this thread. The library reports that as an
- * "invalid token" of a string, and a good line would be taken for a damaged one. */
+/* Whether an allocation of jansson has failed on this thread. jansson reports that as an "invalid
+ * token" of a string, and a good line would be taken for a damaged one. */
 static _Thread_local bool memory_ran_out;
 static _Thread_local bool is_loading;
 
@@ -26,7 +26,7 @@ static void *alloc_for_json(size_t size)
 	return pointer;
 }
 
-/* Runs before main, because the library must know this before any thread uses it. */
+/* Runs before main, because jansson's allocator must be set before any thread uses it. */
 __attribute__((constructor)) static void set_allocator(void)
 {
 	json_set_alloc_funcs(alloc_for_json, free);
@@ -41,8 +41,8 @@ json_t *ary_fields_load(struct ary_bytes text, size_t flags, json_error_t *error
 	return root;
 }
 
-/* The library refuses a line that has an integer of more than 63 bits, even in a field that is
- * ignored. Then all integers are read as reals, which are exact up to ARY_SEQ_MAX. */
+/* jansson refuses a line that has an integer of more than 63 bits, even in an ignored field. The
+ * line is then parsed again with all integers as doubles, which are exact up to ARY_SEQ_MAX. */
 static json_t *load(struct ary_bytes line, size_t flags, json_error_t *error)
 {
 	flags |= JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL;
@@ -54,7 +54,7 @@ static json_t *load(struct ary_bytes line, size_t flags, json_error_t *error)
 	return root;
 }
 
-/* Parses TEXT with FLAGS of the library. */
+/* Parses TEXT with jansson's FLAGS. */
 static enum ary_status parse(struct ary_bytes text, size_t flags, struct ary_fields *fields,
 			     json_t **out, json_error_t *error)
 {
@@ -70,7 +70,7 @@ static enum ary_status parse(struct ary_bytes text, size_t flags, struct ary_fie
 
 enum ary_status ary_fields_parse(struct ary_bytes line, struct ary_fields *fields, json_t **out)
 {
-	json_error_t error = {.line = 0}; /* the library does not set it if memory is out */
+	json_error_t error = {.line = 0}; /* jansson does not set it if memory runs out */
 
 	/* A newline always ends a line, even if JSON would allow it as space. */
 	if (memchr(line.data, '\n', line.size - 1) != NULL)
@@ -106,7 +106,7 @@ enum ary_status ary_fields_number(const struct ary_fields *fields, const char *n
 	/* Some programs write 1763796000000 as 1763796000000.0 or 1.763796e12. */
 	if (!json_is_number(field))
 		return ary_fields_refuse(fields, name, "is not a whole number");
-	/* Exact up to ARY_SEQ_MAX, and larger numbers stay larger. */
+	/* A double is exact up to ARY_SEQ_MAX, and no larger number is rounded down to it. */
 	double number = json_number_value(field);
 	if (number < (double)min || number > (double)ARY_SEQ_MAX)
 		return ary_fields_refuse(fields, name, "is out of range");
@@ -134,7 +134,7 @@ enum ary_status ary_fields_string(const struct ary_fields *fields, const char *n
 	return ARY_OK;
 }
 
-/* Copies TEXT, which belongs to the JSON library, to the scratch buffer, which has room for it. */
+/* Copies TEXT, which jansson owns, to the scratch buffer, which has room for it. */
 static struct ary_bytes keep(const struct ary_fields *fields, struct ary_bytes text)
 {
 	uint8_t *start = fields->scratch->data + fields->scratch->size;
@@ -144,7 +144,7 @@ static struct ary_bytes keep(const struct ary_fields *fields, struct ary_bytes t
 	return (struct ary_bytes){start, text.size};
 }
 
-/* Reads the name of who wrote the record. */
+/* Reads `by`, the name of the access token that wrote the record. */
 static enum ary_status read_by(const struct ary_fields *fields, struct ary_bytes *out)
 {
 	struct ary_bytes text;
@@ -356,7 +356,7 @@ static enum ary_status read_key(const struct ary_fields *fields, struct ary_reco
 		return status;
 	if (record->key.size == 0)
 		return ary_fields_refuse(fields, "key", "is empty");
-	/* Only an Expire must have this field. */
+	/* `prev` is required in an Expire, and optional otherwise. */
 	if (ary_fields_has(fields, "prev") || record->op == ARY_OP_EXPIRE)
 		status = ary_fields_number(fields, "prev", 1, &record->prev);
 	if (record->op == ARY_OP_EXPIRE)
@@ -409,7 +409,7 @@ static enum ary_status read_merged(const struct ary_fields *fields, struct ary_r
 	return status == ARY_OK ? ary_fields_number(fields, "others", 0, &record->others) : status;
 }
 
-/* Reads an array, whose contents only members.h understands. */
+/* Copies the array `members` as JSON text. members.h parses its contents. */
 static enum ary_status read_members(const struct ary_fields *fields, struct ary_record *record)
 {
 	const json_t *members = json_object_get(fields->object, "members");
@@ -420,7 +420,7 @@ static enum ary_status read_members(const struct ary_fields *fields, struct ary_
 		return ary_fields_refuse(fields, "members", "is not an array");
 	size_t size =
 		json_dumpb(members, (char *)scratch->data + scratch->size, room, JSON_COMPACT);
-	/* An array has two bytes at least. */
+	/* An array has at least two bytes, so 0 means that json_dumpb has failed. */
 	if (size == 0)
 		return ary_fail(fields->err, ARY_NO_MEMORY, "no memory to decode a line");
 	if (size > room)
@@ -446,7 +446,7 @@ static enum ary_status read_first_line(const struct ary_fields *fields, struct a
 	return status;
 }
 
-/* Reads the name of a file in `history`, and its time. */
+/* Reads the name of an archive file, and its time. */
 static enum ary_status read_archive_ref(const struct ary_fields *fields,
 					struct ary_archive_ref *out)
 {
@@ -455,7 +455,7 @@ static enum ary_status read_archive_ref(const struct ary_fields *fields,
 	if (!ary_fields_has(fields, "history"))
 		return ARY_OK;
 	enum ary_status status = ary_fields_string(fields, "history", &name);
-	/* The JSON library ends each string with a zero. */
+	/* jansson's strings are NUL-terminated. */
 	if (status == ARY_OK &&
 	    !ary_filename_parse_archive((const char *)name.data, &out->seq, &out->id))
 		return ary_fields_refuse(fields, "history", "is not the name of a file there");
@@ -463,8 +463,8 @@ static enum ary_status read_archive_ref(const struct ary_fields *fields,
 				: status;
 }
 
-/* Reads what a Seal says about `history`. No view borrows from the scratch buffer yet, because a
- * Seal has no texts, so the struct can be at its beginning. */
+/* Reads the archive fields of a Seal. The struct is stored at the beginning of the scratch buffer.
+ * No view borrows from that buffer, because a Seal has no texts. */
 static enum ary_status read_archive(const struct ary_fields *fields, struct ary_record *record)
 {
 	struct ary_record_archive archive = {.has_since = ary_fields_has(fields, "since")};
@@ -520,7 +520,7 @@ static enum ary_status read_mark(const struct ary_fields *fields, struct ary_rec
 	return ary_fields_has(fields, "durability") ? read_durability(fields, record) : ARY_OK;
 }
 
-/* Reads the fields that belong to the op. */
+/* Reads the fields that are specific to the record's op. */
 static enum ary_status read_op_fields(const struct ary_fields *fields, bool with_value,
 				      struct ary_record *record)
 {

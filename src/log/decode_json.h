@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the fields of a line that the JSON library has parsed. Private to src/log.
+/* Typed access to the fields of a JSON object that jansson has parsed: a record, a change, or
+ * another small document.
  *
- * Threads: everything here works on the caller's own memory. Limits: what is copied from a line is
- * never longer than the line. */
+ * Threads: all functions here work on the caller's own memory. Limits: the bytes copied from a line
+ * are never more than the line has. */
 #ifndef ARY_LOG_DECODE_JSON_H
 #define ARY_LOG_DECODE_JSON_H
 
@@ -14,9 +15,9 @@
 #include "base/status.h"
 #include "log/record.h"
 
-/* A line that is being read. The functions below are steps; the caller stops at the first one that
- * fails. A step that fails fills `err` and returns NO_MEMORY or CORRUPT. If a field is wrong, `err`
- * names it.
+/* The state of decoding one line. The caller calls the ary_fields_ functions in turn, and stops at
+ * the first failure. A function that fails fills `err` and returns NO_MEMORY or CORRUPT. If a field
+ * is wrong, `err` names it.
  * Decoded text is copied to `scratch`. The caller reserves as many bytes there as the line has, so
  * the buffer never moves and views into it stay valid. */
 struct ary_fields {
@@ -35,19 +36,18 @@ struct ary_field_names {
 extern const struct ary_field_names ary_field_key;
 extern const struct ary_field_names ary_field_value;
 
-/* Parses TEXT as the JSON library's json_loadb does. Returns owned, or NULL. Use this instead:
- * if the library gets no memory for a part of a string, but some after that, it reads beyond what
- * it has. */
+/* Parses TEXT as jansson's json_loadb does. Returns owned, or NULL. Use this instead of json_loadb:
+ * jansson reads out of bounds if an allocation fails within a string and a later one succeeds. */
 json_t *ary_fields_load(struct ary_bytes text, size_t flags, json_error_t *error);
 
-/* Parses LINE and makes it the object of FIELDS. *OUT is the same object; returns owned
- * (json_decref). CORRUPT: not JSON, a newline inside the line, or the same field twice.
+/* Parses LINE and makes it the `object` of FIELDS. *OUT is the same object; returns owned
+ * (json_decref). CORRUPT if LINE is not JSON, has a newline inside, or has a field twice.
  * NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_fields_parse(struct ary_bytes line, struct ary_fields *fields,
 						json_t **out);
 
-/* As ary_fields_parse, for the object or array at the beginning of TEXT. More may follow it, and
- * newlines are space. *SIZE_OUT: how many bytes it has. */
+/* As ary_fields_parse, for the object or array at the beginning of TEXT. More text may follow it,
+ * and newlines count as white space. *SIZE_OUT: the length of that object or array. */
 ARY_MUST_CHECK enum ary_status ary_fields_parse_first(struct ary_bytes text,
 						      struct ary_fields *fields, json_t **out,
 						      size_t *size_out);
@@ -72,10 +72,9 @@ ARY_MUST_CHECK enum ary_status ary_fields_bytes(const struct ary_fields *fields,
 						struct ary_field_names names,
 						struct ary_bytes *out);
 
-/* Reads the fields of a Set other than its key: `type`, `encoding`, `expires`, `meta` and `sha256`,
- * each of which may be missing, and then the value, or `parts` instead of it. Without WITH_VALUE it
- * only checks that there is a value. It does not check that the upload in `parts` began before the
- * Set. */
+/* Reads the attributes of a Set (`type`, `encoding`, `expires`, `meta` and `sha256`, all optional),
+ * and then its value, or `parts` instead. Without WITH_VALUE it only checks that there is a value.
+ * It does not check that the upload in `parts` began before the Set. */
 ARY_MUST_CHECK enum ary_status ary_fields_content(const struct ary_fields *fields, bool with_value,
 						  struct ary_record *out);
 

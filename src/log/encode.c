@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes lines, and says what a valid line may hold. Memory for the longest possible line is
- * reserved first, so that nothing can fail after that. */
+/* The record encoder, and the validation of a record's fields. Memory for the longest possible line
+ * is reserved first, so that no later step can fail. */
 #include "log/record.h"
 
 #include <string.h>
@@ -14,10 +14,10 @@
 #include "log/meta.h"
 #include "log/record_private.h"
 
-/* More than all names, numbers, quotes and the trailer of any line. */
+/* An upper bound for the field names, numbers, quotes and trailer of any line. */
 enum { FRAME_BYTES = 512 };
 
-/* More than the names, numbers and quotes of what a Set says about its value, with its digest. */
+/* An upper bound for the field names, numbers, quotes and digest of a Set's attributes. */
 enum { ATTRIBUTES_FRAME_BYTES = 192 };
 
 /* The text of the field `cmd`. */
@@ -107,7 +107,7 @@ static uint8_t *put_number_field(uint8_t *out, const char *name, uint64_t number
 	return put_number(put_text(out, name), number);
 }
 
-/* The machine's clock may be wrong, but the line must stay readable. */
+/* Clamps TIME_MS to ARY_SEQ_MAX: the host's clock may be wrong, but the line must stay readable. */
 static uint8_t *put_time_field(uint8_t *out, const char *name, uint64_t time_ms)
 {
 	return put_number_field(out, name, time_ms < ARY_SEQ_MAX ? time_ms : ARY_SEQ_MAX);
@@ -130,7 +130,7 @@ static uint8_t *put_base64_field(uint8_t *out, const char *name, struct ary_byte
 	return out;
 }
 
-/* As put_text_field. NULL: BYTES cannot be text. */
+/* As put_text_field. NULL: BYTES are not UTF-8, or contain U+0000. */
 static inline uint8_t *try_text_field(uint8_t *out, const char *name, struct ary_bytes bytes)
 {
 	out = ary_json_string_try_escape(bytes, put_text(out, name));
@@ -208,7 +208,7 @@ enum ary_status ary_attributes_check(const struct ary_attributes *attributes, st
 	if (attributes->name.size > 0) \
 		out = put_text_field(out, ",\"" #name "\":\"", attributes->name);
 
-/* Most values have none of these fields. */
+/* Writes only the attributes that are set. Most values have none. */
 uint8_t *ary_attributes_put(uint8_t *out, const struct ary_attributes *attributes)
 {
 	ARY_ATTRIBUTE_WORDS(PUT_WORD)
@@ -229,13 +229,13 @@ uint8_t *ary_attributes_put(uint8_t *out, const struct ary_attributes *attribute
 
 uint64_t ary_attributes_bytes_max(const struct ary_attributes *attributes)
 {
-	uint64_t size = 0; /* of the words */
+	uint64_t size = 0; /* of `type` and `encoding` */
 
 	ARY_ATTRIBUTE_WORDS(ADD_SIZE)
 	return ATTRIBUTES_FRAME_BYTES + attributes->meta.size + size * ARY_JSON_ESCAPE_BYTES_MAX;
 }
 
-/* Writes what a Set has instead of a value that is stored in parts. */
+/* Writes the field `parts`, which replaces the value in the Set of a large value. */
 static uint8_t *put_large(uint8_t *out, const struct ary_record_large *large)
 {
 	out = put_number_field(out, ",\"parts\":{\"upload\":", large->upload);
@@ -310,7 +310,7 @@ static uint8_t *put_mark(uint8_t *out, const struct ary_record *record)
 	return out;
 }
 
-/* Writes where the lines are that merges have dropped. */
+/* Writes the archive fields of a Seal, which locate the records that compaction has dropped. */
 static uint8_t *put_archive(uint8_t *out, const struct ary_record_archive *archive)
 {
 	char name[ARY_FILENAME_BYTES];
@@ -338,7 +338,7 @@ static uint8_t *put_seal(uint8_t *out, const struct ary_record *record)
 	return record->archive != NULL ? put_archive(out, record->archive) : out;
 }
 
-/* Writes the fields that belong to the op. */
+/* Writes the fields that are specific to the record's op. */
 static uint8_t *put_op_fields(uint8_t *out, const struct ary_record *record)
 {
 	switch (record->op) {
@@ -391,7 +391,7 @@ static uint8_t *put_line(uint8_t *line, const struct ary_record *record)
 
 static uint64_t value_bytes_max(uint64_t size)
 {
-	/* Base64 of one byte takes four, its escape six. */
+	/* The worst case for one byte is four bytes in base64, and six as an escape. */
 	if (size > ARY_RECORD_TEXT_VALUE_BYTES_MAX)
 		return size / 3 * 4 + 4;
 	return size * ARY_JSON_ESCAPE_BYTES_MAX;

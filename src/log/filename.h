@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* The names of a store's files; no other code knows them. The folder `logs` has `N.log` (decimal,
- * no leading zero), `N.log.tmp` while a compaction writes it, and `SNAPSHOT`. `LOCK`, `NODE` and
- * `WATERMARK` are next to that folder, and `TERM` and `KEPT` of a machine in a cluster. The folder
- * `history` has `SEQ-ID.log` (ID: eight hexadecimal digits), `NEW.tmp` while a compaction writes
- * it, and `N.keys` and `SEQ-ID.keys` for the logs and files with these names. */
+/* The names of a store's files; no other code knows them.
+ * - The folder `logs` has the segments `N.log` (decimal, no leading zero), `N.log.tmp` while a
+ *   compaction writes one, and `SNAPSHOT`.
+ * - Next to that folder are `LOCK`, `NODE` and `WATERMARK`, and in a cluster `TERM` and `KEPT`.
+ * - The folder `history` has the archive files `SEQ-ID.log` (ID: eight hexadecimal digits), and
+ *   `NEW.tmp` while a compaction writes one. `N.keys` and `SEQ-ID.keys` there are the key indexes
+ *   of the segments and archive files with these names. */
 #ifndef ARY_LOG_FILENAME_H
 #define ARY_LOG_FILENAME_H
 
@@ -17,7 +19,7 @@
 #define ARY_FILENAME_WATERMARK "WATERMARK"
 #define ARY_FILENAME_SNAPSHOT "SNAPSHOT"
 #define ARY_FILENAME_SNAPSHOT_TEMPORARY "SNAPSHOT.tmp"
-#define ARY_FILENAME_CHECKPOINT "CHECKPOINT" /* of earlier versions; a start removes it */
+#define ARY_FILENAME_CHECKPOINT "CHECKPOINT" /* of earlier versions; removed at startup */
 #define ARY_FILENAME_NODE "NODE"
 #define ARY_FILENAME_TERM "TERM"
 #define ARY_FILENAME_OPTIONS "OPTIONS"
@@ -33,24 +35,25 @@ enum ary_filename_kind {
 	ARY_FILENAME_FOREIGN
 };
 
-/* Tells what kind of file in `logs` NAME is. *NUMBER_OUT is the log's number, if it is one of a
- * log. "7", "3.log.log", "07.log", "-1.log" and numbers over 2^53 - 1 are foreign. */
+/* Classifies NAME, a file in the folder `logs`. For a segment or its temporary file, sets
+ * *NUMBER_OUT to the segment's number. "7", "3.log.log", "07.log", "-1.log" and numbers over 2^53 -
+ * 1 are foreign. */
 enum ary_filename_kind ary_filename_parse(const char *name, uint64_t *number_out);
 
-/* Writes the file name of NUMBER, or of its temporary form. */
+/* Writes the file name of segment NUMBER, or its temporary name. */
 void ary_filename_segment(uint64_t number, char out[ARY_FILENAME_BYTES]);
 void ary_filename_temporary(uint64_t number, char out[ARY_FILENAME_BYTES]);
 
-/* Writes the name of a file in `history`. */
+/* Writes the name of an archive file. */
 void ary_filename_archive(uint64_t seq, uint32_t id, char out[ARY_FILENAME_BYTES]);
 
-/* Writes the name of the file in `history` that has the tables of FILE, which is a log or also in
- * `history` (store/history/key_index.h). */
+/* Writes the name of the key index (store/history/key_index.h) of FILE, which is a segment or an
+ * archive file. Key indexes are in the folder `history`. */
 void ary_filename_key_index(const char *file, char out[ARY_FILENAME_BYTES]);
 bool ary_filename_is_key_index(const char *name);
 
-/* Reads the name of a file in `history`, or of one that belongs to it: then something else than
- * `number` follows the dot. False: NAME has another form. */
+/* Parses the name of an archive file, or of a file that belongs to one and has another suffix.
+ * False: NAME has another form. */
 bool ary_filename_parse_archive(const char *name, uint64_t *seq_out, uint32_t *id_out);
 
 #endif

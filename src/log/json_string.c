@@ -8,7 +8,7 @@
 #include "base/simd/portable.h"
 #include "base/simd/simd.h"
 
-/* A kernel does not pay for fewer bytes. */
+/* A SIMD kernel does not pay off for fewer bytes. */
 enum { KERNEL_BYTES_MIN = 24 };
 
 static bool is_plain_chunk(const uint8_t *data)
@@ -54,7 +54,8 @@ bool ary_json_string_valid(struct ary_bytes bytes)
 	return ary_utf8_span(bytes, ARY_STOPS_NUL) == bytes.size;
 }
 
-/* Copies plain chunks. Returns up to where the caller must then go byte by byte. */
+/* Copies whole chunks that have no special characters. Returns the end of the range that the caller
+ * must then process byte by byte. */
 static inline const uint8_t *copy_plain(struct ary_simd_pass *pass)
 {
 	struct ary_simd_pass own = *pass;
@@ -66,7 +67,8 @@ static inline const uint8_t *copy_plain(struct ary_simd_pass *pass)
 	}
 	pass->at = own.at;
 	pass->out = own.out;
-	/* A kernel is not tried again on the block at which it has stopped. */
+	/* Cover a whole block, so that the SIMD kernel does not retry the block where it
+	 * stopped. */
 	size_t size = ARY_CPU_HAS(ARY_CPU_VECTORS) ? ARY_SIMD_BLOCK_BYTES : ARY_CHUNK_BYTES;
 
 	return (size_t)(pass->end - pass->at) > size ? pass->at + size : pass->end;
@@ -144,7 +146,8 @@ uint8_t *ary_json_string_try_escape(struct ary_bytes bytes, uint8_t *out)
 {
 	if (bytes.size == 0)
 		return out;
-	/* Up to the first escape, one pass validates and finds that a copy is enough. */
+	/* Up to the first byte that needs an escape, one pass validates and a plain copy is
+	 * enough. */
 	size_t plain = ary_utf8_span(bytes, ARY_STOPS_JSON);
 	struct ary_bytes rest = ary_bytes_skip(bytes, plain);
 

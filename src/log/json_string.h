@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The inside of a JSON string: escapes bytes and decodes the escapes again. Pure functions.
+/* Escapes and unescapes the contents of JSON strings. Pure functions.
  *
  * Threads: any. Limits: none; the time is linear in the length of the text. */
 #ifndef ARY_LOG_JSON_STRING_H
@@ -26,17 +26,17 @@ size_t ary_json_string_span(struct ary_bytes text);
 /* Whether BYTES can be written as text: UTF-8 throughout, without U+0000. */
 bool ary_json_string_valid(struct ary_bytes bytes);
 
-/* Writes BYTES, escaped, to OUT, which has room for six times as many. Returns the end of the
- * text. The rest of the room may be overwritten. */
+/* Writes BYTES, escaped, to OUT, which must have room for six times as many bytes. Returns the end
+ * of the output. The rest of that room may be overwritten. */
 uint8_t *ary_json_string_escape(struct ary_bytes bytes, uint8_t *out);
 
-/* As ary_json_string_escape if BYTES are ary_json_string_valid. Otherwise it writes nothing and
- * returns NULL. */
+/* As ary_json_string_escape if BYTES are UTF-8 without U+0000. Otherwise writes nothing and returns
+ * NULL. */
 uint8_t *ary_json_string_try_escape(struct ary_bytes bytes, uint8_t *out);
 
-/* Appends the member `"NAME":"..."` with BYTES escaped. If BYTES cannot be text, it appends
- * `"NAME_b64":"..."` with BYTES in base64. False: out of memory; part of it may have been
- * appended. */
+/* Appends the member `"NAME":"..."` with BYTES escaped. If BYTES are not UTF-8 or contain U+0000,
+ * appends `"NAME_b64":"..."` with BYTES in base64. False: out of memory; a part of the member may
+ * have been appended. */
 ARY_MUST_CHECK bool ary_json_string_append_member(struct ary_buf *out, const char *name,
 						  struct ary_bytes bytes);
 

@@ -8,10 +8,10 @@
 #include "base/alloc.h"
 #include "log/record.h"
 
-/* So much is read at once. It is still in the processor's cache when its lines are decoded. */
+/* The size of one read. A chunk is still in the processor's cache when its lines are decoded. */
 enum { CHUNK_BYTES = 256 * 1024 };
 
-/* So much of the end of the file is read at once. Mostly nothing follows the last line. */
+/* The size of one read in the search for the last line. Usually nothing follows that line. */
 enum { END_BYTES = 4096 };
 
 /* Reads SIZE bytes at OFFSET, which are within the file, to position AT of the window. */
@@ -30,12 +30,12 @@ static enum ary_status read_into_window(struct ary_line_reader *reader, uint64_t
 	return status;
 }
 
-/* Sets the end after the last line. Its newline is the first of those at the end of the file. The
- * others were preallocated. */
+/* Sets `file_bytes` to the end of the last line. Of the newlines at the end of the file, only the
+ * first belongs to that line; the rest were preallocated. */
 static enum ary_status find_end_of_lines(struct ary_line_reader *reader, struct ary_error *err)
 {
 	uint64_t end = reader->file_bytes;
-	size_t length = 0; /* size of the last block without its newlines at the end */
+	size_t length = 0; /* of the last block, without its trailing newlines */
 
 	while (end > reader->data_offset && length == 0) {
 		uint64_t left = end - reader->data_offset;
@@ -109,8 +109,8 @@ void ary_line_reader_close(struct ary_line_reader *reader)
 	free(reader->data);
 }
 
-/* Moves the rest of the window to its front, and doubles the window if the rest fills more than
- * half of it. Long lines are not kept, so it never has more than twice the bytes of the longest. */
+/* Moves the unread bytes to the front of the window, and doubles the window if they fill more than
+ * half of it. LONG lines are discarded, so the window stays within twice the longest valid line. */
 static enum ary_status make_room(struct ary_line_reader *reader, struct ary_error *err)
 {
 	size_t rest = reader->size - reader->start;
@@ -172,7 +172,7 @@ enum ary_status ary_line_reader_next(struct ary_line_reader *reader, struct ary_
 			reader->start = reader->searched;
 			return ARY_OK;
 		}
-		/* The bytes of a long line are not kept. */
+		/* Discard the bytes of an overlong line. */
 		if (is_long)
 			reader->start = reader->searched;
 		enum ary_status status = fill(reader, err);
@@ -183,7 +183,7 @@ enum ary_status ary_line_reader_next(struct ary_line_reader *reader, struct ary_
 
 void ary_line_reader_seek_back(struct ary_line_reader *reader, uint64_t offset)
 {
-	/* What the window has lost is read again. It holds most batches whole. */
+	/* If OFFSET has left the window, read from there again. Most batches fit in the window. */
 	if (offset < reader->data_offset) {
 		reader->data_offset = offset;
 		reader->size = 0;

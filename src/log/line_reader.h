@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Splits one file into lines, whatever bytes it holds. Bytes without a newline for more than
- * ARY_RECORD_LINE_BYTES_MAX are reported as a LONG line, which ends at the next newline.
+/* A buffered reader that splits a file into lines, whatever bytes it holds. More than
+ * ARY_RECORD_LINE_BYTES_MAX bytes without a newline are reported as a LONG line, which ends at the
+ * next newline.
  *
- * Threads: one for each struct.
+ * Threads: one for each reader.
  * Limits: a buffer, which grows with the longest line, up to 16 MiB. */
 #ifndef ARY_LOG_LINE_READER_H
 #define ARY_LOG_LINE_READER_H
@@ -17,9 +18,9 @@
 
 enum ary_line_kind {
 	ARY_LINE_WHOLE, /* with its newline */
-	ARY_LINE_LONG,	/* longer than any line may be */
+	ARY_LINE_LONG,	/* longer than ARY_RECORD_LINE_BYTES_MAX */
 	ARY_LINE_CUT,	/* the file ends before a newline */
-	ARY_LINE_NONE,	/* the file ends here */
+	ARY_LINE_NONE,	/* end of file */
 };
 
 struct ary_line {
@@ -28,8 +29,8 @@ struct ary_line {
 	struct ary_bytes bytes; /* only of a WHOLE line; borrows until the next call */
 };
 
-/* A window of the file. [start, size) of DATA has not been returned yet, and [start, searched) of
- * it has no newline. */
+/* A sliding window over the file. [start, size) of `data` has not been returned yet, and [start,
+ * searched) has no newline. */
 struct ary_line_reader {
 	struct ary_file *file;
 	const char *name;
@@ -43,28 +44,29 @@ struct ary_line_reader {
 	bool is_cached_only; /* reads only from the page cache; may be changed between calls */
 };
 
-/* Starts to read FILE at OFFSET, as if it ended at END. If END is 0, it ends after its last line:
- * newlines that were preallocated after that line are ignored. Borrows FILE and NAME (for messages)
- * until close. IO: also if the file ends before OFFSET or END. NO_MEMORY. After a failure there is
- * nothing to close. */
+/* Starts to read FILE at OFFSET, as if it ended at END. If END is 0, the file ends after its last
+ * line: preallocated newlines after that line are ignored. Borrows FILE and NAME (for messages)
+ * until close. IO if reading fails, or the file ends before OFFSET or END. NO_MEMORY. After a
+ * failure there is nothing to close. */
 ARY_MUST_CHECK enum ary_status ary_line_reader_open(struct ary_line_reader *reader,
 						    struct ary_file *file, const char *name,
 						    uint64_t offset, uint64_t end,
 						    struct ary_error *err);
 
-/* As ary_line_reader_open, for event loops: sets `is_cached_only`, and does not ask the file system
- * for the size of FILE. END must not be 0, or less than OFFSET. NO_MEMORY. */
+/* As ary_line_reader_open, for event loops, which must not block: sets `is_cached_only`, and does
+ * not ask the file system for the size of FILE. END must be neither 0 nor less than OFFSET.
+ * NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_line_reader_open_cached(struct ary_line_reader *reader,
 							   struct ary_file *file, const char *name,
 							   uint64_t offset, uint64_t end,
 							   struct ary_error *err);
 
-/* Reads the next line. IO: reading failed, or the file has become shorter. NO_MEMORY.
- * WOULD_BLOCK: only with `is_cached_only`. */
+/* Reads the next line. IO if reading fails, or the file has become shorter. NO_MEMORY. WOULD_BLOCK
+ * on a page cache miss with `is_cached_only`. */
 ARY_MUST_CHECK enum ary_status ary_line_reader_next(struct ary_line_reader *reader,
 						    struct ary_line *out, struct ary_error *err);
 
-/* Lets the next call return the line at OFFSET, which an earlier call has returned. */
+/* Seeks back to the line at OFFSET, which ary_line_reader_next has returned before. */
 void ary_line_reader_seek_back(struct ary_line_reader *reader, uint64_t offset);
 
 void ary_line_reader_close(struct ary_line_reader *reader);

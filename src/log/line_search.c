@@ -3,7 +3,7 @@
 
 #include "log/record.h"
 
-/* The search ends this close to the line. */
+/* The binary search stops when the range is this small. */
 enum { NEAR_BYTES = 64 * 1024 };
 
 enum ary_status ary_line_file_open(const struct ary_line_file *file, uint64_t offset,
@@ -15,7 +15,8 @@ enum ary_status ary_line_file_open(const struct ary_line_file *file, uint64_t of
 		       : ary_line_reader_open(out, file->file, file->name, offset, file->end, err);
 }
 
-/* Reads the first intact line that begins after OFFSET. *SEQ_OUT 0: there is none. */
+/* Finds the offset and seq of the first intact line that begins after OFFSET. *SEQ_OUT is 0 if
+ * there is none. */
 static enum ary_status probe(const struct ary_line_file *file, uint64_t offset,
 			     struct ary_buf *scratch, uint64_t *offset_out, uint64_t *seq_out,
 			     struct ary_error *err)
@@ -28,7 +29,7 @@ static enum ary_status probe(const struct ary_line_file *file, uint64_t offset,
 	enum ary_status status = ary_line_file_open(file, offset, &lines, err);
 	if (status != ARY_OK)
 		return status;
-	/* Most likely OFFSET is in the middle of a line. */
+	/* Skip the first line, because OFFSET is most likely in the middle of it. */
 	status = ary_line_reader_next(&lines, &line, err);
 	while (status == ARY_OK && line.kind != ARY_LINE_NONE && *seq_out == 0) {
 		status = ary_line_reader_next(&lines, &line, err);
@@ -52,7 +53,7 @@ enum ary_status ary_line_search(const struct ary_line_file *file, uint64_t seq, 
 {
 	struct ary_buf scratch = {0};
 	enum ary_status status = ARY_OK;
-	uint64_t low = 0; /* a line begins here, and no line before it is above SEQ */
+	uint64_t low = 0; /* a line begins here, and no line before it has a seq above SEQ */
 	uint64_t high = file->end;
 	while (status == ARY_OK && high - low > NEAR_BYTES) {
 		uint64_t middle = low + (high - low) / 2;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The mark that tells a lock (api/lock/lock.h) from an ordinary value such as Gemfile.lock.
+/* The metadata marker that distinguishes a lock (api/lock/lock.h) from an ordinary value such as
+ * Gemfile.lock.
  *
  * A lock is a value whose key ends with `.lock`, and whose metadata has the name `aryavarth-lock`.
- * Backups, moves and replication carry the mark like any other metadata.
+ * Backups, moves between shards and replication carry the marker like any other metadata.
  *
  * Threads: any. */
 #ifndef ARY_LOG_LOCK_MARK_H
@@ -15,13 +16,13 @@
 
 #define ARY_LOCK_SUFFIX ".lock"
 
-/* Whether KEY can be that of a lock. */
+/* Whether KEY ends with `.lock`, so that it can name a lock. */
 bool ary_lock_mark_fits(struct ary_bytes key);
 
 /* Whether the value of KEY with the metadata META (log/meta.h) is marked as a lock. */
 bool ary_lock_mark_is_set(struct ary_bytes key, struct ary_bytes meta);
 
-/* Makes OUT a copy of META that has the mark. TOO_LARGE: META has no room for it. NO_MEMORY. */
+/* Copies META to OUT, and adds the lock marker. TOO_LARGE if META has no room for it. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_lock_mark_add(struct ary_bytes meta, struct ary_buf *out,
 						 struct ary_error *err);
 

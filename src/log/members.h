@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The machines that share a store, as lines of the log name them:
+/* The Raft configuration (the nodes of a cluster), as Members records store it:
  *
  *     [{"id":17,"address":"a.example:7070","role":"voter"}]
  *
- * A copy has the role "standby", and after that "copy":1.
+ * A learner is stored with the role "standby", followed by "copy":1.
  *
  * Threads: any. Limits: ARY_MEMBERS_MAX. */
 #ifndef ARY_LOG_MEMBERS_H
@@ -19,17 +19,18 @@
 enum { ARY_MEMBERS_MAX = 9, ARY_MEMBER_ADDRESS_BYTES = 272 };
 
 enum ary_member_role {
-	ARY_MEMBER_VOTER,   /* counts for the majority */
-	ARY_MEMBER_STANDBY, /* gets all records, and does not count */
+	ARY_MEMBER_VOTER,   /* counts for the quorum */
+	ARY_MEMBER_STANDBY, /* gets all records, but does not vote */
 	ARY_MEMBER_SPARE,   /* gets no records yet */
-	ARY_MEMBER_LEARNER, /* a standby for good; earlier versions take it for another one */
+	/* a permanent standby (read replica); earlier versions see a plain one */
+	ARY_MEMBER_LEARNER,
 };
 
 struct ary_member {
-	uint64_t id; /* of the machine's copy of the store: random, 1 to 2^53 - 1 */
+	uint64_t id; /* of the node's replica of the store: random, 1 to 2^53 - 1 */
 	char address[ARY_MEMBER_ADDRESS_BYTES]; /* HOST:PORT, printable ASCII */
 	enum ary_member_role role;
-	uint64_t replaces; /* the id of the member that goes when this one can vote; 0: none */
+	uint64_t replaces; /* the id of the member to remove once this one is a voter; 0: none */
 };
 
 struct ary_members {
@@ -37,11 +38,11 @@ struct ary_members {
 	size_t count;
 };
 
-/* Appends the text of MEMBERS to OUT. False: no memory. */
+/* Appends MEMBERS to OUT as a JSON array. False: no memory. */
 ARY_MUST_CHECK bool ary_members_write(const struct ary_members *members, struct ary_buf *out);
 
-/* Reads TEXT. CORRUPT: it names no members, one of them twice, or more than this program can have.
- * NO_MEMORY. */
+/* Parses TEXT. CORRUPT if it is malformed, or has no members, a duplicate, or more than
+ * ARY_MEMBERS_MAX. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_members_read(struct ary_bytes text, struct ary_members *out,
 						struct ary_error *err);
 

@@ -11,7 +11,7 @@ enum { MEMBER_FRAME_BYTES = 5, BRACES_BYTES = 2, COMMA_BYTES = 1 };
 /* One member, as it is in the text of an object. */
 struct member {
 	struct ary_bytes name;
-	struct ary_bytes value; /* its quotes and backslashes escaped */
+	struct ary_bytes value; /* with quotes and backslashes still escaped */
 };
 
 static uint8_t lower(uint8_t byte)
@@ -68,7 +68,7 @@ static bool take_value(struct ary_meta_cursor *cursor, struct ary_bytes *out)
 		return false;
 	const uint8_t *first = cursor->at;
 	while (cursor->at < cursor->end && *cursor->at != '"') {
-		/* An escape is a backslash and the character itself. */
+		/* The only escapes are those of a quote and of a backslash. */
 		if (take_byte(cursor, '\\') &&
 		    (cursor->at == cursor->end || (*cursor->at != '"' && *cursor->at != '\\')))
 			return false;

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* The metadata that a client stores with a value, in addition to its type: names, each with a text.
- * It is kept as the canonical JSON object of strings that is in the line of the log. The same
+/* User metadata: the name-value pairs that a client stores with a value, in addition to its content
+ * type. It is held in the form that the record has, a canonical JSON object of strings. So the same
  * metadata always has the same bytes:
  *
  *     {"author":"John","title":"a \"b\""}
  *
- * A name is a token of RFC 9110 in lower case. Names are sorted by their bytes, and none is there
- * twice. A text is printable ASCII (0x20 to 0x7e) without a space at either end, and may be empty.
- * Only `"` and `\` are escaped. No metadata at all is the empty text, never `{}`.
+ * A name is a token of RFC 9110 in lower case. Names are unique and sorted by their bytes. A value
+ * is printable ASCII (0x20 to 0x7e) without a space at either end, and may be empty. Only `"` and
+ * `\` are escaped. No metadata at all is the empty text, never `{}`.
  *
  * Threads: any. Limits: ARY_META_BYTES_MAX for the text of the object, and ARY_META_NAMES_MAX
- * names, because each one becomes a header field of a reply. */
+ * names, because each one becomes a response header. */
 #ifndef ARY_LOG_META_H
 #define ARY_LOG_META_H
 
@@ -23,9 +23,9 @@
 
 enum { ARY_META_BYTES_MAX = 4096, ARY_META_NAMES_MAX = 64 };
 
-/* Adds NAME, with its letters in lower case, and VALUE to the object that BUF holds from START on.
- * That object is empty, or this function made it.
- * INVALID: NAME or VALUE is not allowed, or the object has NAME already. TOO_LARGE: the object
+/* Adds NAME, in lower case, and VALUE to the object that BUF holds from START on. That object must
+ * be empty, or built by this function.
+ * INVALID if NAME or VALUE is not allowed, or the object has NAME already. TOO_LARGE if the object
  * would exceed a limit. NO_MEMORY. On failure BUF is unchanged. */
 ARY_MUST_CHECK enum ary_status ary_meta_add(struct ary_buf *buf, size_t start,
 					    struct ary_bytes name, struct ary_bytes value,
@@ -37,15 +37,16 @@ size_t ary_meta_span(struct ary_bytes text);
 /* Whether TEXT is empty, or a canonical object from its first byte to its last. */
 bool ary_meta_valid(struct ary_bytes text);
 
-/* The position of a walk through an object. Its fields are private. It must not move in memory
- * during the walk. */
+/* An iterator over the pairs of an object. Its fields are private. It must not move in memory
+ * during the iteration. */
 struct ary_meta_cursor {
 	const uint8_t *at;
 	const uint8_t *end;
 	uint8_t unescaped[ARY_META_BYTES_MAX];
 };
 
-/* Begins a walk through TEXT, which must be ary_meta_valid. Borrows TEXT until the walk ends. */
+/* Begins to iterate over TEXT, which must be ary_meta_valid. Borrows TEXT until the iteration
+ * ends. */
 void ary_meta_begin(struct ary_meta_cursor *cursor, struct ary_bytes text);
 
 /* The next name and its value; returns borrowed until the next call. False: there are no more. */

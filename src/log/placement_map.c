@@ -77,7 +77,8 @@ static void copy(struct ary_buf *storage, struct ary_bytes text, struct ary_byte
 	*out = (struct ary_bytes){at, text.size};
 }
 
-/* A store adds paths to the URL, and everybody who may read the key can see it. */
+/* Whether URL is a plain http or https base URL. Shards append paths to it. It must have no
+ * password, because every client that may read the placement map sees it. */
 static bool is_url(struct ary_bytes url)
 {
 	struct ary_bytes rest;
@@ -203,7 +204,7 @@ enum ary_status ary_placement_map_read(struct ary_bytes text, struct ary_placeme
 		return ary_fail(err, ARY_CORRUPT, "places are one object with at most %d members",
 				ARY_PLACEMENT_COUNT_MAX);
 	}
-	/* In the text each string has quotes, so there is room for a terminator. */
+	/* Each string has quotes in TEXT, so a buffer of TEXT's size has room for terminators. */
 	map.all = ary_try_alloc_zeroed((json_object_size(root) + 1) * sizeof(*map.all));
 	if (map.all == NULL || !ary_buf_reserve(&map.text, text.size))
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory for places");
@@ -229,7 +230,7 @@ const struct ary_placement *ary_placement_map_find(const struct ary_placement_ma
 {
 	size_t i = map->count;
 
-	/* A longer prefix comes after a shorter one. */
+	/* Search backwards: a longer prefix of KEY sorts after a shorter one. */
 	while (i > 0 && !ary_bytes_start_with(key, map->all[i - 1].prefix))
 		i--;
 	return i > 0 ? &map->all[i - 1] : NULL;

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* One line of the log: what it means, how it is written and how it is read. docs/FORMAT.md defines
- * the format; this is its only implementation. Pure functions: no file, no clock, no lock.
+/* src/log is the on-disk format: an append-only log, as in Bitcask, split into segments
+ * (segment.h). The log is the only source of truth. Seqs rise through it, and sealed segments never
+ * change. Each record has its own checksum, so recovery can verify it alone (scan.h).
  *
- * A line is one JSON object and its newline. Its last 19 bytes are `,"crc":"xxxxxxxx"}` and the
- * newline; the checksum is CRC-32C of every byte before them. */
+ * This header defines a record, its encoder and its decoder. docs/FORMAT.md specifies the format;
+ * this is its only implementation. Pure functions: no file, no clock, no lock.
+ *
+ * A record is one line: a JSON object and its newline. Its last 19 bytes, the trailer, are
+ * `,"crc":"xxxxxxxx"}` and the newline; the checksum is CRC-32C of every byte before them. */
 #ifndef ARY_LOG_RECORD_H
 #define ARY_LOG_RECORD_H
 
@@ -14,12 +18,11 @@
 #include "base/status.h"
 
 enum {
-	ARY_FORMAT_VERSION = 1,		   /* of a store on one machine */
-	ARY_FORMAT_VERSION_REPLICATED = 2, /* of a store on several */
-	ARY_FORMAT_VERSION_SHARDED = 3,	   /* of a store on one machine, some keys of which live
-					* elsewhere */
-	ARY_FORMAT_VERSION_REPLICATED_SHARDED = 4, /* the same on several */
-	/* the highest that is read */
+	ARY_FORMAT_VERSION = 1,			   /* a single node */
+	ARY_FORMAT_VERSION_REPLICATED = 2,	   /* a Raft cluster */
+	ARY_FORMAT_VERSION_SHARDED = 3,		   /* a single node that is a shard */
+	ARY_FORMAT_VERSION_REPLICATED_SHARDED = 4, /* a Raft cluster that is a shard */
+	/* the highest version that this program reads */
 	ARY_FORMAT_VERSION_MAX = ARY_FORMAT_VERSION_REPLICATED_SHARDED,
 	ARY_RECORD_TRAILER_BYTES = 19,
 	/* Longer lines are neither written nor read: the search for a newline needs a limit. */
@@ -47,40 +50,43 @@ static inline bool ary_record_version_is_sharded(uint64_t version)
 }
 
 enum ary_op {
-	ARY_OP_SET,    /* key has value from here on */
-	ARY_OP_RM,     /* tombstone: key has no value from here on */
-	ARY_OP_EXPIRE, /* as Rm, because the key's value had expired */
-	ARY_OP_LOG,    /* first line of a log that is not a merge */
-	ARY_OP_BASE,  /* first line of the merge of logs `base` to `log`; lower logs are obsolete */
-	ARY_OP_SEAL,  /* last line of a log that is complete: it is sealed */
-	ARY_OP_MARK,  /* no data: an open, a clean close, a jump of seq, or only a time */
-	ARY_OP_MERGE, /* as Base, but logs lower than `base` are still needed */
-	ARY_OP_PART,  /* a piece of a large value; stale unless a Set names it */
-	/* Only in a store on several machines: */
-	ARY_OP_TERM,	  /* another machine leads from here on; unfinished uploads have ended */
-	ARY_OP_MEMBERS,	  /* the machines that have the store from here on */
-	ARY_OP_DROP,	  /* an upload will never be named */
-	ARY_OP_PLACEMENT, /* keys may live in other stores from here on; see log/placement_map.h */
-	ARY_OP_UNKNOWN,	  /* a valid line of a later version that this one does not understand */
+	ARY_OP_SET,    /* the key has this value from here on */
+	ARY_OP_RM,     /* tombstone: the key has no value from here on */
+	ARY_OP_EXPIRE, /* tombstone for a value that has expired */
+	ARY_OP_LOG,    /* first line of a segment that compaction did not write */
+	/* first line of the merge of segments `base` to `log`; all lower segments are obsolete */
+	ARY_OP_BASE,
+	ARY_OP_SEAL, /* last line of a sealed (complete, immutable) segment */
+	/* no data: records an open or a clean close of the store, a jump of seq, or only a time */
+	ARY_OP_MARK,
+	ARY_OP_MERGE, /* as Base, but segments below `base` are still needed */
+	ARY_OP_PART,  /* a chunk of a large value; garbage unless a Set refers to it */
+	/* Only in a replicated store: */
+	ARY_OP_TERM,	  /* a new Raft term and leader; aborts unfinished uploads */
+	ARY_OP_MEMBERS,	  /* the Raft configuration from here on */
+	ARY_OP_DROP,	  /* aborts an upload: no Set will refer to its parts */
+	ARY_OP_PLACEMENT, /* the store is sharded from here on; see log/placement_map.h */
+	/* a valid record of a later version, which this version does not understand */
+	ARY_OP_UNKNOWN,
 };
 
 /* The largest seq, 2^53 - 1: every JSON reader can hold it exactly. */
 #define ARY_SEQ_MAX ((UINT64_C(1) << 53) - 1)
 
-/* A value that is stored in lines of its own, its parts. All zero: there is no such value. */
+/* Refers to a large value, which is stored in Part records. All zero: the value is not large. */
 struct ary_record_large {
-	uint64_t upload; /* identifies the parts: the seq of the first one */
+	uint64_t upload; /* identifies the parts: the seq of the first part */
 	uint64_t count;
-	uint64_t part_bytes; /* of each part except the last, which has the rest */
-	uint64_t size;	     /* of the value */
+	uint64_t part_bytes; /* size of each part except the last, which has the rest */
+	uint64_t size;	     /* of the whole value */
 };
 
-/* The longest time to live that a value can have: a hundred years. */
+/* The longest TTL: a hundred years. */
 #define ARY_TTL_SECONDS_MAX UINT64_C(3155760000)
 
-/* The words that a Set may say about its value: the Content-Type and the Content-Encoding. WORD
- * gets the name of the field and how many bytes of printable ASCII it may have. Lines have the
- * words in this order. Everything that stores, reads or checks a word is made from this list. */
+/* X-macro of the "words", the attributes that are short ASCII strings: Content-Type and
+ * Content-Encoding. WORD gets the field's name and its maximum size in bytes. Records have the
+ * words in this order. All code that stores, reads or checks a word is generated from this list. */
 #define ARY_ATTRIBUTE_WORDS(WORD) \
 	WORD(type, ARY_RECORD_TYPE_BYTES_MAX) \
 	WORD(encoding, ARY_RECORD_TYPE_BYTES_MAX)
@@ -88,102 +94,112 @@ struct ary_record_large {
 #define ARY_ATTRIBUTE_MEMBER(name, bytes_max) struct ary_bytes name;
 #define ARY_ATTRIBUTE_NUMBER(name, bytes_max) ARY_ATTRIBUTE_TEXT_##name,
 
-/* What a Set says about its value, besides where it is. All of it may be missing. Every form of a
- * change has this struct: a record, a write, a line of an import, a value that was read. */
+/* The attributes of a value, all optional. Every form of a change has this struct: a record, a
+ * write, a line of an import, a value that was read. */
 struct ary_attributes {
 	ARY_ATTRIBUTE_WORDS(ARY_ATTRIBUTE_MEMBER)
-	uint64_t expires_ms;	 /* from this time on the value has expired; 0: never */
-	struct ary_bytes meta;	 /* an object of meta.h */
-	struct ary_bytes sha256; /* 32 bytes */
+	uint64_t expires_ms;	 /* the value expires at this time; 0: never */
+	struct ary_bytes meta;	 /* user metadata, as in meta.h */
+	struct ary_bytes sha256; /* digest of the value: 32 bytes */
 };
 
-/* The numbers of its texts, and how many there are. */
+/* The indexes of the byte-string attributes in ary_attributes_texts, and their count. */
 enum {
 	ARY_ATTRIBUTE_WORDS(ARY_ATTRIBUTE_NUMBER) ARY_ATTRIBUTE_TEXT_meta,
 	ARY_ATTRIBUTE_TEXT_sha256,
 	ARY_ATTRIBUTE_TEXTS,
 };
 
-/* Fills TEXTS with the texts in ATTRIBUTES, borrowed, for those who copy or send all of them. */
+/* Fills TEXTS with pointers to the byte-string fields of ATTRIBUTES, for callers that copy or send
+ * all of them. */
 void ary_attributes_texts(struct ary_attributes *attributes,
 			  struct ary_bytes *texts[ARY_ATTRIBUTE_TEXTS]);
 
-/* How many bytes these texts have together. */
+/* The total size of the byte-string fields of ATTRIBUTES. */
 size_t ary_attributes_size(const struct ary_attributes *attributes);
 
-/* Whether a line can have ATTRIBUTES. INVALID, TOO_LARGE. */
+/* Checks that a record can store ATTRIBUTES. INVALID, TOO_LARGE. */
 ARY_MUST_CHECK enum ary_status ary_attributes_check(const struct ary_attributes *attributes,
 						    struct ary_error *err);
 
-/* A file in the folder `history` (store/archive/table.h). All zero: none. */
+/* Refers to an archive file, `history/SEQ-ID.log` (store/archive/table.h). All zero: none. */
 struct ary_archive_ref {
-	uint64_t seq; /* the two numbers in its name */
+	uint64_t seq; /* `seq` and `id` make the file's name */
 	uint32_t id;
 	uint64_t time_ms; /* of the record with `seq` */
 };
 
-/* What a Seal says about that folder. */
+/* The fields of a Seal that describe the archive (docs/FORMAT.md, "History"). */
 struct ary_record_archive {
-	bool has_since; /* Seal of a merge: whether it states the next two fields */
+	bool has_since; /* Seal of a merge: whether `since` and `since_ms` are present */
 	uint64_t since;
 	uint64_t since_ms;
-	struct ary_archive_ref newest; /* Seal of a merge: the newest file; of such a file: the one
-				      * before it */
-	uint64_t log_bytes; /* Seal of such a file: the size of all logs before the merge; 0: it is
-			      * not stated */
+	/* Seal of a merge: the newest archive file. Seal of an archive file: the previous one */
+	struct ary_archive_ref newest;
+	/* Seal of an archive file: the size of all segments before the merge; 0: absent */
+	uint64_t log_bytes;
 };
 
-/* The contents of one line. Views borrow from the caller when encoding, and from the decode buffers
- * after decoding. Fields that do not belong to `op` are zero. */
+/* A decoded record. Views borrow from the caller when encoding, and from the decode buffers after
+ * decoding. Fields that do not belong to `op` are zero. */
 struct ary_record {
 	uint64_t seq;
 	uint64_t time_ms;
 	enum ary_op op;
 	struct ary_bytes key;	       /* Set, Rm, Expire: at least 1 byte, any bytes */
 	struct ary_bytes value;	       /* Set, Part */
-	struct ary_record_large large; /* Set: instead of a value */
-	uint64_t upload; /* Part, Drop: the seq of the first part; in that part, its own */
-	uint64_t part;	 /* Part: its number, from 0 on */
+	struct ary_record_large large; /* Set of a large value: replaces `value` */
+	uint64_t upload; /* Part, Drop: the upload's id, which is the seq of its first part */
+	uint64_t part;	 /* Part: its index in the upload, from 0 */
 	struct ary_attributes attributes; /* Set */
-	uint64_t prev;	     /* Set, Rm: seq of what it replaced; 0: nothing, or not stated.
-				 * Expire: seq of the Set whose value expired */
-	struct ary_bytes by; /* Set, Rm: the name of the token that wrote it, or empty */
-	uint64_t batch;	     /* Set, Rm: the seq of the last line of its batch, which may be its
-				 * own; 0: it belongs to none */
+	/* Set, Rm: seq of the record that it replaced; 0: none, or absent. Expire: seq of the Set
+	 * whose value expired */
+	uint64_t prev;
+	struct ary_bytes by; /* Set, Rm: name of the access token that wrote it, or empty */
+	/* Set, Rm: the seq of the last record of its atomic batch, which may be its own; 0: not in
+	 * a batch */
+	uint64_t batch;
 	bool has_durable;
 	uint64_t durable_bytes; /* bytes of this file known to be durable when the line was made */
-	uint64_t log;		/* Log, Base, Merge: the number in the file's name */
+	uint64_t log;		/* Log, Base, Merge: the number of the segment */
 	uint64_t version;	/* Log, Base, Merge: one of ARY_FORMAT_VERSION... */
-	uint64_t term;		/* Term; Log for several machines: of the record before it */
-	struct ary_bytes members; /* Members: an array of members.h */
-	uint64_t base;		  /* Base, Merge: the lowest log merged */
-	uint64_t cleaned;	  /* Base, Merge: this file has no Set that a write up to this
-				 * seq replaced or removed; 0: not stated */
-	uint64_t merges;	  /* Base, Merge: how many merges the store had made with this one;
-				 * 0: not stated, and neither is the next field */
-	/* Base, Merge: the CRC-32C of the ary_record_crc_digits of all other merges that were in
-	 * use, the lowest log first */
+	/* Term: the new Raft term. Log, in a cluster: the term of the previous record */
+	uint64_t term;
+	struct ary_bytes members; /* Members: the JSON array of members.h */
+	uint64_t base;		  /* Base, Merge: the lowest segment that was merged */
+	/* Base, Merge: this segment has no Set that a write up to this seq replaced or removed; 0:
+	 * absent */
+	uint64_t cleaned;
+	/* Base, Merge: how many merges the store has made, including this one; 0: absent, and so is
+	 * `others` */
+	uint64_t merges;
+	/* Base, Merge: the CRC-32C of the ary_record_crc_digits of all other merged segments that
+	 * were in use, in ascending order */
 	uint64_t others;
 	uint64_t lines;	     /* Seal: how many lines come before it in this file */
-	bool has_purged_seq; /* Seal: whether it states the next field */
-	uint64_t purged_seq; /* Seal: the highest seq of any Rm or Expire that a compaction has
-				 * dropped although a follower may need it; 0: none */
-	uint64_t needs;	     /* Seal of a merge: it may lack lines because of later ones up to
-				 * this seq; 0: not stated */
-	/* Seal: borrowed; NULL: it says nothing of that */
-	const struct ary_record_archive *archive;
+	bool has_purged_seq; /* Seal: whether `purged_seq` is present */
+	/* Seal ("forgotten" on disk): the highest seq of any tombstone that compaction has dropped
+	 * although a change feed may need it; 0: none */
+	uint64_t purged_seq;
+	/* Seal of a merge: records may have been dropped because later ones, up to this seq,
+	 * superseded them; 0: absent */
+	uint64_t needs;
+	const struct ary_record_archive *archive; /* Seal: borrowed; NULL: no archive fields */
 	bool clean;	    /* Mark: everything before it was synced and the store was closed */
-	bool has_committed; /* Mark: whether it states the next field */
-	uint64_t committed; /* Mark, on several machines: all records up to this seq are on
-				 * most of them, and stay */
-	struct ary_bytes durability; /* Log, and Mark of an open: "always", "interval" or
-				      * "never"; other Marks: empty */
+	bool has_committed; /* Mark: whether `committed` is present */
+	/* Mark, in a cluster: the Raft commit index. A quorum has all records up to this seq, and
+	 * they are never truncated */
+	uint64_t committed;
+	/* Log, and the Mark that is written when the store opens: the durability mode, "always",
+	 * "interval" or "never". Other Marks: empty */
+	struct ary_bytes durability;
 };
 
 /* Appends the line of RECORD to OUT. Keys and values may be any bytes. The caller has checked the
  * sizes, ary_attributes_check, that numbers are at most ARY_SEQ_MAX, and ary_record_large_valid.
  * Only `time_ms` may be larger; it is then written as ARY_SEQ_MAX.
- * TOO_LARGE: longer than ARY_RECORD_LINE_BYTES_MAX. NO_MEMORY. On failure OUT is unchanged. */
+ * TOO_LARGE if the line is longer than ARY_RECORD_LINE_BYTES_MAX. NO_MEMORY. On failure OUT is
+ * unchanged. */
 ARY_MUST_CHECK enum ary_status ary_record_encode(const struct ary_record *record,
 						 struct ary_buf *out);
 
@@ -194,43 +210,46 @@ uint64_t ary_record_line_bytes_max(const struct ary_record *record);
 /* Whether WORD is printable ASCII of at most BYTES_MAX. */
 bool ary_record_word_valid(struct ary_bytes word, size_t bytes_max);
 
-/* The same for a content type, a content coding or a durability. */
+/* Whether TYPE, a content type, content coding or durability mode, is printable ASCII of at most
+ * ARY_RECORD_TYPE_BYTES_MAX. */
 bool ary_record_type_valid(struct ary_bytes type);
 
 /* Whether LARGE is valid in a Set with SEQ: its numbers fit together and are within the limits, and
  * the upload began before the Set. */
 bool ary_record_large_valid(const struct ary_record_large *large, uint64_t seq);
 
-/* Whether records of OP have no data. If several machines share a store, each writes its own. */
+/* Whether OP is a control record without data: Log, Base, Merge, Seal or Mark. In a cluster these
+ * records are not replicated; each node writes its own. */
 bool ary_record_is_local(enum ary_op op);
 
-/* Returns the eight digits of the checksum of LINE, which is intact, as they are in memory. Those
- * of its first line stand for a merge. */
+/* Returns the eight checksum digits of the intact LINE, as raw bytes. The digits of its first line
+ * identify a merged segment. */
 uint64_t ary_record_crc_digits(struct ary_bytes line);
 
 /* The number of bytes in part NUMBER of LARGE. */
 uint64_t ary_record_part_bytes(const struct ary_record_large *large, uint64_t number);
 
-/* Ends LINE, an object up to OUT that lacks its last brace, with its checksum and a newline.
- * Returns the end, which is ARY_RECORD_TRAILER_BYTES behind OUT. */
+/* Writes the trailer at OUT: the checksum of the bytes from LINE to OUT, the closing brace and a
+ * newline. Returns the end, which is OUT + ARY_RECORD_TRAILER_BYTES. */
 uint8_t *ary_record_put_trailer(uint8_t *out, const uint8_t *line);
 
 /* Whether LINE (newline included) ends in a well-formed trailer with the right checksum. */
 bool ary_record_intact(struct ary_bytes line);
 
-/* Reads LINE (newline included). It checks the trailer itself, so the caller need not call
+/* Decodes LINE (newline included). It verifies the checksum itself, so the caller need not call
  * ary_record_intact.
  * Views in OUT borrow from LINE or from SCRATCH. SCRATCH is emptied first and must outlive these
  * views; the next line may use it again.
  * A line in the form that this program writes is parsed directly. Any other valid JSON object is
- * parsed by the JSON library, so unknown fields and another order of fields are accepted, too.
- * CORRUPT: a wrong checksum, no JSON, or a field that is missing or has the wrong form.
+ * parsed by jansson, so unknown fields and another order of fields are accepted, too.
+ * CORRUPT if the checksum is wrong, LINE is not JSON, or a field is missing or malformed.
  * NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_record_decode(struct ary_bytes line, struct ary_buf *scratch,
 						 struct ary_record *out, struct ary_error *err);
 
 /* As ary_record_decode, but may decode a value of TARGET.size bytes straight into TARGET, which
- * saves the caller a copy. If `value` is elsewhere, the bytes of TARGET are undefined. */
+ * saves the caller a copy. If `value` does not point to TARGET afterwards, the bytes of TARGET are
+ * undefined. */
 ARY_MUST_CHECK enum ary_status ary_record_decode_into(struct ary_bytes line, struct ary_span target,
 						      struct ary_buf *scratch,
 						      struct ary_record *out,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* What the reader and the writer of lines share. Private to src/log.
+/* Internals that the record decoder and encoder share. Only for src/log and src/change.
  *
  * Threads: any. Limits: as record.h. */
 #ifndef ARY_LOG_RECORD_PRIVATE_H
@@ -24,14 +24,15 @@ bool ary_record_parse_sha256(struct ary_bytes digits, uint8_t *out);
  * value. */
 bool ary_record_part_valid(const struct ary_record *record);
 
-/* Reads LINE, whose checksum is right, through the JSON library. It reads the value only if
- * WITH_VALUE. All views of *OUT borrow from SCRATCH. CORRUPT, NO_MEMORY: *OUT is untouched. */
+/* The slow path: decodes LINE with jansson, without verifying its checksum. Decodes the value only
+ * if WITH_VALUE. All views of *OUT borrow from SCRATCH. On CORRUPT or NO_MEMORY, *OUT is
+ * untouched. */
 ARY_MUST_CHECK enum ary_status ary_record_decode_json(struct ary_bytes line, bool with_value,
 						      struct ary_buf *scratch,
 						      struct ary_record *out,
 						      struct ary_error *err);
 
-/* Writes the fields of a Set that ATTRIBUTES has, each after a comma, and returns their end. They
+/* Writes the JSON fields for ATTRIBUTES to OUT, each after a comma, and returns their end. They
  * take at most ary_attributes_bytes_max. */
 uint8_t *ary_attributes_put(uint8_t *out, const struct ary_attributes *attributes);
 uint64_t ary_attributes_bytes_max(const struct ary_attributes *attributes);

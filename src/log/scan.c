@@ -7,9 +7,8 @@
 
 #include "log/line_reader.h"
 
-/* The scan has two passes. The first goes to the first line that is not intact, and calls the
- * visitor. The second goes on to the end, and looks for a line that confirms that one as
- * durable. */
+/* The scan has two passes. The first calls the visitor for each line up to the first bad one. The
+ * second reads on to the end, and looks for a line that confirms the bad offset as durable. */
 
 struct scan {
 	struct ary_line_reader lines;
@@ -19,13 +18,13 @@ struct scan {
 	void *context;
 	struct ary_error *err;
 	struct ary_scan_report report;
-	uint64_t seq_floor; /* the next seq must be above it */
-	uint64_t batch_seq; /* batches up to this seq are complete; UINT64_MAX: the file is a
-				 * merge, and has none */
-	bool bad;	    /* the first pass ended at a line that is not intact */
+	uint64_t seq_floor; /* the next seq must be above this one */
+	/* batches up to this seq are checked; UINT64_MAX: a merged segment, which has no batches */
+	uint64_t batch_seq;
+	bool bad; /* the first pass ended at a line that is not intact */
 	uint64_t bad_offset;
-	struct ary_error why;	/* what is wrong with that line */
-	uint64_t seq_after_bad; /* of the first intact line after it; 0: there is none yet */
+	struct ary_error why;	/* what is wrong with the first bad line */
+	uint64_t seq_after_bad; /* of the first intact line after the bad one; 0: none yet */
 };
 
 static void note_bad(struct scan *scan, uint64_t offset)
@@ -54,8 +53,9 @@ static enum ary_status fail_damaged(struct scan *scan)
 			scan->name, scan->bad_offset, before, after, scan->why.text);
 }
 
-/* Checks BYTES, which come after `bad`. *INTACT_OUT: they are an intact line. What is wrong with
- * them is not asked for, because there may be very many: each preallocated newline is one. */
+/* Checks BYTES, which come after the first bad line. *INTACT_OUT: they are an intact line. No error
+ * text is made for other bytes, because there may be very many such lines: each preallocated
+ * newline is one. */
 static enum ary_status examine(struct scan *scan, struct ary_bytes bytes, bool *intact_out)
 {
 	struct ary_record record;
@@ -74,8 +74,8 @@ static enum ary_status examine(struct scan *scan, struct ary_bytes bytes, bool *
 	return ARY_OK;
 }
 
-/* Returns the end of BYTES from the last place on where a line of this program may begin, except
- * their own start. Empty: there is no such place. */
+/* Returns the suffix of BYTES from the last `{"seq":` on, where a record may begin. A match at
+ * offset 0 does not count. Empty: there is no match. */
 static struct ary_bytes find_last_start(struct ary_bytes bytes)
 {
 	static const char start[] = "{\"seq\":";
@@ -91,8 +91,8 @@ static struct ary_bytes find_last_start(struct ary_bytes bytes)
 	return (struct ary_bytes){bytes.data, 0};
 }
 
-/* If a hole or a flipped bit has destroyed a newline, an intact line follows at the end of the bad
- * one. It may be the only line that confirms the destroyed bytes as durable. */
+/* Looks for an intact line at the end of the bad line BYTES, as after a hole or a flipped bit has
+ * destroyed a newline. It may be the only line that confirms the destroyed bytes as durable. */
 static enum ary_status examine_end(struct scan *scan, struct ary_bytes bytes)
 {
 	struct ary_bytes end = find_last_start(bytes);
@@ -101,8 +101,8 @@ static enum ary_status examine_end(struct scan *scan, struct ary_bytes bytes)
 	return end.size > 0 ? examine(scan, end, &intact) : ARY_OK;
 }
 
-/* Whether the next line goes on with batch SEQ, after a line with seq *FLOOR, which becomes its
- * own. */
+/* Reads the next line. *CONTINUES_OUT: it is intact, belongs to batch SEQ, and has a seq above
+ * *FLOOR. If so, sets *FLOOR to that seq. */
 static enum ary_status continue_batch(struct scan *scan, uint64_t seq, uint64_t *floor,
 				      bool *continues_out)
 {
@@ -121,8 +121,8 @@ static enum ary_status continue_batch(struct scan *scan, uint64_t seq, uint64_t 
 	return ARY_OK;
 }
 
-/* LINE with RECORD is the first one of a batch. Reads ahead to the last one, and goes back. If the
- * batch is complete, the next line is LINE again. Otherwise LINE is `bad`. */
+/* Checks that the batch that begins with LINE (decoded: RECORD) is complete, by reading ahead to
+ * its last line. If so, seeks back to LINE. Otherwise LINE is the first bad line. */
 static enum ary_status check_batch(struct scan *scan, const struct ary_line *line,
 				   const struct ary_record *record)
 {
@@ -147,7 +147,7 @@ static enum ary_status check_batch(struct scan *scan, const struct ary_line *lin
 	return ARY_OK;
 }
 
-/* Takes one line of the first pass. */
+/* Checks one line of the first pass, and calls the visitor if it is good. */
 static enum ary_status visit_line(struct scan *scan, const struct ary_line *line)
 {
 	struct ary_record record;
@@ -183,7 +183,7 @@ static enum ary_status visit_line(struct scan *scan, const struct ary_line *line
 	return ARY_OK;
 }
 
-/* The first pass: to the end, or to `bad`. */
+/* The first pass: visits lines up to the end of the file, or up to the first bad line. */
 static enum ary_status first_pass(struct scan *scan)
 {
 	struct ary_line line;
@@ -206,7 +206,7 @@ static enum ary_status first_pass(struct scan *scan)
 	return ARY_OK;
 }
 
-/* The second pass: all lines after `bad`. */
+/* The second pass: examines all lines after the first bad one. */
 static enum ary_status second_pass(struct scan *scan)
 {
 	struct ary_line line;

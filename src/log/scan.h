@@ -1,22 +1,21 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the lines of one file in order, and tells a torn end from damage in the middle.
+/* The recovery scan: reads the records of one segment in order, and tells a torn tail from damage
+ * in the middle.
  *
  * The rule (docs/FORMAT.md, "Torn tail or damage"): let `bad` be the first line that is not intact,
  * or whose seq does not rise. If any intact line after it states a `durable` greater than the
  * offset of `bad`, bytes that were confirmed as durable are damaged: CORRUPT. Otherwise the file
- * was cut off while it was written, and nothing from `bad` on was ever acknowledged as durable.
+ * has a torn tail, and nothing from `bad` on was ever acknowledged as durable.
  *
- * The lines of a batch are good only together. A line with `batch` B must be followed by lines that
- * are intact, have rising seqs and the same `batch`, up to the one with seq B. If one of them is
- * missing, the first line of the batch is `bad`. In a merge the field means nothing, because a
- * merge leaves out lines.
+ * A batch is atomic. A line with `batch` B must be followed by lines that are intact, have rising
+ * seqs and the same `batch`, up to the one with seq B. If one of them is missing, the first line of
+ * the batch is `bad`. In a merged segment `batch` means nothing, because compaction drops lines.
  *
- * Lines without data (Mark, Seal and first lines) may repeat the seq before them, see
- * docs/FORMAT.md, "Several machines".
+ * Lines without data (Mark, Seal and first lines) may repeat the previous seq, see docs/FORMAT.md.
  *
- * Bytes without a newline for more than ARY_RECORD_LINE_BYTES_MAX are not an intact line, whatever
- * they are. From `bad` on, the scan also finds an intact line that has lost the newline before it,
- * if it begins in the way in which this program begins lines.
+ * More than ARY_RECORD_LINE_BYTES_MAX bytes without a newline are never an intact line. From `bad`
+ * on, the scan also finds an intact line whose preceding newline was destroyed, if it begins with
+ * `{"seq":`.
  *
  * Threads: each scan runs on one thread.
  * Limits: two buffers, which grow with the longest line, up to 16 MiB each. */
@@ -47,29 +46,32 @@ struct ary_scan_start {
 	uint64_t end; /* scan as if the file ended here; 0: to the end of its last line */
 };
 
-/* Called once for each intact line before `bad`. If it returns anything but OK, the scan ends with
- * that status. The visitor then fills ERR, which is never NULL. */
+/* Called once for each intact line before the first bad one. Any status but OK ends the scan with
+ * that status; the visitor must then fill ERR, which is never NULL. */
 typedef enum ary_status (*ary_scan_visit)(void *context, const struct ary_scan_line *line,
 					  struct ary_error *err);
 
 /* What a scan found, apart from the lines themselves. */
 struct ary_scan_report {
-	uint64_t lines;		/* intact lines visited */
-	uint64_t end;		/* the offset after the last of them; if none, the start's */
-	uint64_t bytes;		/* the size of the file without preallocated newlines, or the
-				 * start's `end` */
-	uint64_t durable_bytes; /* the highest `durable` that any intact line states, or the
-				 * start's offset if that is higher; at most `end` */
-	uint64_t seq_last;	/* of the last line visited; if there is none, the start's, or 0 if
-				 * the scan began at offset 0 */
-	uint64_t seq_seen;	/* the highest seq of any intact line, those after `bad` included */
-	bool torn;		/* end < bytes: what follows `end` is a torn tail */
+	uint64_t lines; /* intact lines visited */
+	uint64_t end;	/* the offset after the last visited line; if none, the start offset */
+	/* the size of the file without preallocated newlines, or `end` of ary_scan_start if that is
+	 * set */
+	uint64_t bytes;
+	/* the highest `durable` that any intact line states, or the start offset if that is higher;
+	 * at most `end` */
+	uint64_t durable_bytes;
+	/* of the last line visited; if there is none, `seq` of ary_scan_start, or 0 if the scan
+	 * began at offset 0 */
+	uint64_t seq_last;
+	uint64_t seq_seen; /* the highest seq of any intact line, even in a torn tail */
+	bool torn;	   /* end < bytes: what follows `end` is a torn tail */
 };
 
 /* Scans FILE from START on. NAME is for messages.
- * CORRUPT: the file is damaged. The text names the file, the offset and the seqs around it. If
- * reading, memory or the visitor fails, it returns that status. *OUT says how far the scan came,
- * unless it could not begin (IO, NO_MEMORY): then *OUT is untouched. */
+ * CORRUPT if the file is damaged; ERR names the file, the offset and the seqs around it. If a read,
+ * an allocation or the visitor fails, returns that status. *OUT says how far the scan came, unless
+ * it could not begin (IO, NO_MEMORY): then *OUT is untouched. */
 ARY_MUST_CHECK enum ary_status ary_scan(struct ary_file *file, const char *name,
 					struct ary_scan_start start, ary_scan_visit visit,
 					void *context, struct ary_scan_report *out,

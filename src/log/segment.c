@@ -23,9 +23,9 @@ struct ary_segment {
 	/* Written by the appending thread, read by any. */
 	_Atomic uint64_t bytes;
 	_Atomic uint64_t durable_bytes;
-	/* The appending thread's own. */
-	uint64_t file_bytes; /* the file is at most so long; newlines follow what was appended */
-	bool uncertain;	     /* what is on disk is unknown */
+	/* Used only by the appending thread. */
+	uint64_t file_bytes; /* upper bound of the file's size, with preallocated newlines */
+	bool uncertain;	     /* a failed fsync or truncation left the contents on disk unknown */
 };
 
 static void create(struct ary_file *file, uint64_t number, uint32_t slot, struct ary_segment **out)
@@ -114,7 +114,7 @@ void ary_segment_unref(struct ary_segment *segment)
 	ARY_CHECK(before > 0);
 	if (before > 1)
 		return;
-	/* Everything that was promised is synced already, so a failure breaks no promise. */
+	/* Ignore a failed close: everything that was promised as durable is already synced. */
 	(void)ary_file_close(segment->file, NULL);
 	free(segment);
 }
@@ -175,7 +175,7 @@ static enum ary_status mark_uncertain(struct ary_segment *segment, const struct 
 	return ARY_UNCERTAIN;
 }
 
-/* Cuts the file at END and syncs it. OK: exactly [0, END) is on disk. */
+/* Truncates the file at END and fsyncs it. After OK, exactly [0, END) is on disk. */
 static enum ary_status truncate_and_sync(struct ary_segment *segment, uint64_t end,
 					 struct ary_error *err)
 {
@@ -206,7 +206,7 @@ enum ary_status ary_segment_append(struct ary_segment *segment, struct ary_bytes
 			segment->file_bytes = end + bytes.size;
 		return ARY_OK;
 	}
-	/* If the cut succeeds, the caller gets the failure of the write. */
+	/* Roll the partial write back. If that succeeds, the caller gets the error of the write. */
 	enum ary_status cut_status = truncate_and_sync(segment, end, err);
 	return cut_status == ARY_OK ? status : cut_status;
 }
@@ -252,7 +252,7 @@ enum ary_status ary_segment_sync(struct ary_segment *segment, struct ary_error *
 	return ARY_OK;
 }
 
-/* Reads exactly SIZE bytes. CORRUPT: the file ends before that. */
+/* Reads exactly SIZE bytes. CORRUPT if the file ends before that. */
 static enum ary_status read_exactly(struct ary_segment *segment, bool may_block, uint64_t offset,
 				    void *data, size_t size, struct ary_error *err)
 {
@@ -268,7 +268,7 @@ static enum ary_status read_exactly(struct ary_segment *segment, bool may_block,
 			segment->number, offset + got, offset);
 }
 
-/* Reads [FROM, END) into CHUNK, piece by piece, and writes it back. */
+/* Rewrites [FROM, END) in place, with CHUNK as the buffer. */
 static enum ary_status write_back(struct ary_segment *segment, uint64_t from, uint64_t end,
 				  uint8_t *chunk, struct ary_error *err)
 {

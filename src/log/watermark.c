@@ -9,14 +9,15 @@
 #include "log/decode_json.h"
 #include "log/record.h"
 
-/* The text of the field `cmd`. In a log, such a line would count as one of a later version. */
+/* The text of the field `cmd`. In a segment, such a line would count as a later version's
+ * record. */
 static const char watermark_cmd[] = "Watermark";
 
 void ary_watermark_encode(const struct ary_watermark *mark, uint8_t out[ARY_WATERMARK_BYTES])
 {
 	uint8_t line[ARY_WATERMARK_BYTES];
 	const size_t room = sizeof(line) - ARY_RECORD_TRAILER_BYTES;
-	/* The machine's clock may be wrong, but the line must stay readable. */
+	/* Clamp the time: the host's clock may be wrong, but the line must stay readable. */
 	uint64_t time_ms = mark->time_ms < ARY_SEQ_MAX ? mark->time_ms : ARY_SEQ_MAX;
 
 	int printed = snprintf((char *)line, room,
@@ -24,7 +25,7 @@ void ary_watermark_encode(const struct ary_watermark *mark, uint8_t out[ARY_WATE
 			       "\"log\":%" PRIu64 ",\"durable\":%" PRIu64,
 			       mark->seq, time_ms, watermark_cmd, mark->log, mark->durable_bytes);
 	ARY_CHECK(printed > 0 && (size_t)printed < room);
-	/* Spaces overwrite the rest of a longer line. */
+	/* Pad with spaces, which overwrite the rest of a longer previous line. */
 	memset(out, ' ', ARY_WATERMARK_BYTES);
 	out[ARY_WATERMARK_BYTES - 1] = '\n';
 	memcpy(out, line, (size_t)(ary_record_put_trailer(line + printed, line) - line));

@@ -12,7 +12,7 @@
 
 #include "env/env.h"
 
-/* Ends the address in the name of a socket of a pair. */
+/* Ends the client's address in the abstract name of a socketpair end. */
 static const char mark = '#';
 
 union name {
@@ -22,7 +22,7 @@ union name {
 	struct sockaddr_un pair;
 };
 
-/* Writes V6 to OUT. A socket that listens for IPv4, too, has such addresses in the form of IPv6. */
+/* Writes V6 to OUT. An IPv4-mapped address, as on a dual-stack socket, is written as IPv4. */
 static void write_v6(const struct in6_addr *v6, char out[ARY_PEER_ADDRESS_BYTES])
 {
 	if (IN6_IS_ADDR_V4MAPPED(v6))
@@ -86,8 +86,8 @@ void ary_peer_address_get(int fd, struct ary_bytes forwarded, char out[ARY_PEER_
 		read_forwarded(forwarded, out);
 }
 
-/* A socket of a pair has no name, so it can get one that begins with the address. The system wants
- * each name to be different, so the time follows. Without a name the client is unknown. */
+/* A socketpair end has no name, so it can be bound to an abstract name that begins with the
+ * address. Names must be unique, so the time follows. If bind fails, the client is unknown. */
 void ary_peer_address_attach(int pair_fd, int client_fd)
 {
 	union name name = {.pair = {.sun_family = AF_UNIX}};

@@ -19,18 +19,18 @@
 #include <gnutls/gnutls.h>
 #endif
 
-/* A machine that takes nothing for so long counts as gone. */
+/* A node that takes no data for this long counts as gone. */
 enum { SEND_TIMEOUT_MS = 5000 };
 
-/* So does one that confirms nothing for so long. Otherwise the system would wait ever longer
- * between its attempts, and notice late that the network works again. */
+/* TCP_USER_TIMEOUT: a node that acknowledges nothing for this long counts as gone. Otherwise TCP's
+ * retransmission backoff would notice late that the network works again. */
 enum { ACK_TIMEOUT_MS = 3000 };
 
-/* After so many seconds without a sign, the system asks whether the other machine is there, and
- * then as often again. It gives up after ACK_TIMEOUT_MS, so one lost question does no harm. */
+/* Idle seconds before the first TCP keep-alive probe, and between probes. TCP gives up only after
+ * ACK_TIMEOUT_MS, so one lost probe does no harm. */
 enum { KEEPALIVE_S = 1 };
 
-/* The other side may need so long for its disk. */
+/* The timeout after ary_link_allow_pauses: the other node may wait this long for its disk. */
 enum { PAUSE_MS_MAX = 30000 };
 
 struct ary_link {
@@ -45,7 +45,7 @@ struct ary_link {
 
 /* ---- Sockets ---- */
 
-/* 0: for ever. */
+/* Sets the socket timeout OPTION of FD. A TIMEOUT_MS of 0 means none. */
 static void set_timeout(int fd, int option, uint64_t timeout_ms)
 {
 	const struct timeval time = {.tv_sec = (time_t)(timeout_ms / 1000),
@@ -84,7 +84,7 @@ static int connect_any(const struct addrinfo *info, uint64_t timeout_ms)
 
 		if (fd < 0)
 			return -errno;
-		/* This limits connect(2), too. */
+		/* SO_SNDTIMEO limits connect(2), too. */
 		set_timeout(fd, SO_SNDTIMEO, timeout_ms);
 		if (connect(fd, info->ai_addr, info->ai_addrlen) == 0)
 			return fd;
@@ -120,9 +120,9 @@ static enum ary_status open_socket(const struct ary_address *address, uint64_t t
 
 #ifdef ARY_HAS_CLUSTER
 
-/* With a pre-shared key there are no certificates, and both sides prove that they have the key. The
- * exchange makes a new key for each connection, so that a stolen one does not open old ones. GnuTLS
- * would choose ChaCha20, and most processors encrypt many times as fast with AES. */
+/* With a pre-shared key there are no certificates, and both sides prove that they have the key.
+ * (EC)DHE gives forward secrecy: a stolen key does not decrypt recorded connections. GnuTLS would
+ * choose ChaCha20, and most processors encrypt many times as fast with AES. */
 static const char priority[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:-KX-ALL:+ECDHE-PSK:+DHE-PSK:"
 			       "-CIPHER-ALL:+AES-128-GCM:+CHACHA20-POLY1305";
 
@@ -182,7 +182,8 @@ static enum ary_status begin_encryption(struct ary_link *link, const struct ary_
 	while (code < 0 && gnutls_error_is_fatal(code) == 0);
 	if (code == 0)
 		return ARY_OK;
-	/* This says nothing about the key. GnuTLS has many codes for half a message. */
+	/* A timeout or a close does not mean a wrong key. The socket is checked because GnuTLS has
+	 * many error codes for a truncated message. */
 	if (code == GNUTLS_E_TIMEDOUT || ary_link_is_closed(link))
 		return ary_fail(err, ARY_IO, "the connection broke off before it was encrypted: %s",
 				gnutls_strerror(code));
@@ -202,8 +203,8 @@ static void release(struct ary_link *link)
 		gnutls_psk_free_server_credentials(link->server);
 }
 
-/* Whether RESULT only means that GnuTLS wants to be called again. It does so after each side has
- * changed its keys, and then the socket has not set errno. */
+/* Whether RESULT only means that GnuTLS wants to be called again. After a TLS key update, GnuTLS
+ * returns GNUTLS_E_AGAIN although the socket has not set errno. */
 static bool wants_again(ssize_t result)
 {
 	return result == GNUTLS_E_INTERRUPTED || (result == GNUTLS_E_AGAIN && errno != EAGAIN);
@@ -219,7 +220,7 @@ static ssize_t send_some(struct ary_link *link, const void *data, size_t size)
 		errno = 0;
 		sent = gnutls_record_send(link->session, data, size);
 	} while (wants_again(sent));
-	/* GnuTLS does not set it each time, and callers look at it. */
+	/* GnuTLS does not always set errno, and callers check it. */
 	if (sent < 0)
 		errno = EIO;
 	return sent;

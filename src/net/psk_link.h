@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* A connection between two machines that share a store. With a key that both have, it is encrypted
- * (TLS 1.3 with a pre-shared key), and each side knows that the other one has the key.
+/* A blocking TCP connection between two nodes of a cluster. With a pre-shared key (PSK), it is
+ * encrypted and mutually authenticated by TLS 1.3.
  *
- * Threads: one may send and one may receive at the same time, and any may break the link. */
+ * Threads: one may send and one may receive at the same time, and any may shut the link down. */
 #ifndef ARY_NET_PSK_LINK_H
 #define ARY_NET_PSK_LINK_H
 
@@ -28,31 +28,31 @@ ARY_MUST_CHECK enum ary_status ary_link_connect(const struct ary_address *addres
 						const struct ary_link_key *key, uint64_t timeout_ms,
 						struct ary_link **out, struct ary_error *err);
 
-/* Makes a link of FD (taken, also after a failure), which ary_net_accept returned. Receiving takes
- * TIMEOUT_MS at most, until ary_link_clear_timeout. */
+/* Makes a link of FD (taken, also after a failure), which ary_net_accept returned. Receives time
+ * out after TIMEOUT_MS, until ary_link_clear_timeout. */
 ARY_MUST_CHECK enum ary_status ary_link_accept(int fd, const struct ary_link_key *key,
 					       uint64_t timeout_ms, struct ary_link **out,
 					       struct ary_error *err);
 
-/* Sends all SIZE bytes. If the other side takes none of them for a while, the link is broken. */
+/* Sends all SIZE bytes. Fails if the other node takes none of them within the send timeout. */
 ARY_MUST_CHECK enum ary_status ary_link_send(struct ary_link *link, const void *data, size_t size,
 					     struct ary_error *err);
 
-/* Receives exactly SIZE bytes, however long that takes. IO: also if the other side has ended. */
+/* Receives exactly SIZE bytes, however long that takes. Fails with IO, also at EOF. */
 ARY_MUST_CHECK enum ary_status ary_link_receive(struct ary_link *link, void *data, size_t size,
 						struct ary_error *err);
 
-/* Lets ary_link_receive wait as long as it takes. */
+/* Removes the timeout of ary_link_receive. */
 void ary_link_clear_timeout(struct ary_link *link);
 
-/* The other side may take nothing, and the network may fail, for half a minute. Both sides must
- * allow it. */
+/* Raises the send and TCP user timeouts to 30 seconds, so that LINK survives a stalled node or
+ * network for that long. Both sides must call this. */
 void ary_link_allow_pauses(struct ary_link *link);
 
-/* Whether the other side has ended LINK, as far as the system knows. */
+/* Whether the other node has closed LINK, as far as the kernel knows. */
 bool ary_link_is_closed(const struct ary_link *link);
 
-/* Ends all calls that wait for LINK, now and later, with IO. */
+/* Makes all blocked and future calls on LINK fail with IO. */
 void ary_link_shutdown(struct ary_link *link);
 
 /* Takes LINK (NULL is fine). No thread may use it any more. */

@@ -33,7 +33,7 @@ static enum ary_status parse_port(const char *text, uint16_t *out, struct ary_er
 	return ARY_OK;
 }
 
-/* Names with other letters must be given in their ASCII form (punycode). */
+/* Only ASCII is allowed: an international name must be given as punycode. */
 static bool is_host_character(uint8_t c)
 {
 	return c > ' ' && c < 0x7f && strchr("/[]@\"\\", c) == NULL;
@@ -120,8 +120,8 @@ static const char *address_text(const struct ary_address *address, char out[ADDR
 	return out;
 }
 
-/* Opens, binds and listens at INFO. V6_ONLY: [::] does not take the port of 0.0.0.0, too. Returns
- * the descriptor, or the negative errno. */
+/* Opens, binds and listens at INFO. V6_ONLY is the value of IPV6_V6ONLY: if 0, [::] accepts IPv4
+ * too. Returns the descriptor, or the negative errno. */
 static int listen_at(const struct addrinfo *info, int v6_only)
 {
 	const int on = 1;
@@ -132,7 +132,7 @@ static int listen_at(const struct addrinfo *info, int v6_only)
 		return -errno;
 	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) != 0)
 		goto fail;
-	/* Without this, it depends on the system's settings. */
+	/* Always set, because the default of IPV6_V6ONLY depends on the system's settings. */
 	if (info->ai_family == AF_INET6 &&
 	    setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &v6_only, sizeof(v6_only)) != 0)
 		goto fail;
@@ -145,14 +145,15 @@ fail:
 	return -os_errno;
 }
 
-/* Whether this machine does not have the address, so that the next one of a name should be tried. A
- * port in use is a failure: otherwise half of "localhost" would belong to another server. */
+/* Whether OS_ERRNO means that this host lacks the address, so that the name's next address should
+ * be tried. A port in use is a failure: otherwise half of "localhost" would belong to another
+ * server. */
 static bool is_absent(int os_errno)
 {
 	return os_errno == EAFNOSUPPORT || os_errno == EADDRNOTAVAIL;
 }
 
-/* As listen_at, at the first address of INFO that this machine has. */
+/* As listen_at, at the first address of INFO that this host has. */
 static int listen_at_any(const struct addrinfo *info)
 {
 	int fd = -EADDRNOTAVAIL;
@@ -177,7 +178,7 @@ static enum ary_status resolve(const struct ary_address *address, struct addrinf
 	int result;
 
 	snprintf(port, sizeof(port), "%u", (unsigned)address->port);
-	/* No name server may give another address for this name (RFC 6761 section 6.3). */
+	/* "localhost" is always loopback, whatever DNS says (RFC 6761 section 6.3). */
 	host = is_localhost(address->host) ? "127.0.0.1" : address->host;
 	result = getaddrinfo(host, port, &hints, out);
 	if (result == EAI_SYSTEM)
@@ -329,7 +330,7 @@ bool ary_net_is_at_eof(int fd)
 	return got == 0;
 }
 
-/* ---- Sockets that change hands ---- */
+/* ---- Streams and hijacked sockets ---- */
 
 /* How many bytes a stream's socket may hold that were not sent yet. */
 enum { UNSENT_BYTES_MAX = 256 * 1024 };
@@ -364,7 +365,7 @@ void ary_net_reset(int fd)
 	ary_net_close(fd);
 }
 
-/* None of these options exists for the sockets of all families, and the stream works without. */
+/* Ignores errors: these options exist only for TCP sockets, and the stream works without them. */
 void ary_net_prepare_stream(int fd, uint64_t timeout_ms)
 {
 	const unsigned timeout = timeout_ms < INT_MAX ? (unsigned)timeout_ms : INT_MAX;

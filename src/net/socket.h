@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Sockets: what src/http needs from the system in addition to its HTTP library. Other folders of
- * src/ use this header instead of <sys/socket.h> and <netdb.h>. */
+/* Thin wrappers of BSD sockets. src/net is the transport layer below HTTP and Raft: sockets, an
+ * epoll poller, TLS termination, and the links between nodes. Higher layers use this header instead
+ * of <sys/socket.h> and <netdb.h>. Listening and accepted sockets begin as non-blocking and
+ * close-on-exec, and no send raises SIGPIPE. */
 #ifndef ARY_NET_SOCKET_H
 #define ARY_NET_SOCKET_H
 
@@ -32,7 +34,7 @@ bool ary_address_is_loopback(const struct ary_address *address);
 ARY_MUST_CHECK enum ary_status ary_net_listen(const struct ary_address *address, int *fd_out,
 					      struct ary_address *bound_out, struct ary_error *err);
 
-/* As ary_net_listen, on PORT of all addresses that this machine has, of IPv4 and IPv6. */
+/* As ary_net_listen, on PORT of the wildcard address, for both IPv4 and IPv6. */
 ARY_MUST_CHECK enum ary_status ary_net_listen_wildcard(uint16_t port, int *fd_out,
 						       struct ary_error *err);
 
@@ -43,17 +45,16 @@ ARY_MUST_CHECK enum ary_status ary_net_accept(int listen_fd, int *fd_out);
 
 void ary_net_close(int fd);
 
-/* Makes the calls for socket FD, which was accepted, wait from now on. */
+/* Switches the accepted socket FD to blocking mode. */
 void ary_net_set_blocking(int fd);
 
-/* Ends both directions of socket FD without closing it. Whoever reads from it gets the end of the
- * data. */
+/* Shuts down both directions of socket FD without closing it. Reads then return EOF. */
 void ary_net_shutdown(int fd);
 
-/* As ary_net_shutdown, for the direction from the peer only. */
+/* Shuts down the receiving direction of socket FD (SHUT_RD). */
 void ary_net_shutdown_read(int fd);
 
-/* Ends the sending direction of socket FD. Its peer sees the end, and may go on sending. */
+/* Half-closes socket FD (SHUT_WR). Its peer sees EOF, and may go on sending. */
 void ary_net_shutdown_write(int fd);
 
 /* Sends as many of the SIZE bytes at DATA as socket FD takes without waiting. *SENT_OUT is their
@@ -64,28 +65,27 @@ ARY_MUST_CHECK bool ary_net_send_some(int fd, const void *data, size_t size, siz
  * socket is closed, the peer can lose the last bytes that were sent to it. */
 void ary_net_discard(int fd);
 
-/* Closes socket FD at once, and drops what its peer has not received. The peer sees that the
- * connection broke off. */
+/* Closes socket FD with a TCP reset, which drops unsent data. The peer sees a broken connection. */
 void ary_net_reset(int fd);
 
-/* Prepares socket FD for a stream that may last for hours. Bytes are sent at once, and the system
- * keeps only some of those that the peer does not take. If the peer has confirmed nothing for
- * TIMEOUT_MS although something was sent, the connection breaks off. */
+/* Prepares socket FD for a stream that may last for hours. Turns off Nagle's algorithm, and limits
+ * the unsent bytes in the kernel. The connection breaks if sent data stays unacknowledged for
+ * TIMEOUT_MS. */
 void ary_net_prepare_stream(int fd, uint64_t timeout_ms);
 
 /* A second descriptor of socket FD. Returns owned. -1: no more descriptors. */
 int ary_net_duplicate(int fd);
 
-/* Makes descriptor FD stand for the socket of WITH_FD, and no more for its own. False: the system
- * could not do it. */
+/* Makes descriptor FD refer to the socket of WITH_FD instead of its own (dup3). False on
+ * failure. */
 ARY_MUST_CHECK bool ary_net_replace(int fd, int with_fd);
 
-/* A socket that is at its end: nothing comes from it, and it takes nothing. *FD_OUT returns owned.
- * BUSY: no more descriptors. */
+/* Opens a dead socket: reads return EOF, and writes fail. *FD_OUT returns owned. BUSY if out of
+ * descriptors. */
 ARY_MUST_CHECK enum ary_status ary_net_open_dead(int *fd_out, struct ary_error *err);
 
-/* Whether nothing more will come from socket FD: its peer has ended its sending direction and all
- * that it sent was read, or the connection is broken. Does not block. */
+/* Whether socket FD is at EOF: its peer has closed its sending direction and all data was read, or
+ * the connection is broken. Does not block. */
 bool ary_net_is_at_eof(int fd);
 
 /* Raises the limit of file descriptors of this process to the hard limit, and returns the limit

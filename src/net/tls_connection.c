@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* One connection of a client, and its two sockets. Nothing here waits.
+/* One terminated TLS connection: relays bytes between the client's encrypted socket and the
+ * server's plain socket. Nothing here blocks.
  *
- * Each side is read only when the other one has taken everything, so a slow reader makes the writer
- * slow. In between are the system's buffers, one record from the client, and one burst to it. */
+ * Backpressure: each side is read only when the other side has taken everything. Besides the
+ * kernel's buffers, at most one TLS record from the client and one burst to the client are
+ * buffered. */
 #include <ctype.h>
 #include <errno.h>
 #include <netinet/in.h>
@@ -16,17 +18,17 @@
 #include "net/tls_private.h"
 
 enum {
-	/* The longest record of TLS. */
+	/* The largest TLS record. */
 	RECORD_BYTES_MAX = 16 * 1024,
-	/* After a record as long as this, the next one is probably there, too. */
+	/* After a record of at least this size, the next record has probably arrived too. */
 	LONG_RECORD_BYTES = 4 * 1024,
-	/* After so many records, others have their turn. */
+	/* After this many records, other connections get their turn. */
 	RECORDS_MAX = 8,
 	/* A burst: so much of a reply is read with one system call, and sent with one. */
 	BURST_BYTES = 4 * RECORD_BYTES_MAX,
-	/* After so many bursts, others have their turn. */
+	/* After this many bursts, other connections get their turn. */
 	BURSTS_MAX = 4,
-	/* More than TLS adds to the bytes of a burst, if its records have the usual size. */
+	/* Upper bound of the TLS overhead of a burst, if its records have the usual size. */
 	BURST_OVERHEAD_BYTES = 256,
 };
 
@@ -45,7 +47,7 @@ struct ary_tls_connection *ary_tls_connection_create(int fd, uint64_t key_bytes_
 	return connection;
 }
 
-/* The thread no longer waits for a socket that is closed. */
+/* Closing the socket also removes it from the poller. */
 static void close_side(struct ary_tls_side *side)
 {
 	ary_net_close(side->fd);
@@ -75,8 +77,8 @@ void ary_tls_connection_destroy(struct ary_tls_connection *connection)
 
 /* ---- The handshake ---- */
 
-/* Ends the direction to the client, who then closes the connection. If the server closed it first,
- * what the client is still sending could cost it the last bytes of the reply. */
+/* Lingering close: half-closes, and leaves the close to the client. If the server closed first
+ * while the client still sends, the reset could cost the client the last bytes of the reply. */
 static enum ary_tls_state shut_client(struct ary_tls_connection *connection)
 {
 	ary_net_shutdown_write(connection->client.fd);
@@ -84,9 +86,9 @@ static enum ary_tls_state shut_client(struct ary_tls_connection *connection)
 	return ARY_TLS_CLOSING;
 }
 
-/* Reads from the client for GnuTLS. Many clients end their side without saying so in TLS. GnuTLS
- * would take that for an attack, and refuse to send the reply. HTTP says itself where a request
- * ends, so nobody can pass off a part of one as the whole. */
+/* GnuTLS's pull function, which hides EOF. Many clients half-close without a TLS close_notify.
+ * GnuTLS would take that for a truncation attack, and refuse to send the reply. HTTP frames its
+ * requests itself, so a truncated request cannot pass as complete. */
 static ssize_t pull(gnutls_transport_ptr_t context, void *out, size_t size)
 {
 	struct ary_tls_connection *connection = context;
@@ -104,8 +106,8 @@ static bool has_unsent(const struct ary_tls_connection *connection)
 	return connection->unsent.size > 0;
 }
 
-/* Sends bytes to the client for GnuTLS, and keeps those for which there is no room. GnuTLS would
- * keep them, too, but it loses count of them if the client asks for a new key meanwhile. */
+/* GnuTLS's push function. Buffers in `unsent` the bytes that the socket does not take. GnuTLS would
+ * buffer them too, but loses count of them if the client asks for a key update meanwhile. */
 static ssize_t push(gnutls_transport_ptr_t context, const void *data, size_t size)
 {
 	struct ary_tls_connection *connection = context;
@@ -124,7 +126,7 @@ static ssize_t push(gnutls_transport_ptr_t context, const void *data, size_t siz
 	return -1;
 }
 
-/* Sends what is kept, as far as there is room. False: the connection is broken. */
+/* Sends as much of `unsent` as the socket takes. False: the connection is broken. */
 static bool flush(struct ary_tls_connection *connection)
 {
 	struct ary_buf *unsent = &connection->unsent;
@@ -155,7 +157,8 @@ static bool begin_session(struct ary_tls_connection *connection,
 	return true;
 }
 
-/* Every method of HTTP begins with a capital letter, and no record of TLS does. */
+/* Peeks at the first byte to tell plain HTTP from TLS: every HTTP method begins with a capital
+ * letter, and no TLS record does. */
 static enum ary_tls_state begin(struct ary_tls_connection *connection,
 				struct ary_tls_credentials *credentials,
 				struct ary_bytes plain_reply)
@@ -176,9 +179,8 @@ static enum ary_tls_state begin(struct ary_tls_connection *connection,
 	return begin_session(connection, credentials) ? ARY_TLS_HANDSHAKE : ARY_TLS_GONE;
 }
 
-/* Lets the client know at once that its part of the handshake has come. Otherwise the system would
- * wait 40 ms for something to send with that, and the system of some clients keeps the request for
- * as long. */
+/* Acknowledges the client's last handshake message at once. Otherwise the delayed ACK would take 40
+ * ms, and some clients hold their request back for as long (Nagle's algorithm). */
 static void ack_now(int fd)
 {
 	const int on = 1;
@@ -210,7 +212,7 @@ enum ary_tls_state ary_tls_connection_handshake(struct ary_tls_connection *conne
 		return ARY_TLS_READY;
 	}
 	connection->refusal = code;
-	/* The client may show its user why. */
+	/* Sends a TLS alert, so that the client can show its user the reason. */
 	(void)gnutls_alert_send_appropriate(connection->session, code);
 	return shut_client(connection);
 }
@@ -241,7 +243,8 @@ void ary_tls_connection_reason(const struct ary_tls_connection *connection,
 
 /* ---- From the client to the server ---- */
 
-/* Gets the next record. False: there is none, or the client has ended; *IS_BROKEN: badly. */
+/* Receives the next TLS record. False: there is none yet, the client has closed, or there was an
+ * error, which sets *IS_BROKEN. */
 static bool receive(struct ary_tls_connection *connection, bool *is_broken)
 {
 	ssize_t got;
@@ -259,8 +262,8 @@ static bool receive(struct ary_tls_connection *connection, bool *is_broken)
 	return false;
 }
 
-/* Gives the server the rest of the record. Returns its size, or 0 if the server cannot take all of
- * it now. If the server takes nothing more, what the client sends is dropped. */
+/* Sends the rest of the decrypted record to the server. Returns the record's size, or 0 if the
+ * server cannot take all of it now. Drops the record if the server has stopped reading for good. */
 static size_t send_to_server(struct ary_tls_connection *connection)
 {
 	gnutls_datum_t record;
@@ -297,7 +300,7 @@ static bool relay_from_client(struct ary_tls_connection *connection)
 
 /* ---- From the server to the client ---- */
 
-/* Changes the key if it has encrypted enough. Only TLS 1.3 can do that. */
+/* Updates the session key once it has encrypted `key_bytes_max`. Only TLS 1.3 has key updates. */
 static bool renew_key(struct ary_tls_connection *connection)
 {
 	if (connection->key_bytes < connection->key_bytes_max ||
@@ -307,8 +310,8 @@ static bool renew_key(struct ary_tls_connection *connection)
 	return gnutls_session_key_update(connection->session, 0) == 0;
 }
 
-/* Encrypts BYTES. The client may have asked for short records, so only GnuTLS knows how many bytes
- * one takes. False: the connection is broken. */
+/* Encrypts and sends BYTES. The client may have asked for short records, so only GnuTLS knows how
+ * many bytes fit into a record. False: the connection is broken. */
 static bool send_records(struct ary_tls_connection *connection, struct ary_bytes bytes)
 {
 	while (bytes.size > 0) {
@@ -348,8 +351,8 @@ static bool relay_from_server(struct ary_tls_connection *connection)
 
 		if (got < 0 && (errno == EAGAIN || errno == EINTR))
 			break;
-		/* The server may have closed its end without reading everything, which is an
-		 * error here. All that it sent has been received before. */
+		/* An error counts as EOF: recv fails if the server has closed with unread data. All
+		 * that the server sent was received before that. */
 		if (got <= 0) {
 			connection->has_server_ended = true;
 			break;
@@ -362,7 +365,8 @@ static bool relay_from_server(struct ary_tls_connection *connection)
 	return true;
 }
 
-/* Tells the client that the server has ended. False: it cannot be told now. */
+/* Sends close_notify and half-closes the client's socket. False: bytes are still unsent; call
+ * again. */
 static bool send_close_notify(struct ary_tls_connection *connection)
 {
 	if (!connection->has_close_notify)
@@ -374,9 +378,9 @@ static bool send_close_notify(struct ary_tls_connection *connection)
 	return true;
 }
 
-/* ---- Both ---- */
+/* ---- Both directions ---- */
 
-/* What the client sends after the end is dropped as it is. */
+/* Discards the client's bytes without decrypting them, until the client closes. */
 static enum ary_tls_state wait_for_close(struct ary_tls_connection *connection)
 {
 	unsigned char bytes[RECORD_BYTES_MAX];
@@ -390,7 +394,7 @@ static enum ary_tls_state wait_for_close(struct ary_tls_connection *connection)
 static bool relay(struct ary_tls_connection *connection, bool is_client,
 		  const struct ary_poller_event *event)
 {
-	/* The server may report its end together with its last bytes, or with room for more. */
+	/* The server's hang-up may come in the same event as its last bytes, or as writability. */
 	bool has_client_sent = is_client ? event->is_readable : connection->packet != NULL;
 	bool has_server_sent = is_client ? event->is_writable
 					 : event->is_readable || event->is_gone;

@@ -9,8 +9,8 @@
 #include "base/alloc.h"
 #include "net/tls_private.h"
 
-/* TLS 1.2 and 1.3, with ciphers that also authenticate (AEAD), and a new key for each connection,
- * so that a stolen key of the server does not open recorded ones. */
+/* TLS 1.2 and 1.3, with only AEAD ciphers, and with forward secrecy: a stolen server key does not
+ * decrypt recorded connections. */
 static const char priority[] =
 	"NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-MAC-ALL:+AEAD:"
 	"-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305:-KX-ALL:+ECDHE-ECDSA:+ECDHE-RSA:"
@@ -20,9 +20,9 @@ struct ary_tls_credentials {
 	atomic_uint refs;
 	gnutls_priority_t priorities;
 	gnutls_certificate_credentials_t x509;
-	gnutls_datum_t ticket_key;     /* lets clients that come back skip most of the handshake */
-	bool verifies_clients;	       /* for a certificate */
-	gnutls_typed_vdata_st purpose; /* what the certificate of a client must be for */
+	gnutls_datum_t ticket_key;     /* for session resumption by tickets */
+	bool verifies_clients;	       /* clients need a certificate (mutual TLS) */
+	gnutls_typed_vdata_st purpose; /* extended key usage required of client certificates */
 	uint64_t expires_ms;
 };
 
@@ -118,7 +118,7 @@ static enum ary_status read_client_ca(struct ary_tls_credentials *credentials,
 	return code < 0 ? refuse(file, "cannot read a certificate", code, err) : ARY_OK;
 }
 
-/* ---- Identities ---- */
+/* ---- Credentials ---- */
 
 enum ary_status ary_tls_credentials_create(const struct ary_tls_files *files,
 					   struct ary_tls_credentials **out, struct ary_error *err)
@@ -187,7 +187,7 @@ static int set_up(struct ary_tls_credentials *credentials, gnutls_session_t sess
 
 	if (code == 0)
 		code = gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, credentials->x509);
-	/* Only matters to clients that name the protocols they speak. */
+	/* ALPN. Clients that do not use ALPN are not affected. */
 	if (code == 0)
 		code = gnutls_alpn_set_protocols(session, protocols,
 						 sizeof(protocols) / sizeof(*protocols),
@@ -199,7 +199,7 @@ static int set_up(struct ary_tls_credentials *credentials, gnutls_session_t sess
 
 int ary_tls_credentials_new_session(struct ary_tls_credentials *credentials, gnutls_session_t *out)
 {
-	/* With a ticket, a certificate that has expired could be used again. */
+	/* No session tickets with mutual TLS: a ticket would let an expired certificate back in. */
 	unsigned tickets = credentials->verifies_clients ? GNUTLS_NO_TICKETS : 0;
 	gnutls_session_t session;
 	int code =

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Who an HTTPS server is: its certificate and key, and whom it lets in.
+/* The credentials of an HTTPS server: its certificate and key, and the CA for client certificates.
  *
- * An identity never changes. A server that gets a new certificate gets a new identity, and
- * connections that have begun keep the old one.
+ * Credentials are immutable and reference-counted. A new certificate means new credentials, and
+ * open connections keep the old ones.
  * Threads: any. */
 #ifndef ARY_NET_TLS_CREDENTIALS_H
 #define ARY_NET_TLS_CREDENTIALS_H
@@ -19,10 +19,11 @@ struct ary_tls_file {
 };
 
 struct ary_tls_files {
-	struct ary_tls_file certificate; /* the server's own, and those between it and the root */
+	struct ary_tls_file certificate; /* the server's certificate and the intermediates */
 	struct ary_tls_file key;
-	struct ary_tls_file client_ca; /* `name` NULL: clients need no certificate. Otherwise they
-					  * need one that one of these has signed. */
+	/* CAs that must have signed a client's certificate (mutual TLS). If `name` is NULL, clients
+	 * need no certificate. */
+	struct ary_tls_file client_ca;
 };
 
 struct ary_tls_credentials;
@@ -33,10 +34,10 @@ ARY_MUST_CHECK enum ary_status ary_tls_credentials_create(const struct ary_tls_f
 							  struct ary_tls_credentials **out,
 							  struct ary_error *err);
 
-/* Another owner for CREDENTIALS, which is returned. */
+/* Takes another reference to CREDENTIALS, and returns CREDENTIALS. */
 struct ary_tls_credentials *ary_tls_credentials_ref(struct ary_tls_credentials *credentials);
 
-/* Takes CREDENTIALS (NULL is fine). */
+/* Drops a reference to CREDENTIALS (NULL is fine). */
 void ary_tls_credentials_unref(struct ary_tls_credentials *credentials);
 
 /* When the certificate expires, in milliseconds since 1970. */

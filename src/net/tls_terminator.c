@@ -23,14 +23,14 @@ enum {
 	CLOSE_MS = 5000,
 };
 
-/* The connections in one state. All have the same time, so the first one is the first to expire. */
+/* The connections in one state. All have the same timeout, so the first one expires first. */
 struct list {
 	TAILQ_HEAD(ary_tls_connection_list, ary_tls_connection) connections;
 	unsigned count;
 	uint64_t timeout_ms; /* 0: none */
 };
 
-/* A client should never need to ask for a new key. */
+/* Default bytes per session key: so few that a client should never need to ask for a key update. */
 static const uint64_t KEY_BYTES_MAX = UINT64_C(1) << 36;
 
 struct ary_tls_terminator {
@@ -42,7 +42,7 @@ struct ary_tls_terminator {
 	bool is_listening;
 	uint64_t listens_from_ms;
 	uint64_t now_ms;
-	uint64_t ends_ms; /* 0: nobody wants the end yet */
+	uint64_t ends_ms; /* the thread's copy of `stop_ms`; 0: no stop was requested */
 
 	struct ary_mutex mutex; /* protects what follows */
 	struct ary_cond changed;
@@ -50,7 +50,7 @@ struct ary_tls_terminator {
 	bool wants_quiesce;
 	bool is_quiesced;
 	bool wants_stop;
-	uint64_t stop_ms; /* when to drop what is left */
+	uint64_t stop_ms; /* when to drop the remaining connections */
 };
 
 /* ---- Lists ---- */
@@ -72,8 +72,8 @@ static void append_to(struct list *list, struct ary_tls_connection *connection)
 	list->count++;
 }
 
-/* Waits for WANTS of SIDE, and always for its end, unless IS_WATCHED is false. False: there is no
- * memory for it. */
+/* Polls SIDE for WANTS and for a hang-up. If IS_WATCHED is false, stops polling SIDE instead.
+ * False: out of memory. */
 static bool watch(struct ary_tls_terminator *tls, struct ary_tls_side *side, unsigned wants,
 		  bool is_watched)
 {
@@ -89,7 +89,7 @@ static bool watch(struct ary_tls_terminator *tls, struct ary_tls_side *side, uns
 	return true;
 }
 
-/* Moves CONNECTION to the list of STATE, and begins the time for it. */
+/* Moves CONNECTION to the list of STATE, and starts that state's timeout. */
 static void move(struct ary_tls_terminator *tls, struct ary_tls_connection *connection,
 		 enum ary_tls_state state)
 {
@@ -101,7 +101,8 @@ static void move(struct ary_tls_terminator *tls, struct ary_tls_connection *conn
 	append_to(list, connection);
 }
 
-/* Goes on with CONNECTION in STATE. IS_FRESH: its time begins anew. */
+/* Puts CONNECTION into STATE and updates its event masks. IS_FRESH: restarts the timeout even if
+ * the state stays the same. */
 static void set_state(struct ary_tls_terminator *tls, struct ary_tls_connection *connection,
 		      enum ary_tls_state state, bool is_fresh)
 {
@@ -121,8 +122,8 @@ static void drop_all(struct ary_tls_terminator *tls, enum ary_tls_state state)
 		move(tls, first_of(&tls->lists[state]), ARY_TLS_GONE);
 }
 
-/* Events that were reported together may still point to these connections, until the thread has
- * looked at all of them. */
+/* Frees the connections in state GONE. This is deferred until a batch of events is handled, because
+ * the events may still point to them. */
 static void free_gone(struct ary_tls_terminator *tls)
 {
 	struct list *gone = &tls->lists[ARY_TLS_GONE];
@@ -135,7 +136,7 @@ static void free_gone(struct ary_tls_terminator *tls)
 	}
 }
 
-/* ---- Arrivals ---- */
+/* ---- Accepting ---- */
 
 static void add_connection(struct ary_tls_terminator *tls, int fd)
 {
@@ -166,8 +167,8 @@ static void accept_some(struct ary_tls_terminator *tls)
 	}
 }
 
-/* While there is no room, clients wait in the system's queue, as they do for a server without
- * TLS. */
+/* Whether to accept more clients. Meanwhile they wait in the listen backlog, as they do for a
+ * server without TLS. */
 static bool has_room(const struct ary_tls_terminator *tls)
 {
 	unsigned count = 0;
@@ -258,7 +259,7 @@ static void handle_event(struct ary_tls_terminator *tls, const struct ary_poller
 	default:
 		state = ary_tls_connection_relay(connection, event);
 	}
-	/* The client has taken something. */
+	/* A blocked client that has taken some bytes gets a new timeout. */
 	set_state(tls, connection, state, state == ARY_TLS_BLOCKED && event->is_writable);
 }
 
@@ -283,7 +284,7 @@ static void quiesce(struct ary_tls_terminator *tls)
 	drop_all(tls, ARY_TLS_READY);
 }
 
-/* Does what other threads have requested. False: the thread must end. */
+/* Handles new credentials, quiesce and stop from other threads. False: the thread must end. */
 static bool handle_commands(struct ary_tls_terminator *tls)
 {
 	struct ary_tls_credentials *before = NULL;
@@ -351,7 +352,7 @@ static void run(void *context)
 	}
 }
 
-/* ---- From outside ---- */
+/* ---- Called by other threads ---- */
 
 static void release(struct ary_tls_terminator *tls)
 {

@@ -124,7 +124,7 @@ static void free_store(struct ary_store *store)
 	free(store);
 }
 
-/* From now on the store takes no writes, and changes no file. */
+/* Makes STORE refuse all writes, and change no file. */
 static void set_opened_read_only(struct ary_store *store)
 {
 	store->opened_read_only = true;
@@ -132,7 +132,7 @@ static void set_opened_read_only(struct ary_store *store)
 	(void)ary_fail(&store->fault, ARY_READ_ONLY, "nothing can be written in its directory");
 }
 
-/* As ary_store_open. OPENED_READ_ONLY: see set_opened_read_only. */
+/* As ary_store_open. With OPENED_READ_ONLY the store refuses writes, and changes no file. */
 static enum ary_status open_store(const struct ary_store_options *options, bool opened_read_only,
 				  struct ary_store **out, struct ary_error *err)
 {
@@ -158,8 +158,8 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 		ary_scrub_start(store);
 		status = ary_compactor_start(store, err);
 	}
-	/* As soon as this thread runs, other machines may use the store. So it must be the last
-	 * that can fail. */
+	/* Starting the commit thread must be the last step that can fail: once it runs, other nodes
+	 * may use the store. */
 	if (status == ARY_OK)
 		status = ary_commit_start(store, err);
 	if (status != ARY_OK) {
@@ -173,7 +173,7 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 	return ARY_OK;
 }
 
-/* Whether ERR says that this process may not write in the directory, or that nobody may. */
+/* Whether ERR is a permission error, or reports a read-only file system. */
 static bool is_denied(const struct ary_error *err)
 {
 	return err->os_errno == EROFS || err->os_errno == EACCES || err->os_errno == EPERM;
@@ -184,7 +184,7 @@ enum ary_status ary_store_open(const struct ary_store_options *options, struct a
 {
 	struct ary_error own = {.os_errno = 0};
 	enum ary_status status = open_store(options, false, out, err != NULL ? err : &own);
-	/* The files cannot be written, or several machines share the store. */
+	/* Retry read-only if the files cannot be written, or the store belongs to a cluster. */
 	if (options->no_expiry_writes &&
 	    (status == ARY_READ_ONLY || (status != ARY_OK && is_denied(err != NULL ? err : &own))))
 		return open_store(options, true, out, err);
@@ -205,9 +205,9 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err)
 		return ARY_OK;
 	}
 	ary_snapshot_seal_active(store);
-	/* If this run has written nothing, the log still ends as the last run left it. */
+	/* If nothing was written since the open, the log still ends with its clean Mark, if any. */
 	bool marked = !store->committer.wrote && store->recovered_clean;
-	/* A failure also becomes the store's fault, so there must be a text. */
+	/* A failure is also copied to `fault`, so the error must not be NULL. */
 	enum ary_status status = ary_append_close(store, &marked, err != NULL ? err : &own);
 	if (status == ARY_OK)
 		ary_watermark_file_flush(store);
@@ -224,13 +224,13 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 			      ary_compactor_retain_ms(store, ARY_EFFORT_AUTOMATIC), &sum);
 	uint64_t free_bytes = 0;
 	uint64_t total_bytes;
-	/* If the free space is unknown, the figure is 0. */
+	/* If the free space is unknown, report 0. */
 	if (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)
 		free_bytes = 0;
 	uint64_t keys = ary_index_count(store->index);
 	struct ary_expiry_queue *queue = ary_index_expiry_queue(store->index);
 	uint64_t keys_with_expiry = ary_expiry_queue_count(queue);
-	/* Values may expire, and get their records, between these calls. */
+	/* Clamp the count: values may expire, and get their Expire records, between these calls. */
 	uint64_t expired = ary_min_u64(keys_with_expiry,
 				       ary_expiry_queue_count_expired(queue, ary_clock_now(store)));
 	*out = (struct ary_stats){

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-/* The engine: a key-value store over an append-only log. Start here.
+/* The storage engine: a Bitcask-style key-value store. Start here.
  *
- * The log holds one record per line. One commit thread is the only writer of the log and the
- * index. Other threads queue their writes. The commit thread takes all waiting writes as one group:
- * it checks their preconditions, appends them to the log, makes them durable, updates the index,
- * and then answers them. Readers hold no lock during I/O and do not wait for a commit. They wait
- * only while a batch goes into the index, which takes some microseconds.
+ * All data is in an append-only log, one record per line, which is split into segment files. An
+ * in-memory index maps each key to its record, and can be rebuilt from the log. Each record has a
+ * seq: its revision, which only grows. Compaction merges segments and drops stale records.
+ *
+ * Group commit: one commit thread is the only writer of the log and the index. Other threads queue
+ * their writes. The commit thread takes all waiting writes as one group: it checks their
+ * preconditions, appends them to the log, makes them durable, updates the index, and then answers
+ * them. Readers hold no lock during I/O and do not wait for a commit. They wait only while an
+ * atomic batch is applied to the index, which takes some microseconds.
  *
  * Threads: between open and close, any thread may call any function at any time. The `done`
  * callback of a write runs on the commit thread, or on the caller's thread if the write is refused
@@ -39,81 +43,83 @@ struct ary_upload;
 typedef void (*ary_store_progress)(void *context, uint64_t done_bytes, uint64_t total_bytes);
 
 struct ary_store_options {
-	/* Affects what is kept. */
+	/* ---- What is stored, and how durably ---- */
 	struct ary_env *env;
-	const char *path;      /* the store's directory */
-	bool create;	       /* create the directory if it is missing */
-	bool scrub;	       /* verify in the background the logs that the open did not
-					 * read, thanks to SNAPSHOT; set by long-running
-					 * processes */
-	bool no_expiry_writes; /* write no Expire records; set by read-only commands.
-					 * Expired values are hidden all the same. With this, a
-					 * store opens even if its files cannot be written */
-	/* this machine shares the store with others, and this decides with them what is committed;
-	 * borrowed until the close. NULL: the store is on this machine only. See
-	 * store/core/replicator.h */
+	const char *path; /* the store's directory */
+	bool create;	  /* create the directory if it is missing */
+	/* Verify in the background the segments that SNAPSHOT let the open skip. Set by
+	 * long-running processes. */
+	bool scrub;
+	/* Write no Expire records; expired values are still hidden. Set by read-only commands. With
+	 * this, a store opens even if its files cannot be written. */
+	bool no_expiry_writes;
+	/* Decides with the other nodes what is committed (store/core/replicator.h); borrowed until
+	 * the close. NULL: a single-node store. */
 	const struct ary_replicator *replicator;
-	const struct ary_members *members; /* with `replicator`, if no other machine has the store
-					 * yet: these will share it; borrowed during the open */
+	/* With `replicator`, to bootstrap a cluster: its initial members. Borrowed during the
+	 * open. */
+	const struct ary_members *members;
 	enum ary_durability durability;
-	uint64_t sync_interval_ms; /* for ARY_DURABILITY_INTERVAL, also if only a write asks
-					 * for it */
-	/* Limits. */
+	uint64_t sync_interval_ms; /* for ARY_DURABILITY_INTERVAL, of the store or a write */
+	/* ---- Limits ---- */
 	uint64_t key_bytes_max;
 	uint64_t value_bytes_max;
-	uint64_t part_bytes;	     /* size of one part of a large value: 1 byte to 1 MiB. While
-					 * small writes arrive, a group has few parts, so that small
-					 * writes do not wait long */
-	uint64_t queue_bytes_max;    /* of writes that wait or are being committed. Further ones
-					 * get BUSY, except those that belong to an upload */
-	uint64_t disk_reserve_bytes; /* if less is free, only deletes are accepted; other writes
-					 * get NO_SPACE */
-	/* Affects performance. */
-	uint64_t rotate_bytes;	      /* a log is sealed at this size, or at a quarter of the free
-					 * disk space if that is less; the quarter counts as at
-					 * least 1 MiB */
-	uint64_t compact_stale_bytes; /* compaction starts by itself at this many, or sooner if
-					 * half of all log bytes are stale or the disk is full.
-					 * 0: never */
-	uint64_t compact_percent;     /* of a log must be stale for such a compaction to rewrite
-					 * it */
-	/* a full compaction waits so long for deleted values that it cannot drop yet, and then is
-	 * BUSY (store/compaction/purge.h); 0: it skips them */
+	/* Size of one part of a large value: 1 byte to 1 MiB. While small writes arrive, a group
+	 * has few parts, so that small writes do not wait long. */
+	uint64_t part_bytes;
+	/* Backpressure: limits the writes that are queued or being committed. Further writes get
+	 * BUSY, except those of an upload. */
+	uint64_t queue_bytes_max;
+	/* With less free disk space than this, writes other than deletes get NO_SPACE. */
+	uint64_t disk_reserve_bytes;
+	/* ---- Performance ---- */
+	/* A segment is sealed at this size, or at a quarter of the free disk space if that is less.
+	 * The quarter counts as at least 1 MiB. */
+	uint64_t rotate_bytes;
+	/* Automatic compaction starts at this many stale bytes, or sooner if half of the log is
+	 * stale or the disk is full. 0: never. */
+	uint64_t compact_stale_bytes;
+	/* Automatic compaction rewrites a segment if at least this percentage of it is stale. */
+	uint64_t compact_percent;
+	/* How long a full compaction waits for deleted values that it cannot drop yet, before it
+	 * fails with BUSY (store/compaction/purge.h). 0: it skips them. */
 	uint64_t purge_wait_ms;
-	uint64_t compact_bytes_per_second; /* read and written by a compaction, and read by the
-					    * background verification; 0: no limit */
-	/* a compaction keeps the records of removals for this long, so that followers can read them
-	 * (store/feed/feed.h); 0: it keeps none for them. On a full disk, and for a full request,
-	 * it drops them at once */
+	uint64_t compact_bytes_per_second; /* I/O rate limit of compaction and scrub; 0: none */
+	/* How long compactions retain tombstones for change feeds (store/feed/feed.h). 0: not at
+	 * all. A full compaction, and one on a full disk, drops them at once. */
 	uint64_t tombstone_ms;
-	uint64_t merge_bytes_max; /* of the log that results if several are merged */
-	/* the folder `history` keeps lines for this long after a compaction has dropped them
-	 * (store/archive/archive.h); 0: it keeps none */
+	uint64_t merge_bytes_max; /* size limit of a segment merged from several */
+	/* How long the archive (store/archive/archive.h) keeps the records that a compaction has
+	 * dropped. 0: it keeps none. */
 	uint64_t history_ms;
-	uint64_t history_bytes_max;	/* of that folder, which also never takes more than half of
-					 * the free disk space. 0: as many as the logs had when they
-					 * were largest in this time, plus a margin */
-	uint64_t history_bytes_min;	/* that margin is a tenth of the disk, and at least this */
-	uint64_t key_index_block_bytes; /* of a log, or of a file in that folder, share a table of
-					 * their keys (store/history/key_index.h); at most 16 MiB */
-	uint64_t batch_bytes_max;	/* of one group; parts of large values and other writes are
-					 * counted separately */
-	uint64_t gather_us_max;		/* how long the commit thread may wait for a group to have
-					 * as many writes as the last one had. It also stops waiting
-					 * once the time since the last sync exceeds the duration of
-					 * that sync, or five times that after a large group.
-					 * 0: it never waits */
-	uint64_t preallocate_bytes;	/* newlines written in advance after a log's end, so that
-					 * the next syncs need not store a new file size; 0: none */
-	uint64_t map_bytes_max;		/* of each log file are mapped into memory, so that
-					 * ary_store_get of a short value takes no system call;
-					 * 0: none */
-	uint64_t checkpoint_bytes_min;	/* SNAPSHOT is written only if an open would have to read at
-					 * least this much of the logs without it. 0: never, and it
-					 * is not used either */
-	uint64_t snapshot_ratio;	/* and at least this many times the memory of the index */
-	uint64_t watermark_interval_ms; /* the least time between two writes of WATERMARK while the
-					 * store is running */
+	/* Size limit of the archive, which also never takes more than half of the free disk space.
+	 * 0: the peak size of the log during `history_ms`, plus a margin. */
+	uint64_t history_bytes_max;
+	/* The margin of `history_bytes_max` is a tenth of the disk, but at least this. */
+	uint64_t history_bytes_min;
+	/* How many bytes of a segment or archive file share one key index
+	 * (store/history/key_index.h); at most 16 MiB. */
+	uint64_t key_index_block_bytes;
+	/* Size limit of one group commit. Parts of large values and other writes count
+	 * separately. */
+	uint64_t batch_bytes_max;
+	/* How long the commit thread may wait for a group to have as many writes as the last one
+	 * had. It also stops waiting once the time since the last fsync exceeds the duration of
+	 * that fsync, or five times that after a large group. 0: it never waits. */
+	uint64_t gather_us_max;
+	/* How many newlines are written in advance after a segment's end, so that the next fsyncs
+	 * need not store a new file size. 0: none. */
+	uint64_t preallocate_bytes;
+	/* How much of each segment is memory-mapped, so that ary_store_get of a short value takes
+	 * no system call. 0: nothing. */
+	uint64_t map_bytes_max;
+	/* SNAPSHOT is written only if an open without it would have to read at least this much of
+	 * the log. 0: SNAPSHOT is neither written nor used. */
+	uint64_t checkpoint_bytes_min;
+	/* SNAPSHOT is written only if it also saves reading this many times the memory of the
+	 * index. */
+	uint64_t snapshot_ratio;
+	uint64_t watermark_interval_ms; /* least time between writes of WATERMARK while running */
 	/* Called during recovery. May be NULL. */
 	ary_store_progress progress;
 	void *progress_context;
@@ -125,10 +131,9 @@ void ary_store_options_default(struct ary_store_options *out);
 /* Opens the store and replays its log. Returns owned.
  * NOT_FOUND: the directory is missing or holds no store, and `create` is false.
  * LOCKED: another process has the store open; the text names its pid.
- * CORRUPT: confirmed data is damaged; the text names file, offset and seq. The logs are unchanged.
+ * CORRUPT: acknowledged data is damaged; the text names file, offset and seq. The log is unchanged.
  * UNSUPPORTED: a later format version. IO, NO_SPACE, NO_MEMORY.
- * READ_ONLY: several machines share the store, and neither `replicator` nor `no_expiry_writes` is
- * given. */
+ * READ_ONLY: the store is replicated, and neither `replicator` nor `no_expiry_writes` is set. */
 ARY_MUST_CHECK enum ary_status ary_store_open(const struct ary_store_options *options,
 					      struct ary_store **out, struct ary_error *err);
 
@@ -142,18 +147,17 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err);
 
 /* A value as read. Owns its memory; views borrow until it is released. */
 struct ary_value {
-	struct ary_bytes value; /* empty if the value is large: store/core/upload.h reads it then */
+	struct ary_bytes value; /* empty if large: read it with ary_value_read (core/upload.h) */
 	uint64_t size;		/* of the value, large or not */
 	struct ary_attributes attributes; /* as given by the write */
 	uint64_t seq;
 	uint64_t time_ms;
-	struct ary_buf line;	       /* private: the line as read */
-	struct ary_buf scratch;	       /* private: unescaped fields */
-	struct ary_record_large large; /* private: of a large value */
-	struct ary_upload *upload;     /* private: of a large value that is its key's */
-	/* private: of a large value that its key had earlier */
-	struct ary_part_source *part_source;
-	struct ary_buf part_line; /* private: as `line` and `scratch`, of the part read last */
+	struct ary_buf line;		     /* private: the line as read */
+	struct ary_buf scratch;		     /* private: unescaped fields */
+	struct ary_record_large large;	     /* private: of a large value */
+	struct ary_upload *upload;	     /* private: parts of a current large value */
+	struct ary_part_source *part_source; /* private: parts of a large value from the history */
+	struct ary_buf part_line;	     /* private: line and scratch of the part read last */
 	struct ary_buf part_scratch;
 };
 
@@ -167,8 +171,8 @@ struct ary_value {
 ARY_MUST_CHECK enum ary_status ary_store_get(struct ary_store *store, struct ary_bytes key,
 					     struct ary_value *out, struct ary_error *err);
 
-/* Returns whether the caller already holds the value with SEQ. The store holds no lock during the
- * call. */
+/* Returns whether the caller has already cached the value with SEQ. The store holds no lock during
+ * the call. */
 typedef bool (*ary_store_holds)(void *context, uint64_t seq);
 
 /* As ary_store_get, for event loops. WOULD_BLOCK: the record is not in the page cache.
@@ -180,8 +184,8 @@ ARY_MUST_CHECK enum ary_status ary_store_get_cached(struct ary_store *store, str
 
 void ary_value_release(struct ary_value *value);
 
-/* The seq of KEY's last Set, unless it was removed; 0: there is none. An expired value counts until
- * its Expire record is written. So if this number changes, the value may have changed. */
+/* Returns the seq of KEY's last Set, or 0 if KEY is missing or was removed. An expired value counts
+ * until its Expire record is written. So if this number changes, the value may have changed. */
 uint64_t ary_store_seq_of(struct ary_store *store, struct ary_bytes key);
 
 /* Called for each key in order; KEY borrows until it returns. It must not call the store. Returning
@@ -200,26 +204,27 @@ enum { ARY_SCAN_KEYS_MAX = 1024 };
 
 struct ary_entry;
 
-/* How far a scan came. All zero before the first call; the caller releases `last`. */
+/* The progress of a scan. All zero before the first call; the caller releases `last`. */
 struct ary_scanned {
-	uint64_t keys;	     /* looked at, visited or not; 0 before each call, unless earlier scans
-			      * count towards its limit */
+	/* Keys examined, including expired ones. Set it to 0 before each call, unless earlier scans
+	 * count towards the limit. */
+	uint64_t keys;
 	bool is_cut;	     /* the scan stopped at its limit: more keys may follow `last` */
 	struct ary_buf last; /* if `is_cut`: the last key that was looked at */
-	const struct ary_entry *entry; /* during a visit: of its key, for store/core/listed.h */
+	const struct ary_entry *entry; /* during a visit: the key's entry, for core/listed.h */
 };
 
 /* Visits the keys of RANGE in its order, and leaves out expired ones. The index may still hold any
  * number of expired keys, so a call also ends after ARY_SCAN_KEYS_MAX keys. SCANNED then says where
  * the next call continues. The keys of one call are a snapshot: writes that add or remove keys wait
  * meanwhile. Finding the first key takes as long as a few look-ups, wherever it is.
- * NO_MEMORY: keys were visited, but the place to continue from is lost. */
+ * NO_MEMORY: keys were visited, but the position to continue from is lost. */
 ARY_MUST_CHECK enum ary_status ary_store_scan(struct ary_store *store,
 					      const struct ary_key_range *range,
 					      ary_store_visit visit, void *context,
 					      struct ary_scanned *scanned);
 
-/* How far a count came. All zero before it begins; the caller releases `from`. */
+/* The progress of a count. All zero before it begins; the caller releases `from`. */
 struct ary_counted {
 	uint64_t keys;
 	bool is_done;
@@ -227,9 +232,9 @@ struct ary_counted {
 };
 
 /* Continues to count the keys of RANGE, which must be the same in each call. One call takes about a
- * millisecond and counts some ten thousand keys or more. Keys may be added and removed during a
- * count. Expired keys do not count. As long as there are some whose Expire records are not written
- * yet, one call counts only some thousand keys.
+ * millisecond and counts tens of thousands of keys or more. Keys may be added and removed during a
+ * count. Expired keys do not count. While some of them have no Expire record yet, one call counts
+ * only a few thousand keys.
  * NO_MEMORY: the call can be repeated. */
 ARY_MUST_CHECK enum ary_status ary_store_count(struct ary_store *store,
 					       const struct ary_key_range *range,
@@ -239,26 +244,26 @@ ARY_MUST_CHECK enum ary_status ary_store_count(struct ary_store *store,
 
 enum ary_match { ARY_MATCH_NONE, ARY_MATCH_ANY, ARY_MATCH_LIST };
 
-/* A set of seqs with which a key's present seq is compared. ANY is "*": any present value. */
+/* For compare-and-swap: the seqs to compare a key's current seq with. ANY is "*": any value. */
 struct ary_match_set {
 	enum ary_match kind;
 	const uint64_t *seqs; /* borrowed by the write until `done` */
 	size_t count;
 };
 
-/* Whether SEQ, the seq of a present value, is in SET. */
+/* Whether SEQ, the seq of an existing value, is in SET. */
 bool ary_match_set_has(const struct ary_match_set *set, uint64_t seq);
 
 enum ary_write_op {
 	ARY_WRITE_SET,
 	ARY_WRITE_REMOVE,
-	ARY_WRITE_PART,	   /* `value` is the next part of `upload`; no key and no conditions */
-	ARY_WRITE_CHECK,   /* in a batch only: changes nothing, but its conditions must hold */
-	ARY_WRITE_MEMBERS, /* has only a `membership`; never reaches the store */
+	ARY_WRITE_PART,	   /* `value` is the next part of `upload`; no key, no preconditions */
+	ARY_WRITE_CHECK,   /* in a batch only: changes nothing, but its preconditions must hold */
+	ARY_WRITE_MEMBERS, /* has only `membership`; the cluster handles it, not the store */
 };
 
-/* The highest seq that a store jumps past. Only a move takes it so far, and then it still has seqs
- * for 250,000 jumps. A restore stops far below (store/commit/precondition.c). */
+/* The highest `source_seq` that a store jumps past. Only a migration goes so high, and leaves seqs
+ * for 250,000 more jumps. A restore stops far below (store/commit/precondition.c). */
 #define ARY_SOURCE_SEQ_MAX (ARY_SEQ_MAX / 4 * 3)
 
 /* How many writes a batch may have. */
@@ -267,8 +272,8 @@ enum { ARY_BATCH_WRITES_MAX = 10000 };
 /* How long the stages of a write took, in nanoseconds. 0: the write did not reach that stage. */
 struct ary_write_timing {
 	uint64_t queue_ns;     /* from queueing until its group was begun */
-	uint64_t append_ns;    /* from there until the group was written */
-	uint64_t sync_ns;      /* from there until the group was synced */
+	uint64_t append_ns;    /* from then until the group was written */
+	uint64_t sync_ns;      /* from then until the group was synced */
 	uint64_t queued_at_ns; /* private to the store */
 };
 
@@ -278,49 +283,47 @@ struct ary_write {
 	enum ary_write_op op;
 	struct ary_bytes key;
 	struct ary_bytes value;
-	/* stored without a check; `sha256` need not be that of the value */
-	struct ary_attributes attributes;
-	struct ary_bytes by; /* Set, removal: the name of the token that its client has, or
-				    * empty */
-	uint64_t ttl_ms;     /* not 0: the value expires so long after the commit, and
-				    * `about.expires_ms` must be 0 */
+	struct ary_attributes attributes; /* stored unchecked: `sha256` need not match the value */
+	struct ary_bytes by; /* Set, removal: the name of the client's token, or empty */
+	/* TTL from the commit on, or 0; if set, `attributes.expires_ms` must be 0 */
+	uint64_t ttl_ms;
 	/* Part: the upload that it belongs to. Set: NULL, or the upload whose parts become the
 	 * value; `value` is empty then. See store/core/upload.h. */
 	struct ary_upload *upload;
 	uint64_t part;					 /* Part: its number, from 0 on */
 	const struct ary_membership_request *membership; /* see cluster/membership.h */
-	/* Set of ARY_PLACEMENT_KEY: the step of a move that the write is, and the store makes its
-	 * `value`. Otherwise NULL. */
+	/* For a Set of ARY_PLACEMENT_KEY: the migration step, from which the store builds `value`.
+	 * Otherwise NULL. */
 	const struct ary_placement_step *step;
-	uint64_t move; /* the write belongs to this move of a prefix; 0: to none */
-	/* Preconditions, decided at the commit (RFC 9110 section 13.1): the key's present seq must
-	 * be in `if_match` (NONE: no condition) and must not be in `if_none_match`. */
+	uint64_t move; /* the migration of a prefix that this write belongs to; 0: none */
+	/* Compare-and-swap preconditions, checked at the commit (RFC 9110 section 13.1): the key's
+	 * current seq must be in `if_match` (NONE: no precondition) and must not be in
+	 * `if_none_match`. */
 	struct ary_match_set if_match;
 	struct ary_match_set if_none_match;
-	/* The seq that this write had in another store, from which it is restored; 0: none. The
-	 * store's seq then jumps far beyond it, unless it already is far beyond. So no seq that
-	 * the other store may have used before it was lost gets another meaning here. A store that
-	 * several machines share cannot jump: it refuses a seq that it has not reached. */
+	/* For a restore: the seq that this write had in the source store; 0: none. The store's seq
+	 * then jumps far beyond it, unless it already is far beyond. So no seq that the source may
+	 * have used before it was lost is reused here. A replicated store cannot jump: it refuses a
+	 * seq that it has not reached. */
 	uint64_t source_seq;
-	/* The caller limits how many bytes it has in the queue. So the write never gets BUSY
-	 * because the queue is full. */
+	/* The caller itself limits its bytes in the queue, so a full queue never gives BUSY. */
 	bool is_bounded;
-	/* Writes that share this number must happen in the order of their `position`, from 1 on. It
-	 * is the lowest place of a write that has failed, or 0. All behind that one get CANCELLED.
-	 * A removal of a missing key and a condition that does not hold are no failures. Borrowed
-	 * until `done`. NULL: the write depends on no other one. */
+	/* Pipelining: writes that share `failed_position` must happen in the order of their
+	 * `position`, from 1 on. It holds the lowest position that has failed, or 0. All later
+	 * writes get CANCELLED. A removal of a missing key and an unmet precondition are not
+	 * failures. Borrowed until `done`. NULL: the write depends on no other. */
 	_Atomic uint64_t *failed_position;
 	uint64_t position;
 	/* The least durability that the write needs. The store's own applies if it is stronger. */
 	enum ary_durability durability;
 	/* Borrowed until `done`, and filled before it. NULL: nothing is measured. */
 	struct ary_write_timing *timing;
-	/* The first write of a batch has `is_batch`, and each one has the next. All writes of a
-	 * batch happen, or none. Only the first one is submitted, and its `done`, `context`,
-	 * `timing` and `durability` are those of the batch. No key may come twice, no value may
-	 * have parts, and none may have a `source_seq`. The removal of a missing key is no
-	 * failure. In a batch of one Set and then one Check, the value has only the limits of a
-	 * single write, and may have parts. */
+	/* Atomic batch (transaction): all its writes happen, or none. The first write has
+	 * `is_batch`, and `batch_next` links the others. Only the first one is submitted, and its
+	 * `done`, `context`, `timing` and `durability` are those of the batch. No key may come
+	 * twice, no value may have parts, and no write may have a `source_seq`. The removal of a
+	 * missing key is not a failure. In a batch of one Set and then one Check, the value has
+	 * only the limits of a single write, and may have parts. */
 	bool is_batch;
 	struct ary_write *batch_next;
 
@@ -334,40 +337,40 @@ struct ary_write {
 	 * CONFLICT: a precondition did not hold, or the store cannot jump past `source_seq`.
 	 * TOO_LARGE, INVALID.
 	 * BUSY: the queue is full, or no more files can be opened.
-	 * NO_SPACE, NO_MEMORY, IO, EXISTS (the file of a new log): the write was not stored.
-	 * READ_ONLY: the store accepts no writes, for example because a sync failed earlier.
+	 * NO_SPACE, NO_MEMORY, IO, EXISTS (the file of a new segment): the write was not stored.
+	 * READ_ONLY: the store accepts no writes, for example because an fsync failed earlier.
 	 * UNCERTAIN: the write may or may not have been stored.
 	 * SHUTDOWN. CANCELLED: see `failed_position`.
-	 * MOVING, UNPLACED, DENIED: because of where the key lives; see
-	 * store/placement/placement.h. The first write of a batch has the status of the whole
-	 * batch; others have none. */
+	 * MOVING, UNPLACED, DENIED: refused by sharding; see store/placement/placement.h.
+	 * The first write of a batch has the status of the whole batch; the others have none. */
 	enum ary_status status;
 	struct ary_error error;
-	struct ary_write *batch_failed; /* first of a batch, not OK: the write that is the reason;
-					 * NULL: no single one is */
-	uint64_t seq;	  /* OK: the seq of this write; 0: it changed nothing, because it is a check
-			   * or the removal of a missing key in a batch. CONFLICT: the present seq
-			   * of the key; 0: it has no value. NOT_FOUND: the last seq before this
-			   * write, at which the key was missing */
-	uint64_t time_ms; /* OK, of a set: when it was written, as in the value's `time_ms` */
+	/* In the first write of a failed batch: the write that failed, or NULL if no single one
+	 * did. */
+	struct ary_write *batch_failed;
+	/* OK: the seq of this write; 0 if it changed nothing (a check, or the removal of a missing
+	 * key in a batch). CONFLICT: the key's current seq; 0 if it has no value. NOT_FOUND: the
+	 * last seq before this write, at which the key was missing. */
+	uint64_t seq;
+	uint64_t time_ms; /* OK, for a Set: the `time_ms` of the new value */
 	bool replaced;	  /* OK: the key had a value before */
-	/* OK, of a set: `about.expires_ms` is when the value expires, or 0. */
+	/* OK, for a Set: `attributes.expires_ms` is when the value expires, or 0. */
 	/* OK: `durability` is the one that was applied. */
 
-	/* Private to the layers that carry it. */
-	uint64_t key_hash;    /* the index's, of `key` */
-	uint64_t queue_bytes; /* of the whole batch, as the queue counts them */
-	uint32_t batch_count; /* writes in the batch; 1: there is none */
+	/* Private to the store and the cluster. */
+	uint64_t key_hash;    /* the index's hash of `key` */
+	uint64_t queue_bytes; /* what the whole batch counts in the queue */
+	uint32_t batch_count; /* writes in the batch; 1 for a single write */
 	struct ary_write *next;
 	void (*replica_done)(struct ary_write *write);
 	void *replica_context;
 };
 
-/* Returns the write that CHANGE asks for, a Set, Rm or Check. Its views borrow what those of CHANGE
- * do, and its conditions borrow from CHANGE itself. */
+/* Returns the write for CHANGE, which is a Set, Rm or Check. Its views borrow the same memory as
+ * those of CHANGE, and its preconditions borrow from CHANGE itself. */
 struct ary_write ary_write_of(const struct ary_change *change);
 
-/* Returns how many bytes the texts of a batch may have together. */
+/* Returns the limit on the total bytes of a batch's keys, values and other strings. */
 uint64_t ary_store_batch_bytes_max(const struct ary_store *store);
 
 /* Queues WRITE. Its `done` is called when it is finished, possibly before this returns. */
@@ -378,8 +381,8 @@ void ary_store_submit(struct ary_store *store, struct ary_write *write);
 enum ary_status ary_store_write(struct ary_store *store, struct ary_write *write);
 
 /* Returns the latest time of any record, including records that a compaction has dropped. From now
- * on the result is at least AT_LEAST_MS. That also holds after a restart if a write that was
- * submitted after this call was stored. */
+ * on the result is at least AT_LEAST_MS. That also holds after a restart, once a write submitted
+ * after this call is stored. */
 uint64_t ary_store_latest_ms(struct ary_store *store, uint64_t at_least_ms);
 
 /* ---- Compaction ---- */
@@ -389,18 +392,19 @@ enum ary_compaction_state { ARY_COMPACTION_IDLE, ARY_COMPACTION_RUNNING };
 /* What a compaction did, or has done so far. */
 struct ary_compaction_report {
 	enum ary_compaction_state state;
-	uint64_t run;		/* its number: 1 is the first since the store was opened */
+	uint64_t run;		/* run number, from 1 since the store was opened */
 	uint64_t runs;		/* compactions finished since the store was opened */
-	bool full;		/* it rewrites as much as a full request asks for */
-	enum ary_status status; /* of the last finished one (OK if there was none) */
-	uint64_t logs_before;	/* from here on: of the running one, or else of the last one */
+	bool full;		/* a full compaction; see struct ary_compaction_request */
+	enum ary_status status; /* of the last finished run (OK if there was none) */
+	/* The fields from here on describe the running compaction, or else the last one. */
+	uint64_t logs_before;
 	uint64_t logs_after;
-	uint64_t bytes_before; /* of all logs, including those that are not rewritten */
+	uint64_t bytes_before; /* of all segments, including those not rewritten */
 	uint64_t bytes_after;
-	uint64_t selected_logs; /* logs to rewrite: those worth it, and cheap neighbours */
+	uint64_t selected_logs; /* segments to rewrite: those worth it, and cheap neighbours */
 	uint64_t selected_bytes;
-	uint64_t scanned_bytes; /* progress: of selected_bytes */
-	uint64_t written_bytes; /* of the logs that replace them */
+	uint64_t scanned_bytes; /* progress: how much of `selected_bytes` is read */
+	uint64_t written_bytes; /* of the output segments */
 	uint64_t records_kept;
 	uint64_t records_dropped;
 	uint64_t duration_ms;
@@ -409,35 +413,35 @@ struct ary_compaction_report {
 
 /* One caller's request for a compaction, allocated by the caller, borrowed until `done`. */
 struct ary_compaction_request {
-	bool full; /* rewrite every log that has stale bytes, not only those worth it */
+	bool full; /* rewrite every segment that has stale bytes, not only those worth it */
 	void (*done)(struct ary_compaction_request *request);
 	void *context;
-	/* The result, in its `status`:
+	/* The result, in `report.status`:
 	 * OK.
-	 * NO_SPACE: some or all of the new logs did not fit on the disk.
+	 * NO_SPACE: some or all of the new segments did not fit on the disk.
 	 * NO_MEMORY, IO, CORRUPT, BUSY (no more files can be opened, too many requests wait, or
 	 * `purge_wait_ms` has passed).
 	 * After all of these, the store's contents are unchanged.
 	 * CANCELLED: by ary_store_compact_cancel.
-	 * READ_ONLY. UNCERTAIN: sealing the log failed. SHUTDOWN. */
+	 * READ_ONLY. UNCERTAIN: sealing the active segment failed. SHUTDOWN. */
 	struct ary_compaction_report report;
-	struct ary_compaction_request *next; /* private to the layers that carry it */
-	uint64_t run;			     /* private: the compaction that answers it */
+	struct ary_compaction_request *next; /* private: links waiting requests */
+	uint64_t run;			     /* private: the run that answers this request */
 };
 
-/* Starts a compaction of the logs that are worth it: a quarter of `compact_percent` must be stale.
- * If the request is `full`, it rewrites all logs that have stale bytes.
- * A request joins the running compaction if that rewrites enough for it; a full one, only if
- * nothing was written since that began. Otherwise another compaction follows for it. `done` is
- * called exactly once: on another thread, or on this one if the request is refused at once. */
+/* Starts a compaction of the segments whose stale share is at least a quarter of `compact_percent`.
+ * A `full` request rewrites all segments that have stale bytes.
+ * A request joins the running compaction if that rewrites enough for it. A full request joins only
+ * if nothing was written since that compaction began. Otherwise another compaction follows. `done`
+ * is called exactly once: on another thread, or on this one if the request is refused at once. */
 void ary_store_compact(struct ary_store *store, struct ary_compaction_request *request);
 
 /* As ary_store_compact, but does not wait for the result. When this returns, reports already show a
  * compaction as running. Returns the number of the run that does what was requested. */
 uint64_t ary_store_compact_start(struct ary_store *store, bool full);
 
-/* Asks the running compaction to stop soon. Merges that it has finished stay. A compaction that was
- * to follow it is dropped. Returns false if none is running. */
+/* Asks the running compaction to stop soon. Its finished merges stay. A queued compaction is
+ * dropped. Returns false if none is running. */
 bool ary_store_compact_cancel(struct ary_store *store);
 
 /* Answers all waiting compaction requests with SHUTDOWN, on this thread. A running compaction
@@ -450,48 +454,45 @@ void ary_store_compaction_report(struct ary_store *store, struct ary_compaction_
 /* How many compactions before the latest one ary_store_compaction_find remembers. */
 enum { ARY_COMPACTION_REPORTS_MAX = 256 };
 
-/* As ary_store_compaction_report, for the compaction with number RUN. One that is to follow the
- * running one is reported as if it had just begun. Returns false if RUN is unknown: it was
- * cancelled before it began, it is too long ago, or there was no memory to remember it. */
+/* As ary_store_compaction_report, for the compaction with number RUN. A queued compaction is
+ * reported as if it had just begun. Returns false if RUN is unknown: it was cancelled before it
+ * began, it is too old, or there was no memory to remember it. */
 bool ary_store_compaction_find(struct ary_store *store, uint64_t run,
 			       struct ary_compaction_report *out);
 
-/* ---- Watching ---- */
+/* ---- Statistics ---- */
 
 struct ary_stats {
-	uint64_t keys; /* without expired ones, like the next figure */
+	uint64_t keys; /* this and `keys_with_expiry` exclude expired keys */
 	uint64_t keys_with_expiry;
 	uint64_t logs;
 	uint64_t log_bytes;
-	uint64_t live_bytes;  /* of records that hold a present value, or a part of one or
-				       * of an upload */
-	uint64_t stale_bytes; /* of records that a compaction could drop now; none of
-				       * removals that it keeps for `tombstone_ms` */
+	uint64_t live_bytes;  /* of the records of current values, and of live parts */
+	uint64_t stale_bytes; /* what a compaction could drop now; excludes retained tombstones */
 	uint64_t seq;	      /* of the last record */
-	uint64_t index_bytes; /* of memory, including the expiry times */
+	uint64_t index_bytes; /* memory of the index, including the expiry queue */
 	uint64_t reads;
 	uint64_t cold_reads; /* jobs of the reader threads, see store/core/read_pool.h */
 	uint64_t sets;
 	uint64_t removes;
 	uint64_t expired; /* values for which an Expire record was written */
-	uint64_t groups;  /* commits; fewer per write mean that more writes share a
-				       * sync */
+	uint64_t groups;  /* group commits; the writes of a group share one fsync */
 	uint64_t syncs;
 	uint64_t appended_bytes;
 	uint64_t compactions_done;
 	uint64_t compactions_failed;
 	uint64_t compactions_cancelled;
-	uint64_t history_bytes;	      /* of the folder `history` */
-	uint64_t history_since;	      /* all changes after this seq are known */
-	uint64_t history_since_ms;    /* the time of that change, or a later one; 0: all are */
-	uint64_t history_early_drops; /* how often history went before `history_ms` was over */
+	uint64_t history_bytes;	      /* size of the archive */
+	uint64_t history_since;	      /* the history has all changes after this seq */
+	uint64_t history_since_ms;    /* time of that seq, or later; 0: the history is complete */
+	uint64_t history_early_drops; /* times the archive was trimmed before `history_ms` */
 	uint64_t queue_bytes;
 	uint64_t disk_free_bytes;
 	uint64_t recovered_records;
-	uint64_t recovered_torn_bytes;	/* cut off the end of the log when the store was opened */
-	uint64_t recovered_uncommitted; /* writes at the end of a log that several machines share,
-					 * which the open left out: perhaps only this one has
-					 * them */
+	uint64_t recovered_torn_bytes; /* torn tail that the open truncated */
+	/* Uncommitted writes at the end of a replicated log, which the open did not apply. Perhaps
+	 * only this node has them. */
+	uint64_t recovered_uncommitted;
 	uint64_t recovery_ms;
 	enum ary_durability durability;
 	bool read_only;		/* no writes are accepted, for example after a failed sync */
@@ -501,8 +502,8 @@ struct ary_stats {
 
 void ary_store_stats(struct ary_store *store, struct ary_stats *out);
 
-/* How long the syncs of logs took. Returns borrowed until the store is closed; it goes on
- * counting. */
+/* Returns the histogram of segment fsync durations, borrowed until the store is closed. It keeps
+ * being updated. */
 const struct ary_histogram *ary_store_sync_durations(const struct ary_store *store);
 
 /* Whether the store accepts writes: OK, or READ_ONLY or NO_SPACE with the reason. Cheap; does not

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: whoever reads GET /changes, stops at any line and goes on from it later, has the state
- * of the store at each Mark, however often the server is killed in the meantime.
+/* Promise: a client that reads GET /changes, stops at any line and goes on from it later, has the
+ * state of the store at each Mark, however often the server is killed in the meantime.
  *
  * Readers come and go all the time. One writer notes what it changed; others keep the server busy,
- * so that each kill comes in the middle of writes. Logs rotate, compactions run nearly always, and
- * removals are forgotten after a second.
+ * so that each kill comes in the middle of writes. Segments rotate, compactions run nearly always,
+ * and tombstones are purged after a second.
  * ARYAVARTH_RESUMPTIONS sets how often readers go on (400), ARYAVARTH_KILLS the number of kills
  * (8), and ARYAVARTH_SEED the random choices. */
 #include <stdatomic.h>

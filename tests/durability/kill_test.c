@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: after kill -9, every acknowledged write is there, deleted values stay deleted, and no
- * sequence number is used twice. Logs rotate, and a compaction runs nearly always.
+ * sequence number is used twice. Segments rotate, and a compaction runs nearly always.
  *
  * ARYAVARTH_KILLS sets the number of kills (8), and ARYAVARTH_SEED the random choices. */
 #include <dirent.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: over HTTP and across kill -9, no value is read after the end that the server has
- * announced, none is gone before it, and an expired one does not come back. Logs rotate, and a
+/* Promise: over HTTP and across kill -9, no value is read after the expiry that the server has
+ * announced, none is gone before it, and an expired one does not come back. Segments rotate, and a
  * compaction runs nearly always.
  *
- * Clients put values that end soon, late, or never, replace and delete them, and hold each answer
- * against what they were told, by the time at which they asked and were answered: so it does not
- * matter how fast anything is. A request without an answer may have happened or not.
+ * Clients put values that expire soon, late, or never, replace and delete them, and hold each
+ * answer against what they were told, by the time at which they asked and were answered: so it does
+ * not matter how fast anything is. A request without an answer may have happened or not.
  * ARYAVARTH_KILLS sets the number of kills (6), and ARYAVARTH_SEED the random choices. */
 #include <pthread.h>
 #include <stdio.h>

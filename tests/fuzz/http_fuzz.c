@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: whatever bytes come in on a connection, in whatever pieces, what goes out is whole
+/* Promise: whatever bytes come in on a connection, in whatever fragments, what goes out is whole
  * responses of documented statuses; every write that was taken is answered; the next connection is
  * served; and nothing is held when all have gone.
  *
- * The first byte is a set of enum option and how many pieces there are; then a byte a piece, its
- * size; then what is sent. Its end is the end of the client's side. */
+ * The first byte is a set of enum option and the number of fragments; then one byte for the size of
+ * each fragment; then what is sent. Its end is the end of the client's side. */
 #include <errno.h>
 #include <string.h>
 #include <strings.h>

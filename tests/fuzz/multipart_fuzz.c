@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: whatever a form holds, its file is the same wherever the form is cut, lies in the form
- * in one piece, and has no boundary in it.
+/* Promise: whatever a form holds, its file is the same wherever the form is cut, is contiguous in
+ * the form, and has no boundary in it.
  *
- * The first byte sets the size of the pieces; the rest is the form, whose boundary is `b`. */
+ * The first byte sets the size of the chunks; the rest is the form, whose boundary is `b`. */
 #include <string.h>
 
 #include "api/keys/multipart.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: request targets and conditions are read without harm whatever they hold, and reading
+/* Promise: request targets and preconditions are read without harm whatever they hold, and reading
  * them means the same each time: what was decoded can be encoded and decoded again, the parts lie
- * in the whole, and a condition written from what was read is read as the same.
+ * in the whole, and a precondition written from what was read is read as the same.
  *
  * The first byte says what the rest is: 0 a target, 1 If-Match and If-None-Match, one field a line,
  * 2 bytes to encode, 3 a path. */

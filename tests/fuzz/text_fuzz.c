@@ -2,7 +2,7 @@
 /* Promise: any bytes can arrive as a text of changes without harm, and it means the same however it
  * is cut.
  *
- * The first byte says how long the pieces are; the rest is the text. */
+ * The first byte says how long the chunks are; the rest is the text. */
 #include <string.h>
 
 #include "change/change.h"

@@ -26,7 +26,8 @@ struct server {
  * server_destroy; may be NULL), and waits until it is ready. Returns owned. */
 struct server *server_start(const char *const *options);
 
-/* Starts NODE, which was stopped or killed, on its directory again and waits until it is ready. */
+/* Starts SERVER, which was stopped or killed, on its directory again and waits until it is
+ * ready. */
 void server_restart(struct server *server);
 
 /* As server_restart, but does not wait for readiness: only for the port. */
@@ -45,10 +46,10 @@ int server_wait(struct server *server);
 /* kill -9. */
 void server_kill(struct server *server);
 
-/* Whether NODE still runs. */
+/* Whether SERVER still runs. */
 bool server_is_alive(struct server *server);
 
-/* Takes NODE (NULL is fine): kills it when it runs, and removes its directory. */
+/* Takes SERVER (NULL is fine): kills it when it runs, and removes its directory. */
 void server_destroy(struct server *server);
 
 /* Milliseconds of the monotonic clock. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: however the machine's clock is set, forwards or back by hours, while the server runs or
- * not: no value is answered after its end, none that had expired comes back, and what is written
- * next has its time and its end by the clock as it is then; and nobody's connection ends for that.
+/* Promise: however the host's clock is set, forwards or back by hours, while the server runs or
+ * not: no value is answered after its expiry, none that had expired comes back, and what is written
+ * next has its time and its expiry by the clock as it is then; and nobody's connection ends for
+ * that.
  *
  * The server's clock is set by libfaketime. Without that it is skipped; so it is under a sanitizer,
  * which must be the first library of a process, as libfaketime must. ARYAVARTH_SEED sets the random

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: over HTTP, a HEAD and a 304 state the size that a GET with the same headers has, packed
- * or not, and what was packed is forgotten once it was sent. */
+/* Promise: over HTTP, a HEAD and a 304 state the size that a GET with the same headers has,
+ * compressed or not, and a compressed body is freed once it was sent. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

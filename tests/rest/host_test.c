@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a web page whose name was made to lead to this machine reads and changes nothing: what
- * calls the server by a name that is not its own is 421, whatever it asks for. */
+/* Promise: DNS rebinding fails: a web page whose name was made to resolve to this host reads and
+ * changes nothing. A request that calls the server by a name that is not its own is 421, whatever
+ * it asks for. */
 #include <stdio.h>
 #include <string.h>
 

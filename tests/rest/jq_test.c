@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: at any moment of a running server under load, with rotation and compaction going on,
- * every complete line of every log is one JSON object that any JSON reader takes. */
+/* Promise: at any time in a running server under load, with rotation and compaction going on, every
+ * complete line of every segment is one JSON object that any JSON reader takes. */
 #include <dirent.h>
 #include <fcntl.h>
 #include <jansson.h>

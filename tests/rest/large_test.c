@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a value of any size within the limit goes in and comes out, byte for byte, in the memory
- * of a few pieces, whatever form its body has; what is refused is refused early; whoever leaves in
+ * of a few chunks, whatever form its body has; what is refused is refused early; whoever leaves in
  * the middle leaves nothing behind.
  *
  * $LARGE_TEST_MIB is the size of the largest value, 96 MiB where it is not set. */

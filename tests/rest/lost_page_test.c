@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a log that loses its pages under a server costs the values in them and nothing else: who
- * asks for one is told, the server goes on. */
+/* Promise: a segment that loses its pages under a server costs the values in them and nothing else:
+ * a client that asks for one gets an error, and the server goes on. */
 #include <stdio.h>
 #include <string.h>
 

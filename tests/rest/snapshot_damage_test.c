@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: whatever byte of SNAPSHOT is damaged, before a start or while the server runs, no answer
  * is wrong, no process ends by it, and no compaction drops a value. The server does not map the
- * file. Nor is an answer wrong if a log is damaged that the start has not read: the server reports
- * where, and the next start refuses the store.
+ * file. Nor is an answer wrong if a segment is damaged that the start has not read: the server
+ * reports where, and the next start refuses the store.
  *
- * ARYAVARTH_FLIPS sets how many bytes are damaged in SNAPSHOT, and in logs, one after the other,
- * and ARYAVARTH_FLIP_KEYS how many keys there are. A failure prints its seed, and ARYAVARTH_SEED
- * repeats it. */
+ * ARYAVARTH_FLIPS sets how many bytes are damaged in SNAPSHOT, and in segments, one after the
+ * other, and ARYAVARTH_FLIP_KEYS how many keys there are. A failure prints its seed, and
+ * ARYAVARTH_SEED repeats it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

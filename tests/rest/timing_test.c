@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: times are of the one request that asked for them: no answer that is sent again has any,
- * and none is kept that does. */
+ * and no answer with times is cached. */
 #include <string.h>
 
 #include "lib/http/rest.h"

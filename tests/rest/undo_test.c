@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: while many clients write the same keys, an undo brings back the others, and takes no
- * acknowledged write back. A server that stops breaks off a long reply about the past, so that
+ * acknowledged write back. A server that stops breaks off a long reply to a history query, so that
  * nobody takes it for complete. */
 #include <pthread.h>
 #include <stdatomic.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a client that follows GET /changes gets each change soon and from where it was, as lines
+/* Promise: a client that watches GET /changes gets each change soon and from where it was, as lines
  * or as events for a browser. A client that reads nothing, a full table and a stop end its stream
  * as documented, and nothing is kept for it afterwards. */
 #include <stdio.h>

@@ -12,7 +12,7 @@
 
 enum {
 	LINE_BYTES_MAX = 1024,
-	TARGET_BYTES_MAX = 512, /* the rest of a longer one is left out */
+	TARGET_BYTES_MAX = 512, /* a longer request target is truncated */
 	ID_BYTES_MAX = 128,
 };
 
@@ -31,7 +31,7 @@ static void put_number(struct ary_access_log *log, uint64_t number)
 	log->size += ary_format_u64(number, (uint8_t *)log->text + log->size);
 }
 
-/* Writes TEXT so that it cannot break the line; nothing is a dash. */
+/* Appends TEXT, escaped so that it cannot break the line. An empty TEXT becomes a dash. */
 static void put_word(struct ary_access_log *log, struct ary_bytes text)
 {
 	if (text.size == 0)
@@ -39,7 +39,7 @@ static void put_word(struct ary_access_log *log, struct ary_bytes text)
 	log->size += ary_diag_escape(text, log->text + log->size, ID_BYTES_MAX);
 }
 
-/* Microseconds as milliseconds with a fraction. */
+/* Appends DURATION_US as milliseconds with three decimals. */
 static void put_ms(struct ary_access_log *log, uint64_t duration_us)
 {
 	char *fraction = log->text;

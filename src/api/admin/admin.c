@@ -13,7 +13,7 @@
 #include "api/message/uri.h"
 #include "store/placement/placement.h"
 
-/* ---- Compaction and figures ---- */
+/* ---- Compaction and statistics ---- */
 
 enum ary_step ary_admin_compact_progress(struct ary_api *api, struct ary_call *call)
 {
@@ -41,7 +41,8 @@ static void wake(struct ary_compaction_request *request)
 	call->wake(call);
 }
 
-/* The client only waits for the start, so this checks first whether the compaction can run. */
+/* Starts a compaction and responds with 202. The client does not wait for the result, so this first
+ * checks that the compaction can run. */
 static enum ary_step compact_async(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_store *store = ary_api_store(api);
@@ -56,7 +57,7 @@ static enum ary_step compact_async(struct ary_api *api, struct ary_call *call)
 	if (status == ARY_READ_ONLY)
 		return ary_problem_respond_status(call, status, &err);
 	run = ary_store_compact_start(store, call->compaction.full);
-	/* Another client may have cancelled it already. */
+	/* Another client may have cancelled this run already. */
 	if (!ary_store_compaction_find(store, run, &report))
 		ary_store_compaction_report(store, &report);
 	ary_report_write_compaction(&call->response, 202, &report);
@@ -97,7 +98,7 @@ void ary_admin_compact_finish(struct ary_api *api, struct ary_call *call)
 		(void)ary_problem_respond_status(call, report->status, &report->error);
 }
 
-/* A running compaction may take a moment to stop. The merges that it has finished stay. */
+/* A running compaction may take a moment to stop. Its finished merges are not undone. */
 enum ary_step ary_admin_compact_cancel(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_store *store = ary_api_store(api);
@@ -121,8 +122,8 @@ enum ary_step ary_admin_stats(struct ary_api *api, struct ary_call *call)
 
 /* ---- Probes ---- */
 
-/* A live server is one that replies. /livez checks nothing else, because a failure would restart
- * the server. A ready server can serve requests now. */
+/* Liveness means that the server replies. /livez checks nothing else, because a failure would get
+ * the server restarted. Readiness means that the server can serve requests now. */
 
 /* The body of the response to a probe. */
 struct report {
@@ -138,7 +139,8 @@ static void append(struct report *report, const char *text)
 		report->incomplete = true;
 }
 
-/* Reports check NAME, which has failed if there is a REASON. Failures are always shown. */
+/* Adds the result of check NAME. REASON is NULL if the check passed. Passed checks are shown only
+ * in a verbose report. */
 static void add_check(struct report *report, const char *name, const char *reason)
 {
 	if (reason == NULL && !report->verbose)
@@ -151,7 +153,8 @@ static void add_check(struct report *report, const char *name, const char *reaso
 	report->failed = report->failed || reason != NULL;
 }
 
-/* An empty report for CALL. No parameter may make a probe fail. */
+/* Returns an empty report for CALL. Does not validate the query: a bad parameter must not fail a
+ * probe. */
 static struct report begin_report(const struct ary_call *call)
 {
 	return (struct report){.verbose = ary_query_is_set(call, "verbose")};
@@ -211,8 +214,8 @@ static void check_store(struct ary_api *api, struct report *report)
 			  ary_placements_are_known(ary_api_store(api)) ? NULL : ARY_PLACEMENT_HINT);
 }
 
-/* Reports the check of the other machines, if there are any. False: until they are there, this one
- * has no log to read. */
+/* Adds the cluster check, if this node is in a cluster. Returns false if the check failed: a node
+ * that still waits for its peers has no log to replay. */
 static bool check_cluster(struct ary_api *api, struct report *report)
 {
 	struct ary_error err;
@@ -223,7 +226,7 @@ static bool check_cluster(struct ary_api *api, struct report *report)
 	return is_ready;
 }
 
-/* Names the machines whose clocks differ. This one is ready all the same. */
+/* Adds a warning for each peer with clock skew. Skew does not fail the readiness probe. */
 static void add_clock_skew(struct ary_api *api, struct report *report)
 {
 	struct ary_cluster_state state;

@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Operating a store: compaction, figures and probes. */
+/* The endpoints for operators: compaction, statistics, and liveness and readiness probes in the
+ * style of Kubernetes. The other files of this folder serve cluster status, membership changes,
+ * Prometheus metrics, the built-in pages and the access log.
+ *
+ * Invariants: no handler in this folder changes a key. Probes and metrics also answer while the
+ * store is still being opened. */
 #ifndef ARY_API_ADMIN_ADMIN_H
 #define ARY_API_ADMIN_ADMIN_H
 

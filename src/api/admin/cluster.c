@@ -16,7 +16,7 @@ void ary_api_set_cluster(struct ary_api *api, struct ary_cluster *cluster)
 	api->cluster = cluster;
 }
 
-/* ---- Writing ---- */
+/* ---- Writing the JSON ---- */
 
 static json_t *address_of(const struct ary_cluster_state *state, size_t peer)
 {
@@ -106,11 +106,12 @@ enum ary_step ary_admin_cluster(struct ary_api *api, struct ary_call *call)
 
 /* ---- Readiness ---- */
 
-/* A machine that has missed writes for longer is not ready. Reads wait as long for them by default,
- * and then fail. */
+/* A node that has lagged behind the leader for longer is not ready. By default, reads wait equally
+ * long for the node to catch up, and then fail. */
 enum { LAG_MS_MAX = 2000 };
 
-/* Fails with TEXT, and names the machines that are not there. FULL: those whose disks are full. */
+/* Fails with BUSY and TEXT, followed by the addresses of the disconnected nodes. With FULL, lists
+ * the nodes with a full disk instead. */
 static enum ary_status fail_with_nodes(const struct ary_cluster_state *state, const char *text,
 				       bool full, struct ary_error *err)
 {
@@ -133,15 +134,15 @@ static bool has_full_disk(const struct ary_cluster_state *state)
 	return state->self < state->count && state->members[state->self].is_full;
 }
 
-/* Says why this machine cannot take a write now, or answer a read in time. */
+/* BUSY if this node cannot accept a write now, or cannot answer a read in time. */
 static enum ary_status check_can_serve(const struct ary_cluster_state *state, struct ary_error *err)
 {
-	/* The leader itself reports a full disk as its own. */
+	/* On the leader, the "disk" check of /readyz already reports the full disk. */
 	if (state->stall == ARY_STALL_LEADER_FULL && state->leader != state->self)
 		return ary_fail(err, ARY_BUSY,
 				"the disk of the leader, %s, is full; deletes are still taken",
 				state->members[state->leader].address);
-	/* After the next write, reads here would wait for it in vain. */
+	/* This follower cannot store the next write, so its reads would then time out. */
 	if (has_full_disk(state) && state->leader != state->self)
 		return ary_fail(err, ARY_BUSY,
 				"the disk of this machine is full, so it gets no more writes");
@@ -167,7 +168,7 @@ enum ary_status ary_admin_cluster_ready(struct ary_api *api, struct ary_error *e
 		return ary_fail(err, ARY_BUSY, "the store is being copied from another machine");
 	if (state.is_removed)
 		return ary_fail(err, ARY_BUSY, "this machine was removed from the cluster");
-	/* While the log is read, nobody can lead this machine. */
+	/* A node has no leader while it replays its log. The "replay" check reports that state. */
 	if (atomic_load(&api->replica) == NULL)
 		return ARY_OK;
 	if (state.leader == SIZE_MAX)
@@ -180,7 +181,7 @@ enum ary_status ary_admin_cluster_ready(struct ary_api *api, struct ary_error *e
 	return check_can_serve(&state, err);
 }
 
-/* ---- Reading ---- */
+/* ---- Parsing the JSON ---- */
 
 static uint64_t number_of(const json_t *object, const char *name)
 {
@@ -196,7 +197,7 @@ static const char *role_of(const json_t *object)
 	return role != NULL ? role : "";
 }
 
-/* Fills MEMBER from OBJECT. False: it has no address that can be one. */
+/* Fills MEMBER from OBJECT. Returns false if the address is missing or too long. */
 static bool read_member(const json_t *object, struct ary_cluster_member *member)
 {
 	const char *address = json_string_value(json_object_get(object, "address"));
@@ -221,7 +222,7 @@ static bool read_member(const json_t *object, struct ary_cluster_member *member)
 	return true;
 }
 
-/* Returns the place of the member whose address ROOT has under NAME; SIZE_MAX: none. */
+/* Returns the peer index of the member whose address is field NAME of ROOT; SIZE_MAX: none. */
 static size_t peer_of(const json_t *root, const char *name, const struct ary_cluster_state *state)
 {
 	const char *address = json_string_value(json_object_get(root, name));

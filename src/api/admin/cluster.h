@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* GET /cluster: the machines that share the store, who leads, and how far each of them is. It also
- * answers while the cluster is being formed, because then somebody wants to know who is missing. */
+/* GET /cluster: the members of the cluster, the leader, and the replication progress of each
+ * member. It also answers while the cluster is being formed, so that an operator can see which
+ * nodes are missing. */
 #ifndef ARY_API_ADMIN_CLUSTER_H
 #define ARY_API_ADMIN_CLUSTER_H
 
@@ -9,8 +10,8 @@
 /* The handler; see struct ary_action. */
 enum ary_step ary_admin_cluster(struct ary_api *api, struct ary_call *call);
 
-/* Whether this machine can serve requests now, as far as other machines matter. BUSY: ERR says what
- * is in the way. On one machine always OK. */
+/* The cluster's part of the readiness check. BUSY if this node cannot serve requests now; ERR says
+ * why. Always OK without a cluster. */
 enum ary_status ary_admin_cluster_ready(struct ary_api *api, struct ary_error *err);
 
 #endif

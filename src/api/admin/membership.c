@@ -35,7 +35,8 @@ static void free_change(void *work)
 	free(change);
 }
 
-/* What is to be changed. ARY_MEMBER_OPS: the parameters do not say exactly one thing. */
+/* Returns the kind of membership change that the query asks for, or ARY_MEMBER_OPS unless it
+ * asks for exactly one. */
 static enum ary_member_op find_kind(struct ary_call *call)
 {
 	enum ary_member_op found = ARY_MEMBER_OPS;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* POST /cluster: machines come, go, replace others, and lead. Whichever machine gets the request,
- * the one that leads decides on it. */
+/* POST /cluster: membership changes (add, remove or replace a node) and leadership transfer. Any
+ * node accepts the request, and the leader decides it. */
 #ifndef ARY_API_ADMIN_MEMBERSHIP_H
 #define ARY_API_ADMIN_MEMBERSHIP_H
 

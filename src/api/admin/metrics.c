@@ -16,7 +16,7 @@
 
 #define TYPE_METRICS "text/plain; version=0.0.4; charset=utf-8"
 
-/* The text so far. If memory runs out, the response is a 503. */
+/* The response body that is being built. If memory runs out, the response is a 503. */
 struct report {
 	struct ary_buf text;
 	bool incomplete;
@@ -115,9 +115,9 @@ static void add_store(struct report *report, struct ary_store *store)
 		      ary_store_sync_durations(store));
 }
 
-/* ---- The other machines ---- */
+/* ---- The cluster ---- */
 
-/* Only the leader says how far the others are, so that sums over all machines count each once. */
+/* Only the leader exports replication lag, so that a sum over all nodes counts each member once. */
 static void add_lags(struct report *report, const struct ary_cluster_state *state)
 {
 	begin(report, "aryavarth_cluster_lag_records", "gauge",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* GET /metrics: the figures of the server in the text format of Prometheus.
+/* GET /metrics: the server's metrics in the Prometheus text format.
  *
- * It answers while the store is being opened, too. The figures of the store are then missing, and
+ * It also answers while the store is being opened. The store's metrics are then missing, and
  * `aryavarth_ready` is 0. */
 #ifndef ARY_API_ADMIN_METRICS_H
 #define ARY_API_ADMIN_METRICS_H

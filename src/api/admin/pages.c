@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The API description, and pages for people. */
+/* Serves embedded files, with ETags, a Content-Security-Policy, and the server's URL filled in. */
 #include "api/message/context.h"
 
 #include <string.h>
@@ -21,8 +21,8 @@ void ary_pages_add_headers(struct ary_response *response, const char *caching, b
 		ary_response_constant(response, "Content-Security-Policy", ARY_PAGE_POLICY);
 }
 
-/* Appends the digest of what is between BEGIN and END in FILE, in the form that a
- * Content-Security-Policy has it. */
+/* Appends the SHA-256 of the text between BEGIN and END in FILE, as a hash source for a
+ * Content-Security-Policy. */
 static bool append_digest(const struct ary_embedded *file, const char *begin, const char *end,
 			  struct ary_buf *out)
 {
@@ -46,9 +46,9 @@ static bool has_script(const struct ary_embedded *file)
 	return file == &ary_browse_html || file == &ary_docs_html;
 }
 
-/* The policy of a page with a script. It may talk to this server, and run the script that it has.
- * So nothing of a key or a value runs, even if it got into the page as markup. The page of the keys
- * also has its style inside. */
+/* Adds the Content-Security-Policy of a page with a script. The page may connect only to this
+ * server, and run only its own script. So a key or value cannot run as script (XSS), even if it
+ * gets into the page as markup. /browse also has an inline style sheet. */
 static void add_script_policy(struct ary_response *response, const struct ary_embedded *file)
 {
 	struct ary_buf *text = &response->text;
@@ -68,24 +68,23 @@ static void add_script_policy(struct ary_response *response, const struct ary_em
 	ary_response_end_field(response, fits);
 }
 
-/* A file, and what one client gets in it. */
+/* An embedded file, with an optional text substitution for one client. */
 struct page {
 	const struct ary_embedded *file;
 	const char *type;
-	const char *caching;	 /* its Cache-Control; NULL: clients ask each time */
-	const char *placeholder; /* a text in the file */
-	/* replaces the mark for this client; empty: the file is sent as it is */
-	struct ary_buf replacement;
+	const char *caching;	    /* its Cache-Control; NULL: ARY_PAGE_CACHING */
+	const char *placeholder;    /* the text in the file to replace */
+	struct ary_buf replacement; /* replaces `placeholder`; empty: the file is sent unchanged */
 };
 
-/* The checksum of the file, combined with that of the client's own text. */
+/* Returns the ETag of PAGE: the file's checksum, combined with that of `replacement`. */
 static uint64_t etag_of(const struct page *page)
 {
 	return page->file->sum ^
 	       (uint64_t)ary_crc32c(page->replacement.data, page->replacement.size) << 32;
 }
 
-/* Appends the page. False: out of memory. */
+/* Appends the file with each `placeholder` replaced. Returns false if out of memory. */
 static bool write_page(const struct page *page, struct ary_buf *out)
 {
 	const struct ary_bytes placeholder = ary_bytes_of(page->placeholder);
@@ -129,8 +128,8 @@ static void respond(struct ary_response *response, const struct page *page)
 		add_script_policy(response, page->file);
 }
 
-/* The response keeps the page although it is not sent: the Content-Length of a 304 must be that of
- * the 200 (RFC 9110 section 8.6), and the HTTP library always sends one. */
+/* Turns RESPONSE into a 304. The body stays although it is not sent: the Content-Length of a 304
+ * must be that of the 200 (RFC 9110 section 8.6), and the HTTP library always sends one. */
 static void make_not_modified(struct ary_response *response, const struct page *page)
 {
 	response->status = 304;
@@ -138,7 +137,8 @@ static void make_not_modified(struct ary_response *response, const struct page *
 	ary_response_constant(response, "Cache-Control", caching_of(page));
 }
 
-/* Responds with PAGE if the conditions of CALL hold. False: it responded with a problem. */
+/* Responds with PAGE or a 304, as the preconditions of CALL require. Returns false if it responded
+ * with an error. */
 static bool respond_conditional(struct ary_call *call, const struct page *page)
 {
 	enum ary_verdict verdict;
@@ -157,7 +157,8 @@ static bool respond_conditional(struct ary_call *call, const struct page *page)
 	return true;
 }
 
-/* As respond_conditional, and frees the memory of PAGE. FITS: there was memory for its own text. */
+/* As respond_conditional, then frees `replacement` of PAGE. FITS is false if building `replacement`
+ * ran out of memory. */
 static bool respond_and_release(struct ary_call *call, struct page *page, bool fits)
 {
 	bool served = false;
@@ -170,8 +171,8 @@ static bool respond_and_release(struct ary_call *call, struct page *page, bool f
 	return served;
 }
 
-/* As respond_conditional, for FILE of TYPE. In the examples, the server has the URL that the client
- * knows. */
+/* As respond_conditional, for FILE of TYPE. Replaces the placeholder URL in the file's examples by
+ * the URL that the client used. */
 static bool serve_with_url(const struct ary_api *api, struct ary_call *call,
 			   const struct ary_embedded *file, const char *type)
 {
@@ -182,8 +183,9 @@ static bool serve_with_url(const struct ary_api *api, struct ary_call *call,
 							    &page.replacement));
 }
 
-/* Responds with FILE, an API description of TYPE. PLACEHOLDER is the text that says where the
- * server is. Its last byte is the path of the server. Behind a proxy that path is replaced. */
+/* Responds with FILE, an API description of TYPE. PLACEHOLDER is the text in FILE that gives the
+ * server's URL, and ends with the path "/". Behind a reverse proxy, the forwarded prefix replaces
+ * that path. */
 static enum ary_step serve_description(struct ary_call *call, const struct ary_embedded *file,
 				       const char *type, const char *placeholder)
 {
@@ -252,8 +254,8 @@ enum ary_step ary_pages_style(struct ary_api *api, struct ary_call *call)
 	return ARY_STEP_RESPOND;
 }
 
-/* A browser may use an old copy while it asks for a new one. So a page that was open once also
- * loads while the server is away. */
+/* Stale-while-revalidate: a browser may use its cached copy while it fetches a new one. So a page
+ * that imports the module also loads while the server is down. */
 enum ary_step ary_pages_module(struct ary_api *api, struct ary_call *call)
 {
 	const struct page page = {.file = &ary_module_js,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Pages for people, and the files of openapi/ that are built into the program. */
+/* Serves the HTML pages, the API description and the other static files that are embedded in the
+ * program. */
 #ifndef ARY_API_ADMIN_PAGES_H
 #define ARY_API_ADMIN_PAGES_H
 
@@ -10,33 +11,33 @@
 
 #define ARY_TYPE_HTML "text/html; charset=utf-8"
 
-/* A page may load our style sheet, and images that it contains itself, but nothing else. No site
- * may show it in a frame. /browse and /docs have a script, and policies of their own. */
+/* The Content-Security-Policy of pages. A page may load only our style sheet and inline images. No
+ * site may show it in a frame. /browse and /docs have a script, and policies of their own. */
 #define ARY_PAGE_POLICY                                                                            \
 	"default-src 'none'; style-src 'self'; img-src data:; base-uri 'none'; "                   \
 	"form-action 'none'; frame-ancestors 'none'"
 
-/* The Cache-Control of pages. */
+/* The default Cache-Control of pages: clients revalidate on each use. */
 #define ARY_PAGE_CACHING "no-cache"
 
-/* Adds the header fields that all pages have to RESPONSE. CACHING is its Cache-Control. */
+/* Adds the headers that all pages have to RESPONSE. CACHING is its Cache-Control. */
 void ary_pages_add_headers(struct ary_response *response, const char *caching, bool is_html);
 
-/* A file of openapi/. build-aux/embed generates it. */
+/* A file that is embedded in the program. build-aux/embed generates these structs. */
 struct ary_embedded {
 	const unsigned char *data; /* without a terminating NUL */
 	size_t size;
 	uint64_t sum; /* a checksum that changes when the file changes; never 0 */
 };
 
-extern const struct ary_embedded ary_openapi_yaml; /* the REST contract */
-extern const struct ary_embedded ary_openapi_json; /* the same as JSON */
-extern const struct ary_embedded ary_docs_html;	   /* a page that shows the contract */
-extern const struct ary_embedded ary_browse_html;  /* a page that shows and changes the keys */
+extern const struct ary_embedded ary_openapi_yaml; /* the OpenAPI description */
+extern const struct ary_embedded ary_openapi_json; /* the description as JSON */
+extern const struct ary_embedded ary_docs_html;	   /* a page that shows the description */
+extern const struct ary_embedded ary_browse_html;  /* a page to view and edit keys */
 extern const struct ary_embedded ary_root_html;
 extern const struct ary_embedded ary_root_text;
 extern const struct ary_embedded ary_style_css; /* for all our pages */
-extern const struct ary_embedded ary_module_js; /* what pages of users import */
+extern const struct ary_embedded ary_module_js; /* the JavaScript client module */
 
 /* Handlers; see struct ary_action. */
 enum ary_step ary_pages_root(struct ary_api *api, struct ary_call *call);

@@ -16,8 +16,8 @@ static const char *const types[] = {
 	NULL,
 };
 
-/* Links are relative, so that they also work behind a proxy that serves the server below a path. UP
- * leads from the page to the folder of /problems. */
+/* Appends the start of an HTML page. Links are relative, so that they also work behind a reverse
+ * proxy with a path prefix. UP is the relative path from the page to the server's root. */
 static bool begin_page(struct ary_buf *page, const char *up, const char *title)
 {
 	return ary_buf_printf(page,

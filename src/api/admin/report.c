@@ -12,10 +12,10 @@
 
 #define PROBLEMS_PATH "/problems/"
 
-/* A server never runs for this many milliseconds, and a double counts them exactly. */
+/* A bound for durations: longer than any server runs, and still exact in a double. */
 static const double MS_MAX = 1e15;
 
-/* A member of a report that is a number: its name in JSON, and its place in the struct. */
+/* A numeric field of a report: its name in JSON, and its offset in the struct. */
 struct stat_field {
 	const char *name;
 	size_t offset;
@@ -78,7 +78,7 @@ static void add_seconds(json_t **root, const char *name, uint64_t ms)
 	ary_json_set(root, name, json_real((double)ms / 1000.0));
 }
 
-/* Adds the time since which all changes are known. Null: since the store began. */
+/* Adds the time at which the retained history begins; JSON null if the history is complete. */
 static void add_history_since(json_t **root, const struct ary_stats *stats)
 {
 	char text[ARY_DATE_RFC3339_BYTES];
@@ -142,7 +142,7 @@ void ary_report_write_compaction(struct ary_response *response, unsigned status,
 	ary_response_constant(response, "Cache-Control", "no-store");
 }
 
-/* ---- Reading ---- */
+/* ---- Parsing ---- */
 
 static json_t *load(struct ary_bytes body)
 {
@@ -188,7 +188,7 @@ static uint64_t ms_of(const json_t *root, const char *name)
 	return ms > 0 && ms < MS_MAX ? (uint64_t)(ms + 0.5) : 0;
 }
 
-/* The string called NAME, or "". */
+/* Returns the string member NAME of ROOT, or "". */
 static const char *text_of(const json_t *root, const char *name)
 {
 	const char *text = json_string_value(json_object_get(root, name));
@@ -203,7 +203,8 @@ static bool find_problem(const char *type, enum ary_problem_kind *out)
 	return ary_problem_find(ary_bytes_of(type + strlen(PROBLEMS_PATH)), out);
 }
 
-/* The status for a response that Aryavarth did not send, but a proxy or another server. */
+/* Returns the status for an error response that came from a proxy or another server, not from
+ * Aryavarth. */
 static enum ary_status status_of_number(unsigned http_status, bool is_write)
 {
 	if (http_status == 503)
@@ -251,7 +252,7 @@ bool ary_report_is_import(struct ary_bytes body, uint64_t *conflicts_out)
 	return is_import;
 }
 
-/* Reads the result of the compaction that ROOT reports. A running one has none. */
+/* Reads the result of the compaction that ROOT reports. A running compaction has no result. */
 static void read_outcome(const json_t *root, struct ary_compaction_report *report)
 {
 	const char *result = text_of(root, "result");
@@ -333,7 +334,7 @@ static enum ary_status read_key(const json_t *object, struct ary_buf *key)
 	return ARY_INVALID;
 }
 
-/* Reads one LINE of a page. Sets *ENDED to whether it is the last one. */
+/* Parses one LINE of a page. Sets *ENDED to whether it is the page's last line. */
 static enum ary_status read_line(const json_t *line, ary_store_visit visit, void *context,
 				 struct ary_buf *next, bool *ended)
 {

@@ -7,8 +7,8 @@
 #include "api/message/route.h"
 #include "base/alloc.h"
 
-/* The requests of one method and route that ended with one status. Few statuses are ever used with
- * one route, so a list finds them quickly. */
+/* Counts the requests with one method, route and status. A route has few distinct statuses, so a
+ * linked list is fast enough. */
 struct tally {
 	_Atomic(struct tally *) next;
 	unsigned status;
@@ -22,7 +22,7 @@ struct ary_request_stats {
 	const struct ary_route_table *table;
 	_Atomic uint64_t connections;
 	struct ary_histogram durations;
-	tallies routes[]; /* by ary_route_number */
+	tallies routes[]; /* indexed by ary_route_number */
 };
 
 struct ary_request_stats *ary_request_stats_add_thread(struct ary_api *api)
@@ -47,7 +47,8 @@ static struct tally *find(const _Atomic(struct tally *) *at, unsigned status)
 	return tally;
 }
 
-/* Appends a tally, so that the status that was there first, usually 200, is found first. */
+/* Appends a tally at the end of the list, so that the first status seen, usually 200, is found
+ * first. */
 static struct tally *append(_Atomic(struct tally *) *at, unsigned status)
 {
 	struct tally *tally = ary_try_alloc(sizeof(*tally));
@@ -63,7 +64,7 @@ static struct tally *append(_Atomic(struct tally *) *at, unsigned status)
 	return tally;
 }
 
-/* A client that waits for news decides itself how long that takes. */
+/* Long polls stay out of the latency histogram, because the client chooses how long they take. */
 static bool is_measured(const struct ary_call *call)
 {
 	return call->long_poll.until_ms == 0;
@@ -78,7 +79,7 @@ void ary_request_stats_count(struct ary_request_stats *stats, const struct ary_c
 
 	if (tally == NULL)
 		tally = append(at, outcome->status);
-	/* If memory is out, this request is missing in the counts. */
+	/* If memory ran out, this request is not counted. */
 	if (tally != NULL)
 		ary_count_own(&tally->count, 1);
 	if (!outcome->is_partial && is_measured(call))
@@ -108,8 +109,8 @@ void ary_request_stats_durations(const struct ary_request_stats *first, struct a
 	}
 }
 
-/* Sums up what the threads from FIRST to before END have counted for STATUS of METHOD and ROUTE.
- * False: they have no such requests. */
+/* Sums the counts for ROUTE, METHOD and STATUS over the threads from FIRST up to, but without, END.
+ * Returns false if none of these threads has such a tally. */
 static bool sum(const struct ary_request_stats *first, const struct ary_request_stats *end,
 		size_t route, enum ary_method method, unsigned status, uint64_t *out)
 {
@@ -127,7 +128,8 @@ static bool sum(const struct ary_request_stats *first, const struct ary_request_
 	return is_found;
 }
 
-/* Visits all statuses of METHOD and ROUTE. A status belongs to the first thread that has it. */
+/* Visits each status of METHOD and ROUTE once, with its sum over all threads. A status is visited
+ * at the first thread that has a tally for it. */
 static void visit_all(const struct ary_request_stats *first, size_t route, enum ary_method method,
 		      ary_request_stats_visit visit, void *context)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Counts the requests that one thread of http has answered, and how long they took.
+/* Per-thread request counters and latency histograms for GET /metrics.
  *
- * Each thread has an object of its own, so that a request pays for ordinary additions only. GET
- * /metrics sums them up.
- * Threads: count and set_connections belong to the thread of the object; any thread may read. */
+ * Each http thread has its own object, so that counting a request costs only plain additions. GET
+ * /metrics sums the objects.
+ * Threads: only the owning thread calls count and set_connections; any thread may read. */
 #ifndef ARY_API_ADMIN_REQUEST_STATS_H
 #define ARY_API_ADMIN_REQUEST_STATS_H
 
@@ -19,16 +19,16 @@ struct ary_request_stats;
 /* How a request ended. */
 struct ary_outcome {
 	unsigned status;
-	uint64_t bytes;	      /* of the body that is sent; ARY_BODY_SIZE_UNKNOWN: a stream */
-	uint64_t duration_ns; /* from the arrival of the whole request until its reply was ready */
-	bool is_partial;      /* it never arrived as a whole, so it has no duration */
-	const char *client;   /* its numeric address; NULL or empty: unknown */
+	uint64_t bytes;	      /* size of the response body; ARY_BODY_SIZE_UNKNOWN: a stream */
+	uint64_t duration_ns; /* from the request's last byte until the reply was ready */
+	bool is_partial;      /* the request was incomplete, so it has no duration */
+	const char *client;   /* the client's numeric address; NULL or empty: unknown */
 };
 
-/* The status of a request whose client went before there was a reply. nginx uses it, too. */
+/* The status recorded when the client disconnects before the reply, as in nginx. */
 enum { ARY_STATUS_CLIENT_GONE = 499 };
 
-/* Adds an object for another thread. Returns borrowed until API is destroyed. */
+/* Creates the statistics of one more thread. Returns borrowed until API is destroyed. */
 struct ary_request_stats *ary_request_stats_add_thread(struct ary_api *api);
 
 /* Counts CALL, which has ended with OUTCOME. */
@@ -40,10 +40,11 @@ void ary_request_stats_set_connections(struct ary_request_stats *stats, uint64_t
 
 /* ---- For api/admin/metrics.c ---- */
 
-/* The sum over all threads, beginning with FIRST. */
+/* Returns the open connections of all threads. FIRST is the head of their list. */
 uint64_t ary_request_stats_connections(const struct ary_request_stats *first);
 
-/* Adds what all threads, beginning with FIRST, have counted to OUT, which only the caller uses. */
+/* Adds the latency histograms of all threads in the list FIRST to OUT. No other thread may use
+ * OUT. */
 void ary_request_stats_durations(const struct ary_request_stats *first, struct ary_histogram *out);
 
 /* Called for each combination of a route (NULL: none was found), a method and a status. */
@@ -53,7 +54,7 @@ typedef void (*ary_request_stats_visit)(void *context, const struct ary_route *r
 void ary_request_stats_each(const struct ary_request_stats *first, ary_request_stats_visit visit,
 			    void *context);
 
-/* Frees all objects from FIRST on. */
+/* Frees all objects in the list FIRST. */
 void ary_request_stats_destroy(struct ary_request_stats *first);
 
 #endif

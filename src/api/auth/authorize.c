@@ -11,7 +11,7 @@
 #include "base/base64.h"
 #include "store/core/scan_prefixes.h"
 
-/* ---- The decision ---- */
+/* ---- Permission checks ---- */
 
 enum ary_access ary_access_decide(const struct ary_grant *grant, const struct ary_need *need)
 {
@@ -49,15 +49,15 @@ bool ary_access_has(const struct ary_call *call, enum ary_permission permission,
 	return ary_store_key_in_prefixes(ary_access_keys(call, permission), key);
 }
 
-/* ---- Who sends a request ---- */
+/* ---- Authentication ---- */
 
 static enum ary_step refuse_caller(struct ary_call *call, const char *detail)
 {
 	return ary_problem_respond(call, ARY_PROBLEM_TOKEN_REQUIRED, "%s", detail);
 }
 
-/* Writes the digest of the token in FIELD to OUT. The token is the value of the scheme Bearer, or
- * the password of Basic, whose user does not matter. INVALID: there is no token. */
+/* Writes the SHA-256 of the token in the Authorization value FIELD to OUT. The token is a Bearer
+ * token or a Basic password; the Basic user is ignored. INVALID if there is no token. */
 static enum ary_status read_token(struct ary_bytes field, bool *is_password,
 				  uint8_t out[ARY_SHA256_BYTES])
 {
@@ -82,7 +82,8 @@ static enum ary_status read_token(struct ary_bytes field, bool *is_password,
 	return status;
 }
 
-/* Finds the permit for DIGEST (NULL: the caller has no token), and holds it for CALL. */
+/* Finds the grant for DIGEST (NULL: the caller has no token), and stores a reference in CALL.
+ * Returns false if the token is unknown. */
 static bool attach_grant(struct ary_api *api, struct ary_call *call, const uint8_t *digest)
 {
 	struct ary_grant *grant;
@@ -133,7 +134,7 @@ enum ary_step ary_access_authenticate(struct ary_api *api, struct ary_call *call
 		       : step;
 }
 
-/* Browsers open a box for a name and a password when they see this. */
+/* This challenge makes a browser open its dialog for user name and password. */
 #define PASSWORD_CHALLENGE "Basic realm=\"aryavarth\", charset=\"UTF-8\""
 
 const char *ary_access_challenge(const struct ary_call *call)
@@ -153,7 +154,7 @@ const char *ary_access_challenge(const struct ary_call *call)
 	return PASSWORD_CHALLENGE;
 }
 
-/* ---- The check of a request ---- */
+/* ---- Authorization of a request ---- */
 
 static enum ary_step refuse(struct ary_call *call, const struct ary_need *need,
 			    enum ary_access access)
@@ -222,7 +223,7 @@ void ary_access_propose(struct ary_api *api, const struct ary_call *call, struct
 	ary_replica_propose(atomic_load(&api->replica), write);
 }
 
-/* ---- The table ---- */
+/* ---- Reloading the token table ---- */
 
 void ary_api_set_tokens(struct ary_api *api, struct ary_tokens *tokens)
 {

@@ -8,20 +8,21 @@
 #include "api/message/response.h"
 #include "api/message/route.h"
 
-/* The request headers that have a meaning here and that a page may not send without permission.
- * They are always allowed, so that a browser that remembers the reply need not ask for each one. */
+/* The request headers that this server understands and that are not CORS-safelisted. Every
+ * preflight allows all of them, so that one cached preflight covers later requests. */
 #define REQUEST_HEADERS                                                                            \
 	"Aryavarth-Durability, Aryavarth-TTL, Content-Digest, Content-Encoding, Content-Type, "    \
 	"If-Match, If-Modified-Since, If-None-Match, If-Range, If-Unmodified-Since, Prefer, "      \
 	"Range, Repr-Digest, Want-Content-Digest, Want-Repr-Digest, X-Request-Id"
 
-/* All other headers that a page asks for are allowed, too: metadata can have any name, and
- * libraries and proxies need headers of their own. The head of a reply has room for this many bytes
- * of them. */
+/* A preflight also allows any other header that the page requests: metadata can have any name, and
+ * libraries and proxies need their own headers. The response head has room for this many bytes of
+ * such names. */
 enum { REQUESTED_BYTES_MAX = 512 };
 
-/* All response headers. `*` covers them if a request has no credentials, and this server allows
- * none. The names are for browsers that do not know `*`, and for proxies that allow credentials. */
+/* The value of Access-Control-Expose-Headers. `*` covers all headers if a request has no
+ * credentials, and this server allows none. The names are for browsers that do not know `*`, and
+ * for proxies that allow credentials. */
 #define RESPONSE_HEADERS                                                                           \
 	"*, Accept-Ranges, Allow, Aryavarth-Durability, Aryavarth-Expires, Aryavarth-Seq, "        \
 	"Content-Digest, Content-Encoding, Content-Location, Content-Range, Date, ETag, Link, "    \
@@ -38,9 +39,9 @@ static bool ends_with(struct ary_bytes bytes, const char *end)
 	return bytes.size >= size && memcmp(bytes.data + bytes.size - size, end, size) == 0;
 }
 
-/* Takes the next one of the comma-separated *ORIGINS. False: there are no more. Origins that people
- * copy from an address bar may end with a slash, or have the default port of the scheme. Browsers
- * send neither, so both are removed. */
+/* Takes the next origin off the comma-separated *ORIGINS. Returns false at the end. An origin
+ * copied from an address bar may end with a slash or the default port. Browsers send neither, so
+ * both are removed. */
 static bool take_origin(const char **origins, struct ary_bytes *out)
 {
 	*origins += strspn(*origins, ", ");
@@ -96,8 +97,8 @@ static bool is_allowed(const char *origins, struct ary_bytes origin)
 	return origins != NULL && (strcmp(origins, "*") == 0 || is_listed(origins, origin));
 }
 
-/* Whether ORIGIN has the host that CALL asks for, as a browser writes both. The scheme is not known
- * here, because a proxy in front of the server may speak TLS. */
+/* Whether ORIGIN has the same host and port as CALL's request. The scheme is not compared, because
+ * a reverse proxy may have terminated TLS. */
 static bool is_own(const struct ary_call *call, struct ary_bytes origin)
 {
 	struct ary_bytes rest = origin;
@@ -110,8 +111,8 @@ static bool is_own(const struct ary_call *call, struct ary_bytes origin)
 	return rest.size > 0 && ary_bytes_equal(rest, call->authority);
 }
 
-/* Sec-Fetch-Site (Fetch Metadata) is right even if a proxy changes Host. Older browsers only send
- * Origin. */
+/* Prefers Sec-Fetch-Site (Fetch Metadata), which stays correct even if a proxy changes Host. Older
+ * browsers send only Origin. */
 bool ary_cors_is_foreign(const char *origins, const struct ary_call *call)
 {
 	const struct ary_bytes *origin, *site;
@@ -128,8 +129,7 @@ bool ary_cors_is_foreign(const char *origins, const struct ary_call *call)
 	return !is_own(call, *origin);
 }
 
-/* Whether CALL is a preflight that was not refused. A preflight asks for permission for another
- * request. */
+/* Whether CALL is a CORS preflight that was not refused. */
 static bool is_preflight(const struct ary_call *call)
 {
 	return call->response.status == 204 && call->method == ARY_OPTIONS &&
@@ -151,7 +151,8 @@ static bool is_always_allowed(struct ary_bytes name)
 	return false;
 }
 
-/* Appends the names in LIST after those that are there, as long as they fit in *LEFT bytes. */
+/* Appends the header names in LIST to TEXT, each after a comma. Skips names that are invalid,
+ * always allowed, or too long for the *LEFT bytes. */
 static bool allow_requested(struct ary_bytes list, size_t *left, struct ary_buf *text)
 {
 	while (list.size > 0) {

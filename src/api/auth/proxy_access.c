@@ -7,21 +7,21 @@
 #include "api/message/uri.h"
 #include "base/alloc.h"
 
-/* ---- The proxying store ---- */
+/* ---- At the proxying shard ---- */
 
-/* Whether the reply to CALL may depend on permissions that its head does not decide. */
+/* Whether the owner may have to filter its reply to CALL by the caller's permissions. */
 static bool is_filtered(const struct ary_call *call)
 {
 	const struct ary_action *action = ary_access_action(call);
 
-	/* Only writers of a key learn from its changes who made them. */
+	/* The change feed shows the author of a change only to callers who may write the key. */
 	return action->scope == ARY_SCOPE_FILTERED &&
 	       !ary_access_has_all(call, ary_route_is_changes(call) ? ARY_PERMISSION_WRITE
 								    : action->permission);
 }
 
-/* The prefix that CALL asks for, which may borrow from STORAGE. If it cannot be decoded, the empty
- * one, which covers it. */
+/* The `prefix` parameter of CALL; may borrow from STORAGE. If decoding fails, returns the empty
+ * prefix, which covers all keys. */
 static struct ary_bytes prefix_of(const struct ary_call *call, struct ary_buf *storage)
 {
 	struct ary_bytes text, prefix;
@@ -43,8 +43,8 @@ bool ary_proxy_access_is_limited(const struct ary_call *call)
 	return is_limited;
 }
 
-/* Appends an item for each prefix that the caller has PERMISSION for, and that overlaps with
- * ASKED. */
+/* Appends `permission=prefix` to OUT for each prefix that overlaps ASKED and for which the caller
+ * has PERMISSION. */
 static bool append_items(const struct ary_call *call, enum ary_permission permission,
 			 struct ary_bytes asked, struct ary_buf *out)
 {
@@ -85,9 +85,10 @@ bool ary_proxy_access_append(const struct ary_call *call, struct ary_buf *out)
 	return fits;
 }
 
-/* ---- The owner ---- */
+/* ---- At the owning shard ---- */
 
-/* Gives GRANT the right FIRST and all weaker ones below PREFIX, as far as its parent has them. */
+/* Adds the permission FIRST and all weaker ones on PREFIX to ADD_PERMISSION, intersected with the
+ * parent grant. */
 static bool add_permission(struct ary_grant *grant, enum ary_permission first,
 			   struct ary_bytes prefix)
 {
@@ -107,7 +108,8 @@ static bool add_permission(struct ary_grant *grant, enum ary_permission first,
 	return fits;
 }
 
-/* Grants what the ITEMS of the header name. INVALID, NO_MEMORY. */
+/* Adds the permissions in ITEMS, the value of Aryavarth-Permissions, to ADD_PERMISSION. Fails with
+ * INVALID or NO_MEMORY. */
 static enum ary_status add_permissions(struct ary_grant *grant, struct ary_bytes items)
 {
 	struct ary_buf storage = {0};

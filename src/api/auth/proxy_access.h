@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* Makes a proxying store's own tokens hold at the owner of the keys, which may have wider tokens or
- * none.
+/* Enforces a proxying shard's permissions at the shard that owns the keys. The owner's tokens may
+ * allow more, or the owner may have none.
  *
- * The proxying store decides a request for one key by itself. A request for a prefix leaves out the
- * keys that the caller has no permission for, and only the owner can do that. So the request names
- * the caller's permissions in `Aryavarth-Permissions: read=a/, write=a/b/`, and the owner grants
- * the intersection with its own. The header can only take permissions away, so any client may send
- * it.
+ * The proxying shard authorizes a single-key request by itself. A prefix request must leave out the
+ * keys that the caller has no permission for, and only the owner can filter them. So the request
+ * carries the caller's permissions in `Aryavarth-Permissions: read=a/, write=a/b/`, and the owner
+ * grants the intersection with its own. The header can only take permissions away, so any client
+ * may send it.
  *
- * If the prefix has keys that the caller must not touch, the query also begins with `limited&`. An
- * owner that does not know the header, or did not get it, refuses that as an unknown parameter.
+ * If the prefix has keys that the caller must not touch, the query also begins with `limited&`.
+ * This fails closed: an owner that does not know the header, or did not get it, refuses `limited`
+ * as an unknown parameter.
  * Threads: any. */
 #ifndef ARY_API_AUTH_PROXY_ACCESS_H
 #define ARY_API_AUTH_PROXY_ACCESS_H
@@ -18,15 +19,16 @@
 
 #define ARY_PROXY_LIMITED "limited&"
 
-/* Whether the query that proxies CALL must begin with ARY_PROXY_LIMITED. */
+/* Whether the query of the upstream request for CALL must begin with ARY_PROXY_LIMITED. */
 bool ary_proxy_access_is_limited(const struct ary_call *call);
 
-/* Appends the header with the permissions of CALL and a terminator to OUT, if the owner needs them.
+/* Appends the NUL-terminated Aryavarth-Permissions header for CALL to OUT, if the owner needs it.
  * False: out of memory. */
 ARY_MUST_CHECK bool ary_proxy_access_append(const struct ary_call *call, struct ary_buf *out);
 
-/* At the owner: limits the permit of CALL, which has the header, to what that names. Takes
- * ARY_PROXY_LIMITED off the query. RESPOND: the header is malformed, or memory ran out. */
+/* Runs at the owner, if CALL has Aryavarth-Permissions. Narrows call->grant to the permissions in
+ * that header, and strips ARY_PROXY_LIMITED from the query. Returns RESPOND if the header is
+ * malformed or memory ran out. */
 enum ary_step ary_proxy_access_narrow(struct ary_call *call);
 
 #endif

@@ -10,7 +10,7 @@
 #include "base/alloc.h"
 #include "base/number.h"
 
-/* ---- Rights ---- */
+/* ---- Permissions ---- */
 
 static const char *const permission_names[ARY_PERMISSION_COUNT] = {
 	[ARY_PERMISSION_ADMIN] = "admin", [ARY_PERMISSION_WRITE] = "write",
@@ -34,7 +34,7 @@ bool ary_permission_find(struct ary_bytes name, enum ary_permission *out)
 	return false;
 }
 
-/* ---- Permits ---- */
+/* ---- Grants ---- */
 
 struct ary_grant *ary_grant_ref(struct ary_grant *grant)
 {
@@ -55,7 +55,7 @@ void ary_grant_unref(struct ary_grant *grant)
 	}
 }
 
-/* Whether A and B have the same name and may do the same. */
+/* Whether A and B have the same name and the same permissions. */
 static bool are_equal(const struct ary_grant *a, const struct ary_grant *b)
 {
 	bool alike = ary_bytes_equal(ary_buf_view(&a->name), ary_buf_view(&b->name));
@@ -65,7 +65,7 @@ static bool are_equal(const struct ary_grant *a, const struct ary_grant *b)
 	return alike;
 }
 
-/* ---- Lines ---- */
+/* ---- Parsing ---- */
 
 enum { WORDS_MAX = 4, DIGEST_DIGITS = 2 * ARY_SHA256_BYTES };
 
@@ -123,7 +123,8 @@ static bool read_digest(struct ary_bytes text, uint8_t out[ARY_SHA256_BYTES])
 	return true;
 }
 
-/* Scripts that lose the token on the way write the digest of nothing. */
+/* Whether DIGEST is the SHA-256 of the empty string. A script whose token variable is unset writes
+ * that digest. */
 static bool is_empty_digest(const uint8_t digest[ARY_SHA256_BYTES])
 {
 	uint8_t nothing[ARY_SHA256_BYTES];
@@ -137,7 +138,7 @@ bool ary_tokens_is_name(struct ary_bytes name)
 	return ary_field_is_token(name) && name.data[0] != '#';
 }
 
-/* Returns what is wrong with the digest TEXT of LINE, or NULL. */
+/* Parses TEXT, the digest word, into LINE. Returns an error message, or NULL. */
 static const char *read_token_digest(struct line *line, struct ary_bytes text)
 {
 	line->is_for_anyone = ary_bytes_equal(line->name, ary_bytes_of(ARY_TOKENS_ANYONE));
@@ -151,7 +152,7 @@ static const char *read_token_digest(struct line *line, struct ary_bytes text)
 					     : NULL;
 }
 
-/* Returns what is wrong with the prefix TEXT, or NULL. */
+/* Parses TEXT, the prefix word, into LINE. Returns an error message, or NULL. */
 static const char *read_prefix(struct line *line, struct ary_bytes text, bool *has_memory)
 {
 	struct ary_buf storage = {0};
@@ -238,7 +239,7 @@ static enum ary_status read_lines(struct ary_bytes text, struct lines *lines, st
 		rest = ary_bytes_trim(rest);
 		if (rest.size == 0 || rest.data[0] == '#')
 			continue;
-		/* Without all of its prefix, the line would be for more keys. */
+		/* The last line may be truncated, and a truncated prefix would grant more keys. */
 		if (is_cut)
 			return ary_fail(err, ARY_INVALID,
 					"line %" PRIu64
@@ -253,7 +254,7 @@ static enum ary_status read_lines(struct ary_bytes text, struct lines *lines, st
 	return status;
 }
 
-/* The lines for anyone come first, and then those of each token. */
+/* Sorts the `anyone` lines first, then by digest, then by line number. */
 static int compare_lines(const void *left, const void *right)
 {
 	const struct line *a = left, *b = right;
@@ -264,11 +265,11 @@ static int compare_lines(const void *left, const void *right)
 	return order != 0 ? order : (a->number > b->number) - (a->number < b->number);
 }
 
-/* ---- The table ---- */
+/* ---- The token table ---- */
 
 struct ary_tokens {
 	struct ary_grant *anyone;
-	struct ary_grant **grants; /* in the order of their digests */
+	struct ary_grant **grants; /* sorted by digest */
 	size_t count;
 	uint8_t fingerprint[ARY_SHA256_BYTES];
 };
@@ -294,7 +295,7 @@ const uint8_t *ary_tokens_fingerprint(const struct ary_tokens *tokens)
 	return tokens->fingerprint;
 }
 
-/* Adds NUMBER in the same way on every platform. */
+/* Adds NUMBER to HASH in a platform-independent encoding. */
 static void hash_number(struct ary_sha2 *hash, size_t number)
 {
 	uint8_t digits[ARY_HEX32_DIGITS];
@@ -332,7 +333,7 @@ static bool make_fingerprint(struct ary_tokens *tokens)
 	return true;
 }
 
-/* Adds what COUNT LINES allow. */
+/* Adds the permissions of COUNT LINES to GRANT. Each permission implies the weaker ones. */
 static bool add_permissions(struct ary_grant *grant, const struct line *lines, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
@@ -347,8 +348,9 @@ static bool add_permissions(struct ary_grant *grant, const struct line *lines, s
 	return true;
 }
 
-/* Makes the permit of the token that COUNT LINES are about (0: of callers without one), with what
- * anyone may do. Returns owned. NULL: no memory. */
+/* Builds the grant of one token from its COUNT LINES (0: the grant of callers without a token).
+ * Adds the `anyone` lines, which are the first ANYONE_COUNT of ALL. Returns owned. NULL: no
+ * memory. */
 static struct ary_grant *make_grant(const struct line *lines, size_t count, const struct lines *all,
 				    size_t anyone_count)
 {
@@ -372,7 +374,7 @@ static struct ary_grant *make_grant(const struct line *lines, size_t count, cons
 	return NULL;
 }
 
-/* How many lines from AT on are about the same token. */
+/* Counts the consecutive lines, from index AT, that have the same token. */
 static size_t count_same(const struct lines *lines, size_t at)
 {
 	const struct line *first = &lines->items[at];
@@ -428,7 +430,7 @@ enum ary_status ary_tokens_parse(struct ary_bytes text, struct ary_tokens **out,
 	return status;
 }
 
-/* Compares all bytes, however many are equal. */
+/* Compares the digest of GRANT with DIGEST in constant time. */
 static bool is_digest(const struct ary_grant *grant, const uint8_t digest[ARY_SHA256_BYTES])
 {
 	unsigned differing = 0;
@@ -438,8 +440,8 @@ static bool is_digest(const struct ary_grant *grant, const uint8_t digest[ARY_SH
 	return differing == 0;
 }
 
-/* The place of the token with DIGEST, or `count`. The search looks at the first bytes only. Whoever
- * learns them from the time that it takes is no closer to the token, nor to the rest of the
+/* Returns the index of the token with DIGEST, or `count`. The binary search compares only the first
+ * 8 bytes. A timing attack that learns those bytes reveals neither the token nor the rest of the
  * digest. */
 static size_t find_index(const struct ary_tokens *tokens, const uint8_t digest[ARY_SHA256_BYTES])
 {
@@ -470,7 +472,8 @@ struct ary_grant *ary_tokens_find(const struct ary_tokens *tokens, const uint8_t
 	return position < tokens->count ? tokens->grants[position] : NULL;
 }
 
-/* Puts OLD into *PLACE if it allows the same as the permit that is there. Otherwise ends OLD. */
+/* Reuses OLD in *SLOT if it equals the new grant there. Otherwise, or if SLOT is NULL, revokes
+ * OLD. */
 static void reuse_or_revoke(struct ary_grant *old, struct ary_grant **slot)
 {
 	if (slot == NULL || !are_equal(old, *slot)) {
@@ -507,7 +510,7 @@ bool ary_tokens_append_line(struct ary_buf *out, struct ary_bytes name,
 		fits = fits && ary_buf_append(out, ary_bytes_of("-"));
 	if (prefix.size > 0)
 		fits = fits && ary_buf_append(out, ary_bytes_of(" "));
-	/* A - alone is what sha256sum prints behind a digest. */
+	/* The parser refuses a lone `-`, because sha256sum prints one after a digest. */
 	if (ary_bytes_equal(prefix, ary_bytes_of("-")))
 		fits = fits && ary_buf_append(out, ary_bytes_of("%2D"));
 	else

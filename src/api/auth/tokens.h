@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* The file of tokens: who may do what, and below which prefixes of keys.
+/* The token file: an access control list of tokens, permissions and key prefixes.
  *
- * A line has a name, a right, the SHA-256 of the token in hexadecimal, and a percent-encoded prefix
- * (none: all keys). Lines with the same token add up. The name `anyone`, with `-` in place of the
- * digest, is for all callers, also for those with a token. Tokens are random, so a plain digest is
- * enough, and a request does not pay for a slow one.
+ * A line has a name, a permission, the SHA-256 of the token in hexadecimal, and a percent-encoded
+ * prefix (none: all keys). Lines with the same token add up. The name `anyone`, with `-` in place
+ * of the digest, applies to all callers, with or without a token. Tokens are random, so a plain
+ * digest is enough, and requests do not pay for a slow password hash.
  *
- * Threads: a table never changes. Any thread may use it, and the permits in it. */
+ * Threads: a parsed table is immutable. Any thread may use the table and its grants. */
 #ifndef ARY_API_AUTH_TOKENS_H
 #define ARY_API_AUTH_TOKENS_H
 
@@ -21,31 +21,30 @@
 #include "base/prefix_set.h"
 #include "base/status.h"
 
-/* The word for PERMISSION in the file, such as "write". Returns borrowed for ever. */
+/* The name of PERMISSION in the token file, such as "write". Returns a static string. */
 const char *ary_permission_name(enum ary_permission permission);
 
-/* Finds the right called NAME. False: there is none. */
+/* Finds the permission called NAME. False: there is none. */
 ARY_MUST_CHECK bool ary_permission_find(struct ary_bytes name, enum ary_permission *out);
 
-/* What one caller may do. It never changes, except for `is_revoked`. */
+/* The permissions of one caller. Reference-counted. Only the atomic fields ever change. */
 struct ary_grant {
 	_Atomic size_t refs;
-	_Atomic uint64_t import_bytes;	  /* that the caller's intakes hold, if it has a prefix */
-	atomic_bool is_revoked;		  /* the file now says something else about this caller */
-	uint8_t digest[ARY_SHA256_BYTES]; /* of the token */
-	struct ary_buf name;		  /* the name; empty: the caller has no token */
-	/* for each right, the keys that it is for */
-	struct ary_prefixes keys[ARY_PERMISSION_COUNT];
-	struct ary_grant *parent; /* held, or NULL: the permit of which this one is a part */
+	_Atomic uint64_t import_bytes;	  /* memory of the caller's imports, if it has a prefix */
+	atomic_bool is_revoked;		  /* a reload has changed or removed this caller's entry */
+	uint8_t digest[ARY_SHA256_BYTES]; /* SHA-256 of the token */
+	struct ary_buf name;		  /* of the token; empty: the caller has no token */
+	struct ary_prefixes keys[ARY_PERMISSION_COUNT]; /* the key prefixes of each permission */
+	struct ary_grant *parent; /* a reference to the grant that this one narrows, or NULL */
 };
 
-/* Counts one more user of GRANT, and returns it. */
+/* Takes a reference to GRANT, and returns GRANT. */
 struct ary_grant *ary_grant_ref(struct ary_grant *grant);
 
-/* Ends one use of GRANT (NULL is fine). The last one frees it. */
+/* Drops a reference to GRANT (NULL is fine). Dropping the last one frees GRANT. */
 void ary_grant_unref(struct ary_grant *grant);
 
-/* Whether GRANT (NULL is fine) does not say any more what its caller may do. */
+/* Whether a reload of the token file has revoked GRANT (NULL is fine) or its parent. */
 static inline bool ary_grant_is_revoked(const struct ary_grant *grant)
 {
 	if (grant != NULL && grant->parent != NULL)
@@ -53,7 +52,7 @@ static inline bool ary_grant_is_revoked(const struct ary_grant *grant)
 	return grant != NULL && atomic_load(&grant->is_revoked);
 }
 
-/* The name of the caller with GRANT. Empty: it has no token, or GRANT is NULL. Returns
+/* The name of GRANT's token. Empty if the caller has no token, or if GRANT is NULL. Returns
  * borrowed. */
 static inline struct ary_bytes ary_grant_name(const struct ary_grant *grant)
 {
@@ -62,36 +61,38 @@ static inline struct ary_bytes ary_grant_name(const struct ary_grant *grant)
 
 struct ary_tokens;
 
-/* The name of lines that are for all callers. */
+/* The name on lines of the token file that apply to all callers. */
 #define ARY_TOKENS_ANYONE "anyone"
 
-/* Reads TEXT, the bytes of a file. Returns owned. NO_MEMORY. INVALID: a line is wrong. The error
- * has its number and repeats nothing of it, because people also put a token there by mistake. */
+/* Parses TEXT, the contents of a token file. Returns owned. Fails with NO_MEMORY, or with INVALID
+ * if a line is malformed. The error gives the line number but never quotes the line, which might
+ * hold a plaintext token by mistake. */
 ARY_MUST_CHECK enum ary_status ary_tokens_parse(struct ary_bytes text, struct ary_tokens **out,
 						struct ary_error *err);
 
-/* Takes TOKENS (NULL is fine). Permits that are held stay. */
+/* Takes TOKENS (NULL is fine). Grants that are still referenced stay valid. */
 void ary_tokens_destroy(struct ary_tokens *tokens);
 
-/* How many different tokens there are. */
+/* The number of distinct tokens. */
 size_t ary_tokens_count(const struct ary_tokens *tokens);
 
-/* A digest of all tokens and their permissions, with ARY_SHA256_BYTES. Names, comments and the
- * order of lines do not count. Returns borrowed. */
+/* A SHA-256 (ARY_SHA256_BYTES) over all tokens and their permissions. Names, comments and the order
+ * of lines do not affect it. Returns borrowed. */
 const uint8_t *ary_tokens_fingerprint(const struct ary_tokens *tokens);
 
-/* The permit of the token with DIGEST. NULL: there is no such token. If DIGEST is NULL: the permit
- * of callers without a token. Returns borrowed. */
+/* The grant of the token with DIGEST, or NULL if the token is unknown. A NULL DIGEST finds the
+ * grant of callers without a token. Returns borrowed. */
 struct ary_grant *ary_tokens_find(const struct ary_tokens *tokens, const uint8_t *digest);
 
-/* NEXT replaces BEFORE. It takes over the permits that are the same in both. The others of BEFORE
- * are marked as over. No other thread may use NEXT yet. */
+/* Prepares NEXT to replace BEFORE. NEXT reuses the grants that have not changed. All other grants
+ * of BEFORE are revoked. No other thread may use NEXT yet. */
 void ary_tokens_replace(const struct ary_tokens *before, struct ary_tokens *next);
 
-/* Whether NAME can be the name in a line. */
+/* Whether NAME is valid as the name of a token. */
 bool ary_tokens_is_name(struct ary_bytes name);
 
-/* Appends a line to OUT. DIGEST is NULL for ARY_TOKENS_ANYONE. False: out of memory. */
+/* Appends a line of a token file to OUT. DIGEST is NULL for ARY_TOKENS_ANYONE. False: out of
+ * memory. */
 ARY_MUST_CHECK bool ary_tokens_append_line(struct ary_buf *out, struct ary_bytes name,
 					   enum ary_permission permission, const uint8_t *digest,
 					   struct ary_bytes prefix);

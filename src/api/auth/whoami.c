@@ -7,7 +7,7 @@
 #include "api/message/route.h"
 #include "api/message/uri.h"
 
-/* Takes STRING. If memory runs out, *ARRAY is freed and stays NULL. */
+/* Appends STRING (taken) to *ARRAY. If memory runs out, *ARRAY is freed and stays NULL. */
 static void append(json_t **array, json_t *string)
 {
 	if (json_array_append_new(*array, string) == 0)
@@ -16,7 +16,7 @@ static void append(json_t **array, json_t *string)
 	*array = NULL;
 }
 
-/* PREFIX, encoded as in the file of tokens. */
+/* Returns PREFIX as a JSON string, percent-encoded as in the token file. */
 static json_t *encode(struct ary_bytes prefix)
 {
 	struct ary_buf text = {0};
@@ -30,7 +30,7 @@ static json_t *encode(struct ary_bytes prefix)
 	return string;
 }
 
-/* The prefixes of KEYS. NULL: all keys. */
+/* Returns the prefixes in KEYS as a JSON array. NULL KEYS means all keys. */
 static json_t *describe(const struct ary_prefixes *keys)
 {
 	json_t *array = json_array();

@@ -21,11 +21,11 @@
 #include "change/array.h"
 
 enum {
-	/* So much of the array is read at a time. Then the loop serves other requests. */
+	/* Bytes of the array to parse per step. Between steps, the loop serves other requests. */
 	STEP_BYTES = 128 * 1024,
-	/* The writes are allocated in pieces of this size. */
+	/* Writes are allocated in blocks of this many. */
 	BLOCK_WRITES = 16,
-	/* A seq and its comma, or null. */
+	/* Room in the response for one seq and its comma, or for null. */
 	SEQ_BYTES = 17,
 	FRAME_BYTES = 16,
 };
@@ -40,20 +40,20 @@ struct block {
 	struct member members[BLOCK_WRITES];
 };
 
-/* What the call keeps from step to step. */
+/* The state of a batch request: the `work` of its call. */
 struct batch {
 	struct ary_api *api;
 	uint64_t key_bytes_max;
-	struct ary_budget *budget; /* of the server, borrowed */
-	uint64_t taken_bytes;	   /* from it */
+	struct ary_budget *budget; /* the server's memory budget; borrowed */
+	uint64_t taken_bytes;	   /* taken from `budget` */
 	struct ary_change_array text;
-	struct ary_buf scratch; /* has the decoded texts of all changes */
-	struct block *blocks;	/* owned, the latest one first */
+	struct ary_buf scratch; /* holds the decoded strings of all changes */
+	struct block *blocks;	/* owned; newest first */
 	struct ary_write *first;
 	struct ary_write *last;
 	size_t count;
-	bool is_parsed;	      /* the whole array */
-	struct ary_buf reply; /* has room for the body of the response */
+	bool is_parsed;	      /* the whole array is parsed */
+	struct ary_buf reply; /* reserved for the response body */
 };
 
 static void free_batch(void *work)
@@ -72,7 +72,7 @@ static void free_batch(void *work)
 	free(batch);
 }
 
-/* ---- Reading the array ---- */
+/* ---- Parsing the array ---- */
 
 bool ary_batch_is_array(struct ary_bytes data)
 {
@@ -94,7 +94,8 @@ enum ary_step ary_batch_collect(struct ary_api *api, struct ary_call *call)
 				   request->length, bytes_max);
 }
 
-/* Refuses the change with number INDEX. KEY may be empty. It is left out if it is too long. */
+/* Responds with an error about the change at INDEX. KEY may be empty. A KEY that is too long is
+ * left out of the response. */
 static enum ary_step refuse(struct ary_call *call, enum ary_problem_kind kind, size_t index,
 			    struct ary_bytes key, const char *detail)
 {
@@ -106,7 +107,7 @@ static enum ary_step refuse(struct ary_call *call, enum ary_problem_kind kind, s
 	return ary_problem_respond_change(call, kind, &change, detail);
 }
 
-/* Takes BYTES from the budget for all requests. GO_ON or RESPOND. */
+/* Takes BYTES from the memory budget that all requests share. Returns GO_ON or RESPOND. */
 static enum ary_step take_bytes(struct ary_call *call, uint64_t bytes)
 {
 	struct batch *batch = call->work;
@@ -119,7 +120,7 @@ static enum ary_step take_bytes(struct ary_call *call, uint64_t bytes)
 	return ARY_STEP_GO_ON;
 }
 
-/* Makes room for another write. *OUT is zeroed. GO_ON or RESPOND. */
+/* Allocates the next member of the batch, zeroed, as *OUT. Returns GO_ON or RESPOND. */
 static enum ary_step add_member(struct ary_call *call, struct member **out)
 {
 	struct batch *batch = call->work;
@@ -145,7 +146,8 @@ static enum ary_step add_member(struct ary_call *call, struct member **out)
 	return ARY_STEP_GO_ON;
 }
 
-/* What the store does not check, because only this way of writing has it. NULL: it is fine. */
+/* Verifies the sha256 of CHANGE, if it has one; the store does not verify it. Returns an error
+ * text, or NULL if the change is fine. */
 static const char *check_digest(const struct ary_change *change)
 {
 	uint8_t sha256[ARY_SHA256_BYTES];
@@ -158,7 +160,8 @@ static const char *check_digest(const struct ary_change *change)
 		       : "the value does not match its sha256";
 }
 
-/* Whether the caller may do CHANGE. A Check tells whether the key has a certain value. */
+/* Whether the caller has permission for CHANGE. A Check needs read permission, because it reveals
+ * whether the key has a certain value. */
 static bool is_allowed(const struct ary_call *call, const struct ary_change *change)
 {
 	enum ary_permission permission = change->op == ARY_CHANGE_CHECK ? ARY_PERMISSION_READ
@@ -167,7 +170,7 @@ static bool is_allowed(const struct ary_call *call, const struct ary_change *cha
 	return ary_access_has(call, permission, change->key);
 }
 
-/* Fills MEMBER from CHANGE, and adds it to the chain. */
+/* Fills MEMBER from CHANGE, and appends its write to the batch. */
 static void add_write(struct batch *batch, struct member *member, const struct ary_change *change)
 {
 	struct ary_write *write = &member->write;
@@ -183,7 +186,7 @@ static void add_write(struct batch *batch, struct member *member, const struct a
 	batch->last = write;
 }
 
-/* Reads the next change, or finds the end of the array. GO_ON or RESPOND. */
+/* Parses the next change, or the end of the array. Returns GO_ON or RESPOND. */
 static enum ary_step parse_change(struct ary_call *call)
 {
 	struct batch *batch = call->work;
@@ -217,7 +220,8 @@ static enum ary_step parse_change(struct ary_call *call)
 	return step;
 }
 
-/* The array is read: prepares the write, and the memory for the response. PARK or RESPOND. */
+/* Prepares the parsed batch for its commit, and reserves the memory for the response. Returns PARK
+ * or RESPOND. */
 static enum ary_step prepare(struct ary_call *call)
 {
 	struct batch *batch = call->work;
@@ -237,7 +241,8 @@ static enum ary_step prepare(struct ary_call *call)
 
 /* ---- The response ---- */
 
-/* Appends the seqs of the batch FIRST (NULL: it is empty). False: out of memory. */
+/* Appends the seqs of the batch that begins with FIRST (NULL: an empty batch). Returns false if out
+ * of memory. */
 static bool append_seqs(const struct ary_write *first, struct ary_buf *out)
 {
 	bool done = ary_buf_append(out, ary_bytes_of("{\"seqs\":["));
@@ -257,7 +262,7 @@ static void respond_done(struct ary_call *call)
 	struct batch *batch = call->work;
 	struct ary_response *response = &call->response;
 
-	/* The memory is reserved. */
+	/* This cannot fail: `reply` was reserved before the commit. */
 	ARY_CHECK(append_seqs(batch->first, &batch->reply));
 	response->status = 200;
 	response->body = ary_buf_view(&batch->reply);
@@ -268,8 +273,8 @@ static void respond_done(struct ary_call *call)
 	ary_response_constant(response, "Cache-Control", "no-store");
 }
 
-/* Reads the next step of the array. Sets no status if there is more to read, or something to
- * commit. */
+/* Parses about STEP_BYTES more of the array. Leaves the response status 0 if there is more to
+ * parse, or a batch to commit. */
 static void parse_step(struct ary_call *call)
 {
 	struct batch *batch = call->work;
@@ -312,7 +317,8 @@ enum ary_step ary_batch_begin(struct ary_api *api, struct ary_call *call)
 	return call->response.status != 0 ? ARY_STEP_RESPOND : ARY_STEP_PARK;
 }
 
-/* If there is more to read, the loop serves other requests first. */
+/* Proposes the batch once it is parsed. Until then only wakes the call, so that the loop serves
+ * other requests between the steps. */
 void ary_batch_launch(struct ary_api *api, struct ary_call *call)
 {
 	struct batch *batch = call->work;
@@ -323,7 +329,7 @@ void ary_batch_launch(struct ary_api *api, struct ary_call *call)
 		call->wake(call);
 }
 
-/* The number of WRITE in its batch. */
+/* Returns the index of WRITE in BATCH. */
 static size_t index_of(const struct batch *batch, const struct ary_write *write)
 {
 	size_t index = 0;
@@ -333,7 +339,7 @@ static size_t index_of(const struct batch *batch, const struct ary_write *write)
 	return index;
 }
 
-/* A condition of FAILED does not hold. */
+/* Responds that a precondition of the write FAILED does not hold. */
 static void respond_conflict(struct ary_call *call, const struct ary_write *failed)
 {
 	const struct ary_problem_change change = {
@@ -348,7 +354,7 @@ static void respond_conflict(struct ary_call *call, const struct ary_write *fail
 	(void)ary_problem_respond_change(call, ARY_PROBLEM_PRECONDITION_FAILED, &change, detail);
 }
 
-/* The store has refused FAILED for what it says. */
+/* Responds that the store rejected the write FAILED as invalid or too large. */
 static void respond_refused(struct ary_call *call, const struct ary_write *failed)
 {
 	const struct batch *batch = call->work;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* POST /changes with a JSON array: all of its changes happen, or none. For import.c, which
- * serves bodies of lines.
+/* Atomic batch (transaction): POST /changes with a JSON array. All of its changes are applied, or
+ * none. import.c calls these functions when the body is an array instead of lines.
  *
  * Limits: ARY_BATCH_WRITES_MAX changes, and ary_store_batch_bytes_max for the body. The memory for
  * the writes is taken from ary_api_flight_bytes. */
@@ -12,10 +12,11 @@
 /* Whether a body that begins with DATA is an array. */
 bool ary_batch_is_array(struct ary_bytes data);
 
-/* Has the whole body of CALL, an array, collected. GO_ON. RESPOND: it is too long. */
+/* Makes http buffer the whole body of CALL, an array, instead of streaming it. Returns GO_ON, or
+ * RESPOND if the body is too long. */
 enum ary_step ary_batch_collect(struct ary_api *api, struct ary_call *call);
 
-/* The further steps of struct ary_action. */
+/* Handlers for the buffered body; see struct ary_action. */
 enum ary_step ary_batch_begin(struct ary_api *api, struct ary_call *call);
 void ary_batch_launch(struct ary_api *api, struct ary_call *call);
 void ary_batch_finish(struct ary_api *api, struct ary_call *call);

@@ -22,7 +22,7 @@ static bool wants_events(const struct ary_call *call)
 	return ary_call_has(call, ARY_FIELD_ACCEPT) && ary_accept_best(call, types) == 1;
 }
 
-/* Reads `after`, which is a seq or `now`. */
+/* Parses the parameter `after`, which is a seq or `now`. */
 static enum ary_step read_after(struct ary_call *call)
 {
 	struct ary_changes *changes = &call->changes;
@@ -41,8 +41,9 @@ static enum ary_step read_after(struct ary_call *call)
 	return step;
 }
 
-/* A browser sends the last id that it got. An id that is no seq is not from this store. It counts
- * as one that no store has reached, so that the client gets everything anew. */
+/* Resumes after ID, the Last-Event-ID of a browser. An ID that is not a seq did not come from this
+ * store. It counts as ARY_SEQ_MAX, which no store has reached, so that the client gets a full
+ * resync. */
 static void begin_after_id(struct ary_changes *changes, struct ary_bytes id)
 {
 	if (id.size == 0)
@@ -52,7 +53,8 @@ static void begin_after_id(struct ary_changes *changes, struct ary_bytes id)
 		changes->after = ARY_SEQ_MAX;
 }
 
-/* Substitutes for EventSource cannot always send the header, so they add a parameter to the URL. */
+/* Reads Last-Event-ID. EventSource polyfills cannot always send that header, so they send the
+ * parameter lastEventId. */
 static enum ary_step read_last_id(struct ary_call *call)
 {
 	const struct ary_bytes *field = ary_call_field(call, ARY_FIELD_LAST_EVENT_ID);
@@ -109,11 +111,12 @@ static void compose_head(struct ary_call *call)
 	ary_respond_literal(response, 200, call->changes.is_sse ? TYPE_EVENTS : TYPE_LINES,
 			    (struct ary_bytes){NULL, ARY_BODY_SIZE_UNKNOWN});
 	ary_response_constant(response, "Cache-Control", "no-store");
-	/* Without this, nginx collects a stream before it passes it on. */
+	/* Otherwise nginx buffers the stream. */
 	ary_response_constant(response, "X-Accel-Buffering", "no");
 }
 
-/* RESPOND: the client has changes of a store, and cannot go on with this one. */
+/* Checks the parameter `store`. Returns RESPOND if the client cannot resume here: its changes came
+ * from another store, or this store lacks some changes after them. */
 static enum ary_step check_store(struct ary_call *call)
 {
 	const struct ary_changes *changes = &call->changes;
@@ -134,7 +137,8 @@ static enum ary_step check_store(struct ary_call *call)
 enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_changes *changes = &call->changes;
-	/* Not on arrival: a machine of a cluster may only just have heard of a move. */
+	/* The placement is checked only now, after the ReadIndex wait: this node may only just have
+	 * learned that the prefix moved to another shard. */
 	enum ary_step step = ary_placement_route_prefix(api, call, changes->prefix);
 
 	if (step != ARY_STEP_GO_ON)
@@ -146,7 +150,7 @@ enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
 		return ARY_STEP_RESPOND;
 	if (call->method == ARY_HEAD) {
 		compose_head(call);
-		/* The HTTP library sends the last chunk of a body that HEAD has not. */
+		/* Close the connection: the HTTP library sends a final chunk even for HEAD. */
 		call->response.close = true;
 		return ARY_STEP_RESPOND;
 	}

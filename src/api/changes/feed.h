@@ -1,24 +1,28 @@
 /* SPDX-License-Identifier: MIT */
-/* GET /changes: the changes of the store as a stream, or as a reply that ends when it is up to
- * date.
+/* The change feed (watch): GET /changes sends the store's changes as JSON lines or Server-Sent
+ * Events. The response either streams on, or ends when the client has caught up. The other files of
+ * this folder handle imports, atomic batches and prefix deletes.
  *
- * This layer reads the request and composes the head of the response. http hands the connection
- * over to a thread of its own, which sends the changes (http/watch/watchers.h).
+ * This layer only parses the request and composes the response headers. http then hijacks the
+ * socket and gives it to the watchers thread, which sends the changes (http/watch/watchers.h).
  *
- * EventSource, the browser's client, gives up for good if it gets any status but 200. So where
- * others get 503, it gets an empty stream that says when to come back.
+ * EventSource, the browser's client, never reconnects after a status other than 200. So instead of
+ * a 503, it gets an empty stream that says when to retry.
+ *
+ * Invariant: a client reads and changes only the keys that its grant covers.
  * Threads: any. */
 #ifndef ARY_API_CHANGES_FEED_H
 #define ARY_API_CHANGES_FEED_H
 
 #include "api/api.h"
 
-/* What an event stream begins with: how many milliseconds a browser waits until it connects again.
- * This line belongs to the first event, because some clients take every empty line for the end of
- * an event, and fail if that has no data. */
+/* The first line of an event stream: the browser's reconnection delay in milliseconds. No empty
+ * line follows it, because some clients treat every empty line as the end of an event, and fail if
+ * that event has no data. */
 #define ARY_CHANGES_RETRY "retry: 2000\n"
 
-/* CALL has got a 503. If it asks for an event stream, replaces that by an empty stream. */
+/* Call this when the response of CALL is a 503. If CALL asks for an event stream, replaces the 503
+ * by an empty stream, so that EventSource reconnects. */
 void ary_changes_replace_503(struct ary_call *call);
 
 /* Handlers; see struct ary_action. */

@@ -8,7 +8,8 @@ static bool put(struct ary_buf *out, const char *text)
 	return ary_buf_append(out, ary_bytes_of(text));
 }
 
-/* Appends an event with the text of LINE, whose newline ends the field. SEQ 0: without an id. */
+/* Appends an event whose data is LINE, which must end with a newline. The event has no id if SEQ is
+ * 0. */
 static bool put_event(struct ary_buf *out, uint64_t seq, struct ary_bytes line)
 {
 	return (seq == 0 || ary_buf_printf(out, "id: %llu\n", (unsigned long long)seq)) &&
@@ -17,8 +18,8 @@ static bool put_event(struct ary_buf *out, uint64_t seq, struct ary_bytes line)
 
 /* ---- Lines of the log ---- */
 
-/* Whether the value of the Set in LINE is too long for an event. *OUT: it is; the line may only
- * look long because its value has many escapes. False: out of memory. */
+/* Sets *OUT to whether the value of the Set in LINE is too long for an event. Decodes a long LINE,
+ * because escapes may make it longer than its value. Returns false if out of memory. */
 static bool check_too_long(struct ary_bytes line, const struct ary_record *record, bool *out)
 {
 	struct ary_buf scratch = {0};
@@ -35,8 +36,8 @@ static bool check_too_long(struct ary_bytes line, const struct ary_record *recor
 	return status == ARY_OK;
 }
 
-/* Appends the line of RECORD, a Set, without value and checksum. The encoder writes an empty value
- * as the last field before the checksum. */
+/* Appends the line of RECORD, a Set, without value and checksum. Encodes it with an empty value,
+ * and cuts off the end: the value is the last field before the checksum. */
 static bool put_without_value(const struct ary_record *record, struct ary_buf *out)
 {
 	static const char last_field[] = ",\"value\":\"\"";
@@ -74,7 +75,7 @@ static bool put_line(bool as_event, struct ary_bytes line, const struct ary_reco
 	return is_long ? put_short_event(id, record, out) : put_event(out, id, line);
 }
 
-/* As put_line, but writes LINE anew, without the name of who wrote it. */
+/* As put_line, but re-encodes LINE without its author (`by`). */
 static bool put_anonymous(bool as_event, struct ary_bytes line, struct ary_buf *out)
 {
 	struct ary_buf scratch = {0}, anonymous = {0};
@@ -99,7 +100,7 @@ bool ary_changes_format_line(bool as_event, bool shows_author, struct ary_bytes 
 	return put_line(as_event, line, record, out);
 }
 
-/* ---- Lines of the stream ---- */
+/* ---- Control lines of the feed ---- */
 
 bool ary_changes_format_mark(bool as_event, const struct ary_feed_mark *mark, struct ary_buf *out)
 {
@@ -117,8 +118,8 @@ bool ary_changes_format_reset(bool as_event, struct ary_bytes prefix, uint64_t t
 	return put(out, "data: ") && ary_feed_line_reset(prefix, time_ms, out) && put(out, "\n");
 }
 
-/* Readers of JSON lines skip an empty one, and those of events skip comments. An empty line after
- * the comment would be an event without data. */
+/* A heartbeat is an empty line in JSON lines, and a comment in an event stream; clients skip both.
+ * No empty line follows the comment, because that would be an event without data. */
 bool ary_changes_format_heartbeat(bool as_event, struct ary_buf *out)
 {
 	return put(out, as_event ? ":\n" : "\n");

@@ -22,12 +22,12 @@
 
 struct import_job {
 	struct ary_api *api;
-	const struct ary_call *call;	/* whose work this is */
-	struct ary_error shard_error;	/* OK: no change was for a key of another store */
-	struct ary_importer *importer;	/* owned */
-	struct ary_grant *charged;	/* held; counts the intake's memory. NULL: none does */
-	bool has_begun;			/* a byte has come that is no blank */
-	struct ary_budget *long_bodies; /* has reserved the intake's own bytes; NULL: it has not */
+	const struct ary_call *call;   /* the call that owns this struct as its `work` */
+	struct ary_error shard_error;  /* set if a change was for a key of another shard */
+	struct ary_importer *importer; /* owned */
+	struct ary_grant *charged; /* held; accounts for the importer's memory. NULL: no quota */
+	bool has_begun;		   /* the body has had a byte other than white space */
+	struct ary_budget *long_bodies; /* charged with the importer's own bytes; NULL: not yet */
 };
 
 static void free_job(void *work)
@@ -55,7 +55,7 @@ enum ary_step ary_changes_check_post(struct ary_api *api, struct ary_call *call)
 	return step == ARY_STEP_GO_ON ? ary_kv_check_durability(call) : step;
 }
 
-/* Queues a write of the intake. */
+/* Proposes a write of the importer. */
 static void propose(void *context, struct ary_write *write)
 {
 	struct ary_api *api = context;
@@ -78,9 +78,9 @@ static bool allows_all(void *context)
 	return ary_access_has_all(job->call, ARY_PERMISSION_WRITE);
 }
 
-/* An intake may stay open for days. So the intakes of a token for a prefix get only a part of the
- * budget. The part is below the half for long bodies, and by default has room for the longest
- * line. */
+/* Sets a memory quota for callers that may write only some prefixes, because an import may stay
+ * open for days. All importers of such a token share 7/16 of the budget. That is below the half
+ * that long bodies may use, and by default has room for the longest line. */
 static void limit_memory(struct import_job *job, struct ary_importer_options *options)
 {
 	if (options->budget == NULL || allows_all(job))
@@ -91,7 +91,7 @@ static void limit_memory(struct import_job *job, struct ary_importer_options *op
 		ary_max_u64(options->budget->max / 16 * 7, UINT64_C(2) * ARY_IMPORTER_BASE_BYTES);
 }
 
-/* Opens an intake as the work of CALL. BUDGET: where its memory counts; NULL: nowhere. */
+/* Opens an importer as the `work` of CALL. Its memory is charged to BUDGET, unless that is NULL. */
 static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ary_budget *budget,
 			   uint64_t key_bytes_max)
 {
@@ -131,7 +131,8 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ar
 	return status == ARY_OK ? ARY_STEP_GO_ON : ary_problem_respond_status(call, status, &err);
 }
 
-/* As `begin`, for a body. Followers that are quiet must leave room for others. */
+/* As `begin`, for a request body. Also charges the importer's own bytes to the budget for long
+ * bodies, so that idle imports leave memory for other requests. */
 static enum ary_step begin_body(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step =
@@ -149,7 +150,7 @@ static enum ary_step begin_body(struct ary_api *api, struct ary_call *call)
 
 /* ---- The response ---- */
 
-/* The problem that tells the client of CALL about ERR. */
+/* Returns the kind of problem that reports ERR to the client of CALL. */
 static enum ary_problem_kind kind_of(const struct ary_call *call, const struct ary_error *err)
 {
 	switch (err->status) {
@@ -162,7 +163,8 @@ static enum ary_problem_kind kind_of(const struct ary_call *call, const struct a
 		return ARY_PROBLEM_BAD_CHANGE;
 	case ARY_BUSY:
 		return ARY_PROBLEM_TOO_MANY_BYTES;
-	/* Lines have no conditions. */
+	/* CONFLICT is not a failed precondition here. It means a backup that cannot be restored
+	 * into this store. */
 	case ARY_CONFLICT:
 		return ARY_PROBLEM_FOREIGN_BACKUP;
 	default:
@@ -182,7 +184,8 @@ static enum ary_step respond_failed(struct ary_call *call, const struct ary_impo
 					  report->error.text);
 }
 
-/* Responds with ROOT (taken), which says what was done, and with what REPORT says besides. */
+/* Responds with the summary ROOT (taken). Adds the `partial` flag and the durability from
+ * REPORT. */
 static enum ary_step respond_with(struct ary_call *call, json_t *root,
 				  const struct ary_importer_report *report)
 {
@@ -212,7 +215,8 @@ static enum ary_step respond_done(struct ary_api *api, struct ary_call *call,
 	return respond_with(call, root, report);
 }
 
-/* What follows from STATE, in which the intake is. GO_ON: it has taken everything. */
+/* Maps the importer's STATE to a step: GO_ON if it consumed all input, PARK if it is full
+ * (backpressure), RESPOND if it failed. */
 static enum ary_step step_of(struct ary_call *call, enum ary_importer_state state)
 {
 	const struct import_job *job = call->work;
@@ -226,13 +230,14 @@ static enum ary_step step_of(struct ary_call *call, enum ary_importer_state stat
 
 /* ---- The steps of POST ---- */
 
-/* Whether the body of CALL is an array, and was collected. Lines are taken as they arrive. */
+/* Whether the body of CALL is a JSON array. An array is buffered, whereas lines are streamed. */
 static bool is_batch(const struct ary_call *call)
 {
 	return !call->is_streamed;
 }
 
-/* Whether DATA begins an array. Blanks may have come before it. */
+/* Whether DATA is the start of a JSON array. If so, closes any importer that was opened for leading
+ * white space. */
 static bool begins_array(struct ary_call *call, struct ary_bytes data)
 {
 	const struct import_job *job = call->work;
@@ -261,7 +266,8 @@ enum ary_step ary_changes_take(struct ary_api *api, struct ary_call *call, struc
 	return step_of(call, ary_importer_push(job->importer, data));
 }
 
-/* Ends the intake. PARK: it has writes in progress. */
+/* Signals end of input to the importer, and responds. Returns PARK while writes are still in
+ * flight. */
 static enum ary_step finish_import(struct ary_api *api, struct ary_call *call)
 {
 	const struct import_job *job = call->work;
@@ -294,7 +300,7 @@ void ary_changes_launch_post(struct ary_api *api, struct ary_call *call)
 		ary_importer_await(job->importer, ary_call_wake, call);
 }
 
-/* If writes are still in progress, there is no response yet, and the call parks again. */
+/* While writes are still in flight, this sets no response, and the call parks again. */
 void ary_changes_finish_post(struct ary_api *api, struct ary_call *call)
 {
 	if (is_batch(call))
@@ -304,7 +310,7 @@ void ary_changes_finish_post(struct ary_api *api, struct ary_call *call)
 }
 
 /* ---- The steps of DELETE ----
- * For an intake, the removal of a prefix is a Reset of it, and no content. */
+ * A prefix delete is imported as a Reset of the prefix, with no keys after it. */
 
 enum ary_step ary_changes_check_remove(struct ary_api *api, struct ary_call *call)
 {
@@ -333,8 +339,8 @@ enum ary_step ary_changes_check_remove(struct ary_api *api, struct ary_call *cal
 	return step;
 }
 
-/* Gives the intake of CALL a Reset of each part of PREFIX that the caller may change, and a Mark
- * that ends the content. */
+/* Gives the importer of CALL a Reset for each part of PREFIX that the caller may write. Then adds a
+ * Mark, which ends the (empty) content after the Resets. */
 static enum ary_importer_state add_resets(const struct ary_call *call, struct ary_bytes prefix)
 {
 	const struct import_job *job = call->work;
@@ -355,7 +361,8 @@ static enum ary_importer_state add_resets(const struct ary_call *call, struct ar
 	return state == ARY_IMPORTER_TAKEN ? ary_importer_push_change(job->importer, &mark) : state;
 }
 
-/* Removes the next keys. PARK: these removals are in progress. */
+/* Removes the next keys, or responds if none are left. Returns PARK while removals are in
+ * flight. */
 static enum ary_step remove_next(struct ary_call *call)
 {
 	const struct import_job *job = call->work;
@@ -380,14 +387,15 @@ enum ary_step ary_changes_remove(struct ary_api *api, struct ary_call *call)
 	struct ary_bytes prefix = {NULL, 0};
 	enum ary_step step = ary_query_text(call, "prefix", &storage, &prefix);
 
-	/* This comes after a cluster has confirmed the read, because the sweep finds no key that
-	 * has moved. A move removes its old copy, whose keys live elsewhere. */
+	/* Check the placement only now, after the ReadIndex wait: the delete would silently miss
+	 * keys that have moved to another shard. A move skips the check, because it deletes its old
+	 * copy of such keys. */
 	if (step == ARY_STEP_GO_ON && !ary_query_has(call, "move"))
 		step = ary_placement_route_prefix(api, call, prefix);
-	/* An earlier run of the server may have allowed longer keys. */
+	/* No limit on key length: an earlier run of the server may have allowed longer keys. */
 	if (step == ARY_STEP_GO_ON)
 		step = begin(api, call, NULL, UINT64_MAX);
-	/* If it has failed, the next step finds out. */
+	/* If adding the Resets failed, remove_next reports the error. */
 	if (step == ARY_STEP_GO_ON)
 		step = add_resets(call, prefix) == ARY_IMPORTER_FAILED ? remove_next(call)
 								       : ARY_STEP_PARK;

@@ -4,7 +4,8 @@
 #include "api/message/date.h"
 #include "base/number.h"
 
-/* "17", or the same as an ETag. A proxy that compresses makes an ETag weak. */
+/* Parses a revision: 17, or the ETag "17". Also accepts W/"17", because a compressing proxy makes
+ * ETags weak. */
 static bool parse_revision(struct ary_bytes text, uint64_t *out)
 {
 	if (ary_bytes_start_with(text, ary_bytes_of("W/\"")))
@@ -19,7 +20,7 @@ static bool is_digit(uint8_t byte)
 	return byte >= '0' && byte <= '9';
 }
 
-/* Takes a number and its unit from the front of TEXT. Zeros before the number are left out. */
+/* Takes a number and its unit from the front of TEXT. Skips leading zeros. */
 static struct ary_bytes take_term(struct ary_bytes *text)
 {
 	struct ary_bytes rest;
@@ -33,7 +34,7 @@ static struct ary_bytes take_term(struct ary_bytes *text)
 	return term;
 }
 
-/* "2h" or "1h30m": the sum of durations, each with a unit. */
+/* Parses "2h" or "1h30m": a sum of durations, each with a unit. */
 static bool parse_span(struct ary_bytes text, uint64_t *ms_out)
 {
 	uint64_t sum = 0;

@@ -15,7 +15,8 @@ static bool is_abandoned(void *context)
 				     ary_monotonic_ms(request->env) - request->launched_ms);
 }
 
-/* Called on the thread of the past, unless that cannot answer. */
+/* Runs the request's `find` on the history thread, and wakes the call. If ERR has an error, the
+ * query was refused, and this may run on any thread. */
 static void run_query(struct ary_history_query *query, const atomic_bool *stopped,
 		      const struct ary_error *err)
 {
@@ -55,7 +56,7 @@ bool ary_history_request_succeeded(struct ary_api *api, struct ary_call *call)
 {
 	const struct ary_history_request *request = call->work;
 
-	/* The token may have been removed meanwhile. */
+	/* The caller's token may have been revoked while the query ran. */
 	if (ary_access_recheck(api, call) != ARY_STEP_GO_ON)
 		return false;
 	if (request->err.status == ARY_OK)

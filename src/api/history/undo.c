@@ -14,11 +14,11 @@
 #include "base/diag.h"
 #include "store/history/undo.h"
 
-/* A page of an undo has at most so many keys. */
+/* The maximum number of keys in one page of an undo. */
 enum { PAGE_KEYS_MAX = 1000000 };
 
-/* A reply whose body is made in pieces. It belongs to the call until the reply begins, and then to
- * the reply. */
+/* A response body that is produced in chunks. The call owns it until the response begins; then the
+ * response owns it. */
 struct stream {
 	struct ary_history_request request; /* must be first */
 	struct ary_history_changes_options options;
@@ -27,8 +27,8 @@ struct stream {
 	struct ary_grant *grant; /* held; NULL: the client may write all keys */
 	struct ary_history_changes *changes;
 	struct ary_buf chunk;
-	bool is_end;			  /* it is the last one */
-	void (*wake)(void *wake_context); /* whoever waits for the piece */
+	bool is_end;			  /* `chunk` is the last chunk */
+	void (*wake)(void *wake_context); /* called when `chunk` is ready */
 	void *wake_context;
 };
 
@@ -46,7 +46,7 @@ static void free_stream(void *context)
 
 /* ---- The body ---- */
 
-/* Makes the next piece, on the thread of the past. */
+/* Produces the next chunk, on the history thread. */
 static void make_chunk(struct ary_history_query *query, const atomic_bool *stopped,
 		       const struct ary_error *err)
 {
@@ -77,8 +77,8 @@ static void prepare(void *context, void (*wake)(void *wake_context), void *wake_
 	ary_history_worker_submit(stream->request.store, &stream->request.query);
 }
 
-/* Hands over the piece that was made last. Breaks off if the client may not write the same keys any
- * more. */
+/* Swaps the prepared chunk into OUT. Aborts the response if producing the chunk failed, or if the
+ * client's permissions have changed. */
 static bool take_chunk(void *context, struct ary_buf *out, bool *is_end_out)
 {
 	struct stream *stream = context;
@@ -107,7 +107,7 @@ enum ary_step ary_undo_check_selectors(struct ary_call *call)
 	return ARY_STEP_GO_ON;
 }
 
-/* Opens the files, and makes the first piece. */
+/* Opens the history's files, and produces the first chunk. */
 static enum ary_status begin_changes(struct ary_history_request *request,
 				     struct ary_history *history, struct ary_error *err)
 {
@@ -137,7 +137,7 @@ static enum ary_step read_options(struct ary_api *api, struct ary_call *call, st
 		step = ary_query_number(call, "limit", 1, PAGE_KEYS_MAX, &options->keys_max);
 	if (step != ARY_STEP_GO_ON)
 		return step;
-	/* The reply may outlive the head of the request. */
+	/* Copy the prefix, because the response may outlive the request's headers. */
 	if (options->prefix.size > 0 && stream->prefix.size == 0 &&
 	    !ary_buf_append(&stream->prefix, options->prefix))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
@@ -192,6 +192,6 @@ void ary_undo_finish(struct ary_api *api, struct ary_call *call)
 	call->work = NULL;
 	response->source = (struct ary_body_source){take_chunk, free_stream, stream, prepare};
 	response->body.size = ARY_BODY_SIZE_UNKNOWN;
-	/* The HTTP library sends the last chunk of a body that HEAD has not. */
+	/* Close after HEAD: the HTTP library sends a final chunk even for HEAD. */
 	response->close = call->method == ARY_HEAD;
 }

@@ -22,8 +22,8 @@
 struct version_list {
 	struct ary_history_request request; /* must be first */
 	struct ary_history_page page;
-	struct ary_buf text; /* the versions, as elements of an array */
-	uint64_t last;	     /* the seq of the last one */
+	struct ary_buf text; /* the versions, as elements of a JSON array */
+	uint64_t last;	     /* seq of the last version in `text` */
 };
 
 static void free_version_list(void *work)
@@ -75,7 +75,7 @@ static enum ary_status find_versions(struct ary_history_request *request,
 				    err);
 }
 
-/* Reads the parameter next, which an earlier page gave. */
+/* Parses the parameter next, the continuation token from the previous page. */
 static enum ary_step read_next(struct ary_call *call, uint64_t *out)
 {
 	struct ary_buf storage = {0};
@@ -114,8 +114,8 @@ enum ary_step ary_versions_list(struct ary_api *api, struct ary_call *call)
 	return ARY_STEP_PARK;
 }
 
-/* Writes the time since which all changes are known, or null if these are all that there ever
- * were. */
+/* Appends "since": the time at which the retained history begins, or null if the history is
+ * complete. */
 static bool append_since(struct ary_buf *out, const struct ary_history_point *since)
 {
 	char date[ARY_DATE_RFC3339_BYTES];
@@ -149,7 +149,7 @@ void ary_versions_finish_list(struct ary_api *api, struct ary_call *call)
 	call->response.incomplete = call->response.incomplete || !fits;
 }
 
-/* ---- An earlier value ---- */
+/* ---- Point-in-time read ---- */
 
 struct version_lookup {
 	struct ary_history_request request; /* must be first */
@@ -204,12 +204,13 @@ void ary_versions_finish_get(struct ary_api *api, struct ary_call *call)
 	if (!ary_history_request_succeeded(api, call))
 		return;
 	lookup->has_value = false;
-	/* The reply is not what the plain path has now, so it must not name that. */
+	/* Suppresses Content-Location: the key's own path serves the current value, not this
+	 * one. */
 	call->is_canonical = true;
 	ary_kv_respond(api, call, &lookup->value);
 }
 
-/* ---- The query ---- */
+/* ---- Query parameters ---- */
 
 enum ary_step ary_versions_check_selectors(struct ary_call *call)
 {

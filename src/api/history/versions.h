@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* GET of a key with `?history` lists its earlier versions. With `?at=` it returns the value that
- * the key had then. */
+/* GET of a key with `?history` lists its earlier versions. With `?at=` it is a point-in-time read
+ * of the key's value. */
 #ifndef ARY_API_HISTORY_VERSIONS_H
 #define ARY_API_HISTORY_VERSIONS_H
 
 #include "api/api.h"
 
-/* Checks the parameters history, limit, next and fence of CALL, a GET of a key. RESPOND: one is
- * wrong. */
+/* Checks the parameters history, limit, next and fence of CALL, a GET of a key. Returns RESPOND if
+ * one is invalid. */
 enum ary_step ary_versions_check_selectors(struct ary_call *call);
 
 /* Handlers of `?history` (list) and of `?at=` (get); see struct ary_action. */
@@ -16,8 +16,8 @@ void ary_versions_finish_list(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_versions_get(struct ary_api *api, struct ary_call *call);
 void ary_versions_finish_get(struct ary_api *api, struct ary_call *call);
 
-/* Appends what RECORD, a version of a key, did, as a JSON object. False: out of memory; a part may
- * have been appended. */
+/* Appends RECORD, a version of a key, as a JSON object without the value. Returns false if out of
+ * memory; partial text may have been appended. */
 ARY_MUST_CHECK bool ary_versions_append(struct ary_buf *out, const struct ary_record *record);
 
 #endif

@@ -20,15 +20,15 @@ enum ary_step ary_cold_read_defer(struct ary_call *call, enum ary_read_class cla
 {
 	if (!ary_cold_read_is_deferred(call))
 		call->cold.was_brief = call->is_brief;
-	/* RESUME reads the request, so the connection must stay. */
+	/* RESUME reads the request, so the connection must not be freed meanwhile. */
 	call->is_brief = false;
 	call->cold.resume = resume;
 	call->cold.job.class = class;
 	return ARY_STEP_PARK;
 }
 
-/* A client that has only half-closed looks like one that has left. One record costs little, so it
- * is read anyway. */
+/* Whether to skip the read because the client has disconnected. A half-closed connection looks
+ * disconnected too, so a single record, which is cheap, is always read. */
 static bool is_abandoned(const struct ary_call *call)
 {
 	const struct ary_cold *cold = &call->cold;
@@ -78,7 +78,7 @@ void ary_cold_read_finish(struct ary_api *api, struct ary_call *call)
 	if (!ary_grant_is_revoked(call->grant) || ary_access_recheck(api, call) != ARY_STEP_GO_ON ||
 	    call->response.status == 0)
 		return;
-	/* The response may show keys that the client may not read any more. */
+	/* The permissions have changed, so rebuild the response: it may show forbidden keys. */
 	ary_response_release(&call->response);
 	(void)cold.resume(api, call);
 }

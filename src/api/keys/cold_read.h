@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Cold reads: a handler that needs a value that is not in the page cache runs on a reader thread.
  *
- * A handler reads with ary_cold_read_get. On an event loop, that may say WOULD_BLOCK. The handler
- * then returns ary_cold_read_defer with a function that repeats its work. The call is parked, and
- * that function runs on a reader thread (store/core/read_pool.h), where ary_cold_read_get waits for
- * the disk. So the call makes progress even if the page cache keeps nothing. The function does all
- * its checks after the read, as on the event loop: of expiry, conditions and shards.
+ * A handler reads with ary_cold_read_get. On an event loop, that may return WOULD_BLOCK. The
+ * handler then returns ary_cold_read_defer with a function that repeats its work. The call is
+ * parked, and that function runs on a reader thread (store/core/read_pool.h), where the read waits
+ * for the disk. So the call makes progress even if the page cache retains nothing. The function
+ * checks expiry, preconditions and placement after the read, as on the event loop.
  *
  * Threads: that of the call. */
 #ifndef ARY_API_KEYS_COLD_READ_H
@@ -13,14 +13,15 @@
 
 #include "api/api.h"
 
-/* As ary_store_get. WOULD_BLOCK: only while CALL is on an event loop. */
+/* As ary_store_get, but fails with WOULD_BLOCK on a page cache miss while CALL is on an event
+ * loop. */
 ARY_MUST_CHECK enum ary_status ary_cold_read_get(struct ary_store *store,
 						 const struct ary_call *call, struct ary_bytes key,
 						 struct ary_value *out, struct ary_error *err);
 
-/* Lets RESUME go on with CALL on a reader thread. Returns PARK. RESUME gives CALL a response, or
- * prepares it for the `launch` of its action. It is called again if the permissions of the client
- * have changed while it composed a response. A second call of this replaces RESUME. */
+/* Schedules RESUME to continue CALL on a reader thread. Returns PARK. RESUME gives CALL a response,
+ * or prepares it for the `launch` of its action. RESUME is called again if the client's permissions
+ * changed while it composed a response. Deferring again replaces RESUME. */
 enum ary_step ary_cold_read_defer(struct ary_call *call, enum ary_read_class class,
 				  enum ary_step (*resume)(struct ary_api *api,
 							  struct ary_call *call));
@@ -31,7 +32,7 @@ static inline bool ary_cold_read_is_deferred(const struct ary_call *call)
 	return call->cold.resume != NULL;
 }
 
-/* For a deferred call, these take the place of `launch` and `finish` of its action. */
+/* For a deferred call, these replace `launch` and `finish` of its action. */
 void ary_cold_read_launch(struct ary_api *api, struct ary_call *call);
 void ary_cold_read_finish(struct ary_api *api, struct ary_call *call);
 

@@ -29,8 +29,8 @@ static bool has_parameter(const struct ary_call *call)
 		ary_action_parameter(call->action, ary_bytes_of("consistency")) != NULL);
 }
 
-/* Reads the parameter, which is checked on one machine, too: a client must not notice only in the
- * cluster that it is wrong. */
+/* Parses `?consistency`. A single node validates it too, so that a client's mistake does not first
+ * show in a cluster. */
 static enum ary_step read_parameter(struct ary_call *call, bool *is_stale)
 {
 	struct ary_buf storage = {0};
@@ -47,8 +47,8 @@ static enum ary_step read_parameter(struct ary_call *call, bool *is_stale)
 	return step;
 }
 
-/* Whether CALL wants the changes after one that this machine does not have yet. Then it waits until
- * this one is as far as the others. */
+/* Whether CALL asks for the changes after a seq that this node has not reached. Such a call waits
+ * for a ReadIndex even with `?consistency=stale`. */
 static bool is_ahead(struct ary_api *api, const struct ary_call *call)
 {
 	return call->changes.after > ary_visibility_seq(ary_api_store(api));
@@ -56,7 +56,7 @@ static bool is_ahead(struct ary_api *api, const struct ary_call *call)
 
 enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call)
 {
-	/* A full compaction must know every delete that was acknowledged. */
+	/* A full compaction must see every acknowledged delete, so it waits like a read. */
 	bool reads_first = call->action->reads_first || call->compaction.full;
 	bool is_stale = false;
 
@@ -68,11 +68,11 @@ enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call)
 	}
 	if (!is_replicated(api))
 		return ARY_STEP_GO_ON;
-	/* A kept reply has the Aryavarth-Seq of an earlier moment. */
+	/* Bypass the reply cache: a cached reply would have an outdated Aryavarth-Seq. */
 	call->find_cached = NULL;
 	call->awaits_read_index = reads_first ? !is_stale || is_ahead(api, call)
 					      : ary_pin_is_needed(api, call);
-	/* The answer mostly comes sooner than a commit. */
+	/* A ReadIndex round is usually faster than a commit, so the wait counts as brief. */
 	call->is_brief = call->awaits_read_index;
 	return call->awaits_read_index ? ARY_STEP_PARK : ARY_STEP_GO_ON;
 }
@@ -140,7 +140,7 @@ void ary_consistency_add_seq(struct ary_api *api, struct ary_call *call)
 		return;
 	if (call->visible_seq == 0)
 		ary_consistency_note_seq(api, call);
-	/* Another machine may have made the write, and this one may not have it yet. */
+	/* The leader may have committed the write before this node has applied it. */
 	ary_response_field(&call->response, "Aryavarth-Seq", "%llu",
 			   (unsigned long long)ary_max_u64(call->visible_seq, call->write.seq));
 	call->response.value_seq = 0;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads in a cluster. Another machine may have acknowledged a write that is not in this one's index
- * yet. So a request that reads waits until that is certain, except with `?consistency=stale`. On
- * one machine there is nothing to wait for.
+/* Linearizable reads in a cluster (ReadIndex). Another node may have acknowledged a write that this
+ * node has not applied yet. So a read first waits until this node has applied all acknowledged
+ * writes. `?consistency=stale` skips the wait. A single node never waits.
  *
- * The machine that leads decides about writes and their conditions, so they need not wait. Only a
- * write that depends on what a value holds reads first (api/keys/pin.h). */
+ * Writes need no wait, because the leader evaluates their preconditions. The exception is a write
+ * that depends on the content of a value, which reads first (api/keys/pin.h). */
 #ifndef ARY_API_KEYS_CONSISTENCY_H
 #define ARY_API_KEYS_CONSISTENCY_H
 
@@ -12,26 +12,28 @@
 
 struct ary_api;
 
-/* PARK: CALL must wait before it reads. RESPOND: the parameter is not valid. */
+/* Checks `?consistency`. Returns PARK if CALL must wait for a ReadIndex before it reads, or RESPOND
+ * if the parameter is invalid. */
 enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call);
 
-/* Begins that wait. CALL is woken when it ends, and has the result in `read`. */
+/* Starts the ReadIndex wait. CALL is woken when the wait ends, with the result in `read`. */
 void ary_consistency_launch(struct ary_api *api, struct ary_call *call);
 
-/* That wait is over. GO_ON: CALL may read. RESPOND: it was in vain, or the caller's rights have
- * changed. */
+/* Call this after the ReadIndex wait. Returns GO_ON if CALL may read, or RESPOND if the wait failed
+ * or the caller is no longer authorized. */
 enum ary_step ary_consistency_finish(struct ary_api *api, struct ary_call *call);
 
-/* Call this before an action's `finish` reads the store anew, because the leader knows something
- * newer. True: `finish` must return, and is called again after another wait. */
+/* Call this before an action's `finish` rereads the store, because the leader has seen a newer
+ * value. If it returns true, `finish` must return, and is called again after another ReadIndex
+ * wait. */
 bool ary_consistency_wait_again(struct ary_api *api, struct ary_call *call);
 
-/* Notes how far this machine is. This comes before CALL reads anything, so that what the reply says
- * is true of all that it has. */
+/* Notes this node's visible seq for the Aryavarth-Seq header. Call this before CALL reads, so that
+ * all data in the response is at least as new as that seq. */
 void ary_consistency_note_seq(struct ary_api *api, struct ary_call *call);
 
-/* Says in the reply how far that is, so that a client can compare several machines. The reply to a
- * write has at least the seq of CALL's `write`: a machine that is as far has the write. */
+/* Adds the header Aryavarth-Seq, so that a client can compare the progress of nodes. For a write,
+ * it is at least the seq of CALL's `write`: a node that has reached that seq has the write. */
 void ary_consistency_add_seq(struct ary_api *api, struct ary_call *call);
 
 #endif

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-/* Whether browsers play TYPE and never take it for a page. They take each `+xml` for one, and the
- * last of several types. */
+/* Whether browsers play TYPE as media, and never render it as a page. They render any `+xml` type
+ * as a page, and use the last type of a comma-separated list. */
 static bool is_playable(struct ary_bytes type)
 {
 	struct ary_bytes parameters, subtype;

@@ -10,13 +10,14 @@
 
 enum {
 	UUID_BYTES = 36,
-	COUNTER_BITS = 12, /* of the number within a millisecond */
+	COUNTER_BITS = 12, /* of the counter within a millisecond */
 	RANDOM_BYTES = 8,
 	TRIES_MAX = 4,
 };
 
-/* The stamp after LAST. If this run has made none yet (0) and the clock is before the last line of
- * the log, an earlier run may have made stamps up to the time of that line. */
+/* Returns the stamp after LAST. LAST is 0 for the first stamp since the server started. If the
+ * clock is then behind the latest record, continues after that record's time, because an earlier
+ * run may have used stamps up to it. */
 static uint64_t next_stamp(struct ary_api *api, uint64_t last)
 {
 	uint64_t line_ms = last == 0 ? ary_store_latest_ms(ary_api_store(api), 0) : 0;
@@ -27,9 +28,9 @@ static uint64_t next_stamp(struct ary_api *api, uint64_t last)
 	return now_ms << COUNTER_BITS > last ? now_ms << COUNTER_BITS : last + 1;
 }
 
-/* Takes the time and the number for a new key, in one integer. It is higher than that of any
- * earlier key, even if the clock was set back. The store notes it, so that the next run continues
- * after it. */
+/* Returns the stamp for a new key: its time and counter in one integer. Stamps always increase,
+ * even if the clock was set back. The store records the time, so that this also holds across a
+ * restart. */
 static uint64_t take_stamp(struct ary_api *api)
 {
 	uint64_t last = atomic_load(&api->last_stamp);
@@ -61,7 +62,7 @@ static enum ary_status append_uuid(struct ary_api *api, struct ary_buf *out, str
 	return ARY_OK;
 }
 
-/* Gives CALL a new key that begins with its prefix. GO_ON or RESPOND. */
+/* Generates the key of CALL: the parameter prefix, followed by a UUID. Returns GO_ON or RESPOND. */
 static enum ary_step choose_key(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_buf storage = {0};
@@ -82,7 +83,7 @@ static enum ary_step choose_key(struct ary_api *api, struct ary_call *call)
 	return step;
 }
 
-/* Checks that the key will be valid, and everything that is checked for a PUT. */
+/* Generates a trial key, and runs the checks of a PUT with it. */
 enum ary_step ary_keys_create_check(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = ary_conditional_refuse(call, "a new key has no value for a condition");
@@ -96,9 +97,9 @@ enum ary_step ary_keys_create_check(struct ary_api *api, struct ary_call *call)
 	return step;
 }
 
-/* Chooses the key anew. The check of the head only had to find out whether there can be one, and
- * the body may have taken long to arrive. A client that reads keys as a queue continues after the
- * last key, so it would miss a key from the time of the head. */
+/* Generates the final key; the trial key only served to check the headers. The body may have taken
+ * long to arrive. A client that consumes keys as a queue continues after its last key, so it would
+ * miss a key with the older time. */
 enum ary_step ary_keys_create(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = choose_key(api, call);
@@ -111,8 +112,8 @@ enum ary_step ary_keys_create(struct ary_api *api, struct ary_call *call)
 
 void ary_keys_create_finish(struct ary_api *api, struct ary_call *call)
 {
-	/* The key exists already. This hardly happens by chance, but it may if the clock was set
-	 * back. */
+	/* The key exists already, so retry with a new key. A collision is very unlikely, but
+	 * possible if the clock was set back. */
 	if (call->write.status == ARY_CONFLICT && call->tries++ < TRIES_MAX) {
 		if (choose_key(api, call) == ARY_STEP_GO_ON)
 			call->write.key = call->key;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* POST /keys: stores a value under a key that the server chooses. The key is a UUID of version 7
- * (RFC 9562 section 5.7). It begins with the time, and then a number within the millisecond, so
- * keys are in the order in which they were made. 62 random bits follow. In addition, the write has
- * the condition that the key does not exist. */
+/* POST /keys: stores a value under a key that the server generates. The key is a UUIDv7 (RFC 9562
+ * section 5.7): the time, a counter within the millisecond, and 62 random bits. So keys sort in the
+ * order of their creation. The write also has the precondition that the key does not exist. */
 #ifndef ARY_API_KEYS_CREATE_H
 #define ARY_API_KEYS_CREATE_H
 

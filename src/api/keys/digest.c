@@ -58,8 +58,8 @@ static bool is_key(struct ary_bytes name)
 	return name.size > 0;
 }
 
-/* Takes the first member off *TEXT, which is not empty. False: TEXT is not a dictionary. Values are
- * not checked, except by those who use them. */
+/* Takes the first member off *TEXT, which must not be empty. Returns false if TEXT is not a
+ * dictionary. The caller validates the member's value. */
 static bool take_member(struct ary_bytes *text, struct member *out)
 {
 	bool has_trailing_comma = text->data[text->size - 1] == ',';
@@ -70,16 +70,16 @@ static bool take_member(struct ary_bytes *text, struct member *out)
 	return !has_trailing_comma && is_key(out->name);
 }
 
-/* ---- What a PUT says ---- */
+/* ---- Verifying the digests of a PUT ---- */
 
-/* What to do with each known digest of a request. */
+/* A visitor for each digest in a request whose algorithm is known. */
 struct visit {
 	enum ary_step (*visit)(struct visit *visit, const struct algorithm *algorithm,
 			       const uint8_t *digest);
 	struct ary_call *call;
 	const char *field;
-	struct ary_digests *made;	   /* or NULL */
-	const struct ary_digests *digests; /* or NULL */
+	struct ary_digests *made;	   /* the hashes that `begin` creates, or NULL */
+	const struct ary_digests *digests; /* the hashes that `compare` uses, or NULL */
 };
 
 static enum ary_step refuse(struct ary_call *call, const char *field)
@@ -142,7 +142,7 @@ static enum ary_step visit_field(struct visit *visit, const char *field, struct 
 	return step;
 }
 
-/* Visits the digests in all fields, because each of them must be right. */
+/* Visits the digests in all Content-Digest and Repr-Digest fields, because each must match. */
 static enum ary_step visit_digests(struct visit *visit)
 {
 	struct ary_call *call = visit->call;
@@ -173,7 +173,7 @@ enum ary_step ary_digest_check(struct ary_call *call)
 	return visit_digests(&(struct visit){.visit = accept_digest, .call = call});
 }
 
-/* The place of ALGORITHM's digest in DIGESTS. */
+/* Returns the member of DIGESTS that holds the hash for ALGORITHM. */
 static struct ary_sha2 *const *find_hasher(const struct ary_digests *digests,
 					   const struct algorithm *algorithm)
 {
@@ -247,7 +247,7 @@ enum ary_step ary_digest_compare(struct ary_call *call, const struct ary_digests
 	return visit_digests(&(struct visit){.visit = compare, .call = call, .digests = digests});
 }
 
-/* ---- What a read wants ---- */
+/* ---- Adding digests to a response ---- */
 
 /* Reads a weight from 0 (not wanted) to 10. False: it is not valid. */
 static bool parse_weight(struct ary_bytes value, uint64_t *out)
@@ -278,7 +278,8 @@ static bool read_preference(struct ary_bytes text, const struct algorithm **best
 	return true;
 }
 
-/* The algorithm that field ID of CALL wants most; of equal ones the first. NULL: none. */
+/* Returns the algorithm with the highest weight in field ID of CALL; the first one wins a tie. NULL
+ * if none is wanted, or the field is malformed. */
 static const struct algorithm *wanted(const struct ary_call *call, enum ary_field_id id)
 {
 	const struct algorithm *best = NULL;
@@ -317,8 +318,8 @@ void ary_digest_add(struct ary_call *call, const struct ary_value *value)
 	struct ary_response *response = &call->response;
 	const struct algorithm *of_whole = NULL, *of_content = NULL;
 
-	/* The client only asks for these digests. For a large value, the server would have to read
-	 * all of it before it could reply, so it leaves them out. */
+	/* The Want- fields are only preferences. They are ignored for a large value, which the
+	 * server would have to read completely before it could reply. */
 	if (ary_call_has_any(call, ARY_DIGEST_WANT_BITS) && !ary_value_is_large(value)) {
 		of_whole = wanted(call, ARY_FIELD_WANT_REPR_DIGEST);
 		of_content = wanted(call, ARY_FIELD_WANT_CONTENT_DIGEST);

@@ -12,8 +12,8 @@
 
 struct ary_form {
 	struct ary_multipart multipart;
-	size_t file_bytes;    /* at the beginning of the body; the rest was not understood yet */
-	size_t waiting_bytes; /* in the memory of the body, after those that are to be stored */
+	size_t file_bytes;    /* file content at the start of `body`; the rest is unparsed */
+	size_t waiting_bytes; /* held back in the buffer of `body`, beyond its size */
 };
 
 void ary_form_destroy(struct ary_form *form)
@@ -80,7 +80,7 @@ enum ary_step ary_form_take(struct ary_api *api, struct ary_call *call, uint64_t
 	ready = form->file_bytes;
 	if (part_bytes > 0)
 		ready -= ready % part_bytes;
-	/* The next piece needs room. */
+	/* The held-back bytes must leave room for the next chunk. */
 	if (status == ARY_OK && part_bytes > 0 && body->size - ready >= call->chunk_bytes)
 		status = ary_fail(&err, ARY_INVALID, "a part of the form has a very long head");
 	if (status != ARY_OK)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Stores the file of a form instead of the form. Its type is that of the file, or depends on the
- * bytes if the form names none. The digests that the client sends are those of the file, too.
+/* File uploads (multipart/form-data): stores the file in the form, not the form itself. The value
+ * gets the file's Content-Type, or a sniffed type if the file has none. Digests that the client
+ * sends refer to the file, too.
  *
  * Threads: those of the call. */
 #ifndef ARY_API_KEYS_FORM_H
@@ -8,23 +9,24 @@
 
 #include "api/api.h"
 
-/* Finds out whether the body of CALL, an admitted PUT or POST, is a form. RESPOND: it is one that
- * cannot be read. */
+/* Starts a multipart parser if the body of CALL, an admitted PUT or POST, is a form. Returns
+ * RESPOND if the form cannot be parsed. */
 enum ary_step ary_form_check(struct ary_api *api, struct ary_call *call);
 
-/* If the body of CALL is a form, leaves only bytes of the file in it. PART_BYTES: more of the body
- * follows, so only whole parts of this size are left, and maybe none. The bytes after them wait for
- * ary_form_next_chunk. 0: the body is complete. RESPOND: it is not a form with one file. */
+/* If the body of CALL is a form, strips it down to the bytes of the file. PART_BYTES is 0 if the
+ * body is complete. Otherwise `body` is cut to a multiple of PART_BYTES, possibly 0, and the rest
+ * is held back for ary_form_next_chunk. Returns RESPOND unless the form is valid and has one
+ * file. */
 enum ary_step ary_form_take(struct ary_api *api, struct ary_call *call, uint64_t part_bytes);
 
-/* The bytes in the body of CALL are stored. Replaces them by those that wait; without a form there
- * are none. */
+/* Call this when the bytes in `body` of CALL are stored. Replaces them by the bytes that
+ * ary_form_take held back, if any. */
 void ary_form_next_chunk(struct ary_call *call);
 
-/* Refuses CALL if its body is a form, although its path takes none. */
+/* For paths that accept no form: refuses CALL if its body is a form. */
 enum ary_step ary_form_refuse(struct ary_api *api, struct ary_call *call);
 
-/* Takes FORM (NULL is fine), which belongs to a call. */
+/* Frees FORM, the `form` of a call. NULL is fine. */
 void ary_form_destroy(struct ary_form *form);
 
 #endif

@@ -6,7 +6,7 @@
 #include "log/decode_json.h"
 #include "log/lock_mark.h"
 
-/* Returns the ID in TEXT, owned. NULL: there is none. An empty ID names nobody. */
+/* Returns the "ID" member of the JSON object TEXT, owned. NULL if it is missing or empty. */
 static json_t *id_of(struct ary_bytes text)
 {
 	if (text.size == 0 || text.size > ARY_HOLDER_TEXT_BYTES_MAX)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Whether a value is a lock (api/lock/lock.h), and who holds it.
+/* Decides whether a value is a lock (api/lock/lock.h), and who holds it.
  *
- * Threads: any. Limits: only a text of up to ARY_HOLDER_TEXT_BYTES_MAX has an ID. */
+ * Threads: any. Limits: only texts of up to ARY_HOLDER_TEXT_BYTES_MAX are searched for an ID. */
 #ifndef ARY_API_KEYS_HOLDER_H
 #define ARY_API_KEYS_HOLDER_H
 
@@ -9,17 +9,17 @@
 
 enum { ARY_HOLDER_TEXT_BYTES_MAX = 64 * 1024 };
 
-/* Whether VALUE, that of KEY, is a lock. Earlier versions did not mark their locks. So an unmarked
- * value counts if it has a TTL, or is a JSON object with an ID. */
+/* Whether VALUE, stored under KEY, is a lock. Older releases did not mark their locks. So an
+ * unmarked value also counts if it has a TTL, or is a JSON object with an ID. */
 bool ary_holder_exists(struct ary_bytes key, const struct ary_value *value);
 
 /* Whether TEXT and VALUE are JSON objects with the same ID, as Terraform writes them. */
 bool ary_holder_has_same_id(const struct ary_value *value, struct ary_bytes text);
 
-/* Whether TEXT is the text of VALUE, or has the same ID. */
+/* Whether TEXT identifies the holder of the lock VALUE: it equals VALUE, or has the same ID. */
 bool ary_holder_is(const struct ary_value *value, struct ary_bytes text);
 
-/* Whether ID is the ID in VALUE, or is its whole text. */
+/* Whether ID equals the "ID" member of the lock VALUE, or all of VALUE. */
 bool ary_holder_is_named(const struct ary_value *value, struct ary_bytes id);
 
 #endif

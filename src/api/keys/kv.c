@@ -33,7 +33,7 @@ enum ary_step ary_kv_check(struct ary_api *api, struct ary_call *call)
 		return ary_problem_respond(call, ARY_PROBLEM_KEY_TOO_LONG,
 					   "the key has %zu bytes; the limit is %llu",
 					   call->key.size, (unsigned long long)key_bytes_max);
-	/* Nobody removes a part of a key in base64url. */
+	/* Clients and proxies remove dot segments from paths, but not from a key in base64url. */
 	if (!call->route->is_base64 && ary_path_has_dot_segment(call->key))
 		return ary_problem_respond(call, ARY_PROBLEM_DOT_SEGMENT,
 					   "the key has a part that is '.' or '..'");
@@ -49,7 +49,7 @@ static enum ary_step refuse(struct ary_call *call, const char *detail)
 	return ary_problem_respond(call, ARY_PROBLEM_BAD_DURABILITY, "%s", detail);
 }
 
-/* Notes the durability NAME. If it is given twice, both must be the same. */
+/* Sets the write's durability to NAME. If a request gives it twice, both must be the same. */
 static enum ary_step set_durability(struct ary_call *call, struct ary_bytes name)
 {
 	for (int i = ARY_DURABILITY_NEVER; i <= ARY_DURABILITY_ALWAYS; i++) {
@@ -105,11 +105,11 @@ void ary_kv_add_durability(struct ary_call *call)
 
 /* ---- Reading ---- */
 
-/* Whether the response depends only on the value. Every such GET then gets the same response,
- * except that there is no Last-Modified at first. */
+/* Whether CALL is a plain GET: its response depends only on the value. All plain GETs of a value
+ * get the same response, except that a very recent value has no Last-Modified yet. */
 static bool is_plain_get(struct ary_api *api, const struct ary_call *call)
 {
-	/* A store that passes the request on answers with the id itself. */
+	/* The request id of a proxied request is echoed by the proxying shard, not here. */
 	bool has_id = ary_call_has(call, ARY_FIELD_X_REQUEST_ID) &&
 		      !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES);
 	const uint64_t variants = ARY_CONDITION_BITS | ARY_FIELD_BIT(ARY_FIELD_ORIGIN) |
@@ -121,8 +121,8 @@ static bool is_plain_get(struct ary_api *api, const struct ary_call *call)
 	       ary_api_phase(api) == ARY_PHASE_SERVING;
 }
 
-/* Whether http may keep the response with VALUE. It may not if the value expires, because it would
- * go on sending it. */
+/* Whether http may cache the response with VALUE. Not if the value has a TTL, because the cache
+ * would go on serving it after its expiry. */
 static bool is_cacheable(struct ary_api *api, const struct ary_call *call,
 			 const struct ary_value *value)
 {
@@ -137,7 +137,7 @@ static void add_canonical_path(struct ary_call *call)
 		ary_response_add_path(call, "Content-Location", false);
 }
 
-/* Moves VALUE into RESPONSE as its body. http reads the bytes of a large value. */
+/* Moves VALUE into RESPONSE as its body. http reads a large value later, while it sends it. */
 static void hold_value(struct ary_response *response, const struct ary_value *value)
 {
 	response->body = (struct ary_bytes){value->value.data, (size_t)value->size};
@@ -175,8 +175,8 @@ static void respond_value(struct ary_api *api, struct ary_call *call, struct ary
 	ary_kv_set_body(response, value);
 }
 
-/* Sends a part of VALUE. The whole line was read, so its checksum is verified. Of a large value,
- * http reads only the parts that it needs. */
+/* Responds with 206 and RANGE of VALUE. A small value was read whole, so its checksum is verified.
+ * Of a large value, http reads only the parts that the range needs. */
 static void respond_range(struct ary_api *api, struct ary_call *call, struct ary_value *value,
 			  const struct ary_range *range)
 {
@@ -207,7 +207,7 @@ static void refuse_range(struct ary_call *call, struct ary_value *value)
 	ary_response_constant(&call->response, "Accept-Ranges", "bytes");
 }
 
-/* Responds with VALUE (taken), or with the part of it that CALL asks for. */
+/* Responds with VALUE (taken), or with the byte range that CALL asks for. */
 static void respond_found(struct ary_api *api, struct ary_call *call, struct ary_value *value)
 {
 	struct ary_range range;
@@ -264,8 +264,8 @@ static bool find_cached(void *context, uint64_t seq)
 	return lookup->call->find_cached(lookup->call, seq, lookup->now_ms);
 }
 
-/* Reads the value for CALL. If http has kept a response with it, does not read it, and notes in the
- * response that there is a kept one. */
+/* Reads the value for CALL. On a hit in the reply cache of http, skips the read, and marks the
+ * response as cached. */
 static enum ary_status read_value(struct ary_api *api, struct ary_call *call,
 				  struct ary_value *value, struct ary_error *err)
 {
@@ -302,7 +302,7 @@ void ary_kv_respond(struct ary_api *api, struct ary_call *call, struct ary_value
 	}
 }
 
-/* Conditions are only checked if the key exists (RFC 9110 section 13.2.1). */
+/* Preconditions are evaluated only if the key exists (RFC 9110 section 13.2.1). */
 enum ary_step ary_kv_get(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_value value;
@@ -332,12 +332,12 @@ enum ary_step ary_kv_get(struct ary_api *api, struct ary_call *call)
 
 /* ---- Writing ---- */
 
-/* More than the bytes of ETag, Aryavarth-Expires, X-Request-Id, Server-Timing and the CORS headers,
- * without the origin in them. */
+/* An upper bound for the bytes of ETag, Aryavarth-Expires, X-Request-Id, Server-Timing and the CORS
+ * headers, not counting the origin. */
 enum { FIXED_HEADER_BYTES = 512 };
 
-/* Notes that the body may come in pieces. If it is announced as longer than one piece, the store
- * must accept writes already. */
+/* Allows the body to come in chunks. If Content-Length exceeds one chunk, fails early unless the
+ * store accepts writes now. */
 static enum ary_step check_chunks(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_store *store = ary_api_store(api);
@@ -391,7 +391,8 @@ bool ary_kv_reserve_headers(struct ary_call *call)
 			       FIXED_HEADER_BYTES + location_bytes + origin_bytes);
 }
 
-/* Fills CALL's write, an OP, from its head. PARK: it can be launched. */
+/* Fills the write of CALL, with operation OP, from the request. Returns PARK if the write is ready
+ * to launch. */
 static enum ary_step prepare(struct ary_api *api, struct ary_call *call, enum ary_write_op op)
 {
 	if (!ary_kv_reserve_headers(call))
@@ -446,7 +447,7 @@ void ary_kv_launch(struct ary_api *api, struct ary_call *call)
 		ary_access_propose(api, call, &call->write);
 }
 
-/* Composes the response if the write has failed. False: it was successful. */
+/* Responds with the error if the write failed. Returns false if the write succeeded. */
 static bool respond_failed(struct ary_call *call)
 {
 	const struct ary_write *write = &call->write;
@@ -462,7 +463,8 @@ static bool respond_failed(struct ary_call *call)
 	return true;
 }
 
-/* Appends a description of the new value. False: out of memory. */
+/* Appends the key, seq, size and attributes of the new value as JSON. Returns false if out of
+ * memory. */
 static bool describe(const struct ary_call *call, struct ary_buf *out)
 {
 	const struct ary_write *write = &call->write;
@@ -479,8 +481,8 @@ static bool describe(const struct ary_call *call, struct ary_buf *out)
 	       ary_value_headers_append(out, &value) && ary_buf_append(out, ary_bytes_of("}\n"));
 }
 
-/* Describes the value in the response if the client prefers that (RFC 7240), or if it is a lock. If
- * there is no memory for it, leaves it out, because the write is committed already. */
+/* Adds a JSON description of the new value to the response, for `Prefer: return=representation`
+ * (RFC 7240) and for locks. Omits it if memory runs out, because the write is committed already. */
 static void add_description(struct ary_call *call)
 {
 	struct ary_response *response = &call->response;
@@ -504,8 +506,8 @@ static void add_description(struct ary_call *call)
 		ary_response_constant(response, "Preference-Applied", "return=representation");
 }
 
-/* All pieces are stored, unless the last one has failed. Prepares the write that names their
- * parts. */
+/* Checks that the last chunk was stored. Then prepares the final write, which refers to the parts
+ * of all chunks. */
 static void finish_last_chunk(struct ary_api *api, struct ary_call *call)
 {
 	if (ary_keys_finish_chunk(call) != ARY_STEP_GO_ON)

@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* GET, PUT and DELETE of one key. A GET is answered at once if its value is in the page cache. A
- * write is parked until its commit is done. */
+/* GET, PUT and DELETE of one key, with ETags and conditional requests (compare-and-swap). The other
+ * files of this folder add uploads, digests, long polling and linearizable reads.
+ *
+ * Invariants:
+ * - The event loop never waits for the disk. A GET is answered at once if its value is in the page
+ *   cache, and otherwise by a reader thread (cold_read.h). A write is parked until its commit is
+ *   done.
+ * - Lack of memory cannot turn a committed write into an error: the memory for its response is
+ *   reserved before the commit. */
 #ifndef ARY_API_KEYS_KV_H
 #define ARY_API_KEYS_KV_H
 
@@ -17,18 +24,20 @@ void ary_kv_launch(struct ary_api *api, struct ary_call *call);
 void ary_kv_finish_put(struct ary_api *api, struct ary_call *call);
 void ary_kv_finish_delete(struct ary_api *api, struct ary_call *call);
 
-/* Makes VALUE (taken) the body of RESPONSE, with the headers that say what the bytes are. */
+/* Makes VALUE (taken) the body of RESPONSE, and adds its Content-Type and other attribute
+ * headers. */
 void ary_kv_set_body(struct ary_response *response, const struct ary_value *value);
 
-/* Responds with VALUE (taken), as the conditions and the range of CALL want. */
+/* Responds with VALUE (taken), honouring the preconditions and the Range of CALL. */
 void ary_kv_respond(struct ary_api *api, struct ary_call *call, struct ary_value *value);
 
-/* Reserves the memory for the headers of the response to a successful write. After the commit it
- * would be too late: the response must not say that the write has failed. */
+/* Reserves memory for the response headers of a successful write. Call this before the commit,
+ * because a committed write must not be reported as failed for lack of memory. */
 ARY_MUST_CHECK bool ary_kv_reserve_headers(struct ary_call *call);
 
-/* Reads the durability that CALL asks for (`?durability=` or Aryavarth-Durability) into its write.
- * GO_ON. RESPOND: it is not one of the three, or it is given twice with different values. */
+/* Parses the durability that CALL asks for (`?durability=` or Aryavarth-Durability) into its write.
+ * Returns GO_ON, or RESPOND if it is not always, interval or never, or is given twice with
+ * different values. */
 enum ary_step ary_kv_check_durability(struct ary_call *call);
 
 /* Adds the durability of CALL's write to the response, if CALL asked for one. The write must have

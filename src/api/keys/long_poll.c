@@ -13,7 +13,7 @@ static bool is_unchanged(const struct ary_call *call)
 	return status == 304 || (status == 404 && !ary_call_has(call, ARY_FIELD_IF_NONE_MATCH));
 }
 
-/* Whether CALL may wait at all, and its time is not over. */
+/* Whether CALL asks for a long poll that has not timed out. The first call sets the deadline. */
 static bool may_wait(struct ary_api *api, struct ary_call *call)
 {
 	uint64_t now_ms = ary_monotonic_ms(api->options.env);
@@ -31,7 +31,8 @@ static bool may_wait(struct ary_api *api, struct ary_call *call)
 	return now_ms < *until_ms && ary_api_phase(api) == ARY_PHASE_SERVING;
 }
 
-/* The seq comes before the value. So a change in between is noticed as soon as the call waits. */
+/* Reads the key's seq before its value, so that a change between the read and the wait is not
+ * missed. */
 enum ary_step ary_long_poll_get(struct ary_api *api, struct ary_call *call)
 {
 	bool waits = may_wait(api, call);
@@ -54,7 +55,7 @@ void ary_long_poll_launch(struct ary_api *api, struct ary_call *call)
 	call->await_key(call);
 }
 
-/* The token may have been removed meanwhile. */
+/* Authorizes again, because the caller's token may have been revoked during the wait. */
 void ary_long_poll_finish(struct ary_api *api, struct ary_call *call)
 {
 	if (ary_access_recheck(api, call) == ARY_STEP_GO_ON)

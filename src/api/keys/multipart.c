@@ -34,7 +34,7 @@ void ary_multipart_release(struct ary_multipart *form)
 	ary_buf_release(&form->type);
 }
 
-/* ---- The head of a part ---- */
+/* ---- The headers of a part ---- */
 
 struct head {
 	struct ary_bytes type;
@@ -42,7 +42,7 @@ struct head {
 	bool is_file;
 };
 
-/* Takes the next line off *TEXT, without its end. */
+/* Takes the next line off *TEXT, without its line ending. */
 static struct ary_bytes take_line(struct ary_bytes *text)
 {
 	struct ary_bytes line = ary_bytes_cut(*text, '\n', text);
@@ -76,21 +76,21 @@ static struct head read_head(struct ary_bytes text)
 	return head;
 }
 
-/* Whether the bytes of a part with CODING are those of the file. */
+/* Whether the Content-Transfer-Encoding CODING leaves the file's bytes unchanged. */
 static bool is_plain(struct ary_bytes coding)
 {
 	return coding.size == 0 || ary_bytes_are_caseless(coding, "binary") ||
 	       ary_bytes_are_caseless(coding, "8bit") || ary_bytes_are_caseless(coding, "7bit");
 }
 
-/* Enters the part with the head TEXT. */
+/* Starts the part whose headers are TEXT. */
 static enum ary_status enter(struct ary_multipart *form, struct ary_bytes text,
 			     struct ary_error *err)
 {
 	struct head head = read_head(text);
 	struct ary_bytes rest;
 
-	/* `curl -F file=@a,b` sends two files like this. */
+	/* `curl -F file=@a,b` sends two files as one multipart/mixed part. */
 	if (ary_bytes_are_caseless(ary_bytes_trim(ary_bytes_cut(head.type, ';', &rest)),
 				   "multipart/mixed") ||
 	    (head.is_file && form->has_file))
@@ -106,11 +106,11 @@ static enum ary_status enter(struct ary_multipart *form, struct ary_bytes text,
 
 /* ---- The form ---- */
 
-/* What a step has done with the bytes that have arrived. */
+/* The result of one parser step. */
 struct taken {
-	size_t bytes;	 /* understood, from the front */
-	size_t content;	 /* so many of them, from the front, are content of a part */
-	bool needs_more; /* the next step needs more bytes than there are */
+	size_t bytes;	 /* bytes consumed from the front of the input */
+	size_t content;	 /* how many of `bytes`, from the front, are content of a part */
+	bool needs_more; /* the next step needs more input */
 };
 
 static bool find(struct ary_bytes bytes, struct ary_bytes wanted, size_t *at_out)
@@ -122,7 +122,7 @@ static bool find(struct ary_bytes bytes, struct ary_bytes wanted, size_t *at_out
 	return at != NULL;
 }
 
-/* The first delimiter needs no line end before it. */
+/* Parses the start of the form, where a delimiter needs no CRLF before it. */
 static struct taken take_start(struct ary_multipart *form, struct ary_bytes bytes)
 {
 	const size_t end = sizeof(LINE_END) - 1;
@@ -138,7 +138,8 @@ static struct taken take_start(struct ary_multipart *form, struct ary_bytes byte
 	return (struct taken){.bytes = first.size};
 }
 
-/* The end of BYTES may be the beginning of a delimiter. */
+/* Consumes content up to the next delimiter. If there is none, holds back the end of BYTES, which
+ * may be the start of a delimiter. */
 static struct taken take_content(struct ary_multipart *form, struct ary_bytes bytes)
 {
 	size_t at;
@@ -151,8 +152,8 @@ static struct taken take_content(struct ary_multipart *form, struct ary_bytes by
 	return (struct taken){.bytes = at, .content = at, .needs_more = true};
 }
 
-/* After a delimiter come two hyphens at the end of the form. Otherwise the rest of the line must be
- * blank, and the head of the next part follows. */
+/* Parses what follows a delimiter. Two hyphens end the form. Otherwise the rest of the line must be
+ * blank, and the headers of the next part follow. */
 static enum ary_status take_head(struct ary_multipart *form, struct ary_bytes bytes,
 				 struct taken *taken, struct ary_error *err)
 {

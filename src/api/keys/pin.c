@@ -16,14 +16,15 @@
 #include "log/lock_mark.h"
 #include "store/placement/placement.h"
 
-/* How often a write is pinned while other writes change the value. */
+/* The maximum number of tries for a pinned write, when concurrent writes keep changing the
+ * value. */
 enum { PINS_MAX = 16 };
 
 struct ary_fence {
-	struct ary_write check; /* of the lock; its key borrows from `texts` */
-	uint64_t seq;		/* that the lock had when it was read; 0: it was free */
+	struct ary_write check; /* the Check of the lock; its key borrows from `texts` */
+	uint64_t seq;		/* the lock's revision when it was read; 0: it was free */
 	unsigned pins;
-	bool needs_lock;     /* a free lock refuses the write, too */
+	bool needs_lock;     /* the write also fails if the lock is free */
 	struct ary_bytes id; /* borrows from `texts` */
 	uint8_t texts[];
 };
@@ -107,7 +108,8 @@ enum ary_step ary_pin_check(struct ary_call *call)
 	return ary_query_flag(call, "fence", &call->fence->needs_lock);
 }
 
-/* Judges the write of CALL by LOCK, the present value of the lock's key (NULL: none). */
+/* Decides whether LOCK, the lock's current value (NULL: none), allows the fenced write of CALL.
+ * Returns PARK if so, otherwise RESPOND. */
 static enum ary_step evaluate_fence(struct ary_call *call, const struct ary_value *lock)
 {
 	const struct ary_fence *fence = call->fence;
@@ -122,14 +124,15 @@ static enum ary_step evaluate_fence(struct ary_call *call, const struct ary_valu
 	return ARY_STEP_PARK;
 }
 
-/* Adds a Check of the lock to the write of CALL, if that may happen now. */
+/* Reads the lock, evaluates the fence, and adds a Check of the lock's revision to the write of
+ * CALL. */
 static enum ary_step pin_lock(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_fence *fence = call->fence;
 	struct ary_value lock;
 	struct ary_error err;
 
-	/* A lock with so long a key cannot be taken. */
+	/* The lock's key exceeds the key size limit, so the lock cannot be held. */
 	if (fence->check.key.size > api->options.key_bytes_max)
 		return evaluate_fence(call, NULL);
 	if (fence->pins == PINS_MAX) {
@@ -171,14 +174,15 @@ static bool may_replace_lock(const struct ary_call *call)
 	       ary_lock_mark_fits(call->key);
 }
 
-/* A key that ends with `.lock` is its own lock, and a batch cannot have a key twice. */
+/* Whether the fenced key is its own lock, because it ends with `.lock`. It then gets no separate
+ * Check, because a batch cannot have a key twice. */
 static bool fences_itself(const struct ary_call *call)
 {
 	return call->fence != NULL && ary_lock_mark_fits(call->key);
 }
 
-/* Judges the write of CALL by VALUE, the present one of its key (NULL: none). A date does not count
- * if there is no value. */
+/* Evaluates the preconditions of CALL against VALUE, the key's current value (NULL: none).
+ * If-Unmodified-Since is ignored if there is no value. */
 static enum ary_step evaluate_key(struct ary_api *api, struct ary_call *call,
 				  const struct ary_value *value)
 {
@@ -196,7 +200,7 @@ static enum ary_step evaluate_key(struct ary_api *api, struct ary_call *call,
 	return ARY_STEP_PARK;
 }
 
-/* Leaves the write of CALL with the conditions that its client has sent. */
+/* Removes the pin, and restores the preconditions that the client sent. */
 static void unpin_key(struct ary_call *call)
 {
 	call->write.if_match = call->if_match;
@@ -204,8 +208,9 @@ static void unpin_key(struct ary_call *call)
 	call->pins = PINS_MAX;
 }
 
-/* The mark alone is no reason to refuse a write. So a damaged value can be replaced, and many
- * clients can write one Gemfile.lock at once: the last try is not pinned. */
+/* Reads the key's value, evaluates the preconditions, and pins the write to the value's revision. A
+ * pin that only preserves the lock mark must not fail the write. So that pin is dropped if the
+ * value is corrupt, and on the last try: many clients may write one Gemfile.lock at once. */
 static enum ary_step pin_key(struct ary_api *api, struct ary_call *call)
 {
 	bool is_for_mark = !compares_date(api, call) && !fences_itself(call);
@@ -251,7 +256,7 @@ enum ary_step ary_pin_begin(struct ary_api *api, struct ary_call *call)
 
 	if (call->fence != NULL && !fences_itself(call))
 		step = pin_lock(api, call);
-	/* The event loop could not read the lock, and the key is still to be pinned after it. */
+	/* Reading the lock was deferred. Rerun this whole function, to pin the key as well. */
 	if (call->cold.resume == pin_lock)
 		return ary_cold_read_defer(call, ARY_READ_RECORD, ary_pin_begin);
 	return step == ARY_STEP_PARK && depends_on_key(api, call) ? pin_key(api, call) : step;

@@ -16,11 +16,11 @@
 
 struct chunks {
 	struct ary_upload *upload;		 /* owned */
-	struct ary_digests digests;		 /* of the pieces that were passed on */
-	uint64_t stored_bytes;			 /* in the pieces before this one */
-	struct ary_write parts[ARY_CHUNK_PARTS]; /* of this piece */
-	unsigned part_count; /* 0: this piece of a form has nothing to store yet */
-	bool is_in_flight;   /* the result of the piece was not read yet */
+	struct ary_digests digests;		 /* running hashes of the chunks so far */
+	uint64_t stored_bytes;			 /* in the chunks before the current one */
+	struct ary_write parts[ARY_CHUNK_PARTS]; /* of the current chunk */
+	unsigned part_count; /* 0: this chunk of a form has nothing to store yet */
+	bool is_in_flight;   /* the current chunk's result is not collected yet */
 	atomic_uint pending; /* parts that have no result yet */
 };
 
@@ -55,7 +55,7 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 	return ary_digests_begin(call, &chunks->digests);
 }
 
-/* After the last part, the pieces may be gone. */
+/* Wakes the call when the last part has its result. The call's `work` may then be freed at once. */
 static void part_done(struct ary_write *write)
 {
 	struct ary_call *call = write->context;
@@ -64,9 +64,9 @@ static void part_done(struct ary_write *write)
 		call->wake(call);
 }
 
-/* Makes the parts of the piece. They are as durable as the store's mode says. The write that names
- * them has the durability that the client asks for, and it makes everything before it in the log
- * equally durable. */
+/* Splits the chunk into parts, which get the store's default durability. The final write has the
+ * durability that the client asks for, and makes everything before it in the log equally
+ * durable. */
 static enum ary_step make_parts(struct ary_call *call)
 {
 	struct chunks *chunks = call->work;
@@ -107,8 +107,8 @@ enum ary_step ary_keys_begin_last_chunk(struct ary_call *call)
 	return step == ARY_STEP_GO_ON ? make_parts(call) : step;
 }
 
-/* If a part has failed, it may be unknown whether it is on disk. But the value was certainly not
- * stored. */
+/* Responds that PART failed. The part's outcome may be unknown, but the value was certainly not
+ * stored, so UNCERTAIN is reported as READ_ONLY. */
 static enum ary_step refuse(struct ary_call *call, const struct ary_write *part)
 {
 	enum ary_status status = part->status == ARY_UNCERTAIN ? ARY_READ_ONLY : part->status;
@@ -123,7 +123,7 @@ enum ary_step ary_keys_finish_chunk(struct ary_call *call)
 
 	chunks->part_count = 0;
 	chunks->is_in_flight = false;
-	/* The first failure has the reason. The parts after it only report that it is missing. */
+	/* Report the first failure. Later parts fail only because an earlier part is missing. */
 	for (unsigned i = 0; i < count; i++) {
 		if (chunks->parts[i].status != ARY_OK)
 			return refuse(call, &chunks->parts[i]);
@@ -145,8 +145,8 @@ void ary_keys_launch_chunk(struct ary_replica *replica, struct ary_call *call)
 	struct ary_write *parts = chunks_of(call)->parts;
 	unsigned count = chunks_of(call)->part_count;
 
-	/* Does not touch a part after it was proposed: after the last one, the call may have gone
-	 * on already. */
+	/* Do not touch a part after proposing it: after the last part, the call may already have
+	 * resumed on another thread. */
 	for (unsigned i = 0; i < count; i++)
 		ary_replica_propose(replica, &parts[i]);
 	if (count == 0)

@@ -17,8 +17,8 @@ static bool is_form(struct ary_bytes type)
 				      "application/x-www-form-urlencoded");
 }
 
-/* Reads field ID, called NAME, into *OUT. It may be missing. RESPOND with problem KIND: there are
- * several, or the log cannot hold it. */
+/* Reads the optional header ID, called NAME, into *OUT. Returns RESPOND with problem KIND if the
+ * header is repeated, too long, or not printable ASCII. */
 static enum ary_step read_text(struct ary_call *call, enum ary_field_id id, const char *name,
 			       enum ary_problem_kind kind, struct ary_bytes *out)
 {
@@ -46,7 +46,7 @@ static enum ary_step check_type(struct ary_call *call)
 	return step;
 }
 
-/* Whether TEXT is a list of codings. It may have empty elements. */
+/* Whether TEXT is a comma-separated list of content codings. Empty elements are allowed. */
 static bool is_list_of_codings(struct ary_bytes text)
 {
 	while (text.size > 0) {
@@ -110,7 +110,7 @@ static enum ary_step check_metadata(struct ary_call *call)
 	return step;
 }
 
-/* Reads how long a value lives, in seconds. */
+/* Parses a TTL into seconds. */
 static bool parse_ttl(struct ary_bytes text, uint64_t *out)
 {
 	return ary_parse_duration(text, 1000, out) && *out > 0 && *out <= ARY_TTL_SECONDS_MAX;
@@ -198,7 +198,7 @@ void ary_value_headers_sniff(struct ary_call *call)
 		sniff_bytes(&call->sniff, ary_buf_view(&call->body));
 }
 
-/* The type of a value for which the client gave none. Compressed bytes are never text. */
+/* Returns the sniffed type, for a value whose client gave none. Compressed bytes are never text. */
 static struct ary_bytes type_of_bytes(const struct ary_call *call)
 {
 	bool is_text = call->encoding.size == 0 && is_text_so_far(&call->sniff);
@@ -264,7 +264,8 @@ static bool append_text(struct ary_buf *out, const char *name, struct ary_bytes 
 	       ary_json_string_append_member(out, name, text);
 }
 
-/* 0 means that the time is not known. A time after the year 9999 has no date. */
+/* Appends TIME_MS as the JSON member NAME. Omits it if it is 0 (unknown), or after the year
+ * 9999. */
 static bool append_date(struct ary_buf *out, const char *name, uint64_t time_ms)
 {
 	char date[ARY_DATE_RFC3339_BYTES];

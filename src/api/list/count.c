@@ -36,7 +36,7 @@ static void respond_counted(struct ary_call *call)
 	ary_list_writer_release(&writer);
 }
 
-/* Does the next step. The last one composes the response. */
+/* Counts the next keys. The last step composes the response. */
 void ary_list_finish_count(struct ary_api *api, struct ary_call *call)
 {
 	struct counting *counting = call->work;
@@ -47,7 +47,7 @@ void ary_list_finish_count(struct ary_api *api, struct ary_call *call)
 
 	if (status == ARY_OK && !counting->counted.is_done)
 		return;
-	/* Some keys may have moved away meanwhile. */
+	/* Some keys may have moved to another shard during the count. */
 	if (status == ARY_OK && !ary_list_query_is_current(&counting->query, ary_api_store(api)))
 		status = ARY_MOVING;
 	if (status != ARY_OK)

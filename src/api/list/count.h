@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 /* GET /keys with `count`: the number of keys.
  *
- * A count is made in steps, because a loop that counted ten million keys at once would keep its
- * other requests waiting. After each step the call is parked and woken at once, so that the loop
- * can serve them. */
+ * Counting is done in steps, because counting ten million keys at once would block the event loop.
+ * After each step the call yields: it is parked and woken at once, so that the loop can serve other
+ * requests. */
 #ifndef ARY_API_LIST_COUNT_H
 #define ARY_API_LIST_COUNT_H
 
 #include "api/api.h"
 #include "api/list/list_query.h"
 
-/* Responds with the number of keys that QUERY (taken) selects. PARK: they take more than one
- * step. */
+/* Responds with the number of keys that QUERY (taken) selects. Returns PARK if counting takes more
+ * than one step. */
 enum ary_step ary_list_count(struct ary_api *api, struct ary_call *call,
 			     struct ary_list_query *query);
 void ary_list_launch_count(struct ary_api *api, struct ary_call *call);

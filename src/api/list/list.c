@@ -32,38 +32,38 @@
 
 enum {
 	STEP_KEYS = 128,
-	/* A page ends when its text is this long, or when this much was read for it. Otherwise it
-	 * would keep the other requests of the loop waiting. Another thread could finish it, but
-	 * would hold the memory of clients that may have gone, and clients follow `next` anyway. */
+	/* A page ends at this much text, or after this many bytes were read, so that it does not
+	 * block the event loop. Another thread could finish it, but would hold memory for clients
+	 * that may have gone, and clients follow `next` anyway. */
 	PAGE_TEXT_BYTES = 1024 * 1024,
 	PAGE_READ_BYTES = 4 * 1024 * 1024,
-	/* It also ends after this many keys of the index, because it leaves out the expired ones
-	 * among them, and there may be very many. */
+	/* A page also ends after scanning this many index entries. Expired keys are scanned but not
+	 * listed, and there may be very many. */
 	PAGE_KEYS = 8 * ARY_SCAN_KEYS_MAX,
-	/* The bytes of a link, in addition to three times those of a key. */
+	/* A Link header may have this many bytes, plus three times the key size limit. */
 	LINK_BYTES = 256,
 };
 
-/* A key from the index, or a prefix that stands for all keys that begin with it. */
+/* A key from the index, or a common prefix that stands for all keys that begin with it. */
 struct item {
-	size_t size; /* its bytes follow those of the items before it in `keys` */
+	size_t size; /* of its bytes in the page's `keys`, where items lie back to back */
 	bool is_prefix;
 	struct ary_entry entry;
 };
 
 struct page {
 	struct ary_store *store;
-	const struct ary_call *call;	     /* used only to read values, which a text never does */
+	const struct ary_call *call;	     /* only for reading values; unused for plain text */
 	const struct ary_prefixes *readable; /* the keys that the client may read; NULL: all */
 	struct ary_list_query *query;
 	struct ary_list_writer writer;
 	uint64_t items_left;
 	uint64_t read_bytes;
 	uint64_t keys_seen;
-	/* The key or prefix up to which the page has come. */
+	/* The last key or prefix that the page has advanced past. */
 	struct ary_buf last;
 	bool last_is_prefix;
-	/* The present step. */
+	/* The state of the current step. */
 	struct ary_scanned scanned;
 	struct ary_buf keys;
 	struct item items[STEP_KEYS];
@@ -72,7 +72,7 @@ struct page {
 	bool failed;
 };
 
-/* The size of the prefix that is listed instead of KEY; 0: KEY itself is listed. */
+/* The size of the common prefix that is listed instead of KEY; 0: KEY itself is listed. */
 static size_t folded_size(const struct ary_list_query *query, struct ary_bytes key)
 {
 	struct ary_bytes delimiter = query->texts[ARY_LIST_DELIMITER];
@@ -85,8 +85,8 @@ static size_t folded_size(const struct ary_list_query *query, struct ary_bytes k
 	return at != NULL ? (size_t)(at - key.data) + delimiter.size : 0;
 }
 
-/* Takes one key of the step. The step ends after a prefix, so that the next one can skip the keys
- * that begin with it. */
+/* Scan callback: adds KEY to the step. The step ends after a common prefix, so that the next step
+ * can skip the keys that begin with it. */
 static bool take_item(void *context, struct ary_bytes key, uint64_t seq)
 {
 	struct page *page = context;
@@ -120,7 +120,7 @@ static enum ary_status take_step(struct page *page, size_t wanted)
 	return page->failed ? ARY_NO_MEMORY : status;
 }
 
-/* Whether there may be more keys after those that the step took. */
+/* Whether more keys may follow the current step. */
 static bool has_more(const struct page *page)
 {
 	return page->count > 0 || page->scanned.is_cut;
@@ -132,8 +132,8 @@ static bool is_full(const struct page *page)
 	       page->writer.text.size + page->writer.prefixes.size >= PAGE_TEXT_BYTES;
 }
 
-/* Reads the value that KEY had in the step, and writes it to the page. Leaves it out if it is gone.
- * Plain text has nothing of the value, so none is read. */
+/* Reads the value of KEY at ENTRY, and adds the key to the page. Skips a key that is gone. Plain
+ * text shows only keys, so no value is read for it. */
 static enum ary_status add_key(struct page *page, struct ary_bytes key,
 			       const struct ary_entry *entry, struct ary_error *err)
 {
@@ -158,7 +158,7 @@ static enum ary_status add_key(struct page *page, struct ary_bytes key,
 	return ARY_OK;
 }
 
-/* Passes KEY: the next step or page begins after it. */
+/* Advances the cursor past KEY: the next step or page begins after it. */
 static enum ary_status advance(struct page *page, struct ary_bytes key, bool is_prefix)
 {
 	page->last.size = 0;
@@ -198,7 +198,7 @@ static enum ary_status write_step(struct page *page, struct ary_bytes *key_out,
 		offset += item->size;
 		status = write_item(page, *key_out, item, err);
 	}
-	/* The step looked at keys up to here, although it did not take all of them. */
+	/* The scan stopped at its limit. Advance past the keys that it skipped, too. */
 	if (status == ARY_OK && page->scanned.is_cut && !is_full(page))
 		status = advance(page, ary_buf_view(&page->scanned.last), false);
 	return status;
@@ -210,11 +210,11 @@ static bool is_over(const struct page *page)
 	return is_full(page) || page->keys_seen >= PAGE_KEYS;
 }
 
-/* Ends the page. *NEXT_OUT gets the token of the next page, or stays empty if there is none.
- * MOVING: some of the keys may have moved away while the page was made. */
+/* Ends the page. *NEXT_OUT gets the token of the next page, or stays empty if there is none. MOVING
+ * if keys may have moved to another shard while the page was built. */
 static enum ary_status end_page(struct page *page, struct ary_buf *next_out)
 {
-	/* Otherwise the page ended because there are no more keys. */
+	/* If the page hit a limit, look ahead one key to see whether another page follows. */
 	enum ary_status status = is_over(page) ? take_step(page, 1) : ARY_OK;
 	bool fits;
 
@@ -246,7 +246,7 @@ static enum ary_status fill_page(struct page *page, struct ary_bytes *key_out,
 	return status;
 }
 
-/* Appends all parameters of CALL except `next`, and then `next` with NEXT. */
+/* Appends the query parameters of CALL, with `next` last and set to NEXT. */
 static bool append_parameters(const struct ary_call *call, struct ary_bytes next,
 			      struct ary_buf *out)
 {
@@ -268,9 +268,9 @@ static bool append_parameters(const struct ary_call *call, struct ary_bytes next
 	return fits && ary_buf_append(out, ary_bytes_of("next=")) && ary_buf_append(out, next);
 }
 
-/* Adds a link to the next page. The head of a response only has room for a Location, so a longer
- * link is left out, because the body has the token too. Plain text has no token, so there a longer
- * link is an error: the page must not seem to be the last one. */
+/* Adds a Link header for the next page. The response head only has room for a Location, so a longer
+ * link is omitted: the body has the token too. Plain text has no token, so there a longer link is
+ * an error: the page must not seem to be the last one. */
 static void add_link(struct ary_api *api, struct ary_call *call, enum ary_list_format format,
 		     struct ary_bytes next)
 {
@@ -344,19 +344,19 @@ static enum ary_step respond_page(struct ary_api *api, struct ary_call *call,
 					 : ARY_STEP_RESPOND;
 }
 
-/* ---- All keys ---- */
+/* ---- Streaming all keys ---- */
 
-/* A text with all keys, of which http has a part. */
+/* The state of a plain text response that streams all keys, page by page. */
 struct stream {
 	struct ary_list_query query;
 	struct ary_grant *grant; /* held; NULL: the client may read all keys */
 	struct page page;
-	/* The rest is for a store with places. */
-	struct ary_upstream *upstream; /* NULL: it had none */
-	struct ary_buf target;	       /* of the requests to other stores, up to the token */
-	struct ary_buf fields;	       /* of these requests */
-	struct ary_buf token;	       /* of the page that comes next */
-	struct ary_upstream_request *outgoing; /* brings that page; NULL: this store has it */
+	/* The remaining fields serve a sharded store. */
+	struct ary_upstream *upstream; /* NULL: the store was not sharded */
+	struct ary_buf target;	       /* request target for other shards, without the token */
+	struct ary_buf fields;	       /* request headers for other shards */
+	struct ary_buf token;	       /* of the next page */
+	struct ary_upstream_request *outgoing; /* fetches the next page; NULL: it is local */
 	bool is_end;
 };
 
@@ -375,7 +375,7 @@ static void free_stream(void *context)
 	free(stream);
 }
 
-/* Goes on with the page that begins at the token, in the store that has it. */
+/* Moves on to the page at `token`. If another shard owns it, prepares the request for it. */
 static enum ary_status turn_page(struct stream *stream, struct ary_error *err)
 {
 	enum ary_status status =
@@ -398,7 +398,7 @@ static enum ary_status turn_page(struct stream *stream, struct ary_error *err)
 	return fits ? ARY_OK : ary_fail(err, ARY_NO_MEMORY, "no memory for a listing");
 }
 
-/* Lets the courier bring more of the page of another store. */
+/* Lets the upstream client fetch more of another shard's page. Wakes at once for a local page. */
 static void prepare_page(void *context, void (*wake)(void *wake_context), void *wake_context)
 {
 	struct stream *stream = context;
@@ -413,7 +413,8 @@ static void prepare_page(void *context, void (*wake)(void *wake_context), void *
 	stream->upstream->submit(stream->outgoing);
 }
 
-/* Takes what the courier has brought. The last part of a page says where the next one begins. */
+/* Moves the bytes received from another shard to OUT. At the end of the page, takes the next token
+ * from its Link header. */
 static enum ary_status take_remote_page(struct stream *stream, struct ary_buf *out,
 					struct ary_error *err)
 {
@@ -442,8 +443,8 @@ static enum ary_status take_remote_page(struct stream *stream, struct ary_buf *o
 	return ARY_OK;
 }
 
-/* Writes a page of this store to OUT. If some of its keys have moved away meanwhile, forgets the
- * page, so that it is made again. */
+/* Writes a local page to OUT. If keys may have moved to another shard meanwhile, discards the page,
+ * so that it is built again. */
 static enum ary_status make_local_page(struct stream *stream, struct ary_buf *out,
 				       struct ary_error *err)
 {
@@ -469,8 +470,8 @@ static enum ary_status make_local_page(struct stream *stream, struct ary_buf *ou
 	return status;
 }
 
-/* Writes the next part of the text to OUT. Breaks off if the client may not read the same keys any
- * more. */
+/* Writes the next chunk of the listing to OUT. Aborts the response if the client's permissions have
+ * changed. */
 static bool next_chunk(void *context, struct ary_buf *out, bool *is_end_out)
 {
 	struct stream *stream = context;
@@ -496,7 +497,7 @@ static bool next_chunk(void *context, struct ary_buf *out, bool *is_end_out)
 	return status == ARY_OK;
 }
 
-/* Prepares STREAM, the response to CALL, for the pages of other stores. False: out of memory. */
+/* Prepares STREAM to request pages from other shards for CALL. Returns false if out of memory. */
 static bool prepare_requests(struct ary_api *api, struct ary_call *call, struct stream *stream)
 {
 	if (stream->query.placements == NULL)
@@ -539,12 +540,12 @@ static enum ary_step respond_stream(struct ary_api *api, struct ary_call *call,
 					 .context = stream,
 					 .prepare = stream->upstream != NULL ? prepare_page : NULL};
 	call->response.body.size = ARY_BODY_SIZE_UNKNOWN;
-	/* The HTTP library sends the last chunk of a body that HEAD has not. */
+	/* Close after HEAD: the HTTP library sends a final chunk even for HEAD. */
 	call->response.close = call->method == ARY_HEAD;
 	return ARY_STEP_RESPOND;
 }
 
-/* Begins with the keys of one store. PARK: that is another one, and CALL is passed on. */
+/* Limits QUERY to its first shard. Returns PARK if that is another shard: CALL is proxied. */
 static enum ary_step enter_shard(struct ary_api *api, struct ary_call *call,
 				 struct ary_list_query *query)
 {

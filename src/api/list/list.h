@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: MIT */
-/* GET /keys: a page of a listing, or all keys as text.
+/* GET /keys: range scans with prefix, delimiter and continuation token, as in S3's ListObjects. The
+ * response is one page, or all keys as plain text.
  *
- * A page is made in steps. A step copies some entries from the index, and then reads the line of
- * each (store/core/listed.h). So a long page does not show one moment's state, and no writer waits
- * longer than one step takes. But each key that exists all the time is listed exactly once. If a
- * line is not in the page cache, a reader thread makes the page again from its beginning.
+ * A page is built in steps. A step copies some entries from the index, and then reads the record of
+ * each (store/core/listed.h). So no writer waits longer than one step, but a page is not a
+ * snapshot. Invariant: a key that exists throughout the listing is listed exactly once. If a record
+ * is not in the page cache, a reader thread rebuilds the page from its beginning.
  *
- * Programs that read text hardly ever ask for a second page. So they get all keys, unless they set
- * a limit. The first page is sent with its size. If there are more, http asks for one page after
- * the other while it sends the body.
+ * Programs that read plain text hardly ever paginate. So they get all keys, unless they set a
+ * limit. If one page holds all keys, it is sent with its size. Otherwise the body is streamed, and
+ * http asks for one page after the other.
  *
- * A page ends where the keys of another store begin, and its `next` goes on there. A text goes on
- * with the pages of the other stores. */
+ * A page ends at a shard boundary, and its `next` continues in the next shard. A plain text stream
+ * fetches the pages of other shards itself. */
 #ifndef ARY_API_LIST_LIST_H
 #define ARY_API_LIST_LIST_H
 

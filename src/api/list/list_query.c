@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* The parameters of GET /keys.
+/* Parses the parameters of GET /keys, and encodes and decodes continuation tokens.
  *
- * A token is a checksum (4 bytes, the lowest first), a letter, and a key, all of it in base64. The
- * letter is 'k' if the key was passed last, 'p' if it is a prefix that was passed, and 's' if the
- * listing begins with it. The checksum covers these, and the parameters that
- * select and order the keys. It does not prevent anyone from making a token, which would do no
- * harm. But it refuses the token of another listing, with which keys would be missing without
- * notice. */
+ * A token is the base64url of a checksum (4 bytes, little-endian), a letter, and a key. The letter
+ * says where to resume: 'k' after the key, 'p' after all keys with this prefix, 's' at the key. The
+ * checksum covers the letter, the key, and the parameters that select and order keys. It does not
+ * prevent forgery, which would be harmless. It rejects the token of another listing, which would
+ * silently skip keys. */
 #include "api/list/list_query.h"
 
 #include <string.h>
@@ -44,7 +43,7 @@ static enum ary_step read_texts(struct ary_call *call, uint64_t key_bytes_max,
 
 		if (step != ARY_STEP_GO_ON)
 			return step;
-		/* A long listing needs them after the call. */
+		/* Copy the parameter, because a streamed listing outlives the call. */
 		if (text->size > 0 && query->storage[i].size == 0) {
 			if (!ary_buf_append(&query->storage[i], *text))
 				return out_of_memory(call);
@@ -115,7 +114,7 @@ static enum ary_step check_combination(struct ary_call *call, const struct ary_l
 	return ARY_STEP_GO_ON;
 }
 
-/* False: out of memory. */
+/* Computes the key range from prefix, start, after and end. Returns false if out of memory. */
 static bool make_range(struct ary_list_query *query)
 {
 	struct ary_bytes prefix = query->texts[ARY_LIST_PREFIX];
@@ -245,7 +244,8 @@ bool ary_list_query_token(const struct ary_list_query *query, struct ary_bytes k
 	return append_token(query, key, is_prefix ? 'p' : 'k', out);
 }
 
-/* A prefix that was listed last may have more keys behind the edge. */
+/* The cursor may already be beyond the boundary, after a common prefix that spans both shards. The
+ * token then resumes at the cursor. */
 bool ary_list_query_boundary_token(const struct ary_list_query *query, struct ary_buf *out)
 {
 	struct ary_bytes from = query->range.from, to = query->range.to;
@@ -263,7 +263,7 @@ bool ary_list_query_boundary_token(const struct ary_list_query *query, struct ar
 			    's', out);
 }
 
-/* Whether ary_list_query_token has made PLAIN for a listing like QUERY. */
+/* Whether PLAIN, a decoded token, was made for a listing with the parameters of QUERY. */
 static bool is_valid_token(const struct ary_list_query *query, struct ary_bytes plain)
 {
 	uint8_t head[TOKEN_HEAD_BYTES];
@@ -279,8 +279,8 @@ static bool is_valid_token(const struct ary_list_query *query, struct ary_bytes 
 	       memchr("kps", head[CHECKSUM_BYTES], 3) != NULL;
 }
 
-/* Whether the last key of an earlier page is within the bounds. Only a forged token can have
- * another key, and it must not list keys outside of the bounds. */
+/* Whether RANGE, resumed from a token, starts within BEFORE, the query's full range. Only a forged
+ * token fails this check; it must not list keys out of bounds. */
 static bool is_in_bounds(const struct ary_key_range *before, const struct ary_key_range *range)
 {
 	if (range->reverse)

@@ -10,7 +10,8 @@
 #include "log/json_string.h"
 #include "store/core/upload.h"
 
-/* A listing leaves out the bytes of longer values, and of those that are stored in parts. */
+/* A listing omits the content of values longer than this, and of values that are stored in
+ * parts. */
 enum { VALUE_BYTES_MAX = 1024 * 1024 };
 
 static const char *const types[] = {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes what GET /keys sends: keys, prefixes or a count, as JSON, as lines of JSON, or as text. */
+/* Formats the response of GET /keys: keys, common prefixes or a count, as JSON, NDJSON or plain
+ * text. */
 #ifndef ARY_API_LIST_LIST_WRITER_H
 #define ARY_API_LIST_LIST_WRITER_H
 
@@ -7,28 +8,28 @@
 
 enum ary_list_format { ARY_LIST_JSON, ARY_LIST_NDJSON, ARY_LIST_PLAIN };
 
-/* A page or a count. All zero at the beginning, except the first three members. If memory runs out,
- * the functions below set `failed`. */
+/* Builds a page or a count. Set the first three fields, and zero the rest. If memory runs out, the
+ * functions below set `failed`. */
 struct ary_list_writer {
 	enum ary_list_format format;
 	bool with_meta;
 	bool with_value;
 	struct ary_buf text;
-	struct ary_buf prefixes; /* for JSON, in which they follow all keys */
+	struct ary_buf prefixes; /* JSON only: collected here, because they follow all keys */
 	bool failed;
 };
 
-/* The form that the client of CALL prefers. */
+/* Returns the format that the Accept header of CALL prefers. */
 enum ary_list_format ary_list_format_of(const struct ary_call *call);
 
-/* Adds KEY with its VALUE, of which plain text has nothing (NULL is fine there). */
+/* Adds KEY with its VALUE. Plain text ignores VALUE, which may then be NULL. */
 void ary_list_writer_add_key(struct ary_list_writer *writer, struct ary_bytes key,
 			     const struct ary_value *value);
 
 /* Adds PREFIX, which stands for all keys that begin with it. */
 void ary_list_writer_add_prefix(struct ary_list_writer *writer, struct ary_bytes prefix);
 
-/* Ends a page. NEXT is the token of the next one, or empty. */
+/* Ends a page. NEXT is the token of the next page, or empty. */
 void ary_list_writer_end(struct ary_list_writer *writer, struct ary_bytes next);
 
 /* Writes COUNT instead of a page. */

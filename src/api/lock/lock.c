@@ -13,7 +13,7 @@
 #include "base/check.h"
 #include "log/lock_mark.h"
 
-/* How often a lock is tried again that others take and give back meanwhile. */
+/* The maximum number of retries while other clients keep acquiring and releasing the lock. */
 enum { TRIES_MAX = 16 };
 
 /* ---- All requests for a lock ---- */
@@ -23,7 +23,7 @@ static enum ary_step refuse_conditions(struct ary_call *call)
 	return ary_conditional_refuse(call, "a lock has no other condition than who has it");
 }
 
-/* Responds with 423 and VALUE (taken), the text of the one who has the lock. */
+/* Responds with 423 Locked. The body is VALUE (taken), the text that names the holder. */
 static enum ary_step respond_locked(struct ary_call *call, const struct ary_value *value)
 {
 	call->response.status = 423;
@@ -34,14 +34,14 @@ static enum ary_step respond_locked(struct ary_call *call, const struct ary_valu
 	return ARY_STEP_RESPOND;
 }
 
-/* Lets the write of CALL happen only while the lock has the revision SEQ; 0: it is free. */
+/* Makes the write of CALL conditional on the lock having revision SEQ (0: the lock is free). */
 static void pin(struct ary_call *call, uint64_t seq)
 {
 	call->pinned_seq = seq;
 	ary_pin_to(&call->write, &call->pinned_seq);
 }
 
-/* Whether CALL may go on, although others were faster. RESPOND: they were too often. */
+/* Counts a retry after a lost race. Returns GO_ON, or RESPOND after TRIES_MAX retries. */
 static enum ary_step count_try(struct ary_call *call)
 {
 	struct ary_error err;
@@ -52,7 +52,7 @@ static enum ary_step count_try(struct ary_call *call)
 	return ary_problem_respond_status(call, ARY_BUSY, &err);
 }
 
-/* ---- Taking a lock ---- */
+/* ---- Acquiring a lock ---- */
 
 enum ary_step ary_lock_check_acquire(struct ary_api *api, struct ary_call *call)
 {
@@ -67,15 +67,16 @@ enum ary_step ary_lock_acquire(struct ary_api *api, struct ary_call *call)
 	return ary_kv_put(api, call);
 }
 
-/* Whether CALL comes from the holder of VALUE, who did not get the reply to an earlier try. Only an
- * ID proves that: two clients may send the same plain text. */
+/* Whether CALL is a retry by the holder of VALUE, who missed the earlier response. Only an ID
+ * proves that: two clients may send the same plain text. */
 static bool is_repeated(const struct ary_call *call, const struct ary_value *value)
 {
 	return call->write.upload == NULL && ary_holder_has_same_id(value, call->write.value);
 }
 
-/* Somebody had the lock at the commit. CALL tries again if the lock was given back since, or is its
- * own. Writing it anew gives the holder the whole TTL and the durability that it asks for. */
+/* Handles an acquire that found the lock held. Retries if the lock was released since, or if the
+ * caller is the holder. Otherwise responds with 423. The holder's retry rewrites the lock, so that
+ * it gets the full TTL and the requested durability. */
 static enum ary_step retry_or_refuse(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_value value;
@@ -108,7 +109,7 @@ enum ary_step ary_lock_check_renew(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = ary_lock_check_acquire(api, call);
 
-	/* The text is compared as a whole. */
+	/* Do not store the body in chunks: it is compared with the lock as a whole. */
 	call->chunk_bytes = 0;
 	if (step == ARY_STEP_GO_ON && call->write.ttl_ms == 0)
 		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
@@ -116,7 +117,7 @@ enum ary_step ary_lock_check_renew(struct ary_api *api, struct ary_call *call)
 	return step;
 }
 
-/* Appends TEXT to KEPT, which has room for it. Returns the copy. */
+/* Appends TEXT to COPIES, which must have room for it. Returns the copy. */
 static struct ary_bytes append_copy(struct ary_buf *copies, struct ary_bytes text)
 {
 	struct ary_bytes copy = {copies->data + copies->size, text.size};
@@ -125,7 +126,7 @@ static struct ary_bytes append_copy(struct ary_buf *copies, struct ary_bytes tex
 	return copy;
 }
 
-/* Lets CALL write VALUE again, so that only its expiry changes. PARK or RESPOND. */
+/* Makes CALL write VALUE again, so that only its expiry changes. Returns PARK or RESPOND. */
 static enum ary_step rewrite(struct ary_call *call, const struct ary_value *value)
 {
 	const struct ary_attributes *attributes = &value->attributes;
@@ -144,7 +145,8 @@ static enum ary_step rewrite(struct ary_call *call, const struct ary_value *valu
 	return ary_pin_mark(call, attributes->meta);
 }
 
-/* Ties the renewal to the present value, if that is the lock of CALL. PARK or RESPOND. */
+/* Pins the renewal to the lock's current revision, if the caller holds the lock. Returns PARK or
+ * RESPOND. */
 static enum ary_step pin_renewal(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_value value;
@@ -180,7 +182,7 @@ void ary_lock_finish_renew(struct ary_api *api, struct ary_call *call)
 		(void)pin_renewal(api, call);
 }
 
-/* ---- Giving a lock back ---- */
+/* ---- Releasing a lock ---- */
 
 enum ary_step ary_lock_check_release(struct ary_api *api, struct ary_call *call)
 {
@@ -189,7 +191,7 @@ enum ary_step ary_lock_check_release(struct ary_api *api, struct ary_call *call)
 	return step == ARY_STEP_GO_ON ? ary_kv_check_delete(api, call) : step;
 }
 
-/* Allocates no memory, because the lock may have been removed. */
+/* Responds with 200 and BODY. Allocates no memory, because the removal may be committed already. */
 static enum ary_step respond_released(struct ary_call *call, const char *body)
 {
 	struct ary_response *response = &call->response;
@@ -202,9 +204,9 @@ static enum ary_step respond_released(struct ary_call *call, const char *body)
 	return ARY_STEP_RESPOND;
 }
 
-/* Ties the removal to the present value, if that is the lock of CALL. A lock that has expired, or
- * that an earlier try has given back, is no error. `terraform force-unlock` sends no text, and
- * means whoever has the lock. PARK or RESPOND. */
+/* Pins the removal to the lock's current revision, if the caller holds the lock. A lock that has
+ * expired, or was already released, is no error. An empty body releases the lock of any holder, as
+ * `terraform force-unlock` expects. Returns PARK or RESPOND. */
 static enum ary_step pin_release(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_bytes text = ary_buf_view(&call->body);
@@ -251,9 +253,10 @@ void ary_lock_finish_release(struct ary_api *api, struct ary_call *call)
 		(void)respond_released(call, "{\"deleted\":1}\n");
 }
 
-/* ---- The query ---- */
+/* ---- Query parameters ---- */
 
-/* Makes KEY.lock the key of CALL, unless its key is a lock already. False: no memory. */
+/* Makes KEY.lock the key of CALL, unless the key ends with `.lock` already. Returns false if out of
+ * memory. */
 static bool use_lock_key(struct ary_call *call)
 {
 	const struct ary_bytes suffix = ary_bytes_of(ARY_LOCK_SUFFIX);
@@ -261,7 +264,7 @@ static bool use_lock_key(struct ary_call *call)
 
 	if (ary_lock_mark_fits(key))
 		return true;
-	/* A key that came in base64 is there already. */
+	/* A key that was sent in base64 is already decoded in the call's buffer. */
 	if ((call->key_storage.size == 0 && !ary_buf_append(&call->key_storage, key)) ||
 	    !ary_buf_append(&call->key_storage, suffix))
 		return false;
@@ -277,8 +280,8 @@ enum ary_step ary_lock_check_selectors(struct ary_call *call)
 	bool is_fenced = false;
 	enum ary_step step;
 
-	/* Only a PUT uses it (api/keys/pin.h). A mistyped one should show at Terraform's first
-	 * read. */
+	/* Only a PUT uses fence (api/keys/pin.h). All methods validate it, so that a typo shows at
+	 * Terraform's first read. */
 	step = ary_query_flag(call, "fence", &is_fenced);
 	if (step != ARY_STEP_GO_ON || (!is_put && call->method != ARY_DELETE))
 		return step;

@@ -1,22 +1,26 @@
 /* SPDX-License-Identifier: MIT */
-/* Locks: `PUT /keys/KEY?lock` takes the lock of KEY, and `DELETE /keys/KEY?lock` gives it back.
- * `PUT /keys/KEY?lock&renew&ttl=` gives its holder a new TTL.
+/* Advisory locks with an optional TTL (leases), built on compare-and-swap. `PUT /keys/KEY?lock`
+ * acquires the lock of KEY, and `DELETE /keys/KEY?lock` releases it. `PUT
+ * /keys/KEY?lock&renew&ttl=` gives its holder a new TTL.
  *
- * The lock is the value of the key KEY.lock: a text that says who has it. So KEY itself is neither
- * read nor changed, and a lock can expire, be read, listed and followed like any other value. If
- * KEY ends with `.lock`, it is the lock. A mark in its metadata tells a lock from an ordinary value
- * (log/lock_mark.h).
+ * The lock is the value of the key KEY.lock: a text that names the holder. So KEY itself is neither
+ * read nor changed, and a lock can expire, be read, listed and watched like any other value. If KEY
+ * ends with `.lock`, it is the lock itself. A mark in the metadata tells a lock from an ordinary
+ * value (log/lock_mark.h).
  *
- * This is what Terraform needs to lock its state: 200 if it worked, and otherwise 423 with the text
- * of the one who has the lock. */
+ * Invariant: each write of these handlers is conditional on the lock being free, or on the revision
+ * whose holder was checked (api/keys/pin.h).
+ *
+ * The responses are those of Terraform's state locking: 200 on success, or 423 with the holder's
+ * text. */
 #ifndef ARY_API_LOCK_LOCK_H
 #define ARY_API_LOCK_LOCK_H
 
 #include "api/api.h"
 
 /* Checks the parameters fence, lock and renew of CALL, a request for a key. If CALL is for the lock
- * of that key, makes the lock's key the key of CALL. RESPOND: a parameter is wrong, or memory ran
- * out. */
+ * of that key, replaces the key of CALL by the lock's key. Returns RESPOND if a parameter is
+ * invalid, or if out of memory. */
 enum ary_step ary_lock_check_selectors(struct ary_call *call);
 
 /* Handlers; see struct ary_action. */

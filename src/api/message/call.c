@@ -5,8 +5,8 @@
 #include "base/charclass.h"
 #include "net/socket.h"
 
-/* A client that has only closed its sending side looks like one that has left. It still gets an
- * answer that takes no longer than this. */
+/* A half-closed connection looks the same as a disconnect. Its client still gets any response that
+ * is ready within this time. */
 enum { HALF_CLOSED_MS = 250 };
 
 void ary_call_init(struct ary_call *call)
@@ -97,7 +97,7 @@ static const char *const known[ARY_FIELD_NAMED_COUNT] = {
 	[ARY_FIELD_X_REQUEST_ID] = "X-Request-Id",
 };
 
-/* The known names by their size. ARY_FIELD_OTHER, which is 0, ends each row. */
+/* The ids of the known header names, by name length. ARY_FIELD_OTHER, which is 0, ends each row. */
 enum { NAME_BYTES_MAX = 30, NAMES_OF_SIZE_MAX = 6 };
 static const uint8_t ids_of_size[NAME_BYTES_MAX + 1][NAMES_OF_SIZE_MAX] = {
 	[4] = {ARY_FIELD_HOST},
@@ -122,7 +122,8 @@ static const uint8_t ids_of_size[NAME_BYTES_MAX + 1][NAMES_OF_SIZE_MAX] = {
 	[30] = {ARY_FIELD_ACCESS_CONTROL_REQUEST_HEADERS},
 };
 
-/* Whether NAME is NAMED. They have the same size, and NAMED has only letters and hyphens. */
+/* Whether NAME equals NAMED, ignoring case. Both have the same size, and NAMED has only letters and
+ * hyphens. */
 static bool is_named(struct ary_bytes name, const char *named)
 {
 	for (size_t i = 0; i < name.size; i++) {

@@ -21,8 +21,8 @@ void ary_compressor_release(struct ary_compressor *compressor)
 	ary_mutex_release(&compressor->lock);
 }
 
-/* Whether the response may be compressed: it is complete and was composed by this server, or it is
- * a 304 for such a response. */
+/* Whether the response may be compressed: a 200 or 304 whose body this server generated, with a
+ * known size of at least `bytes_min`. */
 static bool is_compressible(const struct ary_compressor *compressor, const struct ary_call *call)
 {
 	const struct ary_response *response = &call->response;
@@ -34,7 +34,7 @@ static bool is_compressible(const struct ary_compressor *compressor, const struc
 	       response->body.size >= compressor->bytes_min && response->body.data != NULL;
 }
 
-/* The entry of the literal at DATA, or else a free one, or NULL. */
+/* Returns the cache entry of the literal at DATA, or else a free entry. NULL: the cache is full. */
 static struct ary_compressed_literal *find_literal_locked(struct ary_compressor *compressor,
 							  const uint8_t *data)
 	ARY_REQUIRES(&compressor->lock)
@@ -80,9 +80,8 @@ static bool compress_owned(struct ary_response *response)
 	return true;
 }
 
-/* The compressed bytes are not the same as the original ones, so both must not have the same strong
- * tag (RFC 9110 section 8.8.3.3). A weak tag is right, and a condition with it matches either
- * form. */
+/* Makes the ETag weak, because the compressed and the original body must not share a strong ETag
+ * (RFC 9110 section 8.8.3.3). A precondition with the weak ETag matches either form. */
 static void weaken_etag(struct ary_response *response)
 {
 	for (size_t i = 0; i < response->field_count; i++) {

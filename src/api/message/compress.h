@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Compresses what this server composes, with gzip, if the client accepts it (RFC 9110 section
- * 12.5.3). Stored values are sent as they were stored.
+/* Gzip compression of the bodies that this server generates, if the client accepts it (RFC 9110
+ * section 12.5.3). Stored values are sent as they were stored.
  *
- * Threads: any. Literal bodies are compressed once, under a lock. */
+ * Threads: any. Literal bodies are compressed once, under a lock, and cached. */
 #ifndef ARY_API_MESSAGE_COMPRESS_H
 #define ARY_API_MESSAGE_COMPRESS_H
 
@@ -18,7 +18,7 @@ struct ary_compressed_literal {
 };
 
 struct ary_compressor {
-	uint64_t bytes_min; /* shorter bodies are not compressed; 0: none is */
+	uint64_t bytes_min; /* shorter bodies are not compressed; 0: compression is off */
 	struct ary_mutex lock;
 	struct ary_compressed_literal literals[ARY_COMPRESSED_LITERALS_MAX]; /* under lock */
 };
@@ -26,10 +26,9 @@ struct ary_compressor {
 void ary_compressor_init(struct ary_compressor *compressor, uint64_t bytes_min);
 void ary_compressor_release(struct ary_compressor *compressor);
 
-/* Compresses the body of the response to CALL, a GET or HEAD, if that is worth it and CALL accepts
- * gzip. Tells caches that the response depends on Accept-Encoding. If there is no memory for the
- * compressed body, the original is sent. The compressed form of a literal borrows from
- * COMPRESSOR. */
+/* Compresses the response body of CALL, a GET or HEAD, if the body is long enough and CALL accepts
+ * gzip. Adds `Vary: Accept-Encoding`. If memory runs out, the body is sent uncompressed. The
+ * compressed form of a literal borrows from COMPRESSOR. */
 void ary_compressor_apply(struct ary_compressor *compressor, struct ary_call *call);
 
 #endif

@@ -13,14 +13,15 @@
 #include "base/etag.h"
 #include "base/number.h"
 
-/* ---- Conditions ---- */
+/* ---- Preconditions ---- */
 
-/* A header that is being read. SEQS has room for SEQS_MAX tags, which is all of them. */
+/* The parser of one If-Match or If-None-Match header. `seqs` has room for `seqs_max` ETags, an
+ * upper bound for the header. */
 struct parser {
 	struct ary_match_set *set;
 	uint64_t *seqs;
 	size_t seqs_max;
-	size_t tags; /* of any kind, not only ours */
+	size_t tags; /* count of all ETags, including those that are no seq */
 };
 
 static bool is_etag_char(uint8_t byte)
@@ -56,7 +57,7 @@ static void skip_spaces(struct ary_bytes *text)
 		*text = (struct ary_bytes){text->data + 1, text->size - 1};
 }
 
-/* Reads a list. It may have empty elements (RFC 9110 section 5.6.1). */
+/* Parses a comma-separated list of ETags. Empty elements are allowed (RFC 9110 section 5.6.1). */
 static bool read_list(struct ary_bytes text, struct parser *parser)
 {
 	for (;;) {
@@ -72,8 +73,8 @@ static bool read_list(struct ary_bytes text, struct parser *parser)
 	}
 }
 
-/* No value has the tag `"*"`, so a client that sends it means the star. As a tag, it would let a
- * PUT replace what it must not replace. */
+/* Whether TEXT is the wildcard `*`, with or without quotes. No value has the ETag `"*"`. Taken
+ * literally, `If-None-Match: "*"` would let a PUT overwrite an existing value. */
 static bool is_star(struct ary_bytes text)
 {
 	text = ary_bytes_trim(text);
@@ -81,7 +82,7 @@ static bool is_star(struct ary_bytes text)
 	       ary_bytes_equal(text, ary_bytes_of("\"*\""));
 }
 
-/* Reads all fields ID of CALL as one list. `*` must be alone. */
+/* Parses all headers of CALL that have ID as one list. `*` must stand alone. */
 static enum ary_status read_header(const struct ary_call *call, enum ary_field_id id,
 				   struct parser *parser)
 {
@@ -104,7 +105,7 @@ static enum ary_status read_header(const struct ary_call *call, enum ary_field_i
 	return parser->tags > 0 ? ARY_OK : ARY_INVALID;
 }
 
-/* An upper bound for the number of tags in all fields ID: each tag takes two quotes. */
+/* An upper bound for the number of ETags in all headers with ID: each ETag has two quotes. */
 static size_t tags_max(const struct ary_call *call, enum ary_field_id id)
 {
 	size_t quotes = 0;
@@ -186,15 +187,15 @@ static bool read_date(const struct ary_call *call, enum ary_field_id id, uint64_
 	return ary_date_parse(ary_bytes_trim(*ary_call_field(call, id)), now_ms, out);
 }
 
-/* The present value. `modified_ms` is its Last-Modified; 0: not known. */
+/* The key's current value. `modified_ms` is its Last-Modified; 0: unknown. */
 struct current {
 	uint64_t seq;
 	uint64_t modified_ms;
 	uint64_t now_ms;
 };
 
-/* Compares the time of CURRENT with the date in field ID: -1 is not later, 1 is later. 0: either
- * time is not known. */
+/* Returns 1 if CURRENT was modified after the date in header ID, and -1 if not. Returns 0 if either
+ * time is unknown. */
 static int compare_time(const struct ary_call *call, enum ary_field_id id,
 			const struct current *current)
 {
@@ -250,10 +251,11 @@ struct spec {
 	bool has_first;
 	bool has_last;
 	uint64_t first;
-	uint64_t last; /* without `first`: the number of bytes at the end */
+	uint64_t last; /* without `first`: the length of the suffix */
 };
 
-/* A number that does not fit in 64 bits is after the end of every value. */
+/* Parses a byte position. Overflow saturates to UINT64_MAX, which is past the end of every
+ * value. */
 static bool parse_position(struct ary_bytes digits, uint64_t *out)
 {
 	uint64_t number = 0;
@@ -269,7 +271,7 @@ static bool parse_position(struct ary_bytes digits, uint64_t *out)
 	return digits.size > 0;
 }
 
-/* "a-b", "a-" or "-n" */
+/* Parses one range: "a-b", "a-" or "-n". */
 static bool parse_spec(struct ary_bytes text, struct spec *spec)
 {
 	struct ary_bytes last;
@@ -303,8 +305,8 @@ static bool parse_set(struct ary_bytes text, struct spec *spec)
 	return count == 1;
 }
 
-/* Selects the last bytes of a value. An empty value is sent whole, because a range of no bytes
- * cannot be written. */
+/* Selects the last WANTED bytes of a value. An empty value is sent whole, because Content-Range
+ * cannot express an empty range. */
 static enum ary_range_kind take_suffix(uint64_t wanted, uint64_t value_bytes, struct ary_range *out)
 {
 	if (wanted == 0)
@@ -335,8 +337,8 @@ enum ary_range_kind ary_range_parse(struct ary_bytes text, uint64_t value_bytes,
 	return ARY_RANGE_PART;
 }
 
-/* A tag that a proxy has changed is that of other bytes, so a range of ours would not fit to what
- * the client has. */
+/* Strong comparison: whether TEXT is exactly the ETag of SEQ. If a proxy has changed the ETag, the
+ * client has other bytes, which a range of ours would not continue. */
 static bool is_tag_of(struct ary_bytes text, uint64_t seq)
 {
 	uint64_t tag;

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /* Conditional requests and ranges (RFC 9110 sections 13 and 14).
  *
- * If-Match and If-None-Match are sets of seqs. Our entity tags are numbers in quotes: the seq of a
- * value, or the checksum of a page. Any other tag matches nothing.
+ * If-Match and If-None-Match are parsed into sets of seqs. Our ETags are numbers in quotes: the seq
+ * of a value, or the checksum of a page. Any other ETag matches nothing.
  *
- * Proxies that compress replies make the tags weak, or append the coding (base/etag.h). RFC 9110
- * lets weak tags fail in If-Match. Here they match: no other value ever has the same number, and a
- * client behind such a proxy never sees another tag.
+ * Proxies that compress replies make ETags weak, or append the coding (base/etag.h). RFC 9110 lets
+ * weak ETags fail in If-Match. Here they match: no other value ever has the same seq, and a client
+ * behind such a proxy never sees a strong ETag.
  *
- * A date counts only if the field with entity tags that takes precedence over it is missing. An
- * invalid date is ignored. A value counts as written at the end of its second (date.h), so one that
- * was written in the same second as the date is newer than what the client has.
+ * If-Match takes precedence over If-Unmodified-Since, and If-None-Match over If-Modified-Since. An
+ * invalid date is ignored. A write time is rounded up to the end of its second (date.h), so a value
+ * written in the same second as the client's date counts as modified.
  *
- * The server sends one range of bytes. It ignores a Range with several ranges, another unit or
+ * The server sends a single byte range. It ignores a Range with several ranges, another unit or
  * another syntax, as RFC 9110 allows or requires. Threads: any. */
 #ifndef ARY_API_MESSAGE_CONDITIONAL_H
 #define ARY_API_MESSAGE_CONDITIONAL_H
@@ -23,18 +23,19 @@
  * nor a list of entity tags. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_conditional_parse(struct ary_call *call);
 
-/* As ary_conditional_parse. RESPOND: it failed, and the problem is composed. */
+/* Calls ary_conditional_parse. On failure, composes the error response and returns RESPOND. */
 enum ary_step ary_conditional_check(struct ary_call *call);
 
 enum { ARY_CONDITION_TEXT_BYTES = 64 };
 
-/* Says why a condition does not hold for the present value, which has SEQ; 0: the key has none. */
+/* Writes the error detail for a failed precondition. SEQ is the key's current revision; 0: the key
+ * has no value. */
 void ary_conditional_explain(uint64_t seq, char out[ARY_CONDITION_TEXT_BYTES]);
 
-/* Refuses CALL for that reason. */
+/* Refuses CALL with 412. SEQ is the key's current revision; 0: the key has no value. */
 ARY_COLD enum ary_step ary_conditional_fail(struct ary_call *call, uint64_t seq);
 
-/* Refuses CALL for REASON if it has a condition. */
+/* Refuses CALL with 400 and the detail REASON if it has any precondition header. */
 enum ary_step ary_conditional_refuse(struct ary_call *call, const char *reason);
 
 /* The fields that make a request conditional. */
@@ -43,16 +44,16 @@ enum ary_step ary_conditional_refuse(struct ary_call *call, const char *reason);
 	 ARY_FIELD_BIT(ARY_FIELD_IF_MODIFIED_SINCE) |                                              \
 	 ARY_FIELD_BIT(ARY_FIELD_IF_UNMODIFIED_SINCE))
 
-/* The result of checking a request's conditions. */
+/* The result of evaluating a request's preconditions. */
 enum ary_verdict {
 	ARY_VERDICT_GO_ON,
 	ARY_VERDICT_NOT_MODIFIED, /* 304: only for GET and HEAD */
-	ARY_VERDICT_FAILED,	  /* 412 */
+	ARY_VERDICT_FAILED,	  /* 412 Precondition Failed */
 };
 
-/* Checks the conditions of CALL against the present value, in the order of RFC 9110 section 13.2.2.
- * CALL was admitted, and its match sets were parsed. The value has SEQ and was written at TIME_MS
- * (0: not known). */
+/* Evaluates the preconditions of CALL against the current value, in the order of RFC 9110 section
+ * 13.2.2. CALL must be admitted, and its match sets parsed. The value has SEQ and was written at
+ * TIME_MS (0: unknown). */
 enum ary_verdict ary_conditional_evaluate(const struct ary_call *call, uint64_t seq,
 					  uint64_t time_ms, uint64_t now_ms);
 
@@ -63,22 +64,23 @@ bool ary_conditional_needs_time(const struct ary_call *call, uint64_t now_ms);
 enum ary_range_kind {
 	ARY_RANGE_WHOLE, /* no range applies: send the whole value */
 	ARY_RANGE_PART,
-	ARY_RANGE_UNSATISFIABLE, /* 416 */
+	ARY_RANGE_UNSATISFIABLE, /* 416 Range Not Satisfiable */
 };
 
-/* A part of a value. */
+/* A byte range of a value. */
 struct ary_range {
 	uint64_t first;
 	uint64_t size; /* at least 1 */
 };
 
-/* Reads TEXT, the value of a Range field, for a value of VALUE_BYTES. PART: *OUT is filled. */
+/* Parses TEXT, the value of a Range header, for a value of VALUE_BYTES. Fills *OUT if the result is
+ * PART. */
 enum ary_range_kind ary_range_parse(struct ary_bytes text, uint64_t value_bytes,
 				    struct ary_range *out);
 
 /* As ary_range_parse, for the Range of CALL, which was admitted and asks for the value with SEQ.
- * The range applies only to a GET. If there is an If-Range, it must have the entity tag of this
- * very value. Otherwise the whole value is sent, which is right whatever the client already has.
+ * The range applies only to a GET. An If-Range must have exactly the ETag of this value. Otherwise
+ * the whole value is sent, which is always correct.
  *
  * A date in If-Range never matches. Clocks can be set back, so a date is not a strong validator
  * (RFC 9110 section 13.1.5). */

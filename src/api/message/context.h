@@ -14,38 +14,39 @@
 #include "cluster/cluster.h"
 #include "env/thread.h"
 
-/* The number of parts in a piece. A value that fits in one piece is stored as one line. So it takes
- * one write, listings show it, and clients can ask for its digest. */
+/* The size of a body chunk, in parts of a large value (store/core/upload.h). A value that fits in
+ * one chunk is stored as a single record. So it takes one write, listings show it, and clients can
+ * ask for its digest. */
 enum { ARY_CHUNK_PARTS = 4 };
 
 struct ary_route_table;
 struct ary_request_stats;
 
 struct ary_api {
-	struct ary_api_options options; /* its strings are the three below */
+	struct ary_api_options options; /* its strings point to the three copies below */
 	char *version;
 	char *cors_origin;
 	char *host_names;
 	const struct ary_route_table *routes;
 	_Atomic(struct ary_replica *) replica; /* NULL until the store is open */
-	struct ary_cluster *cluster;	       /* NULL: the store is on this machine only */
+	struct ary_cluster *cluster;	       /* NULL: the store is not replicated */
 	atomic_bool draining;
 	atomic_bool cancels_reads;
 	_Atomic uint64_t replay_done_bytes;
 	_Atomic uint64_t replay_total_bytes;
-	atomic_bool is_locked_out; /* another process has the directory open */
+	atomic_bool is_locked_out; /* another process has locked the data directory */
 	struct ary_budget flight_bytes;
 	struct ary_budget chunk_bytes; /* reserved for long bodies, out of flight_bytes */
-	struct ary_budget watchers;    /* connections that were handed over */
-	struct ary_upstream *upstream; /* to other stores; borrowed */
+	struct ary_budget watchers;    /* slots for change feed connections */
+	struct ary_upstream *upstream; /* HTTP client for other shards; borrowed */
 	_Atomic uint64_t
-		last_stamp; /* of the last key that the server chose, see api/keys/create.c */
+		last_stamp; /* timestamp of the last generated key; see api/keys/create.c */
 	struct ary_request_ids request_ids;
 	struct ary_compressor compressor;
-	/* a list; only the start of a server adds to it */
+	/* request statistics; a list that grows only at start */
 	_Atomic(struct ary_request_stats *) traffic;
 	uint64_t started_ms;	/* by the wall clock */
-	atomic_bool has_tokens; /* else everybody may do everything */
+	atomic_bool has_tokens; /* false: authorization is off */
 	struct ary_mutex tokens_lock;
 	struct ary_tokens *tokens; /* owned */
 };

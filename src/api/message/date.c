@@ -10,15 +10,15 @@ enum {
 	DAYS_BEFORE_1970 = 719468, /* since 1 March of the year 0 */
 };
 
-/* The HTTP library takes Date from time(). The kernel updates that clock only at a tick, every 10
- * ms or more often, and a little late. */
+/* How far the Date header can lag behind our clock. libmicrohttpd takes Date from time(), which the
+ * kernel updates only at a tick: every 10 ms or more often, and a little late. */
 enum { DATE_LAG_MS = 20 };
 
 struct date {
 	unsigned year;
 	unsigned month;	 /* 0: January */
-	unsigned day;	 /* 1: the first */
-	unsigned second; /* of the day */
+	unsigned day;	 /* of the month, from 1 */
+	unsigned second; /* since midnight */
 };
 
 /* Years are counted from March, so that the leap day is the last day and all months follow one
@@ -194,7 +194,7 @@ static bool take_time(struct ary_bytes *text, struct date *date)
 	return take_minute(text, date) && take_second(text, date);
 }
 
-/* "06 Nov 1994 08:49:37 GMT" */
+/* Parses an IMF-fixdate after its weekday: "06 Nov 1994 08:49:37 GMT". */
 static bool take_fixed(struct ary_bytes *text, struct date *date)
 {
 	return take_number(text, 2, &date->day) && take_text(text, " ") && take_month(text, date) &&
@@ -202,7 +202,7 @@ static bool take_fixed(struct ary_bytes *text, struct date *date)
 	       take_time(text, date) && take_text(text, " GMT");
 }
 
-/* "Nov  6 08:49:37 1994" */
+/* Parses an asctime date after its weekday: "Nov  6 08:49:37 1994". */
 static bool take_asctime(struct ary_bytes *text, struct date *date)
 {
 	if (!take_month(text, date) || !take_text(text, " "))
@@ -213,15 +213,15 @@ static bool take_asctime(struct ary_bytes *text, struct date *date)
 	       take_number(text, 4, &date->year);
 }
 
-/* A number that is higher for a later date. */
+/* A sort key for DATE: higher for a later date. */
 static uint64_t rank(const struct date *date)
 {
 	return ((uint64_t)date->year * 12 + date->month) * 32 * 86401 +
 	       (uint64_t)date->day * 86401 + date->second;
 }
 
-/* Completes DATE, whose year has two digits. Its year is the latest one that RFC 9110 section 5.6.7
- * allows. */
+/* Adds the century to DATE's two-digit year. Picks the latest date at most 50 years after NOW_MS
+ * (RFC 9110 section 5.6.7). */
 static void find_century(struct date *date, uint64_t now_ms)
 {
 	struct date limit = date_of((unsigned)(now_ms / 86400000));
@@ -233,7 +233,7 @@ static void find_century(struct date *date, uint64_t now_ms)
 		date->year -= 100;
 }
 
-/* "06-Nov-94 08:49:37 GMT" */
+/* Parses an RFC 850 date after its weekday: "06-Nov-94 08:49:37 GMT". */
 static bool take_rfc850(struct ary_bytes *text, uint64_t now_ms, struct date *date)
 {
 	if (!take_number(text, 2, &date->day) || !take_text(text, "-") || !take_month(text, date) ||
@@ -293,7 +293,7 @@ static bool take_fraction(struct ary_bytes *text, unsigned *ms)
 	return text->size < size;
 }
 
-/* "14:30:59.123", of which the end may be missing. */
+/* Parses "14:30:59.123". The seconds and the fraction are optional. */
 static bool take_clock(struct ary_bytes *text, struct date *date, unsigned *ms)
 {
 	if (!take_minute(text, date))
@@ -303,7 +303,8 @@ static bool take_clock(struct ary_bytes *text, struct date *date, unsigned *ms)
 	return take_second(text, date) && (!take_one_of(text, ".,") || take_fraction(text, ms));
 }
 
-/* "Z", "+02:00", "+0200" or "+02". A blank stands for the plus, because a query makes it one. */
+/* Parses "Z", "+02:00", "+0200" or "+02". A space counts as a plus, because query decoding turns a
+ * plus into a space. */
 static bool take_offset(struct ary_bytes *text, int *seconds_out)
 {
 	unsigned hours;
@@ -337,7 +338,8 @@ bool ary_date_parse_rfc3339(struct ary_bytes text, uint64_t *time_ms_out)
 	if (text.size > 0 && (!take_one_of(&text, "Tt ") || !take_clock(&text, &date, &ms) ||
 			      !take_offset(&text, &offset) || text.size > 0))
 		return false;
-	/* West of Greenwich, 1970 began in 1969. The calendar repeats after 400 years. */
+	/* With a negative offset, a valid time can have the year 1969. Adding 400 years, one full
+	 * calendar cycle, keeps the day count from going below 0. */
 	date.year += 400;
 	int64_t days = (int64_t)days_since_1970(&date) - DAYS_OF_400_YEARS;
 	int64_t seconds = days * 86400 + date.second - offset;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes and reads the dates of HTTP (RFC 9110 section 5.6.7), in English whatever the locale is,
- * and writes those of RFC 3339. */
+/* Formats and parses HTTP dates (RFC 9110 section 5.6.7), independent of the locale, and RFC 3339
+ * timestamps. */
 #ifndef ARY_API_MESSAGE_DATE_H
 #define ARY_API_MESSAGE_DATE_H
 
@@ -27,19 +27,20 @@ ARY_MUST_CHECK bool ary_date_parse(struct ary_bytes text, uint64_t now_ms, uint6
 /* As ary_date_format, in the form "1994-11-06T08:49:37.123Z". */
 void ary_date_format_rfc3339(uint64_t time_ms, char out[ARY_DATE_RFC3339_BYTES]);
 
-/* Reads TEXT as a time of RFC 3339, such as "1994-11-06T08:49:37.123+01:00". The T may be a blank,
+/* Parses TEXT as an RFC 3339 time, such as "1994-11-06T08:49:37.123+01:00". The T may be a space,
  * the seconds may be missing, and the offset may be "+0100" or "+01". A date alone is midnight in
- * UTC. False: TEXT is no such time since 1970. A time without an offset is none. */
+ * UTC. Returns false if TEXT is malformed, is before 1970, or has a time of day without an
+ * offset. */
 ARY_MUST_CHECK bool ary_date_parse_rfc3339(struct ary_bytes text, uint64_t *time_ms_out);
 
-/* The Last-Modified of a value that was written at TIME_MS: the end of that second. 0: the time is
- * not known. With its beginning, a client that read the key before the write, in the same second,
- * would have a date that is not earlier, and would take its old value for this one. */
+/* The Last-Modified of a value written at TIME_MS, rounded up to the end of that second. 0: the
+ * time is unknown. If it were rounded down, a client that read the key earlier in the same second
+ * would take its stale value for current. */
 uint64_t ary_date_modified_ms(uint64_t time_ms);
 
-/* Whether a response at NOW_MS may have the Last-Modified MODIFIED_MS. Before that, another value
- * could still get the same one, and it would be later than the Date in the response (RFC 9110
- * section 8.8.2.1). */
+/* Whether a response at NOW_MS may carry the Last-Modified MODIFIED_MS. That time must have passed.
+ * Until then, another write could get the same Last-Modified, and it would be later than the
+ * response's Date (RFC 9110 section 8.8.2.1). */
 bool ary_date_may_send(uint64_t modified_ms, uint64_t now_ms);
 
 #endif

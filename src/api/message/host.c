@@ -17,7 +17,7 @@ bool ary_host_is_valid(struct ary_bytes host)
 	bool has_port = false;
 	size_t i = 0;
 
-	/* Most hosts are only a name and a port. */
+	/* Fast path: skip the plain name. Usually only a port follows. */
 	while (i < host.size && ary_byte_is(host.data[i], ARY_BYTE_HOST))
 		i++;
 	for (; i < host.size; i++) {
@@ -49,7 +49,8 @@ static struct ary_bytes bare(struct ary_bytes host)
 	return host;
 }
 
-/* Browsers write every IPv4 address as four numbers, however it was typed. */
+/* Whether HOST is a dotted-quad IPv4 address. Browsers normalize every IPv4 address to this
+ * form. */
 static bool is_ipv4(struct ary_bytes host)
 {
 	unsigned dots = 0;
@@ -73,7 +74,7 @@ static bool is_ipv4(struct ary_bytes host)
 	return dots == 3 && has_digit;
 }
 
-/* A name cannot have brackets or a colon. */
+/* Whether HOST is an IPv6 literal. No DNS name has brackets or a colon, so this check is enough. */
 static bool is_ipv6(struct ary_bytes host)
 {
 	return host.size > 2 && host.data[0] == '[' && host.data[host.size - 1] == ']' &&
@@ -101,8 +102,8 @@ static bool is_in(struct ary_bytes host, struct ary_bytes domain)
 	return are_caseless(behind(host, host.size - domain.size), domain);
 }
 
-/* Whether HOST matches PATTERN, in which a star stands for any characters. If the rest does not
- * match, the last star takes one more character. */
+/* Glob match: whether HOST matches PATTERN, in which a star stands for any characters. On a
+ * mismatch, backtracks so that the last star takes one more character. */
 static bool matches(struct ary_bytes pattern, struct ary_bytes host)
 {
 	size_t at = 0, behind_star = 0, taken = 0;
@@ -182,7 +183,7 @@ enum ary_step ary_host_check(const char *names, struct ary_call *call)
 				   (const char *)call->authority.data);
 }
 
-/* ---- Behind a proxy ---- */
+/* ---- Behind a reverse proxy ---- */
 
 static bool is_plain_path(struct ary_bytes path)
 {

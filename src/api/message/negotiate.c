@@ -105,7 +105,7 @@ uint64_t ary_prefer_wait_ms(const struct ary_call *call)
 	return ary_min_u64(seconds, WAIT_SECONDS_MAX) * 1000;
 }
 
-/* Reads a quality in thousandths: "1", "0.8", "0.125". An invalid one counts as 0. */
+/* Parses a q-value ("1", "0.8", "0.125") into thousandths. An invalid q-value counts as 0. */
 static unsigned parse_quality(struct ary_bytes text)
 {
 	unsigned quality = 0;
@@ -137,8 +137,8 @@ static unsigned range_quality(struct ary_bytes parameters)
 	return 1000;
 }
 
-/* How specifically RANGE names TYPE. 3: exactly; 2: by its main type; 1: as any type; 0: not at
- * all. */
+/* How specifically the media range RANGE matches TYPE. 3: exactly; 2: by its main type; 1: by the
+ * full wildcard; 0: not at all. */
 static unsigned range_match(struct ary_bytes range, const char *type)
 {
 	struct ary_bytes subtype;
@@ -155,7 +155,7 @@ static unsigned range_match(struct ary_bytes range, const char *type)
 		       : 0;
 }
 
-/* The quality of TYPE in all Accept fields. The most specific range decides. */
+/* The q-value of TYPE in all Accept headers. The most specific media range decides. */
 static unsigned quality_of(const struct ary_call *call, const char *type)
 {
 	unsigned quality = 0;
@@ -201,7 +201,7 @@ bool ary_accept_html(const struct ary_call *call)
 	return quality_of(call, "text/html") > quality_of(call, "text/plain");
 }
 
-/* What all fields Accept-Encoding together say about one coding. */
+/* The q-value of one content coding, from all Accept-Encoding headers. */
 struct coding {
 	unsigned quality;
 	bool is_named;
@@ -237,6 +237,6 @@ bool ary_accept_gzip(const struct ary_call *call)
 	}
 	if (!gzip.is_named)
 		gzip = others;
-	/* The uncompressed form is always acceptable, but it is only preferred if it is named. */
+	/* `identity` is always acceptable, but wins only if it is listed with a higher q-value. */
 	return gzip.quality > 0 && gzip.quality >= identity.quality;
 }

@@ -1,30 +1,29 @@
 /* SPDX-License-Identifier: MIT */
-/* The permission that a request needs: a right, and the keys that the right must cover. api/auth
- * decides whether a caller has it. */
+/* What a request needs to be authorized: a permission, and a scope of keys that the permission must
+ * cover. api/auth checks both against the caller's grant. */
 #ifndef ARY_API_MESSAGE_PERMISSION_H
 #define ARY_API_MESSAGE_PERMISSION_H
 
-/* Each right includes those after it. The strongest comes first, so that whatever names no right
- * needs that one. */
+/* Each permission implies those after it. The strongest is 0, so that an action that names no
+ * permission needs admin. */
 enum ary_permission {
 	ARY_PERMISSION_ADMIN,
 	ARY_PERMISSION_WRITE,
 	ARY_PERMISSION_READ,
-	ARY_PERMISSION_GET, /* of keys whose names the client knows */
+	ARY_PERMISSION_GET, /* read a key by name, but not list or watch keys */
 	ARY_PERMISSION_STATS,
 	ARY_PERMISSION_COUNT,
-	ARY_PERMISSION_NONE = ARY_PERMISSION_COUNT, /* whoever may reach the server has it */
+	ARY_PERMISSION_NONE = ARY_PERMISSION_COUNT, /* needs no token */
 };
 
-/* The keys for which a request needs its right. The widest comes first, so that a route that says
- * nothing needs the right for all keys. */
+/* The keys for which a request needs its permission. The widest scope is 0, so that an action that
+ * names no scope needs the permission for all keys. */
 enum ary_scope {
-	ARY_SCOPE_ALL,	  /* every key */
-	ARY_SCOPE_KEY,	  /* the key in the path */
-	ARY_SCOPE_PREFIX, /* every key below `prefix` */
-	/* those below `prefix` for which the caller has it; there could be some */
-	ARY_SCOPE_FILTERED,
-	ARY_SCOPE_BODY, /* those in the body, which the handler checks */
+	ARY_SCOPE_ALL,	    /* every key */
+	ARY_SCOPE_KEY,	    /* the key in the path */
+	ARY_SCOPE_PREFIX,   /* every key that begins with the parameter `prefix` */
+	ARY_SCOPE_FILTERED, /* some keys with `prefix`; the handler leaves out the rest */
+	ARY_SCOPE_BODY,	    /* the keys in the body, which the handler checks */
 };
 
 #endif

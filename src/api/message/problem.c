@@ -18,8 +18,8 @@
 #include "base/diag.h"
 #include "base/number.h"
 
-/* JSON text cannot hold every byte. So a key goes as base64 if it is not UTF-8 or contains U+0000,
- * at which many readers of JSON cut a string off. */
+/* Adds KEY to the problem *ROOT. Uses base64 (`key_b64`) if KEY is not UTF-8, which JSON requires,
+ * or contains U+0000, at which many JSON parsers truncate a string. */
 static void add_key(json_t **root, struct ary_bytes key)
 {
 	size_t size = ary_base64_size(key.size);
@@ -46,8 +46,8 @@ static struct ary_bytes key_of(const struct ary_call *call, const struct ary_pro
 	return (struct ary_bytes){NULL, 0};
 }
 
-/* Logs a failure of the server under the id of its request, so that an operator finds the request
- * that a client complains about. Errors of clients and temporary ones are not logged. */
+/* Logs a 500 with its request ID, so that an operator can find the request that a client reports.
+ * Client errors and temporary errors are not logged. */
 static void log_failure(const struct ary_problem *problem, struct ary_bytes id, const char *detail)
 {
 	char quoted[ARY_DIAG_QUOTED_BYTES];
@@ -73,7 +73,7 @@ static json_t *make(struct ary_call *call, const struct ary_problem *problem, co
 	return root;
 }
 
-/* Takes ROOT. */
+/* Makes ROOT (taken), the JSON body of PROBLEM, the response to CALL. */
 static void respond(struct ary_call *call, const struct ary_problem *problem, json_t *root)
 {
 	ary_respond_json(&call->response, problem->status, "application/problem+json", root);

@@ -10,7 +10,7 @@
 #include "api/api.h"
 
 enum ary_problem_kind {
-	/* 400 */
+	/* HTTP status 400 */
 	ARY_PROBLEM_BAD_REQUEST,
 	ARY_PROBLEM_BAD_TARGET,
 	ARY_PROBLEM_BAD_PERCENT_ENCODING,
@@ -31,7 +31,7 @@ enum ary_problem_kind {
 	ARY_PROBLEM_DIGEST_MISMATCH,
 	ARY_PROBLEM_BAD_CHANGE,
 	ARY_PROBLEM_BAD_FORM,
-	/* 401 to 431 */
+	/* HTTP statuses 401 to 431 */
 	ARY_PROBLEM_TOKEN_REQUIRED,
 	ARY_PROBLEM_NOT_ALLOWED,
 	ARY_PROBLEM_FOREIGN_ORIGIN,
@@ -61,7 +61,7 @@ enum ary_problem_kind {
 	ARY_PROBLEM_PORT_FOR_PROBES,
 	ARY_PROBLEM_HEADERS_TOO_LARGE,
 	ARY_PROBLEM_METADATA_TOO_LARGE,
-	/* 500 and up */
+	/* HTTP statuses 500 and up */
 	ARY_PROBLEM_OUTCOME_UNKNOWN,
 	ARY_PROBLEM_RECORD_CORRUPT,
 	ARY_PROBLEM_IO_ERROR,
@@ -84,14 +84,14 @@ enum ary_problem_kind {
 	ARY_PROBLEM_COUNT,
 };
 
-/* One row of the table. All texts are literals. */
+/* One row of the problem table. All strings are literals. */
 struct ary_problem {
 	const char *slug;
 	unsigned status;
 	unsigned retry_after_seconds; /* 0: no Retry-After */
 	const char *title;
-	const char *cause; /* one sentence or a few */
-	const char *fix;   /* one sentence or a few */
+	const char *cause; /* why the error happens, in a sentence or a few */
+	const char *fix;   /* what to do about it, in a sentence or a few */
 };
 
 /* The row of KIND. Returns borrowed until the program ends. */
@@ -100,17 +100,17 @@ const struct ary_problem *ary_problem(enum ary_problem_kind kind);
 /* Finds the problem with SLUG. False: there is none. */
 ARY_MUST_CHECK bool ary_problem_find(struct ary_bytes slug, enum ary_problem_kind *out);
 
-/* The problem that tells an HTTP client about a STATUS of the store. */
+/* Maps a STATUS of the store to the problem that an HTTP client gets. */
 enum ary_problem_kind ary_problem_of(enum ary_status status);
 
-/* The status that a client program reports for problem KIND. Never OK. INVALID, TOO_LARGE: the
- * client asked for something that is not possible. UNSUPPORTED: the server is not what the client
- * takes it for. */
+/* Maps problem KIND to the status that a client program reports. Never OK. INVALID or TOO_LARGE:
+ * the request itself is wrong. UNSUPPORTED: the server does not have the path, method or feature,
+ * or does not serve that host or port. */
 enum ary_status ary_problem_status(enum ary_problem_kind kind);
 
-/* Makes problem KIND the response to CALL, with a detail made from FORMAT. If CALL is about a key,
- * the problem names it, unless the key is too long. Returns ARY_STEP_RESPOND, so that `return
- * ary_problem_respond(...)` is one statement. */
+/* Makes problem KIND the response to CALL, with a detail made from FORMAT. If CALL has a key, the
+ * problem names the key, unless it is too long. Returns ARY_STEP_RESPOND, so that a handler can
+ * return the result. */
 ARY_COLD enum ary_step ary_problem_respond(struct ary_call *call, enum ary_problem_kind kind,
 					   const char *format, ...) ARY_PRINTF(3, 4);
 
@@ -122,26 +122,27 @@ ARY_COLD enum ary_step ary_problem_respond_text(struct ary_call *call, enum ary_
 ARY_COLD enum ary_step ary_problem_respond_status(struct ary_call *call, enum ary_status status,
 						  const struct ary_error *err);
 
-/* As ary_problem_respond_status, for a problem with KEY, which it names. */
+/* As ary_problem_respond_status, but the problem names KEY instead of the key of CALL. */
 enum ary_step ary_problem_respond_key(struct ary_call *call, enum ary_status status,
 				      struct ary_bytes key, const struct ary_error *err);
 
-/* As ary_problem_respond, for a past that is known only since SINCE_MS. */
+/* Responds with 410 and DETAIL to a history query, because history is complete only since
+ * SINCE_MS. */
 enum ary_step ary_problem_respond_history(struct ary_call *call, uint64_t since_ms,
 					  const char *detail);
 
-/* As ary_problem_respond_status, for a removal of many keys that had removed DELETED keys when it
- * failed. */
+/* As ary_problem_respond_status, for a prefix delete that failed after it had removed DELETED
+ * keys. */
 enum ary_step ary_problem_respond_deleted(struct ary_call *call, enum ary_status status,
 					  uint64_t deleted, const struct ary_error *err);
 
-/* The change in the body of a request that a problem is about. */
+/* Identifies the change in a batch or import that caused a problem. */
 struct ary_problem_change {
-	uint64_t line;	      /* of a body of lines: counted from 1. 0: the body is an array */
-	uint64_t index;	      /* of an array: counted from 0 */
+	uint64_t line;	      /* line number in the body, from 1; 0: the body is an array */
+	uint64_t index;	      /* position in an array body, from 0 */
 	struct ary_bytes key; /* borrowed; empty: none */
-	bool has_seq;	      /* SEQ is known */
-	uint64_t seq;	      /* number of the key's current value; 0: it has none */
+	bool has_seq;	      /* `seq` is known */
+	uint64_t seq;	      /* the key's current revision; 0: the key has no value */
 };
 
 /* As ary_problem_respond, for one CHANGE of several. DETAIL may be empty. */

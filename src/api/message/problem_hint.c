@@ -34,13 +34,13 @@ enum ary_step ary_problem_hint(struct ary_api *api, struct ary_call *call,
 	return ARY_STEP_RESPOND;
 }
 
-/* A request that people and programs send by mistake. */
+/* A common mistake in a request, and the command that corrects it. */
 struct mistake {
 	const char *cause;
 	const char *command; /* NULL: none */
 };
 
-/* What was probably meant by CALL, whose method is not supported. */
+/* Guesses what the client meant by CALL, whose method is not supported. */
 static struct mistake find_mistake(const struct ary_call *call)
 {
 	bool is_write = call->method == ARY_PUT || call->method == ARY_POST ||
@@ -85,7 +85,8 @@ enum ary_step ary_problem_hint_path(struct ary_api *api, struct ary_call *call,
 		[ARY_DELETE] = "curl -X DELETE",
 	};
 
-	/* A URL that ends with a slash was put before a path. */
+	/* The client has joined a base URL that ends with a slash and a path that begins with
+	 * one. */
 	if (ary_bytes_start_with(path, ary_bytes_of("//")))
 		return ary_problem_respond(call, ARY_PROBLEM_NO_SUCH_RESOURCE,
 					   "the path begins with two slashes; leave out one");

@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: MIT */
-/* Problems whose detail has the command that does what the client wanted. */
+/* Hints: error responses whose detail has the curl command that the client probably meant. */
 #ifndef ARY_API_MESSAGE_PROBLEM_HINT_H
 #define ARY_API_MESSAGE_PROBLEM_HINT_H
 
 #include "api/api.h"
 #include "api/message/problem.h"
 
-/* Makes problem KIND the response to CALL. The detail is CAUSE, and then COMMAND with the URL that
- * it needs: that of CALL's key, or of /changes, or else one with NAME for the key that is missing.
- * Returns RESPOND. */
+/* Makes problem KIND the response to CALL. The detail is CAUSE, then COMMAND, then a URL. The URL
+ * is that of CALL's key, or /changes, or else /keys/NAME with NAME as a placeholder. Returns
+ * RESPOND. */
 ARY_COLD enum ary_step ary_problem_hint(struct ary_api *api, struct ary_call *call,
 					enum ary_problem_kind kind, const char *cause,
 					const char *command);
 
-/* Refuses the method of CALL (405), which its path does not support. */
+/* Refuses CALL with 405, because its path does not support its method. */
 ARY_COLD enum ary_step ary_problem_hint_method(struct ary_api *api, struct ary_call *call);
 
-/* Refuses CALL (404), because this server does not have its decoded PATH. */
+/* Refuses CALL with 404, because no route matches its decoded PATH. */
 ARY_COLD enum ary_step ary_problem_hint_path(struct ary_api *api, struct ary_call *call,
 					     struct ary_bytes path);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* All problems that the server knows, and the statuses that they stand for. */
+/* The problem table, and the mappings between problems and enum ary_status. */
 #include "api/message/problem.h"
 #include "base/check.h"
 
@@ -430,7 +430,7 @@ enum ary_status ary_problem_status(enum ary_problem_kind kind)
 	case ARY_PROBLEM_PORT_FOR_PROBES:
 	case ARY_PROBLEM_EXPECTATION_FAILED:
 		return ARY_UNSUPPORTED;
-	/* This should be impossible, so it is unknown whether the request was carried out. */
+	/* After an internal error, it is unknown whether the request was carried out. */
 	case ARY_PROBLEM_INTERNAL_ERROR:
 	case ARY_PROBLEM_OUTCOME_UNKNOWN:
 		return ARY_UNCERTAIN;

@@ -22,7 +22,8 @@ enum { TEXT_BYTES = 384 };
 static const char out_of_memory[] =
 	"{\"type\":\"/problems/out-of-memory\",\"title\":\"Out of memory\",\"status\":503}\n";
 
-/* The place of the next field. NULL: out of memory, and RESPONSE is marked as incomplete. */
+/* Returns the slot for the next header. If memory runs out, marks RESPONSE as incomplete and
+ * returns NULL. */
 static struct ary_response_field *next_field(struct ary_response *response)
 {
 	size_t i = response->field_count;
@@ -147,7 +148,8 @@ void ary_response_prefix(struct ary_response *response, size_t i, const char *pr
 	size_t offset = text->size;
 
 	ARY_CHECK(field->name != NULL);
-	/* The value is in the same memory, which must not move while it is copied. */
+	/* Reserve first: the old value is in `text` too, which must not be reallocated during the
+	 * copy. */
 	if (!ary_buf_reserve(text, strlen(prefix) + value_size + 1) ||
 	    !ary_buf_append(text, ary_bytes_of(prefix)) ||
 	    !ary_buf_append(text,
@@ -197,7 +199,8 @@ struct json_text {
 	bool has_failed; /* memory ran out for a part of the text */
 };
 
-/* Notes a failure here, because the library ignores it for the names of members. */
+/* The output callback for jansson. Records a failure in CONTEXT, because jansson ignores failures
+ * while it writes member names. */
 static int append_json(const char *text, size_t size, void *context)
 {
 	struct json_text *into = context;
@@ -224,7 +227,7 @@ void ary_respond_json(struct ary_response *response, unsigned status, const char
 
 void ary_json_set(json_t **object, const char *name, json_t *value)
 {
-	/* This takes VALUE even if there is no object. */
+	/* json_object_set_new takes VALUE even if *OBJECT is NULL. */
 	if (json_object_set_new(*object, name, value) == 0)
 		return;
 	json_decref(*object);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* How handlers compose a response: literal headers, literal bodies, JSON bodies.
+/* Helpers with which handlers compose a response: headers, literal bodies, JSON bodies.
  *
  * None of these functions can fail. If memory runs out, they mark the response as incomplete, and
- * ary_response_handle_oom replaces it before http gets it. */
+ * ary_response_handle_oom replaces it before the http layer gets it. */
 #ifndef ARY_API_MESSAGE_RESPONSE_H
 #define ARY_API_MESSAGE_RESPONSE_H
 
@@ -15,13 +15,13 @@
 #define ARY_TYPE_TEXT "text/plain; charset=utf-8"
 #define ARY_TYPE_BYTES "application/octet-stream"
 
-/* As ary_response_field, for a VALUE that is never freed, and is not copied. */
+/* Adds a response header without copying VALUE, which must never be freed. */
 void ary_response_constant(struct ary_response *response, const char *name, const char *value);
 
-/* As ary_response_field, for a value that needs no formatting. Copies VALUE. */
+/* Adds a response header whose value needs no formatting. Copies VALUE. */
 void ary_response_plain(struct ary_response *response, const char *name, struct ary_bytes value);
 
-/* As ary_response_plain, for a header whose name is PREFIX and then NAME. Copies these, too. */
+/* Adds a response header whose name is PREFIX followed by NAME. Copies the name and VALUE. */
 void ary_response_named(struct ary_response *response, const char *prefix, struct ary_bytes name,
 			struct ary_bytes value);
 
@@ -34,8 +34,8 @@ void ary_response_end_field(struct ary_response *response, bool written);
  * literal. */
 void ary_response_prefix(struct ary_response *response, size_t i, const char *prefix);
 
-/* Makes RESPONSE a new one with STATUS, a Content-Type of TYPE, and BODY. Tells browsers not to
- * guess another type. TYPE and BODY must never be freed. */
+/* Resets RESPONSE to STATUS, the Content-Type TYPE, and BODY. Adds `X-Content-Type-Options:
+ * nosniff`. TYPE and BODY must never be freed. */
 void ary_respond_literal(struct ary_response *response, unsigned status, const char *type,
 			 struct ary_bytes body);
 
@@ -43,18 +43,20 @@ void ary_respond_literal(struct ary_response *response, unsigned status, const c
 void ary_respond_owned(struct ary_response *response, unsigned status, const char *type,
 		       struct ary_buf *body);
 
-/* As ary_respond_literal, with ROOT as one line of JSON. Takes ROOT. NULL: memory ran out. */
+/* As ary_respond_literal, with ROOT as one line of JSON. Takes ROOT. A NULL ROOT means that memory
+ * ran out. */
 void ary_respond_json(struct ary_response *response, unsigned status, const char *type,
 		      json_t *root);
 
-/* Sets member NAME of *OBJECT to VALUE. Takes VALUE. NULL: memory ran out. If this fails, *OBJECT
- * is freed and stays NULL, because an incomplete object would be a wrong response. */
+/* Sets member NAME of *OBJECT to VALUE. Takes VALUE; NULL means that memory ran out. On failure,
+ * *OBJECT is freed and stays NULL, because an incomplete object would be a wrong response. */
 void ary_json_set(json_t **object, const char *name, json_t *value);
 
-/* As ary_json_set, for a NUMBER. Above 2^63 - 1, it becomes 2^63 - 1. */
+/* As ary_json_set, for a NUMBER, which is clamped to 2^63 - 1. */
 void ary_json_number(json_t **object, const char *name, uint64_t number);
 
-/* As ary_json_set, for the text of an error, which may have file names with any bytes. */
+/* As ary_json_set, for an error TEXT, which may contain file names with any bytes. If TEXT is not
+ * UTF-8, its non-ASCII bytes become `?`. */
 void ary_json_text(json_t **object, const char *name, const char *text);
 
 /* If RESPONSE is incomplete, replaces it with a 503 that needs hardly any memory. */
@@ -63,13 +65,13 @@ void ary_response_handle_oom(struct ary_response *response);
 /* Adds the ETag of the value with SEQ. */
 void ary_response_add_etag(struct ary_response *response, uint64_t seq);
 
-/* Adds the Last-Modified of a value that was written at TIME_MS, unless that time is not known, or
- * its second is not over by the clock. Notes in RESPONSE which of them it is. */
+/* Adds Last-Modified for a value written at TIME_MS, unless the time is unknown or its second has
+ * not ended yet. Records both the time and that decision in RESPONSE, for the reply cache. */
 void ary_response_add_last_modified(struct ary_api *api, struct ary_response *response,
 				    uint64_t time_ms);
 
-/* Adds the field NAME with the path of CALL's key. AS_ASKED: the path has the form that the client
- * used, which may be base64. Otherwise it is below /keys/. */
+/* Adds the header NAME with the path of CALL's key. If AS_ASKED, the path has the form that the
+ * client used, which may be base64. Otherwise the path is below /keys/. */
 void ary_response_add_path(struct ary_call *call, const char *name, bool as_asked);
 
 #endif

@@ -76,8 +76,8 @@ void ary_timing_begin(struct ary_api *api, struct ary_call *call)
 		call->begun_ns = ary_monotonic_ns(api->options.env);
 }
 
-/* Appends metric NAME with DURATION. Leaves it out if DURATION is 0, because that step did not
- * happen. */
+/* Appends the Server-Timing metric NAME. Skips it if DURATION_NS is 0, because then the step did
+ * not happen. */
 static bool append(struct ary_buf *text, const char *name, uint64_t duration_ns)
 {
 	uint64_t duration_us = duration_ns / 1000;

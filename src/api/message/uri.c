@@ -197,8 +197,8 @@ bool ary_path_put_key(struct ary_bytes key, bool in_base64, struct ary_buf *out)
 
 /* ---- Queries ---- */
 
-/* Whether PAIR is to be ignored. jQuery and other clients add `_` with a new number to each
- * request, so that no cache answers it. */
+/* Whether PAIR is empty or a cache buster. jQuery and other clients add `_` with a new number to
+ * each request. */
 static bool is_ignored(struct ary_bytes pair)
 {
 	return pair.size == 0 || ary_bytes_equal(pair, ary_bytes_of("_")) ||
@@ -260,7 +260,7 @@ static bool is_one_of(struct ary_bytes value, const char *a, const char *b)
 	return ary_bytes_equal(value, ary_bytes_of(a)) || ary_bytes_equal(value, ary_bytes_of(b));
 }
 
-/* False: VALUE is not valid for a flag. */
+/* Parses VALUE as a boolean flag; empty means true. Returns false if VALUE is invalid. */
 static bool parse_flag(struct ary_bytes value, bool *out)
 {
 	bool yes = value.size == 0 || is_one_of(value, "1", "true");

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Request targets and percent-encoding, with lengths instead of terminators: a key may hold any
- * byte, and %00 must not end it.
+/* Request targets, percent-encoding and query strings. Strings have lengths instead of terminators:
+ * a key may hold any byte, and %00 must not end it.
  *
- * Raw bytes from 0x80 on stand for themselves, because curl sends them so. A slash and %2F are the
- * same byte. A plus in a path is a plus. In a query it is a space, because forms and browsers write
- * spaces there as pluses (URL Standard, section 5).
+ * Raw bytes from 0x80 on stand for themselves, because curl sends them unencoded. A slash and %2F
+ * are the same byte. A plus in a path is a plus. In a query it is a space, as in form encoding (URL
+ * Standard, section 5).
  *
  * A query has `name=value` pairs between ampersands. Admission has checked that the parameters of a
  * call are known, and that each is given only once. The functions that read a parameter of a call
@@ -17,24 +17,24 @@
 #include "base/bytes.h"
 #include "base/status.h"
 
-/* The parts of a target. They borrow from it. */
+/* The parts of a request target. They borrow from the raw target. */
 struct ary_target {
 	struct ary_bytes authority; /* host and port of an absolute form; else empty */
 	struct ary_bytes path;	    /* still encoded; "*" for the asterisk form */
 	struct ary_bytes query;	    /* still encoded, without its question mark */
 };
 
-/* Splits RAW. INVALID: it has a space, a control character or a '#', or a form that only proxies
- * receive. */
+/* Splits the request target RAW. INVALID if it has a space, a control character or a '#', or a form
+ * that only proxies receive. */
 ARY_MUST_CHECK enum ary_status ary_target_split(struct ary_bytes raw, struct ary_target *out);
 
-/* Decodes TEXT, which is from a path, once. *OUT borrows from TEXT if there was nothing to decode.
- * Otherwise it borrows from STORAGE, which is emptied first. INVALID: a broken escape.
- * NO_MEMORY. */
+/* Percent-decodes TEXT, which is from a path, once. *OUT borrows from TEXT if there was nothing to
+ * decode. Otherwise *OUT borrows from STORAGE, which is emptied first. Fails with INVALID for a
+ * broken escape, or with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_percent_decode(struct ary_bytes text, struct ary_buf *storage,
 						  struct ary_bytes *out);
 
-/* As ary_percent_decode, for a value from a query. */
+/* As ary_percent_decode, for a query value: a plus becomes a space. */
 ARY_MUST_CHECK enum ary_status ary_form_decode(struct ary_bytes text, struct ary_buf *storage,
 					       struct ary_bytes *out);
 
@@ -48,8 +48,8 @@ bool ary_percent_is_canonical(struct ary_bytes text, struct ary_bytes bytes);
 /* Whether PATH has a segment that is "." or "..". */
 bool ary_path_has_dot_segment(struct ary_bytes path);
 
-/* Appends the path of KEY, in base64url if IN_BASE64 or if clients and proxies would remove a part
- * of the other form. False: no memory. */
+/* Appends the URL path of KEY. Uses /keys-b64/ if IN_BASE64, or if KEY has a dot segment, which
+ * clients and proxies would remove. False: no memory. */
 bool ary_path_put_key(struct ary_bytes key, bool in_base64, struct ary_buf *out);
 
 /* Takes the next `name` or `name=value` off *QUERY, both still encoded. Skips `_=value`, which

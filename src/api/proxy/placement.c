@@ -13,8 +13,8 @@
 #include "base/alloc.h"
 #include "store/placement/placement.h"
 
-/* Lets a move compare the tokens of two stores. A weak token could be guessed from the fingerprint,
- * so only an admin gets it. */
+/* Adds Aryavarth-Tokens, the fingerprint of the token file, so that a move can compare two shards.
+ * A weak token could be guessed from the fingerprint, so only an admin gets it. */
 static void add_tokens(struct ary_api *api, struct ary_call *call)
 {
 	uint8_t digits[2 * ARY_SHA256_BYTES];
@@ -35,8 +35,8 @@ static void add_tokens(struct ary_api *api, struct ary_call *call)
 			   (struct ary_bytes){digits, sizeof(digits)});
 }
 
-/* Proxies CALL to the other store in the place of the prefix `peer`. So a move finds out whether
- * proxied requests arrive there. */
+/* GET /places?peer=PREFIX: proxies CALL to the other shard that the placement of PREFIX names. A
+ * move uses this to test that proxied requests arrive there. */
 static enum ary_step probe_peer(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_bytes prefix = {NULL, 0};
@@ -88,7 +88,7 @@ enum ary_step ary_placement_get(struct ary_api *api, struct ary_call *call)
 		       : respond_placements(api, call);
 }
 
-/* ---- Steps ---- */
+/* ---- PUT /places: the steps of a move ---- */
 
 static void free_step(void *work)
 {
@@ -96,8 +96,8 @@ static void free_step(void *work)
 	free(work);
 }
 
-/* A machine with an older program would stop at the first place, and the cluster perhaps with
- * it. */
+/* Refuses the first placement unless every node of the cluster supports sharding. A node with an
+ * older version would stop at that record, and the cluster might lose its quorum. */
 static enum ary_step check_members(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_cluster_state state;
@@ -164,12 +164,12 @@ void ary_placement_finish_put(struct ary_api *api, struct ary_call *call)
 		(void)ary_problem_respond_status(call, write->status, &write->error);
 		return;
 	}
-	/* For a move that begins, this is its number. */
+	/* If the step begins a move, the seq in the ETag is the id of that move. */
 	call->response.status = 204;
 	ary_response_add_etag(&call->response, write->seq);
 }
 
-/* ---- Other requests ---- */
+/* ---- Helpers for other handlers ---- */
 
 enum ary_step ary_placement_route_key(struct ary_api *api, struct ary_call *call)
 {
@@ -188,14 +188,14 @@ enum ary_step ary_placement_route_key(struct ary_api *api, struct ary_call *call
 enum ary_step ary_placement_route_prefix(struct ary_api *api, struct ary_call *call,
 					 struct ary_bytes prefix)
 {
-	/* Without a prefix, a read is about this store only. */
+	/* A read without a prefix covers only this shard. */
 	if (prefix.size == 0 && call->method != ARY_DELETE)
 		return ARY_STEP_GO_ON;
 	enum ary_step step = ary_proxy_prefix(api, call, prefix);
 	return ary_proxy_is_active(call) ? call->action->begin(api, call) : step;
 }
 
-/* Whether STORE gets a copy for MOVE, or has given its keys away in it. */
+/* Whether STORE is receiving a copy in MOVE, or has given its keys away in MOVE. */
 static bool knows_move(struct ary_store *store, uint64_t move)
 {
 	struct ary_placements *placements = ary_placements_hold(store);
@@ -210,7 +210,7 @@ static bool knows_move(struct ary_store *store, uint64_t move)
 
 enum ary_step ary_placement_check_move(struct ary_call *call)
 {
-	/* The writes of a move pass the checks that keep a copy equal to its source. */
+	/* The writes of a move bypass the checks that keep a copy equal to its source. */
 	if (ary_query_has(call, "move") && !ary_access_has_all(call, ARY_PERMISSION_WRITE))
 		return ary_problem_respond(call, ary_access_problem(call),
 					   "move needs the right write without a prefix");
@@ -222,7 +222,7 @@ enum ary_step ary_placement_read_move(struct ary_api *api, struct ary_call *call
 	if (!ary_query_has(call, "move"))
 		return ARY_STEP_GO_ON;
 	enum ary_step step = ary_query_number(call, "move", 1, ARY_SEQ_MAX, out);
-	/* A machine that is behind the others would not find all keys that a Reset must remove. */
+	/* A lagging node would not find all the keys that a Reset must remove. */
 	if (step == ARY_STEP_GO_ON && !knows_move(ary_api_store(api), *out))
 		return ary_problem_respond(call, ARY_PROBLEM_KEY_MOVING,
 					   "move %llu is over, or has not come so far",

@@ -1,28 +1,32 @@
 /* SPDX-License-Identifier: MIT */
-/* GET and PUT /places: where the keys of this store live, and the steps of a move. */
+/* GET and PUT /places: the placement map, which says which shard owns each prefix, and the steps
+ * that move a prefix to another shard. */
 #ifndef ARY_API_PROXY_PLACEMENT_H
 #define ARY_API_PROXY_PLACEMENT_H
 
 #include "api/api.h"
 
-/* Handlers; see struct ary_action. */
+/* The handlers of GET and PUT /places; see struct ary_action. */
 enum ary_step ary_placement_get(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_placement_put(struct ary_api *api, struct ary_call *call);
 void ary_placement_launch_put(struct ary_api *api, struct ary_call *call);
 void ary_placement_finish_put(struct ary_api *api, struct ary_call *call);
 
-/* The key of CALL was just read. GO_ON: it still lives here. Otherwise another store may have a
- * newer value. Then the response so far is dropped, and CALL is passed on (PARK) or refused. */
+/* Checks the placement of CALL's key again after a read. Returns GO_ON if this shard still owns the
+ * key. Otherwise the new owner may have a newer value, so the response is dropped, and CALL is
+ * proxied (PARK) or refused (RESPOND). */
 enum ary_step ary_placement_route_key(struct ary_api *api, struct ary_call *call);
 
-/* The same for a request about the keys that begin with PREFIX. */
+/* Routes a request for the keys that begin with PREFIX. Returns GO_ON if this shard answers it.
+ * Otherwise CALL is proxied (PARK) or refused (RESPOND). */
 enum ary_step ary_placement_route_prefix(struct ary_api *api, struct ary_call *call,
 					 struct ary_bytes prefix);
 
 /* Refuses the parameter `move` if CALL may not write all keys. */
 enum ary_step ary_placement_check_move(struct ary_call *call);
 
-/* Reads the parameter `move` of CALL into OUT: the move to which its changes belong. */
+/* Reads the parameter `move` into OUT: the id of the shard move that CALL's changes belong to.
+ * Refuses CALL if this node does not know that move. */
 enum ary_step ary_placement_read_move(struct ary_api *api, struct ary_call *call, uint64_t *out);
 
 #endif

@@ -18,15 +18,16 @@
 #include "store/core/upload.h"
 
 enum {
-	/* Two stores pass a request to each other while its key changes hands. */
+	/* The hop limit: two shards may proxy a request to each other while its key moves. */
 	HOPS_MAX = 4,
 	TIMEOUT_MS = 5000,
-	/* The store that removes many keys says nothing until it has finished. */
+	/* The owner sends nothing during a prefix delete, so that needs a longer timeout. */
 	DELETE_TIMEOUT_MS = 60000,
-	FIELDS_BYTES = 512, /* of most requests */
+	FIELDS_BYTES = 512, /* enough for the headers of most requests */
 };
 
-/* Headers that are about one connection, or that this server answers itself. */
+/* Request headers that are not forwarded: they describe one connection, or this server handles them
+ * itself. */
 static const uint64_t own_fields =
 	ARY_FIELD_BIT(ARY_FIELD_HOST) | ARY_FIELD_BIT(ARY_FIELD_CONTENT_LENGTH) |
 	ARY_FIELD_BIT(ARY_FIELD_TRANSFER_ENCODING) | ARY_FIELD_BIT(ARY_FIELD_EXPECT) |
@@ -42,7 +43,7 @@ void ary_api_set_upstream(struct ary_api *api, struct ary_upstream *upstream)
 	api->upstream = upstream;
 }
 
-/* ---- The request ---- */
+/* ---- The upstream request ---- */
 
 static void destroy(void *context)
 {
@@ -65,7 +66,7 @@ static bool append_field(struct ary_buf *out, struct ary_bytes name, struct ary_
 	       append_text(out, value);
 }
 
-/* How often CALL was passed on already. */
+/* How often CALL has been proxied already. A malformed count is taken as the hop limit. */
 static uint64_t hops_of(const struct ary_call *call)
 {
 	const struct ary_bytes *field = ary_call_field(call, ARY_FIELD_ARYAVARTH_PASSES);
@@ -88,7 +89,8 @@ bool ary_proxy_request_fields(struct ary_call *call, uint64_t skipped, struct ar
 		    !ary_proxy_headers_is_hop(call, field))
 			fits = append_field(out, field->name, field->value);
 	}
-	/* Without the last line, libcurl waits for the permission to send a long body. */
+	/* The empty Expect header at the end keeps libcurl from waiting for 100 Continue before a
+	 * long body. */
 	size = ary_format_u64(hops_of(call) + 1, hops);
 	return fits && ary_proxy_access_append(call, out) &&
 	       append_field(out, ary_bytes_of("Aryavarth-Passes"),
@@ -124,13 +126,14 @@ static struct ary_bytes target_of(const struct ary_call *call)
 	struct ary_bytes raw = call->request.target;
 	struct ary_target target;
 
-	/* It was split before, so this cannot fail. */
+	/* Admission has split the same target, so this cannot fail. */
 	if (raw.data[0] == '/' || ary_target_split(raw, &target) != ARY_OK)
 		return raw;
 	return ary_bytes_skip(raw, (size_t)(target.path.data - raw.data));
 }
 
-/* As ary_proxy_address, for the target of CALL. */
+/* Points OUTGOING at the target of CALL on the shard of PLACEMENT. Inserts ARY_PROXY_LIMITED into
+ * the query if needed. */
 static bool address(const struct ary_call *call, const struct ary_placement *placement,
 		    struct ary_upstream_request *outgoing)
 {
@@ -148,7 +151,8 @@ static bool address(const struct ary_call *call, const struct ary_placement *pla
 	return fits;
 }
 
-/* Whether a gateway in front of the owner could turn the path of CALL into that of another key. */
+/* Whether the path of CALL has a `.` or `..` segment. A gateway in front of the owner could
+ * normalize such a path into that of another key. */
 static bool has_dot_segment(const struct ary_call *call)
 {
 	struct ary_bytes query;
@@ -158,8 +162,9 @@ static bool has_dot_segment(const struct ary_call *call)
 						: ary_bytes_cut(target_of(call), '?', &query));
 }
 
-/* As ary_proxy_request_fields, for OUTGOING. Also tells the owner the path of its URL, as a gateway
- * in front of it may do, so that the paths in the reply begin with it in either case. */
+/* Fills the headers of OUTGOING with ary_proxy_request_fields. Also sends the path of the owner's
+ * URL as X-Forwarded-Prefix. A gateway in front of the owner may do the same, so paths in the reply
+ * begin with that prefix in either case. */
 static bool append_fields(struct ary_call *call, uint64_t skipped,
 			  struct ary_upstream_request *outgoing)
 {
@@ -187,7 +192,8 @@ static void set_timeouts(const struct ary_call *call, struct ary_upstream_reques
 	outgoing->client_fd = is_read(call) && wait_ms > 0 ? call->client_fd : 0;
 }
 
-/* Makes the request that passes CALL on to PLACEMENT. */
+/* Builds the upstream request that proxies CALL to the shard of PLACEMENT, and stores it in
+ * call->work. */
 static enum ary_step compose(struct ary_api *api, struct ary_call *call,
 			     const struct ary_placement *placement)
 {
@@ -208,7 +214,7 @@ static enum ary_step compose(struct ary_api *api, struct ary_call *call,
 	if (!address(call, placement, outgoing) || !append_fields(call, 0, outgoing))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	outgoing->method = call->method;
-	/* The empty chunked body of a read stays here: libcurl cannot retry with it. */
+	/* Do not forward the empty chunked body of a read: libcurl could not retry the request. */
 	outgoing->has_body = call->action->takes_body &&
 			     (request->has_body || call->method != ARY_DELETE);
 	outgoing->body_bytes = request->has_length ? request->length : ARY_LENGTH_UNKNOWN;
@@ -217,7 +223,7 @@ static enum ary_step compose(struct ary_api *api, struct ary_call *call,
 	return ARY_STEP_GO_ON;
 }
 
-/* ---- Where the keys live ---- */
+/* ---- Routing by placement ---- */
 
 static const struct ary_action proxy_action;
 
@@ -260,7 +266,7 @@ enum ary_step ary_proxy_key(struct ary_api *api, struct ary_call *call)
 	return step;
 }
 
-/* What a message calls the keys of PLACEMENT. */
+/* How error messages name the keys of PLACEMENT. */
 static struct ary_bytes name_of(const struct ary_placement *placement)
 {
 	return placement->prefix.size > 0 ? placement->prefix : ary_bytes_of("every other key");
@@ -276,7 +282,7 @@ bool ary_proxy_is_local(struct ary_api *api, const struct ary_call *call, struct
 		return true;
 	placements = ary_placements_hold(ary_api_store(api));
 	placement = ary_placements_find(placements, key);
-	/* The store itself says that it does not know. */
+	/* An unknown placement has no URL and passes here: the store itself refuses the write. */
 	bool is_local = placement->at.size == 0;
 	if (!is_local)
 		(void)ary_fail(err, ARY_MOVING, "%.*s lives at %.*s", (int)name_of(placement).size,
@@ -343,7 +349,7 @@ struct ary_bytes ary_proxy_reply_field(const struct ary_upstream_request *outgoi
 	return head;
 }
 
-/* Lets the courier fetch the next part of the body. */
+/* Has the upstream client fetch the next part of the reply's body; see struct ary_body_source. */
 static void prepare(void *context, void (*wake)(void *wake_context), void *wake_context)
 {
 	struct ary_upstream_request *outgoing = context;
@@ -375,7 +381,8 @@ static bool take_part(void *context, struct ary_buf *out, bool *is_end_out)
 	return true;
 }
 
-/* Makes the body of the reply that of RESPONSE. What has not come yet follows in parts. */
+/* Moves the reply's body into the response to CALL. If the body is incomplete, the rest is
+ * streamed. */
 static void set_body(struct ary_call *call, struct ary_upstream_request *outgoing, uint64_t length)
 {
 	struct ary_response *response = &call->response;
@@ -388,11 +395,13 @@ static void set_body(struct ary_call *call, struct ary_upstream_request *outgoin
 		return;
 	response->body.size = has_length ? (size_t)length : ARY_BODY_SIZE_UNKNOWN;
 	if (outgoing->is_done) {
-		/* The HTTP library sends the last chunk of a body that HEAD has not. */
+		/* Without a length, libmicrohttpd sends a final chunk even for HEAD, so close the
+		 * connection. */
 		response->close = !has_length;
 		return;
 	}
-	/* Other replies end by themselves, and a client that has only stopped sending reads on. */
+	/* Only a following change feed is cancelled when the client stops sending. Other replies
+	 * end by themselves, and a half-closed client may still read them. */
 	if (!ary_route_is_changes(call))
 		outgoing->client_fd = 0;
 	else if (call->changes.follows)
@@ -406,7 +415,8 @@ static void set_body(struct ary_call *call, struct ary_upstream_request *outgoin
 	call->work = NULL;
 }
 
-/* Whether the owner has refused ARY_PROXY_LIMITED. This store has checked the other parameters. */
+/* Whether the owner has refused ARY_PROXY_LIMITED as an unknown parameter. This shard has validated
+ * all other parameters. */
 static bool has_refused_limit(const struct ary_call *call,
 			      const struct ary_upstream_request *outgoing)
 {
@@ -446,7 +456,7 @@ static void respond(struct ary_call *call, struct ary_upstream_request *outgoing
 	}
 }
 
-/* ---- The steps ---- */
+/* ---- The proxy action ---- */
 
 static enum ary_step begin_chunk(struct ary_api *api, struct ary_call *call)
 {
@@ -474,7 +484,8 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 	struct ary_upstream_request *outgoing = call->work;
 
 	outgoing->is_last = true;
-	/* If pieces came before this one, the courier does not look at the size any more. */
+	/* For a body of one chunk, this is its whole size. If earlier chunks were sent, the
+	 * upstream client no longer reads `body_bytes`. */
 	if (outgoing->body_bytes == ARY_LENGTH_UNKNOWN)
 		outgoing->body_bytes = call->body.size;
 	return begin_chunk(api, call);
@@ -490,8 +501,9 @@ static void launch(struct ary_api *api, struct ary_call *call)
 	outgoing->upstream->submit(outgoing);
 }
 
-/* The client of a long poll has stopped sending. It may still read, so as for a key of this store,
- * the wait is over and the reply says what there is now. Prepares that request. */
+/* Prepares to repeat a long poll without Prefer, after its client has stopped sending. A
+ * half-closed client may still read. So, as for a local key, the wait ends and the client gets the
+ * current state. */
 static void retry_without_wait(struct ary_call *call)
 {
 	struct ary_upstream_request *before = call->work;
@@ -513,8 +525,8 @@ static void retry_without_wait(struct ary_call *call)
 	destroy(before);
 }
 
-/* Whether the caller may still have the reply to its read. Its permissions may have changed while
- * the owner waited. False: CALL is refused. */
+/* Whether the caller may still get the reply to its read. Its grant may have been revoked while the
+ * owner waited. On false, CALL has an error response. */
 static bool may_read(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_error err;
@@ -542,7 +554,8 @@ static void finish(struct ary_api *api, struct ary_call *call)
 		respond(call, outgoing);
 }
 
-/* The permission is that of `proxied_action`. */
+/* The action of a proxied call. It names no permission, because authorization uses
+ * call->proxied_action. */
 static const struct ary_action proxy_action = {
 	.takes_body = true,
 	.begin_chunk = begin_chunk,

@@ -7,7 +7,7 @@
 #include "api/message/response.h"
 #include "base/number.h"
 
-/* Headers of a reply. This server adds some more. */
+/* The most headers copied from a reply. Leaves room for the headers that this server adds. */
 enum { FIELDS_MAX = ARY_RESPONSE_FIELDS_MAX + ARY_RESPONSE_MORE_MAX - 12 };
 
 static const char *const hop_fields[] = {
@@ -23,7 +23,8 @@ static const char *const hop_fields[] = {
 	NULL,
 };
 
-/* This server sends its own, or they describe the owner's host. */
+/* Reply headers that are not copied: this server sends its own, or they describe the owner's
+ * host. */
 static const char *const own_reply_fields[] = {
 	"Transfer-Encoding",
 	"Date",
@@ -38,8 +39,8 @@ static const char *const own_reply_fields[] = {
 	NULL,
 };
 
-/* The owner does not get the client's value of these headers. This server adds them to Vary if its
- * response depends on them. */
+/* Names that are dropped from the owner's Vary, because the owner does not get the client's value
+ * of these headers. This server adds them itself if its response depends on them. */
 static const char *const own_vary_names[] = {"Origin", "X-Forwarded-Prefix", NULL};
 
 static const char *const path_fields[] = {"Location", "Content-Location", "Link", NULL};
@@ -115,8 +116,8 @@ static void add_vary(struct ary_response *response, struct ary_bytes list)
 	response->incomplete = response->incomplete || list.size > 0;
 }
 
-/* Adds header NAME. If VALUE is a path, or a link to one, the prefix under which the client reaches
- * this store replaces OWNER_PATH. */
+/* Adds header NAME to the response. If VALUE is a path, or a Link to one, replaces its OWNER_PATH
+ * with the client's X-Forwarded-Prefix. */
 static void add_path(struct ary_call *call, const char *name, struct ary_bytes value,
 		     struct ary_bytes owner_path)
 {

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-/* Which headers cross a proxying store, and how (RFC 9110 section 7.6).
+/* Which headers a proxying shard forwards, and how (RFC 9110 section 7.6).
  *
  * Hop-by-hop headers stay on their connection. Paths in a reply are rewritten, because the owner
- * and this store may each be served below a path of a gateway. Threads: any. */
+ * and this shard may each be served below a path of a gateway. Threads: any. */
 #ifndef ARY_API_PROXY_PROXY_HEADERS_H
 #define ARY_API_PROXY_PROXY_HEADERS_H
 
 #include "api/proxy/upstream.h"
 
-/* Whether FIELD of CALL's request is hop-by-hop. A header that this program knows never is, even if
- * Connection names it: without its If-Match, a write would be unconditional. */
+/* Whether FIELD of CALL's request is hop-by-hop. A header that this program knows is always
+ * forwarded, even if Connection names it: dropping If-Match would make a write unconditional. */
 bool ary_proxy_headers_is_hop(const struct ary_call *call, const struct ary_field *field);
 
 /* Copies the headers of the reply to OUTGOING into the response to CALL. OWNER_PATH: the path of

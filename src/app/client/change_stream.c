@@ -45,7 +45,7 @@ static bool make_path(const struct ary_change_query *query, struct ary_buf *out)
 	       ary_buf_append_nul(out);
 }
 
-/* Whether LINE is a Mark, behind which a reply may end. */
+/* Whether LINE is a Mark. A complete reply ends with a Mark. */
 static bool is_mark(struct ary_bytes line)
 {
 	static const char text[] = ",\"cmd\":\"Mark\"";
@@ -58,11 +58,11 @@ static bool handle_line(struct ary_change_stream *changes, struct ary_bytes line
 	static const char partial[] = ",\"partial\":true";
 	static const char elsewhere[] = ",\"elsewhere\":true";
 
-	/* The server sends an empty line if it finds nothing for a long time. */
+	/* An empty line is a keep-alive: the server has found no change for a long time. */
 	if (line.size == 1)
 		return true;
-	/* Every line of a log has a checksum at its end. So has every one of this reply, and hardly
-	 * any of other servers. Of a reply about the past, only the Mark has one. */
+	/* Detect a foreign server by the first line. Our lines end with a checksum, like log
+	 * records. In the reply to a history query, only the Mark has a checksum. */
 	if (changes->lines == 0 && !ary_record_intact(line) &&
 	    !(changes->is_history && ary_bytes_start_with(line, ary_bytes_of("{\"cmd\":")))) {
 		changes->stopped = ARY_CORRUPT;
@@ -79,7 +79,7 @@ static bool handle_line(struct ary_change_stream *changes, struct ary_bytes line
 	return changes->stopped == ARY_OK;
 }
 
-/* Keeps the beginning of a line. */
+/* Buffers BYTES, a fragment of a line, until the rest of the line arrives. */
 static bool add_pending(struct ary_change_stream *changes, struct ary_bytes bytes)
 {
 	if (bytes.size > ARY_RECORD_LINE_BYTES_MAX - changes->pending.size)
@@ -89,7 +89,7 @@ static bool add_pending(struct ary_change_stream *changes, struct ary_bytes byte
 	return changes->stopped == ARY_OK;
 }
 
-/* Cuts the reply into lines. */
+/* The transfer's sink: splits the reply into lines. */
 static bool handle_chunk(void *context, struct ary_bytes bytes)
 {
 	struct ary_change_stream *changes = context;
@@ -125,7 +125,7 @@ static bool should_stop(void *context)
 	return true;
 }
 
-/* Why this side has ended the reply. */
+/* Returns the reason why this client aborted the reply, and describes a failure in ERR. */
 static enum ary_status stop_error(const struct ary_change_stream *changes, struct ary_error *err)
 {
 	switch (changes->stopped) {
@@ -168,11 +168,11 @@ enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
 		return stop_error(changes, err);
 	if (status != ARY_OK)
 		ary_transfer_note_foreign(&changes->transfer, err);
-	/* Version 0.1.0 has no changes. */
+	/* A server of version 0.1.0 has no change feed. */
 	if (status == ARY_UNSUPPORTED)
 		return ary_fail(err, status, "%s; the server is older than this command",
 				err->text);
-	/* A proxy may hide that the server has broken off its reply. */
+	/* A proxy may hide that the server aborted its reply, so check for the final Mark. */
 	if (status == ARY_OK && (!changes->complete || changes->pending.size > 0))
 		return ary_fail(err, changes->lines > 0 ? ARY_IO : ARY_CORRUPT,
 				"%.100s: the reply broke off", changes->server.url.base);

@@ -9,28 +9,30 @@
 #include "env/thread.h"
 
 enum {
-	/* More lines wait in memory than one piece of a reply has. */
+	/* Backpressure: the reader waits while this much is buffered. This is more than one chunk
+	 * of a reply. */
 	BUFFER_BYTES_MAX = 4 * 1024 * 1024,
-	/* A server takes a client for dead that sends nothing for much longer. */
+	/* Keep-alive interval. A server drops a client that is silent for much longer. */
 	KEEP_ALIVE_MS = 5000,
 };
 
-/* What the two threads share. `lock` guards the fields after it. */
+/* The bounded buffer between the reader and the sender. `lock` guards the fields after it. */
 struct pipeline {
 	struct ary_copy *copy;
-	struct ary_change_stream changes; /* the reader's own */
+	struct ary_change_stream changes; /* used only by the reader thread */
 	struct ary_mutex lock;
 	struct ary_cond changed;
 	struct ary_buf lines;
-	size_t sent_bytes;    /* so many bytes of `lines` were sent */
-	bool is_eof;	      /* no more lines come */
-	bool is_cancelled;    /* no more lines are wanted */
-	struct ary_error err; /* of the reader; OK: all lines are there */
+	size_t sent_bytes;    /* bytes of `lines` already sent */
+	bool is_eof;	      /* the reader has finished */
+	bool is_cancelled;    /* the sender has finished, so the reader must stop */
+	struct ary_error err; /* the reader's result; OK: it got all lines */
 };
 
-/* ---- The thread that reads ---- */
+/* ---- The reader thread ---- */
 
-/* Notes what LINE says. The last line is a Mark, and has the seq up to which the copy goes. */
+/* Updates `upto` and `sets` of COPY from LINE. The last line is a Mark, whose seq says how far the
+ * copy goes. */
 static void track_line(struct ary_copy *copy, struct ary_bytes line)
 {
 	static const char start[] = "{\"seq\":";
@@ -83,7 +85,7 @@ static void read_changes(void *context)
 	ary_mutex_unlock(&pipeline->lock);
 }
 
-/* ---- The thread that sends ---- */
+/* ---- The sender thread ---- */
 
 static bool dequeue_lines(void *context, void *out, size_t size, size_t *size_out)
 {
@@ -100,7 +102,7 @@ static bool dequeue_lines(void *context, void *out, size_t size, size_t *size_ou
 		memcpy(out, lines->data + pipeline->sent_bytes, *size_out);
 		pipeline->sent_bytes += *size_out;
 	} else if (!pipeline->is_eof) {
-		/* An empty line says that this client is there. */
+		/* Send an empty line as a keep-alive. */
 		*(char *)out = '\n';
 		*size_out = 1;
 	} else {
@@ -154,8 +156,8 @@ enum ary_status ary_copy_changes(struct ary_copy *copy, struct ary_error *err)
 	if (status == ARY_OK)
 		status = send_changes(&pipeline, err);
 	ary_thread_join(&reader);
-	/* If nothing could be read, that is the reason for the rest. If nothing could be sent, the
-	 * reader was told to stop. */
+	/* Prefer the reader's error, because it also made the send fail. CANCELLED is the
+	 * exception: the sender failed first and stopped the reader. */
 	if (pipeline.err.status != ARY_OK && pipeline.err.status != ARY_CANCELLED) {
 		*err = pipeline.err;
 		status = err->status;

@@ -1,26 +1,29 @@
 /* SPDX-License-Identifier: MIT */
-/* Copies the changes below a prefix from one server to another while they arrive. One thread reads
- * them, and the caller's sends them. Between the two there are some MiB at most. */
+/* Streams the changes under a prefix from one server to another. A reader thread receives the
+ * changes, and the caller's thread sends them. The buffer between the two threads holds a few MiB
+ * at most. */
 #ifndef ARY_APP_CLIENT_COPY_CHANGES_H
 #define ARY_APP_CLIENT_COPY_CHANGES_H
 
 #include "app/client/transfer.h"
 
 struct ary_copy {
-	const struct ary_config *config; /* for TLS */
-	const struct ary_endpoint *from; /* the server that has the changes */
+	const struct ary_config *config; /* has the TLS options */
+	const struct ary_endpoint *from; /* the source server */
 	struct ary_bytes prefix;
-	uint64_t after; /* copy what changed after this; ARY_SEQ_MAX: everything, in
-				    * place of what is there */
+	/* Copy the changes after this revision. ARY_SEQ_MAX: copy everything, and replace what the
+	 * target has. */
+	uint64_t after;
 	const struct ary_endpoint *to;
-	const char *path; /* the target of the POST that gets the lines */
-	/* The result. */
+	const char *path; /* request path of the POST to the server `to` */
+	/* Results, set by ary_copy_changes. */
 	uint64_t upto; /* the copy has all changes up to this seq */
-	uint64_t sets; /* lines that set a value */
+	uint64_t sets; /* number of Set lines copied */
 };
 
-/* Carries out COPY, whose first fields the caller has set. Fails as ary_transfer_run. DENIED: the
- * token may not read all keys below the prefix, so the copy is not complete. */
+/* Runs COPY. The caller sets its fields from `config` to `path`. Fails like ary_transfer_run. Fails
+ * with DENIED if the token may not read all keys under the prefix, so that the copy is
+ * incomplete. */
 ARY_MUST_CHECK enum ary_status ary_copy_changes(struct ary_copy *copy, struct ary_error *err);
 
 #endif

@@ -33,7 +33,7 @@ static enum ary_exit read_server(const struct ary_config *config, bool is_undo,
 
 /* ---- From a directory ---- */
 
-/* Gives VISIT the lines in TEXT. */
+/* Calls VISIT for each line in TEXT. */
 static bool visit_lines(struct ary_bytes text, ary_change_visit visit, void *context)
 {
 	while (text.size > 0) {

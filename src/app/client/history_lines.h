@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The lines with which a store goes back to an earlier state, or those of that whole state, from a
- * server or from a directory. store/history/undo.h says which lines these are. */
+/* Reads history as change lines, from a server or a directory: either the lines that undo all
+ * changes since a point in time, or the whole state at that time. store/history/undo.h describes
+ * the lines. */
 #ifndef ARY_APP_CLIENT_HISTORY_LINES_H
 #define ARY_APP_CLIENT_HISTORY_LINES_H
 
@@ -9,13 +10,14 @@
 #include "app/options/config.h"
 #include "store/history/history.h"
 
-/* Reads --at of CONFIG. If it is no moment, prints that and returns ARY_EXIT_USAGE. */
+/* Parses CONFIG's --at into OUT. If it is not a point in time, prints an error and returns
+ * ARY_EXIT_USAGE. */
 enum ary_exit ary_history_lines_parse_at(const struct ary_config *config,
 					 struct ary_point_in_time *out);
 
-/* Calls VISIT for each line about the keys that begin with CONFIG's `prefix`, and for the Mark
- * after them. The moment is `at` of CONFIG. IS_UNDO: only the lines that lead back to it. STORE is
- * that of CONFIG's directory; NULL: asks CONFIG's server. Prints errors, except one that made VISIT
+/* Calls VISIT for each line about a key under CONFIG's --prefix, and then for the final Mark. With
+ * IS_UNDO, the lines undo the changes since --at; otherwise they are the whole state at that time.
+ * Reads STORE, or CONFIG's server if STORE is NULL. Prints errors, except one that made VISIT
  * return false. */
 enum ary_exit ary_history_lines_read(const struct ary_config *config, struct ary_store *store,
 				     bool is_undo, ary_change_visit visit, void *context);

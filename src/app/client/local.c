@@ -8,7 +8,8 @@
 #include "env/latch.h"
 #include "store/placement/placement.h"
 
-/* Longer than an election, and than most downloads of a large value. */
+/* How long a full compaction waits for deleted values that it cannot purge yet. This is longer than
+ * an election, and than most downloads of a large value. */
 enum { PURGE_WAIT_MS = 5000 };
 
 enum { PROGRESS_MS = 200 };
@@ -45,7 +46,8 @@ static void show_replay(void *context, uint64_t done_bytes, uint64_t total_bytes
 	ary_console_progress("reading the log", done_bytes, total_bytes);
 }
 
-/* The last writes in the directory of a cluster's machine may be on that machine only. */
+/* Warns if the directory of a cluster node has uncommitted entries. They may exist only on this
+ * node, so the command does not see them. */
 static void warn_uncommitted(const struct ary_config *config, struct ary_store *store)
 {
 	struct ary_stats stats;
@@ -72,7 +74,7 @@ enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use
 	options.create = use == ARY_LOCAL_CREATE;
 	options.progress = show_replay;
 	options.no_expiry_writes = use == ARY_LOCAL_READ;
-	/* The command reads few values before it ends. */
+	/* A command reads few values before it exits, so skip mmap and the scrub. */
 	options.map_bytes_max = 0;
 	options.scrub = false;
 	if (use == ARY_LOCAL_READ || use == ARY_LOCAL_COMPACT)
@@ -82,7 +84,7 @@ enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use
 		warn_uncommitted(config, *out);
 		return ARY_EXIT_OK;
 	case ARY_NOT_FOUND:
-		/* If the command may create the store, the folder around it is missing. */
+		/* With `create`, NOT_FOUND means that the parent directory is missing. */
 		if (options.create)
 			return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 		return ary_complain(ARY_EXIT_STORE,

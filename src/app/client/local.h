@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* A store in a directory, opened by a command for one piece of work.
+/* Opens the store in a directory (--dir) for the duration of one command.
  *
- * The functions that return an exit code print errors to standard error; callers only
- * pass the code on. */
+ * The functions that return an exit code print errors to standard error; callers only pass the code
+ * on. */
 #ifndef ARY_APP_CLIENT_LOCAL_H
 #define ARY_APP_CLIENT_LOCAL_H
 
@@ -13,26 +13,26 @@
 #include "base/status.h"
 #include "store/store.h"
 
-/* For users whose store is damaged. */
+/* The hint that follows an error message about a damaged store. */
 #define ARY_SALVAGE_HINT "'aryavarth help salvage' says how to get what is intact"
 
-/* For users who get the keys of one shard only. */
+/* The warning for output that has only the keys of one shard. */
 #define ARY_SHARD_WARNING \
 	"this is not everything: other shards may own some of these keys; 'aryavarth places' " \
 	"lists the shards"
 
-/* Fills OUT from CONFIG, whose texts it borrows. `create` is false and `progress` is NULL. */
+/* Fills OUT from CONFIG, whose strings it borrows. `create` is false and `progress` is NULL. */
 void ary_local_options(const struct ary_config *config, struct ary_store_options *out);
 
 enum ary_local_use {
-	ARY_LOCAL_READ,	   /* adds no records to a log, not even Expire records */
+	ARY_LOCAL_READ,	   /* appends nothing to the log, not even Expire records */
 	ARY_LOCAL_COMPACT, /* compaction starts only on request */
 	ARY_LOCAL_WRITE,
-	ARY_LOCAL_CREATE, /* as WRITE, but creates a missing store */
+	ARY_LOCAL_CREATE, /* like ARY_LOCAL_WRITE, but creates a missing store */
 };
 
-/* Opens the store of CONFIG. *OUT is set, and owned, only if the result is ARY_EXIT_OK. It is NULL
- * if CONFIG names a server instead. */
+/* Opens the store in CONFIG's directory. *OUT is set, and owned, only if the result is ARY_EXIT_OK.
+ * *OUT is NULL if CONFIG names a server instead. */
 enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use use,
 			     struct ary_store **out);
 
@@ -43,17 +43,17 @@ enum ary_exit ary_local_close(struct ary_store *store, enum ary_exit code);
 /* Whether STORE owns all keys that begin with PREFIX. Warns if it does not. */
 bool ary_local_check_owner(struct ary_store *store, struct ary_bytes prefix);
 
-/* Prints why a store refused a request, and returns the exit code for that. */
+/* Prints ERR, the reason why a request failed, and returns the matching exit code. */
 enum ary_exit ary_local_refused(const struct ary_error *err);
 
-/* Compacts STORE, or joins the compaction that is running, and waits until it ends. FULL is as in
- * struct ary_compaction_request. *OUT is set to what the compaction did. Returns its status. */
+/* Compacts STORE, or joins the running compaction, and waits until it ends. FULL is as in struct
+ * ary_compaction_request. Sets *OUT to the compaction's report, and returns its status. */
 enum ary_status ary_local_compact(struct ary_store *store, bool full,
 				  struct ary_compaction_report *out);
 
-/* Compacts STORE if that is due according to CONFIG, or joins the compaction that is running, and
- * waits until it ends. Commands that write and then end call this. Otherwise each of them would
- * stop the compaction before it is done. */
+/* Compacts STORE if its stale bytes have reached CONFIG's threshold, or joins the running
+ * compaction, and waits until it ends. Commands that write call this before they exit. Otherwise
+ * each exit would cancel the background compaction, and none would ever finish. */
 void ary_local_compact_if_due(struct ary_store *store, const struct ary_config *config);
 
 #endif

@@ -18,7 +18,7 @@ enum {
 	TTL_FIELD_BYTES = 48,
 	RUN_PATH_BYTES = 48,
 	PAGE_KEYS = 1000,
-	/* A page of Aryavarth is never longer, so a longer response comes from another server. */
+	/* Aryavarth never sends a longer page, so a longer reply is from a foreign server. */
 	PAGE_BYTES_MAX = 16 * 1024 * 1024,
 };
 
@@ -27,7 +27,7 @@ struct remote {
 	struct ary_endpoint server;
 	struct ary_transfer transfer;
 	struct ary_buf path;
-	struct ary_buf query; /* follows the path of a key; may be empty */
+	struct ary_buf query; /* query string for the path of a key; may be empty */
 };
 
 static enum ary_exit connect_to(const struct ary_config *config, struct remote *out)
@@ -68,7 +68,7 @@ static enum ary_status request_key(struct remote *remote, struct ary_bytes key,
 	return ary_transfer_run(&remote->transfer, &remote->server, request, err);
 }
 
-/* Prints why REMOTE has not carried out the request; the reason is ERR. */
+/* Prints ERR, the reason why REMOTE's last request failed, and returns the exit code. */
 static enum ary_exit report_error(const struct remote *remote, struct ary_error *err)
 {
 	ary_transfer_note_foreign(&remote->transfer, err);
@@ -90,7 +90,7 @@ static enum ary_exit report_status(const struct remote *remote, struct ary_bytes
 	}
 }
 
-/* Prints BYTES if the transfer, CONTEXT, receives them from Aryavarth. */
+/* Sink that prints BYTES, unless the reply is from a foreign server. CONTEXT is the transfer. */
 static bool print_chunk(void *context, struct ary_bytes bytes)
 {
 	if (!ary_transfer_is_ours(context))
@@ -139,7 +139,7 @@ enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes k
 	return code;
 }
 
-/* Reads the next bytes of standard input. If that fails, *CONTEXT gets the error. */
+/* Body source that reads the next bytes of standard input. On failure, *CONTEXT gets the error. */
 static bool read_input(void *context, void *out, size_t size, size_t *size_out)
 {
 	struct ary_error *err = context;
@@ -161,8 +161,8 @@ static bool discard_body(void *context, struct ary_bytes bytes)
 	return false;
 }
 
-/* Whether the server that has accepted the value of KEY is Aryavarth. If the reply does not show
- * that, because a proxy has removed the entity tag, asks with a GET. */
+/* Whether the server that accepted the PUT of KEY is Aryavarth. A proxy may have removed the ETag
+ * that shows this; then a GET of KEY decides. */
 static bool was_stored_by_ours(struct remote *remote, struct ary_bytes key)
 {
 	struct ary_transfer_request request = {.method = ARY_GET, .sink = discard_body};
@@ -225,8 +225,8 @@ static enum ary_status fetch_report(struct remote *remote,
 	return ary_report_read_compaction(ary_buf_view(&transfer->body), out, err);
 }
 
-/* Asks for the compaction in REPORT until it has ended, and updates REPORT. Another compaction may
- * follow at once. */
+/* Polls the compaction run in REPORT until it has ended, and updates REPORT. Asks by run number,
+ * because another compaction may start right after this one. */
 static enum ary_status poll_compaction(struct remote *remote, bool full,
 				       struct ary_compaction_report *report, struct ary_error *err)
 {
@@ -245,16 +245,16 @@ static enum ary_status poll_compaction(struct remote *remote, bool full,
 		if (status != ARY_OK)
 			return status;
 	}
-	/* If the compaction was cancelled before it began, another one may have its number. */
+	/* If our compaction was cancelled before it began, another run may have got its number. */
 	if (full && !report->full && report->status == ARY_OK)
 		return ary_fail(err, ARY_CANCELLED, "the compaction was cancelled");
 	ary_console_progress("compacting", report->selected_bytes, report->selected_bytes);
 	return ARY_OK;
 }
 
-/* Starts a compaction and then asks for its progress. So no connection has to stay open for the
- * whole time, which a proxy might cut off, and the request needs no time limit of its own. A server
- * that does not know the preference replies at the end, which works as well. */
+/* Starts a compaction asynchronously and polls its progress. So no connection stays open for the
+ * whole run, which a proxy might cut off, and the request needs no special timeout. A server that
+ * ignores `Prefer: respond-async` replies when the run ends, which works too. */
 static enum ary_status compact(struct remote *remote, bool full, struct ary_compaction_report *out,
 			       struct ary_error *err)
 {
@@ -291,7 +291,7 @@ enum ary_exit ary_remote_compact(const struct ary_config *config, struct ary_com
 	return code;
 }
 
-/* One page, and the token of the next one. */
+/* State of a paged listing: the current page, and the continuation token for the next page. */
 struct listing {
 	struct remote *remote;
 	struct ary_buf body;
@@ -375,7 +375,7 @@ enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit v
 	return code;
 }
 
-/* Asks for the versions of KEY before those of the last page, and prints them. */
+/* Fetches the next page of older versions of KEY, and prints it. */
 static enum ary_status print_versions(struct listing *listing, struct ary_bytes key,
 				      struct ary_error *err)
 {

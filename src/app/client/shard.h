@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* One of several stores among which keys are spread, for the commands move and places. */
+/* Client of one shard: reads and changes its placement map, for the commands `move` and
+ * `map`. */
 #ifndef ARY_APP_CLIENT_SHARD_H
 #define ARY_APP_CLIENT_SHARD_H
 
@@ -7,32 +8,33 @@
 #include "base/hash.h"
 #include "log/placement_map.h"
 
-/* The caller allocates this, and does not move it. */
+/* A connection to a shard. The caller allocates this, and does not move it. */
 struct ary_shard_client {
 	struct ary_endpoint server;
 	struct ary_transfer transfer;
-	struct ary_placement_map map; /* as it said last */
-	struct ary_buf text;	      /* the reply with them */
+	struct ary_placement_map map; /* the shard's placement map when it was opened */
+	struct ary_buf text;	      /* the reply that `map` was parsed from */
 	bool is_cluster;
-	/* The fingerprint of its tokens, or "none". Empty: the server is too old to say it, and to
-	 * probe a peer; or the caller is no admin. */
+	/* The fingerprint of the shard's tokens, or "none". Empty if the caller is not an admin, or
+	 * if the server is too old to report it; such a server cannot probe other shards either. */
 	char tokens[2 * ARY_SHA256_BYTES + 1];
 };
 
-/* Connects to the server URL, and reads its places. CREDENTIALS: a site whose credentials it gets,
- * too, if URL has none; may be NULL. Close OUT after OK only. Fails as ary_transfer_run. */
+/* Connects to the server URL, and reads its placement map. If URL has no user or password, they are
+ * copied from the shard CREDENTIALS, which may be NULL. Close OUT only after OK. Fails like
+ * ary_transfer_run. */
 ARY_MUST_CHECK enum ary_status ary_shard_open(const struct ary_config *config, const char *url,
 					      const struct ary_shard_client *credentials,
 					      struct ary_shard_client *out, struct ary_error *err);
 
-/* Asks for STEP, a step of a move. *SEQ_OUT is the number of the change. Fails as
- * ary_transfer_run. MOVING: the copy of the prefix lacks changes. CONFLICT: the step is not
- * possible. */
+/* Sends STEP, one step of a move, to SHARD (PUT /places). Sets *SEQ_OUT to the revision of the
+ * step. Fails like ary_transfer_run: with MOVING if the copy of the prefix lacks changes, and with
+ * CONFLICT if the step is not allowed now. */
 ARY_MUST_CHECK enum ary_status ary_shard_step(struct ary_shard_client *shard,
 					      const struct ary_placement *step, uint64_t *seq_out,
 					      struct ary_error *err);
 
-/* The place that counts for KEY there; NULL: the site itself. */
+/* Returns the placement of KEY in SHARD's map. NULL: no prefix matches, so SHARD owns KEY. */
 const struct ary_placement *ary_shard_lookup(const struct ary_shard_client *shard,
 					     struct ary_bytes key);
 

@@ -7,8 +7,8 @@
 
 enum { PENDING_BYTES_MAX = 256 * 1024, NAME_BYTES = 40 };
 
-/* The directory for temporary files. It may be a symbolic link, which ary_dir_open refuses without
- * the dot. */
+/* Writes the path of the temporary directory to OUT, followed by "/.". Without that suffix,
+ * ary_dir_open would refuse a symbolic link. */
 static bool write_path(struct ary_buf *out)
 {
 	const char *path = getenv("TMPDIR"); /* NOLINT(concurrency-mt-unsafe): nobody changes it */
@@ -16,7 +16,7 @@ static bool write_path(struct ary_buf *out)
 	return ary_buf_printf(out, "%s/.%c", path != NULL && *path ? path : "/tmp", '\0');
 }
 
-/* Creates a file in DIR and removes its name. */
+/* Creates a file in DIR and unlinks it. */
 static enum ary_status create(struct ary_dir *dir, struct ary_file **out, struct ary_error *err)
 {
 	char name[NAME_BYTES];
@@ -56,7 +56,7 @@ enum ary_status ary_temp_file_open(struct ary_temp_file *out, struct ary_error *
 	return status;
 }
 
-/* Moves `rest` to the file. */
+/* Writes the `pending` bytes to the file. */
 static enum ary_status flush(struct ary_temp_file *temp, struct ary_error *err)
 {
 	size_t written;

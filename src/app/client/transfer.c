@@ -11,12 +11,14 @@
 
 enum {
 	ANSWER_BYTES_MAX = 64 * 1024,
-	/* Larger bodies are sent only after the server has asked for them. If it refused one in the
-	 * middle, the client could lose the reply with the connection. */
+	/* Bodies from this size on wait for 100 Continue. If the server refused one halfway, the
+	 * client could lose the error reply along with the connection. */
 	EXPECT_BYTES_MIN = 16 * 1024,
-	/* A body of at most this size is sent at once, or not at all. */
+	/* Up to this body size, the timeout limits the whole request, not the time without
+	 * progress. */
 	SHORT_BYTES_MAX = 256 * 1024,
-	/* Servers and proxies close connections that are idle for longer. */
+	/* Do not reuse a connection that was idle for longer: a server or proxy may have closed
+	 * it. */
 	IDLE_SECONDS_MAX = 30,
 };
 
@@ -41,7 +43,7 @@ void ary_endpoint_close(struct ary_endpoint *server)
 	curl_global_cleanup();
 }
 
-/* ---- What libcurl calls ---- */
+/* ---- libcurl callbacks ---- */
 
 static unsigned status_so_far(const struct ary_transfer *transfer)
 {
@@ -62,8 +64,8 @@ static size_t sink(struct ary_transfer *transfer, struct ary_bytes bytes)
 	return bytes.size;
 }
 
-/* Takes the body of a reply. A body that is too long ends the transfer, because another server
- * might send without end. */
+/* Receives the body of a reply. A body that is too long aborts the transfer, because a foreign
+ * server might send forever. */
 static size_t receive_body(char *data, size_t size, size_t count, void *context)
 {
 	struct ary_transfer *transfer = context;
@@ -101,9 +103,9 @@ static size_t supply_body(char *out, size_t size, size_t count, void *context)
 	return CURL_READFUNC_ABORT;
 }
 
-/* libcurl calls this about once a second, except during calls of the source and the sink. Ends a
- * transfer that nobody wants any more, or in which nothing moves. libcurl's own limit would count
- * the time that source and sink take, and it takes one byte in several seconds for silence. */
+/* Progress callback: libcurl calls it about once a second, except while the source or the sink
+ * runs. Aborts a transfer that is cancelled or has stalled. libcurl's own low-speed limit is not
+ * used: it counts the time in source and sink, and treats one byte every few seconds as a stall. */
 static int watch_progress(void *context, curl_off_t get_total, curl_off_t got, curl_off_t put_total,
 			  curl_off_t put)
 {
@@ -127,7 +129,7 @@ static bool is_write(const struct ary_transfer *transfer)
 	return transfer->request.method != ARY_GET;
 }
 
-/* libcurl calls this each time it is about to send the request on a connection. */
+/* libcurl calls this before each attempt to send the request. Refuses to resend a write. */
 static int count_attempt(void *context, char *their_address, char *our_address, int their_port,
 			 int our_port)
 {
@@ -143,7 +145,7 @@ static int count_attempt(void *context, char *their_address, char *our_address, 
 	return CURL_PREREQFUNC_OK;
 }
 
-/* ---- Before ---- */
+/* ---- Preparing the request ---- */
 
 static bool add_field(struct ary_transfer *transfer, const char *line)
 {
@@ -154,7 +156,7 @@ static bool add_field(struct ary_transfer *transfer, const char *line)
 	return fields != NULL;
 }
 
-/* Without this field, libcurl would declare every body to be a form. */
+/* Adds Content-Type, even an empty one. Otherwise libcurl would label every body as a form. */
 static bool add_type(struct ary_transfer *transfer, struct ary_bytes type)
 {
 	struct ary_buf line = {.size = 0};
@@ -221,7 +223,7 @@ static void set_method(struct ary_transfer *transfer)
 		curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, "PUT");
 }
 
-/* Whether the request may take so long that only a time without progress can be limited. */
+/* Whether REQUEST may take arbitrarily long, so that only its time without progress is limited. */
 static bool may_take_long(const struct ary_transfer_request *request)
 {
 	return request->source != NULL || request->sink != NULL ||
@@ -242,7 +244,8 @@ static void set_timeout(struct ary_transfer *transfer)
 	curl_easy_setopt(transfer->curl, CURLOPT_XFERINFODATA, transfer);
 }
 
-/* libcurl checks the certificate of the server, and its name, unless it is told not to. */
+/* Sets the CA and the client certificate. libcurl verifies the server's certificate and host name
+ * by default. */
 static void set_tls(const struct ary_transfer *transfer)
 {
 	const struct ary_config *config = transfer->server->config;
@@ -250,7 +253,7 @@ static void set_tls(const struct ary_transfer *transfer)
 
 	if (*config->tls_ca) {
 		curl_easy_setopt(curl, CURLOPT_CAINFO, config->tls_ca);
-		/* libcurl would also trust the system's directory of authorities. */
+		/* Otherwise libcurl would also trust the system's CA directory. */
 		curl_easy_setopt(curl, CURLOPT_CAPATH, (const char *)NULL);
 	}
 	if (*config->client_cert)
@@ -284,7 +287,7 @@ static void set_common_options(struct ary_transfer *transfer)
 	curl_easy_setopt(curl, CURLOPT_PREREQDATA, transfer);
 }
 
-/* Forgets the last request. The handle keeps its connection. */
+/* Clears the state of the last request. The handle keeps its connection. */
 static void reset(struct ary_transfer *transfer)
 {
 	if (transfer->curl != NULL)
@@ -323,7 +326,7 @@ static enum ary_status begin(struct ary_transfer *transfer, const struct ary_end
 	return ARY_OK;
 }
 
-/* ---- After ---- */
+/* ---- Evaluating the reply ---- */
 
 static bool is_success(const struct ary_transfer *transfer)
 {
@@ -362,7 +365,7 @@ static enum ary_status map_curl_error(const struct ary_transfer *transfer, CURLc
 	bool may_be_done = is_write(transfer) && transfer->times_sent > 0 &&
 			   !transfer->source_failed;
 
-	/* The second one: the system has no certificates, or --tls-ca names no file of them. */
+	/* CACERT_BADFILE: the system has no CA certificates, or --tls-ca names no valid file. */
 	if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)
 		return ary_fail(err, ARY_IO, "%s; --tls-ca FILE trusts other certificates", reason);
 	if (code == CURLE_ABORTED_BY_CALLBACK)
@@ -373,7 +376,7 @@ static enum ary_status map_curl_error(const struct ary_transfer *transfer, CURLc
 	return ary_fail(err, may_be_done ? ARY_UNCERTAIN : ARY_IO, "%s", reason);
 }
 
-/* Evaluates the result, which libcurl returned as CODE. */
+/* Turns libcurl's result CODE and the HTTP status into the status of the transfer. */
 static enum ary_status finish(struct ary_transfer *transfer, CURLcode code, struct ary_error *err)
 {
 	enum ary_status status;
@@ -417,13 +420,14 @@ const char *ary_transfer_header(const struct ary_transfer *transfer, const char 
 	return header->value;
 }
 
-/* Whether the entity tag of the reply is one of ours. *NUMBER_OUT is the number in it, or 0. */
+/* Whether the reply's ETag has our format, a quoted number. Sets *NUMBER_OUT to that number, or to
+ * 0. */
 static bool read_etag(const struct ary_transfer *transfer, uint64_t *number_out)
 {
 	const char *tag = ary_transfer_header(transfer, "ETag");
 	size_t digits;
 
-	/* A proxy that compresses the body makes the tag weak. */
+	/* A proxy that compresses the body makes the ETag weak. */
 	if (strncmp(tag, "W/", 2) == 0)
 		tag += 2;
 	digits = *tag == '"' ? strspn(tag + 1, "0123456789") : 0;
@@ -438,7 +442,7 @@ bool ary_transfer_is_ours(const struct ary_transfer *transfer)
 
 	if (read_etag(transfer, &number))
 		return true;
-	/* A proxy that removes the tag keeps this header. */
+	/* A proxy that strips the ETag still passes this header on. */
 	if (strcmp(ary_transfer_header(transfer, "Content-Security-Policy"), "sandbox") == 0)
 		return true;
 	return transfer->body.size > 0 &&

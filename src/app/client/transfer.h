@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* One HTTP request to a server and its reply, on a libcurl handle. In src/, only app may include
- * <curl/curl.h>.
+/* One blocking HTTP request and its reply, on a libcurl handle.
  *
- * A write is sent at most once. If a kept connection turns out to be dead, libcurl would send the
- * write again, although nobody knows whether the server has carried it out. A transfer reports that
- * the outcome is unknown instead.
+ * A write is sent at most once. If a keep-alive connection turns out to be dead, libcurl would
+ * resend the write, although the server may have applied it. A transfer reports an unknown outcome
+ * instead.
  *
- * Timeouts: the server's `timeout_ms` limits a whole request. If the request has a source, a sink
- * or a long body, it limits the longest time without progress instead. The time that the source and
- * the sink take does not count.
+ * Timeouts: the endpoint's `timeout_ms` limits the whole request. If the request has a source, a
+ * sink or a long body, it limits the time without progress instead. Time spent in the source and
+ * the sink does not count.
  *
  * Threads: one for each transfer.
- * Limits: 64 KiB of a reply are kept; what goes to a sink has no limit. */
+ * Limits: at most 64 KiB of a reply are buffered; a reply that goes to a sink has no limit. */
 #ifndef ARY_APP_CLIENT_TRANSFER_H
 #define ARY_APP_CLIENT_TRANSFER_H
 
@@ -29,82 +28,83 @@
 struct ary_endpoint {
 	struct ary_server_url url;
 	uint64_t timeout_ms;		 /* of one request */
-	const struct ary_config *config; /* for TLS */
+	const struct ary_config *config; /* has the TLS options */
 	bool direct;			 /* do not use the proxies that the environment names */
 };
 
-/* Prepares libcurl and fills OUT; `direct` is false until the caller sets it. CONFIG (borrowed
- * until close) has the files for TLS. Close OUT after OK only. INVALID: as ary_server_url_parse.
- * NO_MEMORY. */
+/* Initializes libcurl and fills OUT; `direct` is false until the caller sets it. CONFIG (borrowed
+ * until close) names the TLS files. Close OUT only after OK. Fails with INVALID if
+ * ary_server_url_parse refuses URL, or with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_endpoint_open(const struct ary_config *config, const char *url,
 						 uint64_t timeout_ms, struct ary_endpoint *out,
 						 struct ary_error *err);
 void ary_endpoint_close(struct ary_endpoint *server);
 
-/* Gets the body of a 200 reply as it arrives, piece by piece. False: no more of it is wanted. */
+/* Receives the body of a 200 reply, chunk by chunk. Returns false to abort the transfer. */
 typedef bool (*ary_transfer_sink)(void *context, struct ary_bytes bytes);
 
-/* Writes the next bytes of a body to OUT, at most SIZE of them, and sets *SIZE_OUT to their number;
- * 0 is the end of the body. False: the bytes cannot be read, and the request is aborted. */
+/* Supplies a streamed request body: writes at most SIZE bytes to OUT, and sets *SIZE_OUT to their
+ * number; 0 ends the body. Returns false if the bytes cannot be read, which aborts the request. */
 typedef bool (*ary_transfer_source)(void *context, void *out, size_t size, size_t *size_out);
 
 /* What to send. Everything is borrowed until the transfer ends. */
 struct ary_transfer_request {
 	enum ary_method method;	    /* GET, PUT, DELETE or POST */
-	const char *path;	    /* what follows the server's base, encoded */
+	const char *path;	    /* appended to the base URL; percent-encoded */
 	struct ary_bytes body;	    /* of a PUT */
-	ary_transfer_source source; /* gives the rest of the body, of any length; may be NULL */
+	ary_transfer_source source; /* streams more body after `body`; may be NULL */
 	void *source_context;
 	struct ary_bytes type;	/* Content-Type of the body; empty: none */
 	const char *fields[2];	/* more header lines; may be NULL */
 	ary_transfer_sink sink; /* may be NULL */
 	void *sink_context;
-	/* called about once a second, only with a sink: whether to end the transfer; gets
-	 * `sink_context`; may be NULL */
+	/* Polled about once a second with `sink_context`, only if there is a sink. Returns true to
+	 * abort the transfer. May be NULL. */
 	bool (*should_stop)(void *context);
 };
 
-/* The caller allocates this, all zero at the start, and does not move it during a transfer. */
+/* A libcurl handle and the result of its last request. The caller allocates this, zeroed, and does
+ * not move it during a transfer. */
 struct ary_transfer {
 	CURL *curl;
 	const struct ary_endpoint *server;
 	struct ary_transfer_request request;
 	/* The reply. */
-	unsigned status;	      /* 0: there is none */
+	unsigned status;	      /* HTTP status; 0: no reply */
 	uint64_t retry_after_seconds; /* from Retry-After; 0: none */
-	struct ary_buf body;	      /* its beginning, without what went to a sink */
+	struct ary_buf body;	      /* start of the reply body, unless a sink got it */
 	uint64_t sink_bytes;
-	bool source_failed; /* so the server has done nothing */
+	bool source_failed; /* `source` aborted the request, so a PUT stored nothing */
 	/* Private. */
-	uint64_t progress_bytes; /* sent and received at the last look */
-	uint64_t progress_ms;	 /* when bytes moved last, or source or sink returned */
+	uint64_t progress_bytes; /* sent plus received, at the last progress check */
+	uint64_t progress_ms;	 /* time of the last progress, or return from source or sink */
 	bool has_stalled;
 	struct curl_slist *fields;
 	unsigned times_sent;
-	size_t body_sent;  /* how much of the request's `body`, if it has a source */
-	bool is_truncated; /* the reply is longer than `body` */
+	size_t body_sent;  /* bytes of the request's `body` sent, if it has a source */
+	bool is_truncated; /* the reply was too long for `body` */
 	char reason[CURL_ERROR_SIZE];
 };
 
-/* Sends REQUEST to SERVER (borrowed until release) and waits for the reply. OK: the reply is a
- * success. For an error reply, the status is that of ary_report_read_failure. If there is no reply,
- * or one that Aryavarth does not send: UNCERTAIN if a write may have been carried out, else IO.
- * NO_MEMORY: nothing was sent. The text names the server's address. If no connection could be made,
- * `os_errno` says why. */
+/* Sends REQUEST to SERVER (borrowed until release) and waits for the reply. Returns OK for a
+ * success reply, and the status of ary_report_read_failure for an error reply. If there is no
+ * reply, or one that Aryavarth never sends, returns UNCERTAIN if a write may have been applied, and
+ * IO otherwise. NO_MEMORY means that nothing was sent. The text of ERR names the server's address.
+ * If no connection could be made, `os_errno` says why. */
 ARY_MUST_CHECK enum ary_status ary_transfer_run(struct ary_transfer *transfer,
 						const struct ary_endpoint *server,
 						const struct ary_transfer_request *request,
 						struct ary_error *err);
 
-/* Whether the reply has something that only Aryavarth sends. With a value, that is an entity tag
- * that is a number, or a policy; with an error, the problem type. For a GET this is already known
- * when the sink gets the first byte. */
+/* Whether the reply is recognizably from Aryavarth: by a numeric ETag or our
+ * Content-Security-Policy on a value, or by the problem type of an error. For a GET, the answer is
+ * known when the sink gets its first byte. */
 bool ary_transfer_is_ours(const struct ary_transfer *transfer);
 
-/* Returns the number in the entity tag of the reply; 0: it has none. */
+/* Returns the revision in the reply's ETag; 0: there is none. */
 uint64_t ary_transfer_etag(const struct ary_transfer *transfer);
 
-/* Whether the reply is from a machine of a cluster. */
+/* Whether the reply is from a node of a cluster. */
 bool ary_transfer_is_from_cluster(const struct ary_transfer *transfer);
 
 /* The header NAME of the reply, or "". Returns borrowed until the next request. */
@@ -112,8 +112,8 @@ const char *ary_transfer_header(const struct ary_transfer *transfer, const char 
 
 #define ARY_OTHER_SERVER "another web server answers at this address, not Aryavarth"
 
-/* Adds to ERR, the reason why a request failed, that it was answered by another web server, if that
- * is so. Returns whether it is. */
+/* If a failed request was answered by a foreign web server, not by Aryavarth, appends that fact to
+ * ERR and returns true. */
 bool ary_transfer_note_foreign(const struct ary_transfer *transfer, struct ary_error *err);
 
 void ary_transfer_release(struct ary_transfer *transfer);

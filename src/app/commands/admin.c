@@ -129,7 +129,7 @@ enum ary_exit ary_cmd_compact(const struct ary_config *config)
 
 /* ---- verify ---- */
 
-/* The text of the log's error, without the name of the file at its beginning. */
+/* Returns the text of SEGMENT's error, without the file name at its start. */
 static const char *reason(const struct ary_segment_report *segment)
 {
 	const char *text = segment->error.text;
@@ -217,7 +217,7 @@ static enum ary_exit probe_ready(const struct ary_endpoint *server)
 	enum ary_exit code = ARY_EXIT_OK;
 
 	if (ary_transfer_run(&transfer, server, &request, &err) != ARY_OK) {
-		/* A probe gives its reason as plain text. ary_fail makes one line of it. */
+		/* /readyz gives its reason as plain text. ary_fail turns that into one line. */
 		if (transfer.body.size > 0)
 			(void)ary_fail(&err, err.status, "%.100s/readyz answers %u: %.*s",
 				       server->url.base, transfer.status, (int)transfer.body.size,
@@ -237,7 +237,7 @@ enum ary_exit ary_cmd_health(const struct ary_config *config)
 	if (ary_endpoint_open(config, config->running_server, config->health_timeout_ms, &server,
 			      &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_MISS, "not ready: %s", err.text);
-	/* The question is whether this server replies, not whether a proxy does. */
+	/* Bypass HTTP proxies: the check is about this server, not about a proxy. */
 	server.direct = true;
 	code = probe_ready(&server);
 	ary_endpoint_close(&server);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The commands cluster and cluster-key, for machines that share a store. */
+/* The commands cluster (status, membership changes, disaster recovery) and cluster-key. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +15,7 @@
 
 /* ---- cluster ---- */
 
-/* Writes a number that may be unknown, which is negative. */
+/* Prints NUMBER in a column of WIDTH, or "-" if it is negative, which means unknown. */
 static void print_number(int width, int64_t number)
 {
 	if (number < 0)
@@ -31,7 +31,7 @@ static const char *connection_of(const struct ary_cluster_state *state, size_t p
 	return state->members[peer].is_connected ? "yes" : "no";
 }
 
-/* Whether the machines that are there have different versions, as during an upgrade. */
+/* Whether the connected nodes run different versions, as during a rolling upgrade. */
 static bool has_version_skew(const struct ary_cluster_state *state)
 {
 	const char *first = NULL;
@@ -57,7 +57,8 @@ static bool has_clock_skew(const struct ary_cluster_state *state)
 	return peer < state->count;
 }
 
-/* Writes the last columns, which are there only if they say something. */
+/* Prints the last columns of PEER's row. The clock and version columns appear only if the nodes
+ * differ in them. */
 static void print_last_columns(const struct ary_cluster_state *state, size_t peer, bool has_clocks,
 			       bool has_mixed_versions)
 {
@@ -96,7 +97,8 @@ static void print_table(const struct ary_cluster_state *state)
 	}
 }
 
-/* Says whose disks are full, and what follows from that. Returns whether any is. */
+/* Warns about each node with a full disk, and about the effect on writes. Returns whether any disk
+ * is full. */
 static bool report_full_disks(const struct ary_cluster_state *state)
 {
 	size_t voters = 0;
@@ -120,8 +122,8 @@ static bool report_full_disks(const struct ary_cluster_state *state)
 	return is_any;
 }
 
-/* Says what is wrong with the member at PEER, apart from a full disk, and returns whether anything
- * is. Without IS_CHECK it leaves out what the table shows. */
+/* Warns about a problem of member PEER, other than a full disk, and returns whether it did. Without
+ * IS_CHECK, skips problems that the table already shows. */
 static bool report_member(const struct ary_cluster_state *state, size_t peer, bool is_check)
 {
 	const struct ary_cluster_member *member = &state->members[peer];
@@ -148,7 +150,7 @@ static bool report_member(const struct ary_cluster_state *state, size_t peer, bo
 	return problem != NULL;
 }
 
-/* Says what is wrong with the cluster, and returns whether anything is. */
+/* Warns about the problems of the cluster, and returns whether there are any. */
 static bool report_problems(const struct ary_cluster_state *state, bool is_check)
 {
 	bool has_problem = false;
@@ -184,7 +186,7 @@ static enum ary_exit show(const struct ary_config *config, struct ary_bytes body
 	return ARY_EXIT_OK;
 }
 
-/* Healthy members may still serve no key, as after the restore of a shard. */
+/* Checks /readyz. A healthy cluster may still serve no key, as after the restore of a shard. */
 static enum ary_exit check_ready(const struct ary_endpoint *server, struct ary_transfer *transfer)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/readyz"};
@@ -192,7 +194,7 @@ static enum ary_exit check_ready(const struct ary_endpoint *server, struct ary_t
 
 	if (ary_transfer_run(transfer, server, &request, &err) == ARY_OK)
 		return ARY_EXIT_OK;
-	/* A probe gives its reason as plain text. */
+	/* /readyz gives its reason as plain text. */
 	struct ary_bytes rest;
 	struct ary_bytes reason = ary_bytes_cut(ary_buf_view(&transfer->body), '\n', &rest);
 	if (transfer->status != 503 || reason.size == 0)
@@ -201,7 +203,7 @@ static enum ary_exit check_ready(const struct ary_endpoint *server, struct ary_t
 			    (int)reason.size, (const char *)reason.data);
 }
 
-/* Sends a request to the server, and prints the machines that its reply names. */
+/* Sends a request to the server, and prints the cluster members in its reply. */
 static enum ary_exit send_request(const struct ary_config *config, enum ary_method method,
 				  const char *path)
 {
@@ -227,9 +229,9 @@ static enum ary_exit send_request(const struct ary_config *config, enum ary_meth
 	return code;
 }
 
-/* ---- Changes ---- */
+/* ---- Membership changes ---- */
 
-/* Appends NAME=ADDRESS to the PATH of a request. False: no memory. */
+/* Appends NAME=ADDRESS to the PATH of a request. Returns false if memory runs out. */
 static bool add_parameter(struct ary_buf *path, const char *name, const char *address)
 {
 	return ary_buf_printf(path, "%s=", name) && ary_percent_encode(ary_bytes_of(address), path);
@@ -258,7 +260,8 @@ static enum ary_exit change_membership(const struct ary_config *config)
 	return code;
 }
 
-/* Makes a directory the first of a new cluster. */
+/* Disaster recovery after quorum loss: prepares a directory to be the first node of a new
+ * cluster. */
 static enum ary_exit recover(const struct ary_config *config)
 {
 	struct ary_store_options options;

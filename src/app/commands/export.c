@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The command export. While it reads a directory, no server can have that open, so the output shows
- * the store at one moment. */
+/* The command export. The directory is locked while it is read, so no server can change it, and the
+ * output is a consistent snapshot. */
 #include "app/command.h"
 
 #include <string.h>
@@ -16,10 +16,10 @@
 
 enum { PAGE_KEYS = 1000 };
 
-/* The keys of one page, one after the other, and the last one of them. */
+/* One page of keys: `keys` has them concatenated, and `last` is the cursor for the next page. */
 struct page {
 	struct ary_buf keys;
-	struct ary_buf sizes; /* of each key, a size_t */
+	struct ary_buf sizes; /* the size of each key, as size_t */
 	struct ary_buf last;
 	uint64_t count;
 	bool failed;
@@ -33,7 +33,7 @@ struct export
 	struct ary_buf line;
 	uint64_t done_bytes;
 	uint64_t total_bytes;
-	bool needs_placement; /* see export.h */
+	bool needs_placement; /* export the placement record too; see export.h */
 };
 
 static bool collect_key(void *context, struct ary_bytes key, uint64_t seq)
@@ -49,7 +49,7 @@ static bool collect_key(void *context, struct ary_bytes key, uint64_t seq)
 	return !page->failed;
 }
 
-/* Gets the keys after the last page. */
+/* Lists the next page of keys into `page`. */
 static enum ary_status next_page(struct export *export, struct ary_error *err)
 {
 	struct page *page = &export->page;
@@ -74,7 +74,7 @@ static enum ary_status print_line(struct export *export, const struct ary_change
 	return ARY_OK;
 }
 
-/* Prints each part of VALUE, a large value, in a line. */
+/* Prints one Part line for each part of VALUE, a large value. */
 static enum ary_status print_parts(struct export *export, struct ary_value *value,
 				   struct ary_error *err)
 {
@@ -134,7 +134,7 @@ static enum ary_status print_page(struct export *export, struct ary_error *err)
 			return status;
 		key += size;
 	}
-	/* If the lines go to a terminal, they show the progress themselves. */
+	/* No progress meter if the lines themselves go to a terminal. */
 	if (!ary_is_terminal(1))
 		ary_console_progress("exporting", export->done_bytes, export->total_bytes);
 	return ARY_OK;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* What `export` can print besides the keys of a directory.
+/* The other modes of `export`, beside the plain dump of a directory in export.c.
  *
- * A store that imports the record of places serves no key until it is told which ones it owns. So
- * an export has that record exactly if it is of a whole store, and other shards own some keys.
+ * A store that imports a placement record serves no key until it is told which keys it owns. So an
+ * export contains that record if and only if it covers a whole store, and other shards own some
+ * keys.
  *
  * These functions print errors to standard error; callers only pass the exit code on. */
 #ifndef ARY_APP_COMMANDS_EXPORT_H
@@ -11,9 +12,9 @@
 #include "app/command.h"
 #include "app/options/config.h"
 
-/* Prints every key of CONFIG's server and its value, in the order of their bytes, as an export of
- * its directory would; or what the keys of its server or directory had `at` its moment. Prints
- * nothing if not all of them come. */
+/* Prints every key of CONFIG's server with its value, in byte order, as an export of the server's
+ * directory would. With --at, prints the state of the server or directory at that point in time.
+ * Prints nothing unless all keys were received. */
 enum ary_exit ary_export_sorted(const struct ary_config *config);
 
 /* Prints the changes of CONFIG's server or directory, as GET /changes sends them. */

@@ -8,7 +8,7 @@
 #include "store/feed/feed.h"
 #include "store/feed/store_id.h"
 
-/* ---- Of a server ---- */
+/* ---- From a server ---- */
 
 static bool print_line(void *context, struct ary_bytes line)
 {
@@ -29,7 +29,7 @@ static enum ary_exit print_server(const struct ary_config *config)
 	return ary_change_stream_read(config, &query, print_line, NULL);
 }
 
-/* ---- Of a directory ---- */
+/* ---- From a directory ---- */
 
 /* Writes the line of ITEM to OUT, as a server sends it. */
 static bool write_item(const struct ary_config *config, struct ary_store *store,

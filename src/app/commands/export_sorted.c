@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* A server sends its keys in the order of their last writes. So the lines of the export are kept in
- * a temporary file, and memory has only the keys and the places of their lines. */
+/* Sorted export. A server sends its keys in the order of their last writes. So the lines are
+ * spooled to a temporary file, and only the keys and the locations of their lines are sorted in
+ * memory. */
 #include "app/commands/export.h"
 
 #include <stdlib.h>
@@ -16,35 +17,35 @@
 
 enum { CHUNK_BYTES = 1024 * 1024 };
 
-/* What is known about a key: its lines in the temporary file. A later place replaces an earlier one
- * of the same key. */
+/* The location of a key's lines in the temporary file. A later location of the same key replaces an
+ * earlier one. */
 struct location {
 	uint64_t offset;     /* in the temporary file */
 	uint64_t size;	     /* 0: the key was removed */
 	uint64_t expires_ms; /* 0: never */
-	size_t key_offset;   /* in `keys` */
+	size_t key_offset;   /* offset of the key in the sorter's `keys` */
 	size_t key_size;
 };
 
 struct sorter {
 	const struct ary_config *config;
 	struct ary_temp_file lines;
-	struct ary_buf locations; /* of struct place */
+	struct ary_buf locations; /* array of struct location */
 	struct ary_buf keys;
 	struct ary_buf scratch;
 	struct ary_buf line;
-	uint64_t parts_offset; /* where the parts of the next value begin */
+	uint64_t parts_offset; /* file offset of the first part of the next value */
 	bool has_parts;
-	struct ary_buf placement; /* the value of the last record of places; empty: none came */
-	bool needs_placement;	  /* see export.h */
+	struct ary_buf placement; /* value of the last placement record; empty: none came */
+	bool needs_placement;	  /* export the placement record too; see export.h */
 	uint64_t mark_ms;	  /* the server's time at the last Mark */
 	enum ary_status status;
 	struct ary_error err;
 };
 
-/* ---- What the server sends ---- */
+/* ---- Receiving ---- */
 
-/* Forgets everything that came so far. */
+/* Handles a Reset line: discards everything received so far. */
 static enum ary_status reset(struct sorter *sorter)
 {
 	sorter->locations.size = 0;
@@ -61,7 +62,7 @@ static enum ary_status add_line(struct sorter *sorter, const struct ary_change *
 	return ary_temp_file_append(&sorter->lines, ary_buf_view(&sorter->line), &sorter->err);
 }
 
-/* The parts of a value come directly before the Set that names them. */
+/* Spools PART. The parts of a large value come directly before the Set that refers to them. */
 static enum ary_status add_part(struct sorter *sorter, const struct ary_change *part)
 {
 	if (!sorter->has_parts)
@@ -94,7 +95,7 @@ static enum ary_status add_location(struct sorter *sorter, const struct ary_chan
 	return ARY_OK;
 }
 
-/* Keeps SET, the record of places, until the last Mark says whether the export needs it. */
+/* Holds back SET, the placement record, until the last Mark shows whether the export needs it. */
 static enum ary_status save_placement(struct sorter *sorter, const struct ary_change *set)
 {
 	const struct ary_change removal = {.op = ARY_CHANGE_RM, .key = set->key};
@@ -105,7 +106,8 @@ static enum ary_status save_placement(struct sorter *sorter, const struct ary_ch
 	return add_location(sorter, &removal);
 }
 
-/* A point-in-time read of an earlier version has no record of places. */
+/* Adds the placement record to the export. A point-in-time read may lack the record; then the
+ * placement is exported as unknown. */
 static enum ary_status add_placement(struct sorter *sorter)
 {
 	const struct ary_change set = {
@@ -153,14 +155,14 @@ static bool handle_line(void *context, struct ary_bytes line)
 	return sorter->status == ARY_OK;
 }
 
-/* ---- What is printed ---- */
+/* ---- Sorting and printing ---- */
 
 static struct ary_bytes key_of(const struct sorter *sorter, const struct location *location)
 {
 	return (struct ary_bytes){sorter->keys.data + location->key_offset, location->key_size};
 }
 
-/* By keys, and for one key by the order of its changes. */
+/* Orders locations by key, and those of one key by arrival. */
 static int compare(const void *a, const void *b, void *context)
 {
 	const struct sorter *sorter = context;
@@ -173,8 +175,8 @@ static int compare(const void *a, const void *b, void *context)
 	return one->key_offset < other->key_offset ? -1 : one->key_offset > other->key_offset;
 }
 
-/* Whether the value at LOCATION existed at the Mark. If it has expired, the line that says so may
- * come up to a second later. */
+/* Whether the value at LOCATION existed at the time of the Mark. Checks the expiry itself, because
+ * the line for an expiry may come up to a second late. */
 static bool existed(const struct sorter *sorter, const struct location *location)
 {
 	return location->size > 0 &&
@@ -223,9 +225,9 @@ static enum ary_status print_all(struct sorter *sorter)
 	return status;
 }
 
-/* ---- All of it ---- */
+/* ---- The whole export ---- */
 
-/* Gets the lines of all keys that are wanted. */
+/* Receives and spools the lines of all keys under --prefix. */
 static enum ary_exit gather(struct sorter *sorter, struct ary_store *store)
 {
 	const struct ary_config *config = sorter->config;

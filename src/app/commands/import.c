@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The command import. It reads files twice, and applies nothing unless every line of all files is
- * valid. Input that can be read only once is applied as it arrives. */
+/* The command import. It reads files in two passes, and applies nothing unless every line of all
+ * files is valid. Input that can be read only once, such as a pipe, is applied as it arrives. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -25,7 +25,7 @@ static const char *name_of(const char *path)
 	return slash != NULL ? slash + 1 : path;
 }
 
-/* Whether PATH is a log. If so, *OUT is its number. */
+/* Whether PATH is named like a segment. If so, sets *OUT to the segment's number. */
 static bool is_segment(const char *path, uint64_t *out)
 {
 	return ary_filename_parse(name_of(path), out) == ARY_FILENAME_SEGMENT;
@@ -49,8 +49,8 @@ static bool are_in_same_folder(const char *path, const char *other)
 	       memcmp(path, other, folder_size) == 0;
 }
 
-/* Refuses logs in the wrong order. A shell expands *.log to 10.log 2.log, and old values would
- * replace newer ones without notice. */
+/* Refuses segments in the wrong order. A shell expands *.log to 10.log 2.log, and old values would
+ * silently replace newer ones. */
 static enum ary_exit check_order(const struct ary_config *config)
 {
 	const char *last = NULL;
@@ -73,7 +73,8 @@ static enum ary_exit check_order(const struct ary_config *config)
 	return ARY_EXIT_OK;
 }
 
-/* The options of an intake that only checks lines. The server has limits of its own. */
+/* Returns the options of an importer that has no store, and so only validates lines. With --server,
+ * the size limits are left to the server. */
 static struct ary_importer_options options_of(const struct ary_config *config)
 {
 	return (struct ary_importer_options){
@@ -96,8 +97,8 @@ static uint64_t total_bytes(const struct ary_config *config)
 	return total;
 }
 
-/* Gives IMPORTER all that SOURCE has. FAILED: a line is wrong, or was not applied. If SOURCE cannot
- * be read, ERR has the reason. */
+/* Feeds all of SOURCE to IMPORTER. Returns the state FAILED if a line is invalid or was not
+ * applied. If SOURCE cannot be read, ERR has the reason. */
 static enum ary_importer_state feed(struct ary_import_source *source, struct ary_importer *importer,
 				    const char *what, struct ary_error *err)
 {
@@ -121,7 +122,7 @@ static enum ary_importer_state feed(struct ary_import_source *source, struct ary
 	return state;
 }
 
-/* The first of the two readings. */
+/* The first pass: validates all inputs that can be read twice, and applies nothing. */
 static enum ary_exit check_files(const struct ary_config *config)
 {
 	const struct ary_importer_options options = options_of(config);
@@ -160,7 +161,7 @@ enum ary_exit ary_import_lines(const struct ary_config *config, struct ary_store
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	enum ary_importer_state state = feed(&source, importer, "importing", &err);
 	ary_importer_report(importer, report);
-	/* If the reading stopped in the middle of a line, that line fails only because of it. */
+	/* If a read error cut off the last line, report the read error, not the broken line. */
 	bool is_cut = err.status != ARY_OK && report->line == report->lines;
 	if (state == ARY_IMPORTER_FAILED && !is_cut) {
 		err = report->error;
@@ -175,7 +176,8 @@ enum ary_exit ary_import_lines(const struct ary_config *config, struct ary_store
 	return ARY_EXIT_OK;
 }
 
-/* Says what the input of a shard has made of STORE (NULL: the server). */
+/* After the import of a shard's export, explains the effect on the placement of STORE (NULL: the
+ * server). */
 static void warn_shard_import(const struct ary_config *config, struct ary_store *store)
 {
 	bool has_placements = store == NULL || ary_placements_exist(store);
@@ -228,7 +230,7 @@ enum ary_exit ary_cmd_import(const struct ary_config *config)
 	if (report.is_partial)
 		(void)ary_complain(code, "this backup is not complete: whoever made it may not "
 					 "read all keys, and the others are missing");
-	/* The source puts an empty line between two files. */
+	/* Do not count the empty lines that the import source puts between files. */
 	report.lines -= config->argument_count - 1;
 	report.skipped -= config->argument_count - 1;
 	printf("files %zu\n", config->argument_count);

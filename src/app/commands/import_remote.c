@@ -13,26 +13,26 @@
 #include "index/index.h"
 
 enum {
-	/* If an input pauses, the server gets a blank line after this time, or after a third of the
-	 * time limit of the command. Otherwise it would take the client for dead. */
+	/* While an input is idle, the server gets a blank line as a keep-alive at this interval, or
+	 * every third of --timeout-ms if that is shorter. Otherwise the server would drop the
+	 * client. */
 	KEEP_ALIVE_MS_MAX = 10000,
-	/* How long a server that is too busy, or restarts, is asked again; but no longer than the
-	 * time limit of the command. */
+	/* How long to retry while the server is busy or restarting; --timeout-ms is a limit too. */
 	RETRY_MS_MAX = 30000,
 };
 
 struct sender {
 	struct ary_import_source source;
-	struct ary_importer *tally; /* checks the lines that are sent, only to count them */
-	struct ary_error error;	    /* of the source */
-	uint64_t begun_ms;	    /* when the present attempt began */
-	uint64_t waited_ms;	    /* between the attempts, and for connections */
-	bool was_busy;		    /* the server wanted to be asked again */
+	struct ary_importer *tally; /* parses the sent lines, only to count them */
+	struct ary_error error;	    /* read error of `source` */
+	uint64_t begun_ms;	    /* start of the current attempt */
+	uint64_t waited_ms;	    /* total time spent in backoff and failed connects */
+	bool was_busy;		    /* an earlier attempt got 503 */
 	bool may_have_applied;	    /* an earlier attempt may have applied lines */
 };
 
-/* Gives the next lines to libcurl. What is wrong in them is told by the server, because it knows
- * which lines were applied before. */
+/* Body source: gives the next lines to libcurl. Invalid lines are left for the server to report,
+ * because only the server knows which lines were applied before them. */
 static bool supply_lines(void *context, void *out, size_t size, size_t *size_out)
 {
 	struct sender *sender = context;
@@ -45,7 +45,7 @@ static bool supply_lines(void *context, void *out, size_t size, size_t *size_out
 					size_out, &sender->error) != ARY_OK)
 		return false;
 	struct ary_bytes given = {out, *size_out};
-	/* A blank line that fills a pause belongs to no input. */
+	/* Do not count keep-alive lines, which belong to no input. */
 	enum ary_importer_state state = ARY_IMPORTER_TAKEN;
 	if (sender->source.bytes > bytes)
 		state = ary_importer_push(sender->tally, &given);
@@ -53,8 +53,8 @@ static bool supply_lines(void *context, void *out, size_t size, size_t *size_out
 	return true;
 }
 
-/* Whether all inputs can be sent more than once. The lines of an undo have conditions, which do not
- * hold any more once they are applied. */
+/* Whether all inputs can be sent again. Pipes cannot. Nor can an undo: the preconditions of its
+ * lines no longer hold once they are applied. */
 static bool can_repeat(const struct ary_import_source *source)
 {
 	const struct ary_config *config = source->config;
@@ -84,7 +84,7 @@ static enum ary_status begin(struct sender *sender, struct ary_error *err)
 	return ary_importer_open(&options, &sender->tally, err);
 }
 
-/* Sends everything once. */
+/* Makes one attempt to send all lines. */
 static enum ary_status send_all(struct sender *sender, const struct ary_endpoint *server,
 				struct ary_transfer *transfer, struct ary_error *err)
 {
@@ -100,9 +100,9 @@ static enum ary_status send_all(struct sender *sender, const struct ary_endpoint
 	return status == ARY_OK ? ary_transfer_run(transfer, server, &request, err) : status;
 }
 
-/* Waits if the server wants to be asked again. A server that was too busy has applied the lines
- * before some place, and applying them again does no harm. A server that restarts replies like one
- * that is too busy, and then takes no connections for a while. */
+/* If the failed attempt can be retried, waits and returns true. A busy server (503) has applied the
+ * lines up to some point, and applying them again is harmless. A restarting server also answers
+ * 503, and then refuses connections for a while. */
 static bool wait_to_retry(struct sender *sender, const struct ary_transfer *transfer)
 {
 	uint64_t pause_ms = 1000;
@@ -124,7 +124,7 @@ static bool wait_to_retry(struct sender *sender, const struct ary_transfer *tran
 	return true;
 }
 
-/* Says which lines were applied if the server has refused LINE. */
+/* Returns a message that says which lines were applied, given that the server refused LINE. */
 static const char *describe_applied(const struct sender *sender,
 				    const struct ary_transfer *transfer, uint64_t line)
 {
@@ -137,7 +137,8 @@ static const char *describe_applied(const struct sender *sender,
 		return "nothing was applied; use --server with the shard that owns the keys";
 	if (transfer->status == 400 && line == 1 && !sender->may_have_applied)
 		return "nothing was applied";
-	/* If a write fails, later ones may be in progress. */
+	/* 400 means an invalid line. After a failed write, however, later writes may be in
+	 * flight. */
 	if (transfer->status == 400)
 		return "the lines before it were applied";
 	return line == 1 ? "later lines may have been applied"
@@ -160,7 +161,7 @@ static enum ary_exit report_failure(const struct sender *sender,
 	}
 	if (ary_transfer_note_foreign(transfer, err))
 		return ary_complain(ARY_EXIT_STORE, "%s", err->text);
-	/* Version 0.1.0 cannot take changes. */
+	/* A server of version 0.1.0 has no POST /changes. */
 	if (err->status == ARY_UNSUPPORTED)
 		return ary_complain(ARY_EXIT_STORE, "%s; the server is older than this command",
 				    err->text);

@@ -10,7 +10,7 @@
 
 enum { SPANS_RETAINED = 1000 };
 
-/* Notes where the next line comes from. */
+/* Starts a span, which records the input and line number of the next line. */
 static enum ary_status begin_span(struct ary_import_source *source, struct ary_error *err)
 {
 	if (source->span_count == source->span_capacity) {
@@ -31,7 +31,7 @@ static enum ary_status begin_span(struct ary_import_source *source, struct ary_e
 	return ARY_OK;
 }
 
-/* Opens the next input. OK without one: there are no more. */
+/* Opens the next input. If there is none, returns OK and leaves `input` NULL. */
 static enum ary_status open_next(struct ary_import_source *source, struct ary_error *err)
 {
 	const struct ary_config *config = source->config;
@@ -68,7 +68,7 @@ static void count_lines(struct ary_import_source *source, const uint8_t *bytes, 
 	source->line += lines;
 }
 
-/* As ary_import_source_read, but does not count what it reads. */
+/* Reads the next bytes of the inputs. The caller updates the byte and line counts. */
 static enum ary_status read_next(struct ary_import_source *source, void *out, size_t size,
 				 size_t *got_out, struct ary_error *err)
 {
@@ -85,13 +85,13 @@ static enum ary_status read_next(struct ary_import_source *source, void *out, si
 	if (*got_out > 0)
 		return ARY_OK;
 	close_input(source);
-	/* The last line needs a newline, and another input comes after an empty line. */
+	/* Terminate an unfinished last line, and add an empty line if another input follows. */
 	*got_out = (size_t)source->is_in_line + (source->next < source->config->argument_count);
 	memcpy(out, "\n\n", *got_out);
 	return ARY_OK;
 }
 
-/* As read_next, from `lines`. */
+/* Reads the next bytes of the temporary file `lines`. The caller updates the counts. */
 static enum ary_status read_lines(struct ary_import_source *source, void *out, size_t size,
 				  size_t *got_out, struct ary_error *err)
 {
@@ -124,7 +124,8 @@ enum ary_status ary_import_source_read(struct ary_import_source *source, void *o
 	return ARY_OK;
 }
 
-/* A pipe may pause for years. Lines before so many pauses are not refused any more. */
+/* Bounds the memory of `spans`: each keep-alive adds a span, and a pipe may stay open for years.
+ * The server no longer reports errors for lines as old as the dropped spans. */
 static void drop_old_spans(struct ary_import_source *source)
 {
 	if (source->span_count / 2 < SPANS_RETAINED)
@@ -147,7 +148,8 @@ enum ary_status ary_import_source_read_live(struct ary_import_source *source, vo
 		status = open_next(source, err);
 	if (status != ARY_OK || source->input == NULL)
 		return status;
-	/* Any input may pause before its first line, too. */
+	/* Return data if there is any, or if a line is unfinished. An input may also be idle before
+	 * its first line. */
 	if (source->is_in_line || ary_import_text_has_more(&source->text) ||
 	    ary_input_has_more(source->input, wait_ms))
 		return ary_import_source_read(source, out, size, got_out, err);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The inputs of an import, one after the other, as one stream of lines. If an input does not end
- * with a newline, one is added. An empty line comes between two inputs, so that the second one may
- * begin with older changes (store/import/importer.h).
+/* Concatenates the inputs of an import into one stream of lines. If an input does not end with a
+ * newline, one is added. An empty line separates two inputs, so that the second may begin with
+ * older changes (store/import/importer.h).
  *
- * Threads: one. Limits: none; a line may be as long as it likes. */
+ * Threads: one. Limits: none; a line may have any length. */
 #ifndef ARY_APP_COMMANDS_IMPORT_SOURCE_H
 #define ARY_APP_COMMANDS_IMPORT_SOURCE_H
 
@@ -18,45 +18,46 @@
 #include "base/status.h"
 #include "env/input.h"
 
-/* Where some lines of the stream come from. */
+/* Maps a run of lines in the stream back to an input and a line number, for error messages. */
 struct ary_import_span {
 	const char *path;     /* borrowed from the config */
-	uint64_t stream_line; /* number of the first line in the stream, from 1 on */
-	uint64_t line;	      /* its number in the input */
+	uint64_t stream_line; /* number of the span's first line in the stream, from 1 */
+	uint64_t line;	      /* number of the same line in the input */
 };
 
-/* All zero at the start, except the first three. */
+/* The caller sets the first three fields, and zeroes the others. */
 struct ary_import_source {
 	const struct ary_config *config;
 	struct ary_temp_file *lines; /* read instead of the inputs that CONFIG names; may be NULL */
-	bool is_for_check;	     /* leave out inputs that can be read only once */
+	bool is_for_check;	     /* validation pass: skip inputs that can be read only once */
 	uint64_t bytes;		     /* read so far */
 	/* Private. */
-	size_t next; /* argument that follows the present one */
+	size_t next; /* index of the next input in the config's `arguments` */
 	const char *path;
 	struct ary_input *input; /* NULL: none is open */
 	struct ary_import_text text;
-	bool is_in_line;      /* the last byte given was no newline */
-	uint64_t stream_line; /* number of the line that the next byte belongs to, minus 1 */
-	uint64_t line;	      /* the same, in the input */
+	bool is_in_line;      /* the last byte returned was not a newline */
+	uint64_t stream_line; /* complete lines returned in the whole stream */
+	uint64_t line;	      /* complete lines returned from the current input */
 	struct ary_import_span *spans;
 	size_t span_count;
 	size_t span_capacity;
 };
 
-/* Reads up to SIZE bytes (at least 2) to OUT; *GOT_OUT of 0 is the end of all inputs. The text of
- * an error names the input. NOT_FOUND, IO, NO_MEMORY. */
+/* Reads up to SIZE bytes (at least 2) to OUT. *GOT_OUT is 0 at the end of all inputs. Fails with
+ * NOT_FOUND, IO or NO_MEMORY; the text of ERR names the input. */
 ARY_MUST_CHECK enum ary_status ary_import_source_read(struct ary_import_source *source, void *out,
 						      size_t size, size_t *got_out,
 						      struct ary_error *err);
 
-/* As ary_import_source_read. But if an input pauses between two lines for WAIT_MS, the stream gets
- * a blank line. This keeps a connection alive. */
+/* Like ary_import_source_read, but returns a blank line as a keep-alive if the input is idle
+ * between two lines for WAIT_MS. */
 ARY_MUST_CHECK enum ary_status ary_import_source_read_live(struct ary_import_source *source,
 							   void *out, size_t size, int wait_ms,
 							   size_t *got_out, struct ary_error *err);
 
-/* Puts the path and the number of line STREAM_LINE, which was read, before the text of ERR. */
+/* Prefixes the text of ERR with the input's path and line number for STREAM_LINE, a line that was
+ * already read. */
 void ary_import_source_locate(const struct ary_import_source *source, uint64_t stream_line,
 			      struct ary_error *err);
 

@@ -9,7 +9,7 @@
 
 enum { BUFFER_BYTES = 64 * 1024, BOM_BYTES = 3, BOM_FIRST = 0xef };
 
-/* Reads more of INPUT to the buffer; all of a byte order mark, if there is one. */
+/* Refills the buffer from INPUT. Never stops in the middle of a byte order mark. */
 static enum ary_status fill(struct ary_import_text *text, struct ary_input *input,
 			    struct ary_error *err)
 {
@@ -30,7 +30,7 @@ static enum ary_status fill(struct ary_import_text *text, struct ary_input *inpu
 	return status;
 }
 
-/* Makes the next piece of `text`. It is empty at the end of INPUT. */
+/* Recodes the next chunk of INPUT into `text`, which stays empty at the end of INPUT. */
 static enum ary_status recode(struct ary_import_text *text, struct ary_input *input,
 			      struct ary_error *err)
 {
@@ -52,8 +52,8 @@ static enum ary_status recode(struct ary_import_text *text, struct ary_input *in
 	return status;
 }
 
-/* Replaces what is not in an object of the array by spaces, from the front of the SIZE bytes at
- * BYTES. Returns how many were examined. */
+/* One step of unwrapping a JSON array, at the start of the SIZE bytes at BYTES: skips an object, or
+ * replaces a bracket or comma by a space. Returns the number of bytes consumed. */
 static size_t unwrap_some(struct ary_import_text *text, uint8_t *bytes, size_t size)
 {
 	if (!text->is_in_object && bytes[0] == '{') {

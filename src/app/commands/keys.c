@@ -40,8 +40,8 @@ static enum ary_status fail_size(const struct ary_config *config, struct ary_err
 			config->max_value_bytes);
 }
 
-/* Gives IMPORTER the value of SET, whose beginning BUF has, as parts of the same size. The rest
- * comes from standard input. */
+/* Gives IMPORTER the value of SET as parts of equal size. BUF holds the first part, and the others
+ * come from standard input. */
 static enum ary_status add_input(const struct ary_config *config, struct ary_importer *importer,
 				 struct ary_buf *buf, struct ary_change *set, struct ary_error *err)
 {
@@ -68,7 +68,7 @@ static enum ary_status add_input(const struct ary_config *config, struct ary_imp
 	return status;
 }
 
-/* Carries out WRITE, a Set whose value begins in BUF and continues in standard input. */
+/* Applies WRITE, a Set whose value begins in BUF and continues on standard input. */
 static enum ary_status write_input(const struct ary_config *config, struct ary_store *store,
 				   struct ary_write *write, struct ary_buf *buf)
 {
@@ -107,7 +107,8 @@ static enum ary_status write_input(const struct ary_config *config, struct ary_s
 	return status == ARY_OK && report.conflicts > 0 ? ARY_CONFLICT : status;
 }
 
-/* HEAD: has the beginning of the value, and standard input the rest; or NULL. */
+/* Applies WRITE to CONFIG's directory. If HEAD is not NULL, it holds the start of a large value,
+ * which continues on standard input. */
 static enum ary_exit write_locally(const struct ary_config *config, struct ary_write *write,
 				   struct ary_buf *head)
 {
@@ -141,7 +142,8 @@ static enum ary_exit write_one(const struct ary_config *config, struct ary_write
 				 : write_locally(config, write, head);
 }
 
-/* Reads from standard input into BUF: as much as is written in one piece, and one byte more. */
+/* Reads standard input into BUF, up to the largest value that needs no parts. Reads one more byte
+ * to detect a longer value. */
 static enum ary_status read_input(const struct ary_config *config, struct ary_buf *buf,
 				  struct ary_error *err)
 {
@@ -156,8 +158,8 @@ static enum ary_status read_input(const struct ary_config *config, struct ary_bu
 	return status;
 }
 
-/* Gets the value of `set`: the argument, or standard input, which BUF holds. *IS_STREAMED_OUT:
- * standard input has more. */
+/* Sets *OUT to the value for `set`: the argument, or for "-" standard input, read into BUF. Sets
+ * *IS_STREAMED_OUT if the value is large, and may continue on standard input. */
 static enum ary_exit get_value(const struct ary_config *config, struct ary_buf *buf,
 			       struct ary_bytes *out, bool *is_streamed_out)
 {
@@ -229,7 +231,7 @@ static enum ary_exit print_value(struct ary_value *value)
 	return ARY_EXIT_OK;
 }
 
-/* Reads the value that KEY has, or had `at` CONFIG's moment. */
+/* Reads the current value of KEY; with --at, its value at that point in time. */
 static enum ary_status read_value(const struct ary_config *config, struct ary_store *store,
 				  struct ary_bytes key, struct ary_value *out,
 				  struct ary_error *err)
@@ -253,7 +255,7 @@ static enum ary_status read_value(const struct ary_config *config, struct ary_st
 	return status;
 }
 
-/* Says that KEY lives in another store, if so. What is left of it here may be old. */
+/* Prints an error and fails if another shard owns KEY. A local copy of KEY may be stale. */
 static enum ary_exit refuse_moved(struct ary_store *store, struct ary_bytes key)
 {
 	struct ary_placements *placements = ary_placements_hold(store);
@@ -295,10 +297,10 @@ static enum ary_exit local_get(const struct ary_config *config, struct ary_bytes
 	return ary_local_close(store, code);
 }
 
-/* The changes of a key that were printed last. */
+/* State for printing the versions of a key, page by page. */
 struct printed {
 	struct ary_buf line;
-	uint64_t last; /* seq of the last one */
+	uint64_t last; /* seq of the last version printed */
 };
 
 static bool print_version(void *context, const struct ary_record *record)
@@ -355,8 +357,8 @@ enum ary_exit ary_cmd_get(const struct ary_config *config)
 	return config->on_server ? ary_remote_get(config, key) : local_get(config, key);
 }
 
-/* A page of a listing. The text is collected first, because the index waits for the visitor of its
- * keys. `last` is the last key. */
+/* One page of a key listing. The text is buffered and printed afterwards, because the visitor of
+ * the keys blocks the index. `last` is the cursor for the next page. */
 struct page {
 	bool json;
 	uint64_t keys;
@@ -402,7 +404,7 @@ static bool print_page(void *context)
 struct local_page {
 	struct ary_store *store;
 	struct page *page;
-	uint64_t visited; /* keys, also hidden ones */
+	uint64_t visited; /* keys visited, including hidden ones */
 };
 
 static bool append_local_key(void *context, struct ary_bytes key, uint64_t seq)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The command move. It takes one step after the other, and each server refuses a step that is not
- * its turn (store/placement/migration.c). So the command can end anywhere, and the next one goes
- * on. */
+/* The command move: live migration of a prefix to another shard. Each shard refuses a step that is
+ * out of order (store/placement/migration.c), so an interrupted move can safely be run again. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,21 +15,21 @@
 #include "log/json_string.h"
 
 enum {
-	SHARDS_MAX = 8, /* on the way from --server to the owner */
-	/* Each attempt copies what has changed during the one before, so a few are enough. */
+	SHARDS_MAX = 8, /* longest proxy chain from --server to the owner */
+	/* Catch-up passes: each copies the changes made during the last, so few are needed. */
 	COPIES_MAX = 100,
 };
 
 struct move {
 	const struct ary_config *config;
 	struct ary_bytes prefix;
-	struct ary_shard_client shards[SHARDS_MAX]; /* the last one is the owner, or was it */
+	struct ary_shard_client shards[SHARDS_MAX]; /* proxy chain to the (old) owner */
 	size_t count;
 	struct ary_shard_client target;
 	uint64_t number;
-	uint64_t copied; /* the target has all changes up to here */
+	uint64_t copied; /* the target has all changes up to this seq of the owner */
 	uint64_t sets;
-	uint64_t held_ms; /* when writes began to be refused; 0: they were not */
+	uint64_t held_ms; /* when the owner began to refuse writes; 0: it has not */
 	struct ary_error err;
 };
 
@@ -53,8 +52,8 @@ static enum ary_status send_step(struct move *move, struct ary_shard_client *sha
 	return ary_shard_step(shard, &step, seq_out, &move->err);
 }
 
-/* As take, for a step that lines follow. A machine of a cluster takes them only if it has the step
- * itself, and it has everything once it has answered a read. */
+/* Sends STEP before a POST of change lines. A cluster node accepts the lines only after it has
+ * applied STEP itself, so a linearizable read follows as a barrier. */
 static enum ary_status send_and_sync(struct move *move, struct ary_shard_client *shard,
 				     struct ary_placement step)
 {
@@ -74,7 +73,7 @@ static enum ary_status begin(struct move *move)
 	const struct ary_placement first = {
 		.state = ARY_PLACEMENT_HERE,
 		.to = ary_bytes_of(move->target.server.url.base),
-		/* The number must be above the one that the target knows. */
+		/* The new move number must be above the last one that the target knows. */
 		.move = known != NULL ? known->move : 0,
 	};
 	enum ary_status status = send_step(move, owner_of(move), first, &move->number);
@@ -87,8 +86,8 @@ static enum ary_status begin(struct move *move)
 						    .move = move->number});
 }
 
-/* As ary_move_check_route, for a peer of SHARD that has the prefix in STATE. A peer that refuses
- * the token was reached, and --force accepts other tokens. */
+/* Checks that SHARD can proxy to the shard that has the prefix in STATE (ary_move_check_route).
+ * DENIED also proves that the route works, and --force allows different tokens. */
 static enum ary_status probe(struct move *move, struct ary_shard_client *shard,
 			     enum ary_placement_state state)
 {
@@ -100,8 +99,8 @@ static enum ary_status probe(struct move *move, struct ary_shard_client *shard,
 	return status == ARY_DENIED && move->config->force ? ARY_OK : status;
 }
 
-/* The owner must reach the target, or the moved keys are lost to its clients. The other direction
- * matters only to clients of the target. */
+/* The owner must reach the target, or the owner's clients lose access to the moved keys. The other
+ * direction matters only to clients of the target, so a failure there is only a warning. */
 static enum ary_status probe_both(struct move *move)
 {
 	enum ary_status status = probe(move, owner_of(move), ARY_PLACEMENT_COPYING);
@@ -119,7 +118,7 @@ static enum ary_status probe_both(struct move *move)
 	return ARY_OK;
 }
 
-/* Copies what has changed after `copied`. */
+/* Copies the changes after seq `copied` to the target, and records the progress there. */
 static enum ary_status copy(struct move *move)
 {
 	struct ary_endpoint *from = &owner_of(move)->server;
@@ -176,8 +175,7 @@ static enum ary_status take_over(struct move *move)
 			 &seq);
 }
 
-/* Removes the copy that SHARD has, and does not own. For a store, a Reset without any content is
- * the removal of a prefix. */
+/* Removes SHARD's copy of the prefix, which it does not own: an empty Reset deletes a prefix. */
 static enum ary_status remove_copy(struct move *move, struct ary_shard_client *shard)
 {
 	struct ary_buf lines = {.size = 0};
@@ -200,7 +198,7 @@ static enum ary_status remove_copy(struct move *move, struct ary_shard_client *s
 	return status;
 }
 
-/* Removes the old copy. From then on, the prefix cannot be taken back. */
+/* Removes the old owner's copy. After that, --take-back is no longer possible. */
 static enum ary_status drop_old_copy(struct move *move)
 {
 	const struct ary_placement step = {
@@ -213,7 +211,7 @@ static enum ary_status drop_old_copy(struct move *move)
 	return status == ARY_OK ? remove_copy(move, owner_of(move)) : status;
 }
 
-/* Tells SHARD, the owner, that the move will not be completed. */
+/* Tells SHARD, the owner, that the move is cancelled. */
 static enum ary_status cancel(struct move *move, struct ary_shard_client *shard)
 {
 	const struct ary_placement step = {.state = ARY_PLACEMENT_HERE, .move = move->number};
@@ -222,8 +220,7 @@ static enum ary_status cancel(struct move *move, struct ary_shard_client *shard)
 	return send_step(move, shard, step, &seq);
 }
 
-/* Points the route of SHARD at the target. If SHARD cannot reach that, it gets its old route
- * back. */
+/* Points SHARD's route at the target. Restores the old route if SHARD cannot reach the target. */
 static enum ary_status reroute(struct move *move, struct ary_shard_client *shard)
 {
 	struct ary_placement route = {.state = ARY_PLACEMENT_AWAY,
@@ -243,8 +240,7 @@ static enum ary_status reroute(struct move *move, struct ary_shard_client *shard
 	return status;
 }
 
-/* Tells the servers on the way where the prefix lives now, so that requests take no longer way than
- * they must. */
+/* Points the shards of the proxy chain directly at the new owner, to save hops. */
 static void reroute_all(struct move *move)
 {
 	for (size_t i = 0; i + 1 < move->count; i++)
@@ -261,7 +257,7 @@ static enum ary_exit fail(const struct move *move, const char *hint)
 	return ary_complain(ARY_EXIT_STORE, "%s%s", move->err.text, hint);
 }
 
-/* The target owns the prefix. */
+/* Reports that the target now owns the prefix, removes the old copy, and updates the routes. */
 static enum ary_exit finish(struct move *move)
 {
 	const char *base = move->target.server.url.base;
@@ -273,7 +269,7 @@ static enum ary_exit finish(struct move *move)
 		       (double)(ary_monotonic_ms(ary_env_posix()) - move->held_ms) / 1000);
 	printf("; removing the old copy\n");
 	(void)ary_console_flush();
-	/* After a correction, the same command would not find the old owner any more. */
+	/* Remove the copy first: after rerouting, a retry would no longer find the old owner. */
 	if (drop_old_copy(move) != ARY_OK)
 		return ary_complain(
 			ARY_EXIT_STORE,
@@ -293,7 +289,7 @@ static enum ary_exit run(struct move *move)
 	if (status != ARY_OK) {
 		enum ary_exit code = fail(move, "");
 
-		/* Nothing was copied. If this fails, too, the next move replaces this one. */
+		/* Nothing was copied. If the cancel fails too, the next move replaces this one. */
 		if (move->number > 0)
 			(void)cancel(move, owner_of(move));
 		return code;
@@ -310,7 +306,7 @@ static enum ary_exit run(struct move *move)
 	return finish(move);
 }
 
-/* The old owner has given the prefix to the target already, as PLACE says. */
+/* Resumes an interrupted move. PLACEMENT, of the last shard in the chain, names the target. */
 static enum ary_exit resume(struct move *move, const struct ary_placement *placement)
 {
 	const struct ary_placement *there = ary_shard_lookup(&move->target, move->prefix);
@@ -350,10 +346,9 @@ static enum ary_exit resume(struct move *move, const struct ary_placement *place
 	return ARY_EXIT_OK;
 }
 
-/* ---- The way to the owner ---- */
+/* ---- Finding the owner ---- */
 
-/* Opens the servers from --server to the owner, or to the one that has given the prefix to the
- * target. */
+/* Follows the routes from --server to the owner, or to a shard that routes to the target. */
 static enum ary_status find_owner(struct move *move)
 {
 	const char *url = move->config->running_server;
@@ -367,7 +362,7 @@ static enum ary_status find_owner(struct move *move)
 
 		if (status != ARY_OK)
 			return status;
-		/* A store has places before any route names it. */
+		/* A shard that a route names has placements, unless it lost its data. */
 		if (++move->count > 1 && shard->map.count == 0)
 			return ary_fail(&move->err, ARY_UNPLACED,
 					"%s should have these keys, but has no places; was "
@@ -388,8 +383,8 @@ static enum ary_status find_owner(struct move *move)
 			"with the --to of the last move");
 }
 
-/* A source without places has lost whatever the target gave it. If the target still has its copy,
- * that is the last one, and a move would replace it. */
+/* Refuses a move that would overwrite the last copy of some keys. That is so if the source has no
+ * placements, so it has lost what the target gave it, and the target still has its old copy. */
 static enum ary_status check_last_copy(struct move *move)
 {
 	const struct ary_shard_client *source = owner_of(move);
@@ -411,7 +406,7 @@ static enum ary_status check_last_copy(struct move *move)
 	return ARY_OK;
 }
 
-/* Whether the move can begin. */
+/* Runs the checks that must pass before the move begins. */
 static enum ary_status check(struct move *move)
 {
 	struct ary_shard_client *owner = owner_of(move);
@@ -442,10 +437,9 @@ static enum ary_exit move_prefix(struct move *move)
 	return check(move) == ARY_OK ? run(move) : fail(move, "");
 }
 
-/* ---- The way back ---- */
+/* ---- --cancel and --take-back ---- */
 
-/* Gives up a move while --server still owns the prefix. PLACE (may be NULL) is that of the
- * prefix. */
+/* Cancels a move while --server still owns the prefix. PLACEMENT is its entry there, or NULL. */
 static enum ary_exit cancel_move(struct move *move, const struct ary_placement *placement)
 {
 	struct ary_shard_client *shard = move->shards;
@@ -478,8 +472,8 @@ static enum ary_exit cancel_move(struct move *move, const struct ary_placement *
 	return ARY_EXIT_OK;
 }
 
-/* Makes sure that the target, to which --server has given the prefix as PLACE says, has not taken
- * it over, and will not. */
+/* Fencing before --take-back: makes sure that the target has not taken the prefix over, and never
+ * will. PLACEMENT is the entry in which --server gave the prefix to the target. */
 static enum ary_status fence(struct move *move, const struct ary_placement *placement)
 {
 	struct ary_shard_client *target = &move->target;
@@ -495,7 +489,7 @@ static enum ary_status fence(struct move *move, const struct ary_placement *plac
 		return ary_fail(&move->err, ARY_CONFLICT,
 				"%s has these keys; to move them back, use --to %s",
 				target->server.url.base, move->shards->server.url.base);
-	/* The target's seqs go on above `move`, so a higher `since` is not from an earlier move. */
+	/* The target's seqs stay above `move`, so a higher `since` is not from an older move. */
 	if (there != NULL &&
 	    (there->since > placement->move ||
 	     (there->state == ARY_PLACEMENT_AWAY && there->move >= placement->move)))
@@ -508,15 +502,15 @@ static enum ary_status fence(struct move *move, const struct ary_placement *plac
 			"%s was restored, and may have later writes; tell it its places, or use "
 			"--force",
 			target->server.url.base);
-	/* The step with which it takes them over may still be on its way. */
+	/* A take-over step may still be in flight. A higher move number makes it fail. */
 	return there != NULL && there->state == ARY_PLACEMENT_COPYING &&
 			       there->move == placement->move
 		       ? send_step(move, target, later, &seq)
 		       : ARY_OK;
 }
 
-/* Whether the target, which could not be opened, is known not to run: its host says that nothing
- * listens, and --server cannot reach it either. After any other failure it may be serving. */
+/* Whether the target, which could not be opened, is certainly down: its host refuses the
+ * connection, and --server cannot reach it either. After any other failure it may be serving. */
 static bool is_down(struct move *move)
 {
 	const struct ary_placement expected = {.prefix = move->prefix};
@@ -528,8 +522,8 @@ static bool is_down(struct move *move)
 	return status == ARY_BUSY || status == ARY_UNSUPPORTED;
 }
 
-/* Lets --server own the prefix again. PLACE (may be NULL) is that of the prefix. If the other store
- * does not reply, only an operator can know that it has lost the keys. */
+/* Makes --server the owner of the prefix again. PLACEMENT is its entry there, or NULL. If the
+ * target does not reply, only an operator can know that the target has lost the keys. */
 static enum ary_exit take_back(struct move *move, const struct ary_placement *placement)
 {
 	struct ary_shard_client *shard = move->shards;

@@ -9,8 +9,8 @@
 
 /* ---- The target ---- */
 
-/* Whether SHARD was interrupted while it got its first place. Then it has a key that is no
- * client's. */
+/* Whether SHARD has an empty placement record, left by an interrupted first move. That record
+ * counts as a key, but is not client data. */
 static bool has_empty_map(struct ary_shard_client *shard)
 {
 	const struct ary_transfer_request request = {
@@ -24,7 +24,8 @@ static bool has_empty_map(struct ary_shard_client *shard)
 			       ary_bytes_of(ARY_PLACEMENT_MAP_EMPTY));
 }
 
-/* Whether the target is one machine without keys. Only such a store can get its first prefix. */
+/* A TARGET without placements must be a single node without keys: only such a store can get its
+ * first prefix. */
 static enum ary_status check_empty(struct ary_shard_client *target, struct ary_error *err)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
@@ -64,7 +65,7 @@ enum ary_status ary_move_check_target(struct ary_shard_client *target, struct ar
 		return ary_fail(err, ARY_CONFLICT, "%s owns these keys, too", base);
 	enum ary_status status =
 		ary_transfer_run(&target->transfer, &target->server, &request, err);
-	/* A probe gives its reason as plain text. */
+	/* /readyz gives its reason as plain text. */
 	if (status != ARY_OK && body->size > 0)
 		return ary_fail(err, status, "%.100s is not ready: %.*s", base, (int)body->size,
 				(const char *)body->data);
@@ -89,7 +90,7 @@ enum ary_status ary_move_check_source(const struct ary_shard_client *source,
 
 /* ---- Tokens ---- */
 
-/* Finds out whether the credentials of SOURCE mean the same at TARGET. */
+/* Sets *IS_SAME_OUT to whether the credentials for SOURCE get the same /whoami reply at TARGET. */
 static enum ary_status compare_caller(struct ary_shard_client *source,
 				      const struct ary_shard_client *target, bool *is_same_out,
 				      struct ary_error *err)
@@ -142,7 +143,8 @@ enum ary_status ary_move_check_tokens(struct ary_shard_client *source,
 
 /* ---- Routes ---- */
 
-/* Whether TEXT, the places of a store, has EXPECTED. */
+/* Whether TEXT, a placement map in JSON, has the state and move number of EXPECTED for its
+ * prefix. */
 static bool has_placement(struct ary_bytes text, const struct ary_placement *expected)
 {
 	struct ary_placement_map map = {.count = 0};
@@ -183,8 +185,8 @@ enum ary_status ary_move_check_route(struct ary_shard_client *shard,
 	if (status == ARY_OK && !has_placement(ary_buf_view(&shard->transfer.body), expected))
 		return ary_fail(err, ARY_CONFLICT, "for %s, another store has that address",
 				shard->server.url.base);
-	/* The peer's own 404 does not mean that SHARD is old, nor its 503 that it is
-	 * unreachable. */
+	/* A proxied 404 does not mean that SHARD is old, nor a proxied 503 that the route is
+	 * down. */
 	if (status == ARY_UNSUPPORTED || (status == ARY_BUSY && !is_unreachable(&shard->transfer)))
 		return ARY_IO;
 	return status;

@@ -1,33 +1,34 @@
 /* SPDX-License-Identifier: MIT */
-/* What the command move checks before it lets a prefix change its owner. No check changes a store.
- * All of them also fail as ary_transfer_run. */
+/* Preflight checks of the command move, made before a prefix changes its owner. No check changes a
+ * store. Each can also fail like ary_transfer_run. */
 #ifndef ARY_APP_COMMANDS_MOVE_CHECK_H
 #define ARY_APP_COMMANDS_MOVE_CHECK_H
 
 #include "app/client/shard.h"
 
-/* Whether TARGET is ready, and can take PREFIX. CONFLICT: it would refuse. */
+/* Checks that TARGET is ready and can accept PREFIX. Fails with CONFLICT if it would refuse. */
 ARY_MUST_CHECK enum ary_status ary_move_check_target(struct ary_shard_client *target,
 						     struct ary_bytes prefix,
 						     struct ary_error *err);
 
-/* Whether TARGET can believe that SOURCE owns PREFIX. A store without places takes all keys for its
- * own, also if it has only lost its disk. CONFLICT. */
+/* Checks that SOURCE really owns PREFIX. A store without placements claims all keys, even if it has
+ * merely lost its disk. Fails with CONFLICT if SOURCE has no placements, and TARGET's map names an
+ * owner of PREFIX. */
 ARY_MUST_CHECK enum ary_status ary_move_check_source(const struct ary_shard_client *source,
 						     const struct ary_shard_client *target,
 						     struct ary_bytes prefix,
 						     struct ary_error *err);
 
-/* Whether SOURCE and TARGET have the same tokens. Warns if one of them is too old to say so; only
- * the caller's own token is compared then. CONFLICT. */
+/* Checks that SOURCE and TARGET have the same tokens; fails with CONFLICT if not. If one of them is
+ * too old to report its tokens, compares only the caller's own token, and warns. */
 ARY_MUST_CHECK enum ary_status ary_move_check_tokens(struct ary_shard_client *source,
 						     struct ary_shard_client *target,
 						     struct ary_error *err);
 
-/* Lets SHARD proxy a request to the other store in its place for the prefix of EXPECTED. OK: that
- * store replies, and has the state and the move of EXPECTED. CONFLICT: a store replies that has
- * not. DENIED: it refuses the token. BUSY: SHARD cannot reach it. UNSUPPORTED: SHARD is too old to
- * probe. */
+/* Probes a route: makes SHARD proxy a request to the shard that its map names for the prefix of
+ * EXPECTED. Returns OK if that shard replies, with the state and move number of EXPECTED. CONFLICT
+ * if it replies with others. DENIED if it refuses the token. BUSY if SHARD cannot reach it.
+ * UNSUPPORTED if SHARD is too old to probe. */
 ARY_MUST_CHECK enum ary_status ary_move_check_route(struct ary_shard_client *shard,
 						    const struct ary_placement *expected,
 						    struct ary_error *err);

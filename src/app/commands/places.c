@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The command places. It asks every store that another one names, and compares what they say. */
+/* The command `map`. Visits every shard that another shard's placement map names, and checks
+ * that each prefix has exactly one owner. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,12 +19,12 @@ enum { SHARDS_MAX = 100 };
 struct survey {
 	const struct ary_config *config;
 	struct ary_shard_client *shards[SHARDS_MAX]; /* owned */
-	uint64_t ids[SHARDS_MAX];		     /* of their stores; 0: not known */
+	uint64_t ids[SHARDS_MAX];		     /* store ID of each shard; 0: unknown */
 	size_t count;
-	bool is_bad; /* a store does not reply, or they contradict each other */
+	bool is_bad; /* a shard does not reply, or the shards contradict each other */
 };
 
-/* Returns the number of the store at SHARD; 0: it does not say it. */
+/* Returns the store ID of SHARD, or 0 if SHARD does not report it. */
 static uint64_t fetch_id(struct ary_shard_client *shard)
 {
 	const struct ary_transfer_request request = {
@@ -36,7 +37,7 @@ static uint64_t fetch_id(struct ary_shard_client *shard)
 
 	if (ary_transfer_run(&shard->transfer, &shard->server, &request, &err) != ARY_OK)
 		return 0;
-	/* Changes may come before the Mark. */
+	/* Only the Mark has the store ID, and changes may come before the Mark. */
 	struct ary_bytes rest = ary_buf_view(&shard->transfer.body);
 	while (rest.size > 0 && line.store == 0) {
 		struct ary_bytes text = ary_bytes_cut(rest, '\n', &rest);
@@ -48,8 +49,9 @@ static uint64_t fetch_id(struct ary_shard_client *shard)
 	return line.store;
 }
 
-/* A machine may have several names, and a cluster has several machines. An older copy of a
- * directory has the number of its store, too, but other places. */
+/* Whether SHARD was already visited under another URL: a host may have several names, and a cluster
+ * has several nodes. The placement maps must match too, because an old copy of a directory has the
+ * same store ID. */
 static bool is_known(const struct survey *survey, const struct ary_shard_client *shard, uint64_t id)
 {
 	for (size_t i = 0; id != 0 && i < survey->count; i++)
@@ -59,7 +61,7 @@ static bool is_known(const struct survey *survey, const struct ary_shard_client 
 	return false;
 }
 
-/* Asks the store URL, unless that was done before. */
+/* Adds the shard at URL to SURVEY, unless it was visited before. */
 static void visit(struct survey *survey, const char *url)
 {
 	struct ary_shard_client *shard;
@@ -89,7 +91,8 @@ static void visit(struct survey *survey, const char *url)
 		     survey->count < SHARDS_MAX ? err.text : "there are too many stores");
 }
 
-/* Asks the stores that SHARD names. */
+/* Visits the shards that SHARD's placement map names, and warns about unfinished moves and
+ * restores. */
 static void visit_named(struct survey *survey, const struct ary_shard_client *shard)
 {
 	for (size_t i = 0; i < shard->map.count; i++) {
@@ -114,7 +117,7 @@ static void visit_named(struct survey *survey, const struct ary_shard_client *sh
 	}
 }
 
-/* ---- Keys ---- */
+/* ---- Counting keys ---- */
 
 static bool add_text(struct ary_buf *path, const char *name, struct ary_bytes text)
 {
@@ -122,8 +125,8 @@ static bool add_text(struct ary_buf *path, const char *name, struct ary_bytes te
 	       (ary_buf_printf(path, "&%s=", name) && ary_percent_encode(text, path));
 }
 
-/* Adds the number of keys of SHARD with PREFIX, from START to before END, to *KEYS. An empty text
- * is no limit. */
+/* Counts SHARD's keys with PREFIX in the range [START, END), and adds the count to *KEYS. An empty
+ * START or END is no bound. */
 static bool count_range(struct ary_shard_client *shard, struct ary_bytes prefix,
 			struct ary_bytes start, struct ary_bytes end, uint64_t *keys)
 {
@@ -149,7 +152,8 @@ static bool count_range(struct ary_shard_client *shard, struct ary_bytes prefix,
 	return done;
 }
 
-/* Counts the keys of SHARD with PREFIX, without those that have a longer prefix with a place. */
+/* Counts SHARD's keys with PREFIX, except those under a longer prefix that has its own
+ * placement. */
 static bool count_keys(struct ary_shard_client *shard, struct ary_bytes prefix, uint64_t *keys)
 {
 	struct ary_buf cursor = {.size = 0};
@@ -172,9 +176,9 @@ static bool count_keys(struct ary_shard_client *shard, struct ary_bytes prefix, 
 	return done;
 }
 
-/* ---- What they say ---- */
+/* ---- The report ---- */
 
-/* Prints a line of the table. */
+/* Prints the table row for PREFIX and its owner SHARD. */
 static void print_owner(struct ary_shard_client *shard, struct ary_bytes prefix)
 {
 	const struct ary_placement *placement = ary_shard_lookup(shard, prefix);
@@ -194,13 +198,13 @@ static void print_owner(struct ary_shard_client *shard, struct ary_bytes prefix)
 	putchar('\n');
 }
 
-/* Whether a store that another one names has no places. Then it does not have what it had. */
+/* Whether shard I is one of several, but has no placements. Such a shard has lost its data. */
 static bool is_empty(const struct survey *survey, size_t i)
 {
 	return survey->count > 1 && survey->shards[i]->map.count == 0;
 }
 
-/* Prints who owns PREFIX. */
+/* Prints the owners of PREFIX, and an error unless there is exactly one. */
 static void print_owners(struct survey *survey, struct ary_bytes prefix)
 {
 	size_t owners = 0;
@@ -223,7 +227,8 @@ static void print_owners(struct survey *survey, struct ary_bytes prefix)
 		     (int)prefix.size, (const char *)prefix.data);
 }
 
-/* Whether PREFIX has a place in one of the first COUNT stores. */
+/* Whether PREFIX was already printed: it is empty, or in the map of one of the first COUNT
+ * shards. */
 static bool was_printed(const struct survey *survey, size_t count, struct ary_bytes prefix)
 {
 	for (size_t i = 0; i < count; i++) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The command salvage. */
+/* The command salvage: copies the intact data of a damaged store to a new one, and lists the
+ * losses. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,7 +9,7 @@
 #include "app/options/console.h"
 #include "store/salvage/salvage.h"
 
-/* Says which lines are missing between the seqs around a place. */
+/* Prints which seqs are missing, judging by the intact records before and after LOSS. */
 static void print_missing(const struct ary_loss *loss)
 {
 	uint64_t first = loss->seq_after + 1;
@@ -51,7 +52,7 @@ static void print_segments(const struct ary_loss *loss)
 	print_missing(loss);
 }
 
-/* Says what became of the key of a lost line. */
+/* Prints the state that the key of a lost record has in the new store. */
 static void print_key_now(const struct ary_loss *loss)
 {
 	if (loss->has_later)
@@ -62,7 +63,7 @@ static void print_key_now(const struct ary_loss *loss)
 		puts("; the key now has no value");
 }
 
-/* Lines without a key have no data of their own. */
+/* Prints what is still legible of a lost record. A record without a key held no data of its own. */
 static void print_line(const struct ary_loss *loss)
 {
 	const char *command = loss->command[0] != '\0' ? loss->command : "line";
@@ -129,7 +130,7 @@ static void show_progress(void *context, uint64_t done_bytes, uint64_t total_byt
 	ary_console_progress("reading the log", done_bytes, total_bytes);
 }
 
-/* Whether PATH is below the directory DIR, as far as the names show. */
+/* Whether PATH is inside the directory DIR, judging only by the path strings. */
 static bool is_below(const char *path, const char *dir)
 {
 	size_t size = strlen(dir);

@@ -10,7 +10,7 @@
 
 enum { TOKEN_BYTES = 32 };
 
-/* Programs that search files for secrets know a token by this. */
+/* Lets secret scanners recognize a token. */
 #define TOKEN_PREFIX "ary_"
 
 /* Fills OUT, which is empty, with a new token. */
@@ -26,8 +26,9 @@ static enum ary_status make_token(struct ary_buf *out, struct ary_error *err)
 	return status;
 }
 
-/* Prints the line to standard output, and then TOKEN (empty: there is none) to standard error. The
- * token is of no use without its line. */
+/* Prints the line for the token file to standard output, and then TOKEN (empty: there is none) to
+ * standard error. TOKEN is printed only if the line was written, because it is useless without the
+ * line. */
 static enum ary_exit print(struct ary_bytes name, enum ary_permission permission,
 			   struct ary_bytes prefix, struct ary_bytes token)
 {
@@ -43,7 +44,7 @@ static enum ary_exit print(struct ary_bytes name, enum ary_permission permission
 	ary_buf_release(&line);
 	if (!fits)
 		return ary_complain(ARY_EXIT_STORE, "out of memory");
-	/* The caller's caller says why the output failed. */
+	/* If the output failed, ary_console_finish prints the reason. */
 	if (ary_console_flush() && token.size > 0)
 		fprintf(stderr, "%.*s\n", (int)token.size, (const char *)token.data);
 	return ARY_EXIT_OK;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The command undo. It first gets all lines that lead back, and applies them only if they are
- * complete. */
+/* The command undo. It first spools all undo lines to a temporary file, and applies them only if
+ * they are complete. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -14,11 +14,11 @@
 
 struct undo {
 	struct ary_temp_file lines;
-	struct ary_error err; /* why the lines could not be kept */
+	struct ary_error err; /* error in writing `lines` */
 	uint64_t seq;	      /* the store's revision before the undo */
 };
 
-/* The Mark is the only line with a number. */
+/* Among the undo lines, only the Mark begins with a seq. */
 #define MARK_START "{\"seq\":"
 
 static bool is_mark(struct ary_bytes line)
@@ -46,7 +46,7 @@ static bool save_line(void *context, struct ary_bytes line)
 	return ary_temp_file_append(&undo->lines, line, &undo->err) == ARY_OK;
 }
 
-/* Tells a person how to revert UNDO. Scripts get no more output. */
+/* Tells the user how to revert UNDO, but only if standard error is a terminal. */
 static void print_revert_hint(const struct undo *undo)
 {
 	if (undo->seq == 0 || !ary_is_terminal(2))

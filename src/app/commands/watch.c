@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The command watch: prints the changes of a server, or runs a command for each. It goes on after a
- * lost connection, and then misses nothing. */
+/* The command watch: prints a server's change feed, or runs a command for each change. After a lost
+ * connection it resumes from the last revision, and so misses nothing. */
 #include <inttypes.h>
 
 #include "app/client/change_stream.h"
@@ -13,7 +13,7 @@
 #include "env/thread.h"
 
 enum {
-	/* The server sends something every 15 seconds. */
+	/* Read timeout. The server sends a keep-alive every 15 seconds. */
 	SILENCE_MS_MAX = 45000,
 	BACKOFF_MS_MIN = 100,
 	BACKOFF_MS_MAX = 5000,
@@ -23,13 +23,13 @@ struct watch {
 	const struct ary_config *config;
 	struct ary_change_stream changes;
 	struct ary_watch_exec runner;
-	struct ary_buf scratch; /* what a line says */
+	struct ary_buf scratch; /* backs the decoded fields of the current line */
 	struct ary_buf text;
-	uint64_t after;		/* number of the last change that was handled */
-	uint64_t left;		/* how many more to handle */
-	bool has_mark;		/* it had the state of the store once */
-	bool connected;		/* the present connection has brought a line */
-	bool ever_connected;	/* some connection has */
+	uint64_t after;		/* revision of the last change handled; the resume point */
+	uint64_t left;		/* changes left until --limit */
+	bool has_mark;		/* a Mark has arrived, so the initial state is complete */
+	bool connected;		/* the current connection has delivered a line */
+	bool ever_connected;	/* some connection has delivered a line */
 	enum ary_status status; /* why a change could not be handled */
 	struct ary_error err;
 };
@@ -54,7 +54,7 @@ static enum ary_status print(struct watch *watch, const struct ary_change *chang
 			return ary_fail(&watch->err, ARY_NO_MEMORY, "no memory for a change");
 		ary_console_write(ary_buf_view(text));
 	}
-	/* Whoever reads this wants each change at once. */
+	/* Flush, so that the consumer sees each change at once. */
 	return ary_console_flush() ? ARY_OK : ARY_CANCELLED;
 }
 
@@ -73,15 +73,15 @@ static enum ary_status run_command(struct watch *watch, const struct ary_change 
 	return status;
 }
 
-/* Whether the next request can go on after CHANGE. */
+/* Whether a reconnect can resume from the seq of CHANGE. */
 static bool is_resume_point(const struct watch *watch, const struct ary_change *change)
 {
-	/* A Part has a lower number than the changes that came before it. The number is 0 in the
-	 * Mark of an empty store, and in a Reset, behind which everything follows. */
+	/* A Part has a lower seq than the changes before it, so it is no resume point. Seq 0 is
+	 * one: it occurs in the Mark of an empty store, and in a Reset, which all keys follow. */
 	if (change->op == ARY_CHANGE_PART || change->op == ARY_CHANGE_NONE)
 		return false;
-	/* A server that was asked for everything, with a Reset, may have forgotten removals that
-	 * came after the first of the changes. With --store, it would refuse to go on there. */
+	/* A full resync with --store can resume only after its Mark. The server may have purged
+	 * tombstones newer than the first changes sent, and would refuse to resume from those. */
 	return watch->has_mark || watch->config->store_id == 0 ||
 	       watch->config->watch_after != ARY_SEQ_MAX;
 }
@@ -107,7 +107,7 @@ static bool handle_line(void *context, struct ary_bytes line)
 	return watch->left > 0;
 }
 
-/* Whether the server may have recovered from a failure with STATUS when it is asked again. */
+/* Whether a failure with STATUS is transient, so that a retry may succeed. */
 static bool is_temporary(const struct watch *watch, enum ary_status status)
 {
 	if (status == ARY_BUSY || status == ARY_SHUTDOWN || status == ARY_NO_MEMORY ||
@@ -117,13 +117,14 @@ static bool is_temporary(const struct watch *watch, enum ary_status status)
 	return status == ARY_IO && watch->ever_connected;
 }
 
-/* Nobody reads the output any more, as after `watch | head`. */
+/* Whether the reader of standard output is gone, as after `watch | head`. */
 static bool is_output_closed(void)
 {
 	return ary_is_broken_pipe(1);
 }
 
-/* Waits before the next request. *PAUSE_MS doubles from one failure to the next. */
+/* Exponential backoff: waits *PAUSE_MS, or somewhat longer if Retry-After asks for it, and doubles
+ * *PAUSE_MS. */
 static void back_off(const struct ary_change_stream *changes, uint64_t *pause_ms)
 {
 	uint64_t asked_ms = changes->transfer.retry_after_seconds * 1000;
@@ -132,7 +133,7 @@ static void back_off(const struct ary_change_stream *changes, uint64_t *pause_ms
 	*pause_ms = *pause_ms < BACKOFF_MS_MAX / 2 ? 2 * *pause_ms : BACKOFF_MS_MAX;
 }
 
-/* Follows the changes until as many have come as are wanted, or something fails for good. */
+/* Follows the change feed, with reconnects, until --limit is reached or a failure is permanent. */
 static enum ary_status follow(struct watch *watch, struct ary_error *err)
 {
 	struct ary_change_query query = {

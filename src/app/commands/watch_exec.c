@@ -19,7 +19,7 @@ const char *ary_watch_exec_change_name(const struct ary_change *change)
 	return change->expired ? "expire" : "rm";
 }
 
-/* ---- The variables ---- */
+/* ---- Environment variables ---- */
 
 static bool put(struct ary_buf *text, const char *name, struct ary_bytes value)
 {
@@ -48,7 +48,7 @@ static bool put_key(struct ary_buf *text, struct ary_bytes key)
 	return true;
 }
 
-/* Writes the VARIABLES for CHANGE to TEXT. */
+/* Writes the environment variables for CHANGE to TEXT. Their number must be VARIABLES. */
 static bool describe(const struct ary_config *config, const struct ary_change *change,
 		     struct ary_buf *text)
 {
@@ -81,7 +81,7 @@ enum ary_status ary_watch_exec_add_part(struct ary_watch_exec *runner,
 	return status == ARY_OK ? ary_temp_file_append(&runner->parts, part->value, err) : status;
 }
 
-/* Gives the value of CHANGE, whose parts were kept, to PROCESS. */
+/* Writes the spooled parts of CHANGE's value to the standard input of PROCESS. */
 static enum ary_status write_parts(struct ary_watch_exec *runner, struct ary_process *process,
 				   const struct ary_change *change, struct ary_error *err)
 {

@@ -34,7 +34,7 @@ static const struct ary_option options[] = {
 #undef OPTION
 };
 
-/* The words of one command line, and what they have set so far. */
+/* The state of parsing one command line. */
 struct parser {
 	unsigned command;
 	int count;
@@ -64,7 +64,8 @@ const char *ary_option_environment(const struct ary_option *option, char out[ARY
 	return out;
 }
 
-/* As ary_option_parse. NAME is the flag or the variable, as the user knows it. */
+/* Calls ary_option_parse, and describes a failure in ERR. NAME is the flag or environment variable
+ * that TEXT came from. */
 static enum ary_status assign(const struct ary_option *option, const char *name, const char *text,
 			      struct ary_config *out, struct ary_error *err)
 {
@@ -72,8 +73,8 @@ static enum ary_status assign(const struct ary_option *option, const char *name,
 
 	if (ary_option_parse(option, text, out))
 		return ARY_OK;
-	/* The address of a server may contain a password, which must not appear on terminals or in
-	 * logs. */
+	/* Do not echo a URL: it may contain a password, which must not appear on terminals or in
+	 * log messages. */
 	if (option->kind == ARY_KIND_URL)
 		return ary_fail(err, ARY_INVALID, "%s takes %s", name,
 				ary_option_range(option, range));
@@ -86,7 +87,8 @@ static bool flag_matches(const struct ary_option *option, const char *name, size
 	return strlen(option->flag) == size && memcmp(option->flag, name, size) == 0;
 }
 
-/* Refuses WORD, an option that none of COMMANDS has. Its name is the SIZE bytes at NAME. */
+/* Fails with "unknown option" for WORD, and suggests a similar option of COMMANDS. The name without
+ * dashes is the SIZE bytes at NAME. */
 static enum ary_status refuse_option(unsigned commands, const char *word, const char *name,
 				     size_t size, struct ary_error *err)
 {
@@ -143,7 +145,7 @@ static enum ary_status read_option(struct parser *parser, const char *word, stru
 		value = "true";
 	else if (value == NULL && parser->next < parser->count)
 		value = parser->words[parser->next++];
-	/* `--tokens "$FILE"` must not do without tokens if FILE is not set. */
+	/* Refuse an empty value: `--tokens "$FILE"` with FILE unset must not turn tokens off. */
 	if (value == NULL ||
 	    (options[at].kind == ARY_KIND_STRING && strlen(value) < options[at].min))
 		return ary_fail(err, ARY_INVALID, "%s needs a value", flag);
@@ -183,8 +185,8 @@ static enum ary_status read_words(struct parser *parser, struct ary_error *err)
 	return ARY_OK;
 }
 
-/* The value of OPTION's environment variable; NULL: it is not set, or empty. Writes the name of the
- * variable to NAME. */
+/* Returns the value of OPTION's environment variable, or NULL if it is unset or empty. Writes the
+ * variable's name to NAME. */
 static const char *variable_of(const struct ary_option *option, char name[ARY_OPTION_TEXT_BYTES])
 {
 	const char *text = NULL;
@@ -195,7 +197,8 @@ static const char *variable_of(const struct ary_option *option, char name[ARY_OP
 	return text != NULL && *text ? text : NULL;
 }
 
-/* The index of option --FLAG of the reader's command. ARY_OPTION_COUNT: it has none. */
+/* Returns the index of the option --FLAG of the parser's command, or ARY_OPTION_COUNT if the
+ * command has no such option. */
 static size_t option_of(const struct parser *parser, const char *flag)
 {
 	for (size_t i = 0; i < ARY_OPTION_COUNT; i++)
@@ -204,8 +207,8 @@ static size_t option_of(const struct parser *parser, const char *flag)
 	return ARY_OPTION_COUNT;
 }
 
-/* The bit of the options that have no effect, because the command works on a server or on a
- * directory. 0: it always works on the same. */
+/* Returns the ARY_FOR_ bit of the options that do not apply: ARY_FOR_DIRECTORY with a server,
+ * ARY_FOR_SERVER with a directory. Returns 0 for a command that has only one mode. */
 static unsigned inapplicable_bit(const struct parser *parser)
 {
 	if (!(parser->command & ARY_FOR_DATA))
@@ -213,7 +216,7 @@ static unsigned inapplicable_bit(const struct parser *parser)
 	return parser->config->on_server ? ARY_FOR_DIRECTORY : ARY_FOR_SERVER;
 }
 
-/* Refuses flags that have no effect, because the user expects one. */
+/* Refuses flags that do not apply to the mode (--dir or --server), rather than ignore them. */
 static enum ary_status check_flags(const struct parser *parser, struct ary_error *err)
 {
 	const char *what = parser->config->on_server ? "server" : "directory";
@@ -245,7 +248,8 @@ static enum ary_status choose_store(struct parser *parser, struct ary_error *err
 	return check_flags(parser, err);
 }
 
-/* Sets each option that no flag has set from the environment, or to its default, if it has one. */
+/* Sets each option that no flag has set: from its environment variable, or else to its default, if
+ * it has one. */
 static enum ary_status fill_defaults(struct parser *parser, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* The options of one run of the program. A flag overrides the environment variable ARYAVARTH_*, and
- * that overrides the default. config.def lists the options. Nothing changes after the start.
+/* The folder options parses the command line, and has the console I/O that all commands share. One
+ * X-macro table, config.def, defines every option: its field in struct ary_config, flag,
+ * environment variable, default and help.
+ *
+ * A flag overrides the environment variable ARYAVARTH_*, which overrides the default. The config
+ * does not change once the command runs.
  *
  * Threads: load on one, read on any. */
 #ifndef ARY_APP_OPTIONS_CONFIG_H
@@ -49,12 +53,11 @@ enum {
 	/* These commands work on a directory or on a server. */
 	ARY_FOR_DATA = ARY_FOR_SET | ARY_FOR_GET | ARY_FOR_RM | ARY_FOR_COMPACT | ARY_FOR_IMPORT |
 		       ARY_FOR_STATS | ARY_FOR_LIST | ARY_FOR_EXPORT | ARY_FOR_UNDO,
-	/* The option belongs to a single command line, not to a set-up, so it has no
-	 * environment variable. */
+	/* The option applies to a single invocation, so it has no environment variable. */
 	ARY_FOR_FLAG_ONLY = 1 << 21,
-	/* The option is only for a directory. A server got such options when it was started. */
+	/* The option applies only with --dir. A server has its own setting, from its start. */
 	ARY_FOR_DIRECTORY = 1 << 22,
-	/* The option is only for a server. */
+	/* The option applies only with --server. */
 	ARY_FOR_SERVER = 1 << 23,
 	/* Most people never need the option; the help shows it after the others. */
 	ARY_FOR_TUNING = 1 << 24,
@@ -62,7 +65,7 @@ enum {
 	ARY_FOR_ANY = ARY_FOR_FLAG_ONLY - 1,
 };
 
-/* How the text of an option is read, and the type of its field. */
+/* How the value of an option is parsed, and the type of its field. */
 enum ary_option_kind {
 	ARY_KIND_STRING,  /* any bytes */
 	ARY_KIND_LINE,	  /* printable ASCII, for an HTTP header */
@@ -77,7 +80,7 @@ enum ary_option_kind {
 	ARY_KIND_DURABILITY,
 	ARY_KIND_LEVEL,
 	ARY_KIND_ADDRESS, /* `host` is empty if it is not set and has no default */
-	ARY_KIND_CHANGE,  /* the number of a change, or `now` for UINT64_MAX */
+	ARY_KIND_CHANGE,  /* a revision, or `now` for UINT64_MAX */
 };
 
 typedef const char *ary_field_STRING;
@@ -95,7 +98,7 @@ typedef enum ary_diag_level ary_field_LEVEL;
 typedef struct ary_address ary_field_ADDRESS;
 typedef uint64_t ary_field_CHANGE;
 
-/* The numbers of the rows of config.def. */
+/* The index of each row of config.def. */
 enum ary_option_id {
 #define OPTION(field, flag, kind, argument, fallback, min, max, commands, help) ARY_OPTION_##field,
 #include "app/options/config.def"
@@ -108,9 +111,10 @@ struct ary_config {
 	ary_field_##kind field;
 #include "app/options/config.def"
 #undef OPTION
-	bool is_set[ARY_OPTION_COUNT]; /* by a flag or a variable */
-	bool help;		       /* --help or -h was given: later words, variables and
-				   * defaults are ignored */
+	bool is_set[ARY_OPTION_COUNT]; /* the option was set by a flag or environment variable */
+	/* --help or -h was given. Later words, the environment and the defaults are then
+	 * ignored. */
+	bool help;
 	bool on_server;		/* a command of ARY_FOR_DATA works on `server`, not on `dir` */
 	const char **arguments; /* the words that are not options; the array is owned, the
 				   * words are borrowed */
@@ -121,7 +125,7 @@ struct ary_config {
 struct ary_option {
 	const char *flag; /* without the dashes */
 	enum ary_option_kind kind;
-	const char *argument; /* what the help calls its value; empty for a boolean */
+	const char *argument; /* name of the value in the help; empty for a boolean */
 	const char *fallback; /* the default, as it would be typed */
 	uint64_t min;
 	uint64_t max;
@@ -130,32 +134,35 @@ struct ary_option {
 	size_t offset; /* of its field in struct ary_config */
 };
 
-/* Returns the rows, borrowed until the process ends. *COUNT_OUT is their number. */
+/* Returns the option table, borrowed until the process ends. *COUNT_OUT is its number of rows. */
 const struct ary_option *ary_options(size_t *count_out);
 
 /* Fills OUT for COMMAND (one ARY_FOR_ bit) from WORDS and from the environment, both borrowed as
- * long as OUT is used. Release OUT after OK only.
+ * long as OUT is used. Release OUT only after OK.
  *
- * Some commands work on a directory or on a server. If a flag names one of the two, the command
- * works on that. Otherwise it works on the server that the environment names, or else on the
- * directory. Environment variables that are only for the other of the two are ignored.
+ * Some commands work on a directory or on a server. A flag, --dir or --server, decides which.
+ * Without one, the command uses the server that the environment names, or else the directory.
+ * Environment variables that apply only to the other mode are ignored.
  *
- * INVALID: an option is unknown or belongs to another command, or its value is missing,
- * malformed or out of range. The text names the option and what it takes. Also INVALID: a flag
- * is not for what the command works on, or flags name both a directory and a server. */
+ * Fails with INVALID if an option is unknown or belongs to another command, or if its value is
+ * missing, malformed or out of range. The text of ERR names the option and its valid values. Also
+ * fails with INVALID if a flag does not apply to the mode, or if both --dir and --server are
+ * given. */
 ARY_MUST_CHECK enum ary_status ary_config_load(unsigned command, int count, char *const *words,
 					       struct ary_config *out, struct ary_error *err);
 
 void ary_config_release(struct ary_config *config);
 
-/* The word at *AT, of COUNT in WORDS, is an option of any command. Moves *AT past the option and
- * its value. INVALID: no command has the option, or its value is missing. */
+/* Advances *AT past the option at WORDS[*AT] and its value. WORDS has COUNT entries. The option may
+ * belong to any command. Fails with INVALID if no command has the option, or if its value is
+ * missing. */
 ARY_MUST_CHECK enum ary_status ary_option_skip(char *const *words, int count, int *at,
 					       struct ary_error *err);
 
 enum { ARY_OPTION_TEXT_BYTES = 96 };
 
-/* Writes to OUT what OPTION takes ("a size from 512 to 1TiB", "true or false"). Returns OUT. */
+/* Describes the valid values of OPTION in OUT ("a size from 512 to 1TiB", "true or false"). Returns
+ * OUT. */
 const char *ary_option_range(const struct ary_option *option, char out[ARY_OPTION_TEXT_BYTES]);
 
 /* Writes the name of OPTION's environment variable to OUT, or an empty string if it has
@@ -163,8 +170,8 @@ const char *ary_option_range(const struct ary_option *option, char out[ARY_OPTIO
 const char *ary_option_environment(const struct ary_option *option,
 				   char out[ARY_OPTION_TEXT_BYTES]);
 
-/* Parses TEXT into the field of OPTION in OUT, which borrows TEXT. False: OPTION does
- * not take TEXT. */
+/* Parses TEXT into the field of OPTION in OUT, which borrows TEXT. Returns false if TEXT is not a
+ * valid value. */
 ARY_MUST_CHECK bool ary_option_parse(const struct ary_option *option, const char *text,
 				     struct ary_config *out);
 

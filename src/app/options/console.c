@@ -11,11 +11,11 @@
 
 enum { PROGRESS_BYTES_MIN = 64 * 1024 * 1024 };
 
-/* The width of the progress that is shown; 0: none is shown. */
+/* The width of the progress meter on the screen; 0: none is shown. */
 static int progress_columns;
 
-/* Why writing to standard output failed; 0: it did not fail, or the reason is not known. The stream
- * itself only remembers that it failed. */
+/* The errno of the first failed write to standard output; 0: none failed, or the reason is unknown.
+ * stdio only remembers that a write failed. */
 static int write_errno;
 
 enum ary_exit ary_complain(enum ary_exit code, const char *format, ...)
@@ -23,7 +23,7 @@ enum ary_exit ary_complain(enum ary_exit code, const char *format, ...)
 	va_list values;
 
 	ary_console_clear_progress();
-	/* If both streams go to the same place, earlier output must come first. */
+	/* Keep the order of output if stdout and stderr go to the same file. */
 	fflush(stdout);
 	fputs("aryavarth: ", stderr);
 	va_start(values, format);
@@ -42,7 +42,7 @@ static void show(struct ary_bytes key, FILE *out)
 	for (size_t i = 0; i < key.size; i++) {
 		uint8_t c = key.data[i];
 
-		/* In UTF-8, C2 and a byte below A0 are a control character, too. */
+		/* In UTF-8, C2 followed by a byte below A0 is a C1 control character. */
 		if (c < 0x20 || c == 0x7f || (c >= 0x80 && !is_text) ||
 		    (before == 0xc2 && c < 0xa0))
 			fprintf(out, "\\x%02x", c);

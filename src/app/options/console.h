@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Standard input, output and error of the commands that people and scripts run.
+/* Standard input, output and error for the commands.
  *
- * Output goes through stdio. Its failures are found at the end, by ary_console_finish.
+ * Output goes through stdio. ary_console_finish detects write errors at the end.
  * Threads: one. */
 #ifndef ARY_APP_OPTIONS_CONSOLE_H
 #define ARY_APP_OPTIONS_CONSOLE_H
@@ -14,8 +14,8 @@
 #include "base/bytes.h"
 #include "base/status.h"
 
-/* Prints `aryavarth: ` and a line made from FORMAT to standard error. The line replaces the
- * progress that is shown there. Returns CODE. */
+/* Prints `aryavarth: ` and a line made from FORMAT to standard error, after erasing the progress
+ * meter. Returns CODE. */
 enum ary_exit ary_complain(enum ary_exit code, const char *format, ...) ARY_PRINTF(2, 3);
 
 /* Prints `WHAT: KEY` to standard error. Bytes that could control a terminal are shown as \xNN.
@@ -31,22 +31,22 @@ void ary_console_write(struct ary_bytes bytes);
 /* Whether all writes to standard output have succeeded so far. */
 bool ary_console_good(void);
 
-/* Writes everything to standard output now. Returns whether all writes have succeeded so far. */
+/* Flushes standard output. Returns whether all writes have succeeded so far. */
 bool ary_console_flush(void);
 
 /* Adds a newline if standard output is a terminal, so that the shell's prompt begins a line. */
 void ary_console_end_line(void);
 
 /* Reads the next SIZE bytes of standard input into OUT, which is emptied first. Reads fewer only at
- * the end of the input. IO, NO_MEMORY. */
+ * the end of the input. Fails with IO or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_console_read_some(size_t size, struct ary_buf *out,
 						     struct ary_error *err);
 
-/* If standard error is a terminal, shows there which percentage of WHAT is done. At the end, this
- * is removed. Nothing is shown if TOTAL_BYTES are less than 64 MiB. */
+/* Shows a progress meter, WHAT and a percentage, if standard error is a terminal. Erases it when
+ * DONE_BYTES reaches TOTAL_BYTES. Shows nothing if TOTAL_BYTES is less than 64 MiB. */
 void ary_console_progress(const char *what, uint64_t done_bytes, uint64_t total_bytes);
 
-/* Removes the progress that is shown. Call this before printing anything else during the work. */
+/* Erases the progress meter. Call this before printing anything else while one may be shown. */
 void ary_console_clear_progress(void);
 
 /* Flushes standard output. Returns CODE, or ARY_EXIT_STORE if some of the output was lost. In that

@@ -35,7 +35,7 @@ static const struct choice booleans[] = {
 	{"true", true}, {"false", false}, {"1", true}, {"0", false}, {NULL, 0},
 };
 
-/* Writes BYTES in the largest unit without a remainder. */
+/* Formats BYTES in the largest unit that divides it evenly. */
 static void format_size(uint64_t bytes, char *out, size_t size)
 {
 	static const char *const units[] = {"", "KiB", "MiB", "GiB", "TiB", "PiB"};
@@ -148,7 +148,7 @@ static bool read_number(const struct ary_option *option, const char *text, uint6
 	return true;
 }
 
-/* The number of the last change, or "now". */
+/* Parses a revision, or "now" as UINT64_MAX. */
 static bool read_revision(const char *text, uint64_t *out)
 {
 	if (strcmp(text, "now") != 0)

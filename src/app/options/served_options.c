@@ -11,10 +11,10 @@
 #include "log/record.h"
 #include "store/datadir/small_file.h"
 
-/* All of these are numbers. */
+/* The options that commands inherit from the server. All are uint64_t fields. */
 static const struct {
 	enum ary_option_id id;
-	bool only_rises; /* a command accepts at least what it accepts by default */
+	bool only_rises; /* inherit the value only if it is above the default */
 } inherited[] = {
 	{ARY_OPTION_history_seconds, false},   {ARY_OPTION_history_bytes_max, false},
 	{ARY_OPTION_tombstone_seconds, false}, {ARY_OPTION_compact_stale_bytes, false},
@@ -40,8 +40,8 @@ static uint64_t number_of(const struct ary_config *config, const struct ary_opti
 
 /* ---- The server ---- */
 
-/* Prints the options that CONFIG sets, without the last brace. Returns the size; 0: it sets
- * none. */
+/* Writes the inherited options that CONFIG sets to OUT as a JSON object, without the closing brace.
+ * Returns the size, or 0 if CONFIG sets none. */
 static int print_options(const struct ary_config *config, char out[ARY_SMALL_FILE_BYTES_MAX])
 {
 	int size = 0;
@@ -55,7 +55,8 @@ static int print_options(const struct ary_config *config, char out[ARY_SMALL_FIL
 	return size;
 }
 
-/* An unchanged file is left alone, so that a start on a full disk needs no space for it. */
+/* Writes or removes DIR/OPTIONS. An unchanged file is left alone, so that a start on a full disk
+ * needs no space for it. */
 static enum ary_status write_options(struct ary_dir *root, const struct ary_config *config,
 				     struct ary_error *err)
 {
@@ -140,7 +141,7 @@ enum ary_exit ary_served_options_inherit(unsigned command, struct ary_config *co
 	if (!(command & ARY_FOR_DATA) || config->on_server)
 		return ARY_EXIT_OK;
 	enum ary_status status = ary_dir_open(ary_env_posix(), config->dir, false, &root, &err);
-	/* No store is there, and the command says so or creates one. */
+	/* There is no store yet. The command itself reports that, or creates the store. */
 	if (status == ARY_NOT_FOUND || (status != ARY_OK && err.os_errno == ENOTDIR))
 		return ARY_EXIT_OK;
 	if (status == ARY_OK) {

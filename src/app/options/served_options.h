@@ -10,13 +10,13 @@
 #include "app/command.h"
 #include "app/options/config.h"
 
-/* Records the options of the server with CONFIG, which holds the lock of its store. A server that
- * sets none of them leaves no file. A failure is logged as a warning. */
+/* Writes the inheritable options that CONFIG sets to DIR/OPTIONS. The server must hold the lock of
+ * its store. If CONFIG sets none of them, the file is removed. A failure is logged as a warning. */
 void ary_served_options_record(const struct ary_config *config);
 
-/* If COMMAND (one ARY_FOR_ bit) works on a directory, replaces defaults in CONFIG by the recorded
- * options. If the file cannot be read, a command that changes the store must not run: then this
- * prints why, and does not return OK. */
+/* If COMMAND (one ARY_FOR_ bit) works on a directory, replaces the defaults in CONFIG by the
+ * options in DIR/OPTIONS. If that file cannot be read and COMMAND changes the store, prints the
+ * reason and returns an error: the command must not run. */
 enum ary_exit ary_served_options_inherit(unsigned command, struct ary_config *config);
 
 #endif

@@ -10,7 +10,7 @@
 
 #define FORM "it is not http://HOST[:PORT][/PATH], https://... or HOST:PORT"
 
-/* A part of URL, owned. NULL: it has none, or it cannot be decoded. */
+/* Returns PART of URL, owned. NULL if the part is missing or cannot be decoded. */
 static char *part_of(CURLU *url, CURLUPart part, unsigned flags)
 {
 	char *text = NULL;
@@ -33,7 +33,7 @@ static bool is_http(CURLU *url)
 	return valid;
 }
 
-/* Moves the credentials from FROM to URL. False: they cannot be decoded. */
+/* Moves the credentials from FROM to URL. Returns false if they cannot be decoded. */
 static bool extract_credentials(CURLU *from, struct ary_server_url *url)
 {
 	CURLUcode code;
@@ -62,7 +62,7 @@ static void drop_slashes(char *text)
 		text[--size] = '\0';
 }
 
-/* Reads an address without a scheme. HOST:PORT means http, and a port alone is on this machine, as
+/* Parses an address without a scheme. HOST:PORT means http, and a port alone means 127.0.0.1, as
  * for --listen. A host alone is refused, because its port could be 80, as in a browser, or 8080. */
 static bool set_short_url(CURLU *from, const char *text)
 {

@@ -10,24 +10,25 @@
 #include "base/bytes.h"
 #include "base/status.h"
 
-/* All owned. */
+/* A parsed server URL. All strings are owned. */
 struct ary_server_url {
-	char *base;	/* scheme to path, no slash at its end; without credentials */
+	char *base;	/* the URL without credentials and without a trailing slash */
 	char *user;	/* decoded; NULL: none */
 	char *password; /* decoded; NULL: none */
 };
 
-/* Parses TEXT. Release OUT after OK only. INVALID: TEXT is not such an address. The error says why,
- * but does not contain TEXT, which may have a password. NO_MEMORY. */
+/* Parses TEXT. Release OUT only after OK. Fails with NO_MEMORY, or with INVALID if TEXT is not a
+ * server address. ERR says why, but does not quote TEXT, which may contain a password. */
 ARY_MUST_CHECK enum ary_status ary_server_url_parse(const char *text, struct ary_server_url *out,
 						    struct ary_error *err);
 
 void ary_server_url_release(struct ary_server_url *url);
 
-/* Copies the credentials of FROM to TO, if that has none. */
+/* Copies the user and password of FROM to TO, unless TO has credentials of its own. */
 void ary_server_url_copy_credentials(const struct ary_server_url *from, struct ary_server_url *to);
 
-/* Sets OUT to the path of KEY relative to the base, encoded and with a terminator. NO_MEMORY. */
+/* Sets OUT to the request path of KEY, relative to the base URL, percent-encoded and
+ * NUL-terminated. Fails with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_server_url_key_path(struct ary_bytes key, struct ary_buf *out,
 						       struct ary_error *err);
 

@@ -7,10 +7,10 @@
 #include "app/options/config.h"
 #include "base/number.h"
 
-/* All names are shorter. */
+/* No command or option name is this long. */
 enum { WORD_BYTES_MAX = 32 };
 
-/* A word from other programs, and the name here. */
+/* A `word` that other programs use, and our `name` for the same thing. */
 struct synonym {
 	const char *word;
 	const char *name;
@@ -51,13 +51,13 @@ static const struct synonym option_synonyms[] = {
 /* The search for the name that is closest to `word`. */
 struct search {
 	struct ary_bytes word;
-	size_t distance; /* of `found`; only a smaller one replaces it */
+	size_t distance; /* edit distance of `found`; only a smaller one replaces it */
 	const char *found;
 };
 
 static struct search begin(struct ary_bytes word)
 {
-	/* More errors would turn a short word into any other one. */
+	/* Allow fewer typos in a short word, or it would match any other short word. */
 	size_t errors_max = word.size < 5 ? word.size > 1 : 2;
 
 	return (struct search){.word = word, .distance = errors_max + 1};
@@ -69,8 +69,8 @@ static bool is_swapped(struct ary_bytes a, const char *b, size_t i, size_t j)
 	       a.data[i - 2] == (uint8_t)b[j - 1];
 }
 
-/* How many letters must be added, removed, changed, or swapped with the next one, to turn A into B.
- * Both have at most WORD_BYTES_MAX. */
+/* Damerau-Levenshtein distance: how many insertions, deletions, substitutions and swaps of adjacent
+ * letters turn A into B. Both have at most WORD_BYTES_MAX bytes. */
 static size_t edit_distance(struct ary_bytes a, const char *b)
 {
 	size_t steps[WORD_BYTES_MAX + 1][WORD_BYTES_MAX + 1];
@@ -92,7 +92,8 @@ static size_t edit_distance(struct ary_bytes a, const char *b)
 	return steps[a.size][size];
 }
 
-/* Compares the word with WORD, which stands for NAME. */
+/* Makes NAME the best match of SEARCH if WORD, which is NAME or a synonym of it, is the closest so
+ * far. */
 static void consider(struct search *search, const char *word, const char *name)
 {
 	size_t distance;
@@ -100,7 +101,7 @@ static void consider(struct search *search, const char *word, const char *name)
 	if (search->word.size > WORD_BYTES_MAX || strlen(word) > WORD_BYTES_MAX)
 		return;
 	distance = edit_distance(search->word, word);
-	/* The beginning of a name: --max-value for --max-value-bytes. */
+	/* A prefix counts as one typo: --max-value for --max-value-bytes. */
 	if (distance > 1 && search->word.size > 2 &&
 	    ary_bytes_start_with(ary_bytes_of(word), search->word))
 		distance = 1;

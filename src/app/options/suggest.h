@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Guesses what a person meant by a word that the program does not know: it may be a typing error,
- * or the name that other programs use.
+/* "Did you mean" suggestions for unknown commands and options. Finds typos by edit distance, and
+ * knows the synonyms that other programs use.
  *
  * Threads: any. */
 #ifndef ARY_APP_OPTIONS_SUGGEST_H

@@ -3,8 +3,8 @@
 
 #include "net/socket.h"
 
-/* On a public address, any host name is served unless --host-names names some: in a network of
- * containers, for example, others choose the names. NULL: any. */
+/* Returns the allowed names for the Host header, or NULL for any. On a non-loopback address, the
+ * default is any name: in a container network, for example, the platform chooses the names. */
 static const char *host_names(const struct ary_config *config)
 {
 	if (*config->host_names == '\0' && !ary_address_is_loopback(&config->listen))

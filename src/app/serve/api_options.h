@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* What the options of `serve` mean for the API. */
+/* Creates the API layer from the options of `serve`. */
 #ifndef ARY_APP_SERVE_API_OPTIONS_H
 #define ARY_APP_SERVE_API_OPTIONS_H
 
@@ -7,7 +7,7 @@
 #include "app/options/config.h"
 #include "app/serve/fd_limits.h"
 
-/* Returns owned. */
+/* Creates the API with the settings of CONFIG and LIMITS. Returns owned. */
 struct ary_api *ary_serve_create_api(const struct ary_config *config,
 				     const struct ary_fd_limits *limits);
 

@@ -6,7 +6,7 @@
 #include "base/number.h"
 #include "env/env.h"
 
-/* The order of the files. */
+/* The index of each file in the file watcher. */
 enum { CERTIFICATE, KEY, CLIENT_CA };
 
 static struct ary_tls_file file_of(const struct ary_certificate *certificate,

@@ -6,14 +6,14 @@
 #include "base/hash.h"
 #include "env/input.h"
 
-/* A key has so many bytes of text at least. `aryavarth cluster-key` makes 64. */
+/* Bounds for the length of the --peer-key text. `aryavarth cluster-key` makes 64 bytes. */
 enum { KEY_TEXT_BYTES_MIN = 32, KEY_TEXT_BYTES_MAX = 4096 };
 
-/* Machines send a batch as a whole. With all its bytes escaped it is six times as long, which must
- * be less than ARY_FRAME_BYTES_MAX. */
+/* Nodes send a batch in one frame. JSON escaping can make it six times as long, and that must stay
+ * below ARY_FRAME_BYTES_MAX. */
 enum { BATCH_BYTES_MAX = 10 << 20 };
 
-/* ---- The machines ---- */
+/* ---- The peers ---- */
 
 static enum ary_status add_name(struct ary_peers_options *peers, const char *name, size_t size,
 				struct ary_error *err)
@@ -53,7 +53,7 @@ static enum ary_status read_names(const char *text, struct ary_peers_options *pe
 	return status;
 }
 
-/* Finds this machine in the list. */
+/* Sets `self` to the index of NAME, this node's address, in PEERS. */
 static enum ary_status find_self(const char *name, struct ary_peers_options *peers,
 				 struct ary_error *err)
 {
@@ -88,8 +88,8 @@ static enum ary_status read_text(const char *path, uint8_t *out, size_t *size_ou
 	return status;
 }
 
-/* The key is a hash of the file without the space at its ends. So it does not matter how an editor
- * or a secret store ends the file. */
+/* Derives the key: the SHA-256 of the file without leading and trailing white space. So it does not
+ * matter how an editor or a secret store ends the file. */
 static enum ary_status read_key(const char *path, struct ary_peers_options *peers,
 				struct ary_error *err)
 {
@@ -115,7 +115,8 @@ static enum ary_status read_key(const char *path, struct ary_peers_options *peer
 	return ARY_OK;
 }
 
-/* Without a key, anybody who reaches the port could change everything. */
+/* Without --peer-key, all peers must be on loopback: anybody who reaches the peer port could change
+ * all data. */
 static enum ary_status check_loopback(const struct ary_peers_options *peers, struct ary_error *err)
 {
 	for (size_t i = 0; i < peers->count; i++) {

@@ -12,15 +12,15 @@ enum {
 	CONNECTIONS_MIN = 16,
 	SURPLUS_MAX = 64,
 	HANDSHAKES_MAX = 1000,
-	/* Reserved for logs, and for files that the libraries open. */
+	/* Reserved for segments, and for files that the libraries open. */
 	FILES_RESERVED = 256,
-	/* With TLS, a connection has the client's socket and the two ends of the one behind it. */
+	/* A TLS connection needs the client's socket, and both ends of an internal socket pair. */
 	FILES_PER_TLS_CONNECTION = 3,
 };
 
-/* Allows fewer clients if the process may not open enough files. A server without free descriptors
- * could not even rotate its log. Clients that read changes get what the others leave, but at least
- * a quarter. */
+/* Allows fewer clients if descriptors are short, because a server without free descriptors could
+ * not even rotate its log. Watchers get what ordinary connections leave over, but at least a
+ * quarter. */
 struct ary_fd_limits ary_fd_limits_compute(const struct ary_config *config)
 {
 	bool has_tls = *config->tls_cert != '\0';

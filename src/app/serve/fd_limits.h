@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* How many clients `serve` can have at once, given how many files the system lets it open. */
+/* How many clients `serve` can have at once, given the process's limit of file descriptors. */
 #ifndef ARY_APP_SERVE_FD_LIMITS_H
 #define ARY_APP_SERVE_FD_LIMITS_H
 
@@ -8,15 +8,15 @@
 #include "app/options/config.h"
 
 struct ary_fd_limits {
-	unsigned surplus;    /* connections beyond `connections`, on which only probes are
-			      * answered */
-	unsigned handshakes; /* clients that do not speak HTTP yet; 0 without TLS */
+	/* Extra connections beyond `connections`, on which only health probes are answered. */
+	unsigned surplus;
+	unsigned handshakes; /* concurrent TLS handshakes; 0 without TLS */
 	uint64_t connections;
 	uint64_t watchers;
 };
 
-/* Raises the limit of open files as far as the system allows, and shares them out. Reports what is
- * less than CONFIG wants. */
+/* Raises the file descriptor limit as far as the system allows, and divides the descriptors among
+ * the kinds of clients. Logs each limit that ends up lower than CONFIG asks for. */
 struct ary_fd_limits ary_fd_limits_compute(const struct ary_config *config);
 
 #endif

@@ -6,7 +6,7 @@
 
 enum {
 	POLL_MS = 1000,
-	/* After a change. The docs promise that it counts within three seconds. */
+	/* Poll interval after a change. The docs promise a reload within three seconds. */
 	DEBOUNCE_POLL_MS = 250,
 	QUIET_POLLS = 4,
 	DEBOUNCE_POLLS_MAX = 5,
@@ -65,7 +65,7 @@ static enum ary_status read_files(const struct ary_file_watcher *watcher,
 	return status;
 }
 
-/* ---- Changes ---- */
+/* ---- Detecting changes ---- */
 
 static bool are_equal(const struct ary_file_contents *a, const struct ary_file_contents *b)
 {
@@ -84,8 +84,8 @@ static size_t size_of(const struct ary_file_contents *contents)
 	return size;
 }
 
-/* Waits WAIT_MS, and reads the files into *OUT (owned). False: the watch ends, or a file cannot be
- * read; *OUT is not set. */
+/* Waits WAIT_MS, and reads the files into *OUT (owned). Returns false, with nothing in *OUT, if the
+ * watcher is stopping or a file cannot be read. */
 static bool poll_files(struct ary_file_watcher *watcher, uint64_t wait_ms,
 		       struct ary_file_contents *out)
 {
@@ -109,9 +109,9 @@ static bool poll_files(struct ary_file_watcher *watcher, uint64_t wait_ms,
 	return false;
 }
 
-/* Debounce: follows a change until the files stay as they are, for at most DEBOUNCE_POLLS_MAX
- * looks. Replaces *CONTENTS by the result. A file that is being rewritten in place is too short, so
- * of the last looks the longest counts. False: as for `poll_files`. */
+/* Debounce: polls until the files are stable, at most DEBOUNCE_POLLS_MAX times, and replaces
+ * *CONTENTS by the result. A file that is being rewritten in place is too short, so the longest of
+ * the last polls wins. Returns false if poll_files does. */
 static bool debounce(struct ary_file_watcher *watcher, struct ary_file_contents *contents)
 {
 	unsigned quiet = 0;
@@ -160,7 +160,7 @@ static void run(void *context)
 	}
 }
 
-/* ---- The whole ---- */
+/* ---- Open, start and close ---- */
 
 enum ary_status ary_file_watcher_open(struct ary_file_watcher *watcher,
 				      const char *const paths[ARY_WATCHED_FILES_MAX],

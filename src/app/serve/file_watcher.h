@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* Files that a user names for `serve`, which are read again whenever they change.
+/* Polling file watcher, for the hot reload of files that `serve` is given.
  *
- * A thread looks at them once a second and compares their bytes, so it does not matter how they are
- * replaced, nor by how many symbolic links. A change counts once the bytes have stayed the same for
- * a second, because an editor may still be writing. It also counts if they keep changing, or a
- * withdrawn token would work for good. Files that belong together, such as a certificate and its
- * key, are looked at together.
- * Threads: those who call the functions below are one. */
+ * A thread reads the files once a second and compares their bytes. So it does not matter how they
+ * are replaced, or through how many symbolic links. Changes are debounced: the bytes must be stable
+ * for a second, because an editor may still be writing. Files that keep changing are reloaded
+ * anyway, or a revoked token would stay valid forever. Related files, such as a certificate and its
+ * key, are polled together.
+ * Threads: call all functions from one thread. */
 #ifndef ARY_APP_SERVE_FILE_WATCHER_H
 #define ARY_APP_SERVE_FILE_WATCHER_H
 
@@ -18,28 +18,28 @@
 
 enum { ARY_WATCHED_FILES_MAX = 3 };
 
-/* The bytes of all files, in their order. */
+/* The contents of the watched files, in the order of their paths. */
 struct ary_file_contents {
 	struct ary_buf bytes[ARY_WATCHED_FILES_MAX];
 };
 
-/* What to do with a change. */
+/* The callback for changed files, and the names that the watcher uses for it. */
 struct ary_file_listener {
-	const char *thread;	 /* its name */
-	const char *error_event; /* for the report that a file cannot be read */
-	/* Takes or refuses CONTENTS (borrowed), which are not those of the last call. False: it
-	 * could do neither for lack of memory, and is called again after the next look. Called on
-	 * the thread. */
+	const char *thread;	 /* name of the watcher thread */
+	const char *error_event; /* log event for a file that cannot be read */
+	/* Applies or rejects CONTENTS (borrowed), which differ from those handled last. Returns
+	 * false if memory ran out; it is then called again after the next poll. Runs on the watcher
+	 * thread. */
 	bool (*reload)(void *context, const struct ary_file_contents *contents);
 	void *context;
 };
 
-/* All fields are private, except that `known` can be read until the watch begins. */
+/* All fields are private, except that `known` can be read until the watcher is started. */
 struct ary_file_watcher {
-	const char *paths[ARY_WATCHED_FILES_MAX]; /* NULL behind the last one */
+	const char *paths[ARY_WATCHED_FILES_MAX]; /* unused entries are NULL */
 	struct ary_file_listener listener;
-	struct ary_file_contents known; /* taken or refused last */
-	bool is_unreadable;		/* the last look failed */
+	struct ary_file_contents known; /* the contents last applied or rejected */
+	bool is_unreadable;		/* the last poll could not read a file */
 	bool is_running;
 	struct ary_thread thread;
 	struct ary_mutex lock;
@@ -47,19 +47,19 @@ struct ary_file_watcher {
 	bool is_stopping; /* protected by `lock` */
 };
 
-/* Reads the files at PATHS (NULL behind the last one; the texts are borrowed until close). The
- * error names the file. Close WATCHER after OK only. */
+/* Reads the files at PATHS. Unused entries at the end are NULL; the strings are borrowed until
+ * close. An error names the file. Close WATCHER only after OK. */
 ARY_MUST_CHECK enum ary_status ary_file_watcher_open(struct ary_file_watcher *watcher,
 						     const char *const paths[ARY_WATCHED_FILES_MAX],
 						     struct ary_error *err);
 
-/* Begins to look for changes, and to tell LISTENER of them. If one of the files can be read only
- * once, such as a pipe, none is looked at again. BUSY: there is no thread. */
+/* Starts the thread that polls the files and calls LISTENER for each change. Does nothing if one of
+ * the files can be read only once, such as a pipe. Fails with BUSY if no thread can be started. */
 ARY_MUST_CHECK enum ary_status ary_file_watcher_start(struct ary_file_watcher *watcher,
 						      const struct ary_file_listener *listener,
 						      struct ary_error *err);
 
-/* Ends the thread, and frees what WATCHER holds. It can be called again, and for zeroed WATCHER. */
+/* Stops the thread, and frees what WATCHER holds. Idempotent, and safe for a zeroed WATCHER. */
 void ary_file_watcher_close(struct ary_file_watcher *watcher);
 
 #endif

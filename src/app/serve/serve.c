@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* The command serve. It starts the layers in order, and stops them in reverse.
+/* The command serve: the server's life cycle. Starts the layers in order, and stops them in
+ * reverse. The rest of this folder has its options, signal handling and hot reload.
  *
- * The port listens before the store is open, so that probes are answered while a long log is read.
- * At the end, no new connection is accepted, and the requests that are still arriving are answered.
- * Then no write is accepted any more. Then the connections end, and then the store is closed. The
- * HTTP library must not be stopped while a request waits for its write. */
+ * The port listens before the store is open, so that health probes are answered during recovery.
+ * Graceful shutdown: stop accepting connections, answer the requests still arriving, refuse new
+ * writes, close the connections, and close the store. The HTTP library must not be stopped while a
+ * request waits for its write. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -36,11 +37,11 @@ enum {
 	THREADS_MAX = 8,
 	/* How often to check whether another process has released the port or the directory. */
 	POLL_MS = 50,
-	/* How long to wait until another machine leads. */
+	/* How long a shutdown waits for the leadership transfer. */
 	LEADER_TRANSFER_MS = 2000,
-	/* How long clients have at least to take the last replies. */
+	/* The minimum time that clients get at shutdown to read the last replies. */
 	LAST_REPLIES_MS = 1000,
-	/* How long to wait until there is disk space, memory or a descriptor again. */
+	/* Pause between retries while disk space, memory or descriptors are lacking. */
 	BACKOFF_MS = 1000,
 	BACKOFF_MS_MAX = 10000,
 };
@@ -48,27 +49,25 @@ enum {
 struct serve {
 	const struct ary_config *config;
 	struct ary_signals signals;
-	uint64_t deadline_ms; /* of --wait-lock */
+	uint64_t deadline_ms; /* when --wait-lock runs out */
 	struct ary_api *api;
 	struct ary_server *server;
-	struct ary_probe_port *probe_port;  /* NULL: there is none */
-	struct ary_token_file token_file;   /* all zero: there is none */
+	struct ary_probe_port *probe_port;  /* NULL without --probe-listen */
+	struct ary_token_file token_file;   /* all zero without --tokens */
 	struct ary_certificate certificate; /* all zero: no TLS */
 	struct ary_thread opener;
-	enum ary_status opened; /* the result of the opener; read it after the opener has
-				        * posted */
+	enum ary_status opened; /* the opener thread's result; read it only after its post */
 	struct ary_error open_error;
 	struct ary_store *store;
 	struct ary_replica *replica;
-	struct ary_cluster_options cluster_options; /* no machines: the store is on this one only */
+	struct ary_cluster_options cluster_options; /* no peers: not a cluster */
 	struct ary_cluster *cluster;
-	enum ary_exit close_code;   /* how the store was closed */
-	bool has_joined;	    /* the store is there, and can be opened */
-	bool was_open;		    /* this process has served the store before */
-	_Atomic bool must_restart;  /* this process is to open the store anew, or copy it from
-				        * another machine */
-	_Atomic bool must_back_off; /* before that, because something is used up */
-	_Atomic bool has_failed;    /* this machine cannot go on as a part of the cluster */
+	enum ary_exit close_code;   /* the result of closing the store */
+	bool has_joined;	    /* the join is done or not needed, so the store can be opened */
+	bool was_open;		    /* this is an in-process restart */
+	_Atomic bool must_restart;  /* in-process restart: reopen or recopy the store */
+	_Atomic bool must_back_off; /* pause before the restart: a resource ran out */
+	_Atomic bool has_failed;    /* fatal cluster failure: exit instead of restarting */
 };
 
 static void format_time(char out[ARY_DIAG_TIME_BYTES])
@@ -87,8 +86,8 @@ static enum ary_exit fail(const char *event, const struct ary_error *err)
 	return ARY_EXIT_STORE;
 }
 
-/* Leaves one processor to the commit thread, to compaction, to the system's network code, and to
- * clients on the same machine. */
+/* Returns the number of event loops. The default leaves one processor to the commit thread,
+ * compaction, the kernel's network code, and clients on the same host. */
 static unsigned thread_count(const struct ary_config *config)
 {
 	unsigned others = ary_thread_cpu_count() - 1;
@@ -100,8 +99,7 @@ static unsigned thread_count(const struct ary_config *config)
 	return others < THREADS_MAX ? others : THREADS_MAX;
 }
 
-/* Waits for PAUSE_MS because of ERR. False: a signal has come. *LOGGED: the log has the reason
- * already. */
+/* Logs ERR unless *LOGGED, sets *LOGGED, and waits PAUSE_MS. Returns false if a signal came. */
 static bool pause_for(struct serve *serve, enum ary_diag_level level, const struct ary_error *err,
 		      uint64_t pause_ms, bool *logged)
 {
@@ -111,8 +109,8 @@ static bool pause_for(struct serve *serve, enum ary_diag_level level, const stru
 	return !ary_signals_wait_signal(&serve->signals, pause_ms);
 }
 
-/* Waits a moment for another process that uses what this one needs; ERR has the reason. False: the
- * time of --wait-lock is over, or a signal has come. *LOGGED: see pause_for. */
+/* Waits briefly for another process to release the port or directory that ERR is about. Returns
+ * false if --wait-lock has run out, or a signal came. *LOGGED is as for pause_for. */
 static bool wait_for_release(struct serve *serve, const struct ary_error *err, bool *logged)
 {
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
@@ -205,8 +203,8 @@ static void request_restart(void *context)
 	ary_signals_post(&serve->signals);
 }
 
-/* A cluster's store heals when it is opened anew. If that finds no damage, the memory may be bad,
- * and a start for each read would make it worse. */
+/* Restarts the node in-process, because reopening repairs a replicated store from its peers.
+ * Rate-limited: if the cause is bad RAM, a restart for every read would make things worse. */
 static void on_damage(void *context, const struct ary_error *err)
 {
 	static const uint64_t INTERVAL_MS = 600000;
@@ -232,7 +230,7 @@ static void on_failure(void *context, const struct ary_error *err)
 	request_restart(serve);
 }
 
-/* Waits until this machine belongs to a cluster, if it is to, and has a store. */
+/* With --peers, waits until this node has joined the cluster and has a store to open. */
 static enum ary_status join_cluster(struct serve *serve, struct ary_store_options *options)
 {
 	enum ary_status status = ARY_OK;
@@ -245,9 +243,8 @@ static enum ary_status join_cluster(struct serve *serve, struct ary_store_option
 	return status;
 }
 
-/* Waits a while before the next attempt, if this process has served the store before: what it
- * lacks may come back. Longer attempts have longer pauses. False: a signal has come, or a person
- * is needed. *LOGGED: see pause_for. */
+/* During a restart, waits before a retry if ERR is transient; longer after a slow attempt. Returns
+ * false if a signal came, or if ERR is not to be retried. *LOGGED is as for pause_for. */
 static bool back_off(struct serve *serve, const struct ary_error *err, uint64_t begun_ms,
 		     bool *logged)
 {
@@ -259,10 +256,10 @@ static bool back_off(struct serve *serve, const struct ary_error *err, uint64_t 
 			 ary_min_u64(ary_max_u64(took_ms, BACKOFF_MS), BACKOFF_MS_MAX), logged);
 }
 
-/* Whether what was in the way of the store may be gone now. *LOGGED: see pause_for. */
+/* Repairs or waits after a failed open, and returns whether to retry. *LOGGED: see pause_for. */
 static bool can_open_again(struct serve *serve, uint64_t begun_ms, bool *logged)
 {
-	/* If this machine could not join, a person must look at it. */
+	/* Repair damage from the peers. Damage that made the join fail needs an operator. */
 	if (serve->has_joined && serve->opened == ARY_CORRUPT && serve->cluster != NULL) {
 		serve->opened = ary_cluster_heal(serve->cluster, &serve->open_error);
 		serve->has_joined = serve->opened == ARY_OK;
@@ -276,8 +273,8 @@ static bool can_open_again(struct serve *serve, uint64_t begun_ms, bool *logged)
 	return serve->opened == ARY_LOCKED && wait_for_release(serve, &serve->open_error, logged);
 }
 
-/* Opens the store on a thread of its own, so that a signal can end the program while a long log is
- * read. */
+/* The opener thread. Opens the store off the main thread, so that a signal can end the program
+ * during a long recovery. */
 static void open_store(void *context)
 {
 	struct serve *serve = context;
@@ -335,7 +332,7 @@ static enum ary_exit log_stopped(const struct serve *serve, bool closed)
 	return ARY_EXIT_OK;
 }
 
-/* Ends the connections after TIMEOUT_MS at most. No request may be parked. */
+/* Closes the connections within TIMEOUT_MS, and stops the server. No request may be parked. */
 static void stop_server(struct serve *serve, uint64_t timeout_ms)
 {
 	ary_token_file_close(&serve->token_file);
@@ -348,7 +345,7 @@ static void stop_server(struct serve *serve, uint64_t timeout_ms)
 	serve->probe_port = NULL;
 }
 
-/* Lets clients do only what --tokens says. Tokens that cross a network can be read on the way. */
+/* Enforces --tokens, and warns if tokens would cross a network without TLS. */
 static void enable_tokens(struct serve *serve)
 {
 	ary_token_file_apply(&serve->token_file, serve->api);
@@ -358,8 +355,8 @@ static void enable_tokens(struct serve *serve)
 			 "trust the network");
 }
 
-/* Handles a signal that came while the log was read. It is safe to exit in the middle, as after a
- * crash, but the store is closed properly if that is possible in time. */
+/* Handles a signal that came during recovery. Exiting in the middle is as safe as a crash, but the
+ * store is closed properly if that is possible in time. */
 static enum ary_exit stop_opening(struct serve *serve)
 {
 	struct ary_error err;
@@ -373,15 +370,14 @@ static enum ary_exit stop_opening(struct serve *serve)
 		_Exit((int)log_stopped(serve, false));
 	}
 	ary_thread_join(&serve->opener);
-	/* The opener was waiting for another process, or for what it lacks, so there is nothing to
-	 * close. */
+	/* The opener was still waiting for the lock, peers or a resource: nothing to close. */
 	if (serve->opened == ARY_LOCKED || serve->opened == ARY_CANCELLED ||
 	    (serve->opened != ARY_OK && serve->was_open &&
 	     ary_error_is_transient(&serve->open_error)))
 		return log_stopped(serve, true);
 	if (serve->opened != ARY_OK)
 		return fail("open_failed", &serve->open_error);
-	/* Other machines may use the store already. */
+	/* Peers may be using the store already, so detach it from the cluster first. */
 	if (serve->cluster != NULL) {
 		serve->replica = ary_replica_clustered(serve->store, serve->cluster);
 		ary_replica_close_gate(serve->replica);
@@ -411,19 +407,19 @@ static enum ary_exit stop_serving(struct serve *serve)
 	ary_api_set_draining(serve->api);
 	ary_signals_pause(&serve->signals, serve->config->shutdown_delay_ms);
 	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + timeout_ms;
-	/* From now on each client can end what it has begun to send, and nothing else: each reply
-	 * closes its connection. This machine leads until then, because a large value that is
-	 * arriving does not survive a change of the leader. */
+	/* From now on, clients can only finish their current request: each reply closes its
+	 * connection. Leadership is transferred only afterwards, because the upload of a large
+	 * value does not survive a leader change. */
 	ary_server_quiesce(serve->server);
 	ary_server_await_bodies(serve->server, timeout_ms);
 	if (serve->cluster != NULL)
 		ary_cluster_transfer_leadership(serve->cluster, LEADER_TRANSFER_MS);
 	ary_replica_close_gate(serve->replica);
-	/* Every write gets its result in the end. Until then its connection is parked. */
+	/* Wait for all pending writes, however long: their connections are parked until then. */
 	while (ary_replica_drain(serve->replica, timeout_ms) != ARY_OK)
 		ary_diag(ARY_DIAG_WARN, "drain_slow", "waited_ms=%" PRIu64, timeout_ms);
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
-	/* The last replies have been made just now. */
+	/* The last replies were only just made, so give clients some time to read them. */
 	stop_server(serve, ary_max_u64(end_ms > now_ms ? end_ms - now_ms : 0,
 				       ary_min_u64(timeout_ms, LAST_REPLIES_MS)));
 	ary_replica_leave_cluster(serve->replica);
@@ -450,7 +446,7 @@ static enum ary_exit run_store(struct serve *serve)
 		stop_server(serve, serve->config->shutdown_timeout_ms);
 		return fail("open_failed", &err);
 	}
-	/* A new cluster waits for the other machines, and the start of this one must not. */
+	/* A new cluster waits for its other nodes, and systemd must not wait for that. */
 	if (serve->cluster != NULL)
 		notify_systemd();
 	if (ary_signals_wait(&serve->signals))
@@ -474,7 +470,7 @@ static enum ary_exit run_store(struct serve *serve)
 	return atomic_load(&serve->has_failed) ? ARY_EXIT_STORE : ARY_EXIT_OK;
 }
 
-/* Begins to talk to the other machines, if there are any. */
+/* With --peers, opens the peer port and starts connecting to the other nodes. */
 static enum ary_status start_cluster(struct serve *serve, struct ary_error *err)
 {
 	struct ary_cluster_options *options = &serve->cluster_options;
@@ -490,7 +486,7 @@ static enum ary_status start_cluster(struct serve *serve, struct ary_error *err)
 	enum ary_status status;
 	uint64_t begun_ms;
 	bool logged = false;
-	/* Another process may still have this machine's port. */
+	/* Retry, because another process may still hold this node's peer port. */
 	do {
 		begun_ms = ary_monotonic_ms(ary_env_posix());
 		status = ary_cluster_start(options, &serve->cluster, err);
@@ -526,10 +522,10 @@ static enum ary_exit run_server(struct serve *serve)
 	ary_certificate_close(&serve->certificate);
 	ary_api_destroy(serve->api);
 	ary_signals_stop(&serve->signals);
-	/* It may have come only while this server stopped to begin anew. */
+	/* A signal cancels a restart, even if it came while the server was stopping for it. */
 	if (serve->signals.received)
 		atomic_store(&serve->must_restart, false);
-	/* What could not be stored at the end does not matter to the next start. */
+	/* A failure to close the store is ignored if a restart follows. */
 	return code == ARY_EXIT_OK && !atomic_load(&serve->must_restart) ? serve->close_code : code;
 }
 
@@ -553,8 +549,8 @@ static enum ary_status open_files(struct serve *serve, struct ary_error *err)
 	return status;
 }
 
-/* Serves until a signal comes. *AGAIN: before: this was called already; after: it must be called
- * again, see `must_restart`. */
+/* Serves until a signal or a restart request (`must_restart`). On entry, *AGAIN says that this call
+ * is a restart. On return, it says that a restart must follow. */
 static enum ary_exit serve_once(const struct ary_config *config, bool *again)
 {
 	struct serve serve = {
@@ -569,7 +565,7 @@ static enum ary_exit serve_once(const struct ary_config *config, bool *again)
 	if (ary_signals_start(&serve.signals, &err) != ARY_OK)
 		return fail("start_failed", &err);
 	while (open_files(&serve, &err) != ARY_OK) {
-		/* It has served with these files before. Somebody may be replacing them. */
+		/* In a restart, retry: the files worked before, and may just be being replaced. */
 		if (serve.was_open && pause_for(&serve, ARY_DIAG_WARN, &err, BACKOFF_MS, &logged))
 			continue;
 		ary_signals_stop(&serve.signals);

@@ -10,18 +10,19 @@
 #include "env/env.h"
 #include "env/input.h"
 
-/* Sent only to the thread, to end it. */
+/* Sent only to the signal thread, to end it. */
 #define SIGNAL_QUIT_THREAD SIGUSR1
 
-/* `timeout` and others signal a process and its group, so the process gets the same signal twice at
- * once. */
+/* A signal this soon after the first is a duplicate: tools like `timeout` signal both a process and
+ * its group. */
 enum { DUPLICATE_MS = 200 };
 
 static void fill_set(sigset_t *set)
 {
 	struct sigaction hangup;
 
-	/* Without a terminal, it comes from logrotate and others who want the server to go on. */
+	/* Without a terminal, SIGHUP comes from tools like logrotate, and must not stop the
+	 * server. */
 	if (!ary_has_terminal())
 		signal(SIGHUP, SIG_IGN);
 	sigemptyset(set);
@@ -33,16 +34,16 @@ static void fill_set(sigset_t *set)
 		sigaddset(set, SIGHUP);
 }
 
-/* Whether NUMBER, which is not the first signal, asks to stop at once. SIGHUP never does: when a
- * terminal is closed, it sends one, and its shell sends another one later. */
+/* Whether NUMBER, a signal after the first, forces an immediate exit. SIGHUP never does: a closing
+ * terminal sends one, and its shell sends another later. */
 static bool forces_exit_locked(const struct ary_signals *signals, int number, uint64_t now_ms)
 	ARY_REQUIRES(&signals->mutex)
 {
 	return number != SIGHUP && now_ms - signals->received_ms >= DUPLICATE_MS;
 }
 
-/* Notes signal NUMBER. Returns whether the thread goes on. It writes no messages: if nobody reads
- * them, that would wait for ever, and so would the second signal. */
+/* Records signal NUMBER. Returns whether the signal thread goes on. Must not log: a write to an
+ * unread standard error could block forever, and the second signal would never be handled. */
 static bool handle_signal(struct ary_signals *signals, int number)
 {
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
@@ -92,7 +93,7 @@ enum ary_status ary_signals_start(struct ary_signals *signals, struct ary_error 
 	return ary_thread_start(&signals->thread, "signals", receive_signals, signals, err);
 }
 
-/* Reports the signal that has come, once. */
+/* Logs the received signal, only once. */
 static void log_signal(struct ary_signals *signals)
 {
 	int number;
@@ -132,7 +133,8 @@ bool ary_signals_wait(struct ary_signals *signals)
 	return received;
 }
 
-/* Waits until *FLAG is set; NULL: nothing ends it. Other news do not make it longer. */
+/* Waits until *FLAG is set, for at most TIMEOUT_MS; with a NULL FLAG, for the whole time. Other
+ * wake-ups do not extend the timeout. */
 static void wait_locked(struct ary_signals *signals, const bool *flag, uint64_t timeout_ms)
 	ARY_REQUIRES(&signals->mutex)
 {

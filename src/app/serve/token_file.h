@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The file of `serve --tokens`, which is read again whenever it changes (app/serve/file_watcher.h).
+/* Hot reload of the file of `serve --tokens` (app/serve/file_watcher.h).
  *
- * A file that is wrong or gone is reported, and the server goes on with what it knows.
- * Threads: those who call the functions below are one. */
+ * If the file is invalid or missing, the server logs that and keeps its current tokens.
+ * Threads: call all functions from one thread. */
 #ifndef ARY_APP_SERVE_TOKEN_FILE_H
 #define ARY_APP_SERVE_TOKEN_FILE_H
 
@@ -15,26 +15,27 @@ struct ary_tokens;
 /* All fields are private. */
 struct ary_token_file {
 	struct ary_file_watcher watcher;
-	struct ary_tokens *tokens; /* owned; NULL: the API has them */
+	struct ary_tokens *tokens; /* owned; NULL once the API has taken them */
 	struct ary_api *api;
 	struct ary_server *server;
 };
 
-/* Reads the file at PATH (borrowed until close). Close FILE after OK only. INVALID: a line is
- * wrong. Other errors as ary_input_read. */
+/* Reads the file at PATH (borrowed until close). Close FILE only after OK. Fails with INVALID if a
+ * line is malformed. Other errors are those of ary_input_read. */
 ARY_MUST_CHECK enum ary_status ary_token_file_open(struct ary_token_file *file, const char *path,
 						   struct ary_error *err);
 
-/* Makes API (borrowed until close) obey the file. */
+/* Gives the tokens of FILE to API (borrowed until close), which enforces them from now on. */
 void ary_token_file_apply(struct ary_token_file *file, struct ary_api *api);
 
-/* Begins to look for changes, and to tell the API and SERVER (borrowed until close) of them. A file
- * that can be read only once, such as a pipe, is not looked at again. BUSY: there is no thread. */
+/* Starts watching the file, and passes each change to the API and SERVER (borrowed until close). A
+ * file that can be read only once, such as a pipe, is not watched. Fails with BUSY if no thread can
+ * be started. */
 ARY_MUST_CHECK enum ary_status ary_token_file_watch(struct ary_token_file *file,
 						    struct ary_server *server,
 						    struct ary_error *err);
 
-/* Ends the thread, and frees what FILE holds. It can be called again. */
+/* Stops the watcher thread, and frees what FILE holds. Idempotent. */
 void ary_token_file_close(struct ary_token_file *file);
 
 #endif

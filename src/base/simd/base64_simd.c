@@ -16,13 +16,15 @@ ARY_INLINE ary_lanes digits_of(ary_lanes sextets)
 		256 + '+' - 62, 256 + '/' - 63,
 	};
 	/* clang-format on */
-	/* 0 for capitals, 1 for small letters, and from 2 on for the others. A flag is -1. */
+	/* The range: 0 for upper case, 1 for lower case, 2 and up for the other digits. A true
+	 * comparison gives -1. */
 	ary_lanes range = lanes_reduce(sextets, 51) - (ary_lanes)((ary_signed_lanes)sextets > 25);
 
 	return sextets + lanes_look_up(lanes_table(offsets), range);
 }
 
-/* The high nibble of a digit tells its range, except that '/' has the same as '+'. */
+/* Maps digits to sextets. The high nibble of a digit selects its range, except that '/' shares its
+ * nibble with '+'. */
 ARY_INLINE ary_lanes sextets_of(ary_lanes digits)
 {
 	static const uint8_t offsets[16] = {
@@ -34,7 +36,7 @@ ARY_INLINE ary_lanes sextets_of(ary_lanes digits)
 	return digits + lanes_look_up(lanes_table(offsets), range);
 }
 
-/* Flags the lanes that hold no digit. */
+/* Returns 0xff in the lanes of TEXT that are not base64 digits. */
 ARY_INLINE ary_lanes strangers_in(ary_lanes text)
 {
 	static const uint8_t alphabet[16] = {0xa8, 0xf8, 0xf8, 0xf8, 0xf8, 0xf8, 0xf8, 0xf8,
@@ -64,7 +66,7 @@ ARY_INLINE void encode_step(const uint8_t *bytes, uint8_t *out)
 	lanes_store(out, digits_of((ary_lanes)(even | odd)));
 }
 
-/* Returns strangers_in the digits. */
+/* Decodes 32 digits to 24 bytes. Returns 0xff in the lanes that are not base64 digits. */
 ARY_INLINE ary_lanes decode_step(const uint8_t *text, uint8_t *out)
 {
 	static const uint8_t order[16] = {2, 1, 0, 6, 5, 4, 10, 9, 8, 14, 13, 12};

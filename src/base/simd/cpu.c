@@ -9,7 +9,7 @@ unsigned ary_cpu_features;
 
 #if defined(__x86_64__)
 
-/* The compiler's test for AVX2 includes that the kernel saves the wide registers. */
+/* The compiler's test for AVX2 also checks that the operating system saves the wide registers. */
 __attribute__((constructor)) static void detect(void)
 {
 	unsigned features = 0;

@@ -10,7 +10,7 @@ enum {
 	ARY_CPU_CRC = 1,     /* an instruction for CRC-32C: SSE4.2, or the CRC extension of arm64 */
 	ARY_CPU_CLMUL = 2,   /* PCLMULQDQ; implies ARY_CPU_CRC */
 	ARY_CPU_VECTORS = 4, /* AVX2 with BMI1 and POPCNT, or NEON */
-	ARY_CPU_VCLMUL = 8,  /* VPCLMULQDQ; implies all others */
+	ARY_CPU_VCLMUL = 8,  /* VPCLMULQDQ; implies all other features */
 };
 
 #if defined(__x86_64__) || (defined(__AARCH64EL__) && defined(__ARM_NEON))
@@ -19,10 +19,11 @@ enum {
 #define ARY_SIMD 0
 #endif
 
-/* The features in use. Only tests change it: they clear features to run the other versions. */
+/* The features in use. Only tests change it: they clear bits to run the fallback code. */
 extern unsigned ary_cpu_features;
 
-/* A macro, so that even an unoptimised build for another architecture refers to no kernel. */
+/* A macro, so that a build for another architecture refers to no SIMD kernel, even without
+ * optimisation. */
 #define ARY_CPU_HAS(feature) (ARY_SIMD && (ary_cpu_features & (feature)) != 0)
 
 #endif

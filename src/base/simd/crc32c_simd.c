@@ -3,12 +3,14 @@
  * Polynomial Using CRC32 Instruction, Intel 2011; and Fast CRC Computation for Generic Polynomials
  * Using PCLMULQDQ Instruction, Intel 2009).
  *
- * The CRC instruction takes up to three cycles, but a new one can start in each cycle. So three
- * consecutive pieces are summed at the same time, and the sums are then joined.
+ * The CRC instruction has a latency of up to three cycles, but a new one can start in each cycle.
+ * So three consecutive ranges of the input (streams) are checksummed in parallel, and their
+ * checksums are then combined.
  *
- * The "shift" for n bytes is x^(8n - 33) modulo the polynomial, bits reversed. The carry-less
- * product of a checksum with it, reduced by the instruction, which multiplies by x^32 (and reversed
- * products are one bit short), is that checksum when n zeroes follow. */
+ * The "shift" for n bytes is x^(8n - 33) modulo the polynomial, bits reversed. It advances a
+ * checksum over n zero bytes: take the carry-less product of checksum and shift, and reduce it with
+ * the CRC instruction. The 33 makes up for the instruction, which multiplies by x^32, and for
+ * reversed products being one bit short. */
 #include "base/simd/simd.h"
 
 #if defined(__x86_64__)
@@ -45,8 +47,8 @@ WITH_CLMUL static inline uint64_t multiply(uint64_t state, uint32_t shift)
 #define WITH_CRC
 #define WITH_CLMUL
 
-/* Not with <arm_acle.h>, where some compilers have these instructions only for processors that all
- * have them. */
+/* Inline assembly, because some compilers offer the intrinsics of <arm_acle.h> only if every target
+ * processor has the CRC extension. */
 static inline uint64_t add_8(uint64_t state, uint64_t word)
 {
 	__asm__(".arch_extension crc\n\tcrc32cx %w0, %w0, %x1" : "+r"(state) : "r"(word));
@@ -65,7 +67,8 @@ static inline uint32_t add_1(uint32_t state, uint8_t byte)
 	return state;
 }
 
-/* Not with PMULL, which a Raspberry Pi lacks. Only long pieces need it, twice in 3 KiB. */
+/* Carry-less multiplication in software, because a Raspberry Pi lacks PMULL. Only long streams need
+ * it, twice in 3 KiB. */
 static inline uint64_t multiply(uint64_t state, uint32_t shift)
 {
 	uint64_t product = 0;
@@ -106,11 +109,11 @@ WITH_CRC static uint32_t in_one_stream(uint32_t state, const uint8_t *bytes, siz
 	return state;
 }
 
-/* Three pieces of `bytes` each. */
+/* Three consecutive streams of `bytes` each, which are checksummed in parallel. */
 struct streams {
 	size_t bytes;
-	uint32_t shift;	    /* for one piece */
-	uint32_t shift_two; /* for two */
+	uint32_t shift;	    /* advances a checksum over one stream */
+	uint32_t shift_two; /* advances a checksum over two streams */
 };
 
 struct sums {
@@ -119,7 +122,7 @@ struct sums {
 	uint64_t third;
 };
 
-/* Adds the word at AT of the first piece, and the same word of the two others. */
+/* Adds one word to each of the three checksums. AT is the word of the first stream. */
 WITH_CRC static inline void add_words(struct sums *sums, const uint8_t *at, struct streams streams)
 {
 	sums->first = add_word(sums->first, at);
@@ -145,7 +148,8 @@ WITH_CLMUL static inline uint32_t add_streams(uint32_t state, const uint8_t *byt
 	return join(sums, streams);
 }
 
-/* Short pieces are for lines with a small value. They pay only with an instruction to multiply. */
+/* Short streams are for records with a small value. They pay off only with an instruction for
+ * carry-less multiplication. */
 WITH_CLMUL static inline uint32_t in_three_streams(uint32_t state, const uint8_t *bytes,
 						   size_t size, bool also_short)
 {
@@ -165,7 +169,8 @@ WITH_CLMUL static inline uint32_t in_three_streams(uint32_t state, const uint8_t
 #if defined(__x86_64__)
 
 /* Folding by VPCLMULQDQ and the CRC instruction use different units of the processor, so both run
- * at once. A stretch is a part that four registers fold, and then three pieces. */
+ * at once. A stretch is FOLDED_BYTES that are folded in four registers, followed by three streams
+ * for the CRC instruction. */
 enum {
 	ROUNDS = 7,
 	ROUND_FOLDED_BYTES = 4 * 32,
@@ -175,8 +180,8 @@ enum {
 	STRETCH_BYTES = FOLDED_BYTES + 3 * STREAM_BYTES,
 };
 
-/* Moves each 16 bytes of SUM forward by n bytes, and adds NEXT. SHIFT_LOW is the shift for n + 8
- * bytes, SHIFT_HIGH for n. */
+/* One folding step: advances each 16-byte half of SUM by n bytes, and adds NEXT. SHIFT_LOW is the
+ * shift (see the top of this file) for n + 8 bytes, SHIFT_HIGH for n. */
 WITH_VCLMUL static inline __m256i fold(__m256i sum, uint32_t shift_low, uint32_t shift_high,
 				       __m256i next)
 {
@@ -186,7 +191,7 @@ WITH_VCLMUL static inline __m256i fold(__m256i sum, uint32_t shift_low, uint32_t
 	       (_mm256_clmulepi64_epi128(sum, shifts, 0x11) ^ next);
 }
 
-/* The checksum of the bytes that the four registers of FOLDED stand for. */
+/* Reduces the four registers of FOLDED to the checksum of the bytes that were folded into them. */
 WITH_VCLMUL static inline uint64_t reduce(const __m256i folded[4])
 {
 	__m256i front = fold(folded[0], 0x740eef02, 0x9e4addf8, folded[2]);
@@ -199,7 +204,8 @@ WITH_VCLMUL static inline uint64_t reduce(const __m256i folded[4])
 		     (uint64_t)_mm_extract_epi64(half, 1));
 }
 
-/* STATE joins last, so that a stretch can begin before the one before it has ended. */
+/* Adds one stretch to STATE. STATE is combined last, so that the processor can begin a stretch
+ * before the previous one has finished. */
 WITH_VCLMUL static inline uint32_t add_stretch(uint32_t state, const uint8_t *bytes)
 {
 	const struct streams streams = {STREAM_BYTES, 0xf37c5aee, 0xc7a68855};
@@ -231,7 +237,7 @@ WITH_VCLMUL static uint32_t with_vclmul(uint32_t state, const uint8_t *bytes, si
 {
 	for (; size >= STRETCH_BYTES; size -= STRETCH_BYTES, bytes += STRETCH_BYTES)
 		state = add_stretch(state, bytes);
-	/* Compilers may leave this out before a tail call, which would slow down SSE code. */
+	/* Compilers may omit VZEROUPPER before a tail call, which would slow down SSE code. */
 	_mm256_zeroupper();
 	return with_clmul(state, bytes, size);
 }

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* The escapes of JSON strings, a block at a time and without a branch for each escape: a stored
- * JSON document has a quote every few bytes. Comparisons give masks of the block. Each 8 bits of a
- * mask then select a shuffle that inserts or drops the backslashes of 8 bytes. */
+/* Escapes and unescapes JSON strings, a block at a time. There is no branch for each escape,
+ * because a stored JSON document has a quote every few bytes. Comparisons give bit masks of the
+ * block. Each 8 bits of a mask then select a shuffle that inserts or drops the backslashes of 8
+ * bytes. */
 #include "base/simd/lanes.h"
 
 #if ARY_SIMD
 
 enum { GROUP_BYTES = 8, GROUPS = ARY_BLOCK_BYTES / GROUP_BYTES };
 
-/* By the mask of a group: the shuffle that puts index 8 before each marked byte, and the shuffle
- * that keeps only the marked bytes. The latter is for the first and the second of two groups. */
+/* Shuffles, indexed by the bit mask of a group of 8 bytes. `insertions` puts index 8 (the filler)
+ * before each marked byte. `selections` keeps only the marked bytes: [0] for the first of two
+ * groups, and [1] for the second. */
 static _Alignas(16) uint8_t insertions[256][2 * GROUP_BYTES];
 static _Alignas(8) uint8_t selections[2][256][GROUP_BYTES];
 
@@ -49,7 +51,7 @@ ARY_INLINE uint64_t mask_controls(const uint8_t *block)
 	return lanes_mask(flags);
 }
 
-/* The flags for the lowest ARY_LANES bits of MASK. */
+/* Expands the lowest ARY_LANES bits of MASK to lanes of 0xff or 0. */
 ARY_INLINE ary_lanes flags_of(uint64_t mask)
 {
 	typedef uint32_t words __attribute__((vector_size(ARY_LANES)));
@@ -62,19 +64,19 @@ ARY_INLINE ary_lanes flags_of(uint64_t mask)
 	return (ary_lanes)((lanes_look_up(copies, lanes_load(sources)) & bits) == bits);
 }
 
-/* Replaces bytes by their low nibble: a byte FROM[N] becomes TO[N]. */
+/* Maps bytes through tables indexed by their low nibble: a byte `from[N]` becomes `to[N]`. */
 struct translation {
 	uint8_t from[16];
 	uint8_t to[16];
 };
 
-/* Entry 0 must not match the byte 0. */
+/* Control characters to their escape letters. Entry 0 is 1, so that the byte 0 does not match. */
 static const struct translation to_letters = {
 	{1, ['\b'] = '\b', ['\t'] = '\t', ['\n'] = '\n', ['\f'] = '\f', ['\r'] = '\r'},
 	{['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n', ['\f'] = 'f', ['\r'] = 'r'},
 };
 
-/* Without 'b', which has the nibble of 'r'. */
+/* Escape letters to the bytes that they mean. Lacks 'b', which has the same low nibble as 'r'. */
 static const struct translation from_letters = {
 	{1, ['r' & 15] = 'r', ['t' & 15] = 't', ['f' & 15] = 'f', ['n' & 15] = 'n',
 	 ['/' & 15] = '/'},
@@ -110,7 +112,7 @@ ARY_INLINE uint8_t *copy_block(const uint8_t *block, uint8_t *out)
 	return out + ARY_BLOCK_BYTES;
 }
 
-/* Makes a block of the SIZE bytes at DATA and spaces, which stand for themselves in a string. */
+/* Copies the SIZE bytes at DATA to the block OUT, padded with spaces, which need no escape. */
 ARY_INLINE void pad(const uint8_t *data, size_t size, uint8_t *out)
 {
 	ARY_UNROLLED(i, ARY_BLOCK_PARTS)
@@ -118,7 +120,7 @@ ARY_INLINE void pad(const uint8_t *data, size_t size, uint8_t *out)
 	memcpy(out, data, size);
 }
 
-/* Appends the output for a block that `pad` made of the rest of PASS, without the spaces. */
+/* Ends PASS: appends OUTPUT, the result for the last, padded block, without the padding. */
 ARY_INLINE void finish(struct ary_simd_pass *pass, const uint8_t *output, const uint8_t *output_end)
 {
 	size_t size = (size_t)((output_end - output) + (pass->end - pass->at) - ARY_BLOCK_BYTES);
@@ -128,7 +130,8 @@ ARY_INLINE void finish(struct ary_simd_pass *pass, const uint8_t *output, const 
 	pass->at = pass->end;
 }
 
-/* Writes up to two blocks to OUT, and returns the end of the text. NULL: BLOCK needs a `\u`. */
+/* Escapes BLOCK to OUT, which takes up to two blocks. Returns the end of the output. NULL: BLOCK
+ * needs a `\u`. */
 ARY_INLINE uint8_t *escape_block(const uint8_t *block, uint8_t *out)
 {
 	uint8_t translated[ARY_BLOCK_BYTES];
@@ -172,10 +175,10 @@ ARY_KERNEL void ary_simd_escape(struct ary_simd_pass *pass)
 		finish(pass, output, end);
 }
 
-/* Which of BACKSLASHES begin an escape: in each run the first, the third, and so on. CARRY is 1 if
- * the block before ended with such a backslash. Adding its first bit clears a run, and so finds the
- * runs that begin at an even position (Langdale and Lemire, Parsing Gigabytes of JSON per Second,
- * 2019). */
+/* Returns the bits of BACKSLASHES that begin an escape: in each run the first, the third, and so
+ * on. CARRY is 1 if the previous block ended with such a backslash. Adding its first bit clears a
+ * run, and so finds the runs that begin at an even position (Langdale and Lemire, Parsing Gigabytes
+ * of JSON per Second, 2019). */
 static inline uint64_t openers_of(uint64_t backslashes, uint64_t carry)
 {
 	const uint64_t even = UINT64_C(0x5555555555555555);
@@ -185,8 +188,8 @@ static inline uint64_t openers_of(uint64_t backslashes, uint64_t carry)
 	return runs & (odd_runs ^ even);
 }
 
-/* Writes up to one block to OUT, and returns the end of the text. NULL: BLOCK is left to the
- * portable code, and *CARRY is unchanged. */
+/* Unescapes BLOCK to OUT, which takes up to one block. Returns the end of the output. NULL: BLOCK
+ * is left to the portable code, and *CARRY is unchanged. */
 ARY_INLINE uint8_t *unescape_block(const uint8_t *block, uint64_t *carry, uint8_t *out)
 {
 	uint8_t translated[ARY_BLOCK_BYTES];
@@ -238,7 +241,8 @@ ARY_KERNEL void ary_simd_unescape(struct ary_simd_pass *pass)
 		if (end != NULL)
 			finish(pass, output, end);
 	}
-	/* An escape that has only begun is given back. */
+	/* If the last consumed byte is a backslash that begins an escape, leave it to the
+	 * caller. */
 	pass->at -= carry;
 }
 

@@ -36,7 +36,8 @@ ARY_INLINE void lanes_store(uint8_t *out, ary_lanes lanes)
 	memcpy(out, &lanes, sizeof(lanes));
 }
 
-/* A block is several registers. A mask has one bit for each of its bytes, the first one lowest. */
+/* A block is 64 bytes, in several registers. A mask has one bit for each byte of a block; the first
+ * byte has the lowest bit. */
 enum { ARY_BLOCK_BYTES = ARY_SIMD_BLOCK_BYTES, ARY_BLOCK_PARTS = ARY_BLOCK_BYTES / ARY_LANES };
 
 /* A loop that is unrolled, so that its arrays stay in registers. */
@@ -62,13 +63,13 @@ ARY_INLINE bool lanes_any(ary_lanes lanes)
 	return !_mm256_testz_si256((__m256i)lanes, (__m256i)lanes);
 }
 
-/* LANES - AMOUNT, but at least 0. */
+/* Saturating subtraction: LANES - AMOUNT, but at least 0. */
 ARY_INLINE ary_lanes lanes_reduce(ary_lanes lanes, uint8_t amount)
 {
 	return (ary_lanes)_mm256_subs_epu8((__m256i)lanes, _mm256_set1_epi8((char)amount));
 }
 
-/* The mask of a block of FLAGS. */
+/* Packs a block of FLAGS into a mask with one bit for each byte. */
 ARY_INLINE uint64_t lanes_mask(const ary_lanes flags[ARY_BLOCK_PARTS])
 {
 	return (uint32_t)_mm256_movemask_epi8((__m256i)flags[0]) |
@@ -120,7 +121,8 @@ ARY_INLINE ary_lanes lanes_reduce(ary_lanes lanes, uint8_t amount)
 	return (ary_lanes)vqsubq_u8((uint8x16_t)lanes, vdupq_n_u8(amount));
 }
 
-/* Each flag keeps its own bit, and three rounds of pairwise sums join eight flags. */
+/* NEON has no movemask: each flag is reduced to its own bit, and three rounds of pairwise additions
+ * pack eight flags into a byte. */
 ARY_INLINE uint64_t lanes_mask(const ary_lanes flags[ARY_BLOCK_PARTS])
 {
 	const ary_lanes bits = {1, 2, 4, 8, 16, 32, 64, 128, 1, 2, 4, 8, 16, 32, 64, 128};

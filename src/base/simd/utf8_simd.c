@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* UTF-8 validation by table lookups (Keiser and Lemire, Validating UTF-8 In Less Than One
- * Instruction Per Byte, 2021). Three nibbles of two adjacent bytes each select the errors that they
- * allow. An error that all three select is real. */
+ * Instruction Per Byte, 2021). For two adjacent bytes, three of their nibbles each look up a set of
+ * possible errors. An error that is in all three sets is real. */
 #include "base/simd/lanes.h"
 
 #if ARY_SIMD
@@ -9,7 +9,7 @@
 /* A byte is checked against this many bytes before it. */
 enum { BEHIND_BYTES = 3 };
 
-/* What can be wrong with two adjacent bytes. */
+/* Error bits for a pair of adjacent bytes. */
 enum {
 	CUT = 1,	  /* a lead byte, then no continuation byte */
 	STRAY = 2,	  /* ASCII, then a continuation byte */
@@ -18,7 +18,7 @@ enum {
 	SURROGATE = 16,	  /* ED, then A0 to BF */
 	BAD_4_LOW = 32,	  /* F0 (overlong) or F5 to FF (too large), then 80 to 8F */
 	BAD_4_HIGH = 64,  /* F4 to FF (too large), then 90 to BF */
-	CONTINUED = 0x80, /* two continuation bytes: right only in a character of 3 or 4 bytes */
+	CONTINUED = 0x80, /* two continuation bytes: valid only in a character of 3 or 4 bytes */
 
 	ANY_LOW = CUT | STRAY | CONTINUED,
 	BAD_4 = BAD_4_LOW | BAD_4_HIGH,
@@ -82,8 +82,8 @@ ARY_INLINE bool has_errors_from(const uint8_t *data, size_t offset)
 	return has_errors(padded + BEHIND_BYTES);
 }
 
-/* The first SIZE bytes of DATA have no errors, but their last character may be incomplete. Returns
- * their size without that character, unless it is ASCII. */
+/* Rounds SIZE down to a character boundary of DATA. The first SIZE bytes have no errors, but their
+ * last character may be incomplete, so it is dropped unless it is ASCII. */
 static size_t whole_characters(const uint8_t *data, size_t size)
 {
 	while (size > 0 && (data[size - 1] & 0xc0) == 0x80)
@@ -91,7 +91,7 @@ static size_t whole_characters(const uint8_t *data, size_t size)
 	return size > 0 && data[size - 1] >= 0xc0 ? size - 1 : size;
 }
 
-/* The masks of a block. */
+/* Bit masks of a block, with one bit for each byte. */
 struct marks {
 	uint64_t stops;
 	uint64_t high; /* bytes that are not ASCII */
@@ -110,8 +110,8 @@ ARY_INLINE struct marks marks_of(const uint8_t *block, ary_lanes set)
 	return (struct marks){~lanes_mask(others), lanes_mask(high)};
 }
 
-/* The next two functions are the inner loops. Each goes on from OFFSET, which follows a block
- * without errors, and returns the offset of the first block that it cannot pass. */
+/* Inner loop: skips blocks of ASCII without a byte of SET, starting at OFFSET, which follows a
+ * block without errors. Returns the offset of the first block that it cannot skip. */
 
 ARY_INLINE size_t skip_ascii(struct ary_bytes bytes, size_t offset, ary_lanes set)
 {
@@ -130,7 +130,8 @@ ARY_INLINE size_t skip_ascii(struct ary_bytes bytes, size_t offset, ary_lanes se
 	return offset;
 }
 
-/* Also returns after a block of ASCII, because skip_ascii is faster for more of them. */
+/* As skip_ascii, for blocks of valid UTF-8. Also returns after a block of pure ASCII, because
+ * skip_ascii is faster for more such blocks. */
 ARY_INLINE size_t skip_utf8(struct ary_bytes bytes, size_t offset, ary_lanes set)
 {
 	for (; bytes.size - offset >= ARY_BLOCK_BYTES; offset += ARY_BLOCK_BYTES) {

@@ -7,7 +7,7 @@
 
 #include "base/number.h"
 
-/* A node that defers to others waits for so many more election timeouts than they do. */
+/* A node that defers elections waits this many election timeouts longer than the other nodes. */
 enum { DEFERRED_ELECTIONS = 4 };
 
 /* A voter becomes a candidate after at most so many election timeouts. */
@@ -22,14 +22,15 @@ static bool is_voter(const struct raft *raft)
 	return false;
 }
 
-/* Returns when the leader is to be forgotten. UINT64_MAX: there is none, or libraft does it. */
+/* Returns when the leader is to be forgotten. UINT64_MAX: there is no leader, or libraft forgets it
+ * in time. */
 static uint64_t forget_ms(const struct raft *raft, const struct ary_leader_timeout *timeout)
 {
 	if (raft->state != RAFT_FOLLOWER || raft->follower_state.current_leader.id == 0)
 		return UINT64_MAX;
 	if (!is_voter(raft))
 		return timeout->heard_ms + (uint64_t)SILENT_ELECTIONS_MAX * raft->election_timeout;
-	/* No other node asks for its vote earlier. */
+	/* One election timeout is soon enough: no other node requests a vote earlier. */
 	return timeout->defers ? timeout->heard_ms + raft->election_timeout : UINT64_MAX;
 }
 
@@ -46,8 +47,8 @@ uint64_t ary_leader_timeout_due_ms(const struct raft *raft,
 void ary_leader_timeout_check(struct raft *raft, const struct ary_leader_timeout *timeout,
 			      uint64_t now_ms)
 {
-	/* libraft has no call for this. It still owns the address, and the leader's next message
-	 * sets the id again. */
+	/* Clear the leader's id directly, because libraft has no function for this. libraft still
+	 * owns the leader's address, and the leader's next message sets the id again. */
 	if (now_ms >= forget_ms(raft, timeout))
 		raft->follower_state.current_leader.id = 0;
 }

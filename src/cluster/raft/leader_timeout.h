@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* When a node gives up on a silent leader. libraft forgets the leader only when the node becomes a
- * candidate. Until then it reports that leader, and rejects all votes.
+/* Makes a follower forget a silent leader. libraft forgets the leader only when the node becomes a
+ * candidate. Until then it reports that leader, and rejects all vote requests.
  *
  * Threads: one. Only for raft.c. */
 #ifndef ARY_CLUSTER_RAFT_LEADER_TIMEOUT_H
@@ -13,15 +13,15 @@ struct raft;
 
 struct ary_leader_timeout {
 	uint64_t heard_ms; /* when the leader's last message came */
-	bool defers;	   /* the other nodes are to stand for election first */
+	bool defers;	   /* this node lets the other nodes stand for election first */
 };
 
-/* Returns when the next timeout is due: that of libraft, or that of ary_leader_timeout_check. */
+/* Returns when the next timeout is due: libraft's, or that of ary_leader_timeout_check. */
 uint64_t ary_leader_timeout_due_ms(const struct raft *raft,
 				   const struct ary_leader_timeout *timeout);
 
-/* Forgets a leader that has been silent for too long at NOW_MS, if this node does not become a
- * candidate in time: it defers, or it is no voter. */
+/* Forgets a leader that has been silent for too long at NOW_MS. This is only for a node that does
+ * not become a candidate in time: it defers elections, or it is no voter. */
 void ary_leader_timeout_check(struct raft *raft, const struct ary_leader_timeout *timeout,
 			      uint64_t now_ms);
 

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Only this file and raft_*.c use libraft, of exactly the version that was tested: Debian's
- * package libraft-dev 0.22.1. Others change who frees what, even the later sources that still call
- * themselves 0.22.1. Its core is one function: raft_step takes an event, and says what to
- * store and what to send. Its release build has no assertions, so the conditions of each event
- * are checked here. */
+/* Only this folder uses libraft, in exactly the tested version: Debian's libraft-dev 0.22.1. Other
+ * versions change who frees what, even later sources that still call themselves 0.22.1. The core of
+ * libraft is one function: raft_step takes an event, and says what to store and what to send. Its
+ * release build has no assertions, so the preconditions of each event are checked here. */
 #include "cluster/raft/raft.h"
 
 #ifdef ARY_HAS_CLUSTER
@@ -24,39 +23,39 @@
 #error "this file was written for libraft 0.22.1"
 #endif
 
-/* So many records may be on their way to a member. A batch is never divided, and has fewer. */
+/* The most entries in flight to one follower. A batch is never split, and has fewer entries. */
 enum { INFLIGHT_ENTRIES_MAX = 1 << 15 };
 
 struct ary_raft {
 	struct raft lib;
-	const struct ary_raft_driver *driver; /* a copy, owned */
+	const struct ary_raft_driver *driver; /* points to `driver_copy` */
 	struct ary_raft_driver driver_copy;
-	struct ary_members members; /* that count now */
+	struct ary_members members; /* the latest configuration, which is in effect */
 	struct ary_members committed_members;
-	uint64_t change_seq; /* of the record that names `members`; 0: it is committed */
+	uint64_t change_seq; /* the entry that has `members`; 0: it is committed */
 	uint64_t id;
 	uint64_t now_ms;
-	uint64_t last;	      /* of the last record in the log */
-	uint64_t committed;   /* the highest ever; libraft's own can fall after a restart */
-	uint64_t applied;     /* the owner knows that records up to here are committed */
-	uint64_t leader_term; /* this member leads this term ... */
-	uint64_t barrier_seq; /* ... and its first record has this seq */
-	bool has_group;	      /* the owner has added records, and waits for them */
+	uint64_t last;	      /* the seq of the last entry in the log */
+	uint64_t committed;   /* the commit index; libraft's own can fall after a restart */
+	uint64_t applied;     /* the driver has applied the entries up to this seq */
+	uint64_t leader_term; /* the last term that this node began as the leader */
+	uint64_t barrier_seq; /* the no-op entry that began `leader_term` */
+	bool has_group;	      /* the driver waits for a group of entries to be committed */
 	uint64_t group_term;
 	struct ary_leader_timeout timeout;
 };
 
-/* What a call of raft_step is about. */
+/* One event for raft_step, and its context. */
 struct step {
 	struct raft_event event;
 	const struct ary_raft_message *received; /* NULL: no message */
-	const struct ary_members *change;	 /* NULL: this member changes no members */
-	bool is_group;				 /* the owner has appended the entries already */
+	const struct ary_members *change;	 /* NULL: the event proposes no membership change */
+	bool is_group;				 /* the driver has appended the entries already */
 };
 
 /* ---- Members ---- */
 
-/* The record SEQ names MEMBERS. They count from now on, as the record may be committed already. */
+/* Entry SEQ has the configuration MEMBERS. It takes effect at once: it may be committed already. */
 static void note_change(struct ary_raft *raft, uint64_t seq, const struct ary_members *members)
 {
 	raft->members = *members;
@@ -75,7 +74,7 @@ static bool is_only_voter(const struct ary_raft *raft)
 
 /* ---- One step ---- */
 
-/* Sends the messages of UPDATE, which RECEIVED led to; NULL: something else did. */
+/* Sends the messages of UPDATE. RECEIVED is the message that caused them, or NULL. */
 static void send_all(struct ary_raft *raft, const struct raft_update *update,
 		     const struct ary_raft_message *received)
 {
@@ -83,13 +82,14 @@ static void send_all(struct ary_raft *raft, const struct raft_update *update,
 		struct ary_raft_message message;
 
 		ary_raft_message_from_lib(&update->messages.batch[i], &message);
-		/* libraft does not set the end of the log in its reply to an earlier leader. */
+		/* libraft leaves the last log index unset in its reply to a stale leader. */
 		if (message.kind == ARY_RAFT_APPEND_ENTRIES_RESULT && received != NULL &&
 		    received->term < message.term)
 			message.seq = raft->last;
-		/* After a restart libraft knows less, but a change of members needs to know that
-		 * the one before is committed. What this machine does not have in its index yet,
-		 * nobody may have there, or a client reads a new value and then the old one. */
+		/* Send our commit index: libraft's is lower after a restart, and a membership
+		 * change needs the previous one known as committed. During a group, send only what
+		 * we have applied, or a client could read the new value on a follower, then the old
+		 * one here. */
 		message.committed = ary_max_u64(message.committed, raft->committed);
 		if (raft->has_group)
 			message.committed = raft->applied;
@@ -99,11 +99,11 @@ static void send_all(struct ary_raft *raft, const struct raft_update *update,
 
 static bool is_leader(const struct ary_raft *raft)
 {
-	/* libraft does not change its argument. */
+	/* The cast is safe: raft_state does not change its argument. */
 	return raft_state((struct raft *)&raft->lib) == RAFT_LEADER;
 }
 
-/* Another member leads, and does not have the records from SEQ on. */
+/* Removes the entries from SEQ on, which conflict with the leader's log. */
 static enum ary_status truncate_log(struct ary_raft *raft, uint64_t seq, struct ary_error *err)
 {
 	const struct ary_raft_driver *driver = raft->driver;
@@ -115,7 +115,7 @@ static enum ary_status truncate_log(struct ary_raft *raft, uint64_t seq, struct 
 	return driver->truncate(driver->context, seq, err);
 }
 
-/* Stores the entries of UPDATE. *SYNC_OUT: they are still to be synced. */
+/* Stores the entries of UPDATE. Sets *SYNC_OUT if the caller must sync them. */
 static enum ary_status store_entries(struct ary_raft *raft, const struct step *step,
 				     const struct raft_update *update, bool *sync_out,
 				     struct ary_error *err)
@@ -137,7 +137,7 @@ static enum ary_status store_entries(struct ary_raft *raft, const struct step *s
 		status = driver->put_members(driver->context, step->change, first, err);
 		note_change(raft, first, step->change);
 	} else if (!step->is_group) {
-		/* The leader begins its term with a record of its own. */
+		/* A new leader begins its term with a no-op entry. */
 		raft->leader_term = raft_current_term(&raft->lib);
 		raft->barrier_seq = first;
 		status = driver->begin_term(driver->context, raft->leader_term, first, err);
@@ -147,8 +147,8 @@ static enum ary_status store_entries(struct ary_raft *raft, const struct step *s
 	return status;
 }
 
-/* Gives libraft the event of STEP, and does what it asks for. *SYNCED_OUT: records were made
- * durable, and it must be told. */
+/* Gives libraft the event of STEP, then stores and sends what it asks for. Sets *SYNCED_OUT if
+ * entries were synced; the caller must report that to libraft. */
 static enum ary_status do_step(struct ary_raft *raft, struct step *step, bool *synced_out,
 			       struct ary_error *err)
 {
@@ -161,20 +161,20 @@ static enum ary_status do_step(struct ary_raft *raft, struct step *step, bool *s
 	if (code != 0)
 		return ary_fail(err, code == RAFT_NOMEM ? ARY_NO_MEMORY : ARY_CORRUPT,
 				"libraft cannot go on: %s", raft_strerror(code));
-	/* No message of a term leaves before the term and the vote in it are stored. */
+	/* The term and the vote must be durable before any message of that term is sent. */
 	if ((update.flags & ((RAFT_UPDATE_CURRENT_TERM) | (RAFT_UPDATE_VOTED_FOR))) != 0)
 		status = driver->store_vote(driver->context, raft_current_term(&raft->lib),
 					    raft_voted_for(&raft->lib), err);
 	if (status == ARY_OK && (update.flags & (RAFT_UPDATE_ENTRIES)) != 0)
 		status = store_entries(raft, step, &update, synced_out, err);
-	/* A leader sends records before it syncs them, so that all machines sync at the same time.
-	 * A follower confirms them only after its own sync. */
+	/* A leader sends entries before it syncs them, so that all nodes sync in parallel. A
+	 * follower acknowledges them only after its own sync. */
 	if (status == ARY_OK && (update.flags & (RAFT_UPDATE_MESSAGES)) != 0)
 		send_all(raft, &update, step->received);
 	return status == ARY_OK && *synced_out ? driver->sync(driver->context, err) : status;
 }
 
-/* The members that count now are committed. libraft wants to be told. */
+/* Tells libraft that the latest configuration is committed. */
 static enum ary_status commit_members(struct ary_raft *raft, struct ary_error *err)
 {
 	struct step step = {.event = {.type = RAFT_CONFIGURATION}};
@@ -188,7 +188,7 @@ static enum ary_status commit_members(struct ary_raft *raft, struct ary_error *e
 	return do_step(raft, &step, &is_synced, err);
 }
 
-/* Tells the owner what is committed, unless it waits for a group of its own. */
+/* Advances the commit index, and has the driver apply the entries, unless a group is open. */
 static enum ary_status apply_committed(struct ary_raft *raft, struct ary_error *err)
 {
 	const struct ary_raft_driver *driver = raft->driver;
@@ -206,7 +206,7 @@ static enum ary_status apply_committed(struct ary_raft *raft, struct ary_error *
 	return driver->apply(driver->context, raft->committed, err);
 }
 
-/* Gives libraft the event of FIRST, and then those that follow from it. */
+/* Runs the step FIRST and its follow-ups: reporting a sync, and a new leader's no-op entry. */
 static enum ary_status run_steps(struct ary_raft *raft, const struct step *first,
 				 struct ary_error *err)
 {
@@ -219,8 +219,8 @@ static enum ary_status run_steps(struct ary_raft *raft, const struct step *first
 		bool is_synced = false;
 
 		status = do_step(raft, &step, &is_synced, err);
-		/* libraft does not ask a leader that is the only voter to begin its term with a
-		 * record. */
+		/* libraft appends no no-op entry (barrier) for a leader that is the only voter, so
+		 * submit one here. */
 		barrier.term = raft_current_term(&raft->lib);
 		goes_on = is_synced || (is_leader(raft) && raft->leader_term != barrier.term);
 		step = (struct step){.event = {.type = RAFT_PERSISTED_ENTRIES}};
@@ -236,7 +236,7 @@ static enum ary_status run_steps(struct ary_raft *raft, const struct step *first
 
 /* ---- Start and stop ---- */
 
-/* Fills the event that starts libraft with the records of LOG after its base. */
+/* Fills EVENT, which starts libraft, with the entries of LOG after its base. */
 static enum ary_status fill_start(const struct ary_replicated_log *log,
 				  struct raft_snapshot_metadata *metadata, struct raft_event *event,
 				  struct ary_error *err)
@@ -280,8 +280,8 @@ static enum ary_status start(struct ary_raft *raft, uint64_t term, uint64_t vote
 	struct step step = {.event = {.type = RAFT_START}};
 	enum ary_status status = ARY_OK;
 
-	/* The only voter leads at once. If it began again in a term in which it led before, records
-	 * that a power failure took from it could get other contents than a follower has. */
+	/* A sole voter becomes the leader at once, so give it a new term. In its old term it could
+	 * reuse the seqs of entries that it lost in a power failure, and that a follower has. */
 	if (is_only_voter(raft)) {
 		term++;
 		vote = raft->id;
@@ -379,12 +379,12 @@ static enum ary_status receive(struct ary_raft *raft, const struct ary_raft_mess
 
 	if (message->peer_id == raft->id || message->kind == ARY_RAFT_INSTALL_SNAPSHOT)
 		return ARY_OK;
-	/* libraft looks at what only a candidate has, whatever the state is. So late answers could
-	 * raise the term of a follower, and end the lead of a healthy leader. */
+	/* libraft reads candidate state for a vote result, whatever the node's state is. A late
+	 * result could then raise a follower's term, and depose a healthy leader. */
 	if (message->kind == ARY_RAFT_REQUEST_VOTE_RESULT &&
 	    raft_state(&raft->lib) != RAFT_CANDIDATE)
 		return ARY_OK;
-	/* A member that has come since may lead. This one learns of it from its records. */
+	/* The sender may be a leader that was added since. This node learns of it from the log. */
 	given.server_address = sender != NULL ? sender->address : "?";
 	if (message->kind != ARY_RAFT_APPEND_ENTRIES)
 		ary_raft_message_to_lib(message, &given);
@@ -413,8 +413,8 @@ enum ary_status ary_raft_receive(struct ary_raft *raft, uint64_t now_ms,
 	enum ary_status status = ARY_OK;
 
 	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
-	/* The leader has committed the change before. This member must know that first, because it
-	 * goes back to the last committed members if the new change is cut off. */
+	/* Before a configuration entry, deliver the commit index alone. The previous change must be
+	 * known as committed, because a truncation falls back to the last committed members. */
 	if (message->members != NULL) {
 		struct ary_raft_message empty = *message;
 		empty.members = NULL;
@@ -480,13 +480,13 @@ enum ary_group_state ary_raft_group_state(const struct ary_raft *raft)
 
 void ary_raft_close_group(struct ary_raft *raft)
 {
-	/* The owner puts a group that is committed into its index by itself. */
+	/* The driver applies a committed group by itself. */
 	if (ary_raft_group_state(raft) == ARY_GROUP_COMMITTED)
 		raft->applied = raft->committed;
 	raft->has_group = false;
 }
 
-/* ---- Changes of members ---- */
+/* ---- Membership changes ---- */
 
 const struct ary_members *ary_raft_members(const struct ary_raft *raft)
 {
@@ -499,8 +499,8 @@ enum ary_status ary_raft_change_members(struct ary_raft *raft, uint64_t now_ms,
 	struct raft_entry entry = {.term = raft_current_term(&raft->lib), .batch = &ary_raft_batch};
 	struct step step = {.event = {.type = RAFT_SUBMIT}, .change = members};
 
-	/* A leader that changed the members before its term's first record is committed could lose
-	 * a write that an earlier leader has acknowledged. */
+	/* A leader that changed the members before committing an entry of its term could lose a
+	 * write that an earlier leader has acknowledged. */
 	ARY_CHECK(ary_raft_may_write(raft) && raft->change_seq == 0);
 	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
 	if (!ary_raft_fill_change(members, &entry))
@@ -512,7 +512,7 @@ enum ary_status ary_raft_change_members(struct ary_raft *raft, uint64_t now_ms,
 	return status;
 }
 
-/* ---- Who leads ---- */
+/* ---- Leadership, log trimming and state ---- */
 
 enum ary_status ary_raft_transfer_leadership(struct ary_raft *raft, uint64_t now_ms, uint64_t to,
 					     struct ary_error *err)
@@ -524,7 +524,7 @@ enum ary_status ary_raft_transfer_leadership(struct ary_raft *raft, uint64_t now
 	if (!is_leader(raft) || raft->has_group || to == raft->id || member == NULL ||
 	    member->role != ARY_MEMBER_VOTER || raft_transferee(&raft->lib) != 0)
 		return ARY_OK;
-	/* A member that lacks records refuses, and this one would write nothing in the meantime. */
+	/* A voter that lacks entries would refuse, and writes would be blocked in the meantime. */
 	if (ary_raft_match_seq(raft, to) < raft->last)
 		return ARY_OK;
 	step.event.transfer.server_id = to;

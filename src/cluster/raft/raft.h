@@ -1,14 +1,25 @@
 /* SPDX-License-Identifier: MIT */
-/* Lets several machines agree on one log. The agreement itself (Raft) is libraft's. This module
- * wraps it: it has no file, no socket and no clock of its own. Its owner stores what it asks for,
+/* Raft, as a wrapper around the core of libraft (raft_step). It is a pure state machine, without
+ * files, sockets, threads or a clock. Its *driver* (cluster/raft_driver.c) stores what it asks for,
  * sends its messages, and tells it the time.
  *
- * Each record of the log has a seq, and belongs to a *term*: the time for which one machine leads.
- * Only the leader adds records, and sends them to the others. A record is *committed* as soon as
- * most machines have stored it. It then stays, whichever machine leads next. Records that are not
- * committed may be replaced by those of another leader.
+ * libraft does elections with pre-vote, terms, the consistency check of AppendEntries, match
+ * indexes, the commit index, and leadership transfer. It also decides when a follower needs a
+ * snapshot. It sees only the term and type of each entry, and the members in a configuration entry.
  *
- * Threads: one. Memory: 40 bytes for each record that the start names, until it returns. */
+ * We do the log and its contents, the transport, pipelining (cluster/replication.c), ReadIndex
+ * (cluster/read_index.h), the snapshot install (cluster/state_transfer.c), and the steps of a
+ * membership change (cluster/membership.h).
+ *
+ * An entry is one record of the store's log, and its Raft index is the record's *seq*.
+ *
+ * Invariants:
+ * - The term and the vote are durable before any message of that term is sent.
+ * - A follower acknowledges entries only after it has synced them.
+ * - A leader begins its term with a no-op entry, the Term record.
+ * - A leader appends a new group or configuration only when its whole log is committed.
+ *
+ * Threads: one. Memory: during ary_raft_start, 40 bytes for each entry after the log's base. */
 #ifndef ARY_CLUSTER_RAFT_RAFT_H
 #define ARY_CLUSTER_RAFT_RAFT_H
 
@@ -22,77 +33,80 @@
 struct ary_raft;
 
 enum ary_raft_message_kind {
-	ARY_RAFT_APPEND_ENTRIES = 1, /* records, or only a sign that the leader is there */
+	ARY_RAFT_APPEND_ENTRIES = 1, /* without entries, it is a heartbeat */
 	ARY_RAFT_APPEND_ENTRIES_RESULT,
 	ARY_RAFT_REQUEST_VOTE,
 	ARY_RAFT_REQUEST_VOTE_RESULT,
-	ARY_RAFT_INSTALL_SNAPSHOT, /* the leader no longer has what the receiver lacks */
-	ARY_RAFT_TIMEOUT_NOW,	   /* the receiver is to lead */
+	ARY_RAFT_INSTALL_SNAPSHOT, /* has no data: the receiver must copy the store */
+	ARY_RAFT_TIMEOUT_NOW,	   /* leadership transfer: start an election now */
 	ARY_RAFT_MESSAGE_KINDS,
 };
 
-/* A message between two machines. Its owner sends all fields, except `peer_id` and `terms`. */
+/* A Raft RPC or its result. The driver sends all fields, except `peer_id` and `terms`. */
 struct ary_raft_message {
 	enum ary_raft_message_kind kind;
-	uint64_t peer_id;   /* the receiver; of a message that was received: the sender */
-	uint64_t term;	    /* of the sender */
-	uint64_t seq;	    /* APPEND: of the record before the first one; VOTE, TOO_FAR and
-			      * TAKE_OVER: of the last one; APPEND_RESULT: of the last stored one */
-	uint64_t seq_term;  /* of that record; not of an APPEND_RESULT */
-	uint64_t committed; /* APPEND: records up to this seq are committed */
-	uint64_t count;	    /* APPEND: how many records follow `seq` */
-	uint64_t rejected;  /* APPEND_RESULT: 0, or the seq that did not match */
-	uint64_t features;  /* of the results; libraft's own, as are the next two */
+	uint64_t peer_id; /* the receiver's id; in a received message: the sender's */
+	uint64_t term;	  /* the sender's current term */
+	/* AppendEntries: prevLogIndex. Its result: the last stored entry. RequestVote and
+	 * TimeoutNow: lastLogIndex. InstallSnapshot: lastIncludedIndex. */
+	uint64_t seq;
+	uint64_t seq_term;  /* the term of entry `seq`; not in an AppendEntries result */
+	uint64_t committed; /* AppendEntries: the leader's commit index */
+	uint64_t count;	    /* AppendEntries: how many entries follow `seq` */
+	uint64_t rejected;  /* AppendEntries result: the seq that did not match, or 0 */
+	uint64_t features;  /* libraft's own, passed through, as are `capacity` and `version` */
 	uint64_t capacity;
 	uint64_t version;
-	uint64_t time_ms; /* APPEND: the leader's clock; this module does not look at it */
-	bool is_granted;  /* VOTE_RESULT */
-	bool is_pre_vote; /* VOTE and its result: the vote would not count yet */
-	bool is_transfer; /* VOTE: the leader wants to be replaced */
-	bool is_full;	  /* APPEND_RESULT: the disk of the sender takes no records; this module
-			      * does not look at it */
-	const uint64_t *terms; /* received APPEND: the term of each record; borrowed */
-	/* Received APPEND: the members that its only record names; borrowed. NULL: it names none.
-	 * libraft would note a change at a wrong place if other records came with it. */
+	uint64_t time_ms; /* AppendEntries: the leader's clock; not used by this module */
+	bool is_granted;  /* RequestVote result: the vote is granted */
+	bool is_pre_vote; /* RequestVote and its result: a pre-vote, which changes no term */
+	bool is_transfer; /* RequestVote: for a leadership transfer, so it may depose the leader */
+	bool is_full; /* AppendEntries result: the sender's disk is full; not used by this module */
+	const uint64_t *terms; /* received AppendEntries: the term of each entry; borrowed */
+	/* Received AppendEntries: the members in its configuration entry; borrowed. NULL: it has no
+	 * such entry. That entry must be alone in its message, or libraft would note the change at
+	 * a wrong index. */
 	const struct ary_members *members;
 };
 
-/* What the owner does for this module. CONTEXT is its own. A function that returns a status must
- * succeed. If it fails, this module is broken, and must not be used any more. */
+/* The callbacks through which Raft stores and sends. Each gets `context`. If a callback fails, the
+ * Raft instance is broken, and must not be used any more. */
 struct ary_raft_driver {
 	void *context;
-	/* Stores TERM, and for which member this one votes in it (0: none yet), durably. */
+	/* Durably stores the current TERM, and VOTE, the member voted for in it (0: none yet). */
 	enum ary_status (*store_vote)(void *context, uint64_t term, uint64_t vote,
 				      struct ary_error *err);
-	/* Removes all records from SEQ on, durably. */
+	/* Durably removes all entries from SEQ on. */
 	enum ary_status (*truncate)(void *context, uint64_t seq, struct ary_error *err);
-	/* Appends the records of MESSAGE, which is being received, from FIRST on. */
+	/* On a follower: appends the entries of the received MESSAGE, from seq FIRST on. */
 	enum ary_status (*append)(void *context, const struct ary_raft_message *message,
 				  uint64_t first, struct ary_error *err);
-	/* This member leads: appends the record that begins TERM, with SEQ. */
+	/* On the leader: appends the no-op entry that begins TERM, with SEQ. */
 	enum ary_status (*begin_term)(void *context, uint64_t term, uint64_t seq,
 				      struct ary_error *err);
-	/* This member leads: appends the record that names MEMBERS, with SEQ. */
+	/* On the leader: appends a configuration entry with MEMBERS, with SEQ. */
 	enum ary_status (*put_members)(void *context, const struct ary_members *members,
 				       uint64_t seq, struct ary_error *err);
-	/* Makes what was appended durable. */
+	/* Makes the appended entries durable. */
 	enum ary_status (*sync)(void *context, struct ary_error *err);
-	/* All records up to SEQ are committed. Not called while a group is open. */
+	/* Applies the entries up to SEQ, the new commit index. Not called while a group is open. */
 	enum ary_status (*apply)(void *context, uint64_t seq, struct ary_error *err);
-	/* Sends MESSAGE, or loses it. */
+	/* Sends MESSAGE. It may be lost. */
 	void (*send)(void *context, const struct ary_raft_message *message);
 };
 
 struct ary_raft_options {
-	uint64_t id;	      /* of this member */
-	uint64_t election_ms; /* without a leader for so long, another one is elected */
+	uint64_t id;	      /* this node's member id */
+	uint64_t election_ms; /* the election timeout */
 	uint64_t heartbeat_ms;
-	uint32_t seed; /* members with the same one may compete for long */
+	/* randomizes the election timeout; equal seeds can cause repeated split votes */
+	uint32_t seed;
 	uint64_t now_ms;
 };
 
-/* Begins with the state that is stored: TERM, the VOTE in it, and LOG. NO_MEMORY. UNSUPPORTED: this
- * program was built without libraft. Returns owned; *OUT is NULL after a failure. */
+/* Starts Raft from the persistent state: TERM, the VOTE in it, and LOG. Fails with NO_MEMORY, or
+ * with UNSUPPORTED if this program was built without libraft. Returns owned; *OUT is NULL after a
+ * failure. */
 ARY_MUST_CHECK enum ary_status ary_raft_start(const struct ary_raft_options *options, uint64_t term,
 					      uint64_t vote, const struct ary_replicated_log *log,
 					      const struct ary_raft_driver *driver,
@@ -101,87 +115,91 @@ ARY_MUST_CHECK enum ary_status ary_raft_start(const struct ary_raft_options *opt
 /* Takes RAFT (NULL is fine). */
 void ary_raft_stop(struct ary_raft *raft);
 
-/* NOW_MS in the functions below is by any clock that does not run backwards.
- * They fail if a function of the owner does, or if memory runs out. */
+/* In the functions below, NOW_MS comes from any monotonic clock. They fail if a callback of the
+ * driver fails, or if memory runs out. */
 
-/* When ary_raft_tick must be called next. */
+/* Returns when ary_raft_tick must be called next. */
 uint64_t ary_raft_due_ms(const struct ary_raft *raft);
 ARY_MUST_CHECK enum ary_status ary_raft_tick(struct ary_raft *raft, uint64_t now_ms,
 					     struct ary_error *err);
 
-/* Takes MESSAGE (borrowed), which has arrived. */
+/* Handles MESSAGE (borrowed), which has arrived from a peer. */
 ARY_MUST_CHECK enum ary_status ary_raft_receive(struct ary_raft *raft, uint64_t now_ms,
 						const struct ary_raft_message *message,
 						struct ary_error *err);
 
-/* ---- Adding records ----
- * The leader adds one group at a time. It appends the records to the log, calls open_group, makes
- * them durable, and calls close_group as often as it takes. */
+/* ---- Appending entries ----
+ * Group commit: the leader replicates one group of entries at a time. The driver appends them to
+ * the log, calls ary_raft_open_group, syncs them, and calls ary_raft_group_synced. It delivers
+ * messages and ticks while the group's state is OPEN, and then calls ary_raft_close_group. */
 
-/* Whether this member may add records: it leads, and all records in its log are committed. */
+/* Whether this node may append entries: it is the leader, its whole log is committed, and no group
+ * or leadership transfer is in progress. */
 bool ary_raft_may_write(const struct ary_raft *raft);
 
-/* The owner has appended records up to LAST. They are sent now. CANCELLED: they are not, and
- * must be cut off. */
+/* Replicates the entries up to LAST, which the driver has appended. CANCELLED if they were not
+ * sent; the driver must then truncate them. */
 ARY_MUST_CHECK enum ary_status ary_raft_open_group(struct ary_raft *raft, uint64_t now_ms,
 						   uint64_t last, struct ary_error *err);
 
-/* The records are durable here. */
+/* Reports that the entries of the open group are durable on this node. */
 ARY_MUST_CHECK enum ary_status ary_raft_group_synced(struct ary_raft *raft, uint64_t now_ms,
 						     struct ary_error *err);
 
 enum ary_group_state {
 	ARY_GROUP_OPEN,
 	ARY_GROUP_COMMITTED,
-	ARY_GROUP_LOST, /* this member does not lead any more; nobody knows what will become of the
-			 * records */
+	ARY_GROUP_LOST, /* this node is no longer the leader; the outcome is unknown */
 };
 
 enum ary_group_state ary_raft_group_state(const struct ary_raft *raft);
 
-/* Ends the group, whatever its state is. If it is not committed, its records are like any others
- * from now on, and the next tick says what is committed. */
+/* Ends the group, whatever its state is. If it is not committed, its entries are ordinary
+ * uncommitted entries from now on, and a later tick applies them if they get committed. */
 void ary_raft_close_group(struct ary_raft *raft);
 
 /* ---- Members ---- */
 
-/* The members that count now. They may not be committed yet. Borrowed until the next call. */
+/* Returns the latest configuration, which is in effect even before it is committed. Borrowed until
+ * the next call. */
 const struct ary_members *ary_raft_members(const struct ary_raft *raft);
 
-/* The leader changes the members: one of them comes, goes, or gets another role. Only if
- * ary_raft_may_write. The change is done when its record is committed. */
+/* Single-server membership change: MEMBERS adds or removes one member, or changes one role. Only if
+ * ary_raft_may_write. The change is done when its entry is committed. */
 ARY_MUST_CHECK enum ary_status ary_raft_change_members(struct ary_raft *raft, uint64_t now_ms,
 						       const struct ary_members *members,
 						       struct ary_error *err);
 
-/* ---- Who leads ---- */
+/* ---- Leadership, log trimming and state ---- */
 
-/* Lets the voter TO lead. Nothing happens if it lacks records, if this member does not lead, or if
- * it lets another one lead already. */
+/* Transfers leadership to the voter with the id TO. Does nothing if that voter lacks entries, if
+ * this node is not the leader, or if a group or another transfer is in progress. */
 ARY_MUST_CHECK enum ary_status ary_raft_transfer_leadership(struct ary_raft *raft, uint64_t now_ms,
 							    uint64_t to, struct ary_error *err);
 
-/* DEFERS: if the leader is lost, this member lets the others try to lead first. */
+/* With DEFERS, this node lengthens its election timeout, so that other nodes stand for election
+ * first. */
 void ary_raft_defer_election(struct ary_raft *raft, bool defers);
 
-/* The records up to SEQ cannot be sent any more, because the log does not have them line by line.
- * A member that needs them gets TOO_FAR. */
+/* Raft's log compaction: tells libraft that the entries up to SEQ cannot be sent any more, because
+ * the log no longer has each of them. A follower that needs them gets InstallSnapshot. */
 ARY_MUST_CHECK enum ary_status ary_raft_trim(struct ary_raft *raft, uint64_t now_ms, uint64_t seq,
 					     struct ary_error *err);
 
 struct ary_raft_view {
 	uint64_t term;
-	uint64_t leader;    /* 0: not known */
-	uint64_t committed; /* the highest seq that was ever known to be committed */
-	uint64_t last;	    /* of the last record in the log */
-	/* this member leads, and the record that begins its term is committed. Before that it
-	 * cannot know all that earlier leaders committed */
+	uint64_t leader;    /* the leader's id; 0: not known */
+	uint64_t committed; /* the commit index; it never falls */
+	uint64_t last;	    /* the seq of the last entry in the log */
+	/* This node is the leader, and has committed the no-op entry of its term. Before that, it
+	 * cannot know all that earlier leaders committed. */
 	bool is_ready_leader;
 };
 
 void ary_raft_view(const struct ary_raft *raft, struct ary_raft_view *out);
 
-/* How far member ID is, as the leader knows. 0: not known. */
+/* Returns the match index of member ID. 0: unknown, as it is on a follower for all other
+ * members. */
 uint64_t ary_raft_match_seq(const struct ary_raft *raft, uint64_t id);
 
 #endif

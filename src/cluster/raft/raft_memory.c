@@ -43,7 +43,7 @@ static void heap_free(void *data, void *block)
 
 void ary_raft_memory_init(void)
 {
-	/* The core of libraft aligns nothing. */
+	/* The core of libraft makes no aligned allocations, so those functions stay NULL. */
 	static struct raft_heap heap = {.malloc = heap_malloc,
 					.calloc = heap_calloc,
 					.realloc = heap_realloc,

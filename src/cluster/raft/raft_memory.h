@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* The memory of libraft. If it gets none, it frees some blocks twice, depending on where that
- * happens. So it always gets what it wants, or the program ends. It wants little: a few bytes for
- * each record that others may lack.
+/* The allocator for libraft. When an allocation fails, libraft frees some blocks twice, depending
+ * on where that happens. So this allocator never fails: it ends the program instead. libraft needs
+ * little: a few bytes for each entry that followers may lack.
  *
- * Each entry that libraft gets must have a block of memory, its batch. Whether libraft frees it
- * depends on the event. Our entries have no contents, so all have the same batch, which nobody
- * frees.
+ * Each entry given to libraft must point to a block of memory, its batch. Whether libraft frees the
+ * batch depends on the event. Our entries have no payload, so they all share one dummy batch, which
+ * the allocator never frees.
  *
  * Threads: any. */
 #ifndef ARY_CLUSTER_RAFT_RAFT_MEMORY_H
@@ -13,10 +13,10 @@
 
 #ifdef ARY_HAS_CLUSTER
 
-/* The batch of all entries. */
+/* The dummy batch that all entries point to. */
 extern char ary_raft_batch;
 
-/* Call this before libraft is used. */
+/* Installs the allocator. Call this before libraft is used. */
 void ary_raft_memory_init(void);
 
 #endif

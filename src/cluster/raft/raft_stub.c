@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Takes the place of raft.c in a program that was built without libraft. It cannot start, so
- * nothing else can be called. */
+/* Replaces raft.c in a program that was built without libraft. ary_raft_start fails, so no other
+ * function can be reached. */
 #include "cluster/raft/raft.h"
 
 #ifndef ARY_HAS_CLUSTER

@@ -5,8 +5,8 @@
 #include "store/feed/feed.h"
 #include "store/raftlog/raft_log.h"
 
-/* Makes the machine a new one, in no cluster. TERM stays: the next term is later than all that this
- * machine knows. */
+/* Gives the node a new id and no cluster. The file TERM stays, so the next term is higher than
+ * every term that this node knows. */
 static enum ary_status forget_cluster(struct ary_env *env, const char *path, struct ary_error *err)
 {
 	struct ary_dir *root;
@@ -15,7 +15,7 @@ static enum ary_status forget_cluster(struct ary_env *env, const char *path, str
 
 	if (status != ARY_OK)
 		return status;
-	/* If NODE is damaged, nobody knows whether the logs are whole. */
+	/* Read NODE only to check it: if it is damaged, the segments may be an incomplete copy. */
 	status = ary_node_read(root, &node, err);
 	node = (struct ary_node){.id = 0};
 	if (status == ARY_OK)
@@ -39,7 +39,7 @@ enum ary_status ary_cluster_force_new(const struct ary_store_options *options,
 		return status;
 	ary_raft_log_describe(store, &log);
 	*out = (struct ary_force_new_report){.committed = log.committed, .last = log.last};
-	/* The open store keeps other processes away. */
+	/* The open store holds the lock, which keeps other processes out. */
 	status = log.members->count == 0
 			 ? ary_fail(err, ARY_INVALID, "%s belongs to no cluster", options->path)
 			 : forget_cluster(options->env, options->path, err);

@@ -20,7 +20,7 @@ static bool remove_segment(void *context, const char *name)
 	return sweep->status == ARY_OK;
 }
 
-/* Removes the logs, and what says something about them. */
+/* Removes the segments, and the files that describe them. */
 static enum ary_status clear(struct ary_dir *root, struct ary_dir *logs, struct ary_error *err)
 {
 	static const char *const names[] = {ARY_FILENAME_WATERMARK, ARY_FILENAME_CHECKPOINT};
@@ -30,7 +30,8 @@ static enum ary_status clear(struct ary_dir *root, struct ary_dir *logs, struct 
 		status = sweep.status;
 	for (size_t i = 0; status == ARY_OK && i < sizeof(names) / sizeof(*names); i++)
 		status = ary_dir_unlink_if_there(root, names[i], err);
-	/* If they came back after a power failure, the new logs would seem damaged. */
+	/* Sync the removals: if the old files came back after a power failure, the new segments
+	 * would seem damaged. */
 	return status == ARY_OK ? ary_dir_sync_if_able(root, err) : status;
 }
 
@@ -44,8 +45,8 @@ enum ary_status ary_install_copy_begin(struct ary_dir *root, struct ary_dir *log
 	if (!node->is_copying)
 		status = first > 0 ? ary_surviving_tail_keep(root, logs, tail, head, &first, err)
 				   : ary_kept_file_remove(root, err);
-	/* From here on, only a complete copy can be opened. NODE is written each time, because an
-	 * earlier attempt may have failed after it had said there that its copy was complete. */
+	/* From here on, only a complete copy can be opened. Write NODE every time, because an
+	 * earlier attempt may have failed after it had marked its copy as complete there. */
 	next.is_copying = true;
 	next.has_own_log = false;
 	if (status == ARY_OK)
@@ -69,7 +70,8 @@ enum ary_status ary_install_copy_finish(struct ary_dir *root, struct ary_dir *lo
 	if (status != ARY_OK)
 		return status;
 	*node = next;
-	/* The store is whole, and the next start removes it, too. */
+	/* A failure here is harmless: the store is complete, and the next start removes KEPT,
+	 * too. */
 	if (ary_kept_file_remove(root, &own) != ARY_OK)
 		ary_diag_failure(ARY_DIAG_WARN, "kept_not_removed", &own);
 	return ARY_OK;

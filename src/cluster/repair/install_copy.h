@@ -1,7 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* Replaces the logs of a machine in a cluster by a copy of another machine's. If that is
- * interrupted at any moment, the next start finds either the old logs, or in NODE that a copy must
- * be made, and in KEPT (cluster/repair/surviving_tail.h) what the copy may lack.
+/* Snapshot install, the part on disk: replaces a node's segments by a copy of another node's. This
+ * folder also saves the entries that such a copy may lack (surviving_tail.h, kept_file.h), and
+ * recovers from a lost quorum (force_new_cluster.h).
+ *
+ * Invariants:
+ * - The install is crash-safe. The next start finds either the old segments, or a flag in the file
+ *   NODE that a copy must be made. A partial copy is never opened.
+ * - A node that keeps its id never loses a committed entry that it has acknowledged: the entry is
+ *   in the copy, or is saved in the file KEPT before the old segments are removed.
  *
  * Threads: one at a time. The caller has locked the store. */
 #ifndef ARY_CLUSTER_REPAIR_INSTALL_COPY_H
@@ -10,17 +16,18 @@
 #include "cluster/repair/surviving_tail.h"
 #include "store/datadir/node_file.h"
 
-/* Removes the old logs. The copy will have all records up to seq HEAD, or more. Unless an earlier
- * copy was interrupted, this first keeps what is in TAIL; `first` 0: nothing. NODE and TAIL
- * are changed as soon as the files are, also if this fails later. IO, NO_SPACE, NO_MEMORY. */
+/* Removes the old segments. The copy will have at least all entries up to seq HEAD. First saves
+ * TAIL in KEPT, unless its `first` is 0 or an earlier copy was interrupted. *NODE and *TAIL change
+ * as soon as the files do, even if a later step fails. Fails with IO, NO_SPACE or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_install_copy_begin(struct ary_dir *root, struct ary_dir *logs,
 						      uint64_t head, struct ary_node *node,
 						      struct ary_surviving_tail *tail,
 						      struct ary_error *err);
 
-/* The copy is in LOGS, and all of its files are synced. Adds what was kept, and notes in NODE that
- * the machine belongs to CLUSTER and has a whole store. *NODE is unchanged if this fails.
- * CONFLICT, CORRUPT, IO, NO_SPACE, NO_MEMORY: the copy must be made anew. */
+/* Call this when the copy is in LOGS, and all its files are synced. Appends the entries of KEPT
+ * that the copy lacks. Then notes in NODE that this node belongs to CLUSTER and has a complete
+ * store. *NODE is unchanged if this fails. After CONFLICT, CORRUPT, IO, NO_SPACE or NO_MEMORY, the
+ * copy must be made again. */
 ARY_MUST_CHECK enum ary_status ary_install_copy_finish(struct ary_dir *root, struct ary_dir *logs,
 						       uint64_t cluster, struct ary_node *node,
 						       struct ary_error *err);

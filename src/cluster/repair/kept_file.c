@@ -22,9 +22,9 @@ struct reader {
 	struct ary_line_reader lines;
 	struct ary_buf scratch;
 	struct ary_record record;
-	struct ary_bytes line; /* empty at the end */
-	uint64_t seq;	       /* of the last line that was read */
-	uint64_t count;	       /* of the lines that were read */
+	struct ary_bytes line; /* the current line; empty at the end of the file */
+	uint64_t seq;	       /* the seq of the last entry that was read */
+	uint64_t count;	       /* how many entries were read */
 };
 
 static enum ary_status open_kept(struct ary_dir *root, struct reader *reader, struct ary_error *err)
@@ -53,7 +53,8 @@ static void close_kept(struct reader *reader)
 	ary_buf_release(&reader->scratch);
 }
 
-/* Whether the line in READER, which is intact, is the next one. */
+/* Whether the intact line in READER continues the file: it is the entry with the next seq, or a
+ * Seal that matches the entries read. */
 static bool is_next(const struct reader *reader)
 {
 	const struct ary_record *record = &reader->record;
@@ -64,7 +65,7 @@ static bool is_next(const struct reader *reader)
 	       (reader->count == 0 || record->seq == reader->seq + 1);
 }
 
-/* Reads the next record. After the last one, `line` is empty. */
+/* Reads the next entry of KEPT. After the last one, `line` is empty. */
 static enum ary_status next_kept(struct reader *reader, struct ary_error *err)
 {
 	struct ary_line line;
@@ -101,7 +102,8 @@ enum ary_status ary_kept_file_find(struct ary_dir *root, struct ary_surviving_ta
 	while (reader.file != NULL && (status = next_kept(&reader, err)) == ARY_OK &&
 	       reader.line.size > 0)
 		continue;
-	/* The Seal has the seq of the last record, also if that was not kept. */
+	/* The Seal has the seq of the node's last entry, even if KEPT does not contain that
+	 * entry. */
 	if (status == ARY_OK && reader.file != NULL) {
 		found.last = reader.record.seq;
 		found.first = found.last + 1 - reader.count;
@@ -112,20 +114,20 @@ enum ary_status ary_kept_file_find(struct ary_dir *root, struct ary_surviving_ta
 	return status;
 }
 
-/* ---- The end of the copied logs ---- */
+/* ---- The end of the copied segments ---- */
 
 struct copy_end {
-	uint64_t kept_first; /* the first record in KEPT; 0: there is none */
-	uint64_t seq;	     /* of the last record, also if a merge has dropped it */
-	uint64_t time_ms;    /* of the last line */
-	uint64_t segment;    /* the last one */
+	uint64_t kept_first; /* the seq of the first entry in KEPT; 0: there is none */
+	uint64_t seq;	     /* the copy's last seq, even if a compaction has dropped that entry */
+	uint64_t time_ms;    /* the time of the copy's last line */
+	uint64_t segment;    /* the number of the copy's last segment */
 	bool is_sealed;
-	uint64_t term;		   /* of the last record, if the last log is sealed */
+	uint64_t term;		   /* the term of the last entry, if the last segment is sealed */
 	struct ary_term_run begun; /* the last term that begins at `kept_first` or later */
-	/* Of the log that is being read: */
-	bool is_last;		/* it is `log` */
+	/* For the segment that is being scanned: */
+	bool is_last;		/* it is the copy's last segment */
 	uint64_t segment_first; /* the seq of its first line */
-	uint64_t segment_term;	/* the last one that it states */
+	uint64_t segment_term;	/* the last term that it states */
 };
 
 static enum ary_status visit_line(void *context, const struct ary_scan_line *line,
@@ -173,7 +175,8 @@ static enum ary_status read_end(struct ary_dir *logs, uint64_t number, struct co
 		       : status;
 }
 
-/* Reads the last log, and those before it if they may say what is still missing. */
+/* Fills END by scanning the copy's segments, last one first. Goes back only while the last term is
+ * still unknown, or an earlier segment may overlap KEPT. */
 static enum ary_status find_end(struct ary_dir *logs, struct copy_end *end, struct ary_error *err)
 {
 	struct ary_inventory inventory;
@@ -193,9 +196,9 @@ static enum ary_status find_end(struct ary_dir *logs, struct copy_end *end, stru
 	return status;
 }
 
-/* ---- Adding ---- */
+/* ---- Appending the entries of KEPT ---- */
 
-/* Appends LINE to LOG. */
+/* Adds LINE to BUFFER, and flushes BUFFER to SEGMENT when it is full. */
 static enum ary_status append(struct ary_segment *segment, struct ary_buf *buffer,
 			      struct ary_bytes line, struct ary_error *err)
 {
@@ -208,9 +211,9 @@ static enum ary_status append(struct ary_segment *segment, struct ary_buf *buffe
 	return status;
 }
 
-/* Puts into BUFFER what comes before the next records: the first line of a new log, or a Mark. All
- * records of the copy are committed. The machine must know that, because a merge lacks what later
- * records have replaced. */
+/* Encodes into BUFFER the line that marks the whole copy as committed: the first line of a new
+ * segment, or a Mark. The node must know that the copy is committed, because a compacted segment
+ * lacks the entries that later entries have overwritten. */
 static enum ary_status put_local_line(const struct copy_end *end, struct ary_buf *buffer,
 				      struct ary_error *err)
 {
@@ -220,7 +223,7 @@ static enum ary_status put_local_line(const struct copy_end *end, struct ary_buf
 		record.version = ARY_FORMAT_VERSION_REPLICATED;
 		record.log = end->segment + 1;
 		record.durability = ary_bytes_of(ary_durability_name(ARY_DURABILITY_ALWAYS));
-		/* If nobody has led yet, no line says that this is the first term. */
+		/* Before the first election no line states a term. The term is 1 then. */
 		record.term = ary_max_u64(end->term, 1);
 	} else {
 		record.has_committed = true;
@@ -231,7 +234,7 @@ static enum ary_status put_local_line(const struct copy_end *end, struct ary_buf
 		       : ary_fail(err, ARY_NO_MEMORY, "no memory for a log");
 }
 
-/* Opens the log that goes on after END. */
+/* Opens the copy's last segment for appending. If that is sealed, creates the next segment. */
 static enum ary_status open_last(struct ary_dir *logs, const struct copy_end *end,
 				 struct ary_segment **out, struct ary_error *err)
 {
@@ -246,8 +249,9 @@ static enum ary_status open_last(struct ary_dir *logs, const struct copy_end *en
 	return status;
 }
 
-/* Reads KEPT, from its first record on, up to the first one that the copy lacks. *BEGUN_OUT is the
- * last term that begins before that. */
+/* Advances READER from the start of KEPT to the first entry that the copy lacks. *BEGUN_OUT is the
+ * last term that begins in the skipped entries. CONFLICT if there is a gap between the copy and
+ * KEPT. */
 static enum ary_status skip_copied(struct reader *reader, const struct copy_end *end,
 				   struct ary_term_run *begun_out, struct ary_error *err)
 {
@@ -257,7 +261,7 @@ static enum ary_status skip_copied(struct reader *reader, const struct copy_end 
 			*begun_out = (struct ary_term_run){reader->seq, reader->record.term};
 		status = next_kept(reader, err);
 	}
-	/* The Seal, if that is the next line, has the seq of the last record. */
+	/* At the end of KEPT, `record` is the Seal, which has the seq of the last entry. */
 	uint64_t next = reader->record.seq + (reader->line.size == 0);
 	return status == ARY_OK && next > end->seq + 1
 		       ? ary_fail(err, ARY_CONFLICT,
@@ -267,11 +271,12 @@ static enum ary_status skip_copied(struct reader *reader, const struct copy_end 
 		       : status;
 }
 
-/* Finds what follows END in KEPT. All records before KEPT are committed, so they are the same on
- * all machines. If the same terms begin in the rest of the copy and in KEPT, the records there are
- * the same, too. Otherwise another machine has led, and the cluster has committed other records in
- * the place of those in KEPT. Behind the copy, these would seem to belong to a later term than
- * theirs, and a leader could take them for its own. */
+/* Positions READER at the entries of KEPT to append after END, or at the end if there are none.
+ * Entries before KEPT are committed, and so equal on all nodes. Where the copy and KEPT overlap,
+ * their entries are equal if the same last term begins in both (Raft's log matching). Otherwise
+ * another leader has committed other entries there, and the rest of KEPT is dropped. After the
+ * copy, those entries would seem to have a later term, and a leader could mistake them for its
+ * own. */
 static enum ary_status find_missing(struct reader *reader, const struct copy_end *end,
 				    struct ary_error *err)
 {
@@ -288,7 +293,7 @@ static enum ary_status find_missing(struct reader *reader, const struct copy_end
 	return ARY_OK;
 }
 
-/* Appends them to LOG. BUFFER has what comes before them. */
+/* Appends BUFFER and then the remaining entries of READER to SEGMENT, and syncs it. */
 static enum ary_status append_missing(struct ary_segment *segment, struct ary_buf *buffer,
 				      struct reader *reader, struct ary_error *err)
 {
@@ -354,6 +359,6 @@ enum ary_status ary_kept_file_remove(struct ary_dir *root, struct ary_error *err
 	enum ary_status status = ary_dir_unlink_if_there(root, ARY_FILENAME_KEPT_TEMPORARY, err);
 	if (status == ARY_OK)
 		status = ary_dir_unlink_if_there(root, ARY_FILENAME_KEPT, err);
-	/* A process that was killed may have removed it, but not durably. */
+	/* Sync even if there was no file: a killed process may have unlinked it without a sync. */
 	return status == ARY_OK ? ary_dir_sync_if_able(root, err) : status;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The file KEPT, once it is there. cluster/repair/surviving_tail.h says what it is for.
+/* Reads, restores and removes the file KEPT, which holds a node's last entries during a snapshot
+ * install. cluster/repair/surviving_tail.h writes the file, and says why it is needed.
  *
  * Threads: one at a time. The caller has locked the store. */
 #ifndef ARY_CLUSTER_REPAIR_KEPT_FILE_H
@@ -7,17 +8,16 @@
 
 #include "cluster/repair/surviving_tail.h"
 
-/* Describes KEPT: only `first`, which is after `last` if no record is there, and `last`. They are 0
- * if there is no such file. CORRUPT: it is damaged. IO, NO_MEMORY. */
+/* Sets `first` and `last` of OUT to the range of entries in KEPT. `first` is `last` + 1 if the file
+ * has no entry. Both are 0 if there is no file. CORRUPT if it is damaged. IO, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_kept_file_find(struct ary_dir *root,
 						  struct ary_surviving_tail *out,
 						  struct ary_error *err);
 
-/* Completes LOGS, a copy of another machine's logs, durably: says in them that all of their records
- * are committed, and adds those of KEPT that they lack. These are not known as committed. If the
- * others have agreed on other records, the leader lets this machine cut them off. If the copy shows
- * that they already have, nothing is added.
- * CONFLICT: the copy ends too early. CORRUPT, IO, NO_SPACE, NO_MEMORY. */
+/* Durably marks the copied segments in LOGS as committed, then appends the entries of KEPT that
+ * they lack, as uncommitted. If the cluster has committed other entries at those seqs, the leader
+ * makes this node truncate them. If the copy already shows that, nothing is appended.
+ * CONFLICT if there is a gap between the copy and KEPT. CORRUPT, IO, NO_SPACE, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_kept_file_restore(struct ary_dir *root, struct ary_dir *logs,
 						     struct ary_error *err);
 

@@ -13,16 +13,16 @@
 
 enum { BUFFER_BYTES = 1 << 20 };
 
-/* ---- Reading damaged logs ---- */
+/* ---- Reading damaged segments ---- */
 
-/* Takes one intact line of log SEGMENT. */
+/* Called for each intact line of the segment with the number SEGMENT. */
 typedef enum ary_status (*line_visit)(void *context, uint64_t segment,
 				      const struct ary_lenient_line *line, struct ary_error *err);
 
 static enum ary_status read_segment(struct ary_dir *logs, uint64_t segment, line_visit visit,
 				    void *context, struct ary_error *err)
 {
-	/* What was lost shows in the seqs around it. */
+	/* Damaged bytes need no callback: they show as a gap in the seqs. */
 	struct ary_lenient_scan scan = {.on_damage = NULL};
 	enum ary_status status = ary_segment_open(logs, segment, 0, &scan.segment, err);
 	bool found = true;
@@ -39,7 +39,7 @@ static enum ary_status read_segment(struct ary_dir *logs, uint64_t segment, line
 	return status;
 }
 
-/* Reads the logs from number FIRST on. */
+/* Calls VISIT for each intact line of the segments from number FIRST on. */
 static enum ary_status read_segments(struct ary_dir *logs, uint64_t first, line_visit visit,
 				     void *context, struct ary_error *err)
 {
@@ -55,23 +55,24 @@ static enum ary_status read_segments(struct ary_dir *logs, uint64_t first, line_
 	return status;
 }
 
-/* ---- What is there ---- */
+/* ---- Finding the tail ---- */
 
 struct survey {
 	struct ary_surviving_tail tail;
-	uint64_t seq;	  /* of the last record of data */
-	uint64_t stated;  /* the highest seq that any other line knows */
-	uint64_t segment; /* the last one, and where its last intact line ends */
+	uint64_t seq;	  /* the seq of the last entry so far */
+	uint64_t stated;  /* the highest seq that a node-local line (Mark, Seal, ...) states */
+	uint64_t segment; /* the segment of the last intact line, which ends at offset `end` */
 	uint64_t end;
-	bool is_sealed;	      /* that line is a Seal */
-	bool is_out_of_order; /* seqs do not rise */
+	bool is_sealed;	      /* the last intact line is a Seal */
+	bool is_out_of_order; /* an entry's seq was not higher than the one before */
 };
 
-/* Looks at a line without data. */
+/* Notes what RECORD, a node-local line without data, says about the commit index and the last
+ * seq. */
 static void survey_local_line(struct survey *survey, const struct ary_record *record)
 {
-	/* A log is sealed only while all of its records are committed. So only a Mark can come
-	 * after others. */
+	/* A segment is sealed only when all its entries are committed. So only a Mark can follow
+	 * uncommitted entries; any other local line proves that its seq is committed. */
 	uint64_t relied = ary_max_u64(record->cleaned, record->needs);
 	uint64_t committed = record->op == ARY_OP_MARK ? record->committed
 						       : ary_max_u64(record->seq, relied);
@@ -98,16 +99,18 @@ static enum ary_status survey_line(void *context, uint64_t segment,
 		survey->tail.first_segment = segment;
 	}
 	survey->seq = record->seq;
-	/* A crash may have left a batch without its end. Nobody has confirmed it. */
+	/* Count only complete batches. A crash may have cut a batch short, but then it was never
+	 * acknowledged. */
 	if (record->batch <= record->seq)
 		survey->tail.last = record->seq;
 	return ARY_OK;
 }
 
-/* Whether WATERMARK, which states MARK, knows of bytes after the last intact line. */
+/* Whether MARK, the contents of WATERMARK, says that bytes after the last intact line were
+ * durable. */
 static bool ends_early(const struct survey *survey, const struct ary_watermark *mark)
 {
-	/* A compaction makes a sealed log shorter. */
+	/* Do not compare sizes for a sealed segment: a compaction may have shortened it. */
 	return mark->log > survey->segment || (mark->log == survey->segment && !survey->is_sealed &&
 					       mark->durable_bytes > survey->end);
 }
@@ -124,8 +127,8 @@ enum ary_status ary_surviving_tail_find(struct ary_dir *root, struct ary_dir *lo
 	if (status != ARY_OK)
 		return status;
 	tail->committed = ary_max_u64(tail->committed, mark.seq);
-	/* Other machines may have replaced records that are not committed. Only if all of them are
-	 * there, kept_file.c can find that out. */
+	/* A new leader may have overwritten uncommitted entries. kept_file.c can detect that only
+	 * if all of them are intact. */
 	tail->is_complete = tail->last >= tail->first && tail->last > 0 &&
 			    tail->last >= survey.stated && tail->last >= mark.seq &&
 			    tail->first <= tail->committed + 1 && !ends_early(&survey, &mark) &&
@@ -134,14 +137,14 @@ enum ary_status ary_surviving_tail_find(struct ary_dir *root, struct ary_dir *lo
 	return ARY_OK;
 }
 
-/* ---- Keeping it ---- */
+/* ---- Writing KEPT ---- */
 
 struct keeper {
 	struct ary_file *file;
 	struct ary_buf buffer;
-	uint64_t bytes; /* in the file */
+	uint64_t bytes; /* bytes written to the file so far */
 	uint64_t first;
-	uint64_t next; /* the seq of the next record to keep */
+	uint64_t next; /* the seq of the next entry to write */
 	uint64_t last;
 };
 
@@ -175,11 +178,11 @@ static enum ary_status keep_line(void *context, uint64_t segment,
 	return add_line(keeper, line->line, err);
 }
 
-/* Without this line, a file that was cut off would look whole. */
+/* Ends KEPT with a Seal. Without it, a truncated file would look complete. */
 static enum ary_status add_seal(struct keeper *keeper, struct ary_error *err)
 {
 	struct ary_record seal = ary_segment_seal(NULL, keeper->last - keeper->first + 1, 0);
-	/* A disk that is failing may have lost more since the logs were read for the first time. */
+	/* A failing disk may have lost more entries since the first scan of the segments. */
 	if (keeper->next != keeper->last + 1)
 		return ary_fail(err, ARY_IO,
 				"the record with seq %" PRIu64 " cannot be read any more",
@@ -204,7 +207,7 @@ enum ary_status ary_surviving_tail_keep(struct ary_dir *root, struct ary_dir *lo
 	if (status != ARY_OK)
 		return status;
 	status = read_segments(logs, tail->first_segment, keep_line, &keeper, err);
-	/* A compaction has dropped the last record. */
+	/* A compaction has dropped the last entry, so KEPT gets only its Seal. */
 	if (keeper.first == keeper.last && keeper.next == keeper.last &&
 	    keeper.last <= ary_min_u64(head, tail->committed))
 		keeper.first = ++keeper.next;

@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: MIT */
-/* What the damaged logs of a machine in a cluster still have. The other machines have the rest, but
- * they may lack its last records, and perhaps this machine has helped to commit these. So it keeps
- * them in the file KEPT while it copies another machine's store, and adds them to the copy.
+/* The surviving tail: the last intact entries of a node whose segments are damaged. The other nodes
+ * have the rest of the log, but may lack these entries, and this node may have been part of the
+ * quorum that committed them. So it saves them in the file KEPT during the snapshot install, and
+ * then appends them to the copy.
  *
- * KEPT has the lines of data that follow the copy, and all that are not known to be committed,
- * without gaps. A Seal ends it. Its seq says how far any copy must go, because an interrupted one
- * is made anew. If the disk has no room for the file, the machine copies the logs of the leader
- * only.
+ * KEPT has the entries that follow the copy, and all entries that are not known to be committed,
+ * without gaps. It ends with a Seal. The Seal's seq says how far any copy must reach, because an
+ * interrupted copy is made again. If the disk has no room for KEPT, the node copies only from the
+ * leader.
  *
- * When the copy is complete, a Mark says that all of it is committed. Then come the lines of KEPT
- * that the copy lacks. They are not committed: if the leader has others, it lets the machine cut
- * them off. Only Term lines say to which term the lines after them belong. So nothing is added if
- * another machine has led in the meantime, and the cluster has committed other lines in the place
- * of those in KEPT. This shows in the Terms that both have.
+ * When the copy is complete, a Mark says that all of it is committed. The entries of KEPT that the
+ * copy lacks follow as uncommitted entries, which the leader may truncate. An entry gets its term
+ * from the Term record before it. So nothing is appended if another leader has meanwhile committed
+ * other entries at the seqs of KEPT. The Term records of the copy and of KEPT differ then.
  *
- * In two cases the machine cannot know whether it still has all lines that it has confirmed. Then
- * it gets a new number, and the leader replaces the old member by it:
+ * In two cases the node cannot know whether it still has every entry that it has acknowledged. It
+ * then takes a new id, and the leader replaces the old member by the new one:
  * - There is a sign that more lines came after the last intact one: a higher seq in any other line
  *   or in WATERMARK, or a WATERMARK that confirms more bytes.
- * - A line is missing after the last one that is known to be committed.
+ * - An entry is missing after the last one that is known to be committed.
  *
  * Threads: one at a time. The caller has locked the store. Memory: 18 MiB. */
 #ifndef ARY_CLUSTER_REPAIR_SURVIVING_TAIL_H
@@ -31,25 +31,27 @@
 #include "env/env.h"
 
 struct ary_surviving_tail {
-	uint64_t first;		/* all records of data from this seq on are there; 0: none are */
-	uint64_t last;		/* the last one */
-	uint64_t first_segment; /* the log that has `first` */
-	uint64_t committed;	/* all records up to this seq are known to be committed */
-	/* With a copy of all records before `first`, this machine has all that it has confirmed. So
-	 * nothing came after `last`, and no record after `committed` is missing. */
+	uint64_t first;		/* all entries from this seq on are intact; 0: none are */
+	uint64_t last;		/* the seq of the last intact entry */
+	uint64_t first_segment; /* the number of the segment that has `first` */
+	uint64_t committed;	/* all entries up to this seq are known to be committed */
+	/* Together with a copy of the entries before `first`, the tail has every entry that this
+	 * node has acknowledged: nothing came after `last`, and no entry after `committed` is
+	 * missing. */
 	bool is_complete;
 };
 
-/* Reads all of LOGS, the folder beside the files of ROOT. IO, NO_MEMORY. */
+/* Scans all segments in LOGS, and WATERMARK in ROOT, and describes the surviving tail in OUT. IO,
+ * NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_surviving_tail_find(struct ary_dir *root, struct ary_dir *logs,
 						       struct ary_surviving_tail *out,
 						       struct ary_error *err);
 
-/* Stores in KEPT, durably, what is to be added to a copy that has all records up to seq HEAD. The
- * file has all records that are not known to be committed, and at least the last one, as another
- * machine may have that without knowing that it is committed. *FIRST_OUT is the seq of the first
- * one. If a compaction has dropped the last one, it is the seq after that, and the file only says
- * how much must be in any copy. IO: also if a record cannot be read any more. NO_SPACE,
+/* Durably writes KEPT, for a copy that has all entries up to seq HEAD. KEPT gets the entries of
+ * TAIL after HEAD, and all that are not known to be committed. It gets at least the last entry,
+ * because a peer may have that without knowing that it is committed. *FIRST_OUT is the first seq in
+ * KEPT. If a compaction has dropped the last entry, *FIRST_OUT is the seq after it, and KEPT only
+ * says how far any copy must reach. IO, also if an entry cannot be read any more. NO_SPACE,
  * NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_surviving_tail_keep(struct ary_dir *root, struct ary_dir *logs,
 						       const struct ary_surviving_tail *tail,

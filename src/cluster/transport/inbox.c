@@ -7,8 +7,8 @@
 
 static const uint64_t INBOX_BYTES_MAX = 64 << 20;
 
-/* So many bytes of records are handled together. With more, the leader would wait too long for an
- * answer. */
+/* The most bytes of entries in a coalesced message. With more, the leader would wait too long for
+ * the result. */
 static const uint64_t COALESCED_BYTES_MAX = 8 << 20;
 
 void ary_inbox_init(struct ary_inbox *inbox)
@@ -49,7 +49,7 @@ bool ary_inbox_put(struct ary_inbox *inbox, struct ary_inbound_message *inbound)
 	return has_room;
 }
 
-/* Both are from one leader in one term, so what MESSAGE says still holds when NEXT comes. */
+/* Only messages of one leader in one term are merged, so NEXT cannot contradict MESSAGE. */
 bool ary_inbox_coalesce(struct ary_raft_message *message, const struct ary_raft_message *next)
 {
 	uint64_t last = message->seq + message->count;
@@ -70,13 +70,14 @@ bool ary_inbox_coalesce(struct ary_raft_message *message, const struct ary_raft_
 	return true;
 }
 
-/* Adds NEXT to INBOUND. False: both are as they were. */
+/* Merges NEXT, with its entries, into INBOUND. False: both are unchanged. */
 static bool coalesce(struct ary_inbound_message *inbound, struct ary_inbound_message *next)
 {
 	struct ary_raft_message message = inbound->message;
 	struct ary_raft_message last = next->message;
 
-	/* The records up to there may still be on their way. */
+	/* A commit hint may name entries that are still in flight, so clamp it to the end of
+	 * INBOUND. */
 	if (next->is_commit_hint)
 		last.seq = ary_min_u64(last.seq, message.seq + message.count);
 	if (inbound->lines.size + next->lines.size > COALESCED_BYTES_MAX ||

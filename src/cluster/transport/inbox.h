@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Messages of other machines that wait for the commit thread. All that can be handled as one
- * message is: then one write and one sync serve them, however many have come in the meantime.
+/* The queue of received Raft messages that wait for the commit thread. Consecutive AppendEntries
+ * are coalesced, so that one write and one sync serve all that have arrived in the meantime.
  *
- * Threads: any may put, one takes. Limits: 64 MiB of records; what comes then is lost, as on a
+ * Threads: any may put, one takes. Limits: 64 MiB of entries; further messages are dropped, as on a
  * broken connection. */
 #ifndef ARY_CLUSTER_TRANSPORT_INBOX_H
 #define ARY_CLUSTER_TRANSPORT_INBOX_H
@@ -16,10 +16,10 @@
 struct ary_inbound_message {
 	STAILQ_ENTRY(ary_inbound_message) link;
 	struct ary_raft_message message;
-	struct ary_buf lines;	     /* the records that it brings */
-	struct ary_buf terms;	     /* of each record, 8 bytes */
-	struct ary_members *members; /* that its only record names; owned; NULL: none */
-	bool is_commit_hint;	     /* this machine made it: see ary_read_index_handle_reply */
+	struct ary_buf lines;	     /* the entries, as lines of the log */
+	struct ary_buf terms;	     /* the term of each entry, as uint64_t */
+	struct ary_members *members; /* the members of its configuration entry; owned; NULL: none */
+	bool is_commit_hint;	     /* made locally to deliver a commit index; see read_index.c */
 };
 
 struct ary_inbox {
@@ -31,20 +31,20 @@ struct ary_inbox {
 void ary_inbox_init(struct ary_inbox *inbox);
 void ary_inbox_release(struct ary_inbox *inbox);
 
-/* Takes INBOUND. False: there is no room, and it stays the caller's. */
+/* Queues INBOUND, and takes it. False: the inbox is full, and the caller still owns INBOUND. */
 ARY_MUST_CHECK bool ary_inbox_put(struct ary_inbox *inbox, struct ary_inbound_message *inbound);
 
-/* Returns owned: the first message, with those after it that can be handled together with it.
- * NULL: there is none. */
+/* Returns owned: the first message, coalesced with as many following messages as possible. NULL:
+ * the inbox is empty. */
 struct ary_inbound_message *ary_inbox_take(struct ary_inbox *inbox);
 
-/* Puts back INBOUND (taken), which is the next one then. */
+/* Puts INBOUND (taken) back at the head of the queue. */
 void ary_inbox_put_back(struct ary_inbox *inbox, struct ary_inbound_message *inbound);
 
 void ary_inbound_message_free(struct ary_inbound_message *inbound);
 
-/* NEXT has come after MESSAGE. If both can be handled as one APPEND, makes MESSAGE that one. The
- * records of NEXT then follow those of MESSAGE. */
+/* Merges NEXT into the earlier MESSAGE, if both can be handled as one AppendEntries, and returns
+ * whether it did. The entries of NEXT then follow those of MESSAGE. */
 bool ary_inbox_coalesce(struct ary_raft_message *message, const struct ary_raft_message *next);
 
 #endif

@@ -6,9 +6,9 @@
 #include "base/alloc.h"
 
 enum {
-	/* It costs less to copy smaller parcels than to send them alone. */
+	/* Smaller shared frames are copied, which costs less than a separate send. */
 	SHARED_BYTES_MIN = 16 * 1024,
-	/* Larger buffers are not kept after they were sent. */
+	/* A larger buffer is freed after its frames were sent. */
 	BUFFER_RETAINED_BYTES = 1 << 20,
 };
 

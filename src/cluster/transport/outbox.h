@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* What waits to be sent to another machine. Large frames that go to several machines are parcels,
- * of which all have the same copy.
+/* The queue of frames that wait to be sent to one peer. Large frames for several peers are not
+ * copied: the outboxes share them by reference count.
  *
- * Threads: one at a time for an outbox, any for a parcel. */
+ * Threads: one at a time for an outbox, any for shared frames. */
 #ifndef ARY_CLUSTER_TRANSPORT_OUTBOX_H
 #define ARY_CLUSTER_TRANSPORT_OUTBOX_H
 
@@ -13,40 +13,40 @@
 #include "base/bytes.h"
 #include "net/psk_link.h"
 
-/* Whole frames, which do not change any more. */
+/* A reference-counted, immutable buffer of whole frames. */
 struct ary_shared_frames {
 	_Atomic unsigned refs;
 	struct ary_buf frames;
 };
 
-/* Returns owned: a parcel with FRAMES (taken), which are empty then. */
+/* Returns owned: shared frames with the contents of FRAMES (taken). FRAMES is empty afterwards. */
 struct ary_shared_frames *ary_shared_frames_create(struct ary_buf *frames);
-/* Takes PARCEL (NULL is fine). */
+/* Drops one reference to SHARED (NULL is fine). */
 void ary_shared_frames_unref(struct ary_shared_frames *shared);
 
 enum { ARY_OUTBOX_SHARED_MAX = 64 };
 
-/* All zero: empty. */
+/* An all-zero outbox is valid and empty. */
 struct ary_outbox {
-	size_t size;	      /* of all that waits */
-	struct ary_buf bytes; /* all but the parcels */
+	size_t size;	      /* all queued bytes, shared frames included */
+	struct ary_buf bytes; /* the queued frames that are not shared */
 	struct {
-		struct ary_shared_frames *ref; /* owned */
-		size_t at;		       /* so many of `bytes` come before it */
+		struct ary_shared_frames *ref; /* an owned reference */
+		size_t at;		       /* the offset in `bytes` at which it is sent */
 	} shared[ARY_OUTBOX_SHARED_MAX];
 	size_t shared_count;
 };
 
-/* Add frames at the end. False: no memory; nothing has changed. */
+/* Append frames to OUTBOX. False: no memory; nothing has changed. */
 ARY_MUST_CHECK bool ary_outbox_put(struct ary_outbox *outbox, struct ary_bytes frames);
 ARY_MUST_CHECK bool ary_outbox_put_shared(struct ary_outbox *outbox,
 					  struct ary_shared_frames *shared);
 
-/* Sends all that waits. */
+/* Sends all queued frames on LINK, in order. */
 ARY_MUST_CHECK enum ary_status ary_outbox_send(const struct ary_outbox *outbox,
 					       struct ary_link *link, struct ary_error *err);
 
-/* Empties OUTBOX, and keeps a little memory for what comes next. */
+/* Empties OUTBOX, and retains a small buffer for reuse. */
 void ary_outbox_clear(struct ary_outbox *outbox);
 
 void ary_outbox_release(struct ary_outbox *outbox);

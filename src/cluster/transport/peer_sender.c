@@ -6,28 +6,29 @@
 #include "base/number.h"
 
 enum {
-	/* More than all that may be on its way to a machine which takes it: the largest frame, and
-	 * what may come behind it. */
+	/* The limit of the send queue. It is more than a healthy peer can have in flight: the
+	 * largest frame, and the frames that may follow it. */
 	PENDING_BYTES_MAX = ARY_FRAME_BYTES_MAX + (32 << 20),
 	OPEN_TIMEOUT_MS = 2000,
-	/* After a failure the next attempt waits for so long, and then twice as long each time. */
+	/* Exponential backoff: the first pause after a failed connect. Each further failure doubles
+	 * it. */
 	RETRY_MS = 50,
 	RETRY_MS_MAX = 1000,
-	/* While there is nothing to send, how often to look whether the other machine is there. */
+	/* How often an idle sender checks whether the peer has closed the connection. */
 	POLL_MS = 200,
-	/* At the end, another machine may take so long for the last frames. */
+	/* At shutdown, how long the peer may take to receive the last frames. */
 	LINGER_MS = 500,
 };
 
-/* Appends the frame with which a connection begins: the name of this machine, and what the handler
- * adds. *TELLS_LOSS_OUT: another frame says that replies may be lost. */
+/* Appends HELLO, the first frame of a connection: this node's name, and what the handler adds. If
+ * frames were lost before, also appends ARY_FRAME_LOST and sets *TELLS_LOSS_OUT. */
 static bool put_hello(struct ary_peer_sender *sender, struct ary_buf *frame, bool *tells_loss_out)
 {
 	const struct ary_peers_options *options = sender->options;
 	const struct ary_peers_handler *handler = &options->handler;
 	size_t start;
 
-	/* If something changes from here on, this must be said again. */
+	/* Clear the flag before HELLO is built, so that any later change causes another HELLO. */
 	ary_mutex_lock(&sender->lock);
 	sender->must_reconnect = false;
 	*tells_loss_out = sender->has_lost_frames;
@@ -40,14 +41,14 @@ static bool put_hello(struct ary_peer_sender *sender, struct ary_buf *frame, boo
 	return !*tells_loss_out || ary_wire_put_numbers(frame, ARY_FRAME_LOST, NULL, 0);
 }
 
-/* What waits to be sent will never be. */
+/* Drops the queued frames, and notes the loss. */
 static void lose_pending_locked(struct ary_peer_sender *sender) ARY_REQUIRES(&sender->lock)
 {
 	sender->has_lost_frames = sender->has_lost_frames || sender->pending.size > 0;
 	ary_outbox_clear(&sender->pending);
 }
 
-/* Connects, and puts HELLO in front of what is sent next. */
+/* Connects and sends HELLO. After a failure, drops the queued frames and backs off. */
 static void open_link(struct ary_peer_sender *sender)
 {
 	const struct ary_peers_options *options = sender->options;
@@ -80,7 +81,8 @@ static void open_link(struct ary_peer_sender *sender)
 	ary_mutex_unlock(&sender->lock);
 }
 
-/* IS_BROKEN: frames may be lost. Otherwise those that come now wait for the next connection. */
+/* Closes the connection. IS_BROKEN: frames may have been lost, and the queue is dropped. In a
+ * planned reconnect, queued frames wait for the next connection. */
 static void close_link(struct ary_peer_sender *sender, bool is_broken)
 {
 	const struct ary_peers_handler *handler = &sender->options->handler;
@@ -98,8 +100,8 @@ static void close_link(struct ary_peer_sender *sender, bool is_broken)
 	handler->on_lost(handler->context, sender->to);
 }
 
-/* Waits for frames, and moves them to FRAMES, which are empty. False: then the connection must be
- * closed. */
+/* Waits for queued frames, and moves them to FRAMES, which must be empty. False: close the
+ * connection after sending them. */
 static bool take_pending(struct ary_peer_sender *sender, struct ary_outbox *frames)
 {
 	ary_mutex_lock(&sender->lock);
@@ -116,7 +118,7 @@ static bool take_pending(struct ary_peer_sender *sender, struct ary_outbox *fram
 	return goes_on;
 }
 
-/* Waits until there is somebody to connect to. False: this machine stops. */
+/* Waits while the sender is paused. False: the sender is stopping. */
 static bool may_connect(struct ary_peer_sender *sender)
 {
 	ary_mutex_lock(&sender->lock);
@@ -186,7 +188,7 @@ uint64_t ary_peer_sender_connection(struct ary_peer_sender *sender)
 void ary_peer_sender_resend_hello(struct ary_peer_sender *sender)
 {
 	ary_mutex_lock(&sender->lock);
-	/* Also while it is being opened: the HELLO may be made already. */
+	/* Set this even during a connect: its HELLO may have been built already. */
 	sender->must_reconnect = true;
 	ary_cond_signal(&sender->changed);
 	ary_mutex_unlock(&sender->lock);
@@ -241,7 +243,7 @@ void ary_peer_sender_stop(struct ary_peer_sender *sender)
 	ary_mutex_lock(&sender->lock);
 	sender->stopping = true;
 	ary_cond_signal(&sender->changed);
-	/* The last replies to other machines are still to be sent. */
+	/* Give the thread time to send the last replies to the peer. */
 	while (sender->thread.running && !sender->has_ended &&
 	       ary_cond_wait_ms(&sender->changed, &sender->lock, LINGER_MS))
 		continue;

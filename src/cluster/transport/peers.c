@@ -13,43 +13,43 @@
 
 enum {
 	HELLO_BYTES_MAX = 64 * 1024,
-	/* For connecting, and for the first frame of a connection. */
+	/* The timeout for the handshake and the first frame of an incoming connection. */
 	OPEN_TIMEOUT_MS = 2000,
 	BUSY_PAUSE_MS = 100,
-	/* Connections of strangers can take so many threads. */
+	/* The most incoming connections. Each takes a thread, even if its sender is unknown. */
 	INCOMING_MAX = 64,
-	/* Larger buffers are not kept. Most messages with records are smaller. */
+	/* A larger receive buffer is freed after use. A typical AppendEntries is smaller. */
 	BUFFER_RETAINED_BYTES = 2 << 20,
 };
 
-/* A connection from another machine. */
+/* An incoming connection, with its receiving thread. */
 struct incoming {
 	struct ary_peers *peers;
-	int fd; /* the thread's own; taken by the link */
+	int fd; /* used only by `thread`; the link takes it */
 	struct ary_thread thread;
 	struct incoming *next;
-	uint64_t number; /* later ones have higher numbers */
-	/* Guarded by the lock of the peers: */
+	uint64_t number; /* later connections have higher numbers */
+	/* Guarded by the `lock` of `peers`: */
 	struct ary_link *link;
-	size_t from;	    /* SIZE_MAX: not known yet */
-	bool has_hello;	    /* and the handler knows it */
-	bool is_superseded; /* the same machine has a newer one */
+	size_t from;	    /* the sender's peer index; SIZE_MAX: not known yet */
+	bool has_hello;	    /* the handler has accepted its HELLO */
+	bool is_superseded; /* the same peer has a newer connection */
 	bool has_ended;
 };
 
 struct ary_peers {
 	struct ary_peers_options options;
 	struct ary_peer_sender outgoing[ARY_PEERS_MAX];
-	_Atomic size_t count; /* of places; what belongs to one does not change any more */
+	_Atomic size_t count; /* peer indexes in use; a peer's name and address never change */
 	int listen_fd;
 	struct ary_poller sockets;
 	struct ary_thread acceptor;
-	struct ary_mutex hello_lock; /* a HELLO is being handled; so the last one counts */
+	struct ary_mutex hello_lock; /* serializes HELLOs, so that the newest one wins */
 	struct ary_mutex lock;	     /* guards the rest */
 	struct incoming *incoming;
 	size_t incoming_count;
 	uint64_t incoming_number;
-	char stranger[ARY_MEMBER_ADDRESS_BYTES]; /* the last one that was refused */
+	char stranger[ARY_MEMBER_ADDRESS_BYTES]; /* the name of the last node that was refused */
 	bool stopping;
 };
 
@@ -60,7 +60,8 @@ static const struct ary_link_key *key_of(const struct ary_peers *peers)
 
 /* ---- Receiving ---- */
 
-/* Reads the next frame to BODY. False: the connection has ended, or the frame is not valid. */
+/* Reads the next frame into HEAD and BODY. False: the connection has ended, or the frame is
+ * invalid. */
 static bool read_frame(struct ary_link *link, uint32_t bytes_max, struct ary_frame_head *head,
 		       struct ary_buf *body)
 {
@@ -78,7 +79,8 @@ static bool read_frame(struct ary_link *link, uint32_t bytes_max, struct ary_fra
 	return true;
 }
 
-/* Says that a machine was refused, but not again and again. */
+/* Logs that the unknown node NAME was refused, unless the previous refusal was for the same
+ * name. */
 static void report_stranger(struct ary_peers *peers, const char *name)
 {
 	char quoted[ARY_DIAG_QUOTED_BYTES];
@@ -93,7 +95,8 @@ static void report_stranger(struct ary_peers *peers, const char *name)
 			 ary_diag_quote(name, quoted));
 }
 
-/* Returns the place of the machine whose HELLO is WIRE. SIZE_MAX: it has none. */
+/* Returns the peer index of the sender of the HELLO in WIRE. An unknown sender gets one if the
+ * handler admits it. SIZE_MAX: refused. */
 static size_t find_sender(struct ary_peers *peers, struct ary_wire *wire)
 {
 	const struct ary_peers_handler *handler = &peers->options.handler;
@@ -125,8 +128,8 @@ static bool is_current(struct incoming *incoming)
 	return is_current;
 }
 
-/* Finds out which machine BODY, a HELLO, is from. It has ended its older connections, but the last
- * replies on them may still be on their way. */
+/* Handles BODY, a HELLO: identifies the peer, and marks its older connections as superseded. They
+ * stay open, because their last replies may still be in flight. */
 static bool handle_hello(struct incoming *incoming, struct ary_bytes body)
 {
 	struct ary_peers *peers = incoming->peers;
@@ -140,7 +143,7 @@ static bool handle_hello(struct incoming *incoming, struct ary_bytes body)
 	for (struct incoming *other = peers->incoming; other != NULL; other = other->next) {
 		if (other->from != from)
 			continue;
-		/* The thread of a later one may have been faster. */
+		/* The thread of a newer connection may have handled its HELLO first. */
 		if (other->number < incoming->number)
 			other->is_superseded = true;
 		else
@@ -173,11 +176,12 @@ static void serve_link(struct incoming *incoming, struct ary_link *link)
 	goes_on = goes_on && head.kind == ARY_FRAME_HELLO &&
 		  handle_hello(incoming, ary_buf_view(&body));
 	while (goes_on && read_frame(link, ARY_FRAME_BYTES_MAX, &head, &body)) {
-		/* After a failure of the network, the other machine waits for answers. */
+		/* The peer is reachable again after a network failure, and waits for replies.
+		 * Reconnect at once. */
 		if (!ary_peers_is_connected(incoming->peers, incoming->from))
 			ary_peer_sender_check(&incoming->peers->outgoing[incoming->from]);
-		/* The other machine may have renewed the connection right after a reply. What has
-		 * come on the old one ends soon. */
+		/* On a superseded connection, handle only the results of forwarded writes: the peer
+		 * may have reconnected right after sending one. That connection ends soon. */
 		goes_on = (head.kind != ARY_FRAME_WRITE_DONE && !is_current(incoming)) ||
 			  handler->on_frame(handler->context, incoming->from,
 					    (enum ary_frame_kind)head.kind, ary_buf_view(&body));
@@ -185,7 +189,7 @@ static void serve_link(struct incoming *incoming, struct ary_link *link)
 			ary_buf_release(&body);
 	}
 	ary_buf_release(&body);
-	/* Mostly the other machine has ended, and will not answer what it was asked. */
+	/* Usually the peer has stopped, and will not answer the requests that it got. */
 	if (incoming->from != SIZE_MAX && is_current(incoming))
 		handler->on_lost(handler->context, incoming->from);
 }
@@ -198,7 +202,8 @@ static void run_receiver(void *context)
 	struct ary_error err;
 
 	if (ary_link_accept(incoming->fd, key_of(peers), OPEN_TIMEOUT_MS, &link, &err) != ARY_OK) {
-		/* A machine that is lost is reported once, and not for each attempt. */
+		/* I/O errors are only debug messages: a lost node is reported once elsewhere, not
+		 * for each attempt. */
 		ary_diag_failure(err.status == ARY_IO ? ARY_DIAG_DEBUG : ARY_DIAG_WARN,
 				 "peer_refused", &err);
 		link = NULL;
@@ -216,7 +221,8 @@ static void run_receiver(void *context)
 	ary_link_close(link);
 }
 
-/* Frees connections that have ended; ALL: waits for the others, too. */
+/* Frees the incoming connections that have ended. With ALL, waits for the others and frees them,
+ * too. */
 static void reap(struct ary_peers *peers, bool all)
 {
 	struct incoming *ended = NULL;
@@ -281,8 +287,8 @@ static void run_acceptor(void *context)
 		while ((status = ary_net_accept(peers->listen_fd, &fd)) == ARY_OK)
 			start_receiver(peers, fd);
 		reap(peers, false);
-		/* Descriptors are used up. The connection that waits would wake this thread again
-		 * at once. */
+		/* Out of file descriptors. Stop polling the listener briefly, or the pending
+		 * connection would wake this thread again at once. */
 		if (status == ARY_BUSY) {
 			ary_poller_remove(&peers->sockets, peers->listen_fd);
 			do
@@ -296,7 +302,7 @@ static void run_acceptor(void *context)
 	}
 }
 
-/* ---- Places ---- */
+/* ---- The table of peers ---- */
 
 size_t ary_peers_count(const struct ary_peers *peers)
 {
@@ -348,7 +354,7 @@ const char *ary_peers_name(const struct ary_peers *peers, size_t peer)
 	return peers->outgoing[peer].name;
 }
 
-/* Gives a machine the next place. */
+/* Gives the node NAME the next peer index, and starts its sender. */
 static enum ary_status add_peer(struct ary_peers *peers, const char *name,
 				const struct ary_address *address, struct ary_error *err)
 {
@@ -387,8 +393,8 @@ size_t ary_peers_add(struct ary_peers *peers, const char *name)
 
 /* ---- Start and stop ---- */
 
-/* Listens at this machine's port, on all its network cards: its own name often means 127.0.1.1 to
- * itself, and another address in a container. Only a loopback address is taken as it is. */
+/* Listens at this node's port on all interfaces: locally, the node's own name often resolves to
+ * 127.0.1.1, or to another address in a container. Only a loopback address is bound as given. */
 static enum ary_status listen_to_all(struct ary_peers *peers, struct ary_error *err)
 {
 	const struct ary_address *self = &peers->options.addresses[peers->options.self];
@@ -429,7 +435,7 @@ enum ary_status ary_peers_start(const struct ary_peers_options *options, struct 
 	if (status == ARY_OK &&
 	    !ary_poller_want(&peers->sockets, peers->listen_fd, peers, ARY_WANT_READ, false))
 		status = ary_fail(err, ARY_BUSY, "no room to wait for other machines");
-	/* The threads may need it at once. */
+	/* Set *OUT before the threads start: their handlers may use it at once. */
 	*out = peers;
 	if (status == ARY_OK)
 		status = start_threads(peers, err);
@@ -456,7 +462,8 @@ bool ary_peers_has_incoming(struct ary_peers *peers, size_t peer)
 void ary_peers_abort_copies(struct ary_peers *peers)
 {
 	ary_mutex_lock(&peers->lock);
-	/* On these no machine has greeted. One that is about to will come again. */
+	/* A copy connection has no HELLO, so its `from` is unset. A peer that was just about to
+	 * send its HELLO will reconnect. */
 	for (struct incoming *incoming = peers->incoming; incoming != NULL;
 	     incoming = incoming->next) {
 		if (incoming->link != NULL && incoming->from == SIZE_MAX)
@@ -480,7 +487,7 @@ void ary_peers_stop(struct ary_peers *peers)
 	if (peers->acceptor.running)
 		ary_wake_signal(&peers->sockets.wake);
 	ary_thread_join(&peers->acceptor);
-	/* These threads send replies, so the others end after them. */
+	/* The receiving threads queue replies, so stop them before the senders. */
 	reap(peers, true);
 	for (size_t i = 0; i < ary_peers_count(peers); i++)
 		ary_peer_sender_stop(&peers->outgoing[i]);

@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: MIT */
-/* The connections to the other machines that share a store. This machine sends on connections that
- * it has opened, and receives on those that the others have opened. So each connection goes one
- * way, and has a thread of its own at both ends. A connection that breaks is opened again.
+/* The transport between the nodes of a cluster: a full mesh of TCP connections that carry
+ * length-prefixed frames (wire.h). A node sends on the connections that it has opened, and receives
+ * on those that its peers have opened. So each connection is one-way, and has its own thread at
+ * both ends. A broken connection is reopened.
  *
- * Each machine has a place, a number. It keeps its place as long as this program runs, also after
- * it has left the cluster.
+ * Invariants:
+ * - Frames on one connection arrive in order. Frames can be lost when a connection breaks, and the
+ *   transport never resends them.
+ * - Sending only queues a frame, and never waits for the network.
+ * - Each node, this one included, has a *peer index*. It keeps that index as long as this process
+ *   runs, even after it has left the cluster.
  *
- * Threads: any may send. The functions of the handler are called on the threads of connections.
- * Limits: ARY_PEERS_MAX. 96 MiB wait for each machine. */
+ * Threads: any may send. The handler's functions are called on the threads of the connections.
+ * Limits: ARY_PEERS_MAX. Up to 96 MiB are queued for each peer. */
 #ifndef ARY_CLUSTER_TRANSPORT_PEERS_H
 #define ARY_CLUSTER_TRANSPORT_PEERS_H
 
@@ -26,79 +31,80 @@ enum { ARY_PEERS_MAX = 32 };
 
 struct ary_peers_handler {
 	void *context;
-	/* Appends the body of the frame HELLO, with which each connection to machine TO begins.
-	 * False: no memory. */
+	/* Appends the body of HELLO, the first frame of each connection to peer TO. False: no
+	 * memory. */
 	bool (*put_hello)(void *context, size_t to, struct ary_buf *out);
-	/* A machine that has no place has sent the HELLO with BODY. True: it gets one. */
+	/* An unknown node has sent a HELLO with BODY. Returns whether it gets a peer index. */
 	bool (*admit)(void *context, struct ary_bytes body);
-	/* A frame has come from machine FROM. BODY borrows until the return. False: it is not
-	 * valid, and the connection ends. */
+	/* Handles a frame from peer FROM. BODY is borrowed until the return. False: the frame is
+	 * invalid, and the connection is closed. */
 	bool (*on_frame)(void *context, size_t from, enum ary_frame_kind kind,
 			 struct ary_bytes body);
-	/* A connection has begun with the frame SERVE_COPY, whose body is BODY: sends the files,
-	 * and returns. */
+	/* A connection has begun with ARY_FRAME_COPY, whose body is BODY. Sends the segment files
+	 * on LINK, and returns. */
 	void (*serve_copy)(void *context, struct ary_link *link, struct ary_bytes body);
-	/* The connection to machine TO has broken, or what was to be sent is lost. */
+	/* A connection to or from peer TO has closed, so frames may have been lost. */
 	void (*on_lost)(void *context, size_t to);
 };
 
 struct ary_peers_options {
-	/* All machines, in the same order everywhere. */
+	/* The nodes of --peers, in the same order on every node. */
 	char names[ARY_MEMBERS_MAX][ARY_MEMBER_ADDRESS_BYTES]; /* HOST:PORT, as they are given */
 	struct ary_address addresses[ARY_MEMBERS_MAX];
 	size_t count;
-	size_t self; /* this one */
+	size_t self; /* this node's index */
 	bool has_key;
 	struct ary_link_key key;
 	struct ary_peers_handler handler;
 };
 
-/* Begins to listen and to connect. Copies OPTIONS. Returns owned. IO: the port cannot be used. */
+/* Starts listening and connecting. Copies OPTIONS. Returns owned. IO if the port cannot be used. */
 ARY_MUST_CHECK enum ary_status ary_peers_start(const struct ary_peers_options *options,
 					       struct ary_peers **out, struct ary_error *err);
 
-/* Whether the machine at PEER has a connection to this one, and has greeted on it. The other
- * direction is that of ary_peers_is_connected. */
+/* Whether PEER has a connection to this node, and has sent its HELLO on it. For the other
+ * direction, see ary_peers_is_connected. */
 bool ary_peers_has_incoming(struct ary_peers *peers, size_t peer);
 
-/* Ends the connections over which this machine sends its store. */
+/* Breaks the connections on which peers are copying this node's store. */
 void ary_peers_abort_copies(struct ary_peers *peers);
 
 /* Takes PEERS (NULL is fine). Ends all connections. */
 void ary_peers_stop(struct ary_peers *peers);
 
-/* Sends FRAMES (borrowed), one or more whole frames, to machine TO. False: they are lost, because
- * there is no connection, or too much waits for it. */
+/* Queues FRAMES (borrowed), one or more whole frames, for peer TO. False: they are dropped, because
+ * there is no connection, or the queue is full. */
 bool ary_peers_send(struct ary_peers *peers, size_t to, struct ary_bytes frames);
 
-/* As ary_peers_send, with a copy of the frames that all machines share. */
+/* As ary_peers_send, but takes a reference to SHARED instead of copying large frames. */
 bool ary_peers_send_shared(struct ary_peers *peers, size_t to, struct ary_shared_frames *shared);
 
-/* How many places are taken. */
+/* Returns how many peer indexes are in use. */
 size_t ary_peers_count(const struct ary_peers *peers);
 
-/* The address of the machine at PEER, and the same as HOST:PORT. Borrowed as long as PEERS. */
+/* Return the address of PEER, parsed or as HOST:PORT. Borrowed as long as PEERS lives. */
 const struct ary_address *ary_peers_address(const struct ary_peers *peers, size_t peer);
 const char *ary_peers_name(const struct ary_peers *peers, size_t peer);
 
-/* Returns the place of the machine NAME, which gets one if it has none yet. SIZE_MAX: NAME is not
- * HOST:PORT, or there are too many. */
+/* Returns the peer index of the node NAME, and assigns one if it has none yet. SIZE_MAX if NAME is
+ * not HOST:PORT, or there are too many peers. */
 size_t ary_peers_add(struct ary_peers *peers, const char *name);
 
-/* Stops to connect to the machine at PEER, or begins again. It can still connect to this one. */
+/* Stops connecting to PEER, or resumes that. PEER can still connect to this node. */
 void ary_peers_pause(struct ary_peers *peers, size_t peer, bool is_paused);
 
-/* A reply to machine TO could not be sent. Lets it know that, so that nobody waits for it. */
+/* Call this if a reply to peer TO could not be sent. Reconnects and tells the peer, so that it does
+ * not wait for the reply. */
 void ary_peers_note_loss(struct ary_peers *peers, size_t to);
 
-/* Whether there is a connection to machine TO. */
+/* Whether this node has an outgoing connection to peer TO. */
 bool ary_peers_is_connected(struct ary_peers *peers, size_t to);
 
-/* Returns the number of that connection, which no other one has; 0: there is none. What was sent
- * over an earlier one may be lost. */
+/* Returns the number of the outgoing connection to peer TO; 0: there is none. Each reconnect
+ * changes the number. Frames sent on an earlier connection may be lost. */
 uint64_t ary_peers_connection(struct ary_peers *peers, size_t to);
 
-/* Opens the connection to machine TO anew, so that it gets a new HELLO. */
+/* Reconnects to peer TO, so that it gets a new HELLO. */
 void ary_peers_resend_hello(struct ary_peers *peers, size_t to);
 
 #endif

@@ -93,11 +93,11 @@ struct ary_bytes ary_wire_text(struct ary_wire *wire)
 	return text;
 }
 
-/* ---- Messages ---- */
+/* ---- Raft messages ---- */
 
 enum { FLAG_GRANTED = 1, FLAG_PRE_VOTE = 2, FLAG_TRANSFER = 4, FLAG_FULL = 8 };
 
-/* The numbers of a message, in their order on the wire. */
+/* How many numbers a Raft message has. list_numbers defines their order on the wire. */
 enum { NUMBERS = 12 };
 
 static void list_numbers(const struct ary_raft_message *message, uint64_t out[NUMBERS])

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* What machines that share a store send to each other. Everything is sent in frames:
+/* The wire format between the nodes of a cluster. Everything is sent in length-prefixed frames:
  *
  *     bytes 4   the size of the body
  *     bytes 2   the kind
- *     bytes 2   the group: 0, as all keys belong to one group today
+ *     bytes 2   the Raft group: always 0, as all keys belong to one group
  *     the body
  *
- * Numbers have the lowest byte first. In a body, a number has 8 bytes, and a text has its size in
- * front.
+ * Numbers are little-endian. In a body, a number has 8 bytes, and a text has its size in front.
  *
  * Threads: any. Limits: ARY_FRAME_BYTES_MAX. */
 #ifndef ARY_CLUSTER_TRANSPORT_WIRE_H
@@ -20,28 +19,29 @@
 #include "cluster/raft/raft.h"
 
 enum ary_frame_kind {
-	ARY_FRAME_HELLO = 1, /* the first one of a connection: who its sender is */
-	ARY_FRAME_RAFT,	     /* a message of cluster/raft/raft.h, and the records that it brings */
-	ARY_FRAME_CONFIRM_TERM, /* is this term still yours? */
+	ARY_FRAME_HELLO = 1,	/* the first frame of a connection: identifies the sender */
+	ARY_FRAME_RAFT,		/* a Raft message (cluster/raft/raft.h), with its entries */
+	ARY_FRAME_CONFIRM_TERM, /* ReadIndex: the leader asks a voter to confirm its term */
 	ARY_FRAME_TERM_CONFIRMED,
-	ARY_FRAME_READ_INDEX, /* what must a read have seen? */
+	ARY_FRAME_READ_INDEX, /* a follower asks the leader for the read index */
 	ARY_FRAME_READ_INDEX_DONE,
-	ARY_FRAME_WRITE, /* a write for the leader */
+	ARY_FRAME_WRITE, /* a write forwarded to the leader */
 	ARY_FRAME_WRITE_DONE,
-	ARY_FRAME_COPY, /* the first one of a connection: send me your files */
+	ARY_FRAME_COPY, /* instead of HELLO: requests the segment files (snapshot install) */
 	ARY_FRAME_FILE,
 	ARY_FRAME_COPY_DONE,
-	ARY_FRAME_PROGRESS,   /* how far each machine is, as the leader knows it */
-	ARY_FRAME_UPLOAD_END, /* the client has all it needs, or has gone */
-	ARY_FRAME_COPY_HEAD,  /* before the first file: up to which seq all is committed */
-	ARY_FRAME_LOST,	      /* after HELLO: replies that were to come before may be lost */
-	ARY_FRAME_CLOCK,      /* what time is it? */
+	ARY_FRAME_PROGRESS,   /* the leader's report of each member's match index */
+	ARY_FRAME_UPLOAD_END, /* a forwarded upload is finished or abandoned */
+	ARY_FRAME_COPY_HEAD,  /* before the first file of a copy: the sender's last applied seq */
+	ARY_FRAME_LOST,	      /* after HELLO: replies on the previous connection may be lost */
+	ARY_FRAME_CLOCK,      /* a clock probe: asks for the receiver's wall clock */
 	ARY_FRAME_CLOCK_DONE,
 };
 
 enum {
 	ARY_FRAME_HEAD_BYTES = 8,
-	/* A batch is never divided. With all its bytes escaped it can take this much. */
+	/* A batch is never split across frames. With all its bytes escaped, it can be this
+	 * large. */
 	ARY_FRAME_BYTES_MAX = 64 << 20,
 };
 
@@ -54,7 +54,8 @@ struct ary_frame_head {
 /* ---- Writing ----
  * Each function returns false if there is no memory. */
 
-/* Begins a frame at the end of OUT. *START_OUT: where it begins. Then its body is appended. */
+/* Appends a frame head to OUT, and sets *START_OUT to its offset. The caller appends the body, and
+ * calls ary_frame_end. */
 ARY_MUST_CHECK bool ary_frame_begin(struct ary_buf *out, enum ary_frame_kind kind,
 				    size_t *start_out);
 
@@ -68,7 +69,7 @@ ARY_MUST_CHECK bool ary_wire_put_text(struct ary_buf *out, struct ary_bytes text
 ARY_MUST_CHECK bool ary_wire_put_numbers(struct ary_buf *out, enum ary_frame_kind kind,
 					 const uint64_t *numbers, size_t count);
 
-/* Appends a frame with MESSAGE and LINES, the records that it brings. */
+/* Appends a frame with the Raft MESSAGE and its entries, LINES. */
 ARY_MUST_CHECK bool ary_wire_put_message(struct ary_buf *out,
 					 const struct ary_raft_message *message,
 					 struct ary_bytes lines);
@@ -77,8 +78,8 @@ ARY_MUST_CHECK bool ary_wire_put_message(struct ary_buf *out,
 
 struct ary_frame_head ary_frame_read_head(const uint8_t bytes[ARY_FRAME_HEAD_BYTES]);
 
-/* A body that is being read. Once something is missing, `is_bad` is true, and all numbers are 0 and
- * all texts empty. */
+/* A cursor over a frame's body. After a read past the end, `is_bad` is true, and all further
+ * numbers are 0 and all texts empty. */
 struct ary_wire {
 	struct ary_bytes rest;
 	bool is_bad;
@@ -87,8 +88,8 @@ struct ary_wire {
 uint64_t ary_wire_number(struct ary_wire *wire);
 struct ary_bytes ary_wire_text(struct ary_wire *wire);
 
-/* Reads BODY. *LINES_OUT borrows from it. False: it has another form. The caller sets `peer` and
- * `terms`. */
+/* Parses the Raft message in BODY. *LINES_OUT, its entries, borrows from BODY. False: BODY is
+ * malformed. The caller sets `peer_id` and `terms`. */
 ARY_MUST_CHECK bool ary_wire_read_message(struct ary_bytes body, struct ary_raft_message *out,
 					  struct ary_bytes *lines_out);
 

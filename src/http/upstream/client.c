@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The thread of the courier, and what other threads ask of it. */
+/* The event loop of the upstream client, and the calls that other threads make to it. */
 #include "http/upstream/client.h"
 
 #include <stdlib.h>
@@ -11,18 +11,18 @@
 #include "http/upstream/client_private.h"
 
 enum {
-	/* A reply that has begun may rest for longer. Streams send a sign of life every 15
+	/* Least idle timeout once a reply has begun. Change feeds send a heartbeat every 15
 	 * seconds. */
 	IDLE_MS = 60000,
-	/* How often to look for transfers that take too long. */
+	/* How often to check transfers for timeouts. */
 	CHECK_MS = 1000,
 	EVENTS_MAX = 64,
 };
 
-/* ---- Turns ---- */
+/* ---- Turns: the api layer and this thread own a request alternately ---- */
 
-/* The HTTP library does not look at a connection that waits for the courier. If the system has no
- * room for the socket, the errand lasts as long as the other store lets it. */
+/* Polls the client's socket for a disconnect, because libmicrohttpd ignores a suspended connection.
+ * If epoll cannot add the socket, the transfer lasts as long as the other shard lets it. */
 static void watch_client(struct ary_upstream_transfer *transfer)
 {
 	int fd = transfer->request.client_fd;
@@ -39,7 +39,7 @@ static void begin_turn(struct ary_upstream_transfer *transfer)
 	transfer->chunk = transfer->request.chunk;
 	transfer->is_last = transfer->request.is_last;
 	watch_client(transfer);
-	/* There may be news already. */
+	/* The transfer may have made progress during the api layer's turn. */
 	ary_upstream_transfer_touch(transfer);
 	if (transfer->is_paused && transfer->curl != NULL) {
 		transfer->is_paused = false;
@@ -53,7 +53,7 @@ static void begin_turn(struct ary_upstream_transfer *transfer)
 		ary_upstream_transfer_end(transfer, ARY_NO_MEMORY, "no memory for a request");
 }
 
-/* Whether the courier has done what api waits for. */
+/* Whether the transfer has progressed far enough to give the request back to the api layer. */
 static bool is_done(const struct ary_upstream_transfer *transfer)
 {
 	const struct ary_upstream_request *request = &transfer->request;
@@ -140,8 +140,7 @@ static uint64_t timeout_ms(const struct ary_upstream_transfer *transfer)
 	return transfer->has_begun ? ary_max_u64(limit_ms, IDLE_MS) : limit_ms;
 }
 
-/* Ends the transfers that have taken too long or lost their permit, and those that must not go on
- * while the server stops. */
+/* Ends the transfers that have timed out or lost their grant, and those that a shutdown cancels. */
 static void expire(struct ary_upstream_loop *loop, bool wants_drain, bool wants_abort)
 {
 	struct ary_upstream_transfer *next;
@@ -177,7 +176,7 @@ static int wait_ms(struct ary_upstream_loop *loop)
 	return (int)ary_min_u64(until_ms - loop->now_ms, IDLE_MS);
 }
 
-/* False: the thread must end. */
+/* One iteration of the event loop. False: the thread must end. */
 static bool turn(struct ary_upstream_loop *loop)
 {
 	struct ary_poller_event events[EVENTS_MAX];
@@ -235,7 +234,7 @@ static struct ary_upstream_request *create(struct ary_upstream *ops)
 	return &transfer->request;
 }
 
-/* Gives TRANSFER to the thread, which begins with the first one. */
+/* Queues TRANSFER for the upstream thread, and starts that thread on first use. */
 static enum ary_status enqueue(struct ary_upstream_transfer *transfer, struct ary_error *err)
 {
 	struct ary_upstream_loop *loop = transfer->loop;

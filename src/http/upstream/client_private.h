@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* What the files courier*.c share. Door of <curl/curl.h>.
+/* Internals of the upstream client. No other part of src/http includes <curl/curl.h>.
  *
- * An errand is a request that the courier carries. Only the courier's thread uses its private
- * fields, and those of the loop, unless they say otherwise. */
+ * A transfer is one proxied request with its libcurl state. Only the upstream thread uses the
+ * private fields of a transfer and of the loop, unless a comment says otherwise. */
 #ifndef ARY_HTTP_UPSTREAM_CLIENT_PRIVATE_H
 #define ARY_HTTP_UPSTREAM_CLIENT_PRIVATE_H
 
@@ -16,40 +16,41 @@
 enum ary_upstream_turn {
 	ARY_TURN_API,
 	ARY_TURN_UPSTREAM,
-	ARY_TURN_NOBODY, /* api has destroyed it, and the thread must free it */
+	ARY_TURN_NOBODY, /* the api layer has destroyed the request; the thread must free it */
 };
 
-/* A socket of libcurl, or that of a client. */
+/* A polled socket: either libcurl's, or the socket of the client whose request is proxied. */
 struct ary_upstream_socket {
 	int fd; /* -1: libcurl does not use it any more */
 	struct ary_upstream_socket *next_gone;
-	struct ary_upstream_transfer *transfer; /* whose client it is; NULL: it is libcurl's */
+	struct ary_upstream_transfer *transfer; /* set for a client's socket; NULL for libcurl's */
 };
 
 struct ary_upstream_transfer {
 	struct ary_upstream_request request; /* must be first */
 	struct ary_upstream_loop *loop;
-	struct ary_upstream_transfer *next_queued; /* guarded by `lock`, as the next one */
+	/* guarded by the loop's `lock`, which also publishes `is_destroyed` */
+	struct ary_upstream_transfer *next_queued;
 	bool is_destroyed;
-	bool is_submitted; /* api's: the thread has it, or had it */
+	bool is_submitted; /* was queued for the thread at least once; used by the api side */
 	enum ary_upstream_turn turn;
 	LIST_ENTRY(ary_upstream_transfer) link; /* in `transfers` of the loop, while `is_listed` */
 	struct ary_upstream_transfer *next_touched;
 	bool is_listed;
 	bool is_touched;
-	struct ary_upstream_socket client; /* watched while it names this errand */
-	CURL *curl;			   /* NULL: it has ended */
-	struct curl_slist *headers;	   /* an array; its texts are in `fields` */
-	struct ary_bytes chunk;		   /* what libcurl has not taken yet */
+	struct ary_upstream_socket client; /* polled while its `transfer` is set */
+	CURL *curl;			   /* NULL: the transfer has ended */
+	struct curl_slist *headers;	   /* an array; the texts are in `request.fields` */
+	struct ary_bytes chunk;		   /* request body bytes that libcurl has not read yet */
 	bool is_last;
 	unsigned times_sent;
-	uint64_t active_ms; /* when the other store took or sent something */
-	bool is_paused;	    /* libcurl waits for the next turn */
-	bool is_short;	    /* the reply is collected */
-	bool has_begun;	    /* api knows that the reply has begun */
+	uint64_t active_ms; /* when the other shard last received or sent something */
+	bool is_paused;	    /* libcurl is paused until the next turn */
+	bool is_short;	    /* the reply is small enough to be buffered whole */
+	bool has_begun;	    /* the api layer knows that the reply has begun */
 	bool has_ended;
 	bool has_succeeded;
-	struct ary_error error; /* if it has ended */
+	struct ary_error error; /* valid if `has_ended` */
 	char reason[CURL_ERROR_SIZE];
 };
 
@@ -63,36 +64,35 @@ struct ary_upstream_loop {
 
 	struct ary_mutex lock; /* guards what follows */
 	bool has_thread;
-	bool is_waiting; /* the thread waits, and nobody has woken it yet */
+	bool is_waiting; /* the thread sleeps, and has not been woken yet */
 	bool wants_drain;
 	bool wants_abort;
 	bool wants_stop;
 	struct ary_upstream_transfer *queued;
 
 	CURLM *multi;
-	/* Handles for later requests, because they are expensive to make. */
+	/* Idle handles for reuse, because they are expensive to create. */
 	CURL *spare[ARY_UPSTREAM_SPARE_MAX];
 	size_t spare_count;
 	LIST_HEAD(ary_transfer_list, ary_upstream_transfer) transfers;
-	struct ary_upstream_socket *gone; /* events of this turn may still name these */
-	/* something has happened to these in this turn of the loop */
-	struct ary_upstream_transfer *touched;
+	struct ary_upstream_socket *gone; /* freed later: pending events may still point to them */
+	struct ary_upstream_transfer *touched; /* transfers with activity in this iteration */
 	uint64_t now_ms;
 	uint64_t curl_ms; /* when libcurl wants to be called */
 	uint64_t check_ms;
 };
 
-/* Notes that something has happened to TRANSFER. */
+/* Notes activity on TRANSFER: restarts its timeout, and adds it to `touched`. */
 void ary_upstream_transfer_touch(struct ary_upstream_transfer *transfer);
 
-/* Gives TRANSFER to libcurl. False: out of memory. */
+/* Starts TRANSFER in libcurl. False: out of memory. */
 ARY_MUST_CHECK bool ary_upstream_transfer_start(struct ary_upstream_transfer *transfer);
 
-/* Takes TRANSFER back from libcurl, and out of the list. If it was not over, libcurl closes the
- * connection. */
+/* Removes TRANSFER from libcurl and from the loop's list. If TRANSFER was not complete, libcurl
+ * closes the connection. */
 void ary_upstream_transfer_detach(struct ary_upstream_transfer *transfer);
 
-/* Ends TRANSFER. REASON: why it has failed with STATUS. */
+/* Ends TRANSFER with STATUS. REASON is the error text if STATUS is not OK. */
 void ary_upstream_transfer_end(struct ary_upstream_transfer *transfer, enum ary_status status,
 			       const char *reason);
 
@@ -103,10 +103,10 @@ void ary_upstream_open_curl(struct ary_upstream_loop *loop);
 void ary_upstream_handle_event(struct ary_upstream_loop *loop,
 			       const struct ary_poller_event *event);
 
-/* Lets libcurl do what is due, and ends the transfers that it has finished. */
+/* Runs libcurl's due timers, and ends the transfers that libcurl has finished. */
 void ary_upstream_run_curl(struct ary_upstream_loop *loop);
 
-/* Frees what libcurl has. */
+/* Frees all libcurl state of LOOP. */
 void ary_upstream_close_curl(struct ary_upstream_loop *loop);
 
 #endif

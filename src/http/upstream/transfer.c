@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What libcurl does for the courier. It reports its sockets and timeouts, and the thread waits for
- * them, because libcurl's own wait looks at all transfers each time. */
+/* The libcurl side of the upstream client (multi_socket interface). libcurl reports its sockets and
+ * timeouts, and our thread polls them, because libcurl's own wait scans all transfers each time. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,11 +18,12 @@ enum {
 	BUFFER_BYTES = 32 * 1024,
 	CONNECTIONS_MAX = 256,
 	CONNECT_MS = 5000,
-	/* Stores close connections that are idle for longer. */
+	/* Longest idle time of a keep-alive connection. Shards close connections idle for
+	 * longer. */
 	IDLE_SECONDS_MAX = 30,
 };
 
-/* ---- What libcurl calls ---- */
+/* ---- libcurl's callbacks ---- */
 
 void ary_upstream_transfer_touch(struct ary_upstream_transfer *transfer)
 {
@@ -53,7 +54,7 @@ static size_t read_body(char *out, size_t size, size_t count, void *context)
 	return copied;
 }
 
-/* The head of a reply is complete. Interim replies do not count. */
+/* Called when the head of a reply is complete. Discards interim (1xx) replies. */
 static void end_head(struct ary_upstream_transfer *transfer)
 {
 	struct ary_upstream_request *request = &transfer->request;
@@ -70,7 +71,7 @@ static void end_head(struct ary_upstream_transfer *transfer)
 			     (length >= 0 && length <= SHORT_BYTES_MAX);
 }
 
-/* Takes a line of the head, except for the first one. Ignores trailers. */
+/* Collects a header line of the reply. Ignores the status line and trailers. */
 static size_t write_header(char *data, size_t size, size_t count, void *context)
 {
 	struct ary_upstream_transfer *transfer = context;
@@ -124,9 +125,9 @@ static int count_sending(void *context, char *their_address, char *our_address, 
 	return CURL_PREREQFUNC_OK;
 }
 
-/* libcurl wants to know WHAT happens to socket FD, which it KNOWS or not (NULL). If the system has
- * no room for the socket, its errand ends after a while. If this function failed, libcurl would end
- * all of them. */
+/* libcurl's socket callback: polls FD for WHAT. KNOWN is our state for FD, or NULL if FD is new. If
+ * epoll cannot add the socket, its transfer times out. An error is never returned, because libcurl
+ * would then abort all transfers. */
 static int watch(CURL *curl, curl_socket_t fd, int what, void *context, void *known)
 {
 	struct ary_upstream_loop *loop = context;
@@ -160,10 +161,10 @@ static int set_timer(CURLM *multi, long delay_ms, void *context)
 	return 0;
 }
 
-/* ---- The beginning and the end ---- */
+/* ---- Starting and ending transfers ---- */
 
-/* Makes a handle with the options that all transfers have. The proxies that the environment names
- * are for the commands. NULL: out of memory. */
+/* Makes a handle with the options common to all transfers. Proxy environment variables are ignored:
+ * they are for the command-line client. NULL: out of memory. */
 static CURL *make_handle(const struct ary_upstream_loop *loop)
 {
 	CURL *curl = curl_easy_init();
@@ -182,7 +183,7 @@ static CURL *make_handle(const struct ary_upstream_loop *loop)
 	curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, (long)BUFFER_BYTES);
 	if (loop->tls_ca != NULL) {
 		curl_easy_setopt(curl, CURLOPT_CAINFO, loop->tls_ca);
-		/* libcurl would also trust the system's directory of authorities. */
+		/* Otherwise libcurl would also trust the system's CA directory. */
 		curl_easy_setopt(curl, CURLOPT_CAPATH, (const char *)NULL);
 	}
 	curl_easy_setopt(curl, CURLOPT_READFUNCTION, read_body);
@@ -198,7 +199,7 @@ static void set_method(CURL *curl, const struct ary_upstream_request *request)
 
 	/* Undoes what an earlier request has set. */
 	curl_easy_setopt(curl, CURLOPT_HTTPGET, 1L);
-	/* Always named, because libcurl makes any request with a body a PUT. */
+	/* Always sets the method, because libcurl makes any request with a body a PUT. */
 	curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, ary_method_name(request->method));
 	if (request->method == ARY_HEAD) {
 		curl_easy_setopt(curl, CURLOPT_NOBODY, 1L);
@@ -211,7 +212,7 @@ static void set_method(CURL *curl, const struct ary_upstream_request *request)
 	}
 }
 
-/* Makes the list that libcurl wants of the headers, without copying them. */
+/* Builds libcurl's list of the request headers, without copying them. */
 static bool list_headers(struct ary_upstream_transfer *transfer)
 {
 	const struct ary_buf *fields = &transfer->request.fields;
@@ -276,7 +277,8 @@ void ary_upstream_transfer_detach(struct ary_upstream_transfer *transfer)
 	}
 }
 
-/* The other store may have carried out a write whose body is complete. */
+/* A failed write becomes UNCERTAIN if its whole body was sent: the other shard may have applied
+ * it. */
 void ary_upstream_transfer_end(struct ary_upstream_transfer *transfer, enum ary_status status,
 			       const char *reason)
 {
@@ -292,7 +294,7 @@ void ary_upstream_transfer_end(struct ary_upstream_transfer *transfer, enum ary_
 	ary_upstream_transfer_touch(transfer);
 }
 
-/* ---- The library ---- */
+/* ---- Driving libcurl ---- */
 
 void ary_upstream_open_curl(struct ary_upstream_loop *loop)
 {
@@ -328,7 +330,7 @@ static void free_gone(struct ary_upstream_loop *loop)
 	}
 }
 
-/* libcurl may have something to do at once several times. */
+/* libcurl may ask for an immediate timeout several times in a row. */
 void ary_upstream_run_curl(struct ary_upstream_loop *loop)
 {
 	enum { RUNS_MAX = 8 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Watchers that are behind: each reads the log at its own pace. */
+/* Catch-up of unsynced watchers: each reads the log through its own feed, at its own pace. */
 #include <stddef.h>
 
 #include "api/changes/feed_format.h"
@@ -11,23 +11,22 @@
 #include "store/placement/placement.h"
 
 enum {
-	/* A piece ends after the line with which it reaches this size. */
+	/* A chunk ends after the line with which it reaches this size. */
 	CHUNK_BYTES = 64 * 1024,
-	/* And after this time, so that the others do not wait long. */
+	/* A chunk also ends after this time, so that other watchers do not wait long. */
 	CHUNK_MS = 2,
-	LINES_PER_CLOCK_CHECK = 16, /* at the clock */
-	/* Memory for longer lines is freed after use. */
+	LINES_PER_CLOCK_CHECK = 16,
+	/* A text buffer that has grown beyond this size is freed after use. */
 	RETAINED_BYTES_MAX = 512 * 1024,
-	/* So many feeds keep their memory while others have their turn, or their client takes what
-	 * it got. */
+	/* At most this many feeds keep their read buffers between chunks. */
 	WARM_MAX = 32,
-	/* How long to wait if the bytes in flight leave no room for a line, or if the live feed has
-	 * not come as far. */
+	/* How long a watcher pauses if the budget of bytes in flight has no room for a line, or if
+	 * the watcher is ahead of the live feed. */
 	PAUSE_MS = 50,
-	/* A silent connection gets a sign of life after this time: some proxies cut it after 30
+	/* An idle connection gets a heartbeat after this time: some proxies close it after 30
 	 * seconds. */
 	HEARTBEAT_MS = 15000,
-	/* Signs of life are sent together, so that the thread wakes once a second at most. */
+	/* Heartbeats are batched, so that the thread wakes at most once a second for them. */
 	HEARTBEAT_GROUP_MS = 1024,
 };
 
@@ -50,7 +49,7 @@ void ary_watcher_close_feed(struct ary_watchers *watchers, struct ary_watcher *w
 	watcher->is_warm = false;
 }
 
-/* ---- Signs of life ---- */
+/* ---- Heartbeats ---- */
 
 static void expect_heartbeat(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			     uint64_t from_ms)
@@ -62,12 +61,13 @@ static void expect_heartbeat(struct ary_watchers *watchers, struct ary_watcher *
 }
 
 enum importance {
-	OPTIONAL, /* is forgotten if the socket takes nothing of it */
+	OPTIONAL, /* dropped if the socket takes nothing of the text */
 	NEEDED,
-	LAST, /* and the reply ends with it */
+	LAST, /* needed, and the reply ends with this text */
 };
 
-/* Sends what the caller has written to `text`. */
+/* Sends `watchers->text`, which the caller has filled. If that failed (IS_WRITTEN is false),
+ * destroys WATCHER. */
 static enum ary_sent send_text(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			       bool is_written, enum importance importance)
 {
@@ -122,7 +122,8 @@ static void heartbeat(struct ary_watchers *watchers, struct ary_watcher *watcher
 		expect_heartbeat(watchers, watcher, watchers->now_ms);
 }
 
-/* No news came in time. If the client must not get a Mark at this moment, it soon will. */
+/* Ends a long poll that timed out without a change. While the topic has unpublished changes, the
+ * client must not get a Mark, so this retries shortly. */
 static void give_up_waiting(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	if (watcher->topic->has_changed) {
@@ -158,7 +159,7 @@ void ary_watcher_expire(struct ary_watchers *watchers, struct ary_watcher *watch
 	}
 }
 
-/* ---- Joining and ending ---- */
+/* ---- Syncing and ending ---- */
 
 /* Writes a Mark at `seq` of WATCHER. */
 static bool put_mark(struct ary_watchers *watchers, struct ary_watcher *watcher)
@@ -196,7 +197,7 @@ static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
 		if (sent != ARY_SENT_ALL)
 			return;
 	}
-	/* A Mark that it has not had yet comes with the next changes. */
+	/* If the watcher is still owed a Mark, that Mark comes with the next changes. */
 	watcher->may_reset = false;
 	ary_live_admit(watchers, watcher->topic);
 	ary_watcher_move(watchers, watcher, ARY_WATCHER_SYNCED);
@@ -219,18 +220,18 @@ void ary_watcher_resume(struct ary_watchers *watchers, struct ary_watcher *watch
 
 /* ---- Reading ---- */
 
-/* What became of a piece. */
+/* Why fill_chunk has stopped. */
 enum fill_result {
 	CHUNK_FULL,  /* there is more to read */
-	CHUNK_MARK,  /* with this piece, the client has exactly the state at `seq` */
-	CHUNK_LIMIT, /* with this piece, it can join the live feed, and gets a Mark there */
-	CHUNK_RESET, /* the client must not get what comes next */
-	CHUNK_MOVED, /* the keys live in another store now, so the piece is not sent */
+	CHUNK_MARK,  /* after this chunk, the client has exactly the state at `seq` */
+	CHUNK_LIMIT, /* reached `live_seq`: the watcher can sync, and gets its Mark then */
+	CHUNK_RESET, /* a Reset comes next, which this client must not get */
+	CHUNK_MOVED, /* another shard owns the keys now, so the chunk is not sent */
 	CHUNK_COLD,  /* the next line is not in the page cache */
 	CHUNK_FAILED,
 };
 
-/* Whether there is room for a long line in case that the client does not take it. */
+/* Whether the budget of bytes in flight has room to buffer a long line for a slow client. */
 static bool has_room(const struct ary_watchers *watchers)
 {
 	const struct ary_budget *flight_bytes = watchers->options.flight_bytes;
@@ -240,8 +241,8 @@ static bool has_room(const struct ary_watchers *watchers)
 			       ary_min_u64(ARY_RECORD_LINE_BYTES_MAX, flight_bytes->max / 4));
 }
 
-/* A watcher that will join the live feed must not read beyond that, unless it is beyond it already,
- * because its seq is from another store. */
+/* The last seq that WATCHER may read. A watcher that will sync must not overtake the live feed.
+ * There is no limit if it is ahead already, because its seq is from another store. */
 static uint64_t limit_of(const struct ary_watchers *watchers, const struct ary_watcher *watcher)
 {
 	if (watchers->is_draining || !ary_watcher_is_live(watcher) ||
@@ -250,7 +251,7 @@ static uint64_t limit_of(const struct ary_watchers *watchers, const struct ary_w
 	return watchers->live_seq;
 }
 
-/* Tells the client of WATCHER to forget all keys that it may have. */
+/* Writes Resets, which tell the client of WATCHER to forget all keys that it may have. */
 static bool put_resets(struct ary_watchers *watchers, const struct ary_watcher *watcher)
 {
 	const struct ary_prefixes *keys = ary_topic_keys(watcher->topic);
@@ -268,7 +269,7 @@ static bool put_resets(struct ary_watchers *watchers, const struct ary_watcher *
 	return is_written;
 }
 
-/* Writes what ITEM says. False: out of memory. */
+/* Appends the change or Reset in ITEM to `text`. False: out of memory. */
 static bool put_item(struct ary_watchers *watchers, struct ary_watcher *watcher,
 		     const struct ary_feed_item *item)
 {
@@ -325,7 +326,8 @@ static enum fill_result fill_chunk(struct ary_watchers *watchers, struct ary_wat
 	return CHUNK_FULL;
 }
 
-/* Lets the feed of WATCHER keep its memory if few others do. */
+/* Frees the read buffers of WATCHER's feed, unless it is or can become one of WARM_MAX warm
+ * feeds. */
 static void cool_down(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	if (watcher->is_warm)
@@ -344,8 +346,8 @@ static void read_later(struct ary_watchers *watchers, struct ary_watcher *watche
 	ary_timer_set(&watchers->timers, &watcher->timer, watchers->now_ms + PAUSE_MS);
 }
 
-/* WATCHER has caught up, or has reached its limit, where it is INEXACT. Its reply ends, unless it
- * goes on to follow. */
+/* Called when WATCHER has caught up, or has reached its limit (INEXACT, see `is_inexact`). Ends its
+ * reply, unless it goes on to follow the live feed. */
 static void finish_catch_up(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			    bool inexact)
 {
@@ -376,7 +378,7 @@ static void cut_off(struct ary_watchers *watchers, struct ary_watcher *watcher,
 	ary_watcher_destroy(watchers, watcher, true);
 }
 
-/* Sends the piece so far, while a reader thread reads the next line. */
+/* Sends the chunk so far, while a reader thread reads the next line. */
 static void fetch_next(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	struct ary_error err;
@@ -428,7 +430,7 @@ static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher
 	case CHUNK_FAILED:
 		cut_off(watchers, watcher, &err);
 		break;
-	case CHUNK_RESET: /* when it asks again, it learns why */
+	case CHUNK_RESET: /* the client learns why when it reconnects */
 		ary_watcher_destroy(watchers, watcher, true);
 		break;
 	case CHUNK_MARK:
@@ -455,7 +457,7 @@ void ary_watchers_catch_up(struct ary_watchers *watchers)
 	trim_text(watchers);
 }
 
-/* The line is used at once, so that few feeds hold one. */
+/* Consumes the fetched line at once, so that few feeds hold a line in memory. */
 void ary_watcher_on_fetched(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			    const struct ary_error *result)
 {

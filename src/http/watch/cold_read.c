@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Lends a feed to a reader thread when its next line is not in the page cache. So one client that
- * reads old changes does not delay the others. */
+/* Cold reads: lends a feed to a reader thread when its next line is not in the page cache. So one
+ * client that reads old changes does not delay the other watchers. */
 #include <stdlib.h>
 
 #include "base/alloc.h"
@@ -14,11 +14,11 @@ struct ary_fetch {
 	struct ary_feed *feed;	     /* borrowed; owned once the fetch is abandoned */
 	atomic_bool is_abandoned;
 	struct ary_error result;
-	struct ary_fetch *next; /* in `fetched` */
+	struct ary_fetch *next; /* in the list `watchers->fetched` */
 };
 
-/* Runs on a reader thread. The wake-up is given under the lock, because the watchers may stop as
- * soon as they have their last fetch back. */
+/* Runs on a reader thread. Signals the wake-up under the lock, because the watchers thread may stop
+ * as soon as it has its last fetch back. */
 static void run(void *context)
 {
 	struct ary_fetch *fetch = context;

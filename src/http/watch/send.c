@@ -9,7 +9,7 @@
 #include "http/watch/watchers_private.h"
 #include "net/socket.h"
 
-/* Room for the size of a chunk, which is written before its text once that is complete. */
+/* Room for the size line of an HTTP chunk, which is filled in once the text is complete. */
 enum { CHUNK_HEAD_BYTES = 18 };
 
 /* How long a client may take to close its connection after the end of the reply. */
@@ -65,8 +65,8 @@ void ary_watch_frame_release(struct ary_watch_frame *frame)
 	frame->chunk = NULL;
 }
 
-/* Moves the text of FRAME into a piece, which is counted among the bytes in flight. False: there
- * is no memory for it. */
+/* Moves the text of FRAME into a shared chunk, charged to the bytes in flight. False: out of memory
+ * or budget. */
 static bool make_chunk(struct ary_watchers *watchers, struct ary_watch_frame *frame)
 {
 	struct ary_budget *flight_bytes = watchers->options.flight_bytes;

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* The live feed: follows the store for all watchers that are up to date, and for the requests that
- * wait until a key changes.
+/* The live feed: one reader of the log that fans out changes to all synced watchers, and wakes the
+ * requests that wait for a key to change (long polls).
  *
- * It reads the new changes up to the next Mark, and collects their text by topics. Then it sends
- * each text to all members of its topic.
+ * The live feed reads the new changes up to the next Mark, and collects their text by topic. Then
+ * it sends each text to all members of its topic.
  *
- * If the thread was idle, the store wakes it for the next change. After that it looks for more by
- * the clock, so that commits need not wake it each time. The more changes it found, the longer it
- * waits: two clients that answer each other lose no time, and during thousands of writes a second,
- * looking costs little. */
+ * If the thread was idle, the store wakes it for the next change. After that the thread polls, so
+ * that commits need not wake it each time. The interval adapts: the more changes were found, the
+ * longer it is. So two clients that answer each other lose no time, and polling costs little during
+ * thousands of writes a second. */
 #include <stddef.h>
 
 #include "api/changes/feed_format.h"
@@ -24,12 +24,14 @@ enum {
 	POLL_MS_MAX = 20,
 	/* After a failure to read the log. */
 	RETRY_MS = 1000,
-	/* If it fails for so long, all members read the log themselves. So those who need the place
-	 * that cannot be read are cut off, and notice. */
+	/* If reading fails for this long, all watchers are unsynced and read the log themselves.
+	 * The watchers that need the unreadable line are then disconnected, so their clients
+	 * notice. */
 	STUCK_MS_MAX = 3000,
-	/* If a topic gets more text at once, its members read the log, each at its own pace. */
+	/* If a topic gets more text between two Marks, its members are unsynced and catch up
+	 * alone. */
 	TEXT_BYTES_MAX = 256 * 1024,
-	/* The same if all topics together get more: a change is copied for each followed prefix of
+	/* The limit of all topics' texts together: a change is copied for each watched prefix of
 	 * its key. */
 	TEXTS_BYTES_MAX = 4 * 1024 * 1024,
 };
@@ -72,8 +74,8 @@ void ary_live_unref(struct ary_watchers *watchers)
 	}
 }
 
-/* A request that waits for a key is passed on. That waits until the old copy is about to go,
- * because until then the other store may not have taken the key over. */
+/* A request that waits for a moved key gets proxied. So a single key counts as moved only when the
+ * old copy is about to be deleted: until then, the other shard may not have taken it over. */
 bool ary_topic_has_moved(const struct ary_watchers *watchers, const struct ary_topic *topic)
 {
 	struct ary_placements *placements = ary_placements_hold(watchers->store);
@@ -104,12 +106,12 @@ void ary_key_wait_end(struct ary_watchers *watchers, struct ary_key_wait *wait)
 
 void ary_key_wait_abandon(struct ary_watchers *watchers, struct ary_key_wait *wait)
 {
-	wait->call->long_poll.until_ms = 1; /* 0 would begin the wait anew */
+	wait->call->long_poll.until_ms = 1; /* in the past; 0 would restart the wait */
 	ary_key_wait_end(watchers, wait);
 }
 
-/* The live feed has to be in use before the key is looked up: then it will show each change that
- * the look-up does not. */
+/* References the live feed before looking the key up, so that the feed reports every change that
+ * the look-up misses. */
 void ary_key_wait_begin(struct ary_watchers *watchers, struct ary_key_wait *wait)
 {
 	const struct ary_long_poll *condition = &wait->call->long_poll;
@@ -152,9 +154,10 @@ void ary_live_touch(struct ary_watchers *watchers, struct ary_topic *topic)
 		drop_text(topic);
 }
 
-/* A round of the live feed that waits for the disk is of no use to a new member. It has collected
- * nothing for a topic without members. And its Mark may come before a change because of which the
- * new member has skipped an earlier one. So the members read that round from the log. */
+/* If the live feed is in the middle of a batch and waits for the disk, that batch is of no use to a
+ * new member. The feed has collected nothing for a topic without members. And its Mark may precede
+ * a change for which the new member has skipped an earlier one. So the members of TOPIC read that
+ * batch from the log. */
 void ary_live_admit(struct ary_watchers *watchers, struct ary_topic *topic)
 {
 	if (watchers->live_fetch == NULL)
@@ -168,7 +171,8 @@ struct found {
 	const struct ary_feed_item *item;
 };
 
-/* Lines of JSON include the parts of a large value, which the live feed leaves out. */
+/* Appends the found change to TOPIC's text. A large value drops the text of a JSON lines topic:
+ * that format includes the value's parts, which the live feed leaves out. */
 static void add_change(void *context, struct ary_topic *topic)
 {
 	const struct found *found = context;
@@ -196,7 +200,7 @@ static void add_change(void *context, struct ary_topic *topic)
 		watchers->text_bytes += topic->text.size - before;
 }
 
-/* ---- Handing out ---- */
+/* ---- Fan-out ---- */
 
 /* Sends FRAME to WATCHER, a member of a topic, which had the state at FROM. */
 static void deliver(struct ary_watchers *watchers, struct ary_watcher *watcher,
@@ -245,8 +249,8 @@ static bool finish_text(struct ary_watchers *watchers, struct ary_topic *topic,
 				   out);
 }
 
-/* Ends the replies to the members of TOPIC, who have the changes up to FROM. When they ask again,
- * the store that has the keys now answers. */
+/* Ends the replies to the members of TOPIC, which have the changes up to FROM. When the clients
+ * reconnect, the shard that now owns the keys answers. */
 static void end_replies(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
 {
 	while (!TAILQ_EMPTY(&topic->members)) {
@@ -279,7 +283,7 @@ static void deliver_topic(struct ary_watchers *watchers, struct ary_topic *topic
 	for (struct ary_watcher *watcher = TAILQ_FIRST(&topic->members); watcher != NULL;
 	     watcher = next) {
 		next = TAILQ_NEXT(watcher, link);
-		/* This one waits for a change, and a Mark alone is none. */
+		/* A long poll waits for a change, and a Mark alone is not a change. */
 		if (watcher->until_ms > 0 && !topic->has_line && !watchers->is_draining)
 			continue;
 		deliver(watchers, watcher, &frame, from);
@@ -287,8 +291,7 @@ static void deliver_topic(struct ary_watchers *watchers, struct ary_topic *topic
 	ary_watch_frame_release(&frame);
 }
 
-/* The state of the store at TO is complete: sends what was collected since the last such
- * moment. */
+/* The live feed has reached a Mark at TO: sends the texts collected since the previous Mark. */
 static void publish(struct ary_watchers *watchers, uint64_t to)
 {
 	uint64_t from = watchers->live_seq;
@@ -318,15 +321,16 @@ static void unsync_topic(void *context, struct ary_topic *topic)
 	drop_text(topic);
 }
 
-/* The places have changed. The next Mark tells a client if some of its keys live elsewhere. */
+/* Called when the placement has changed. The next Mark tells a client if another shard owns some of
+ * its keys. */
 static void touch_for_placement(void *context, struct ary_topic *topic)
 {
 	if (!topic->kind.is_key || ary_topic_has_moved(context, topic))
 		ary_live_touch(context, topic);
 }
 
-/* The live feed cannot go on from `live_seq`. Lets everybody find out alone what to do, and begins
- * anew at the present end. */
+/* The live feed cannot continue from `live_seq`. Unsyncs all watchers, so that each catches up by
+ * itself, and restarts the live feed at the store's last seq. */
 static void restart(struct ary_watchers *watchers)
 {
 	close_live(watchers);
@@ -334,9 +338,9 @@ static void restart(struct ary_watchers *watchers)
 	publish(watchers, ary_visibility_seq(watchers->store));
 }
 
-/* Drops what was collected since the last Mark. Its topics stay among the changed ones. Later the
- * feed goes on from the last Mark, and then their members read the log themselves. If it has failed
- * for too long, begins anew. */
+/* Handles a read error of the live feed: drops the texts collected since the last Mark, and retries
+ * from that Mark later. Their topics stay in `changed`, so their members are unsynced then.
+ * Restarts the live feed if it has failed for too long. */
 static void retry_later(struct ary_watchers *watchers, const struct ary_error *err)
 {
 	ary_diag_failure(ARY_DIAG_WARN, "changes_delayed", err);
@@ -353,7 +357,7 @@ static void retry_later(struct ary_watchers *watchers, const struct ary_error *e
 		drop_text(topic);
 }
 
-/* Takes the next item of the live feed. False: there is nothing more to take now. */
+/* Handles the next item of the live feed. False: there is nothing more to handle now. */
 static bool handle_item(struct ary_watchers *watchers)
 {
 	uint64_t last_seq = ary_visibility_seq(watchers->store);
@@ -389,14 +393,14 @@ static bool handle_item(struct ary_watchers *watchers)
 	case ARY_FEED_RESET:
 		restart(watchers);
 		return false;
-	case ARY_FEED_END: /* what was appended since the last Mark is no change */
+	case ARY_FEED_END: /* nothing appended since the last Mark was a change */
 		publish(watchers, last_seq);
 		return false;
 	}
 	return false;
 }
 
-/* Takes the items up to the next Mark, or until the disk is needed. */
+/* Handles the items up to the next Mark, or until a read misses the page cache. */
 static void handle_items(struct ary_watchers *watchers)
 {
 	watchers->poll_ms = 0;

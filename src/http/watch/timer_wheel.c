@@ -9,7 +9,7 @@ void ary_timer_wheel_init(struct ary_timer_wheel *timers, uint64_t now_ms)
 	timers->slot = now_ms / ARY_TIMER_SLOT_MS;
 }
 
-/* The slot in which all of its timers are due when it is looked at, which is at its end. */
+/* The slot for AT_MS. Rounds up, so that the timer is due by the time its slot is checked. */
 static uint64_t slot_of(uint64_t at_ms)
 {
 	return (at_ms + ARY_TIMER_SLOT_MS - 1) / ARY_TIMER_SLOT_MS;
@@ -50,7 +50,7 @@ int64_t ary_timer_wheel_wait_ms(const struct ary_timer_wheel *timers, uint64_t n
 
 struct ary_timer *ary_timer_wheel_pop_due(struct ary_timer_wheel *timers, uint64_t now_ms)
 {
-	/* After a long pause, one round is enough. */
+	/* After a long pause, one revolution of the wheel is enough. */
 	if (timers->slot + ARY_TIMER_SLOTS < now_ms / ARY_TIMER_SLOT_MS)
 		timers->slot = now_ms / ARY_TIMER_SLOT_MS - ARY_TIMER_SLOTS;
 	for (; timers->slot * ARY_TIMER_SLOT_MS <= now_ms; timers->slot++) {

@@ -31,7 +31,7 @@ struct ary_bytes ary_topic_name(const struct ary_topic *topic)
 
 /* ---- Lengths ---- */
 
-/* The place of SIZE among the lengths, or the place where it belongs. */
+/* The index of SIZE in `lengths`, or the index at which to insert it. */
 static size_t position_of(const struct ary_topics *topics, size_t size)
 {
 	size_t position = 0;
@@ -61,7 +61,7 @@ static bool reserve_length(struct ary_topics *topics)
 	return true;
 }
 
-/* There must be room for one more length. */
+/* Counts one more topic whose name has SIZE bytes. `lengths` must have room for one more entry. */
 static void count_length(struct ary_topics *topics, size_t size)
 {
 	size_t position = position_of(topics, size);

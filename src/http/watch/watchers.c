@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The thread of the watchers, and what other threads ask of it. */
+/* The event loop of the watchers thread, and the calls that other threads make to it. */
 #include "http/watch/watchers.h"
 
 #include <limits.h>
@@ -15,9 +15,9 @@
 
 enum {
 	EVENTS_MAX = 64,
-	/* How many pieces readers get before the thread looks at everything else. */
+	/* Most chunks read for unsynced watchers in one iteration of the loop. */
 	READS_MAX = 8,
-	/* How many timers may fire before that. */
+	/* Most watcher timers fired in one iteration of the loop. */
 	TIMERS_MAX = 256,
 };
 
@@ -117,7 +117,7 @@ void ary_watchers_free_slot(struct ary_watchers *watchers)
 
 /* ---- Subscriptions ---- */
 
-/* Called on the commit thread. */
+/* Called on the commit thread when the store has new changes. */
 static void notify(void *context)
 {
 	struct ary_watchers *watchers = context;
@@ -180,7 +180,7 @@ static void refuse(struct ary_watchers *watchers, struct ary_subscription *subsc
 	ary_watchers_free_slot(watchers);
 }
 
-/* The head of the reply, and what an event stream begins with. */
+/* Appends the `retry` field to the head of the reply, if the stream has Server-Sent Events. */
 static bool write_beginning(struct ary_subscription *subscription)
 {
 	if (!subscription->changes.is_sse)
@@ -191,7 +191,7 @@ static bool write_beginning(struct ary_subscription *subscription)
 			      ARY_CHANGES_RETRY);
 }
 
-/* Takes SUBSCRIPTION. */
+/* Takes SUBSCRIPTION: creates its watcher and sends the head of the reply, or refuses it. */
 static void subscribe(struct ary_watchers *watchers, struct ary_subscription *subscription)
 {
 	struct ary_watch_frame frame = {.text = &subscription->head};
@@ -215,7 +215,7 @@ static void subscribe(struct ary_watchers *watchers, struct ary_subscription *su
 	ary_subscription_destroy(subscription);
 }
 
-/* What other threads want, as of the beginning of a turn. */
+/* Work and commands from other threads, taken under the lock once per iteration. */
 struct inbox {
 	struct ary_subscription *subscriptions;
 	struct ary_key_wait *waits;
@@ -246,9 +246,9 @@ static struct inbox take_inbox(struct ary_watchers *watchers)
 	return inbox;
 }
 
-/* A client that begins "now" has the seq of the store's last change. The live feed was brought up
- * to date after the client arrived. So it is at that seq or beyond, unless it waits for the
- * disk. */
+/* Starts the subscriptions and key waits in INBOX. A client that begins "now" has the store's last
+ * seq. The live feed was polled after the client arrived. So the feed is at that seq or beyond,
+ * unless it waits for the disk. */
 static void receive(struct ary_watchers *watchers, const struct inbox *inbox)
 {
 	struct ary_subscription *subscription = inbox->subscriptions;
@@ -269,7 +269,7 @@ static void receive(struct ary_watchers *watchers, const struct inbox *inbox)
 	}
 }
 
-/* ---- Permits that are over ---- */
+/* ---- Revoked grants ---- */
 
 static void unsync_revoked(void *context, struct ary_topic *topic)
 {
@@ -279,8 +279,8 @@ static void unsync_revoked(void *context, struct ary_topic *topic)
 		ary_live_unsync(watchers, topic, watchers->live_seq);
 }
 
-/* Cuts off the clients whose permits are over: some now, and those that would read on when it is
- * their turn. A client that comes later is refused. */
+/* Disconnects the watchers whose grants were revoked. Watchers in `others` go now; synced and
+ * unsynced watchers go at their next read. A later subscription with such a grant is refused. */
 static void check_grants(struct ary_watchers *watchers)
 {
 	struct ary_watcher *next;
@@ -294,7 +294,7 @@ static void check_grants(struct ary_watchers *watchers)
 	}
 }
 
-/* ---- The end ---- */
+/* ---- Shutdown ---- */
 
 /* Closes the connections in LIST. */
 static void close_all(struct ary_watchers *watchers, struct ary_watcher_list *list)
@@ -343,8 +343,8 @@ static void handle_event(struct ary_watchers *watchers, const struct ary_poller_
 			ary_key_wait_abandon(watchers, event->context);
 		return;
 	}
-	/* A client that waits for changes has gone if it sends no more. Another one may have sent
-	 * its request and closed that side, and still read. */
+	/* A half-close counts as a disconnect if the watcher waits for changes. Other clients may
+	 * half-close after their request, and still read the reply. */
 	if (event->is_gone || (event->is_half_closed && (watcher->state == ARY_WATCHER_CLOSING ||
 							 ary_watcher_is_live(watcher)))) {
 		ary_watcher_destroy(watchers, watcher, false);
@@ -397,7 +397,7 @@ static int wait_ms(const struct ary_watchers *watchers)
 	return least_ms < INT_MAX ? (int)least_ms : INT_MAX;
 }
 
-/* False: the thread must end. */
+/* One iteration of the event loop. False: the thread must end. */
 static bool turn(struct ary_watchers *watchers)
 {
 	struct ary_poller_event events[EVENTS_MAX];

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* What the files watcher*.c share. Everything here belongs to the thread of the watchers, unless it
+/* Internals of src/http/watch. Everything here belongs to the watchers thread, unless a comment
  * says otherwise.
  *
- * A watcher is a client that reads changes. Its states:
- *   READING -> JOINED     it has caught up with the live feed, and follows
- *   JOINED -> READING     there is too much text for it, or it was too slow
- *   any -> BLOCKED        its socket is full; it goes on when there is room
- *   READING -> PAUSED     there is no memory for what it would have to keep, or it is ahead of the
- *                         live feed, which cannot read the log
- *   READING -> FETCHING   its next line is not in the page cache; a reader thread has its feed
- *   any -> ENDING         everything is sent; its client closes the connection */
+ * A watcher is a client of the change feed. A Mark tells it that it has exactly the store's state
+ * at a seq (store/feed/feed.h). The states of a watcher:
+ *   UNSYNCED -> SYNCED     it has caught up with the live feed, and follows it
+ *   SYNCED -> UNSYNCED     there is too much text for it, or it was too slow
+ *   any -> BLOCKED         its socket is full; it resumes when the socket is writable
+ *   UNSYNCED -> PAUSED     there is no memory to buffer a chunk, or it is ahead of the live feed,
+ *                          which cannot read the log
+ *   UNSYNCED -> FETCHING   its next line is not in the page cache; a reader thread has its feed
+ *   any -> CLOSING         everything is sent; its client is to close the connection */
 #ifndef ARY_HTTP_WATCH_WATCHERS_PRIVATE_H
 #define ARY_HTTP_WATCH_WATCHERS_PRIVATE_H
 
@@ -25,15 +26,15 @@
 #include "store/feed/feed.h"
 
 enum ary_watcher_state {
-	ARY_WATCHER_UNSYNCED, /* gets the log at its own pace; in the list `unsynced` */
-	ARY_WATCHER_SYNCED,   /* up to date; in the list of its topic */
-	ARY_WATCHER_BLOCKED,  /* these four are in the list `others` */
+	ARY_WATCHER_UNSYNCED, /* reads the log at its own pace; in the list `unsynced` */
+	ARY_WATCHER_SYNCED,   /* up to date; in `members` of its topic */
+	ARY_WATCHER_BLOCKED,  /* this and the following states are in the list `others` */
 	ARY_WATCHER_PAUSED,
 	ARY_WATCHER_FETCHING,
 	ARY_WATCHER_CLOSING,
 };
 
-/* Text that was sent to some clients, and that others must still take. */
+/* Reference-counted text that some watchers' sockets have not fully taken yet. */
 struct ary_watch_chunk {
 	size_t refs;
 	struct ary_buf text;
@@ -44,32 +45,36 @@ struct ary_watch_chunk {
 struct ary_fetch;
 
 struct ary_watcher {
-	bool is_key_wait; /* false. Events come for watchers and for requests that wait for a
-				  * key, and both begin with this member */
+	/* Always false. Type tag: the context of a poller event is a watcher or an ary_key_wait,
+	 * and both begin with this field. */
+	bool is_key_wait;
 	TAILQ_ENTRY(ary_watcher) link; /* in the list of its state */
-	/* When the client gets a sign of life; when it is cut off; when its wait ends. */
+	/* By state: the next heartbeat, the send or close timeout, or the end of a pause or long
+	 * poll. */
 	struct ary_timer timer;
 	struct ary_topic *topic;
-	struct ary_feed *feed;	       /* NULL: the client has all changes up to `seq` */
-	struct ary_fetch *fetch;       /* has `feed`, which must not be used meanwhile; or NULL */
+	struct ary_feed *feed; /* NULL: the client has all changes up to `seq` */
+	/* cold read that borrows `feed`, which is off limits meanwhile; or NULL */
+	struct ary_fetch *fetch;
 	uint64_t seq;		       /* of the last change or Mark that was sent */
 	struct ary_watch_chunk *chunk; /* NULL: the socket has taken everything */
-	struct ary_bytes rest;	       /* of `chunk` */
+	struct ary_bytes rest;	       /* unsent bytes of `chunk` */
 	uint64_t sent_ms;
-	uint64_t until_ms; /* the reply is held back for news until then; 0: it is not */
+	uint64_t until_ms; /* deadline of a long poll; 0: not a long poll */
 	void (*on_end)(void *context);
 	void *end_context;
 	int fd;
 	enum ary_watcher_state state;
 	bool follows;
-	bool owes_mark;	      /* the client has had no Mark since its last change */
-	bool is_inexact;      /* `seq` is reached, but not all changes up to it were sent: some
-				  * were replaced by later ones, which follow */
-	bool has_sent_change; /* it was sent a change */
-	bool keeps_store;     /* once it has had a Mark, its reply breaks off before a Reset */
-	bool may_reset;	      /* it has had no Mark yet, and has asked for everything */
-	bool is_warm;	      /* its feed keeps the memory for reading */
-	bool is_last;	      /* the last piece has the end of the reply */
+	bool owes_mark; /* the client has had no Mark since its last change */
+	/* `seq` is reached, but changes up to it were skipped because later ones, which are still
+	 * to come, overwrite them */
+	bool is_inexact;
+	bool has_sent_change; /* the client was sent a change */
+	bool keeps_store;     /* after its first Mark, the reply is aborted instead of a Reset */
+	bool may_reset;	      /* the client asked for everything, and has had no Mark yet */
+	bool is_warm;	      /* `feed` keeps its read buffers between chunks */
+	bool is_last;	      /* the last chunk contains the end of the reply */
 	bool is_half_closed;  /* the client sends no more */
 };
 
@@ -79,17 +84,17 @@ struct ary_watchers {
 	struct ary_poller poller;
 
 	struct ary_mutex lock; /* protects what follows */
-	struct ary_cond left;  /* signalled when the last watcher leaves, while it `is_draining` */
+	struct ary_cond left;  /* signalled when the last watcher leaves during a drain */
 	struct ary_subscription *subscriptions;
 	struct ary_key_wait_list waits;
-	struct ary_fetch *fetched; /* reader threads are done with these */
+	struct ary_fetch *fetched; /* cold reads that reader threads have finished */
 	bool wants_drain;
-	bool wants_abort; /* nobody is waited for any more */
+	bool wants_abort; /* disconnect all watchers without waiting */
 	bool wants_stop;
-	bool wants_grant_check; /* some permits are over */
+	bool wants_grant_check; /* some grants were revoked */
 	size_t count;		/* of watchers, including subscriptions */
 
-	/* The thread's own. */
+	/* Used only by the watchers thread. */
 	uint64_t now_ms;
 	struct ary_timer_wheel timers;
 	struct ary_timer_wheel key_timers;
@@ -97,44 +102,46 @@ struct ary_watchers {
 	struct ary_watcher_list unsynced;
 	struct ary_watcher_list others;
 	size_t warm_count;
-	size_t fetch_count;  /* started and not ended */
-	struct ary_buf text; /* for the next piece */
+	size_t fetch_count;  /* cold reads in progress */
+	struct ary_buf text; /* buffer for the next chunk */
 	bool is_draining;
 	bool is_aborting;
 
-	/* The feed for all that are up to date; see synced.c. */
-	struct ary_store *store;      /* NULL: nobody has come yet */
-	struct ary_feed *live;	      /* NULL: nobody follows */
-	struct ary_fetch *live_fetch; /* has `live`, between two Marks; or NULL */
-	size_t live_refs;	      /* watchers that follow or wait, and waiting requests */
-	uint64_t live_seq;	      /* the joined watchers have all changes up to here */
-	uint64_t poll_ms;	      /* when to look for news, unless the store tells of them */
-	uint64_t stuck_ms;	 /* since when the log after `live_seq` cannot be read; 0: it can */
-	uint64_t found;		 /* changes since the last look */
-	uint64_t text_bytes;	 /* that were collected for all topics since the last Mark */
-	bool is_awaiting;	 /* the store will tell of news */
-	atomic_bool is_notified; /* it has; set by the commit thread */
-	struct ary_topic *changed; /* the topics whose members get a Mark with the next one. So
-				    * while a topic is in here, its members must get none */
+	/* The live feed, shared by all synced watchers; see synced.c. */
+	struct ary_store *store;      /* NULL until the first subscription or key wait */
+	struct ary_feed *live;	      /* NULL: not open */
+	struct ary_fetch *live_fetch; /* cold read that borrows `live` between two Marks; or NULL */
+	size_t live_refs;	      /* watchers that follow or long-poll, and key waits */
+	uint64_t live_seq;	      /* synced watchers have all changes up to this seq */
+	uint64_t poll_ms;	      /* when to poll for changes, unless `is_awaiting` */
+	uint64_t stuck_ms;	      /* since when reads after `live_seq` fail; 0: they work */
+	uint64_t found;		      /* changes found by the last poll */
+	uint64_t text_bytes;	      /* text collected for all topics since the last Mark */
+	bool is_awaiting;	      /* the store will notify us of the next change */
+	atomic_bool is_notified;      /* set by the commit thread: there are new changes */
+	/* Topics whose members get a Mark when the live feed reaches its next Mark. While a topic
+	 * is in this list, its members must get no other Mark. */
+	struct ary_topic *changed;
 };
 
-/* Counts one watcher less, and gives back its place. */
+/* Counts one watcher less, and frees its slot. */
 void ary_watchers_free_slot(struct ary_watchers *watchers);
 
 /* ---- send.c ---- */
 
-/* Events or JSON lines for one or many watchers, framed as one HTTP chunk if they take chunks. */
+/* Server-Sent Events or JSON lines for one or many watchers. Framed as one HTTP chunk if their
+ * replies are chunked. */
 struct ary_watch_frame {
-	struct ary_buf *text;	/* moved into a piece if somebody must take it later */
-	struct ary_bytes bytes; /* what is to be sent of `text` */
+	struct ary_buf *text;	/* moved into `chunk` if a socket does not take all of it */
+	struct ary_bytes bytes; /* the part of `text` to send */
 	struct ary_watch_chunk *chunk;
-	bool is_optional; /* if a socket takes nothing of it, forget it */
+	bool is_optional; /* may be dropped if a socket takes nothing of it */
 };
 
 enum ary_sent {
 	ARY_SENT_ALL,
-	ARY_SENT_LATER, /* BLOCKED: the rest is kept */
-	ARY_SENT_NONE,	/* BLOCKED: nothing is kept, because the frame is optional */
+	ARY_SENT_LATER, /* the watcher is BLOCKED, and the rest is buffered */
+	ARY_SENT_NONE,	/* the watcher is BLOCKED, and the optional frame is dropped */
 	ARY_SENT_GONE,	/* the connection was broken: the watcher is destroyed */
 };
 
@@ -149,13 +156,13 @@ void ary_watch_frame_release(struct ary_watch_frame *frame);
 enum ary_sent ary_watcher_send(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			       struct ary_watch_frame *frame);
 
-/* Sends more of what is kept, because the socket has room. True: all of it is sent. False: WATCHER
- * is still blocked, or is destroyed. */
+/* Sends more of WATCHER's buffered chunk, once the socket is writable. True: all of it is sent.
+ * False: WATCHER is still blocked, or is destroyed. */
 ARY_MUST_CHECK bool ary_watcher_send_rest(struct ary_watchers *watchers,
 					  struct ary_watcher *watcher);
 
-/* Ends the connection after the last byte was sent. The client closes it first, if it does so soon:
- * otherwise it could lose bytes that it has not read yet. */
+/* Lingering close, after the last byte was sent: half-closes, and waits a while for the client to
+ * close first. Otherwise the client could lose bytes that it has not read yet. */
 void ary_watcher_finish(struct ary_watchers *watchers, struct ary_watcher *watcher);
 
 /* Adds WATCHER, a new one, to the list of its state. */
@@ -165,42 +172,43 @@ void ary_watcher_add(struct ary_watchers *watchers, struct ary_watcher *watcher)
 void ary_watcher_move(struct ary_watchers *watchers, struct ary_watcher *watcher,
 		      enum ary_watcher_state state);
 
-/* Takes WATCHER and closes its connection. IS_BROKEN: its client learns that the reply is not
- * complete. */
+/* Takes WATCHER and closes its connection. IS_BROKEN: resets the connection, so the client learns
+ * that the reply is incomplete. */
 void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			 bool is_broken);
 
 /* ---- cold_read.c ---- */
 
-/* Lends the feed of WATCHER, which has said WOULD_BLOCK, to a reader thread. WATCHER NULL: the live
- * feed. Returns borrowed until the fetch ends. NULL: no memory. */
+/* Lends WATCHER's feed, which has returned WOULD_BLOCK, to a reader thread. If WATCHER is NULL,
+ * lends the live feed. Returns borrowed until the fetch ends. NULL: no memory. */
 struct ary_fetch *ary_fetch_start(struct ary_watchers *watchers, struct ary_watcher *watcher,
 				  struct ary_error *err);
 
 /* Takes FEED (NULL is fine). If FETCH is not NULL, abandons it, and FEED is closed at its end. */
 void ary_fetch_close_feed(struct ary_fetch *fetch, struct ary_feed *feed);
 
-/* Ends the fetches from FIRST on, which were in `fetched`, and gives their feeds back. */
+/* Completes the list of finished fetches that begins at FIRST, and gives their feeds back. */
 void ary_fetch_end_all(struct ary_watchers *watchers, struct ary_fetch *first);
 
 /* ---- catch_up.c ---- */
 
-/* The fetch of WATCHER has ended with RESULT. */
+/* Called when the cold read of WATCHER has ended with RESULT. */
 void ary_watcher_on_fetched(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			    const struct ary_error *result);
 
-/* Lets WATCHER, which has sent everything so far, go on from where it is. */
+/* Resumes WATCHER, which has no unsent text: as synced if it has caught up, otherwise as
+ * unsynced. */
 void ary_watcher_resume(struct ary_watchers *watchers, struct ary_watcher *watcher);
 
-/* Sends the next part of the log to the first of the readers. */
+/* Sends the next chunk of the log to the first unsynced watcher. */
 void ary_watchers_catch_up(struct ary_watchers *watchers);
 
-/* What a Mark says at SEQ to the clients of TOPIC. */
+/* Builds the Mark at SEQ for the clients of TOPIC. */
 struct ary_feed_mark ary_watchers_mark(const struct ary_watchers *watchers,
 				       const struct ary_topic *topic, uint64_t seq);
 
-/* Ends the reply to WATCHER, which has exactly the state at `seq`. HAS_MARK: it has got the Mark
- * already. */
+/* Ends the reply to WATCHER, whose client has exactly the state at `seq`. Sends a final Mark,
+ * unless HAS_MARK. */
 void ary_watcher_end(struct ary_watchers *watchers, struct ary_watcher *watcher, bool has_mark);
 
 /* Does what is due for WATCHER, whose timer has fired. */
@@ -224,46 +232,48 @@ static inline bool ary_topic_shows_author(const struct ary_topic *topic, struct 
 
 /* ---- synced.c ---- */
 
-/* Whether the keys of TOPIC live in another store now. What this one does with its copy of them is
- * no change for the clients. Ask after reading the log: the keys move before their copy goes. */
+/* Whether the keys of TOPIC have moved to another shard. Watchers must not see the deletion of the
+ * old copy here as changes. Call this after reading the log: the keys move before the old copy is
+ * deleted. */
 bool ary_topic_has_moved(const struct ary_watchers *watchers, const struct ary_topic *topic);
 
-/* Lets all members of TOPIC read the log from FROM on, each by itself. */
+/* Unsyncs all members of TOPIC: each reads the log from FROM on by itself. */
 void ary_live_unsync(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from);
 
-/* Makes sure that the members of TOPIC get a Mark when the live feed has the next one. */
+/* Adds TOPIC to `changed`, so that its members get a Mark when the live feed reaches its next
+ * one. */
 void ary_live_touch(struct ary_watchers *watchers, struct ary_topic *topic);
 
-/* A watcher is about to join TOPIC. */
+/* Call before a watcher becomes a synced member of TOPIC. */
 void ary_live_admit(struct ary_watchers *watchers, struct ary_topic *topic);
 
-/* The fetch of the live feed has ended with RESULT. */
+/* Called when the cold read of the live feed has ended with RESULT. */
 void ary_live_on_fetched(struct ary_watchers *watchers, const struct ary_error *result);
 
 /* Whether WATCHER is to follow the live feed once it has caught up. */
 bool ary_watcher_is_live(const struct ary_watcher *watcher);
 
-/* Counts one more or one less who needs the live feed. */
+/* Takes or drops a reference to the live feed, which runs only while it has references. */
 void ary_live_ref(struct ary_watchers *watchers);
 void ary_live_unref(struct ary_watchers *watchers);
 
-/* Brings the live feed up to date if it is time, or if IS_URGENT. */
+/* Reads and delivers new changes if the poll interval has passed, or if IS_URGENT. */
 void ary_live_poll(struct ary_watchers *watchers, bool is_urgent);
 
 /* Milliseconds until ary_live_poll has something to do; -1: another thread will wake this one. */
 int64_t ary_live_wait_ms(const struct ary_watchers *watchers);
 
-/* Ends the replies to all who are up to date, and wakes all requests that wait for a key. */
+/* Ends the replies to all synced watchers, and wakes all requests that wait for a key. */
 void ary_live_drain(struct ary_watchers *watchers);
 
 /* Adds WAIT to the requests that wait for a key, or wakes it at once. */
 void ary_key_wait_begin(struct ary_watchers *watchers, struct ary_key_wait *wait);
 
-/* The client of WAIT has left, or there is no memory for WAIT: wakes its request, which does not
- * wait again. */
+/* Wakes the request of WAIT as timed out, so that it does not wait again. For a client that has
+ * disconnected, or when there is no memory for WAIT. */
 void ary_key_wait_abandon(struct ary_watchers *watchers, struct ary_key_wait *wait);
 
-/* Wakes the request of WAIT, which is not used any more. */
+/* Unregisters WAIT and wakes its request. WAIT must not be used afterwards. */
 void ary_key_wait_end(struct ary_watchers *watchers, struct ary_key_wait *wait);
 
 #endif

@@ -7,7 +7,7 @@
 #include "base/alloc.h"
 #include "store/archive/table_private.h"
 
-/* Lists the entries with a seq above AFTER in OUT. */
+/* Lists in OUT the archive files whose seq is above AFTER. */
 static void list_files(struct ary_store *store, uint64_t after, struct ary_archive *out)
 {
 	const struct ary_archive_table *table = store->archive;
@@ -29,7 +29,8 @@ static void list_files(struct ary_store *store, uint64_t after, struct ary_archi
 	ary_mutex_unlock(&store->archive->lock);
 }
 
-/* A compaction raises `since` before it removes a file, so that is not reported. */
+/* A file that a compaction removed is not reported as an early drop, because the compaction has
+ * raised `since` before. */
 void ary_archive_mark_missing(struct ary_store *store, struct ary_archive *archive, size_t index,
 			      enum ary_early_drop_reason reason)
 {
@@ -44,7 +45,7 @@ void ary_archive_mark_missing(struct ary_store *store, struct ary_archive *archi
 
 struct listing {
 	const struct ary_archive *archive;
-	bool *is_present; /* for each of its files */
+	bool *is_present; /* one flag for each file of `archive` */
 };
 
 static bool mark_present(void *context, const char *name)
@@ -70,7 +71,7 @@ static bool mark_present(void *context, const char *name)
 	return true;
 }
 
-/* Finds the files of ARCHIVE that are gone, by one listing of the folder. */
+/* Lists the folder once, and marks the files of ARCHIVE that are gone as missing. */
 static enum ary_status find_missing(struct ary_store *store, struct ary_archive *archive,
 				    struct ary_error *err)
 {
@@ -82,7 +83,7 @@ static enum ary_status find_missing(struct ary_store *store, struct ary_archive 
 	enum ary_status status = ary_dir_list(store->archive->dir, mark_present, &listing, err);
 	if (status == ARY_NOT_FOUND)
 		status = ARY_OK;
-	/* The newest first, so that one warning covers all. */
+	/* Newest file first, so that one warning covers all missing files. */
 	for (size_t i = archive->count; status == ARY_OK && i > 0; i--) {
 		if (!listing.is_present[i - 1])
 			ary_archive_mark_missing(store, archive, i - 1,
@@ -92,7 +93,7 @@ static enum ary_status find_missing(struct ary_store *store, struct ary_archive 
 	return status;
 }
 
-/* Leaves out the files of ARCHIVE that have no line after `since`. */
+/* Removes from the listing ARCHIVE the files that are not above the history horizon `since`. */
 static void drop_old(struct ary_archive *archive)
 {
 	size_t count = 0;
@@ -113,7 +114,7 @@ enum ary_status ary_archive_open(struct ary_store *store, uint64_t after, struct
 		ary_archive_close(&archive);
 		return status;
 	}
-	/* Files that were removed meanwhile count as missing. */
+	/* Read the horizon last, so that files removed meanwhile count as missing. */
 	ary_archive_table_lock(store);
 	archive.since = store->archive->since;
 	archive.since_ms = store->archive->since_ms;

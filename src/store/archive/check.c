@@ -45,7 +45,8 @@ enum ary_status ary_archive_check_lines(struct ary_file *file, const atomic_bool
 	return status;
 }
 
-/* CORRUPT also if FILE is intact, but not as it was when it was LISTED. */
+/* Verifies all lines of FILE. Also fails with CORRUPT if FILE is intact, but has another size than
+ * LISTED says. */
 static enum ary_status verify_file(const struct ary_archive_file *listed, struct ary_file *file,
 				   const atomic_bool *stopped, struct ary_error *err)
 {
@@ -57,7 +58,7 @@ static enum ary_status verify_file(const struct ary_archive_file *listed, struct
 	return status;
 }
 
-/* Spares later readers the check of the file REF. */
+/* Marks the archive file REF as verified, so that later readers skip the check. */
 static void mark_verified(struct ary_store *store, struct ary_archive_ref ref)
 {
 	struct ary_archive_table *table = store->archive;
@@ -77,7 +78,7 @@ enum ary_status ary_archive_check(struct ary_store *store, struct ary_archive *a
 	struct ary_archive_file *listed = &archive->files[index];
 	struct ary_error why;
 	enum ary_status status = verify_file(listed, file, stopped, &why);
-	/* One failed read must not cost the history. A bad sector fails again. */
+	/* Retry once: a transient read error must not cost history. A bad sector fails again. */
 	if (status == ARY_IO)
 		status = verify_file(listed, file, stopped, &why);
 	if (status == ARY_CORRUPT || status == ARY_IO) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Drops history before `history_ms` is over. Operators rely on that retention for undo, so each
- * early drop is logged as a warning and counted.
+/* Early drops: history that is dropped before its retention time `history_ms` is over. Operators
+ * rely on that retention for undo, so each early drop is logged as a warning and counted.
  *
  * Threads: any. */
 #ifndef ARY_STORE_ARCHIVE_EARLY_DROP_H
@@ -18,12 +18,12 @@ enum ary_early_drop_reason {
 	ARY_EARLY_DROP_DAMAGED,
 };
 
-/* Logs and counts that the history up to SEQ is gone. */
+/* Logs a warning that the history up to SEQ was dropped early, and counts the drop. */
 void ary_archive_report_early_drop(struct ary_store *store, uint64_t seq,
 				   enum ary_early_drop_reason reason);
 
-/* Gives up the history up to LAST, of which only the seq and the time count. Reports nothing if
- * that history is gone already. */
+/* Raises the history horizon to LAST, and reports an early drop. Uses only the seq and the time of
+ * LAST. Reports nothing if the horizon is already that high. */
 void ary_archive_early_drop(struct ary_store *store, struct ary_archive_ref last,
 			    enum ary_early_drop_reason reason);
 

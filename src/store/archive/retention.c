@@ -8,22 +8,23 @@
 #include "log/filename.h"
 #include "store/archive/table_private.h"
 
-/* The folder may take this part of the free space. */
+/* The archive may take at most the free disk space divided by this. */
 enum { FREE_DIVISOR = 2 };
 
-/* By default the folder may exceed the logs by this part of the file system. */
+/* By default the archive may be larger than the segments by the file system's size divided by
+ * this. */
 enum { MARGIN_DIVISOR = 10 };
 
 /* ---- Removing ---- */
 
 struct sweep {
 	struct ary_dir *dir;
-	struct ary_store *store; /* the files in its table stay; NULL: none does */
-	enum ary_status status;	 /* of the last failure */
+	struct ary_store *store; /* the files in its archive table stay; NULL: remove all */
+	enum ary_status status;	 /* the last failure, or OK */
 	struct ary_error *err;
 };
 
-/* Whether NAME is of a file in the table, or of one that belongs to it. */
+/* Whether the archive table has the file with SEQ and ID. */
 static bool is_listed(struct ary_store *store, uint64_t seq, uint32_t id)
 {
 	const struct ary_archive_table *table = store->archive;
@@ -51,7 +52,8 @@ static bool sweep_file(void *context, const char *name)
 	return true;
 }
 
-/* Removes the files in DIR that the table of STORE does not have. NULL: all. */
+/* Removes the archive files in DIR that are not in the archive table of STORE. If STORE is NULL,
+ * removes all archive files. */
 static enum ary_status sweep_dir(struct ary_dir *dir, struct ary_store *store,
 				 struct ary_error *err)
 {
@@ -71,7 +73,7 @@ enum ary_status ary_archive_remove(struct ary_env *env, const char *path, struct
 	return status;
 }
 
-/* Removes the files that STORE has no use for. */
+/* Removes the files that are not in the archive table, if there may be any. */
 static enum ary_status remove_unlisted(struct ary_store *store, struct ary_error *err)
 {
 	struct ary_dir *dir;
@@ -87,18 +89,18 @@ static enum ary_status remove_unlisted(struct ary_store *store, struct ary_error
 	return status == ARY_NOT_FOUND ? ARY_OK : status;
 }
 
-/* ---- What goes ---- */
+/* ---- Choosing the files to remove ---- */
 
-/* How much room there is. */
+/* The space limits of the archive. */
 struct room {
-	uint64_t bytes_max; /* of the folder */
+	uint64_t bytes_max; /* size limit of the archive */
 	uint64_t free_bytes;
-	uint64_t reserve_bytes; /* of these: for others */
+	uint64_t reserve_bytes; /* part of `free_bytes` that must stay free */
 };
 
-/* Returns how many bytes the folder may have without `history_bytes_max`. All values may just have
- * been removed by accident, so it is not their present size that counts, but that of the logs when
- * they were largest. The margin is for the writes that follow, until somebody notices the accident.
+/* Returns the size limit of the archive if `history_bytes_max` is not set: the peak size of the
+ * segments, plus a margin. The current size would be wrong, because all values may just have been
+ * deleted by accident. The margin is for the writes that follow until the accident is noticed.
  * TOTAL_BYTES is the size of the file system. */
 static uint64_t default_bytes_max(struct ary_store *store, uint64_t total_bytes)
 {
@@ -121,7 +123,8 @@ static struct room find_room(struct ary_store *store)
 		.reserve_bytes = store->options.disk_reserve_bytes,
 	};
 	uint64_t total_bytes = 0;
-	/* If the system cannot tell the free space, a merge finds out. */
+	/* If the free space is unknown, assume enough. A merge notices a full disk when it
+	 * writes. */
 	if (ary_dir_space_exact(store->dir, &room.free_bytes, &total_bytes, NULL) != ARY_OK)
 		room.free_bytes = UINT64_MAX;
 	if (room.bytes_max == 0)
@@ -131,7 +134,7 @@ static struct room find_room(struct ary_store *store)
 	return room;
 }
 
-/* Whether the folder may have BYTES, while PENDING_BYTES bytes are written. */
+/* Whether the archive may have the size BYTES, and PENDING_BYTES more fit on the disk. */
 static bool has_room(const struct room *room, uint64_t bytes, uint64_t pending_bytes)
 {
 	uint64_t usable = room->free_bytes - ary_min_u64(room->free_bytes, room->reserve_bytes);
@@ -139,14 +142,14 @@ static bool has_room(const struct room *room, uint64_t bytes, uint64_t pending_b
 	       (pending_bytes == 0 || pending_bytes <= usable);
 }
 
-/* Returns why ROOM is too small for BYTES. */
+/* Returns the limit of ROOM that an archive of size BYTES exceeds. */
 static enum ary_early_drop_reason find_reason(const struct room *room, uint64_t bytes)
 {
 	return room->bytes_max > 0 && bytes > room->bytes_max ? ARY_EARLY_DROP_SIZE_LIMIT
 							      : ARY_EARLY_DROP_FREE_SPACE;
 }
 
-/* Whether ENTRY is older than the options allow. */
+/* Whether the file ENTRY is older than the retention time `history_ms`. */
 static bool is_expired(const struct ary_store *store, const struct ary_archive_entry *entry)
 {
 	uint64_t now_ms = ary_wall_ms(store->options.env);
@@ -207,7 +210,7 @@ enum ary_status ary_archive_clear(struct ary_store *store, struct ary_error *err
 	ary_mutex_unlock(&store->archive->lock);
 	ary_archive_table_raise_since(store, last.seq, last.time_ms);
 	enum ary_status status = remove_unlisted(store, err);
-	/* After a power failure they would be back. */
+	/* Sync the directory, or a power failure could bring the removed files back. */
 	if (status == ARY_OK && table->dir != NULL)
 		status = ary_store_sync_dir(store, table->dir, err);
 	return status;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides which files of the folder `history` go: whole ones, the oldest first, when they are too
- * old or have too many bytes together. On a full disk all of them go.
+/* Retention policy of the archive. Removes whole files, oldest first, when they are too old or
+ * exceed the size limit together. On a full disk it removes all files.
  *
  * Threads: the compaction thread's, except for ary_archive_remove. */
 #ifndef ARY_STORE_ARCHIVE_RETENTION_H
@@ -9,24 +9,25 @@
 #include "store/archive/early_drop.h"
 #include "store/core/state.h"
 
-/* Removes files that are too old, or for which there is no room. A file that cannot be removed is
- * reported, and only takes space. */
+/* Removes archive files that are too old, or for which there is no room. A failed removal is
+ * logged; the file then only takes space. */
 void ary_archive_trim(struct ary_store *store);
 
-/* The same before a merge that writes ARCHIVE_BYTES bytes to the folder, and SEGMENT_BYTES bytes to
- * its new log. False: even without all other files there is no room for ARCHIVE_BYTES. Then these
- * stay as they are, and *REASON_OUT says which limit is in the way. */
+/* As ary_archive_trim, but also makes room for a merge that writes ARCHIVE_BYTES to the archive and
+ * SEGMENT_BYTES to its new segment. Returns false if ARCHIVE_BYTES would not fit even into an empty
+ * archive. The existing files then stay, and *REASON_OUT names the limit. */
 bool ary_archive_trim_for_merge(struct ary_store *store, uint64_t archive_bytes,
 				uint64_t segment_bytes, enum ary_early_drop_reason *reason_out);
 
-/* Removes all files, durably. IO. Whoever only needs the space may ignore the result. */
+/* Removes all archive files, durably. IO. A caller that only needs the space may ignore the
+ * result. */
 enum ary_status ary_archive_clear(struct ary_store *store, struct ary_error *err);
 
-/* Milliseconds until a file will be too old. UINT64_MAX: there is none. */
+/* Returns the milliseconds until the oldest archive file expires. UINT64_MAX: there is no file. */
 uint64_t ary_archive_next_expiry_ms(struct ary_store *store);
 
-/* Removes all files of the store in PATH, which is not open: its logs are to be replaced by those
- * of another machine. IO, NO_MEMORY. */
+/* Removes all archive files of the closed store in PATH, before its segments are replaced by those
+ * of another node. IO, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_archive_remove(struct ary_env *env, const char *path,
 						  struct ary_error *err);
 

@@ -11,7 +11,7 @@
 #include "store/archive/table_private.h"
 #include "store/datadir/inventory.h"
 
-/* A Seal is not longer. */
+/* Upper bound for the size of a Seal line. */
 enum { SEAL_BYTES_MAX = 1024 };
 
 enum ary_status ary_archive_dir_open(struct ary_env *env, const char *path, bool create,
@@ -51,7 +51,8 @@ static void add_locked(struct ary_store *store, const struct ary_archive_entry *
 	table->entries[table->count++] = *entry;
 }
 
-/* Entries with a seq that is not above `since` are of no use any more. */
+/* Raises the history horizon `since` to SEQ, and drops the entries that are not above the
+ * horizon. */
 static void raise_since_locked(struct ary_store *store, uint64_t seq, uint64_t time_ms)
 	ARY_REQUIRES(&store->archive->lock)
 {
@@ -61,8 +62,8 @@ static void raise_since_locked(struct ary_store *store, uint64_t seq, uint64_t t
 		table->since = seq;
 		table->since_ms = time_ms;
 	}
-	/* Two merges without a write in between have the same seq, so an entry may come too
-	 * late. */
+	/* Also drop entries if `since` did not rise: two merges without a write in between have the
+	 * same seq, so an entry may have been added at the horizon. */
 	while (gone < table->count && table->entries[gone].ref.seq <= table->since)
 		gone++;
 	table->has_leftovers = table->has_leftovers || gone > 0;
@@ -82,13 +83,13 @@ static void reverse(struct ary_archive_entry *entries, size_t count)
 
 /* ---- Loading ---- */
 
-/* The last line of a file. */
+/* The decoded Seal of a segment or of an archive file. */
 struct seal {
 	uint64_t start;
 	uint64_t time_ms;
 	uint64_t needs;
-	bool is_at_stated_offset;	   /* it states its offset, and is there */
-	struct ary_record_archive archive; /* all zero: it says nothing of that */
+	bool is_at_stated_offset;	   /* `durable` equals the Seal's actual offset */
+	struct ary_record_archive archive; /* all zero: the Seal has no archive fields */
 };
 
 /* Reads the last line of FILE, which must be a Seal. */
@@ -128,7 +129,8 @@ static enum ary_status read_seal(struct ary_file *file, struct seal *out)
 	return status;
 }
 
-/* Finds out what the last merge has stated: sets `since`, and returns the newest file. */
+/* Reads the Seal of the last merge: sets the history horizon `since`, and returns the newest
+ * archive file. */
 static struct ary_archive_ref read_last_merge(struct ary_store *store)
 	ARY_REQUIRES(&store->archive->lock)
 {
@@ -153,8 +155,9 @@ static struct ary_archive_ref read_last_merge(struct ary_store *store)
 	return seal.archive.newest;
 }
 
-/* Reads the Seal of ENTRY, a file of which only the name is known. *PREVIOUS_OUT is the file before
- * it. NOT_FOUND: the file is gone. Others: it is damaged, or cannot be read. */
+/* Fills ENTRY, which has only its `ref`, from the Seal of its file. Sets *PREVIOUS_OUT to the
+ * previous file in the chain. NOT_FOUND if the file is gone. Any other error means that the file is
+ * damaged or unreadable. */
 static enum ary_status read_entry(struct ary_dir *dir, struct ary_archive_entry *entry,
 				  struct ary_archive_ref *previous_out)
 {
@@ -171,7 +174,8 @@ static enum ary_status read_entry(struct ary_dir *dir, struct ary_archive_entry 
 	(void)ary_file_close(file, NULL);
 	if (status != ARY_OK)
 		return status;
-	/* No file is made without lines, and no reader would open it and notice. */
+	/* An archive file always has lines before its Seal. Check that here, because no reader
+	 * would open an empty file and notice the damage. */
 	if (seal.start == 0)
 		return ARY_CORRUPT;
 	entry->has_all_lines = seal.is_at_stated_offset;
@@ -182,7 +186,7 @@ static enum ary_status read_entry(struct ary_dir *dir, struct ary_archive_entry 
 	return ARY_OK;
 }
 
-/* Follows the Seals from the newest file to the oldest one. */
+/* Loads the table: follows the chain of Seals from the newest archive file to the oldest. */
 static void load_locked(struct ary_store *store) ARY_REQUIRES(&store->archive->lock)
 {
 	struct ary_archive_table *table = store->archive;
@@ -193,7 +197,8 @@ static void load_locked(struct ary_store *store) ARY_REQUIRES(&store->archive->l
 		enum ary_status status = open_dir_locked(store, false, NULL);
 		if (status == ARY_OK)
 			status = read_entry(table->dir, &entry, &next);
-		/* A file that is gone is no news: an earlier run may have removed it in time. */
+		/* A missing file is not reported: an earlier process may have removed it when it
+		 * expired. */
 		if (status != ARY_OK && status != ARY_NOT_FOUND)
 			ary_archive_report_early_drop(store, entry.ref.seq, ARY_EARLY_DROP_DAMAGED);
 		if (status != ARY_OK) {
@@ -202,13 +207,13 @@ static void load_locked(struct ary_store *store) ARY_REQUIRES(&store->archive->l
 		}
 		add_locked(store, &entry);
 	}
-	/* A compaction that a crash interrupted may have left one. */
+	/* A compaction that a crash interrupted may have left an unreachable file. */
 	table->has_leftovers = true;
 	reverse(table->entries, table->count);
 	raise_since_locked(store, missing.seq, missing.time_ms);
 }
 
-/* ---- For others ---- */
+/* ---- Interface ---- */
 
 void ary_archive_table_find_root(struct ary_store *store, const struct ary_inventory *inventory)
 {

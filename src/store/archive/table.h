@@ -1,20 +1,22 @@
 /* SPDX-License-Identifier: MIT */
-/* The files in the folder `history`, and what is known of the past.
+/* The archive table: the list of archive files, and the history horizon `since`.
  *
- * A merge writes the lines that it drops to one file, and makes that durable under its name before
- * it replaces its logs (writer.h). Each file ends with a Seal, which names the file before
- * it. The Seal of the merge names the newest file, and states `since`. So the last merge leads to
- * all files. A file to which it does not lead does not count, and the next compaction removes it.
+ * On disk the files form a linked list. A merge writes the lines that it drops to one archive file,
+ * and makes that file durable under its name before it replaces its segments (writer.h). Each
+ * archive file ends with a Seal, which names the previous file. The Seal of the merge names the
+ * newest file, and states `since`. So all files are reachable from the last merge. An unreachable
+ * file is ignored, and the next compaction removes it.
  *
- * `since` is the highest seq up to which something may be missing. If a merge keeps nothing, that
- * is the last seq that it has taken into account. If a file is removed, by a compaction
- * (retention.h) or by anybody else, it is the first number in its name: all of its lines were
- * replaced up to that seq. A merge by an earlier version does not say what it dropped. Then it is
- * the last seq at the open, or what that merge `needs`.
+ * `since` is the highest seq up to which changes may be missing. It rises in these cases:
+ * - A merge archives nothing: to the last seq that the merge has taken into account.
+ * - A file is removed, by a compaction (retention.h) or from outside: to the first number in the
+ *   file's name. All lines of the file were replaced up to that seq.
+ * - A merge by an earlier version does not say what it dropped: to the `needs` of that merge, or
+ *   else to the last seq at the open.
  *
- * An open does not read the folder. The first function here that needs it does.
+ * The table is loaded lazily: not when the store opens, but by the first function that needs it.
  *
- * Threads: any, except for create, note and destroy. */
+ * Threads: any, except for create, find_root and destroy. */
 #ifndef ARY_STORE_ARCHIVE_TABLE_H
 #define ARY_STORE_ARCHIVE_TABLE_H
 
@@ -22,30 +24,32 @@
 
 struct ary_inventory;
 
-/* A file in the folder `history` to which a Seal leads. */
+/* An archive file that is reachable through the chain of Seals. */
 struct ary_archive_entry {
 	struct ary_archive_ref ref;
-	uint64_t created_ms; /* when it was made, by the machine's clock */
-	uint64_t end;	     /* of its lines; its Seal follows */
+	uint64_t created_ms; /* creation time, by the host's wall clock */
+	uint64_t end;	     /* offset where the lines end and the Seal begins */
 	uint64_t bytes;
-	uint64_t log_bytes; /* the size of all logs before that merge */
-	bool has_all_lines; /* proved, as long as the file has `bytes`; see check.h */
+	uint64_t log_bytes; /* size of all segments before the merge that wrote this file */
+	/* verified: no line is missing while the size is `bytes`; see check.h */
+	bool has_all_lines;
 };
 
-/* Makes a table that is not loaded yet. Returns owned. */
+/* Creates a table that is not loaded yet. Returns owned. */
 struct ary_archive_table *ary_archive_table_create(void);
 void ary_archive_table_destroy(struct ary_archive_table *table);
 
-/* Notes which Seal says what is known. For the open, after the logs were read. */
+/* Finds the last merge, whose Seal is the root of the chain of archive files. Called while the
+ * store opens, after the segments were read. */
 void ary_archive_table_find_root(struct ary_store *store, const struct ary_inventory *inventory);
 
-/* Opens the folder of the store in PATH. NOT_FOUND: it is missing, and CREATE is false. IO,
- * NO_SPACE, NO_MEMORY. */
+/* Opens the archive folder of the store in PATH. NOT_FOUND if the folder is missing and CREATE is
+ * false. IO, NO_SPACE, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_archive_dir_open(struct ary_env *env, const char *path,
 						    bool create, struct ary_dir **out,
 						    struct ary_error *err);
 
-/* As above, for a store that is open. *OUT is borrowed until its close. */
+/* As ary_archive_dir_open, for an open store. *OUT is borrowed until the store is closed. */
 ARY_MUST_CHECK enum ary_status ary_archive_dir(struct ary_store *store, bool create,
 					       struct ary_dir **out, struct ary_error *err);
 

@@ -1,44 +1,44 @@
 /* SPDX-License-Identifier: MIT */
-/* The table of the archive's files, for the files of this folder. Threads: any. */
+/* The state of the archive table, private to this folder. Threads: any. */
 #ifndef ARY_STORE_ARCHIVE_TABLE_PRIVATE_H
 #define ARY_STORE_ARCHIVE_TABLE_PRIVATE_H
 
 #include "store/archive/table.h"
 
-/* Where the lines are that compactions have dropped; see table.h. */
+/* The list of archive files, and the history horizon; see table.h. */
 struct ary_archive_table {
 	/* Constant after open: */
-	bool is_never_merged; /* no compaction has dropped anything */
-	bool has_seal;	      /* the log with `seal_slot` is the last merge, and its Seal knows
-				    * all others. Otherwise an earlier version may have dropped
-				    * anything up to `opened_seq` */
+	bool is_never_merged; /* no compaction has dropped any line */
+	/* the segment in `seal_slot` is the last merge, and its checksum covers all other merges.
+	 * If false, an earlier version may have dropped any line up to `opened_seq` */
+	bool has_seal;
 	uint32_t seal_slot;
 	uint64_t opened_seq;
 	uint64_t opened_ms;
-	/* Not constant: */
-	_Atomic uint64_t early_drops; /* see early_drop.h */
-	struct ary_mutex lock;	      /* guards all that follows */
+	/* Mutable: */
+	_Atomic uint64_t early_drops; /* a counter; see early_drop.h */
+	struct ary_mutex lock;	      /* guards all fields below */
 	bool is_loaded;
-	bool has_leftovers;		   /* the folder may have files that no entry is about */
-	struct ary_dir *dir;		   /* NULL: there is no folder, or it was not needed yet */
-	struct ary_archive_entry *entries; /* the oldest first; owned */
+	bool has_leftovers;		   /* the folder may have files that are not in `entries` */
+	struct ary_dir *dir;		   /* NULL: the folder is missing, or not opened yet */
+	struct ary_archive_entry *entries; /* oldest first; owned */
 	size_t count;
 	size_t capacity;
-	uint64_t since; /* no entry has a seq that is not above it */
+	uint64_t since; /* the history horizon; every entry has a higher seq */
 	uint64_t since_ms;
 };
 
-/* Locks the table, and loads it if that was not done yet. */
+/* Locks the table, and loads it on first use. */
 void ary_archive_table_lock(struct ary_store *store) ARY_ACQUIRES(&store->archive->lock);
 
-/* Returns the newest file. Its seq is 0 if there is none. */
+/* Returns the newest archive file. Its seq is 0 if there is none. */
 struct ary_archive_ref ary_archive_table_newest(struct ary_store *store);
 
-/* Adds the newest file. */
+/* Appends ENTRY as the newest archive file. */
 void ary_archive_table_add(struct ary_store *store, const struct ary_archive_entry *entry);
 
-/* From now on, changes up to SEQ may be missing. TIME_MS is the time of that record. Returns
- * whether `since` has risen. */
+/* Raises the history horizon `since` to SEQ: changes up to SEQ may now be missing. TIME_MS is the
+ * time of record SEQ. Returns whether the horizon has risen. */
 bool ary_archive_table_raise_since(struct ary_store *store, uint64_t seq, uint64_t time_ms);
 
 #endif

@@ -10,7 +10,7 @@
 
 enum { BUFFER_BYTES = 1 << 20 };
 
-/* Closes the file and removes it, if there is one. */
+/* Closes and removes the archive file, if it was created. */
 static void drop_file(struct ary_archive_writer *writer)
 {
 	char name[ARY_FILENAME_BYTES];
@@ -27,8 +27,9 @@ static void drop_file(struct ary_archive_writer *writer)
 		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
 }
 
-/* STATUS is a failure, and ERR its cause. The merge keeps nothing and goes on, unless a later one
- * may work. */
+/* Handles the failure STATUS, whose cause is in ERR. NO_MEMORY and BUSY are transient, and are
+ * returned so that the merge fails. After any other failure this returns OK, and the merge
+ * continues without archiving. */
 static enum ary_status abandon_file(struct ary_archive_writer *writer, enum ary_status status,
 				    const struct ary_error *err)
 {
@@ -43,7 +44,7 @@ static enum ary_status abandon_file(struct ary_archive_writer *writer, enum ary_
 						: ARY_EARLY_DROP_WRITE_FAILED;
 	if (status != ARY_NO_SPACE)
 		return ARY_OK;
-	/* The files before it are of no use any more, and the merge needs the space. */
+	/* The older archive files are useless after this gap, and the merge needs the space. */
 	ary_archive_early_drop(writer->store, ary_archive_table_newest(writer->store),
 			       writer->reason);
 	(void)ary_archive_clear(writer->store, NULL);
@@ -54,7 +55,7 @@ static enum ary_status create_file(struct ary_archive_writer *writer, struct ary
 {
 	const char *name = ARY_FILENAME_ARCHIVE_TEMPORARY;
 	enum ary_status status = ary_archive_dir(writer->store, true, &writer->dir, err);
-	/* A compaction that failed may have left one. */
+	/* A failed compaction may have left a temporary file. */
 	if (status == ARY_OK)
 		status = ary_dir_unlink_if_there(writer->dir, name, err);
 	return status == ARY_OK
@@ -131,7 +132,7 @@ enum ary_status ary_archive_writer_add(struct ary_archive_writer *writer,
 		       : ary_fail(err, ARY_NO_MEMORY, "no memory for a compaction");
 }
 
-/* Gives the file its name, and makes all of it durable. */
+/* Appends the Seal, syncs the file, and renames it durably to its final name. */
 static enum ary_status finish_file(struct ary_archive_writer *writer,
 				   struct ary_archive_ref previous, struct ary_error *err)
 {
@@ -145,7 +146,7 @@ static enum ary_status finish_file(struct ary_archive_writer *writer,
 	seal.seq = writer->seq;
 	seal.time_ms = ary_wall_ms(store->options.env);
 	seal.archive = &links;
-	/* The file is durable as a whole before it gets its name. */
+	/* The Seal may declare all lines durable, because the file is synced before its rename. */
 	seal.has_durable = true;
 	seal.durable_bytes = entry->bytes;
 	entry->has_all_lines = true;

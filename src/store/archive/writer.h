@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes the file in the folder `history` that one merge makes, with the lines that it drops.
+/* Writes the archive file of one merge, which gets the lines that the merge drops.
  *
- * If the disk refuses that, or has no room, the merge goes on and keeps nothing. Then all changes
- * up to the last one that it has taken into account may be missing, and the store says so. A
- * compaction is more important: without it the disk would become full.
+ * Archiving is best effort. If a write fails or there is no room, the merge continues without
+ * archiving, because without compaction the disk would fill up. The history horizon then rises to
+ * the last seq that the merge has taken into account, and the store reports an early drop.
  *
  * Threads: the compaction thread's. Memory: 1 MiB, or one line that is longer. */
 #ifndef ARY_STORE_ARCHIVE_WRITER_H
@@ -14,55 +14,57 @@
 #include "store/archive/table.h"
 #include "store/core/rate_limit.h"
 
-/* A line of this size is written from where it was read: a copy would cost more than a write. */
+/* A line of at least this size bypasses the write buffer: copying it would cost more than a
+ * separate write. */
 enum { ARY_MERGE_UNBUFFERED_BYTES_MIN = 128 * 1024 };
 
-/* What a merge expects to write. */
+/* How many bytes a merge expects to write. */
 struct ary_archive_estimate {
 	uint64_t dropped_bytes; /* to the archive */
-	uint64_t kept_bytes;	/* to its new log */
+	uint64_t kept_bytes;	/* to the new segment */
 };
 
 struct ary_archive_writer {
 	struct ary_store *store;
 	struct ary_pacer *pacer; /* borrowed */
-	bool is_wanted;		 /* if the merge keeps nothing all the same, `reason` says why */
+	bool is_wanted;		 /* archiving was requested; if it fails, `reason` says why */
 	enum ary_early_drop_reason reason;
-	bool is_archiving; /* otherwise what the merge drops is lost */
-	bool has_lost;	   /* something was dropped that is not kept */
+	bool is_archiving; /* false: the lines that the merge drops are lost */
+	bool has_lost;	   /* a line was dropped without being archived */
 	bool is_committed;
-	struct ary_dir *dir; /* NULL until there is a file; borrowed */
+	struct ary_dir *dir; /* NULL until the file is created; borrowed */
 	struct ary_file *file;
 	struct ary_buf buffer; /* lines that are not yet in the file */
 	uint64_t lines;
-	struct ary_archive_entry entry; /* `past.seq` 0: the file has no name yet */
-	uint64_t seq;			/* the last one that the merge has taken into account */
-	uint64_t time_ms;		/* of that record */
+	struct ary_archive_entry entry; /* `ref.seq` is 0 until the file has its final name */
+	uint64_t seq;			/* the last seq that the merge has taken into account */
+	uint64_t time_ms;		/* time of the record with `seq` */
 };
 
-/* Begins. If the dropped lines are wanted, makes room for them. PACER limits the speed of writing.
- * The caller releases WRITER in any case. */
+/* Initialises WRITER. If IS_WANTED, trims the archive to make room for the dropped lines. PACER
+ * limits the write rate. The caller must always release WRITER. */
 void ary_archive_writer_begin(struct ary_archive_writer *writer, struct ary_store *store,
 			      struct ary_pacer *pacer, bool is_wanted,
 			      struct ary_archive_estimate estimate);
 
-/* Takes LINE, which the merge drops. NO_MEMORY, BUSY: the merge must fail, and can be tried
- * again. */
+/* Archives LINE, which the merge drops. After NO_MEMORY or BUSY the merge must fail, and can be
+ * retried. */
 ARY_MUST_CHECK enum ary_status ary_archive_writer_add(struct ary_archive_writer *writer,
 						      const struct ary_scan_line *line,
 						      struct ary_error *err);
 
-/* All lines are decided, because of writes up to SEQ, which has TIME_MS. Makes the file durable
- * under its name, and fills in what the Seal of the merge must say. Errors as above. */
+/* Finishes the archive file, and makes it durable under its final name. The merge has taken writes
+ * up to SEQ into account; TIME_MS is the time of that record. Fills OUT with the archive fields for
+ * the Seal of the merge. Fails as ary_archive_writer_add. */
 ARY_MUST_CHECK enum ary_status ary_archive_writer_seal(struct ary_archive_writer *writer,
 						       uint64_t seq, uint64_t time_ms,
 						       struct ary_record_archive *out,
 						       struct ary_error *err);
 
-/* The merge is about to replace its logs: from now on readers find the file. */
+/* Publishes the archive file to readers. Called just before the merge replaces its segments. */
 void ary_archive_writer_commit(struct ary_archive_writer *writer);
 
-/* Removes the file, unless the merge was committed. */
+/* Releases WRITER. Removes the archive file, unless it was committed. */
 void ary_archive_writer_release(struct ary_archive_writer *writer);
 
 #endif

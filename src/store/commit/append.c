@@ -10,17 +10,17 @@
 #include "store/core/hooks.h"
 #include "store/core/visibility.h"
 
-/* ---- The next log ----
- * Its file is created, and its name synced, before the active log is sealed. So if the next log
- * cannot be created, writing continues in the active one. */
+/* ---- Segment rotation ----
+ * The next segment's file is created, and the directory synced, before the active segment is
+ * sealed. So if the next segment cannot be created, writing continues in the active one. */
 
-/* A log takes at most this part of the free space of the disk, because a compaction needs room for
- * a copy of it, on a full disk too. But no log is sealed for that below SEGMENT_BYTES_MIN. */
+/* A segment may use at most a quarter of the free disk space, because a compaction needs room to
+ * copy it, even on a full disk. This limit is never below SEGMENT_BYTES_MIN. */
 enum { SEGMENT_SPACE_DIVISOR = 4 };
 static const uint64_t SEGMENT_BYTES_MIN = 1 << 20;
 
-/* Returns the slot for the next log. Slots are few, and never used again. So if the log cannot be
- * created, its slot is kept for the next attempt. */
+/* Returns the next segment's slot in the segment table. Slots are few, and never reused. So if the
+ * segment cannot be created, its slot is kept for the next attempt. */
 static uint32_t next_slot(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
@@ -30,7 +30,7 @@ static uint32_t next_slot(struct ary_store *store)
 	return committer->slot;
 }
 
-/* Creates the file that follows the last log, durably. */
+/* Creates the segment file with the next number, and syncs the directory. */
 static enum ary_status create_segment(struct ary_store *store, struct ary_segment **out,
 				      struct ary_error *err)
 {
@@ -54,7 +54,8 @@ static enum ary_status create_segment(struct ary_store *store, struct ary_segmen
 	return ARY_OK;
 }
 
-/* Creates the next log if there is none yet. Logs the first of several failures. */
+/* Creates the next segment, unless it exists already. Logs only the first of consecutive
+ * failures. */
 static enum ary_status prepare_next(struct ary_store *store, struct ary_error *err)
 {
 	if (store->committer.next != NULL)
@@ -80,7 +81,7 @@ static enum ary_status put_seal(struct ary_store *store, struct ary_append *appe
 	return status;
 }
 
-/* Whether the log is full with BYTES bytes. */
+/* Whether a segment of BYTES bytes has reached the size for rotation. */
 static bool is_full(const struct ary_store *store, uint64_t bytes)
 {
 	const struct ary_committer *committer = &store->committer;
@@ -119,7 +120,8 @@ enum ary_status ary_append_seal(struct ary_store *store, struct ary_error *err)
 		return ary_fail(err, status, "cannot seal the log");
 	}
 	status = ary_append_commit(store, &append, err);
-	/* A merge of this log states a jump that was in the group, so the store must know it. */
+	/* The group may contain a seq jump. Publish it, because a merge of this segment must record
+	 * the jump. */
 	if (status == ARY_OK)
 		ary_visibility_publish(store);
 	return status;
@@ -143,8 +145,8 @@ void ary_append_seal_if_full(struct ary_store *store)
 
 /* ---- The group ---- */
 
-/* Adds a record that states the durability mode of this run: the first one of a log (OP is ACTIVE),
- * or the first one of the run (MARK). Both are synced in any mode. */
+/* Adds a record that stores the current durability mode. OP is ARY_OP_LOG for the first record of a
+ * segment, or ARY_OP_MARK after an open or a seq jump. The group is then synced in any mode. */
 static enum ary_status put_mode(struct ary_store *store, struct ary_append *append, enum ary_op op)
 {
 	struct ary_record record = {
@@ -166,15 +168,15 @@ enum ary_status ary_append_jump_beyond(struct ary_store *store, struct ary_appen
 	struct ary_committer *committer = &store->committer;
 	uint64_t before = committer->seq;
 	uint32_t jitter;
-	/* On several machines there are no gaps. */
+	/* The seqs of a replicated store have no gaps, so it never jumps. */
 	if (store->is_replicated || before > source_seq + ARY_SEQ_JUMP_MIN)
 		return ARY_OK;
-	/* Two stores that are restored from the same backup must not use the same seqs: a client or
-	 * a follower of the first one may come to the second one. */
+	/* Jump by a random amount, so that two stores restored from the same backup use different
+	 * seqs: a client or feed reader of one store may later connect to the other. */
 	enum ary_status status = ary_random(store->options.env, &jitter, sizeof(jitter), NULL);
 	if (status != ARY_OK)
 		return status;
-	/* The gap must not look like that of a crash. */
+	/* The gap must not look like the gap after a crash; see ARY_SEQ_JUMP_SLACK. */
 	if ((source_seq + jitter - before + ARY_SEQ_JUMP_SLACK) % ARY_SEQ_JUMP <
 	    2 * ARY_SEQ_JUMP_SLACK)
 		jitter ^= (uint32_t)ARY_SEQ_JUMP_MIN;
@@ -185,8 +187,8 @@ enum ary_status ary_append_jump_beyond(struct ary_store *store, struct ary_appen
 	return status;
 }
 
-/* The server has made a key for a later time than any record has, because the clock was set back
- * before. The next run must know that time. */
+/* Adds a Mark record that persists `latest_ms` across a restart. Needed if the clock was set back
+ * after the server generated a time-ordered key: no record has that key's time. */
 static enum ary_status put_latest_time(struct ary_store *store, struct ary_append *append)
 {
 	struct ary_record record = {
@@ -214,8 +216,8 @@ enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *app
 		.offset = ary_segment_bytes(committer->active->segment),
 		.time_ms = ary_clock_next_record_ms(store),
 		.seq_before = committer->seq,
-		/* Lines that a start has cut off have raised `seq`. Followers have not heard of
-		 * those, so the next line may be far above what they know. */
+		/* Records that recovery cut off have raised `seq`, but change feeds never saw them.
+		 * So jumps are measured from the last seq that is stored or visible. */
 		.seq_last = ary_max_u64(committer->seq_stored, atomic_load(&store->visibility.seq)),
 		.durability = store->options.durability,
 	};
@@ -235,7 +237,8 @@ enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *app
 	return ary_fail(err, status, "no memory for a group of writes");
 }
 
-/* Counts SIZE bytes of a record of OP as what they are, unless they belong to a value. */
+/* Adds SIZE to the group's byte count for OP: tombstones, Marks or overhead. Records of values are
+ * not counted here. */
 static void count_line(struct ary_append *append, enum ary_op op, uint64_t size)
 {
 	if (op == ARY_OP_RM || op == ARY_OP_EXPIRE)
@@ -251,7 +254,7 @@ enum ary_status ary_append_line(struct ary_store *store, struct ary_append *appe
 {
 	struct ary_committer *committer = &store->committer;
 	bool is_local = ary_record_is_local(record->op);
-	/* On several machines, records without data repeat the seq before them. */
+	/* In a replicated store, node-local records use up no seq: they repeat the previous one. */
 	bool repeats_seq = store->is_replicated && is_local && committer->seq > 0;
 	record->seq = committer->seq + (repeats_seq ? 0 : 1);
 	if (record->time_ms == 0)
@@ -260,7 +263,7 @@ enum ary_status ary_append_line(struct ary_store *store, struct ary_append *appe
 		record->durable_bytes = ary_segment_durable_bytes(append->active->segment);
 		record->has_durable = record->durable_bytes > 0;
 	}
-	/* A Mark also says which records no other machine can cut off. */
+	/* In a replicated store, a Mark record also stores the Raft commit index. */
 	record->has_committed = store->is_replicated && record->op == ARY_OP_MARK;
 	record->committed = record->has_committed ? committer->seq_stored : 0;
 	size_t before = committer->lines.size;
@@ -290,12 +293,12 @@ void ary_append_account(struct ary_store *store, const struct ary_append *append
 	uint64_t size = committer->lines.size;
 	if (active->lines == 0) {
 		active->seq_first = append->seq_before + 1;
-		/* The log before it is sealed. */
+		/* A segment's first line means that the previous segment is sealed. */
 		store->callbacks.wake_compactor(store);
 	}
 	active->is_replicated = store->is_replicated;
 	active->lines += append->lines;
-	/* This comes first, so that no other thread takes dead bytes for something else. */
+	/* `bytes` grows first, so that other threads never miscount the dead bytes. */
 	atomic_fetch_add(&active->bytes, size);
 	atomic_fetch_add(&active->tombstone_bytes, append->tombstone_bytes);
 	if (append->tombstone_bytes > 0)
@@ -314,7 +317,8 @@ void ary_append_account(struct ary_store *store, const struct ary_append *append
 	committer->wrote = true;
 }
 
-/* The group is in the file, and not synced yet. In mode `interval` its sync has a deadline. */
+/* Notes that the group is written but not synced. With durability `interval`, sets the deadline of
+ * the fsync. */
 static void set_dirty(struct ary_store *store, const struct ary_append *append)
 {
 	struct ary_committer *committer = &store->committer;
@@ -331,7 +335,7 @@ enum ary_status ary_append_sync(struct ary_store *store, struct ary_error *err)
 	struct ary_segment *segment = store->committer.active->segment;
 	uint64_t begun_ns = ary_monotonic_ns(store->options.env);
 	enum ary_status status = ary_segment_sync(segment, err);
-	/* A failed sync is never repeated: the system may have dropped the data, and would then
+	/* A failed fsync is never retried: the kernel may have dropped the data, and would then
 	 * report success. */
 	store->committer.dirty = false;
 	store->committer.sync_promised = false;
@@ -357,22 +361,21 @@ enum ary_status ary_append_make_durable(struct ary_store *store, struct ary_erro
 		status = ary_append_sync(store, err);
 	if (status == ARY_OK && store->is_replicated)
 		status = ary_raft_log_persist_commit(store, err);
-	/* WATERMARK states these records then, so that damage to them cannot look like a torn
-	 * tail. */
+	/* Flush WATERMARK, so that damage to these records cannot look like a torn tail. */
 	if (status == ARY_OK)
 		ary_watermark_file_flush(store);
 	return status;
 }
 
-/* For groups of up to this size it costs less to write their bytes twice than to sync a changed
- * file size. */
+/* Preallocate only for groups up to this size. For them, writing the bytes twice costs less than
+ * syncing a new file size. */
 enum { PREALLOCATE_GROUP_BYTES_MAX = 64 * 1024 };
 
-/* Preallocation takes at most this part of the free space. */
+/* Preallocation uses at most a sixteenth of the usable free space. */
 enum { PREALLOCATE_SPACE_DIVISOR = 16 };
 
-/* Returns how many bytes the file may have beyond its records: none beyond the size of a full
- * log. */
+/* Returns how many bytes to preallocate after the records, never beyond the size of a full
+ * segment. */
 static uint64_t bytes_to_preallocate(const struct ary_store *store)
 {
 	const struct ary_committer *committer = &store->committer;
@@ -384,9 +387,9 @@ static uint64_t bytes_to_preallocate(const struct ary_store *store)
 	return ary_min_u64(options->rotate_bytes - bytes, options->preallocate_bytes);
 }
 
-/* The group is in the file, and may have changed the file's size. A sync stores a changed size,
- * which costs time. So this makes the file longer for the next groups too. It does not do so for
- * the first group of a run, which may stay the only one. */
+/* After a group is written, preallocates file space for the next groups, because an fsync is slower
+ * if the file size has changed. Skips the first group after the open, which may stay the only one.
+ * After the segment's last group, trims the preallocated space. */
 static void set_file_end(struct ary_store *store, const struct ary_append *append)
 {
 	struct ary_segment *segment = append->active->segment;
@@ -421,12 +424,12 @@ enum ary_status ary_append_commit(struct ary_store *store, struct ary_append *ap
 	struct ary_error ignored;
 	if (store->is_replicated)
 		return ary_raft_log_commit_group(store, append, err);
-	/* If the next log cannot be created, or if there is no memory, the log grows further. */
+	/* If the next segment cannot be created, or memory is out, the active one keeps growing. */
 	if (!append->is_last && is_full(store, append->offset + committer->lines.size) &&
 	    prepare_next(store, &ignored) == ARY_OK)
 		(void)put_seal(store, append);
 	enum ary_status status = ary_append_write(store, append, err);
-	/* Nothing of the group is in the log. A jump in it must be made again. */
+	/* Nothing was written. Roll the seq back, so that a seq jump in the group is redone. */
 	if (status == ARY_NO_SPACE)
 		ary_append_discard(store, append);
 	if (status != ARY_OK)
@@ -465,10 +468,10 @@ enum ary_status ary_append_close(struct ary_store *store, bool *marked_out, stru
 	append.is_last = true;
 	status = ary_append_commit(store, &append, err);
 	if (status == ARY_OK) {
-		/* SNAPSHOT states a jump that was in the group. */
+		/* The group may contain a seq jump. Publish it, so that SNAPSHOT records it. */
 		ary_visibility_publish(store);
 		*marked_out = true;
 	}
-	/* On a full disk the store stays without its mark. Nothing else is wrong with it. */
+	/* On a full disk the clean Mark is left out. That is no error. */
 	return status == ARY_NO_SPACE ? ARY_OK : status;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Stores a group of records in the active log: one write, and one sync if the durability mode asks
- * for it. Also moves on to the next log, and watches the free space of the disk.
+/* Appends a group of records to the active segment: one write, and one fsync if the durability mode
+ * asks for it. Also rotates segments, and watches the free disk space.
  *
- * When the active log has reached its size, the next one is created, and its name synced. The
- * group that fills the log gets a Seal after it, and the log is synced. Only then the next log
- * gets its first line.
+ * Rotation: when the active segment is full, the next one is created, and the directory is synced.
+ * The group that filled the segment ends with a Seal record, and is synced. Only then does the next
+ * segment get its first line.
  *
  * Use: ary_append_begin, ary_append_line (any number), ary_append_commit. Until the commit nothing
  * is on disk, and another begin discards the group.
@@ -15,143 +15,144 @@
 #include "log/record.h"
 #include "store/core/state.h"
 
-/* How far the store's seq jumps when others may know higher seqs than its logs have:
+/* How far the store's seq jumps ahead if clients may have seen seqs that the log lacks. The jump
+ * keeps those seqs from being reused. There are two cases:
  *
- * - After a crash. With `interval` and `never`, a power failure may take back lines whose seqs
- *   somebody has already seen. So if the last run had one of these modes and was not closed in
- *   order, the next seq is this much above the highest one found. If a new log begins with this
- *   run, its Log line comes before the Mark and has that seq. After a merge there is no jump,
- *   because everything before it was synced. With `always`, no seq leaves the program before its
- *   line is on disk.
+ * - After a crash. With durability `interval` or `never`, a power failure may lose records whose
+ *   seqs clients have seen. So after an unclean shutdown in these modes, the next seq is this much
+ *   above the highest one found. If a new segment begins then, its Log record comes before the Mark
+ *   and has that seq. After a merge there is no jump, because everything before it was synced. With
+ *   `always`, no seq leaves the process before its record is on disk.
  * - When a value of another store is restored. That store may have written more after the backup.
- *   So before a line that had the seq S there, the seq jumps to S plus this plus a random number
- *   below it, unless it already is more than ARY_SEQ_JUMP_MIN above S. Then two stores restored
- *   from the same backup do not use the same seqs. */
+ *   So before a record that had the seq S there, the seq jumps to S + ARY_SEQ_JUMP + a random
+ *   number below ARY_SEQ_JUMP, unless it already is more than ARY_SEQ_JUMP_MIN above S. So two
+ *   stores restored from the same backup do not use the same seqs. */
 #define ARY_SEQ_JUMP (UINT64_C(1) << 32)
 
-/* A record that is this far above the one before it follows a jump. A store restored from another
- * one jumps again only if fewer seqs than this are left between the two. */
+/* A gap of at least this many seqs between two records counts as a jump. A restored store jumps
+ * again only if its seq is not more than this far above the source store's. */
 #define ARY_SEQ_JUMP_MIN (ARY_SEQ_JUMP / 2)
 
-/* Between two changes, crashes leave a gap that is less than this above a multiple of ARY_SEQ_JUMP.
- * A restore never does, so that readers of the past can tell the two apart
+/* The seq gap that crashes leave between two changes is a multiple of ARY_SEQ_JUMP, plus less than
+ * this. The gap of a restore never is, so history queries can tell a crash from a restore
  * (store/history/jumps.h). */
 #define ARY_SEQ_JUMP_SLACK (UINT64_C(1) << 20)
 
-/* The group that is being prepared. */
+/* A group of records that is being encoded in memory, to be appended with one write. */
 struct ary_append {
-	struct ary_segment_entry *active; /* the one that it goes to; borrowed */
-	uint64_t offset;		  /* of the group in the log's file */
-	uint64_t time_ms;		  /* for every record that has no time of its own */
-	uint64_t latest_ms;  /* the time of a Mark in the group that has its own; or 0 */
-	uint64_t seq_before; /* the store's seq, restored if nothing is stored */
+	struct ary_segment_entry *active; /* the segment to append to; borrowed */
+	uint64_t offset;		  /* where the group begins in the segment file */
+	uint64_t time_ms;		  /* default timestamp of the group's records */
+	uint64_t latest_ms; /* of a Mark in the group that persists the store's `latest_ms`; or 0 */
+	uint64_t seq_before; /* the store's seq before the group, for a rollback */
 	uint64_t seq_last;   /* of the last record, in the group or before it */
-	uint64_t seq_jumped; /* of the group's last record after a jump; or 0 */
+	uint64_t seq_jumped; /* of the group's last record that follows a seq jump; or 0 */
 	uint64_t lines;
-	uint64_t data_bytes;	  /* of records that other machines get, too; at the group's end */
-	uint64_t tombstone_bytes; /* of Rm and Expire records */
-	uint64_t mark_bytes;	  /* of Mark records */
-	uint64_t overhead_bytes;  /* of Log and Seal records */
+	uint64_t data_bytes;		/* of the records to replicate, which end the group */
+	uint64_t tombstone_bytes;	/* of Rm and Expire records */
+	uint64_t mark_bytes;		/* of Mark records */
+	uint64_t overhead_bytes;	/* of Log and Seal records */
 	enum ary_durability durability; /* the store's, or a stronger one that a write asks for */
-	bool sync;			/* must be synced in any mode */
-	bool has_batch;			/* some of its writes must become visible together */
-	bool has_seal;			/* the next log becomes the active one after this group */
-	bool is_last; /* this run appends nothing more to the log after this group */
+	bool sync;			/* fsync whatever the durability mode */
+	bool has_batch;			/* has a batch, which must become visible atomically */
+	bool has_seal;			/* ends with a Seal: rotate after this group */
+	bool is_last;			/* the segment gets no more groups until a restart */
 };
 
-/* Begins a group for the active log, and creates that log if there is none. If the log is new, the
- * group begins with its Log record. If a Mark is due, that follows. NO_MEMORY. Fails as file
- * creation does. READ_ONLY: the directory could not be synced, and the store has become
- * read-only. */
+/* Begins a group for the active segment, and creates that segment if there is none. In an empty
+ * segment, the group begins with the Log record. A Mark record follows if one is due.
+ * Fails with NO_MEMORY, or with the errors of file creation. READ_ONLY if the directory could not
+ * be synced; the store is read-only then. */
 ARY_MUST_CHECK enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *append,
 						struct ary_error *err);
 
-/* Adds RECORD to the group. Sets its seq and watermark, and its time if it has none.
- * NO_MEMORY, TOO_LARGE: it was not added. */
+/* Encodes RECORD into the group. Sets its seq and watermark, and its time if it has none. After
+ * NO_MEMORY or TOO_LARGE, RECORD was not added. */
 ARY_MUST_CHECK enum ary_status ary_append_line(struct ary_store *store, struct ary_append *append,
 					       struct ary_record *record);
 
-/* The next record restores one that had SOURCE_SEQ in another store, at most ARY_SOURCE_SEQ_MAX. If
- * the store's seq is not far beyond that, it jumps, and a Mark with the new seq joins the group.
- * NO_MEMORY: nothing has changed. */
+/* Call before restoring a record that had SOURCE_SEQ (at most ARY_SOURCE_SEQ_MAX) in another store.
+ * Unless the store's seq is already far beyond SOURCE_SEQ, it jumps (see ARY_SEQ_JUMP), and a Mark
+ * record with the new seq is added to the group. After NO_MEMORY nothing has changed. */
 ARY_MUST_CHECK enum ary_status ary_append_jump_beyond(struct ary_store *store,
 						      struct ary_append *append,
 						      uint64_t source_seq);
 
-/* Writes the group to the log, and makes it as durable as APPEND asks. If the log is full then, it
- * is sealed, and the next log becomes the active one.
+/* Writes the group to the active segment, and makes it as durable as APPEND asks. If the segment is
+ * full then, seals it and rotates to the next one.
  * NO_SPACE, IO: nothing is stored; after IO the store is read-only.
  * UNCERTAIN: the group may or may not be stored, and the store is read-only. */
 ARY_MUST_CHECK enum ary_status ary_append_commit(struct ary_store *store, struct ary_append *append,
 						 struct ary_error *err);
 
-/* Writes the group to the log, and does nothing else. Fails as ary_append_commit. For a store that
- * several machines share. */
+/* Only writes the group to the segment file: no fsync, accounting or rotation. For the Raft log,
+ * which does those steps itself. Fails as ary_append_commit does. */
 ARY_MUST_CHECK enum ary_status ary_append_write(struct ary_store *store,
 						const struct ary_append *append,
 						struct ary_error *err);
 
-/* The group is in the file: updates the figures of the log and of the store. */
+/* Adds a group that has been written to the statistics of its segment and of the store. */
 void ary_append_account(struct ary_store *store, const struct ary_append *append);
 
-/* The next log becomes the active one. The last record of the present one is its Seal, and is
- * durable. */
+/* Makes the prepared next segment the active one. The active segment must already end with a
+ * durable Seal record. */
 void ary_append_rotate(struct ary_store *store);
 
-/* Whether the active log has as many bytes as one may have. */
+/* Whether the active segment is due for rotation: it has reached its size limit, or a full
+ * compaction wants it sealed. */
 bool ary_append_needs_rotation(const struct ary_store *store);
 
-/* Seals the active log if it is full, and all its records are committed. For a store that several
- * machines share. A failure makes the log grow further, or the store read-only. */
+/* For a replicated store: seals the active segment if it is full and has no uncommitted entries.
+ * After a failure, the segment keeps growing or the store is read-only. */
 void ary_append_seal_if_full(struct ary_store *store);
 
 /* Discards a group that was begun and not committed. Its seqs are free again. */
 void ary_append_discard(struct ary_store *store, const struct ary_append *append);
 
-/* Makes everything appended so far durable. UNCERTAIN: it failed, and the store is read-only. */
+/* Fsyncs everything appended so far. UNCERTAIN if the fsync fails; the store is read-only then. */
 ARY_MUST_CHECK enum ary_status ary_append_sync(struct ary_store *store, struct ary_error *err);
 
-/* Makes everything durable that is in the index, so that the next start finds it: before a file is
- * committed that lacks older records because of it. Fails as ary_append_sync; READ_ONLY. */
+/* Makes every record that is in the index durable, so that recovery will find it. Call this before
+ * committing a file that omits the older records which these supersede. Fails as ary_append_sync
+ * does, or with READ_ONLY. */
 ARY_MUST_CHECK enum ary_status ary_append_make_durable(struct ary_store *store,
 						       struct ary_error *err);
 
-/* Seals the active log now, for a compaction. OK also if there is nothing to seal.
- * Fails as ary_append_begin and ary_append_commit. ERR must not be NULL. */
+/* Seals the active segment now, for a compaction. Returns OK also if there is nothing to seal.
+ * Fails as ary_append_begin and ary_append_commit do. ERR must not be NULL. */
 ARY_MUST_CHECK enum ary_status ary_append_seal(struct ary_store *store, struct ary_error *err);
 
-/* Ends the log of this run with a clean Mark: everything before it is durable, and nothing follows.
- * *MARKED_OUT is set to true if the Mark was written. A run that has written nothing needs none,
- * and on a full disk there is none. ERR must not be NULL. */
+/* Records a clean shutdown: appends a clean Mark record, which says that everything before it is
+ * durable and that nothing follows. Sets *MARKED_OUT to true if the Mark was written. It is left
+ * out if nothing was appended since the open, or if the disk is full. ERR must not be NULL. */
 ARY_MUST_CHECK enum ary_status ary_append_close(struct ary_store *store, bool *marked_out,
 						struct ary_error *err);
 
 /* ---- Free space ----
- * Writes leave `disk_reserve_bytes` free, so that a full disk still takes deletes and
- * compaction. */
+ * Writes leave `disk_reserve_bytes` free, so that deletes and compaction still work on a full
+ * disk. */
 
 /* How long after a write was refused for lack of space the disk is checked again. */
 enum { ARY_SPACE_PROBE_MS = 1000 };
 
-/* Looks at the free space at NOW_NS, unless that was done a moment before. */
+/* Refreshes the cached free disk space, unless it is still fresh at NOW_NS. */
 void ary_append_refresh_space(struct ary_store *store, uint64_t now_ns);
 
-/* Returns how many bytes writes may still take, as of the last look. */
+/* Returns how many bytes writes may still use: the cached free space less the reserve. */
 uint64_t ary_append_usable_bytes(const struct ary_store *store);
 
-/* Whether the group may grow by MORE bytes of values. NO_SPACE: it may not, and the disk counts as
- * full. */
+/* Checks that the group may grow by MORE bytes without using the disk reserve. Otherwise marks the
+ * disk as full, and fails with NO_SPACE. */
 ARY_MUST_CHECK enum ary_status ary_append_check_space(struct ary_store *store, uint64_t more,
 						      struct ary_error *err);
 
-/* Whether a short value could be written now. If not, the disk counts as full. */
+/* Whether a short value could be written now. If not, marks the disk as full. */
 bool ary_append_has_room(struct ary_store *store);
 
-/* The disk counts as full from now on, because a write was refused for lack of space, or would
- * be. */
+/* Marks the disk as full, because a write was refused for lack of space, or would be. */
 void ary_append_set_disk_full(struct ary_store *store);
 
-/* After a full disk: checks whether there is space again. */
+/* Checks whether a disk that is marked as full has space again, and clears the mark if so. */
 void ary_append_probe_space(struct ary_store *store);
 
 #endif

@@ -1,21 +1,20 @@
 /* SPDX-License-Identifier: MIT */
-/* The way of one write:
+/* The path of one write through the group commit:
  *
- * 1. Any thread calls ary_store_submit. That checks the write's sizes and texts, and puts it in the
- *    queue.
- * 2. The commit thread takes the waiting writes as one group, because one sync then serves them
- *    all. It may wait a moment for more writes first.
- * 3. It decides each write in the order of the queue: do the preconditions hold, and is there room
- *    on the disk? It encodes the records of those that may happen (precondition.c).
- * 4. It appends the records of the group to the active log with one write, and syncs them if the
+ * 1. Any thread calls ary_store_submit, which validates the write and queues it.
+ * 2. The commit thread takes the waiting writes as one group, so that they share one fsync. It may
+ *    first wait briefly for more writes.
+ * 3. It accepts or refuses each write, in queue order: do the preconditions hold, and is there disk
+ *    space? It encodes the records of the accepted writes (precondition.c).
+ * 4. It appends the group's records to the active segment with one write, and syncs them if the
  *    durability asks for it (append.c).
- * 5. It puts the group into the index. Only now can readers see it (group.c).
+ * 5. It applies the group to the index. Only now can readers see the group (group.c).
  * 6. It calls `done` of each write. The client gets its reply.
  *
- * A batch is several writes that happen together. It goes this way as one write: it has one place
- * in the queue, all its records are in one group, and it has one reply. Each of its records names
- * the last one, so that a crash cannot leave a part of it (log/scan.h). While a batch goes into the
- * index, readers wait, so that they never see half of it either.
+ * A batch is several writes that are atomic. It takes this path as one write: it has one queue
+ * entry, all its records are in one group, and it has one reply. Each of its records has the seq of
+ * the last one, so that a crash cannot leave a partial batch (log/scan.h). Readers wait while a
+ * batch is applied to the index, so they never see a partial batch either.
  *
  * How a write can fail:
  *
@@ -24,25 +23,23 @@
  * CONFLICT, NOT_FOUND  in step 3: a precondition does not hold, or there is no key to remove.
  * NO_SPACE             in step 3 for this write alone: the disk has only its reserve left, which is
  *                      kept for removes. Or in step 4 for the whole group: the disk is full.
- * NO_MEMORY            in step 3, or in step 1 for a batch. The index needs no more
- *                      memory in step 5, because step 3 reserves it. So a write that is on disk
- *                      always gets into the index.
- * BUSY, EXISTS         before step 3 for the whole group, if it needs the first file of a new log.
+ * NO_MEMORY            in step 3, or in step 1 for a batch. Step 3 reserves the index memory for
+ *                      step 5, so a write that is on disk always gets into the index.
+ * BUSY, EXISTS         before step 3 for the whole group, if a segment file must be created.
  * IO                   in step 4 for the whole group: it could not be written.
- * UNCERTAIN            in step 4 for the whole group: the sync failed, and nobody knows whether the
- *                      records are on disk. The next open shows it.
- * READ_ONLY            a write or a sync has failed before, and not for lack of space. The store
- *                      accepts no more writes until it is opened again, because a sync must not be
- *                      repeated after a failure: the system may have dropped the data, and would
- *                      report success.
+ * UNCERTAIN            in step 4 for the whole group: the fsync failed, so the records may or may
+ *                      not be on disk. The next open finds out.
+ * READ_ONLY            an earlier write or fsync failed, and not for lack of space. The store
+ *                      accepts no more writes until it is reopened, because a failed fsync must not
+ *                      be retried: the kernel may have dropped the data, and would report success.
  *
- * A write that fails changes nothing, except that UNCERTAIN may turn out to have happened. If one
- * write of a batch fails, the whole batch fails, and the rest of its group goes on. If a whole
- * group fails, all its writes get the same result, because some were decided by the effect of
- * others.
+ * A write that fails changes nothing, except that an UNCERTAIN write may turn out to be stored. If
+ * one write of a batch fails, the whole batch fails, and the rest of its group goes on. If a whole
+ * group fails, all its writes get the same result, because the outcome of one may have depended on
+ * another.
  *
- * If the machine crashes before the end of step 4, the write may be stored or not, and no client
- * was told that it is. After step 4 it is as durable as was promised. */
+ * If the host crashes before the end of step 4, the write may or may not be stored, and was not
+ * acknowledged. After step 4 it is as durable as was promised. */
 #include "store/commit/commit.h"
 
 #include <inttypes.h>
@@ -91,21 +88,22 @@ static bool is_empty_locked(const struct ary_store *store) ARY_REQUIRES(&store->
 	return store->queue.writes.count + store->queue.parts.count == 0;
 }
 
-/* Whether the commit thread has what it waits for: any write, or enough for a group. */
+/* Whether the queue has enough to wake the commit thread: any write or, while the thread gathers a
+ * group, `wanted` writes or a full group's bytes. */
 static bool is_enough_locked(const struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
 {
 	const struct ary_queue *queue = &store->queue;
 	uint64_t bytes_max = store->options.batch_bytes_max;
-	/* A write that is no part ends a wait for parts: they will not share a group with it. */
+	/* An ordinary write ends a wait for upload parts, which will not share its group. */
 	if (queue->wants_parts)
 		return queue->writes.count > 0 || queue->parts.count >= queue->wanted ||
 		       queue->part_bytes >= bytes_max;
 	return queue->writes.count >= queue->wanted || queue->bytes >= bytes_max;
 }
 
-/* Adds WRITE to the queue. SHUTDOWN. BUSY: the queue is full. The writes of an upload never get
- * BUSY, because their client may already have sent a GiB. The caller accounts for their memory, as
- * it does for writes that are `is_bounded`. */
+/* Adds WRITE to the queue. SHUTDOWN if the store is closing. BUSY if the queue is full
+ * (backpressure). The writes of an upload never get BUSY, because their client may already have
+ * sent a GiB. The caller accounts for their memory, as it does for writes that are `is_bounded`. */
 static enum ary_status enqueue_locked(struct ary_store *store, struct ary_write *write)
 	ARY_REQUIRES(&store->queue.lock)
 {
@@ -125,7 +123,7 @@ static enum ary_status enqueue_locked(struct ary_store *store, struct ary_write 
 
 void ary_store_submit(struct ary_store *store, struct ary_write *write)
 {
-	/* Field by field, because the text is long, and only its first byte matters. */
+	/* Clear the error field by field: its text buffer is large, and one zero byte is enough. */
 	write->error.status = ARY_OK;
 	write->error.os_errno = 0;
 	write->error.text[0] = '\0';
@@ -137,13 +135,13 @@ void ary_store_submit(struct ary_store *store, struct ary_write *write)
 		ary_mutex_lock(&store->queue.lock);
 		status = enqueue_locked(store, write);
 		ary_mutex_unlock(&store->queue.lock);
-		/* The text is made without the lock, because the commit thread needs that too. */
+		/* Format the error outside the lock, which the commit thread needs too. */
 		if (status != ARY_OK)
 			ary_fail(&write->error, status,
 				 status == ARY_BUSY ? "too many writes are waiting"
 						    : "the store is closing");
 	}
-	/* Once WRITE is queued, it may already be answered and gone. */
+	/* Touch WRITE only if it was refused: a queued write may already be answered and freed. */
 	if (status != ARY_OK) {
 		write->status = status;
 		write->done(write);
@@ -169,25 +167,25 @@ enum ary_status ary_store_write(struct ary_store *store, struct ary_write *write
 
 /* ---- Choosing the writes of a group ---- */
 
-/* The writes of one group. */
+/* The writes that were taken off the queue for one group. */
 struct taken {
-	struct ary_write_list writes; /* a batch is one of them */
-	size_t all;		      /* each write of a batch counts */
+	struct ary_write_list writes; /* a batch is one entry */
+	size_t all;		      /* number of writes, counting each write of a batch */
 	size_t parts;
 	size_t others;	     /* writes that belong to no upload */
-	uint64_t bytes;	     /* as the queue counts them, without parts */
-	uint64_t part_bytes; /* the same, of parts only */
+	uint64_t bytes;	     /* sum of `queue_bytes`, without upload parts */
+	uint64_t part_bytes; /* sum of `queue_bytes` of the upload parts */
 };
 
-/* Returns the time from one moment to a later one; 0 if either of them is 0. */
+/* Returns TO_NS less FROM_NS; 0 if either time is unset (0), or TO_NS is not later. */
 static uint64_t between_ns(uint64_t from_ns, uint64_t to_ns)
 {
 	return from_ns != 0 && to_ns > from_ns ? to_ns - from_ns : 0;
 }
 
-/* Moves writes from LIST to TAKEN, as many as BYTES_MAX and the size of a group allow, but at least
- * one if TAKEN is empty. So a batch that is larger than a group has a group for itself. BYTES is
- * the sum in TAKEN that counts those of LIST. */
+/* Moves writes from LIST to TAKEN, as many as BYTES_MAX and ARY_GROUP_WRITES_MAX allow, but at
+ * least one if TAKEN is empty. So an oversized batch gets a group of its own. BYTES points to the
+ * field of TAKEN that counts the bytes from LIST. */
 static void take_from(struct ary_write_list *list, struct taken *taken, uint64_t *bytes,
 		      uint64_t bytes_max)
 {
@@ -205,8 +203,8 @@ static void take_from(struct ary_write_list *list, struct taken *taken, uint64_t
 	}
 }
 
-/* Whether small writes are rare: none is waiting, and the last one came long before the last
- * group. */
+/* Whether small writes (those outside uploads) are rare: none is queued, and the last one came long
+ * before the last group. */
 static bool is_quiet_locked(const struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
 {
 	static const uint64_t QUIET_NS_MIN = 100000000;
@@ -216,9 +214,9 @@ static bool is_quiet_locked(const struct ary_store *store) ARY_REQUIRES(&store->
 	       (committer->writes_ns == 0 || since_ns > QUIET_NS_MIN);
 }
 
-/* Returns how many bytes of parts the next group may have; one part is always allowed. Small writes
- * wait for the parts in their group and in the group before. So if there are small writes, the
- * parts may take about as long as a sync without parts, on a disk that writes 100 MB/s. */
+/* Returns how many bytes of upload parts the next group may have; one part is always allowed. A
+ * small write waits for the parts in its own group and in the previous one. So while small writes
+ * arrive, the limit is what a disk of 100 MB/s writes during one fsync without parts. */
 static uint64_t part_bytes_max_locked(const struct ary_store *store)
 	ARY_REQUIRES(&store->queue.lock)
 {
@@ -229,9 +227,9 @@ static uint64_t part_bytes_max_locked(const struct ary_store *store)
 	return ary_min_u64(store->committer.plain_sync_ns / NS_PER_BYTE, bytes_max);
 }
 
-/* Takes the writes of the next group off the queue. While other writes are waiting, at most every
- * second group has parts. So a small write waits for the parts of one group only: the current
- * group, or its own. Uploads still make progress. */
+/* Takes the writes of the next group off the queue. While small writes are queued, at most every
+ * second group has upload parts. So a small write waits for the parts of only one group: the
+ * running group, or its own. Uploads still make progress. */
 static struct taken take_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
 {
 	struct ary_queue *queue = &store->queue;
@@ -247,7 +245,8 @@ static struct taken take_locked(struct ary_store *store) ARY_REQUIRES(&store->qu
 	return taken;
 }
 
-/* Learns from a group that is finished, for the choice of the next ones. */
+/* After a group, updates the times by which the next groups are sized: when the last small write
+ * came, and the estimated fsync duration. */
 static void update_estimates(struct ary_committer *committer)
 {
 	enum { SMOOTHING = 16 };
@@ -256,26 +255,27 @@ static void update_estimates(struct ary_committer *committer)
 	uint64_t sync_ns = between_ns(times->written_ns, times->synced_ns);
 	if (committer->group_writes > 0)
 		committer->writes_ns = times->begun_ns;
-	/* A group that was not written says nothing about syncs. */
+	/* Only a group without parts that was written gives a sample of the fsync duration. */
 	if (committer->group_parts > 0 || times->written_ns == 0)
 		return;
-	/* A shorter time counts at once, and a longer one only slowly: the sync after a group with
-	 * parts takes longer because of them. */
+	/* The estimate falls at once but rises slowly, because the fsync that follows a group with
+	 * upload parts is slowed down by them. */
 	if (sync_ns > before_ns)
 		sync_ns = before_ns + (sync_ns - before_ns) / SMOOTHING;
 	committer->plain_sync_ns = sync_ns;
 }
 
-/* A group of this many writes is a crowd, and the next group waits for it for this many syncs. */
+/* After a large group, one of at least LARGE_GROUP_WRITES writes, the next group may wait for more
+ * writes as long as LARGE_GROUP_SYNCS fsyncs take. */
 enum { LARGE_GROUP_WRITES = 16, LARGE_GROUP_SYNCS = 5 };
 
-/* Waits for more writes. The clients that were just answered may send their next writes soon. If
- * the group began with the first few of them, all others would wait for its sync and for another
- * one. So this waits for as many writes as the last group had. If these do not come, the wait is in
- * vain, so it takes no longer than a sync. For a crowd it takes longer: the processors are busy
- * with its requests meanwhile, and each late write would cost all others a sync. Parts count only
- * if the last group had nothing else, because not every group has parts. A client that writes alone
- * never waits here: the last group had one write, and that one is there. */
+/* The commit delay: waits until as many writes are queued as the last group had. The clients that
+ * were just answered may write again soon. If the group began with the first few of them, the rest
+ * would wait for two fsyncs. The expected writes may not come, so the delay is at most the duration
+ * of one fsync. After a large group it is longer: the CPUs are still busy with its requests, and
+ * each late write would cost all others an fsync. Upload parts count only if the last group had
+ * nothing else, because not every group has parts. A single client never waits here: the last group
+ * had one write, and one is queued. */
 static void gather_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
 {
 	const struct ary_committer *committer = &store->committer;
@@ -301,7 +301,8 @@ static void gather_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lo
 
 /* ---- The commit thread ---- */
 
-/* Returns how long the thread may wait for work. UINT64_MAX: for ever. */
+/* Returns how long the commit thread may sleep until its next deadline. UINT64_MAX if it has
+ * none. */
 static uint64_t wait_ms(struct ary_store *store)
 {
 	const struct ary_committer *committer = &store->committer;
@@ -350,7 +351,7 @@ static void run_jobs(struct ary_store *store, struct ary_job *jobs)
 static void answer(const struct ary_group_times *times, struct ary_write *writes)
 {
 	while (writes != NULL) {
-		/* After `done` the write belongs to its owner again, and may be gone. */
+		/* After `done`, the write belongs to its submitter again, and may be freed. */
 		struct ary_write *write = writes;
 		struct ary_write_timing *timing = write->timing;
 		writes = write->next;
@@ -380,7 +381,8 @@ static void commit_group(struct ary_store *store, const struct taken *taken)
 	store->callbacks.consider_compaction(store);
 }
 
-/* Syncs what has a deadline. A read-only store does so too, because it promised that before. */
+/* Runs the deferred fsync if its deadline has come. A read-only store does so too, because it
+ * promised the fsync before it became read-only. */
 static void sync_if_due(struct ary_store *store)
 {
 	const struct ary_committer *committer = &store->committer;
@@ -388,7 +390,8 @@ static void sync_if_due(struct ary_store *store)
 	    ary_monotonic_ns(store->options.env) < committer->sync_due_ns)
 		return;
 	struct ary_error err;
-	/* A failure makes the store read-only, which is logged. If it already was, this logs it. */
+	/* A failed fsync makes the store read-only, which logs the error. If the store is read-only
+	 * already, the error must be logged here. */
 	bool was_read_only = atomic_load(&store->read_only);
 	if (ary_append_sync(store, &err) == ARY_OK)
 		ary_visibility_publish(store);
@@ -396,8 +399,8 @@ static void sync_if_due(struct ary_store *store)
 		ary_diag_failure(ARY_DIAG_ERROR, "sync_failed", &err);
 }
 
-/* Readers were told that some values have expired. The next run knows that only by their Expire
- * records. */
+/* At shutdown, writes the Expire records of values that readers have already seen as expired. Only
+ * these records tell the store so after a restart. */
 static void flush_expired(struct ary_store *store)
 {
 	static const struct taken none;
@@ -406,10 +409,10 @@ static void flush_expired(struct ary_store *store)
 		commit_group(store, &none);
 }
 
-/* ---- The order of several machines ---- */
+/* ---- Driving Raft ---- */
 
-/* Calls the owner of the order if it was woken, or if its time has come. So it also learns that the
- * store is read-only, whatever the reason is. */
+/* Calls `run` of the replicator if it was woken or its deadline has come. This is also how the
+ * replicator learns that the store has become read-only, for any reason. */
 static void run_replicator(struct ary_store *store, bool is_woken)
 {
 	const struct ary_replicator *replicator = store->options.replicator;
@@ -454,7 +457,7 @@ static void run(void *context)
 		ary_watermark_file_write_if_due(store);
 		if (store->committer.full_logged) {
 			ary_append_probe_space(store);
-			/* If nothing can be stored, nothing else starts one. */
+			/* On a full disk there may be no commit to trigger a compaction. */
 			store->callbacks.consider_compaction(store);
 		}
 	}
@@ -465,7 +468,7 @@ static void run(void *context)
 
 enum ary_status ary_commit_start(struct ary_store *store, struct ary_error *err)
 {
-	/* Values that expired before the open need not wait for others. */
+	/* Values that expired before the open get their Expire records without a delay. */
 	store->committer.expire_due_ns = 1;
 	return ary_thread_start(&store->committer.thread, "commit", run, store, err);
 }

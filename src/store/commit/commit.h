@@ -1,10 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* The queue of writes, and the commit thread: it takes all waiting writes as one group, commits
- * them and answers them. Between groups it runs the jobs that only it may do, and the syncs of
- * `interval`. The file commit.c begins with the way of one write.
+/* Group commit: this folder is the store's write path. Any thread queues a write. The commit thread
+ * takes all waiting writes as one group, so that they share one append and one fsync. Between
+ * groups it runs jobs for other threads, and the fsyncs of durability `interval`. commit.c begins
+ * with the path of one write, and how it can fail.
  *
- * Threads: open and close call start and stop. Any thread may call the others, except that the
- * commit thread must not call ary_commit_run_job: it would wait for itself. */
+ * Invariants:
+ * - Only the commit thread appends to the log and changes the index.
+ * - A write is visible and acknowledged only after it is as durable as promised.
+ * - A failed write changes nothing. Only after UNCERTAIN is the outcome unknown.
+ *
+ * Threads: open and close call start and stop. Any thread may call the other functions, except that
+ * the commit thread must not call ary_commit_run_job: it would deadlock. */
 #ifndef ARY_STORE_COMMIT_COMMIT_H
 #define ARY_STORE_COMMIT_COMMIT_H
 
@@ -12,13 +18,14 @@
 
 ARY_MUST_CHECK enum ary_status ary_commit_start(struct ary_store *store, struct ary_error *err);
 
-/* Commits and answers the queued writes, then ends the thread. Does nothing if it does not run. */
+/* Commits and answers the queued writes, then joins the commit thread. Does nothing if the thread
+ * is not running. */
 void ary_commit_stop(struct ary_store *store);
 
 /* Runs JOB on the commit thread, and waits until it has finished. */
 void ary_commit_run_job(struct ary_store *store, struct ary_job *job);
 
-/* Bytes of the writes that wait or are being committed. */
+/* Returns the bytes of the writes that are queued or being committed. */
 uint64_t ary_commit_queue_bytes(struct ary_store *store);
 
 #endif

@@ -9,13 +9,14 @@
 /* After a failure, Expire records are tried again this much later. */
 static const uint64_t RETRY_NS = 1000000000;
 
-/* If no write comes, Expire records wait this long for others, because each group costs a sync. */
+/* Without client writes, expired values are collected for this long, because each group costs an
+ * fsync. */
 static const uint64_t GATHER_NS = 100000000;
 
-/* The commit thread looks at the clock at least this often, because somebody may set it. */
+/* The commit thread polls the wall clock at least this often, because the clock may be set. */
 static const uint64_t POLL_MS = 1000;
 
-/* Adds the Expire record of EXPIRED. False: out of memory. */
+/* Adds the Expire record of EXPIRED. Returns false if out of memory. */
 static bool append_record(struct ary_store *store, struct ary_append *append,
 			  const struct ary_expired *expired)
 {
@@ -34,7 +35,7 @@ void ary_expire_append(struct ary_store *store, struct ary_append *append)
 	committer->expired_count = 0;
 	if (store->options.no_expiry_writes)
 		return;
-	/* This comes first: if no value expires, the clock need not be read. */
+	/* Fast path: if no value has a TTL, the clock need not be read. */
 	if (ary_expiry_queue_count(queue) == 0) {
 		committer->expire_due_ns = 0;
 		return;
@@ -46,7 +47,7 @@ void ary_expire_append(struct ary_store *store, struct ary_append *append)
 	while (committer->expired_count < ARY_GROUP_EXPIRED_MAX) {
 		struct ary_expired expired;
 		if (!ary_index_take_expired(store->index, now, &expired)) {
-			/* None is left. The next value to expire waits for others again. */
+			/* No expired value is left. The next one starts a new GATHER_NS delay. */
 			committer->expire_due_ns = 0;
 			return;
 		}
@@ -91,8 +92,8 @@ void ary_expire_back_off(struct ary_store *store)
 		set_retry(store);
 }
 
-/* A value has expired. Returns for how long its Expire record waits for others. This goes by the
- * monotonic clock, because the store's time may stand still. */
+/* Call while a value is expired. Returns how much longer its Expire record is delayed, to share a
+ * group with others. Uses the monotonic clock, because the store's time may stand still. */
 static uint64_t gather_ms(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
@@ -117,8 +118,8 @@ uint64_t ary_expire_wait_ms(struct ary_store *store)
 	if (ary_instant_is_reached(next, now))
 		return gather_ms(store);
 	store->committer.expire_due_ns = 0;
-	/* The machine's clock may be far behind the store's time, or may have just passed the
-	 * end. */
+	/* The host's clock may be far behind the store's time, or may have just passed the next
+	 * expiry. */
 	uint64_t own_ms = ary_clock_local_ms(store);
 	uint64_t wait_ms = next.ms[ARY_CLOCK_STEADY] - now.ms[ARY_CLOCK_STEADY];
 	if (next.ms[ARY_CLOCK_STORE] <= own_ms)

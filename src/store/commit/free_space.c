@@ -1,28 +1,30 @@
 /* SPDX-License-Identifier: MIT */
-/* Watches the free space of the disk, and keeps writes out of its reserve (append.h). */
+/* Watches the free disk space, and keeps writes from using the disk reserve (append.h). */
 #include <inttypes.h>
 
 #include "base/diag.h"
 #include "base/number.h"
 #include "store/commit/append.h"
 
-/* Free space is looked at no more often than this. */
+/* How long the measured free space is cached. */
 static const uint64_t SPACE_AGE_NS_MAX = 50000000;
 
-/* The file system may not have counted this many bytes yet when the store first looks. */
+/* At the first measurement, assume that the file system has not counted this many written bytes
+ * yet. */
 static const uint64_t UNCOUNTED_BYTES_MAX = UINT64_C(1) << 30;
 
-/* Returns how much of FREE_BYTES writes may take. The rest is kept for deletes and compaction. */
+/* Returns how much of FREE_BYTES writes may use. The rest is reserved for deletes and
+ * compaction. */
 static uint64_t usable(const struct ary_store *store, uint64_t free_bytes)
 {
 	return free_bytes - ary_min_u64(free_bytes, store->options.disk_reserve_bytes);
 }
 
-/* Returns the free space if the file system says FREE_BYTES. Some file systems (btrfs) count late
- * what was written. Writes that rely on such a figure would fill the reserve, and a disk that is
- * full to its last byte takes neither deletes nor a compaction. So this starts from the last exact
- * count, and subtracts what was appended since. If that leaves writes less than half of what
- * FREE_BYTES does, or too little, the file system has to count exactly. */
+/* Corrects FREE_BYTES, the free space that the file system reports. Some file systems (btrfs) count
+ * written bytes late. Writes that trusted the report would fill the reserve, and on a completely
+ * full disk neither deletes nor compaction work. So this estimates the space as the last exact
+ * count less the bytes appended since. It asks for a new exact count if the estimate leaves writes
+ * less than half of what FREE_BYTES does, or too little for one group. */
 static uint64_t correct_space(struct ary_store *store, uint64_t free_bytes)
 {
 	struct ary_committer *committer = &store->committer;
@@ -86,18 +88,18 @@ enum ary_status ary_append_check_space(struct ary_store *store, uint64_t more,
 void ary_append_set_disk_full(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
-	/* If a quota is full, the free space of the disk does not show it. So the next check waits
-	 * a while. */
+	/* The free space does not show an exhausted quota. So wait a while before the next
+	 * check. */
 	committer->space_probe_ns = ary_monotonic_ns(store->options.env) +
 				    ARY_SPACE_PROBE_MS * UINT64_C(1000000);
-	/* The folder `history` goes, also if the disk is full again before it was said to have
-	 * room. */
+	/* Wake the compactor, which deletes the archive to free space. Do so even if
+	 * `disk_has_room` was not logged since the disk was last full. */
 	if (!atomic_exchange(&store->disk_full, true))
 		store->callbacks.wake_compactor(store);
 	if (committer->full_logged)
 		return;
 	committer->full_logged = true;
-	/* Logs that were left alone are worth a compaction now. */
+	/* On a full disk, segments that the picker skipped before are worth compacting. */
 	store->committer.quiet_stale_bytes = 0;
 	ary_diag(ARY_DIAG_ERROR, "disk_full",
 		 "free_bytes=%" PRIu64 " reserve_bytes=%" PRIu64
@@ -115,8 +117,8 @@ bool ary_append_has_room(struct ary_store *store)
 	return !atomic_load(&store->disk_full);
 }
 
-/* A nearly full disk takes short values and refuses long ones. The messages treat this as one
- * state, which ends if no write was refused for a while. */
+/* A nearly full disk accepts short values and refuses long ones. To keep the log messages from
+ * flapping, `disk_has_room` is logged only after no write was refused for a while. */
 void ary_append_probe_space(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;

@@ -12,7 +12,7 @@
 
 /* ---- Applying the group to the index ---- */
 
-/* Sets that go into the index together. */
+/* Set writes that are buffered, to be put into the index with one call. */
 struct sets {
 	struct ary_index_put puts[ARY_INDEX_PUTS_MAX];
 	size_t count;
@@ -23,10 +23,11 @@ static void flush(struct ary_store *store, struct ary_segment_entry *active, str
 	uint64_t bytes = 0;
 	for (size_t i = 0; i < sets->count; i++)
 		bytes += sets->puts[i].entry.location.size;
-	/* All of them count as live first, because one of them may replace another one. */
+	/* Count all Sets as live before the put, which subtracts replaced values: one of these Sets
+	 * may replace another. */
 	atomic_fetch_add(&active->live_bytes, bytes);
 	atomic_fetch_add(&store->counters.sets, sets->count);
-	/* This cannot fail: the decision has reserved the memory. */
+	/* This cannot fail: the index memory was reserved when the writes were accepted. */
 	ARY_CHECK(ary_apply_put_keys(store, sets->puts, sets->count) == ARY_OK);
 	sets->count = 0;
 }
@@ -43,7 +44,8 @@ static void add_set(struct sets *sets, const struct ary_pending *pending)
 	};
 }
 
-/* Applies PENDING, which is stored in ACTIVE. A Set goes to SETS first. */
+/* Applies the write PENDING, whose record is in the segment ACTIVE, to the index. A Set is only
+ * buffered in SETS. */
 static void apply_write(struct ary_store *store, struct ary_segment_entry *active,
 			struct sets *sets, const struct ary_pending *pending)
 {
@@ -56,7 +58,7 @@ static void apply_write(struct ary_store *store, struct ary_segment_entry *activ
 		flush(store, active, sets);
 	if (write->op == ARY_WRITE_PART)
 		atomic_fetch_add(&active->live_bytes, pending->location.size);
-	/* This comes before a reader can find the Set that names the upload. */
+	/* Update the upload before a reader can find the Set that refers to it. */
 	if (write->upload != NULL)
 		ary_upload_stored(store, write, pending->seq, &pending->location);
 	if (is_set) {
@@ -67,8 +69,8 @@ static void apply_write(struct ary_store *store, struct ary_segment_entry *activ
 	}
 }
 
-/* Puts the writes of the group, which is stored in ACTIVE, into the index. Returns whether one of
- * them is no removal. */
+/* Applies the group's writes, whose records are in the segment ACTIVE, to the index. Returns
+ * whether any write is not a removal. */
 static bool apply_writes(struct ary_store *store, struct ary_segment_entry *active)
 {
 	const struct ary_group *group = store->committer.group;
@@ -83,7 +85,7 @@ static bool apply_writes(struct ary_store *store, struct ary_segment_entry *acti
 	return has_value;
 }
 
-/* The group of APPEND is stored: makes it visible to readers, and fills in the results. */
+/* Makes the stored group of APPEND visible to readers, and fills in the results of its writes. */
 static void apply(struct ary_store *store, const struct ary_append *append)
 {
 	ary_expire_apply(store);
@@ -98,9 +100,10 @@ static void apply(struct ary_store *store, const struct ary_append *append)
 	atomic_fetch_add(&store->counters.groups, 1);
 }
 
-/* ---- The group ---- */
+/* ---- Committing the group ---- */
 
-/* The group is not stored, says STATUS, or nobody knows. Returns whether it had Expire records. */
+/* Rolls back a group whose commit failed with STATUS, or has an unknown outcome (UNCERTAIN).
+ * Returns whether the group had Expire records. */
 static bool roll_back(struct ary_store *store, enum ary_status status)
 {
 	const struct ary_group *group = store->committer.group;
@@ -115,9 +118,9 @@ static bool roll_back(struct ary_store *store, enum ary_status status)
 	return ary_expire_roll_back(store);
 }
 
-/* Lets followers see the group, which is in the index. In mode `always` no seq may leave the
- * program before its record is on disk, so a group that was not synced waits for the next sync,
- * which comes soon. */
+/* Publishes the applied group to change feeds. With durability `always`, no seq may leave the
+ * process before its record is on disk. So an unsynced group is published by the next fsync, which
+ * this makes due at once. */
 static void publish(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
@@ -138,9 +141,9 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 	enum ary_status status = ary_append_begin(store, &append, err);
 	if (status != ARY_OK)
 		return status;
-	/* There may be a million such values, so their Expire records are not synced here. If the
-	 * records are lost, the values are still expired. The first group with an earlier time
-	 * syncs them too. */
+	/* The clock was set back, so up to millions of Expire records may be due. Do not sync each
+	 * group of them: if the records are lost, the values are still expired. The first group
+	 * with an earlier time syncs them too. */
 	if (writes == NULL && ary_clock_is_held(store))
 		append.durability = ARY_DURABILITY_NEVER;
 	ary_group_clear(committer->group);
@@ -152,8 +155,8 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 	ary_commit_accept_writes(store, &append, writes);
 	if (append.data_bytes == 0) {
 		ary_append_discard(store, &append);
-		/* A batch that changes nothing is a promise, too: what it found stays so. That may
-		 * be the work of an earlier write, which did not ask for a sync. */
+		/* A batch that changes nothing still promises that the state it checked is durable.
+		 * That state may come from an earlier write that was not synced. */
 		if (append.durability == ARY_DURABILITY_ALWAYS && committer->dirty &&
 		    !store->is_replicated) {
 			status = ary_append_sync(store, err);
@@ -176,9 +179,9 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 	return status;
 }
 
-/* After the clock was set back, writes may get an earlier time than the records before them. But
- * first all values that had expired get their Expire records. If the disk has no room for those,
- * the store's time stands still. */
+/* After the clock was set back, writes may get an earlier time than the records before them. That
+ * must not revive expired values, so this first writes all their Expire records. If the disk has no
+ * room for those, the store's time stands still. */
 static enum ary_status release_clock(struct ary_store *store, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
@@ -192,8 +195,9 @@ static enum ary_status release_clock(struct ary_store *store, struct ary_error *
 	return status == ARY_NO_SPACE ? ARY_OK : status;
 }
 
-/* The group is not stored, or nobody knows. This also replaces the results of writes that were
- * refused, because another write of the group may have been the reason. */
+/* Gives all WRITES the error ERR of their group, which failed or has an unknown outcome. This
+ * includes writes that were refused, because another write of the group may have been the
+ * reason. */
 static void fail_all(struct ary_write *writes, const struct ary_error *err)
 {
 	for (struct ary_write *write = writes; write != NULL; write = write->next) {
@@ -227,14 +231,14 @@ static void commit(struct ary_store *store, struct ary_write *writes)
 		return;
 	if (status == ARY_NO_SPACE)
 		ary_append_set_disk_full(store);
-	/* What went wrong may have another status than the group: one that was sent to other
-	 * machines can be committed although this one has no space to go on. */
+	/* ERR may have another status than the group. A group that was sent to other nodes may
+	 * still be committed (UNCERTAIN), although this node ran out of space. */
 	err.status = status;
 	fail_all(writes, &err);
 }
 
-/* Commits WRITES, one batch that is larger than other groups. Its table is made for it alone, so
- * that theirs stays small enough for the processor's cache. */
+/* Commits WRITES, a single batch with more than ARY_GROUP_WRITES_MAX writes. It gets a temporary
+ * table of pending writes, so that the usual table stays small enough for the CPU cache. */
 static void commit_large(struct ary_store *store, struct ary_write *writes)
 {
 	struct ary_committer *committer = &store->committer;

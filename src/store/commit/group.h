@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Commits one group of writes: decides each write (precondition.h), appends the records of those
- * that may happen, makes them durable, and updates the index, in this order. So whatever a reader
+/* One group commit: accepts or refuses each write (precondition.h), appends the records of the
+ * accepted writes, makes them durable, and updates the index, in this order. So whatever a reader
  * can see is already as durable as promised.
  *
- * Limits: ARY_GROUP_WRITES_MAX writes, or one batch of up to ARY_BATCH_WRITES_MAX. Threads: the
- * commit thread's. */
+ * Limits: ARY_GROUP_WRITES_MAX writes, or one batch of up to ARY_BATCH_WRITES_MAX.
+ * Threads: the commit thread's. */
 #ifndef ARY_STORE_COMMIT_GROUP_H
 #define ARY_STORE_COMMIT_GROUP_H
 
@@ -14,14 +14,14 @@
 
 enum { ARY_GROUP_WRITES_MAX = 1024 };
 
-/* Commits WRITES, a list in their order, which may be empty. It has at most ARY_GROUP_WRITES_MAX
- * writes, counting each write of a batch, or one larger batch alone. Fills in the result of each;
- * the caller then calls each `done`. The group also gets the Expire records
- * that are due. */
+/* Commits WRITES, an ordered list that may be empty. It has at most ARY_GROUP_WRITES_MAX writes,
+ * counting each write of a batch, or one larger batch alone. Fills in the result of each write; the
+ * caller then calls each `done`. The group also gets the Expire records that are due. */
 void ary_group_commit(struct ary_store *store, struct ary_write *writes);
 
-/* One attempt of ary_group_commit: decides WRITES and stores the group. If the group fails, the
- * results in WRITES mean nothing. *HAD_EXPIRES_OUT: the group failed, and had Expire records. */
+/* One attempt of ary_group_commit: accepts or refuses each of WRITES, and stores the group. If the
+ * group fails, the results in WRITES are meaningless. *HAD_EXPIRES_OUT says whether the group
+ * failed and had Expire records. */
 ARY_MUST_CHECK enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 					     bool *had_expires_out, struct ary_error *err);
 

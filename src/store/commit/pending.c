@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "store/commit/pending_private.h"
 
-/* The table is at most a quarter full, so a search ends soon. */
+/* The hash table is at most a quarter full, so that linear probing ends soon. */
 enum { SLOTS_PER_WRITE = 4 };
 
 struct ary_group *ary_group_create(size_t writes_max)
@@ -45,7 +45,8 @@ bool ary_group_is_empty(const struct ary_group *group)
 	return group->count == 0;
 }
 
-/* Empties all slots. */
+/* Empties all slots in O(1) by starting a new generation. Zeroes them only when the counter
+ * wraps. */
 static void clear_slots(struct ary_group *group)
 {
 	if (++group->generation != 0)
@@ -60,7 +61,7 @@ void ary_group_clear(struct ary_group *group)
 	clear_slots(group);
 }
 
-/* Returns the slot of KEY: the one that has it, or the empty one where it belongs. */
+/* Returns the slot that has KEY, or else the empty slot where KEY belongs. */
 static struct ary_group_slot *find_slot(const struct ary_group *group, uint64_t hash,
 					struct ary_bytes key)
 {
@@ -83,7 +84,7 @@ const struct ary_pending *ary_group_find(const struct ary_group *group, struct a
 	return slot->generation == group->generation ? &group->pending[slot->pending] : NULL;
 }
 
-/* Lets the table find the write with number I, which is the latest of its key. */
+/* Enters the pending write with index I into the hash table, as the latest write of its key. */
 static void fill_slot(struct ary_group *group, size_t i)
 {
 	const struct ary_write *write = group->pending[i].write;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The pending writes of a group commit: they are accepted, and not in the index yet.
+/* The pending writes of a group commit: writes that are accepted, but not in the index yet.
  *
  * Threads: the commit thread's. */
 #ifndef ARY_STORE_COMMIT_PENDING_H
@@ -12,13 +12,12 @@
 #include "index/index.h"
 #include "store/store.h"
 
-/* One write of the group that will be stored. */
+/* An accepted write of the group, with the seq and location that its record will have. */
 struct ary_pending {
 	struct ary_write *write;
 	uint64_t seq;
 	struct ary_location location;
-	struct ary_instant expiry; /* of the value that it sets. By the store's time, 0: it never
-				   * expires, or none is set */
+	struct ary_instant expiry; /* of the value; its store time is 0 if the write sets no TTL */
 	bool replaced;		   /* the key had a value before */
 };
 
@@ -27,16 +26,16 @@ struct ary_group;
 /* Makes an empty group with room for WRITES_MAX writes. Returns owned. NULL: no memory. */
 ARY_MUST_CHECK struct ary_group *ary_group_create(size_t writes_max);
 
-/* Takes GROUP (NULL is fine). */
+/* Frees GROUP (NULL is fine). */
 void ary_group_destroy(struct ary_group *group);
 
 bool ary_group_is_empty(const struct ary_group *group);
 
-/* Begins a new, empty group. */
+/* Empties GROUP for the next commit. */
 void ary_group_clear(struct ary_group *group);
 
-/* Returns the group's latest write of KEY, borrowed until clear, or NULL. HASH is the hash of KEY
- * that such a write has in `key_hash`. */
+/* Returns the group's latest write of KEY, borrowed until ary_group_clear, or NULL. HASH is the
+ * hash of KEY, as in a write's `key_hash`. */
 const struct ary_pending *ary_group_find(const struct ary_group *group, struct ary_bytes key,
 					 uint64_t hash);
 

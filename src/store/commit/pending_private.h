@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: MIT */
-/* The table of pending writes, for the files of this folder. */
+/* The hash table of pending writes, for the files of this folder. */
 #ifndef ARY_STORE_COMMIT_PENDING_PRIVATE_H
 #define ARY_STORE_COMMIT_PENDING_PRIVATE_H
 
 #include "store/commit/pending.h"
 
 struct ary_group_slot {
-	uint32_t generation; /* of the group that filled it; an older slot is empty */
-	uint32_t pending;    /* the latest write of its key */
+	uint32_t generation; /* of the group that filled the slot; if older, the slot is empty */
+	uint32_t pending;    /* index of the latest write of the slot's key */
 };
 
-/* The writes decided so far, and a hash table that finds the latest write of a key. A later write
- * of the group is decided by their effect, which is not in the index yet. */
+/* The writes accepted so far, and a hash table that finds the latest write of a key. The
+ * preconditions of later writes in the group must see these changes, which are not in the index
+ * yet. */
 struct ary_group {
 	struct ary_group_slot *slots;
 	uint32_t slot_mask;  /* the number of slots, a power of two, less 1 */
-	uint32_t generation; /* of the present group */
+	uint32_t generation; /* of the current group; see struct ary_group_slot */
 	size_t writes_max;
 	size_t count;
 	struct ary_pending pending[];

@@ -10,18 +10,18 @@
 #include "store/commit/pending_private.h"
 #include "store/core/hooks.h"
 
-/* The commit thread decides one write while the memory that it needs for the next ones is on its
- * way. This is how many writes ahead it asks for it. */
+/* While the commit thread checks one write, it prefetches the index slots of the next ones into the
+ * CPU cache. This is the prefetch distance. */
 enum { PREFETCH_WRITES = 8 };
 
-/* ---- The form of a write ---- */
+/* ---- Validating a write ---- */
 
 uint64_t ary_store_batch_bytes_max(const struct ary_store *store)
 {
 	return store->options.batch_bytes_max;
 }
 
-/* Checks what WRITE says about its value. */
+/* Validates the attributes and the TTL of WRITE's value. */
 static enum ary_status validate_attributes(const struct ary_write *write, struct ary_error *err)
 {
 	enum ary_status status = ary_attributes_check(&write->attributes, err);
@@ -34,7 +34,7 @@ static enum ary_status validate_attributes(const struct ary_write *write, struct
 	return ARY_OK;
 }
 
-/* Checks WRITE without the others of its batch. */
+/* Validates WRITE by itself, without the rules for batches. */
 static enum ary_status validate_write(const struct ary_store_options *options,
 				      const struct ary_write *write, struct ary_error *err)
 {
@@ -61,8 +61,8 @@ static uint64_t bytes_of(const struct ary_write *write)
 	return write->key.size + write->value.size + ary_attributes_size(&write->attributes);
 }
 
-/* Returns the first write of the batch FIRST that has the key of an earlier one, or NULL. HEADS has
- * one list for each of COUNT hashes (a power of two), linked by `next`. */
+/* Returns the first write of the batch FIRST that repeats an earlier key, or NULL. HEADS is an
+ * empty hash table of COUNT buckets (a power of two), chained by `next`. */
 static struct ary_write *find_duplicate(struct ary_write *first, struct ary_write **heads,
 					size_t count)
 {
@@ -95,7 +95,7 @@ static enum ary_status check_duplicates(struct ary_write *first)
 				  "an earlier change of the batch has the same key");
 }
 
-/* Whether the batch FIRST is one Set with a condition on another key. It has a single record. */
+/* Whether the batch FIRST is a fenced Set: one Set and one Check of another key, so one record. */
 static bool is_fenced_set(const struct ary_write *first)
 {
 	const struct ary_write *second = first->batch_next;
@@ -158,7 +158,7 @@ enum ary_status ary_commit_validate(struct ary_store *store, struct ary_write *w
 
 /* ---- The state of a key ---- */
 
-/* Whether WRITE must be decided by places. */
+/* Whether WRITE must be checked against the placement table (sharding). */
 static bool sharding_applies(const struct ary_store *store, const struct ary_write *write)
 {
 	return (atomic_load_explicit(&store->is_sharded, memory_order_relaxed) ||
@@ -257,8 +257,8 @@ static enum ary_status append_record(struct ary_store *store, struct ary_append 
 	return status;
 }
 
-/* Reserves the memory that applying WRITE will take, and then appends its RECORD. So a lack of
- * memory cannot lose a write that is already in the log. */
+/* Reserves the index memory that applying WRITE will need, and then appends its RECORD. So a lack
+ * of memory cannot lose a write that is already in the log. */
 static enum ary_status reserve_and_append(struct ary_store *store, struct ary_append *append,
 					  const struct ary_write *write, struct ary_record *record)
 {
@@ -281,10 +281,10 @@ static void raise_durability(const struct ary_store *store, struct ary_append *a
 		append->durability = write->durability;
 }
 
-/* ---- Deciding ---- */
+/* ---- Accepting or refusing a write ---- */
 
-/* Encodes WRITE, which may happen, and adds it to the group. `replaced` says whether its key has a
- * value. BATCH is the seq of the last record of its batch; 0: it has no batch, or one record. */
+/* Encodes the accepted WRITE, whose `replaced` must be set, and adds it to the group. BATCH is the
+ * seq of the last record of its batch; 0 if it is in no batch, or the batch has one record. */
 static enum ary_status put_write(struct ary_store *store, struct ary_append *append,
 				 struct ary_write *write, uint64_t batch, struct ary_error *err)
 {
@@ -316,8 +316,8 @@ static enum ary_status put_write(struct ary_store *store, struct ary_append *app
 	return ARY_OK;
 }
 
-/* Whether WRITE may happen after the group's writes so far. NOT_FOUND: it removes a missing key.
- * Fills in what its key has now. */
+/* Checks the preconditions of WRITE against its key's state after the group's writes so far. Stores
+ * that state in `replaced` and `seq`. NOT_FOUND if WRITE removes a missing key. */
 static enum ary_status check_key(struct ary_store *store, const struct ary_append *append,
 				 struct ary_write *write, struct ary_error *err)
 {
@@ -329,7 +329,8 @@ static enum ary_status check_key(struct ary_store *store, const struct ary_appen
 				      : status;
 }
 
-/* How many bytes the record of WRITE may take of the space that is kept for removals. */
+/* Returns the most disk space that WRITE's record needs. 0 for a removal: it may use the
+ * reserve. */
 static uint64_t space_of(const struct ary_append *append, const struct ary_write *write)
 {
 	if (write->op != ARY_WRITE_SET && write->op != ARY_WRITE_PART)
@@ -338,11 +339,12 @@ static uint64_t space_of(const struct ary_append *append, const struct ary_write
 	return ary_record_line_bytes_max(&record);
 }
 
-/* Returns the seq that the store must jump past before WRITE.
+/* Returns the seq that the store must jump beyond before WRITE.
  *
- * No store counts up to RESTORED_MAX, so a higher seq comes from a forged line. Following it would
- * use up the seqs, and refusing it would refuse every backup of the store that took that line. The
- * store jumps into the gap that the forged line has left instead. A move needs the real seq. */
+ * No store counts up to RESTORED_MAX, so a higher seq comes from a forged line. Jumping beyond it
+ * would use up the seqs. Refusing it would refuse every backup of the store that accepted that
+ * line. So the store jumps into the gap that the forged line left. A migration needs the real
+ * seq. */
 static uint64_t jump_base(const struct ary_write *write)
 {
 	static const uint64_t RESTORED_MAX = ARY_SEQ_MAX / 4;
@@ -353,9 +355,9 @@ static uint64_t jump_base(const struct ary_write *write)
 	return RESTORED_MAX / 2;
 }
 
-/* Makes sure that a WRITE which is restored from another store gets a seq that the other one has
- * not used. In a log that several machines share, seqs have no gaps, so that is only so if it has
- * come as far already. */
+/* Makes sure that a WRITE restored from another store gets a seq which that store has not used, by
+ * a seq jump. A replicated store cannot jump, so it fails with CONFLICT unless its seq has already
+ * reached `source_seq`. */
 static enum ary_status skip_source_seqs(struct ary_store *store, struct ary_append *append,
 					const struct ary_write *write, struct ary_error *err)
 {
@@ -373,7 +375,7 @@ static enum ary_status skip_source_seqs(struct ary_store *store, struct ary_appe
 	return ARY_OK;
 }
 
-/* Decides WRITE and, if it may happen, adds it to the group. */
+/* Checks WRITE and, if it is accepted, adds it to the group. Returns the status of WRITE. */
 static enum ary_status try_write(struct ary_store *store, struct ary_append *append,
 				 struct ary_write *write)
 {
@@ -462,7 +464,7 @@ bool ary_precondition_has_failed(const struct ary_write *write, enum ary_status 
 	return status == ARY_CONFLICT && has_condition;
 }
 
-/* As try_write, unless a write before WRITE has failed on which it depends. */
+/* Calls try_write, but fails with CANCELLED if an earlier write of WRITE's sequence has failed. */
 static enum ary_status try_in_order(struct ary_store *store, struct ary_append *append,
 				    struct ary_write *write)
 {
@@ -476,7 +478,7 @@ static enum ary_status try_in_order(struct ary_store *store, struct ary_append *
 	    !ary_precondition_has_failed(write, status))
 		ary_commit_note_failure(write->failed_position, write->position);
 	else if (failed == write->position)
-		/* On a full disk, a group is decided twice. */
+		/* A group is retried on a full disk: clear the failure of the first attempt. */
 		(void)atomic_compare_exchange_strong(write->failed_position, &failed, 0);
 	return status;
 }
@@ -488,17 +490,17 @@ static void prefetch(const struct ary_store *store, const struct ary_write *writ
 }
 
 /* ---- Batches ----
- * All records of a batch name the last one. So their number must be known before the first one is
- * encoded, and the batch is gone through twice: no key comes twice in it, so each write can be
- * decided by the state before the batch. */
+ * Each record of a batch has the seq of the last one, so the records must be counted first. A batch
+ * therefore takes two passes: check, then encode. No key occurs twice in a batch, so each write can
+ * be checked against the state before the batch. */
 
-/* Whether WRITE, which was decided, changes its key. */
+/* Whether WRITE, after check_key, changes its key and so needs a record. */
 static bool has_record(const struct ary_write *write)
 {
 	return write->op == ARY_WRITE_SET || (write->op == ARY_WRITE_REMOVE && write->replaced);
 }
 
-/* Decides all writes of the batch FIRST. *RECORDS_OUT: how many of them change something. */
+/* Checks all writes of the batch FIRST. *RECORDS_OUT is the number of records that they need. */
 static enum ary_status check_batch(struct ary_store *store, const struct ary_append *append,
 				   struct ary_write *first, uint64_t *records_out)
 {
@@ -528,8 +530,8 @@ static enum ary_status check_batch(struct ary_store *store, const struct ary_app
 	return space == 0 ? ARY_OK : ary_append_check_space(store, space, &first->error);
 }
 
-/* Takes back the records of a batch that cannot be stored as a whole. BEFORE, BYTES and COUNT say
- * how the group was without it. */
+/* Removes the records of a batch that cannot be stored as a whole. Before the batch, APPEND was
+ * BEFORE, and the group had BYTES encoded bytes and COUNT pending writes. */
 static void roll_back_batch(struct ary_store *store, struct ary_append *append,
 			    const struct ary_append *before, size_t bytes, size_t count)
 {
@@ -540,7 +542,7 @@ static void roll_back_batch(struct ary_store *store, struct ary_append *append,
 	*append = *before;
 }
 
-/* Decides the batch FIRST and, if all of it may happen, adds it to the group. */
+/* Checks the batch FIRST and, if all its writes are accepted, adds it to the group. */
 static enum ary_status try_batch(struct ary_store *store, struct ary_append *append,
 				 struct ary_write *first)
 {

@@ -4,7 +4,8 @@
 #include "base/diag.h"
 #include "log/filename.h"
 
-/* Writing the file after each sync would cost a client that writes alone a tenth of its speed. */
+/* Rate-limits updates of the file: one after each fsync would cost a single client a tenth of its
+ * write speed. */
 static void set_due(struct ary_store *store)
 {
 	store->committer.watermark.due_ns = ary_monotonic_ns(store->options.env) +
@@ -19,15 +20,15 @@ void ary_watermark_file_start(struct ary_store *store, const struct ary_watermar
 
 void ary_watermark_file_note(struct ary_store *store, uint64_t number, uint64_t bytes, uint64_t seq)
 {
-	/* An empty log needs no watermark, and the one before it does. */
+	/* An empty segment needs no watermark. Keep that of the previous segment, which does. */
 	if (bytes == 0)
 		return;
 	store->committer.watermark.known =
 		(struct ary_watermark){.seq = seq, .log = number, .durable_bytes = bytes};
 }
 
-/* On one machine the file never states less than before, because what it stated stays true:
- * confirmed bytes of a log are never cut off, and the number of a log is never used again. */
+/* Without replication the watermark never moves back, because it stays true: confirmed bytes are
+ * never truncated, and segment numbers are never reused. */
 bool ary_watermark_file_pending(const struct ary_store *store)
 {
 	const struct ary_watermark *known = &store->committer.watermark.known;
@@ -60,7 +61,7 @@ static enum ary_status write_known(struct ary_store *store, struct ary_error *er
 	uint8_t bytes[ARY_WATERMARK_BYTES];
 	size_t written;
 
-	/* This comes first: if the write fails, it is tried again only after the next sync. */
+	/* Set `stated` first, so that a failed write is retried only after the log's next fsync. */
 	watermark->stated = watermark->known;
 	enum ary_status status = open_file(store, err);
 	if (status != ARY_OK)
@@ -89,9 +90,9 @@ enum ary_status ary_watermark_file_lower(struct ary_store *store, uint64_t numbe
 	return status;
 }
 
-/* Logs the first failure. The store goes on, also after a failed sync, because no reply depends on
- * this file. On disk is an older statement, which is still true, or none, or a torn one, which
- * counts as none. */
+/* Logs the first failure only. The store goes on, even after a failed fsync, because no reply
+ * depends on WATERMARK. The disk then has an older watermark, which is still true, or none, or a
+ * torn one, which counts as none. */
 static void report_failure(struct ary_watermark_file *watermark, const struct ary_error *err)
 {
 	if (!watermark->failed)
@@ -121,7 +122,7 @@ void ary_watermark_file_flush(struct ary_store *store)
 		return;
 	if (ary_watermark_file_pending(store))
 		status = write_known(store, &err);
-	/* A failed sync is not repeated, so both flags are cleared first. */
+	/* A failed fsync must not be retried, so each flag is cleared before its fsync. */
 	if (status == ARY_OK && watermark->dirty) {
 		watermark->dirty = false;
 		status = ary_file_sync(watermark->file, &err);

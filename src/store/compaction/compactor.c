@@ -15,22 +15,21 @@
 #include "store/history/key_index_builder.h"
 #include "store/recovery/snapshot.h"
 
-/* If half of all bytes are stale, a compaction pays, but only if they are at least this many. */
+/* A compaction starts when half of all bytes are stale, provided that at least this many are. */
 static const uint64_t HALF_STALE_BYTES_MIN = 4 << 20;
-/* On a full disk this many stale bytes are enough. */
+/* On a full disk, this many stale bytes start a compaction. */
 static const uint64_t FULL_STALE_BYTES_MIN = 1 << 20;
-/* After a failure, no compaction starts by itself for this long. */
+/* After a failure, no automatic compaction starts for this long. */
 static const uint64_t RETRY_NS = UINT64_C(30000000000);
-/* If no log was worth a compaction, the next check waits until the stale bytes have grown by this
- * part. */
+/* If no segment was worth a compaction, the next check waits until the stale bytes have grown by 1
+ * / QUIET_DIVISOR. */
 enum { QUIET_DIVISOR = 8 };
-/* The machine's clock may be set, so the folder `history` is looked at after this time at the
- * latest. */
+/* The wall clock may jump, so the archive is checked for expired files at least this often. */
 static const uint64_t ARCHIVE_CHECK_MS = 3600000;
 /* This many requests may wait for a compaction at the same time. */
 enum { WAITING_MAX = 64 };
 
-/* A full disk needs the space more than followers need the removals: these can begin anew. */
+/* A full disk retains no tombstones: the space matters more, and change feeds can start over. */
 uint64_t ary_compactor_retain_ms(struct ary_store *store, enum ary_compaction_effort effort)
 {
 	uint64_t retention_ms = store->options.tombstone_ms;
@@ -62,13 +61,13 @@ static bool is_due(struct ary_store *store, uint64_t *stale_bytes_out)
 	return sum.stale_bytes >= HALF_STALE_BYTES_MIN && sum.stale_bytes >= sum.bytes / 2;
 }
 
-/* Returns the effort of a compaction on request. */
+/* Returns the effort of a requested compaction. */
 static enum ary_compaction_effort effort_of(bool full)
 {
 	return full ? ARY_EFFORT_FULL : ARY_EFFORT_REQUESTED;
 }
 
-/* Begins a run: from now on the report says RUNNING, and the thread has work. */
+/* Begins a run: sets the report to RUNNING, and wakes the compaction thread. */
 static void begin_run_locked(struct ary_store *store, enum ary_compaction_effort effort,
 			     const struct ary_segment_table_sum *sum)
 	ARY_REQUIRES(&store->compactor->lock)
@@ -103,8 +102,8 @@ static void begin_run_locked(struct ary_store *store, enum ary_compaction_effort
 	ary_cond_signal(&compactor->work);
 }
 
-/* Begins a run. If one is running, it may be enough; otherwise another one follows it. Returns the
- * number of the run that satisfies EFFORT. */
+/* Begins a run if none is running. If the current run does not satisfy EFFORT, schedules another
+ * one after it. Returns the number of the run that satisfies EFFORT. */
 static uint64_t request_run_locked(struct ary_store *store, enum ary_compaction_effort effort,
 				   const struct ary_segment_table_sum *sum)
 	ARY_REQUIRES(&store->compactor->lock)
@@ -113,7 +112,7 @@ static uint64_t request_run_locked(struct ary_store *store, enum ary_compaction_
 	uint64_t seq = atomic_load(&store->counters.seq);
 	if (compactor->report.state != ARY_COMPACTION_RUNNING)
 		begin_run_locked(store, effort, sum);
-	/* The running one may have copied a value that was deleted since. */
+	/* The current run may have copied a value that was deleted after the run began. */
 	bool is_outdated = effort == ARY_EFFORT_FULL && compactor->started_seq < seq;
 	if (!compactor->cancelled && compactor->effort >= effort && !is_outdated)
 		return compactor->report.run;
@@ -132,8 +131,8 @@ static uint64_t request_run(struct ary_store *store, enum ary_compaction_effort 
 	return number;
 }
 
-/* Whether no log was worth a compaction at the last check, and STALE_BYTES have hardly grown since.
- * On a full disk a smaller growth is enough for the next check. */
+/* Whether to skip the check: no segment was worth a compaction last time, and STALE_BYTES have
+ * hardly grown since. On a full disk a smaller growth triggers the next check. */
 static bool is_quiet(struct ary_store *store, uint64_t stale_bytes)
 {
 	uint64_t quiet_bytes = store->committer.quiet_stale_bytes;
@@ -143,7 +142,8 @@ static bool is_quiet(struct ary_store *store, uint64_t stale_bytes)
 	return quiet_bytes > 0 && stale_bytes <= quiet_bytes + more;
 }
 
-/* Lets the compaction thread make a table for each block of the active log that is complete. */
+/* Wakes the compaction thread when the active segment completes a block, so that the block gets its
+ * key index table. */
 static void note_blocks(struct ary_store *store)
 {
 	const struct ary_segment_entry *active = store->committer.active;
@@ -243,7 +243,8 @@ void ary_store_compact_refuse(struct ary_store *store)
 	answer_shutdown(requests);
 }
 
-/* The requests that wait now are answered when this run ends. Later ones wait for the next run. */
+/* The requests that are waiting now are answered when the cancelled run ends. Later requests wait
+ * for the next run. */
 bool ary_store_compact_cancel(struct ary_store *store)
 {
 	struct ary_compactor *compactor = store->compactor;
@@ -349,8 +350,9 @@ static void finish_report_locked(struct ary_store *store, const struct ary_segme
 	compactor->retry_ns = now + RETRY_NS;
 }
 
-/* Takes the requests that the finished run answers. If it was cancelled, these are the ones that
- * waited at that time. Otherwise these are the ones that wait for no later run. */
+/* Removes and returns the requests that the finished run answers. After a cancel, these are the
+ * requests that were waiting at the cancel. Otherwise they are all requests that do not wait for a
+ * later run. */
 static struct ary_compaction_request *take_answered_locked(struct ary_store *store)
 	ARY_REQUIRES(&store->compactor->lock)
 {
@@ -374,7 +376,7 @@ static struct ary_compaction_request *take_answered_locked(struct ary_store *sto
 	return answered;
 }
 
-/* Gives REPORT to the requests in the list ANSWERED. */
+/* Completes each request in the list ANSWERED with REPORT. */
 static void answer_all(struct ary_compaction_request *answered,
 		       const struct ary_compaction_report *report)
 {
@@ -390,7 +392,7 @@ static void answer_all(struct ary_compaction_request *answered,
 	}
 }
 
-/* Ends the run, answers its requests, and begins the next run if one is wanted. */
+/* Ends the run, answers its requests, and begins the next run if one is scheduled. */
 static void finish_run(struct ary_store *store, const struct ary_error *err)
 {
 	struct ary_compactor *compactor = store->compactor;
@@ -411,7 +413,8 @@ static void finish_run(struct ary_store *store, const struct ary_error *err)
 	answer_all(answered, &copy);
 }
 
-/* A long-running process removes files of the folder `history` in time, also if nobody writes. */
+/* Returns how long to sleep until the archive must be trimmed; UINT64_MAX: no deadline. So a
+ * long-running process removes expired archive files even if there are no writes. */
 static uint64_t archive_wait_ms(struct ary_store *store)
 {
 	if (!store->options.scrub || atomic_load(&store->read_only))
@@ -420,8 +423,8 @@ static uint64_t archive_wait_ms(struct ary_store *store)
 	return wait_ms == UINT64_MAX ? wait_ms : ary_min_u64(wait_ms + 1, ARCHIVE_CHECK_MS);
 }
 
-/* Waits until a run begins, a log is sealed, or a file of the folder `history` is too old. False:
- * the thread must end. */
+/* Waits until a run begins, a segment is sealed, or an archive file expires. Returns false if the
+ * thread must end. */
 static bool wait_for_work(struct ary_store *store, bool *is_run_out)
 {
 	struct ary_compactor *compactor = store->compactor;
@@ -438,7 +441,7 @@ static bool wait_for_work(struct ary_store *store, bool *is_run_out)
 	}
 	bool should_continue = !compactor->stopping;
 	*is_run_out = compactor->report.state == ARY_COMPACTION_RUNNING;
-	/* A run begins with a pacer that is not stopped, and SNAPSHOT needs one, too. */
+	/* Writing SNAPSHOT needs a started pacer. A run has started the pacer already. */
 	if (should_continue && !*is_run_out)
 		ary_pacer_start(&compactor->pacer);
 	ary_mutex_unlock(&compactor->lock);
@@ -453,9 +456,9 @@ void ary_compactor_wake(struct ary_store *store)
 	ary_mutex_unlock(&store->compactor->lock);
 }
 
-/* Job: checks the bytes that became stale during the run. If the run found no log worth a merge,
- * the next one would start at once and find none either, so the present figure counts as
- * checked. */
+/* Commit thread job: considers another compaction, for the bytes that became stale during the run.
+ * If the run picked no segment, the current stale bytes count as checked. Otherwise the next run
+ * would start at once, and pick nothing again. */
 static void consider_again(struct ary_store *store, struct ary_job *job)
 {
 	struct ary_segment_table_sum sum;
@@ -468,8 +471,8 @@ static void consider_again(struct ary_store *store, struct ary_job *job)
 	ary_compactor_consider(store);
 }
 
-/* Before a run: a full one gets rid of all that is not present. Others need the space of files that
- * are too old, and on a full disk that of all. */
+/* Frees archive space before a run. A full compaction clears the archive, because no old value may
+ * survive it. Other runs remove the expired files, or all files on a full disk. */
 static enum ary_status trim_archive(struct ary_store *store, struct ary_error *err)
 {
 	if (atomic_load(&store->read_only))
@@ -489,7 +492,7 @@ static void run_compaction(struct ary_store *store)
 		err.status = ary_compaction_run(store, store->compactor->effort, &selected, &err);
 	if (!atomic_load(&store->read_only))
 		ary_archive_trim(store);
-	/* SNAPSHOT has the names of keys that were removed since. */
+	/* Drop SNAPSHOT, because it may still have the names of deleted keys. */
 	if (err.status == ARY_OK && store->compactor->effort == ARY_EFFORT_FULL)
 		err.status = ary_snapshot_remove(store, &err);
 	finish_run(store, &err);
@@ -497,7 +500,7 @@ static void run_compaction(struct ary_store *store)
 	ary_commit_run_job(store, &job);
 }
 
-/* Makes tables for readers of the past, until there is something else to do. */
+/* Builds key index tables until none is missing, or the thread has other work. */
 static void build_key_indexes(struct ary_store *store)
 {
 	struct ary_compactor *compactor = store->compactor;
@@ -520,7 +523,8 @@ static void run(void *context)
 		if (is_run)
 			run_compaction(store);
 		atomic_store(&store->snapshot_due, false);
-		/* Also after a run, because the disk may have become full at its end. */
+		/* Trim after a run too, because the disk may have become full at the end of the
+		 * run. */
 		if (archive_wait_ms(store) != UINT64_MAX)
 			ary_archive_trim(store);
 		if (!atomic_load(&store->disk_full))
@@ -536,7 +540,7 @@ struct ary_compactor *ary_compactor_create(void)
 	ary_mutex_init(&compactor->lock);
 	ary_cond_init(&compactor->work);
 	ary_pacer_init(&compactor->pacer);
-	/* Until its thread runs, no compaction may begin. */
+	/* No compaction may begin until the compaction thread runs. */
 	compactor->stopping = true;
 	return compactor;
 }

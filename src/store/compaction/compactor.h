@@ -1,14 +1,23 @@
 /* SPDX-License-Identifier: MIT */
-/* The compaction thread: runs one compaction at a time, on request or if enough is stale. All
- * requests that a run satisfies get the same report.
+/* Compaction: reclaims the space of overwritten and deleted values in the background, like the
+ * merge of Bitcask. The picker (picker.h) chooses segments, a merge (merge.h) copies their live
+ * records into a new segment, and a run (run.h) is a series of merges.
  *
- * Threads: open and close call start and stop. */
+ * Invariants: a compaction never changes the store's contents, and a crash is safe at every point.
+ * Only the commit thread updates the index and the segment table, in jobs that the compaction
+ * submits.
+ *
+ * This file is the compaction thread. It does one run at a time, on request or when enough bytes
+ * are stale. All requests that a run satisfies get the same report. Between runs the thread writes
+ * SNAPSHOT, builds key indexes and trims the archive.
+ *
+ * Threads: the store's open and close call start and stop. */
 #ifndef ARY_STORE_COMPACTION_COMPACTOR_H
 #define ARY_STORE_COMPACTION_COMPACTOR_H
 
 #include "store/core/state.h"
 
-/* How much a compaction rewrites. Each rewrites what the one before it does, and more. */
+/* How much a compaction rewrites. Each level includes the levels before it. */
 enum ary_compaction_effort {
 	ARY_EFFORT_NONE,
 	ARY_EFFORT_AUTOMATIC,
@@ -16,7 +25,7 @@ enum ary_compaction_effort {
 	ARY_EFFORT_FULL,
 };
 
-/* Makes a compactor whose thread does not run yet. Returns owned. */
+/* Creates a compactor whose thread does not run yet. Returns owned. */
 struct ary_compactor *ary_compactor_create(void);
 
 /* Takes COMPACTOR, whose thread must have ended. */
@@ -24,20 +33,20 @@ void ary_compactor_destroy(struct ary_compactor *compactor);
 
 ARY_MUST_CHECK enum ary_status ary_compactor_start(struct ary_store *store, struct ary_error *err);
 
-/* Cancels the current merge and ends the thread. Waiting requests are answered with SHUTDOWN. Does
- * nothing if the thread is not running. */
+/* Cancels the current merge and ends the compaction thread. Waiting requests are answered with
+ * SHUTDOWN. Does nothing if the thread is not running. */
 void ary_compactor_stop(struct ary_store *store);
 
-/* Starts a compaction if there are enough stale bytes, and logs that are worth rewriting. Threads:
- * the commit thread's. */
+/* Starts a compaction if enough bytes are stale and some segment is worth rewriting. Threads: the
+ * commit thread's. */
 void ary_compactor_consider(struct ary_store *store);
 
-/* Returns the time since which a compaction with EFFORT keeps removals for followers. UINT64_MAX:
- * it keeps none. Threads: any. */
+/* Returns the tombstone cutoff of a compaction with EFFORT: tombstones written at or after this
+ * time are retained for change feeds. UINT64_MAX: none are retained. Threads: any. */
 uint64_t ary_compactor_retain_ms(struct ary_store *store, enum ary_compaction_effort effort);
 
-/* A log was sealed, or has another block for readers of the past: lets the compaction thread
- * consider a new SNAPSHOT, and make their tables. */
+/* Wakes the compaction thread to consider a new SNAPSHOT and to build key indexes. Called when a
+ * segment was sealed, or has another complete block to index. */
 void ary_compactor_wake(struct ary_store *store);
 
 #endif

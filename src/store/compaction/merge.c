@@ -20,30 +20,31 @@
 
 enum { COPY_BUFFER_BYTES = 1 << 20 };
 
-/* The index is moved by so many records at a time, and the commit thread does nothing else
- * meanwhile. */
+/* How many records one job relocates in the index. The commit thread does nothing else during a
+ * job. */
 enum { MOVE_LINES = 512 };
 
-/* A merge under way. */
+/* The state of a running merge. */
 struct work {
 	struct ary_store *store;
 	const struct ary_merge *merge;
 	struct ary_segment *output;
 	struct ary_buf buffer;	  /* lines that are not yet in the output */
-	uint64_t lines;		  /* in the output and the buffer */
-	uint64_t tombstone_bytes; /* of them */
-	uint64_t removed_ms;	  /* the latest time of these tombstones */
-	uint64_t purged_seq;	  /* the seq of the last removal that was dropped although a
-					* follower may need it; 0: there is none */
-	uint64_t overhead_bytes;  /* of the first line and the Seal */
-	uint64_t seal_seq;	  /* of the last line read; at the end, the last Seal */
-	uint64_t needed_seq;	  /* lines may have been dropped because of those up to it */
-	uint64_t needed_ms;	  /* the time of that line */
-	struct ary_archive_writer archive;    /* the lines that are dropped */
-	uint64_t digits;		      /* of the first line */
-	bool write_failed;		      /* of the output */
-	struct ary_segment_entry *unreadable; /* the log that made the merge fail */
-	enum ary_status status;		      /* of the job */
+	uint64_t lines;		  /* number of lines in the output and the buffer */
+	uint64_t tombstone_bytes; /* bytes of the tombstones among these lines */
+	uint64_t removed_ms;	  /* time of the latest tombstone in the output */
+	/* seq of the last tombstone that was dropped although a change feed may need it; 0: none */
+	uint64_t purged_seq;
+	uint64_t overhead_bytes; /* bytes of control lines, such as the Seal */
+	uint64_t seal_seq;	 /* seq of the last line read; finally of the last Seal */
+	uint64_t needed_seq;	 /* writes up to this seq may have made the merge drop lines */
+	uint64_t needed_ms;	 /* time of the record with `needed_seq` */
+	struct ary_archive_writer archive; /* archives the dropped lines */
+	uint64_t digits;		   /* checksum digits of the first line */
+	bool write_failed;		   /* the last write to the output failed */
+	/* the input segment that could not be read, or NULL */
+	struct ary_segment_entry *unreadable;
+	enum ary_status status; /* result of the commit thread job */
 	struct ary_error *err;
 };
 
@@ -52,7 +53,8 @@ static uint64_t newest_number(const struct work *work)
 	return ary_segment_number(work->merge->inputs[work->merge->count - 1]->segment);
 }
 
-/* After a failed write it is unknown what is in the output, but the store does not depend on it. */
+/* Maps UNCERTAIN to IO. After a failed write the output's contents are unknown, but the store does
+ * not depend on them yet. */
 static enum ary_status output_failure(enum ary_status status)
 {
 	return status == ARY_UNCERTAIN ? ARY_IO : status;
@@ -101,8 +103,8 @@ static enum ary_status put_control_line(struct work *work, const struct ary_reco
 	return ARY_OK;
 }
 
-/* Returns the checksum over the merges in use that this one does not replace. Only this thread
- * makes them, so it holds until the next merge. */
+/* Returns the checksum over the merged segments that this merge does not replace. Only the
+ * compaction thread creates merged segments, so the checksum stays valid until the next merge. */
 static uint32_t sum_others(struct work *work)
 {
 	struct ary_segment_table *table = &work->store->segments;
@@ -120,7 +122,8 @@ static uint32_t sum_others(struct work *work)
 	return sum;
 }
 
-/* The first line states the latest time of all, because the line that had it may be dropped. */
+/* Writes the Base or Merge line. It has the latest time of any record, because the record with that
+ * time may be dropped. */
 static enum ary_status put_first_line(struct work *work, struct ary_error *err)
 {
 	bool is_replicated = work->store->is_replicated;
@@ -142,9 +145,9 @@ static enum ary_status put_first_line(struct work *work, struct ary_error *err)
 	return status;
 }
 
-/* The Seal has the time of the store's last line, because it may become that line. It also states
- * which removals are forgotten in the whole store, because the lines that showed it may be among
- * those that this merge drops. */
+/* Finishes the archive file, and writes the Seal. The Seal has the time of the store's last line,
+ * because it may become that line. It also states the purged seq of the whole store, because this
+ * merge may drop the lines that stated it. */
 static enum ary_status put_seal_line(struct work *work, struct ary_error *err)
 {
 	struct ary_record_archive archive;
@@ -161,18 +164,18 @@ static enum ary_status put_seal_line(struct work *work, struct ary_error *err)
 	return put_control_line(work, &seal, err);
 }
 
-/* Whether RECORD hides values of its key in lower logs. */
+/* Whether RECORD is a tombstone, which hides older values of its key. */
 static bool is_tombstone(const struct ary_record *record)
 {
 	return record->op == ARY_OP_RM || record->op == ARY_OP_EXPIRE;
 }
 
-/* Whether the merged log needs RECORD, a tombstone. */
+/* Whether the new segment needs RECORD, a tombstone. */
 static bool is_tombstone_needed(struct work *work, const struct ary_record *record)
 {
 	const struct ary_merge *merge = work->merge;
 	struct ary_entry entry;
-	/* If its key has a later value, that hides the older ones, and followers get it. */
+	/* A later value of the key hides the older values too, and change feeds get that value. */
 	if (ary_index_get(work->store->index, record->key, &entry) && entry.seq > record->seq)
 		return false;
 	bool may_hide = !merge->is_lowest && record->seq > merge->clean_seq;
@@ -182,7 +185,7 @@ static bool is_tombstone_needed(struct work *work, const struct ary_record *reco
 	return false;
 }
 
-/* Whether the merged log needs RECORD. Every record that a merge meets is decided here. */
+/* Whether the new segment needs RECORD. This decides for every record of a merge. */
 static bool is_needed(struct work *work, const struct ary_record *record)
 {
 	struct ary_entry entry;
@@ -218,13 +221,15 @@ static enum ary_status copy_line(void *context, const struct ary_scan_line *line
 		work->tombstone_bytes += line->line.size;
 		work->removed_ms = ary_max_u64(work->removed_ms, line->record->time_ms);
 	}
-	/* Each store keeps the last ones. If they counted as stale, compactions would never end. */
+	/* The latest Term and Members records are never dropped, so count them as overhead. If they
+	 * counted as stale, compactions would never end. */
 	if (line->record->op == ARY_OP_TERM || line->record->op == ARY_OP_MEMBERS)
 		work->overhead_bytes += line->line.size;
 	return put_line(work, line->line, err);
 }
 
-/* Copies the records of ENTRY that are needed. Verifies all of them by that. */
+/* Copies the needed records of the segment ENTRY to the output. Reading verifies all its
+ * records. */
 static enum ary_status copy_segment(struct work *work, struct ary_segment_entry *entry,
 				    struct ary_error *err)
 {
@@ -253,16 +258,16 @@ static enum ary_status write_lines(struct work *work, struct ary_error *err)
 	return status == ARY_OK ? flush_and_sync(work, err) : status;
 }
 
-/* Ends the output. The Seal confirms everything before it, so that no damage can look like a torn
- * tail. */
+/* Writes the Seal, and syncs the output. The Seal confirms everything before it, so that no damage
+ * can look like a torn tail. */
 static enum ary_status write_seal(struct work *work, struct ary_error *err)
 {
 	enum ary_status status = put_seal_line(work, err);
 	return status == ARY_OK ? flush_and_sync(work, err) : status;
 }
 
-/* Job: makes the writes durable because of which the merge dropped lines. If a power failure took
- * them back, their keys would have neither value. */
+/* Commit thread job: syncs the active segment, whose writes may have made the merge drop lines. If
+ * a power failure lost those writes, their keys would have neither the old nor the new value. */
 static void sync_active(struct ary_store *store, struct ary_job *job)
 {
 	struct work *work = job->context;
@@ -281,7 +286,7 @@ static void drop_output(struct work *work)
 		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
 }
 
-/* Gives the output the name of the newest log that it replaces. This commits the merge. */
+/* Commits the merge: renames the output to the name of the newest input segment. */
 static enum ary_status commit_output(struct work *work, struct ary_error *err)
 {
 	char from[ARY_FILENAME_BYTES];
@@ -290,8 +295,8 @@ static enum ary_status commit_output(struct work *work, struct ary_error *err)
 	ary_filename_segment(newest_number(work), to);
 	struct ary_dir *dir = work->store->dir;
 	enum ary_status status = ary_dir_rename(dir, from, to, err);
-	/* For these reasons a system refuses before it changes anything. A full disk needs deletes
-	 * and compactions, so the store must go on. */
+	/* With these errors the rename has changed nothing. The store must stay writable, because a
+	 * full disk needs deletes and compactions. */
 	if (status == ARY_NO_SPACE || status == ARY_NO_MEMORY) {
 		drop_output(work);
 		return status;
@@ -300,13 +305,13 @@ static enum ary_status commit_output(struct work *work, struct ary_error *err)
 		status = ary_store_sync_dir(work->store, dir, err);
 	if (status == ARY_OK)
 		return ARY_OK;
-	/* Now it is unknown which name is durable. The store is whole with either, but further
-	 * writes would depend on one of them. */
+	/* It is unknown whether the rename is durable. The store is consistent either way, but
+	 * further writes would depend on one outcome. So it becomes read-only. */
 	ary_store_set_read_only(work->store, err);
 	return ARY_READ_ONLY;
 }
 
-/* Removes the files of the COUNT logs MERGED, which are obsolete. If this fails, they only take
+/* Removes the files of the COUNT obsolete segments in MERGED. If this fails, the files only take
  * space until the next open removes them. */
 static void remove_files(struct ary_store *store, struct ary_segment *const *merged, size_t count)
 {
@@ -321,28 +326,28 @@ static void remove_files(struct ary_store *store, struct ary_segment *const *mer
 		ary_store_set_read_only(store, &err);
 }
 
-/* ---- Moving the index to the new log ---- */
+/* ---- Moving the index to the new segment ---- */
 
-/* The new place of one record. Its key, if it has one, is in `keys` below. */
+/* The new location of one record. The key of a Set is in `keys` of struct move. */
 struct moved {
 	uint64_t seq;
-	uint64_t upload; /* of a part; 0: it is a Set */
+	uint64_t upload; /* upload of a Part; 0: the record is a Set */
 	uint64_t part;
 	size_t key_offset;
 	size_t key_size;
 	struct ary_location location;
 };
 
-/* The records that one job moves. */
+/* A batch of records that one commit thread job relocates in the index. */
 struct move {
 	struct work *work;
-	struct ary_segment_entry *entry; /* the new one */
+	struct ary_segment_entry *entry; /* the new segment */
 	struct moved moved[MOVE_LINES];
 	size_t count;
 	struct ary_buf keys;
 };
 
-/* Returns the output as a log for the table. */
+/* Returns a segment table entry for the output. */
 static struct ary_segment_entry *make_entry(const struct work *work)
 {
 	struct ary_segment_entry *entry = ARY_NEW(struct ary_segment_entry);
@@ -362,8 +367,8 @@ static struct ary_segment_entry *make_entry(const struct work *work)
 	return entry;
 }
 
-/* Job: makes the new log available by its slot. Followers hear before that which removals it
- * lacks. */
+/* Commit thread job: makes the new segment readable by its slot. Raises the purged seq first, so
+ * that change feeds know which tombstones the segment lacks. */
 static void publish_slot(struct ary_store *store, struct ary_job *job)
 {
 	const struct move *move = job->context;
@@ -371,8 +376,8 @@ static void publish_slot(struct ary_store *store, struct ary_job *job)
 	ary_segment_table_announce(&store->segments, move->entry);
 }
 
-/* Job: moves the records that were collected, except those that were replaced or dropped
- * meanwhile. */
+/* Commit thread job: points the index to the new locations of the batch. Skips records that were
+ * overwritten or deleted meanwhile. */
 static void relocate(struct ary_store *store, struct ary_job *job)
 {
 	struct move *move = job->context;
@@ -390,7 +395,8 @@ static void relocate(struct ary_store *store, struct ary_job *job)
 	move->keys.size = 0;
 }
 
-/* Job: puts the new log in the place of the merged ones. The index no longer points to those. */
+/* Commit thread job: replaces the input segments by the new one in the segment table. The index no
+ * longer points to the inputs. */
 static void replace(struct ary_store *store, struct ary_job *job)
 {
 	const struct move *move = job->context;
@@ -430,9 +436,9 @@ static enum ary_status move_line(void *context, const struct ary_scan_line *line
 	return ARY_OK;
 }
 
-/* Moves the index to the committed output, by reading that again, and puts it in the place of the
- * merged logs. If this fails, all of them stay open. Index entries may then point to either, and
- * both have the right records. */
+/* Reads the committed output again to point the index to it, and then replaces the input segments
+ * by it. If this fails, the inputs and the output stay open. Index entries may then point to
+ * either, and both have the right records. */
 static enum ary_status move_index(struct work *work, struct ary_error *err)
 {
 	struct move move = {.work = work, .entry = make_entry(work)};
@@ -448,17 +454,17 @@ static enum ary_status move_index(struct work *work, struct ary_error *err)
 	return status;
 }
 
-/* Makes the committed output part of the store, and removes the merged logs. */
+/* Makes the committed output part of the store, and removes the input segments. */
 static enum ary_status install_output(struct work *work, struct ary_error *err)
 {
 	size_t count = work->merge->count;
 	struct ary_segment **merged = ary_alloc(count * sizeof(*merged));
-	/* Closing a log frees its disk space and its addresses, which may take long. With these
-	 * references that is not done on the commit thread. */
+	/* Closing a segment frees its disk space and its memory mapping, which may take long. These
+	 * references keep that work off the commit thread. */
 	for (size_t i = 0; i < count; i++)
 		merged[i] = ary_segment_ref(work->merge->inputs[i]->segment);
 	enum ary_status status = move_index(work, err);
-	/* The name of the newest one is the output's by now. */
+	/* Skip the newest input: its file name now belongs to the output. */
 	if (status == ARY_OK)
 		remove_files(work->store, merged, count - 1);
 	else
@@ -478,7 +484,7 @@ static enum ary_status create_output(struct work *work, struct ary_error *err)
 	enum ary_status status =
 		ary_segment_create(store->dir, newest_number(work), true, slot, &work->output, err);
 	if (status == ARY_EXISTS) {
-		/* A compaction that failed could not remove it. */
+		/* A failed compaction has left its temporary file. */
 		drop_output(work);
 		status = ary_segment_create(store->dir, newest_number(work), true, slot,
 					    &work->output, err);
@@ -506,7 +512,8 @@ static enum ary_status merge_segments(struct work *work, struct ary_error *err)
 		return status;
 	}
 	status = commit_output(work, err);
-	/* Whoever finds the new log must also find what it lacks. READ_ONLY: it may be durable. */
+	/* A reader that finds the new segment must also find the lines that it dropped. That
+	 * includes READ_ONLY, because the rename may be durable. */
 	if (status == ARY_OK || status == ARY_READ_ONLY)
 		ary_archive_writer_commit(&work->archive);
 	if (status != ARY_OK)

@@ -7,26 +7,28 @@
 #include "base/number.h"
 
 enum {
-	/* If all logs together are at most this part of bytes_max, any gain is worth a merge. */
+	/* If all segments together have at most `bytes_max` / SMALL_DIVISOR bytes, any gain is
+	 * worth a merge. */
 	SMALL_DIVISOR = 256,
-	/* Logs that are not worth a merge are included up to this part of the gain. */
+	/* A merge may copy up to its gain / EXTRA_DIVISOR from neighbours that are not worth a
+	 * merge themselves. */
 	EXTRA_DIVISOR = 4,
 };
 
 struct score {
 	uint64_t gain; /* bytes that a merge drops */
-	uint64_t kept; /* bytes that it copies */
+	uint64_t kept; /* bytes that a merge copies */
 	bool is_worthwhile;
-	bool blocks; /* keeps more bytes of tombstones than it has, so any gain pays */
+	bool blocks; /* blocks more bytes of tombstones than its own size, so any gain is enough */
 };
 
-/* A merge that is being planned: the logs from `first` up to `end`, without that. */
+/* A candidate merge: the segments from `first` to `end`, exclusive. */
 struct group {
 	size_t first;
 	size_t end;
 	uint64_t gain;
 	uint64_t kept;
-	uint64_t extra; /* part of `kept`: from logs that do not pay */
+	uint64_t extra; /* the part of `kept` from segments that are not worth a merge */
 };
 
 struct picker {
@@ -67,22 +69,22 @@ size_t ary_picker_skip_recent(const struct ary_picker_segment *segments, size_t 
 	return count;
 }
 
-/* Whether dropping BYTES of LOG is worth a merge. */
+/* Whether dropping BYTES of SEGMENT is worth a merge. */
 static bool is_enough(const struct picker *picker, const struct ary_picker_segment *segment,
 		      uint64_t bytes)
 {
 	return bytes > 0 && bytes >= segment->bytes / 100 * picker->limits->percent;
 }
 
-/* Whether LOG can be merged, if the new log has KEPT_BYTES of it. */
+/* Whether SEGMENT can be merged: it is readable, and its KEPT_BYTES fit on the disk. */
 static bool can_merge(const struct picker *picker, const struct ary_picker_segment *segment,
 		      uint64_t kept_bytes)
 {
 	return !segment->unreadable && kept_bytes <= picker->limits->room_bytes;
 }
 
-/* Estimates the gain of each log. It includes the tombstones if all lower logs are clean, or will
- * be after their own merges. */
+/* Estimates the gain of merging each segment. The gain includes the tombstones if all older
+ * segments are clean (picker.h), or will be after their own merges. */
 static void estimate(struct picker *picker)
 {
 	bool clean = true;
@@ -98,7 +100,8 @@ static void estimate(struct picker *picker)
 	}
 }
 
-/* Returns the bytes of tombstones in LOG, if it were worth a merge without them. Otherwise 0. */
+/* Returns the bytes of tombstones in SEGMENT, if the segment would be merged once they can be
+ * dropped. Otherwise returns 0. */
 static uint64_t blocked_bytes(const struct picker *picker, const struct ary_picker_segment *segment)
 {
 	uint64_t gain = segment->dead + segment->marks + segment->tombstones;
@@ -107,13 +110,13 @@ static uint64_t blocked_bytes(const struct picker *picker, const struct ary_pick
 	return is_merged ? segment->tombstones : 0;
 }
 
-/* Finds logs that are worth a merge only because of tombstones in higher logs. Those must stay as
- * long as a lower log is not clean. Without this, a key that comes and goes would take more and
- * more space. */
+/* Finds segments that are worth a merge only because they block tombstones in newer segments. A
+ * tombstone must stay while an older segment has dead values. Without this rule, a key that is set
+ * and deleted repeatedly would take more and more space. */
 static void find_blocking(struct picker *picker)
 {
 	uint64_t blocked = 0;
-	uint64_t blocking = 0; /* bytes of the logs because of which they must stay */
+	uint64_t blocking = 0; /* bytes of the older segments that block these tombstones */
 	for (size_t i = 0; i < picker->count; i++) {
 		const struct ary_picker_segment *segment = &picker->segments[i];
 		const struct score *score = &picker->scores[i];
@@ -122,14 +125,16 @@ static void find_blocking(struct picker *picker)
 			picker->scores[below].blocks = picker->segments[below].dead > 0;
 		if (blocked > blocking)
 			blocked = blocking = 0;
-		/* If this log cannot be merged, the tombstones above it must stay in any case. */
+		/* If this segment cannot be merged, the tombstones in newer ones must stay
+		 * anyway. */
 		if (segment->dead > 0 && !can_merge(picker, segment, score->kept))
 			return;
 		blocking += segment->dead > 0 && !score->is_worthwhile ? segment->bytes : 0;
 	}
 }
 
-/* Merges all logs into one if they are small, because copying them costs next to nothing. */
+/* Picks one merge of all segments if they are small, because copying them costs next to nothing.
+ * Returns whether it did. */
 static bool pick_all(struct picker *picker)
 {
 	uint64_t bytes = 0;
@@ -155,7 +160,7 @@ static uint64_t group_bytes_max(const struct picker *picker)
 	return limits->bytes_max < limits->room_bytes ? limits->bytes_max : limits->room_bytes;
 }
 
-/* Adds log I, a neighbour of GROUP, if that is worth it. */
+/* Adds the adjacent segment I to GROUP if that is worthwhile. Returns whether it did. */
 static bool extend(const struct picker *picker, struct group *group, size_t i)
 {
 	const struct score *score = &picker->scores[i];
@@ -173,7 +178,8 @@ static bool extend(const struct picker *picker, struct group *group, size_t i)
 	return true;
 }
 
-/* Returns the group around log I, which pays, without logs below LOW. */
+/* Grows a group in both directions from segment I, which is worth a merge. Takes no segment below
+ * LOW. */
 static struct group gather(const struct picker *picker, size_t i, size_t low)
 {
 	struct group group = {

@@ -1,20 +1,24 @@
 /* SPDX-License-Identifier: MIT */
-/* Chooses the logs that a compaction merges: those that are worth it. Pure functions.
+/* The compaction picker: chooses the segments that are worth a merge. Pure functions.
  *
- * A log is worth a merge if enough of it can be dropped. Neighbours that are worth it are merged
- * into one log. A neighbour that is not worth it is included if copying it costs little compared
- * with the space won. Otherwise logs would shrink and never become fewer.
+ * A segment is worth a merge if enough of it can be dropped. Adjacent segments that are worth it
+ * are merged into one. A neighbour that is not worth it is included if copying it costs little
+ * compared with the space won. Otherwise segments would shrink, but never become fewer.
  *
- * A tombstone (Rm or Expire) can be dropped only if no lower log holds a value that it hides. That
- * is so in a merge that begins with Base, and if the key has a later value, whose line hides the
- * older ones. It is also so if every lower log is clean up to the seq of the tombstone: no line up
- * to that seq has replaced or removed one of its values. A merge is clean up to its `cleaned`, any
- * other log if all of its Sets are current values. A merge may also drop a tombstone if it keeps a
- * later one of the same key.
+ * A tombstone (Rm or Expire) can be dropped only if no lower (older) segment holds a value that it
+ * hides. That is so in these cases:
+ * - The merge includes the lowest segment, and so begins with Base.
+ * - The key has a later value, whose line hides the older ones.
+ * - Every lower segment is clean up to the seq of the tombstone.
+ * A merge may also drop a tombstone if it keeps a later one of the same key.
  *
- * So a log is also worth a merge if the tombstones that it keeps from being dropped
- * have more bytes than it has itself. Tombstones that are kept for followers count as live.
- * Otherwise a log full of them would be rewritten again and again.
+ * A segment is "clean" up to a seq if no line up to that seq has replaced or removed one of its
+ * values. A merged segment is clean up to its `cleaned`. Any other segment is clean if all of its
+ * Sets are current values.
+ *
+ * So a segment is also worth a merge if the tombstones that it blocks have more bytes than the
+ * segment itself. Tombstones that are retained for change feeds count as live. Otherwise a segment
+ * full of them would be rewritten again and again.
  *
  * Threads: the functions use only the caller's memory. */
 #ifndef ARY_STORE_COMPACTION_PICKER_H
@@ -26,51 +30,52 @@
 
 #include "store/core/segment_table.h"
 
-/* What a log holds, in bytes. */
+/* The space usage of one segment, in bytes. */
 struct ary_picker_segment {
-	uint64_t bytes;	     /* in all */
-	uint64_t live;	     /* of present values */
-	uint64_t tombstones; /* of removals, if no lower log needs them any more */
-	uint64_t retained;   /* of removals that are kept for followers in any case */
-	uint64_t dead;	     /* of values that were replaced or removed */
+	uint64_t bytes;	     /* total size */
+	uint64_t live;	     /* current values */
+	uint64_t tombstones; /* tombstones that can go once no older segment needs them */
+	uint64_t retained;   /* tombstones that are retained for change feeds */
+	uint64_t dead;	     /* overwritten or deleted values */
 	uint64_t marks;
-	bool active;	 /* it must be sealed first, so it is merged only if it is worth it */
-	bool unreadable; /* it is left as it is */
-	bool merged;	 /* some of its records are gone */
+	bool active;	 /* not sealed yet, so never merged just as a cheap neighbour */
+	bool unreadable; /* a merge could not read the segment; never picked */
+	bool merged;	 /* the output of a merge, so some records are gone */
 };
 
 struct ary_picker_limits {
-	uint64_t percent;    /* of a log must be won for it to be worth a merge; 0: anything */
-	uint64_t bytes_max;  /* of the result of merging several logs */
-	uint64_t room_bytes; /* on the disk: a merge that needs more must wait */
+	/* a segment is worth a merge if this share of it can be dropped; 0: any gain is enough */
+	uint64_t percent;
+	uint64_t bytes_max;  /* size limit for the output of merging several segments */
+	uint64_t room_bytes; /* usable disk space; a merge that needs more must wait */
 };
 
-/* Logs FIRST to FIRST + COUNT - 1 become one. */
+/* One merge: the segments `first` to `first + count - 1` become one. */
 struct ary_pick_step {
 	size_t first;
 	size_t count;
-	uint64_t kept_bytes; /* the approximate size of the new log */
+	uint64_t kept_bytes; /* the approximate size of the new segment */
 };
 
 struct ary_pick {
-	struct ary_pick_step *steps; /* rising; owned */
+	struct ary_pick_step *steps; /* oldest segments first; owned */
 	size_t count;
-	size_t too_large; /* logs that are worth a merge, but do not fit on the disk */
+	size_t too_large; /* segments that are worth a merge, but do not fit on the disk */
 };
 
-/* Returns what ENTRY holds. Removals since RETAIN_MS are kept for followers
- * (store/core/segment_table.h). */
+/* Returns the space usage of the segment ENTRY. Tombstones since RETAIN_MS are retained for change
+ * feeds (store/core/segment_table.h). */
 struct ary_picker_segment ary_picker_segment_of(const struct ary_segment_entry *entry,
 						uint64_t retain_ms);
 
-/* Machines that share the store may need recent records one by one. So this leaves out the newest
- * of COUNT SEGMENTS, oldest first, until they have as many bytes as all live values, but not more
- * than FREE_BYTES, and at least BYTES_MIN. A machine that copies the store can then follow, unless
- * the others write half as fast as it copies, or faster. Returns how many logs are left. */
+/* Excludes the newest segments from compaction, because other nodes may need their records to catch
+ * up. SEGMENTS has COUNT items, oldest first. Excludes as many bytes as the live data has, but at
+ * most FREE_BYTES and at least BYTES_MIN. A node that copies the store can then catch up, if the
+ * cluster writes less than half as fast as the node copies. Returns how many segments remain. */
 size_t ary_picker_skip_recent(const struct ary_picker_segment *segments, size_t count,
 			      uint64_t free_bytes, uint64_t bytes_min);
 
-/* Makes a plan for COUNT SEGMENTS, oldest first. The caller releases OUT. */
+/* Picks the merges for COUNT SEGMENTS, which are ordered oldest first. The caller releases OUT. */
 void ary_picker_pick(const struct ary_picker_segment *segments, size_t count,
 		     const struct ary_picker_limits *limits, struct ary_pick *out);
 

@@ -12,15 +12,16 @@ enum { POLL_MS = 10 };
 struct purge {
 	uint64_t seq;
 	uint64_t deadline_ms;
-	/* the active log of the first poll; NULL: none yet */
+	/* the segment that was active at the first poll, or NULL */
 	const struct ary_segment_entry *active;
 	bool is_done;
 	enum ary_status status;
 	struct ary_error *err;
 };
 
-/* Seals the log that was active at the first poll. BUSY: it ends with uncommitted records. Under
- * load a follower's log always does, except just before it appends the next ones. */
+/* Seals the segment that was active at the first poll. BUSY if it ends with uncommitted entries.
+ * Under load a follower's segment always does, except just before the follower appends the next
+ * entries. */
 static enum ary_status seal(struct ary_store *store, struct purge *purge)
 {
 	struct ary_committer *committer = &store->committer;
@@ -37,7 +38,7 @@ static enum ary_status seal(struct ary_store *store, struct purge *purge)
 			"not committed; compact again when the cluster has a leader");
 }
 
-/* Job: polls for obstacles. */
+/* Commit thread job: checks once whether anything still blocks the purge. */
 static void check_blockers(struct ary_store *store, struct ary_job *job)
 {
 	struct purge *purge = job->context;

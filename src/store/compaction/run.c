@@ -14,27 +14,27 @@
 #include "store/core/rate_limit.h"
 #include "store/raftlog/raft_log.h"
 
-/* A compaction on request also rewrites logs that pay less: this part of `compact_percent` is
- * enough. */
+/* A requested compaction also rewrites segments with less gain: its threshold is `compact_percent`
+ * divided by this. */
 enum { REQUESTED_DIVISOR = 4 };
 
-/* A compaction leaves this part of the disk's reserve free for deletes, but never more than a part
- * of the free space. */
+/* A compaction leaves 1 / RESERVE_DIVISOR of the disk reserve free for deletes, but at most 1 /
+ * FREE_DIVISOR of the free space. */
 enum { RESERVE_DIVISOR = 4, FREE_DIVISOR = 2 };
 
 struct run {
 	struct ary_store *store;
 	enum ary_compaction_effort effort;
-	bool skips_unreadable; /* logs that could not be read earlier are left alone */
+	bool skips_unreadable; /* skip segments that an earlier merge could not read */
 	uint64_t room_bytes;
-	uint64_t retain_ms; /* removals since then are kept for followers */
-	/* The logs that the plan chooses from, oldest first. */
+	uint64_t retain_ms; /* later tombstones are retained for change feeds */
+	/* The segments that the picker chooses from, oldest first. */
 	struct ary_segment_entry **candidates;
 	struct ary_picker_segment *usage;
 	size_t count;
-	uint64_t seq; /* of the last record; all writes up to it are in the index */
+	uint64_t seq; /* seq of the last record; all writes up to it are in the index */
 	struct ary_pick pick;
-	enum ary_status status; /* of the job */
+	enum ary_status status; /* result of the commit thread job */
 	struct ary_error *err;
 };
 
@@ -51,7 +51,7 @@ static struct ary_picker_limits limits_of(const struct ary_store *store,
 	};
 }
 
-/* Whether an earlier merge could not read ENTRY. */
+/* Whether an earlier merge could not read the segment ENTRY. */
 static bool was_unreadable(const struct ary_compactor *compactor,
 			   const struct ary_segment_entry *entry)
 {
@@ -62,8 +62,8 @@ static bool was_unreadable(const struct ary_compactor *compactor,
 	return false;
 }
 
-/* Remembers that ENTRY cannot be read. If there are too many such logs, the others are tried again
- * each time, and so are their neighbours. */
+/* Remembers that the segment ENTRY cannot be read. If the list is full, that segment and its
+ * neighbours are tried again in every run. */
 static void note_unreadable(struct ary_compactor *compactor, const struct ary_segment_entry *entry)
 {
 	if (!was_unreadable(compactor, entry) && compactor->unreadable_count < ARY_UNREADABLE_MAX)
@@ -71,17 +71,19 @@ static void note_unreadable(struct ary_compactor *compactor, const struct ary_se
 			ary_segment_slot(entry->segment);
 }
 
-/* See ary_picker_skip_recent. */
+/* Compaction leaves at least this many of the newest bytes for other nodes to catch up; see
+ * ary_picker_skip_recent. */
 static const uint64_t SKIPPED_BYTES_MIN = UINT64_C(256) << 20;
 
-/* Leaves out logs that other machines may need, and one whose end is not committed. */
+/* Excludes a segment that ends with uncommitted entries, and recent segments that other nodes may
+ * need to catch up. */
 static void skip_recent(struct run *run)
 {
 	struct ary_store *store = run->store;
 	const struct ary_committer *committer = &store->committer;
 	if (run->count > 0 && !ary_raft_log_is_committed(store))
 		run->count--;
-	/* A full disk needs the space more, and so does who asks for it. */
+	/* On a full disk, and in a requested compaction, freeing space takes priority. */
 	if (run->effort != ARY_EFFORT_AUTOMATIC || committer->full_logged)
 		return;
 	ary_append_refresh_space(store, ary_monotonic_ns(store->options.env));
@@ -89,7 +91,7 @@ static void skip_recent(struct run *run)
 					    SKIPPED_BYTES_MIN);
 }
 
-/* Makes the plan from the present table of logs. Threads: commit. */
+/* Runs the picker on the current segment table. Threads: the commit thread's. */
 static void pick_segments(struct run *run)
 {
 	const struct ary_segment_table *table = &run->store->segments;
@@ -144,7 +146,7 @@ static bool picks_active(const struct run *run)
 	return last->first + last->count == run->count;
 }
 
-/* Job: chooses the logs to merge, and seals the active log if it is one of them. */
+/* Commit thread job: picks the segments to merge, and seals the active segment if it is picked. */
 static void choose(struct ary_store *store, struct ary_job *job)
 {
 	struct run *run = job->context;
@@ -154,19 +156,19 @@ static void choose(struct ary_store *store, struct ary_job *job)
 	pick_segments(run);
 	if (picks_active(run))
 		run->status = ary_append_seal(store, run->err);
-	/* This is the seq of a record that exists. The store's own seq may be higher. After a crash
-	 * later writes could then have a lower one, and the merges would wrongly count as clean up
-	 * to it. */
+	/* Use the seq of a stored record, not the store's own seq, which may be higher. After a
+	 * crash, later writes could get seqs below the store's own, and the merged segments would
+	 * wrongly count as clean of them. */
 	run->seq = store->committer.seq_stored;
 }
 
-/* Returns how many bytes a compaction may take. */
+/* Returns how many bytes of disk space a compaction may use. */
 static uint64_t find_room(struct ary_store *store)
 {
 	uint64_t reserve_bytes = store->options.disk_reserve_bytes / RESERVE_DIVISOR;
 	uint64_t free_bytes;
 	uint64_t total_bytes;
-	/* If the system cannot tell the free space, the merge goes on until a write fails. */
+	/* If the free space is unknown, the merge continues until a write fails. */
 	if (ary_dir_space_exact(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)
 		return UINT64_MAX;
 	if (reserve_bytes > free_bytes / FREE_DIVISOR)
@@ -191,14 +193,14 @@ static void report_selection(const struct run *run)
 	ary_mutex_unlock(&compactor->lock);
 }
 
-/* Returns the seq up to which log I is clean if no merge takes it. */
+/* Returns the seq up to which segment I is clean (picker.h) if it is not merged. */
 static uint64_t clean_seq(const struct run *run, size_t i)
 {
 	return run->usage[i].dead == 0 ? run->seq : run->candidates[i]->cleaned;
 }
 
-/* Logs FIRST to END - 1 stay as they are: lowers *CLEAN to the seq up to which all of them are
- * clean. */
+/* Lowers *CLEAN to the seq up to which the unmerged segments FIRST to END - 1 are all clean
+ * (picker.h). */
 static void lower_clean(const struct run *run, size_t first, size_t end, uint64_t *clean)
 {
 	for (size_t i = first; i < end; i++) {
@@ -207,17 +209,17 @@ static void lower_clean(const struct run *run, size_t first, size_t end, uint64_
 	}
 }
 
-/* Whether the failure STATUS concerns only one merge, so that the next merges can go on. */
+/* Whether the failure STATUS affects only one merge, so that the next merges can still run. */
 static bool is_local_failure(const struct run *run, enum ary_status status)
 {
 	return !run->store->segments.broken &&
 	       (status == ARY_NO_SPACE || status == ARY_CORRUPT || status == ARY_IO);
 }
 
-/* Merges the chosen logs, the lowest first: once the lower logs are clean, the merges above them
- * can drop tombstones. If one merge does not fit on the disk, the others are still tried. If a log
- * cannot be read, this ends, because the plan relies on that log for its neighbours and for the
- * tombstones above it. */
+/* Runs the picked merges, oldest segments first: once the older segments are clean, later merges
+ * can drop tombstones. If one merge does not fit on the disk, the others are still tried. An
+ * unreadable segment ends the pass, because the pick relies on that segment for its neighbours and
+ * for the tombstones in newer segments. */
 static enum ary_status run_merges(struct run *run, struct ary_error *err)
 {
 	uint64_t clean = run->seq;
@@ -237,7 +239,7 @@ static enum ary_status run_merges(struct run *run, struct ary_error *err)
 			.seq = run->seq,
 			.retain_ms = run->retain_ms,
 			.kept_bytes = step->kept_bytes,
-			/* A full compaction gets rid of the dropped lines. */
+			/* A full compaction must purge the dropped lines, not archive them. */
 			.wants_archive = run->effort != ARY_EFFORT_FULL &&
 					 run->store->options.history_ms > 0,
 		};
@@ -261,12 +263,12 @@ static enum ary_status run_merges(struct run *run, struct ary_error *err)
 	return failure.status;
 }
 
-/* Chooses logs once, and merges them. */
+/* One pass: picks segments once, and merges them. */
 static enum ary_status run_pass(struct run *run, struct ary_error *err)
 {
 	if (ary_pacer_is_stopped(&run->store->compactor->pacer))
 		return ary_fail(err, ARY_CANCELLED, "the compaction was cancelled");
-	/* This comes before a log is sealed in vain. */
+	/* Check this first, so that the active segment is not sealed in vain. */
 	if (run->store->segments.broken)
 		return ary_fail(
 			err, ARY_IO,
@@ -289,9 +291,9 @@ static enum ary_status run_passes(struct run *run, bool *selected_out, struct ar
 	do {
 		status = run_pass(run, err);
 		*selected_out = *selected_out || run->pick.count > 0;
-		/* This pass may have made room for a log that was too large for the disk. If the
-		 * number of such logs does not fall, this ends. Otherwise it could go on for ever,
-		 * because new writes make other logs worth a merge. */
+		/* This pass may have made room for a segment that was too large for the disk.
+		 * Repeat only while the number of such segments falls. Otherwise the loop might
+		 * never end, because new writes make other segments worth a merge. */
 		should_continue = status == ARY_OK && run->pick.count > 0 &&
 				  run->pick.too_large > 0 && run->pick.too_large < too_large;
 		too_large = run->pick.too_large;
@@ -314,15 +316,15 @@ enum ary_status ary_compaction_run(struct ary_store *store, enum ary_compaction_
 		effort == ARY_EFFORT_FULL
 			? ary_purge_prepare(store, store->compactor->started_seq, &purge_error)
 			: ARY_OK;
-	/* The merges that are possible still free space. */
+	/* If the purge is blocked, merge anyway to free space, and report the error at the end. */
 	enum ary_status status = prepared == ARY_BUSY || prepared == ARY_NO_SPACE ? ARY_OK
 										  : prepared;
 	if (status != ARY_OK) {
 		*err = purge_error;
 		return status;
 	}
-	/* First this merges what it can without the unreadable logs. Otherwise they would prevent
-	 * all merges of their neighbours for ever. */
+	/* First merge without the unreadable segments. Otherwise they would block all merges of
+	 * their neighbours for ever. */
 	run.skips_unreadable = *unreadable_count > 0;
 	if (run.skips_unreadable)
 		status = run_passes(&run, selected_out, err);

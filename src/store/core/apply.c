@@ -3,11 +3,11 @@
 
 #include "store/core/state.h"
 
-/* OLD is no longer its key's value. If it has parts, they go too. */
+/* Counts OLD, which is no longer its key's value, as stale. Releases its parts if it is large. */
 static void retire(struct ary_store *store, const struct ary_entry *old)
 {
 	ary_segment_table_count_stale(&store->segments, old->location.slot, old->location.size);
-	/* Stores without large values are spared the search for parts. */
+	/* A store without large values skips the look-up of parts. */
 	if (atomic_load_explicit(&store->parts.link_count, memory_order_relaxed) > 0)
 		ary_parts_retire(store, old->seq);
 }

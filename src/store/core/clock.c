@@ -20,8 +20,9 @@ bool ary_clock_is_guessed(struct ary_store *store)
 	return atomic_load(&store->is_follower) && atomic_load(&store->leader_offset_ms) == 0;
 }
 
-/* If another node leads, its clock decides. Between its messages, and when they stop, its time goes
- * on by the monotonic clock. A message takes time to arrive, so this is never ahead. */
+/* Returns the local time, or on a follower the leader's. Between the leader's messages, and after
+ * they stop, its time is extrapolated with the monotonic clock. A message takes time to arrive, so
+ * the result is never ahead of the leader. */
 static uint64_t clock_ms(struct ary_store *store)
 {
 	if (!atomic_load(&store->is_follower))
@@ -48,7 +49,7 @@ struct ary_instant ary_clock_expiry(struct ary_store *store, uint64_t expires_ms
 {
 	if (expires_ms == 0)
 		return (struct ary_instant){{0, 0}};
-	/* Parts of a millisecond may have passed already, and must not shorten a lifetime. */
+	/* Round up: a fraction of a millisecond may have passed, and must not shorten the TTL. */
 	uint64_t steady_ms = ary_monotonic_ms(store->options.env) + 1;
 	return (struct ary_instant){
 		{expires_ms, steady_ms + (expires_ms > now_ms ? expires_ms - now_ms : 0)}};

@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-/* Values that expire: the time that decides it. store/commit/expire.h writes their Expire records.
+/* TTL: decides whether a value has expired. store/commit/expire.h writes the Expire records.
  *
- * Life of a value that expires:
+ * A value with a TTL goes through these steps:
  * 1. Its Set is committed, and its index entry gets a timer (index/expiry_queue.h).
- * 2. Its time comes, by one of two clocks: the store's time reaches the end, or the lifetime has
- *    passed by the monotonic clock. So a clock that is set back while the server runs keeps no
- *    value alive. Every reader that finds it asks ary_expiry_check_entry and treats it as missing.
- * 3. The commit thread writes an Expire record for it, and removes the key from the index. From
- *    then on the value counts as stale. Expire records go in front of the writes of the next group.
- *    If no write comes within 100 ms, they get a group of their own.
+ * 2. It expires by either of two clocks: the store's time reaches the expiry time, or the TTL has
+ *    elapsed on the monotonic clock. So setting the wall clock back while the server runs keeps no
+ *    value alive. Lazy expiry: every reader that finds the value calls ary_expiry_check_entry and
+ *    treats it as missing.
+ * 3. Active expiry: the commit thread writes an Expire record, and removes the key from the index.
+ *    From then on the value counts as stale. Expire records go in front of the writes of the next
+ *    group. If no write comes within 100 ms, they get a group of their own.
  *
  * A compaction copies an expired value like any other until its Expire record is written. A
- * read-only store, and a command that only reads, write no Expire records; their readers treat
- * expired values as missing all the same. */
+ * read-only store and a read-only command write no Expire records; their readers still treat
+ * expired values as missing. */
 #ifndef ARY_STORE_CORE_EXPIRY_H
 #define ARY_STORE_CORE_EXPIRY_H
 
@@ -25,9 +26,10 @@
 
 struct ary_store;
 
-/* Whether the value of KEY, whose index entry was ENTRY, has expired. If so, it stays expired, even
- * if the clock is set back before any record is written; but see ary_clock_is_guessed. GONE: its
- * time has come, and the key has another value by now, or none. Threads: any. */
+/* Checks whether the value of KEY, whose index entry was ENTRY, has expired. An expired value stays
+ * expired, even if the clock is set back before any record is written; but see
+ * ary_clock_is_guessed. SUPERSEDED: the expiry time has passed, and KEY has been overwritten or
+ * removed meanwhile. Threads: any. */
 enum ary_ttl_state ary_expiry_check_entry(struct ary_store *store, struct ary_bytes key,
 					  const struct ary_entry *entry);
 

@@ -23,10 +23,10 @@ struct ary_write;
  * In a replicated store, the log is also the Raft log. So each group gets Raft's own records, and
  * must reach a quorum after it is written and before it goes into the index. */
 
-/* Whether the active log has no uncommitted records. */
+/* Whether the active segment has no uncommitted records. */
 bool ary_raft_log_is_committed(const struct ary_store *store);
 
-/* Adds RECORD, the first one of a log, with the present term. NO_MEMORY. */
+/* Adds RECORD, the first record of a segment, with the current term. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_put_first_line(struct ary_store *store,
 							   struct ary_append *append,
 							   struct ary_record *record);
@@ -35,26 +35,27 @@ ARY_MUST_CHECK enum ary_status ary_raft_log_put_first_line(struct ary_store *sto
 ARY_MUST_CHECK enum ary_status ary_raft_log_put_mark(struct ary_store *store,
 						     struct ary_append *append);
 
-/* Makes the next start count the records as committed that are in the index now. On a full disk it
- * may do so only when it hears it again. */
+/* Appends a Mark, so that the next open treats all records that are now in the index as committed.
+ * A full disk is no error: the node may then have to learn again what is committed. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_persist_commit(struct ary_store *store,
 							   struct ary_error *err);
 
-/* Does what ary_append_commit does: stores a group of this machine, and waits until it is
- * committed. UNCERTAIN: another machine leads, and nobody knows what will become of the group. */
+/* The replicated form of ary_append_commit: stores a group that this node has built as the leader,
+ * and waits until it is committed. UNCERTAIN: leadership was lost, and the outcome is unknown. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_commit_group(struct ary_store *store,
 							 struct ary_append *append,
 							 struct ary_error *err);
 
-/* Nobody knows what will become of a group with records of UPLOAD. Keeps its parts until these
- * records are committed, or a new term begins. */
+/* Call this if a group with records of UPLOAD has an unknown outcome. Keeps the parts of UPLOAD
+ * until these records are committed, or a new term begins. */
 void ary_raft_log_keep_upload(struct ary_store *store, struct ary_upload *upload);
 
-/* An upload of this machine, whose first part has SEQ, will never be named. The others hear it with
- * the next group. */
+/* Queues a Drop record for this node's abandoned upload, whose first part has SEQ. The other nodes
+ * get the record with the next group. */
 void ary_raft_log_queue_drop(struct ary_store *store, uint64_t seq);
 
-/* Adds the Drop records that are due. They stay due until the group is stored. */
+/* Adds the queued Drop records to APPEND. They stay queued until the group is stored, and
+ * ary_raft_log_clear_drops is called. */
 void ary_raft_log_put_drops(struct ary_store *store, struct ary_append *append);
 void ary_raft_log_clear_drops(struct ary_store *store);
 
@@ -68,27 +69,30 @@ ARY_MUST_CHECK enum ary_status ary_placements_bootstrap_for(struct ary_store *st
 							    const struct ary_write *writes,
 							    struct ary_error *err);
 
-/* Whether WRITE may happen after the writes of the group so far.
- * MOVING: its key lives elsewhere, or is about to, or the write belongs to an earlier move.
- * UNPLACED. DENIED: it would change the places, and is no step.
- * CONFLICT: this step is not possible now. If `seq` of WRITE is not 0, the copy lacks changes up to
- * that one. */
+/* Checks that this shard may accept WRITE, given the earlier writes of the group.
+ * MOVING: another shard owns the key or is about to, or WRITE belongs to an earlier migration.
+ * UNPLACED: the owner of the key is unknown.
+ * DENIED: WRITE would change the placement map, but is no migration step.
+ * CONFLICT: this step is not possible now. If `seq` of WRITE is not 0, the copy of the keys lacks
+ * changes up to that seq. */
 ARY_MUST_CHECK enum ary_status ary_placements_check_write(struct ary_store *store,
 							  struct ary_write *write,
 							  struct ary_error *err);
 
-/* Gives WRITE, a step that is allowed, its value. It borrows until the next step. NO_MEMORY. */
+/* Sets the value of WRITE, an accepted migration step, to the new placement map. The value is
+ * borrowed until the next step. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_placements_fill_step(struct ary_store *store,
 							struct ary_write *write,
 							struct ary_error *err);
 
-/* WRITE is in the group, with the last seq of the store. */
+/* Notes that WRITE was added to the group. Its seq is the last one that the store has assigned. */
 void ary_placements_note_write(struct ary_store *store, const struct ary_write *write);
 
-/* A group begins. The steps of the one before it have counted, or have failed. */
+/* Call this when a group begins. Discards the placement tables left from a failed group. */
 void ary_placements_begin_group(struct ary_store *store);
 
-/* The group is stored, and readers are about to see it. */
+/* Publishes the group's new placement table, if any. Call this after the group is stored, and
+ * before readers can see it. */
 void ary_placements_apply(struct ary_store *store);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the values that a scan has found, although their keys may have changed since. A scan sees
- * all of a batch or nothing, and so do these reads, however long they wait for the disk.
+/* Reads the values that a scan has found, even if their keys have changed since. A scan sees a
+ * batch atomically, and so do these reads, however long they wait for the disk.
  *
  * Threads: any. */
 #ifndef ARY_STORE_CORE_LISTED_H
@@ -10,8 +10,8 @@
 #include "store/store.h"
 
 /* As ary_store_get, for the value of KEY that had ENTRY in a scan. If a compaction has replaced its
- * log since, or its parts are gone, this reads the present value instead. WOULD_BLOCK: only without
- * MAY_BLOCK, as ary_store_get_cached. */
+ * segment since, or its parts are gone, this reads the current value instead. WOULD_BLOCK: only
+ * without MAY_BLOCK, as in ary_store_get_cached. */
 ARY_MUST_CHECK enum ary_status ary_store_get_listed(struct ary_store *store, struct ary_bytes key,
 						    const struct ary_entry *entry, bool may_block,
 						    struct ary_value *out, struct ary_error *err);

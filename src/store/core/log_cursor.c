@@ -8,10 +8,10 @@
 #include "log/line_search.h"
 #include "store/core/state.h"
 
-/* ---- Holding logs ---- */
+/* ---- Pinning segments ---- */
 
-/* Returns the place of the last log that begins at SEQ + 1 or before. All earlier logs end before
- * that. A log without lines has no seq yet, and is the last one. */
+/* Returns the index of the last segment that begins at SEQ + 1 or before. All earlier segments end
+ * before that seq. A segment without lines has no seq yet, and is the last one. */
 static size_t find_locked(const struct ary_segment_table *table, uint64_t seq)
 {
 	for (size_t i = table->count; i > 0; i--) {
@@ -22,9 +22,9 @@ static size_t find_locked(const struct ary_segment_table *table, uint64_t seq)
 	return 0;
 }
 
-/* Holds log I. It is clean if its counters say so: they count a Set as live before the index has
- * it, and as dead before readers can see the seq that replaced it. But while a merge moves records,
- * they do not tell. */
+/* Pins segment I. Its counters tell whether it is clean: they count a Set as live before the index
+ * has it, and as dead before the seq that replaced it is visible. While a merge relocates records,
+ * the counters are unreliable, so no segment counts as clean. */
 static void pin_locked(const struct ary_segment_table *table, size_t i,
 		       enum ary_log_cursor_extent extent, struct ary_pinned_segment *out)
 {
@@ -66,10 +66,9 @@ enum ary_status ary_log_cursor_pin(struct ary_store *store, uint64_t seq,
 	struct ary_segment_table *table = &store->segments;
 	for (;;) {
 		ary_rwlock_read(&table->lock);
-		/* Under the lock and before all else, because two things must hold: the lines up to
-		 * this seq are in the logs and bytes that are looked at from here on, and the
-		 * compactions that put their logs into the table left lines out only because of
-		 * writes up to this seq. */
+		/* Read the announced seq first, and under the lock. Then the segments and sizes
+		 * read below cover all lines up to this seq. And the compactions whose output is in
+		 * the table have dropped lines only because of writes up to this seq. */
 		*announced_out = atomic_load(&store->visibility.announced_seq);
 		size_t first = find_locked(table, seq);
 		size_t count = table->count - first;
@@ -149,7 +148,7 @@ enum ary_status ary_log_cursor_next(struct ary_log_cursor *cursor, uint64_t seq,
 	while (cursor->current < cursor->count) {
 		struct ary_line line;
 		enum ary_status status = ARY_OK;
-		/* A log that has no lines yet has no end to read to either. */
+		/* Skip a segment that has no lines yet: there is no end offset to read up to. */
 		if (!cursor->is_reading && cursor->segments[cursor->current].bytes > 0)
 			status = open_segment(cursor, seq, err);
 		line.kind = ARY_LINE_NONE;

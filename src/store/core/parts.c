@@ -35,7 +35,7 @@ static struct ary_upload *any_locked(const struct ary_parts *parts) ARY_REQUIRES
 	return NULL;
 }
 
-/* Returns the chain of NUMBER. The last bits of seqs distribute them well enough. */
+/* Returns the bucket of NUMBER. The low bits of a seq are a good enough hash. */
 static struct ary_parts_link **bucket_locked(const struct ary_parts *parts, uint64_t number)
 	ARY_REQUIRES(&parts->lock)
 {
@@ -52,7 +52,7 @@ static struct ary_upload *find_locked(const struct ary_parts *parts, uint64_t se
 	return link == NULL ? NULL : link->upload;
 }
 
-/* Returns the upload that the Set with SEQ names, or NULL if that Set is not present any more. */
+/* Returns the upload of the Set with SEQ, or NULL if that Set is no longer its key's value. */
 static struct ary_upload *find_by_set_locked(const struct ary_parts *parts, uint64_t seq)
 	ARY_REQUIRES(&parts->lock)
 {
@@ -70,7 +70,7 @@ static void push_locked(struct ary_parts *parts, struct ary_parts_link *link)
 	*bucket = link;
 }
 
-/* Doubles the number of chains. Without memory for that they become longer. */
+/* Doubles the number of buckets. If memory is out, the chains just grow longer. */
 static void grow_locked(struct ary_parts *parts) ARY_REQUIRES(&parts->lock)
 {
 	struct ary_parts old = {.buckets = parts->buckets, .bucket_count = parts->bucket_count};
@@ -91,7 +91,7 @@ static void grow_locked(struct ary_parts *parts) ARY_REQUIRES(&parts->lock)
 	free(old.buckets);
 }
 
-/* Adds LINK, one of UPLOAD's, so that UPLOAD is found by NUMBER. */
+/* Inserts LINK, which belongs to UPLOAD, into the hash table under the key NUMBER. */
 static void add_locked(struct ary_parts *parts, struct ary_upload *upload,
 		       struct ary_parts_link *link, uint64_t number) ARY_REQUIRES(&parts->lock)
 {
@@ -127,7 +127,7 @@ void ary_parts_release(struct ary_parts *parts)
 {
 	struct ary_upload *upload;
 	ary_mutex_lock(&parts->lock);
-	/* Uploads without parts are not in the table. */
+	/* Free `due` first: uploads without parts are in this list, but not in the hash table. */
 	while ((upload = parts->due) != NULL) {
 		parts->due = upload->due_next;
 		unlink_locked(parts, upload);
@@ -204,7 +204,7 @@ void ary_parts_attach(struct ary_upload *upload, uint64_t seq, const struct ary_
 	ary_mutex_unlock(&parts->lock);
 }
 
-/* Frees UPLOAD, which has no holder and is not in the table, and counts its parts as stale. */
+/* Frees UPLOAD, which is unreferenced and not in the hash table, and counts its parts as stale. */
 static void drop(struct ary_upload *upload)
 {
 	for (uint64_t i = 0; i < upload->location_count; i++) {
@@ -216,7 +216,7 @@ static void drop(struct ary_upload *upload)
 	free_upload(upload);
 }
 
-/* Releases UPLOAD once. Returns whether that was the last holder. The caller then drops it. */
+/* Releases a reference to UPLOAD. Returns true if it was the last: the caller then drops UPLOAD. */
 static bool unref_locked(struct ary_parts *parts, struct ary_upload *upload)
 	ARY_REQUIRES(&parts->lock)
 {
@@ -282,7 +282,7 @@ bool ary_parts_drop_due(struct ary_store *store)
 	ary_mutex_lock(&parts->lock);
 	struct ary_upload *upload = parts->due;
 	parts->due = NULL;
-	/* Until now a compaction would have copied its parts. */
+	/* Unlink each upload. Until then its parts are live, and a compaction copies them. */
 	for (struct ary_upload *each = upload; each != NULL; each = each->due_next) {
 		if (store->is_replicated && each->large.count == 0 && each->by_upload.number > 0)
 			ary_raft_log_queue_drop(store, each->by_upload.number);
@@ -319,7 +319,7 @@ void ary_parts_unref(struct ary_upload *upload)
 	ARY_CHECK(upload->refs > 0);
 	bool last = --upload->refs == 0;
 	if (last) {
-		/* Only the commit thread may change the counters of the logs. */
+		/* Defer the drop: only the commit thread may change the segments' counters. */
 		upload->due_next = parts->due;
 		parts->due = upload;
 	}
@@ -403,8 +403,8 @@ bool ary_parts_open(struct ary_upload *upload, uint64_t number, struct ary_locat
 		    struct ary_segment **segment_out)
 {
 	struct ary_segment *segment;
-	/* If the segment is gone, a compaction has merged it. The part got its new place before
-	 * that, so looking again finds it. */
+	/* If the segment is gone, a compaction has merged it. The part got its new location before
+	 * that, so a retry finds it. */
 	do {
 		if (!find_location(upload, number, location_out))
 			return false;
@@ -446,7 +446,8 @@ void ary_parts_abort_held(struct ary_upload **held, uint64_t first, uint64_t las
 	}
 }
 
-/* Checks a value that SNAPSHOT may have named before all its parts were found. */
+/* CORRUPT if UPLOAD is a current value and lacks a part. SNAPSHOT may have attached it to its Set
+ * before all its parts were found. */
 static enum ary_status check_complete(const struct ary_upload *upload, struct ary_error *err)
 {
 	uint64_t part = 0;

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* Where the parts of large values are, and which of them are live. See docs/FORMAT.md, "Large
- * values".
+/* Tracks where the parts of large values are, and which of them are live. See docs/FORMAT.md,
+ * "Large values".
  *
- * An upload exists, and its parts are live, as long as it has a holder. Holders are: the client
- * code that uploads it, the present Set that names it, a replay until its end, and each reader.
- * When the last holder releases it, its parts become stale.
+ * Uploads are reference counted. References are held by: the code that uploads the value, the Set
+ * that refers to the upload while it is its key's value, a replay until it ends, and each reader.
+ * When the last reference is released, the upload is dropped, and its parts become stale.
  *
  * Threads: only the commit thread adds, moves and drops parts (or recovery, before that thread
- * starts, and its loader, which only retires). Any thread may look up, hold and release uploads.
- * The lock is held for a moment, never together with another lock, and never during I/O.
+ * starts, and its loader, which only retires). Any thread may look up uploads, and take and release
+ * references. The lock is held briefly, never together with another lock, and never during I/O.
  * Memory: 16 bytes for each part, and about 220 for each upload. */
 #ifndef ARY_STORE_CORE_PARTS_H
 #define ARY_STORE_CORE_PARTS_H
@@ -25,58 +25,58 @@ struct ary_segment;
 struct ary_store;
 struct ary_write;
 
-/* An upload is found by two numbers: the seq of its first part, and the seq of the Set that names
- * it. This links one of them to the upload. Seqs are unique, so no two uploads share a number. */
+/* An entry of the hash table of uploads. An upload has two, with different keys in `number`: the
+ * seq of its first part, and the seq of its Set. Seqs are unique, so no two uploads share a key. */
 struct ary_parts_link {
 	uint64_t number;
 	struct ary_upload *upload;
 	struct ary_parts_link *next;
 };
 
-/* How far an upload is. */
+/* The progress of an upload. */
 struct ary_upload_state {
 	uint64_t upload;  /* the seq of its first part; 0: it has none */
 	uint64_t count;	  /* of parts */
 	uint64_t size;	  /* of all parts, in bytes */
-	bool is_complete; /* a Set names it, or its last part was shorter than the others */
-	bool has_set;	  /* a Set names it */
+	bool is_complete; /* it has a Set, or a short last part: no part may follow */
+	bool has_set;	  /* a Set refers to it */
 };
 
 struct ary_upload {
 	struct ary_store *store;
-	/* Under the lock of the parts. */
+	/* Guarded by the lock of struct ary_parts. */
 	struct ary_parts_link by_upload;
 	struct ary_parts_link by_set;
-	struct ary_location *locations; /* of the parts, by number; size 0: no such part. Owned */
+	struct ary_location *locations; /* by part number; size 0: no such part. Owned */
 	uint64_t location_count;
 	uint64_t location_capacity;
 	uint64_t refs;
-	bool is_current;      /* the Set that names it is its key's value */
-	uint64_t retired_seq; /* of the last record when it ceased to be that; 0: it has not */
+	bool is_current;	     /* its Set is the key's current value */
+	uint64_t retired_seq;	     /* the last seq when its Set was replaced or removed; or 0 */
 	struct ary_upload *due_next; /* in the list `due`, or in a replay's list */
 	/* Only for the thread that changes the parts. */
-	struct ary_record_large large; /* as stated by the Set */
+	struct ary_record_large large; /* as recorded in its Set */
 	struct ary_upload_state stored;
-	struct ary_upload_state decided; /* including the current group */
-	/* Only for the caller who uploads it. */
+	struct ary_upload_state decided; /* `stored`, plus the writes of the current group */
+	/* Only for the code that uploads the value. */
 	uint64_t tag;
 	uint64_t next_part; /* how many parts ary_upload_next has made */
 };
 
 struct ary_parts {
 	struct ary_mutex lock;
-	struct ary_parts_link **buckets; /* chains, by number */
+	struct ary_parts_link **buckets; /* a chained hash table, by seq */
 	uint64_t bucket_count;		 /* a power of two */
 	_Atomic uint64_t link_count;
-	struct ary_upload *due; /* without holders; the commit thread drops them */
+	struct ary_upload *due; /* unreferenced uploads, for the commit thread to drop */
 };
 
 void ary_parts_init(struct ary_parts *parts);
-/* Frees all uploads, even if they have holders. */
+/* Frees all uploads, even if they are still referenced. */
 void ary_parts_release(struct ary_parts *parts);
 
-/* Makes an upload without parts and with one holder. SEQ is the seq of its first part; 0: not known
- * yet. Returns owned by its holders, or NULL: no memory. Threads: any. */
+/* Creates an upload without parts. SEQ is the seq of its first part; 0: not known yet. Returns the
+ * only reference, or NULL: no memory. Threads: any. */
 ARY_MUST_CHECK struct ary_upload *ary_parts_new(struct ary_store *store, uint64_t seq);
 
 /* ---- For the thread that changes the parts ----
@@ -91,37 +91,38 @@ ARY_MUST_CHECK enum ary_status ary_parts_reserve(struct ary_upload *upload, uint
 bool ary_parts_put(struct ary_upload *upload, uint64_t seq, uint64_t number,
 		   const struct ary_location *location);
 
-/* The Set with SEQ names UPLOAD. It is a holder from now on, until ary_parts_retire. */
+/* Attaches UPLOAD to the Set with SEQ, which holds a reference until ary_parts_retire. */
 void ary_parts_attach(struct ary_upload *upload, uint64_t seq,
 		      const struct ary_record_large *large);
 
-/* The Set with SEQ is no longer its key's value. If it names an upload, this releases it. */
+/* Notes that the Set with SEQ is no longer its key's value. Releases its upload, if it has one. */
 void ary_parts_retire(struct ary_store *store, uint64_t seq);
 
-/* Whether parts are still live whose value was replaced or removed up to SEQ. */
+/* Whether a value that was replaced or removed at SEQ or before still has live parts. */
 bool ary_parts_has_retired(struct ary_parts *parts, uint64_t seq);
 
-/* Part NUMBER of the upload with SEQ has moved to LOCATION. Returns whether it is still live. */
+/* Notes that a merge has moved part NUMBER of the upload with SEQ to LOCATION. Returns whether the
+ * part is still live. */
 bool ary_parts_relocate(struct ary_parts *parts, uint64_t seq, uint64_t number,
 			const struct ary_location *location);
 
-/* Makes the caller one more holder of UPLOAD, which has one. */
+/* Takes another reference to UPLOAD, which must still be referenced. */
 void ary_parts_ref(struct ary_upload *upload);
 
-/* Releases UPLOAD, and drops it if that was the last holder. */
+/* Releases a reference to UPLOAD. Drops UPLOAD at once if that was the last one. */
 void ary_parts_unref_now(struct ary_upload *upload);
 
-/* Drops the uploads whose last holder was another thread. Returns whether there were any. */
+/* Drops the uploads that ary_parts_unref has queued in `due`. Returns whether there were any. */
 bool ary_parts_drop_due(struct ary_store *store);
 
-/* Returns the upload with SEQ, or NULL. Returns borrowed while it has a holder. */
+/* Returns the upload with SEQ, or NULL. Returns borrowed while the upload is referenced. */
 struct ary_upload *ary_parts_find(struct ary_parts *parts, uint64_t seq);
 
-/* Called for an upload. Returning false ends the visits. */
+/* Called for each upload. Returning false stops the iteration. */
 typedef bool (*ary_parts_visitor)(void *context, const struct ary_upload *upload);
 
 /* Visits all uploads that have a part. VISIT must not call functions of this file. Returns false if
- * it ended the visits. */
+ * VISIT stopped the iteration. */
 bool ary_parts_visit(struct ary_parts *parts, ary_parts_visitor visit, void *context);
 
 /* ---- For any thread ---- */
@@ -129,32 +130,33 @@ bool ary_parts_visit(struct ary_parts *parts, ary_parts_visitor visit, void *con
 /* Whether part NUMBER of the upload with SEQ is live. */
 bool ary_parts_is_live(struct ary_parts *parts, uint64_t seq, uint64_t number);
 
-/* Returns the upload that the Set with SEQ names, and makes the caller a holder. NULL: that Set is
- * no longer its key's value. */
+/* Returns a new reference to the upload of the Set with SEQ. NULL: that Set is no longer its key's
+ * value. */
 struct ary_upload *ary_parts_acquire(struct ary_parts *parts, uint64_t seq);
 
-/* Finds part NUMBER of UPLOAD, which the caller holds: its place, and the segment (owned) that has
- * it. False: no such part. */
+/* Finds part NUMBER of UPLOAD, to which the caller holds a reference. Returns its location, and its
+ * segment (owned). False: no such part. */
 bool ary_parts_open(struct ary_upload *upload, uint64_t number, struct ary_location *location_out,
 		    struct ary_segment **segment_out);
 
-/* Releases UPLOAD. If that was the last holder, the commit thread drops it. */
+/* Releases a reference to UPLOAD. If that was the last one, the commit thread drops UPLOAD
+ * later. */
 void ary_parts_unref(struct ary_upload *upload);
 
 /* ---- For opening a store ----
- * The open holds all uploads that it finds until it has read all logs. They are a list, linked by
- * `due_next`. */
+ * Recovery holds a reference to every upload that it finds, until it has read all segments. These
+ * uploads form the list HELD, linked by `due_next`. */
 
-/* Returns the upload with SEQ, which is in the list HELD from now on. NULL: no memory. */
+/* Returns the upload with SEQ. If it is new, creates it and adds it to HELD. NULL: no memory. */
 struct ary_upload *ary_parts_hold_new(struct ary_store *store, struct ary_upload **held,
 				      uint64_t seq);
 
-/* Lets go of the uploads with seqs from FIRST to LAST, which will never be named. */
+/* Releases the uploads in HELD with seqs from FIRST to LAST. They will never get a Set. */
 void ary_parts_abort_held(struct ary_upload **held, uint64_t first, uint64_t last);
 
-/* Lets go of all, so that the parts that a present value names are left. In a replicated store,
- * uploads without a value stay in HELD, because the leader may go on with them. CORRUPT: a present
- * value lacks a part. */
+/* Releases the uploads in HELD, so that only the parts of current values stay live. In a replicated
+ * store, uploads without a Set stay in HELD, because the leader may continue them. CORRUPT: a
+ * current value lacks a part. */
 ARY_MUST_CHECK enum ary_status ary_parts_finalize_held(struct ary_store *store,
 						       struct ary_upload **held,
 						       struct ary_error *err);
@@ -162,9 +164,9 @@ ARY_MUST_CHECK enum ary_status ary_parts_finalize_held(struct ary_store *store,
 /* ---- The writes of an upload in a group; see upload.c ----
  * Threads: the commit thread's. */
 
-/* Whether WRITE, which has an upload, may follow that upload's earlier writes, including those in
- * the current group. OK. INVALID: the upload has ended, or parts are missing (there are none, or an
- * earlier one failed). TOO_LARGE. BUSY: on several machines, a new term has begun since its first
+/* Checks that WRITE, which has an upload, may follow that upload's earlier writes, including those
+ * in the current group. INVALID: the upload is complete, or parts are missing (there are none, or
+ * an earlier one failed). TOO_LARGE. BUSY: in a cluster, a new term has begun since the first
  * part. */
 ARY_MUST_CHECK enum ary_status ary_upload_check(const struct ary_store *store,
 						const struct ary_write *write,
@@ -179,11 +181,11 @@ ARY_MUST_CHECK enum ary_status ary_upload_fill(const struct ary_store *store,
 /* Notes that the record of WRITE, with SEQ, is in the group. */
 void ary_upload_decided(const struct ary_store *store, const struct ary_write *write, uint64_t seq);
 
-/* Notes that the group of WRITE is not stored. */
+/* Rolls back the upload of WRITE to its stored state, because the group of WRITE was not stored. */
 void ary_upload_undecided(const struct ary_write *write);
 
-/* Notes that the record of WRITE, with SEQ, is stored at LOCATION. Its log already counts its bytes
- * as live if it is a Part. */
+/* Notes that the record of WRITE, with SEQ, is stored at LOCATION. If it is a Part, its segment
+ * already counts its bytes as live. */
 void ary_upload_stored(const struct ary_store *store, const struct ary_write *write, uint64_t seq,
 		       const struct ary_location *location);
 

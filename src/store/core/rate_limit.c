@@ -3,7 +3,7 @@
 
 #include "store/core/state.h"
 
-/* Time that was not used is saved up for so long, and waits shorter than that are put off. */
+/* The burst allowance: unused time is credited up to this much, and shorter waits are deferred. */
 static const uint64_t SLACK_NS = 20000000;
 
 void ary_pacer_init(struct ary_pacer *pacer)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Limits a background thread's reads and writes to `compact_bytes_per_second`, until it is told to
- * stop.
+/* A rate limiter ("pacer"): throttles a background thread's reads and writes to
+ * `compact_bytes_per_second`. It also carries the flag that tells the thread to stop.
  *
  * Threads: one thread uses a pacer; any thread may stop it. */
 #ifndef ARY_STORE_CORE_RATE_LIMIT_H
@@ -15,7 +15,7 @@
 struct ary_store;
 
 struct ary_pacer {
-	uint64_t due_ns; /* the thread's own: when it may read or write more */
+	uint64_t due_ns; /* when more I/O is allowed; only for the throttled thread */
 	_Atomic bool stopped;
 	struct ary_mutex lock; /* held while `stopped` is set to true */
 	struct ary_cond changed;
@@ -24,10 +24,10 @@ struct ary_pacer {
 void ary_pacer_init(struct ary_pacer *pacer);
 void ary_pacer_release(struct ary_pacer *pacer);
 
-/* Begins new work, for which nothing was read or written yet. */
+/* Resets PACER for new work: no bytes are counted yet, and the stop flag is cleared. */
 void ary_pacer_start(struct ary_pacer *pacer);
 
-/* Tells the thread to stop its work. It no longer waits in ary_pacer_throttle. */
+/* Tells the throttled thread to stop its work, and ends its wait in ary_pacer_throttle. */
 void ary_pacer_stop(struct ary_pacer *pacer);
 
 /* Whether the thread was told to stop. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads values: finds the record in the index, reads it from its log, and verifies its checksum. */
+/* The read path: looks the key up in the index, reads the record from its segment, and verifies its
+ * checksum. */
 #include <inttypes.h>
 
 #include "base/alloc.h"
@@ -12,13 +13,13 @@
 #include "store/core/upload.h"
 #include "store/store.h"
 
-/* Finds the segment (owned) of ENTRY, which the index has for KEY. If KEY has a newer entry by now,
- * ENTRY becomes that one. False: KEY is gone. */
+/* Finds the segment (owned) of ENTRY, the index entry of KEY. If that segment is gone, ENTRY is
+ * updated from the index. False: KEY has been removed. */
 static bool ref_segment(struct ary_store *store, struct ary_bytes key, struct ary_entry *entry,
 			struct ary_segment **segment)
 {
-	/* If the segment is gone, a compaction has merged it. The index got the new place before
-	 * that, so looking again finds it. */
+	/* If the segment is gone, a compaction has merged it. The index got the new location before
+	 * that, so a retry finds it. */
 	for (;;) {
 		*segment = ary_segment_table_ref(&store->segments, entry->location.slot);
 		if (*segment != NULL)
@@ -48,7 +49,7 @@ enum ary_status ary_store_read_line(struct ary_segment *segment,
 						      out, err);
 }
 
-/* Reads the record of ENTRY into VALUE, and verifies that it is the one that the index means. */
+/* Reads the record of ENTRY into VALUE, and verifies that it is a Set with that key and seq. */
 static enum ary_status read_value(struct ary_segment *segment, struct ary_bytes key,
 				  const struct ary_entry *entry, bool may_block,
 				  struct ary_value *value, struct ary_error *err)
@@ -81,13 +82,13 @@ uint64_t ary_store_seq_of(struct ary_store *store, struct ary_bytes key)
 /* How to read, and which value the caller already has; see ary_store_get_cached. */
 struct read_options {
 	bool may_block;
-	const struct ary_entry *listed; /* for the first try; NULL: the index is asked */
+	const struct ary_entry *listed; /* entry for the first try; NULL: look KEY up */
 	ary_store_holds holds;
 	void *context;
 };
 
-/* Reads the value of KEY. *GONE_OUT: it expires or is large, and KEY got another value meanwhile,
- * or none. Then the caller tries again. */
+/* Reads the value of KEY. Sets *GONE_OUT if the value has a TTL or is large, and KEY was
+ * overwritten or removed meanwhile. The caller then retries. */
 static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 			       const struct read_options *options, struct ary_value *out,
 			       bool *gone_out, struct ary_error *err)
@@ -99,7 +100,7 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 		entry = *options->listed;
 	else if (!ary_index_get(store->index, key, &entry))
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
-	/* A value that expires must be read, because it may have expired. */
+	/* HOLDS cannot spare the read of a value with a TTL, because it may have expired. */
 	if (!entry.has_ttl && options->holds != NULL &&
 	    options->holds(options->context, entry.seq)) {
 		ary_block_clear(out, sizeof(*out));
@@ -135,7 +136,7 @@ static enum ary_status get(struct ary_store *store, struct ary_bytes key,
 	enum ary_status status;
 	bool gone;
 	ary_apply_await_batch(store);
-	/* This ends: a value goes only after the index has the next state of the key. */
+	/* The loop terminates: a value is gone only after the index has the key's next state. */
 	do {
 		status = try_get(store, key, options, out, &gone, err);
 		options->listed = NULL;
@@ -194,7 +195,7 @@ static bool is_part(const struct ary_value *value, const struct ary_record *reco
 	       record->value.size == ary_record_part_bytes(&value->large, number);
 }
 
-/* Reads part NUMBER of VALUE, which its key still has. */
+/* Reads part NUMBER of VALUE, which was its key's current value when it was looked up. */
 static enum ary_status read_current_part(struct ary_value *value, uint64_t number, bool may_block,
 					 struct ary_span target, struct ary_record *out,
 					 struct ary_error *err)
@@ -215,13 +216,13 @@ static enum ary_status read_current_part(struct ary_value *value, uint64_t numbe
 	return status;
 }
 
-/* Reads part NUMBER of VALUE, and verifies that it is that part. */
+/* Reads part NUMBER of VALUE, and verifies that the record is the expected part. */
 static enum ary_status read_part(struct ary_value *value, uint64_t number, bool may_block,
 				 struct ary_span target, struct ary_bytes *out,
 				 struct ary_error *err)
 {
 	struct ary_record record;
-	/* A history file is opened for each part, and that may read the disk, too. */
+	/* A part of an earlier value needs an archive file to be opened, which may block too. */
 	if (value->part_source != NULL && !may_block)
 		return ary_fail(err, ARY_WOULD_BLOCK, "the part may be in a history file");
 	enum ary_status status =

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The reader threads: a thread pool for cold reads, so that no event loop waits for the disk. An
- * event loop reads only from the page cache, and submits a job if that says WOULD_BLOCK.
+ * event loop reads only from the page cache, and submits a job if it gets WOULD_BLOCK.
  *
  * A job holds a slot from the start of its run until its owner has taken the result. So the slots
  * also limit the memory of results. Threads start when they are first needed.
@@ -17,8 +17,8 @@
 
 struct ary_store;
 
-/* Each class has a queue of its own. Pages and feeds have few slots, so they cannot starve reads of
- * one record. They go first within these slots, so they do not starve either. */
+/* Each class has its own queue. Pages and feeds may use only a few slots, so they cannot starve
+ * reads of one record. Within that limit they have priority, so they do not starve either. */
 enum ary_read_class {
 	ARY_READ_PAGE,	 /* reads the records of a page of a listing */
 	ARY_READ_FEED,	 /* reads the log for a watcher that is behind */
@@ -28,7 +28,7 @@ enum ary_read_class {
 
 enum {
 	ARY_READ_SLOTS = 32,	 /* of all classes together; as many threads may start */
-	ARY_READ_BULK_SLOTS = 8, /* for pages, and as many for feeds */
+	ARY_READ_BULK_SLOTS = 8, /* the limit for pages, and separately for feeds */
 };
 
 /* Allocated by the caller, and borrowed until ary_read_job_finish. */
@@ -47,7 +47,7 @@ struct ary_read_queue {
 	size_t slots; /* in use */
 };
 
-/* Part of the store. */
+/* The pool, embedded in struct ary_store. */
 struct ary_read_pool {
 	struct ary_mutex lock; /* guards all that follows */
 	struct ary_cond work;

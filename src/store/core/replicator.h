@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-/* Lets the layer above decide which records of the log are committed, for a store that several
- * machines share. A store on one machine has no such owner: there a record is committed as soon as
- * it is as durable as promised.
+/* The interface to replication: the cluster layer implements struct ary_replicator with Raft, and
+ * so decides which records of the log are committed. A single-node store has no replicator: there a
+ * record is committed as soon as it is as durable as promised.
  *
- * All machines have the same records of data (Set, Rm, Expire, Part, Term, Members, Drop, Places),
- * with the same seqs and bytes. The others (Log, Mark, Seal, Base, Merge) are each machine's own.
+ * All nodes have the same data records (Set, Rm, Expire, Part, Term, Members, Drop, Places), with
+ * the same seqs and bytes. The other records (Log, Mark, Seal, Base, Merge) are local to each node.
  *
- * Only the machine that leads writes. It sends the records of each group to the others, and waits
- * until most machines have stored them. Only then the group goes into its index, and its writes are
- * answered. The other machines append what they get (store/raftlog/raft_log.h), and put it into
- * their index when they hear that it is committed.
+ * Only the leader accepts writes. It sends the records of each group to the followers, and waits
+ * until a quorum has stored them. Only then does it apply the group to its index, and answer the
+ * writes. Followers append the records that they receive (store/raftlog/raft_log.h), and apply them
+ * when they learn that they are committed.
  *
  * Threads: all functions are called on the commit thread, except for `damaged` and
  * ary_replicator_wake. */
@@ -33,57 +33,59 @@ struct ary_term_run {
 	uint64_t term;
 };
 
-/* What a log has that several machines share. */
+/* The state of a replicated store's log, as Raft needs it. */
 struct ary_replicated_log {
-	uint64_t base;	    /* all records after it can be read one by one; it is committed */
-	uint64_t committed; /* all records up to it are known to be committed */
+	uint64_t base;	    /* a committed seq; all later records can be read one by one */
+	uint64_t committed; /* the commit index: the highest seq known to be committed */
 	uint64_t last;
 	const struct ary_members *members; /* as of `committed`; borrowed */
-	/* Right after the open: the members that the record NEXT_SEQ names, which is not known to
-	 * be committed. 0: there is none. */
+	/* Only right after the open: the membership in the Members record at `next_seq`, which is
+	 * not known to be committed. `next_seq` is 0 if there is no such record. */
 	const struct ary_members *next;
 	uint64_t next_seq;
-	const struct ary_term_run *terms; /* the first one begins at `base` or before; borrowed */
+	const struct ary_term_run *terms; /* the first run begins at or before `base`; borrowed */
 	size_t term_count;
 };
 
 /* Returns the term of the record with SEQ; 0: not known. */
 uint64_t ary_replicator_term_of(const struct ary_term_run *terms, size_t count, uint64_t seq);
 
-/* Records that this machine adds as the leader. */
+/* A group of records that this node appends as the leader. */
 struct ary_replicator_group {
-	uint64_t last;		/* the seq of the last one */
-	struct ary_bytes lines; /* borrowed until the group is settled */
-	bool has_batch;		/* so it may not be divided between any two lines */
+	uint64_t last;		/* the seq of the last record */
+	struct ary_bytes lines; /* borrowed until `wait_for_quorum` returns */
+	bool has_batch;		/* it has an atomic batch, so it cannot be split at just any line */
 };
 
 struct ary_replicator {
 	void *context;
-	/* Called once, before all others, after the store is open. */
+	/* Called once, after the store is open and before any other callback. */
 	void (*start)(void *context, struct ary_store *store);
-	/* Takes messages and looks at the clock. Returns for how many milliseconds it need not be
-	 * called again, unless ary_replicator_wake is. If the store has become read-only, this
-	 * machine can take no part any more. */
+	/* Processes messages and timers. Returns the milliseconds until it must be called again;
+	 * ary_replicator_wake causes an earlier call. If the store has become read-only, this node
+	 * can no longer participate in the cluster. */
 	uint64_t (*run)(void *context);
-	/* Whether this machine may write a group now. If so, every record in the log is committed,
-	 * and in the index. */
+	/* Whether this node may write a group now. If so, every record in the log is committed and
+	 * applied to the index. */
 	bool (*may_write)(void *context);
-	/* The records of GROUP are in the log, and are about to be synced. CANCELLED: this machine
-	 * does not lead any more, and nobody has got them. They must be cut off. */
+	/* Starts to replicate GROUP, whose records are appended and about to be synced. CANCELLED:
+	 * this node is no longer the leader, and no peer has received the records. The caller must
+	 * truncate them. */
 	enum ary_status (*submit)(void *context, const struct ary_replicator_group *group,
 				  struct ary_error *err);
-	/* They are synced here. Waits until they are committed. UNCERTAIN: another machine leads,
-	 * and nobody knows what will become of them. */
+	/* Waits until the submitted group, which is now synced locally, is committed. UNCERTAIN:
+	 * leadership was lost, and the outcome is unknown. */
 	enum ary_status (*wait_for_quorum)(void *context, struct ary_error *err);
-	/* UPLOAD was closed. Another machine may have parts of it. NULL: none can. */
+	/* Reports that UPLOAD was closed, since another node may hold parts of it. NULL if no other
+	 * node can. */
 	void (*upload_closed)(void *context, const struct ary_upload *upload);
-	/* The log is damaged, as ERR says. Threads: any. NULL: nobody wants to know. */
+	/* Reports damage to the log, which ERR describes. May be NULL. Threads: any. */
 	void (*damaged)(void *context, const struct ary_error *err);
-	/* Called once, after all others. */
+	/* Called once, after all other callbacks. */
 	void (*stop)(void *context);
 };
 
-/* Whether this machine may write: it is the only one, or it leads. */
+/* Whether this node may write: the store is not replicated, or this node is the leader. */
 bool ary_replicator_may_write(const struct ary_store *store);
 
 /* As ary_replicator_may_write. NOT_LEADER: this node may not write. */
@@ -93,15 +95,17 @@ ARY_MUST_CHECK enum ary_status ary_replicator_check_leader(const struct ary_stor
 /* Makes the commit thread call `run` soon. Threads: any. */
 void ary_replicator_wake(struct ary_store *store);
 
-/* A line was read that is damaged, as ERR (may be NULL) says. Another machine may have it. The next
- * open will find the damage, too.
+/* Reports that a damaged line was read; ERR (may be NULL) describes it. Tells the replicator,
+ * because another node may have an intact copy. Gives up SNAPSHOT, so that the next open finds the
+ * damage too.
  * Threads: any. */
 void ary_replicator_report_damage(struct ary_store *store, const struct ary_error *err);
 
-/* Makes the store read-only because of ERR, so that this machine takes no part any more. */
+/* Makes the store read-only because of ERR, so that this node stops participating in the
+ * cluster. */
 void ary_replicator_fail(struct ary_store *store, const struct ary_error *err);
 
-/* Waits for ary_replicator_wake, for at most TIMEOUT_MS. For `wait_for_quorum`. */
+/* Waits for ary_replicator_wake, for at most TIMEOUT_MS. For use in `wait_for_quorum`. */
 void ary_replicator_wait(struct ary_store *store, uint64_t timeout_ms);
 
 #endif

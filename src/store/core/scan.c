@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* Which keys there are, in their order, and how many: as the index has it, no line is read. */
+/* Range scans and counts of keys. They use only the index, and read no record. */
 #include "store/core/state.h"
 #include "store/store.h"
 
-/* How often a count takes the lock of the index in one call. */
+/* How many times one call of ary_store_count takes the lock of the index. */
 enum { COUNT_TURNS = 4 };
 
-/* The keys whose time is over are passed over. */
+/* Wraps a visitor, so that expired keys are skipped. */
 struct scan {
 	struct ary_store *store;
 	ary_store_visit visit;
@@ -16,13 +16,13 @@ struct scan {
 static bool visit_entry(void *context, struct ary_bytes key, const struct ary_entry *entry)
 {
 	struct scan *scan = context;
-	/* What is gone here has another value by now. */
+	/* A SUPERSEDED entry is still visited: its key has another value by now. */
 	if (ary_expiry_check_entry(scan->store, key, entry) == ARY_TTL_EXPIRED)
 		return true;
 	return scan->visit(scan->context, key, entry->seq);
 }
 
-/* Visits a page of the index that has all of a batch, or nothing of it. */
+/* Visits a page of the index under the batch lock, so that a batch is seen whole or not at all. */
 static void read_page(struct ary_store *store, const struct ary_key_range *range,
 		      ary_index_visit visit, void *context)
 {
@@ -111,7 +111,7 @@ static enum ary_status count_unexpired(struct ary_store *store, const struct ary
 	struct ary_scanned scanned = {.keys = 0};
 	uint64_t keys = 0;
 	enum ary_status status = ary_store_scan(store, range, count_key, &keys, &scanned);
-	/* No key is between this one and its successor, which has one more byte, a 0. */
+	/* Resume at the successor of the last key, which is that key with a 0 byte appended. */
 	if (status == ARY_OK && scanned.is_cut &&
 	    !ary_buf_append(&scanned.last, (struct ary_bytes){(const uint8_t *)"", 1}))
 		status = ARY_NO_MEMORY;

@@ -12,7 +12,8 @@ bool ary_store_key_in_prefixes(const struct ary_prefixes *filter, struct ary_byt
 	return ary_prefixes_contain(filter, key);
 }
 
-/* Sets OUT to the part of RANGE whose keys begin with PREFIX. False: it is empty. */
+/* Sets OUT to the part of RANGE whose keys begin with PREFIX. Returns false if that part is
+ * empty. */
 static bool intersect(const struct ary_key_range *range, const struct ary_prefix *prefix,
 		      struct ary_key_range *out)
 {
@@ -33,7 +34,7 @@ static bool intersect(const struct ary_key_range *range, const struct ary_prefix
 struct visitor {
 	ary_store_visit visit;
 	void *context;
-	bool has_stopped; /* it wants no more keys */
+	bool has_stopped; /* `visit` has returned false */
 };
 
 static bool visit_one(void *context, struct ary_bytes key, uint64_t seq)
@@ -44,7 +45,7 @@ static bool visit_one(void *context, struct ary_bytes key, uint64_t seq)
 	return !visitor->has_stopped;
 }
 
-/* Ends a scan at its limit, after a part without keys that begins at FROM. */
+/* Ends a scan that has reached its limit in a subrange without keys, which begins at FROM. */
 static enum ary_status stop_at(struct ary_bytes from, struct ary_scanned *scanned)
 {
 	scanned->is_cut = true;
@@ -70,7 +71,7 @@ enum ary_status ary_store_scan_prefixes(struct ary_store *store, const struct ar
 
 		if (!intersect(range, &filter->items[index], &part))
 			continue;
-		/* Finding the part takes time, even if it has no keys. */
+		/* The seek counts as a key: it takes time even if the subrange is empty. */
 		scanned->keys++;
 		status = ary_store_scan(store, &part, visit_one, &visitor, scanned);
 		if (status == ARY_OK && !visitor.has_stopped && !scanned->is_cut &&
@@ -87,7 +88,7 @@ static bool note_placement_key(void *context, struct ary_bytes key, uint64_t seq
 	return false;
 }
 
-/* Whether a count of RANGE, which is below one prefix of FILTER, includes ARY_PLACEMENT_KEY
+/* Whether a count of RANGE, which lies inside one prefix of FILTER, includes ARY_PLACEMENT_KEY
  * although FILTER does not cover that key. */
 static bool counts_placement_key(struct ary_store *store, const struct ary_prefixes *filter,
 				 const struct ary_key_range *range)
@@ -100,8 +101,8 @@ static bool counts_placement_key(struct ary_store *store, const struct ary_prefi
 	    (range->to.size > 0 && ary_bytes_compare(range->to, key) <= 0) ||
 	    ary_store_key_in_prefixes(filter, key))
 		return false;
-	/* Asks only the index, so that no event loop reads the log. KEY with its terminator
-	 * is the successor of KEY. */
+	/* Uses only the index, so that no event loop reads the log. `key` with its NUL terminator
+	 * is the successor of `key`. */
 	const struct ary_key_range alone = {.from = key, .to = {key.data, key.size + 1}};
 	struct ary_scanned scanned = {.keys = 0};
 	enum ary_status status =

@@ -35,8 +35,8 @@ uint32_t ary_segment_table_new_slot(struct ary_segment_table *table)
 	return atomic_fetch_add(&table->slot_next, 1);
 }
 
-/* Makes room for COUNT pointers in *ARRAY. The program itself decides how many logs there are, so
- * this aborts if memory is out. */
+/* Makes room for COUNT pointers in *ARRAY. The number of segments is under the program's control,
+ * so this aborts if memory is out. */
 static void grow(struct ary_segment_entry ***array, size_t *capacity, size_t count)
 {
 	if (count <= *capacity)
@@ -115,7 +115,7 @@ static void clear_slot_locked(struct ary_segment_table *table, struct ary_segmen
 	table->by_slot[ary_segment_slot(entry->segment)] = NULL;
 }
 
-/* Returns the place of ENTRY in the order. */
+/* Returns the index of ENTRY in `ordered`. */
 static size_t position(const struct ary_segment_table *table, const struct ary_segment_entry *entry)
 {
 	size_t i = 0;
@@ -146,8 +146,8 @@ void ary_segment_table_replace(struct ary_segment_table *table,
 	free(gone);
 }
 
-/* Returns the bytes of ENTRY without PART. Another thread may change the counters one by one while
- * this thread reads them, so PART may seem to be the larger one. Then this returns 0. */
+/* Returns the size of ENTRY minus PART. Another thread may change the counters one by one while
+ * this thread reads them, so PART may seem larger than the size. Then this returns 0. */
 static uint64_t bytes_without(const struct ary_segment_entry *entry, uint64_t part)
 {
 	uint64_t bytes = atomic_load(&entry->bytes);

@@ -13,8 +13,8 @@ uint64_t ary_store_version(const struct ary_store *store)
 	return store->is_sharded ? ARY_FORMAT_VERSION_SHARDED : ARY_FORMAT_VERSION;
 }
 
-/* Maps as much as a log may grow to. Only a log with a single long value may grow beyond that, so
- * more would waste addresses. */
+/* Maps the size to which a segment may grow. Only a segment with a single long value may grow
+ * beyond that, so mapping more would waste address space. */
 void ary_store_map(struct ary_store *store, struct ary_segment *segment)
 {
 	const struct ary_store_options *options = &store->options;
@@ -24,8 +24,8 @@ void ary_store_map(struct ary_store *store, struct ary_segment *segment)
 	ary_segment_map(segment, wanted < options->map_bytes_max ? wanted : options->map_bytes_max);
 }
 
-/* Whether the store cannot be opened again after FAULT. In a cluster, the other machines have what
- * is damaged. */
+/* Whether the store cannot be opened again after FAULT. A cluster node can: its peers have intact
+ * copies of the damaged data. */
 static bool cannot_start(const struct ary_store *store, const struct ary_error *fault)
 {
 	return fault->status == ARY_CORRUPT && store->options.replicator == NULL;
@@ -79,13 +79,13 @@ enum ary_status ary_store_ready(struct ary_store *store, struct ary_error *err)
 			err->os_errno = fault.os_errno;
 		return ARY_READ_ONLY;
 	}
-	/* If another machine leads, writes go there. */
+	/* A follower forwards writes to the leader, so its own full disk does not refuse them. */
 	if (atomic_load(&store->disk_full) && !atomic_load(&store->is_follower))
 		return ary_fail(err, ARY_NO_SPACE, "the disk is full; deletes are still taken");
 	return ARY_OK;
 }
 
-/* This locks the inner folder, because scripts may lock the outer one themselves, with flock(1). */
+/* Locks the folder of the segments, because scripts may lock the store's root with flock(1). */
 static enum ary_status lock_dirs(struct ary_store *store, struct ary_error *err)
 {
 	if (!store->opened_read_only)
@@ -106,8 +106,8 @@ enum ary_status ary_store_open_dirs(struct ary_store *store, struct ary_error *e
 	const char *logs_path = (const char *)path.data;
 	enum ary_status status =
 		ary_dir_open(options->env, options->path, options->create, &store->root, err);
-	/* If there is no logs folder, this is no store. Then nothing is created in it, not even the
-	 * lock file. */
+	/* A directory without the segments' folder is no store. Then nothing is created in it, not
+	 * even the lock file. */
 	if (status == ARY_OK)
 		status = ary_dir_open(options->env, logs_path, options->create, &store->dir, err);
 	if (status == ARY_OK)

@@ -77,8 +77,8 @@ enum ary_status ary_upload_check(const struct ary_store *store, const struct ary
 				 struct ary_error *err)
 {
 	const struct ary_upload_state *state = &write->upload->decided;
-	/* Another machine has led since the first part, or this one leads again. All machines have
-	 * given up the upload then. */
+	/* A new term has begun since the first part, so all nodes have abandoned the upload. That
+	 * holds even if this node was elected again. */
 	if (state->count > 0 && state->upload < atomic_load(&store->term_seq))
 		return ary_fail(err, ARY_BUSY, "another machine leads now; send the value again");
 	if (write->op == ARY_WRITE_PART)
@@ -116,7 +116,7 @@ enum ary_status ary_upload_fill(const struct ary_store *store, const struct ary_
 	return ary_parts_reserve(write->upload, state->count);
 }
 
-/* Changes STATE as WRITE does, whose record has SEQ. */
+/* Advances STATE by WRITE, whose record has SEQ. */
 static void advance(const struct ary_store *store, const struct ary_write *write, uint64_t seq,
 		    struct ary_upload_state *state)
 {

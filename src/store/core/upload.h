@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Large values: written and read in parts, so that no more than one part of a value is in memory.
+/* Large values, as in a multipart upload: they are written and read in parts, so that no more than
+ * one part of a value is in memory.
  *
  * Use:
  * 1. ary_upload_begin.
@@ -9,8 +10,8 @@
  * 4. ary_upload_close.
  *
  * Each of these writes is queued and answered like any other write of the store, and can fail like
- * one. A write that failed has changed nothing and may be tried again. The parts that were queued
- * after it are not stored either. Until the Set is OK, no reader can see anything of the upload. An
+ * one. A write that failed has changed nothing and may be retried. The parts that were queued after
+ * it are not stored either. Until the Set is OK, no reader can see anything of the upload. An
  * upload that is closed without a Set becomes stale, and so does one that a crash interrupts.
  *
  * Parts wait in a list of their own. `queue_bytes_max` does not limit it, because the caller
@@ -33,25 +34,26 @@ uint64_t ary_upload_part_bytes(const struct ary_store *store);
 ARY_MUST_CHECK enum ary_status ary_upload_begin(struct ary_store *store, struct ary_upload **out,
 						struct ary_error *err);
 
-/* A number that the caller can keep with UPLOAD; 0 at first. */
+/* The tag is an opaque number that the caller can attach to UPLOAD; 0 at first. */
 void ary_upload_set_tag(struct ary_upload *upload, uint64_t tag);
 uint64_t ary_upload_tag(const struct ary_upload *upload);
 
-/* Cuts the next part of UPLOAD from the front of BYTES, which have one: all of them, if they do not
- * fill a part. Returns its write, which borrows from BYTES, for the caller to submit. */
+/* Splits the next part of UPLOAD off the front of BYTES, which must not be empty. The part is all
+ * of BYTES if they are shorter than a full part. Returns its write, which borrows from BYTES, for
+ * the caller to submit. */
 struct ary_write ary_upload_next(struct ary_upload *upload, struct ary_bytes *bytes);
 
-/* Takes UPLOAD (NULL is fine). None of its writes may be unfinished. */
+/* Closes UPLOAD (taken; NULL is fine). All of its writes must be finished. */
 void ary_upload_close(struct ary_upload *upload);
 
-/* Reads the parts of a large value that the index does not know: one from the history. */
+/* Reads the parts of a large value from the history, which the index no longer has. */
 struct ary_part_source {
 	struct ary_store *store;
-	/* Reads part NUMBER into the buffers for parts of VALUE, whose `past` is this source. May
+	/* Reads part NUMBER into the part buffers of VALUE, whose `part_source` is this source. May
 	 * block. FORGOTTEN, CORRUPT, IO, NO_MEMORY. */
 	enum ary_status (*read_part)(struct ary_value *value, uint64_t number,
 				     struct ary_record *out, struct ary_error *err);
-	/* Takes SOURCE. */
+	/* Frees SOURCE. */
 	void (*release)(struct ary_part_source *source);
 };
 
@@ -61,10 +63,10 @@ bool ary_value_is_large(const struct ary_value *value);
 /* Bytes of memory that VALUE holds, or may hold while it is read. */
 uint64_t ary_value_memory_bytes(const struct ary_value *value);
 
-/* Reads bytes of VALUE, large or not, from OFFSET on, which must be below its size. *OUT has the
- * rest of the part at OFFSET, or of a value that is not large: at least one byte. It borrows until
- * the next call or the release. The bytes are verified by checksum. They are this value's, even if
- * its key has another value by now, or none.
+/* Reads bytes of VALUE, large or not, from OFFSET on, which must be below its size. *OUT gets at
+ * least one byte: the rest of the part at OFFSET, or the rest of a small value. It borrows until
+ * the next call or the release. The bytes are verified by checksum. They belong to VALUE, even if
+ * its key has been overwritten or removed since.
  * CORRUPT, IO, NO_MEMORY: VALUE must still be released. */
 ARY_MUST_CHECK enum ary_status ary_value_read(struct ary_value *value, uint64_t offset,
 					      struct ary_bytes *out, struct ary_error *err);
@@ -79,7 +81,7 @@ ARY_MUST_CHECK enum ary_status ary_value_read_cached(struct ary_value *value, ui
 /* Frees the bytes that the last read of VALUE returned. */
 void ary_value_release_part(struct ary_value *value);
 
-/* The store of VALUE, which is large. Returns borrowed until that store is closed. */
+/* Returns the store of VALUE, which must be large. Borrowed until that store is closed. */
 struct ary_store *ary_value_store(const struct ary_value *value);
 
 #endif

@@ -15,8 +15,8 @@ void ary_visibility_set_listener(struct ary_store *store, struct ary_visibility_
 	ary_mutex_unlock(&store->visibility.lock);
 }
 
-/* The flag is set before the seq is read, and ary_visibility_publish does both the other way round.
- * So one of the two sees what the other one did. */
+/* No lost wake-up: this sets the flag and then reads the seq, while ary_visibility_publish sets the
+ * seq and then reads the flag. So at least one of the two sees the other's write. */
 bool ary_visibility_await(struct ary_store *store, uint64_t seq)
 {
 	atomic_store(&store->visibility.is_awaited, true);
@@ -50,7 +50,8 @@ void ary_visibility_publish(struct ary_store *store)
 {
 	struct ary_visibility *visibility = &store->visibility;
 	ary_visibility_announce(store);
-	/* A follower below a jump may know records that this store never had, or has lost. */
+	/* A feed that is behind a seq jump may have records that this store never had, or has
+	 * lost. */
 	ary_visibility_raise_purged(store, store->committer.seq_jumped);
 	atomic_store(&visibility->seq, store->committer.seq_stored);
 	if (!atomic_load(&visibility->is_awaited) ||

@@ -10,10 +10,10 @@
 #include "log/filename.h"
 #include "log/record.h"
 
-/* The first line of a log is shorter than this. */
+/* The first line of a segment is shorter than this. */
 enum { FIRST_LINE_BYTES_MAX = 4096 };
 
-/* The files of a folder. The two lists hold numbers of 8 bytes each. */
+/* The result of listing a directory. Both buffers are arrays of uint64_t segment numbers. */
 struct listing {
 	struct ary_buf segments;
 	struct ary_buf temporary;
@@ -46,17 +46,17 @@ static int compare_numbers(const void *a, const void *b)
 	return (left > right) - (left < right);
 }
 
-/* What the first line of a log says. */
+/* The fields of the first line of a segment. */
 struct first_line {
 	bool is_base;
-	uint64_t version; /* of its format */
+	uint64_t version; /* the segment's format version */
 	bool is_damaged;
-	uint64_t base; /* the lowest number that the log replaces; its own if it is not merged */
+	uint64_t base; /* the lowest number that the segment replaces; its own if not merged */
 	struct ary_inventory_merge merge;
 };
 
-/* Decodes LINE, the first of log NUMBER. A damaged one is taken as that of a log that is not
- * merged, because the reader of logs will report the damage. */
+/* Decodes LINE, the first line of segment NUMBER. A damaged line is no error here: the segment
+ * counts as not merged, and the log reader reports the damage later. */
 static enum ary_status decode_first_line(uint64_t number, struct ary_bytes line,
 					 struct first_line *out, struct ary_error *err)
 {
@@ -82,7 +82,7 @@ static enum ary_status decode_first_line(uint64_t number, struct ary_bytes line,
 	return status == ARY_NO_MEMORY ? status : ARY_OK;
 }
 
-/* Reads the first line of log NUMBER, and sets *BYTES_OUT to the size of its file. */
+/* Reads the first line of segment NUMBER, and sets *BYTES_OUT to the size of the file. */
 static enum ary_status inspect_segment(struct ary_dir *dir, uint64_t number, struct first_line *out,
 				       uint64_t *bytes_out, struct ary_error *err)
 {
@@ -98,7 +98,8 @@ static enum ary_status inspect_segment(struct ary_dir *dir, uint64_t number, str
 	if (status == ARY_OK)
 		status = ary_file_read_at(file, 0, bytes, sizeof(bytes), &size, err);
 	ary_file_close(file, NULL);
-	/* If a Base line were missed, the logs below it would be in use again. */
+	/* A short read must fail: missing a Base line would put the segments below it back in
+	 * use. */
 	if (status == ARY_OK && size < sizeof(bytes) && size < *bytes_out)
 		status = ary_fail(err, ARY_IO, "%s: became shorter while it was read", name);
 	if (status != ARY_OK)
@@ -108,14 +109,14 @@ static enum ary_status inspect_segment(struct ary_dir *dir, uint64_t number, str
 	return decode_first_line(number, (struct ary_bytes){bytes, line_bytes}, out, err);
 }
 
-/* Goes through the logs of LISTING, which rise, from the highest downwards. Puts those in use and
- * those that are obsolete into OUT, in that order. */
+/* Walks the sorted segments of LISTING from the highest number downwards. Adds each to OUT as in
+ * use or as obsolete, so both lists are in descending order. */
 static enum ary_status walk_down(struct ary_dir *dir, const struct listing *listing,
 				 struct ary_inventory *out, struct ary_error *err)
 {
 	const uint64_t *all = (const void *)listing->segments.data;
 	size_t count = listing->segments.size / sizeof(*all);
-	uint64_t bound = UINT64_MAX; /* only lower logs are in use */
+	uint64_t bound = UINT64_MAX; /* segments from this number upwards are replaced by a merge */
 	for (size_t i = count; i > 0; i--) {
 		uint64_t number = all[i - 1];
 		struct first_line first = {.base = number, .is_damaged = true};
@@ -142,7 +143,7 @@ static enum ary_status walk_down(struct ary_dir *dir, const struct listing *list
 	return ARY_OK;
 }
 
-/* Puts what walk_down found into the order of the logs. */
+/* Reverses the lists of segments in use, which walk_down filled in descending order. */
 static void reverse(struct ary_inventory *inventory)
 {
 	for (size_t i = 0; i < inventory->segment_count / 2; i++) {
@@ -165,7 +166,7 @@ static void sort(uint64_t *numbers, size_t count)
 		qsort(numbers, count, sizeof(*numbers), compare_numbers);
 }
 
-/* Finds out which of the listed logs are in use. */
+/* Divides the segments of LISTING into those in use and obsolete ones, and fills OUT. */
 static enum ary_status classify(struct ary_dir *dir, struct listing *listing,
 				struct ary_inventory *out, struct ary_error *err)
 {
@@ -272,11 +273,12 @@ enum ary_status ary_inventory_check_merges(const struct ary_inventory *inventory
 	bool is_known = !inventory->has_damaged;
 	for (size_t j = 0; j < inventory->segment_count; j++) {
 		const struct ary_inventory_merge *merge = &inventory->merges[j];
-		/* The log that is missing before this one may be a merge. */
+		/* A missing segment may have been a merged one, so a gap makes the checksum
+		 * unknown. */
 		is_known = is_known && ary_inventory_check_gap(inventory, j, NULL) == ARY_OK;
 		if (merge->crc_digits == 0 || j == i)
 			continue;
-		/* An earlier version of the program may have made this one later. */
+		/* An earlier version of the program may have made this merge after `last`. */
 		if (merge->merges == 0 && (merge->cleaned == 0 || merge->cleaned >= last->cleaned))
 			is_known = false;
 	}
@@ -325,7 +327,7 @@ enum ary_status ary_inventory_remove_unused(struct ary_dir *dir,
 		ary_filename_temporary(inventory->temporary[i], name);
 		status = ary_dir_unlink(dir, name, err);
 	}
-	/* The lowest comes first, so that a crash in between leaves no gap. */
+	/* Unlinks in ascending order, so that a crash in between leaves no gap. */
 	for (size_t i = 0; status == ARY_OK && i < inventory->obsolete_count; i++) {
 		ary_filename_segment(inventory->obsolete[i], name);
 		status = ary_dir_unlink(dir, name, err);

@@ -1,10 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds out which files in the logs' folder are in use, from the highest number downwards. A merged
- * log replaces the logs from its own number down to its base: their files are obsolete. All logs
- * below one that begins with a Base record are obsolete, and so are all temporary files. See
- * docs/FORMAT.md, "Compaction".
+/* store/datadir knows the files of a data directory, and reads and validates them without an open
+ * store: the segments of the log, WATERMARK, SNAPSHOT, NODE and TERM. Recovery, compaction,
+ * `verify` and `salvage` share this code.
  *
- * Threads: open's. */
+ * The inventory says which segment files are in use. There is no manifest: the first line of each
+ * segment says which segments it replaces. The files are examined from the highest number
+ * downwards.
+ * - A merged segment replaces all segments from its `base` up to its own number. Their files are
+ *   obsolete.
+ * - All segments below one that begins with a Base record are obsolete, and so are all temporary
+ *   files.
+ * - The segments in use must cover all numbers without a gap.
+ * See docs/FORMAT.md, "Compaction".
+ *
+ * Threads: the one that opens the store. */
 #ifndef ARY_STORE_DATADIR_INVENTORY_H
 #define ARY_STORE_DATADIR_INVENTORY_H
 
@@ -14,72 +23,76 @@
 
 #include "env/env.h"
 
-/* What the first line of a merge says. All zero: the log is not merged. */
+/* The fields of the first record of a merged segment. All zero: the segment is not merged. */
 struct ary_inventory_merge {
-	uint64_t crc_digits; /* ary_record_crc_digits of that line */
-	uint64_t cleaned;    /* the other fields are those of the record */
+	uint64_t crc_digits; /* ary_record_crc_digits of that record; identifies the merge */
+	uint64_t cleaned;    /* this field and the next two are copied from the record */
 	uint64_t merges;
 	uint64_t others;
 };
 
 struct ary_inventory {
-	uint64_t *segments; /* the numbers of the logs in use, rising; owned */
-	uint64_t *bases;    /* the `base` of each; its own number if it is not merged; owned */
-	struct ary_inventory_merge *merges; /* of each; owned */
+	uint64_t *segments; /* the numbers of the segments in use, ascending; owned */
+	uint64_t *bases; /* per segment: its `base`, or its own number if it is not merged; owned */
+	struct ary_inventory_merge *merges; /* one per segment; owned */
 	size_t segment_count;
-	uint64_t *obsolete; /* logs that a merged log replaces; owned */
+	uint64_t *obsolete; /* numbers of the segments that a merged segment replaces; owned */
 	size_t obsolete_count;
-	uint64_t *temporary; /* numbers of N.log.tmp; owned */
+	uint64_t *temporary; /* the numbers N of the files N.log.tmp; owned */
 	size_t temporary_count;
-	bool is_replicated;   /* several machines have the store: a log has format version 2 */
-	bool is_sharded;      /* some keys live in another store: a log has version 3 or 4 */
-	size_t foreign_count; /* files with other names, which are left alone */
-	uint64_t bytes;	      /* of the logs in use */
-	bool has_base;	      /* the first of them begins with a Base record */
-	bool last_empty;      /* the last of them is an empty file, and not the only one */
-	bool has_damaged;     /* the first line of one before the last is not intact */
+	bool is_replicated;   /* a segment has a format version of a replicated store */
+	bool is_sharded;      /* a segment has format version 3 or 4: other shards own some keys */
+	size_t foreign_count; /* files with unknown names, which are left alone */
+	uint64_t bytes;	      /* total size of the segments in use */
+	bool has_base;	      /* the first segment in use begins with a Base record */
+	bool last_empty;      /* the last segment is an empty file, and not the only segment */
+	bool has_damaged;     /* a segment other than the last has a damaged first line */
 };
 
-/* Lists the files of DIR, and changes nothing. On success the caller releases *OUT.
- * CORRUPT: a log is missing. IO, NO_MEMORY. */
+/* Lists the segment files of DIR, and changes nothing. On success the caller releases *OUT.
+ * CORRUPT if a segment is missing. IO, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_inventory_load(struct ary_dir *dir, struct ary_inventory *out,
 						  struct ary_error *err);
 
-/* As ary_inventory_load, but a missing log is no error. */
+/* Like ary_inventory_load, but a missing segment is no error. */
 ARY_MUST_CHECK enum ary_status ary_inventory_load_unchecked(struct ary_dir *dir,
 							    struct ary_inventory *out,
 							    struct ary_error *err);
 
-/* As ary_inventory_load_unchecked, but a first line that the disk cannot read is no error either.
- * Its log then counts as one that is not merged. */
+/* Like ary_inventory_load_unchecked, but an I/O error on the first line of a segment is no error
+ * either. Such a segment counts as not merged. */
 ARY_MUST_CHECK enum ary_status ary_inventory_load_lenient(struct ary_dir *dir,
 							  struct ary_inventory *out,
 							  struct ary_error *err);
 
-/* CORRUPT: a log is missing before the I-th log in use. The text begins with its name. */
+/* Fails with CORRUPT if a segment is missing right before the I-th segment in use. The error text
+ * begins with the name of the missing file. */
 ARY_MUST_CHECK enum ary_status ary_inventory_check_gap(const struct ary_inventory *inventory,
 						       size_t i, struct ary_error *err);
 
-/* Returns the place of the last merge that was made, in `merges`. `segment_count`: it is
- * unknown. */
+/* Returns the index in `merges` of the most recent merge, or `segment_count` if none is known. */
 size_t ary_inventory_last_merge(const struct ary_inventory *inventory);
 
-/* Returns the checksum over all merges except the I-th. That one states the same in `others`,
- * unless an earlier version of the program has made a merge since. */
+/* Returns the CRC-32C over the `crc_digits` of all merged segments except the I-th. The most recent
+ * merge stores this checksum in `others`. The two match unless an earlier version of the program
+ * has compacted the store since. */
 uint32_t ary_inventory_crc_others(const struct ary_inventory *inventory, size_t i);
 
-/* CORRUPT: the logs are not of one moment, as if they were copied one by one during compactions. A
- * merge may have dropped removals because lower logs no longer had the values. If these have them
- * again, the values are back. The I-th log is the last merge. Nothing is checked if another merge
- * does not state `merges`, and its `cleaned` is not lower than that of the last one, or missing: a
- * version that does not know the field may have compacted the store since. */
+/* Fails with CORRUPT if the segments are from different points in time, as if they were copied one
+ * by one during compactions. Deleted keys could then come back: a merge drops a tombstone once no
+ * lower segment has the value, but an older copy of that segment still has it. The I-th segment is
+ * the most recent merge.
+ *
+ * Checks nothing if another merged segment lacks `merges`, and its `cleaned` is missing or not
+ * lower than that of the I-th. A version that does not know `merges` may then have compacted the
+ * store since. */
 ARY_MUST_CHECK enum ary_status ary_inventory_check_merges(const struct ary_inventory *inventory,
 							  size_t i, struct ary_error *err);
 
 void ary_inventory_release(struct ary_inventory *inventory);
 
-/* Removes the obsolete and the temporary files. The names of the logs in use must be durable
- * before. */
+/* Removes the obsolete and the temporary files. The caller must have synced DIR, so that the names
+ * of the segments in use are durable. */
 ARY_MUST_CHECK enum ary_status ary_inventory_remove_unused(struct ary_dir *dir,
 							   const struct ary_inventory *inventory,
 							   struct ary_error *err);

@@ -10,17 +10,17 @@
 
 enum { WINDOW_BYTES = 2 * ARY_RECORD_LINE_BYTES_MAX };
 
-/* A disk fails to read at least so much at once. */
+/* The smallest unit in which a disk fails to read. */
 enum { BLOCK_BYTES = 4096 };
 
-/* How this program begins lines, and how it ends them. */
+/* The texts with which this program begins a line and its checksum trailer. */
 static const char start_text[] = "{\"seq\":";
 static const char crc_text[] = ",\"crc\":\"";
 
 enum {
 	START_BYTES = sizeof(start_text) - 1,
 	CRC_BYTES = sizeof(crc_text) - 1,
-	/* Metadata may contain the text of the trailer, so the first one found may not be it. */
+	/* Metadata may contain the text of a trailer, so this many matches are tried. */
 	TRAILERS_MAX = 4,
 };
 
@@ -29,15 +29,15 @@ static uint64_t end_of(const struct ary_lenient_scan *scan)
 	return scan->end > 0 ? scan->end : ary_segment_bytes(scan->segment);
 }
 
-/* What is left of the window, from `at` on. */
+/* Returns the unread bytes of the window, from `at` on. */
 static struct ary_bytes rest_of(const struct ary_lenient_scan *scan)
 {
 	size_t used = (size_t)(scan->at - scan->data_offset);
 	return (struct ary_bytes){scan->data + used, scan->size - used};
 }
 
-/* Reads SIZE bytes at OFFSET, which are within the file. If that fails, it reads them block by
- * block, and zeros take the place of those that cannot be read. */
+/* Reads SIZE bytes at OFFSET, which are within the file. After an I/O error it retries block by
+ * block, and fills unreadable blocks with zeros. */
 static enum ary_status read_bytes(struct ary_file *file, uint64_t offset, uint8_t *out, size_t size,
 				  struct ary_error *err)
 {
@@ -59,7 +59,8 @@ static enum ary_status read_bytes(struct ary_file *file, uint64_t offset, uint8_
 	return status == ARY_IO ? ARY_OK : status;
 }
 
-/* Makes sure that the window holds the longest line from `at` on, or all of the file. */
+/* Refills the window, so that it holds a line of maximum length from `at` on, or the rest of the
+ * file. */
 static enum ary_status fill(struct ary_lenient_scan *scan, struct ary_error *err)
 {
 	uint64_t file_bytes = end_of(scan);
@@ -82,7 +83,7 @@ static enum ary_status fill(struct ary_lenient_scan *scan, struct ary_error *err
 	return status;
 }
 
-/* Reads LINE, which has its newline. CORRUPT: it is not intact. */
+/* Decodes LINE, which ends with a newline. CORRUPT if LINE is not intact. */
 static enum ary_status decode(struct ary_lenient_scan *scan, struct ary_bytes line,
 			      struct ary_lenient_line *out)
 {
@@ -120,7 +121,8 @@ static enum ary_status decode_unterminated(struct ary_lenient_scan *scan, struct
 	return ARY_CORRUPT;
 }
 
-/* Reads the line at the start of REST, and moves on behind it. CORRUPT: there is none. */
+/* Decodes the line at the start of REST, and advances past it. CORRUPT if no intact line begins
+ * there. */
 static enum ary_status next_line(struct ary_lenient_scan *scan, struct ary_bytes rest,
 				 struct ary_lenient_line *out)
 {
@@ -142,13 +144,13 @@ static enum ary_status next_line(struct ary_lenient_scan *scan, struct ary_bytes
 	if (status != ARY_OK)
 		return status;
 	size_t size = out->size - 1;
-	/* Another byte is in the place of the newline, unless the next line begins there. */
+	/* Skips the byte that replaced the newline, unless the next line begins with that byte. */
 	scan->at += size < rest.size && rest.data[size] != '{' ? size + 1 : size;
 	return ARY_OK;
 }
 
-/* Returns how many bytes of REST, which is not empty, come before the next place where a line may
- * begin. IS_AT_EOF: the file ends after REST. */
+/* Returns how many bytes of REST come before the next position where a line may begin. REST is not
+ * empty. IS_AT_EOF: the file ends after REST. */
 static size_t damage_size(struct ary_bytes rest, bool is_at_eof)
 {
 	size_t size = 0;
@@ -163,7 +165,7 @@ static size_t damage_size(struct ary_bytes rest, bool is_at_eof)
 	const uint8_t *start = memmem(rest.data + 1, end - 1, start_text, START_BYTES);
 	if (start != NULL)
 		return (size_t)(start - rest.data);
-	/* A line may begin with the last bytes of the window. */
+	/* The last bytes of the window may be the start of a line, so they are left for later. */
 	return newline != NULL || is_at_eof ? end : end - START_BYTES;
 }
 
@@ -207,7 +209,7 @@ void ary_lenient_scan_ahead(const struct ary_lenient_scan *scan, struct ary_leni
 
 void ary_lenient_scan_release(struct ary_lenient_scan *scan)
 {
-	/* Only a scan of the memory of another one has an end. */
+	/* Only a lookahead scan has `end` set, and it borrows `data`. */
 	if (scan->end == 0)
 		free(scan->data);
 	ary_buf_release(&scan->line);

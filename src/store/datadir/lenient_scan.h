@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds every intact line of a log that may be damaged in any places. log/scan.h ends at the first
- * damage, because an open must not go on after it; this goes on.
+/* A resynchronizing scan: finds every intact line of a segment, wherever the segment is damaged.
+ * The scan of log/scan.h stops at the first damage, because recovery must not continue past it.
  *
- * A line is intact if its checksum is right. Its newline is not part of the checksum, so a line
- * counts as intact also if another byte is in the place of its newline, or if it has lost the one
- * before it. Such a line is found if it begins in the way in which this program begins lines.
+ * A line is intact if its checksum matches. The checksum does not cover the newline. So a line is
+ * also intact if its newline was overwritten, or if the newline before it is lost. Such a line is
+ * found if it begins the way this program begins lines.
  *
- * What the disk cannot read counts as zeros.
+ * Bytes that the disk cannot read count as zeros.
  *
  * Threads: each scan runs on one thread. Limits: 16 MiB of memory, whatever the file holds. */
 #ifndef ARY_STORE_DATADIR_LENIENT_SCAN_H
@@ -15,40 +15,42 @@
 #include "log/record.h"
 #include "log/segment.h"
 
-/* Called with bytes that are no intact line: at most one line of them, or a part of one. They begin
- * at OFFSET, and borrow until it returns. False: no memory. */
+/* Called with BYTES that belong to no intact line: one damaged line at most, or a part of one.
+ * BYTES begin at OFFSET in the file, and are borrowed during the call. Returns false if out of
+ * memory. */
 typedef bool (*ary_lenient_scan_on_damage)(void *context, uint64_t offset, struct ary_bytes bytes);
 
 struct ary_lenient_line {
 	uint64_t offset;
 	uint32_t size;		  /* newline included, even if the file has none there */
-	struct ary_bytes line;	  /* all of it, with a newline; borrows until the next call */
-	struct ary_record record; /* with its value; borrows until the next call */
+	struct ary_bytes line;	  /* the whole line, with a newline; borrowed until the next call */
+	struct ary_record record; /* decoded with its value; borrowed until the next call */
 };
 
 struct ary_lenient_scan {
-	/* Set by the caller; all else is zero. */
+	/* Set by the caller, who zeroes all other fields. */
 	struct ary_segment *segment;
 	ary_lenient_scan_on_damage on_damage; /* may be NULL */
 	void *context;
-	/* The state. */
-	uint64_t at;	      /* of the file: everything before it has been returned */
-	uint64_t end;	      /* the scan ends here; 0: at the end of the file */
-	uint64_t data_offset; /* of `data` in the file */
+	/* Private state. */
+	uint64_t at;	      /* file offset; everything before it has been returned */
+	uint64_t end;	      /* file offset at which the scan stops; 0: at the end of the file */
+	uint64_t data_offset; /* file offset of `data`, the read window */
 	uint8_t *data;
 	size_t size;
 	struct ary_buf line;	/* a copy of a line that lacks its newline */
-	struct ary_buf scratch; /* of the record */
+	struct ary_buf scratch; /* holds the decoded fields of the record */
 };
 
-/* Finds the next intact line. *FOUND_OUT is false at the end of the file. Call release afterwards
+/* Finds the next intact line. *FOUND_OUT is false at the end of the file. The caller releases SCAN
  * in any case. IO, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_lenient_scan_next(struct ary_lenient_scan *scan, bool *found_out,
 						     struct ary_lenient_line *out,
 						     struct ary_error *err);
 
-/* Begins OUT, a scan of the bytes after the last line of SCAN that are in memory: nearly as many as
- * the longest line may have, or more. SCAN must not go on before OUT is released. */
+/* Starts OUT as a lookahead scan over the bytes that SCAN has buffered after its last line. These
+ * are nearly as many as the longest line may have, or more. OUT borrows the buffer, so SCAN must
+ * not advance before OUT is released. */
 void ary_lenient_scan_ahead(const struct ary_lenient_scan *scan, struct ary_lenient_scan *out);
 
 void ary_lenient_scan_release(struct ary_lenient_scan *scan);

@@ -19,7 +19,7 @@ void ary_log_reader_add_progress(struct ary_log_reader *reader, size_t bytes)
 	reader->progress(reader->progress_context, reader->done_bytes, reader->total_bytes);
 }
 
-/* Decodes LINE again, to `whole`, now with its value. */
+/* Decodes LINE again into `full_line`, this time with its value. */
 static enum ary_status read_value(struct ary_log_reader *reader, const struct ary_scan_line *line,
 				  struct ary_error *err)
 {
@@ -54,8 +54,8 @@ static enum ary_status visit_line(void *context, const struct ary_scan_line *lin
 	return ARY_OK;
 }
 
-/* Checks that the log ends as it must. MAY_TEAR: it may be the log that was written to last, whose
- * end a crash may have torn. */
+/* Checks that the segment ends properly. MAY_TEAR: it may have been the active segment, so a crash
+ * may have left a torn tail. */
 static enum ary_status check_end(const struct ary_log_reader *reader,
 				 const struct ary_scan_report *scan, bool may_tear,
 				 struct ary_error *err)
@@ -85,7 +85,7 @@ static enum ary_status read_segment(struct ary_log_reader *reader, uint64_t numb
 	report->end = scan.end;
 	report->seq_last = scan.seq_last;
 	report->durable_bytes = scan.durable_bytes;
-	/* Records after the damage have used their seqs, too. */
+	/* The seqs of records after the damage count as used, too. */
 	if (scan.seq_seen > reader->seq)
 		reader->seq = scan.seq_seen;
 	if (status != ARY_OK)
@@ -97,14 +97,14 @@ static enum ary_status read_segment(struct ary_log_reader *reader, uint64_t numb
 	return status;
 }
 
-/* Hands the report about one log to the caller. */
+/* Passes the current report to the `on_report` callback. */
 static enum ary_status emit_report(struct ary_log_reader *reader, struct ary_error *err)
 {
 	reader->damaged = reader->damaged || reader->report.status != ARY_OK;
 	return reader->on_report(reader->context, &reader->report, err);
 }
 
-/* If STATUS is not OK, reports the damage in log->error, which concerns log NUMBER. */
+/* If STATUS is not OK, reports damage in segment NUMBER. The report already has the error text. */
 static enum ary_status emit_damage(struct ary_log_reader *reader, enum ary_status status,
 				   uint64_t number, struct ary_error *err)
 {
@@ -116,14 +116,14 @@ static enum ary_status emit_damage(struct ary_log_reader *reader, enum ary_statu
 	return emit_report(reader, err);
 }
 
-/* Forgets the log before, and returns where the next error belongs. */
+/* Clears the current report, and returns its error for the next check to fill in. */
 static struct ary_error *begin_report(struct ary_log_reader *reader)
 {
 	reader->report = (struct ary_segment_report){.status = ARY_OK};
 	return &reader->report.error;
 }
 
-/* Reports a log that is missing before the I-th in use. */
+/* Reports a segment that is missing right before the I-th segment in use. */
 static enum ary_status check_gap(struct ary_log_reader *reader, size_t i, struct ary_error *err)
 {
 	const struct ary_inventory *inventory = reader->inventory;
@@ -131,7 +131,7 @@ static enum ary_status check_gap(struct ary_log_reader *reader, size_t i, struct
 	return emit_damage(reader, status, i == 0 ? 0 : inventory->segments[i - 1] + 1, err);
 }
 
-/* Reads the I-th log in use, and reports it. */
+/* Reads the I-th segment in use, and reports the result. */
 static enum ary_status check_segment(struct ary_log_reader *reader, size_t i, struct ary_error *err)
 {
 	const struct ary_inventory *inventory = reader->inventory;
@@ -152,7 +152,7 @@ static enum ary_status check_segment(struct ary_log_reader *reader, size_t i, st
 	return emit_report(reader, err);
 }
 
-/* Goes on after the I-th log without reading it. */
+/* Advances past the I-th segment without reading it. */
 static void skip_segment(struct ary_log_reader *reader, size_t i)
 {
 	ary_validator_begin(&reader->validator, reader->inventory->segments[i]);
@@ -162,7 +162,7 @@ static void skip_segment(struct ary_log_reader *reader, size_t i)
 	reader->seq = reader->known_seqs[i];
 }
 
-/* Reports a log that WATERMARK knows, and that is missing after the last one. */
+/* Reports a segment that WATERMARK names, but that is missing at the end of the log. */
 static enum ary_status check_highest(struct ary_log_reader *reader, struct ary_error *err)
 {
 	const struct ary_inventory *inventory = reader->inventory;
@@ -173,7 +173,7 @@ static enum ary_status check_highest(struct ary_log_reader *reader, struct ary_e
 	return emit_damage(reader, status, reader->watermark.log, err);
 }
 
-/* Reports present values that lack parts. */
+/* Reports live large values that lack parts. */
 static enum ary_status check_parts(struct ary_log_reader *reader, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
@@ -185,7 +185,7 @@ static enum ary_status check_parts(struct ary_log_reader *reader, struct ary_err
 	return status;
 }
 
-/* Reports logs that do not belong together. */
+/* Reports merged segments that are from different points in time. */
 static enum ary_status check_merges(struct ary_log_reader *reader, struct ary_error *err)
 {
 	const struct ary_inventory *inventory = reader->inventory;
@@ -196,9 +196,9 @@ static enum ary_status check_merges(struct ary_log_reader *reader, struct ary_er
 	return emit_damage(reader, status, inventory->segments[last], err);
 }
 
-/* Reports what only all logs together show. Records that a damaged log hides may explain it, so
- * this is done only if there is none. Missing records come first, because they may have replaced a
- * value that lacks parts. */
+/* Reports damage that shows only across all segments. Skipped if a segment is damaged, because the
+ * records that it hides may explain such findings. Missing records are checked before missing
+ * parts, because they may have overwritten a value that lacks parts. */
 static enum ary_status check_all(struct ary_log_reader *reader, struct ary_error *err)
 {
 	if (reader->damaged)
@@ -249,7 +249,7 @@ enum ary_status ary_log_reader_read_segment(struct ary_segment *segment,
 		ary_scan(ary_segment_file(segment), name, range, on_record, context, &scan, err);
 	if (status != ARY_OK || (!scan.torn && scan.lines == lines))
 		return status;
-	/* A file that has become shorter since is damaged, too. */
+	/* A file that was truncated since it was verified counts as damaged, too. */
 	return ary_fail(err, ARY_CORRUPT, "%s: damaged at offset %" PRIu64 ", after seq %" PRIu64,
 			name, scan.end, scan.seq_last);
 }

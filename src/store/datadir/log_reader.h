@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: MIT */
-/* The reader of logs. It hands every record of a store's logs to its caller, in their order, and
+/* The log reader passes every record of a store's segments to its caller, in log order, and
  * verifies them as docs/FORMAT.md says:
  *
- * - each record has the right checksum, and a seq above the one before it (log/scan.h);
- * - each log begins with the right record, is sealed if another one follows it, and has as many
+ * - each record has the right checksum, and a higher seq than the record before it (log/scan.h);
+ * - each segment begins with the right record, is sealed unless it is the last, and has as many
  *   records as its Seal says (validate.h);
- * - no log is missing, and what WATERMARK and the merged logs confirm is still there;
+ * - no segment is missing, and all data that WATERMARK and the merged segments confirm is still
+ *   there;
  * - each large value has all its parts.
  *
- * Damage of any kind comes in one form, struct ary_segment_report: which log, how far it is good,
- * and a text with offset and seq. The caller decides whether to read on after it.
+ * Every kind of damage is reported as a struct ary_segment_report: which segment, how far it is
+ * valid, and a text with offset and seq. The caller decides whether reading continues.
  *
- * An open reads all logs, or those that SNAPSHOT does not list (store/recovery/recover.c).
- * `aryavarth verify` reads all of them, with their values (store/salvage/verify.c). The background
- * verification, a merge and its read-back read one log at a time (store/recovery/scrub.c,
- * store/compaction/merge.c).
+ * Recovery reads the segments that SNAPSHOT does not list (store/recovery/recover.c). `aryavarth
+ * verify` reads all segments, with their values (store/salvage/verify.c). The scrub, a merge and
+ * its read-back read one segment at a time (store/recovery/scrub.c, store/compaction/merge.c).
  *
  * Threads: each reader belongs to one thread.
  * Memory: that of one scan, of one record if values are read, and for the parts (validate.h). */
@@ -29,71 +29,74 @@
 #include "store/datadir/validate.h"
 #include "store/store.h"
 
-/* What one log holds. If it is damaged: what it holds before the damage. */
+/* What one segment contains. For a damaged segment: what it contains before the damage. */
 struct ary_segment_report {
 	char name[ARY_FILENAME_BYTES];
-	uint64_t bytes; /* of the file */
+	uint64_t bytes; /* size of the file */
 	uint64_t lines;
 	uint64_t sets;
 	uint64_t removes;	/* Rm and Expire records */
 	uint64_t end;		/* the offset after the last valid record */
-	uint64_t seq_last;	/* of that record */
-	uint64_t durable_bytes; /* that the records state, at most `end` */
-	uint64_t torn_bytes;	/* after `end`; an open cuts them off */
-	bool unused;		/* made for a rotation that did not happen; an open removes it */
-	enum ary_status status; /* OK; CORRUPT: damaged or missing; UNSUPPORTED, IO, NO_MEMORY,
-				 * or what `on_record` returned */
-	struct ary_error error; /* why it is not OK */
+	uint64_t seq_last;	/* seq of the last valid record */
+	uint64_t durable_bytes; /* bytes that the records confirm as synced; at most `end` */
+	uint64_t torn_bytes;	/* size of the torn tail after `end`; recovery truncates it */
+	bool unused; /* an empty file for a rotation that did not happen; recovery removes it */
+	/* OK; CORRUPT if damaged or missing; UNSUPPORTED, IO, NO_MEMORY; or an error of
+	 * `on_record` */
+	enum ary_status status;
+	struct ary_error error; /* the reason if `status` is not OK */
 };
 
 struct ary_log_reader {
-	/* Set by the caller; all else is zero. */
+	/* Set by the caller, who zeroes all other fields. */
 	struct ary_env *env;
-	struct ary_dir *root; /* has WATERMARK */
+	struct ary_dir *root; /* the directory that contains WATERMARK */
 	const struct ary_inventory *inventory;
-	const uint64_t *known_seqs; /* NULL, or by place in the inventory: the last seq
-						 * of a log that need not be read; 0: read it */
-	bool with_values;	    /* decode and verify them, too */
-	/* Opens log NUMBER. Returns owned. */
+	/* NULL, or one per segment of the inventory: its last seq if the segment can be skipped, 0
+	 * if it must be read */
+	const uint64_t *known_seqs;
+	bool with_values; /* also decode and verify the values */
+	/* Opens segment NUMBER. Returns owned. */
 	enum ary_status (*open)(void *context, uint64_t number, struct ary_segment **out,
 				struct ary_error *err);
-	ary_scan_visit on_record; /* gets each record */
-	/* Called after each log, for each missing one in its place, and again for damage that shows
-	 * only after all logs are read. If it does not return OK, reading ends with its status. */
+	ary_scan_visit on_record; /* called for each record; may be NULL */
+	/* Called in log order for each segment that was read or is missing, and again for damage
+	 * that shows only after all segments are read. Any result other than OK stops the reader
+	 * with that status. */
 	enum ary_status (*on_report)(void *context, const struct ary_segment_report *report,
 				     struct ary_error *err);
-	void *context;		     /* for these functions */
+	void *context;		     /* passed to the three callbacks above */
 	ary_store_progress progress; /* may be NULL */
 	void *progress_context;
-	uint64_t total_bytes; /* to read, for `progress` */
-	/* The state. */
-	struct ary_validator validator; /* after the records read so far */
+	uint64_t total_bytes; /* bytes to read in total, for `progress` */
+	/* Private state. */
+	struct ary_validator validator; /* its state after the records read so far */
 	struct ary_validator_parts parts;
 	struct ary_watermark watermark;
-	uint64_t seq;			  /* the highest of any intact record, including those
-						 * after damage or in a torn tail */
-	struct ary_segment_report report; /* the one being read */
-	bool damaged;			  /* one of the logs was not OK */
+	/* the highest seq of any intact record, also after damage or in a torn tail */
+	uint64_t seq;
+	struct ary_segment_report report; /* about the segment being read */
+	bool damaged;			  /* some report was not OK */
 	struct ary_scan_line full_line;	  /* the line being read, with its value */
-	struct ary_record record;	  /* of `full_line` */
-	struct ary_buf scratch;		  /* of `record` */
+	struct ary_record record;	  /* decoded from `full_line` */
+	struct ary_buf scratch;		  /* holds the decoded fields of `record` */
 	uint64_t done_bytes;
 	uint64_t reported_bytes; /* `done_bytes` when progress was last reported */
 };
 
-/* Reads all logs. Its status is that of the first `on_report` that was not OK, or
- * IO, NO_MEMORY: WATERMARK cannot be read. Call release afterwards in any case. */
+/* Reads all segments. Returns the first error that `on_report` returned, or IO or NO_MEMORY if
+ * WATERMARK cannot be read. The caller releases READER in any case. */
 ARY_MUST_CHECK enum ary_status ary_log_reader_read_all(struct ary_log_reader *reader,
 						       struct ary_error *err);
 
-/* Reports progress by BYTES that the caller has read itself. */
+/* Adds BYTES, which the caller has read itself, to the reported progress. */
 void ary_log_reader_add_progress(struct ary_log_reader *reader, size_t bytes);
 
 void ary_log_reader_release(struct ary_log_reader *reader);
 
-/* Reads the part RANGE of SEGMENT, a log that was verified before or has just been written, and
- * hands its records to ON_RECORD. CORRUPT: it is damaged, or does not have LINES records any more.
- * IO, NO_MEMORY, or what ON_RECORD returned. */
+/* Reads RANGE of SEGMENT, and passes its records to ON_RECORD. SEGMENT was verified before or has
+ * just been written. CORRUPT if it is damaged, or no longer has LINES records. IO, NO_MEMORY, or an
+ * error of ON_RECORD. */
 ARY_MUST_CHECK enum ary_status ary_log_reader_read_segment(struct ary_segment *segment,
 							   struct ary_scan_start range,
 							   uint64_t lines, ary_scan_visit on_record,

@@ -9,7 +9,7 @@
 #include "log/record.h"
 #include "store/datadir/small_file.h"
 
-/* Says what a person can do if file NAME cannot be used. */
+/* If STATUS is CORRUPT, adds to ERR what an operator can do about the damaged file NAME. */
 static enum ary_status add_hint(enum ary_status status, const char *name, struct ary_error *err)
 {
 	if (status != ARY_CORRUPT)
@@ -29,7 +29,7 @@ static bool is_true(struct ary_bytes line, const char *name)
 	       ary_bytes_equal(value, ary_bytes_of("true"));
 }
 
-/* Reads the member NAME, a number of at least MIN. */
+/* Reads the JSON member NAME of LINE, which must be a number of at least MIN. */
 static enum ary_status read_number(struct ary_bytes line, const char *name, uint64_t min,
 				   uint64_t *out, struct ary_error *err)
 {
@@ -131,8 +131,8 @@ enum ary_status ary_vote_read(struct ary_dir *root, struct ary_vote *out, struct
 	size_t size = 0;
 
 	*out = (struct ary_vote){0};
-	/* A process that was killed may have left the name of the file in the system's memory only.
-	 * This one tells the others what it reads, so no power failure may take it back. */
+	/* A killed process may have left its rename of TERM unsynced. This node tells its peers
+	 * about the vote that it reads, so a power failure must not undo that vote. */
 	enum ary_status status = ary_dir_sync_if_able(root, err);
 	if (status == ARY_OK)
 		status = ary_small_file_read(root, ARY_FILENAME_TERM, bytes, &size, err);

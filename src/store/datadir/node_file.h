@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Two small files beside the logs. NODE says which store this is, and in a cluster also which
- * machine. TERM says for whom the machine has voted, and exists only in a cluster. See
- * docs/FORMAT.md. Each is replaced as a whole, durably.
+/* The persistent identity and Raft state of a node, in two small files. NODE has the id of the
+ * store, and in a cluster also that of the node. TERM has Raft's currentTerm and votedFor, and
+ * exists only in a cluster. Each file is replaced atomically and durably. See docs/FORMAT.md.
  *
  * Threads: one at a time for each file. */
 #ifndef ARY_STORE_DATADIR_NODE_FILE_H
@@ -13,19 +13,20 @@
 #include "base/status.h"
 #include "env/env.h"
 
-/* All zero: there is no such file. */
+/* The contents of NODE. All zero: the file does not exist. */
 struct ary_node {
-	uint64_t id;	   /* of this copy of the store; an empty disk gets another one. The same
-			   * as `store_id` if the machine was never started as one of several */
-	uint64_t cluster;  /* 0: it has not joined one yet */
-	bool is_copying;   /* the store of another machine is to be copied */
-	bool has_own_log;  /* that has not begun, so the logs are still the machine's own */
-	uint64_t lost_id;  /* its id before it lost records that it had confirmed; 0: none */
-	uint64_t store_id; /* of the store while it belongs to no cluster. 0: none */
+	/* The node's id; an empty disk gets a new one. Equals `store_id` if the node was never
+	 * started in a cluster. */
+	uint64_t id;
+	uint64_t cluster;  /* the cluster's id; 0: the node has not joined one yet */
+	bool is_copying;   /* the node must copy the store of another node */
+	bool has_own_log;  /* that copy has not begun: the segments are still the node's own */
+	uint64_t lost_id;  /* the node's id before it lost acknowledged records; 0: none */
+	uint64_t store_id; /* the store's id while it belongs to no cluster; 0: none */
 };
 
-/* The number of the store whose machine has NODE; 0: it has none. All machines of a cluster have
- * the same one. */
+/* Returns the id of the store that NODE belongs to, or 0 if it has none. All nodes of a cluster
+ * have the same store id. */
 static inline uint64_t ary_node_store_id(const struct ary_node *node)
 {
 	return node->cluster != 0 ? node->cluster : node->store_id;
@@ -33,21 +34,23 @@ static inline uint64_t ary_node_store_id(const struct ary_node *node)
 
 struct ary_vote {
 	uint64_t term;
-	uint64_t voted_for; /* 0: none yet */
+	uint64_t voted_for; /* id of the member that got the vote in `term`; 0: none yet */
 };
 
-/* *OUT is all zero if there is no file. CORRUPT: it is damaged. Without its contents this machine
- * could vote twice, so the text says what to do. IO, NO_MEMORY. A vote that was read is durable. */
+/* These two functions read NODE and TERM. *OUT is all zero if the file does not exist. CORRUPT if
+ * it is damaged: the node could then vote twice, so the error text says what to do. IO, NO_MEMORY.
+ * A vote that was read is durable. */
 ARY_MUST_CHECK enum ary_status ary_node_read(struct ary_dir *root, struct ary_node *out,
 					     struct ary_error *err);
 ARY_MUST_CHECK enum ary_status ary_vote_read(struct ary_dir *root, struct ary_vote *out,
 					     struct ary_error *err);
 
-/* Draws an id for a machine or a cluster, at random. IO. */
+/* Generates a random id for a node or a cluster. IO. */
 ARY_MUST_CHECK enum ary_status ary_node_random_id(struct ary_env *env, uint64_t *out,
 						  struct ary_error *err);
 
-/* After a failure, it is unknown what the file says. */
+/* These two functions replace NODE and TERM. After a failure, the file may have the old or the new
+ * contents. */
 ARY_MUST_CHECK enum ary_status ary_node_write(struct ary_dir *root, const struct ary_node *node,
 					      struct ary_error *err);
 ARY_MUST_CHECK enum ary_status ary_vote_write(struct ary_dir *root, const struct ary_vote *vote,

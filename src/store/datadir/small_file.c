@@ -21,7 +21,7 @@ enum ary_status ary_small_file_replace(struct ary_dir *root, const char *name,
 	ARY_CHECK(printed > 0 && size < ARY_SMALL_FILE_BYTES_MAX);
 	(void)ary_record_put_trailer(end, (uint8_t *)line);
 	snprintf(temporary, sizeof(temporary), "%s.tmp", name);
-	/* A process that was killed may have left one. */
+	/* A killed process may have left a temporary file. */
 	enum ary_status status = ary_dir_unlink(root, temporary, err);
 	if (status == ARY_OK || status == ARY_NOT_FOUND)
 		status = ary_file_open(root, temporary, ARY_OPEN_CREATE_NEW, &file, err);

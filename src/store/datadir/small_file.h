@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Files of one line beside the logs: a flat JSON object with a checksum, replaced atomically.
+/* One-line files in the data directory: a flat JSON object with a checksum, replaced atomically
+ * (write, fsync, rename).
  *
  * Threads: one at a time for each file. */
 #ifndef ARY_STORE_DATADIR_SMALL_FILE_H
@@ -14,19 +15,21 @@
 
 enum { ARY_SMALL_FILE_BYTES_MAX = 512 };
 
-/* Replaces file NAME by one with LINE, of which PRINTED bytes are an object without its last
- * brace. After a failure, the file may be the old or the new one. */
+/* Replaces file NAME by LINE. The first PRINTED bytes of LINE are a JSON object without its closing
+ * brace; this adds the checksum trailer. After a failure, the file may be the old or the new
+ * one. */
 ARY_MUST_CHECK enum ary_status ary_small_file_replace(struct ary_dir *root, const char *name,
 						      char line[ARY_SMALL_FILE_BYTES_MAX],
 						      int printed, struct ary_error *err);
 
-/* Reads file NAME. *SIZE_OUT 0: there is none. CORRUPT, IO. */
+/* Reads file NAME and verifies its checksum. *SIZE_OUT is 0 if the file does not exist. CORRUPT,
+ * IO. */
 ARY_MUST_CHECK enum ary_status ary_small_file_read(struct ary_dir *root, const char *name,
 						   uint8_t out[ARY_SMALL_FILE_BYTES_MAX],
 						   size_t *size_out, struct ary_error *err);
 
-/* Finds the member NAME of LINE, whose checksum is right. No version writes a name twice, or in a
- * string. *OUT borrows from LINE. */
+/* Finds the value of the JSON member NAME in LINE, whose checksum was verified. A plain text search
+ * is enough: no version writes a name twice, or inside a string. *OUT borrows from LINE. */
 bool ary_small_file_find(struct ary_bytes line, const char *name, struct ary_bytes *out);
 
 #endif

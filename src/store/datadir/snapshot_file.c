@@ -4,10 +4,10 @@
 #include <stddef.h>
 #include <string.h>
 
-/* It has the version of the program, because another version may use another layout. */
+/* Includes the version of the program, because another version may use another layout. */
 static const char magic[ARY_SNAPSHOT_MAGIC_BYTES] = "aryavarth " PACKAGE_VERSION " snapshot 1\n";
 
-/* So many bytes at the end of a log distinguish it from any other log. */
+/* So many bytes at the end of a segment distinguish it from any other segment. */
 enum { TAIL_BYTES = 4096 };
 
 static uint64_t head_hash(const struct ary_snapshot_head *head)

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* The contents of the file SNAPSHOT (store/recovery/snapshot.h), in the byte order of the machine:
+/* The layout of SNAPSHOT, the hint file (store/recovery/snapshot.h), in the byte order of the host:
  *
- * - A head: `aryavarth VERSION snapshot 1`, a newline and zeros, 32 bytes. Then 192 random bytes,
- *   the secret for all hashes in this file (XXH3, 64 bits), the sizes of the other parts, the last
- *   seq, the highest that is forgotten, the store's times, and a hash.
- * - The keys: blocks of about 1 MiB, each with its size and hash. They have the place and the seq
- *   of each value in a listed log, and when it expires.
- * - The facts: for each log its number, its size and a hash of its last 4,096 bytes; for a listed
- *   one also its figures; in a cluster the terms; for each large value where its parts are.
+ * - The head: `aryavarth VERSION snapshot 1`, a newline and zeros, 32 bytes. Then 192 random bytes,
+ *   the secret for all hashes in this file (XXH3, 64 bits). Then the sizes of the other sections,
+ *   the last seq, the purged seq, the store's times, and a hash.
+ * - The keys: blocks of about 64 KiB, each with its size and hash. They have the location, seq and
+ *   expiry time of each value in a listed segment. A segment is "listed" if the file has its keys.
+ * - The footer: for each segment its number, its size and a hash of its last 4,096 bytes; for a
+ *   listed segment also its statistics; in a cluster the Raft terms; for each large value the
+ *   locations of its parts.
  *
  * A file is used only if every byte matches its hash, and the layout is that of this program.
  *
@@ -31,38 +32,42 @@ enum { ARY_SNAPSHOT_MAGIC_BYTES = 32 };
 struct ary_snapshot_head {
 	char magic[ARY_SNAPSHOT_MAGIC_BYTES];
 	struct ary_hash_secret secret;
-	uint64_t keys;	       /* how many there are */
-	uint64_t keys_bytes;   /* of their blocks, which follow this head */
-	uint64_t footer_bytes; /* after the blocks; the file ends with them */
+	uint64_t keys;	       /* number of keys */
+	uint64_t keys_bytes;   /* size of the key blocks, which follow this head */
+	uint64_t footer_bytes; /* size of the footer, which follows the blocks and ends the file */
 	uint64_t footer_hash;
-	uint64_t segment_count; /* the facts begin with them */
-	uint64_t listed_count;	/* the first of them: their keys are in the blocks */
-	uint64_t term_count; /* struct ary_term_run; they follow the logs. The uploads are last */
-	uint64_t seq;	     /* of the last record when the file was complete */
-	uint64_t purged_seq; /* as in ary_store, and so are the others */
+	/* entries of struct ary_snapshot_segment, with which the footer begins */
+	uint64_t segment_count;
+	/* the first so many segments are listed: their keys are in the blocks */
+	uint64_t listed_count;
+	/* entries of struct ary_term_run, which follow the segments. The uploads come last. */
+	uint64_t term_count;
+	uint64_t seq;	     /* seq of the last record when the file was completed */
+	uint64_t purged_seq; /* this field and the next ones are copied from the store */
 	uint64_t last_ms;
 	uint64_t latest_ms;
 	uint64_t is_sharded;
 	uint64_t term_seq;
 	uint64_t members_seq;
 	struct ary_members members;
-	uint64_t hash; /* of the fields above */
+	uint64_t hash; /* hash of the fields above */
 };
 
 void ary_snapshot_head_finish(struct ary_snapshot_head *head);
 
-/* Whether this version of the program wrote HEAD, and it is intact. */
+/* Whether HEAD is intact, and was written by this version of the program. */
 bool ary_snapshot_head_is_valid(const struct ary_snapshot_head *head);
 
-/* A log when the file was complete: the fields of ary_segment_entry, and what identifies it. */
+/* A segment at the time when the file was completed: what identifies it, and its entry in the
+ * segment table. */
 struct ary_snapshot_segment {
 	uint64_t number;
 	uint64_t base;
 	uint64_t bytes;
-	uint64_t tail_hash; /* of the end of these bytes */
-	/* Only of a listed log: */
+	uint64_t tail_hash; /* ary_snapshot_tail_hash of the first `bytes` bytes */
+	/* Valid only for a listed segment: */
 	uint64_t seq_first;
-	uint64_t seq_last; /* no record has a higher one */
+	uint64_t seq_last; /* no record of the segment has a higher seq */
 	uint64_t lines;
 	uint64_t cleaned;
 	uint64_t tombstone_bytes;
@@ -73,30 +78,33 @@ struct ary_snapshot_segment {
 	uint32_t is_replicated;
 };
 
-/* Hashes the end of the first BYTES of SEGMENT. The hash distinguishes this log from others. IO. */
+/* Hashes the end of the first BYTES of SEGMENT. The hash distinguishes this segment from others.
+ * IO. */
 ARY_MUST_CHECK enum ary_status ary_snapshot_tail_hash(struct ary_segment *segment, uint64_t bytes,
 						      const struct ary_hash_secret *secret,
 						      uint64_t *out, struct ary_error *err);
 
-/* `bytes` of keys follow. */
+/* The header of a block of keys. `bytes` bytes of struct ary_snapshot_key and their keys follow. */
 struct ary_snapshot_block {
 	uint64_t bytes;
 	uint64_t hash;
 };
 
-/* Where the value of a key is. If it expires, the time follows, 8 bytes; then the key. */
+/* The location of a key's value. An expiry time of 8 bytes follows if the value has a TTL; then the
+ * key follows. */
 struct ary_snapshot_key {
-	uint64_t seq_and_flag;	   /* twice the seq, and 1 more if the value expires */
-	uint64_t offset_key_bytes; /* the offset times 2^16, and the size of the key */
+	uint64_t seq_and_flag;	   /* seq << 1, plus 1 if the value has a TTL */
+	uint64_t offset_key_bytes; /* offset << 16, plus the size of the key */
 	uint32_t size;
-	uint32_t segment_index; /* its place in the list */
+	uint32_t segment_index; /* index into the segments of the footer */
 };
 
-/* An upload with parts in listed logs. The parts follow. */
+/* An upload that has parts in listed segments. `part_count` of struct ary_snapshot_part follow. */
 struct ary_snapshot_upload {
-	uint64_t upload;  /* the seq of its first part */
-	uint64_t set_seq; /* of the Set that names it, and is in a listed log; 0: none */
-	struct ary_record_large large; /* as that Set says */
+	uint64_t upload; /* the seq of its first part */
+	/* seq of the Set that refers to the upload, if that Set is in a listed segment; else 0 */
+	uint64_t set_seq;
+	struct ary_record_large large; /* copied from that Set */
 	uint64_t part_count;
 };
 

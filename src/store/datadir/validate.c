@@ -53,7 +53,7 @@ static void note_mode(struct ary_validator *validator, struct ary_bytes durabili
 				ary_bytes_of(ary_durability_name(ARY_DURABILITY_ALWAYS)));
 }
 
-/* The merge in this log relies on all lines up to SEQ. */
+/* Records that the merge which made this segment relied on all records up to SEQ. */
 static void require_seq(struct ary_validator *validator, uint64_t seq)
 {
 	if (seq <= validator->required_seq)
@@ -62,7 +62,7 @@ static void require_seq(struct ary_validator *validator, uint64_t seq)
 	validator->required_by = validator->number;
 }
 
-/* The first line of a log says which it is. */
+/* Checks the first line of a segment, which states its number, kind and format version. */
 static enum ary_status check_first_line(struct ary_validator *validator,
 					const struct ary_scan_line *line, struct ary_error *err)
 {
@@ -83,7 +83,8 @@ static enum ary_status check_first_line(struct ary_validator *validator,
 	if (record->op == ARY_OP_LOG)
 		note_mode(validator, record->durability);
 	else
-		/* All lines were on disk before the merge got its name, whatever the mode. */
+		/* A merged segment is renamed only after all its lines are synced, whatever the
+		 * durability mode. */
 		validator->strict = true;
 	if (merged && record->base > record->log)
 		return ary_validator_fail(validator, line, "a merge of logs that come after it",
@@ -97,8 +98,9 @@ static enum ary_status check_first_line(struct ary_validator *validator,
 	return ARY_OK;
 }
 
-/* Whether whole lines are gone before LINE. A merge leaves out lines, and only its Seal can tell.
- * A cluster skips no seq. A single node may, but no line confirms bytes that come after it. */
+/* Whether whole lines are missing before LINE. In a merged segment gaps are normal, and only its
+ * Seal can tell. A cluster skips no seq. A single node may skip seqs, but there a line never
+ * confirms more durable bytes than come before it. */
 static bool has_gap(const struct ary_validator *validator, const struct ary_scan_line *line)
 {
 	const struct ary_record *record = line->record;
@@ -109,7 +111,7 @@ static bool has_gap(const struct ary_validator *validator, const struct ary_scan
 	return record->seq > validator->seq_last + !ary_record_is_local(record->op);
 }
 
-/* Checks a line that only a store on several machines has. */
+/* Checks a line that only a replicated store may have. */
 static enum ary_status check_raft_line(const struct ary_validator *validator,
 				       const struct ary_scan_line *line, struct ary_error *err)
 {
@@ -125,7 +127,7 @@ static enum ary_status check_raft_line(const struct ary_validator *validator,
 		       : status;
 }
 
-/* Any line but the first. */
+/* Checks any line of a segment except the first. */
 static enum ary_status check_later_line(struct ary_validator *validator,
 					const struct ary_scan_line *line, struct ary_error *err)
 {
@@ -188,7 +190,7 @@ enum ary_status ary_validator_check_end(const struct ary_validator *validator,
 {
 	const char *what;
 
-	/* A merge was whole and durable before it got its name. */
+	/* A merged segment cannot be torn: it was complete and synced before its rename. */
 	if (may_tear && !validator->merged)
 		return ARY_OK;
 	if (scan->torn)
@@ -220,8 +222,8 @@ static enum ary_status fail_memory(struct ary_error *err)
 	return ary_fail(err, ARY_NO_MEMORY, "no memory for the parts of values");
 }
 
-/* Makes room in ARRAY, which has COUNT elements of SIZE bytes, for one more. Returns the array, or
- * NULL: no memory. */
+/* Makes room for one more element in ARRAY, which has COUNT elements of SIZE bytes. Returns the
+ * array, or NULL if out of memory. */
 static void *grow(void *array, size_t *capacity, size_t count, size_t size)
 {
 	if (count < *capacity)
@@ -233,7 +235,7 @@ static void *grow(void *array, size_t *capacity, size_t count, size_t size)
 	return grown;
 }
 
-/* Returns where upload SEQ is in the array, or belongs. */
+/* Binary search: returns the index at which upload SEQ is in `uploads`, or would be inserted. */
 static size_t find_position(const struct ary_validator_parts *parts, uint64_t seq)
 {
 	size_t low = 0;
@@ -248,7 +250,7 @@ static size_t find_position(const struct ary_validator_parts *parts, uint64_t se
 	return low;
 }
 
-/* Returns the upload with SEQ, a new one if there is none. NULL: no memory. */
+/* Returns the upload with SEQ, and creates it if there is none. NULL if out of memory. */
 static struct ary_validator_upload *upload_of(struct ary_validator_parts *parts, uint64_t seq)
 {
 	size_t position = find_position(parts, seq);
@@ -303,8 +305,8 @@ static enum ary_status note_part(struct ary_validator_parts *parts,
 	return ARY_OK;
 }
 
-/* Returns the first part of LARGE that UPLOAD lacks or has in another size. `count`: it has them
- * all. */
+/* Returns the number of the first part of LARGE that UPLOAD lacks or has in another size. Returns
+ * the `count` of LARGE if UPLOAD has all parts. */
 static uint64_t first_missing(const struct ary_validator_parts *parts,
 			      const struct ary_validator_upload *upload,
 			      const struct ary_record_large *large)
@@ -344,7 +346,7 @@ static enum ary_status add_suspect(struct ary_validator_parts *parts,
 	return ARY_OK;
 }
 
-/* A Set names UPLOAD, so it gets no more parts. */
+/* A Set refers to UPLOAD, so the upload is complete and gets no more parts. */
 static void complete_upload(struct ary_validator_upload *upload)
 {
 	upload->is_complete = true;
@@ -371,7 +373,7 @@ static enum ary_status note_large(struct ary_validator_parts *parts,
 	return part == large->count ? ARY_OK : add_suspect(parts, validator, line, part, err);
 }
 
-/* KEY has another value now, or none, so the parts of its old value need not be there. */
+/* KEY was overwritten or removed, so the parts of its old value may be missing. */
 static void clear_suspect(struct ary_validator_parts *parts, struct ary_bytes key)
 {
 	struct ary_entry entry;

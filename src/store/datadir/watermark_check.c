@@ -6,11 +6,11 @@
 #include "base/diag.h"
 #include "log/filename.h"
 
-/* The way out for a person who changed the logs on purpose. */
+/* The hint for an operator who changed the segments on purpose. */
 #define REMEDY " (if logs were cut or replaced on purpose, remove " ARY_FILENAME_WATERMARK ")"
 
-/* Decodes the contents of the file. If they are not intact, they count as missing: a crash may have
- * torn them, and the records have watermarks of their own. */
+/* Decodes the contents of WATERMARK. A damaged file counts as missing: a crash may have torn it,
+ * and the records carry watermarks of their own. */
 static enum ary_status decode(struct ary_bytes bytes, struct ary_watermark *out,
 			      struct ary_error *err)
 {

@@ -11,42 +11,43 @@
 #include "store/core/state.h"
 #include "store/placement/placement.h"
 
-/* A call ends after it has read so many bytes in vain. */
+/* A call returns PAUSE after it has read this many bytes without finding an item. */
 enum { CALL_BYTES_MAX = 512 * 1024 };
 
-/* If there are more changes, those that later ones replaced are left out. */
+/* A consumer that is more seqs behind than this gets a coalescing pass instead of a full one. */
 enum { FULL_CHANGES_MAX = 1000 };
 
-/* Reading goes in rounds. Each reads the changes from `seq` to `end_seq`, and moves `seq` there.
+/* A feed reads in passes. Each pass reads the changes from `seq` to `end_seq`, and advances `seq`.
  *
- * FOLDING: `end_seq` is a seq that readers can see. A Set is handed out only if the index still has
- * it. If not, there is a later change of its key, which comes in a later round. Logs are held one
- * by one, so that a slow reader does not keep the files of all logs that a compaction replaces.
+ * COALESCING: `end_seq` is a visible seq. A Set is emitted only if the index still has it.
+ * Otherwise its key has a later change, which comes in a later pass. Segments are pinned one at a
+ * time, so that a slow consumer does not keep alive the files of all segments that a compaction
+ * replaces.
  *
- * PLAIN: all logs are held, and all changes handed out. A compaction that replaced a log before may
- * have left out a change because of a later one. `end_seq` is chosen so that this later one is in
- * the round, too (see ary_log_cursor_pin). So the state at `end_seq` is exact, and MARK follows.
+ * FULL: all segments are pinned, and all changes emitted. An earlier compaction may have dropped a
+ * change because of a later one. `end_seq` is chosen so that the pass includes this later change
+ * (see ary_log_cursor_pin). So the state at `end_seq` is exact, and MARK follows.
  *
- * A compaction drops removals only after it has raised `purged_seq` to their highest seq, and
- * before its log gets into the table. So if `purged_seq` is not above `baseline_seq` after logs
- * were taken, they have all removals since then. */
+ * A compaction that drops tombstones raises `purged_seq` to their highest seq before its output
+ * enters the segment table. So if `purged_seq` is not above `baseline_seq` after segments were
+ * pinned, they have all tombstones since that seq. */
 enum feed_pass {
 	PASS_NONE,
 	PASS_COALESCING,
 	PASS_FULL,
-	PASS_FULL_DUE, /* as NONE, but the next one is plain */
+	PASS_FULL_DUE, /* between passes, like NONE, but the next pass must be FULL */
 };
 
-/* A large value whose parts are being handed out, before its Set. */
+/* A large value whose parts are being emitted, before its Set. */
 struct feed_large {
-	struct ary_upload *upload; /* held; NULL: there is none */
-	uint64_t part;		   /* the next one */
-	bool is_fetched;	   /* `line` and `record` have that part already */
+	struct ary_upload *upload; /* holds a reference; NULL: no large value */
+	uint64_t part;		   /* number of the next part */
+	bool is_fetched;	   /* `line` and `record` already have the next part */
 	struct ary_record_large large;
 	struct ary_buf set;  /* the line of the Set */
-	struct ary_buf line; /* of the part handed out last */
+	struct ary_buf line; /* the line of the part emitted last */
 	struct ary_buf scratch;
-	struct ary_record record; /* of the line handed out last */
+	struct ary_record record; /* the line emitted last, decoded */
 };
 
 struct ary_feed {
@@ -54,16 +55,16 @@ struct ary_feed {
 	struct ary_bytes prefix;
 	const struct ary_prefixes *filter; /* NULL: all keys */
 	uint64_t limit;
-	uint64_t seq;	       /* the reader has all changes up to here that it still needs */
-	uint64_t baseline_seq; /* it needs no removals up to here; at least `seq` counts */
-	uint64_t takeover_seq; /* it lacks no keys that the store has taken over up to this seq */
+	uint64_t seq;	       /* the consumer has all changes that it needs up to this seq */
+	uint64_t baseline_seq; /* no tombstones are needed up to this seq, or `seq` if higher */
+	uint64_t takeover_seq; /* no keys that this shard took over up to this seq were missed */
 	enum feed_pass pass;
-	uint64_t end_seq; /* of the round */
-	bool is_initial;  /* FOLDING: the reader had nothing when the round began */
-	bool is_exact;	  /* PLAIN: nothing was left out because of a change after `end_seq` */
-	bool has_emitted; /* the reader has something that a RESET would take away */
+	uint64_t end_seq; /* the last seq of the current pass */
+	bool is_initial;  /* COALESCING: the consumer had nothing when the pass began */
+	bool is_exact;	  /* FULL: nothing was skipped because of a change after `end_seq` */
+	bool has_emitted; /* the consumer has data that a RESET would discard */
 	bool with_parts;
-	bool is_marked; /* nothing was handed out since a MARK at `seq` */
+	bool is_marked; /* nothing was emitted since a MARK at `seq` */
 	struct ary_log_cursor cursor;
 	struct feed_large large;
 };
@@ -94,8 +95,8 @@ void ary_feed_set_limit(struct ary_feed *feed, uint64_t seq)
 	feed->limit = seq;
 }
 
-/* Lets go of the logs. The next call takes them again. What a plain round has left then belongs to
- * another round. */
+/* Unpins the segments; the next call pins them again. A full pass ends here, and its remaining
+ * changes come in another pass. */
 static void unpin(struct ary_feed *feed)
 {
 	ary_log_cursor_release(&feed->cursor);
@@ -135,9 +136,9 @@ void ary_feed_close(struct ary_feed *feed)
 	free(feed);
 }
 
-/* ---- Rounds ---- */
+/* ---- Passes ---- */
 
-/* Begins again from the first change. The reader must be told if it has anything. */
+/* Restarts FEED from the first change. Emits RESET if the consumer has any data. */
 static void reset(struct ary_feed *feed, struct ary_feed_item *out)
 {
 	if (feed->has_emitted)
@@ -152,14 +153,15 @@ static void reset(struct ary_feed *feed, struct ary_feed_item *out)
 	feed->is_marked = false;
 }
 
-/* Whether a removal that the reader needs may be gone from the logs that were taken last. */
+/* Whether a tombstone that the consumer needs may be missing from the segments pinned last. */
 static bool is_purged(const struct ary_feed *feed)
 {
 	return atomic_load(&feed->store->purged_seq) > ary_max_u64(feed->seq, feed->baseline_seq);
 }
 
-/* Begins again if the store has taken over keys that were hidden when the reader passed them. The
- * places change before the last seq does, so each change after a take-over is checked. */
+/* Restarts FEED if this shard has taken over keys that the feed skipped while they were hidden. The
+ * placement table changes before the visible seq does, so every change after a takeover is
+ * checked. */
 static void check_takeovers(struct ary_feed *feed, struct ary_feed_item *out)
 {
 	uint64_t last = ary_visibility_seq(feed->store);
@@ -182,7 +184,7 @@ bool ary_feed_has_all_after(struct ary_store *store, uint64_t after, struct ary_
 			      !ary_placements_were_missed(store, prefix, after, after, last));
 }
 
-/* Takes the logs of a plain round. */
+/* Begins a full pass, and pins its segments. */
 static enum ary_status begin_full_pass(struct ary_feed *feed, struct ary_feed_item *out,
 				       struct ary_error *err)
 {
@@ -206,16 +208,16 @@ static void emit_position(const struct ary_feed *feed, enum ary_feed_kind kind,
 	*out = (struct ary_feed_item){.kind = kind, .seq = feed->seq};
 }
 
-/* Begins the next round, unless there is nothing to read. */
+/* Begins the next pass, unless there is nothing to read. */
 static enum ary_status begin_pass(struct ary_feed *feed, struct ary_feed_item *out,
 				  struct ary_error *err)
 {
 	struct ary_visibility *visibility = &feed->store->visibility;
-	/* This comes before the seq: whatever was forgotten by then, the index shows at that seq.
-	 * So a reader that begins there does not miss it. */
+	/* Read the purged seq before the visible seq. Then the index at that visible seq reflects
+	 * every purged tombstone, so a consumer that begins there misses none. */
 	uint64_t purged_seq = atomic_load(&feed->store->purged_seq);
 	uint64_t seq = atomic_load(&visibility->seq);
-	/* ary_visibility_publish is just doing both. */
+	/* ary_visibility_publish has raised the purged seq, but not yet the visible seq. */
 	if (purged_seq > seq)
 		return ARY_OK;
 	if (feed->seq > seq) {
@@ -223,7 +225,8 @@ static enum ary_status begin_pass(struct ary_feed *feed, struct ary_feed_item *o
 		return ARY_OK;
 	}
 	if (!feed->is_marked && atomic_load(&visibility->announced_seq) <= feed->seq) {
-		/* No later change can be the reason why one was left out. */
+		/* No later change exists, so nothing was skipped because of one: the state is
+		 * exact. */
 		feed->is_marked = true;
 		emit_position(feed, ARY_FEED_MARK, out);
 		return ARY_OK;
@@ -243,7 +246,7 @@ static enum ary_status begin_pass(struct ary_feed *feed, struct ary_feed_item *o
 	return ARY_OK;
 }
 
-/* The round has no more lines. */
+/* Ends a pass that has no more lines. Emits MARK if it was an exact full pass. */
 static void end_pass(struct ary_feed *feed, struct ary_feed_item *out)
 {
 	feed->is_marked = feed->pass == PASS_FULL && feed->is_exact;
@@ -254,7 +257,7 @@ static void end_pass(struct ary_feed *feed, struct ary_feed_item *out)
 		emit_position(feed, ARY_FEED_MARK, out);
 }
 
-/* Takes the next log of a folding round. */
+/* Pins the next segment of a coalescing pass. */
 static enum ary_status pin_next_segment(struct ary_feed *feed, struct ary_feed_item *out,
 					struct ary_error *err)
 {
@@ -271,7 +274,8 @@ static enum ary_status pin_next_segment(struct ary_feed *feed, struct ary_feed_i
 	return ARY_OK;
 }
 
-/* All lines of the logs that are held have been read. */
+/* Called when all lines of the pinned segments are read. Ends the pass, or moves past these
+ * segments. */
 static void finish_segments(struct ary_feed *feed, struct ary_feed_item *out)
 {
 	uint64_t seq = feed->cursor.seq_end;
@@ -285,9 +289,9 @@ static void finish_segments(struct ary_feed *feed, struct ary_feed_item *out)
 
 /* ---- Lines ---- */
 
-/* Whether RECORD, a Set, has expired on a node that follows. Only the leader writes the Expire
- * record, which never comes while this node is cut off. A guess of the time is not enough: a backup
- * would lack the value for good. */
+/* Whether RECORD, a Set, has expired on a Raft follower. Only the leader writes the Expire record,
+ * which never arrives while this node is partitioned. A guessed time is not enough: a backup would
+ * lack the value permanently. */
 static bool awaits_expire(struct ary_store *store, const struct ary_record *record)
 {
 	return record->attributes.expires_ms != 0 && atomic_load(&store->is_follower) &&
@@ -296,7 +300,8 @@ static bool awaits_expire(struct ary_store *store, const struct ary_record *reco
 		       ARY_TTL_EXPIRED;
 }
 
-/* Whether the present round hands out RECORD, unless it is a large value that is gone. */
+/* Whether the current pass emits RECORD. A large value whose parts are gone is still skipped
+ * later. */
 static bool is_wanted(const struct ary_feed *feed, const struct ary_record *record)
 {
 	struct ary_entry entry;
@@ -311,16 +316,17 @@ static bool is_wanted(const struct ary_feed *feed, const struct ary_record *reco
 		return true;
 	if (is_removal)
 		return !feed->is_initial;
-	/* Any other reader may have an older value, which this one must replace. */
+	/* Only a new consumer may skip an expired Set. Any other may have an older value, which
+	 * this Set must replace. */
 	if (feed->is_initial && awaits_expire(feed->store, record))
 		return false;
 	return feed->cursor.segments[feed->cursor.current].is_clean ||
 	       (ary_index_get(feed->store->index, record->key, &entry) && entry.seq == record->seq);
 }
 
-/* LINE, which was just read, is the Set of a large value: holds its parts. If it is not its key's
- * value any more, the parts may be gone, and the line is left out. The change that replaced it may
- * come after the round, which is not exact then. */
+/* Takes a reference to the parts of the large value whose Set is LINE, which was just read. If the
+ * Set is no longer its key's value, the parts may be gone, and LINE is skipped. The change that
+ * replaced it may come after this pass, so the pass is then not exact. */
 static enum ary_status begin_large(struct ary_feed *feed, struct ary_bytes line,
 				   struct ary_error *err)
 {
@@ -337,13 +343,13 @@ static enum ary_status begin_large(struct ary_feed *feed, struct ary_bytes line,
 	return ARY_OK;
 }
 
-/* Reads part `part` into `line`. */
+/* Reads the next part of LARGE into its `line` and `record`. */
 static enum ary_status read_part(struct feed_large *large, bool may_block, struct ary_error *err)
 {
 	struct ary_location location;
 	struct ary_segment *segment;
 	struct ary_record *record = &large->record;
-	/* All parts exist, and stay as long as the upload is held. */
+	/* All parts exist, and stay as long as the upload is referenced. */
 	if (!ary_parts_open(large->upload, large->part, &location, &segment))
 		return ary_fail(err, ARY_CORRUPT, "part %" PRIu64 " of a value is missing",
 				large->part);
@@ -363,7 +369,7 @@ static enum ary_status read_part(struct feed_large *large, bool may_block, struc
 	return status;
 }
 
-/* Hands out RECORD, which LINE says. */
+/* Emits LINE, whose decoded form is RECORD. */
 static void emit_line(struct ary_feed *feed, struct ary_bytes line, const struct ary_record *record,
 		      struct ary_feed_item *out)
 {
@@ -376,7 +382,7 @@ static void emit_line(struct ary_feed *feed, struct ary_bytes line, const struct
 	feed->has_emitted = true;
 }
 
-/* Hands out the next line of the large value: a part, or after the last one the Set. */
+/* Emits the next line of the large value: a part, or the Set after the last part. */
 static enum ary_status next_of_large(struct ary_feed *feed, struct ary_feed_item *out,
 				     struct ary_error *err)
 {
@@ -402,7 +408,7 @@ static enum ary_status next_of_large(struct ary_feed *feed, struct ary_feed_item
 	return ARY_OK;
 }
 
-/* Takes LINE, which was just read, and hands it out if the round does. */
+/* Advances FEED past LINE, which was just read, and emits LINE if the pass wants it. */
 static enum ary_status handle_line(struct ary_feed *feed, struct ary_bytes line,
 				   struct ary_feed_item *out, struct ary_error *err)
 {
@@ -420,13 +426,14 @@ static enum ary_status handle_line(struct ary_feed *feed, struct ary_bytes line,
 	return ARY_OK;
 }
 
-/* Reads the next line of the round. Adds what it takes to *BYTES. */
+/* Reads the next line of the pass, and adds its size to *BYTES. */
 static enum ary_status read_line(struct ary_feed *feed, struct ary_feed_item *out, size_t *bytes,
 				 struct ary_error *err)
 {
 	const struct ary_visibility *visibility = &feed->store->visibility;
 	struct ary_bytes line;
-	/* Until then, a reader who asks the store for a key may get an older value. */
+	/* Wait until `end_seq` is visible. Before that, a consumer that reads a changed key from
+	 * the store may get an older value. */
 	if (feed->pass == PASS_FULL && atomic_load(&visibility->seq) < feed->end_seq) {
 		if (atomic_load(&visibility->announced_seq) >= feed->end_seq) {
 			*bytes = CALL_BYTES_MAX;
@@ -449,7 +456,7 @@ static enum ary_status read_line(struct ary_feed *feed, struct ary_feed_item *ou
 	return ARY_OK;
 }
 
-/* Does the next step. If that hands out an item, it is in OUT, and not a PAUSE. */
+/* Does one step of reading. OUT is changed only if the step emits an item. */
 static enum ary_status step(struct ary_feed *feed, struct ary_feed_item *out, size_t *bytes,
 			    struct ary_error *err)
 {
@@ -462,7 +469,7 @@ static enum ary_status step(struct ary_feed *feed, struct ary_feed_item *out, si
 	return read_line(feed, out, bytes, err);
 }
 
-/* Reading has failed with STATUS, which this returns. The next call tries again. */
+/* Cleans up after a failed read, so that the next call retries. Returns STATUS. */
 static enum ary_status fail_read(struct ary_feed *feed, enum ary_status status,
 				 const struct ary_error *err)
 {
@@ -488,7 +495,7 @@ static enum ary_status next(struct ary_feed *feed, struct ary_feed_item *out, st
 	}
 	if (status != ARY_WOULD_BLOCK)
 		return fail_read(feed, status, err);
-	/* Thousands of feeds may wait for a reader thread. */
+	/* Free the buffers, because thousands of feeds may be waiting for a reader thread. */
 	ary_log_cursor_free_buffers(&feed->cursor);
 	release_large(&feed->large);
 	return status;

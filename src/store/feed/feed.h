@@ -1,29 +1,30 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the changes of a store in the order of their seqs, while the store is in use. Feeds,
- * backups and followers stand on it.
+/* The change feed (change data capture): reads the changes of a running store from its log, in seq
+ * order. Watches, backups and copies of a store are built on it.
  *
- * What a reader gets are the lines of the log that change keys (Set, Part, Rm, Expire). At each
- * MARK, a reader who has applied all lines so far has exactly the keys and values that the store
- * had at the seq of that MARK. Between two MARKs some changes may be left out, because a later one
- * of the same key follows. A reader can stop at any line, and go on later from the highest seq that
- * it has applied. The parts of a large value come right before their Set, so their seqs may be
- * lower than that.
+ * A consumer gets the lines of the log that change keys (Set, Part, Rm, Expire). Each MARK is a
+ * consistent point: a consumer that has applied all lines so far has exactly the keys and values
+ * that the store had at that seq. Between two MARKs a change may be skipped if a later change of
+ * the same key follows. A consumer can stop at any line, and resume from the highest seq that it
+ * has applied. The parts of a large value come right before their Set, so their seqs may be lower
+ * than that.
  *
- * A reader needs the removals since its seq. Compactions keep them for `tombstone_ms`. If one that
- * this reader needs is gone, or if its seq belongs to another store or was taken back by a power
- * failure, it gets RESET: it must forget all keys below its prefix, and then gets all that exist.
+ * A consumer needs the tombstones since its seq. Compactions retain them for `tombstone_ms`. The
+ * consumer gets RESET if a tombstone that it needs is purged, if its seq belongs to another store,
+ * or if a power failure has rolled that seq back. It must then discard all keys with its prefix,
+ * and gets all existing keys again.
  *
- * The rules, where S is the last seq when the reading begins:
- * 1. Up to S, a Set is handed out only if it is still its key's value. A reader that begins at 0
- *    gets no removals, and from a node that follows no value that has expired.
- * 2. Then the logs up to the present last seq are held, so that no compaction can remove them, and
- *    all their changes are handed out. MARK follows.
- * 3. RESET comes as soon as a removal that is still needed is gone.
- * 4. Sets of hidden keys (ary_placements_is_hidden) are left out. When the store takes such keys
- *    over, RESET comes for each reader that has passed some of them.
+ * The rules, where S is the visible seq when reading begins:
+ * 1. Up to S, a Set is emitted only if it is still its key's value. A consumer that begins at 0
+ *    gets no tombstones, and from a Raft follower no expired values.
+ * 2. Then the segments up to the current seq are pinned, so that no compaction can remove them, and
+ *    all their changes are emitted. MARK follows.
+ * 3. RESET comes as soon as a tombstone that is still needed is purged.
+ * 4. Sets of keys that a migration hides (ary_placements_is_hidden) are skipped. When this shard
+ *    takes such keys over, each consumer that has skipped some of them gets RESET.
  *
  * Threads: one at a time for each feed; any number of feeds. They take no lock during I/O.
- * Memory: while a feed reads, its buffers; after ary_feed_suspend only the feed itself. */
+ * Memory: a feed's buffers while it reads; after ary_feed_suspend only the feed itself. */
 #ifndef ARY_STORE_FEED_FEED_H
 #define ARY_STORE_FEED_FEED_H
 
@@ -40,44 +41,44 @@
 struct ary_feed;
 
 enum ary_feed_kind {
-	ARY_FEED_LINE,	/* a Set, an Rm or an Expire; or a Part, whose Set is the next line that is
-			 * no Part */
-	ARY_FEED_RESET, /* the reader must forget all keys below its prefix; all lines follow */
-	ARY_FEED_MARK,	/* the reader now has the state of the store at `seq` */
+	ARY_FEED_LINE,	/* a Set, Rm or Expire; or a Part, whose Set follows the last Part */
+	ARY_FEED_RESET, /* discard all keys with the feed's prefix; all existing keys follow */
+	ARY_FEED_MARK,	/* the consumer now has the state of the store at `seq` */
 	ARY_FEED_PAUSE, /* nothing was found in this call, and there is more to read */
 	ARY_FEED_END,	/* there is nothing new since the last MARK, or the limit is reached */
 };
 
 struct ary_feed_item {
 	enum ary_feed_kind kind;
-	uint64_t seq;			 /* LINE: its own. MARK, END: the reader has all changes up
-					  * to here. RESET, PAUSE: 0 */
-	struct ary_bytes line;		 /* LINE: as in the log, newline included. Borrows until the
+	/* LINE: the record's seq. MARK, END: the consumer has all changes up to this seq. RESET,
+	 * PAUSE: 0. */
+	uint64_t seq;
+	struct ary_bytes line; /* LINE: as in the log, newline included. Borrows until the
 					  * next call for the feed */
-	const struct ary_record *record; /* LINE: what it says, without its value; borrowed as
-					  * `line` */
+	/* LINE: the decoded record, without its value; borrowed like `line`. */
+	const struct ary_record *record;
 };
 
-/* Begins to read the changes of STORE (borrowed until close) after seq AFTER, of the keys that
- * begin with PREFIX (borrowed until close). AFTER 0: from the beginning. Without WITH_PARTS, the
- * feed hands out no Parts, for readers that do not need the bytes of large values. Returns owned.
+/* Opens a feed of the changes of STORE (borrowed until close) after seq AFTER, for the keys that
+ * begin with PREFIX (borrowed until close). AFTER 0: from the beginning. Without WITH_PARTS the
+ * feed emits no Parts, for consumers that do not need the bytes of large values. Returns owned.
  * NULL: no memory. */
 ARY_MUST_CHECK struct ary_feed *ary_feed_open(struct ary_store *store, uint64_t after,
 					      struct ary_bytes prefix, bool with_parts);
 
-/* Makes FEED give only changes of keys that are within FILTER (borrowed until close). NULL: of all
- * that begin with its prefix. */
+/* Restricts FEED to the keys that also match the prefix filter FILTER (borrowed until close). NULL:
+ * all keys that begin with the feed's prefix. */
 void ary_feed_set_filter(struct ary_feed *feed, const struct ary_prefixes *filter);
 
-/* Whether the changes of PREFIX after seq AFTER can be had without a RESET, as far as is known now.
+/* Whether a feed of PREFIX can resume after seq AFTER without a RESET, as far as is known now.
  * Threads: any. */
 bool ary_feed_has_all_after(struct ary_store *store, uint64_t after, struct ary_bytes prefix);
 
-/* Takes FEED (NULL is fine). */
+/* Frees FEED (NULL is fine). */
 void ary_feed_close(struct ary_feed *feed);
 
-/* Hands out the next item. A call takes about a millisecond at most, unless the disk is slow.
- * CORRUPT, IO, NO_MEMORY: the next call tries again at the same place. */
+/* Returns the next item in OUT. A call takes about a millisecond at most, unless the disk is slow.
+ * CORRUPT, IO, NO_MEMORY: the next call retries at the same position. */
 ARY_MUST_CHECK enum ary_status ary_feed_next(struct ary_feed *feed, struct ary_feed_item *out,
 					     struct ary_error *err);
 
@@ -87,18 +88,18 @@ ARY_MUST_CHECK enum ary_status ary_feed_next_cached(struct ary_feed *feed,
 						    struct ary_feed_item *out,
 						    struct ary_error *err);
 
-/* Reads the line that ary_feed_next_cached has missed into the buffers of FEED, where it stays
- * until ary_feed_suspend. Does not use the prefixes that FEED borrows. Fails as ary_feed_next
- * does. */
+/* Does the blocking read after ary_feed_next_cached has returned WOULD_BLOCK. The line stays in the
+ * buffers of FEED until ary_feed_suspend. Does not use the prefixes that FEED borrows. Fails as
+ * ary_feed_next does. */
 ARY_MUST_CHECK enum ary_status ary_feed_fetch(struct ary_feed *feed, struct ary_error *err);
 
-/* Lets FEED read no further than SEQ, which the store has reached. Then END comes once the feed is
- * there. There may be no MARK before it: a change that a later one after SEQ replaced may have been
- * left out. The reader has the state again at the next MARK of any feed that it follows from SEQ
- * on. UINT64_MAX: no limit. */
+/* Makes FEED stop with END at SEQ, which the store must have reached. There may be no MARK before
+ * END, because a change that was overwritten after SEQ may have been skipped. The consumer is
+ * consistent again at the next MARK of any feed that it resumes from SEQ. UINT64_MAX: no limit. */
 void ary_feed_set_limit(struct ary_feed *feed, uint64_t seq);
 
-/* Frees what FEED holds except its place. Call this if the next call may be long in coming. */
+/* Frees the buffers of FEED and unpins its segments, but keeps its position. Call this if FEED may
+ * be idle for long. */
 void ary_feed_suspend(struct ary_feed *feed);
 
 #endif

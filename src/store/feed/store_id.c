@@ -53,8 +53,8 @@ enum ary_status ary_store_id_read(struct ary_store *store, struct ary_node *out,
 	enum ary_status status = ary_node_read(store->root, out, why);
 	if (status == ARY_CORRUPT)
 		return ARY_OK;
-	/* A process that was killed may have left the name of NODE in the system's memory only.
-	 * This one tells followers the number, so no power failure may take it back. */
+	/* A killed process may have left the directory entry of NODE unsynced. This process gives
+	 * the ID to feed consumers, so it must survive a power failure. */
 	if (status == ARY_OK && out->id != 0 && !store->opened_read_only)
 		status = ary_dir_sync_if_able(store->root, why);
 	if (status != ARY_OK && err != NULL)
@@ -62,8 +62,8 @@ enum ary_status ary_store_id_read(struct ary_store *store, struct ary_node *out,
 	if (status != ARY_OK)
 		return status;
 	*why = (struct ary_error){.status = ARY_OK};
-	/* A copy from another machine that was interrupted has only some of the logs, and they may
-	 * look whole. */
+	/* An interrupted copy from another node has only some of the segments, but they may look
+	 * like a complete store. */
 	if (out->is_copying && !out->has_own_log)
 		return ary_fail(err, ARY_INVALID,
 				"%s has only a part of a store, because a copy from another "
@@ -73,17 +73,18 @@ enum ary_status ary_store_id_read(struct ary_store *store, struct ary_node *out,
 	return ARY_OK;
 }
 
-/* Draws the number of a store that was never in a cluster. */
+/* Generates and persists the ID of a store that was never in a cluster. */
 static enum ary_status generate_id(struct ary_store *store, struct ary_node *node,
 				   struct ary_error *err)
 {
 	enum ary_status status = ary_node_random_id(store->options.env, &node->store_id, err);
-	/* Earlier versions do not accept a NODE without the number of a machine. */
+	/* Earlier versions do not accept a NODE without a node ID. */
 	if (node->id == 0)
 		node->id = node->store_id;
 	if (status == ARY_OK)
 		status = ary_node_write(store->root, node, err);
-	/* What was tried on the way may have left a text. */
+	/* A failed attempt inside these calls may have left an error in ERR, even if they
+	 * succeeded. */
 	err->status = status;
 	return status;
 }
@@ -92,11 +93,11 @@ void ary_store_id_ensure(struct ary_store *store, struct ary_node *node)
 {
 	struct ary_error *why = &store->id_error;
 	bool is_standalone = !store->is_replicated && store->options.replicator == NULL;
-	/* On one machine, a damaged NODE says nothing that cannot be said anew. */
+	/* A standalone store can replace a damaged NODE: all of it can be generated again. */
 	if (why->status == ARY_CORRUPT && is_standalone)
 		why->status = ARY_OK;
 	bool is_missing = why->status == ARY_OK && ary_node_store_id(node) == 0;
-	/* Commands that only read change no file that they need not change. */
+	/* Read-only commands change no file unless they must, so they generate no ID. */
 	if (is_missing &&
 	    (!is_standalone || store->opened_read_only || store->options.no_expiry_writes))
 		(void)ary_fail(why, ARY_READ_ONLY,

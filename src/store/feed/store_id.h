@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* The number that tells a store from all others. Each Mark of a feed has it, so that a backup or a
- * copy never goes on with another store: an empty disk gets another number. It is in the file NODE.
+/* The store ID: a random number that tells a store from all others. Each Mark of a change feed has
+ * it, so that a backup or a copy never resumes from another store: an emptied disk gets a new ID.
+ * The ID is kept in the file NODE.
  *
- * Threads: any for the first two functions; the others belong to the open,
- * and to the start of a cluster. */
+ * Threads: any for the first two functions; the others belong to the open, and to the start of a
+ * cluster. */
 #ifndef ARY_STORE_FEED_STORE_ID_H
 #define ARY_STORE_FEED_STORE_ID_H
 
@@ -13,28 +14,31 @@
 #include "store/datadir/node_file.h"
 #include "store/store.h"
 
-/* Returns the number of STORE. 0: it has none, and ERR (may be NULL) says why. */
+/* Returns the ID of STORE. 0: it has none, and ERR (may be NULL) gets the reason. */
 uint64_t ary_store_id(const struct ary_store *store, struct ary_error *err);
 
-/* Whether a reader that has the changes of store ID up to seq AFTER can go on with STORE, without a
- * RESET. It also can if AFTER is 0 or ARY_SEQ_MAX, with which it asks for everything. The text of
- * ERR is for people. PREFIX is that of the reader's keys.
- * CONFLICT: this is another store, or it has no number. NOT_FOUND: it is the same store, but does
- * not have all changes after AFTER. Threads: any. */
+/* Checks that a consumer that has the changes of store ID up to seq AFTER, for the keys with
+ * PREFIX, can resume from STORE without a RESET. AFTER 0 and ARY_SEQ_MAX ask for everything, so
+ * they pass the check of the seq. The text of ERR is for users.
+ * CONFLICT: STORE has another ID, or none. NOT_FOUND: it is the same store, but does not have all
+ * changes after AFTER. Threads: any. */
 ARY_MUST_CHECK enum ary_status ary_store_continues(struct ary_store *store, uint64_t id,
 						   uint64_t after, struct ary_bytes prefix,
 						   struct ary_error *err);
 
-/* Reads NODE into OUT. INVALID: the directory has only a part of a store. IO, NO_MEMORY. Damage to
- * NODE is no error of the open: it concerns only clusters, and those who need the number. */
+/* Reads the file NODE into OUT. INVALID: the directory has an incomplete copy of a store. IO,
+ * NO_MEMORY. A damaged NODE does not fail the open: it matters only to clusters, and to callers
+ * that need the ID. */
 ARY_MUST_CHECK enum ary_status ary_store_id_read(struct ary_store *store, struct ary_node *out,
 						 struct ary_error *err);
 
-/* STORE can be opened, and NODE is what ary_store_id_read has read. Draws a number if the store has
- * none, and makes it durable. If that fails, the store is opened without one. */
+/* Sets the ID of STORE from NODE, which ary_store_id_read has filled. Call this once recovery has
+ * succeeded. If the store has no ID, generates one and makes it durable. If that fails, the store
+ * is opened without an ID. */
 void ary_store_id_ensure(struct ary_store *store, struct ary_node *node);
 
-/* STORE is now that of a cluster with the number ID, and NODE says so. */
+/* Sets the ID of STORE to that of the cluster that it now belongs to. The file NODE must already
+ * have that ID. */
 void ary_store_id_set(struct ary_store *store, uint64_t id);
 
 #endif

@@ -48,7 +48,7 @@ static bool is_wanted(const struct ary_changed_keys *keys, struct ary_bytes key)
 	       (keys->to.size == 0 || ary_bytes_compare(key, ary_buf_view(&keys->to)) < 0);
 }
 
-/* What a page of an index has first. */
+/* Receives the first key that an index scan visits. */
 struct first {
 	struct ary_buf *key;
 	struct ary_entry entry;
@@ -66,10 +66,11 @@ static bool copy_first(void *context, struct ary_bytes key, const struct ary_ent
 	return false;
 }
 
-/* What a key takes besides twice its own bytes, and how much of the budget is taken at once. */
+/* The memory of one key besides twice its length, and how much of the budget is taken at once. */
 enum { KEY_BYTES = 85, STEP_BYTES = 256 * 1024 };
 
-/* Whether the budget covers the keys. Half of it stays for other requests. */
+/* Takes enough of the memory budget for the keys. Returns false if that would leave less than half
+ * of the budget for other requests. */
 static bool reserve_budget(struct ary_changed_keys *keys)
 {
 	struct ary_budget *budget = keys->budget;
@@ -82,7 +83,7 @@ static bool reserve_budget(struct ary_changed_keys *keys)
 	return true;
 }
 
-/* Leaves out the last key, because there are too many. */
+/* Drops the highest key because there are too many, and ends the range before that key. */
 static bool drop_last(struct ary_changed_keys *keys)
 {
 	const struct ary_key_range all = {.reverse = true};
@@ -93,7 +94,7 @@ static bool drop_last(struct ary_changed_keys *keys)
 	return !last.has_failed && ary_index_remove(keys->now, ary_buf_view(&keys->to), &old);
 }
 
-/* Puts the change of LINE into INDEX, unless that has a later one of the same key. */
+/* Puts the change of LINE into INDEX, unless INDEX has a later change of the same key. */
 static enum ary_status put(struct ary_index *index, const struct ary_history_line *line,
 			   struct ary_error *err)
 {
@@ -124,7 +125,8 @@ static enum ary_status visit_now(void *context, const struct ary_history_line *l
 		return status;
 	keys->bytes += KEY_BYTES + 2 * line->record->key.size;
 	while (ary_index_count(keys->now) > keys->max || !reserve_budget(keys)) {
-		/* With a small share, all changes would be read too many times. */
+		/* Give up on a small share of the budget: each range of keys reads all changes
+		 * again, and there would be too many ranges. */
 		if (ary_index_count(keys->now) <= keys->max &&
 		    keys->taken_bytes < keys->budget->max / 8)
 			return ary_fail(err, ARY_BUSY,

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* The keys that have changed after a moment, and what they had at that moment.
+/* Collects the keys that have changed after a point in time, and finds the version that each had at
+ * that point.
  *
- * Threads: one at a time. Memory: about 85 bytes for each key, and twice its own bytes. If there
- * are more than `max` keys, or than half of `budget` covers, only the first of them in their order
- * are collected. The caller then goes on from the others. */
+ * Threads: one at a time. Memory: about 85 bytes for each key, plus twice its length. If there are
+ * more than `max` keys, or more than half of `budget` covers, only the first keys in byte order are
+ * collected. The caller then collects the next range. */
 #ifndef ARY_STORE_HISTORY_CHANGED_KEYS_H
 #define ARY_STORE_HISTORY_CHANGED_KEYS_H
 
@@ -15,37 +16,39 @@
 struct ary_changed_keys {
 	/* Set by the caller. */
 	struct ary_bytes prefix;	 /* borrowed */
-	const struct ary_prefixes *only; /* borrowed; NULL: all keys */
+	const struct ary_prefixes *only; /* prefix filter; borrowed; NULL: all keys */
 	uint64_t max;
-	struct ary_budget *budget; /* borrowed; NULL: no limit */
-	/* What the keys need of the budget, and what is taken until the release. */
+	struct ary_budget *budget; /* memory budget; borrowed; NULL: no limit */
+	/* The memory that the keys need, and the amount taken from `budget` until the release. */
 	uint64_t bytes;
 	uint64_t taken_bytes;
-	/* The last change of each key, with its place. A removal has a place of size 0. */
+	/* The last change of each key, with its location. A tombstone has a location of size 0. */
 	struct ary_index *now;
-	/* The last change of each of them up to the moment. A key that is missing had none. */
+	/* The last change of each key up to the point in time. A missing key had no such change. */
 	struct ary_index *then;
-	struct ary_buf from; /* only keys from here on; empty: from the first */
-	struct ary_buf to;   /* and before this one, the first that was left out; empty:
-					  * all */
+	struct ary_buf from; /* first key of the range, inclusive; empty: no lower bound */
+	/* the first key that did not fit, which ends the range; empty: no upper bound */
+	struct ary_buf to;
 };
 
-/* Empties KEYS, and lets the next collection begin at `to`. Fails as ary_random. */
+/* Empties KEYS, and starts the next range at the key `to`. Fails as ary_random. */
 ARY_MUST_CHECK enum ary_status ary_changed_keys_begin(struct ary_changed_keys *keys,
 						      struct ary_env *env, struct ary_error *err);
 
-/* Adds the keys of changes in FILES from seq FIRST to LAST. BUSY: others use the budget.
- * CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+/* Adds the keys that FILES change from seq FIRST to LAST. BUSY if other requests use up the memory
+ * budget. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_changed_keys_add(struct ary_changed_keys *keys,
 						    struct ary_history_files *files, uint64_t first,
 						    uint64_t last, struct ary_error *err);
 
-/* Finds what the keys had after the change SEQ. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+/* Fills `then` with the version that each collected key had at revision SEQ. CORRUPT, IO,
+ * NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_changed_keys_find_old(struct ary_changed_keys *keys,
 							 struct ary_history_files *files,
 							 uint64_t seq, struct ary_error *err);
 
-/* Replaces KEY (empty: before the first) by the next one. NOT_FOUND: there is none. NO_MEMORY. */
+/* Iterates: replaces KEY by the next collected key, or by the first one if KEY is empty. NOT_FOUND
+ * at the end. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_changed_keys_next(struct ary_changed_keys *keys,
 						     struct ary_buf *key, struct ary_entry *now_out,
 						     struct ary_error *err);

@@ -68,8 +68,8 @@ enum ary_status ary_history_begin_at(struct ary_history *history, uint64_t seq,
 	return status;
 }
 
-/* Finds out whether KEY lives here. *MIGRATED_SEQ_OUT: the seq with which it came; 0: it always
- * did. */
+/* Checks that this shard owns KEY, and starts the history at the key's migration. Sets
+ * *MIGRATED_SEQ_OUT to the seq of that migration, or to 0 if KEY was always here. */
 static enum ary_status check_placement(struct ary_history *history, struct ary_bytes key,
 				       uint64_t *migrated_seq_out, struct ary_error *err)
 {
@@ -82,9 +82,10 @@ static enum ary_status check_placement(struct ary_history *history, struct ary_b
 	return ary_history_begin_at(history, *migrated_seq_out, err);
 }
 
-/* ---- Moments ---- */
+/* ---- Points in time ---- */
 
-/* Lets `since` be no earlier than the last restore. *SEQ_OUT is its first change, or 0. */
+/* Raises the history horizon `since` to the last restore. Sets *SEQ_OUT to the first change of that
+ * restore, or to 0 if there is none. */
 static enum ary_status begin_at_restore(struct ary_history *history, uint64_t *seq_out,
 					struct ary_error *err)
 {
@@ -99,7 +100,8 @@ static enum ary_status begin_at_restore(struct ary_history *history, uint64_t *s
 	return ARY_OK;
 }
 
-/* A backup does not say what its keys had earlier. SEQ is the revision that this store had. */
+/* Fails a query for a time before the last restore, because a backup has no history. SEQ is the
+ * revision that this store had at that time; 0: unknown. */
 static enum ary_status refuse_before_restore(uint64_t seq, struct ary_error *err)
 {
 	if (seq == 0)
@@ -111,11 +113,12 @@ static enum ary_status refuse_before_restore(uint64_t seq, struct ary_error *err
 			seq);
 }
 
-/* The clocks of nodes may differ by so much without a refusal. */
+/* The tolerated clock skew between nodes: a change may be this far in the future. */
 enum { CLOCK_SKEW_MS = 60 * 1000 };
 
-/* Notes in AT which changes before it have a later time. A change from the future is not in doubt:
- * its time is wrong, or the present clock is. But then it cannot be where the past ends. */
+/* Detects a clock that was set back: marks in AT the earlier changes that have a later time than
+ * AT. A change with a time in the future is not ambiguous: either its time or the current clock is
+ * wrong. But if that change directly follows AT, this fails with FORGOTTEN. */
 static enum ary_status check_clock(struct ary_history *history, struct ary_history_point *at,
 				   struct ary_error *err)
 {
@@ -153,7 +156,7 @@ enum ary_status ary_history_refuse_ambiguous(struct ary_history *history,
 			at->ambiguous_seq - 1, at->seq);
 }
 
-/* The state at TIME_MS is that after the last change which is not later. */
+/* Resolves TIME_MS to the state after the last change that is not later. */
 static enum ary_status find_time(struct ary_history *history, uint64_t time_ms,
 				 struct ary_history_point *out, struct ary_error *err)
 {
@@ -166,7 +169,7 @@ static enum ary_status find_time(struct ary_history *history, uint64_t time_ms,
 	if (status != ARY_OK)
 		return status;
 	uint64_t seq = ary_max_u64(change.seq, change.batch);
-	/* The last one may be no longer there. */
+	/* The last change before TIME_MS may be gone, if it is at or below the history horizon. */
 	if (time_ms >= archive->since_ms)
 		seq = ary_max_u64(seq, archive->since);
 	if (seq < restored)
@@ -198,14 +201,14 @@ enum ary_status ary_history_resolve(struct ary_history *history,
 	return status;
 }
 
-/* ---- The lines of one key ---- */
+/* ---- The versions of one key ---- */
 
 struct version {
 	uint64_t seq;
 	struct ary_location location;
 };
 
-/* The newest lines of a key. There is room for twice as many as are wanted, and the older half is
+/* Collects the newest versions of a key. `items` has room for twice `wanted`, and the older half is
  * dropped when it is full. */
 struct versions {
 	struct version *items; /* owned */
@@ -220,7 +223,8 @@ static int compare(const void *a, const void *b)
 	return one->seq > other->seq ? -1 : one->seq < other->seq;
 }
 
-/* Keeps only the newest versions, in order. A line that is in two files counts once. */
+/* Sorts the versions newest first, and keeps at most `wanted`. A line that is in two files counts
+ * once. */
 static void keep_newest(struct versions *versions)
 {
 	size_t kept = 0;
@@ -245,7 +249,7 @@ static enum ary_status add_version(void *context, const struct ary_history_line 
 	return ARY_OK;
 }
 
-/* Finds the newest lines of KEY, up to seq LAST. The caller frees `items`. */
+/* Finds the newest versions of KEY, up to seq LAST. The caller frees `items`. */
 static enum ary_status find_versions(struct ary_history_files *files, struct ary_bytes key,
 				     uint64_t last, struct versions *versions,
 				     struct ary_error *err)
@@ -289,7 +293,7 @@ enum ary_status ary_history_versions(struct ary_history *history, struct ary_byt
 						&scratch, &record, err);
 		if (status == ARY_OK && !visit(context, &record))
 			status = ary_fail(err, ARY_NO_MEMORY, "no memory for a version");
-		/* Its file is gone, and `since` says so. */
+		/* Skip a version whose archive file is gone. The history horizon shows the loss. */
 		if (status == ARY_FORGOTTEN)
 			status = ARY_OK;
 	}
@@ -302,7 +306,8 @@ enum ary_status ary_history_versions(struct ary_history *history, struct ary_byt
 
 /* ---- One value ---- */
 
-/* Reads the present value of KEY, if it is the one of that moment. */
+/* Fast path: reads the current value of KEY if KEY has not changed since AT. Otherwise fails with
+ * NOT_FOUND. */
 static enum ary_status get_current(struct ary_history *history, struct ary_bytes key,
 				   const struct ary_history_point *at, struct ary_value *out,
 				   struct ary_error *err)
@@ -319,8 +324,8 @@ static enum ary_status get_current(struct ary_history *history, struct ary_bytes
 	return ary_fail(err, ARY_NOT_FOUND, "the key was written since");
 }
 
-/* Reads the value that the newest of VERSIONS has set. NOT_FOUND: it has set none, or that had
- * expired. */
+/* Reads the value of the newest of VERSIONS. NOT_FOUND if there is no version, if it is a
+ * tombstone, or if the value had expired at AT. */
 static enum ary_status get_version(struct ary_history_files *files, const struct versions *versions,
 				   const struct ary_history_point *at, struct ary_value *out,
 				   struct ary_error *err)
@@ -354,7 +359,8 @@ enum ary_status ary_history_read(struct ary_history_files *files, struct ary_byt
 	return status;
 }
 
-/* FORGOTTEN: KEY may have a change that is in doubt AT a moment. */
+/* Fails with FORGOTTEN if KEY may have a change that is ambiguous at AT, because the clock was set
+ * back. */
 static enum ary_status check_ambiguity(struct ary_history *history, struct ary_bytes key,
 				       const struct ary_history_point *at, struct ary_error *err)
 {

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads what a store was at an earlier moment. The logs have the lines of old values until a
- * compaction moves them to the folder `history` (store/archive/archive.h).
+/* History: point-in-time reads, the versions of a key, and undo (undo.h). No index of old versions
+ * is in memory: a query searches the log. The lines of old values stay in the segments until a
+ * compaction moves them to the archive (store/archive/archive.h).
  *
- * A reader holds all logs, so what it finds does not change while others write and compactions
- * run. What is no longer there is not known. Then the answer is FORGOTTEN, and never
- * "nothing": an undo would make a removal of it.
+ * Invariants:
+ * - A reader holds references to all segments, so concurrent writes and compactions do not change
+ *   its results.
+ * - If the needed history is gone, the result is FORGOTTEN, never NOT_FOUND. An undo would turn
+ *   NOT_FOUND into a delete.
  *
- * Threads: one at a time for each reader. These functions may read all logs, so a server calls them
- * on a thread of their own (store/history/worker.h).
- * Memory: that of a scan, and 24 bytes for each version that is wanted. */
+ * Threads: one at a time for each reader. These functions may read the whole log, so a server calls
+ * them on the history worker (store/history/worker.h).
+ * Memory: that of a scan, and 24 bytes for each requested version. */
 #ifndef ARY_STORE_HISTORY_HISTORY_H
 #define ARY_STORE_HISTORY_HISTORY_H
 
@@ -23,69 +26,74 @@
 
 struct ary_history;
 
-/* A moment as people name it. */
+/* A point in time as a client gives it: a revision or a timestamp. */
 struct ary_point_in_time {
 	bool is_seq;
-	uint64_t number; /* the seq of a change, or milliseconds since 1970 */
+	uint64_t number; /* a seq, or milliseconds since 1970 */
 };
 
-/* The state after the change `seq`. Values that expire by `time_ms` are gone. */
+/* A resolved point in time: the state at revision `seq`. Values that expire by `time_ms` count as
+ * missing. */
 struct ary_history_point {
 	uint64_t seq;
 	uint64_t time_ms;
-	/* The clock was set back, so that `time_ms` came more than once. It is not known whether
-	 * the changes from this seq up to `seq` came before that time. 0: there are none. */
+	/* Not 0 if the clock was set back, so that `time_ms` occurred more than once. The changes
+	 * from this seq up to `seq` are then ambiguous: they may have come before or after that
+	 * time. */
 	uint64_t ambiguous_seq;
-	uint64_t unambiguous_ms; /* from this time on, these changes are not in doubt */
+	uint64_t unambiguous_ms; /* for this time or a later one, those changes are not ambiguous */
 };
 
-/* Begins to read the past of STORE (borrowed until close). Once *STOPPED is true, all functions
- * return SHUTDOWN soon; NULL: that never happens. Returns owned. IO, CORRUPT, NO_MEMORY. */
+/* Opens a history reader on STORE (borrowed until close). Once *STOPPED is true, all functions
+ * return SHUTDOWN soon; STOPPED may be NULL. Returns owned. IO, CORRUPT, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_history_open(struct ary_store *store, const atomic_bool *stopped,
 						struct ary_history **out, struct ary_error *err);
 
-/* Lets long searches of HISTORY end with BUSY once IS_ABANDONED returns true. NULL ends that, also
- * for changes and values that outlive HISTORY. */
+/* Makes long searches of HISTORY fail with BUSY once IS_ABANDONED returns true. NULL removes the
+ * callback, also for change streams and values that outlive HISTORY. */
 void ary_history_set_abandon_check(struct ary_history *history, bool (*is_abandoned)(void *context),
 				   void *context);
 
-/* Takes HISTORY (NULL is fine). Values that were read from it stay. */
+/* Takes HISTORY (NULL is fine). Values that were read from it stay valid. */
 void ary_history_close(struct ary_history *history);
 
-/* The moment since which everything is known of the keys that HISTORY was asked for. Its seq is 0
- * if that is the beginning of the store. The past of keys that have moved here from another store
- * begins when this one took them over. For times and for versions, the past begins with the last
- * restore. */
+/* Returns the history horizon for the keys that HISTORY was queried for: all their later changes
+ * are known. Its seq is 0 if the history is complete. The history of keys that migrated from
+ * another shard begins when this shard took them over. For timestamps and for version lists, the
+ * history begins with the last restore. */
 struct ary_history_point ary_history_since(const struct ary_history *history);
 
-/* Finds the state after the last change that is not later than WHEN. The number of a change inside
- * a batch means the whole batch. INVALID: the store has not reached that number, or has jumped over
- * it. FORGOTTEN: a backup was restored after that time, or the next change is from the future.
+/* Resolves WHEN to the state after the last change that is not later than WHEN. A seq inside a
+ * batch means the whole batch.
+ * INVALID if the store has not reached that seq, or has jumped over it.
+ * FORGOTTEN if a backup was restored after that time, or if the next change has a time in the
+ * future.
  * CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_resolve(struct ary_history *history,
 						   const struct ary_point_in_time *when,
 						   struct ary_history_point *out,
 						   struct ary_error *err);
 
-/* Reads the value that KEY had AT a moment, as ary_store_get reads the present one.
- * NOT_FOUND: it had none. FORGOTTEN: that is not known, or in doubt. MOVING, UNPLACED: the key does
- * not live here. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+/* Point-in-time read: reads the value that KEY had at the point AT, as ary_store_get reads the
+ * current one. NOT_FOUND if KEY had no value. FORGOTTEN if the history is gone or ambiguous. MOVING
+ * or UNPLACED if this shard does not own KEY. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_get(struct ary_history *history, struct ary_bytes key,
 					       const struct ary_history_point *at,
 					       struct ary_value *out, struct ary_error *err);
 
-/* Gets a Set, Rm or Expire, with its value. Borrows until it returns. False: out of memory. */
+/* Called for each version. RECORD is a Set with its value, an Rm or an Expire, and is borrowed
+ * during the call. Returns false if out of memory. */
 typedef bool (*ary_history_version_visit)(void *context, const struct ary_record *record);
 
-/* Which changes of a key are wanted. */
+/* Selects a page of the versions of a key. */
 struct ary_history_page {
-	uint64_t before; /* those with lower seqs */
-	size_t limit;	 /* the newest ones of these */
-	bool has_more;	 /* the result: there are more */
+	uint64_t before; /* only versions with a lower seq */
+	size_t limit;	 /* at most this many, the newest ones */
+	bool has_more;	 /* result: there are older versions */
 };
 
-/* Gives VISIT the changes of KEY that PAGE asks for, the newest first. MOVING, UNPLACED,
- * NO_MEMORY, CORRUPT, IO, SHUTDOWN. */
+/* Calls VISIT for the versions of KEY that PAGE selects, newest first. MOVING, UNPLACED, NO_MEMORY,
+ * CORRUPT, IO, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_versions(struct ary_history *history,
 						    struct ary_bytes key,
 						    struct ary_history_page *page,

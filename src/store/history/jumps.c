@@ -10,11 +10,12 @@
 #include "store/history/worker_private.h"
 #include "store/placement/placement.h"
 
-/* Lines without data have revisions, too, and clients get them in Marks. So many of them may follow
- * the last change before a jump: a close, an open and a compaction each write one or two. */
+/* How many control lines may follow the last change before a jump: a close, an open and a
+ * compaction each write one or two. Their seqs are valid revisions, because clients get them in
+ * Marks. */
 enum { TRAILING_LINES_MAX = 16 };
 
-/* Whether crashes alone explain that the revisions have risen by DISTANCE without a change. */
+/* Whether crashes alone explain a gap of DISTANCE seqs without a change. */
 static bool is_crash_gap(uint64_t distance)
 {
 	return distance >= ARY_SEQ_JUMP && distance % ARY_SEQ_JUMP < ARY_SEQ_JUMP_SLACK;
@@ -41,7 +42,7 @@ enum ary_status ary_history_jumps_check(struct ary_history_files *files, uint64_
 			seq, before, after);
 }
 
-/* Finds out whether the jump before the change SEQ belongs to a move. */
+/* Sets *OUT to whether a shard migration caused the jump before the change SEQ. */
 static enum ary_status is_migration_gap(struct ary_history_files *files, uint64_t seq, bool *out,
 					struct ary_error *err)
 {
@@ -61,11 +62,12 @@ static enum ary_status is_migration_gap(struct ary_history_files *files, uint64_
 		       (value.seq == seq && list.all[i].state != ARY_PLACEMENT_UNKNOWN);
 	ary_placement_map_free(&list);
 	ary_value_release(&value);
-	/* After a restore, the value lists no places. */
+	/* CORRUPT is no error here: after a restore, the value is not a placement map. */
 	return status == ARY_CORRUPT ? ARY_OK : status;
 }
 
-/* Moves KNOWN on, over the next jump or by ARY_SEQ_JUMP_MIN. NOT_FOUND: no change follows. */
+/* Advances the search KNOWN over the next jump, or by ARY_SEQ_JUMP_MIN seqs. NOT_FOUND if no change
+ * follows. */
 static enum ary_status step(struct ary_history_files *files, struct ary_history_restore *known,
 			    struct ary_error *err)
 {

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the jumps of the revisions (store/commit/append.h) in the files of the past.
+/* Finds the jumps of the seq (store/commit/append.h) in the segments and the archive.
  *
  * A compaction drops the Mark of a jump, but the gap between the changes around it stays. So jumps
  * are found by their gaps, also in a store that an earlier version restored, and on every node of a
- * cluster. The gap of a crash is a multiple of ARY_SEQ_JUMP and a few lines. The gap of a move
- * comes with a change of the places, or while a prefix is copied. Any other gap is a restore.
+ * cluster. The gap shows the cause:
+ * - A crash leaves a multiple of ARY_SEQ_JUMP, plus a few lines.
+ * - The gap of a shard migration comes with a placement change, or while a prefix is copied.
+ * - Any other gap is a restore.
  *
  * Threads: one at a time for each reader. */
 #ifndef ARY_STORE_HISTORY_JUMPS_H
@@ -12,14 +14,14 @@
 
 #include "store/history/search.h"
 
-/* Finds the first change of the last restore after the `since` of FILES. All zero: there is none.
- * CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+/* Finds the first change of the last restore after the history horizon of FILES. *OUT is all zero
+ * if there is no such restore. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_jumps_find_restore(struct ary_history_files *files,
 							      struct ary_history_stamp *out,
 							      struct ary_error *err);
 
-/* Checks that the store may have had the revision SEQ. BEFORE is the last change up to SEQ, or 0.
- * INVALID: SEQ is inside a jump. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+/* Checks that the store may have had the revision SEQ. BEFORE is the seq of the last change up to
+ * SEQ, or 0. INVALID if a jump skipped SEQ. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_jumps_check(struct ary_history_files *files,
 						       uint64_t seq, uint64_t before,
 						       struct ary_error *err);

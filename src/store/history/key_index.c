@@ -11,13 +11,13 @@
 #include "store/archive/table.h"
 #include "store/core/state.h"
 
-/* "ary keys", as a number in the byte order of the machine. */
+/* "ary keys", as a number in host byte order. */
 static const uint64_t MAGIC = 0x6172792d6b657973;
 
-/* Only so much of a long line counts. It has more than the seq and the time. */
+/* The fingerprint hashes at most this many bytes of a line, which include the seq and the time. */
 enum { FINGERPRINT_BYTES = 512 };
 
-/* Six digits cover a number. Fewer numbers than RADIX_COUNT_MIN are sorted faster by qsort. */
+/* Radix sort: six digits cover 64 bits. Below RADIX_COUNT_MIN numbers, qsort is faster. */
 enum { DIGIT_BITS = 11, DIGITS = 1 << DIGIT_BITS, RADIX_COUNT_MIN = 512 };
 
 static const struct ary_hash_secret secret;
@@ -67,7 +67,7 @@ void ary_key_index_sort(uint64_t *numbers, size_t count)
 	free(copy);
 }
 
-/* ---- Heads ---- */
+/* ---- Headers ---- */
 
 static uint64_t hash_header(const struct ary_key_index_header *header)
 {
@@ -109,7 +109,7 @@ enum ary_status ary_key_index_fingerprint(const struct ary_line_file *file, uint
 	return status;
 }
 
-/* Reads the head at PLACE. False: there is none. */
+/* Reads the table header at OFFSET. Returns false if there is no valid one. */
 static bool read_header(struct ary_file *file, uint64_t offset, struct ary_key_index_header *out)
 {
 	size_t size;
@@ -142,8 +142,9 @@ static bool add_block(struct ary_key_index *key_index, const struct ary_key_inde
 	return true;
 }
 
-/* Reads the heads of the tables of FILE. The log may have grown since FILE was opened, or it is an
- * older copy; then the last ones do not count. False: they belong to another file. */
+/* Reads the table headers of FILE's key index. Ignores tables beyond the end of FILE: the segment
+ * may have grown since FILE was opened, or FILE is an older copy. Returns false if the key index
+ * belongs to another file. */
 static bool read_blocks(const struct ary_store *store, const struct ary_line_file *file,
 			struct ary_key_index *key_index)
 {
@@ -195,7 +196,7 @@ void ary_key_index_drop(struct ary_store *store, const struct ary_line_file *fil
 
 /* ---- Entries ---- */
 
-/* Reads the entries with the highest bits NUMBER from the table of BLOCK. */
+/* Reads the entries of bucket NUMBER from the table of BLOCK, and verifies their checksum. */
 static enum ary_status read_bucket(struct ary_file *file, const struct ary_key_index_block *block,
 				   uint64_t number, struct ary_key_index_bucket *bucket,
 				   struct ary_error *err)

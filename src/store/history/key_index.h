@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* Tables that say where the lines of a key are, so that a reader of the past need not read all
- * files. Each log and each file of the folder `history` is divided into blocks of
- * `key_index_block_bytes`. The tables of its blocks are in one file in `history`. docs/FORMAT.md
- * has the format.
+/* The key index: an on-disk hash index from a key to its lines, so that a history query need not
+ * scan all files. Each segment and each archive file is divided into blocks of a fixed size, and
+ * each block gets one table. The tables of one file are its key index, which is a file in the
+ * folder `history`. docs/FORMAT.md has the format.
  *
- * They are caches. What is read from them is verified, and tables that do not belong to their file
- * do not count. If a block has no table, the reader searches the block itself. The compaction
- * thread makes the tables (key_index_builder.h).
+ * Key indexes are caches. What is read from them is verified, and an index that does not match its
+ * file is ignored. If a block has no table, the reader scans the block. The compaction thread
+ * builds the tables (key_index_builder.h).
  *
- * Threads: one at a time for each table. Memory: 32 bytes for each block. */
+ * Threads: one at a time for each key index. Memory: 32 bytes for each block. */
 #ifndef ARY_STORE_HISTORY_KEY_INDEX_H
 #define ARY_STORE_HISTORY_KEY_INDEX_H
 
@@ -24,12 +24,13 @@
 struct ary_store;
 
 enum {
-	ARY_KEY_INDEX_OFFSET_BITS = 24, /* of an entry: where the line begins in its block */
-	ARY_KEY_INDEX_BUCKET_BITS = 9,	/* of a hash: the part of the table that has it */
+	ARY_KEY_INDEX_OFFSET_BITS = 24, /* low bits of an entry: the line's offset in its block */
+	ARY_KEY_INDEX_BUCKET_BITS = 9,	/* high bits of a hash: its bucket */
 	ARY_KEY_INDEX_BUCKETS = 1 << ARY_KEY_INDEX_BUCKET_BITS,
 };
 
-/* The highest bits of the hash of a key, and the place of one of its lines. */
+/* Returns a table entry: the high bits of a key's HASH, and the OFFSET of one of its lines in the
+ * block. */
 static inline uint64_t ary_key_index_entry(uint64_t hash, uint64_t offset)
 {
 	return (hash >> ARY_KEY_INDEX_OFFSET_BITS << ARY_KEY_INDEX_OFFSET_BITS) | offset;
@@ -40,70 +41,71 @@ uint64_t ary_key_index_hash(struct ary_bytes key);
 /* Sorts hashes or entries. */
 void ary_key_index_sort(uint64_t *numbers, size_t count);
 
-/* Each table begins with this, in the byte order of the machine. Its entries follow, 8 bytes
- * each and in rising order. */
+/* The header of one block's table, in host byte order. The entries follow, 8 bytes each and in
+ * rising order. */
 struct ary_key_index_header {
 	uint64_t magic;
-	uint64_t end;	      /* the lines begin before this offset of the file */
-	uint64_t last;	      /* the last one of them begins here */
-	uint64_t fingerprint; /* see ary_key_index_fingerprint */
-	uint64_t time_min;    /* of the changes */
-	uint64_t is_ordered;  /* 1: no change has an earlier time than the one before it */
+	uint64_t end;	      /* the block's lines begin before this file offset */
+	uint64_t last;	      /* file offset of the block's last line */
+	uint64_t fingerprint; /* identifies the indexed file; see ary_key_index_fingerprint */
+	uint64_t time_min;    /* the earliest time of a change in the block */
+	uint64_t is_ordered;  /* 1: the times of the block's changes never decrease */
 	struct {
-		uint32_t end; /* its entries end with this number */
-		uint32_t crc; /* CRC-32C of them */
+		uint32_t end; /* index after the bucket's last entry */
+		uint32_t crc; /* CRC-32C of the bucket's entries */
 	} buckets[ARY_KEY_INDEX_BUCKETS];
-	uint64_t hash; /* of the fields above */
+	uint64_t hash; /* checksum of the fields above */
 };
 
-/* Sets `magic`, and `hash` of the other fields. */
+/* Sets `magic`, and sets `hash` to the checksum of the other fields. */
 void ary_key_index_header_sign(struct ary_key_index_header *header);
 
-/* Computes a number from the first line of FILE and the one at offset LAST. Both have their time
- * and their seq, so no file with other lines between them has the same number. IO. */
+/* Computes a fingerprint of FILE from its first line and its line at offset LAST. Both lines have a
+ * time and a seq, so a file with other lines between them has another fingerprint. IO. */
 ARY_MUST_CHECK enum ary_status ary_key_index_fingerprint(const struct ary_line_file *file,
 							 uint64_t last, uint64_t *out,
 							 struct ary_error *err);
 
 struct ary_key_index_block {
-	uint64_t offset;   /* of its table */
-	uint64_t time_min; /* these as in the head */
+	uint64_t offset;   /* of the block's table in the key index file */
+	uint64_t time_min; /* this and the next fields are copied from the table's header */
 	uint64_t last;
 	bool is_ordered;
 };
 
 struct ary_key_index {
-	struct ary_file *file;		    /* NULL: no block has a table */
-	struct ary_key_index_block *blocks; /* the first ones of the file; owned */
+	struct ary_file *file; /* NULL: no block has a table */
+	/* the first `count` blocks of the indexed file; owned */
+	struct ary_key_index_block *blocks;
 	size_t count;
-	uint64_t bytes; /* the next table begins here */
-	uint64_t last;	/* as in the last head */
+	uint64_t bytes; /* size of the valid tables; the next table begins here */
+	uint64_t last;	/* file offset of the last indexed line */
 };
 
-/* Where block NUMBER of FILE ends. */
+/* Returns the offset at which block NUMBER of FILE ends. */
 uint64_t ary_key_index_block_end(const struct ary_store *store, const struct ary_line_file *file,
 				 size_t number);
 
-/* Opens the tables of FILE. Without any, OUT is all zero. */
+/* Opens the key index of FILE. OUT is all zero if FILE has no valid one. */
 void ary_key_index_open(struct ary_store *store, const struct ary_line_file *file,
 			struct ary_key_index *out);
 
 void ary_key_index_close(struct ary_key_index *key_index);
 
-/* Removes the tables of FILE, because one is damaged. The compaction thread makes new ones. */
+/* Removes the key index of FILE, because a table is damaged. The compaction thread rebuilds it. */
 void ary_key_index_drop(struct ary_store *store, const struct ary_line_file *file);
 
-/* What was read last from a table. All zero: nothing. */
+/* The bucket that was last read from a table, as a cache for the next lookup. All zero: empty. */
 struct ary_key_index_bucket {
 	const struct ary_key_index_block *block;
 	struct ary_key_index_header header;
 	uint64_t number;
-	struct ary_buf entries; /* of that part; owned */
-	size_t first;		/* the entries that were asked for begin with this number */
-	size_t end;		/* and end before this one */
+	struct ary_buf entries; /* of bucket `number`; owned */
+	size_t first;		/* index of the first entry that matches the hash */
+	size_t end;		/* index after the last matching entry */
 };
 
-/* Returns where the line of entry NUMBER begins in its block. */
+/* Returns the offset in its block of the line that entry NUMBER of BUCKET points to. */
 static inline uint64_t ary_key_index_bucket_offset(const struct ary_key_index_bucket *bucket,
 						   size_t number)
 {
@@ -112,8 +114,8 @@ static inline uint64_t ary_key_index_bucket_offset(const struct ary_key_index_bu
 	return entry & ((UINT64_C(1) << ARY_KEY_INDEX_OFFSET_BITS) - 1);
 }
 
-/* Lets BUCKET have the entries with HASH in the table of BLOCK. CORRUPT, IO: the table cannot be
- * used. NO_MEMORY. */
+/* Looks up HASH in the table of BLOCK: loads BUCKET, and sets its `first` and `end` to the matching
+ * entries. CORRUPT or IO if the table is unusable. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_key_index_find(const struct ary_key_index *key_index,
 						  size_t block, uint64_t hash,
 						  struct ary_key_index_bucket *bucket,

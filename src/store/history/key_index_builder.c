@@ -14,13 +14,15 @@
 #include "store/history/key_index.h"
 #include "store/history/sources.h"
 
-/* The end of a file gets a table if it is at least this part of a block. */
+/* The partial last block of a file gets a table if it has at least the block size divided by
+ * this. */
 enum { PARTIAL_BLOCK_DIVISOR = 16 };
 
-/* All tables take at most an eighth of the logs. They are made if this part is free. */
+/* Key indexes take at most an eighth of the indexed bytes. They are built only if the free disk
+ * space is at least the indexed bytes divided by this. */
 enum { FREE_DIVISOR = 4 };
 
-/* How far the tables of a file go; as in struct ary_key_index. */
+/* How much of a file is indexed. The fields are those of struct ary_key_index. */
 struct progress {
 	size_t count;
 	uint64_t bytes;
@@ -34,7 +36,7 @@ struct build {
 	struct ary_pacer *pacer;
 	const struct ary_history_source *file;
 	const struct progress *done;
-	uint64_t start; /* of the block */
+	uint64_t start; /* file offset of the block */
 	uint64_t time_last;
 	struct ary_key_index_header header;
 	struct ary_buf entries;
@@ -61,7 +63,7 @@ static enum ary_status add_entry(void *context, const struct ary_history_line *l
 	return ary_fail(err, ARY_NO_MEMORY, "no memory for a table of keys");
 }
 
-/* Sorts the entries, and notes where each part of them ends. */
+/* Sorts the entries, and stores the end and the checksum of each bucket in the header. */
 static void sort_entries(struct build *build)
 {
 	uint64_t *entries = (uint64_t *)(void *)build->entries.data;
@@ -79,7 +81,7 @@ static void sort_entries(struct build *build)
 	}
 }
 
-/* Opens the file for the tables. It exists if there is one already. */
+/* Opens the key index file for writing. Creates it for the first table. */
 static enum ary_status open_file(struct build *build, struct ary_file **out, struct ary_error *err)
 {
 	struct ary_dir *dir;
@@ -93,7 +95,7 @@ static enum ary_status open_file(struct build *build, struct ary_file **out, str
 	return status;
 }
 
-/* The head comes last, so that nobody finds it without its entries. */
+/* Appends the table. The header is written last, so that no reader finds it without its entries. */
 static enum ary_status write_table(struct build *build, struct ary_error *err)
 {
 	uint64_t offset = build->done->bytes;
@@ -110,7 +112,7 @@ static enum ary_status write_table(struct build *build, struct ary_error *err)
 	return status;
 }
 
-/* Makes the table after the last one of file NUMBER, which was entered. */
+/* Builds the table for the first unindexed block of file NUMBER, which must be pinned. */
 static enum ary_status build_next(struct ary_history_files *files, struct ary_pacer *pacer,
 				  size_t number, const struct progress *done, struct ary_error *err)
 {
@@ -132,7 +134,7 @@ static enum ary_status build_next(struct ary_history_files *files, struct ary_pa
 						 .to = build.header.end,
 						 .last = UINT64_MAX};
 	enum ary_status status = ary_history_files_scan(files, &block, add_entry, &build, err);
-	/* A table of a part of the lines would hide the damage from the next run. */
+	/* Do not index a damaged file: a partial table would hide the damage after a restart. */
 	if (status == ARY_OK && file->lines.end == 0)
 		status = ary_fail(err, ARY_CORRUPT, "%s is damaged", file->name);
 	if (status == ARY_OK)
@@ -149,22 +151,22 @@ static enum ary_status build_next(struct ary_history_files *files, struct ary_pa
 
 /* ---- All tables ---- */
 
-/* Whether the next block of FILE is complete, and has no table. */
+/* Whether the first block of FILE without a table is complete, so that it can be indexed. */
 static bool lacks_table(const struct ary_store *store, const struct ary_history_source *file,
 			const struct progress *done)
 {
 	uint64_t bytes = store->options.key_index_block_bytes;
 	uint64_t start = done->count * bytes;
 	uint64_t rest = file->lines.end - ary_min_u64(file->lines.end, start);
-	/* Lines are appended only to the last log. */
+	/* Only the last segment still grows. In other files a partial block is final. */
 	return rest >= bytes ||
 	       (file->seq_end != UINT64_MAX && rest >= bytes / PARTIAL_BLOCK_DIVISOR);
 }
 
 struct sweep {
 	struct ary_dir *dir;
-	const struct ary_history_files *files; /* NULL: no tables are of use */
-	const struct progress *done;	       /* for each of them */
+	const struct ary_history_files *files; /* NULL: remove all key indexes */
+	const struct progress *done;	       /* one item for each of `files` */
 };
 
 static bool sweep_file(void *context, const char *name)
@@ -184,7 +186,7 @@ static bool sweep_file(void *context, const char *name)
 	return true;
 }
 
-/* Removes all tables that belong to none of FILES. They may be of logs that are gone. */
+/* Removes the key indexes that belong to none of FILES, such as those of merged segments. */
 static void sweep_tables(struct ary_store *store, const struct ary_history_files *files,
 			 const struct progress *done)
 {
@@ -202,7 +204,7 @@ bool ary_key_index_builder_is_needed(struct ary_store *store)
 	return sum.bytes >= store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR;
 }
 
-/* Whether there is anything to make, and room for it. */
+/* Whether the store is large enough for a key index, and the disk has room for it. */
 static bool may_build(struct ary_store *store)
 {
 	struct ary_segment_table_sum sum;
@@ -217,13 +219,14 @@ static bool may_build(struct ary_store *store)
 		free_bytes >= bytes / FREE_DIVISOR);
 }
 
-/* Fills DONE for each of FILES. False: one cannot be opened now. */
+/* Fills DONE with how far each of FILES is indexed. Returns false if a file cannot be opened
+ * now. */
 static bool find_progress(struct ary_history_files *files, struct progress *done)
 {
 	for (size_t i = 0; i < files->count; i++) {
 		const struct ary_line_file *lines = &files->files[i].lines;
 		struct ary_key_index key_index;
-		/* A shorter file gets no table. */
+		/* A file this short gets no key index. */
 		if (lines->end <
 		    files->store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR)
 			continue;
@@ -237,7 +240,8 @@ static bool find_progress(struct ary_history_files *files, struct progress *done
 	return true;
 }
 
-/* As ary_key_index_builder_step, for the files that FILES hold. */
+/* Builds one missing table for the first of FILES that needs it. Returns whether a table was
+ * built. */
 static bool build_table(struct ary_history_files *files, struct ary_pacer *pacer,
 			const struct progress *done)
 {
@@ -253,7 +257,7 @@ static bool build_table(struct ary_history_files *files, struct ary_pacer *pacer
 		ary_history_files_unpin(files, i);
 		if (status == ARY_OK || status == ARY_SHUTDOWN)
 			return status == ARY_OK;
-		/* The file may be damaged. Others need their tables, too. */
+		/* This file may be damaged. Continue, so that the other files get their tables. */
 		ary_diag_failure(ARY_DIAG_WARN, "table_not_made", &err);
 	}
 	return false;
@@ -264,13 +268,13 @@ bool ary_key_index_builder_step(struct ary_store *store, struct ary_pacer *pacer
 	struct ary_history_files *files;
 	if (!store->options.scrub || atomic_load(&store->read_only))
 		return false;
-	/* Others need the space more. */
+	/* On a full disk, remove all key indexes: they are only caches. */
 	if (atomic_load(&store->disk_full))
 		sweep_tables(store, NULL, NULL);
 	if (atomic_load(&store->disk_full) || !may_build(store) ||
 	    ary_history_files_open(store, &pacer->stopped, &files, NULL) != ARY_OK)
 		return false;
-	/* All lines of a complete block are committed, so they all count. */
+	/* All lines of a complete block are committed, so no seq limit is needed. */
 	files->last = UINT64_MAX;
 	struct progress *done = ary_try_alloc_zeroed((files->count + 1) * sizeof(*done));
 	bool is_built = false;

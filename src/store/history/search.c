@@ -8,7 +8,7 @@
 #include "store/core/state.h"
 #include "store/history/key_index.h"
 
-/* Enters file NUMBER, and opens its tables. */
+/* Pins file NUMBER, and opens its key index. */
 static enum ary_status pin(struct ary_history_files *files, size_t number,
 			   struct ary_key_index *key_index, struct ary_error *err)
 {
@@ -36,7 +36,7 @@ struct search {
 	uint64_t *hashes; /* of the keys, sorted; owned */
 	size_t count;
 	struct ary_key_index key_index; /* of the file that is being searched */
-	/* What was read last: */
+	/* The bucket and the line that were read last: */
 	struct ary_key_index_bucket bucket;
 	struct ary_buf text;
 	struct ary_buf scratch;
@@ -55,7 +55,7 @@ static enum ary_status visit_line(void *context, const struct ary_history_line *
 	return search->visit(search->context, line, err);
 }
 
-/* Reads the line of entry NUMBER, which the table of BLOCK has for file FILE. */
+/* Reads the line that entry NUMBER of the current bucket points to. The line is in BLOCK. */
 static enum ary_status read_entry(struct search *search, const struct ary_history_extent *block,
 				  size_t number, struct ary_error *err)
 {
@@ -71,14 +71,15 @@ static enum ary_status read_entry(struct search *search, const struct ary_histor
 	return status;
 }
 
-/* Visits the newest lines of the entries that were found, at least WANTED of each key. */
+/* Visits the newest WANTED lines, up to seq `last`, among the matching entries of the current
+ * bucket. */
 static enum ary_status visit_entries(struct search *search, const struct ary_history_extent *block,
 				     size_t wanted, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 	size_t low = search->bucket.first;
 	size_t high = search->bucket.end;
-	/* Seqs rise with the places. */
+	/* Binary search for seq `last`: seqs rise with the offsets. */
 	while (status == ARY_OK && low < high) {
 		size_t middle = low + (high - low) / 2;
 		status = read_entry(search, block, middle, err);
@@ -98,7 +99,7 @@ static enum ary_status visit_entries(struct search *search, const struct ary_his
 	return status;
 }
 
-/* Searches BLOCK, which has number NUMBER in its file, with its table. */
+/* Searches BLOCK, which is block NUMBER of its file, by its key index table. */
 static enum ary_status search_table(struct search *search, const struct ary_history_extent *block,
 				    size_t number, struct ary_error *err)
 {
@@ -115,7 +116,7 @@ static enum ary_status search_table(struct search *search, const struct ary_hist
 		if (stopped != NULL && atomic_load(stopped))
 			return ary_fail(err, ARY_SHUTDOWN, "the server is shutting down");
 		status = ary_key_index_find(key_index, number, hash, &search->bucket, err);
-		/* If keys have the same hash, it is not known whose lines come first. */
+		/* If searched keys share a hash, their lines are mixed, so visit all of them. */
 		if (status == ARY_OK)
 			status = visit_entries(search, block,
 					       next == i + 1 ? search->wanted : SIZE_MAX, err);
@@ -123,10 +124,12 @@ static enum ary_status search_table(struct search *search, const struct ary_hist
 	return status;
 }
 
-/* For as many keys as a block has short lines, it is quicker to read them all. */
+/* The size of a short line. With at least one key for each SHORT_BYTES of a block, a scan is faster
+ * than the key index. */
 enum { SHORT_BYTES = 128 };
 
-/* Searches file FILE. If a table is of no use, the lines of the block are read. */
+/* Searches the file with the number FILE. Scans a block if its key index table is missing, damaged
+ * or slower. */
 static enum ary_status search_file(struct search *search, size_t file, struct ary_error *err)
 {
 	const struct ary_history_source *source = &search->files->files[file];
@@ -151,7 +154,7 @@ static enum ary_status search_file(struct search *search, size_t file, struct ar
 							err);
 	}
 	unpin(search->files, file, &search->key_index);
-	/* The file is damaged, and `since` says so. */
+	/* A damaged archive file is no error here: the history horizon has risen past it. */
 	return status == ARY_FORGOTTEN ? ARY_OK : status;
 }
 
@@ -183,8 +186,8 @@ enum ary_status ary_history_search(struct ary_history_files *files, struct ary_i
 	ary_index_page(keys, &all, add_hash, &search);
 	ary_key_index_sort(search.hashes, search.count);
 	for (size_t i = files->count; status == ARY_OK && i > 0; i--) {
-		/* All lines of such a history file were replaced by LAST. If it is damaged, half
-		 * of it could bring back a value without its removal. */
+		/* Skip an archive file whose lines were all replaced by seq LAST. If it is damaged,
+		 * reading half of it could bring back a value without its tombstone. */
 		bool is_replaced = wanted == 1 && i <= files->archive.count &&
 				   files->files[i - 1].seq_end <= last;
 		if (files->files[i - 1].seq_first <= last && !is_replaced)
@@ -197,15 +200,16 @@ enum ary_status ary_history_search(struct ary_history_files *files, struct ary_i
 	return status;
 }
 
-/* ---- Moments ---- */
+/* ---- Points in time ---- */
 
 struct latest {
 	uint64_t time_max;
-	bool is_ordered; /* after a line with a later time, there is none with an earlier one */
+	bool is_ordered; /* the times in the current block never decrease */
 	struct ary_history_stamp change;
 };
 
-/* NOT_FOUND: no later line of the block can count. */
+/* Tracks the last change up to `time_max`. Ends the scan with NOT_FOUND if no later line of the
+ * block can match. */
 static enum ary_status visit_latest(void *context, const struct ary_history_line *line,
 				    struct ary_error *err)
 {
@@ -219,7 +223,8 @@ static enum ary_status visit_latest(void *context, const struct ary_history_line
 	return ARY_OK;
 }
 
-/* Looks for a better change in file NUMBER, beginning with its last block. */
+/* Searches file NUMBER for a later matching change than LATEST has, beginning with the last
+ * block. */
 static enum ary_status search_latest(struct ary_history_files *files, size_t number,
 				     struct latest *latest, struct ary_error *err)
 {
@@ -253,7 +258,8 @@ static enum ary_status search_latest(struct ary_history_files *files, size_t num
 	return status;
 }
 
-/* Begins with the newest file. Of the others, only lines after what was found can be better. */
+/* Searches the newest file first. In older files, only lines after the best match so far are
+ * read. */
 enum ary_status ary_history_search_time(struct ary_history_files *files, uint64_t time_ms,
 					struct ary_history_stamp *out, struct ary_error *err)
 {
@@ -267,16 +273,18 @@ enum ary_status ary_history_search_time(struct ary_history_files *files, uint64_
 	return status;
 }
 
-/* The search for disorder in one file. */
+/* The state of the search for out-of-order changes in one file. */
 struct disorder_scan {
 	struct ary_history_disorder *disorder;
-	uint64_t block_ms; /* the last time of the block, if it is in order; otherwise 0 */
-	bool is_over;	   /* the other lines of the file are after `last` */
+	/* time of the block's last line, if its times never decrease; otherwise 0 */
+	uint64_t block_ms;
+	bool is_over; /* the remaining lines of the file are after seq `last` */
 	struct ary_buf text;
 	struct ary_buf scratch;
 };
 
-/* NOT_FOUND: no later line of the block can change the result. */
+/* Adds LINE to the result if it is out of time order. Ends the scan with NOT_FOUND if no later line
+ * of the block can change the result. */
 static enum ary_status visit_disorder(void *context, const struct ary_history_line *line,
 				      struct ary_error *err)
 {
@@ -296,7 +304,8 @@ static enum ary_status visit_disorder(void *context, const struct ary_history_li
 	return scan->block_ms > 0 ? ary_fail(err, ARY_NOT_FOUND, "later lines") : ARY_OK;
 }
 
-/* Searches LINES, which are those of BLOCK. NULL: they have no table. */
+/* Searches LINES, one block, for out-of-order changes. BLOCK is its key index summary, or NULL if
+ * it has no table. */
 static enum ary_status search_block_disorder(struct ary_history_files *files,
 					     const struct ary_history_extent *lines,
 					     const struct ary_key_index_block *block,
@@ -363,7 +372,8 @@ static enum ary_status search_near(struct ary_history_files *files, size_t numbe
 	struct latest latest = {.time_max = UINT64_MAX};
 	struct ary_history_extent near = {.file = number, .to = UINT64_MAX, .last = seq};
 	enum ary_status status = ary_history_files_seek(files, number, seq, &near.from, err);
-	/* The lines from there on may all be without data. Then the change comes before them. */
+	/* There may be only control lines from the seek offset on. Then scan backwards, in growing
+	 * steps, until a change is found. */
 	for (uint64_t back = 4096; status == ARY_OK && latest.change.seq == 0 && near.to > 0;
 	     back *= 2) {
 		status = ary_history_files_scan(files, &near, visit_latest, &latest, err);
@@ -391,7 +401,7 @@ enum ary_status ary_history_search_seq(struct ary_history_files *files, uint64_t
 	return status;
 }
 
-/* NOT_FOUND: the other lines of the file come later. */
+/* Stores the first change, and ends the scan with NOT_FOUND. */
 static enum ary_status visit_first(void *context, const struct ary_history_line *line,
 				   struct ary_error *err)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the lines of some keys in the files of the past, and moments by their time.
+/* Searches the segments and the archive: for the lines of given keys, and for a change by its time
+ * or seq.
  *
  * Threads: one at a time. */
 #ifndef ARY_STORE_HISTORY_SEARCH_H
@@ -8,16 +9,16 @@
 #include "index/index.h"
 #include "store/history/sources.h"
 
-/* Visits Set, Rm and Expire lines of the keys in KEYS whose seq is at most LAST: of each key at
- * least the newest WANTED ones. If WANTED is 1, only the state at LAST counts: a key without a
- * value may get no line. They come in any order, and a line may come twice. CORRUPT, IO,
- * NO_MEMORY, SHUTDOWN, or what VISIT returned, which must not be CORRUPT or IO. */
+/* Visits the Set, Rm and Expire lines of the keys in KEYS whose seq is at most LAST. For each key
+ * it visits at least the newest WANTED lines. If WANTED is 1, only the state at LAST matters: a key
+ * without a value may get no line. Lines come in any order, and may come twice. CORRUPT, IO,
+ * NO_MEMORY, SHUTDOWN, or the error of VISIT, which must not be CORRUPT or IO. */
 ARY_MUST_CHECK enum ary_status ary_history_search(struct ary_history_files *files,
 						  struct ary_index *keys, uint64_t last,
 						  size_t wanted, ary_history_visit visit,
 						  void *context, struct ary_error *err);
 
-/* A change, without what it does. All zero: there is none. */
+/* Seq, time and batch of a change, without key and value. All zero: no change was found. */
 struct ary_history_stamp {
 	uint64_t seq;
 	uint64_t time_ms;
@@ -31,18 +32,20 @@ ARY_MUST_CHECK enum ary_status ary_history_search_time(struct ary_history_files 
 						       struct ary_history_stamp *out,
 						       struct ary_error *err);
 
-/* Changes that have a later time than one that came after them. */
+/* A search for changes that are out of time order, because the clock was set back after them. */
 struct ary_history_disorder {
-	/* Wanted are those up to this seq, with a time in this range. */
+	/* Input: find changes with a seq up to `last`, and a time after `after_ms` and up to
+	 * `until_ms`. */
 	uint64_t last;
 	uint64_t after_ms;
 	uint64_t until_ms;
-	/* The result; 0: there is none. */
-	uint64_t first;	    /* the lowest seq */
-	uint64_t latest_ms; /* none has a later time */
+	/* The result; 0: no such change was found. */
+	uint64_t first;	    /* the lowest seq of these changes */
+	uint64_t latest_ms; /* upper bound for their times */
 };
 
-/* Fills in the result of DISORDER. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+/* Finds the out-of-order changes that DISORDER describes, and fills in its result. CORRUPT, IO,
+ * NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_search_disorder(struct ary_history_files *files,
 							   struct ary_history_disorder *disorder,
 							   struct ary_error *err);

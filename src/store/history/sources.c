@@ -42,8 +42,8 @@ static void add_segments(struct ary_history_files *files)
 	}
 }
 
-/* Waits until readers of STORE can see everything up to `last`. Otherwise the present value of a
- * key could be older than what the files say. */
+/* Waits until the visible seq of STORE reaches `last`. Otherwise the current value of a key could
+ * be older than what the files say. */
 static void await_last(struct ary_store *store, struct ary_history_files *files)
 {
 	while (ary_visibility_seq(store) < files->last &&
@@ -52,7 +52,7 @@ static void await_last(struct ary_store *store, struct ary_history_files *files)
 	files->last = ary_min_u64(files->last, ary_visibility_seq(store));
 }
 
-/* Takes references to the logs and to the history. */
+/* Takes references to the segments, and lists the archive files. */
 static enum ary_status take_files(struct ary_store *store, struct ary_history_files *files,
 				  struct ary_error *err)
 {
@@ -61,7 +61,8 @@ static enum ary_status take_files(struct ary_store *store, struct ary_history_fi
 	if (status != ARY_OK)
 		return status;
 	await_last(store, files);
-	/* After the logs, because lines move from them to the history. */
+	/* List the archive after taking the segments, because lines move from segments to the
+	 * archive. */
 	status = ary_archive_open(store, 0, &files->archive, err);
 	if (status != ARY_OK)
 		return status;
@@ -107,7 +108,7 @@ void ary_history_files_unref(struct ary_history_files *files)
 	free(files);
 }
 
-/* Opens history file NUMBER. NOT_FOUND: it is gone, or has lost lines. */
+/* Opens archive file NUMBER. NOT_FOUND if the file is gone, or has lost lines. */
 static enum ary_status open_archive_file(struct ary_history_files *files, size_t number,
 					 struct ary_error *err)
 {
@@ -125,8 +126,8 @@ static enum ary_status open_archive_file(struct ary_history_files *files, size_t
 	return status;
 }
 
-/* Reading file NUMBER, which was entered, has ended with STATUS. Returns whether that is because it
- * is a damaged history file. From then on it is empty, like one that was removed. */
+/* Called after a read of the pinned file NUMBER has ended with STATUS. Returns whether the cause is
+ * a damaged archive file. Such a file counts as empty from then on, like a removed one. */
 static bool drop_if_damaged(struct ary_history_files *files, size_t number, enum ary_status status)
 {
 	struct ary_line_file *lines = &files->files[number].lines;
@@ -189,7 +190,7 @@ struct scan {
 	bool is_over;
 };
 
-/* A scan asks after so many lines whether its answer is still wanted. */
+/* A scan calls `is_abandoned` once in this many lines. */
 enum { ABANDON_CHECK_LINES = 1024 };
 
 static bool is_change(enum ary_op op)
@@ -247,7 +248,7 @@ static enum ary_status scan_pinned(struct ary_history_files *files,
 		ary_line_reader_open(&lines, file->file, file->name, from, file->end, err);
 	if (status != ARY_OK)
 		return status;
-	/* The rest of the line before. */
+	/* Skip the rest of the line that begins before the extent. */
 	if (extent->from > 0)
 		status = ary_line_reader_next(&lines, &line, err);
 	while (status == ARY_OK && !scan.is_over) {
@@ -297,7 +298,7 @@ enum ary_status ary_history_files_scan_seqs(struct ary_history_files *files, uin
 	return status;
 }
 
-/* If the size of a line is not known, so much is read first. */
+/* The size of the first read for a line of unknown size. */
 enum { FIRST_BYTES = 1024 };
 
 static enum ary_status read_line(const struct ary_history_source *file,

@@ -22,37 +22,40 @@
 
 enum {
 	KEYS_MAX = 1000000,
-	/* A call ends after the line with which its text reaches this size. */
+	/* A call returns once its output has reached this size. */
 	TEXT_BYTES = 256 * 1024,
-	/* And after so many steps, so that other questions have their turn. */
+	/* A call also returns after this many steps, so that other queries get their turn. */
 	STEPS_MAX = 4096,
 };
 
 struct ary_history_changes {
 	struct ary_store *store;
-	struct ary_history_files *files;   /* as they were when the reading began; one use */
-	struct ary_placements *placements; /* as they were then; held, or NULL */
+	struct ary_history_files *files; /* the files when the reading began; one reference */
+	/* the placement map when the reading began; held, or NULL */
+	struct ary_placements *placements;
 	struct ary_history_changes_options options;
 	struct ary_history_point at;
-	struct ary_feed *feed;		 /* gives the values that have not changed; NULL: they are
-				       * through, or not wanted */
-	struct ary_history_files *later; /* for changes after those in `files`; one use, or NULL */
-	struct ary_changed_keys keys;	 /* that have changed */
-	bool has_keys;			 /* `keys` has been collected */
-	struct ary_buf key;		 /* the last one that was written */
+	/* yields the unchanged values of an export; NULL: done, or this is an undo */
+	struct ary_feed *feed;
+	/* for changes after those in `files`; one reference, or NULL */
+	struct ary_history_files *later;
+	struct ary_changed_keys keys; /* the keys that have changed since `at` */
+	bool has_keys;		      /* `keys` has been collected */
+	struct ary_buf key;	      /* the last key that was written */
 	/* A large value whose parts are being written. */
 	struct ary_value value;
 	bool has_value;
-	uint64_t value_at; /* so much of it was written */
+	uint64_t value_at; /* bytes of `value` that were written */
 	uint64_t part;
-	struct ary_change set; /* its Set, which comes last; borrows from `value`, `key` */
+	struct ary_change set; /* the Set that follows the parts; borrows from `value` and `key` */
 	struct ary_buf scratch;
 };
 
 /* ---- Pages ---- */
 
-/* A page has the moment, because `2h` means another one each time, and the first key that was left
- * out. */
+/* Writes the cursor for the next page, if there is one: the resolved point in time, and the first
+ * key that was left out. The point is needed because a relative time such as `2h` changes with each
+ * request. */
 static bool encode_cursor(const struct ary_history_changes *changes, struct ary_buf *out)
 {
 	const struct ary_buf *key = &changes->keys.to;
@@ -77,9 +80,9 @@ static enum ary_status parse_cursor(struct ary_bytes next, struct ary_history_po
 	return ary_fail(err, ARY_INVALID, "next must be what the previous page gave as its next");
 }
 
-/* ---- Both kinds of replies ---- */
+/* ---- Shared by undo and export ---- */
 
-/* CONFLICT: LINE changes a key that the options ask for. */
+/* Ends the scan with CONFLICT if LINE changes a key that the options select. */
 static enum ary_status visit_ambiguous(void *context, const struct ary_history_line *line,
 				       struct ary_error *err)
 {
@@ -91,7 +94,8 @@ static enum ary_status visit_ambiguous(void *context, const struct ary_history_l
 	return ary_fail(err, ARY_CONFLICT, "a change is in doubt");
 }
 
-/* FORGOTTEN: a key that OPTIONS ask for may have a change that is in doubt AT a moment. */
+/* Fails with FORGOTTEN if a key that OPTIONS select may have a change that is ambiguous at AT,
+ * because the clock was set back. */
 static enum ary_status check_ambiguity(struct ary_history *history,
 				       struct ary_history_changes_options options,
 				       const struct ary_history_point *at, struct ary_error *err)
@@ -116,8 +120,8 @@ enum ary_status ary_history_changes_open(struct ary_history *history,
 	enum ary_status status = options->next.size > 0
 					 ? parse_cursor(options->next, &at, &first, err)
 					 : ary_history_resolve(history, &options->when, &at, err);
-	/* The files were opened first: if they have the removal of an old copy, these places have
-	 * its move. */
+	/* Take the placement map after the files were opened. So if the files have the deletes that
+	 * clean up after a migration, the map has that migration. */
 	struct ary_placements *placements = ary_placements_hold(history->store);
 	if (status == ARY_OK)
 		status = ary_history_begin_at(history,
@@ -189,7 +193,8 @@ static bool exists(uint64_t expires_ms, uint64_t time_ms)
 	return expires_ms == 0 || expires_ms > time_ms;
 }
 
-/* Whether KEY is left out. A move is not undone, and neither is what it did to the copies. */
+/* Whether KEY is left out: another shard owns it, or it is the placement map. A migration is not
+ * undone, and neither are its changes to the migrated keys. */
 static bool is_foreign(const struct ary_history_changes *changes, struct ary_bytes key)
 {
 	return changes->placements != NULL &&
@@ -199,7 +204,7 @@ static bool is_foreign(const struct ary_history_changes *changes, struct ary_byt
 
 /* ---- Values that have not changed ---- */
 
-/* Writes LINE of the log without its number and time. */
+/* Writes the log line LINE without its seq and time. */
 static enum ary_status put_unchanged(struct ary_history_changes *changes, struct ary_bytes line,
 				     struct ary_buf *out, struct ary_error *err)
 {
@@ -212,7 +217,7 @@ static enum ary_status put_unchanged(struct ary_history_changes *changes, struct
 	return put_line(&change, out, err);
 }
 
-/* Takes the next step of the feed. It may begin anew, and repeat values then. */
+/* Processes the next item of the feed. The feed may start over, and then repeats values. */
 static enum ary_status step_feed(struct ary_history_changes *changes, struct ary_buf *out,
 				 struct ary_error *err)
 {
@@ -229,7 +234,7 @@ static enum ary_status step_feed(struct ary_history_changes *changes, struct ary
 
 /* ---- Keys that have changed ---- */
 
-/* Opens the files that have the changes since the reading began. */
+/* For an export, opens the files that have the changes made since the reading began. */
 static enum ary_status open_later(struct ary_history_changes *changes, struct ary_error *err)
 {
 	if (changes->options.is_undo || changes->later != NULL)
@@ -238,7 +243,7 @@ static enum ary_status open_later(struct ary_history_changes *changes, struct ar
 				      err);
 }
 
-/* Whether all files that were searched were still there. */
+/* Whether the history is still complete: no needed archive file was lost during the search. */
 static bool is_all_known(const struct ary_history_changes *changes)
 {
 	return changes->files->archive.since <= changes->at.seq &&
@@ -272,7 +277,7 @@ static bool has_same_attributes(const struct ary_attributes *a, const struct ary
 	       ary_bytes_equal(a->meta, b->meta) && a->expires_ms == b->expires_ms;
 }
 
-/* Whether two values have the same bytes. Their parts may have other sizes. */
+/* Sets *SAME_OUT to whether A and B have the same bytes. Their parts may differ in size. */
 static enum ary_status compare_bytes(struct ary_value *a, struct ary_value *b, bool *same_out,
 				     struct ary_error *err)
 {
@@ -294,8 +299,8 @@ static enum ary_status compare_bytes(struct ary_value *a, struct ary_value *b, b
 	return status;
 }
 
-/* Reads the value that ENTRY has set in FILES. NOT_FOUND: it has set none, or that does not exist
- * at TIME_MS. */
+/* Reads from FILES the value that ENTRY points to. NOT_FOUND if ENTRY is a tombstone, or if the
+ * value has expired by TIME_MS. */
 static enum ary_status read_value(struct ary_history_files *files, const struct ary_entry *entry,
 				  uint64_t time_ms, struct ary_value *out, struct ary_error *err)
 {
@@ -308,8 +313,8 @@ static enum ary_status read_value(struct ary_history_files *files, const struct 
 	return ary_fail(err, ARY_NOT_FOUND, "the value had expired");
 }
 
-/* Reads what `key` had at the moment, into `value`. A value that would have expired by now does not
- * come back. */
+/* Reads the value that `key` had at the point in time into `value`. An undo does not restore a
+ * value that would have expired by now. */
 static enum ary_status read_then(struct ary_history_changes *changes, struct ary_error *err)
 {
 	struct ary_entry then;
@@ -323,7 +328,7 @@ static enum ary_status read_then(struct ary_history_changes *changes, struct ary
 	return status;
 }
 
-/* Whether `key` is a lock, or was one at the moment. NOW is its present value, or NULL. */
+/* Whether `key` is a lock, or was one at the point in time. NOW is its current value, or NULL. */
 static bool is_lock(const struct ary_history_changes *changes, const struct ary_value *now)
 {
 	struct ary_bytes key = ary_buf_view(&changes->key);
@@ -331,8 +336,9 @@ static bool is_lock(const struct ary_history_changes *changes, const struct ary_
 	       (changes->has_value && ary_lock_mark_is_set(key, changes->value.attributes.meta));
 }
 
-/* Finds out what `key` has now, and whether that is what it had then. *SEQ_OUT 0: it has
- * nothing. A lock counts as unchanged, because it says who is at work now. */
+/* Compares the current value of `key` with its old value. Sets *SEQ_OUT to the current revision, or
+ * to 0 if the key has no value. A lock always counts as unchanged, because it names its current
+ * holder. */
 static enum ary_status compare_now(struct ary_history_changes *changes, const struct ary_entry *now,
 				   uint64_t *seq_out, bool *same_out, struct ary_error *err)
 {
@@ -354,7 +360,7 @@ static enum ary_status compare_now(struct ary_history_changes *changes, const st
 	return status;
 }
 
-/* Begins to write the next key. Nothing is written if it is as it was. */
+/* Begins the output for `key`. An undo writes nothing for a key that has its old value. */
 static enum ary_status begin_key(struct ary_history_changes *changes, const struct ary_entry *now,
 				 struct ary_buf *out, struct ary_error *err)
 {
@@ -391,7 +397,7 @@ static enum ary_status begin_key(struct ary_history_changes *changes, const stru
 	return ARY_OK;
 }
 
-/* Writes the next line of `value`: a part, or after them the Set. */
+/* Writes the next line of `value`: a Part, or the Set after the last Part. */
 static enum ary_status put_value(struct ary_history_changes *changes, struct ary_buf *out,
 				 struct ary_error *err)
 {
@@ -429,9 +435,10 @@ static enum ary_status step_keys(struct ary_history_changes *changes, struct ary
 	return ARY_OK;
 }
 
-/* ---- Both ---- */
+/* ---- The end of the output ---- */
 
-/* Ends the whole state of a shard. A store that is restored from it must not claim all keys. */
+/* Ends the export of a shard with a placement of "unknown". A store that is restored from the
+ * export must not claim to own all keys. */
 static bool put_unknown_placement(struct ary_buf *out)
 {
 	const struct ary_change set = {
@@ -444,7 +451,8 @@ static bool put_unknown_placement(struct ary_buf *out)
 	return ary_change_encode(&set, out);
 }
 
-/* The reader of a whole state can go on with the changes after the Mark. */
+/* Writes the final Mark. After an export, the client can continue with the change feed from the seq
+ * of this Mark. */
 static enum ary_status put_mark(const struct ary_history_changes *changes, struct ary_buf *out,
 				struct ary_error *err)
 {

@@ -9,8 +9,8 @@
 #include "store/core/upload.h"
 
 struct ary_history_parts {
-	struct ary_part_source source;	 /* first, so that a pointer to it converts back */
-	struct ary_history_files *files; /* one use */
+	struct ary_part_source source;	 /* must be first: its pointer is cast to this struct */
+	struct ary_history_files *files; /* one reference */
 	uint64_t upload;
 	uint64_t count;
 	uint64_t found;
@@ -46,7 +46,7 @@ static enum ary_status visit_part(void *context, const struct ary_history_line *
 	return ARY_OK;
 }
 
-/* Finds the parts that SET names. CORRUPT: one is missing. */
+/* Locates the parts of the large value that SET refers to. CORRUPT if a part is missing. */
 static enum ary_status find_parts(struct ary_history_files *files, const struct ary_record *set,
 				  struct ary_part_source **out, struct ary_error *err)
 {

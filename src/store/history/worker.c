@@ -16,7 +16,7 @@ struct ary_history_worker *ary_history_worker_create(void)
 	return worker;
 }
 
-/* Takes the next question, and waits for one if there is none. NULL: the thread must end. */
+/* Dequeues the next query, and waits if there is none. Returns NULL if the thread must end. */
 static struct ary_history_query *next_query(struct ary_history_worker *worker)
 {
 	ary_mutex_lock(&worker->lock);
@@ -42,7 +42,7 @@ static void run(void *context)
 	}
 }
 
-/* Puts QUERY into the queue, if that is possible. */
+/* Enqueues QUERY, and starts the thread on first use. Fails with SHUTDOWN or BUSY. */
 static enum ary_status add_locked(struct ary_history_worker *worker,
 				  struct ary_history_query *query, struct ary_error *err)
 	ARY_REQUIRES(&worker->lock)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The thread that answers all questions about the past. They may have to read many logs, and the
- * threads that serve other requests must not wait for that. It starts with the first question.
+/* The history worker: one thread with a queue that runs all history queries. A query may have to
+ * read many segments, and the threads that serve other requests must not wait for that. The thread
+ * starts with the first query.
  *
- * Threads: any may ask. */
+ * Threads: any thread may submit. */
 #ifndef ARY_STORE_HISTORY_WORKER_H
 #define ARY_STORE_HISTORY_WORKER_H
 
@@ -13,30 +14,31 @@
 #include "base/status.h"
 #include "store/store.h"
 
-/* So many questions may wait at once. */
+/* How many queries may wait in the queue. */
 enum { ARY_HISTORY_QUERIES_MAX = 64 };
 
-/* One question, allocated by the caller, borrowed until `answer` is called. */
+/* One history query, allocated by the caller, borrowed until `answer` is called. */
 struct ary_history_query {
-	/* Called once. STATUS is OK on the thread of the past, which does nothing else until this
-	 * returns. It should return soon when *STOPPED is true. Otherwise there will be no answer,
-	 * for the reason in ERR: BUSY (too many questions wait, or there are no more threads) or
-	 * SHUTDOWN. Then this may be called before ary_history_worker_submit returns. */
+	/* Called once. If the status of ERR is OK, this runs the query on the worker thread, which
+	 * does nothing else meanwhile. It should return soon once *STOPPED is true. Otherwise the
+	 * query was refused with BUSY (the queue is full, or no thread can be started) or SHUTDOWN.
+	 * A refusal may come before ary_history_worker_submit returns. */
 	void (*answer)(struct ary_history_query *query, const atomic_bool *stopped,
 		       const struct ary_error *err);
-	bool is_continuation; /* it continues one that was answered, so it is never too many */
+	bool is_continuation; /* continues an earlier query, so the queue limit does not apply */
 	STAILQ_ENTRY(ary_history_query) link; /* private */
 };
 
-/* Makes a worker whose thread does not run yet. Returns owned. */
+/* Creates a worker whose thread does not run yet. Returns owned. */
 struct ary_history_worker *ary_history_worker_create(void);
 
 void ary_history_worker_submit(struct ary_store *store, struct ary_history_query *query);
 
-/* Ends the present question soon, and gives SHUTDOWN to those that wait and to all later ones. */
+/* Asks the running query to stop, and refuses all queued and later queries with SHUTDOWN. */
 void ary_history_worker_stop(struct ary_store *store);
 
-/* Takes WORKER, after ary_history_worker_stop, and waits for its end. Nobody may ask any more. */
+/* Takes WORKER, and joins its thread. Call ary_history_worker_stop first. No query may be submitted
+ * afterwards. */
 void ary_history_worker_destroy(struct ary_history_worker *worker);
 
 #endif

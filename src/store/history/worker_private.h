@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The state of the history worker, for the files of this folder. */
+/* The state of the history worker, private to this folder. */
 #ifndef ARY_STORE_HISTORY_WORKER_PRIVATE_H
 #define ARY_STORE_HISTORY_WORKER_PRIVATE_H
 
@@ -8,18 +8,18 @@
 #include "env/thread.h"
 #include "store/history/worker.h"
 
-/* What readers have found out about restores (jumps.h), so that the next one need not. */
+/* Caches the search for the last restore (jumps.h), so that the next reader need not repeat it. */
 struct ary_history_restore {
-	uint64_t searched; /* the jumps up to this seq were looked at */
-	uint64_t seq;	   /* the first change of the last restore among them; 0: there is none */
-	uint64_t time_ms;  /* of that change */
+	uint64_t searched; /* the seq jumps up to here were examined */
+	uint64_t seq;	   /* first change of the last restore found; 0: none */
+	uint64_t time_ms;  /* time of the change `seq` */
 };
 
 STAILQ_HEAD(ary_history_queue, ary_history_query);
 
 struct ary_history_worker {
 	struct ary_thread thread;
-	struct ary_mutex lock; /* guards what follows, except `stopped` */
+	struct ary_mutex lock; /* guards the fields below, except `stopped` */
 	struct ary_cond work;
 	struct ary_history_queue waiting;
 	size_t count;

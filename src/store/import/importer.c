@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Says what each line means. Most lines are submitted at once. What must wait until earlier writes
- * are done is `pending`: no further line is read before it. */
+/* Turns each line into writes. Most are submitted at once. An action that must wait for the writes
+ * in flight is `pending`, and no further line is read before it has run. */
 #include "store/import/importer.h"
 
 #include <inttypes.h>
@@ -18,8 +18,7 @@
 #include "store/placement/placement.h"
 
 enum {
-	/* How much memory the prefixes of Resets in a row may take. This also limits the time to
-	 * add one, because they are kept in order. */
+	/* Memory for the sorted prefixes of consecutive Resets; also limits the insertion time. */
 	RESET_BYTES_MAX = 256 * 1024,
 };
 
@@ -117,7 +116,7 @@ void ary_importer_report(struct ary_importer *importer, struct ary_importer_repo
 	out->swept = results->swept;
 	out->seq = results->seq;
 	out->durability = results->durability;
-	/* A write that failed comes before the line at which the reading stopped. */
+	/* A failed write wins: its line comes before the line at which reading stopped. */
 	if (results->error.status != ARY_OK) {
 		out->error = results->error;
 		out->line = results->error_line;
@@ -125,7 +124,7 @@ void ary_importer_report(struct ary_importer *importer, struct ary_importer_repo
 	ary_mutex_unlock(&results->lock);
 }
 
-/* ---- The meaning of a line ---- */
+/* ---- Applying a line ---- */
 
 void ary_importer_fail(struct ary_importer *importer, uint64_t line, enum ary_status status,
 		       const struct ary_error *err)
@@ -153,8 +152,8 @@ static enum ary_status check_sizes(const struct ary_importer *importer,
 	return ARY_OK;
 }
 
-/* Servers send the stored digest with the value, so a wrong one must not be stored. People who edit
- * a line often forget to change it. */
+/* Verifies the SHA-256 of SET, since servers send the stored digest with the value. People who edit
+ * a line often forget to update it. */
 static enum ary_status check_value(const struct ary_change *set, struct ary_error *err)
 {
 	uint8_t digest[ARY_SHA256_BYTES];
@@ -209,7 +208,7 @@ bool ary_importer_is_protected(const struct ary_importer *importer, struct ary_b
 	       (store->is_sharded || !ary_importer_allows_all(importer));
 }
 
-/* Whether MAP is what an operator gives a store that owns all keys and never moved any. */
+/* Whether MAP is the one that an operator gives a store that owns all keys and never moved any. */
 static bool is_unsharded(const struct ary_placement_map *map)
 {
 	const struct ary_placement *placement = map->all;
@@ -217,7 +216,7 @@ static bool is_unsharded(const struct ary_placement_map *map)
 	       placement->state == ARY_PLACEMENT_HERE && placement->move == 0;
 }
 
-/* Whether LINE is from a store with places, and has them. *IS_UNSHARDED_OUT: see is_unsharded. */
+/* Whether LINE sets a non-empty placement map. *IS_UNSHARDED_OUT: see is_unsharded. */
 static bool is_placement_map(const struct ary_change *line, bool *is_unsharded_out)
 {
 	struct ary_placement_map map = {.count = 0};
@@ -229,8 +228,8 @@ static bool is_placement_map(const struct ary_change *line, bool *is_unsharded_o
 	return is_map;
 }
 
-/* Carries out LINE, which says where the keys of another store live. That may have changed since
- * the backup, so from now on nobody knows it, until an operator finds out. */
+/* Applies LINE, the placement map of another store. The map may have changed since the backup, so
+ * the placement is marked as unknown until an operator sets it. */
 static enum ary_status apply_map(struct ary_importer *importer, const struct ary_change *line,
 				 struct ary_error *err)
 {
@@ -244,14 +243,14 @@ static enum ary_status apply_map(struct ary_importer *importer, const struct ary
 				"it on one machine, and make that a cluster");
 	write.value.size = 0;
 	write.step = &unknown;
-	/* The lines of an export have no seq, so no other line causes the jump of a restore. */
+	/* The lines of an export have no seq, so this write must cause the seq jump. */
 	if (write.source_seq == 0 && importer->options.store != NULL)
 		write.source_seq = ary_visibility_seq(importer->options.store) + 1;
 	importer->input_kind = ARY_IMPORTER_INPUT_OTHER;
 	return submit(importer, &write, err);
 }
 
-/* Notes whether the Set or removal LINE can belong to the reply to a point-in-time read. */
+/* Notes whether LINE, a Set or removal, can belong to the dump of a point-in-time read. */
 static void note_input_kind(struct ary_importer *importer, const struct ary_change *line)
 {
 	if (line->op == ARY_CHANGE_RM || line->seq > 0 || line->has_if_seq)
@@ -260,14 +259,14 @@ static void note_input_kind(struct ary_importer *importer, const struct ary_chan
 		importer->input_kind = ARY_IMPORTER_INPUT_DUMP;
 }
 
-/* Only its MARK shows that Sets without seqs were the state of another store. The revisions then
- * jump after the Sets, and ary_commit_restore_marker gives the jump its change and its time. */
+/* Only its MARK shows that Sets without seqs were a dump of another store. The seq then jumps after
+ * the Sets. The write from ary_commit_restore_marker gives that jump a change and a time. */
 static enum ary_status finish_dump(struct ary_importer *importer, const struct ary_change *mark,
 				   struct ary_error *err)
 {
 	struct ary_store *store = importer->options.store;
 	bool is_dump = importer->input_kind == ARY_IMPORTER_INPUT_DUMP;
-	/* A state has one Mark. A feed without seqs must not cause a jump at every Mark. */
+	/* A dump has one Mark. A feed without seqs must not cause a jump at every Mark. */
 	importer->input_kind = ARY_IMPORTER_INPUT_OTHER;
 	if (!is_dump || store == NULL || store->is_replicated || store->is_sharded ||
 	    mark->store == 0 || mark->store == ary_store_id(store, NULL) ||
@@ -278,8 +277,8 @@ static enum ary_status finish_dump(struct ary_importer *importer, const struct a
 	return submit(importer, &write, err);
 }
 
-/* Whether LINE, which has the places of another store, restores that store. Only the first such
- * line does. An export (no seq, no Reset) is merged into a store that has keys of its own. */
+/* Whether LINE, the placement map of another store, restores that shard. Only the first such line
+ * does. An export (no seq, no Reset) into a store that already has keys is merged instead. */
 static bool restores_shard(struct ary_importer *importer, const struct ary_change *line)
 {
 	bool is_merged = line->seq == 0 && importer->reset_line == 0 && importer->had_keys;
@@ -290,7 +289,7 @@ static bool restores_shard(struct ary_importer *importer, const struct ary_chang
 	return true;
 }
 
-/* Carries out a Set, a removal or a Part. */
+/* Applies a Set, a removal or a Part. */
 static enum ary_status apply_write(struct ary_importer *importer, const struct ary_change *line,
 				   struct ary_error *err)
 {
@@ -306,7 +305,7 @@ static enum ary_status apply_write(struct ary_importer *importer, const struct a
 		return has_no_shards || !restores_shard(importer, line)
 			       ? ARY_OK
 			       : apply_map(importer, line, err);
-	/* The store lets all lines pass while its places are unknown, so that a restore can end. */
+	/* The store skips this check for imports, so that a restore of a shard can finish. */
 	if (!ary_importer_allows_all(importer) &&
 	    ary_placements_check(importer->options.store, line->key) == ARY_UNPLACED)
 		return ary_fail(err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
@@ -321,7 +320,7 @@ static enum ary_status apply_write(struct ary_importer *importer, const struct a
 	return submit(importer, &write, err);
 }
 
-/* Begins a row of Resets. */
+/* Begins a run of consecutive Resets. */
 static void begin_reset_run(struct ary_importer *importer)
 {
 	if (importer->is_first_run) {
@@ -344,7 +343,7 @@ static enum ary_status apply_reset(struct ary_importer *importer, const struct a
 		status = check_access(importer, line->key, err);
 	if (status != ARY_OK)
 		return status;
-	/* What other clients write after the first Reset of a row stays. */
+	/* The sweep spares keys that other clients write after the first Reset of a run. */
 	if (!importer->is_after_reset)
 		begin_reset_run(importer);
 	importer->reset_bytes += sizeof(struct ary_prefix) + 2 * line->key.size;
@@ -408,7 +407,7 @@ void ary_importer_apply(struct ary_importer *importer, const struct ary_change *
 		importer->is_after_reset = line->op == ARY_CHANGE_RESET;
 }
 
-/* ---- What waits for earlier writes ---- */
+/* ---- Pending actions, which wait for the writes in flight ---- */
 
 enum ary_status ary_importer_scan(struct ary_importer *importer,
 				  const struct ary_prefixes *prefixes, ary_store_visit visit,
@@ -433,7 +432,7 @@ struct stale_key {
 	size_t size;
 };
 
-/* The keys of one step. */
+/* The keys that one step of the sweep removes. */
 struct stale_keys {
 	const struct ary_importer *importer;
 	uint64_t seq_max;
@@ -453,7 +452,7 @@ static bool note_stale_key(void *context, struct ary_bytes key, uint64_t seq)
 	return !stale->has_failed;
 }
 
-/* Submits a removal of each key, on the condition that nobody has written it meanwhile. */
+/* Submits a compare-and-swap removal for each of KEYS, so a key that was written since stays. */
 static enum ary_status remove_stale_keys(struct ary_importer *importer, struct ary_bytes keys)
 {
 	while (keys.size > 0) {
@@ -475,8 +474,7 @@ static enum ary_status remove_stale_keys(struct ary_importer *importer, struct a
 	return ARY_OK;
 }
 
-/* Removes the next keys that nobody has written since the Reset. Each step ends before the next one
- * begins, so that other clients take turns with it. */
+/* Removes the keys not written since the Reset, one page at a time to let other clients run. */
 static enum ary_status sweep(struct ary_importer *importer)
 {
 	struct stale_keys stale = {.importer = importer, .seq_max = importer->reset_seq};
@@ -490,7 +488,7 @@ static enum ary_status sweep(struct ary_importer *importer)
 	return status;
 }
 
-/* The right to change what the Resets are about may be gone since they came. */
+/* Checks access to the prefixes of the Resets again: it may have been revoked since. */
 static enum ary_status check_resets(const struct ary_importer *importer, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
@@ -499,8 +497,7 @@ static enum ary_status check_resets(const struct ary_importer *importer, struct 
 	return status;
 }
 
-/* Refuses the first Set whose parts have not come, unless a later line is about its key. False: it
- * did. */
+/* Fails the import and returns false if a Set lacks parts, and no later line wrote its key. */
 static bool check_incomplete(struct ary_importer *importer)
 {
 	uint64_t line = ary_importer_incomplete_first(importer);
@@ -512,11 +509,11 @@ static bool check_incomplete(struct ary_importer *importer)
 	return false;
 }
 
-/* Takes one step of the removal at a Mark. */
+/* Runs one step of the sweep, which removes stale keys at a Mark. */
 static enum ary_importer_state step_sweep(struct ary_importer *importer)
 {
 	struct ary_error err;
-	/* The content is not complete, and the old value must stay. */
+	/* If a value lacks parts, the sweep must not remove the old value of its key. */
 	if (!check_incomplete(importer))
 		return ARY_IMPORTER_FULL;
 	enum ary_status status = check_resets(importer, &err);
@@ -536,7 +533,7 @@ static enum ary_importer_state step_sweep(struct ary_importer *importer)
 	return ARY_IMPORTER_TAKEN;
 }
 
-/* Takes one step of the search for keys that a Reset must not remove. */
+/* Runs one step of the search for keys that a Reset must not remove. */
 static enum ary_importer_state step_reset(struct ary_importer *importer)
 {
 	struct ary_error err;
@@ -554,7 +551,7 @@ static enum ary_importer_state step_reset(struct ary_importer *importer)
 	return ARY_IMPORTER_TAKEN;
 }
 
-/* Does what is pending. No write is in progress. */
+/* Runs the pending action. No write is in flight. */
 static enum ary_importer_state run_pending(struct ary_importer *importer)
 {
 	enum ary_importer_pending pending = importer->pending;
@@ -580,7 +577,7 @@ enum ary_importer_state ary_importer_advance(struct ary_importer *importer)
 		return ary_importer_has_room(importer) ? ARY_IMPORTER_TAKEN : ARY_IMPORTER_FULL;
 	if (!ary_importer_is_idle(importer))
 		return ARY_IMPORTER_FULL;
-	/* The last writes may have failed since the first look. */
+	/* The last writes may have failed since the check above. */
 	if (atomic_load(&importer->failed_position) > 0)
 		importer->pending = ARY_IMPORTER_FAIL;
 	return run_pending(importer);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Values that an intake stores in parts. Such a value comes either as Part lines and a Set that
- * names them, or as one long line. The lines of several values may be mixed, as in a log. */
+/* Imports large values, which are stored in parts. Such a value comes either as Part lines and a
+ * Set that refers to them, or as one long line. The lines of several values may be interleaved, as
+ * in a log. */
 #include <stdlib.h>
 
 #include "base/alloc.h"
@@ -8,10 +9,11 @@
 #include "store/core/state.h"
 #include "store/import/importer_private.h"
 
-/* What an unfinished value takes of the budget, besides the bytes of one part. */
+/* What an unfinished value is charged to the budget, besides the bytes of one part. */
 enum { VALUE_BYTES = 1024 };
 
-/* Forgotten values are in no budget. With so many, the intake waits until it can close them. */
+/* Discarded values are charged to no budget. At this many, the importer waits until it can close
+ * them. */
 enum { DISCARDED_MAX = 256 };
 
 static uint64_t value_bytes(const struct ary_importer *importer)
@@ -22,7 +24,7 @@ static uint64_t value_bytes(const struct ary_importer *importer)
 
 static struct ary_importer_value *find(struct ary_importer *importer, uint64_t number)
 {
-	/* There is mostly only one, or it is the last one. */
+	/* Searches backwards: the wanted value is mostly the last or the only one. */
 	for (size_t i = importer->value_count; i > 0; i--) {
 		if (importer->values[i - 1].number == number)
 			return &importer->values[i - 1];
@@ -42,14 +44,15 @@ static bool grow_values(struct ary_importer *importer)
 	return true;
 }
 
-/* Begins a value whose first part has PART_BYTES. NULL: that failed, and ERR has the reason. */
+/* Begins a value whose first part has PART_BYTES. Returns NULL on failure, with the reason in
+ * ERR. */
 static struct ary_importer_value *begin(struct ary_importer *importer, uint64_t number,
 					uint64_t part_bytes, struct ary_error *err)
 {
 	struct ary_importer_value value = {.number = number, .part_bytes = part_bytes};
 	if (ary_importer_charge(importer, value_bytes(importer), err) != ARY_OK)
 		return NULL;
-	/* The array may hold forgotten values, which need no place of their own. */
+	/* Frees the entries of discarded values first, so that the array need not grow. */
 	if (ary_importer_is_idle(importer))
 		ary_importer_close_discarded(importer);
 	if (importer->value_count < importer->value_capacity || grow_values(importer))
@@ -66,7 +69,7 @@ static struct ary_importer_value *begin(struct ary_importer *importer, uint64_t 
 	return &importer->values[importer->value_count++];
 }
 
-/* Forgets VALUE. Its parts may still be in progress, so its upload is closed later. */
+/* Discards VALUE. Its parts may still be in flight, so its upload is closed later. */
 static void discard(struct ary_importer *importer, struct ary_importer_value *value)
 {
 	ary_sha2_destroy(value->sha2);
@@ -102,10 +105,10 @@ void ary_importer_release_values(struct ary_importer *importer)
 	importer->value_capacity = 0;
 }
 
-/* ---- Storing a value in parts of this store ---- */
+/* ---- Splitting a value into parts of this store's size ---- */
 
-/* Submits the bytes that VALUE holds as a part. If it is shorter than the others, it is the last
- * one. */
+/* Submits the buffered bytes of VALUE as one part. Only the last part may be shorter than the
+ * others. */
 static enum ary_status store_part(struct ary_importer *importer, struct ary_importer_value *value,
 				  struct ary_error *err)
 {
@@ -119,7 +122,7 @@ static enum ary_status store_part(struct ary_importer *importer, struct ary_impo
 	return ARY_OK;
 }
 
-/* Adds BYTES to the end of VALUE. */
+/* Appends BYTES to VALUE, and submits each part that becomes full. */
 static enum ary_status add(struct ary_importer *importer, struct ary_importer_value *value,
 			   struct ary_bytes bytes, struct ary_error *err)
 {
@@ -140,7 +143,8 @@ static enum ary_status add(struct ary_importer *importer, struct ary_importer_va
 	return status;
 }
 
-/* All of VALUE has come: checks it against SET, and prepares the write that names its parts. */
+/* Completes VALUE: checks its SHA-256 against SET, and prepares the write that refers to its
+ * parts. */
 static enum ary_status finish(struct ary_importer *importer, struct ary_importer_value *value,
 			      const struct ary_change *set, struct ary_importer_slot **set_out,
 			      struct ary_error *err)
@@ -174,8 +178,8 @@ static bool is_next_part(const struct ary_importer_value *value, const struct ar
 	       part->value.size <= value->part_bytes;
 }
 
-/* Takes a Part. If it does not continue its upload, it belongs to a value that was replaced.
- * Otherwise the Set that names it will be refused. */
+/* Applies a Part. A Part that does not continue its upload is ignored: it belongs to an overwritten
+ * value, or else the Set that refers to it will be refused. */
 static enum ary_status apply_part(struct ary_importer *importer, const struct ary_change *part,
 				  struct ary_error *err)
 {
@@ -199,7 +203,7 @@ static enum ary_status apply_part(struct ary_importer *importer, const struct ar
 	return add(importer, value, part->value, err);
 }
 
-/* Takes a Set that names parts. */
+/* Applies a Set that refers to earlier Part lines. */
 static enum ary_status apply_parts_set(struct ary_importer *importer, const struct ary_change *set,
 				       struct ary_importer_slot **set_out, struct ary_error *err)
 {
@@ -211,11 +215,11 @@ static enum ary_status apply_parts_set(struct ary_importer *importer, const stru
 	return status;
 }
 
-/* Takes a Set whose line has a long value. */
+/* Applies a Set that has a long value in its own line, and splits the value into parts. */
 static enum ary_status apply_long_set(struct ary_importer *importer, const struct ary_change *set,
 				      struct ary_importer_slot **set_out, struct ary_error *err)
 {
-	/* No line has this number. */
+	/* No upload in the input has the number UINT64_MAX. */
 	struct ary_importer_value *value = begin(importer, UINT64_MAX, set->value.size, err);
 	if (value == NULL)
 		return err->status;
@@ -255,7 +259,7 @@ enum ary_status ary_importer_check_sha256(const struct ary_change *set,
 
 /* ---- Sets whose parts are missing ---- */
 
-/* What a key takes of the budget, besides its own bytes. */
+/* What a key in `incomplete` is charged to the budget, besides its own bytes. */
 enum { INCOMPLETE_KEY_BYTES = 128 };
 
 enum ary_status ary_importer_incomplete_add(struct ary_importer *importer, struct ary_bytes key,
@@ -268,7 +272,8 @@ enum ary_status ary_importer_incomplete_add(struct ary_importer *importer, struc
 	bool had;
 	enum ary_status status =
 		ary_importer_charge(importer, INCOMPLETE_KEY_BYTES + key.size, err);
-	/* A client that knew the secret could send keys that all collide. */
+	/* A random hash secret prevents hash flooding: a client cannot send keys that all
+	 * collide. */
 	if (status == ARY_OK && importer->incomplete == NULL && store != NULL)
 		status = ary_random(store->options.env, secret.bytes, sizeof(secret.bytes), err);
 	if (status != ARY_OK)

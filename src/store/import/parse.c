@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: MIT */
-/* Makes objects from bytes, which come cut anywhere. Most texts have an object in each line. But
- * some programs write objects over several lines, or without newlines, and some people save files
- * compressed or as UTF-16. */
+/* A streaming parser: makes JSON objects from bytes that arrive split anywhere. Most inputs have
+ * one object per line. But some programs write objects over several lines or without newlines, and
+ * some people save files compressed or as UTF-16. */
 #include <string.h>
 
 #include "store/import/importer.h"
 #include "store/import/importer_private.h"
 
 enum {
-	/* A longer line is charged, and its memory is freed after it. */
+	/* A longer line is charged to the budget, and its memory is freed after use. */
 	SHORT_LINE_BYTES = 256 * 1024,
-	/* A long line is in memory as it came, decoded, and once more until it is stored. */
+	/* A long line is in memory three times: as it arrived, decoded, and in its write. */
 	LINE_COPIES = 3,
-	/* So much of a compressed text is read at a time. Then the thread serves others. */
+	/* After decoding this much compressed input, the thread yields to other clients. */
 	STEP_BYTES = 1024 * 1024,
 };
 
@@ -22,7 +22,8 @@ static uint64_t next_line(const struct ary_importer *importer)
 	return importer->report.lines + !importer->is_in_line;
 }
 
-/* Makes room for MORE bytes of a line. Only long lines are charged: all their copies at once. */
+/* Makes room for MORE bytes in `line`. Only long lines are charged to the budget, for all their
+ * copies at once. */
 static enum ary_status reserve_line(struct ary_importer *importer, size_t more,
 				    struct ary_error *err)
 {
@@ -49,7 +50,7 @@ static enum ary_status reserve_line(struct ary_importer *importer, size_t more,
 	return ARY_OK;
 }
 
-/* Adds BYTES to the object that has not come completely. False: the intake has failed. */
+/* Appends BYTES to the incomplete object in `line`. Returns false if the import has failed. */
 static bool buffer(struct ary_importer *importer, struct ary_bytes bytes)
 {
 	struct ary_error err;
@@ -61,7 +62,7 @@ static bool buffer(struct ary_importer *importer, struct ary_bytes bytes)
 	return status == ARY_OK;
 }
 
-/* Frees the memory of a long line. */
+/* Empties `line`. After a long line, also frees and refunds its memory. */
 static void clear_line(struct ary_importer *importer)
 {
 	importer->line.size = 0;
@@ -74,14 +75,14 @@ static void clear_line(struct ary_importer *importer)
 	importer->line_bytes = 0;
 }
 
-/* Returns the kept object as a log would have it: between spaces, marks and the end of its line,
- * and with a newline. Its checksum can only be found then. */
+/* Returns the buffered object as a log would have it: on one line that ends with a newline, without
+ * a BOM or surrounding white space. Only then can its checksum be found. */
 static struct ary_bytes normalize_line(struct ary_importer *importer)
 {
 	struct ary_buf *line = &importer->line;
 	while (line->size > 0 && memchr(" \t\r\n", line->data[line->size - 1], 4) != NULL)
 		line->size--;
-	/* Outside strings, a newline is a space. No string has one. */
+	/* A newline outside a JSON string is white space, and no string contains a raw one. */
 	for (size_t i = 0; i < line->size && importer->scan.newlines > 0; i++)
 		if (line->data[i] == '\n')
 			line->data[i] = ' ';
@@ -90,7 +91,7 @@ static struct ary_bytes normalize_line(struct ary_importer *importer)
 	return text.size > 0 ? text : ary_bytes_of("\n");
 }
 
-/* The object in `line` has come completely. */
+/* Decodes and applies the object in `line`, which is now complete. */
 static void parse_object(struct ary_importer *importer)
 {
 	const uint64_t number = next_line(importer);
@@ -112,7 +113,8 @@ static void parse_object(struct ary_importer *importer)
 	clear_line(importer);
 }
 
-/* Takes the line at the front of TEXT, if all of it is there and has one object. */
+/* The fast path: applies the line at the front of TEXT without a copy, if it is complete and has
+ * one valid object. */
 static bool parse_whole_line(struct ary_importer *importer, struct ary_bytes *text)
 {
 	const uint8_t *newline = memchr(text->data, '\n', text->size);
@@ -128,7 +130,7 @@ static bool parse_whole_line(struct ary_importer *importer, struct ary_bytes *te
 	return true;
 }
 
-/* Takes the front of TEXT, up to the end of an object. */
+/* Consumes the front of TEXT, up to the end of the next object. */
 static void parse_front(struct ary_importer *importer, struct ary_bytes *text)
 {
 	if (!importer->is_in_line && importer->line.size == 0 && parse_whole_line(importer, text))
@@ -141,7 +143,8 @@ static void parse_front(struct ary_importer *importer, struct ary_bytes *text)
 		parse_object(importer);
 }
 
-/* Decodes more text from the front of DATA. If it is plain, all of it stays in DATA. */
+/* Transcodes more text from the front of DATA. Plain input needs no transcoding, and stays in
+ * DATA. */
 static void transcode(struct ary_importer *importer, struct ary_bytes *data)
 {
 	struct ary_error err;
@@ -156,7 +159,8 @@ static void transcode(struct ary_importer *importer, struct ary_bytes *data)
 	importer->has_text = importer->text.size > 0;
 }
 
-/* Returns STATE. The caller of ary_importer_push comes again only if a byte is left. */
+/* Returns STATE. The caller of ary_importer_push calls again only if a byte is left in DATA. So on
+ * FULL this hands back the last byte, which the next call skips. */
 static enum ary_importer_state rewind_if_full(struct ary_importer *importer, struct ary_bytes *data,
 					      enum ary_importer_state state)
 {
@@ -200,7 +204,7 @@ enum ary_importer_state ary_importer_push_change(struct ary_importer *importer,
 	return state;
 }
 
-/* The bytes have ended. Takes the last object, which may have no newline behind it. */
+/* At the end of the input: applies the last object, which may lack its newline. */
 static void parse_last(struct ary_importer *importer)
 {
 	struct ary_error err;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The writes of an intake that are in progress. The intake's own thread and the commit thread meet
- * only in `results`: the first counts what it has sent, the second what is done. */
+/* Pipelines the writes of an importer, with a bounded window. The importer's thread counts the
+ * writes that it has submitted, and the commit thread counts the completed ones. They share only
+ * `results`. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -10,10 +11,11 @@
 #include "store/commit/precondition.h"
 #include "store/import/importer_private.h"
 
-/* A slot frees a larger buffer after use. All slots together then keep 1 MiB. */
+/* A slot keeps its buffer for reuse only up to this size. So all slots together keep at most 1
+ * MiB. */
 enum { RETAINED_BYTES_MAX = 512 };
 
-/* Learns what is done by now. */
+/* Reads how many writes have completed by now, and collects their slots for reuse. */
 static void poll_results(struct ary_importer *importer)
 {
 	struct ary_importer_results *results = &importer->results;
@@ -134,9 +136,10 @@ void ary_importer_slot_free(struct ary_importer_slot *slot)
 	free(slot);
 }
 
-/* ---- Answers ---- */
+/* ---- Results ---- */
 
-/* Whether WRITE has done what its line asks for. */
+/* Whether the write of SLOT counts as a success. A failed precondition and the removal of a missing
+ * key do. */
 static bool has_succeeded(const struct ary_importer_slot *slot)
 {
 	enum ary_status status = slot->write.status;
@@ -172,7 +175,7 @@ static void note_result_locked(struct ary_importer_results *results,
 		results->applied += write->op != ARY_WRITE_PART;
 }
 
-/* Receives a result, on the store's commit thread. */
+/* The `done` callback of every write. Runs on the store's commit thread. */
 static void on_write_done(struct ary_write *write)
 {
 	struct ary_importer_slot *slot = write->context;
@@ -232,7 +235,7 @@ void ary_importer_await(struct ary_importer *importer, void (*wake)(void *contex
 {
 	struct ary_importer_results *results = &importer->results;
 	bool drains = importer->pending != ARY_IMPORTER_NOTHING || importer->has_ended;
-	/* The commit thread has something left to do while this one is woken. */
+	/* Wakes when half of the window is free, so that the commit thread has work meanwhile. */
 	uint64_t left_count = drains ? 0 : ARY_IMPORTER_WRITES_MAX / 2;
 	uint64_t left_bytes = drains ? 0 : ARY_IMPORTER_BYTES_MAX / 2;
 

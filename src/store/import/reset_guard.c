@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Knows which values the intake has written, so that a Reset among its lines removes no others. */
+/* Tracks the seqs that the importer has written, so that a Reset in the middle of the input removes
+ * no values of other clients. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -37,7 +38,7 @@ static bool check_key(void *context, struct ary_bytes key, uint64_t seq)
 	struct search *search = context;
 	const struct ary_importer_own_seqs *own = search->own;
 	const struct ary_importer *importer = search->importer;
-	/* What is written from now on stays. */
+	/* Keys that were written after the Reset are not swept, so they do not count. */
 	search->has_found =
 		seq <= importer->reset_seq && !ary_importer_is_protected(importer, key) &&
 		!ary_prefixes_contain(&importer->mirrored, key) &&

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* Refuses changes that come after newer ones of the same store, because an old value could replace
- * a newer one.
+/* Refuses changes that come after newer ones of the same store, because an old value could
+ * overwrite a newer one.
  *
- * The lines may be those of several inputs, such as files. An empty line comes between them, or
- * another one that changes nothing, such as the first line of a log. Inside an input, no Mark of a
- * store is lower than the one before it. The next input may begin lower, for example with the same
- * changes once more, but it must not end lower. */
+ * The lines may come from several inputs, such as files. Inputs are separated by an empty line, or
+ * by another line that changes nothing, such as the first line of a segment. Within an input, the
+ * seqs of a store's Marks never decrease. The next input may begin at a lower seq, for example to
+ * repeat changes, but it must not end at a lower one. */
 #include <inttypes.h>
 
 #include "base/number.h"
@@ -81,14 +81,14 @@ bool ary_importer_check_seq(struct ary_importer *importer, const struct ary_chan
 {
 	struct ary_importer_seq_check *check = &importer->seq_check;
 	uint64_t number = importer->report.lines;
-	/* Parts come right before their Set, and may be older than the lines before them. */
+	/* Parts come right before their Set, and may have lower seqs than the lines before them. */
 	if (line->op == ARY_CHANGE_PART)
 		return true;
-	/* What people write has no seq. */
+	/* Lines written by hand have no seq. */
 	if (line->op == ARY_CHANGE_SET || line->op == ARY_CHANGE_RM)
 		return line->seq == 0 || check_change(importer, line->seq, number);
 	check->seq = check->mark = check->unmarked = 0;
-	/* What follows a Reset is complete, and replaces what came before. */
+	/* The data after a Reset is complete and replaces earlier data, so the check restarts. */
 	if (line->op == ARY_CHANGE_RESET)
 		*check = (struct ary_importer_seq_check){.seq = 0};
 	if (line->op == ARY_CHANGE_MARK)

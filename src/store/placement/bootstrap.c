@@ -6,7 +6,7 @@
 #include "store/core/visibility.h"
 #include "store/placement/placement_private.h"
 
-/* Tells all machines that the store can have places. */
+/* Commits a Places record, which turns on sharding on all nodes of the cluster. */
 static enum ary_status replicate_enable(struct ary_store *store, struct ary_error *err)
 {
 	struct ary_record record = {.op = ARY_OP_PLACEMENT};
@@ -24,15 +24,15 @@ static enum ary_status replicate_enable(struct ary_store *store, struct ary_erro
 	if (status != ARY_OK)
 		return status;
 	ary_visibility_publish(store);
-	/* The others have places now, so this machine must not go on without them. */
+	/* The other nodes have turned on sharding, so this node must not go on without it. */
 	status = ary_placements_enable(store, err);
 	if (status != ARY_OK)
 		ary_store_set_read_only(store, err);
 	return status;
 }
 
-/* Makes STORE one that can have places. First the value says that there are none. Then a log with
- * the new format version begins, or a record says it. */
+/* Turns on sharding for STORE. First stores an empty placement map. Then begins a segment with the
+ * sharded format version or, in a replicated store, commits a Places record. */
 static enum ary_status enable_sharding(struct ary_store *store, struct ary_error *err)
 {
 	struct ary_write first = {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Which step of a move is possible when. A prefix has one owner at most, because the old one gives
- * it away before the new one takes it over, and the new one takes it over only with the move and
- * the copy that the old one has named. docs/PLACES.md lists the steps. */
+/* The state machine of a prefix migration, and the ownership check of every write. A prefix has at
+ * most one owner: the source shard gives it away before the target takes it over. The target takes
+ * it over only with the migration number (`move`) and the copied seq that the source has named.
+ * docs/PLACES.md lists the steps. */
 #include <inttypes.h>
 
 #include "base/alloc.h"
@@ -10,22 +11,23 @@
 #include "store/commit/pending.h"
 #include "store/placement/placement_private.h"
 
-/* How long writes below a prefix are refused after a change has come too late for the copy. */
+/* How long writes to a prefix are refused after its handoff failed because the copy was behind. The
+ * copy can catch up meanwhile. */
 static const uint64_t WRITE_BLOCK_NS = 2000000000;
 
 #define NOT_EMPTY "cannot come here: a store must be empty when it gets its first prefix"
 #define NO_JUMP "cannot come here: a cluster cannot jump to higher numbers; move it to one machine"
 
-/* For texts: the prefix or URL TEXT, for "%.*s". */
+/* The two printf arguments for "%.*s" that show TEXT, a prefix or URL, cut to 80 bytes. */
 #define SHOW(text) (int)ary_min_u64((text).size, 80), (const char *)(text).data
 
-/* Returns the table that counts after the steps of the group so far. */
+/* Returns the placement table with the group's migration steps so far applied. */
 static struct ary_placements *latest_table(const struct ary_store *store)
 {
 	return store->placements->next != NULL ? store->placements->next : store->placements->table;
 }
 
-/* Returns the place with exactly PREFIX, or NULL. */
+/* Returns the placement of exactly PREFIX, or NULL. */
 static const struct ary_placement *find_exact(const struct ary_placements *table,
 					      struct ary_bytes prefix)
 {
@@ -43,15 +45,15 @@ static struct ary_placement_note *note_of(const struct ary_placements *table,
 	return &table->notes[placement - table->map.all];
 }
 
-/* ---- Steps ---- */
+/* ---- Migration steps ---- */
 
-/* A step that is being decided. */
+/* A migration step that is being checked. */
 struct step {
 	struct ary_store *store;
 	struct ary_write *write;
 	const struct ary_placement *wanted;
-	const struct ary_placement *match; /* the place that counts for the prefix now */
-	const struct ary_placement *exact; /* that of this very prefix, or NULL */
+	const struct ary_placement *match; /* the longest match for the step's prefix */
+	const struct ary_placement *exact; /* the placement of exactly that prefix, or NULL */
 	struct ary_error *err;
 };
 
@@ -60,14 +62,15 @@ static enum ary_status refuse(const struct step *step, const char *why)
 	return ary_fail(step->err, ARY_CONFLICT, "'%.*s' %s", SHOW(step->wanted->prefix), why);
 }
 
-/* Whether the prefix has the state and the move that the step is about. */
+/* Whether the step's prefix is in STATE, and in the same migration as the step. */
 static bool is_at(const struct step *step, enum ary_placement_state state)
 {
 	return step->exact != NULL && step->exact->state == state &&
 	       step->exact->move == step->wanted->move;
 }
 
-/* The owner says that a move to `to` begins. The number of the move must be above `move`. */
+/* On the source: begins a migration to the shard `to`. The step's seq becomes the migration's
+ * number, and must be above the requested `move`. */
 static enum ary_status step_begin(const struct step *step)
 {
 	if (step->match->state != ARY_PLACEMENT_HERE)
@@ -78,7 +81,7 @@ static enum ary_status step_begin(const struct step *step)
 	return ARY_OK;
 }
 
-/* The owner gives the move up. So the prefix can no longer be given away in it. */
+/* On the source: cancels the migration, which can then no longer give the prefix away. */
 static enum ary_status step_cancel(const struct step *step)
 {
 	return is_at(step, ARY_PLACEMENT_HERE) ? ARY_OK : refuse(step, "has another move");
@@ -86,20 +89,21 @@ static enum ary_status step_cancel(const struct step *step)
 
 #define OLD_COPY "is a part of a prefix whose old copy is still here; complete that move first"
 
-/* Whether a new place would be inside an old copy. It would keep that from being removed. */
+/* Whether the step would add a placement inside a prefix that has migrated away, but whose old copy
+ * is still here. That placement would keep the old copy from being removed. */
 static bool is_in_old_copy(const struct step *step)
 {
 	return step->exact == NULL && step->match->state == ARY_PLACEMENT_AWAY &&
 	       step->match->copied > 0;
 }
 
-/* The new store gets ready for a copy. */
+/* On the target: prepares to receive the copy of a prefix. */
 static enum ary_status step_claim(const struct step *step)
 {
 	const struct ary_store *store = step->store;
 	bool is_new = ary_placements_at(latest_table(store), 0) == NULL;
 
-	/* The value of ARY_PLACEMENT_KEY is there already. */
+	/* An empty store already has one key: ARY_PLACEMENT_KEY. */
 	if (is_new &&
 	    (!ary_group_is_empty(store->committer.group) || ary_index_count(store->index) > 1))
 		return refuse(step, NOT_EMPTY);
@@ -109,14 +113,15 @@ static enum ary_status step_claim(const struct step *step)
 		return refuse(step, OLD_COPY);
 	if (step->wanted->move <= step->match->move)
 		return refuse(step, "has a later move");
-	/* A single machine would jump now. Without that, the old owner's numbers would count. */
+	/* A cluster cannot jump to higher seqs as a single node would. So its seq must be far ahead
+	 * already, or it would reuse the source's seqs. */
 	if (store->is_replicated && store->committer.seq <= step->wanted->move + ARY_SEQ_JUMP_MIN)
 		return refuse(step, NO_JUMP);
 	return ARY_OK;
 }
 
-/* The copy has all changes up to `copied`. As after a restore, the numbers of this store go on
- * above that, so that no entity tag of the old owner gets another meaning. */
+/* On the target: records that the copy has all changes up to `copied`. As after a restore, the seq
+ * jumps beyond `copied`, so that no ETag of the source is reused. */
 static enum ary_status step_copied(const struct step *step)
 {
 	if (!is_at(step, ARY_PLACEMENT_COPYING) || step->wanted->copied < step->exact->copied)
@@ -125,7 +130,8 @@ static enum ary_status step_copied(const struct step *step)
 	return ARY_OK;
 }
 
-/* The old owner gives the prefix away. */
+/* On the source: gives the prefix away. If the copy is behind, fails with CONFLICT and blocks
+ * writes to the prefix for WRITE_BLOCK_NS. */
 static enum ary_status step_give_away(const struct step *step)
 {
 	if (!is_at(step, ARY_PLACEMENT_HERE) || !ary_bytes_equal(step->exact->to, step->wanted->at))
@@ -143,8 +149,8 @@ static enum ary_status step_give_away(const struct step *step)
 			SHOW(step->wanted->prefix), note->changed_seq, step->wanted->copied);
 }
 
-/* The new owner takes the prefix over. Or the old one takes it back, because an operator knows that
- * the new one has lost it. */
+/* On the target: takes ownership of the prefix. On the source: takes the prefix back, because an
+ * operator knows that the target has lost it. */
 static enum ary_status step_take_over(const struct step *step)
 {
 	if ((!is_at(step, ARY_PLACEMENT_COPYING) && !is_at(step, ARY_PLACEMENT_AWAY)) ||
@@ -153,13 +159,13 @@ static enum ary_status step_take_over(const struct step *step)
 	return ARY_OK;
 }
 
-/* The old owner is about to remove its copy, so `copied` goes. */
+/* On the source: clears `copied`, before the old copy of the prefix is removed. */
 static enum ary_status step_drop_copy(const struct step *step)
 {
 	return is_at(step, ARY_PLACEMENT_AWAY) ? ARY_OK : refuse(step, "has another move");
 }
 
-/* A store that is not the owner hears where the prefix lives. */
+/* On a shard that does not own the prefix: updates the URL of the owner. */
 static enum ary_status step_set_route(const struct step *step)
 {
 	if (is_in_old_copy(step))
@@ -167,15 +173,16 @@ static enum ary_status step_set_route(const struct step *step)
 	return step->match->state == ARY_PLACEMENT_HERE ? refuse(step, "lives here") : ARY_OK;
 }
 
-/* The store was restored from a backup of one that had places. */
+/* Marks ownership as unknown, because the store was restored from the backup of a shard. */
 static enum ary_status step_forget_map(const struct step *step)
 {
 	return ary_placements_at(latest_table(step->store), 0) != NULL ? refuse(step, "has a place")
 								       : ARY_OK;
 }
 
-/* A restored store is told all of its places. They may name revisions of the lost store that this
- * one has not reached. It jumps past those, or its next changes would count as part of a copy. */
+/* Gives a restored shard its whole placement map. The map may name seqs of the lost shard that this
+ * one has not reached. The seq jumps beyond those, or new changes would count as part of a
+ * migration's copy. */
 static enum ary_status step_load_map(const struct step *step)
 {
 	const struct ary_placement_step *request = step->write->step;
@@ -192,8 +199,9 @@ static enum ary_status step_load_map(const struct step *step)
 	return ARY_OK;
 }
 
-/* Whether another place is inside the prefix of WANTED. A move would not take that along. If its
- * keys live here and do not move, it goes when the move begins. */
+/* Whether another placement is nested inside the prefix of WANTED. A migration would leave it
+ * behind. When a migration begins, nested placements that are owned here and not migrating do not
+ * count: that step removes them. */
 static bool has_nested(const struct ary_placements *table, const struct ary_placement *wanted)
 {
 	const struct ary_placement *placement;
@@ -215,7 +223,7 @@ static enum ary_status dispatch_step(const struct step *step)
 		return step_forget_map(step);
 	if (wanted->state == ARY_PLACEMENT_AWAY && wanted->move == 0 && !has_copy)
 		return step_set_route(step);
-	/* These two give nobody any keys, so a place inside does not matter. */
+	/* These two steps transfer no ownership, so nested placements do not matter. */
 	if (wanted->state == ARY_PLACEMENT_HERE && wanted->to.size == 0 && wanted->move > 0 &&
 	    !has_copy)
 		return step_cancel(step);
@@ -262,7 +270,7 @@ static enum ary_status allow_step(struct ary_store *store, struct ary_write *wri
 	return dispatch_step(&step);
 }
 
-/* ---- Every write ---- */
+/* ---- The ownership check of every write ---- */
 
 enum ary_status ary_placements_check_write(struct ary_store *store, struct ary_write *write,
 					   struct ary_error *err)
@@ -288,14 +296,15 @@ enum ary_status ary_placements_check_write(struct ary_store *store, struct ary_w
 		if (write->move == 0)
 			return ary_fail(err, ARY_MOVING, "'%.*s' lives at %.*s",
 					SHOW(placement->prefix), SHOW(placement->at));
-		/* What was given away can only be removed, once nobody needs the copy. */
+		/* After the handoff, the migration may only remove keys, and only once the old copy
+		 * is no longer needed (`copied` is 0). */
 		if (write->move == placement->move &&
 		    (placement->state == ARY_PLACEMENT_COPYING ||
 		     (write->op == ARY_WRITE_REMOVE && placement->copied == 0)))
 			return ARY_OK;
 		break;
 	case ARY_PLACEMENT_UNKNOWN:
-		/* The lines of a restore go on. */
+		/* Ownership is unknown during a restore, whose ordered writes must still pass. */
 		if (write->failed_position != NULL)
 			return ARY_OK;
 		return ary_fail(err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
@@ -304,10 +313,10 @@ enum ary_status ary_placements_check_write(struct ary_store *store, struct ary_w
 			SHOW(placement->prefix));
 }
 
-/* ---- The new value ---- */
+/* ---- The placement map after a step ---- */
 
-/* Returns what WANTED, which is allowed, makes of its place among TABLE. SEQ is that of the
- * step. */
+/* Returns the placement that results from applying the accepted step WANTED to TABLE. SEQ is the
+ * seq of the step. */
 static struct ary_placement placement_after(const struct ary_placements *table,
 					    const struct ary_placement *wanted, uint64_t seq)
 {
@@ -317,7 +326,8 @@ static struct ary_placement placement_after(const struct ary_placements *table,
 
 	after.since = wanted->to.size > 0 ? ary_placements_since(table, wanted->prefix)
 					  : match->since;
-	/* A later `since` is that of a place inside, whose copy may have begun at any time. */
+	/* A later `since` comes from a nested placement, whose copy may have begun at any time.
+	 * `claimed` is unknown (0) then. */
 	after.claimed = after.since == match->since ? match->claimed : 0;
 	if (wanted->state == ARY_PLACEMENT_COPYING && match->state != ARY_PLACEMENT_COPYING)
 		after.claimed = seq;
@@ -335,7 +345,8 @@ static struct ary_placement placement_after(const struct ary_placements *table,
 	return after;
 }
 
-/* Writes the value with all places after the step of WRITE. */
+/* Encodes into OUT the placement map that results from the step WANTED. Returns false if out of
+ * memory. */
 static bool encode_map(const struct ary_store *store, const struct ary_placement *wanted,
 		       struct ary_buf *out)
 {
@@ -347,7 +358,7 @@ static bool encode_map(const struct ary_store *store, const struct ary_placement
 
 	if (all == NULL)
 		return false;
-	/* The rest of a new store lives where its first prefix comes from. */
+	/* A new shard routes all other keys to the source of its first prefix. */
 	if (count == 0 && wanted->state == ARY_PLACEMENT_COPYING && wanted->prefix.size > 0)
 		all[i++] = (struct ary_placement){.state = ARY_PLACEMENT_AWAY, .at = wanted->at};
 	for (size_t j = 0; j < count; j++)
@@ -378,8 +389,8 @@ enum ary_status ary_placements_fill_step(struct ary_store *store, struct ary_wri
 	return ary_placements_parse(write->value, &state->candidate, err);
 }
 
-/* Copies what is known of the places of OLD that are in TABLE, too. Of others, nobody knows what
- * changed last; it was not after SEQ. */
+/* Copies the in-memory notes from OLD to the placements of TABLE with the same prefix. The last
+ * change under a new prefix is unknown, so its upper bound SEQ is used. */
 static void copy_notes(const struct ary_placements *old, struct ary_placements *table, uint64_t seq)
 {
 	for (size_t i = 0; i < table->map.count; i++) {
@@ -399,7 +410,8 @@ void ary_placements_note_write(struct ary_store *store, const struct ary_write *
 
 	if (write->step == NULL) {
 		placement = ary_placements_find(latest_table(store), write->key);
-		/* Before a prefix can be given away, a move must have begun. */
+		/* Track the last change only after a migration has begun: only a handoff needs
+		 * it. */
 		if (placement->move > 0)
 			note_of(latest_table(store), placement)->changed_seq = seq;
 		return;
@@ -408,7 +420,7 @@ void ary_placements_note_write(struct ary_store *store, const struct ary_write *
 	ary_placements_release(state->next);
 	state->next = state->candidate;
 	state->candidate = NULL;
-	/* All changes before a move begins are in its copy. */
+	/* A step resets the tracking: all changes before a migration begins are in its copy. */
 	placement = find_exact(state->next, write->step->placement.prefix);
 	if (placement != NULL) {
 		note_of(state->next, placement)->changed_seq = seq;
@@ -434,10 +446,10 @@ void ary_placements_apply(struct ary_store *store)
 		ary_placements_install(store, next);
 }
 
-/* ---- The first place ---- */
+/* ---- Turning on sharding ---- */
 
-/* Finds out whether an attempt that a crash has interrupted has left its value. CONFLICT: somebody
- * uses the key for another one. */
+/* Finds out whether an attempt to turn on sharding was interrupted by a crash, and left its empty
+ * placement map. CONFLICT if a client has stored another value under ARY_PLACEMENT_KEY. */
 static enum ary_status find_attempt(struct ary_store *store, bool *is_there_out,
 				    struct ary_error *err)
 {

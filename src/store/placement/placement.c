@@ -111,7 +111,7 @@ void ary_placements_install(struct ary_store *store, struct ary_placements *tabl
 	ary_mutex_lock(&state->lock);
 	struct ary_placements *before = state->table;
 	state->table = table;
-	/* A table never gets empty again. */
+	/* A table with placements is never replaced by an empty one. */
 	atomic_store(&state->exist, table->map.count > 0);
 	ary_mutex_unlock(&state->lock);
 	if (has_unknown(table) && !has_unknown(before))
@@ -149,7 +149,7 @@ enum ary_status ary_placements_check(struct ary_store *store, struct ary_bytes k
 	return state == ARY_PLACEMENT_UNKNOWN ? ARY_UNPLACED : ARY_MOVING;
 }
 
-/* Whether the keys of two places live in the same store. */
+/* Whether placements A and B have the same owner. */
 static bool have_same_owner(const struct ary_placement *a, const struct ary_placement *b)
 {
 	return (a->state == ARY_PLACEMENT_HERE) == (b->state == ARY_PLACEMENT_HERE) &&
@@ -190,8 +190,8 @@ bool ary_placements_is_hidden(struct ary_store *store, struct ary_bytes key)
 {
 	struct ary_placements *table = ary_placements_hold(store);
 	const struct ary_placement *placement = ary_placements_find(table, key);
-	/* A route that an operator has typed has none of these numbers. If it is wrong, a backup is
-	 * the only way to the keys. */
+	/* A route that an operator has typed has neither `move` nor `claimed`, and hides nothing.
+	 * If that route is wrong, a backup is the only way to reach the keys. */
 	bool is_left_over = placement->state == ARY_PLACEMENT_AWAY && placement->copied == 0 &&
 			    (placement->move > 0 || placement->claimed > placement->since);
 	bool is_hidden = placement->state == ARY_PLACEMENT_COPYING || is_left_over;
@@ -216,7 +216,8 @@ bool ary_placements_were_missed(struct ary_store *store, struct ary_bytes prefix
 	return is_missed;
 }
 
-/* Returns the first place after FROM where a prefix begins or ends; empty: there is none. */
+/* Returns the first key after FROM at which the range of a prefix begins or ends; empty if there is
+ * none. */
 static struct ary_bytes next_boundary(const struct ary_placements *table, struct ary_bytes from)
 {
 	struct ary_bytes next = {NULL, 0};
@@ -248,7 +249,8 @@ void ary_placements_range(const struct ary_placements *table, struct ary_bytes k
 		       have_same_owner(range.placement, find(table, range.end)));
 		int order = ary_bytes_compare(key, range.end);
 		is_found = range.end.size == 0 || order < 0 || (is_before && order == 0);
-		/* The end of all keys is behind every edge. */
+		/* An empty KEY stands for the end of all keys here, so only the last range
+		 * matches. */
 		if (is_before && key.size == 0)
 			is_found = range.end.size == 0;
 	} while (!is_found);
@@ -260,7 +262,7 @@ const struct ary_placement *ary_placements_at(const struct ary_placements *table
 	return table != NULL && i < table->map.count ? &table->map.all[i] : NULL;
 }
 
-/* ---- Tables from the log ---- */
+/* ---- Loading tables from the log ---- */
 
 enum ary_status ary_placements_open(struct ary_store *store, struct ary_error *err)
 {
@@ -296,7 +298,7 @@ void ary_placements_mark_changed(struct ary_store *store)
 		table->notes[i].changed_seq = store->committer.seq;
 }
 
-/* Gives STORE the table for the value TEXT. */
+/* Parses the placement map TEXT, and makes it the current table of STORE. */
 static enum ary_status install_map(struct ary_store *store, struct ary_bytes text,
 				   struct ary_error *err)
 {

@@ -1,23 +1,26 @@
 /* SPDX-License-Identifier: MIT */
-/* Where keys live: in this store, or in another one that has a URL.
+/* Sharding by key prefix: this folder knows which shard owns a key, and migrates prefixes between
+ * shards. A shard is an independent store with a URL. There is no coordinator.
  *
- * A *place* is a prefix, and says who owns the keys that begin with it. If several prefixes fit a
- * key, the longest one counts. Keys without a place live here. All places of a store are in one
- * ordinary value, with the key ARY_PLACEMENT_KEY. The commit thread decides each write by them.
+ * A *placement* is a prefix and its owner. The longest matching prefix wins, and this shard owns
+ * the keys that match none. All placements of a shard are stored as one ordinary value, the
+ * placement map, under ARY_PLACEMENT_KEY.
  *
- * A table of places never changes. If a place changes, the store gets another table. So whoever
- * holds a table sees one moment, for example while it makes a page of a list:
+ * Invariants: a prefix has at most one owner (migration.c). The commit thread checks the ownership
+ * of every write. A placement table, the map in memory, is immutable and reference-counted: a
+ * change installs a new table. So a holder has a consistent snapshot, for example for one page of a
+ * list:
  *
- *     struct ary_placements *places = ary_placements_hold(store);
- *     const struct ary_placement *place = ary_placements_find(places, key);
- *     if (place->state != ARY_PLACEMENT_HERE) ... `place->at` is valid until the release ...
- *     ary_placements_release(places);
+ *     struct ary_placements *table = ary_placements_hold(store);
+ *     const struct ary_placement *placement = ary_placements_find(table, key);
+ *     if (placement->state != ARY_PLACEMENT_HERE) ... `at` is valid until the release ...
+ *     ary_placements_release(table);
  *
- * A check on arrival is only a shortcut, because the key may move before the request is done. A
- * write that comes too late gets the status MOVING from the commit thread. A read must look at the
- * place again after it has read the value, in a new table (ary_placements_check).
+ * A check when a request arrives is only a shortcut, because the key may migrate before the request
+ * is done. A write that comes too late gets MOVING from the commit thread. A read must check
+ * ownership again after it has read the value, in the current table (ary_placements_check).
  *
- * Threads: any. ary_placements_hold takes a short lock, unless the store has no places. */
+ * Threads: any. ary_placements_hold takes a short lock, unless the store has no placements. */
 #ifndef ARY_STORE_PLACEMENT_PLACEMENT_H
 #define ARY_STORE_PLACEMENT_PLACEMENT_H
 
@@ -27,71 +30,73 @@
 #include "base/bytes.h"
 #include "log/placement_map.h"
 
-/* For operators whose store does not know which keys it owns. */
+/* The hint for operators whose restored shard does not know which keys it owns. */
 #define ARY_PLACEMENT_HINT \
 	"this shard was restored, and does not know which keys it owns; send PUT /places to " \
 	"its own address"
 
 struct ary_store;
 
-/* A table of places. */
+/* A placement table: an immutable, reference-counted snapshot of the placement map. */
 struct ary_placements;
 
-/* Whether STORE has any place. Almost all stores have none, and then this is all they pay for:
- * one load. */
+/* Whether STORE has any placement. Most stores have none, and for them sharding costs only this one
+ * atomic load. */
 bool ary_placements_exist(const struct ary_store *store);
 
-/* Returns the present table of STORE, to be released by ary_placements_release. NULL: the store has
- * no places. All functions below take NULL as a table without places. */
+/* Returns a reference to the current table of STORE; release it with ary_placements_release. NULL
+ * if the store has no placements. All functions below accept NULL as an empty table. */
 struct ary_placements *ary_placements_hold(struct ary_store *store);
 void ary_placements_release(struct ary_placements *table);
 
-/* Returns the place of KEY, never NULL. It borrows until TABLE is released. */
+/* Returns the placement that applies to KEY, never NULL. It is borrowed until TABLE is released. */
 const struct ary_placement *ary_placements_find(const struct ary_placements *table,
 						struct ary_bytes key);
 
-/* Whether KEY lives in STORE now: OK, MOVING or UNPLACED. For reads, after they have looked up the
- * value. */
+/* Checks that STORE owns KEY now. MOVING if another shard does, UNPLACED if the owner is unknown. A
+ * read calls this after it has looked up the value. */
 enum ary_status ary_placements_check(struct ary_store *store, struct ary_bytes key);
 
 /* Whether STORE knows the owner of every key. */
 bool ary_placements_are_known(struct ary_store *store);
 
-/* Whether all keys that begin with PREFIX live in the same store. Then ary_placements_find(PREFIX)
- * says in which. Otherwise a list, a count or a removal of PREFIX reaches another place. */
+/* Whether one shard owns all keys that begin with PREFIX. If so, ary_placements_find(PREFIX) says
+ * which. Otherwise a list, count or removal of PREFIX would span several shards. */
 bool ary_placements_have_one_owner(const struct ary_placements *table, struct ary_bytes prefix);
 
-/* Whether all keys that begin with PREFIX live in this store. */
+/* Whether this shard owns all keys that begin with PREFIX. */
 bool ary_placements_are_local(const struct ary_placements *table, struct ary_bytes prefix);
 
-/* Returns the latest `since` of the keys that begin with PREFIX and live here. */
+/* Returns the latest seq at which this shard took over keys that begin with PREFIX (`since`). Only
+ * keys that it still owns count. 0 if it always had them. */
 uint64_t ary_placements_since(const struct ary_placements *table, struct ary_bytes prefix);
 
-/* Whether KEY, if STORE has it, is in a copy that no reader may see: one whose move is not complete
- * or was given up, or an old one that is being removed. An old copy that can still be taken back is
- * not hidden, because a backup must have the keys while nobody owns them. */
+/* Whether KEY, if STORE has it, must be hidden from readers because it is in a migration's copy: an
+ * incomplete or cancelled copy on the target, or an old copy that the source is removing. An old
+ * copy that can still be taken back is not hidden, because a backup must have the keys while no
+ * shard owns them. */
 bool ary_placements_is_hidden(struct ary_store *store, struct ary_bytes key);
 
-/* Whether a feed of PREFIX that has read up to READ may have skipped hidden keys that STORE took
- * over with a seq above AFTER, and up to UPTO. */
+/* Whether a change feed of PREFIX that has read up to READ may have skipped keys while they were
+ * hidden. Only keys count that STORE took over at a seq above AFTER and at most UPTO. */
 bool ary_placements_were_missed(struct ary_store *store, struct ary_bytes prefix, uint64_t read,
 				uint64_t after, uint64_t upto);
 
-/* Neighbours in the order of keys that live in the same store. */
+/* A contiguous range of keys that one shard owns. */
 struct ary_placement_range {
-	const struct ary_placement *placement; /* of the first of them */
-	struct ary_bytes first;		       /* from here on; empty: from the first key */
-	struct ary_bytes end; /* all of them are before this; empty: up to the last key */
+	const struct ary_placement *placement; /* of the range's first key */
+	struct ary_bytes first;		       /* inclusive start; empty: unbounded */
+	struct ary_bytes end;		       /* exclusive end; empty: unbounded */
 };
 
-/* Finds the range that has KEY. With IS_BEFORE, the one that has the keys right before KEY instead;
- * an empty KEY then stands for the end of all keys. So a list that begins at a key ends at the
- * `end` of its range, and goes on there. One in reverse ends at `first`, and goes on with the range
- * before that. OUT borrows until TABLE is released. */
+/* Finds the range that contains KEY. With IS_BEFORE, finds the range of the keys right before KEY
+ * instead; an empty KEY then stands for the end of all keys. A forward list stops at `end`, and
+ * continues in the next range. A reverse list stops at `first`, and continues in the previous
+ * range. OUT borrows from TABLE until TABLE is released. */
 void ary_placements_range(const struct ary_placements *table, struct ary_bytes key, bool is_before,
 			  struct ary_placement_range *out);
 
-/* Returns place number I in the order of their prefixes; NULL: there are not so many. It borrows
+/* Returns the placement with index I, in prefix order; NULL if I is out of range. It is borrowed
  * until TABLE is released. */
 const struct ary_placement *ary_placements_at(const struct ary_placements *table, size_t i);
 

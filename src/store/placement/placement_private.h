@@ -5,36 +5,37 @@
 
 #include "store/placement/write_guard.h"
 
-/* What the commit thread knows of a place, and what is not stored. */
+/* The state of one placement that is only in memory, mostly for the commit thread. */
 struct ary_placement_note {
-	struct ary_buf range_end; /* see ary_bytes_prefix_end; constant */
-	uint64_t changed_seq;	  /* HERE: no change below the prefix has a higher seq */
-	uint64_t blocked_ns;	  /* HERE: writes are refused until this time; 0: they are not */
+	struct ary_buf range_end; /* exclusive end of the prefix's key range; constant */
+	uint64_t changed_seq;	  /* if owned here: no change under the prefix has a higher seq */
+	uint64_t blocked_ns;	  /* if owned here: writes are refused until then; or 0 */
 };
 
 struct ary_placements {
 	atomic_size_t refs;
 	struct ary_placement_map map;	  /* constant */
-	struct ary_placement_note *notes; /* of each place; owned */
+	struct ary_placement_note *notes; /* one for each placement; owned */
 };
 
-/* Where keys live; see write_guard.h. */
+/* The sharding state of a store; see write_guard.h. */
 struct ary_placements_state {
-	_Atomic bool exist;	      /* there is a place */
-	struct ary_mutex lock;	      /* held while `table` is changed, and while others read it */
-	struct ary_placements *table; /* held; NULL: the store never had places */
-	/* The commit thread's own: */
-	struct ary_placements *next; /* after the steps in the group; held. NULL: it has none */
-	struct ary_placements *candidate; /* for the step that is being decided; held */
-	struct ary_buf text;		  /* the value of that step */
-	struct ary_error error;		  /* why the store still has no table */
+	_Atomic bool exist;	      /* `table` has at least one placement */
+	struct ary_mutex lock;	      /* guards changes of `table`, and reads by other threads */
+	struct ary_placements *table; /* current; holds a reference. NULL: sharding is off */
+	/* Only the commit thread uses the fields below. Each table holds a reference. */
+	/* the table after the group's migration steps; NULL: no step */
+	struct ary_placements *next;
+	struct ary_placements *candidate; /* the table for the step that is being accepted */
+	struct ary_buf text;		  /* the encoded placement map of `candidate` */
+	struct ary_error error;		  /* why sharding could not be turned on */
 };
 
-/* Makes TABLE (taken) the table of STORE. */
+/* Makes TABLE the current placement table of STORE. Takes the caller's reference. */
 void ary_placements_install(struct ary_store *store, struct ary_placements *table);
 
-/* Whether FIRST, the first step in a store without places, can make it one with places. CONFLICT:
- * the text says why not. */
+/* Whether FIRST, the first migration step of an unsharded store, may turn on sharding. If not, ERR
+ * says why, usually with CONFLICT. */
 bool ary_placements_may_enable(struct ary_store *store, const struct ary_placement *first,
 			       struct ary_error *err);
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Where keys live, for the commit thread. It decides each write by the places, and makes a new
- * table for each step of a move.
+/* Sharding on the write path: the commit thread checks that this shard owns the key of each write,
+ * and builds a new placement table for each migration step.
  *
- * A step is a Set of ARY_PLACEMENT_KEY whose value the commit thread makes. The new table counts
- * for the writes behind it in the group, and readers get it together with the group.
+ * A step is a Set of ARY_PLACEMENT_KEY whose value the commit thread generates. The new table
+ * applies to the later writes of the group, and becomes visible to readers together with the group.
  *
  * Threads: the commit thread's; also open, before that thread runs. */
 #ifndef ARY_STORE_PLACEMENT_WRITE_GUARD_H
@@ -14,40 +14,42 @@
 #include "store/core/state.h"
 #include "store/placement/placement.h"
 
-/* Makes the state of a store without places. Returns owned. */
+/* Creates the sharding state of a store, without placements. Returns owned. */
 struct ary_placements_state *ary_placements_state_create(void);
 void ary_placements_state_destroy(struct ary_placements_state *state);
 
-/* Makes the table for the value TEXT; returns owned. CORRUPT, NO_MEMORY. */
+/* Parses the placement map TEXT into a table; returns owned. Fails with CORRUPT or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_placements_parse(struct ary_bytes text,
 						    struct ary_placements **out,
 						    struct ary_error *err);
 
-/* Reads the table of a store that was just opened. If the value is missing or damaged, all places
- * are unknown. NO_MEMORY. */
+/* Loads the placement table of a store that was just opened. If a sharded store's map is missing or
+ * damaged, the owner of every key is unknown. Fails with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_placements_open(struct ary_store *store, struct ary_error *err);
 
-/* ---- The first place ----
- * Older programs must not open a store that has places, because they would take all keys for its
- * own. So its logs have a format version of their own from then on. The value is there before the
- * first of these logs, so that it is never missing because of a crash.
+/* ---- Turning on sharding ----
+ * Older versions of the program must not open a sharded store, because they would serve all keys as
+ * their own. So from then on its segments have a format version of their own. The placement map is
+ * stored before the first such segment, so that no crash can leave it missing.
  *
- * Each machine of a cluster begins its logs when it likes. So there a record says it to all of them
- * at the same seq. Older programs refuse that record, in a log and from another machine. */
+ * Each node of a cluster rotates its segments independently. So in a cluster, a Places record turns
+ * on sharding for all nodes at the same seq. Older versions refuse that record, both in a segment
+ * and from another node. */
 
-/* STORE can have places from now on. NO_MEMORY. */
+/* Turns on sharding in memory: gives STORE an empty placement table. Fails with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_placements_enable(struct ary_store *store,
 						     struct ary_error *err);
 
-/* ---- For records that another machine has decided ---- */
+/* ---- For entries that are applied from the Raft log ---- */
 
-/* LINE is about to go into the index. If it is a step, the store gets its table. CORRUPT,
- * NO_MEMORY. */
+/* Call before LINE is applied to the index. If LINE is a migration step, installs its placement
+ * table. Fails with CORRUPT or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_placements_apply_line(struct ary_store *store,
 							 const struct ary_scan_line *line,
 							 struct ary_error *err);
 
-/* Any record so far may have changed a key that is being copied. */
+/* Assumes that every prefix has changed at the store's last seq. Call after records were applied
+ * without tracking, because any of them may have changed a key that is being migrated. */
 void ary_placements_mark_changed(struct ary_store *store);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Puts records of the tail into the index. They are read from the log, as an open does: this
- * machine got them from another one, or lost the lead before they were committed. */
+/* Applies newly committed Raft entries to the index. They are read back from the log, as in
+ * recovery: this node received them from the leader, or lost leadership before they were
+ * committed. */
 #include <inttypes.h>
 
 #include "base/check.h"
@@ -13,14 +14,15 @@
 #include "store/placement/write_guard.h"
 #include "store/raftlog/raft_log_private.h"
 
-/* ---- How far the tail is committed ---- */
+/* ---- Measuring the newly committed entries ---- */
 
-/* The records of the tail up to `seq`, and what they add to the figures of their log. */
+/* The unapplied records up to the commit index `seq`, and what they add to the statistics of their
+ * segment. */
 struct extent {
 	uint64_t seq;
-	uint64_t end; /* the offset after the last one */
+	uint64_t end; /* the offset after the last record */
 	uint64_t seq_last;
-	uint64_t seq_first; /* of the log, if they begin it */
+	uint64_t seq_first; /* of the segment, if these records begin it; or 0 */
 	uint64_t lines;
 	uint64_t tombstone_bytes;
 	uint64_t removed_ms;
@@ -36,7 +38,8 @@ static enum ary_status measure_line(void *context, const struct ary_scan_line *l
 	struct extent *extent = context;
 	const struct ary_record *record = line->record;
 	uint64_t size = line->line.size;
-	/* A batch is applied as a whole. */
+	/* Stop at the first uncommitted record. A batch is applied only if all of it is
+	 * committed. */
 	if (record->seq > extent->seq || record->batch > extent->seq)
 		return ary_fail(err, ARY_CANCELLED, "not committed yet");
 	if (record->op == ARY_OP_LOG)
@@ -58,7 +61,7 @@ static enum ary_status measure_line(void *context, const struct ary_scan_line *l
 	return ARY_OK;
 }
 
-/* Reads the tail, which follows seq BEFORE, up to the offset END. */
+/* Calls VISIT for the unapplied records, which follow seq BEFORE, up to the offset END. */
 static enum ary_status scan_unapplied(struct ary_store *store, uint64_t before, uint64_t end,
 				      ary_scan_visit visit, void *context, struct ary_error *err)
 {
@@ -78,14 +81,15 @@ static enum ary_status scan_unapplied(struct ary_store *store, uint64_t before, 
 	return status;
 }
 
-/* Adds EXTENT to the figures. As in store/commit/append.c, `bytes` grows first. */
+/* Adds EXTENT to the statistics of the active segment and the store. As in store/commit/append.c,
+ * `bytes` grows first. */
 static void account(struct ary_store *store, const struct extent *extent)
 {
 	struct ary_committer *committer = &store->committer;
 	struct ary_segment_entry *active = committer->active;
 	if (extent->seq_first > 0) {
 		active->seq_first = extent->seq_first;
-		/* The log before it is sealed. */
+		/* A segment's first line means that the previous segment is sealed. */
 		store->callbacks.wake_compactor(store);
 	}
 	active->is_replicated = true;
@@ -104,7 +108,7 @@ static void account(struct ary_store *store, const struct extent *extent)
 
 /* ---- Uploads ---- */
 
-/* Takes UPLOAD off the list of those that are not finished. False: it is not there. */
+/* Removes UPLOAD from the list of unfinished uploads. Returns false if it is not in the list. */
 static bool unlink_upload(struct ary_raft_log *raft_log, const struct ary_upload *upload)
 {
 	struct ary_upload **at = &raft_log->uploads;
@@ -128,7 +132,8 @@ void ary_raft_log_keep_upload(struct ary_store *store, struct ary_upload *upload
 	const struct ary_upload *held = raft_log->uploads;
 	while (held != NULL && held != upload)
 		held = held->due_next;
-	/* Without a stored part, the records are those of an upload that nobody has yet. */
+	/* Nothing to do if UPLOAD is held already, or has no stored part yet. In that case,
+	 * applying its first Part record creates a new upload. */
 	if (held != NULL || upload->by_upload.number == 0)
 		return;
 	ary_parts_ref(upload);
@@ -142,8 +147,9 @@ static void release_all_uploads(struct ary_store *store)
 		release_upload(store, store->committer.raft_log->uploads);
 }
 
-/* A leader has a tail only after a group that took too long. The clients of the uploads in it were
- * told so, and will not name them. The next group tells the other machines. */
+/* Releases all unfinished uploads on the leader. A leader applies entries here only after a group
+ * has timed out. The clients of that group's uploads got an error, so no Set will refer to them.
+ * The next group tells the followers, with Drop records. */
 static void abandon_uploads(struct ary_store *store)
 {
 	struct ary_raft_log *raft_log = store->committer.raft_log;
@@ -259,7 +265,7 @@ static enum ary_status apply_line(void *context, const struct ary_scan_line *lin
 			ary_status_text(status));
 }
 
-/* Puts the records of EXTENT into the index. */
+/* Applies the records of EXTENT to the index, and publishes them to change feeds. */
 static enum ary_status apply(struct ary_store *store, const struct extent *extent,
 			     struct ary_error *err)
 {

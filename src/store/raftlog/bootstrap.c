@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* What an open needs to know of a log that several machines share, and how a store becomes one. */
+/* Recovers the state of the Raft log at the open, and bootstraps a new cluster from a store. */
 #include <inttypes.h>
 
 #include "base/number.h"
@@ -9,14 +9,14 @@
 #include "store/core/visibility.h"
 #include "store/raftlog/raft_log_private.h"
 
-/* ---- What is committed ---- */
+/* ---- Finding the commit index ---- */
 
-/* So much of the end of a log is read first. Mostly it has the last Mark. */
+/* How much of a segment's end is read first. That usually includes the last Mark record. */
 static const uint64_t WINDOW_BYTES = UINT64_C(256) << 10;
 
-/* What the end of a log says. */
+/* What the last records of a segment say about the commit index. */
 struct segment_end {
-	bool is_known; /* a Mark was found, or all of the log was read */
+	bool is_known; /* a Mark was found, or the whole segment was read */
 	bool is_sealed;
 	uint64_t committed;
 };
@@ -28,14 +28,14 @@ static void note_line(struct segment_end *end, const struct ary_record *record)
 		end->committed = ary_max_u64(end->committed, record->committed);
 		end->is_known = true;
 	}
-	/* Nothing before the first line of a log is part of a tail. Logs from the time before the
-	 * machines shared the store have none at all. */
+	/* Everything before a segment's first line is committed. So is all of a segment that was
+	 * written before the store was replicated. */
 	if (record->op == ARY_OP_LOG)
 		end->committed = ary_record_version_is_replicated(record->version) ? record->seq
 										   : UINT64_MAX;
 }
 
-/* Reads the log from OFFSET on. Lines that are not intact are passed over: the scan judges them. */
+/* Reads SEGMENT from OFFSET to its end. Skips damaged lines: the recovery scan deals with them. */
 static enum ary_status read_end(struct ary_segment *segment, uint64_t offset,
 				struct segment_end *out, struct ary_error *err)
 {
@@ -90,7 +90,8 @@ enum ary_status ary_raft_log_load_members(struct ary_store *store, const struct 
 					  bool is_committed, struct ary_error *err)
 {
 	struct ary_raft_log *raft_log = store->committer.raft_log;
-	/* The first machine may merge its logs before anybody has led. */
+	/* The first node may merge its segments before any election, so there may be no Term
+	 * record. Assume term 1. */
 	if (raft_log->terms.size == 0)
 		ary_raft_log_note_term(store, record->seq, 1);
 	if (!is_committed) {
@@ -113,9 +114,10 @@ void ary_raft_log_resume(struct ary_store *store, struct ary_upload *uploads)
 	store->committer.raft_log->uploads = uploads;
 }
 
-/* ---- The first machine ---- */
+/* ---- Bootstrapping a cluster ---- */
 
-/* Stores the group in APPEND. No other machine has the store yet, so it is committed. */
+/* Writes and syncs the group in APPEND. It is committed at once, because no other node has the
+ * store yet. */
 static enum ary_status commit_locally(struct ary_store *store, struct ary_append *append,
 				      struct ary_error *err)
 {
@@ -129,18 +131,19 @@ static enum ary_status commit_locally(struct ary_store *store, struct ary_append
 	return ARY_OK;
 }
 
-/* Makes the store a shared one, all of whose records are committed. */
+/* Turns the store into a replicated one, in which all records are committed. */
 static enum ary_status begin_bootstrap(struct ary_store *store, struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
 	enum ary_status status = ARY_OK;
-	/* A crash has ended an earlier attempt. No other machine knows what that has written. */
+	/* A crash interrupted an earlier bootstrap. No other node has its records, so truncate
+	 * them. */
 	if (store->is_replicated && committer->raft_log->members.count == 0)
 		return committer->seq > committer->seq_stored
 			       ? ary_raft_log_truncate(store, committer->seq_stored + 1, err)
 			       : ARY_OK;
-	/* A store that belonged to another cluster can have records whose fate was open. They are
-	 * kept: one of them may have been acknowledged. */
+	/* Commit the uncommitted entries from the store's previous cluster: one of them may have
+	 * been acknowledged. */
 	if (store->is_replicated)
 		status = ary_raft_log_commit(store, UINT64_MAX, err);
 	if (status == ARY_OK)
@@ -152,9 +155,9 @@ static enum ary_status begin_bootstrap(struct ary_store *store, struct ary_error
 	return ARY_OK;
 }
 
-/* Makes the store one that MEMBERS share, of which this machine is the first: seals the active log,
- * and begins one of format version 2. All records are committed. If a crash has interrupted that,
- * this completes it. */
+/* Bootstraps a cluster of MEMBERS, with this node as the first: seals the active segment, and
+ * begins one with the replicated format version. Afterwards all records are committed. Also
+ * completes a bootstrap that a crash has interrupted. */
 static enum ary_status bootstrap_cluster(struct ary_store *store, const struct ary_members *members,
 					 struct ary_error *err)
 {
@@ -180,7 +183,7 @@ static enum ary_status bootstrap_cluster(struct ary_store *store, const struct a
 	if (status == ARY_OK)
 		status = commit_locally(store, &append, err);
 	atomic_store(&store->members_seq, record.seq);
-	/* The Mark of an empty group says that the Members record is committed. */
+	/* Append an empty group: its Mark record says that the Members record is committed. */
 	if (status == ARY_OK)
 		status = ary_append_begin(store, &append, err);
 	if (status == ARY_OK)

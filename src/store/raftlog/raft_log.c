@@ -26,8 +26,8 @@ static size_t term_count(const struct ary_store *store)
 	return store->committer.raft_log->terms.size / sizeof(struct ary_term_run);
 }
 
-/* Makes room for another run in TERMS. A run has 16 bytes, and terms are few, so this aborts if
- * memory is out. */
+/* Makes room for one more struct ary_term_run in TERMS. Aborts if memory is out, which is
+ * acceptable because each has 16 bytes, and terms are few. */
 static void make_room(struct ary_buf *terms)
 {
 	if (terms->capacity - terms->size >= sizeof(struct ary_term_run))
@@ -60,7 +60,7 @@ static void truncate_terms(struct ary_store *store, uint64_t seq)
 	store->committer.raft_log->terms.size = count * sizeof(struct ary_term_run);
 }
 
-/* ---- What the log has ---- */
+/* ---- Describing the log ---- */
 
 bool ary_raft_log_is_committed(const struct ary_store *store)
 {
@@ -82,8 +82,8 @@ void ary_raft_log_describe(const struct ary_store *store, struct ary_replicated_
 		.terms = terms_of(store),
 		.term_count = term_count(store),
 	};
-	/* A merge lacks records, and so does a log from the time before the machines shared the
-	 * store. */
+	/* Entries can be read one by one only after the last segment that is merged, or older than
+	 * the replication. Such a segment lacks entries. */
 	size_t i = table->count;
 	while (i > 0 && !table->ordered[i - 1]->merged && table->ordered[i - 1]->is_replicated)
 		i--;
@@ -108,7 +108,7 @@ enum ary_status ary_raft_log_put_mark(struct ary_store *store, struct ary_append
 	return ary_append_line(store, append, &record);
 }
 
-/* Writes the group in APPEND, which becomes a part of the tail. */
+/* Writes the group in APPEND as uncommitted entries. Does not sync. */
 static enum ary_status write_uncommitted(struct ary_store *store, const struct ary_append *append,
 					 struct ary_error *err)
 {
@@ -127,8 +127,8 @@ enum ary_status ary_raft_log_append(struct ary_store *store, struct ary_bytes li
 {
 	struct ary_append append;
 	enum ary_status status = ARY_OK;
-	/* While records arrive all the time, the log has no tail only here, and only a log without
-	 * one can be sealed. */
+	/* Under constant load, this is the only point at which a follower can have no uncommitted
+	 * entries. Apply them now, so that the full segment can be sealed. */
 	if (ary_append_needs_rotation(store))
 		status = ary_raft_log_commit(store, committed, err);
 	if (status != ARY_OK)
@@ -147,7 +147,7 @@ enum ary_status ary_raft_log_append(struct ary_store *store, struct ary_bytes li
 	return status;
 }
 
-/* Appends RECORD, which this machine adds by itself as the leader. */
+/* Appends RECORD, one of the leader's own Raft records (Term, Members), as a group by itself. */
 static enum ary_status append_raft_record(struct ary_store *store, struct ary_record *record,
 					  struct ary_error *err)
 {
@@ -192,7 +192,7 @@ enum ary_status ary_raft_log_sync(struct ary_store *store, struct ary_error *err
 	return store->committer.dirty ? ary_append_sync(store, err) : ARY_OK;
 }
 
-/* Waits until the group in APPEND, which is written, is committed. */
+/* Sends the written group in APPEND to the followers, syncs it, and waits until a quorum has it. */
 static enum ary_status replicate(struct ary_store *store, const struct ary_append *append,
 				 struct ary_error *err)
 {
@@ -205,7 +205,8 @@ static enum ary_status replicate(struct ary_store *store, const struct ary_appen
 	};
 	struct ary_error own;
 	enum ary_status status = replicator->submit(replicator->context, &group, err);
-	/* If the group stays in the log, it may still be committed after the next start. */
+	/* CANCELLED: leadership was lost before the group was sent. Truncate it, or it might still
+	 * be committed after a restart. */
 	if (status == ARY_CANCELLED &&
 	    ary_raft_log_truncate(store, append->seq_before + 1, &own) != ARY_OK)
 		return ary_fail(err, ARY_UNCERTAIN, "%s", own.text);
@@ -218,7 +219,7 @@ enum ary_status ary_raft_log_commit_group(struct ary_store *store, struct ary_ap
 					  struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
-	/* Only the Mark of a close can come after a tail. */
+	/* Only the closing Mark record can be appended after uncommitted entries. */
 	bool had_uncommitted = !ary_raft_log_is_committed(store);
 	enum ary_status status = write_uncommitted(store, append, err);
 	if (status != ARY_OK)
@@ -270,14 +271,13 @@ void ary_raft_log_clear_drops(struct ary_store *store)
 	raft_log->dropped_in_group = 0;
 }
 
-/* ---- Cutting ---- */
+/* ---- Truncating ---- */
 
-/* The first record with `seq` or a higher one, and what follows it. */
+/* The search for the truncation point: the first data record with `seq` or a higher one. */
 struct search {
 	uint64_t seq;
 	uint64_t offset;
-	/* the offset of the last line behind it that says what is durable; 0: there is none */
-	uint64_t watermark_line;
+	uint64_t watermark_line; /* the last later line that has a watermark; 0: none */
 	bool is_found;
 };
 
@@ -296,7 +296,7 @@ static enum ary_status search_line(void *context, const struct ary_scan_line *li
 	return ARY_OK;
 }
 
-/* Finds where the tail is to be cut. */
+/* Scans the uncommitted entries for the truncation point of SEARCH. CORRUPT if it is missing. */
 static enum ary_status find_truncation_point(struct ary_store *store, struct search *search,
 					     struct ary_error *err)
 {
@@ -318,10 +318,11 @@ static enum ary_status find_truncation_point(struct ary_store *store, struct sea
 				  search->seq);
 }
 
-/* Cuts off the records from SEQ on. A power failure may leave the end of the file as it was, and a
- * hole where the cut was to be. A line behind the hole that says that these bytes were durable
- * would turn it into damage. So such lines are cut off first, the last one first, each durably.
- * There are few: a leader sends no more before a group is committed. */
+/* Truncates the active segment before the record SEQ. A power failure during that may leave a hole
+ * at the truncation point, and the old end of the file after it. If a line after the hole has a
+ * watermark that covers the hole, recovery would report damage. So lines with a watermark are
+ * truncated first, from last to first, each durably. There are few, because a leader sends no more
+ * until a group is committed. */
 static enum ary_status truncate_file(struct ary_store *store, uint64_t seq, struct ary_error *err)
 {
 	struct ary_segment *segment = store->committer.active->segment;
@@ -329,8 +330,8 @@ static enum ary_status truncate_file(struct ary_store *store, uint64_t seq, stru
 	enum ary_status status = ary_raft_log_sync(store, err);
 	if (status == ARY_OK)
 		status = find_truncation_point(store, &search, err);
-	/* WATERMARK must not state what is cut off, not even after a power failure. And it says
-	 * what is committed, because a Mark that does may be cut off, too. */
+	/* Lower WATERMARK first: it must never cover truncated bytes, even after a power failure.
+	 * It also keeps the commit index, whose Mark record may be truncated too. */
 	if (status == ARY_OK)
 		status = ary_watermark_file_lower(store, ary_segment_number(segment), search.offset,
 						  err);
@@ -345,8 +346,8 @@ static enum ary_status truncate_file(struct ary_store *store, uint64_t seq, stru
 				: status;
 }
 
-/* The cut is durable before anything is written in the place of these records. Otherwise a power
- * failure could leave some of the old records behind the new ones. */
+/* The truncation is durable before new records are written at these offsets. Otherwise a power
+ * failure could leave some of the old records after the new ones. */
 enum ary_status ary_raft_log_truncate(struct ary_store *store, uint64_t seq, struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
@@ -363,7 +364,8 @@ enum ary_status ary_raft_log_truncate(struct ary_store *store, uint64_t seq, str
 	committer->dirty = false;
 	committer->seq = seq - 1;
 	truncate_terms(store, seq);
-	/* Lines without data may be left. They must not count as a tail: a leader has none. */
+	/* Node-local records may be left at the end. Apply them, so that they do not count as
+	 * uncommitted entries, which a leader must not have. */
 	return ary_raft_log_commit(store, committer->seq_stored, err);
 }
 
@@ -372,9 +374,10 @@ enum ary_status ary_raft_log_truncate(struct ary_store *store, uint64_t seq, str
 void ary_raft_log_note_time(struct ary_store *store, uint64_t time_ms)
 {
 	uint64_t told_ms = atomic_load(&store->leader_ms);
-	/* Both clocks leave out parts of a millisecond, which must not put this one ahead. */
+	/* Both clocks are rounded down to milliseconds. Subtract 1, so that this node is never
+	 * ahead of the leader. */
 	uint64_t offset_ms = time_ms - ary_monotonic_ms(store->options.env) - 1;
-	/* The latest message counts, not the highest offset, so that no drift adds up. */
+	/* Keep the offset of the latest message, not the highest, so that drift cannot add up. */
 	atomic_store(&store->leader_offset_ms, offset_ms != 0 ? offset_ms : UINT64_MAX);
 	while (time_ms > told_ms &&
 	       !atomic_compare_exchange_weak(&store->leader_ms, &told_ms, time_ms))
@@ -383,8 +386,9 @@ void ary_raft_log_note_time(struct ary_store *store, uint64_t time_ms)
 
 void ary_raft_log_become_follower(struct ary_store *store, uint64_t time_ms)
 {
-	/* Messages can be late, but not by so much. So the leader's clock was ahead before, and is
-	 * right now. If this machine stayed ahead, later values would expire too early. */
+	/* No message is delayed this long. So a time this far back means that the leader's clock
+	 * was ahead and has been corrected. Follow it back, or later values would expire too
+	 * early. */
 	static const uint64_t LATE_MS_MAX = 10000;
 	if (time_ms != 0 && time_ms + LATE_MS_MAX < atomic_load(&store->leader_ms))
 		atomic_store(&store->leader_ms, time_ms);
@@ -405,7 +409,7 @@ void ary_raft_log_set_clock(struct ary_store *store, uint64_t offset_ms)
 
 bool ary_raft_log_has_room(struct ary_store *store, uint64_t bytes)
 {
-	/* A log needs a little more than the records, and a new one may have to be begun. */
+	/* A margin for node-local records, and for a new segment if one is needed. */
 	static const uint64_t MARGIN_BYTES = 1 << 20;
 	const struct ary_committer *committer = &store->committer;
 	ary_append_refresh_space(store, ary_monotonic_ns(store->options.env));
@@ -426,10 +430,12 @@ void ary_raft_log_become_leader(struct ary_store *store)
 	struct ary_raft_log *raft_log = store->committer.raft_log;
 	if (!atomic_load(&store->is_follower))
 		return;
-	/* From here on this goes as after a clock that was set back. */
+	/* Treat the old leader's time as that of the last record. If this node's clock is behind
+	 * it, that is handled like a clock that was set back (store/core/clock.h). */
 	ary_clock_note_last(store, ary_max_u64(atomic_load(&store->last_ms),
 					       atomic_load(&store->leader_ms)));
-	/* The open has derived these ends from a wall clock that may have been wrong. */
+	/* Recompute the expiry times that the open loaded: it derived them from a wall clock that
+	 * may have been wrong. */
 	uint64_t now_ms = ary_clock_is_guessed(store) ? ary_clock_local_ms(store)
 						      : ary_clock_now_ms(store);
 	if (raft_log->loaded_seq > 0)

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-/* The log of a store that several machines share (store/core/replicator.h).
+/* Raft's log storage. In a replicated store (store/core/replicator.h), the store's log is also the
+ * Raft log: a data record is an entry, its seq is the Raft index, and the in-memory index is the
+ * state machine. This folder appends, truncates, applies and reads the entries.
  *
- * The active log can end with records that are not committed: its *tail*. They are durable here,
- * but other machines may lack them. So they are not in the index, and nobody sees them. When the
- * owner of the order hears that they are committed, they go into the index. If another machine
- * leads that does not have them, they are cut off. A log is sealed only while it has no tail.
- *
- * All machines write the same records of data. Each group of them follows a Mark of the machine's
- * own, which says how much of the file is durable and what is committed.
+ * Invariants:
+ * - Uncommitted entries are only at the end of the active segment. A segment is sealed only while
+ *   it has none.
+ * - Uncommitted entries are not in the index, so no reader sees them. They are applied when the
+ *   replicator learns that they are committed, or truncated if a new leader lacks them.
+ * - All nodes write the same data records. Each group of them follows a node-local Mark record,
+ *   which stores the durable size of the file and the commit index.
  *
  * Threads: the commit thread's; also open before that thread runs, and close after it. */
 #ifndef ARY_STORE_RAFTLOG_RAFT_LOG_H
@@ -17,96 +19,100 @@
 #include "store/core/replicator.h"
 #include "store/core/state.h"
 
-/* Makes the state of an empty Raft log. Returns owned. */
+/* Creates the state of an empty Raft log. Returns owned. */
 struct ary_raft_log *ary_raft_log_create(void);
 void ary_raft_log_destroy(struct ary_raft_log *raft_log);
 
-/* ---- For the owner of the order ----
+/* ---- For the replicator ----
  * If one of these functions fails, the store is read-only, except after NO_SPACE. ERR must not be
  * NULL. */
 
-/* Describes the log. OUT borrows until the log changes. */
+/* Fills OUT with the bounds, commit index, terms and members of the Raft log. OUT borrows until the
+ * log changes. */
 void ary_raft_log_describe(const struct ary_store *store, struct ary_replicated_log *out);
 
-/* Appends LINES, records of data that another machine has sent. They are intact, and follow the
- * last record of the log. LAST is the seq of the last one, and no batch among them is
- * incomplete. They are not synced yet. The records up to COMMITTED, which are in the log already,
- * are committed. NO_SPACE: nothing has changed. */
+/* AppendEntries on a follower: appends LINES, data records from the leader, without an fsync. LINES
+ * must be intact, follow the last record of the log, and have only whole batches. LAST is the seq
+ * of their last record. COMMITTED is the commit index; the records up to it are in the log already.
+ * After NO_SPACE nothing has changed. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_append(struct ary_store *store, struct ary_bytes lines,
 						   uint64_t last, uint64_t committed,
 						   struct ary_error *err);
 
-/* Appends the Term record that begins TERM. It is not synced yet. */
+/* Appends the Term record with which a new leader begins TERM. Does not sync. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_begin_term(struct ary_store *store, uint64_t term,
 						       struct ary_error *err);
 
-/* Appends the record that names MEMBERS. It is not synced yet. */
+/* Appends a Members record, the Raft configuration entry, for MEMBERS. Does not sync. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_put_members(struct ary_store *store,
 							const struct ary_members *members,
 							struct ary_error *err);
 
-/* Notes that the records from SEQ on belong to TERM. For records that were taken. */
+/* Notes that the entries from SEQ on belong to TERM. For entries that were received from a leader,
+ * or found by recovery. */
 void ary_raft_log_note_term(struct ary_store *store, uint64_t seq, uint64_t term);
 
 /* Makes everything appended durable. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_sync(struct ary_store *store, struct ary_error *err);
 
-/* Cuts off all records from SEQ on, durably. They are part of the tail. */
+/* Durably truncates the log: removes all records from SEQ on. They must be uncommitted. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_truncate(struct ary_store *store, uint64_t seq,
 						     struct ary_error *err);
 
-/* The records up to SEQ are committed: puts those of the tail into the index. */
+/* Advances the commit index to SEQ: applies the unapplied entries up to SEQ to the index. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_commit(struct ary_store *store, uint64_t seq,
 						   struct ary_error *err);
 
-/* The leader's time is TIME_MS, or was. Threads: any. */
+/* Notes TIME_MS, a recent reading of the leader's clock. Threads: any. */
 void ary_raft_log_note_time(struct ary_store *store, uint64_t time_ms);
 
-/* Another machine leads, and its time is TIME_MS. Values expire by that time from now on. 0: the
- * time is not known. Threads: any. */
+/* Makes this node a follower. From now on values expire by the leader's clock, which shows TIME_MS;
+ * 0 if that time is unknown. Threads: any. */
 void ary_raft_log_become_follower(struct ary_store *store, uint64_t time_ms);
 
-/* The store's time, by which values expire, for other nodes: never a guess. Threads: any. */
+/* Returns the store's time, by which values expire, to be sent to other nodes. If that time is only
+ * a guess (ary_clock_is_guessed), returns the time of the last record. Threads: any. */
 uint64_t ary_raft_log_now_ms(struct ary_store *store);
 
-/* Whether the disk has room for BYTES of another machine's records. A full disk takes removals, so
- * this does not look at the reserve. */
+/* Whether the disk has room for BYTES of the leader's records. Ignores the disk reserve, because
+ * the records may be removals, which a full disk must accept. */
 bool ary_raft_log_has_room(struct ary_store *store, uint64_t bytes);
 
-/* While this machine leads, its time is that of the monotonic clock plus OFFSET_MS. So nothing
- * expires if somebody sets its wall clock wrong. Threads: any. */
+/* Sets the clock that this node uses as the leader: the monotonic clock plus OFFSET_MS. So a wall
+ * clock that is set wrong expires no values. Threads: any. */
 void ary_raft_log_set_clock(struct ary_store *store, uint64_t offset_ms);
 
-/* Whether the disk has room for a short record. Nothing needs to be written for this machine to
- * notice that its disk is full. */
+/* Whether the disk has room for a short record. This lets a node notice a full disk without
+ * writing. */
 bool ary_raft_log_can_write(struct ary_store *store);
 
-/* This machine leads. Values expire by its own clock from now on, but not earlier than they already
- * have. */
+/* Makes this node the leader. From now on values expire by its own clock, but values that have
+ * already expired stay expired. */
 void ary_raft_log_become_leader(struct ary_store *store);
 
 /* ---- For opening a store ---- */
 
-/* Finds the highest seq that a Mark of SEGMENT says is committed. A log that ends with a Seal
- * has no tail: *OUT is UINT64_MAX then. If no Mark says it, *OUT is the seq before the first
- * data. */
+/* Finds the highest commit index that a Mark record of SEGMENT stores. If no Mark has one, *OUT is
+ * the seq before the first data record. If SEGMENT is sealed, all of it is committed, and *OUT is
+ * UINT64_MAX. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_find_committed(struct ary_segment *segment,
 							   uint64_t *out, struct ary_error *err);
 
-/* Notes the Members RECORD that the replay has found. CORRUPT, NO_MEMORY. */
+/* Loads the membership from RECORD, a Members record that the replay has found. Fails with CORRUPT
+ * or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_load_members(struct ary_store *store,
 							 const struct ary_record *record,
 							 bool is_committed, struct ary_error *err);
 
-/* Notes the committed MEMBERS (copied) that SNAPSHOT names. */
+/* Sets the committed membership to MEMBERS (copied), as read from SNAPSHOT. */
 void ary_raft_log_set_members(struct ary_store *store, const struct ary_members *members);
 
-/* Ends the replay: the tail begins after the records that the active log counts. Takes the list of
- * UPLOADS, which records to come may name. */
+/* Ends the replay: the uncommitted entries begin after the `bytes` that the active segment has
+ * counted. Takes UPLOADS, the list of unfinished uploads to which later records may refer. */
 void ary_raft_log_resume(struct ary_store *store, struct ary_upload *uploads);
 
-/* Makes the store a follower in its cluster. If the options name other members than the log does,
- * this founds a new cluster first. INVALID: neither names any. */
+/* Starts the store as a follower in its cluster. If the options name other members than the log
+ * does, bootstraps a new cluster first. INVALID if neither names any members. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_join(struct ary_store *store, struct ary_error *err);
 
 #endif

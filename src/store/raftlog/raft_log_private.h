@@ -6,18 +6,18 @@
 #include "store/commit/append.h"
 #include "store/raftlog/raft_log.h"
 
-/* The end of the log of a store that several machines share; see raft_log.h. */
+/* The in-memory state of a replicated store's Raft log; see raft_log.h. */
 struct ary_raft_log {
-	uint64_t offset;      /* in the active log: records from here on are not in the index */
-	struct ary_buf terms; /* of struct ary_term_run, in order */
+	uint64_t offset;      /* in the active segment: the first record not yet applied */
+	struct ary_buf terms; /* array of struct ary_term_run, in order */
 	struct ary_members members;
-	struct ary_members next; /* uncommitted, found by the open; see struct ary_replicated_log */
+	struct ary_members next; /* uncommitted membership that the open found at `next_seq` */
 	uint64_t next_seq;
-	struct ary_upload *uploads; /* that records to come may name; held, and linked by
-				     * due_next */
-	struct ary_buf dropped;	    /* seqs of uploads whose Drop records are still to be written */
-	size_t dropped_in_group; /* so many bytes of it have their records in the present group */
-	uint64_t loaded_seq; /* the last one that the open applied; 0: this node has led since */
+	/* unfinished uploads, to which later records may refer; held, and linked by `due_next` */
+	struct ary_upload *uploads;
+	struct ary_buf dropped;	 /* seqs of uploads whose Drop records are still to be written */
+	size_t dropped_in_group; /* bytes of `dropped` whose records are in the current group */
+	uint64_t loaded_seq; /* the last seq that the open applied; 0 once this node was leader */
 };
 
 #endif

@@ -11,8 +11,8 @@ static bool has_room(const struct ary_raft_log_chunk *chunk)
 	return chunk->count < chunk->count_max && chunk->lines.size < chunk->bytes_max;
 }
 
-/* Reads the next record of data after SEQ. The others are this machine's own. *OUT is empty: there
- * is none. */
+/* Reads the next data record after SEQ, and skips node-local records. *OUT is empty if there is
+ * none. */
 static enum ary_status next_record(struct ary_log_cursor *cursor, uint64_t seq,
 				   struct ary_bytes *out, struct ary_error *err)
 {
@@ -23,7 +23,8 @@ static enum ary_status next_record(struct ary_log_cursor *cursor, uint64_t seq,
 	return status;
 }
 
-/* After a compaction, a record may be gone. Then CHUNK ends before it, with a whole batch. */
+/* Fills CHUNK with the entries after SEQ. If a compaction has dropped one, CHUNK ends with the last
+ * whole batch before that gap. */
 static enum ary_status read_records(struct ary_raft_log_reader *reader, uint64_t seq,
 				    struct ary_raft_log_chunk *chunk, struct ary_error *err)
 {
@@ -39,14 +40,14 @@ static enum ary_status read_records(struct ary_raft_log_reader *reader, uint64_t
 		if (line.size == 0 || cursor->record.seq != seq + 1) {
 			chunk->count = whole_count;
 			chunk->lines.size = whole_bytes;
-			/* The place in the log may be behind what is wanted next. */
+			/* The cursor may be beyond the next wanted entry. Force a seek. */
 			reader->seq = UINT64_MAX;
 			return whole_count > 0 || line.size == 0
 				       ? ARY_OK
 				       : ary_fail(err, ARY_NOT_FOUND, "seq %" PRIu64 " is gone",
 						  seq + 1);
 		}
-		/* A change of the members travels alone: see cluster/raft/raft.h. */
+		/* A membership change is sent in a message of its own: see cluster/raft/raft.h. */
 		bool is_alone = cursor->record.op == ARY_OP_MEMBERS;
 		if (is_alone && chunk->count > 0) {
 			cursor->has_position = false;
@@ -72,7 +73,7 @@ enum ary_status ary_raft_log_read(struct ary_store *store, struct ary_raft_log_r
 				  struct ary_error *err)
 {
 	uint64_t coming;
-	/* The other machine may need older records again. */
+	/* The follower may need older entries again. Then the cursor must seek. */
 	if (reader->seq != seq)
 		reader->cursor.has_position = false;
 	reader->seq = seq;

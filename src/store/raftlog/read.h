@@ -1,27 +1,29 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads records of data from the log, so that they can be sent to a machine that lacks them.
+/* Reads Raft entries (data records) from the log, so that the leader can send them to a follower
+ * that is behind.
  *
- * Threads: the commit thread's. Memory: that of one reading, freed at its end. */
+ * Threads: the commit thread's. Memory: only for one read, and freed at its end. */
 #ifndef ARY_STORE_RAFTLOG_READ_H
 #define ARY_STORE_RAFTLOG_READ_H
 
 #include "store/core/log_cursor.h"
 
-/* Where one machine's reading goes on. All zero: at the beginning. */
+/* The leader's read cursor for one follower. All zero: no position yet. */
 struct ary_raft_log_reader {
 	struct ary_log_cursor cursor;
-	uint64_t seq; /* of the record before the place where `cursor` goes on */
+	uint64_t seq; /* of the last record that was read; the cursor continues after it */
 };
 
 struct ary_raft_log_chunk {
-	uint64_t count_max; /* set by the caller, as is the next one */
-	uint64_t bytes_max; /* it ends soon after that */
+	uint64_t count_max; /* set by the caller; soft limit of `count` */
+	uint64_t bytes_max; /* set by the caller; soft limit of the size of `lines` */
 	struct ary_buf lines;
 	uint64_t count;
 };
 
-/* Appends the records after SEQ to the lines of CHUNK: whole batches only, but at least one record
- * if there is any. NOT_FOUND: the next record is not there any more. CORRUPT, IO, NO_MEMORY. */
+/* Appends the entries after SEQ to the lines of CHUNK: whole batches only, but at least one entry
+ * if there is any. NOT_FOUND if the next entry has been compacted away. Also CORRUPT, IO,
+ * NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_read(struct ary_store *store,
 						 struct ary_raft_log_reader *reader, uint64_t seq,
 						 struct ary_raft_log_chunk *chunk,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The parts of the Raft log that only touch its memory. The read path depends on this file, through
- * store/core/parts.c, so nothing here may call the write path. */
+/* The functions of the Raft log that only touch its memory. The read path depends on this file,
+ * through store/core/parts.c, so nothing here may call the write path. */
 #include <stdlib.h>
 
 #include "base/alloc.h"
@@ -22,7 +22,8 @@ void ary_raft_log_destroy(struct ary_raft_log *raft_log)
 void ary_raft_log_queue_drop(struct ary_store *store, uint64_t seq)
 {
 	struct ary_buf *dropped = &store->committer.raft_log->dropped;
-	/* A new term ends all uploads anyway. Without memory, the parts stay until then. */
+	/* A new term drops all unfinished uploads anyway. So on a follower, or without memory, the
+	 * parts stay until then. */
 	if (!atomic_load(&store->is_follower) && ary_buf_reserve(dropped, sizeof(seq)))
 		ARY_CHECK(ary_buf_append(dropped,
 					 (struct ary_bytes){(const uint8_t *)&seq, sizeof(seq)}));

@@ -6,19 +6,19 @@
 #include "base/alloc.h"
 #include "store/core/apply.h"
 
-/* Waking a thread takes as long as a hundred changes. So each thread wakes the other only if there
- * are WAKE_CHUNKS chunks to fill or to apply. */
+/* Waking a thread takes as long as applying a hundred changes. So each thread wakes the other only
+ * if there are WAKE_CHUNKS chunks to fill or to apply. */
 enum { CHANGES_MAX = 1024, CHUNKS = 16, WAKE_CHUNKS = CHUNKS / 4 };
 
-/* A chunk is also full if its keys have so many bytes, so that all chunks take a few MiB. */
+/* A chunk is also full once its keys have this many bytes. So all chunks take a few MiB. */
 enum { KEY_BYTES = 256 * 1024 };
 
-/* Smaller than an index entry, because each change passes from one processor to another. */
+/* Smaller than an index entry, because each change moves from one CPU's cache to another's. */
 struct change {
 	uint64_t seq;
 	struct ary_location location;
 	uint64_t expires_ms; /* 0: no TTL */
-	uint32_t key_offset; /* in the chunk's keys, which may move while they grow */
+	uint32_t key_offset; /* offset in the chunk's `keys`, which may be reallocated */
 	uint16_t key_size;
 	bool remove;
 };
@@ -38,8 +38,8 @@ static struct ary_bytes key_of(const struct ary_load_chunk *chunk, const struct 
 	return (struct ary_bytes){chunk->keys.data + change->key_offset, change->key_size};
 }
 
-/* Makes the changes from FIRST on up to the first removal, but at most ARY_INDEX_PUTS_MAX. Sets
- * *DONE_OUT to their number. */
+/* Applies the puts of CHUNK from index FIRST up to the next removal, but at most
+ * ARY_INDEX_PUTS_MAX. Sets *DONE_OUT to their number. */
 static enum ary_status put_batch(struct ary_store *store, const struct ary_load_chunk *chunk,
 				 size_t first, size_t *done_out)
 {
@@ -63,7 +63,7 @@ static enum ary_status put_batch(struct ary_store *store, const struct ary_load_
 	return ary_apply_put_keys(store, puts, count);
 }
 
-/* Makes the changes of CHUNK, and empties it. */
+/* Applies the changes of CHUNK to the index, and empties CHUNK. */
 static enum ary_status apply(struct ary_store *store, struct ary_load_chunk *chunk)
 {
 	enum ary_status status = ARY_OK;
@@ -119,8 +119,8 @@ void ary_loader_start(struct ary_loader *loader, struct ary_store *store, bool t
 	ary_mutex_release(&loader->lock);
 }
 
-/* Gives the filled chunks to the thread. If it has more than LEFT_MAX then, waits until only LEFT
- * of them are not applied. */
+/* Hands the filled chunks to the loader thread. Backpressure: if more than LEFT_MAX chunks are then
+ * unapplied, waits until only LEFT are. */
 static enum ary_status publish(struct ary_loader *loader, uint64_t left_max, uint64_t left)
 {
 	ary_mutex_lock(&loader->lock);
@@ -136,7 +136,7 @@ static enum ary_status publish(struct ary_loader *loader, uint64_t left_max, uin
 	return status;
 }
 
-/* Applies CHUNK, which is full, or gives it to the thread. */
+/* Applies CHUNK, which is full, or hands it to the loader thread. */
 static enum ary_status submit_chunk(struct ary_loader *loader, struct ary_load_chunk *chunk)
 {
 	if (!loader->threaded)
@@ -144,7 +144,7 @@ static enum ary_status submit_chunk(struct ary_loader *loader, struct ary_load_c
 	loader->filled++;
 	if (loader->filled % WAKE_CHUNKS != 0)
 		return ARY_OK;
-	/* After this, WAKE_CHUNKS chunks can be filled without a look at how many are free. */
+	/* After this, WAKE_CHUNKS chunks can be filled without checking for free ones. */
 	return publish(loader, CHUNKS - WAKE_CHUNKS, CHUNKS / 2);
 }
 

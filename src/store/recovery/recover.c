@@ -15,11 +15,11 @@
 #include "store/recovery/loader.h"
 #include "store/recovery/snapshot.h"
 
-/* How many keys the index is told to expect: short values make lines of this length. If lines are
- * longer, or many are stale, it gives the room back. The bound keeps that room small. */
+/* The index is presized for one key per this many bytes of log, as short values have. It shrinks
+ * again if lines are longer or many are stale. The maximum limits the excess. */
 enum { LINE_BYTES_EXPECTED = 160, KEYS_EXPECTED_MAX = 16 << 20 };
 
-/* With so many bytes to read, a thread saves more time than it takes to start. */
+/* With this many bytes to read, a loader thread saves more time than it takes to start. */
 static const uint64_t THREAD_BYTES_MIN = 8 << 20;
 
 struct recovery {
@@ -28,25 +28,24 @@ struct recovery {
 	struct ary_log_reader reader;
 	struct ary_snapshot snapshot;
 	struct ary_loader loader;   /* applies Set, Rm and Expire records to the index */
-	struct ary_upload *uploads; /* held until the end; linked by due_next */
-	bool unused;		    /* the last log is for a rotation that did not happen, and
-					 * not in the table */
-	uint64_t last_ms;	    /* as in the store, which gets both after each log */
+	struct ary_upload *uploads; /* referenced until replay ends; linked by `due_next` */
+	bool unused;		    /* the last segment is empty and unused, so not in the table */
+	uint64_t last_ms;	    /* these two times are copied to the store after each segment */
 	uint64_t latest_ms;
-	uint64_t seq_last; /* of the last record read */
-	/* If several machines share the store: */
-	uint64_t committed; /* records of the present log after this seq are its tail */
-	bool uncommitted;   /* the tail has begun */
+	uint64_t seq_last; /* seq of the last record read */
+	/* Only for a replicated store: */
+	uint64_t committed; /* records of this segment after this seq are uncommitted */
+	bool uncommitted;   /* replay has reached the uncommitted entries */
 	uint64_t commit_offset;
-	uint64_t commit_seq;   /* of the record before the tail */
-	uint64_t commit_lines; /* how many records come before it in its log */
-	/* Of the log being read, or read last. The bytes are added to its counters at its end. */
+	uint64_t commit_seq;   /* seq of the last committed record */
+	uint64_t commit_lines; /* number of committed records in its segment */
+	/* The current or last segment. The bytes are added to its counters at its end. */
 	struct ary_segment_entry *current;
 	uint64_t live_bytes;
 	uint64_t tombstone_bytes;
 	uint64_t removed_ms;		    /* the latest time of its tombstones */
-	struct ary_segment_report report;   /* set when the log is read */
-	struct ary_segment_report previous; /* of the log before it */
+	struct ary_segment_report report;   /* set once the segment has been read */
+	struct ary_segment_report previous; /* the report of the segment before */
 };
 
 static enum ary_status fail_memory(struct ary_error *err)
@@ -54,15 +53,15 @@ static enum ary_status fail_memory(struct ary_error *err)
 	return ary_fail(err, ARY_NO_MEMORY, "no memory for the index");
 }
 
-/* ---- What the reader of logs calls ---- */
+/* ---- Callbacks of the log reader ---- */
 
-/* Finds out which records of SEGMENT (taken after a failure) are committed. */
+/* Finds the seq up to which SEGMENT is committed. Releases SEGMENT on failure. */
 static enum ary_status find_committed(struct recovery *recovery, struct ary_segment *segment,
 				      struct ary_error *err)
 {
 	enum ary_status status = ary_raft_log_find_committed(segment, &recovery->committed, err);
-	/* What a merge or SNAPSHOT has taken into account was committed. WATERMARK knows what Marks
-	 * said that were cut off. */
+	/* Every record that a merge or SNAPSHOT relied on was committed. WATERMARK preserves the
+	 * commit seq of Marks that were truncated. */
 	recovery->committed =
 		ary_max_u64(recovery->committed, recovery->reader.validator.required_seq);
 	recovery->committed = ary_max_u64(recovery->committed, recovery->snapshot.head.seq);
@@ -72,7 +71,7 @@ static enum ary_status find_committed(struct recovery *recovery, struct ary_segm
 	return status;
 }
 
-/* Returns log NUMBER, which is in the table already thanks to SNAPSHOT, or NULL. */
+/* Returns segment NUMBER if loading SNAPSHOT has already put it into the table, or NULL. */
 static struct ary_segment_entry *find_segment(const struct ary_segment_table *table,
 					      uint64_t number)
 {
@@ -83,13 +82,13 @@ static struct ary_segment_entry *find_segment(const struct ary_segment_table *ta
 	return is_there ? table->ordered[i - 1] : NULL;
 }
 
-/* Opens log NUMBER, and adds it to the table. */
+/* Opens segment NUMBER, and adds it to the segment table. */
 static enum ary_status open_segment(void *context, uint64_t number, struct ary_segment **out,
 				    struct ary_error *err)
 {
 	struct recovery *recovery = context;
 	struct ary_store *store = recovery->store;
-	/* There may have been logs before this one that are not read. */
+	/* Segments before this one may have been skipped thanks to SNAPSHOT. */
 	recovery->seq_last = ary_max_u64(recovery->seq_last, recovery->reader.validator.seq_last);
 	recovery->current = find_segment(&store->segments, number);
 	if (recovery->current == NULL) {
@@ -118,7 +117,7 @@ static struct ary_location location_of(const struct recovery *recovery,
 	};
 }
 
-/* Gives the loader the change that LINE, a Set, Rm or Expire record, makes to the index. */
+/* Queues the index change of LINE, a Set, Rm or Expire record, in the loader. */
 static enum ary_status load_change(struct recovery *recovery, const struct ary_scan_line *line,
 				   struct ary_error *err)
 {
@@ -141,8 +140,8 @@ static enum ary_status load_change(struct recovery *recovery, const struct ary_s
 	return ARY_OK;
 }
 
-/* Adds the part in LINE, or the Set in LINE that names parts. The loader must get the Set after
- * this, because it may retire it at once. The reader of logs has checked both. */
+/* Registers LINE, a Part or a Set that refers to parts; the log reader has validated it. Call this
+ * before the loader gets the Set, because the loader may retire the Set at once. */
 static enum ary_status load_parts(struct recovery *recovery, const struct ary_scan_line *line,
 				  struct ary_error *err)
 {
@@ -152,7 +151,7 @@ static enum ary_status load_parts(struct recovery *recovery, const struct ary_sc
 	struct ary_upload *upload =
 		ary_parts_hold_new(recovery->store, &recovery->uploads,
 				   is_part ? record->upload : record->large.upload);
-	/* One of SNAPSHOT, which the reader does not know. */
+	/* A Set from SNAPSHOT owns this upload already, which the log reader cannot know. */
 	if (upload != NULL && !is_part && upload->large.count > 0)
 		return ary_validator_fail(&recovery->reader.validator, line,
 					  "its parts are another value's", err);
@@ -177,11 +176,10 @@ static void note_time(struct recovery *recovery, const struct ary_record *record
 		recovery->latest_ms = record->time_ms;
 }
 
-/* Finds out below which seq followers cannot rely on the removals in the logs. It is the highest
- * of these:
- * - `forgotten` of every merge. A merge without the field is by a version that keeps no tombstones
- *   for followers, so the seq of its Seal counts.
- * - The seq of every line after a jump. Inside a merge, its Seal covers them. */
+/* Raises the purged seq, below which watchers may have missed tombstones. It is the highest of:
+ * - `forgotten` in the Seal of each merged segment. A merge without that field is by a version that
+ *   retains no tombstones for watchers, so the seq of its Seal counts.
+ * - The seq of each line after a seq jump. Inside a merged segment, its Seal covers these. */
 static void note_purged_seq(struct recovery *recovery, const struct ary_record *record)
 {
 	const struct ary_validator *validator = &recovery->reader.validator;
@@ -196,18 +194,18 @@ static void note_purged_seq(struct recovery *recovery, const struct ary_record *
 		ary_visibility_raise_purged(recovery->store, record->seq);
 }
 
-/* Ends uploads as ary_parts_abort_held does. */
+/* Drops the unfinished uploads with seqs from FIRST to LAST. */
 static enum ary_status abort_uploads(struct recovery *recovery, uint64_t first, uint64_t last,
 				     struct ary_error *err)
 {
-	/* The loader may be counting stale bytes, too. */
+	/* Dropping uploads updates the counters of stale bytes, so the loader must be idle. */
 	if (ary_loader_drain(&recovery->loader) != ARY_OK)
 		return fail_memory(err);
 	ary_parts_abort_held(&recovery->uploads, first, last);
 	return ARY_OK;
 }
 
-/* Takes a record that only a store on several machines has. */
+/* Replays the Raft state in RECORD: terms, membership, dropped uploads, sharding. */
 static enum ary_status load_raft_record(struct recovery *recovery, const struct ary_record *record,
 					struct ary_error *err)
 {
@@ -222,7 +220,7 @@ static enum ary_status load_raft_record(struct recovery *recovery, const struct 
 		if (recovery->uncommitted)
 			return ARY_OK;
 		atomic_store(&store->term_seq, record->seq);
-		/* Another machine leads, or leads again. SNAPSHOT may have later uploads. */
+		/* A new term ends all earlier uploads. SNAPSHOT may have added later ones. */
 		return abort_uploads(recovery, 0, record->seq, err);
 	case ARY_OP_DROP:
 		if (recovery->uncommitted)
@@ -239,8 +237,7 @@ static enum ary_status load_raft_record(struct recovery *recovery, const struct 
 	}
 }
 
-/* Whether LINE belongs to the tail. The index does not get such a record before it is
- * committed. */
+/* Whether LINE is an uncommitted Raft entry, which must not go into the index yet. */
 static bool is_uncommitted(struct recovery *recovery, const struct ary_scan_line *line)
 {
 	const struct ary_record *record = line->record;
@@ -292,7 +289,7 @@ static enum ary_status load_line(void *context, const struct ary_scan_line *line
 		break;
 	case ARY_OP_TERM:
 	case ARY_OP_MEMBERS:
-		/* As the merge has counted those that it kept. */
+		/* The merge counted these records as overhead, so replay does the same. */
 		if (recovery->reader.validator.merged)
 			atomic_fetch_add(&recovery->current->overhead_bytes, line->line.size);
 		break;
@@ -307,7 +304,7 @@ static enum ary_status load_line(void *context, const struct ary_scan_line *line
 	return status;
 }
 
-/* The log is read: takes what its records said of it as a whole. Ends the open if it is damaged. */
+/* Copies the totals of a finished segment to its table entry. Fails the open if it is damaged. */
 static enum ary_status end_segment(void *context, const struct ary_segment_report *report,
 				   struct ary_error *err)
 {
@@ -322,7 +319,7 @@ static enum ary_status end_segment(void *context, const struct ary_segment_repor
 	recovery->unused = report->unused;
 	if (report->unused)
 		return ARY_OK;
-	/* The table of logs may change only while the loader rests. */
+	/* The segment table may change only while the loader is idle. */
 	if (ary_loader_drain(&recovery->loader) != ARY_OK)
 		return fail_memory(err);
 	ary_clock_note_last(recovery->store, recovery->last_ms);
@@ -337,8 +334,8 @@ static enum ary_status end_segment(void *context, const struct ary_segment_repor
 	entry->seq_first = validator->seq_first;
 	entry->lines = recovery->uncommitted ? recovery->commit_lines : validator->lines;
 	atomic_store(&entry->bytes, recovery->uncommitted ? recovery->commit_offset : report->end);
-	/* The loader may have counted records of this log as stale already. Then the counter has
-	 * wrapped around below 0, and is right again now. */
+	/* The loader may already have subtracted stale records of this segment. Then `live_bytes`
+	 * has wrapped around below 0, and this addition corrects it. */
 	atomic_fetch_add(&entry->live_bytes, recovery->live_bytes);
 	atomic_fetch_add(&entry->tombstone_bytes, recovery->tombstone_bytes);
 	atomic_store(&entry->removed_ms,
@@ -349,7 +346,7 @@ static enum ary_status end_segment(void *context, const struct ary_segment_repor
 	return ARY_OK;
 }
 
-/* Fills the index from SNAPSHOT, if it can be used, and from the logs that it does not list. */
+/* Fills the index from SNAPSHOT, if it is usable, and from the segments that it does not list. */
 static enum ary_status replay(struct recovery *recovery, struct ary_error *err)
 {
 	struct ary_store *store = recovery->store;
@@ -373,11 +370,11 @@ static enum ary_status replay(struct recovery *recovery, struct ary_error *err)
 	return status == ARY_OK ? ary_parts_finalize_held(store, &recovery->uploads, err) : status;
 }
 
-/* ---- What follows from it ---- */
+/* ---- After the replay ---- */
 
-/* Cuts LOG after the records in REPORT, durably. Writes its end back over itself, except what was
- * confirmed as durable. If that leaves it unknown what is on disk, it fails like any other write:
- * nothing was served from the log, and the next open reads it again. */
+/* Durably truncates the segment of ENTRY after the records in REPORT, and rewrites in place all
+ * bytes that are not confirmed as durable. An unknown outcome counts as a plain IO error: nothing
+ * was served from the segment, and the next open reads it again. */
 static enum ary_status repair(const struct recovery *recovery,
 			      const struct ary_segment_entry *entry,
 			      const struct ary_segment_report *report, struct ary_error *err)
@@ -400,18 +397,17 @@ static enum ary_status repair(const struct recovery *recovery,
 	return status;
 }
 
-/* Whether the log before the last one may not be on disk. It was sealed just before a crash, and
- * only the first record of its successor confirms that it was synced. A merge was synced before it
- * got its name. */
+/* Whether the second last segment may be unsynced. It was sealed just before a crash, and only a
+ * first record in its successor would confirm the sync. A merged segment is always synced. */
 static bool is_previous_unsynced(const struct ary_segment_table *table)
 {
 	return table->count > 1 && table->ordered[table->count - 1]->lines == 0 &&
 	       !table->ordered[table->count - 2]->merged;
 }
 
-/* Makes the end of the logs what was read, before anything is served from them. This is necessary
- * after a clean close, too. A later write may have been refused and cut off, and the process killed
- * before the cut was synced. Then the write could come back. */
+/* Truncates a torn tail and syncs the end of the log, before anything is served from it. This is
+ * also needed after a clean close: a later process may have truncated a failed write, and been
+ * killed before it synced that. The write could then come back. */
 static enum ary_status repair_tail(struct recovery *recovery, struct ary_error *err)
 {
 	struct ary_store *store = recovery->store;
@@ -435,7 +431,7 @@ static enum ary_status repair_tail(struct recovery *recovery, struct ary_error *
 	return status == ARY_OK ? repair(recovery, last, report, err) : status;
 }
 
-/* On several machines there are no gaps: the next record follows the last one that was kept. */
+/* A Raft log has no gaps, so there is no seq jump: the next record follows the last one. */
 static void resume_replicated(struct recovery *recovery)
 {
 	struct ary_store *store = recovery->store;
@@ -451,7 +447,7 @@ static void resume_replicated(struct recovery *recovery)
 	ary_visibility_publish(store);
 }
 
-/* Decides which seq comes next, and whether this run must begin with a Mark. */
+/* Decides which seq comes next, and whether this process must first write a Mark. */
 static void resume_seq(struct recovery *recovery)
 {
 	struct ary_store *store = recovery->store;
@@ -464,9 +460,9 @@ static void resume_seq(struct recovery *recovery)
 	bool fresh = store->segments.count == 0;
 	bool strict = store->options.durability == ARY_DURABILITY_ALWAYS;
 	bool has_lost = !fresh && !validator->clean && !validator->strict;
-	/* Followers are told this one. It depends only on lines that the next start finds, too, and
-	 * not on those that were cut off: if nothing is written until then, that tells it again. A
-	 * merge may have stated a jump that no line has. */
+	/* The seq announced to watchers. It depends only on lines that the next start also finds,
+	 * not on truncated ones. So that start announces the same seq if nothing is written until
+	 * then. A merge may state a seq jump that no line has. */
 	uint64_t announced = ary_max_u64(validator->seq_last + (has_lost ? ARY_SEQ_JUMP : 0),
 					 atomic_load(&store->purged_seq));
 	bool jump = announced > validator->seq_last;
@@ -481,7 +477,7 @@ static void resume_seq(struct recovery *recovery)
 		ary_visibility_jump(store, announced);
 }
 
-/* The next merge must know all earlier ones. */
+/* Copies the identity of each merge to the segment table: the next merge checksums them all. */
 static void note_merges(struct recovery *recovery)
 {
 	struct ary_store *store = recovery->store;
@@ -493,19 +489,19 @@ static void note_merges(struct recovery *recovery)
 		store->segments.merges = inventory->merges[last].merges;
 }
 
-/* Makes the names of the logs durable, and then removes the files that are not in use. */
+/* Syncs the directory, and then removes the files that are not in use. */
 static enum ary_status remove_files(struct recovery *recovery, struct ary_error *err)
 {
 	struct ary_store *store = recovery->store;
 	struct ary_inventory *inventory = &recovery->inventory;
 	enum ary_status status = ARY_OK;
-	/* If SNAPSHOT does not belong to these logs, they must not grow past its end. */
+	/* A stale SNAPSHOT must go before the segments can grow and seem to match it. */
 	if (recovery->snapshot.file == NULL)
 		status = ary_snapshot_remove(store, err);
 	(void)ary_dir_unlink_if_there(store->dir, ARY_FILENAME_SNAPSHOT_TEMPORARY, NULL);
 	(void)ary_dir_unlink_if_there(store->root, ARY_FILENAME_CHECKPOINT, NULL);
-	/* A process that was killed may have left a name in the system's memory only. Until it is
-	 * on disk, no new log may be written to, and no log that a merge replaced be removed. */
+	/* A killed process may have left a file name unsynced. Until it is durable, no new segment
+	 * may be written to, and no segment that a merge replaced may be removed. */
 	if (status == ARY_OK && inventory->segment_count > 0)
 		status = ary_store_sync_dir(store, store->dir, err);
 	if (recovery->unused)
@@ -534,8 +530,8 @@ static enum ary_status recover(struct recovery *recovery, struct ary_error *err)
 	if (reader->watermark.durable_bytes == 0 && inventory->segment_count > 0)
 		ary_diag(ARY_DIAG_INFO, "no_watermark", "log=%" PRIu64,
 			 inventory->segments[inventory->segment_count - 1]);
-	/* The tail is cut only after it was compared with WATERMARK, so that this never states
-	 * something that was cut. */
+	/* The log is truncated only after it was checked against WATERMARK, so that WATERMARK never
+	 * confirms truncated bytes. */
 	ary_watermark_file_start(store, &reader->watermark);
 	if (!store->opened_read_only)
 		status = remove_files(recovery, err);
@@ -552,7 +548,7 @@ static enum ary_status recover(struct recovery *recovery, struct ary_error *err)
 	return ARY_OK;
 }
 
-/* Only the owner of the order may write to a store that several machines share. */
+/* A replicated store may be opened for writing only with a replicator. */
 static enum ary_status check_replicated(struct ary_store *store, struct ary_error *err)
 {
 	if (!store->is_replicated)

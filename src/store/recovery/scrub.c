@@ -10,7 +10,7 @@
 #include "store/datadir/log_reader.h"
 #include "store/recovery/snapshot.h"
 
-/* A log that the open did not read, and that is still to be verified. */
+/* A segment that recovery skipped, and that the scrub must verify. */
 struct ary_scrub_segment {
 	uint32_t slot;
 	uint64_t seq_first;
@@ -24,7 +24,7 @@ struct ary_scrubber {
 	struct ary_pacer pacer;
 	struct ary_scrub_segment *segments; /* owned */
 	size_t segment_count;
-	uint64_t bytes; /* the thread's own: verified so far */
+	uint64_t bytes; /* verified so far; only the scrub thread uses it */
 };
 
 struct ary_scrubber *ary_scrubber_create(void)
@@ -40,7 +40,7 @@ void ary_scrubber_destroy(struct ary_scrubber *scrubber)
 	free(scrubber);
 }
 
-/* The reader has already verified LINE. */
+/* Only counts LINE and applies the rate limit: the log reader has already verified it. */
 static enum ary_status pace_line(void *context, const struct ary_scan_line *line,
 				 struct ary_error *err)
 {
@@ -60,13 +60,13 @@ static void report_failure(struct ary_store *store, const struct ary_error *err)
 	if (!is_damage)
 		return;
 	ary_replicator_report_damage(store, err);
-	/* A cluster's store goes on until it is opened anew, and heals then. */
+	/* A replicated store stays writable until it is reopened, and is repaired then. */
 	if (store->options.replicator == NULL)
 		ary_store_set_read_only(store, err);
 }
 
-/* CORRUPT: the log is damaged. CANCELLED: the thread is to end. Others: the log cannot be read. If
- * it is gone, a merge has replaced it, and has verified it by that. */
+/* Verifies one segment. CORRUPT if it is damaged. CANCELLED if the thread must stop. Other errors:
+ * it cannot be read. OK if the segment is gone: the merge that replaced it has verified it. */
 static enum ary_status verify_segment(struct ary_store *store,
 				      const struct ary_scrub_segment *unread)
 {
@@ -77,7 +77,7 @@ static enum ary_status verify_segment(struct ary_store *store,
 	const struct ary_scan_start range = {.seq = unread->seq_first - 1, .end = unread->bytes};
 	enum ary_status status =
 		ary_log_reader_read_segment(segment, range, unread->lines, pace_line, store, &err);
-	/* A file that a merge has replaced takes room until nobody holds it. */
+	/* A file that a merge has replaced uses disk space until its last reference is released. */
 	ary_segment_unref(segment);
 	if (status != ARY_OK && status != ARY_CANCELLED)
 		report_failure(store, &err);
@@ -93,7 +93,7 @@ static void run(void *context)
 		enum ary_status status = verify_segment(store, &scrubber->segments[i]);
 		if (status == ARY_CANCELLED || status == ARY_CORRUPT)
 			return;
-		/* If one cannot be read, the others may still be. */
+		/* An unreadable segment does not stop the scrub: the others may be readable. */
 		verified += status == ARY_OK;
 	}
 	if (verified == scrubber->segment_count)

@@ -13,30 +13,32 @@
 #include "store/commit/commit.h"
 #include "store/raftlog/raft_log.h"
 
-/* Adding or removing a key waits for a page, so pages are short. */
+/* The index is read in pages. Adding or removing a key waits for a page, so pages are short. */
 enum { PAGE_KEYS = 256, BLOCK_BYTES = 1 << 16 };
 
-/* At a close, the bytes that the next start need not read pay sooner than while the store runs. */
+/* When the store closes, SNAPSHOT is already worth writing at the usual threshold divided by
+ * this. */
 enum { CLOSING_DIVISOR = 8 };
 
 struct writer {
 	struct ary_store *store;
-	bool is_closing; /* no other thread runs, and the next two are NULL */
+	bool is_closing; /* no other thread runs; `pacer` and `cancelled` are NULL */
 	struct ary_pacer *pacer;
 	const atomic_bool *cancelled;
 	struct ary_file *file;
 	struct ary_snapshot_head head;
-	struct ary_buf segments; /* of struct ary_snapshot_segment */
-	struct ary_buf slots;	 /* of uint32_t, one for each log */
+	struct ary_buf segments; /* array of struct ary_snapshot_segment */
+	struct ary_buf slots;	 /* array of uint32_t: the table slot of each segment */
 	struct ary_buf terms;
 	struct ary_buf uploads;
-	uint32_t *positions; /* by slot: the place of a listed log, plus 1; 0: not listed */
+	/* by table slot: the segment's index in the file, plus 1; 0: not listed */
+	uint32_t *positions;
 	uint32_t slot_count;
-	uint64_t seq_last; /* of the last listed log */
+	uint64_t seq_last; /* the last seq of the last listed segment */
 	struct ary_buf block;
 	struct ary_buf last; /* the key that was visited last */
 	size_t page;	     /* how many keys were visited in this page */
-	uint64_t offset;     /* in the file */
+	uint64_t offset;     /* the file offset of the next write */
 	enum ary_status status;
 	struct ary_error err;
 };
@@ -57,9 +59,9 @@ static void run_job(struct writer *writer, void (*run)(struct ary_store *, struc
 		ary_commit_run_job(writer->store, &job);
 }
 
-/* ---- Which logs ---- */
+/* ---- Choosing the segments ---- */
 
-/* Whether the next start saves enough if it need not read BYTES more. */
+/* Whether a new SNAPSHOT is worth writing if it saves the next start from reading BYTES. */
 static bool is_worth_writing(const struct ary_store *store, uint64_t bytes, bool is_closing)
 {
 	uint64_t bytes_min = store->options.checkpoint_bytes_min;
@@ -68,7 +70,7 @@ static bool is_worth_writing(const struct ary_store *store, uint64_t bytes, bool
 	       bytes >= (is_closing ? wanted / CLOSING_DIVISOR : wanted);
 }
 
-/* Returns how many logs can be listed: all before the last one that has records. */
+/* Returns how many segments can be listed: all before the last one that has records. */
 static size_t count_sealed(const struct ary_store *store)
 {
 	size_t count = store->segments.count;
@@ -77,7 +79,7 @@ static size_t count_sealed(const struct ary_store *store)
 	return count > 0 ? count - 1 : 0;
 }
 
-/* Returns the bytes of the first COUNT logs that the next start would read. */
+/* Returns how many bytes of the first COUNT segments the next start would replay. */
 static uint64_t unlisted_bytes(const struct ary_store *store, size_t count)
 {
 	bool exists = atomic_load(&store->has_snapshot);
@@ -113,13 +115,15 @@ static void add_segment(struct writer *writer, const struct ary_segment_entry *e
 	writer->head.segment_count++;
 }
 
-/* Job: chooses the logs to list, if a new file pays. */
+/* Chooses the segments to list, if a new SNAPSHOT is worth writing. Runs as a job of the commit
+ * thread. */
 static void choose_segments(struct ary_store *store, struct ary_job *job)
 {
 	struct writer *writer = job->context;
 	const struct ary_segment_table *table = &store->segments;
 	size_t count = count_sealed(store);
-	/* If the index could not be moved to a merged log, the table does not match the files. */
+	/* `broken`: the index could not be moved to a merged segment, so the table does not match
+	 * the files. */
 	if (count == 0 || store->segments.broken || atomic_load(&store->read_only) ||
 	    atomic_load(&store->is_damaged) ||
 	    !is_worth_writing(store, unlisted_bytes(store, count), writer->is_closing))
@@ -134,7 +138,7 @@ static void choose_segments(struct ary_store *store, struct ary_job *job)
 	writer->head.listed_count = count;
 }
 
-/* Returns the place of a listed log, plus 1. 0: the log with SLOT is not listed. */
+/* Returns the index in the file of the segment with SLOT, plus 1. Returns 0 if it is not listed. */
 static uint32_t position_of(const struct writer *writer, uint32_t slot)
 {
 	return slot < writer->slot_count ? writer->positions[slot] : 0;
@@ -171,7 +175,7 @@ static void flush_block(struct writer *writer)
 static void add_key(struct writer *writer, struct ary_bytes key, const struct ary_entry *entry)
 {
 	uint32_t position = position_of(writer, entry->location.slot);
-	/* In the file, a value that has expired for good expires at 1. */
+	/* A value that has expired for good gets the expiry time 1, because 0 means no TTL. */
 	uint64_t expires_ms = ary_max_u64(entry->expiry.ms[ARY_CLOCK_STORE], 1);
 	if (position == 0)
 		return;
@@ -199,8 +203,8 @@ static bool visit_key(void *context, struct ary_bytes key, const struct ary_entr
 	return false;
 }
 
-/* Lets other work go first, as a compaction does. What is not on disk yet would delay the sync of a
- * client's write, so it never grows beyond a block. */
+/* Syncs the file and applies the compaction's rate limit, after BYTES were written. Unsynced data
+ * would delay the fsync of a client's write, so there is never more than a block of it. */
 static void throttle(struct writer *writer, uint64_t bytes)
 {
 	if (writer->is_closing)
@@ -233,14 +237,14 @@ static void write_keys(struct writer *writer)
 	writer->head.keys_bytes = writer->offset - sizeof(writer->head);
 }
 
-/* ---- Facts ---- */
+/* ---- Footer ---- */
 
-/* Whether the next start needs UPLOAD if it does not read the listed logs. */
+/* Whether the next start needs UPLOAD if it skips the listed segments. */
 static bool is_upload_needed(const struct ary_store *store, const struct ary_upload *upload)
 {
 	if (upload->large.count > 0)
 		return upload->is_current;
-	/* A new term ends all uploads. */
+	/* A new Raft term ends all unfinished uploads. */
 	return !store->is_replicated || upload->by_upload.number > atomic_load(&store->term_seq);
 }
 
@@ -281,7 +285,7 @@ static bool add_upload(void *context, const struct ary_upload *upload)
 	return true;
 }
 
-/* Adds the terms that began in listed logs. */
+/* Adds the Raft terms that began in listed segments. */
 static void add_terms(struct writer *writer, const struct ary_term_run *runs, size_t count)
 {
 	while (count > 0 && runs[count - 1].first > writer->seq_last)
@@ -290,8 +294,9 @@ static void add_terms(struct writer *writer, const struct ary_term_run *runs, si
 	writer->head.term_count = count;
 }
 
-/* Job: notes all facts but the keys. A key may be missing in the file because of a record in a
- * later log, so that must be durable, and the next start must not take it for uncommitted. */
+/* Collects everything but the keys. Runs as a job of the commit thread. A key may be missing from
+ * the file because of a record in a later segment. So that record must be durable, and the next
+ * start must not take it for uncommitted. */
 static void collect_footer(struct ary_store *store, struct ary_job *job)
 {
 	struct writer *writer = job->context;
@@ -318,7 +323,8 @@ static void collect_footer(struct ary_store *store, struct ary_job *job)
 	head->members = *raft_log.members;
 }
 
-/* Hashes the end of each log. None is merged meanwhile, and later records come after that. */
+/* Hashes the end of each segment. No merge runs meanwhile, and appends only add bytes after the
+ * hashed ones. */
 static void hash_segments(struct writer *writer)
 {
 	struct ary_snapshot_segment *segments = (void *)writer->segments.data;
@@ -349,7 +355,7 @@ static void write_footer(struct writer *writer)
 
 /* ---- The file ---- */
 
-/* Fails if the disk has no room for the file in addition to its reserve. */
+/* Fails with NO_SPACE unless the disk has room for the file in addition to its reserve. */
 static void check_space(struct writer *writer)
 {
 	struct ary_store *store = writer->store;
@@ -390,7 +396,7 @@ static void write_file(struct writer *writer)
 		(void)ary_dir_unlink_if_there(dir, ARY_FILENAME_SNAPSHOT_TEMPORARY, NULL);
 }
 
-/* Job: the next start need not read the listed logs. */
+/* Marks the segments that the next start can skip as listed. Runs as a job of the commit thread. */
 static void note_listed(struct ary_store *store, struct ary_job *job)
 {
 	const struct writer *writer = job->context;
@@ -398,17 +404,17 @@ static void note_listed(struct ary_store *store, struct ary_job *job)
 		store->segments.ordered[i]->in_snapshot = true;
 }
 
-/* Makes the file's name, or that it has none, durable. */
+/* Syncs the directory, so that the rename or removal of SNAPSHOT is durable. */
 static enum ary_status sync_name(struct ary_store *store, struct ary_error *err)
 {
 	enum ary_status status = ary_store_sync_dir(store, store->dir, err);
-	/* The system reports a failure once, and it may concern the name of a new log. */
+	/* The kernel reports an fsync error only once, and this one may concern a new segment. */
 	if (status != ARY_OK)
 		ary_store_set_read_only(store, err);
 	return status;
 }
 
-/* Gives the file its name. */
+/* Renames the temporary file to SNAPSHOT, durably. */
 static void commit_file(struct writer *writer)
 {
 	struct ary_store *store = writer->store;
@@ -424,7 +430,7 @@ static void commit_file(struct writer *writer)
 	if (writer->status != ARY_OK)
 		return;
 	run_job(writer, note_listed);
-	/* Damage that was found meanwhile must not be hidden from the next start. */
+	/* If damage was found meanwhile, the new file must not hide it from the next start. */
 	if (atomic_load(&store->is_damaged))
 		writer->status = ary_snapshot_remove(store, &writer->err);
 }
@@ -466,7 +472,7 @@ void ary_snapshot_seal_active(struct ary_store *store)
 {
 	const struct ary_segment_entry *active = store->committer.active;
 	struct ary_error err;
-	/* The machines of a cluster seal their logs together. */
+	/* The nodes of a cluster seal their segments together, so one node cannot do it alone. */
 	if (active == NULL || store->is_replicated || atomic_load(&store->read_only) ||
 	    atomic_load(&active->bytes) < store->options.checkpoint_bytes_min ||
 	    !is_worth_writing(store, unlisted_bytes(store, store->segments.count), true))

@@ -1,32 +1,32 @@
 /* SPDX-License-Identifier: MIT */
-/* The file SNAPSHOT: where the value of each key is, for logs that are sealed. The next start
- * takes these places from it, and reads only the other logs, whatever the size of the values. It
- * is a cache: other programs and versions do not read it, and nothing depends on it.
+/* SNAPSHOT is Bitcask's hint file, not a Raft snapshot: it has the location of each key's value in
+ * the sealed segments, which it "lists". The next start loads the index from it, and replays only
+ * the other segments, whatever the size of the values. It is a cache: other programs and versions
+ * do not read it, and nothing depends on it.
  *
- * It is written when a log is sealed and after a compaction, if the next start would otherwise
- * have to read at least `--checkpoint-bytes-min` and 8 times the memory of the index. At an
- * orderly stop that memory itself is enough, and the active log is sealed before, so that it is
- * listed, too.
+ * It is written after a segment is sealed and after a compaction, if the next start would otherwise
+ * read at least `--checkpoint-bytes-min` and 8 times the memory of the index. At a clean shutdown
+ * the factor is 1 instead of 8, and the active segment is sealed first, so that it is listed, too.
  *
- * Keys that change while the file is written may be in it with their old value, or not at all.
- * That does no harm, because the change is in a later log, which the next start reads. So that log
- * is synced before the file gets its name.
+ * It is a fuzzy checkpoint: a key that changes while the file is written may have its old location
+ * there, or be missing. That is harmless, because the change is in a later segment, which the next
+ * start replays. So that segment is synced before the file is renamed into place.
  *
- * A start uses the file only if each of its logs is unchanged, or is in a merge whose `cleaned` is
- * not below the last seq of the file. The logs that were not listed may have grown. It reads the
- * merges and the logs that are not listed. If it cannot use the file, it logs the reason, removes
- * the file before the first write, and reads all logs. Otherwise older logs that somebody put in
- * the place of the present ones could grow until they seem to belong to the file. Versions that do
- * not know the file leave it there.
+ * A start uses the file only if each segment that it describes is unchanged, or was merged into a
+ * segment whose `cleaned` is at least the last seq of the file. Unlisted segments may have grown.
+ * The start replays the new merged segments and the unlisted ones. If it cannot use the file, it
+ * logs the reason, removes the file before the first write, and replays all segments. Otherwise
+ * older segments, restored over the present ones, could grow until they seem to match the file.
+ * Versions that do not know the file leave it there.
  *
- * A start does not read the listed logs, so damage to them does not stop it. They are verified in
- * the background (scrub.c), and each line again when it is read. If one is damaged, the file is
- * removed, so that the next start reads all logs. It then refuses the store, or gets what is
- * missing from the other machines of a cluster. A full compaction removes
- * it, too, because it has the names of keys that were removed since.
+ * A start does not read the listed segments, so damage to them does not stop it. The scrub verifies
+ * them in the background (scrub.c), and each line is verified again when it is read. If a segment
+ * is damaged, SNAPSHOT is removed, so that the next start replays all segments. That start refuses
+ * the store, or in a cluster fetches the missing data from the peers. A full compaction also
+ * removes SNAPSHOT, because it has the names of keys that were deleted since.
  *
- * Threads: the compaction thread writes the file, so no merge changes the logs meanwhile. Open's
- * thread reads it. */
+ * Threads: the compaction thread writes the file, so no merge changes the segments meanwhile. The
+ * thread that opens the store reads it. */
 #ifndef ARY_STORE_RECOVERY_SNAPSHOT_H
 #define ARY_STORE_RECOVERY_SNAPSHOT_H
 
@@ -37,46 +37,49 @@
 #include "store/datadir/snapshot_file.h"
 #include "store/recovery/loader.h"
 
-/* ---- Writing it ---- */
+/* ---- Writing SNAPSHOT ---- */
 
-/* Writes a new one if the next start would otherwise read much more than that takes to write.
- * PACER limits the speed, and the writing ends early once *CANCELLED is true. Both are NULL only at
- * a close. Failures are logged and otherwise ignored. */
+/* Writes a new SNAPSHOT if the next start would otherwise read much more than the file's size.
+ * PACER limits the speed, and writing stops early once *CANCELLED is true. Both are NULL only when
+ * the store closes. Failures are logged and otherwise ignored. */
 void ary_snapshot_write_if_due(struct ary_store *store, struct ary_pacer *pacer,
 			       const atomic_bool *cancelled);
 
-/* As ary_snapshot_write_if_due, but for a close, when all other threads have ended. Call
- * ary_snapshot_seal_active before the closing Mark, so that the file can list the active log,
- * too. */
+/* For closing the store, after all other threads have ended. Call ary_snapshot_seal_active before
+ * the closing Mark, so that SNAPSHOT can list the active segment, too. ary_snapshot_write_at_close
+ * then works like ary_snapshot_write_if_due. */
 void ary_snapshot_seal_active(struct ary_store *store);
 void ary_snapshot_write_at_close(struct ary_store *store);
 
-/* Removes the file, durably. Threads: any. */
+/* Removes SNAPSHOT durably. Threads: any. */
 ARY_MUST_CHECK enum ary_status ary_snapshot_remove(struct ary_store *store, struct ary_error *err);
 
-/* A log is damaged. Removes the file, and lets none be written, so that the next start reads all
- * logs and finds the damage. Threads: any. */
+/* Call this when a segment is damaged. Removes SNAPSHOT and prevents a new one, so that the next
+ * start replays all segments and finds the damage. Threads: any. */
 void ary_snapshot_disable(struct ary_store *store);
 
-/* ---- Reading it ---- */
+/* ---- Reading SNAPSHOT ---- */
 
 struct ary_snapshot {
-	struct ary_file *file; /* NULL: there is none that can be used */
+	struct ary_file *file; /* NULL: there is no usable SNAPSHOT */
 	struct ary_snapshot_head head;
 	uint8_t *footer; /* owned */
-	/* the listed logs; NULL: merged since, so it is read. Owned */
+	/* The table entry of each listed segment; NULL if it was merged since, and so is replayed.
+	 * Owned. */
 	struct ary_segment_entry **entries;
-	uint64_t *seqs; /* by place in the inventory: the last seq of a log that need not
-				  * be read; 0: it is read. Owned */
-	uint64_t bytes; /* of the logs that are not read */
+	/* One per segment of the inventory: its last seq if it is skipped, 0 if it is replayed.
+	 * Owned. */
+	uint64_t *seqs;
+	uint64_t bytes; /* total size of the skipped segments */
 };
 
-/* If the file can be used, adds the logs up to the last one that is not read to STORE's table. */
+/* Opens and validates SNAPSHOT. If it is usable, adds all segments up to the last skipped one to
+ * the segment table of STORE. */
 void ary_snapshot_open(struct ary_store *store, const struct ary_inventory *inventory,
 		       struct ary_snapshot *out);
 
-/* Gives LOADER the keys of SNAPSHOT, and READER the parts of large values. Adds the uploads to the
- * list HELD (store/core/parts.h). IO: the file has changed since it was opened.
+/* Passes the keys of SNAPSHOT to LOADER, and the parts of large values to READER. Adds the uploads
+ * to the list HELD (store/core/parts.h). CORRUPT if the file has changed since it was opened. IO,
  * NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_snapshot_load(struct ary_store *store,
 						 struct ary_snapshot *snapshot,

@@ -10,13 +10,13 @@
 #include "store/raftlog/raft_log.h"
 #include "store/recovery/snapshot.h"
 
-/* A file that is being examined. */
+/* The state while SNAPSHOT is validated against the segments on disk. */
 struct validation {
 	struct ary_store *store;
 	const struct ary_inventory *inventory;
 	struct ary_snapshot *snapshot;
-	struct ary_segment **segments; /* by place in the inventory: of logs that are not read */
-	size_t skipped_end;	       /* the place after the last of them */
+	struct ary_segment **segments; /* by index in the inventory: the segments opened so far */
+	size_t skipped_end;	       /* the inventory index after the last skipped segment */
 	struct ary_error *err;
 };
 
@@ -40,7 +40,8 @@ static enum ary_status fail_keys(struct ary_error *err)
 	return ary_fail(err, ARY_CORRUPT, "the keys in " ARY_FILENAME_SNAPSHOT " are damaged");
 }
 
-/* A disk that fails is no damage: the next start may succeed. */
+/* Reads SIZE bytes. A short file is CORRUPT. An I/O error is not, since the next start may
+ * succeed. */
 static enum ary_status read_all(struct ary_file *file, uint64_t offset, void *data, size_t size,
 				struct ary_error *err)
 {
@@ -49,10 +50,10 @@ static enum ary_status read_all(struct ary_file *file, uint64_t offset, void *da
 	return status != ARY_OK || got == size ? status : fail_keys(err);
 }
 
-/* ---- Whether it can be used ---- */
+/* ---- Validating SNAPSHOT ---- */
 
-/* Reads the block at *OFFSET, and moves *OFFSET after it. CORRUPT, NO_MEMORY, and failures of the
- * disk. */
+/* Reads and verifies the block of keys at *OFFSET, and advances *OFFSET past it. CORRUPT,
+ * NO_MEMORY, and I/O errors. */
 static enum ary_status read_block(const struct ary_snapshot *snapshot, uint64_t *offset,
 				  struct ary_buf *keys, struct ary_error *err)
 {
@@ -90,7 +91,7 @@ static enum ary_status verify_blocks(const struct ary_snapshot *snapshot, struct
 	return status;
 }
 
-/* Reads and verifies the head and the facts. */
+/* Reads and verifies the head and the footer. */
 static enum ary_status read_footer(struct validation *work)
 {
 	struct ary_snapshot *snapshot = work->snapshot;
@@ -117,8 +118,8 @@ static enum ary_status read_footer(struct validation *work)
 	return ARY_OK;
 }
 
-/* Opens the log at PLACE of the inventory if it still begins with what FACTS describe. A listed log
- * must have nothing more. NULL: it is another one. */
+/* Opens the segment at POSITION of the inventory if it still begins with the bytes that INFO
+ * describes. A listed segment must not have grown either. Returns NULL if the segment differs. */
 static struct ary_segment *open_same(const struct validation *work, size_t position,
 				     const struct ary_snapshot_segment *info, bool is_listed)
 {
@@ -140,8 +141,9 @@ static struct ary_segment *open_same(const struct validation *work, size_t posit
 	return NULL;
 }
 
-/* Finds out what has become of log I of the file. It may be as it was, or in a merge that knew all
- * records up to the end of the file. Anything else is another log: an older copy, for example. */
+/* Checks the I-th segment that SNAPSHOT describes. It must be unchanged, or replaced by a merge
+ * that knew all records up to the last seq of SNAPSHOT. Anything else, such as an older copy, makes
+ * SNAPSHOT unusable. */
 static enum ary_status match_segment(struct validation *work, size_t i)
 {
 	const struct ary_inventory *inventory = work->inventory;
@@ -168,7 +170,8 @@ static enum ary_status match_segment(struct validation *work, size_t i)
 	return ARY_OK;
 }
 
-/* Opens the logs between those that are not read, too, because the table has the logs in order. */
+/* Checks all segments that SNAPSHOT describes. Also opens the segments between the skipped ones,
+ * because the segment table must be filled in order. */
 static enum ary_status match_segments(struct validation *work)
 {
 	struct ary_store *store = work->store;
@@ -203,7 +206,7 @@ static void restore_segment(const struct ary_snapshot_segment *info,
 	atomic_store(&entry->bytes, info->bytes);
 }
 
-/* Adds the logs to the table. */
+/* Adds the opened segments to the segment table. */
 static void add_segments(struct validation *work)
 {
 	struct ary_snapshot *snapshot = work->snapshot;
@@ -260,7 +263,7 @@ void ary_snapshot_open(struct ary_store *store, const struct ary_inventory *inve
 	enum ary_status status =
 		ary_file_open(store->dir, ARY_FILENAME_SNAPSHOT, ARY_OPEN_READ, &out->file, &err);
 	if (status != ARY_OK) {
-		/* One that cannot be opened must go, too. */
+		/* A SNAPSHOT that exists but cannot be opened must be removed later, too. */
 		atomic_store(&store->has_snapshot, status != ARY_NOT_FOUND);
 		out->file = NULL;
 		return;
@@ -275,9 +278,9 @@ void ary_snapshot_open(struct ary_store *store, const struct ary_inventory *inve
 	ary_snapshot_close(out);
 }
 
-/* ---- Using it ---- */
+/* ---- Loading SNAPSHOT ---- */
 
-/* The rest of the bytes that are being read. */
+/* Consumes SIZE bytes from the front of REST. Returns them, or NULL if REST is shorter. */
 static const void *consume(struct ary_bytes *rest, size_t size)
 {
 	const uint8_t *data = rest->data;
@@ -335,7 +338,8 @@ static enum ary_status load_keys(const struct ary_snapshot *snapshot, struct ary
 	return status;
 }
 
-/* Adds the parts of UPLOAD that are in logs which are not read. *FOUND_OUT: how many these are. */
+/* Registers the parts of UPLOAD that are in skipped segments, and sets *FOUND_OUT to their
+ * number. */
 static enum ary_status load_parts(const struct ary_snapshot *snapshot,
 				  struct ary_log_reader *reader, struct ary_upload *upload,
 				  const struct ary_snapshot_upload *item, struct ary_bytes *rest,
@@ -364,7 +368,7 @@ static enum ary_status load_parts(const struct ary_snapshot *snapshot,
 	return ARY_OK;
 }
 
-/* Whether the Set with SEQ, which the file lists, is in a log that is not read. */
+/* Whether the Set with SEQ, which SNAPSHOT lists, is in a segment that replay skips. */
 static bool is_set_skipped(const struct ary_snapshot *snapshot, uint64_t seq)
 {
 	const struct ary_snapshot_segment *segments = segments_of(snapshot);
@@ -417,7 +421,7 @@ enum ary_status ary_snapshot_load(struct ary_store *store, struct ary_snapshot *
 	ary_visibility_raise_purged(store, head->purged_seq);
 	for (size_t i = 0; i < head->term_count; i++)
 		ary_raft_log_note_term(store, terms[i].first, terms[i].term);
-	/* In a cluster, only a record in a listed log may say so. */
+	/* In a cluster, the only record that says "sharded" may be in a skipped segment. */
 	if (head->is_sharded != 0)
 		atomic_store(&store->is_sharded, true);
 	atomic_store(&store->term_seq, head->term_seq);

@@ -7,14 +7,15 @@
 #include "log/placement_map.h"
 #include "store/commit/append.h"
 
-/* ---- Lines at a wrong place ---- */
+/* ---- Misplaced lines ---- */
 
 static bool has_data(const struct ary_record *record)
 {
 	return record->op == ARY_OP_PART || record->key.size > 0;
 }
 
-/* Looks in the next *LEFT bytes of SCAN for a line that would have to come before one with SEQ. */
+/* Searches the next *LEFT bytes of SCAN for a data line that belongs before the line with SEQ. If
+ * there is one, sets `misplaced_seq`. */
 static enum ary_status find_lower_seq(struct ary_salvage_copy *copy, struct ary_lenient_scan *scan,
 				      uint64_t seq, uint64_t *left, struct ary_error *err)
 {
@@ -34,9 +35,9 @@ static enum ary_status find_lower_seq(struct ary_salvage_copy *copy, struct ary_
 	return ARY_OK;
 }
 
-/* The line with SEQ is the first with data after a damaged place. Finds out whether a disk has
- * written it there by mistake, and it belongs further back: then a line with a lower seq follows
- * soon. If the first one were copied, that one could not be copied any more. */
+/* Detects a misdirected write. The line with SEQ is the first data line after damage. If a line
+ * with a lower seq follows soon, the disk has written the line with SEQ too early in the log.
+ * Copying it would shut out the lower line, because seqs must rise. */
 static enum ary_status look_ahead(struct ary_salvage_copy *copy, uint64_t seq,
 				  struct ary_error *err)
 {
@@ -59,7 +60,7 @@ static enum ary_status look_ahead(struct ary_salvage_copy *copy, uint64_t seq,
 	return status;
 }
 
-/* Finds out whether LINE, which has data, is where it belongs. */
+/* Sets *FITS_OUT to whether the seq of LINE, a data line, fits its position in the log. */
 static enum ary_status check_fit(struct ary_salvage_copy *copy, const struct ary_lenient_line *line,
 				 bool *fits_out, struct ary_error *err)
 {
@@ -76,18 +77,18 @@ static enum ary_status check_fit(struct ary_salvage_copy *copy, const struct ary
 
 /* ---- One line ---- */
 
-/* Copies LINE, which has data. If it is a Set that lacks parts, its key keeps the value that it had
- * before. */
+/* Copies LINE, a data line. A Set that lacks parts is left out, so its key keeps its previous
+ * value. */
 static enum ary_status copy_line(struct ary_salvage_copy *copy, const struct ary_lenient_line *line,
 				 struct ary_error *err)
 {
 	const struct ary_record *record = &line->record;
 	const struct ary_scan_line plain = {line->offset, line->line, record};
-	/* only for a text that nobody reads */
+	/* only for an error text that is not used */
 	const struct ary_validator validator = {.number = 0};
 	size_t suspects = copy->parts.suspect_count;
-	/* The last one may be lost. Without any, the new store does not take all keys for its
-	 * own. */
+	/* Drops the placement map, because its latest version may be lost. Without a map, the new
+	 * store does not assume that it owns all keys. */
 	if (copy->inventory.is_sharded &&
 	    ary_bytes_equal(record->key, ary_bytes_of(ARY_PLACEMENT_KEY)))
 		return ARY_OK;
@@ -128,7 +129,8 @@ static enum ary_status visit_data(struct ary_salvage_copy *copy,
 	return ARY_OK;
 }
 
-/* A cluster has got places with the record at SEQ, and no log says so yet. */
+/* A cluster became sharded with the record at SEQ, and no segment's format version may show that
+ * yet. */
 static enum ary_status note_sharded(struct ary_salvage_copy *copy, uint64_t seq,
 				    struct ary_error *err)
 {
@@ -162,7 +164,7 @@ static enum ary_status visit_record(struct ary_salvage_copy *copy,
 	case ARY_OP_BASE:
 	case ARY_OP_MERGE:
 		copy->seq_seen = ary_max_u64(copy->seq_seen, record->cleaned);
-		/* This is another log's first line. */
+		/* The first line of another segment is misplaced here, which counts as damage. */
 		if (record->log != copy->losses.segment)
 			copy->is_after_damage = true;
 		return record->version > ARY_FORMAT_VERSION_MAX ? fail_unsupported(copy, line, err)
@@ -173,7 +175,7 @@ static enum ary_status visit_record(struct ary_salvage_copy *copy,
 		return ARY_OK;
 	case ARY_OP_PLACEMENT:
 		return note_sharded(copy, record->seq, err);
-	/* The new store is on one machine only. */
+	/* The new store is not replicated, so it needs none of these records. */
 	case ARY_OP_TERM:
 	case ARY_OP_MEMBERS:
 	case ARY_OP_DROP:
@@ -194,13 +196,13 @@ static enum ary_status visit_line(struct ary_salvage_copy *copy,
 	copy->lines++;
 	copy->seq_seen = ary_max_u64(copy->seq_seen, record->seq);
 	copy->output.latest_ms = ary_max_u64(copy->output.latest_ms, record->time_ms);
-	/* A Mark that only states a time is not the last line. */
+	/* A Mark that only states a time does not count for the time of the last line. */
 	if (record->op != ARY_OP_MARK || record->clean || record->durability.size > 0)
 		copy->output.last_ms = record->time_ms;
 	return visit_record(copy, line, err);
 }
 
-/* ---- All logs ---- */
+/* ---- All segments ---- */
 
 static void report_progress(struct ary_salvage_copy *copy, uint64_t segment_bytes)
 {
@@ -210,7 +212,7 @@ static void report_progress(struct ary_salvage_copy *copy, uint64_t segment_byte
 				  copy->inventory.bytes);
 }
 
-/* Copies the log that is next. IS_LAST: there is no later one, so it need not have a Seal. */
+/* Copies the segment at `position`. IS_LAST: it is the last one, so it need not have a Seal. */
 static enum ary_status copy_segment(struct ary_salvage_copy *copy, bool is_last,
 				    struct ary_error *err)
 {
@@ -248,7 +250,7 @@ static enum ary_status copy_segment(struct ary_salvage_copy *copy, bool is_last,
 	return status;
 }
 
-/* Notes the logs that are missing before the next one. */
+/* Records the segments that are missing right before the one at `position`. */
 static void check_gap(struct ary_salvage_copy *copy)
 {
 	const struct ary_inventory *inventory = &copy->inventory;
@@ -258,7 +260,7 @@ static void check_gap(struct ary_salvage_copy *copy)
 		ary_losses_add_segments(&copy->losses, wanted, inventory->bases[i] - 1);
 }
 
-/* Notes what only all logs together show. */
+/* Records the losses that show only across all segments. */
 static void check_all(struct ary_salvage_copy *copy)
 {
 	const struct ary_inventory *inventory = &copy->inventory;
@@ -277,8 +279,9 @@ static void check_all(struct ary_salvage_copy *copy)
 					      });
 }
 
-/* Ends the new logs. Others may know seqs that are lost, and the damaged store may be used again.
- * So the new one goes on with a seq that neither has, as after a restore. */
+/* Finishes the new segments with a random seq jump, as after a restore. Clients may know seqs that
+ * are lost, and the damaged store may be used again. So the new store continues with a seq that
+ * neither has. */
 static enum ary_status finish(struct ary_salvage_copy *copy, struct ary_error *err)
 {
 	uint32_t more;
@@ -292,7 +295,7 @@ enum ary_status ary_salvage_copy_all(struct ary_salvage_copy *copy, struct ary_e
 {
 	const struct ary_inventory *inventory = &copy->inventory;
 	size_t count = inventory->segment_count;
-	/* The last log may have been made for a rotation that did not happen. */
+	/* An empty last segment may be for a rotation that did not happen. */
 	size_t last = inventory->last_empty ? count - 1 : count;
 	struct ary_hash_secret *secret = &copy->losses.secret;
 	enum ary_status status =

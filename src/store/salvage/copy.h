@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The pass of a salvage over the damaged logs: copies each intact line with data whose seq rises to
- * the new store, except values that lack parts. What is lost goes into a list.
+/* The single pass of a salvage over the damaged segments. It copies each intact data line with a
+ * rising seq to the new store, except values that lack parts. It collects the losses in a list.
  *
- * Which value a key has is not decided here. Opening the new store finds that out, as for any other
- * store.
+ * This pass does not decide which value a key has. Log replay does that when the new store is
+ * opened, as for any other store.
  *
  * Threads: one for each struct. Memory: see store/datadir/lenient_scan.h, losses.h and, for values
  * in parts, store/datadir/validate.h. */
@@ -18,27 +18,27 @@
 #include "store/salvage/salvage.h"
 
 struct ary_salvage_copy {
-	/* Set by the caller; all else is zero. */
+	/* Set by the caller, who zeroes all other fields. */
 	const struct ary_salvage_options *options;
-	struct ary_dir *dir;		/* the damaged store's folder of logs */
-	struct ary_inventory inventory; /* of it; owned */
+	struct ary_dir *dir;		/* the damaged store's directory of segments */
+	struct ary_inventory inventory; /* the segments in `dir`; owned */
 	struct ary_watermark watermark;
-	struct ary_salvage_output output; /* see there; owned */
+	struct ary_salvage_output output; /* prepared as output.h says; owned */
 	/* The results. */
 	struct ary_losses losses;
-	uint64_t lines; /* that are intact */
-	/* The state. */
+	uint64_t lines; /* number of intact lines */
+	/* Private state. */
 	struct ary_validator_parts parts;
-	uint64_t seq_seen; /* the highest of any intact line, or that one states */
-	size_t position;   /* that is being read, by its place in the inventory */
-	const struct ary_lenient_scan *scan; /* of it */
+	uint64_t seq_seen; /* the highest seq that any intact line has or refers to */
+	size_t position;   /* index in the inventory of the segment being read */
+	const struct ary_lenient_scan *scan; /* the scan of that segment */
 	bool is_sealed;
-	bool is_after_damage;	/* no line with data came after a damaged place yet */
-	uint64_t misplaced_seq; /* lines from this one on are at a wrong place; 0: none */
+	bool is_after_damage;	/* no data line has been read since the last damage */
+	uint64_t misplaced_seq; /* lines from this seq on are misplaced; 0: none are */
 	uint64_t done_bytes;
 };
 
-/* Copies all logs, and makes the new ones durable, but not their names.
+/* Copies all segments. Syncs the new segments, but not their directory.
  * UNSUPPORTED: see ary_salvage_store. IO, NO_SPACE, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_salvage_copy_all(struct ary_salvage_copy *copy,
 						    struct ary_error *err);

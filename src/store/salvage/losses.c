@@ -10,11 +10,11 @@
 
 struct entry {
 	struct ary_loss loss;
-	size_t key_offset; /* in `keys` */
+	size_t key_offset; /* offset of the loss's key in `keys` */
 	bool is_blank;	   /* all bytes so far were newlines, which may have been preallocated */
-	bool lacks_seal;   /* the log ends there, without its Seal */
-	bool is_harmless;  /* nothing was there */
-	bool is_unproved;  /* it belongs to a gap, and counts only if its log has lost lines */
+	bool lacks_seal;   /* the segment ends in this region, without its Seal */
+	bool is_harmless;  /* no record with data can have been in this region */
+	bool is_unproved;  /* part of a seq gap; counts only if the segment provably lost lines */
 };
 
 static struct entry *entries_of(const struct ary_losses *losses)
@@ -27,7 +27,7 @@ static size_t count_of(const struct ary_losses *losses)
 	return losses->entries.size / sizeof(struct entry);
 }
 
-/* Finds out from now on whether KEY is written again. False: no memory. */
+/* Starts tracking whether KEY is written again later. Returns false if out of memory. */
 static bool track_key(struct ary_losses *losses, struct ary_bytes key)
 {
 	const struct ary_entry entry = {.seq = 0};
@@ -113,7 +113,7 @@ void ary_losses_add_segments(struct ary_losses *losses, uint64_t first, uint64_t
 
 /* ---- What can still be read of a damaged line ---- */
 
-/* Returns the text between NAME and the next quote; empty: there is none. */
+/* Returns the text in BYTES between NAME and the next quote; empty if there is none. */
 static struct ary_bytes text_after(struct ary_bytes bytes, const char *name)
 {
 	const uint8_t *at = memmem(bytes.data, bytes.size, name, strlen(name));
@@ -129,7 +129,8 @@ static struct ary_bytes text_after(struct ary_bytes bytes, const char *name)
 	return (struct ary_bytes){at, size};
 }
 
-/* Decodes the key in BYTES to OUT, which stays empty if there is none. */
+/* Decodes the key in BYTES to OUT, which stays empty if there is none. Returns false if out of
+ * memory. */
 static bool read_key(struct ary_bytes bytes, struct ary_buf *out)
 {
 	struct ary_bytes text = text_after(bytes, ",\"key\":\"");
@@ -153,7 +154,7 @@ static uint64_t read_seq(struct ary_bytes bytes)
 	return ary_parse_u64(ary_cut_digits(bytes, &bytes), &seq) ? seq : 0;
 }
 
-/* Notes what BYTES, a damaged line, still say. */
+/* Records the seq, command and key that can still be read from BYTES, a damaged line. */
 static void add_line(struct ary_losses *losses, uint64_t offset, struct ary_bytes bytes)
 {
 	struct ary_buf key = {0};
@@ -175,16 +176,18 @@ static void add_line(struct ary_losses *losses, uint64_t offset, struct ary_byte
 	ary_buf_release(&key);
 }
 
-/* ---- Places ---- */
+/* ---- Damaged regions ---- */
 
-/* The first line of the log is damaged, so it may be a merge of the logs that are missing. */
+/* The segment's first line is damaged, so the segment may be a merge that replaced the missing ones
+ * before it. Marks their loss as unsure. */
 static void doubt_missing_segments(struct ary_losses *losses)
 {
 	for (size_t i = losses->first_open; i < count_of(losses); i++)
 		entries_of(losses)[i].loss.is_unsure = true;
 }
 
-/* Returns the place that grows, or a new one at OFFSET. NULL: no memory. */
+/* Returns the damaged region that is still growing, or begins one at OFFSET. NULL if out of
+ * memory. */
 static struct entry *region_at(struct ary_losses *losses, uint64_t offset)
 {
 	struct entry *region;
@@ -230,7 +233,8 @@ bool ary_losses_add_damage(void *context, uint64_t offset, struct ary_bytes byte
 	return !losses->lacks_memory;
 }
 
-/* How many lines without data may be missing at REGION: the first line of a log, and its Seal. */
+/* Returns how many lines without data may be missing in REGION: a segment's first line, and its
+ * Seal. */
 static uint64_t frames_at(const struct entry *region)
 {
 	if (region->loss.kind != ARY_LOSS_BYTES)
@@ -238,8 +242,8 @@ static uint64_t frames_at(const struct entry *region)
 	return (uint64_t)(region->loss.offset == 0) + region->lacks_seal;
 }
 
-/* Whether no data can be lost at REGION, because the line after it has the seq BEFORE. Up to FRAMES
- * lines without data are missing there and at its neighbours. */
+/* Whether no data can be lost in REGION, given that the line after it has the seq BEFORE. Up to
+ * FRAMES of the seqs missing there and in adjacent regions are of lines without data. */
 static bool is_harmless(const struct entry *region, uint64_t before, uint64_t frames)
 {
 	uint64_t after = region->loss.seq_after;
@@ -248,8 +252,8 @@ static bool is_harmless(const struct entry *region, uint64_t before, uint64_t fr
 	return before - after <= frames + 1;
 }
 
-/* The next intact line after all places so far has the seq BEFORE; 0: it is not known. Returns
- * whether any of them is a loss. */
+/* Closes all open regions. BEFORE is the seq of the next intact line, or 0 if unknown. Returns
+ * whether data may be lost in any of them. */
 static bool close_regions(struct ary_losses *losses, uint64_t before)
 {
 	struct entry *entries = entries_of(losses);
@@ -271,7 +275,7 @@ static bool close_regions(struct ary_losses *losses, uint64_t before)
 	return is_loss;
 }
 
-/* Notes once that the batch that ends with SEQ may lack lines. */
+/* Records once that the batch that ends with SEQ may lack lines. */
 static void add_batch(struct ary_losses *losses, uint64_t seq)
 {
 	if (losses->batch_reported == seq)
@@ -284,7 +288,7 @@ static void add_batch(struct ary_losses *losses, uint64_t seq)
 			       });
 }
 
-/* ---- Whole lines that are gone ---- */
+/* ---- Whole lines that are missing ---- */
 
 /* Whether DURABLE_BYTES exceed the BYTES that are there by more than a lost newline explains. */
 static bool lacks_line(uint64_t bytes, uint64_t durable_bytes)
@@ -302,8 +306,8 @@ static void note_proof(struct ary_losses *losses, const struct ary_lenient_line 
 		losses->proof_offset = line->offset;
 }
 
-/* Adds a place if lines may be missing right before LINE, although no byte is damaged there. The
- * missing lines have seqs below BEFORE. Returns whether that loss still needs a proof. */
+/* Adds a region if lines may be missing right before LINE, although no byte is damaged there. The
+ * missing lines have seqs below BEFORE. Returns whether that loss still needs proof. */
 static bool note_gap(struct ary_losses *losses, const struct ary_lenient_line *line,
 		     uint64_t before)
 {
@@ -352,7 +356,7 @@ void ary_losses_end_segment(struct ary_losses *losses, uint64_t durable_bytes, u
 void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_line *line)
 {
 	const struct ary_record *record = &line->record;
-	/* The logs from the time before come first. */
+	/* Once set, this stays: segments from before the store was replicated come first. */
 	losses->is_replicated = losses->is_replicated || record->term > 0 ||
 				record->has_committed ||
 				ary_record_version_is_replicated(record->version);
@@ -387,7 +391,7 @@ void ary_losses_finish(struct ary_losses *losses, uint64_t seq)
 		add_batch(losses, losses->batch);
 }
 
-/* ---- The list ---- */
+/* ---- Reporting ---- */
 
 static void look_up(const struct ary_losses *losses, struct ary_store *store, struct ary_loss *loss)
 {
@@ -402,7 +406,7 @@ uint64_t ary_losses_report(const struct ary_losses *losses, struct ary_store *st
 			   ary_salvage_lost lost, void *context)
 {
 	uint64_t reported = 0;
-	bool is_left_out = false; /* the last place */
+	bool is_left_out = false; /* whether the last region was left out */
 	for (size_t i = 0; i < count_of(losses); i++) {
 		const struct entry *entry = &entries_of(losses)[i];
 		struct ary_loss loss = entry->loss;
@@ -410,7 +414,7 @@ uint64_t ary_losses_report(const struct ary_losses *losses, struct ary_store *st
 			is_left_out = entry->is_harmless || entry->is_unproved;
 		loss.key.data = losses->keys.data + entry->key_offset;
 		look_up(losses, store, &loss);
-		/* Compactions drop the parts of values that were replaced. */
+		/* Missing parts of an overwritten value are no loss: compactions drop them. */
 		if (is_left_out || (loss.kind == ARY_LOSS_VALUE && loss.has_later))
 			continue;
 		lost(context, &loss);

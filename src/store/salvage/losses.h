@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* Collects what is lost while a damaged store is read, and finds out between which seqs it was.
+/* Collects the losses while a damaged store is read, and finds the seqs between which each lies. A
+ * region is a stretch of damaged or missing bytes between two intact lines.
  *
- * Bytes that are no intact lines need not be a loss: sequence numbers rise, so if the lines around
- * have neighbouring ones, there was nothing in between.
+ * A region need not be a loss. Seqs rise, so if the lines around it have consecutive seqs, no
+ * record was between them.
  *
  * A gap in the seqs of intact lines need not be a loss either: a merge drops lines, and a single
- * node skips seqs after a crash. So the gaps of its log count only with proof that the log has lost
- * lines: the Seal counts more lines, or a `durable` or WATERMARK confirms more bytes.
+ * node skips seqs after a crash. So such gaps count only with proof that the segment has lost
+ * lines: its Seal counts more lines, or a `durable` field or WATERMARK confirms more bytes.
  *
- * Threads: one for each struct. Memory: 250 bytes for each damaged line that can still be read in
- * part, and its key twice. */
+ * Threads: one for each struct. Memory: 250 bytes for each damaged line that is still partly
+ * readable, and its key twice. */
 #ifndef ARY_STORE_SALVAGE_LOSSES_H
 #define ARY_STORE_SALVAGE_LOSSES_H
 
@@ -21,60 +22,64 @@
 /* All zero at the start, except the first field, which the caller sets. */
 struct ary_losses {
 	struct ary_hash_secret secret;
-	struct ary_buf entries;	 /* the losses, oldest first */
-	struct ary_buf keys;	 /* their keys */
-	struct ary_index *later; /* the same keys; `seq` is that of the last line which was copied
-				  * since the first loss, or 0. NULL while there are none */
-	size_t first_open;	 /* the number of the first place whose `seq_before` is unknown */
-	uint64_t segment;	 /* the log that is being read */
-	bool is_merged;		 /* it is a merge, in which batches need not be complete */
-	bool is_plain;		 /* its first line says that it is no merge */
-	size_t segment_first;	 /* the number of its first entry */
-	uint64_t lines;		 /* its intact lines so far */
-	uint64_t proof_offset;	 /* whole lines of it are missing before this; 0: not proved */
-	bool has_jump;		 /* its seqs jump, which may hide a gap */
-	/* several machines have the store: lines without data repeat the seq before them */
-	bool is_replicated;
-	bool is_in_damage;	 /* the last bytes were no intact line */
-	uint64_t seq;		 /* of the last intact line */
-	uint64_t end;		 /* the offset after it */
-	uint64_t batch;		 /* that this line leaves incomplete; 0: none */
-	uint64_t batch_reported; /* the last one that was noted as incomplete */
-	bool lacks_memory;	 /* something could not be noted */
+	struct ary_buf entries; /* the losses, in log order */
+	struct ary_buf keys;	/* the bytes of the keys of `entries` */
+	/* An index of the lost keys. An entry's `seq` is that of the last line copied for the key
+	 * since its first loss, or 0. NULL while there are no keys. */
+	struct ary_index *later;
+	size_t first_open;    /* index of the first entry whose `seq_before` is still unknown */
+	uint64_t segment;     /* the number of the segment being read */
+	bool is_merged;	      /* the segment is merged, so its batches need not be complete */
+	bool is_plain;	      /* the segment's first line says that it is not merged */
+	size_t segment_first; /* index of the segment's first entry */
+	uint64_t lines;	      /* intact lines of the segment so far */
+	/* whole lines are proved to be missing before this offset; 0: no proof */
+	uint64_t proof_offset;
+	bool has_jump;	    /* the segment has a seq jump, which may hide a gap */
+	bool is_replicated; /* in a replicated store, lines without data repeat the previous seq */
+	bool is_in_damage;  /* the last bytes read belong to no intact line */
+	uint64_t seq;	    /* seq of the last intact line */
+	uint64_t end;	    /* the offset after the last intact line */
+	uint64_t batch;	    /* last seq of the batch that this line leaves unfinished; 0: none */
+	uint64_t batch_reported; /* the last batch that was recorded as incomplete */
+	bool lacks_memory;	 /* a loss could not be recorded for lack of memory */
 };
 
-/* Begins SEGMENT. */
+/* Begins the segment with number SEGMENT. */
 void ary_losses_begin_segment(struct ary_losses *losses, uint64_t segment);
 
-/* The logs FIRST to LAST are missing before the log that comes next. */
+/* Records that the segments FIRST to LAST are missing before the next segment. */
 void ary_losses_add_segments(struct ary_losses *losses, uint64_t first, uint64_t last);
 
-/* An ary_lenient_scan_on_damage; CONTEXT is the struct. */
+/* Records damaged BYTES. An ary_lenient_scan_on_damage callback; CONTEXT is the struct
+ * ary_losses. */
 bool ary_losses_add_damage(void *context, uint64_t offset, struct ary_bytes bytes);
 
-/* Notes the next intact line. */
+/* Notes LINE, the next intact line, which closes the damaged regions before it. */
 void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_line *line);
 
-/* The log is read. WATERMARK confirms DURABLE_BYTES of it, up to the line with SEQ; or 0 bytes. */
+/* Ends the current segment. WATERMARK confirms DURABLE_BYTES of it, up to the line with SEQ.
+ * DURABLE_BYTES is 0 if WATERMARK is about another segment. */
 void ary_losses_end_segment(struct ary_losses *losses, uint64_t durable_bytes, uint64_t seq);
 
-/* The log ends at END without the Seal that it should have. */
+/* Records that the current segment ends at offset END without the Seal that it should have. */
 void ary_losses_add_missing_seal(struct ary_losses *losses, uint64_t end);
 
-/* All logs are read. There were lines up to SEQ at least. */
+/* Call this after all segments are read. The log is known to have reached at least SEQ. */
 void ary_losses_finish(struct ary_losses *losses, uint64_t seq);
 
-/* Adds LOSS, whose key is copied. Not before the line after it is noted. */
+/* Adds LOSS, and copies its key. Call ary_losses_note_line for the current line first, so that the
+ * regions before it are closed. */
 void ary_losses_add(struct ary_losses *losses, const struct ary_loss *loss);
 
-/* Adds LINE, which is intact but cannot belong there, and so was not copied. */
+/* Adds LINE, which is intact but cannot belong at its position, and so was not copied. */
 void ary_losses_add_misplaced(struct ary_losses *losses, const struct ary_lenient_line *line);
 
-/* Notes that the new store has RECORD. */
+/* Notes that RECORD was copied to the new store. */
 void ary_losses_note_copied(struct ary_losses *losses, const struct ary_record *record);
 
-/* Calls LOST for each loss. STORE is the new store. Returns how many there were, without those that
- * explain the one before. */
+/* Calls LOST for each loss. STORE is the new store. Returns the number of losses, without LINE and
+ * BATCH, which only add detail to the loss before them. */
 uint64_t ary_losses_report(const struct ary_losses *losses, struct ary_store *store,
 			   ary_salvage_lost lost, void *context);
 

@@ -24,8 +24,8 @@ static enum ary_status put_record(struct ary_salvage_output *output,
 	return ARY_OK;
 }
 
-/* Begins log NUMBER with a line that has SEQ. It does not say that it is clean: it may have removed
- * values. */
+/* Begins segment NUMBER with a first line that has SEQ. That line has no `cleaned`, because the
+ * segment may contain deleted values. */
 static enum ary_status begin_segment(struct ary_salvage_output *output, uint64_t number,
 				     uint64_t seq, struct ary_error *err)
 {
@@ -44,8 +44,8 @@ static enum ary_status begin_segment(struct ary_salvage_output *output, uint64_t
 	return status == ARY_OK ? put_record(output, &record, err) : status;
 }
 
-/* Ends the log with a Seal that has SEQ, and makes it durable. Removals up to FORGOTTEN are
- * forgotten. */
+/* Ends the current segment with a Seal that has SEQ, and syncs it. The Seal states that tombstones
+ * up to PURGED_SEQ are purged. */
 static enum ary_status seal_segment(struct ary_salvage_output *output, uint64_t seq,
 				    uint64_t purged_seq, struct ary_error *err)
 {
@@ -63,8 +63,8 @@ static enum ary_status seal_segment(struct ary_salvage_output *output, uint64_t 
 	return status == ARY_OK ? ary_segment_sync(output->segment, err) : status;
 }
 
-/* Ends the log, and begins the next one. The Seal gets the number after that of the last line, and
- * the first line the next one. */
+/* Ends the current segment, and begins the next one. The Seal and the new first line get the two
+ * seqs after that of the last line. */
 static enum ary_status rotate(struct ary_salvage_output *output, struct ary_error *err)
 {
 	uint64_t number = ary_segment_number(output->segment) + 1;
@@ -86,7 +86,7 @@ static enum ary_status rotate(struct ary_salvage_output *output, struct ary_erro
 enum ary_status ary_salvage_output_begin(struct ary_salvage_output *output, struct ary_error *err)
 {
 	enum ary_status status = begin_segment(output, 0, 1, err);
-	/* An empty file would look like a new store. */
+	/* Flushes at once: an empty 0.log would look like a new, undamaged store. */
 	return status == ARY_OK ? flush(output, err) : status;
 }
 
@@ -123,7 +123,7 @@ enum ary_status ary_salvage_output_drop_placement(struct ary_salvage_output *out
 enum ary_status ary_salvage_output_finish(struct ary_salvage_output *output, uint64_t seq,
 					  struct ary_error *err)
 {
-	/* The line that had the latest time may not have been copied. */
+	/* The Mark preserves the latest time, whose line may not have been copied. */
 	const struct ary_record mark = {
 		.seq = seq - 1,
 		.time_ms = output->latest_ms,
@@ -132,7 +132,7 @@ enum ary_status ary_salvage_output_finish(struct ary_salvage_output *output, uin
 	enum ary_status status = output->needs_rotation ? rotate(output, err) : ARY_OK;
 	if (status == ARY_OK)
 		status = put_record(output, &mark, err);
-	/* Followers of the damaged store may have changes that are lost. */
+	/* Watchers of the damaged store may have seen lost changes, so all seqs count as purged. */
 	if (status == ARY_OK)
 		status = seal_segment(output, seq, seq, err);
 	if (status != ARY_OK || output->first == NULL)

@@ -1,57 +1,59 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes the logs of a salvaged store: merges, as a compaction writes them, because only in a merge
- * lines may be missing.
+/* Writes the segments of a salvaged store. They are merged segments, as a compaction writes them,
+ * because only those may have gaps between their lines.
  *
- * 0.log begins with Base, and each further log with a Merge of itself. They have no `cleaned`,
- * because they still have values that were replaced. Before the last Seal, a Mark states the
- * latest time that there ever was. The last Seal has a seq after a jump (store/commit/append.h), as
- * after a restore, and says that everything up to it is forgotten.
+ * 0.log begins with a Base record, and each further segment with a Merge record that replaces only
+ * itself. They have no `cleaned`, because they still contain overwritten values. Before the last
+ * Seal, a Mark states the latest time of any record. The last Seal has a seq after a seq jump
+ * (store/commit/append.h), as after a restore, and makes that the purged seq.
  *
- * 0.log gets its Seal last of all. So if the work is interrupted, the new store is refused as
- * damaged, and nobody takes a part for the whole.
+ * 0.log is sealed last of all. So after an interruption the new store is refused as damaged, and a
+ * partial result cannot be mistaken for a complete one.
+ *
  * Threads: one for each struct. */
 #ifndef ARY_STORE_SALVAGE_OUTPUT_H
 #define ARY_STORE_SALVAGE_OUTPUT_H
 
 #include "log/segment.h"
 
-/* Set by the caller: the first fields. All else is zero. */
+/* The caller sets the first fields, and zeroes all others. */
 struct ary_salvage_output {
-	struct ary_dir *dir;   /* the folder of logs */
-	uint64_t rotate_bytes; /* another log begins at this size, if there are seqs for it */
-	uint64_t version;      /* of the format */
-	/* Of the damaged store, as far as it was read. */
+	struct ary_dir *dir; /* the new store's directory of segments */
+	/* rotate at this size, once a seq gap has room for a Seal and a first line */
+	uint64_t rotate_bytes;
+	uint64_t version; /* the format version to write */
+	/* The times of the damaged store, as far as it was read. */
 	uint64_t latest_ms; /* the latest time of any line */
 	uint64_t last_ms;   /* the time of the last line */
-	/* The state. */
-	struct ary_segment *first; /* 0.log, while another log is written */
+	/* Private state. */
+	struct ary_segment *first; /* 0.log, still unsealed, while a later segment is written */
 	uint64_t first_lines;
-	uint64_t first_seq;	     /* of its last line */
-	struct ary_segment *segment; /* that is being written */
-	struct ary_buf buffer;	     /* lines that are not yet in it */
-	uint64_t lines;		     /* of that log */
-	uint64_t seq;		     /* of the last line */
-	bool needs_rotation;	     /* no log has `version` yet */
+	uint64_t first_seq;	     /* seq of the last line of `first` */
+	struct ary_segment *segment; /* the segment being written */
+	struct ary_buf buffer;	     /* lines not yet appended to `segment` */
+	uint64_t lines;		     /* number of lines of `segment` */
+	uint64_t seq;		     /* seq of the last line */
+	bool needs_rotation;	     /* `version` was raised, and no segment states it yet */
 };
 
 /* Begins 0.log. NO_SPACE, IO, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_salvage_output_begin(struct ary_salvage_output *output,
 							struct ary_error *err);
 
-/* Adds LINE, which has SEQ. It must be higher than that of the line before. NO_SPACE, IO,
+/* Appends LINE, which has SEQ. SEQ must be higher than that of the previous line. NO_SPACE, IO,
  * NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_salvage_output_add(struct ary_salvage_output *output,
 						      struct ary_bytes line, uint64_t seq,
 						      struct ary_error *err);
 
-/* Makes the new store one that does not know where its keys live: removes the value that says so,
- * at SEQ, and raises the version. NO_MEMORY. */
+/* Makes the new store a shard with an unknown placement: writes a tombstone for the placement map
+ * at SEQ, and raises the format version. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_salvage_output_drop_placement(struct ary_salvage_output *output,
 								 uint64_t seq,
 								 struct ary_error *err);
 
-/* Ends the last log with SEQ, which is far higher than that of any line. Makes all logs durable,
- * but not their names. */
+/* Seals the last segment with SEQ, which is far higher than that of any line. Syncs all segments,
+ * but not their directory. */
 ARY_MUST_CHECK enum ary_status ary_salvage_output_finish(struct ary_salvage_output *output,
 							 uint64_t seq, struct ary_error *err);
 

@@ -5,16 +5,16 @@
 #include "store/datadir/watermark_check.h"
 #include "store/salvage/copy.h"
 
-/* Of the two stores only the folders are opened and locked. */
+/* Neither store is fully opened: only their directories are opened and locked. */
 struct salvage {
-	struct ary_store from; /* damaged; its lock is shared */
+	struct ary_store from; /* the damaged store, with a shared lock */
 	struct ary_store to;
 	struct ary_salvage_copy copy;
 };
 
 /* ---- The two directories ---- */
 
-/* An ary_name_visit. */
+/* An ary_name_visit that notes that the directory is not empty. */
 static bool note_any(void *context, const char *name)
 {
 	bool *has_any = context;
@@ -23,14 +23,14 @@ static bool note_any(void *context, const char *name)
 	return false;
 }
 
-/* Creates the new directory, or checks that it is empty. Without the folder of logs it is no store
- * yet. */
+/* Creates the new directory, or checks that it is empty. It is no store until it has a directory of
+ * segments. */
 static enum ary_status check_new(const struct ary_salvage_options *options, struct ary_error *err)
 {
 	struct ary_dir *dir;
 	bool has_any = false;
 	enum ary_status status = ary_dir_open(options->env, options->new_path, true, &dir, err);
-	/* NOT_FOUND would mean the damaged store. */
+	/* To the caller, NOT_FOUND would mean that the damaged store is missing. */
 	if (status == ARY_NOT_FOUND)
 		status = ARY_IO;
 	if (status != ARY_OK)
@@ -68,7 +68,7 @@ static enum ary_status open_old(struct salvage *salvage, struct ary_error *err)
 		return status;
 	copy->dir = salvage->from.dir;
 	status = ary_watermark_check_read(salvage->from.root, &copy->watermark, err);
-	/* It only helps to know what is missing. */
+	/* An unreadable WATERMARK is no error: it only helps to find out what is missing. */
 	if (status == ARY_OK || status == ARY_IO)
 		status = ary_inventory_load_lenient(salvage->from.dir, &copy->inventory, err);
 	return status;
@@ -81,7 +81,7 @@ static void close_dirs(struct ary_store *store)
 	ary_dir_close(store->root);
 }
 
-/* ---- All of it ---- */
+/* ---- The whole salvage ---- */
 
 static enum ary_status copy_store(struct salvage *salvage, bool *is_begun_out,
 				  struct ary_error *err)
@@ -104,8 +104,8 @@ static enum ary_status copy_store(struct salvage *salvage, bool *is_begun_out,
 	return status == ARY_OK ? ary_store_sync_dir(to, to->root, err) : status;
 }
 
-/* Opens the new store as any other. This reads all of it, and finds out which values the keys have.
- * Then tells what was lost. */
+/* Opens the new store like any other, which replays all of it and finds the value of each key. Then
+ * reports the losses. */
 static enum ary_status read_back(const struct ary_salvage_copy *copy,
 				 struct ary_salvage_report *out, struct ary_error *err)
 {
@@ -143,7 +143,8 @@ enum ary_status ary_salvage_store(const struct ary_salvage_options *options,
 	if (status == ARY_OK)
 		status = read_back(&salvage.copy, out, err);
 	ary_salvage_copy_release(&salvage.copy);
-	/* What is in the new store is unknown then, but the old one is as it was. */
+	/* UNCERTAIN concerns only the new store. The damaged one is unchanged, so this is a plain
+	 * IO error. */
 	if (status == ARY_UNCERTAIN)
 		return ary_fail(err, ARY_IO, "%s", err->text);
 	return status;

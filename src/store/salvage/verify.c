@@ -8,7 +8,7 @@
 
 struct verify {
 	const struct ary_verify_options *options;
-	struct ary_store store; /* only its folders are opened, and its lock is shared */
+	struct ary_store store; /* only its directories are opened, with a shared lock */
 	struct ary_verify_report report;
 };
 
@@ -19,13 +19,13 @@ static enum ary_status open_segment(void *context, uint64_t number, struct ary_s
 	return ary_segment_open(verify->store.dir, number, 0, out, err);
 }
 
-/* Adds SEGMENT to the report, and lets the reader go on also if SEGMENT is damaged. */
+/* Adds SEGMENT to the totals. Lets the log reader continue even if SEGMENT is damaged. */
 static enum ary_status add_segment(void *context, const struct ary_segment_report *segment,
 				   struct ary_error *err)
 {
 	struct verify *verify = context;
 	struct ary_verify_report *report = &verify->report;
-	/* These say nothing about the log. */
+	/* These errors say nothing about the segment, so they end the verification. */
 	if (segment->status == ARY_NO_MEMORY || segment->status == ARY_BUSY)
 		return ary_fail(err, segment->status, "%s", segment->error.text);
 	report->bytes += segment->bytes;
@@ -67,7 +67,7 @@ static enum ary_status read_segments(struct verify *verify, struct ary_error *er
 	return status;
 }
 
-/* ---- The folder `history` ---- */
+/* ---- The archive, in the folder `history` ---- */
 
 struct folder {
 	struct verify *verify;
@@ -98,7 +98,7 @@ static bool read_archive_file(void *context, const char *name)
 	return true;
 }
 
-/* The store also opens if these files are damaged. */
+/* Verifies the archive files. Damage to them does not keep the store from opening. */
 static enum ary_status read_archive(struct verify *verify, struct ary_error *err)
 {
 	struct folder folder = {.verify = verify};
@@ -111,7 +111,8 @@ static enum ary_status read_archive(struct verify *verify, struct ary_error *err
 	return status;
 }
 
-/* If there was no lock to take, a process that has opened the store since has created one. */
+/* Fails with LOCKED if there was no lock file at the start, but is one now: a process has opened
+ * the store meanwhile. */
 static enum ary_status check_alone(struct verify *verify, struct ary_error *err)
 {
 	const struct ary_store *store = &verify->store;

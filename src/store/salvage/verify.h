@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* `aryavarth verify`: reads every record of the logs in use, with its value, as the reader of logs
- * does (store/datadir/log_reader.h), and then those of the folder `history`. It reports what it
- * found. After damage it goes on with the next file. Changes nothing on disk, and creates no file.
+/* `aryavarth verify`: reads every record of the segments in use, with its value, through the log
+ * reader (store/datadir/log_reader.h). Then it reads the archive files in the folder `history`. It
+ * reports what it finds, and after damage continues with the next file. It changes nothing on disk,
+ * and creates no file.
  *
  * Threads: one for each verification; several may read the same directory. */
 #ifndef ARY_STORE_SALVAGE_VERIFY_H
@@ -15,7 +16,7 @@
 #include "store/datadir/log_reader.h"
 #include "store/store.h"
 
-/* The sums over all logs. */
+/* The totals over all segments. */
 struct ary_verify_report {
 	uint64_t segments;
 	uint64_t bytes;
@@ -23,18 +24,19 @@ struct ary_verify_report {
 	uint64_t sets;
 	uint64_t removes;
 	uint64_t torn_bytes;
-	uint64_t bad_segments; /* calls of `found` with a log that is not OK; if there are any, the
-				 * store does not open */
-	uint64_t leftover_files; /* of a compaction; an open removes them */
-	uint64_t foreign_files;	 /* in the logs' folder, and not the store's */
-	uint64_t archive_files;	 /* in the folder `history`; the figures above are without them */
-	uint64_t bad_archive_files; /* the store opens, but cannot read all of its past */
-	struct ary_error first;	    /* of the first log that is not OK, if there is one */
+	/* calls of `found` for a segment that is not OK; if there are any, the store does not
+	 * open */
+	uint64_t bad_segments;
+	uint64_t leftover_files; /* left by a compaction; an open removes them */
+	uint64_t foreign_files;	 /* files with unknown names among the segments */
+	uint64_t archive_files;	 /* files in the folder `history`; the totals above exclude them */
+	uint64_t bad_archive_files; /* the store still opens, but cannot read all its history */
+	struct ary_error first;	    /* the error of the first segment that is not OK, if any */
 };
 
-/* Called for each log, in order, and for each missing one in its place. Damage that is found only
- * after all logs are read gets further calls, with the name of the log concerned. Then come the
- * files of the folder `history`. */
+/* Called in log order for each segment, present or missing. Damage that is found only after all
+ * segments are read gets further calls, with the name of the segment concerned. The archive files
+ * come last. */
 typedef void (*ary_verify_found)(void *context, const struct ary_segment_report *segment);
 
 struct ary_verify_options {
@@ -42,13 +44,13 @@ struct ary_verify_options {
 	const char *path;	     /* the store's directory */
 	ary_verify_found found;	     /* may be NULL */
 	ary_store_progress progress; /* may be NULL */
-	void *context;		     /* for both functions */
+	void *context;		     /* passed to `found` and `progress` */
 };
 
 /* Verifies the store. OK: all of it was read; OUT says whether it is damaged.
- * NOT_FOUND: the directory is missing, or holds no store.
- * LOCKED: a process has the store open, or opened it meanwhile.
- * IO: the files could not be listed. NO_MEMORY. */
+ * NOT_FOUND if the directory is missing, or holds no store.
+ * LOCKED if a process has the store open, or opened it meanwhile.
+ * IO if the files could not be listed. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_verify_store(const struct ary_verify_options *options,
 						struct ary_verify_report *out,
 						struct ary_error *err);

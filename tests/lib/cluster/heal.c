@@ -7,7 +7,7 @@
 #include "store/core/log_cursor.h"
 #include "store/feed/feed.h"
 
-/* ---- The other machine ---- */
+/* ---- The other node ---- */
 
 static void take_log(const struct ary_pinned_segment *log, struct sim_disk *out)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What src/replica does when a machine whose logs are damaged copies those of another one, without
- * a network.
+/* Repair without a network: the steps by which src/cluster/repair replaces the damaged segments of
+ * a node with a copy of another node's.
  *
  * Threads: one. */
 #ifndef ARY_TESTS_LIB_CLUSTER_HEAL_H

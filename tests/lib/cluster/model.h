@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The records that a machine in a cluster has been given or has written, and what follows from the
- * promises: what its log and its index must hold after a crash.
+/* Reference model of a cluster node: the records that the node has received or written, and what
+ * its log and its index must therefore hold after a crash.
  *
  * The hook of the simulated disk adds records when they are written, so a record counts as soon as
  * some of its bytes may be on the disk.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A machine that shares its store with others, without the agreement between them: the test says
- * who leads, and what is committed.
+/* A node with a replicated store, but without Raft: the test decides which node is the leader, and
+ * what is committed.
  *
  * Threads: one, apart from the store's own. */
 #ifndef ARY_TESTS_LIB_CLUSTER_NODE_H

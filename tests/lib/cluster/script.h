@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* A seeded script of what happens to one machine in a cluster: it leads or follows, takes records,
- * commits them or cuts them off, votes, rotates its logs, compacts, and starts again. Before every
- * call that changes the disk, its power is cut: the store is opened on what the disk may then hold,
- * compared with what the machine has promised, and goes on with new records.
+/* Crash test of one cluster node, by a seeded script: the node is leader or follower, appends
+ * records, commits or truncates them, votes, rotates its segments, compacts, and restarts. The
+ * power is cut before every call that changes the disk. The store is then opened on what the disk
+ * may hold, is compared with what the node has promised, and goes on with new records.
  *
  * Threads: one. */
 #ifndef ARY_TESTS_LIB_CLUSTER_SCRIPT_H

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Machines in memory that agree on one log through cluster/raft/raft.h. Each has a disk on which
- * only synced records survive a crash, and messages between them are delayed, lost, doubled and
- * delivered in another order. A seed means the same in every run.
+/* Deterministic simulation of a cluster: nodes in memory that replicate one log through
+ * cluster/raft/raft.h. Each has a disk on which only synced records survive a crash. Messages
+ * between them are delayed, lost, duplicated and reordered. A seed means the same in every run.
  *
- * The simulation checks: what is committed once is the same on all machines for ever, a write that
- * was acknowledged is committed, and a read sees all writes that were acknowledged before it.
+ * The simulation checks: what is committed once is the same on all nodes for ever, a write that was
+ * acknowledged is committed, and a read sees all writes that were acknowledged before it.
  *
  * Threads: one. */
 #ifndef ARY_TESTS_LIB_CLUSTER_SIM_CLUSTER_H

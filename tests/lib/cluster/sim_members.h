@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The members of a simulated cluster as a number: two bits for the role of each machine. */
+/* The members of a simulated cluster as a number: two bits for the role of each node. */
 #ifndef ARY_TESTS_LIB_CLUSTER_SIM_MEMBERS_H
 #define ARY_TESTS_LIB_CLUSTER_SIM_MEMBERS_H
 

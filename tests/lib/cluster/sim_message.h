@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Messages between the simulated machines that agree on one log, and those on their way. */
+/* Raft messages between simulated nodes, and the queue of messages in flight. */
 #ifndef ARY_TESTS_LIB_CLUSTER_SIM_MESSAGE_H
 #define ARY_TESTS_LIB_CLUSTER_SIM_MESSAGE_H
 

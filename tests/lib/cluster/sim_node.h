@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* A machine in a cluster on a simulated disk, without the others: the caller says who leads and
- * what is committed. A model knows what the machine has confirmed, and each open compares the store
- * with it.
+/* One cluster node on a simulated disk, without its peers: the caller decides which node is the
+ * leader, and what is committed. A model knows what the node has confirmed, and each open compares
+ * the store with the model.
  *
  * All functions that return false have noted a failure in `why`.
  * Threads: one, apart from the store's own. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Records of the simulated machines that agree on one log, and how one of them heals. */
+/* Raft log entries of the simulated nodes, and the repair of a node's damaged log. */
 #ifndef ARY_TESTS_LIB_CLUSTER_SIM_RECORD_H
 #define ARY_TESTS_LIB_CLUSTER_SIM_RECORD_H
 

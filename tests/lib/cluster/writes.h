@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Random records: as the leader of a cluster sends them to a machine, and as clients write them to
- * a machine that leads.
+/* Random records: as the leader of a cluster sends them to a follower, and as clients write them to
+ * the leader.
  *
  * Threads: one, apart from the store's own. */
 #ifndef ARY_TESTS_LIB_CLUSTER_WRITES_H

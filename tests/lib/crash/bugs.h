@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Bugs that a store could have, made between the real one and the simulated machine: a call that is
+/* Bugs that a store could have, made between the real store and the simulated env: a call that is
  * left out, made at another time, or made with other bytes. The crash test must find each.
  *
  * Threads: one at a time. */

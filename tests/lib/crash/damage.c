@@ -19,7 +19,7 @@ const char *damage_kind_name(enum damage_kind kind)
 	return names[kind];
 }
 
-/* ---- Logs and lines ---- */
+/* ---- Segments and lines ---- */
 
 struct logs {
 	struct sim_entry files[SIM_NAMES_MAX]; /* by number */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The state of a crash script, and its writes: values, removals, batches, uploads, values that end.
+/* The state of a crash script, and its writes: values, removals, batches, uploads, values with a
+ * TTL.
  *
  * Threads: as script.h; answers come on the store's commit thread. */
 #ifndef ARY_TESTS_LIB_CRASH_WRITES_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What a client may see of a key whose value ends, as far as HTTP has told it so: it asks at some
- * time, and is answered at a later one.
+/* What a client may see of a key with a TTL, judged by what HTTP has told the client. A request is
+ * sent at one time, and is answered at a later one.
  *
  * Threads: any. Units: milliseconds since 1970, by the clock that the server has too. */
 #ifndef TESTS_LIB_HTTP_TTL_H

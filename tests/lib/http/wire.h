@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Raw bytes to and from a server on this machine, for what no HTTP client would send.
+/* Raw bytes to and from a server on this host, for what no HTTP client would send.
  *
  * Threads: any, each with its own socket. Nothing here fails a test: answers say what happened. */
 #ifndef TESTS_LIB_HTTP_WIRE_H

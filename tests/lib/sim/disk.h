@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A disk in memory with the folder of a store's logs, the one around it, and `history` in that one.
- * Names in the outer folder begin with SIM_OUTER, and those in `history` with SIM_ARCHIVE.
+/* A disk in memory with the folder of a store's segments, the one around it, and `history` in that
+ * one. Names in the outer folder begin with SIM_OUTER, and those in `history` with SIM_ARCHIVE.
  *
  * The disk knows what a power failure can leave of it: it keeps what is in the cache, what is
  * durable, and every version between the two. After a power failure

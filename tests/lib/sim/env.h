@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* A machine in memory: an environment over a simulated disk, with a clock and random bytes that
- * are the same in every run.
+/* A simulated env: it runs over a disk in memory, with a clock and random bytes that are the same
+ * in every run.
  *
- * It has two folders, which always exist: one for logs, `DIR/logs` for any DIR, and the one around
- * it. Only one lock can be held at a time.
- * Threads: any. The machine carries out one call at a time. It calls the hook with no lock held, so
- * the hook may use the store that made the call. Everything opened must be closed before the
+ * It has two folders, which always exist: one for segments, `DIR/logs` for any DIR, and the one
+ * around it. Only one lock can be held at a time.
+ * Threads: any. The env carries out one call at a time. It calls the hook with no lock held, so the
+ * hook may use the store that made the call. Everything opened must be closed before the
  * release. */
 #ifndef ARY_TESTS_LIB_SIM_ENV_H
 #define ARY_TESTS_LIB_SIM_ENV_H

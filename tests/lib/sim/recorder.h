@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Records in which order a store writes to its logs, syncs them and answers, and can hold a sync.
+/* Records in which order a store writes to its segments, syncs them and answers, and can hold a
+ * sync.
  *
  * Threads: any. */
 #ifndef ARY_TESTS_LIB_SIM_RECORDER_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The files of a store, for tests that look at them, break them or make them up. PATH is that of
- * the store's directory, NAME that of a file in its folder of logs, or "../" and the name of one
- * beside it.
+ * the store's directory, NAME that of a file in its folder of segments, or "../" and the name of
+ * one beside it.
  *
  * Whatever cannot be done fails the test. Threads: any, on different directories. */
 #ifndef ARY_TESTS_LIB_STORE_FILES_H

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What a store still knows of the past: the changes in its logs and in its folder `history`.
+/* The history that a store still has: the changes in its segments and in its archive (the folder
+ * `history`).
  *
  * Threads: one. No compaction may run meanwhile. */
 #ifndef ARY_TESTS_LIB_STORE_HISTORY_H

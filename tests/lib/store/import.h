@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Gives lines to an intake, for tests.
+/* Feeds lines to an importer, for tests.
  *
  * Memory that is out ends the test program. Threads: any. */
 #ifndef ARY_TESTS_LIB_STORE_IMPORT_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Logs with keys of their own: key a0 lies in log 0, b3 in log 1, so that a test can say which log
- * is to hold what, and which of them a compaction may touch.
+/* Segments with keys of their own: key a0 lies in segment 0, b3 in segment 1. So a test can say
+ * which segment is to hold what, and which segments a compaction may touch.
  *
  * Threads: the test's. Whatever goes wrong fails the test. */
 #ifndef TESTS_LIB_STORE_LOG_KEYS_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: when --connections-max are open, a further one is told so at once and closed, on
- * whatever loop it lands, and probes are answered on it; a place that becomes free is taken
+ * whatever loop it lands, and probes are answered on it; a slot that becomes free is taken
  * again. */
 #include <stdio.h>
 #include <string.h>

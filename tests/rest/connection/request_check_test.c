@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a request whose end two programs on the way could see in two places is refused, or its
- * connection is closed; nothing of it is carried out, and the server serves on. */
+/* Promise: no request smuggling. A request whose end two programs on the way could see at different
+ * positions is refused, or its connection is closed; nothing of it is carried out, and the server
+ * serves on. */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the checksum is CRC-32C, the same by table, by instruction and in pieces. */
+/* Promise: the checksum is CRC-32C, the same by table, by instruction and in chunks. */
 #include <stdlib.h>
 #include <string.h>
 

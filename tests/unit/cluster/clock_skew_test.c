@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a machine knows how its clock differs from others as exactly as their replies allow, and
- * which clocks are wrong, as long as most agree. */
+/* Promise: a node knows the skew between its clock and those of its peers as exactly as their
+ * replies allow, and which clocks are wrong, as long as most agree. */
 #include <stdlib.h>
 
 #include "base/alloc.h"

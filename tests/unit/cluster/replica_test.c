@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a cluster of one machine passes writes and compactions on to its store. After its gate
- * is closed nothing enters, and a drain waits for what is inside. */
+/* Promise: a cluster of one node hands writes and compactions to its store. After its gate is
+ * closed nothing enters, and a drain waits for what is inside. */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a leader gets the writes of other machines' clients as these were made, and they get its
- * results. Whatever else arrives is refused without harm.
+/* Promise: the leader gets forwarded writes as the clients of other nodes made them, and these
+ * nodes get its results. Whatever else arrives is refused without harm.
  *
  * ARYAVARTH_SEED repeats a run. */
 #include <stdio.h>

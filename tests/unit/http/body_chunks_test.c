@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: of a body no more is kept than a piece, none of it is lost between pieces, its limit
+/* Promise: of a body no more is kept than a chunk, none of it is lost between chunks, its limit
  * holds to the byte, and what is not wanted is read away up to a bound; all memory comes back. */
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a body's memory is counted to the byte, grows with what came in and not past what can
+/* Promise: a body's memory is counted to the byte, grows with what came in and not beyond what can
  * come, and what is refused leaves the body and the count as they were. */
 #include <string.h>
 

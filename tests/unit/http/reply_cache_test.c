@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: an answer is found by its own seq only, until another one takes its place; there are no
+/* Promise: an answer is found by its own seq only, until another one takes its slot; there are no
  * more of them than the bytes given allow, and none is lost. */
 #include "http/reply_cache.h"
 #include "lib/test.h"

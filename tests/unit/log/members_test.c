@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the members of a cluster are read as they were written. A text that names no machines,
- * or one that this program does not understand, is refused. */
+/* Promise: the members of a cluster are read as they were written. A text that names no nodes, or
+ * one that this program does not understand, is refused. */
 #include <stdio.h>
 #include <string.h>
 

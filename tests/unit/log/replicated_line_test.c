@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the lines that only a store on several machines has are read in whatever form they are
+/* Promise: the lines that only a replicated store has are read in whatever form they are
  * written. */
 #include "lib/store/lines.h"
 #include "lib/test.h"

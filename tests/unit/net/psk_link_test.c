@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a link between two machines brings all that is sent, also after TLS has changed its
- * keys. One lost packet does not end it. An error blames the key only if that is wrong. */
+/* Promise: a link between two nodes brings all that is sent, also after TLS has changed its keys.
+ * One lost packet does not end it. An error blames the key only if that is wrong. */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: memory that runs out at any moment is told as that, never as damage, and costs no data.
- * A store with several logs, a line longer than what is read at once, lines that only the JSON
+/* Promise: memory that runs out at any point is told as that, never as damage, and costs no data. A
+ * store with several segments, a line longer than what is read at once, lines that only the JSON
  * library can read, and a torn tail, is opened, verified, read, written to, compacted and closed,
  * each time with another try to allocate failing, the JSON library's own among them. */
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a store works on a file system that does not sync directories, on one that updates its
- * free space late, and for readers without write permission. A log that is only read is never
+ * free space late, and for readers without write permission. A segment that is only read is never
  * opened for writing, because some file systems would then copy it. */
 #include <errno.h>
 #include <fcntl.h>

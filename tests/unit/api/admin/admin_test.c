@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: compaction and figures answer JSON that says what is the case, and a compaction can be
- * waited for or only started. */
+/* Promise: compaction and statistics answer JSON that says what is the case, and a compaction can
+ * be waited for or only started. */
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>

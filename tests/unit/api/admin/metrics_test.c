@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: GET /metrics answers at any time in the format of Prometheus, has each series once, and
- * its figures are correct, also if several threads answer requests. */
+ * its statistics are correct, also if several threads answer requests. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: of a form with one file the server stores the file, with its type and its digest,
- * whether it comes at once or in pieces; any other form stores nothing, and the reply has the
+ * whether it comes at once or in chunks; any other form stores nothing, and the reply has the
  * command that does what was meant. */
 #include <stdio.h>
 #include <string.h>

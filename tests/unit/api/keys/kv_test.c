@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a key is a resource as HTTP knows it: what is put comes back byte for byte with its
- * type, entity tags tell versions apart, conditions are kept, and a miss is a miss. */
+ * type, entity tags tell versions apart, preconditions are honoured, and a miss is a miss. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

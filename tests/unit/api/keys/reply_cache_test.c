@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a value whose answer http has kept is not read again, and only a GET that anybody could
- * have made is answered so. */
+/* Promise: a value whose answer http has cached is not read again, and only a GET that anybody
+ * could have made is answered so. */
 #include <stdlib.h>
 
 #include "base/alloc.h"

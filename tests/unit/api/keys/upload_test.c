@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a body that comes in pieces is the value that it would be in one, with all that its
+/* Promise: a body that comes in chunks is the same value as if it came at once, with all that its
  * request says of it; nothing is seen of it before, nor ever where it fails, wherever that is, and
  * its failure is told as what it is. */
 #include <errno.h>

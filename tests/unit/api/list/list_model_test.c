@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: whatever a listing asks for, followed through its pages it has exactly what a sorted
- * array of all keys has, however many keys whose time is over lie between them; and while a writer
- * adds and removes other keys, it has all that stay, each once and in order, and nothing that
- * cannot be.
+ * array of all keys has, however many expired keys lie between them; and while a writer adds and
+ * removes other keys, it has all that stay, each once and in order, and nothing that cannot be.
  *
  * ARYAVARTH_SEED sets the random choices. */
 #include <inttypes.h>

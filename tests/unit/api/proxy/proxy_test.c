@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a request for a key that lives in another store goes there as the client sent it, except
- * for what is between the client and this store. The reply comes back the same way, and an error
- * says what became of the request. */
+/* Promise: a request for a key that another shard owns is proxied there as the client sent it,
+ * except for what is between the client and this shard. The reply comes back the same way, and an
+ * error says what became of the request. */
 #include "api/proxy/proxy.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: what libraft wants to say arrives at another machine's libraft as it was said. */
+/* Promise: what libraft wants to say arrives at another node's libraft as it was said. */
 #include <stdlib.h>
 #include <string.h>
 

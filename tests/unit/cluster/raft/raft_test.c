@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: machines that crash, and whose messages are lost, delayed and doubled, agree on one log.
+/* Promise: nodes that crash, and whose messages are lost, delayed and duplicated, agree on one log.
  * What is committed stays, and is the same on all. The simulation finds each mistake that the
- * program around the agreement could make.
+ * program around Raft could make.
  *
  * ARYAVARTH_HISTORIES: how many histories; ARYAVARTH_SEED: the first one. */
 #include <inttypes.h>

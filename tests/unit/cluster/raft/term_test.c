@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a new leader neither writes nor changes the members before the record that begins its
  * term is committed. Otherwise it could lose a write that an earlier leader has acknowledged. An
- * earlier leader learns where the log ends. Late votes begin no term. A machine that defers to
- * others votes for them once the leader is silent, and leads in the end. A read replica
+ * earlier leader learns where the log ends. Late votes begin no term. A node that defers to others
+ * votes for them once the leader is silent, and becomes the leader in the end. A read replica
  * forgets a silent leader. */
 #include "cluster/raft/raft.h"
 #include "lib/test.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a machine whose logs are damaged keeps the records that the copy of another machine's
- * logs may lack, and adds them behind it only if they belong there. */
+/* Promise: a node whose segments are damaged keeps the records that the copy of another node's
+ * segments may lack. It appends them to the copy only if they belong there. */
 #include <string.h>
 
 #include "base/alloc.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: whatever damages the logs of a machine in a cluster, it gets a whole store by copying
- * another machine's, and still has every record that it has confirmed. If it cannot know that, it
- * says so. An interruption or a failure at any moment changes nothing about this.
+/* Promise: whatever damages the segments of a node in a cluster, it gets a whole store by copying
+ * another node's, and still has every record that it has confirmed. If it cannot know that, it says
+ * so. An interruption or a failure at any point changes nothing about this.
  *
  * ARYAVARTH_HEALINGS sets how many stores are damaged. A failure prints its seed, and
  * ARYAVARTH_SEED repeats it. */

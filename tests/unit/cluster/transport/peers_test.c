@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a machine gets whole whatever frame another one may send, up to the limit of frames.
- * Replies survive if a connection is renewed, and a machine hears of those that are lost. */
+/* Promise: a node receives every frame of a peer whole, up to the size limit of frames. Replies
+ * survive if a connection is renewed, and a node hears of those that are lost. */
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>

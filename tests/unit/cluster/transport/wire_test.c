@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: machines understand what they send to each other, and refuse frames that are cut off or
+/* Promise: nodes understand what they send to each other, and refuse frames that are cut off or
  * that say something impossible. */
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a request to another store arrives as it was composed, and its reply comes back,
+/* Promise: a request to another shard arrives as it was composed, and its reply comes back,
  * whatever their size. A write is sent once. If it fails, the result says whether it may have been
  * carried out. */
 #include "http/upstream/client.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: whatever clients that follow do, at each Mark they have exactly the keys and values that
+/* Promise: whatever watching clients do, at each Mark they have exactly the keys and values that
  * the store had then. They may read slowly, leave and come back, be told to begin anew after a
  * compaction, and be cut off for lack of memory. The log may or may not be in the page cache. A
  * request that waits for a key is woken by each change of it.

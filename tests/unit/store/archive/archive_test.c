@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: what a compaction drops is in the folder `history`, until it is too old or has too many
- * bytes. The store always knows since when it has every change, whatever happens to that folder.
- * After a full compaction nothing is left of values that were removed. */
+/* Promise: what a compaction drops is in the archive (the folder `history`), until it is too old or
+ * has too many bytes. The store always knows since when it has every change, whatever happens to
+ * that folder. After a full compaction nothing is left of values that were removed. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

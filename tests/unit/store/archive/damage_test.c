@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a history file that is damaged or lacks a line counts as missing. Each answer about the
- * past is right or FORGOTTEN, and the history after that file stays readable. */
+/* Promise: an archive file that is damaged or lacks a line counts as missing. Each answer to a
+ * history query is right or FORGOTTEN, and the history after that file stays readable. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the logs and the folder `history` together have every change after `since`, after any
- * writes, large values, batches, compactions, restarts and kills, and whichever files somebody has
- * removed from that folder.
+/* Promise: the segments and the archive (the folder `history`) together have every change after
+ * `since`, after any writes, large values, batches, compactions, restarts and kills, and whichever
+ * files somebody has removed from that folder.
  *
  * The test prints its seed; ARYAVARTH_SEED repeats it. */
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the log of a store that runs is longer than its lines, so that a sync has no size to
- * store; nobody sees that: not who opens it after a kill, nor who reads a log that is finished. */
+/* Promise: the active segment of a running store is preallocated beyond its lines, so that a sync
+ * has no size to store. Neither an open after a kill nor a reader of a sealed segment sees that. */
 #include <stdio.h>
 #include <string.h>
 

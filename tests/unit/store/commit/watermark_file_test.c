@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: with a current WATERMARK, damage at the end of confirmed data is not taken for a torn
- * end. The file never overrules intact logs. Without it the store is the same, and no operation
- * fails because of it. */
+ * tail. The file never overrules intact segments. Without it the store is the same, and no
+ * operation fails because of it. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a crash or a power failure before any call of a compaction or a recovery changes
- * nothing: the store opens with the same contents, and knows which removals it has forgotten. */
+ * nothing: the store opens with the same contents, and knows which tombstones it has purged. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

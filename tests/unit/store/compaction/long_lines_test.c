@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a compaction keeps long lines, which bypass its buffers, whole and in order with the
- * short ones, in the merged log and in the history. */
+ * short ones, in the merged segment and in the archive. */
 #include <string.h>
 
 #include "lib/store/fixture.h"

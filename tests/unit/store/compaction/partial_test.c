@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a compaction rewrites only the logs that are worth it, one by one or with their
- * neighbours. Removed values do not come back, whichever logs are rewritten and whichever files are
- * left over. */
+/* Promise: a compaction rewrites only the segments that are worth it, one by one or with their
+ * neighbours. Removed values do not come back, whichever segments are rewritten and whichever files
+ * are left over. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a compaction merges the logs that are worth it, and leaves the others alone. Tombstones
- * count as freed only if they can go. Small logs become fewer. Logs that do not fit on the disk
- * wait. */
+/* Promise: a compaction merges the segments that are worth it, and leaves the others alone.
+ * Tombstones count as freed only if they can go. Small segments become fewer. Segments that do not
+ * fit on the disk wait. */
 #include <stdio.h>
 #include <string.h>
 

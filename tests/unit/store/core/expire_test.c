@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a value whose time is over is ended by a line of the log, by itself or in the next group
+/* Promise: a value whose TTL is over gets an Expire line in the log, by itself or in the next group
  * of writes, and from its millisecond on counts as gone in every way: for reads, lists and
- * conditions, before that line is there, when it cannot be written, and after a restart. */
+ * preconditions, before that line is there, when it cannot be written, and after a restart. */
 #include <stdio.h>
 #include <string.h>
 

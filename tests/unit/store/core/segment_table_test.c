@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the table of logs keeps them in order, finds them by slot, keeps each file open while
- * somebody may read it, and sums up their figures. */
+/* Promise: the segment table keeps the segments in order, finds them by slot, keeps each file open
+ * while somebody may read it, and sums up their statistics. */
 #include "base/alloc.h"
 #include "lib/test.h"
 #include "lib/tmpdir.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a machine in a cluster finds the vote and the identity that it stored last. It takes no
+/* Promise: a node in a cluster finds the vote and the identity that it stored last. It takes no
  * damaged file for an empty one, because it could vote twice then. */
 #include <stdio.h>
 #include <string.h>

@@ -3,9 +3,9 @@
  * each Mark, whatever happens in the meantime: writes, expired values, compactions, restarts and
  * crashes.
  *
- * The store runs on a machine in memory. Its calls are where the readers read on, and where writes
- * come beside a compaction. A failure prints the seed, and ARYAVARTH_SEED repeats it. Under a
- * sanitizer the store has real threads, and the readers read between the writes. */
+ * The store runs on a simulated env. Its calls are where the readers read on, and where writes come
+ * beside a compaction. A failure prints the seed, and ARYAVARTH_SEED repeats it. Under a sanitizer
+ * the store has real threads, and the readers read between the writes. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a store has the same number as long as its files are there, and another one if it is a
- * new store. So a backup or a copy never goes on with an emptied store. */
+/* Promise: a store has the same id as long as its files are there, and another one if it is a new
+ * store. So a backup or a copy never goes on with an emptied store. */
 #include <errno.h>
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: compactions keep removals for followers for as long as they should, and no longer; and
- * the store knows which ones it has forgotten, in this run and in every later one.
+/* Promise: compactions retain tombstones for readers of the change feed for as long as they should,
+ * and no longer; and the store knows which ones it has purged, in this run and in every later one.
  *
  * The random test prints its seed; ARYAVARTH_SEED repeats it. */
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a reader of the past needs few descriptors, however many history files there are. If a
- * file is removed while it reads, its answer is right or FORGOTTEN. Its keys count in a budget, and
- * it ends when its answer is no longer wanted. */
+/* Promise: a history query needs few descriptors, however many archive files there are. If a file
+ * is removed while it reads, its answer is right or FORGOTTEN. Its keys count in a budget, and it
+ * ends when its answer is no longer wanted. */
 #include <dirent.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: with tables of keys, the past is what a search of all lines finds, whether tables are
- * damaged, missing, older or of another file, and after kills, power cuts and compactions.
+/* Promise: with key indexes, a history query finds what a search of all lines finds, whether the
+ * indexes are damaged, missing, older or of another file, and after kills, power cuts and
+ * compactions.
  *
- * Everything runs on a simulated machine. ARYAVARTH_SEED repeats a run. */
+ * Everything runs on a simulated env. ARYAVARTH_SEED repeats a run. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the present state, changed by the lines of an undo, is the state of that moment, for
- * random moments and prefixes, with compactions between any two steps of the reader. What others
- * write meanwhile stays. The lines of a whole state make a copy of it. What is not known is never
- * taken for nothing. ARYAVARTH_SEED repeats a run. */
+/* Promise: the present state, changed by the lines of an undo, is the state at that point in time,
+ * for random points in time and prefixes, with compactions between any two steps of the reader.
+ * What others write meanwhile stays. The lines of a whole state make a copy of it. What is not
+ * known is never taken for nothing. ARYAVARTH_SEED repeats a run. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the entries of a history table are sorted as qsort sorts them: few or many, whichever
- * bits differ, and also without memory. */
+/* Promise: the entries of a key index are sorted as qsort sorts them: few or many, whichever bits
+ * differ, and also without memory. */
 #include <stdlib.h>
 #include <string.h>
 

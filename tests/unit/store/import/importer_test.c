@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: changes that come as lines, in any pieces, leave the store as they say. A wrong line
+/* Promise: changes that come as lines, in any chunks, leave the store as they say. A wrong line
  * ends them and undoes nothing. After a Reset, the next Mark removes what was not written again,
  * and nothing else. */
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: if the power fails while a store gets its first place, or gives a prefix away, it opens
- * again and knows where its keys live, with every step that was acknowledged. */
+/* Promise: if the power fails while a store gets its first placement, or gives a prefix away, it
+ * opens again and knows which shard owns each key, with every step that was acknowledged. */
 #include <string.h>
 
 #include "lib/sim/crash.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: all machines of a cluster have the same places at the same seq, however they start, and
+/* Promise: all nodes of a cluster have the same placements at the same seq, however they start, and
  * a new leader gives no prefix away whose last change the copy lacks. Older programs refuse the
- * directory from the first place on. */
+ * directory from the first placement on. */
 #include "lib/cluster/node.h"
 #include "lib/store/files.h"
 #include "lib/test.h"

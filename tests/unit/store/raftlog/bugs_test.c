@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the crash test of a machine in a cluster can fail. Each of these bugs makes it fail
- * within a bounded number of scripts.
+/* Promise: the crash test of a node in a cluster can fail. Each of these bugs makes it fail within
+ * a bounded number of scripts.
  *
  * ARYAVARTH_SEED repeats a run. */
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: whenever the power of a machine in a cluster fails, it keeps all records that it has
+/* Promise: whenever the power of a node in a cluster fails, it keeps all records that it has
  * confirmed, with their terms, and its vote. Records that were cut off stay away, and nobody sees
  * records that are not known as committed.
  *

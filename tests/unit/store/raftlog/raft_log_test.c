@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: several machines have the same store. The others have what the leader writes, nobody
+/* Promise: several nodes replicate one store. The followers have what the leader writes, nobody
  * sees what is not committed, and records that another leader does not have are cut off. */
 #include <errno.h>
 #include <stdio.h>

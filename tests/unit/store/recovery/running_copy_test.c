@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: whoever copies the files of a running store, one after the other and in any order, gets
- * the store as it was at one moment during the copy, or a copy that is refused. No removed value
- * comes back.
+ * the store as it was at one point in time during the copy, or a copy that is refused. No removed
+ * value comes back.
  *
- * A copier reads a piece of a file now and then, also in the middle of compactions, while keys are
+ * A copier reads a chunk of a file now and then, also in the middle of compactions, while keys are
  * written and removed and the store is closed and opened. What happens is drawn at random. The test
  * prints the seed, and ARYAVARTH_SEED repeats the choices. */
 #include <dirent.h>

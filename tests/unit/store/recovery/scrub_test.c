@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: the store verifies in the background the logs that an open with a SNAPSHOT did not read.
- * If they are damaged, that is logged, writing ends, and the next open refuses them. */
+/* Promise: the store verifies in the background the segments that an open with a SNAPSHOT did not
+ * read. If they are damaged, that is logged, writing ends, and the next open refuses them. */
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>

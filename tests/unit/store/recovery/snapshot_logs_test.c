@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a start does not use the SNAPSHOT of other logs, however much these look like the
- * present ones. A restore or a copy of a running store may put logs of another time beside it. */
+/* Promise: a start does not use the SNAPSHOT of other segments, however much these look like the
+ * present ones. A restore or a copy of a running store may put segments of another time beside
+ * it. */
 #include "lib/store/files.h"
 #include "lib/store/log_keys.h"
 #include "lib/test.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a start that uses SNAPSHOT makes the same store as one that reads everything, in all
  * that a later compaction or reply depends on. Processes write, upload, expire and compact, and are
- * killed at any moment. Now and then an older copy of the logs takes the place of the present ones,
- * but SNAPSHOT stays.
+ * killed at any time. Now and then an older copy of the segments replaces the present ones, but
+ * SNAPSHOT stays.
  *
  * ARYAVARTH_ROUNDS sets how many processes there are. A failure prints its seed, and ARYAVARTH_SEED
- * repeats the choices, but not the moments. */
+ * repeats the choices, but not the timing. */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>

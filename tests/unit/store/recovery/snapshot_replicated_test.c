@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a machine that shares its store with others starts by its SNAPSHOT as without one. Some
- * of the listed logs may have been merged since. The start reads these after it has taken the rest
+/* Promise: a node with a replicated store starts the same with its SNAPSHOT as without one. Some of
+ * the listed segments may have been merged since. The start reads these after it has taken the rest
  * from SNAPSHOT, so it meets records that are older than what it knows. */
 #include <errno.h>
 #include <string.h>

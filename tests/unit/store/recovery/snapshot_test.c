@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a store that opens with its SNAPSHOT equals one that reads all logs. A SNAPSHOT that is
- * damaged or belongs to other logs is not used, and no operation fails because of it.
+/* Promise: a store that opens with its SNAPSHOT equals one that reads all segments. A SNAPSHOT that
+ * is damaged or belongs to other segments is not used, and no operation fails because of it.
  * snapshot_random_test.c compares what else an open finds. */
 #include <errno.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the list of a salvage says what a person needs to know: which batch is incomplete, which
- * logs are missing, and nothing of places where no data can have been. */
+ * segments are missing, and nothing of locations where no data can have been. */
 #include <string.h>
 
 #include "base/diag.h"
