@@ -20,6 +20,12 @@ function columns(text,   width, i, c) {
 	return width
 }
 
+function retire(   i) {
+	any_retired = any_retired (any_retired == "" ? "" : "|") $2
+	for (i = 3; i <= NF; i++)
+		successor[$2] = successor[$2] (i > 3 ? " or " : "") $i
+}
+
 function plan_row(   i) {
 	if ($1 == "layers")
 		for (i = 2; i <= NF; i++)
@@ -39,6 +45,8 @@ function plan_row(   i) {
 	else if ($1 == "banned")
 		for (i = 2; i <= NF; i++)
 			banned[$i] = 1
+	else if ($1 == "retired")
+		retire()
 	if ($1 == "door")
 		known[$2] = 1
 	if ($1 == "about")
@@ -205,6 +213,17 @@ function look_at_name(name) {
 		finding(FNR, name "() belongs to " caller[name] "/")
 }
 
+function look_at_words(code,   name, count, i, word) {
+	if (tolower(code) !~ any_retired)
+		return
+	count = split(code, name, /[^A-Za-z0-9_]+/)
+	for (i = 1; i <= count; i++)
+		for (word in successor)
+			if ("_" tolower(name[i]) "_" ~ "_" word "(s|es)?_")
+				finding(FNR, name[i] " has the retired word " word "; say " \
+				    successor[word])
+}
+
 function look_at_function() {
 	if ($0 == "{") {
 		in_function = 1
@@ -315,6 +334,7 @@ is_header { look_at_guard() }
 	code = code_of($0)
 	look_at_function()
 	look_at_calls(code)
+	look_at_words(code)
 	note_names($0, code)
 	if (in_src && is_header)
 		look_at_declaration(code)

@@ -121,6 +121,17 @@ sin 'ary_cellar_size() has another name than its header' src/base/hall.h "$spdx"
 wanted+=('src/base/hall.h no other file calls ary_cellar_size()')
 sin 'it includes itself' src/base/mirror.h "$spdx" '#ifndef ARY_BASE_MIRROR_H' \
 	'#define ARY_BASE_MIRROR_H' '#include "base/mirror.h"' '#endif'
+sin 'ary_errand_count has the retired word errand; say transfer' src/base/room.c \
+	'int ary_errand_count;'
+sin 'MACHINES_MAX has the retired word machine' tests/unit/base/room_test.c 'int MACHINES_MAX;'
+mkdir -p src/store/core src/store/attic src/index
+sin 'store/core/ includes store/feed/feed.h, of a higher folder' src/store/core/a.c "$spdx" \
+	'#include "store/feed/feed.h"'
+sin 'no such folder in LAYERS: store/attic' src/store/attic/a.c "$spdx"
+for i in {10..39}; do
+	echo "$spdx" >"src/index/$i.c"
+done
+sin 'more than 30 files in src/index' src/index/40.c "$spdx"
 sin 'there is no ary_attic_size' src/base/room.c '/* As ary_attic_size. */'
 for name in strcpy strcat sprintf gets strtok atoi system json_load_file; do
 	sin "banned: $name()" src/env/door.c 'void f(void)' '{' "	$name(x);" '}'
@@ -137,8 +148,9 @@ expect_findings
 
 plant_tree
 printf '%s\n' 'int f(struct x *x)' '{' '	return x->read(x->open(1));' '}' >>src/base/room.c
+echo 'const char *replace = "machine"; /* a place */' >>src/base/room.c
 if ! "$top/build-aux/tidy" "$work/tree" >"$work/out" 2>&1; then
-	echo "not ok: a member's name is not a call of the system's:"
+	echo "not ok: a member is no call of the system, and a text or part of a word is no name:"
 	cat "$work/out"
 	failures=$((failures + 1))
 fi
