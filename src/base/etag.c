@@ -27,6 +27,16 @@ static bool is_suffix(struct ary_bytes text)
 	return false;
 }
 
+bool ary_etag_unquote(struct ary_bytes *tag)
+{
+	size_t start = ary_bytes_start_with(*tag, ary_bytes_of("W/")) ? 3 : 1;
+
+	if (tag->size <= start || tag->data[start - 1] != '"' || tag->data[tag->size - 1] != '"')
+		return false;
+	*tag = (struct ary_bytes){tag->data + start, tag->size - start - 1};
+	return true;
+}
+
 bool ary_etag_read(struct ary_bytes text, uint64_t *out)
 {
 	struct ary_bytes rest;

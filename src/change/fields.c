@@ -50,10 +50,8 @@ static enum ary_status read_if_seq(const struct ary_fields *fields, uint64_t *ou
 	enum ary_status status = ary_fields_string(fields, "if_seq", &tag);
 	if (status != ARY_OK)
 		return status;
-	if (ary_bytes_start_with(tag, ary_bytes_of("W/")))
+	if (!ary_etag_unquote(&tag) && ary_bytes_start_with(tag, ary_bytes_of("W/")))
 		tag = ary_bytes_skip(tag, 2);
-	if (tag.size >= 2 && tag.data[0] == '"' && tag.data[tag.size - 1] == '"')
-		tag = (struct ary_bytes){tag.data + 1, tag.size - 2};
 	return ary_etag_read(tag, out) ? ARY_OK
 				       : ary_fields_refuse(fields, "if_seq", "is not an ETag");
 }

@@ -2,16 +2,14 @@
 #include "api/history/point_in_time.h"
 
 #include "api/message/date.h"
+#include "base/etag.h"
 #include "base/number.h"
 
 /* Parses a revision: 17, or the ETag "17". Also accepts W/"17", because a compressing proxy makes
  * ETags weak. */
 static bool parse_revision(struct ary_bytes text, uint64_t *out)
 {
-	if (ary_bytes_start_with(text, ary_bytes_of("W/\"")))
-		text = ary_bytes_skip(text, 2);
-	if (text.size > 2 && text.data[0] == '"' && text.data[text.size - 1] == '"')
-		text = (struct ary_bytes){text.data + 1, text.size - 2};
+	(void)ary_etag_unquote(&text);
 	return ary_parse_u64(text, out);
 }
 

@@ -343,9 +343,8 @@ static bool is_tag_of(struct ary_bytes text, uint64_t seq)
 {
 	uint64_t tag;
 
-	if (text.size < 2 || text.data[0] != '"' || text.data[text.size - 1] != '"')
-		return false;
-	return ary_parse_u64((struct ary_bytes){text.data + 1, text.size - 2}, &tag) && tag == seq;
+	return !ary_bytes_start_with(text, ary_bytes_of("W/")) && ary_etag_unquote(&text) &&
+	       ary_parse_u64(text, &tag) && tag == seq;
 }
 
 static bool holds_if_range(const struct ary_call *call, uint64_t seq)

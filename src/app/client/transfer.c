@@ -7,6 +7,8 @@
 
 #include "api/admin/report.h"
 #include "app/command.h"
+#include "base/etag.h"
+#include "base/number.h"
 #include "env/env.h"
 
 enum {
@@ -424,15 +426,12 @@ const char *ary_transfer_header(const struct ary_transfer *transfer, const char 
  * 0. */
 static bool read_etag(const struct ary_transfer *transfer, uint64_t *number_out)
 {
-	const char *tag = ary_transfer_header(transfer, "ETag");
-	size_t digits;
+	struct ary_bytes tag = ary_bytes_of(ary_transfer_header(transfer, "ETag"));
+	struct ary_bytes suffix;
 
-	/* A proxy that compresses the body makes the ETag weak. */
-	if (strncmp(tag, "W/", 2) == 0)
-		tag += 2;
-	digits = *tag == '"' ? strspn(tag + 1, "0123456789") : 0;
-	*number_out = digits > 0 ? strtoull(tag + 1, NULL, 10) : 0;
-	return digits > 0 && strcmp(tag + 1 + digits, "\"") == 0;
+	*number_out = 0;
+	return ary_etag_unquote(&tag) && ary_parse_u64(ary_cut_digits(tag, &suffix), number_out) &&
+	       suffix.size == 0;
 }
 
 bool ary_transfer_is_ours(const struct ary_transfer *transfer)

@@ -25,6 +25,29 @@ TEST(the_forms_of_proxies_are_read)
 	}
 }
 
+TEST(only_whole_quotes_are_removed)
+{
+	static const char *const quoted[][2] = {
+		{"\"17\"", "17"},
+		{"W/\"17-gzip\"", "17-gzip"},
+		{"\"\"", ""},
+	};
+	static const char *const others[] = {"", "\"", "W/", "W/\"", "17", "W/17", "\"17", "17\""};
+
+	for (size_t i = 0; i < sizeof(quoted) / sizeof(quoted[0]); i++) {
+		struct ary_bytes tag = ary_bytes_of(quoted[i][0]);
+
+		assert_true(ary_etag_unquote(&tag));
+		assert_true(ary_bytes_equal(tag, ary_bytes_of(quoted[i][1])));
+	}
+	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+		struct ary_bytes tag = ary_bytes_of(others[i]);
+
+		assert_false(ary_etag_unquote(&tag));
+		assert_true(ary_bytes_equal(tag, ary_bytes_of(others[i])));
+	}
+}
+
 TEST(other_tags_are_not_ours)
 {
 	static const char *const texts[] = {
