@@ -4,8 +4,8 @@
 # earlier version let such a token damage can be used, backed up and restored again.
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
-# shellcheck source=tests/lib/places.sh
-. "$(dirname "$0")/../lib/places.sh"
+# shellcheck source=tests/lib/placement.sh
+. "$(dirname "$0")/../lib/placement.sh"
 
 cd "$work" || exit 1
 data=$top/tests/data/prefix-token

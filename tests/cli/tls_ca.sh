@@ -6,8 +6,8 @@
 . "$(dirname "$0")/../lib/mounts.sh"
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
-# shellcheck source=tests/lib/places.sh
-. "$(dirname "$0")/../lib/places.sh"
+# shellcheck source=tests/lib/placement.sh
+. "$(dirname "$0")/../lib/placement.sh"
 
 cd "$work" || exit 1
 

@@ -4,8 +4,8 @@
 # request that waits is passed on, and an undo leaves moved keys alone.
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
-# shellcheck source=tests/lib/places.sh
-. "$(dirname "$0")/../lib/places.sh"
+# shellcheck source=tests/lib/placement.sh
+. "$(dirname "$0")/../lib/placement.sh"
 # shellcheck disable=SC2154 # the helpers set the URLs
 
 cd "$work" || exit 1

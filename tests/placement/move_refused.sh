@@ -4,8 +4,8 @@
 # command says so. The owner keeps its keys and takes writes as before, and a later move succeeds.
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
-# shellcheck source=tests/lib/places.sh
-. "$(dirname "$0")/../lib/places.sh"
+# shellcheck source=tests/lib/placement.sh
+. "$(dirname "$0")/../lib/placement.sh"
 # shellcheck disable=SC2154 # the helpers set the URLs
 
 cd "$work" || exit 1
