@@ -264,8 +264,8 @@ check "the pages show the program at work ($all commands)" [ "$all" -ge 110 ]
 cat "$top"/README.md "$top"/docs/*.md |
 	grep -o '`\(tests\|docs\|src\|script\|docker\)/[A-Za-z0-9_/.-]*`' | tr -d '`' |
 	grep -v -e '\.log$' -e '^tests/exchanges$' -e NAME -e TARGET | sort -u >named
-grep -oh '`[a-z]*/[a-z0-9_]*\.[ch]`' "$top"/README.md "$top"/docs/*.md | tr -d '`' |
-	sed 's|^|src/|' | sort -u >sources
+grep -oh '`[a-z]*/[a-z0-9_/]*\.[ch]`' "$top"/README.md "$top"/docs/*.md | tr -d '`' |
+	grep -v '^\(src\|tests\)/' | sed 's|^|src/|' | sort -u >sources
 check "docs/ARCHITECTURE.md names the files of src/" [ "$(wc -l <sources)" -ge 40 ]
 cat sources >>named
 while IFS= read -r name; do

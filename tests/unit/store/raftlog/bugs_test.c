@@ -124,7 +124,7 @@ TEST(each_bug_is_found)
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);
 	size_t missed = 0;
 
-	/* It would take long, and the calls are those of shared_crash_test. */
+	/* It would take long, and the calls are those of crash_test.c. */
 	if (SANITIZED || one_in() > 1)
 		skip();
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
