@@ -9,7 +9,7 @@
 #include "api/message/uri.h"
 #include "api/proxy/placement.h"
 #include "base/number.h"
-#include "store/feed/feed.h"
+#include "store/core/visibility.h"
 #include "store/feed/store_id.h"
 
 #define TYPE_LINES "application/x-ndjson"

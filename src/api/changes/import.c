@@ -17,7 +17,7 @@
 #include "api/proxy/proxy.h"
 #include "base/alloc.h"
 #include "base/number.h"
-#include "store/feed/feed.h"
+#include "store/core/visibility.h"
 #include "store/import/importer.h"
 
 struct import_job {

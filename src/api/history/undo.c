@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "api/auth/authorize.h"
 #include "api/auth/tokens.h"
 #include "api/history/query.h"
 #include "api/message/problem.h"

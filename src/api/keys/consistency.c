@@ -12,7 +12,7 @@
 #include "api/message/uri.h"
 #include "base/number.h"
 #include "cluster/replica.h"
-#include "store/feed/feed.h"
+#include "store/core/visibility.h"
 
 static bool is_replicated(struct ary_api *api)
 {

@@ -12,7 +12,6 @@
 #include "store/archive/writer.h"
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
-#include "store/commit/watermark_file.h"
 #include "store/compaction/compactor_private.h"
 #include "store/core/rate_limit.h"
 #include "store/core/visibility.h"

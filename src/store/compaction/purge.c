@@ -4,8 +4,8 @@
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
 #include "store/compaction/compactor_private.h"
+#include "store/core/hooks.h"
 #include "store/core/rate_limit.h"
-#include "store/raftlog/raft_log.h"
 
 enum { POLL_MS = 10 };
 

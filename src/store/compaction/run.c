@@ -11,8 +11,8 @@
 #include "store/compaction/merge.h"
 #include "store/compaction/picker.h"
 #include "store/compaction/purge.h"
+#include "store/core/hooks.h"
 #include "store/core/rate_limit.h"
-#include "store/raftlog/raft_log.h"
 
 /* A requested compaction also rewrites segments with less gain: its threshold is `compact_percent`
  * divided by this. */

@@ -112,8 +112,7 @@ static enum ary_status count_unexpired(struct ary_store *store, const struct ary
 	uint64_t keys = 0;
 	enum ary_status status = ary_store_scan(store, range, count_key, &keys, &scanned);
 	/* Resume at the successor of the last key, which is that key with a 0 byte appended. */
-	if (status == ARY_OK && scanned.is_cut &&
-	    !ary_buf_append(&scanned.last, (struct ary_bytes){(const uint8_t *)"", 1}))
+	if (status == ARY_OK && scanned.is_cut && !ary_buf_append_nul(&scanned.last))
 		status = ARY_NO_MEMORY;
 	if (status != ARY_OK) {
 		ary_buf_release(&scanned.last);

@@ -12,7 +12,7 @@
 #include "store/commit/precondition.h"
 #include "store/core/scan_prefixes.h"
 #include "store/core/state.h"
-#include "store/feed/feed.h"
+#include "store/core/visibility.h"
 #include "store/feed/store_id.h"
 #include "store/import/importer_private.h"
 #include "store/placement/placement.h"

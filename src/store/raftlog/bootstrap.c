@@ -5,7 +5,7 @@
 #include "base/number.h"
 #include "log/filename.h"
 #include "log/line_reader.h"
-#include "store/commit/watermark_file.h"
+#include "store/commit/append.h"
 #include "store/core/visibility.h"
 #include "store/raftlog/raft_log_private.h"
 

@@ -11,6 +11,7 @@
 #include "base/number.h"
 #include "log/filename.h"
 #include "log/scan.h"
+#include "store/commit/append.h"
 #include "store/commit/watermark_file.h"
 #include "store/raftlog/raft_log_private.h"
 

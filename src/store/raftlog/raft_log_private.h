@@ -3,7 +3,6 @@
 #ifndef ARY_STORE_RAFTLOG_RAFT_LOG_PRIVATE_H
 #define ARY_STORE_RAFTLOG_RAFT_LOG_PRIVATE_H
 
-#include "store/commit/append.h"
 #include "store/raftlog/raft_log.h"
 
 /* The in-memory state of a replicated store's Raft log; see raft_log.h. */

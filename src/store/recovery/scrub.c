@@ -8,7 +8,6 @@
 #include "base/diag.h"
 #include "store/core/rate_limit.h"
 #include "store/datadir/log_reader.h"
-#include "store/recovery/snapshot.h"
 
 /* A segment that recovery skipped, and that the scrub must verify. */
 struct ary_scrub_segment {
