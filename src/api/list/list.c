@@ -461,10 +461,13 @@ static enum ary_status make_local_page(struct stream *stream, struct ary_buf *ou
 		status = end_page(page, &next);
 	*out = page->writer.text;
 	page->writer.text = (struct ary_buf){0};
-	if (status == ARY_MOVING && stream->token.size > 0) {
+	if (status == ARY_MOVING && stream->token.size > 0 && stream->upstream != NULL) {
 		out->size = 0;
 		return ARY_OK;
 	}
+	/* A stream that began on an unsharded store cannot reach other shards. */
+	if (status == ARY_MOVING)
+		status = ary_fail(err, status, "keys may have moved to another shard");
 	ary_buf_release(&stream->token);
 	stream->token = next;
 	return status;

@@ -431,3 +431,32 @@ TEST(a_write_needs_its_permission_when_its_body_has_arrived)
 	api_request_release(&request);
 	assert_int_equal(network.requests, 0);
 }
+
+TEST(a_list_of_all_keys_breaks_off_if_the_store_becomes_a_shard)
+{
+	struct api_fixture *fixture = *state;
+	struct api_request request;
+	struct ary_buf lines = {0};
+	struct ary_buf chunk = {0};
+	bool is_end = false;
+
+	/* More keys than one page scans. */
+	for (unsigned i = 0; i < 9 * ARY_SCAN_KEYS_MAX; i++)
+		assert_true(ary_buf_printf(
+			&lines, "{\"cmd\":\"Set\",\"key\":\"a%u\",\"value\":\"\"}\n", i));
+	api_request_init(&request, "POST", "/changes");
+	api_request_body(&request, ary_buf_view(&lines));
+	assert_int_equal(api_request_send(fixture, &request), 200);
+	api_request_release(&request);
+	ary_buf_release(&lines);
+
+	api_request_init(&request, "GET", "/keys");
+	api_request_header(&request, "Accept", "text/plain");
+	assert_int_equal(api_request_send(fixture, &request), 200);
+	const struct ary_body_source *source = &request.call.response.source;
+	assert_non_null(source->next);
+	begin(fixture);
+	assert_false(source->next(source->context, &chunk, &is_end));
+	ary_buf_release(&chunk);
+	api_request_release(&request);
+}
