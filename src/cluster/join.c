@@ -233,8 +233,6 @@ static enum ary_status check_census_locked(const struct ary_cluster *cluster,
 					   const struct census *census, struct ary_error *err)
 	ARY_REQUIRES(&cluster->lock)
 {
-	const struct ary_peers_options *peers = &cluster->options.peers;
-
 	if (cluster->is_cancelled)
 		return ary_fail(err, ARY_CANCELLED, "stopped while waiting for others");
 	/* A member has nothing to check. It only waits for a peer from which it can copy the
@@ -253,12 +251,13 @@ static enum ary_status check_census_locked(const struct ary_cluster *cluster,
 		return ary_fail(err, ARY_INVALID,
 				"%s was started with another list of --peers; it must be the same "
 				"everywhere",
-				peers->names[census->other_list]);
+				ary_peers_name(cluster->peers, census->other_list));
 	if (census->also_data != SIZE_MAX)
 		return ary_fail(err, ARY_INVALID,
 				"both %s and %s have data; a cluster can begin with one of them "
 				"only, so empty the directory of the other one",
-				peers->names[census->with_data], peers->names[census->also_data]);
+				ary_peers_name(cluster->peers, census->with_data),
+				ary_peers_name(cluster->peers, census->also_data));
 	return ARY_OK;
 }
 

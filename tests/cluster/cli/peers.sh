@@ -84,4 +84,17 @@ start a "$a,$b" "$a"
 start b "$a,$b" "$b"
 says b "run 'aryavarth cluster replace $b $b'"
 stop
+
+# A node that is not in b's list comes as a member of a cluster, and then without its data.
+start a "$a,$b" "$a"
+member=$!
+start b "$b,$c" "$b"
+says b 'event=\(not_a_member\|waiting_for_machine\)'
+kill $member
+wait $member
+rm -r "$work/a"
+start a "$a,$b" "$a"
+wait_for grep -q 'another list' "$work/a.log" "$work/b.log" || fail "no node sees the other list"
+stop
+! grep 'another list' "$work/b.log" | grep -v "$a was started" || fail "b does not name the node"
 finish
