@@ -29,7 +29,7 @@ struct ary_api_options {
 	uint64_t header_fields_max; /* more request header fields get 431 */
 	uint64_t flight_bytes_max;  /* memory budget of all requests in flight */
 	uint64_t watchers_max;	    /* limit on concurrent clients of GET /changes */
-	uint64_t gzip_bytes_min;    /* shorter generated bodies are not gzipped; 0: none is */
+	uint64_t gzip_bytes_min;    /* smallest body to gzip; 0: gzip is off */
 	const char *cors_origin;    /* NULL: none; "*"; or a comma-separated list of origins */
 	const char *host_names;	    /* allowed Host names; see api/message/host.h */
 	const char *version;
@@ -68,16 +68,18 @@ void ary_api_set_upstream(struct ary_api *api, struct ary_upstream *upstream);
 
 struct ary_tokens;
 
-/* Replaces the token table with TOKENS (taken). If a caller's permissions have changed, its streams
- * end, and its requests are authorized again at their next step. A request that waits for a key or
- * for more of its body takes that step when the wait ends. Threads: one at a time. */
+/* Replaces the token table with TOKENS (taken). If a caller's permissions have changed, its
+ * streaming responses end, and its requests are authorized again at their next step. For a long
+ * poll or an upload, that step comes when the request stops waiting.
+ * Threads: one at a time. */
 void ary_api_set_tokens(struct ary_api *api, struct ary_tokens *tokens);
 
-/* From now on readiness probes fail. Requests are still answered, with `Connection: close`. */
+/* Begins a graceful shutdown: readiness probes fail from now on. Requests are still answered, with
+ * `Connection: close`. */
 void ary_api_set_draining(struct ary_api *api);
 
-/* From now on, requests that wait for a reader thread get 503, so that shutdown need not wait for
- * all their reads. */
+/* Makes the requests that wait for a reader thread fail with 503 from now on, so that shutdown need
+ * not wait for their disk reads. */
 void ary_api_cancel_reads(struct ary_api *api);
 bool ary_api_are_reads_cancelled(struct ary_api *api);
 
@@ -90,17 +92,18 @@ enum ary_step ary_api_admit(struct ary_api *api, struct ary_call *call);
  * borrowed until API is destroyed. */
 struct ary_budget *ary_api_flight_bytes(struct ary_api *api);
 
-/* The budget of reservations for bodies announced as longer than one chunk. Its limit is half of
- * flight_bytes_max, so that clients that only announce long bodies cannot starve other clients. The
- * http layer acquires and releases these bytes, too. Returns borrowed until API is destroyed. */
+/* The memory budget for long request bodies, whose Content-Length exceeds one chunk. Its limit is
+ * half of flight_bytes_max, so that clients that only announce long bodies cannot starve other
+ * clients. The http layer acquires and releases these bytes. Returns borrowed until API is
+ * destroyed. */
 struct ary_budget *ary_api_chunk_bytes(struct ary_api *api);
 
-/* The budget of slots for change feed clients. A step that returns HIJACK has acquired one slot.
- * Returns borrowed until API is destroyed. */
+/* The budget that limits the number of change feed clients, at one slot each. A step that returns
+ * HIJACK has acquired one slot. Returns borrowed until API is destroyed. */
 struct ary_budget *ary_api_watchers(struct ary_api *api);
 
-/* Replaces the response to CALL with a 503. Call if a HIJACK fails for lack of a file descriptor or
- * memory. */
+/* Replaces the response to CALL with a 503. Call this if hijacking the socket for a change feed
+ * fails for lack of a file descriptor or memory. */
 ARY_COLD void ary_api_refuse_watcher(struct ary_api *api, struct ary_call *call);
 
 /* Fills call->response for a body that is not accepted, or a value that cannot be sent. STATUS is
@@ -121,8 +124,9 @@ ARY_COLD void ary_api_abort_body(struct ary_api *api, struct ary_call *call);
  * - RESPOND: the chunk is refused, and so is the rest of the body. */
 enum ary_step ary_api_begin_chunk(struct ary_api *api, struct ary_call *call);
 
-/* Call after the `wake` for a chunk. Returns GO_ON if the chunk is stored: call->body is empty and
- * may be filled again. Returns RESPOND if the chunk and the rest of the body are refused. */
+/* Finishes storing a chunk of the body; call this after `wake`. Returns GO_ON if the chunk is
+ * stored: call->body is empty and may be filled again. Returns RESPOND if the chunk and the rest of
+ * the body are refused. */
 enum ary_step ary_api_finish_chunk(struct ary_api *api, struct ary_call *call);
 
 /* Consumes the next body bytes of a call that `is_streamed`, from the front of DATA. Returns:
@@ -140,7 +144,8 @@ enum ary_step ary_api_begin(struct ary_api *api, struct ary_call *call);
  * launch, possibly before this returns. */
 void ary_api_launch(struct ary_api *api, struct ary_call *call);
 
-/* Call after `wake`, unless CALL was parked for a chunk of its body. Returns:
+/* Continues the parked CALL after `wake`. For a chunk of the body, use ary_api_finish_chunk
+ * instead. Returns:
  * - RESPOND: call->response is complete.
  * - PARK: CALL needs another step, for example because the value has changed meanwhile. Park and
  *   launch CALL again.

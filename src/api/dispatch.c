@@ -295,8 +295,9 @@ static enum ary_step refuse_any_body(struct ary_call *call)
 				   "only writes, and DELETE with lock, accept a body");
 }
 
-/* Sets and checks the body limit. Gateways send bodyless requests as chunked, so a chunked body
- * passes here. If it is forbidden, ary_api_refuse_body refuses its first bytes. */
+/* Sets and checks the size limit of the body. A chunked body always passes here, because gateways
+ * also send bodyless requests as chunked. If no body is allowed, ary_api_refuse_body refuses its
+ * first bytes. */
 static enum ary_step check_body(struct ary_api *api, struct ary_call *call)
 {
 	const struct ary_request *request = &call->request;
@@ -435,7 +436,7 @@ static void complete(struct ary_api *api, struct ary_call *call)
 		call->response.close = true;
 }
 
-/* Completes the response to CALL if STEP sends it. */
+/* Finalizes the response to CALL if STEP is RESPOND or HIJACK. Returns STEP. */
 static enum ary_step complete_if_final(struct ary_api *api, struct ary_call *call,
 				       enum ary_step step)
 {
@@ -450,7 +451,8 @@ enum ary_step ary_api_admit(struct ary_api *api, struct ary_call *call)
 	return complete_if_final(api, call, admit(api, call));
 }
 
-/* Refuses a body because the budget for all bytes, or the one for long bodies, is used up. */
+/* Refuses a body with 503, because the memory budget for all requests, or that for long bodies, is
+ * used up. */
 static void refuse_bytes(struct ary_api *api, struct ary_call *call)
 {
 	bool is_long = call->chunk_bytes > 0 &&

@@ -28,7 +28,8 @@ static const char *const list_parameters[] = {
 	"prefix", "start",     "after",	  "end",   "limit",	  "reverse",
 	"next",	  "delimiter", "include", "count", "consistency", NULL,
 };
-/* GET accepts `fence` too, because Terraform uses one state URL for all methods. */
+/* The parameters of a GET of a key. They include `fence`, which only a PUT uses, because Terraform
+ * sends the same URL with all methods. */
 static const char *const get_parameters[] = {"at",	    "history", "limit", "next",
 					     "consistency", "fence",   NULL};
 static const char *const add_parameters[] = {"prefix", "ttl", "durability", NULL};

@@ -2,7 +2,7 @@
 /* The command-line program. One table (command_table.c) lists the subcommands, and drives dispatch,
  * help, the manual page and shell completion.
  *
- * The folder commands implements the subcommands; `serve` has a folder of its own. Each ary_cmd_*
+ * The subcommands are in app/commands, except `serve`, which is in app/serve. Each ary_cmd_*
  * function gets the parsed options, with the number of arguments already checked. It prints its
  * results to standard output and its errors to standard error, and returns the exit status. */
 #ifndef ARY_APP_COMMAND_H
@@ -16,8 +16,10 @@
 /* The exit statuses of the program. Scripts rely on these numbers. */
 enum ary_exit {
 	ARY_EXIT_OK = 0,
-	/* A negative answer. get, rm: no such key; set --if-absent: the key exists; health: not
-	 * ready; serve: stopped by a second signal; salvage: some data is lost. */
+	/* A negative answer:
+	 * - get, rm: no such key. set --if-absent: the key exists.
+	 * - health, cluster --check, places: the check has found a problem.
+	 * - serve: stopped by a second signal. salvage: some data is lost. */
 	ARY_EXIT_MISS = 1,
 	ARY_EXIT_USAGE = 2, /* the command line or the environment is wrong; nothing was done */
 	ARY_EXIT_STORE = 3, /* store, server, disk, input or output failed; see standard error */
@@ -25,7 +27,7 @@ enum ary_exit {
 
 struct ary_command {
 	const char *name;
-	unsigned bit;	       /* its ARY_FOR_ bit */
+	unsigned bit;	       /* the command's ARY_FOR_ bit */
 	const char *arguments; /* as shown in the synopsis; empty when there are none */
 	const char *choices;   /* valid first arguments, for completion; NULL: any */
 	size_t arguments_min;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Help texts. The command help also prints the manual page and the table of options. All of them
- * are made from the tables of commands and options.
+/* Help texts. The command `help` also prints the manual page and the table of options. All these
+ * texts are generated from the tables of commands and options.
  *
  * Threads: one. */
 #ifndef ARY_APP_HELP_H

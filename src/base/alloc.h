@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Memory allocation, and fast ways to clear and to copy a struct.
  *
- * There are two kinds of sizes. For sizes that the program chooses, the functions abort if memory
- * runs out. For sizes that a peer or a disk chooses (bodies, values, keys, scan buffers), the
- * ary_try_ functions return a failure, which tests can inject. */
+ * There are two kinds of allocators. If the program chooses the size, the allocator aborts when
+ * memory runs out. If a client or a file chooses the size (bodies, values, keys, scan buffers), use
+ * the ary_try_ functions. These return a failure, which tests can inject. */
 #ifndef ARY_BASE_ALLOC_H
 #define ARY_BASE_ALLOC_H
 
@@ -32,8 +32,8 @@ ARY_MUST_CHECK void *ary_try_realloc(void *pointer, size_t size);
 char *ary_strdup(const char *text);
 
 /* memset to zero, and memcpy (FROM and TO must not overlap), for structs of a few hundred bytes.
- * For an assignment of that size, gcc emits an x86 string instruction, which takes as long to start
- * as a cache miss. Threads: any. */
+ * Faster than a struct assignment: gcc compiles that to an x86 string instruction (`rep`), whose
+ * startup costs as much as a cache miss. Threads: any. */
 void ary_block_clear(void *block, size_t size);
 void ary_block_copy(void *to, const void *from, size_t size);
 

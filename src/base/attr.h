@@ -10,13 +10,13 @@
 #define ARY_PRINTF(text, first) __attribute__((format(printf, text, first)))
 /* Never returns. */
 #define ARY_NORETURN __attribute__((noreturn))
-/* Rarely called. The compiler moves such functions, and the branches that call them, out of the hot
- * path. A compact hot path matters because the kernel's code evicts it from the instruction cache,
- * so it is fetched again for each request. */
+/* Marks a function as rarely called. The compiler moves it, and the branches that call it, out of
+ * the hot path. A compact hot path matters: system calls evict it from the instruction cache, so it
+ * is fetched again for each request. */
 #define ARY_COLD __attribute__((cold))
 
-/* Not checked by ThreadSanitizer, which is very slow for each vector that a codec loads. The copies
- * and system calls that fill and send the same buffers are still checked. */
+/* Exempts a SIMD function from ThreadSanitizer, whose check of each vector load is very slow. The
+ * copies and system calls that fill and send the same buffers are still checked. */
 #define ARY_NO_RACE_CHECK __attribute__((no_sanitize("thread")))
 
 /* Lock contracts, which clang checks with -Wthread-safety. Other compilers ignore them. */

@@ -5,11 +5,12 @@
 
 #include "base/simd/simd.h"
 
-/* A group is 3 bytes, or the 4 digits that encode them. */
+/* A base64 alphabet, with tables for both directions. In this file, a "group" is 3 bytes, or the 4
+ * digits that encode them. */
 
 struct alphabet {
 	char digits[65];
-	uint8_t values[256]; /* by byte: its value as a digit, plus 1; 0: not a digit */
+	uint8_t values[256]; /* indexed by character: its digit value plus 1; 0: not a digit */
 };
 
 /* clang-format off */
@@ -80,8 +81,8 @@ bool ary_base64url_encode(struct ary_bytes bytes, struct ary_buf *out)
 	return true;
 }
 
-/* Decodes four digits to three bytes. False: a character is not a digit. Its value is then -1,
- * which sets the high bits. */
+/* Decodes four digits to three bytes. False: a character is not a digit. Such a character decodes
+ * to -1, which sets the high bits of `group`. */
 static inline bool decode_group(const struct alphabet *alphabet, const uint8_t *text, uint8_t *out)
 {
 	const uint8_t *values = alphabet->values;

@@ -42,7 +42,8 @@ void ary_budget_charge(struct ary_budget *budget, uint64_t amount)
 	atomic_fetch_add(&budget->used, amount);
 }
 
-/* Most callers give back 0. They skip the atomic counter, which all threads contend for. */
+/* Most callers give back 0, so that case skips the atomic counter, which all threads contend
+ * for. */
 void ary_budget_give(struct ary_budget *budget, uint64_t amount)
 {
 	uint64_t before;

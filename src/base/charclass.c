@@ -123,8 +123,9 @@ static size_t character_size(const uint8_t *at, size_t size)
 }
 
 struct stops {
-	uint8_t set[16]; /* a bit set, in the layout of ary_simd_utf8_span */
-	/* A coarser test that needs no table: each stop is below `least`, or is one of `others`. */
+	uint8_t set[16]; /* a bit set: bit H of entry L stands for the byte 16 * H + L */
+	/* A coarser test that needs no table: each stop byte is below `least`, or is one of
+	 * `others`. */
 	int8_t least;
 	uint8_t others[2];
 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Character classes and UTF-8 validation. The classes come from a table, because the server looks
- * up every byte of a request's head. */
+/* Character classes and UTF-8 validation. The classes come from a table, because the server
+ * classifies every byte of the request line and headers. */
 #ifndef ARY_BASE_CHARCLASS_H
 #define ARY_BASE_CHARCLASS_H
 
@@ -29,7 +29,7 @@ static inline bool ary_byte_is_digit(uint8_t byte)
 	return byte >= '0' && byte <= '9';
 }
 
-/* A space or a tab, which may surround the parts of a field (RFC 9110 section 5.6.3). */
+/* Whether BYTE is a space or a tab: optional white space in HTTP (RFC 9110 section 5.6.3). */
 static inline bool ary_byte_is_blank(uint8_t byte)
 {
 	return byte == ' ' || byte == '\t';
@@ -47,7 +47,7 @@ static inline int ary_byte_hex_value(uint8_t byte)
 /* Whether all BYTES are of CLASS. */
 bool ary_bytes_are_all(struct ary_bytes bytes, unsigned class);
 
-/* Whether no byte of BYTES is less than LEAST (at most 0x80), and none is DEL. */
+/* Whether all BYTES are at least LEAST, and none is DEL (0x7f). LEAST must be at most 0x80. */
 bool ary_bytes_are_above(struct ary_bytes bytes, uint8_t least);
 
 /* Whether BYTES are valid UTF-8 (RFC 3629: no surrogates, no overlong forms, at most U+10FFFF).

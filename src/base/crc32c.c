@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The CRC-32C of hash.h: the portable version (slicing-by-8), and the choice of a faster one. */
+/* CRC-32C (declared in hash.h): the portable version (slicing-by-8), and run-time dispatch to the
+ * hardware version. */
 #include "base/hash.h"
 
 #include "base/simd/simd.h"
@@ -23,9 +24,9 @@
 	QUARTER(0, __VA_ARGS__), QUARTER(64, __VA_ARGS__), \
 	QUARTER(128, __VA_ARGS__), QUARTER(192, __VA_ARGS__)
 
-/* slices[k][byte] is the effect of BYTE on the checksum if k more bytes follow it. The numbers are
- * one sequence: it begins with the polynomial (0x1edc6f41, bits reversed), and each number is the
- * one before, shifted by one more bit. */
+/* slices[k][byte] is the effect of BYTE on the checksum if k more bytes follow it. The 64 constants
+ * form one sequence. The first is the polynomial (0x1edc6f41, bits reversed). Each next one is the
+ * previous one, advanced by one bit of CRC. */
 static const uint32_t slices[8][256] = {
 	{SLICE(0x82f63b78, 0x417b1dbc, 0x20bd8ede, 0x105ec76f, 0x8ad958cf, 0xc79a971f, 0xe13b70f7,
 	       0xf26b8303)},

@@ -11,7 +11,7 @@
 #include "base/check.h"
 #include "base/number.h"
 
-/* WINDOW_BITS: 15 selects the largest window, and 16 the gzip format. */
+/* WINDOW_BITS: 15 selects the largest window, and adding 16 selects the gzip format. */
 enum { WINDOW_BITS = 15 + 16, MEMORY_LEVEL = 8, STEP_BYTES = 4096, UNPACKED_BYTES = 16384 };
 
 static void *zlib_alloc(void *context, unsigned count, unsigned size)

@@ -26,9 +26,8 @@ ARY_MUST_CHECK struct ary_gunzip *ary_gunzip_open(void);
 /* Frees GUNZIP, which may be NULL. */
 void ary_gunzip_close(struct ary_gunzip *gunzip);
 
-/* Consumes bytes from the front of PACKED, and sets *OUT to the decompressed bytes; returns
- * borrowed until the next call. *OUT is empty only if all of PACKED is consumed and no output is
- * pending.
+/* Decompresses bytes from the front of *PACKED, and advances *PACKED. *OUT is the output, borrowed
+ * until the next call. *OUT is empty only if all of *PACKED is consumed and no output is pending.
  * CORRUPT if the input is not valid gzip. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_gunzip_inflate(struct ary_gunzip *gunzip,
 						  struct ary_bytes *packed, struct ary_bytes *out,

@@ -101,7 +101,8 @@ bool ary_parse_duration(struct ary_bytes text, uint64_t unit_ms, uint64_t *out)
 	return true;
 }
 
-/* Formatting two digits at a time halves the divisions. Each record has two long numbers. */
+/* The digit pairs 00 to 99. Formatting two digits at a time halves the divisions, which matters
+ * because each record has two long numbers (seq and time). */
 static const char two_digits[] =
 	"00010203040506070809101112131415161718192021222324252627282930313233343536373839"
 	"40414243444546474849505152535455565758596061626364656667686970717273747576777879"

@@ -30,8 +30,8 @@ static size_t count_up_to(const struct ary_prefixes *set, struct ary_bytes bytes
 	return low;
 }
 
-/* Only the last prefix that is not greater than BYTES can match. The reason: every string that
- * sorts between a prefix and a match of it also begins with that prefix. */
+/* Only the last prefix that sorts at or before BYTES can match. Any later prefix between a match
+ * and BYTES would begin with that match, and the set stores no such nested prefixes. */
 bool ary_prefixes_contain(const struct ary_prefixes *set, struct ary_bytes bytes)
 {
 	size_t count = count_up_to(set, bytes);

@@ -14,7 +14,7 @@
 
 struct ary_prefix {
 	struct ary_buf text;
-	struct ary_buf range_end; /* ary_bytes_prefix_end of `text` */
+	struct ary_buf range_end; /* exclusive end of the keys with this prefix */
 };
 
 /* All zero is the empty set. */
@@ -38,8 +38,9 @@ bool ary_prefixes_contain(const struct ary_prefixes *set, struct ary_bytes bytes
 /* Whether any string that begins with PREFIX matches SET. */
 bool ary_prefixes_overlap(const struct ary_prefixes *set, struct ary_bytes prefix);
 
-/* Iterates over the intersection of SET and PREFIX: sets *OUT to its next prefix. *AT must be 0
- * before the first call. Returns false after the last prefix. *OUT borrows from SET or PREFIX. */
+/* Iterates over the intersection of SET with the strings that begin with PREFIX. That intersection
+ * is a set of prefixes, too; each call sets *OUT to the next one. *AT must be 0 before the first
+ * call. False: there are no more. *OUT borrows from SET or PREFIX. */
 bool ary_prefixes_next_below(const struct ary_prefixes *set, struct ary_bytes prefix, size_t *at,
 			     struct ary_bytes *out);
 

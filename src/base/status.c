@@ -139,8 +139,8 @@ enum ary_status ary_fail_errno(struct ary_error *err, int os_errno, const char *
 
 	if (err == NULL)
 		return status;
-	/* If the text is too long, truncate the caller's part (such as a path), because people need
-	 * the reason. */
+	/* If the text is too long, truncate the caller's part (such as a path), and keep the
+	 * system's error text whole. */
 	why = strerror_r(os_errno, buffer, sizeof(buffer));
 	va_start(values, format);
 	make_text(what, sizeof(what) - strnlen(why, sizeof(buffer)) - strlen(": "), format, values);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Error handling: a status code for programs, and one line of text for people.
+/* src/base is the lowest layer: errors, assertions, log messages, allocation, byte strings,
+ * checksums and text codecs. Invariants: it uses no other layer, opens no files, starts no threads
+ * and reads no clock.
  *
- * src/base is the lowest layer: errors, assertions, log messages, allocation, byte strings,
- * checksums and text codecs. It uses no other layer. It opens no files, starts no threads and reads
- * no clock.
+ * This header is its error handling: a status code for programs, and one line of text for people.
  *
  * Threads: all functions here work on the caller's own memory. */
 #ifndef ARY_BASE_STATUS_H
@@ -13,7 +13,8 @@
 
 #include "base/attr.h"
 
-/* One row per status: name, short text. The codes are for one process only, never stored. */
+/* One row per status: name, short text. The numeric codes are never stored, and never leave the
+ * process. */
 #define ARY_STATUS_TABLE(row) \
 	row(OK, "ok") \
 	row(NOT_FOUND, "not found") \
@@ -71,10 +72,10 @@ ARY_COLD enum ary_status ary_fail(struct ary_error *err, enum ary_status status,
 ARY_COLD enum ary_status ary_fail_errno(struct ary_error *err, int os_errno, const char *format,
 					...) ARY_PRINTF(3, 4);
 
-/* Whether ERR may be transient: a lack of disk space, memory or file descriptors. A node that
- * exited on such an error might be restarted too often, and then stay down. ENOSPC and EDQUOT count
- * with any status: some file systems report them only in fsync, which leaves the outcome of earlier
- * writes unknown. */
+/* Whether ERR may be transient: a lack of disk space, memory or file descriptors. A node should not
+ * exit on such an error: its supervisor might reach the restart limit, and leave it down. ENOSPC
+ * and EDQUOT count whatever the status is, because some file systems report them only in fsync,
+ * where the status is UNCERTAIN. */
 bool ary_error_is_transient(const struct ary_error *err);
 
 /* Puts a context made from FORMAT and ": " before the text of ERR (may be NULL). Returns ERR's

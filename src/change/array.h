@@ -3,8 +3,8 @@
  *
  *     [{"cmd":"Set","key":"a","value":"1","if_seq":0},{"cmd":"Check","key":"b","if_seq":17}]
  *
- * A change has the same fields as a line (change.h). Unknown fields are refused, because a mistyped
- * `if_seq` must not be ignored.
+ * Each element has the same fields as a line of an import (change.h). Unknown fields are refused,
+ * because a mistyped `if_seq` must not be ignored.
  *
  * Threads: all functions here work on the caller's own memory. jansson holds only one change in
  * memory at a time. */
@@ -16,7 +16,7 @@
 /* An iterator over the JSON text of a batch. */
 struct ary_change_array {
 	struct ary_bytes rest;	 /* set by the caller to the whole text; borrowed */
-	struct ary_buf *scratch; /* set by the caller; has room for as many bytes as the text */
+	struct ary_buf *scratch; /* set by the caller; at least as large as the text */
 	bool has_begun;		 /* private */
 };
 

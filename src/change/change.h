@@ -31,27 +31,27 @@
 enum ary_change_op {
 	ARY_CHANGE_SET,
 	ARY_CHANGE_RM,
-	ARY_CHANGE_CHECK, /* in an array only: changes nothing, but its precondition must hold */
+	ARY_CHANGE_CHECK, /* only in a batch: changes nothing, but its precondition must hold */
 	ARY_CHANGE_PART,  /* a chunk of a large value; a later Set refers to it */
 	ARY_CHANGE_RESET, /* a snapshot of all keys with a prefix follows, up to the next Mark */
-	ARY_CHANGE_MARK,  /* a feed had caught up here; the log has Marks as well */
+	ARY_CHANGE_MARK,  /* the feed had caught up to this seq; or a Mark of the log */
 	ARY_CHANGE_NONE,  /* changes nothing: a Get, another control line, a blank line */
 };
 
 struct ary_change {
 	enum ary_change_op op;
-	uint64_t seq;	      /* of a record of our own log; otherwise 0 */
-	uint64_t time_ms;     /* of a record of our own log; otherwise 0 */
+	uint64_t seq;	      /* if the line is a log record or a Mark; otherwise 0 */
+	uint64_t time_ms;     /* if the line is a log record or a Mark; otherwise 0 */
 	struct ary_bytes key; /* Set, Rm, Check: at least 1 byte, any bytes. Reset: the prefix,
 				 * which may be empty */
 	/* The precondition (compare-and-swap) and the TTL, which the store evaluates: */
 	bool has_if_seq;
 	uint64_t if_seq; /* the seq that the key must have; 0: it must not exist */
 	uint64_t ttl_s;	 /* Set: the value expires this many seconds after the commit; 0: no TTL */
-	/* Set, Part: */
+	/* For a Set or a Part: */
 	struct ary_bytes value; /* any bytes */
 	struct ary_attributes attributes;
-	struct ary_record_large large; /* set instead of `value` if that is in Part lines */
+	struct ary_record_large large; /* replaces `value` if the value is in Part lines */
 	uint64_t upload;	       /* Part: the upload that it belongs to */
 	uint64_t part;		       /* Part: its number in the upload, from 0 on */
 	bool expired;		       /* Rm: the line was an Expire record of our own log */
@@ -60,7 +60,7 @@ struct ary_change {
 	bool elsewhere;		       /* Mark: the feed lacks keys that other shards own */
 };
 
-/* The longest line that is needed for the largest key and value that any store accepts. */
+/* The maximum line length. It fits the largest key and value that any store accepts. */
 enum { ARY_CHANGE_LINE_BYTES_MAX = 32 * 1024 * 1024 };
 
 /* Parses LINE, newline included. Views in OUT borrow from LINE or from SCRATCH. SCRATCH is emptied

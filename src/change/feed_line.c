@@ -16,8 +16,8 @@ static bool put_flag(struct ary_buf *out, const char *name, bool is_set)
 	return !is_set || ary_buf_printf(out, ",\"%s\":true", name);
 }
 
-/* Appends the checksum to the line that begins at START. If IS_WHOLE is false or memory runs out,
- * removes the line from OUT and returns false. */
+/* Appends the checksum to the line that begins at START. IS_WHOLE: all earlier appends succeeded.
+ * If not, or if memory runs out, removes the line from OUT and returns false. */
 static bool end(struct ary_buf *out, size_t start, bool is_whole)
 {
 	if (is_whole && ary_buf_printf(out, ",\"crc\":\"%08" PRIx32 "\"}\n",
@@ -27,8 +27,9 @@ static bool end(struct ary_buf *out, size_t start, bool is_whole)
 	return false;
 }
 
-/* Backup scripts match `"Mark","store":N,"crc"` (docs/OPERATIONS.md). So only a member that makes a
- * backup unusable may come after `cmd`. */
+/* The order of the fields matters. Backup scripts accept a backup if its last line matches
+ * `"Mark","store":N,"crc"` (docs/OPERATIONS.md). So any other field after `cmd` makes them reject
+ * it, which is right only for a field that means "incomplete". */
 bool ary_feed_line_mark(const struct ary_feed_mark *mark, struct ary_buf *out)
 {
 	size_t start = out->size;

@@ -4,8 +4,9 @@
 #include <string.h>
 #include <strings.h>
 
-/* An expiry below EXPIRES_MS_MIN (1973 in milliseconds, 5138 in seconds) is taken for seconds. One
- * from EXPIRES_US_MIN (2001 in microseconds) to EXPIRES_US_MAX is taken for microseconds. */
+/* An expiry must be in milliseconds since 1970. A number below EXPIRES_MS_MIN (the year 1973) is
+ * most likely in seconds; as seconds, that limit is the year 5138. A number from EXPIRES_US_MIN to
+ * EXPIRES_US_MAX is most likely in microseconds (the years 2001 to 2100). */
 #define EXPIRES_MS_MIN UINT64_C(100000000000)
 #define EXPIRES_US_MIN UINT64_C(1000000000000000)
 #define EXPIRES_US_MAX UINT64_C(4102444800000000) /* the year 2100 */
@@ -54,7 +55,7 @@ enum ary_status ary_field_check_expires(const struct ary_fields *fields, uint64_
 	return ARY_OK;
 }
 
-/* The field that NAME may stand for, or NULL. */
+/* Returns the known field of which NAME is a spelling or misspelling, or NULL. */
 static const char *find_field(const char *name)
 {
 	char letters[NAME_BYTES_MAX];

@@ -13,8 +13,8 @@
 ARY_MUST_CHECK enum ary_status ary_field_check_expires(const struct ary_fields *fields,
 						       uint64_t expires_ms);
 
-/* Returns EXPIRES_MS, lowered if necessary so that ary_field_check_expires does not take it for
- * microseconds. A lowered expiry is still more than 30,000 years away. */
+/* Returns EXPIRES_MS, lowered if it is in the range that ary_field_check_expires refuses as
+ * microseconds. A lowered expiry is still about 30,000 years away. */
 uint64_t ary_field_check_limit_expires(uint64_t expires_ms);
 
 /* Checks the field names of a Set line or an Rm line. CORRUPT if a field has no meaning in that

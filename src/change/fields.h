@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the fields of a change, which are the same in a line and in an array. Private to
- * src/change.
+/* Reads the fields of one change. The parsers of JSON Lines and of batch arrays share this code.
+ * Private to src/change.
  *
  * Threads: as log/decode_json.h. */
 #ifndef ARY_CHANGE_FIELDS_H

@@ -24,7 +24,8 @@ static const struct {
 	{"Mark", ARY_CHANGE_MARK},
 };
 
-/* The start of a line that only a feed can have: records of the log have a seq of at least 1. */
+/* The start of a line with seq 0. Only a change feed writes such lines; seqs in the log begin at
+ * 1. */
 static const char feed_start[] = "{\"seq\":0,";
 
 static const struct ary_field_names prefix_field = {"prefix", "prefix_b64"};
@@ -40,7 +41,7 @@ static bool find_command(struct ary_bytes name, enum ary_change_op *out)
 	return false;
 }
 
-/* Returns the change OP with the fields of RECORD. */
+/* Converts RECORD to a change with the command OP. */
 static struct ary_change change_of(const struct ary_record *record, enum ary_change_op op)
 {
 	return (struct ary_change){
@@ -180,8 +181,8 @@ static enum ary_status decode_flat(const struct ary_fields *fields, struct ary_c
 
 	if (status != ARY_OK)
 		return status;
-	/* A filter may have stripped seq and checksum from records of our own log, so the names of
-	 * control records are accepted, too. */
+	/* A user may have stripped seq and checksum from our own log, for example with jq. So the
+	 * names of control records are accepted here, too. */
 	if (!find_command(name, &op) && ary_record_op_of(name) == ARY_OP_UNKNOWN)
 		return ary_fields_refuse(fields, "cmd",
 					 ary_bytes_equal(name, ary_bytes_of("Check"))
@@ -212,7 +213,8 @@ static enum ary_status decode_tagged(struct ary_fields *fields, json_t *root,
 	return decode_command(fields, op, out);
 }
 
-/* Whether OWN, the line in our canonical encoding, has the same checksum as `crc` in FIELDS. */
+/* Whether the `crc` in FIELDS equals the checksum of OWN, our canonical encoding of the same
+ * line. */
 static bool has_their_checksum(const struct ary_fields *fields, const struct ary_buf *own)
 {
 	static const char before[] = ",\"crc\":\"";
@@ -223,7 +225,8 @@ static bool has_their_checksum(const struct ary_fields *fields, const struct ary
 	       memcmp(trailer + sizeof(before) - 1, json_string_value(crc), ARY_HEX32_DIGITS) == 0;
 }
 
-/* Decodes the Mark or Reset in FIELDS to OUT, and encodes it again into OWN as the feed did. */
+/* Decodes the Mark or Reset in FIELDS to OUT. Encodes it again into OWN, in the canonical form of a
+ * change feed, so that the caller can compare the checksums. */
 static enum ary_status rewrite_feed_line(const struct ary_fields *fields, struct ary_buf *own,
 					 struct ary_change *out)
 {
@@ -249,7 +252,8 @@ static enum ary_status rewrite_feed_line(const struct ary_fields *fields, struct
 	return done ? ARY_OK : ary_fail(fields->err, ARY_NO_MEMORY, "no memory to check a line");
 }
 
-/* Decodes the record in LINE to OUT, and encodes it again into OWN as the log has it. */
+/* Decodes the log record in LINE to OUT. Encodes it again into OWN, in the canonical form of the
+ * log, so that the caller can compare the checksums. */
 static enum ary_status rewrite_log_line(const struct ary_fields *fields, struct ary_bytes line,
 					struct ary_buf *own, struct ary_change *out)
 {
@@ -297,7 +301,8 @@ static bool is_feed_line(struct ary_bytes line)
 	return line.size > size && memcmp(line.data, feed_start, size) == 0;
 }
 
-/* Decodes ROOT, the parsed LINE, which is a Mark or is not an intact record of the log. */
+/* Decodes ROOT, the parsed LINE, in whichever form it has. Intact log records do not come here,
+ * except Marks. */
 static enum ary_status decode_object(struct ary_fields *fields, json_t *root, struct ary_bytes line,
 				     struct ary_change *out)
 {
@@ -327,7 +332,8 @@ enum ary_status ary_change_decode(struct ary_bytes line, struct ary_buf *scratch
 	}
 	if (!is_feed_line(line) && ary_record_intact(line)) {
 		status = decode_log_line(line, scratch, out, err);
-		/* Parse a Mark again: in a feed it has fields that the record decoder ignores. */
+		/* A Mark is parsed a second time below, because the record decoder ignores the
+		 * fields that a change feed adds to it. */
 		if (status != ARY_OK || out->op != ARY_CHANGE_MARK)
 			return status;
 		scratch->size = 0;
@@ -357,8 +363,8 @@ static bool append_attributes(struct ary_buf *out, const struct ary_attributes *
 {
 	struct ary_attributes attributes = *stored;
 
-	/* A stored value can have any expiry. Limit it, so that the decoder does not refuse this
-	 * line for having microseconds. */
+	/* A stored value can have any expiry. Limit it, or an import of this line would refuse the
+	 * number as microseconds. */
 	attributes.expires_ms = ary_field_check_limit_expires(attributes.expires_ms);
 	if (!ary_buf_reserve(out, (size_t)ary_attributes_bytes_max(&attributes)))
 		return false;

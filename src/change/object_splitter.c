@@ -5,7 +5,8 @@
 
 enum { BOM_FIRST = 0xef /* first byte of a UTF-8 byte order mark */ };
 
-/* Returns how many bytes at the front of TEXT belong to the string. */
+/* Scans TEXT inside a JSON string, through the next quote, backslash or control character. Returns
+ * the number of bytes consumed. */
 static size_t scan_string(struct ary_object_scan *scan, struct ary_bytes text)
 {
 	size_t size = scan->is_escaped && text.data[0] != '\n';

@@ -25,10 +25,11 @@ struct ary_object_scan {
 	uint8_t last;	 /* the last byte outside strings, white space aside */
 };
 
-/* Returns how many bytes at the front of TEXT belong to the current object. The scan pauses after
- * the object's closing bracket. It ends with the newline after that, or where another object
- * begins. It also ends if a line cannot belong to the object, for example because the previous line
- * lacks a quote. Blank lines, and lines that do not begin with a brace, count as objects. */
+/* Returns how many bytes at the front of TEXT belong to the current object. Returns early after the
+ * object's closing bracket, with `has_object` set; call again for the rest. Sets `has_ended`:
+ * - at the newline after the object, or where another object begins;
+ * - if a line cannot belong to the object, for example because the previous line lacks a quote.
+ * A blank line, or a line that does not begin with a brace, counts as an object of its own. */
 size_t ary_object_scan(struct ary_object_scan *scan, struct ary_bytes text);
 
 #endif

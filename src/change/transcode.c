@@ -30,8 +30,8 @@ static enum ary_status find_form(struct ary_transcoder *transcoder, struct ary_b
 	} else if (is_second ? first == 0 : first < 0x80 && text->size > 1 && text->data[1] == 0) {
 		transcoder->form = ARY_TRANSCODE_UTF16;
 		transcoder->high_at = 1;
-		/* If the first byte came alone, it was already passed on as ASCII. Skip its zero
-		 * high byte. */
+		/* If the first byte came in a chunk of its own, it was already output as ASCII.
+		 * Skip the zero high byte of its code unit. */
 		*text = ary_bytes_skip(*text, is_second);
 	} else if (!is_second && first < 0x80 && text->size == 1) {
 		transcoder->form = ARY_TRANSCODE_BEGUN;

@@ -29,7 +29,7 @@ struct ary_transcoder {
 	struct ary_gunzip *gunzip; /* owned; NULL: the text is not compressed */
 	struct ary_bytes unpacked; /* pending output of `gunzip`, borrowed from it */
 	bool has_begun;
-	/* UTF-16. */
+	/* The state of the UTF-16 decoder. */
 	unsigned high_at; /* index of the high byte in a code unit: 0 or 1 */
 	bool has_half;
 	uint8_t half;	    /* the first byte of an incomplete code unit */
@@ -43,9 +43,9 @@ static inline bool ary_transcode_is_plain(const struct ary_transcoder *transcode
 	return transcoder->form == ARY_TRANSCODE_PLAIN && transcoder->gunzip == NULL;
 }
 
-/* Consumes bytes from the front of INPUT, and sets *TEXT to their UTF-8 text; returns borrowed from
- * INPUT or until the next call. *TEXT is empty only if all of INPUT is consumed and no output is
- * pending.
+/* Converts bytes from the front of *INPUT, and advances *INPUT. *TEXT is the UTF-8 output. It
+ * borrows from *INPUT, or from TRANSCODER until the next call. *TEXT is empty only if all of *INPUT
+ * is consumed and no output is pending.
  * CORRUPT if the input is not valid in the detected format. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_transcode_next(struct ary_transcoder *transcoder,
 						  struct ary_bytes *input, struct ary_bytes *text,

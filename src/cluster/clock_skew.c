@@ -19,7 +19,8 @@ enum {
 	/* A node whose clock differs by more than this from a majority of the others should not be
 	 * the leader. */
 	SKEW_MS_MAX = 60000,
-	/* Smaller changes of an offset are measurement noise. */
+	/* A clock offset that changes by less than this is treated as unchanged: that is
+	 * measurement noise. */
 	STEP_MS = 5,
 };
 
@@ -59,7 +60,8 @@ bool ary_clock_skew_handle_reply(struct ary_cluster *cluster, size_t from, struc
 
 	if (wire.is_bad || peer_ms > ARY_SEQ_MAX || sent_ms > now_ms)
 		return !wire.is_bad;
-	/* The bounds are 1 ms wider, because both clocks round down to milliseconds. */
+	/* The peer's offset lies between these bounds. They are 1 ms wider than measured, because
+	 * both clocks round down to milliseconds. */
 	int64_t min_ms = (int64_t)peer_ms - (int64_t)now_ms - 1;
 	int64_t max_ms = (int64_t)peer_ms - (int64_t)sent_ms + 1;
 	ary_mutex_lock(&cluster->lock);
@@ -185,7 +187,8 @@ static void report(struct ary_cluster *cluster, size_t peer)
 	}
 }
 
-/* Warns when this node's clock has become wrong. BEFORE is the previous value of `wrong`. */
+/* Warns when this node's clock has become wrong. BEFORE is the previous bit mask of wrong
+ * clocks. */
 static void report_own(const struct ary_cluster *cluster, uint32_t before)
 {
 	if ((cluster->clocks.wrong & ~before) >> cluster->options.peers.self & 1)

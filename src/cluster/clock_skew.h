@@ -30,14 +30,15 @@ struct ary_clock_skew {
 	uint64_t transfer_due_ms; /* earliest next leadership transfer because of a wrong clock */
 	int64_t store_offset_ms;  /* the store's time minus our monotonic clock */
 	uint32_t reported;	  /* bit mask of the peers whose skew was logged */
-	uint32_t wrong;		  /* bit mask from ary_clock_skew_find_wrong */
+	uint32_t wrong;		  /* bit mask of the voters whose clock is wrong */
 };
 
 /* Probes the other nodes, finds out which clocks are wrong, and logs any change. Threads: the
  * commit thread. */
 void ary_clock_skew_tick(struct ary_cluster *cluster, uint64_t now_ms);
 
-/* Handle the BODY of a clock probe, or of its reply, from peer FROM. False: BODY is invalid. */
+/* Each handles the BODY of a frame from peer FROM: a clock probe, or the reply to one. False: BODY
+ * is invalid. */
 bool ary_clock_skew_handle_probe(struct ary_cluster *cluster, size_t from, struct ary_bytes body);
 bool ary_clock_skew_handle_reply(struct ary_cluster *cluster, size_t from, struct ary_bytes body);
 
@@ -45,8 +46,9 @@ bool ary_clock_skew_handle_reply(struct ary_cluster *cluster, size_t from, struc
  * cluster's lock. */
 int64_t ary_clock_skew_ahead_ms(const struct ary_cluster *cluster, size_t peer);
 
-/* Returns the bit mask of the voters whose clock differs by more than a minute from a majority of
- * the other voters. Returns 0 if that is true of every voter, because no clock can be trusted then.
+/* Returns the bit mask of the voters with a wrong clock: one that differs by more than a minute
+ * from a majority of the other voters. Returns 0 if every voter's clock is wrong, because none can
+ * be trusted then.
  * KNOWN and VOTERS are bit masks by peer index. VOTER_COUNT includes voters that have no peer
  * index. */
 uint32_t ary_clock_skew_find_wrong(const int64_t offsets_ms[ARY_PEERS_MAX], uint32_t known,

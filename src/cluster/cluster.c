@@ -100,8 +100,9 @@ void ary_cluster_enqueue(struct ary_cluster *cluster, struct ary_inbound_message
 
 /* ---- Messages ---- */
 
-/* Validates LINE, the entry with SEQ in INBOUND, and appends its term to `terms`. *TERM is the term
- * so far; a Term record changes it. Sets *BATCH to the last seq of the entry's batch. */
+/* Validates LINE, the entry with SEQ in INBOUND, and appends the entry's term to INBOUND's `terms`.
+ * *TERM is the term of the previous entry; a Term record, which begins a new term, updates it. Sets
+ * *BATCH to the last seq of the entry's atomic batch. */
 static bool check_record(struct ary_inbound_message *inbound, struct ary_bytes line,
 			 struct ary_buf *scratch, uint64_t seq, uint64_t *term, uint64_t *batch)
 {
@@ -126,7 +127,8 @@ static bool check_record(struct ary_inbound_message *inbound, struct ary_bytes l
 			      (struct ary_bytes){(const uint8_t *)term, sizeof(*term)});
 }
 
-/* Validates the entries in INBOUND: they must be whole batches, with consecutive seqs. */
+/* Validates the entries in INBOUND: their seqs must be consecutive, and no atomic batch may be cut
+ * short. */
 static bool check_records(struct ary_inbound_message *inbound)
 {
 	const struct ary_raft_message *message = &inbound->message;
@@ -231,9 +233,9 @@ static enum ary_status read_files(struct ary_cluster *cluster, struct ary_error 
 	return status == ARY_OK ? ary_vote_read(cluster->root, &cluster->vote, err) : status;
 }
 
-/* Gives a node that was standalone until now a fresh id: its directory, with NODE, may have been
- * copied to other hosts. If the node has data, the store id stays, so that backups continue with
- * the cluster that the node bootstraps. */
+/* Gives a fresh node id to a node that was standalone until now. Its directory, which stores the
+ * id, may have been copied to other hosts. If the node has data, the store id stays, so that its
+ * backups continue in the cluster that it bootstraps. */
 static enum ary_status ensure_unique_id(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_node *node = &cluster->node;
@@ -277,8 +279,8 @@ enum ary_status ary_cluster_start(const struct ary_cluster_options *options,
 	enum ary_status status = read_files(cluster, err);
 	if (status == ARY_OK)
 		status = ary_random(options->env, &session, sizeof(session), err);
-	/* Request ids start at a random number, so that a reply to an earlier process at this
-	 * address matches none of ours. */
+	/* The numbers of ReadIndex rounds and forwarded writes start at a random value. So a reply
+	 * that was meant for an earlier process at this address matches none of our requests. */
 	cluster->read_index.number = session;
 	cluster->forwards.id = session;
 	cluster->forwards.start_id = session;
@@ -401,7 +403,7 @@ static void end_last_read(struct ary_read *read)
 	ary_mutex_unlock(&cluster->lock);
 }
 
-/* Waits briefly for the read LAST, and returns whether it is done. */
+/* Waits at most CATCH_UP_POLL_MS for the read LAST to complete. Returns whether it has. */
 static bool await_last_read(struct last_read *last)
 {
 	struct ary_cluster *cluster = last->cluster;

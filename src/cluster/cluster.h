@@ -47,8 +47,8 @@ struct ary_cluster_options {
 	 * snapshot install (a new copy of the store). The caller stops everything and starts
 	 * again. */
 	void (*must_copy)(void *context);
-	/* Called on any thread, perhaps often, if a damaged line was read. Reopening the store
-	 * heals it. */
+	/* Called on any thread, perhaps often, if a damaged record was read from the store.
+	 * Reopening the store repairs it from a peer. */
 	void (*damaged)(void *context, const struct ary_error *err);
 	/* Called once, on any thread, if ERR keeps this node from taking part in the cluster any
 	 * longer. A restart may help. */
@@ -100,9 +100,10 @@ struct ary_cluster_member {
 	bool has_lost_data; /* the node at its address now has another id */
 	bool is_lagging;    /* it has not answered the leader, or not caught up, for some time */
 	char version[ARY_VERSION_BYTES]; /* its program version; empty: unknown */
-	bool knows_placement;		 /* its HELLO said that its program supports sharding */
-	bool has_clock;			 /* `ahead_ms` is known */
-	int64_t ahead_ms;		 /* how far its clock is ahead of this node's */
+	/* its program version supports sharding, according to its HELLO frame */
+	bool knows_placement;
+	bool has_clock;	  /* `ahead_ms` is known */
+	int64_t ahead_ms; /* how far its clock is ahead of this node's */
 };
 
 /* Why writes fail although there is a leader. */
@@ -131,8 +132,8 @@ struct ary_cluster_state {
 /* Fills OUT with the state of the cluster, as this node sees it. Threads: any. */
 void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state *out);
 
-/* Leadership transfer: if this node is the leader, makes another voter the leader. Waits for that
- * for at most TIMEOUT_MS. */
+/* Leadership transfer: if this node is the leader, makes another voter the leader. Waits at most
+ * TIMEOUT_MS for the new leader. */
 void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeout_ms);
 
 #endif

@@ -27,10 +27,11 @@ struct ary_hello {
 	bool has_data;
 	uint64_t peers_hash; /* hash of its --peers list */
 	uint64_t known_as;   /* the member id that the peer expects at this node's address */
-	uint64_t lost_id;    /* its id before it lost acknowledged entries; 0: none */
+	uint64_t lost_id;    /* its former id, if it may have lost acknowledged entries; 0: none */
 	char version[ARY_VERSION_BYTES]; /* its program version; empty: not sent */
-	uint64_t committed; /* its commit index; `known_as` is at least this recent; 0: not sent */
-	uint64_t format;    /* the highest format version that it reads; 0: not sent */
+	/* its commit index, which tells how recent `known_as` is; 0: not sent */
+	uint64_t committed;
+	uint64_t format; /* the highest on-disk format version that it can read; 0: not sent */
 };
 
 /* The Raft state as the commit thread has last published it for the other threads. */
@@ -41,7 +42,7 @@ struct ary_view {
 	/* Indexed by peer: */
 	uint64_t ids[ARY_PEERS_MAX];	    /* member ids; 0: that peer is no member */
 	uint64_t match_seqs[ARY_PEERS_MAX]; /* match indexes, as far as known */
-	uint64_t committed; /* the commit index; the members in `ids` are at least this recent */
+	uint64_t committed; /* the commit index; `ids` reflects all membership changes up to it */
 	uint32_t voters;    /* bit mask of the peers that are voters */
 	uint32_t learners;  /* bit mask of the peers that are learners */
 	int voter_count;    /* includes voters that have no peer index */
@@ -59,7 +60,8 @@ struct ary_progress {
 	bool are_full[ARY_MEMBERS_MAX]; /* whether each member's disk is full */
 	bool are_lagging[ARY_MEMBERS_MAX];
 	enum ary_cluster_stall stall;
-	uint64_t goal_seq; /* the leader's last applied seq at `goal_ms`; measures our lag */
+	/* To measure this node's lag: the leader had applied `goal_seq` at the time `goal_ms`. */
+	uint64_t goal_seq;
 	uint64_t goal_ms;
 };
 
@@ -70,7 +72,8 @@ enum { ARY_INFLIGHT_MAX = 32 };
 /* The leader's pipeline of AppendEntries to one follower. */
 struct ary_pipeline {
 	struct ary_raft_message
-		/* libraft's latest AppendEntries with entries, which says how far to send */
+		/* the latest AppendEntries with entries that libraft asked for; entries are sent up
+		 * to its end */
 		wanted;
 	uint64_t connection; /* the number of the connection in use; 0: the pipeline is idle */
 	uint64_t begun_ms;
@@ -93,8 +96,8 @@ struct ary_follower_reply {
 	bool is_full; /* the follower's disk is full */
 };
 
-/* Lag detection: a follower keeps up as long as it reaches each goal in time. It then gets the next
- * goal. */
+/* Lag detection on the leader: a goal is a seq that one follower must reach in time. A follower
+ * that reaches its goal gets the next one. A follower that does not is lagging. */
 struct ary_lag_goal {
 	uint64_t seq; /* the commit index at `set_ms` */
 	uint64_t set_ms;
@@ -121,8 +124,8 @@ struct ary_cluster {
 	bool is_stepping_down;
 	bool has_data;
 
-	/* Opener thread only: the entries that this node still has of its damaged store, and the
-	 * peer whose store it copied last. */
+	/* Only for the thread that opens the store: the last intact entries of this node's damaged
+	 * store, and the peer from which it last copied the store. */
 	struct ary_surviving_tail surviving_tail;
 	size_t copied_from;
 
@@ -136,7 +139,7 @@ struct ary_cluster {
 	_Atomic uint64_t alone_ms;
 	struct ary_replicator replicator; /* the callbacks for the store */
 	struct ary_flight peer_requests;  /* counts the threads that use the store for a peer */
-	_Atomic bool is_closed; /* the gate is closed: no new peer request may use the store */
+	_Atomic bool is_closed; /* shutdown has begun: no new peer request may use the store */
 	_Atomic bool is_broken; /* this node has failed and left Raft; no request may wait */
 
 	struct ary_inbox inbox;
@@ -152,12 +155,15 @@ struct ary_cluster {
 	struct ary_pipeline pipelines[ARY_PEERS_MAX];	  /* indexed by peer */
 	struct ary_follower_reply replies[ARY_PEERS_MAX]; /* indexed by peer */
 	struct ary_lag_goal goals[ARY_PEERS_MAX];	  /* indexed by peer */
-	struct ary_replicator_group group; /* the group being replicated; `last` 0: none */
+	/* the group commit being replicated; its `last` is 0 if there is none */
+	struct ary_replicator_group group;
 	uint64_t group_first;
 	uint64_t group_term;
-	struct ary_shared_frames *group_frames;	   /* the group as frames; NULL: not encoded yet */
+	/* `group` as AppendEntries frames; NULL: not encoded yet */
+	struct ary_shared_frames *group_frames;
 	const struct ary_inbound_message *inbound; /* the message that is being handled */
-	/* entries up to this seq cannot be sent: tell libraft; 0: nothing to tell */
+	/* The log can no longer supply the entries up to this seq, and libraft has not been told
+	 * yet (ary_raft_trim). 0: there is nothing to tell. */
 	uint64_t trim_seq;
 	struct ary_buf frame; /* buffer for the next frame to send */
 };
@@ -183,14 +189,15 @@ size_t ary_cluster_peer_of(struct ary_cluster *cluster, uint64_t id);
 struct ary_store *ary_cluster_enter(struct ary_cluster *cluster);
 void ary_cluster_leave(struct ary_cluster *cluster);
 
-/* Makes ary_cluster_enter return NULL from now on, and waits until all threads have left. */
+/* For a shutdown: makes ary_cluster_enter return NULL from now on, and waits until no thread uses
+ * the store for a peer any more. */
 void ary_cluster_close_gate(struct ary_cluster *cluster);
 
 /* On a follower, waits until it has applied every write that was acknowledged before this call.
  * Gives up after about a second. */
 void ary_cluster_catch_up(struct ary_cluster *cluster);
 
-/* Copies the published view. */
+/* Copies the Raft state that the commit thread last published to OUT. */
 void ary_cluster_view(struct ary_cluster *cluster, struct ary_view *out);
 
 /* On the leader, periodically sends the match index of each member to all peers. Threads: the
@@ -218,7 +225,7 @@ void ary_cluster_send(void *context, const struct ary_raft_message *message);
  * only from the next AppendEntries, which may never come. Threads: the commit thread. */
 void ary_cluster_broadcast_commit(struct ary_cluster *cluster);
 
-/* Handle RESULT, a follower's AppendEntries result. Call ary_cluster_note_result before Raft
+/* Both handle RESULT, a follower's AppendEntries result. Call ary_cluster_note_result before Raft
  * receives RESULT. Call ary_cluster_send_more afterwards: it sends the entries that waited for room
  * in the pipeline. Threads: the commit thread. */
 void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_raft_message *result);
@@ -246,13 +253,13 @@ ARY_MUST_CHECK enum ary_status ary_cluster_yield_leadership(struct ary_cluster *
 							    struct ary_error *err);
 
 /* Snapshot install: replaces this node's store by a copy from peer FROM. After a failure the node
- * may have no store, and must copy again. With WANTS_LEADER, a node that was a member before gets
+ * may have no store, and must copy again. With WANTS_LEADER, a node that is already a member gets
  * the copy only if FROM is the leader. */
 ARY_MUST_CHECK enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from,
 						     bool wants_leader, struct ary_error *err);
 
-/* Prepares an open store for a snapshot install. Saves the entries that the copy may lack in KEPT
- * (cluster/repair/surviving_tail.h), if that is possible. Threads: the commit thread. */
+/* Prepares an open store for a snapshot install. If possible, saves the entries that the incoming
+ * copy may lack to the file KEPT (cluster/repair/surviving_tail.h). Threads: the commit thread. */
 ARY_MUST_CHECK enum ary_status ary_cluster_keep_tail(struct ary_cluster *cluster,
 						     struct ary_error *err);
 
@@ -275,7 +282,7 @@ ARY_MUST_CHECK enum ary_status ary_cluster_bootstrap(struct ary_cluster *cluster
 						     struct ary_store *store,
 						     struct ary_error *err);
 
-/* Replaces this node's identity by NODE, durably. */
+/* Durably replaces this node's identity (its id, cluster and flags) by *NODE. */
 ARY_MUST_CHECK enum ary_status ary_cluster_set_node(struct ary_cluster *cluster,
 						    const struct ary_node *node,
 						    struct ary_error *err);

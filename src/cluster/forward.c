@@ -89,8 +89,8 @@ static void fail(struct ary_forward *forward, enum ary_status status, const char
 	finish(forward);
 }
 
-/* Fails a write whose outcome is unknown, with UNCERTAIN. A part of an upload gets BUSY instead,
- * because a part alone changes no value. */
+/* Fails a write whose outcome is unknown, with UNCERTAIN. One part of a large value gets BUSY
+ * instead, because storing a part does not change the value yet. */
 static void fail_lost(struct ary_forward *forward)
 {
 	if (forward->write->op == ARY_WRITE_PART)
@@ -101,9 +101,10 @@ static void fail_lost(struct ary_forward *forward)
 		     "stored");
 }
 
-/* Handles the result of a write. If the node that had it is no longer the leader, the write waits
- * for the next leader. An upload or a bounded write fails instead: later writes of the same client
- * may have been stored by now, and a retry would reorder them. */
+/* Handles the result of a write. If the write was refused because its node is no longer the leader,
+ * it is queued again for the next leader. The writes of an upload, and writes with `is_bounded`
+ * (such as an import's), fail with BUSY instead. Their client may have sent later writes, which a
+ * retry would reorder. */
 static void finalize(struct ary_forward *forward)
 {
 	struct ary_forwards *forwards = forward->forwards;
@@ -136,8 +137,9 @@ static void submit_locally(struct ary_forward *forward)
 	ary_cluster_submit(cluster, atomic_load(&cluster->store), forward->write);
 }
 
-/* Whether WRITE belongs to an upload that began in another term than TERM. A new leader does not
- * have the first parts of such an upload. */
+/* Whether WRITE belongs to an upload (a large value sent in parts) that began in a term other than
+ * TERM. A new leader does not have the first parts of such an upload. The first part tags its
+ * upload with TERM. */
 static bool is_of_old_leader(const struct ary_write *write, uint64_t term)
 {
 	if (write->upload == NULL)
@@ -201,8 +203,8 @@ static bool dispatch_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&f
 		return peer != SIZE_MAX && peer != forwards->cluster->options.peers.self &&
 		       send_first_locked(forwards, peer, view.term);
 	TAILQ_REMOVE(&forwards->waiting, forward, link);
-	/* This local write may overtake an unanswered probe, so stop treating that write as the
-	 * probe. */
+	/* This write goes to the local store, and may overtake the write that was sent to probe
+	 * another leader. So stop treating that write as the probe, which nothing may overtake. */
 	if (!is_old)
 		forwards->probe_id = 0;
 	ary_mutex_unlock(&forwards->lock);
@@ -214,8 +216,9 @@ static bool dispatch_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&f
 	return true;
 }
 
-/* Dispatches as many waiting writes as possible. Only one thread at a time does so, to keep their
- * order. That thread checks the queue again before it stops, so other threads return at once. */
+/* Dispatches as many waiting writes as possible. Only one thread dispatches at a time, to keep the
+ * writes in order. Other threads return at once: the dispatching thread checks the queue again
+ * before it stops. */
 static void pump(struct ary_forwards *forwards)
 {
 	ary_mutex_lock(&forwards->lock);
@@ -310,8 +313,8 @@ void ary_forwards_peer_lost(struct ary_forwards *forwards, size_t peer)
 	fail_sent(forwards, peer, 0);
 }
 
-/* Fails the waiting writes that have timed out. Each answer of the leader to another write restarts
- * their timeout. */
+/* Fails the waiting writes that have timed out. Their timeout restarts whenever the leader answers
+ * another write. */
 static void expire_waiting(struct ary_forwards *forwards, uint64_t now_ms)
 {
 	uint64_t timeout_ms = TIMEOUT_ELECTIONS * forwards->cluster->options.election_ms;
@@ -383,8 +386,8 @@ bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer, stru
 		if (was_probe)
 			forwards->ready_term = forwards->probe_term;
 	}
-	/* A refused probe goes back to the head of the queue. No write was sent after it, and none
-	 * may overtake it. */
+	/* The probe is the first write sent to a new leader. If refused, it goes back to the head
+	 * of the queue: no write was sent after it, and none may overtake it. */
 	bool waits_again = is_refused && was_probe;
 	if (waits_again)
 		TAILQ_INSERT_HEAD(&forwards->waiting, forward, link);

@@ -22,22 +22,24 @@ struct ary_cluster;
 struct ary_forward;
 struct ary_forwarded_upload;
 
-/* A FIFO queue of writes. */
+/* A queue of writes, in the order in which they are dispatched. */
 TAILQ_HEAD(ary_forward_list, ary_forward);
 
 SLIST_HEAD(ary_forwarded_upload_list, ary_forwarded_upload);
 
 struct ary_forwards {
 	struct ary_cluster *cluster;
-	struct ary_mutex lock;		 /* guards the rest */
-	struct ary_forward_list waiting; /* writes that wait for a leader, or for room in `sent` */
-	struct ary_forward_list sent;	 /* writes that the leader has not answered yet */
+	struct ary_mutex lock; /* guards the rest */
+	/* writes that wait for a leader, or until fewer bytes are in flight */
+	struct ary_forward_list waiting;
+	struct ary_forward_list sent; /* writes that the leader has not answered yet */
 	uint64_t sent_bytes;
-	uint64_t id;	     /* the id of the last write that was sent */
-	uint64_t start_id;   /* the value of `id` before the first write */
-	uint64_t heard_ms;   /* when the leader last answered */
-	uint64_t probe_id;   /* the one write in flight that probes a new leader; 0: none */
-	uint64_t probe_term; /* the term in which the probe was sent */
+	uint64_t id;	   /* the id of the last write that was sent */
+	uint64_t start_id; /* the value of `id` before the first write */
+	uint64_t heard_ms; /* when the leader last answered */
+	/* the id of the probe: the only write sent to a new leader until it accepts one; 0: none */
+	uint64_t probe_id;
+	uint64_t probe_term; /* the term in which the write `probe_id` was sent */
 	uint64_t ready_term; /* the leader of this term is known to accept writes */
 	bool is_pumping;     /* a thread is dispatching the waiting writes */
 	/* on the leader: uploads that peers have forwarded */
@@ -69,10 +71,12 @@ void ary_forwards_close_idle_uploads(struct ary_forwards *forwards, uint64_t now
 /* Closes all forwarded uploads. Call this before the store is closed. */
 void ary_forwards_close_uploads(struct ary_forwards *forwards);
 
-/* Tells the leader that UPLOAD has ended, because the leader may hold parts of it. */
+/* Tells the leader that UPLOAD, a large value sent in parts, is finished or abandoned. The leader
+ * can then release the parts that it holds. */
 void ary_forwards_end_upload(struct ary_forwards *forwards, const struct ary_upload *upload);
 
-/* Handle the BODY of a frame WRITE, WRITE_DONE or UPLOAD_END from PEER. False: BODY is invalid. */
+/* Each handles the BODY of one kind of frame from PEER: WRITE, WRITE_DONE or UPLOAD_END. False:
+ * BODY is invalid. */
 bool ary_forwards_handle_write(struct ary_forwards *forwards, size_t peer, struct ary_bytes body);
 bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer, struct ary_bytes body);
 bool ary_forwards_handle_upload_end(struct ary_forwards *forwards, size_t peer,

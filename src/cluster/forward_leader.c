@@ -7,10 +7,11 @@
 #include "cluster/write_codec.h"
 #include "store/core/upload.h"
 
-/* How long a forwarded upload may be idle. Its client may be slow. */
+/* How long a forwarded upload may be idle before it is closed. This is long, because the uploading
+ * client may be slow. */
 enum { UPLOAD_IDLE_MS = 600000 };
 
-/* An upload that a peer forwards part by part. */
+/* An upload of a large value, which a peer forwards part by part. */
 struct ary_forwarded_upload {
 	SLIST_ENTRY(ary_forwarded_upload) link;
 	struct ary_upload *upload;
@@ -56,8 +57,8 @@ static struct ary_forwarded_upload *find_upload_locked(const struct ary_forwards
 	return upload;
 }
 
-/* Returns the upload to which FORWARDED belongs; the first part begins a new upload. NULL if this
- * node did not get the first part, or has no memory. */
+/* Returns the upload to which the write FORWARDED belongs. The first part of a value begins a new
+ * upload. NULL if this node did not get the first part, or has no memory. */
 static struct ary_forwarded_upload *find_upload(const struct forwarded_write *forwarded,
 						struct ary_store *store)
 {
@@ -188,7 +189,8 @@ static void submit(struct forwarded_write *forwarded, struct ary_store *store)
 	first->done = forwarded_done;
 	first->context = forwarded;
 	first->timing = forwarded->decoded.is_timed ? &forwarded->timing : NULL;
-	/* The peer already limits how many bytes it sends, so the queue's limit need not apply. */
+	/* The peer already limits how many bytes it sends, so exempt the write from the size limit
+	 * of the store's queue. */
 	first->is_bounded = true;
 	if (forwarded->decoded.upload != 0)
 		forwarded->upload = find_upload(forwarded, store);

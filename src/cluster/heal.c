@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Saves the last entries of this node before a snapshot install replaces its segments, because they
- * are damaged or too far behind. */
+/* Recovery of a node whose store is damaged or too far behind. Saves the node's last entries to the
+ * file KEPT before a snapshot install replaces its segments. */
 #include <inttypes.h>
 
 #include "base/diag.h"
@@ -9,7 +9,8 @@
 #include "store/core/log_cursor.h"
 #include "store/raftlog/raft_log.h"
 
-/* Writes the uncommitted entries of the open store, or at least its last entry, to KEPT. */
+/* Writes the uncommitted entries of the open store, or at least its last entry, to the file
+ * KEPT. */
 static enum ary_status keep_tail(struct ary_cluster *cluster, struct ary_dir *logs,
 				 struct ary_error *err)
 {
@@ -46,11 +47,11 @@ enum ary_status ary_cluster_keep_tail(struct ary_cluster *cluster, struct ary_er
 	ary_dir_close(logs);
 	if (status == ARY_OK)
 		return ARY_OK;
-	/* KEPT could not be written, typically because the disk is full. Without it, only a copy
-	 * from the leader is safe. */
+	/* The last entries could not be saved, typically because the disk is full. Now only a copy
+	 * from the leader is sure to have all that this node has acknowledged. */
 	ary_diag(ARY_DIAG_INFO, "needs_leader",
 		 "hint=\"only the machine that leads can send its store\"");
-	/* A leftover KEPT would be mistaken for the tail that belongs to this copy. */
+	/* Remove any older KEPT file, or its entries would be appended to the coming copy. */
 	return ary_kept_file_remove(cluster->root, err);
 }
 
@@ -83,7 +84,8 @@ static enum ary_status rejoin_as_new_node(struct ary_cluster *cluster, struct ar
 		 "hint=\"this machine may have lost records that it has confirmed, so it joins the "
 		 "cluster as a new one\"");
 	cluster->surviving_tail = (struct ary_surviving_tail){.first = 0};
-	/* An earlier attempt may have written KEPT. Its entries belong to the old member. */
+	/* An earlier attempt may have saved entries in the file KEPT. They belong to the old id, so
+	 * drop them. */
 	enum ary_status status = ary_kept_file_remove(cluster->root, err);
 	if (status == ARY_OK)
 		status = ary_node_random_id(cluster->options.env, &node.id, err);

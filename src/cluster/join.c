@@ -25,8 +25,9 @@ enum {
 	RETRY_MS_MAX = 10000,
 	/* After this many polls, a node logs what it is waiting for. */
 	QUIET_POLLS = 20,
-	/* At first, a node accepts a copy of the store only from the leader: for this many election
-	 * timeouts, and until it has asked each peer this many times. */
+	/* A member that needs a copy of the store first accepts it only from the leader. That lasts
+	 * for LEADER_ELECTIONS election timeouts, and until it has asked each peer LEADER_ROUNDS
+	 * times. */
 	LEADER_ELECTIONS = 4,
 	LEADER_ROUNDS = 2,
 	/* A node that cannot join waits for this many polls before it exits. */
@@ -57,8 +58,8 @@ bool ary_cluster_put_hello(void *context, size_t to, struct ary_buf *out)
 	uint64_t known_as = cluster->view.ids[to];
 	uint64_t committed = cluster->view.committed;
 	ary_mutex_unlock(&cluster->lock);
-	/* A node with an incomplete copy states no cluster and no data, so that no peer copies from
-	 * it. */
+	/* While its copy of the store is incomplete, a node claims to have no cluster and no data,
+	 * so that no peer copies from it. */
 	return ary_wire_put_number(out, node.id) &&
 	       ary_wire_put_number(out, node.is_copying ? 0 : node.cluster) &&
 	       ary_wire_put_number(out, has_data ? 1 : 0) &&
@@ -96,8 +97,8 @@ static bool read_hello(struct ary_bytes body, struct ary_hello *out)
 	return is_good;
 }
 
-/* A joining node admits a node of any cluster: the cluster may have gained members since --peers
- * was written. */
+/* A joining node admits a member of any cluster as a peer, because the cluster may have gained
+ * members since --peers was written. */
 bool ary_cluster_admit_peer(void *context, struct ary_bytes body)
 {
 	struct ary_cluster *cluster = context;
@@ -107,8 +108,8 @@ bool ary_cluster_admit_peer(void *context, struct ary_bytes body)
 	bool joins = cluster->node.cluster == 0 || cluster->node.is_copying;
 	uint64_t own = cluster->node.cluster;
 	ary_mutex_unlock(&cluster->lock);
-	/* A member of our own cluster may have been added while this node was down, and may be the
-	 * leader by now. */
+	/* Admit an unknown member of our own cluster, too. It may have been added while this node
+	 * was down, and may be the leader by now. */
 	return read_hello(body, &hello) && hello.cluster != 0 && (joins || hello.cluster == own);
 }
 
@@ -271,7 +272,8 @@ static size_t find_source_locked(const struct ary_cluster *cluster, const struct
 	if (census->member != SIZE_MAX)
 		return cluster->hellos[census->member].known_as == cluster->node.id ? census->member
 										    : SIZE_MAX;
-	/* Only the founder proceeds. The other nodes wait until its HELLO states a cluster id. */
+	/* Only the node that bootstraps the cluster (the founder) proceeds. The other nodes wait
+	 * until the founder's HELLO states a cluster id. */
 	size_t founder = census->with_data != SIZE_MAX ? census->with_data : 0;
 	bool bootstraps = founder == peers->self && census->known == peers->count &&
 			  cluster->node.cluster == 0;
@@ -394,8 +396,8 @@ static bool pause_copy(struct ary_cluster *cluster, uint64_t begun_ms)
 	return goes_on;
 }
 
-/* If a copy was interrupted, loads `surviving_tail` from KEPT. Otherwise KEPT is obsolete, and is
- * removed. */
+/* If a snapshot install was interrupted, loads `surviving_tail` from the file KEPT, which has this
+ * node's saved entries. Otherwise removes that file, because it is obsolete. */
 static enum ary_status load_kept_file(struct ary_cluster *cluster, struct ary_error *err)
 {
 	if (cluster->surviving_tail.first > 0)
@@ -416,13 +418,13 @@ enum ary_status ary_cluster_join(struct ary_cluster *cluster, struct ary_error *
 
 	if (status == ARY_OK)
 		status = await_cluster(cluster, &from, err);
-	/* The last copy from that peer could not be opened. The peer may be damaged too, so try
-	 * another. */
+	/* The store that was last copied from peer FROM could not be opened. That peer may be
+	 * damaged too, so try another. */
 	if (status == ARY_OK && from != self && from == cluster->copied_from)
 		from = next_member(cluster, from);
 	uint64_t begun_ms = ary_monotonic_ms(cluster->options.env);
 	/* Prefer the leader, because a follower may itself be far behind. If no leader appears in
-	 * time, any member will do. */
+	 * time, also accept a follower where that is safe (see ary_cluster_serve_copy). */
 	uint64_t leader_only_end_ms = begun_ms + LEADER_ELECTIONS * cluster->options.election_ms;
 	while (status == ARY_OK && from != self &&
 	       ary_cluster_copy_from(cluster, from, wants_leader, err) != ARY_OK) {

@@ -11,13 +11,15 @@
 #include "cluster/cluster_private.h"
 
 enum {
-	/* A request fails if its node does not answer, or cannot take over, within this time. */
+	/* A request fails after this time if the new node sends no HELLO, or if leadership cannot
+	 * be transferred. */
 	HELLO_TIMEOUT_MS = 2000,
 	/* How long a configuration entry may take to reach a quorum. */
 	COMMIT_TIMEOUT_MS = 10000,
 	/* How often the leader checks for members that have lost entries. */
 	LOST_CHECK_MS = 1000,
-	/* A standby is promoted to voter when it lacks at most this many entries. */
+	/* A standby (a new member that does not vote yet) is promoted to voter when it lacks at
+	 * most this many entries. */
 	VOTER_LAG_MAX = 10000,
 };
 
@@ -25,7 +27,7 @@ struct ary_member_request {
 	STAILQ_ENTRY(ary_member_request) link;
 	struct ary_write *write;
 	enum ary_member_op op;
-	char address[ARY_MEMBER_ADDRESS_BYTES];	  /* of the member; when adding: of the new node */
+	char address[ARY_MEMBER_ADDRESS_BYTES];	  /* the member's, or the new node's */
 	char successor[ARY_MEMBER_ADDRESS_BYTES]; /* for REPLACE: the new node */
 	uint64_t deadline_ms;
 	uint64_t seq; /* the request is done when this entry is committed; 0: not written yet */
@@ -99,7 +101,7 @@ static struct ary_member_request *first_of(struct ary_membership *membership)
 	return request;
 }
 
-/* Takes the first request off the list. NULL: there is none. */
+/* Removes the first request from the queue, and returns it owned. NULL: the queue is empty. */
 static struct ary_member_request *take_first(struct ary_membership *membership)
 {
 	ary_mutex_lock(&membership->lock);
@@ -231,9 +233,9 @@ static enum ary_status propose(struct ary_membership *membership, const struct a
 }
 
 /* ---- One attempt at a request ----
- * Each function returns OK if the request must wait, or has written its change; the request's `seq`
- * is then set. Another status fails only the request. A failure of Raft or of the log is in
- * `raft_status`. */
+ * Each function returns OK if the request must wait, or if its change was appended to the log. In
+ * the second case the request's `seq` is set. Any other status fails only the request. A failure of
+ * Raft or of the log is reported in `raft_status`. */
 
 struct attempt {
 	struct ary_membership *membership;
@@ -271,8 +273,8 @@ static enum ary_status check_new_node(struct attempt *attempt, const char *addre
 	uint64_t own = cluster->node.cluster;
 	ary_mutex_unlock(&cluster->lock);
 	out->is_known = out->is_known && is_reachable;
-	/* Only the HELLO of a reachable node counts. A node of another cluster may answer only
-	 * while it starts, so it can time out here. */
+	/* Wait for the HELLO until the deadline. A node of another cluster may send one only while
+	 * it starts, so adding such a node can end in this timeout. */
 	if (!out->is_known)
 		return attempt->now_ms < attempt->request->deadline_ms
 			       ? ARY_OK
@@ -382,7 +384,7 @@ static enum ary_status replace(struct attempt *attempt)
 }
 
 /* Transfers leadership to the member at ADDRESS. The request is then forwarded to the new leader,
- * which finds it done. */
+ * which answers OK because it is that member. */
 static enum ary_status transfer_leadership(struct attempt *attempt, const char *address)
 {
 	struct ary_membership *membership = attempt->membership;
@@ -488,7 +490,8 @@ static void replace_lost_done(struct ary_write *write)
 	free(write);
 }
 
-/* Replaces a member that has lost entries by the same node under its new id. */
+/* If a peer's HELLO says that it has lost entries and taken a new id, queues a request that
+ * replaces its old member by the new one. */
 static void replace_lost(struct ary_membership *membership, uint64_t now_ms)
 {
 	struct ary_cluster *cluster = membership->cluster;

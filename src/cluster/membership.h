@@ -39,22 +39,24 @@ enum ary_member_op {
 /* A requested membership change or leadership transfer. */
 struct ary_membership_request {
 	enum ary_member_op op;
-	struct ary_bytes address;   /* of the member; when adding: of the new node */
+	struct ary_bytes address;   /* the address of the member; when adding: of the new node */
 	struct ary_bytes successor; /* for REPLACE: the address of the new node */
 };
 
 struct ary_membership {
 	struct ary_cluster *cluster;
-	struct ary_mutex lock;			 /* guards `requests` */
-	struct ary_member_request_list requests; /* only the first one is handled */
-	size_t adding;				 /* the peer that is being added; SIZE_MAX: none */
+	struct ary_mutex lock; /* guards `requests` */
+	/* the queued requests, oldest first; handled one at a time */
+	struct ary_member_request_list requests;
+	size_t adding;	      /* the peer that is being added; SIZE_MAX: none */
 	uint64_t lost_due_ms; /* when to check again for members that lost entries */
 };
 
 void ary_membership_init(struct ary_membership *membership, struct ary_cluster *cluster);
 void ary_membership_release(struct ary_membership *membership);
 
-/* Queues the membership request WRITE, and takes it until its `done`. The status is then:
+/* Queues WRITE, which carries a membership request, and takes it until its `done`. The status is
+ * then:
  * - OK: the change, or its first step, is committed and cannot be lost.
  * - NOT_LEADER, or UNCERTAIN if the change is in the log but not known to be committed.
  * - NOT_FOUND: there is no such member.

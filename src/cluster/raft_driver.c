@@ -15,9 +15,9 @@
 #include "store/raftlog/raft_log.h"
 
 enum {
-	/* How long the leader waits for a quorum to store a group; longer for a large group. The
-	 * limit is needed because a follower with a full disk answers heartbeats, but stores
-	 * nothing. */
+	/* How long the leader waits for a quorum to store a group commit. Each GROUP_BYTES_PER_MS
+	 * bytes of the group add a millisecond. The limit is needed because a follower with a full
+	 * disk answers heartbeats, but stores nothing. */
 	QUORUM_TIMEOUT_MS = 10000,
 	GROUP_BYTES_PER_MS = 100,
 	/* The pause between attempts to transfer leadership because of a wrong clock. */
@@ -117,7 +117,7 @@ static enum ary_status apply(void *context, uint64_t seq, struct ary_error *err)
 /* ---- Receiving ---- */
 
 /* Begins a snapshot install, because the leader of TERM can no longer send the entries that this
- * node lacks. Marks that in NODE, and calls `must_copy`. */
+ * node lacks. Records in the file NODE that a copy is needed, and calls `must_copy`. */
 static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term, struct ary_error *err)
 {
 	ary_mutex_lock(&cluster->lock);
@@ -128,8 +128,8 @@ static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term, st
 	ary_mutex_unlock(&cluster->lock);
 	if (!is_first)
 		return ARY_OK;
-	/* Persist TERM: only a leader of this term or a later one has every entry that this node
-	 * has acknowledged. */
+	/* Persist TERM, so that the copy comes from a leader of this term or a later one. Only such
+	 * a leader has every entry that this node has acknowledged. */
 	enum ary_status status =
 		store_vote(cluster, term, term == cluster->vote.term ? cluster->vote.voted_for : 0,
 			   err);
@@ -138,7 +138,8 @@ static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term, st
 	if (status != ARY_OK)
 		return status;
 	status = ary_node_write(cluster->root, &node, err);
-	/* KEPT may have used up the last disk space. Give it up, and try again. */
+	/* The entries saved in the file KEPT may have used up the last disk space. Remove that
+	 * file, and try again. */
 	if (status == ARY_NO_SPACE && ary_kept_file_remove(cluster->root, NULL) == ARY_OK)
 		status = ary_node_write(cluster->root, &node, err);
 	if (status != ARY_OK)
@@ -173,7 +174,8 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 	if (message->kind == ARY_RAFT_INSTALL_SNAPSHOT) {
 		if (message->term < cluster->vote.term)
 			return ARY_OK;
-		/* Our uncommitted entry at that seq may have another term than the leader's. */
+		/* Our uncommitted entry at the snapshot's seq may have another term than the
+		 * leader's entry. */
 		bool has_conflict = message->seq > log.committed &&
 				    ary_replicator_term_of(log.terms, log.term_count,
 							   message->seq) != message->seq_term;
@@ -183,16 +185,17 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 		 * heartbeat, whose result tells the leader that the install is done. */
 		message->kind = ARY_RAFT_APPEND_ENTRIES;
 	}
-	/* Turn a message from before our log's base into a heartbeat at the base. Entries up to the
-	 * base are committed, so they match the leader's. libraft no longer knows their terms, so
-	 * it would reject the message, and the leader would try ever lower seqs. */
+	/* Entries up to our log's base (libraft's snapshot index) are committed, so they match the
+	 * leader's. But libraft no longer knows their terms. It would reject a message from before
+	 * the base, and the leader would try ever lower seqs. So turn such a message into a
+	 * heartbeat at the base. */
 	if (message->kind == ARY_RAFT_APPEND_ENTRIES && message->seq < log.base) {
 		message->seq = log.base;
 		message->seq_term = ary_replicator_term_of(log.terms, log.term_count, log.base);
 		message->count = 0;
 	}
-	/* Drop a commit hint for entries that are still in flight. Rejecting it would make the
-	 * leader resend them. */
+	/* A commit hint is a heartbeat that read_index.c made locally. Drop it if its entries have
+	 * not arrived yet: a rejection would make the leader resend them. */
 	if (inbound->is_commit_hint && message->seq > log.last)
 		return ARY_OK;
 	/* With a full disk, treat the message as a heartbeat. The node catches up when it has room
@@ -217,8 +220,9 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 	return status;
 }
 
-/* Handles the messages in the inbox, until END_MS. With IN_GROUP, stops at an AppendEntries of a
- * later term, because it may overwrite the open group. Sets *HAS_MORE_OUT if messages are left. */
+/* Handles the messages in the inbox, until END_MS. IN_GROUP means that a group commit is in
+ * progress. Then stops at an AppendEntries of a later term, which could overwrite the group's
+ * entries. Sets *HAS_MORE_OUT if messages are left. */
 static enum ary_status receive_all(struct ary_cluster *cluster, bool in_group, uint64_t end_ms,
 				   bool *has_more_out, struct ary_error *err)
 {
@@ -251,8 +255,8 @@ static void fail(struct ary_cluster *cluster, const struct ary_error *err)
 	ary_mutex_unlock(&cluster->lock);
 	if (atomic_exchange(&cluster->is_broken, true))
 		return;
-	/* Abort membership requests first: they then wait for another leader in `forwards`, which
-	 * is drained next. */
+	/* Abort the membership requests first. An aborted request is queued in `forwards` for the
+	 * next leader, and the tick below fails all that is queued there. */
 	ary_membership_abort_all(&cluster->membership);
 	ary_forwards_tick(&cluster->forwards, UINT64_MAX);
 	ary_read_index_tick(&cluster->read_index, UINT64_MAX);
@@ -350,8 +354,8 @@ enum ary_status ary_cluster_yield_leadership(struct ary_cluster *cluster, struct
 	return ary_raft_transfer_leadership(cluster->raft, now_ms(cluster), view->ids[best], err);
 }
 
-/* If this node's clock is wrong and a voter with a right clock is available, avoids being the
- * leader: transfers leadership to that voter, and defers in elections. */
+/* If this node's clock is wrong and a voter with a correct clock is available, avoids being the
+ * leader. Transfers leadership to that voter, and lets other nodes stand for election first. */
 static enum ary_status yield_if_clock_wrong(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_raft *raft = cluster->raft;
@@ -372,10 +376,10 @@ static enum ary_status yield_if_clock_wrong(struct ary_cluster *cluster, struct 
 	return status;
 }
 
-/* Handles the inbox, then ticks Raft and does the other periodic work. A slow disk may store
- * entries more slowly than they arrive, and clients wait too. So this returns after one heartbeat
- * interval, with *HAS_MORE_OUT set. Raft gets no tick until the inbox is empty, because the
- * leader's heartbeat may still be in it. */
+/* Handles the inbox, then ticks Raft and does the other periodic work.
+ * With a slow disk the inbox may never get empty, while clients wait for the commit thread. So this
+ * returns after one heartbeat interval at the latest, and sets *HAS_MORE_OUT if messages are left.
+ * Raft then gets no tick, because the leader's heartbeat may be among those messages. */
 static enum ary_status process_events(struct ary_cluster *cluster, bool *has_more_out,
 				      struct ary_error *err)
 {

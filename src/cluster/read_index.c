@@ -11,7 +11,8 @@
 #include "store/raftlog/raft_log.h"
 
 enum {
-	/* An open round is resent after this time, because a request or its reply may be lost. */
+	/* The request of an unanswered ReadIndex round is resent after this time, because the
+	 * request or its reply may be lost. */
 	RESEND_MS = 100,
 	/* How many election timeouts a read waits for a leader. */
 	TIMEOUT_ELECTIONS = 4,
@@ -77,7 +78,8 @@ static void send_numbers(struct ary_read_index *reads, size_t peer, enum ary_fra
 	ary_buf_release(&frame);
 }
 
-/* Sends the request of the open round: a follower to the leader, the leader to all other voters. */
+/* Sends the request of the open round. A follower asks the leader for the read index; the leader
+ * asks all other voters to confirm its term. */
 static void send_round_locked(struct ary_read_index *reads, const struct ary_view *view)
 	ARY_REQUIRES(&reads->lock)
 {
@@ -276,8 +278,8 @@ struct peer_request {
 	uint64_t number;
 };
 
-/* Replies with the read index. A quorum has confirmed this leader, so it has applied every
- * acknowledged write. */
+/* Sends the read index, this leader's last applied seq, to the follower. A quorum has just
+ * confirmed the leader, so that seq covers every acknowledged write. */
 static void answer_request(struct ary_read *read)
 {
 	struct peer_request *request = read->context;
@@ -290,8 +292,9 @@ static void answer_request(struct ary_read *read)
 		const uint64_t numbers[] = {request->number, view.term, ary_visibility_seq(store),
 					    ary_raft_log_now_ms(store)};
 
-		/* Check the term after reading the seq: the follower assumes that this entry is of
-		 * this term or an earlier one. A later term is stored before any of its entries. */
+		/* The follower assumes that the entry at this seq is not of a later term than
+		 * `view.term`. Checking `stored_term` after reading the seq ensures that, because a
+		 * term is stored before any of its entries. */
 		if (view.is_leader && atomic_load(&cluster->stored_term) == view.term)
 			send_numbers(request->reads, request->from, ARY_FRAME_READ_INDEX_DONE,
 				     numbers, 4);
@@ -359,7 +362,8 @@ bool ary_read_index_handle_reply(struct ary_read_index *reads, size_t peer, stru
 
 	if (store == NULL)
 		return !wire.is_bad;
-	/* Take over the leader's time first, so that these reads expire values by it. */
+	/* Note the leader's time before the reads complete, so that they judge expiry by the
+	 * leader's clock. */
 	ary_raft_log_note_time(store, time_ms);
 	ary_mutex_lock(&reads->lock);
 	bool is_ours = round->is_open && round->number == number && round->term == term;

@@ -30,7 +30,7 @@ struct ary_read {
 	void *context;
 	/* OK: the store can be read now. NOT_LEADER: there is no leader, or no quorum. */
 	enum ary_status status;
-	/* Private. */
+	/* The remaining fields are private to read_index.c. */
 	struct ary_read *next;
 	uint64_t seq; /* the read index: the read waits until this seq is applied */
 	uint64_t deadline_ms;
@@ -68,14 +68,15 @@ void ary_read_index_leader_changed(struct ary_read_index *reads);
 /* This node has applied all entries up to SEQ. Completes the reads that waited for them. */
 void ary_read_index_applied(struct ary_read_index *reads, uint64_t seq);
 
-/* Resends an unanswered round, and fails the reads that have timed out. */
+/* Resends the request of an unanswered ReadIndex round, and fails the reads that have timed out. */
 void ary_read_index_tick(struct ary_read_index *reads, uint64_t now_ms);
 
 /* Fails all reads with NOT_LEADER. Call this when the store is about to close: the reads of this
  * node's clients have ended, and no more come from peers. */
 void ary_read_index_abort_all(struct ary_read_index *reads);
 
-/* Handle the BODY of a ReadIndex frame from PEER. False: BODY is invalid. */
+/* Each handles the BODY of one kind of frame from PEER: CONFIRM_TERM, TERM_CONFIRMED, READ_INDEX or
+ * READ_INDEX_DONE. False: BODY is invalid. */
 bool ary_read_index_handle_confirm(struct ary_read_index *reads, size_t peer,
 				   struct ary_bytes body);
 bool ary_read_index_handle_confirmed(struct ary_read_index *reads, size_t peer,

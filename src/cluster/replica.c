@@ -16,7 +16,7 @@ struct ary_replica {
 	struct ary_cluster *cluster; /* NULL: the store is standalone */
 	struct ary_flight writes;
 	struct ary_mutex lock;
-	_Atomic bool closed; /* the gate; set under `lock` */
+	_Atomic bool closed; /* new writes are refused (shutdown); set under `lock` */
 };
 
 struct ary_replica *ary_replica_solo(struct ary_store *store)
@@ -71,8 +71,8 @@ static void write_done(struct ary_write *write)
 	ary_flight_leave(&replica->writes);
 }
 
-/* The write is counted before the gate is checked. So if a drain finds no write after the gate was
- * closed, none can follow. */
+/* Counts the write as in flight before checking `closed`. So once ary_replica_drain has found no
+ * write in flight, none can follow. */
 void ary_replica_propose(struct ary_replica *replica, struct ary_write *write)
 {
 	ary_flight_enter(&replica->writes);
@@ -100,8 +100,8 @@ static void refuse_compaction(struct ary_compaction_request *request)
 	request->done(request);
 }
 
-/* Holds the lock while it calls the store, so that no request begins to wait after the gate was
- * closed. */
+/* Holds the lock while it calls the store, so that no request begins to wait after
+ * ary_replica_close_gate. */
 void ary_replica_compact(struct ary_replica *replica, struct ary_compaction_request *request)
 {
 	ary_mutex_lock(&replica->lock);

@@ -34,20 +34,20 @@ void ary_replica_read(struct ary_replica *replica, struct ary_read *read);
 /* Takes REPLICA (NULL is fine). No write may be in flight. */
 void ary_replica_destroy(struct ary_replica *replica);
 
-/* Proposes WRITE. Borrows it until its `done`. After the gate is closed, the write's status is
- * SHUTDOWN. Only this directory and the store may use the private members of WRITE. */
+/* Proposes WRITE. Borrows it until its `done`. After ary_replica_close_gate, the write fails with
+ * SHUTDOWN. Only src/cluster and the store may use the private members of WRITE. */
 void ary_replica_propose(struct ary_replica *replica, struct ary_write *write);
 
-/* As ary_store_compact; `done` must not call the replica. A compaction does not count as in flight.
- * When the gate closes, waiting requests get SHUTDOWN, and the compaction continues until the store
- * closes. */
+/* As ary_store_compact; `done` must not call the replica. ary_replica_drain does not wait for a
+ * compaction. ary_replica_close_gate fails the waiting requests with SHUTDOWN, but the compaction
+ * continues until the store closes. */
 void ary_replica_compact(struct ary_replica *replica, struct ary_compaction_request *request);
 
 /* The store for reading. Returns borrowed until the store is closed. */
 struct ary_store *ary_replica_store(struct ary_replica *replica);
 
-/* Closes the gate. Every write that is proposed from now on fails with SHUTDOWN. So do the requests
- * that wait for a compaction, on this thread. */
+/* Begins the shutdown: every write that is proposed from now on fails with SHUTDOWN. The requests
+ * that wait for a compaction fail in the same way; their `done` is called on this thread. */
 void ary_replica_close_gate(struct ary_replica *replica);
 
 /* Stops serving the peers and receiving their Raft messages. Reads and writes in progress need
@@ -56,8 +56,8 @@ void ary_replica_close_gate(struct ary_replica *replica);
  * closed. */
 void ary_replica_leave_cluster(struct ary_replica *replica);
 
-/* Waits until no write is in flight. BUSY if that takes longer than TIMEOUT_MS. The gate must be
- * closed. */
+/* Waits until no write is in flight. BUSY if that takes longer than TIMEOUT_MS. Call
+ * ary_replica_close_gate first. */
 ARY_MUST_CHECK enum ary_status ary_replica_drain(struct ary_replica *replica, uint64_t timeout_ms);
 
 #endif

@@ -14,8 +14,8 @@
 #include "store/raftlog/raft_log.h"
 
 enum {
-	/* The target size of the entries in one message; a batch is never split. Each message also
-	 * serves as a heartbeat, so it must not take long. */
+	/* The target size of the entries in one message; an atomic batch is never split. Each
+	 * message also serves as a heartbeat, so sending it must not take long. */
 	MESSAGE_BYTES = 1 << 20,
 	/* Flow control: with this many bytes in flight to a follower, further entries wait for an
 	 * acknowledgement. */
@@ -51,8 +51,8 @@ static bool has_room(const struct ary_pipeline *pipeline)
 }
 
 /* Whether MESSAGE continues PIPELINE on CONNECTION, so that the entries in flight need no resend.
- * After a rejection they are resent, but not within an election timeout of the pipeline's start:
- * the follower's disk may be full. */
+ * If the follower has rejected entries, they are resent only when the pipeline is an election
+ * timeout old. That limits the resends to a follower whose disk is full. */
 static bool is_in_flight(const struct ary_cluster *cluster, const struct ary_pipeline *pipeline,
 			 const struct ary_raft_message *message, uint64_t connection)
 {
@@ -79,8 +79,9 @@ static size_t chunk_bytes(struct ary_bytes lines, uint64_t *count)
 	return size;
 }
 
-/* Returns borrowed: the open group, encoded once for all followers as AppendEntries like MESSAGE.
- * The `seq` of MESSAGE is the one before the group, and is advanced to its end. NULL: no memory. */
+/* Returns the entries of the current group commit as AppendEntries frames, borrowed. They are
+ * encoded once for all followers, with MESSAGE as the template. On entry, the `seq` of MESSAGE is
+ * the seq before the group; on return, the group's last seq. NULL: no memory. */
 static struct ary_shared_frames *pack_group(struct ary_cluster *cluster,
 					    struct ary_raft_message *message)
 {
@@ -129,8 +130,9 @@ static bool read_entries(struct ary_cluster *cluster, size_t to, uint64_t seq,
 	return status == ARY_OK && chunk->count > 0;
 }
 
-/* Returns owned: an AppendEntries like MESSAGE, with entries from the log after its `seq`, at most
- * up to LAST. Advances that `seq` past them. NULL: there is nothing to send. */
+/* Reads the entries after the `seq` of MESSAGE from the log, at most up to LAST, and advances that
+ * `seq` past them. Returns them as an AppendEntries frame, owned, with MESSAGE as the template.
+ * NULL: there is nothing to send. */
 static struct ary_shared_frames *pack_entries(struct ary_cluster *cluster, size_t to,
 					      struct ary_raft_message *message, uint64_t last)
 {
@@ -162,9 +164,9 @@ static bool send_entries(struct ary_cluster *cluster, size_t to, uint64_t last)
 
 	message.seq = pipeline->last;
 	message.seq_term = pipeline->last_term;
-	/* Usually the follower lacks just the open group, which is in memory. A large group with
-	 * batches is read from the log instead, because only the decoded records show where a batch
-	 * ends. */
+	/* Usually the follower lacks only the current group commit, which is in memory. A large
+	 * group that contains atomic batches is read from the log instead. It must be split between
+	 * batches, and only decoded records show where a batch ends. */
 	if (group->last > 0 && group->last <= last && message.seq + 1 == cluster->group_first &&
 	    (!group->has_batch || group->lines.size <= INFLIGHT_BYTES_MAX))
 		shared = pack_group(cluster, &message);
@@ -291,8 +293,8 @@ void ary_cluster_send(void *context, const struct ary_raft_message *message)
 {
 	struct ary_cluster *cluster = context;
 
-	/* Send the commit index before a leadership transfer: the new leader may be about to stop,
-	 * too. */
+	/* Send the commit index before a leadership transfer. If the new leader is about to stop
+	 * too, the followers would not learn it otherwise. */
 	if (message->kind == ARY_RAFT_TIMEOUT_NOW)
 		ary_cluster_broadcast_commit(cluster);
 	send_message(cluster, message);

@@ -94,8 +94,8 @@ static enum ary_status check_cancelled(void *context, const struct ary_scan_line
 		       : ARY_OK;
 }
 
-/* Verifies all segments before they are sent. The receiver deletes its own segments for them, and
- * may have an intact version of a line that is damaged here. */
+/* Verifies all segments before they are sent. The receiver deletes its own segments to install
+ * these, and may have the only intact version of a record that is damaged here. */
 static enum ary_status verify_segments(struct ary_store *store, const struct ary_link *link,
 				       struct ary_error *err)
 {
@@ -115,11 +115,13 @@ static enum ary_status verify_segments(struct ary_store *store, const struct ary
 
 /* A peer's request for a copy of the store. */
 struct copy_request {
-	bool was_member;    /* the peer already belongs to the cluster */
-	uint64_t term;	    /* the peer's current term */
-	uint64_t kept_from; /* the first seq in the peer's surviving tail; 0: it has none */
-	bool has_data;	    /* the peer has segments, which it will delete for the copy */
-	bool wants_leader;  /* only the leader is to send: a follower may be far behind */
+	bool was_member; /* the peer already belongs to the cluster */
+	uint64_t term;	 /* the peer's current term */
+	/* the peer has its own entries from this seq on (surviving tail); 0: none */
+	uint64_t kept_from;
+	bool has_data; /* the peer has segments, which it will delete for the copy */
+	/* a member wants the copy only from the leader: a follower may be far behind */
+	bool wants_leader;
 };
 
 static enum ary_status send_segments(struct ary_cluster *cluster, struct ary_store *store,
@@ -145,9 +147,10 @@ static enum ary_status send_segments(struct ary_cluster *cluster, struct ary_sto
 				: status;
 }
 
-/* A former member may have been part of the quorum for entries that some followers lack. So it may
- * copy only from the leader, of its own term or a later one. The exception: if it has saved its
- * entries from `kept_from` on, any node that has all earlier entries may send. */
+/* A peer that is already a member may have been part of the quorum for entries that some followers
+ * lack. So only the leader may send it a copy, and only in the peer's term or a later one.
+ * Exception: if the peer has saved its entries from `kept_from` on and has not set `wants_leader`,
+ * any node that has all earlier entries may send. */
 void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_bytes body)
 {
 	struct ary_cluster *cluster = context;
@@ -301,8 +304,9 @@ static enum ary_status begin_copy(struct copy *copy, struct announcement *next)
 {
 	struct ary_cluster *cluster = copy->cluster;
 	struct ary_node node = cluster->node;
-	/* Earlier versions send no COPY_HEAD. That they send at all means that they have every
-	 * entry before our surviving tail. */
+	/* HEAD is the seq that the copy reaches at least. Earlier program versions send no
+	 * COPY_HEAD frame, but they send a copy only if they have every entry before our surviving
+	 * tail. */
 	uint64_t head = ary_max_u64(cluster->surviving_tail.first, 1) - 1;
 	enum ary_status status = receive_numbers(copy, next);
 
@@ -312,8 +316,8 @@ static enum ary_status begin_copy(struct copy *copy, struct announcement *next)
 	}
 	if (status != ARY_OK)
 		return status;
-	/* Remove the archive: the copied segments do not refer to its files, and may need the
-	 * space. */
+	/* Remove the archive of old history: the copied segments do not refer to its files, and may
+	 * need the space. */
 	status = ary_archive_remove(cluster->options.env, cluster->options.path, copy->err);
 	if (status != ARY_OK)
 		return status;

@@ -33,8 +33,9 @@ static enum ary_cluster_stall find_stall(struct ary_cluster *cluster, struct ary
 									  : ARY_STALL_NONE;
 }
 
-/* Appends the second part of a progress report: the stall reason, then the members that have a full
- * disk or lag. Older programs read these pairs as further (id, seq) pairs, and ignore them. */
+/* Appends the second part of a progress report: why writes are stalled, then the members that have
+ * a full disk or lag. Older programs read these pairs as further (id, seq) pairs, and ignore
+ * them. */
 static bool put_stall(struct ary_cluster *cluster, const struct ary_view *view, uint64_t now_ms,
 		      struct ary_buf *frame)
 {
@@ -143,7 +144,8 @@ bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struc
 	memcpy(progress->are_full, received.are_full, sizeof(received.are_full));
 	memcpy(progress->are_lagging, received.are_lagging, sizeof(received.are_lagging));
 	progress->stall = received.stall;
-	/* Keep the old goal until this node has reached it, so that `goal_ms` measures the lag. */
+	/* `goal_seq` is a seq that the leader had applied at `goal_ms`. Keep both until this node
+	 * has applied that seq too, so that the age of `goal_ms` is this node's lag. */
 	if (seq >= progress->goal_seq) {
 		progress->goal_seq = goal;
 		progress->goal_ms = ary_monotonic_ms(cluster->options.env);

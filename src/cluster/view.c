@@ -24,9 +24,9 @@ static void report_leader(const struct ary_cluster *cluster, const struct ary_vi
 }
 
 enum {
-	/* A follower that is silent for longer counts as unresponsive; it may be paused. This is
-	 * more than one election timeout, so that a leader stays ready as long as a quorum answers
-	 * it. */
+	/* A follower counts as unresponsive, perhaps paused, after this many election timeouts of
+	 * silence. This is more than one, so that a leader reports no stall as long as a quorum
+	 * answers it. */
 	SILENT_ELECTIONS = 2,
 	SILENT_MS_MIN = 2000,
 };
@@ -36,8 +36,8 @@ static uint64_t silent_ms_max(const struct ary_cluster *cluster)
 	return ary_max_u64(SILENT_ELECTIONS * cluster->options.election_ms, SILENT_MS_MIN);
 }
 
-/* Marks PEER as lagging in VIEW unless it answers, and gets the committed entries in time. Lag is
- * measured in time, because under load a follower always lacks some entries. */
+/* Marks PEER as lagging in VIEW if it does not answer, or does not get the committed entries in
+ * time. Lag is measured in time, because under load a follower always lacks some entries. */
 static void check_lag(struct ary_cluster *cluster, size_t peer, struct ary_view *view)
 {
 	struct ary_lag_goal *goal = &cluster->goals[peer];

@@ -16,9 +16,9 @@ static bool put_set(struct ary_buf *out, const struct ary_match_set *set)
 	return done;
 }
 
-/* Added to the op of a write that belongs to a move between shards. The move's number and placement
- * step follow the write. An earlier version refuses such an op, and so cannot mistake the write for
- * an ordinary one. */
+/* A flag that is added to the op of a write that belongs to a move of keys between shards. The
+ * move's number and placement step follow the write. An earlier program version refuses such an op,
+ * and so cannot mistake the write for an ordinary one. */
 enum { OF_MOVE = 256 };
 
 static bool put_move(struct ary_buf *out, const struct ary_write *write)
@@ -107,8 +107,8 @@ bool ary_write_codec_put(struct ary_buf *out, const struct ary_write *first, uin
 	return done && ary_wire_put_text(out, first->by);
 }
 
-/* Decodes the set of a precondition. Stores its seqs at *SEQS, and advances *SEQS. There is room
- * for them, because each took 8 bytes of the frame. */
+/* Decodes the set of seqs of an If-Match or If-None-Match precondition. Stores the seqs at *SEQS,
+ * and advances *SEQS. There is room for them, because the array is as large as the frame. */
 static void read_set(struct ary_wire *wire, uint64_t **seqs, struct ary_match_set *out)
 {
 	uint64_t kind = ary_wire_number(wire);
@@ -165,8 +165,8 @@ static void read_one(struct ary_wire *wire, uint64_t **seqs, struct ary_decoded_
 		read_move(wire, decoded, out);
 }
 
-/* Decodes the author (`by`) of all writes in WRITE. It comes last, because earlier versions neither
- * send nor expect it, and ignore what follows the writes. */
+/* Decodes the author (`by`) of all writes in WRITE. It is the last field, because earlier program
+ * versions do not send it, and ignore what follows the writes. */
 static void read_by(struct ary_wire *wire, struct ary_decoded_write *write)
 {
 	if (wire->is_bad || wire->rest.size == 0)

@@ -22,8 +22,9 @@ struct ary_decoded_write {
 	uint64_t *seqs;	 /* storage for the seqs of the preconditions */
 	uint64_t upload; /* the sender's number for its upload; 0: it has none */
 	struct ary_membership_request change; /* the membership change of the first write, if any */
-	struct ary_placement_step step;	      /* the placement step of the first write, if any */
-	bool is_timed;			      /* the client has asked for a timing breakdown */
+	/* the first write's step of a move between shards, if any */
+	struct ary_placement_step step;
+	bool is_timed; /* the client has asked for a timing breakdown */
 };
 
 /* Decodes a write or batch from WIRE. Its keys and values borrow from WIRE. INVALID if it is

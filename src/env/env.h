@@ -66,7 +66,7 @@ struct ary_env_ops {
 	enum ary_status (*file_truncate)(struct ary_file *file, uint64_t size,
 					 struct ary_error *err);
 	enum ary_status (*file_sync)(struct ary_file *file, struct ary_error *err);
-	/* May be NULL. */
+	/* May be NULL: the implementation does not map files. */
 	void (*file_map)(struct ary_file *file, uint64_t bytes);
 
 	uint64_t (*wall_ms)(struct ary_env *env);
@@ -75,7 +75,8 @@ struct ary_env_ops {
 				  struct ary_error *err);
 };
 
-/* Base structs: every handle of an implementation begins with one, which links to its env. */
+/* Base structs: an implementation's env, directory and file structs each begin with one of
+ * these. */
 struct ary_env {
 	const struct ary_env_ops *ops;
 };

@@ -46,7 +46,7 @@ int ary_output_error(int fd)
 
 void ary_standard_streams_secure(void)
 {
-	/* The substitutes stay open as long as the process runs. */
+	/* The substitutes for closed standard streams stay open as long as the process runs. */
 	static int substitutes[3];
 
 	for (int fd = 0; fd <= 2; fd++) {
@@ -100,7 +100,8 @@ static enum ary_status measure(int fd, const char *path, uint64_t *out, struct a
 		return ary_fail_errno(err, errno, "cannot look at %s", path);
 	if (S_ISDIR(status.st_mode))
 		return ary_fail(err, ARY_IO, "%s is a directory", path);
-	/* Standard input may begin in the middle of its file. */
+	/* Do not limit standard input by its file's size: reading may begin in the middle of that
+	 * file. */
 	*out = S_ISREG(status.st_mode) && !is_standard(path) ? (uint64_t)status.st_size
 							     : UINT64_MAX;
 	return ARY_OK;

@@ -18,7 +18,7 @@ struct ary_latch {
 
 void ary_latch_init(struct ary_latch *latch);
 
-/* After this, the thread that waits may release LATCH at once. */
+/* Opens LATCH. From then on, the waiting thread may release LATCH at any time. */
 void ary_latch_open(struct ary_latch *latch);
 
 /* Waits until LATCH is open, for at most LIMIT_MS. Returns whether LATCH is open. */

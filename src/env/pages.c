@@ -55,8 +55,8 @@ void ary_pages_free(void *pages, size_t bytes)
 	unmap(pages, bytes);
 }
 
-/* Only glibc has these settings. glibc keeps freed memory in each of its arenas, and would give
- * most reader threads an arena of their own. */
+/* Only glibc has these malloc settings. The number of arenas is limited too: each arena retains
+ * freed memory, and by default most reader threads would get their own. */
 void ary_pages_retain_freed(void)
 {
 #if defined(M_MMAP_THRESHOLD) && defined(M_TRIM_THRESHOLD) && defined(M_ARENA_MAX)

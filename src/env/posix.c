@@ -18,9 +18,10 @@
 
 enum { TRIES_MAX = 100 };
 
-/* Longer reads use pread instead of the memory map. The system call matters little then, and the
- * disk is asked for all bytes at once, not one page fault at a time. Pages read through a map also
- * count as resident memory of the process, and large values would take much of it. */
+/* Reads above this size use pread instead of the memory map. The cost of the system call matters
+ * little then, and the disk is asked for all bytes at once, not one page fault at a time. Pages
+ * read through a map also count as resident memory of the process, which large values would
+ * inflate. */
 enum { MAPPED_READ_BYTES_MAX = 8 * 1024 };
 
 /* Scans of a segment and the parts of large values are read in chunks of at least this size. */
@@ -184,8 +185,9 @@ static bool read_mapped(struct posix_file *self, uint64_t offset, void *data, si
 {
 	if (self->map == NULL || size > MAPPED_READ_BYTES_MAX)
 		return false;
-	/* If event loops use RWF_NOWAIT for short reads, only page cache misses come here. A page
-	 * fault and the later unmapping cost more than a system call. */
+	/* `is_random` means that event loops already read this file's cached pages with RWF_NOWAIT.
+	 * So this read is a page cache miss, for which a page fault and the later unmapping cost
+	 * more than a system call. */
 	if (atomic_load_explicit(&self->is_random, memory_order_relaxed) &&
 	    !atomic_load_explicit(&self->lacks_nowait, memory_order_relaxed))
 		return false;
@@ -194,9 +196,10 @@ static bool read_mapped(struct posix_file *self, uint64_t offset, void *data, si
 	       ary_posix_map_read(self->map, offset, data, size);
 }
 
-/* Turns readahead off (IS_RANDOM) or on. In a file that is partly cached, Linux takes many random
- * reads for sequential ones, and reads far more than they need. Both kinds of readers share the
- * descriptor, so each sets the mode before it reads. A race only costs one read its best mode. */
+/* Turns readahead off (IS_RANDOM) or on. In a file that is partly cached, Linux mistakes many
+ * random reads for sequential ones, and reads far more than they need. Random and sequential
+ * readers share the descriptor, so each sets the mode before it reads. In a race, one read merely
+ * runs in the slower mode. */
 static void advise(struct posix_file *self, bool is_random)
 {
 	if (atomic_load_explicit(&self->is_random, memory_order_relaxed) == is_random)
@@ -284,7 +287,7 @@ static enum ary_status file_write_at(struct ary_file *file, uint64_t offset, con
 
 		if (put > 0)
 			done += (size_t)put;
-		else if (put == 0 || !ary_posix_retry(&tries)) /* retrying 0 never ends */
+		else if (put == 0 || !ary_posix_retry(&tries)) /* 0 could repeat forever */
 			status = ary_fail_errno(err, put == 0 ? EIO : errno,
 						"cannot write %s at byte %llu", self->path,
 						(unsigned long long)offset + done);
@@ -301,7 +304,8 @@ static enum ary_status file_truncate(struct ary_file *file, uint64_t size, struc
 	unsigned tries = 0;
 	int result;
 
-	/* Shrinks the size before ftruncate, so that no reader uses the map beyond the new end. */
+	/* Lowers `mapped_size` before ftruncate, so that no reader uses the map beyond the new
+	 * end. */
 	if (self->map != NULL && atomic_load(&self->mapped_size) > size)
 		atomic_store(&self->mapped_size, size);
 	do {

@@ -37,7 +37,7 @@ static char *trim_path(const char *path)
 	return trimmed;
 }
 
-/* Returns the directory that has the last component of PATH (trimmed); owned. */
+/* Returns the parent directory of PATH, which has no trailing slashes; owned. */
 static char *parent_of(const char *path)
 {
 	const char *slash = strrchr(path, '/');
@@ -129,7 +129,7 @@ static enum ary_status open_failed(const char *path, int os_errno, struct ary_er
 	return ary_fail_errno(err, os_errno, "cannot open directory %s", path);
 }
 
-/* As ary_dir_open, for a trimmed PATH. *FD_OUT is a descriptor. */
+/* As ary_dir_open, for a PATH without trailing slashes. *FD_OUT is the directory's descriptor. */
 static enum ary_status open_path(const char *path, bool create, int *fd_out, struct ary_error *err)
 {
 	int fd;
@@ -202,7 +202,8 @@ enum ary_status ary_posix_dir_list(struct ary_dir *dir, ary_name_visit visit, vo
 	unsigned tries = 0;
 	int os_errno;
 	DIR *stream;
-	/* A copy of the descriptor would share its position with other listings. */
+	/* Opens the directory again, because a duplicated descriptor would share its position with
+	 * other listings. */
 	int fd = open_directory(self->fd, ".", 0);
 
 	if (fd < 0)
@@ -281,8 +282,8 @@ enum ary_status ary_posix_dir_space(struct ary_dir *dir, bool exact, uint64_t *f
 	} while (result != 0 && ary_posix_retry(&tries));
 	if (result != 0)
 		return ary_fail_errno(err, errno, "cannot see the space of %s", self->path);
-	/* A file system that reports no size is not treated as full. If it is, a write will
-	 * fail. */
+	/* A file system that reports no size is assumed to have room. If it is in fact full, a
+	 * write will fail. */
 	bool is_known = space.f_blocks > 0;
 	*free_bytes_out = is_known ? (uint64_t)space.f_bavail * space.f_frsize : UNKNOWN_BYTES;
 	*total_bytes_out = is_known ? (uint64_t)space.f_blocks * space.f_frsize : UNKNOWN_BYTES;

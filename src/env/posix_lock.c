@@ -17,7 +17,7 @@
 
 enum { PID_LINE_BYTES = 24, LOCK_LINE_BYTES = 256 };
 
-/* HOW is LOCK_EX or LOCK_SH. */
+/* Tries to flock FD, without blocking. HOW is LOCK_EX or LOCK_SH. */
 static enum ary_status take_lock(int fd, int how)
 {
 	unsigned tries = 0;
@@ -89,22 +89,23 @@ static bool read_pid(struct posix_dir *dir, const char *name, uint64_t *out)
 	return ary_parse_u64((struct ary_bytes){line, (size_t)(end - line)}, out);
 }
 
-/* Fails with LOCKED and names the holder of FD, which is file NAME of DIR or the folder beside
- * it. */
+/* Fails with LOCKED, and names the process that holds the lock on FD. FD is the lock file NAME in
+ * DIR, or the folder that is locked together with it. */
 static enum ary_status fail_locked(struct posix_dir *dir, const char *name, int fd,
 				   struct ary_error *err)
 {
 	uint64_t pid;
 
-	/* Holders of a shared lock do not write their process id, so the id in the file is
-	 * stale. */
+	/* If a shared lock can be taken, the holders only read. They do not write their process id,
+	 * so the id in the lock file is stale. */
 	if (take_lock(fd, LOCK_SH) == ARY_OK) {
 		(void)flock(fd, LOCK_UN);
 		return ary_fail(err, ARY_LOCKED,
 				"locked by another process, which reads it (%s/%s)", dir->path,
 				name);
 	}
-	/* The file may have been removed or replaced since the holder wrote its id. */
+	/* Asks /proc/locks first: the lock file may have been removed or replaced since the holder
+	 * wrote its id. */
 	if (find_holder(fd, &pid) || read_pid(dir, name, &pid))
 		return ary_fail(err, ARY_LOCKED, "locked by process %" PRIu64 " (%s/%s)", pid,
 				dir->path, name);

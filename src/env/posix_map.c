@@ -26,7 +26,7 @@ struct posix_map {
 	uint8_t *_Atomic base;
 	_Atomic size_t bytes;
 	atomic_bool is_broken;
-	struct posix_map *next; /* constant */
+	struct posix_map *next; /* never changes once the item is in the list */
 };
 
 static struct posix_map *_Atomic maps;
@@ -64,8 +64,9 @@ static bool replace_page(uintptr_t address)
 				    MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) != MAP_FAILED;
 }
 
-/* A SIGBUS that is not about one of our maps goes to the previous handler. A fault repeats by
- * itself after the return. A signal that a process has sent is raised again. */
+/* Handles SIGBUS. If the signal is not about one of our maps, restores the previous handler, which
+ * then gets the signal: a fault repeats by itself after the return, and a signal that a process has
+ * sent is raised again here. */
 static void handle_sigbus(int number, siginfo_t *info, void *context)
 {
 	int errno_before = errno;
@@ -91,9 +92,10 @@ static void install_handler(void)
 	ARY_CHECK(sigaction(SIGBUS, &action, &action_before) == 0);
 }
 
-/* Half of the address space of the process, which ends at the main stack. The other half is left
- * for allocations. A map is as long as its file may become, and some kernels give a process only
- * 256 GiB. */
+/* Returns half of the process's address space, as the budget for maps. The other half is left for
+ * allocations. The size is derived from an address on the main stack, which is at the top. The
+ * budget is needed because a map is as long as its file may become, and some kernels give a process
+ * only 256 GiB. */
 static uint64_t address_space_bytes(void)
 {
 	uint64_t last = getauxval(AT_RANDOM);
@@ -187,7 +189,8 @@ bool ary_posix_map_read(struct posix_map *map, uint64_t offset, void *data, size
 {
 	size_t bytes = atomic_load_explicit(&map->bytes, memory_order_relaxed);
 
-	/* Each lost page of a broken map would cost a signal and another mapping. */
+	/* Does not read a broken map: each unreadable page would cost a SIGBUS and another
+	 * mapping. */
 	if (offset > bytes || size > bytes - offset ||
 	    atomic_load_explicit(&map->is_broken, memory_order_relaxed))
 		return false;

@@ -30,9 +30,9 @@ struct posix_file {
 	atomic_bool is_random;	      /* readahead is off */
 };
 
-/* Whether to retry a call that has just failed. Only interrupted calls (EINTR) are retried, and
- * only until the hundredth interruption in one operation: so many cannot be chance, and the caller
- * must not wait any longer. TRIES begins with 0. */
+/* Whether to retry a call that has just failed. Only interrupted calls (EINTR) are retried. The
+ * hundredth interruption in one operation is not: so many cannot be chance, and the caller must not
+ * wait any longer. *TRIES counts the interruptions, and starts at 0. */
 bool ary_posix_retry(unsigned *tries);
 
 /* Opens NAME in DIR with FLAGS of open(2), in addition to O_CLOEXEC, O_NOFOLLOW and O_NOCTTY, and

@@ -64,7 +64,7 @@ void ary_cond_wait(struct ary_cond *cond, struct ary_mutex *mutex)
 	ARY_CHECK(pthread_cond_wait(&cond->cond, &mutex->mutex) == 0);
 }
 
-/* The time after TIMEOUT units from now. PER_SECOND units are a second. */
+/* Returns the monotonic time TIMEOUT units from now, where a second has PER_SECOND units. */
 static struct timespec deadline_in(uint64_t timeout, uint64_t per_second)
 {
 	struct timespec time;
@@ -112,8 +112,8 @@ void ary_rwlock_init(struct ary_rwlock *lock)
 	pthread_rwlockattr_t attributes;
 
 	ARY_CHECK(pthread_rwlockattr_init(&attributes) == 0);
-	/* This C library lets a waiting writer go first only with this kind of lock, which forbids
-	 * a reader to lock it twice. */
+	/* glibc lets a waiting writer go first only with this kind of lock. In return, a reader
+	 * must not lock it recursively. */
 	ARY_CHECK(pthread_rwlockattr_setkind_np(&attributes,
 						PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP) == 0);
 	ARY_CHECK(pthread_rwlock_init(&lock->lock, &attributes) == 0);
@@ -288,7 +288,7 @@ unsigned ary_thread_cpu_count(void)
 void ary_wake_signal(struct ary_wake *wake)
 {
 	const uint64_t one = 1;
-	int errno_before = errno; /* a signal handler may run this in any other function */
+	int errno_before = errno; /* restored below, because signal handlers call this */
 	ssize_t put = write(wake->fd, &one, sizeof(one));
 
 	/* EAGAIN: the counter is full, so the waiter wakes anyway. */

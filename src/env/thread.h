@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Threads, mutexes, condition variables, read-write locks, wait groups and wake-ups. Other folders
- * of src/ use this header instead of <pthread.h>, <sys/epoll.h> and <sys/eventfd.h>.
+ * of src/ use this header instead of <pthread.h>.
  *
  * If a mutex, condition variable or lock cannot be made or used, that is a bug or a broken system.
  * The program then stops (ARY_CHECK), so none of these functions needs an error path. */
@@ -59,7 +59,7 @@ void ary_rwlock_unlock(struct ary_rwlock *lock);
  * more.
  * Threads: any may enter and leave; one at a time may wait. */
 struct ary_flight {
-	atomic_size_t count; /* top bit: a thread waits, so the last to leave must signal */
+	atomic_size_t count; /* operations in flight; the top bit is set while a thread waits */
 	struct ary_mutex mutex;
 	struct ary_cond empty;
 	bool has_emptied; /* guarded by `mutex`: the last to leave has signalled */

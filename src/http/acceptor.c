@@ -14,14 +14,15 @@
 
 /* ---- All loops ---- */
 
-/* After this many accepts, the loop serves its connections. The rest wait for its next turn. */
+/* Most connections to accept in one iteration of an event loop, so that it also serves its open
+ * connections. */
 enum { ACCEPTS_MAX = 16 };
 
 /* The connections that were accepted for one loop. */
 struct inbox {
 	_Atomic unsigned connections; /* of the loop, including the queued ones */
 	_Atomic bool is_filled;	      /* `fds` is not empty; can be read without the lock */
-	struct ary_mutex lock;	      /* protects what follows */
+	struct ary_mutex lock;	      /* guards `fds` and `wake` */
 	struct ary_buf fds;	      /* an array of int */
 	struct ary_wake *wake;	      /* NULL: the loop is not running */
 };
@@ -101,7 +102,8 @@ static struct inbox *choose(struct ary_acceptor *acceptor, unsigned loop)
 	return best;
 }
 
-/* False: out of memory. */
+/* Queues FD in INBOX, and wakes its loop unless that is the caller's (IS_OWN). False: out of
+ * memory. */
 static bool put(struct inbox *inbox, int fd, bool is_own)
 {
 	const struct ary_bytes bytes = {(const uint8_t *)&fd, sizeof(fd)};

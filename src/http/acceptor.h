@@ -20,14 +20,14 @@
 struct ary_acceptor;
 
 /* Creates an acceptor for loops 0 to LOOPS - 1, which have at most CONNECTIONS_MAX connections
- * together. Borrows LISTEN_FD until no loop accepts any more; -1: all connections come from
- * ary_acceptor_give. Returns owned. */
+ * together. Borrows LISTEN_FD until no loop accepts any more. If LISTEN_FD is -1, all connections
+ * come from ary_acceptor_give. Returns owned. */
 struct ary_acceptor *ary_acceptor_create(int listen_fd, unsigned loops, unsigned connections_max);
 
 /* Takes ACCEPTOR (NULL is fine), and closes the connections that no loop has taken. */
 void ary_acceptor_destroy(struct ary_acceptor *acceptor);
 
-/* Sets LOOP's wake-up to WAKE (borrowed until the next call for LOOP; NULL: none). WAKE is
+/* Sets WAKE as the way to wake LOOP (borrowed until the next call for LOOP; NULL: none). WAKE is
  * signalled when another loop has accepted a connection for LOOP, and at once if such a connection
  * is queued already. */
 void ary_acceptor_set_wake(struct ary_acceptor *acceptor, unsigned loop, struct ary_wake *wake);
@@ -43,11 +43,11 @@ ARY_MUST_CHECK enum ary_status ary_acceptor_accept(struct ary_acceptor *acceptor
  * been accepted. False: there is no room, and FD stays the caller's. */
 ARY_MUST_CHECK bool ary_acceptor_give(struct ary_acceptor *acceptor, int fd);
 
-/* A connection that was accepted for LOOP, as a non-blocking socket; -1: there is none. Returns
- * owned. */
+/* Takes a connection that was accepted for LOOP, as a non-blocking socket; -1: there is none.
+ * Returns owned. */
 int ary_acceptor_take(struct ary_acceptor *acceptor, unsigned loop);
 
-/* Reports that COUNT of the connections that LOOP has taken have ended. */
+/* Reports that COUNT of LOOP's connections have ended. */
 void ary_acceptor_leave(struct ary_acceptor *acceptor, unsigned loop, unsigned count);
 
 /* One event loop's side of the acceptor: decides when the loop listens, and counts the loop's
@@ -59,7 +59,7 @@ struct ary_listener {
 	unsigned connections; /* taken by the loop, and not known to have ended */
 	bool is_closed;
 	bool is_listening;
-	/* in the future while accepting is paused for lack of resources */
+	/* Accepting is paused until this time, after descriptors or memory ran out. */
 	uint64_t listens_from_ms;
 	uint64_t checked_ms;
 };
@@ -80,7 +80,8 @@ void ary_listener_close(struct ary_listener *listener);
 int64_t ary_listener_wait_ms(const struct ary_listener *listener, uint64_t now_ms);
 
 /* Waits for events for at most TIMEOUT_MS (negative: for ever), and accepts waiting connections.
- * With a timeout of 0 (a busy loop), polls for connections at most once a millisecond. */
+ * With a timeout of 0 (the event loop has work), polls for connections at most once a
+ * millisecond. */
 void ary_listener_wait(struct ary_listener *listener, int timeout_ms, uint64_t now_ms);
 
 /* A new connection for the loop, as a non-blocking socket; -1: there is none. Returns owned. */

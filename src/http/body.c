@@ -9,8 +9,8 @@
 #include "env/env.h"
 #include "http/reply.h"
 
-/* Doubles the capacity, so that n bytes cost O(n). Reserves no more than the whole body can need.
- * If more than the doubled capacity has arrived, reserves exactly that. */
+/* Returns the new capacity of BODY: double the old one, so that appending n bytes costs O(n). The
+ * result is at most BYTES_MAX, and at least NEEDED. */
 static size_t next_capacity(const struct ary_buf *body, size_t needed, uint64_t size_max)
 {
 	uint64_t capacity = 2 * (uint64_t)body->capacity;
@@ -69,7 +69,8 @@ void ary_body_memory_release(struct ary_buf *body, struct ary_budget *flight_byt
 /* The server discards up to twice the allowed size of a refused body, clamped to these limits. */
 enum { DRAIN_BYTES_MIN = 64 * 1024, DRAIN_BYTES_MAX = 8 * 1024 * 1024 };
 
-/* Most bytes to discard after an early reply: the largest --max-value-bytes. */
+/* Lingering close: most bytes to discard after a reply was sent in the middle of a body. This is
+ * the largest possible --max-value-bytes. */
 enum { LINGER_BYTES_MAX = 1024 * 1024 * 1024 };
 
 void ary_body_begin(struct ary_body *body, struct ary_api *api, struct ary_call *call)
@@ -183,7 +184,7 @@ enum ary_status ary_body_buffer(struct ary_body *body, struct ary_bytes *data)
 	enum ary_status status;
 
 	note_progress(body);
-	/* `received_bytes` may exceed the limit already: bytes that were streamed had no limit. */
+	/* `received_bytes` may exceed the limit already, because ary_body_stream has no limit. */
 	if (body->received_bytes > bytes_max || data->size > bytes_max - body->received_bytes)
 		return ARY_TOO_LARGE;
 	tls.size = (size_t)ary_min_u64(tls.size, buffer_bytes_max(call) - call->body.size);

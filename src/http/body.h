@@ -4,10 +4,11 @@
  *
  * The exchange (http/exchange.h) decides what happens to a full chunk. If Content-Length exceeds
  * one chunk, memory for a chunk is reserved before the client is asked for the body. So such a body
- * is refused for lack of memory up front or never.
+ * cannot run out of memory halfway.
  *
  * The buffer of a body grows with the bytes that have arrived, not with the length that the client
- * announced. It is charged to the budget of bytes in flight, which all connections share.
+ * announced. The buffer is charged to the budget of bytes in flight: the memory limit for all
+ * request and reply bodies together.
  * Threads: the loop's; all loops share the budgets. */
 #ifndef ARY_HTTP_BODY_H
 #define ARY_HTTP_BODY_H
@@ -31,7 +32,7 @@ struct ary_body {
 	struct ary_call *call;
 	uint64_t received_bytes;	    /* bytes of the body that were accepted */
 	uint64_t drained_bytes;		    /* bytes of the body that were discarded */
-	uint64_t reserved_bytes;	    /* taken from the budget for chunks */
+	uint64_t reserved_bytes;	    /* reserved in ary_api_chunk_bytes */
 	struct ary_inbound_bodies *inbound; /* tracks this body; or NULL */
 };
 
@@ -41,8 +42,8 @@ void ary_body_begin(struct ary_body *body, struct ary_api *api, struct ary_call 
 
 /* Checks that there is memory for the body of an admitted call, so that a body that cannot fit is
  * refused before the client sends it. Reserves memory only if Content-Length exceeds one chunk.
- * Otherwise nothing is reserved, because it costs a client nothing to announce a body. Fails with
- * BUSY or NO_MEMORY. */
+ * Shorter bodies get no reservation, because clients could use up the memory by merely announcing
+ * bodies. Fails with BUSY or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_body_make_room(struct ary_body *body);
 
 /* Counts the body in INBOUND (borrowed) until its request has a reply or the body is refused. */
@@ -63,15 +64,15 @@ ARY_MUST_CHECK enum ary_status ary_body_buffer(struct ary_body *body, struct ary
 /* Passes DATA, the next bytes of a streamed body, to ary_api_take, and returns its result. */
 enum ary_step ary_body_stream(struct ary_body *body, struct ary_bytes *data);
 
-/* Sends an error reply on socket FD, which tells the client why its body is aborted. The connection
- * ends with this reply. Returns the HTTP status of the reply. */
+/* Aborts an unfinished body, after a timeout or at shutdown: sends an error reply on socket FD. The
+ * connection ends with this reply. Returns the HTTP status of the reply. */
 unsigned ary_body_abort(struct ary_body *body, int fd);
 
 /* Discards DATA, the next bytes of the body. False: the discard limit is exceeded.
  *
- * The limit is low while the reply waits for the end of the body. HAS_REPLIED: the reply was sent
- * already. The limit is then the largest value that any server accepts, because many clients send
- * all of a body before they read the reply. Beyond it, the connection must be ended. */
+ * The limit is low while the reply waits for the end of the body. If the reply was sent already
+ * (HAS_REPLIED), the limit is the largest possible --max-value-bytes, because many clients send all
+ * of a body before they read the reply. Beyond that limit, the caller must end the connection. */
 ARY_MUST_CHECK bool ary_body_drain(struct ary_body *body, struct ary_bytes data, bool has_replied);
 
 /* Whether DATA, the next bytes of the body, are known to be its last ones. */
@@ -80,18 +81,17 @@ bool ary_body_is_last(const struct ary_body *body, struct ary_bytes data);
 /* Whether the rest of the body is known to be short enough to be discarded. */
 bool ary_body_is_short(const struct ary_body *body);
 
-/* A body's buffer. Its capacity is charged to the budget, so only the functions below may change
- * the capacity. */
+/* The buffer of a body. Its capacity is charged to the budget of bytes in flight, so only the
+ * ary_body_memory_* functions may change the capacity. */
 
-/* Copies DATA to the end of BODY, which must not get longer than SIZE_MAX bytes. BUSY: its memory
- * does not fit into FLIGHT_BYTES. NO_MEMORY. BODY is unchanged on failure. */
+/* Appends DATA to BODY, which must not get longer than BYTES_MAX. Fails with BUSY if the budget
+ * FLIGHT_BYTES has no room, or with NO_MEMORY. BODY is unchanged on failure. */
 ARY_MUST_CHECK enum ary_status ary_body_memory_add(struct ary_buf *body, struct ary_bytes data,
 						   uint64_t size_max,
 						   struct ary_budget *flight_bytes);
 
-/* Reserves SIZE bytes for BODY, which must be empty and without memory. BODY need not grow up to
- * that size then. BUSY: they do not fit into FLIGHT_BYTES. NO_MEMORY. BODY is unchanged on
- * failure. */
+/* Allocates SIZE bytes in advance for BODY, which must be empty and without memory. Fails with BUSY
+ * if the budget FLIGHT_BYTES has no room, or with NO_MEMORY. BODY is unchanged on failure. */
 ARY_MUST_CHECK enum ary_status ary_body_memory_reserve(struct ary_buf *body, size_t size,
 						       struct ary_budget *flight_bytes);
 

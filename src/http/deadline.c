@@ -5,11 +5,11 @@
 
 #include "net/socket.h"
 
-/* How often to check for peers that have gone. This frees their memory soon, and one check per
- * second costs next to nothing. */
+/* How often to check for clients that have closed their connections. This frees their memory soon,
+ * and one check per second costs next to nothing. */
 enum { CHECK_MS = 1000 };
 
-/* The kinds in which the connection waits for bytes from the peer. */
+/* The kinds of deadline during which a connection waits for bytes from the client. */
 static const enum ary_deadline_kind waiting_kinds[] = {ARY_DEADLINE_HEADER, ARY_DEADLINE_BODY,
 						       ARY_DEADLINE_IDLE};
 
@@ -59,7 +59,7 @@ static bool has_waiting(const struct ary_deadlines *deadlines)
 	return false;
 }
 
-/* When to check the peers next, if any connection waits for bytes. */
+/* When to check the sockets for EOF next, if any connection waits for bytes. */
 static uint64_t next_check_ms(const struct ary_deadlines *deadlines)
 {
 	return deadlines->checked_ms + CHECK_MS;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Connection timeouts: a defence against slow clients (Slowloris).
  *
- * Without them, a client that sends or reads one byte at a time could hold a connection for ever.
- * All deadlines of one kind have the same timeout, so each kind has a FIFO queue sorted by time.
- * Setting, clearing and expiring a deadline cost O(1).
+ * Without timeouts, a client that sends or reads one byte at a time could hold a connection for
+ * ever. All deadlines of one kind have the same timeout, so a FIFO queue for each kind is sorted by
+ * time. Setting, clearing and expiring a deadline cost O(1).
  * Threads: the loop's only. */
 #ifndef ARY_HTTP_DEADLINE_H
 #define ARY_HTTP_DEADLINE_H
@@ -19,7 +19,7 @@ enum ary_deadline_kind {
 	ARY_DEADLINE_BODY,
 	ARY_DEADLINE_REPLY,
 	ARY_DEADLINE_IDLE,
-	ARY_DEADLINE_KINDS, /* also: no deadline is set */
+	ARY_DEADLINE_KINDS, /* the number of kinds; as a `kind`: no deadline is set */
 };
 
 /* The deadline of one connection, embedded in the connection's own struct. A new one is unset: all
@@ -29,7 +29,7 @@ struct ary_deadline {
 	enum ary_deadline_kind kind; /* ARY_DEADLINE_KINDS: none is set */
 	uint64_t at_ms;
 	int fd;		   /* shut down when the deadline expires */
-	bool was_at_eof;   /* the last check found that the peer had gone */
+	bool was_at_eof;   /* the last check found that the client had closed */
 	bool keeps_output; /* shut down only reading, so that an error reply can be sent */
 };
 
@@ -40,7 +40,7 @@ struct ary_deadline_queue {
 
 struct ary_deadlines {
 	struct ary_deadline_queue queues[ARY_DEADLINE_KINDS];
-	uint64_t checked_ms; /* when the peers were last checked */
+	uint64_t checked_ms; /* when the sockets were last checked for EOF */
 };
 
 /* Initializes DEADLINES: none is set, and the timeouts come from OPTIONS. */
@@ -56,25 +56,25 @@ void ary_deadline_set(struct ary_deadlines *deadlines, struct ary_deadline *dead
 
 void ary_deadline_clear(struct ary_deadlines *deadlines, struct ary_deadline *deadline);
 
-/* Milliseconds from NOW_MS to the next deadline or to the next check for peers that have gone,
- * whichever comes first. 0: it is due now. -1: there is none. */
+/* Milliseconds from NOW_MS to the next deadline or to the next check for closed clients
+ * (ary_deadlines_drop_gone), whichever comes first. 0: it is due now. -1: there is none. */
 int64_t ary_deadlines_wait_ms(const struct ary_deadlines *deadlines, uint64_t now_ms);
 
 /* Shuts down the sockets whose deadline has expired at NOW_MS, and clears these deadlines. */
 void ary_deadlines_expire(struct ary_deadlines *deadlines, uint64_t now_ms);
 
-/* Shuts down reading on all sockets that wait for a body, so that their clients can still get an
- * error reply. False: there are no such sockets. */
+/* Aborts all unfinished request bodies. Shuts down only the reading side of their sockets, so that
+ * the clients can still get an error reply. False: there are no such bodies. */
 bool ary_deadlines_abort_bodies(struct ary_deadlines *deadlines);
 
-/* Shuts down the sockets that wait for bytes (of a head, a body or the next request) from a peer
- * that has gone, and clears their deadlines. All that the peer sent must have been read.
+/* Shuts down the sockets that wait for bytes (of a head, a body or the next request) but are at
+ * EOF, and clears their deadlines. A socket with unread bytes is not at EOF.
  *
- * libmicrohttpd can miss that a client left if the system reports this together with the client's
- * last bytes. This function checks at most once a second, and acts if two checks in a row find EOF:
- * by then libmicrohttpd has finished its pending work.
+ * This is needed because libmicrohttpd can miss an EOF that arrives together with the client's last
+ * bytes. This function checks at most once a second, and acts if two checks in a row find EOF: by
+ * then libmicrohttpd has finished its pending work.
  *
- * A peer that has only half-closed and waits for a reply is left alone here. libmicrohttpd may
+ * A client that has only half-closed and waits for a reply is left alone here. libmicrohttpd may
  * still close the connection if it was suspended meanwhile. */
 void ary_deadlines_drop_gone(struct ary_deadlines *deadlines, uint64_t now_ms);
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* libmicrohttpd (MHD) calls on_target for the request line and on_completed at the end of a
  * request. In between, it calls on_request for the head, for each read of the body, at the end of
- * the body, after a suspension, and at each run while the request is held.
+ * the body, after a suspension, and at each MHD_run while the request is held (suspend.h).
  *
- * If a response is queued in the call for the head, MHD ends the connection after it. So requests
- * are answered in a later call, unless their body must not be sent at all. */
+ * If a response is queued in the callback for the head, MHD closes the connection afterwards. So
+ * requests are answered in a later callback, unless the client must not send the body at all. */
 #include "http/exchange.h"
 
 #include <stdlib.h>
@@ -24,8 +24,8 @@ enum state {
 	STATE_BODY,    /* receives the body, then begins the call */
 	STATE_STORING, /* waits in the middle of the body until a chunk is stored */
 	STATE_DRAIN,   /* the response is set; discards the rest of the body, then replies */
-	STATE_REPLIED, /* replied outside MHD; discards some more of the body, then ends */
-	STATE_PARKED,  /* waits for its reply */
+	STATE_REPLIED, /* replied directly on the socket; lingering close follows */
+	STATE_PARKED,  /* waits until another thread has its reply ready */
 	STATE_REPLY,   /* MHD sends the response */
 };
 
@@ -34,8 +34,8 @@ struct exchange {
 	struct MHD_Connection *connection;
 	struct ary_deadline deadline;
 	enum state state;
-	bool has_slot;	   /* has a connection slot; otherwise the connection is surplus */
-	bool is_in_flight; /* counted in `flight` */
+	bool has_slot;	   /* counts in the connection limit; false: it is over the limit */
+	bool is_in_flight; /* the request counts in the wait group `flight` */
 	bool is_gone;	   /* the connection has ended before its reply was ready */
 	struct ary_http_request *request; /* NULL between two requests */
 	struct ary_waiter waiter;
@@ -155,7 +155,7 @@ static void begin_part(void *context)
 	set_deadline(exchange, ARY_DEADLINE_REPLY);
 }
 
-/* Lets the connection wait for the next part of its reply. */
+/* Suspends the connection until another thread has prepared the next part of its reply. */
 static void wait_for_part(void *context)
 {
 	struct exchange *exchange = context;
@@ -164,7 +164,7 @@ static void wait_for_part(void *context)
 	ary_waiters_add(&exchange->shared->waiters, &exchange->waiter, exchange->connection, false);
 }
 
-/* Called on any thread. The exchange must not be touched afterwards. */
+/* Resumes the waiting exchange, from any thread. The caller must not touch it afterwards. */
 static void end_wait(void *context)
 {
 	struct exchange *exchange = context;
@@ -172,7 +172,7 @@ static void end_wait(void *context)
 	ary_waiters_wake(&exchange->shared->waiters, &exchange->waiter);
 }
 
-/* Reaps the connection of a streamed reply, unless the reply ends with its last HTTP chunk. */
+/* Has MHD free the connection after a streamed reply, unless that was chunked and complete. */
 static void end_stream(void *context, bool is_whole)
 {
 	struct exchange *exchange = context;
@@ -182,8 +182,8 @@ static void end_stream(void *context, bool is_whole)
 }
 
 /* Queues the response. Frees the request body first, so only the reply stays in memory while it is
- * sent. A value is read before it is charged, so each loop may briefly exceed the budget by one
- * value. */
+ * sent. A value is read before its memory is charged to the bytes in flight, so each loop may
+ * briefly exceed that budget by one value. */
 static enum MHD_Result reply(struct exchange *exchange)
 {
 	struct ary_budget *flight_bytes = ary_api_flight_bytes(exchange->shared->api);
@@ -323,9 +323,9 @@ void *ary_exchange_on_target(void *context, const char *target, struct MHD_Conne
 	return exchange;
 }
 
-/* Sends the reply before or in the middle of a body, which MHD cannot do. Lingering close: more of
- * the body is discarded first, because closing with unread data resets the connection, and the
- * client could lose the reply. A surplus connection closes at once, to leave room for probes. */
+/* Writes the reply to the socket before the body has ended, which MHD cannot do. Lingering close:
+ * the body is then discarded, because closing with unread data resets the connection, and could
+ * lose the reply. A connection over the limit closes at once, to leave room for probes. */
 static enum MHD_Result reply_directly(struct exchange *exchange)
 {
 	struct ary_call *call = &exchange->request->call;
@@ -337,8 +337,8 @@ static enum MHD_Result reply_directly(struct exchange *exchange)
 	return is_sent && !call->is_over_limit ? MHD_YES : MHD_NO;
 }
 
-/* A client that waits for `100 Continue` sends no body after a refusal. Otherwise a body that is
- * short or of unknown length is read to its end, and the connection stays open. */
+/* Sends the refusal of a head. A client that waits for `100 Continue` sends no body. Otherwise a
+ * body that is short or of unknown length is discarded first, and the connection stays open. */
 static enum MHD_Result refuse(struct exchange *exchange, const struct ary_request_framing *framing)
 {
 	const struct ary_call *call = &exchange->request->call;
@@ -437,8 +437,8 @@ static enum MHD_Result handle_head(struct exchange *exchange, const char *method
 
 /* ---- The body ---- */
 
-/* The response was set in the middle of the body. If the rest is known to be short, it is read to
- * its end, and the connection stays open. */
+/* Replies to a request that failed in the middle of its body. If the rest of the body is known to
+ * be short, it is discarded first, and the connection stays open. */
 static enum MHD_Result reply_in_body(struct exchange *exchange)
 {
 	ary_body_release(&exchange->request->body);
@@ -449,8 +449,8 @@ static enum MHD_Result reply_in_body(struct exchange *exchange)
 	return reply_directly(exchange);
 }
 
-/* Stores a full chunk of the body. MHD keeps the first bytes of the next chunk, and delivers them
- * after the suspension. There must be some, or nothing would happen until the client sends more. */
+/* Stores a full chunk of the body. Call this only while MHD has bytes of the next chunk: after the
+ * suspension, MHD calls back at once only if it has bytes to deliver. */
 static enum MHD_Result store_chunk(struct exchange *exchange)
 {
 	if (exchange->shared->is_closing)
@@ -511,7 +511,7 @@ static enum MHD_Result drain(struct exchange *exchange, struct ary_bytes *data)
 	return has_replied ? MHD_NO : reply_in_body(exchange);
 }
 
-/* MHD delivers the unconsumed rest of DATA again, and more bytes may have arrived by then. */
+/* Consumes body bytes from DATA. MHD delivers the rest again, perhaps with newer bytes. */
 static enum MHD_Result handle_body(struct exchange *exchange, struct ary_bytes *data)
 {
 	enum MHD_Result result = MHD_YES;

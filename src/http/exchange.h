@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-/* The state machine of a connection: carries each request from libmicrohttpd to the api layer, and
- * the reply back.
+/* An exchange is the state machine of one connection. It carries each request from libmicrohttpd to
+ * the api layer, and the reply back. The api layer's view of a request is a call (struct ary_call).
  *
  * The states of a request:
  *   IDLE -> BODY -> PARKED -> REPLY -> IDLE  waits in PARKED, unless its reply is ready at once
  *   BODY -> STORING -> BODY                  for each chunk of a long body, while it is stored
  *   IDLE or BODY -> DRAIN -> REPLY           refused; the rest of the body is discarded first
+ *   BODY -> DRAIN -> REPLY                   the reply is batched (ary_finalize_defer)
  *   IDLE -> REPLY                            refused without reading the body; the connection ends
  *   IDLE, BODY or DRAIN -> REPLIED           refused; the reply is sent before the end of a long
  *                                            body, and the connection ends
  *   BODY -> REPLIED                          another thread sends the reply (http/hijack.h)
  *
- * A connection has one exchange at a time, so the object lives as long as the connection. If the
- * connection ends while its request waits, the object lives until the reply is ready.
+ * An exchange handles one request at a time, and lives as long as its connection. If the connection
+ * ends while a request waits, the exchange lives until the reply is ready.
  * Threads: the loop's; only the wake-up of a waiting call may come on any thread. */
 #ifndef ARY_HTTP_EXCHANGE_H
 #define ARY_HTTP_EXCHANGE_H
@@ -36,13 +37,13 @@
 /* Properties of the libmicrohttpd version at run time, which can be newer than at build time.
  *
  * The http layer relies on three undocumented behaviours, but only with tested versions:
- * - A request can be held without a response (http/suspend.h).
+ * - A callback may return without a response, and is then called again (http/suspend.h).
  * - A connection needs no more memory than its heads take (http/header_space.h).
  * - The socket of a suspended connection is in no epoll set (http/hijack.h).
- * With any other version, requests are suspended, connections have twice the memory, and no socket
- * is taken away from libmicrohttpd. */
+ * With any other version, every waiting request is suspended, connections have twice the memory,
+ * and no socket is taken away from libmicrohttpd. */
 struct ary_library {
-	bool is_tested; /* this version is known to have the behaviours above */
+	bool is_tested; /* this version is known to have the three undocumented behaviours */
 	/* This version's strict mode refuses ambiguous requests (request smuggling) by itself.
 	 * Other versions need ary_request_check_layout. */
 	bool is_strict;
@@ -60,19 +61,20 @@ struct ary_exchanges {
 	struct ary_request_pool pool;  /* free request objects, for reuse */
 	size_t room_bytes; /* memory of each connection for the heads of a request and its reply */
 	struct ary_deadlines deadlines;
-	uint64_t now_ns;     /* when this turn of the event loop began */
+	uint64_t now_ns;     /* when this iteration of the event loop began */
 	uint64_t now_ms;     /* `now_ns` in milliseconds */
 	bool is_for_probes;  /* this loop answers only health probes */
 	bool is_closing;     /* the loop ends: requests that have not begun are dropped */
-	bool has_changed;    /* connections may have come or gone in this turn of the loop */
-	bool has_read_value; /* a small value was read in this turn, see ary_finalize_defer */
+	bool has_changed;    /* connections may have opened or closed in this iteration */
+	bool has_read_value; /* this iteration has read a small value; see ary_finalize_defer */
 	struct ary_waiters waiters;
 	struct ary_inbound_bodies inbound;
 	struct ary_request_stats *traffic; /* borrowed from `api` */
 	struct ary_access_log *access_log; /* NULL: access logging is off */
 };
 
-/* The on_orphan callback of `waiters`, see http/suspend.h. */
+/* Cleans up the exchange of WAITER, whose reply became ready after its request had ended. This is
+ * the on_orphan callback of struct ary_waiters (http/suspend.h). */
 void ary_exchange_on_orphan(struct ary_waiter *waiter);
 
 /* libmicrohttpd's callbacks; CONTEXT is the struct ary_exchanges. */

@@ -60,7 +60,7 @@ void ary_finalize_end(struct ary_exchanges *shared, struct ary_http_request *req
 		return;
 	if (request->abort_status > 0)
 		outcome.status = request->abort_status;
-	/* The id may be in the memory of the connection, which is gone. */
+	/* The request ID may point into the memory of the connection, which is gone. */
 	request->call.request_id = (struct ary_bytes){NULL, 0};
 	account(shared, request, &outcome);
 }
@@ -90,8 +90,9 @@ static bool is_read(const struct ary_call *call)
 	return call->method == ARY_GET || call->method == ARY_HEAD;
 }
 
-/* Replaces a response whose head does not fit. This is only done for reads: a write is already
- * committed when its reply is built, so the room for its reply was checked before. */
+/* Replaces the response by a 431 if its head does not fit into the connection's memory. This is
+ * only done for reads. A write is already committed by now, so the room for its reply was checked
+ * before the write. */
 static void check_header_space(struct ary_exchanges *shared, struct ary_http_request *request)
 {
 	const struct ary_call *call = &request->call;
@@ -110,8 +111,9 @@ bool ary_finalize_find_cached(const struct ary_exchanges *shared, struct ary_htt
 	return request->cached != NULL;
 }
 
-/* A deferred value is not charged to the bytes in flight yet. So it must be small compared to its
- * connection's own memory. Only tested versions of libmicrohttpd are known to call back again. */
+/* The value of a deferred reply is not charged to the bytes in flight yet, so it must be small
+ * compared to the connection's own memory. Deferring needs a tested version of libmicrohttpd: only
+ * those are known to call back again. */
 bool ary_finalize_defer(struct ary_exchanges *shared, const struct ary_http_request *request)
 {
 	enum { DEFERRED_BYTES_MAX = 4096 };

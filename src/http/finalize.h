@@ -21,26 +21,27 @@ ARY_MUST_CHECK bool ary_finalize_trailers(const struct ary_exchanges *shared,
 /* Refuses REQUEST, whose head leaves no room for the head of the reply. */
 void ary_finalize_refuse_head(struct ary_exchanges *shared, struct ary_http_request *request);
 
-/* Looks up the reply to REQUEST in the reply cache; implements the cache callback of struct
- * ary_call. */
+/* Looks up the reply to REQUEST in the reply cache. Implements `find_cached` of struct ary_call. */
 bool ary_finalize_find_cached(const struct ary_exchanges *shared, struct ary_http_request *request,
 			      uint64_t seq, uint64_t now_ms);
 
-/* Reply batching: whether REQUEST, which has its response, waits for the next run of libmicrohttpd.
- * A busy loop first reads the small values of all its ready requests, and then sends their replies
- * one after the other. So the code of each stage stays in the processor's caches, and a client with
- * several connections is woken less often. The first read of a turn never waits. */
+/* Reply batching: whether to delay the finished response to REQUEST until the next MHD_run. A busy
+ * loop first reads the small values of all its ready requests, and then sends their replies one
+ * after the other. So the code of each stage stays in the processor's caches, and a client with
+ * several connections is woken less often. The first read in an iteration of the loop is never
+ * delayed. */
 bool ary_finalize_defer(struct ary_exchanges *shared, const struct ary_http_request *request);
 
-/* Makes the response to REQUEST final, for libmicrohttpd to send, and counts REQUEST. A response
- * that does not fit into a limit is replaced. The memory of the body is charged to the budget of
- * bytes in flight, unless the response is cached. */
+/* Makes the response to REQUEST final, for libmicrohttpd to send, and counts REQUEST in the
+ * metrics. A response that exceeds a memory limit is replaced by an error. The memory of the body
+ * is charged to the budget of bytes in flight, unless the response is cached. */
 void ary_finalize_response(struct ary_exchanges *shared, struct ary_http_request *request);
 
 /* Counts REQUEST, whose response is final, in the metrics and the access log. */
 void ary_finalize_count(struct ary_exchanges *shared, struct ary_http_request *request);
 
-/* Call when REQUEST is over. Counts REQUEST if it got no response, because its client has gone. */
+/* Call when REQUEST is over. If it was not counted yet, because the client left or the body was
+ * aborted, counts it in the metrics and the access log. */
 void ary_finalize_end(struct ary_exchanges *shared, struct ary_http_request *request);
 
 #endif

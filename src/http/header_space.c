@@ -5,22 +5,24 @@
 #include <string.h>
 
 enum {
-	/* libmicrohttpd's entry for a field, a query parameter or a cookie. */
+	/* Size of libmicrohttpd's list entry for a field, a query parameter or a cookie. */
 	ENTRY_BYTES = 64,
 	/* Overhead of a field: ENTRY_BYTES, the separator after the name, the line end, and a
 	 * little white space. */
 	FIELD_BYTES = 72,
 	/* libmicrohttpd rounds its allocations up. */
 	ROUNDING_BYTES = 16,
-	/* ROUNDING_BYTES, the request line without its target, and the empty line. */
+	/* Fixed overhead of a head: ROUNDING_BYTES, the request line without its target, and the
+	 * final empty line. */
 	LINE_BYTES = 48,
-	/* One percent-encoded byte of a key in a target or a Location. */
+	/* Size of one key byte when it is percent-encoded, in a target or a Location header. */
 	ENCODED_BYTES = 3,
-	/* The rest of a target or a Location with a key: the path before it, and a short query. */
+	/* The bytes of a target or a Location header other than the key: the path before the key,
+	 * and a short query. */
 	PATH_BYTES = 64,
 	/* Metadata in the head of a reply: 4 KiB as stored, plus the field overhead of 64 names. */
 	METADATA_BYTES = 4096 + 64 * 16,
-	/* The head of a reply, without a Location and without metadata. */
+	/* Upper bound for the head of a reply, without a Location header and without metadata. */
 	REPLY_HEAD_BYTES = 2048,
 };
 
@@ -30,16 +32,17 @@ static size_t larger(size_t a, size_t b)
 }
 
 /* The total is just enough for heads at their limits, because memory here costs time. For each
- * request, libmicrohttpd writes zeros over one and a half times as much memory, and it asks the
- * system for pages if the total is above 32 KiB.
+ * request, libmicrohttpd zeroes 1.5 times the total, and it asks the system for pages if the total
+ * is above 32 KiB.
  *
- * There is always room for a target at its limit and a reply without a Location or metadata. The
- * path of a key takes at most three bytes for each byte of the key, in a target and in a Location.
- * Beside such a path there is also room for a Location or for metadata, whichever is longer.
+ * The total has room for each of these cases:
+ * - The longest target, and a reply without a Location header or metadata.
+ * - The path of the longest key (three bytes for each key byte), and a reply that has either that
+ *   path as its Location, or metadata.
  *
  * A target with a long authority or a long query can leave too little room if everything else is at
- * its limit too. White space and cookies can as well, because libmicrohttpd copies cookies. A write
- * is then refused, and a read is refused if its reply turns out to be too long.
+ * its limit too. So can white space, and cookies, which libmicrohttpd copies. A write is then
+ * refused, and a read is refused if its reply turns out to be too long.
  *
  * The limits are options, whose ranges are too small for these sums to overflow. */
 size_t ary_header_space_total(const struct ary_server_options *options)
@@ -85,7 +88,7 @@ size_t ary_header_space_after_head(struct MHD_Connection *connection,
 				      cookie_bytes(request) + ROUNDING_BYTES);
 }
 
-/* The addresses and the number of the trailers. */
+/* The address range that the trailers of a request take in memory, and their number. */
 struct trailers {
 	uintptr_t start;
 	uintptr_t end;

@@ -3,8 +3,8 @@
  *
  * The head of a request and the head of its reply share the memory of the connection. If the
  * reply's head does not fit, libmicrohttpd closes the connection, and the client does not learn the
- * outcome of its write. So the space is checked before a write is carried out. Only empty lines
- * before a request line are not counted.
+ * outcome of its write. So the space is checked before a write is carried out. The check counts all
+ * of a request's head, except empty lines before the request line.
  * Threads: the loop's. */
 #ifndef ARY_HTTP_HEADER_SPACE_H
 #define ARY_HTTP_HEADER_SPACE_H
@@ -19,9 +19,9 @@
 /* Upper bound of the bytes that libmicrohttpd itself adds to the head of a reply. */
 enum { ARY_HEADER_SPACE_LIBRARY_BYTES = 256 };
 
-/* The bytes that a connection needs for a request head within OPTIONS and for the head of its
- * reply. A target with a long authority or query can leave too little for the reply if all else is
- * at its limit too. The checks below find this. */
+/* Returns the memory that a connection needs for a request head within the limits of OPTIONS, plus
+ * the head of its reply. In rare cases that is too little: all limits are reached, and the target
+ * has a long authority or query. The ary_header_space_fits* functions detect this. */
 size_t ary_header_space_total(const struct ary_server_options *options);
 
 /* How many of TOTAL bytes remain for the head of the reply after the head of REQUEST, which

@@ -11,7 +11,8 @@ struct resumer {
 	struct ary_waiter *waiter;
 };
 
-/* Called on the watchers thread, or directly by ary_hijack. */
+/* Resumes the hijacked connection, so that libmicrohttpd frees it. Called on the watchers thread,
+ * or directly by ary_hijack. */
 static void resume(void *context)
 {
 	struct resumer resumer = *(struct resumer *)context;

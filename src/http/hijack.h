@@ -29,9 +29,10 @@ struct ary_hijack {
 	bool is_chunked;
 };
 
-/* Hijacks the connection in ARGS, and subscribes it with the response to CALL. libmicrohttpd's
- * callback for the request is called once more afterwards, and must end the connection. False: out
- * of memory or descriptors, and nothing has changed. */
+/* Hijacks the connection in ARGS, and subscribes it to the changes that CALL asks for. CALL's
+ * response gives the head of the reply. Afterwards libmicrohttpd calls the request's callback once
+ * more, which must end the connection. False: out of memory or descriptors, and nothing has
+ * changed. */
 ARY_MUST_CHECK bool ary_hijack(const struct ary_hijack *args, const struct ary_call *call);
 
 #endif

@@ -27,7 +27,7 @@ struct ary_loop {
 	bool has_thread;
 	struct ary_listener listener;
 
-	struct ary_mutex mutex; /* protects what follows */
+	struct ary_mutex mutex; /* guards the three flags below */
 	struct ary_cond changed;
 	bool wants_quiesce;
 	bool wants_stop;
@@ -111,7 +111,7 @@ static int64_t sooner(int64_t a_ms, int64_t b_ms)
 	return a_ms < 0 || (b_ms >= 0 && b_ms < a_ms) ? b_ms : a_ms;
 }
 
-/* The milliseconds until there is something to do without an event; -1: never. */
+/* Returns how many milliseconds the loop may sleep until its next timer; -1: there is no timer. */
 static int wait_ms(struct ary_loop *loop)
 {
 	MHD_UNSIGNED_LONG_LONG library_ms;

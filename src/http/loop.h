@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* One event loop: a libmicrohttpd daemon, and our own thread that drives it.
  *
- * libmicrohttpd has its own epoll thread, but that thread blocks although there is work when
- * exactly k x 128 connections are ready. This does not happen if our thread waits on the daemon's
- * epoll descriptor and calls MHD_run, which never waits.
- * Threads: create, start, quiesce and stop belong to one thread. That thread may call take and turn
- * only if the loop has no thread of its own. */
+ * libmicrohttpd's own epoll thread is not used because of a bug: if the number of ready connections
+ * is a multiple of 128, that thread blocks although there is work. Our thread waits on the daemon's
+ * epoll descriptor instead, and calls MHD_run, which never waits.
+ * Threads: create, start, quiesce and stop belong to one thread. That thread may call ary_loop_take
+ * and ary_loop_turn only if the loop has no thread of its own. */
 #ifndef ARY_HTTP_LOOP_H
 #define ARY_HTTP_LOOP_H
 
@@ -18,8 +18,8 @@ struct ary_loop;
 struct ary_loop_options {
 	const struct ary_server_options *server;
 	struct ary_api *api;	       /* borrowed until stop */
-	struct ary_flight *flight;     /* borrowed until stop */
-	struct ary_budget *slots;      /* borrowed until stop */
+	struct ary_flight *flight;     /* counts requests; borrowed until stop */
+	struct ary_budget *slots;      /* connection limit; borrowed until stop */
 	struct ary_watchers *watchers; /* borrowed until stop; NULL: watches are not served */
 	struct ary_acceptor *acceptor; /* borrowed until stop; NULL: the loop does not listen */
 	unsigned index;		       /* this loop's number in the acceptor */
@@ -31,8 +31,8 @@ struct ary_loop_options {
 /* The properties of libmicrohttpd's VERSION, such as "0.9.75". */
 struct ary_library ary_loop_library_of(const char *version);
 
-/* Creates a loop, which gets its connections from the acceptor. Returns owned. BUSY, IO,
- * NO_MEMORY. */
+/* Creates a loop, which gets its connections from the acceptor. Returns owned. Fails with BUSY, IO
+ * or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_loop_create(const struct ary_loop_options *options,
 					       struct ary_loop **out, struct ary_error *err);
 
@@ -51,14 +51,14 @@ void ary_loop_turn(struct ary_loop *loop, int wait_ms_max);
 void ary_loop_quiesce(struct ary_loop *loop);
 void ary_loop_await_quiesced(struct ary_loop *loop);
 
-/* Waits until LOOP receives no more request bodies, and the requests with these bodies have their
- * replies. Also returns at END_MS (monotonic clock), or when no body has made progress for two
- * seconds, counted from BEGIN_MS at the earliest. */
+/* Waits until no request body is arriving at LOOP any more, and the requests with these bodies have
+ * their replies. Gives up at END_MS (monotonic clock). Also gives up if no body makes progress for
+ * two seconds after BEGIN_MS or after the last progress. */
 void ary_loop_await_bodies(struct ary_loop *loop, uint64_t begin_ms, uint64_t end_ms);
 
 /* Takes LOOP (NULL is fine): closes its connections and ends its thread. LOOP must have been
- * quiesced, unless it has no thread or does not listen. Waits until no request waits for its reply
- * any more. A loop without a thread must have no such request. */
+ * quiesced, unless it has no thread or does not listen. Blocks until every parked request has its
+ * reply. A loop without a thread must have no parked request. */
 void ary_loop_stop(struct ary_loop *loop);
 
 #endif

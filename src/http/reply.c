@@ -29,8 +29,8 @@ struct held {
 	struct ary_body_source source;
 	struct ary_budget *flight_bytes;
 	uint64_t charged_bytes;
-	/* For a large value: the offset at which the body begins, and the part that was read last,
-	 * with its offset. */
+	/* For a large value: `body_offset` is where the body begins in the value (for a Range
+	 * request). `part` was read last, and begins at `part_offset`. */
 	uint64_t body_offset;
 	struct ary_bytes part;
 	uint64_t part_offset;
@@ -43,7 +43,8 @@ struct held {
 /* How much of a streamed body libmicrohttpd asks for at a time; it has a buffer of this size. */
 enum { BLOCK_BYTES = 64 * 1024 };
 
-/* The block size for a BODY from the large VALUE: a whole part, sent with one system call. */
+/* Returns libmicrohttpd's buffer size for BODY, a range of the large VALUE. The buffer holds a
+ * whole part, so that one system call sends it. */
 static size_t block_bytes_of(const struct ary_value *value, struct ary_bytes body)
 {
 	return (size_t)ary_max_u64(ary_min_u64(value->large.part_bytes, body.size), 1);
@@ -67,7 +68,8 @@ static void free_nothing(void *context)
 	(void)context;
 }
 
-/* The memory that holds the body. For a stored value, that is the whole line that was read. */
+/* Returns how much memory RESPONSE's body takes. A stored value counts with its whole log
+ * record. */
 static uint64_t held_bytes(const struct ary_response *response)
 {
 	uint64_t bytes = response->owned.capacity;
@@ -115,7 +117,8 @@ static uint64_t library_size(size_t size)
 	return size == ARY_BODY_SIZE_UNKNOWN ? MHD_SIZE_UNKNOWN : size;
 }
 
-/* Body reader of a size-only reply. Never called: libmicrohttpd reads only bodies that it sends. */
+/* The body callback of a reply that only states its size (HEAD, 304). Never called: libmicrohttpd
+ * reads only bodies that it sends. */
 static ssize_t refuse_to_read(void *context, uint64_t position, char *data, size_t size)
 {
 	(void)context;
@@ -125,7 +128,8 @@ static ssize_t refuse_to_read(void *context, uint64_t position, char *data, size
 	return MHD_CONTENT_READER_END_WITH_ERROR;
 }
 
-/* Makes a libmicrohttpd response from RESPONSE's body, which has no memory to free afterwards. */
+/* Makes a libmicrohttpd response for a RESPONSE that owns no memory: its body is static, empty or
+ * omitted. */
 static struct MHD_Response *make_plain_body(const struct ary_response *response)
 {
 	union {
@@ -159,7 +163,8 @@ static bool read_part(struct held *held, bool may_block, struct ary_span target)
 	return true;
 }
 
-/* Runs on a reader thread. The memory of the part was charged with the reply. */
+/* Reads a part that is not in the page cache. Runs on a reader thread. The memory of the part is
+ * already charged to the bytes in flight. */
 static void read_cold_part(void *context)
 {
 	struct held *held = context;
@@ -173,8 +178,8 @@ static void read_cold_part(void *context)
 	held->progress.wake(held->progress.context);
 }
 
-/* Reads the part of HELD's value that contains the byte at OFFSET, unless it is there already.
- * False: the connection waits until a reader thread has done so. */
+/* Reads the part of HELD's value that contains the byte at OFFSET, unless that part is loaded
+ * already. False: a reader thread reads the part, and the connection is suspended meanwhile. */
 static bool load_part(struct held *held, uint64_t offset, struct ary_span target)
 {
 	const struct ary_reply_progress *progress = &held->progress;
@@ -236,8 +241,8 @@ static ssize_t read_large(void *context, uint64_t position, char *data, size_t s
 	return (ssize_t)size;
 }
 
-/* Whether another thread must prepare the next part of HELD's body first. Then the connection waits
- * for it. */
+/* Whether another thread must first prepare the next part of HELD's body. If true, this has started
+ * that work, and the connection is suspended until the part is ready. */
 static bool must_prepare(struct held *held)
 {
 	const struct ary_reply_progress *progress = &held->progress;
@@ -313,8 +318,8 @@ static void hold(struct ary_response *response, struct held *out)
 	response->source = (struct ary_body_source){0};
 }
 
-/* Makes a libmicrohttpd response from RESPONSE's body, and moves the body's memory into it. The
- * charge in INITIAL is given back when that memory is freed. */
+/* Makes a libmicrohttpd response from RESPONSE's body, and moves the body's memory into it. When
+ * that memory is freed, `charged_bytes` of INITIAL go back to the budget. */
 static struct MHD_Response *make_body(struct ary_response *response, const struct held *initial)
 {
 	struct MHD_Response *made;
@@ -404,8 +409,8 @@ static struct MHD_Response *make(struct ary_response *response, const struct hel
 	return made;
 }
 
-/* A response with `Connection: close` cannot be reused on another connection. Nor can a large
- * value, whose body is read for one connection. */
+/* Whether RESPONSE may go into the reply cache. A response with `Connection: close` cannot be
+ * reused on another connection. Nor can a large value, whose body is read for one connection. */
 static bool is_cacheable(const struct ary_response *response, const struct ary_reply_cache *replies)
 {
 	return response->value_seq != 0 && !response->close &&

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Turns an ary_response into a response of libmicrohttpd, and queues it.
  *
- * The headers are copied. The memory of the body is handed over, and stays charged to the bytes in
- * flight while libmicrohttpd has it. The reply cache has a limit of its own, and is not charged
- * here.
+ * The headers are copied. The memory of the body is handed over. While libmicrohttpd has that
+ * memory, it stays charged to the budget of bytes in flight. The reply cache has a limit of its
+ * own, and is not charged here.
  * Threads: the loop's. */
 #ifndef ARY_HTTP_REPLY_H
 #define ARY_HTTP_REPLY_H
@@ -25,19 +25,22 @@ bool ary_reply_is_size_only(const struct ary_call *call);
  * a HEAD, or a 304). Such a reply holds almost no memory, however slowly the client reads it. */
 void ary_reply_drop_body(struct ary_response *response);
 
-/* Charges the memory of RESPONSE's body to FLIGHT_BYTES. False: the budget has no room, and nothing
- * was charged. Only a stored value or a listing page of more than 64 KiB can fail. Other replies
- * are small and are charged even beyond the limit: a refusal would only replace one small reply by
- * another. So are replies to writes (IS_READ is false), because the write has already happened. */
+/* Charges the memory of RESPONSE's body to the budget FLIGHT_BYTES. False: the budget has no room,
+ * and nothing was charged. This can fail only for a read (IS_READ) that returns a stored value, or
+ * a listing page of more than 64 KiB.
+ *
+ * All other replies are charged even beyond the limit. Refusing a small reply would only replace it
+ * by another small one, and a write has already happened. */
 ARY_MUST_CHECK bool ary_reply_charge(const struct ary_response *response, bool is_read,
 				     struct ary_budget *flight_bytes);
 
 /* Callbacks on the loop's thread while a large value, or a body of unknown size, is sent. The body
- * is read in parts, with backpressure: each part after the client has taken the one before. */
+ * is read in parts, with backpressure: the next part is read only after the client has taken the
+ * previous one. */
 struct ary_reply_progress {
 	void (*next_part)(void *context); /* before the next part is read */
-	struct ary_waiters *waiters; /* borrowed; told when libmicrohttpd gets more of a part */
-	void *context;		     /* borrowed until the connection ends */
+	struct ary_waiters *waiters;	  /* borrowed; for ary_waiters_note_work */
+	void *context;			  /* borrowed until the connection ends */
 	/* Makes the connection wait until `wake` is called. Needed for a body that another thread
 	 * prepares. */
 	void (*wait)(void *context);
@@ -56,9 +59,9 @@ enum MHD_Result ary_reply_queue(struct MHD_Connection *connection, struct ary_re
 				struct ary_budget *flight_bytes, struct ary_reply_cache *replies,
 				struct ary_reply_progress progress);
 
-/* Queues CACHED (borrowed), the cached reply that RESPONSE stands for. RESPONSE is not changed.
- * MHD_NO: the connection must be closed. CACHED never says `Connection: close`, even if a shutdown
- * has begun meanwhile. */
+/* Queues CACHED (borrowed), an entry of the reply cache, with the status of RESPONSE. RESPONSE is
+ * not changed. MHD_NO: the connection must be closed. CACHED never says `Connection: close`, even
+ * if a shutdown has begun meanwhile. */
 enum MHD_Result ary_reply_queue_cached(struct MHD_Connection *connection,
 				       struct ary_response *response, struct MHD_Response *cached);
 
@@ -75,8 +78,8 @@ enum MHD_Result ary_reply_queue_cached(struct MHD_Connection *connection,
  * reply before the client has read it. */
 ARY_MUST_CHECK bool ary_reply_send_early(int fd, struct ary_response *response, bool is_size_only);
 
-/* Appends to OUT the head of RESPONSE, a stream: its size is not known, and the connection ends
- * after it. False: out of memory. */
+/* Appends to OUT the head of RESPONSE, for a streamed reply: it has no Content-Length, and the
+ * connection ends after it. False: out of memory. */
 ARY_MUST_CHECK bool ary_reply_write_stream_head(const struct ary_response *response,
 						bool is_chunked, struct ary_buf *out);
 

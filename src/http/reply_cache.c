@@ -7,8 +7,8 @@
 #include "base/alloc.h"
 #include "base/check.h"
 
-/* The memory of a reply apart from its body and its header values: libmicrohttpd's record of the
- * reply, and of each field with its name. */
+/* The memory of a reply apart from its body and its header values: libmicrohttpd's struct for the
+ * reply, and its struct and name for each header. */
 enum { OVERHEAD_BYTES = 512, FIELD_OVERHEAD_BYTES = 128 };
 
 /* A larger cache would be slower than reading the value again. */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* The reply cache of one event loop: a direct-mapped cache of replies to GETs.
  *
- * Most of the cost of a GET is to read the value and to compose the head. A reply is found by the
- * seq of its value. No other value ever has the same seq, so a cached reply is never stale. The
- * index knows whether a key still has that seq. An evicted reply stays in memory until every client
- * that gets it has taken it.
+ * Most of the cost of a GET is to read the value and to compose the head. The cache key is the seq
+ * of the value, which a GET first looks up in the store's index. No other value ever has the same
+ * seq, so a cached reply is never stale. An evicted reply stays in memory until it is sent to every
+ * client that is receiving it.
  *
  * Admission: a reply is cached on its second read. Most values of a large store are read once in a
  * long time, and caching their replies would evict the hot ones and miss the processor's caches.
@@ -40,7 +40,8 @@ struct ary_reply_cache {
  * less than one entry. Aborts if out of memory (this runs at startup). */
 void ary_reply_cache_init(struct ary_reply_cache *replies, uint64_t bytes_max);
 
-/* Whether a reply is small enough to cache. BYTES: its body and its FIELD_COUNT header values. */
+/* Whether a reply is small enough to cache. BYTES is the memory of its body and header text;
+ * FIELD_COUNT is its number of headers. */
 bool ary_reply_cache_fits(const struct ary_reply_cache *replies, uint64_t bytes,
 			  size_t field_count);
 
@@ -50,12 +51,12 @@ bool ary_reply_cache_fits(const struct ary_reply_cache *replies, uint64_t bytes,
 struct MHD_Response *ary_reply_cache_find(const struct ary_reply_cache *replies, uint64_t seq,
 					  uint64_t now_ms);
 
-/* Notes a read of the value with SEQ, whose reply fits. Returns whether to cache that reply: the
- * last miss of its slot was the same value. */
+/* Admission policy: notes a cache miss for the value with SEQ, whose reply is small enough. Returns
+ * true, to cache the reply, if the previous miss in the same slot was for the same SEQ. */
 bool ary_reply_cache_admit(struct ary_reply_cache *replies, uint64_t seq);
 
-/* Copies the entry CACHED, whose seq is not 0, and takes its reply. The reply must fit, see
- * ary_reply_cache_fits. */
+/* Copies the entry CACHED into the cache, which takes its libmicrohttpd response. The entry's seq
+ * must not be 0, and the reply must fit (ary_reply_cache_fits). */
 void ary_reply_cache_put(struct ary_reply_cache *replies,
 			 const struct ary_reply_cache_entry *cached);
 

@@ -2,8 +2,8 @@
 /* The memory that a request needs while it is in progress, apart from the connection's own.
  *
  * Each loop has a LIFO pool of these objects, because the object freed last is still in the CPU
- * cache. An object per connection would have left the cache before the connection's next request,
- * because libmicrohttpd overwrites the connection's memory after each one.
+ * cache. An object per connection would be cold at the next request: libmicrohttpd zeroes the
+ * connection's memory after each request, which evicts other data from the cache.
  * Threads: the loop's; while a request waits for its reply, its call belongs to other threads. */
 #ifndef ARY_HTTP_REQUEST_H
 #define ARY_HTTP_REQUEST_H
@@ -19,13 +19,13 @@
 #include "net/peer_address.h"
 
 struct ary_http_request {
-	struct ary_http_request *next;	     /* private */
+	struct ary_http_request *next;	     /* private: the pool's free list */
 	char client[ARY_PEER_ADDRESS_BYTES]; /* the client's address, for the access log */
 	struct ary_buf target;		     /* empty after ary_request_pool_get */
 	const char *target_start;	     /* the target in libmicrohttpd's buffer; never read */
 	bool has_target;
 	bool has_call;		      /* `call` is initialised */
-	bool is_counted;	      /* in the metrics, see http/finalize.h */
+	bool is_counted;	      /* counted in the metrics (http/finalize.h) */
 	unsigned abort_status;	      /* HTTP status sent by ary_body_abort; or 0 */
 	uint64_t arrived_ns;	      /* when the request was complete or refused; 0: not yet */
 	struct ary_field *fields;     /* private: the header fields of `call` */
@@ -33,8 +33,8 @@ struct ary_http_request {
 	size_t room_bytes;	      /* left for the head of the reply */
 	bool accepts_chunked;	      /* the client speaks HTTP/1.1 */
 	struct ary_key_wait key_wait; /* while the call waits for a key */
-	struct MHD_Response *cached; /* borrowed: the cached reply, if the response stands for it */
-	struct ary_body body;	     /* receives the request body */
+	struct MHD_Response *cached;  /* borrowed: the reply, after a cache hit */
+	struct ary_body body;	      /* receives the request body */
 	struct ary_call call;
 };
 
@@ -44,18 +44,20 @@ struct ary_request_pool {
 	size_t count;
 };
 
-/* Gets a request without target and call from POOL. NULL: out of memory. Returns owned. */
+/* Gets a blank request object from POOL: it has no target and no call yet. NULL: out of memory.
+ * Returns owned. */
 struct ary_http_request *ary_request_pool_get(struct ary_request_pool *pool);
 
-/* Takes REQUEST (NULL is fine), whose call must have been released. */
+/* Takes REQUEST (NULL is fine) back into POOL. Its call must have been released. */
 void ary_request_pool_put(struct ary_request_pool *pool, struct ary_http_request *request);
 
 /* Copies TARGET, which must point into libmicrohttpd's receive buffer. If out of memory, REQUEST
  * has no target. */
 void ary_http_request_set_target(struct ary_http_request *request, const char *target);
 
-/* Gives REQUEST's call the fields (borrowed) of the head that CONNECTION has received, and notes
- * how many of ROOM_BYTES the head leaves for the head of the reply. False: out of memory. */
+/* Gives REQUEST's call the header fields (borrowed) that CONNECTION has received. ROOM_BYTES is the
+ * connection's memory for heads; sets REQUEST's `room_bytes` to what is left for the head of the
+ * reply. False: out of memory. */
 ARY_MUST_CHECK bool ary_http_request_set_fields(struct ary_http_request *request,
 						struct MHD_Connection *connection,
 						size_t room_bytes);
@@ -64,7 +66,7 @@ ARY_MUST_CHECK bool ary_http_request_set_fields(struct ary_http_request *request
  * 9110 section 5.5). Some versions of libmicrohttpd leave it at the end of a value. */
 void ary_http_request_trim_fields(struct ary_http_request *request);
 
-/* Frees all free objects. */
+/* Frees all request objects in POOL. */
 void ary_request_pool_release(struct ary_request_pool *pool);
 
 #endif

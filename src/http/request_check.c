@@ -8,7 +8,7 @@
 
 struct check {
 	const struct ary_request *request;
-	uint64_t seen;	   /* a bit for each enum ary_field_id that is present, as in a call */
+	uint64_t seen;	   /* a bit for each enum ary_field_id that is present */
 	uint64_t repeated; /* a bit for each field id that is present more than once */
 	bool is_http_1_0;
 	struct ary_request_framing *framing;
@@ -90,8 +90,8 @@ static bool check_fields(struct check *check)
 	for (size_t i = 0; i < check->request->field_count; i++) {
 		const struct ary_field *field = &check->request->fields[i];
 
-		/* Known names are tokens, except that anything may follow the prefix of
-		 * metadata. */
+		/* Only unknown names and metadata names need the check. All other names equal a
+		 * known name, which is a token. */
 		if ((field->id == ARY_FIELD_OTHER || field->id == ARY_FIELD_META) &&
 		    !ary_field_is_token(field->name))
 			return refuse(check, BAD, "the name of a field is not a token");
@@ -101,7 +101,8 @@ static bool check_fields(struct check *check)
 	return true;
 }
 
-/* If one of these fields were present twice, two programs could each read a different one. */
+/* Refuses duplicates of single-valued fields: a proxy and this server could each read a different
+ * copy. */
 static bool check_singles(struct check *check)
 {
 	const uint64_t singles =
@@ -206,9 +207,9 @@ bool ary_request_check(const struct ary_request *request, struct ary_bytes versi
 
 /* ---- Layout of the head in the receive buffer ---- */
 
-/* libmicrohttpd hands out the words of the request line as strings. A NUL would end a string early,
- * so a PUT of /keys/a<NUL>b would change the key a. The strings point into the receive buffer. So
- * in a valid line, each word begins one byte after the end of the word before it. */
+/* Detects a NUL in the request line. libmicrohttpd hands out its words as C strings, so a PUT of
+ * /keys/a<NUL>b would change the key a. The strings point into the receive buffer. So in a valid
+ * line, each word begins one byte after the end of the word before it. */
 static bool is_line_whole(const struct ary_request_layout *layout)
 {
 	const char *target = layout->target_start;
@@ -218,10 +219,10 @@ static bool is_line_whole(const struct ary_request_layout *layout)
 	       target + layout->request->target.size + 1 == (const char *)layout->version.data;
 }
 
-/* libmicrohttpd appends a folded line to the name of its field, not to the value. A
- * `Content-Length:` that is folded before its number would become a field with another name, and
- * the body would be taken for the next request. The longer name is in new memory. Every other name
- * is before its value. */
+/* Detects line folding (obs-fold). libmicrohttpd appends a folded line to the name of its field,
+ * not to the value. A folded `Content-Length:` would thus get another name, and the body would be
+ * taken for the next request. libmicrohttpd puts the longer name into new memory, after the value.
+ * In an unfolded field, the name comes before the value. */
 static bool has_folded_field(const struct ary_request *request)
 {
 	for (size_t i = 0; i < request->field_count; i++) {
@@ -234,10 +235,11 @@ static bool has_folded_field(const struct ary_request *request)
 	return false;
 }
 
-/* libmicrohttpd also hands out the values of fields as strings, and takes a field without a name
- * for the end of the head. What follows would be taken for the next request. All strings point into
- * the receive buffer, and the ends of lines were overwritten by NULs. So in a valid head, each name
- * begins one line end after the value before it, and two line ends follow the last value. */
+/* Detects a NUL in a field value, and a field without a name. libmicrohttpd ends the value at the
+ * NUL, and takes a nameless field for the end of the head. The bytes after that would be taken for
+ * the next request. All strings point into the receive buffer, where line ends were overwritten by
+ * NULs. So in a valid head, each name begins one line end after the value before it, and two line
+ * ends follow the last value. */
 static bool are_fields_whole(const struct ary_request *request, struct ary_bytes version)
 {
 	const char *end = (const char *)version.data + version.size;

@@ -38,9 +38,9 @@ struct ary_request_layout {
 	struct ary_bytes version;
 };
 
-/* Checks LAYOUT, of a head that ary_request_check has accepted. The addresses of the strings show
- * what libmicrohttpd hides: a NUL, a folded field, a field without a name. False: *ERROR says what
- * is wrong. */
+/* Checks LAYOUT, of a head that ary_request_check has accepted. libmicrohttpd hides three faults: a
+ * NUL, a folded field, and a field without a name. The addresses of the strings in its receive
+ * buffer reveal them. False: *ERROR says what is wrong. */
 bool ary_request_check_layout(const struct ary_request_layout *layout,
 			      struct ary_request_error *error);
 

@@ -16,7 +16,7 @@
 
 struct ary_server {
 	struct ary_flight flight;
-	struct ary_budget slots; /* one for each connection that is not surplus */
+	struct ary_budget slots; /* one slot for each connection within `connections_max` */
 	int listen_fd;		 /* -1 after it was closed */
 	struct ary_api *api;	 /* borrowed */
 	struct ary_watchers *watchers;

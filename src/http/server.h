@@ -2,11 +2,10 @@
 /* The HTTP server: epoll event loops on libmicrohttpd. src/http owns the connections, with their
  * timeouts and memory limits; the api layer decides what requests mean. Only src/http may include
  * <microhttpd.h>. Invariants: a connection never moves to another loop, and no loop waits for the
- * disk.
+ * disk. The "head" of a request or reply is its first line plus its header fields.
  *
  * The server has N loops with about the same number of connections each. A loop is our own thread
- * that drives libmicrohttpd, because libmicrohttpd's epoll thread stalls when exactly k x 128
- * connections are ready.
+ * that drives libmicrohttpd, because libmicrohttpd's epoll thread can stall (http/loop.h).
  *
  * Load shedding: a connection beyond `connections_max` is called surplus. Its requests get 503,
  * except health probes, and it is closed after the reply. Probes are answered so that an overloaded
@@ -19,7 +18,7 @@
  * Graceful shutdown:
  *   1. ary_server_quiesce: no new connections.
  *   2. ary_server_await_bodies: waits for the request bodies that clients are still sending.
- *   3. Drain the replica, so that no request waits for it any more.
+ *   3. ary_replica_drain: waits until no request waits for a write any more.
  *   4. ary_server_drain: waits until the requests that have arrived are answered.
  *   5. ary_server_stop.
  * Threads: start, quiesce and stop belong to one thread. */
@@ -43,18 +42,19 @@ struct ary_server_options {
 	unsigned surplus_max;	    /* accepted beyond `connections_max`; only for probes */
 	uint64_t cache_bytes_max;   /* size of each loop's reply cache */
 	uint64_t header_timeout_ms; /* from accept, or the request line, to the end of the head */
-	uint64_t body_timeout_ms;   /* for a body, or each chunk of a long one, to arrive */
+	uint64_t body_timeout_ms;   /* for a body, or each MiB of a long one, to arrive */
 	uint64_t reply_timeout_ms;  /* for the client to take a reply, or a part of a large one */
 	uint64_t idle_timeout_ms;   /* between requests of one connection */
-	/* A head within these limits reaches the api layer, and so does one slightly over them. */
+	/* Limits of a request head. They size each connection's memory; the api layer enforces
+	 * them. A head slightly over these limits still reaches the api layer. */
 	uint64_t target_bytes_max;
 	uint64_t header_bytes_max;
 	uint64_t header_fields_max;
-	uint64_t key_bytes_max; /* of a key that a reply may have to repeat */
+	uint64_t key_bytes_max; /* longest key, which a Location header may repeat */
 	bool has_access_log;	/* each request gets a line on standard error */
 	/* Borrowed until the start returns. NULL: HTTP without TLS. */
 	struct ary_tls_credentials *credentials;
-	const char *tls_ca;	      /* see http/upstream/client.h; borrowed until stop */
+	const char *tls_ca;	      /* CA file to verify other shards; borrowed until stop */
 	unsigned handshakes_max;      /* with TLS: most clients in a handshake at once */
 	unsigned tls_connections_max; /* with TLS: most open connections, including watchers */
 };
@@ -77,12 +77,12 @@ void ary_server_await_bodies(struct ary_server *server, uint64_t timeout_ms);
 /* Disconnects the watchers whose grants were revoked. Call after ary_api_set_tokens. */
 void ary_server_check_grants(struct ary_server *server);
 
-/* Ends the change feeds, and waits until every request that has arrived completely is answered, for
- * at most TIMEOUT_MS. OK or BUSY. */
+/* Ends the change feeds, and waits until every request that has arrived completely is answered.
+ * Returns BUSY if that takes longer than TIMEOUT_MS. */
 ARY_MUST_CHECK enum ary_status ary_server_drain(struct ary_server *server, uint64_t timeout_ms);
 
-/* Takes SERVER (NULL is fine): closes every connection and ends the loops. Waits until no request
- * waits for its reply any more, so every parked request must still get its reply. */
+/* Takes SERVER (NULL is fine): closes every connection and ends the loops. Blocks until every
+ * parked request has its reply, so the threads that make these replies must still run. */
 void ary_server_stop(struct ary_server *server);
 
 #endif

@@ -3,8 +3,9 @@
 
 #include "base/check.h"
 
-/* Polling a held request once costs about a hundredth of a suspension. So up to this many turns,
- * holding costs less than suspending. Most commits take fewer turns. */
+/* A request is held (polled) for at most this many iterations of the loop, and then suspended. One
+ * poll costs about a hundredth of a suspension, so holding is cheaper up to here. Most commits take
+ * fewer iterations. */
 enum { TURNS_MAX = 64 };
 
 /* Longest sleep while requests are held. libmicrohttpd can have work that this module does not know
@@ -27,9 +28,10 @@ void ary_waiters_release(struct ary_waiters *waiters)
 	ary_mutex_release(&waiters->lock);
 }
 
-/* Workaround: after a resume, libmicrohttpd reads from the connection first. It takes a half-close
- * for an abort, and drops the reply. But it asks for the reply first if the connection has its own
- * timeout. So the connection gets a timeout that never expires, until the reply is ready. */
+/* Workaround: after a resume, libmicrohttpd first reads from the connection, takes a half-close for
+ * an abort, and drops the reply. But if the connection has its own timeout, libmicrohttpd asks for
+ * the reply first. So until the reply is ready, the connection gets a timeout that never
+ * expires. */
 static void suspend(struct ary_waiter *waiter)
 {
 	static const unsigned WEEK_SECONDS = 7 * 24 * 3600;
@@ -91,13 +93,13 @@ bool ary_waiters_abandon(struct ary_waiters *waiters, struct ary_waiter *waiter)
 		waiters->held--;
 		waiter->state = ARY_WAITER_ORPHANED;
 		return true;
-	case ARY_WAITER_SUSPENDED: /* should not happen while it is suspended */
+	case ARY_WAITER_SUSPENDED: /* not expected: a suspended connection does not end */
 		waiter->state = ARY_WAITER_ORPHANED;
 		return true;
 	case ARY_WAITER_ORPHANED:
 		return true;
 	default:
-		/* The connection may be gone. */
+		/* Keep ary_waiters_poll from resetting the timeout: the connection may be gone. */
 		waiter->has_timeout = false;
 		return !ary_waiters_poll(waiters, waiter);
 	}
@@ -167,9 +169,10 @@ void ary_waiters_note_work(struct ary_waiters *waiters)
 	waiters->runs_due = ARY_WAITERS_RUNS;
 }
 
-/* Workaround: if a body reader closes a connection, libmicrohttpd frees it only on its next visit.
- * A resumed connection gets no more events, and the timeout scan stops at the oldest open
- * connection. But every run visits each connection that has its own timeout, so this sets one. */
+/* Workaround: if a body callback closes a connection, libmicrohttpd frees the connection only on
+ * its next visit. That visit may never come: a resumed connection gets no more events, and the
+ * timeout scan stops at the oldest open connection. But every MHD_run visits each connection that
+ * has its own timeout, so this function sets one. */
 void ary_waiters_reap(struct ary_waiters *waiters, struct MHD_Connection *connection)
 {
 	(void)MHD_set_connection_option(connection, MHD_CONNECTION_OPTION_TIMEOUT, 1U);

@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /* Parked requests: the requests of an event loop that wait while other threads prepare their
- * replies. Each has a waiter.
+ * replies. Each has a waiter. A turn is one iteration of the loop, and has one run of libmicrohttpd
+ * (MHD_run).
  *
  * A parked request is usually suspended: libmicrohttpd ignores its connection until it is resumed.
  * This costs two system calls, which is a large part of the time of a small PUT. A request whose
  * reply will be ready soon is held instead: its connection stays active, and libmicrohttpd polls
  * for the reply at each run. As in a spin-then-block lock, a request that was held for TURNS_MAX
- * turns of the loop is suspended after all. It then costs at most about twice as much as an
- * immediate suspension.
+ * turns is suspended after all. It then costs at most about twice as much as an immediate
+ * suspension.
  *
- * While a request is held, libmicrohttpd always wants to run again at once, because it cannot know
- * that the reply is not ready yet. Code that gives libmicrohttpd real work calls
- * ary_waiters_note_work. Otherwise the loop may sleep.
+ * While a request is held, libmicrohttpd always asks for a timeout of 0, because it cannot know
+ * that the reply is not ready yet. The loop sleeps anyway, unless code that gives libmicrohttpd
+ * real work has called ary_waiters_note_work.
  *
  * A suspended connection does not end when its client disconnects. A held connection may end. Its
  * waiter is then orphaned (ARY_WAITER_ORPHANED), and must live until the reply is ready. This also
@@ -39,8 +40,8 @@ enum ary_waiter_state {
 /* The state of one parked request, embedded in its owner. All zero: free. */
 struct ary_waiter {
 	struct MHD_Connection *connection;
-	STAILQ_ENTRY(ary_waiter) link; /* guarded by the lock of struct ary_waiters */
-	uint64_t turn;		       /* turn of the loop in which holding began */
+	STAILQ_ENTRY(ary_waiter) link; /* in `ready` of ary_waiters, under its lock */
+	uint64_t turn;		       /* loop iteration in which holding began */
 	enum ary_waiter_state state;
 	bool has_timeout; /* suspend() gave the connection a timeout in libmicrohttpd */
 };
@@ -51,16 +52,15 @@ struct ary_waiters {
 	size_t count;	       /* waiters that are not free */
 	size_t held;	       /* waiters in state HELD */
 	uint64_t turns;	       /* iterations of the event loop so far */
-	unsigned runs_due;     /* runs in which libmicrohttpd may still have work */
-	bool must_reap;	       /* the next run frees a connection, and must not wait for an event */
-	struct ary_mutex lock; /* guards what follows */
+	unsigned runs_due;     /* calls of MHD_run that may still find work */
+	bool must_reap;	       /* the next MHD_run frees a connection: do not sleep */
+	struct ary_mutex lock; /* guards `ready` and `is_waiting` */
 	/* FIFO of waiters whose replies are ready */
 	STAILQ_HEAD(ary_waiter_list, ary_waiter) ready;
 	bool is_waiting; /* the loop sleeps, and no thread has woken it yet */
-	/* A thread that wakes the loop takes `wake_lock` before it unlocks `lock`, and holds it
-	 * until the loop is woken. It cannot hold `lock` so long, because the loop needs `lock` at
-	 * once. When no waiter is in use, a thread that takes both locks knows that no other thread
-	 * will touch the loop any more. */
+	/* Keeps the loop alive while another thread wakes it. That thread takes `wake_lock` before
+	 * it unlocks `lock`, and holds it during the wake-up. Holding `lock` that long would block
+	 * the woken loop. ary_waiters_quiesce takes both locks to wait for the last such thread. */
 	struct ary_mutex wake_lock;
 };
 
@@ -71,8 +71,8 @@ void ary_waiters_init(struct ary_waiters *waiters, struct ary_wake *wake,
 void ary_waiters_release(struct ary_waiters *waiters);
 
 /* Parks the request of CONNECTION in WAITER. Called in libmicrohttpd's callback for the request.
- * BRIEFLY: holds the request instead of suspending it. Use this if the reply will be ready soon,
- * and WAITER can outlive the connection. */
+ * With BRIEFLY, the request is held (polled at each run) instead of suspended. Use BRIEFLY if the
+ * reply will be ready soon, and WAITER can outlive the connection. */
 void ary_waiters_add(struct ary_waiters *waiters, struct ary_waiter *waiter,
 		     struct MHD_Connection *connection, bool briefly);
 
@@ -90,21 +90,23 @@ bool ary_waiters_abandon(struct ary_waiters *waiters, struct ary_waiter *waiter)
  * call on both sides. WAITER may be freed when this returns. Threads: any. */
 void ary_waiters_wake(struct ary_waiters *waiters, struct ary_waiter *waiter);
 
-/* How many runs libmicrohttpd may need until it waits for an event or calls one of our callbacks.
- * For example, it sends head and body of a reply in one run, and ends the request in the next. */
+/* How many calls of MHD_run libmicrohttpd may need until it waits for an event or calls one of our
+ * callbacks. For example, it sends head and body of a reply in one run, and ends the request in the
+ * next. */
 enum { ARY_WAITERS_RUNS = 3 };
 
-/* Notes that libmicrohttpd may have work in its next runs. */
+/* Notes that libmicrohttpd may have work in its next runs, so that the loop does not sleep before
+ * them. */
 void ary_waiters_note_work(struct ary_waiters *waiters);
 
-/* Makes libmicrohttpd free CONNECTION in its next run. Called in a body reader whose result closes
- * CONNECTION. */
+/* Makes libmicrohttpd free CONNECTION in its next run. Call this from a response's body callback
+ * whose result closes CONNECTION. */
 void ary_waiters_reap(struct ary_waiters *waiters, struct MHD_Connection *connection);
 
 /* How many milliseconds the loop may sleep, given libmicrohttpd's own timeout LIBRARY_MS. */
 uint64_t ary_waiters_wait_ms(const struct ary_waiters *waiters, uint64_t library_ms);
 
-/* Whether the loop may wait for events. True: it is woken when the reply for a waiting request is
+/* Whether the loop may sleep. True: the loop will be woken when the reply to a parked request is
  * ready. False: such a reply is ready already, or a connection must be freed. */
 bool ary_waiters_may_wait(struct ary_waiters *waiters);
 
@@ -112,8 +114,8 @@ bool ary_waiters_may_wait(struct ary_waiters *waiters);
  * libmicrohttpd. */
 void ary_waiters_resume(struct ary_waiters *waiters);
 
-/* Waits until the thread that gave the last wake-up has finished with WAITERS. No waiter may be in
- * use, now or later. */
+/* Waits until no other thread is still inside ary_waiters_wake, so that WAITERS can be freed. No
+ * waiter may be in use, now or later. */
 void ary_waiters_quiesce(struct ary_waiters *waiters);
 
 #endif

@@ -34,10 +34,10 @@ void ary_arena_init(struct ary_arena *arena)
 	}
 }
 
-/* Chunks use huge pages. A look-up reads scattered addresses, so small pages would add TLB misses,
- * and a growing index would take a page fault for each of them. The first chunk is ordinary memory
- * and not zeroed, because a small index does not touch most of it. A program that opens many stores
- * would otherwise spend most of its time mapping that chunk. */
+/* Chunks use huge pages. Look-ups read scattered addresses, so small pages would add TLB misses,
+ * and a growing index would take a page fault for each page. The first chunk comes from malloc
+ * instead, because a small index touches little of it. Otherwise a program that opens many stores
+ * would spend most of its time mapping first chunks. */
 void *ary_arena_try_alloc_chunk(uint32_t number)
 {
 	if (number == 0)
@@ -180,8 +180,8 @@ static void trim_to(struct ary_arena *arena, uint32_t keep)
 	atomic_store_explicit(&arena->chunk_count, count, memory_order_relaxed);
 }
 
-/* A lower bound for the units that can be allocated, whatever the block sizes: each chunk may end
- * in an unusable rest that is smaller than the largest block. Free lists are not counted. */
+/* A lower bound for the units that can still be allocated, whatever the block sizes. The end of
+ * each chunk may be wasted, by up to the size of the largest block. Free lists are not counted. */
 static uint64_t units_available(const struct ary_arena *arena)
 {
 	uint64_t spare = arena->chunk_count - arena->chunk_used;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* The arena allocator of an index. Blocks are addressed by 32-bit handles, which are half the size
- * of a pointer. A block never moves. An entry is a block with a header of 24 bytes and then the
- * key.
+ * of a pointer. A block never moves. Blocks hold the nodes of the B+-tree, and the index entries.
+ * An entry's block is called a "blob": a header of 24 bytes, and then the key.
  *
- * A handle counts units of 8 bytes across chunks of 2 MiB; 0 is the null handle. A freed block goes
- * to the free list of its size class and is used again. If that list is empty, a larger free block
- * is split before a new chunk is begun.
+ * A handle is an offset in units of 8 bytes, across chunks of 2 MiB; 0 is the null handle. A freed
+ * block goes to the free list of its size class and is used again. If that list is empty, a larger
+ * free block is split before a new chunk is begun.
  * Threads: one writer. Any thread may call ary_arena_memory_bytes, and ary_arena_at for a handle
  * that it got under a lock.
  * Limits: 32 GiB; a block has at most ARY_ARENA_BLOCK_BYTES_MAX. Free blocks are not coalesced.
@@ -35,7 +35,7 @@ enum {
 
 struct ary_arena {
 	uint64_t **chunks;	      /* ARY_ARENA_CHUNKS_MAX pointers; NULL: not allocated */
-	_Atomic uint32_t chunk_count; /* allocated chunks; untouched from `chunk_used` on */
+	_Atomic uint32_t chunk_count; /* allocated; the first `chunk_used` are in use */
 	uint32_t chunk_used;
 	uint32_t next_unit;  /* bump pointer: the first unused unit of the last used chunk */
 	uint32_t units_left; /* from `next_unit` to the end of its chunk */
@@ -45,18 +45,18 @@ struct ary_arena {
 	uint64_t class_bits[ARY_ARENA_CLASSES_MAX / 64]; /* a bit for each non-empty free list */
 };
 
-/* Aborts if memory runs out (the program chooses the size of the chunk list). */
+/* Initializes an empty ARENA. Aborts if there is no memory for the fixed-size list of chunks. */
 void ary_arena_init(struct ary_arena *arena);
 void ary_arena_release(struct ary_arena *arena);
 
-/* How many units a block of SIZE bytes takes. */
+/* How many 8-byte units a block of SIZE bytes takes, rounded up to its size class. */
 uint32_t ary_arena_block_units(const struct ary_arena *arena, size_t size);
 
 /* Reserves room, so that allocating blocks of UNITS in total (a sum of ary_arena_block_units)
  * cannot fail. False: out of memory, or the arena would get too large; nothing changed. */
 ARY_MUST_CHECK bool ary_arena_ensure(struct ary_arena *arena, uint64_t units);
 
-/* Frees all untouched chunks but one. */
+/* Frees the chunks that were reserved but never used, except one. */
 void ary_arena_trim(struct ary_arena *arena);
 
 /* Allocates a block of SIZE bytes, not zeroed, aligned to 8. The caller must have reserved room
@@ -68,8 +68,8 @@ void ary_arena_free(struct ary_arena *arena, uint32_t handle, size_t size);
 
 uint64_t ary_arena_memory_bytes(const struct ary_arena *arena);
 
-/* Allocates ARY_ARENA_CHUNK_BYTES, not zeroed, for chunk NUMBER of a growing structure. Returns
- * owned (ary_arena_free_chunk with the same NUMBER). NULL: out of memory. */
+/* Allocates ARY_ARENA_CHUNK_BYTES, not zeroed, as chunk NUMBER of an arena or an expiry queue.
+ * Returns owned: free it with ary_arena_free_chunk and the same NUMBER. NULL: out of memory. */
 ARY_MUST_CHECK void *ary_arena_try_alloc_chunk(uint32_t number);
 void ary_arena_free_chunk(uint32_t number, void *chunk);
 
@@ -81,15 +81,15 @@ static inline void *ary_arena_at(const struct ary_arena *arena, uint32_t handle)
 }
 
 /* An index entry with its key, packed as it is stored in the arena.
- * Threads: the key and its size never change while the block lives. So a thread that keeps the
- * block alive, by the lock of the tree or of the stripe, can read them freely. The other fields
- * need the stripe's lock. That is why `key_size` shares no field with a part of the location. */
+ * Threads: `key` and `key_size` never change while the block lives. A thread may read them under
+ * the lock of either the tree or the hash table stripe; both keep the block alive. The other fields
+ * need the stripe's lock. So `key_size` must not share a bit field with them. */
 struct ary_blob {
 	uint64_t seq_and_flag; /* the seq, shifted left; the lowest bit: the value has a TTL */
 	uint32_t offset_low;
-	/* The size of the record. With a TTL: the number of the timer instead, which holds that
-	 * size. So an entry gains and loses a TTL in place, and entries without a TTL pay
-	 * nothing. */
+	/* Without a TTL: the size of the record. With a TTL: the number of the entry's timer in the
+	 * expiry queue, and the timer holds the size. So an entry can gain or lose a TTL in place,
+	 * and entries without a TTL need no extra memory. */
 	uint32_t size;
 	uint32_t slot;
 	uint16_t offset_high;
@@ -132,7 +132,8 @@ uint32_t ary_blob_create(struct ary_arena *arena, struct ary_bytes key,
 
 void ary_blob_destroy(struct ary_arena *arena, uint32_t handle);
 
-/* Unpack and pack an entry. Both copy `size` as it is, even if it is the number of a timer. */
+/* Unpack BLOB to an entry, and pack an entry into BLOB. Both copy `size` unchanged. For an entry
+ * with a TTL, the caller must convert between the timer number and the record's size. */
 void ary_blob_read(const struct ary_blob *blob, struct ary_entry *out);
 void ary_blob_write(struct ary_blob *blob, const struct ary_entry *entry);
 

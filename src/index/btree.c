@@ -41,7 +41,8 @@ static struct difference compare(struct ary_bytes a, struct ary_bytes b)
 	if (at < size) {
 		unsigned bits = (unsigned)(a.data[at] ^ b.data[at]);
 
-		/* The highest bit of the byte is position 1; clz counts from bit 31. */
+		/* Adds 1 to 8 for the first differing bit, from the highest. clz counts in 32 bits,
+		 * so it gives 24 to 31. */
 		position += (size_t)__builtin_clz(bits) - 23;
 		difference.less = a.data[at] < b.data[at];
 	}
@@ -49,8 +50,9 @@ static struct difference compare(struct ary_bytes a, struct ary_bytes b)
 	return difference;
 }
 
-/* The bit of KEY, which must not be empty, at POSITION. INSIDE: the position is known to be in KEY.
- * Branchless, because the bits of keys are unpredictable. */
+/* Returns the bit of KEY at the bit position POSITION (btree_private.h). KEY must not be empty.
+ * INSIDE: the caller knows that POSITION is within KEY. Branchless, because the bits of keys are
+ * unpredictable. */
 static inline unsigned bit_at(struct ary_bytes key, unsigned position, bool inside)
 {
 	size_t at = position / ARY_RUN_POSITIONS_PER_BYTE;
@@ -61,10 +63,10 @@ static inline unsigned bit_at(struct ary_bytes key, unsigned position, bool insi
 	return bits << 7 >> (ARY_RUN_POSITIONS_PER_BYTE - 1 - in_byte) & 1;
 }
 
-/* Blind search, as in a Patricia trie: treats the `diffs` of RUN as the branching bits, and returns
- * the index of the best match for KEY. Only positions up to `limit` count: after a 0 bit, larger
- * ones belong to the other branch. Bit masks make the choices, because compilers turn conditional
- * expressions into branches here. */
+/* Blind search, as in a Patricia trie whose branching bits are the `diffs` of RUN. Returns the
+ * index of the best match for KEY. If KEY has a 0 at a branching bit, the larger positions that
+ * follow belong to the 1 branch; `limit` makes the loop ignore them. The loop uses bit masks,
+ * because compilers would turn conditional expressions into branches. */
 static inline unsigned walk(const struct ary_run *run, struct ary_bytes key, bool inside)
 {
 	unsigned best = 0;
@@ -91,9 +93,10 @@ unsigned ary_run_guess(const struct ary_run *run, struct ary_bytes key)
 	return walk(run, key, false);
 }
 
-/* Finds the slot of KEY. On entry, SLOT has the index of the best match: the key with the longest
- * common prefix with KEY. All keys that share a longer prefix with the best match than KEY does are
- * on the same side of KEY. */
+/* Completes a blind search: compares KEY with its best match, and sets SLOT to where KEY belongs.
+ * On entry, SLOT has the index of the best match, the key of RUN with the longest common prefix
+ * with KEY. Neighbours that agree with the best match for longer than KEY does sort on the same
+ * side of KEY, so they are skipped without a comparison. */
 static void find_from(const struct ary_arena *arena, const struct ary_run *run,
 		      struct ary_bytes key, struct ary_run_slot *slot)
 {
@@ -160,7 +163,7 @@ static void find_by_keys(const struct ary_arena *arena, const struct ary_run *ru
 	compare_neighbours(arena, run, key, slot);
 }
 
-/* As ary_run_find. GUESS is the result of ary_run_guess. */
+/* Finds KEY in RUN, starting from GUESS, the result of the blind search ary_run_guess. */
 static void find_near(const struct ary_arena *arena, const struct ary_run *run,
 		      struct ary_bytes key, unsigned guess, struct ary_run_slot *out)
 {
@@ -212,8 +215,8 @@ void ary_run_insert_at(const struct ary_arena *arena, struct ary_run *run, unsig
 
 /* ---- The children of an inner node ---- */
 
-/* The highest bit is inverted, so that signed comparison gives byte order: SIMD instructions
- * compare signed numbers. */
+/* Inverts the highest bit, because SIMD instructions compare signed numbers. Signed order then
+ * equals byte order. */
 int32_t ary_inner_word(struct ary_bytes key, size_t skip)
 {
 	uint32_t word = 0;
@@ -233,8 +236,8 @@ static void prefetch_node(const struct ary_tree *tree, uint32_t handle)
 		__builtin_prefetch(node + at);
 }
 
-/* Whether KEY begins with the common prefix of NODE: the `skip` bytes that its words leave out. The
- * first SHARED bytes are already known to match. */
+/* Whether KEY begins with the common prefix of the keys of NODE, which has `skip` bytes. The first
+ * SHARED bytes are already known to match. */
 static bool has_skipped(const struct ary_tree *tree, const struct ary_inner *node,
 			struct ary_bytes key, size_t shared)
 {
@@ -284,9 +287,9 @@ unsigned ary_inner_child_near(const struct ary_tree *tree, const struct ary_inne
 	return child;
 }
 
-/* If the words do not decide, the child is usually one of the two next to the guess. Both are
- * prefetched before the guessed key is compared, so that the cache misses of key and child
- * overlap. */
+/* If the 4-byte key fragments (`words`) do not decide, a blind search guesses a separator. The
+ * child is usually on one side of that separator. Both sides are prefetched before the separator's
+ * key is compared, so that the cache misses overlap. */
 unsigned ary_inner_child_of(const struct ary_tree *tree, const struct ary_inner *node,
 			    struct ary_bytes key, size_t *shared)
 {
@@ -308,11 +311,11 @@ void ary_tree_init(struct ary_tree *tree, struct ary_arena *arena)
 	*tree = (struct ary_tree){.arena = arena};
 }
 
-/* Each key may split a leaf. For the inner nodes, the lower of two bounds applies:
- * - `singly`: each key may split a node on every level and add a root.
- * - `jointly`: a node that was just split or merged takes a quarter of its capacity before it is
- *   full again. So the keys need at most as many new nodes as there are now, plus one on each level
- *   for every quarter of a node's capacity. */
+/* Each key may split a leaf. For new inner nodes, the lower of two bounds applies:
+ * - `singly`: each key may split a node on every level, and add a root.
+ * - `jointly`: each existing inner node may split at once. After a split or merge, a node has room
+ *   for at least a quarter of its capacity. So each level needs one further node at most for every
+ *   ARY_RUN_KEYS_MAX / 4 keys. */
 uint64_t ary_tree_insert_units(const struct ary_tree *tree, uint64_t keys)
 {
 	uint64_t levels = tree->height + UINT64_C(1);
@@ -365,8 +368,8 @@ static unsigned guess_ahead(const struct ary_tree *tree, const struct ary_run *r
 	return guess;
 }
 
-/* Descends HINT from an inner node to the child for KEY, if the node's words decide. Otherwise
- * prefetches the key that step_by_guess will compare. */
+/* One step of the descent for KEY: moves HINT from an inner node to its child, if the node's 4-byte
+ * key fragments (`words`) decide. Otherwise prefetches the key that step_by_guess will compare. */
 static void step_by_words(const struct ary_tree *tree, struct ary_bytes key,
 			  struct ary_tree_hint *hint, size_t *shared)
 {
@@ -382,7 +385,8 @@ static void step_by_words(const struct ary_tree *tree, struct ary_bytes key,
 	prefetch_node(tree, hint->leaf);
 }
 
-/* Descends HINT to the child for KEY by comparing keys. */
+/* One step of the descent for KEY: moves HINT from an inner node to its child, by comparing
+ * keys. */
 static void step_by_guess(const struct ary_tree *tree, struct ary_bytes key,
 			  struct ary_tree_hint *hint, size_t *shared)
 {
@@ -435,8 +439,9 @@ static bool insert_at_hint(struct ary_tree *tree, const struct ary_tree_hint *hi
 	return true;
 }
 
-/* Drops the guesses of the COUNT hints that point to LEAF, which has changed. If WAS_SPLIT, also
- * drops their leaf, because a key may now belong to either half. */
+/* Resets the stale hints among the COUNT at HINT, after LEAF has changed. A hint for LEAF loses its
+ * guessed index. If WAS_SPLIT, it also loses the leaf, because its key may belong to either
+ * half. */
 static void invalidate_hints(struct ary_tree_hint *hint, size_t count, uint32_t leaf,
 			     bool was_split)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* A B+-tree that keeps the entries in key order. It stores handles, and its nodes are in the same
- * arena as the entries.
+/* A B+-tree that keeps the index entries in key order. It stores the arena handles of the entries,
+ * and its nodes are in the same arena.
  *
- * An inner node has a separator for each child but the first: the lowest key of that subtree.
- * Separators are handles of the same entries, so no key is stored twice.
+ * An inner node has a separator for each child but the first: the lowest key of that subtree. A
+ * separator is the handle of that key's entry, so no key is stored twice.
  * Threads: the caller must hold the tree's lock, but the writer may read without it. */
 #ifndef ARY_INDEX_BTREE_H
 #define ARY_INDEX_BTREE_H
@@ -56,8 +56,8 @@ struct ary_tree_hint {
 void ary_tree_find_leaves(const struct ary_tree *tree, const struct ary_bytes *keys, size_t count,
 			  struct ary_tree_hint *hints_out);
 
-/* As ary_tree_insert, with the insertion hint HINT[0]. The hints for MORE later keys follow in the
- * same array. The call updates them, so that they stay valid. */
+/* Inserts HANDLE as ary_tree_insert does, but starts from the insertion hint HINT[0]. HINT[1] to
+ * HINT[MORE] are the hints of later insertions. The call resets those that it makes stale. */
 void ary_tree_insert_next(struct ary_tree *tree, struct ary_tree_hint *hint, size_t more,
 			  uint32_t handle);
 

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /* The node layout of the B+-tree, for the files that implement it.
  *
- * Nodes are searched like a Patricia trie ("blind search"). A node has a sorted array of handles,
- * its run. For each handle, the run stores the bit position at which its key first differs from the
- * previous key. These positions are enough to find the key that has the longest common prefix with
- * a search key. One comparison of these two keys then gives the slot of the search key. A binary
- * search would read five keys, each a cache miss. Storing fragments of the keys would cost more
- * memory, and help little if keys share prefixes.
+ * Nodes are searched like a Patricia trie ("blind search"). A node has a "run": an array of entry
+ * handles, sorted by key. For each handle, the run stores the bit position at which its key first
+ * differs from the previous key. These positions are enough to find the key that has the longest
+ * common prefix with a search key. One comparison of these two keys then gives the slot of the
+ * search key. A binary search would read five keys, each a cache miss. Storing fragments of the
+ * keys would cost more memory, and help little if keys share prefixes.
  *
- * An inner node also stores a word for each of its keys: the four bytes after the common prefix of
- * all keys of the node. Comparing all words takes a few instructions, and nearly always finds the
- * child without reading a key. The keys themselves are compared, as in a leaf, if a word equals
- * that of the search key, or if the search key lacks the common prefix. Leaves have no words,
- * because these would cost four bytes a key.
+ * An inner node also stores a "word" for each of its keys: the four bytes after the common prefix
+ * of all keys of the node. Comparing all words takes a few instructions, and nearly always finds
+ * the child without reading a key. The search falls back to a blind search if a word equals that of
+ * the search key, or if the search key lacks the common prefix. Leaves have no words, because these
+ * would cost four bytes a key.
  * Threads: as btree.h. */
 #ifndef ARY_INDEX_BTREE_PRIVATE_H
 #define ARY_INDEX_BTREE_PRIVATE_H
@@ -25,10 +25,10 @@
 #include "index/arena.h"
 #include "index/btree.h"
 
-/* A bit position in a key is 16 times the index of the byte, plus 1 to 8 for its bits, from the
- * highest. Plus 0 stands for whether the byte exists at all, because a key that ends sorts before
- * longer ones. Positions that do not fit into 16 bits are all UNKNOWN; a run that ever had one is
- * searched by comparing keys. */
+/* A bit position in a key is 16 * B + N, where B is the index of a byte. N from 1 to 8 is a bit of
+ * that byte, the highest first. N = 0 is a virtual bit that says whether the byte exists, so that a
+ * key sorts before its extensions. Positions that do not fit into 16 bits are all ARY_RUN_UNKNOWN.
+ * A node that ever had such a position uses binary search. */
 enum {
 	ARY_RUN_KEYS_MAX = 32,
 	ARY_RUN_POSITIONS_PER_BYTE = 16,
@@ -52,15 +52,15 @@ struct ary_leaf {
 /* An inner node. The separator run.handles[i] is the lowest key in the subtree children[i + 1]. */
 struct ary_inner {
 	struct ary_run run;
-	uint32_t skip; /* length of the common prefix of the run; the words begin after it */
-	int32_t words[ARY_RUN_KEYS_MAX]; /* 4 bytes of each key; INT32_MAX: no key */
+	uint32_t skip;			 /* length of the common prefix of the node's keys */
+	int32_t words[ARY_RUN_KEYS_MAX]; /* each key's 4 bytes after `skip`; INT32_MAX: none */
 	uint32_t children[ARY_RUN_KEYS_MAX + 1];
 };
 
 /* Allocates an empty leaf. The caller must have reserved room with ary_arena_ensure. */
 uint32_t ary_tree_new_leaf(struct ary_tree *tree);
 
-/* The result of a search in a run: where the key is, or where it would be inserted. */
+/* The result of a search among the keys of one node: where the key is, or would be inserted. */
 struct ary_run_slot {
 	unsigned index; /* of the key, or of the first larger one */
 	bool found;
@@ -80,7 +80,8 @@ unsigned ary_run_guess(const struct ary_run *run, struct ary_bytes key);
 /* Inserts HANDLE at SLOT; RUN must not be full. */
 void ary_run_insert(struct ary_run *run, const struct ary_run_slot *slot, uint32_t handle);
 
-/* As ary_run_insert, at INDEX. Compares HANDLE's key with its neighbours. */
+/* Inserts HANDLE at INDEX; RUN must not be full. Compares the key with its neighbours to set
+ * `diffs`. */
 void ary_run_insert_at(const struct ary_arena *arena, struct ary_run *run, unsigned index,
 		       uint32_t handle);
 
@@ -91,7 +92,8 @@ uint32_t ary_inner_new(struct ary_tree *tree);
  * must have at least SKIP bytes. */
 int32_t ary_inner_word(struct ary_bytes key, size_t skip);
 
-/* Recomputes `skip` and `words` of NODE. Needed after a direct change of its run. */
+/* Recomputes the common prefix (`skip`) and the key fragments (`words`) of NODE. Call it after
+ * changing NODE's `run` directly. */
 void ary_inner_update_words(const struct ary_tree *tree, struct ary_inner *node);
 
 /* Inserts the key of HANDLE at INDEX, where it must belong. The caller must update the children. */
@@ -105,12 +107,13 @@ void ary_inner_remove_key(struct ary_inner *node, unsigned index);
 unsigned ary_inner_child_of(const struct ary_tree *tree, const struct ary_inner *node,
 			    struct ary_bytes key, size_t *shared);
 
-/* As ary_inner_child_of, but compares only the words. False: the words do not decide, and nothing
- * changed. */
+/* Finds the child of NODE for KEY as ary_inner_child_of does, but only from the 4-byte key
+ * fragments in `words`. False: these do not decide, and nothing changed. */
 bool ary_inner_child_by_words(const struct ary_tree *tree, const struct ary_inner *node,
 			      struct ary_bytes key, size_t *shared, unsigned *child_out);
 
-/* As ary_inner_child_of, but compares the keys. GUESS is the result of ary_run_guess. */
+/* Finds the child of NODE for KEY as ary_inner_child_of does, but by comparing whole keys. GUESS is
+ * the result of ary_run_guess. */
 unsigned ary_inner_child_near(const struct ary_tree *tree, const struct ary_inner *node,
 			      struct ary_bytes key, unsigned guess, size_t *shared);
 

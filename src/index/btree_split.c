@@ -13,8 +13,8 @@
 
 enum {
 	HALF = ARY_RUN_KEYS_MAX / 2,
-	/* Where the last leaf is split for a key that is greater than all others. The leaf stays
-	 * nearly full, because ascending keys would otherwise leave every leaf half empty. */
+	/* The split point of the last leaf if the new key is greater than all others. The left leaf
+	 * stays nearly full. Otherwise ascending keys would leave every leaf half empty. */
 	APPEND_SPLIT = ARY_RUN_KEYS_MAX - ARY_RUN_KEYS_MAX / 16,
 	KEYS_MIN = ARY_RUN_KEYS_MAX / 4,
 	/* A merged node keeps some room, so that the next insertion does not split it again. */
@@ -29,7 +29,8 @@ static void remove_from_run(struct ary_run *run, unsigned index)
 {
 	size_t behind = (size_t)run->count - index - 1;
 
-	/* The two neighbours of the removed key differ at the lower of the two bit positions. */
+	/* The removed key's neighbours become adjacent. They first differ at the lower of the two
+	 * bit positions in `diffs`. */
 	if (behind > 0 && run->diffs[index] < run->diffs[index + 1])
 		run->diffs[index + 1] = run->diffs[index];
 	memmove(run->handles + index, run->handles + index + 1, behind * sizeof(run->handles[0]));
@@ -37,7 +38,7 @@ static void remove_from_run(struct ary_run *run, unsigned index)
 	run->count--;
 }
 
-/* Moves the handles of RUN from INDEX on to the empty run EMPTY. */
+/* Moves the handles at INDEX and above from RUN to EMPTY, which has none yet. */
 static void split_run(struct ary_run *run, unsigned index, struct ary_run *empty)
 {
 	size_t moved = (size_t)run->count - index;
@@ -194,7 +195,7 @@ static void find_in_leaf(const struct ary_tree *tree, const struct ary_leaf *lea
 	ARY_CHECK(!out->found);
 }
 
-/* Returns whether LEAF had to be split. */
+/* Inserts HANDLE into LEAF, and splits LEAF first if it is full. Returns whether it was split. */
 static bool insert_into_leaf(struct ary_tree *tree, struct edge *edge, struct ary_leaf *leaf,
 			     uint32_t handle)
 {
@@ -419,7 +420,7 @@ static void merge(struct ary_tree *tree, const struct pair *pair)
  * it. */
 static void rebalance(struct ary_tree *tree, struct ary_inner *parent, unsigned child, bool leaves)
 {
-	/* Leaves and inner nodes both begin with their run. */
+	/* Valid for leaves and inner nodes: `run` is the first member of both. */
 	const struct ary_run *run = ary_arena_at(tree->arena, parent->children[child]);
 
 	if (run->count >= KEYS_MIN)

@@ -10,11 +10,11 @@
 
 enum {
 	FIRST_CAPACITY = 1024,
-	/* Extra free slots in each stripe, however many keys it has. */
+	/* Extra free slots in each hash table stripe, however many keys it has. */
 	SPARE_SLOTS = 16,
-	/* Fill factor: an eighth of each leaf stays free. Full leaves would save a byte a key at
-	 * startup, but then lose more than that, because each of the first new keys would split a
-	 * leaf. */
+	/* Fill factor: an eighth of each leaf stays free. Full leaves would save a byte per key at
+	 * startup. But then the first insertion into each leaf would split it, which wastes
+	 * more. */
 	LEAF_KEYS = ARY_RUN_KEYS_MAX - ARY_RUN_KEYS_MAX / 8,
 	INNER_CHILDREN = LEAF_KEYS + 1,
 };
@@ -102,8 +102,8 @@ static uint32_t make_inner(struct ary_tree *tree, const struct ary_sort_item *it
 	return handle;
 }
 
-/* The bit position where the key before ITEMS differs from their last key: the lowest `diff` of all
- * ITEMS. */
+/* The lowest `diff` of ITEMS. This is the bit position where the last of them first differs from
+ * the key before the first of them. */
 static uint16_t least_diff(const struct ary_sort_item *items, size_t count)
 {
 	uint16_t least = UINT16_MAX;
@@ -161,8 +161,8 @@ void ary_tree_build(struct ary_tree *tree, struct ary_sort_item *items, size_t c
 static void expect_keys(struct ary_index *index, uint64_t keys)
 {
 	uint64_t each = keys / ARY_INDEX_STRIPES;
-	/* A sixteenth more, because some stripes get more keys than others. These stripes would
-	 * otherwise have to grow shortly before the end. */
+	/* Add a sixteenth, because some stripes get more keys than others. These stripes would
+	 * otherwise need a rehash shortly before the bulk load ends. */
 	uint64_t capacity = (each + each / 16) * 5 / 4 + SPARE_SLOTS;
 
 	if (keys == 0 || capacity > UINT32_MAX)
@@ -220,8 +220,8 @@ static uint32_t next_handle(const struct ary_index *index, struct slot_cursor *c
 	return 0;
 }
 
-/* Collects all keys from the hash table, because the list that the puts made was dropped. False: no
- * memory. */
+/* Collects all keys from the hash table for sorting. Needed if a removal or a lack of memory made
+ * the bulk load drop its own list of keys. False: no memory. */
 static bool collect(struct ary_index *index, size_t count)
 {
 	struct slot_cursor cursor = {0};

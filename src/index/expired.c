@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The functions of index.h that lead from timers in the expiry queue to their entries. For the
- * writer. */
+/* The functions of index.h that need both the expiry queue and the entries: dequeuing expired keys,
+ * and recomputing their deadlines. Only for the writer thread. */
 #include "index/index_private.h"
 
 struct ary_expiry_queue *ary_index_expiry_queue(struct ary_index *index)

@@ -11,20 +11,22 @@
 
 enum { BLOCK_TIMERS = 32 };
 
-/* A timer is a 64-bit word for each clock, and a handle. A word has the expiry in its high bits.
- * The record's size is split across the low bits of both words, with these widths. */
+/* A timer is stored as two 64-bit words, one for each clock, and the entry's handle. The high bits
+ * of a word hold the expiry. The low bits of both words together hold the record's 32-bit size;
+ * these constants say how many bits are in each. */
 enum { STORE_SIZE_BITS = 11, STEADY_SIZE_BITS = 32 - STORE_SIZE_BITS };
 
 struct ary_expiry_block {
 	_Atomic uint64_t words[BLOCK_TIMERS][ARY_CLOCKS]; /* changed under the queue's lock */
 	uint32_t handles[BLOCK_TIMERS]; /* in a free timer: the link of the free list */
-	uint32_t queued;		/* a bit for each timer that is neither free nor taken */
+	uint32_t queued;		/* bit mask of the timers that are in the queue */
 };
 
 enum {
 	CHUNK_BLOCKS = ARY_ARENA_CHUNK_BYTES / sizeof(struct ary_expiry_block),
 	CHUNK_TIMERS = CHUNK_BLOCKS * BLOCK_TIMERS,
-	/* A timer is smaller than an entry with a key, so the arena reaches this limit first. */
+	/* A timer is smaller than its index entry, so the arena runs out of chunks before the queue
+	 * does. */
 	CHUNKS_MAX = ARY_ARENA_CHUNKS_MAX,
 };
 
@@ -165,8 +167,9 @@ static void set_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_
 	}
 }
 
-/* Updates the leaf of BLOCK after a timer's expiry has changed from BEFORE to AFTER; NEVER stands
- * for not queued. Rescans the block only if that timer was its earliest. */
+/* Updates the leaf of BLOCK after the expiry of one of its timers has changed from BEFORE to AFTER.
+ * Pass NEVER for a timer that is not queued. Rescans the block only if that timer was its
+ * earliest. */
 static void update_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_instant before,
 			struct ary_instant after)
 {

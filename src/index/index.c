@@ -7,10 +7,9 @@
  * under its stripe's lock alone, so a range scan takes that lock for each entry that it copies.
  *
  * The table uses open addressing with linear probing. It does not store the hashes, because 8 bytes
- * a slot would be more than a tenth of the index. A hash is needed again only if a stripe grows or
- * a key is removed, and is then computed from the key. One byte of the hash is stored as a tag: at
- * a load factor of 0.8, a search for a missing key probes 13 slots, which would be 13 cache misses
- * without the tag. */
+ * a slot would be more than a tenth of the index. They are recomputed from the keys if a stripe
+ * grows or a key is removed. One byte of each hash is stored as a tag. At a load factor of 0.8, a
+ * search for a missing key probes 13 slots; without tags, each probe would be a cache miss. */
 #include "index/index.h"
 
 #include <stdlib.h>
@@ -154,7 +153,7 @@ bool ary_index_get_unlocked(struct ary_index *index, struct ary_bytes key, uint6
 
 bool ary_index_get(struct ary_index *index, struct ary_bytes key, struct ary_entry *out)
 {
-	/* Such an overlong key can come from a damaged record or from a user. */
+	/* An overlong key is not a bug: it can come from a damaged record or from a user. */
 	if (key.size > ARY_INDEX_KEY_BYTES_MAX)
 		return false;
 	uint64_t hash = ary_index_hash(index, key);
@@ -220,7 +219,8 @@ bool ary_index_resize(struct ary_index *index, struct ary_stripe *stripe, uint32
 	stripe->tags = other.tags;
 	stripe->capacity = capacity;
 	ary_rwlock_unlock(&stripe->lock);
-	/* The difference may be negative; unsigned numbers wrap, and so does the sum. */
+	/* If the stripe shrinks, the difference wraps around, and the unsigned sum is still
+	 * right. */
 	atomic_fetch_add_explicit(&index->stripe_bytes,
 				  (uint64_t)capacity * ARY_STRIPE_SLOT_BYTES - old_bytes,
 				  memory_order_relaxed);
@@ -244,7 +244,7 @@ static bool ensure_slot(struct ary_index *index, struct ary_stripe *stripe)
 	return capacity <= UINT32_MAX && ary_index_resize(index, stripe, (uint32_t)capacity);
 }
 
-/* Makes room for KEY in addition to everything reserved. */
+/* Makes room for KEY in the hash table and the arena, in addition to all earlier reservations. */
 static bool ensure(struct ary_index *index, struct ary_bytes key, uint64_t hash)
 {
 	uint64_t units = index->reserved_units +
@@ -301,7 +301,7 @@ static void insert_into_stripe(struct ary_stripe *stripe, uint32_t handle, uint6
 	stripe->count++;
 }
 
-/* Adds a timer to the entry HANDLE, which has just been set to ENTRY, if ENTRY has a TTL. */
+/* If ENTRY has a TTL, adds a timer for it. HANDLE is the blob that ENTRY was just written to. */
 static void add_timer(struct ary_index *index, uint32_t handle, const struct ary_entry *entry)
 {
 	if (!entry->has_ttl)
@@ -366,8 +366,8 @@ static void overwrite(struct ary_index *index, uint32_t handle, const struct ary
 	ary_rwlock_unlock(&stripe->lock);
 }
 
-/* Inserts or overwrites one key. HINT is its insertion hint, followed by those of LEFT later
- * puts. */
+/* Inserts or overwrites the key of PUT. HINT[0] is its insertion hint in the B+-tree, and the next
+ * LEFT hints are those of later puts. */
 static enum ary_status put_one(struct ary_index *index, struct ary_index_put *put,
 			       struct ary_tree_hint *hint, size_t left)
 {
@@ -456,8 +456,9 @@ enum ary_status ary_index_put(struct ary_index *index, struct ary_bytes key,
 	return ARY_OK;
 }
 
-/* Backward-shift deletion: empties the slot HOLE, and moves later keys of the probe sequence back
- * where they may go. So the table has no tombstones, and removals do not make searches longer. */
+/* Backward-shift deletion: empties the slot HOLE. Later keys of the probe sequence move into the
+ * hole, unless that would put them before their home slot. So the table has no tombstones, and
+ * removals do not make searches longer. */
 static void remove_from_stripe(const struct ary_index *index, struct ary_stripe *stripe,
 			       uint32_t hole)
 {

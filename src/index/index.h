@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* The in-memory index, Bitcask's keydir: maps each key to the location of its latest record in the
- * log. A hash table with lock striping serves point look-ups. A B+-tree of the same entries serves
- * range scans, and an expiry queue orders the entries that have a TTL.
+/* src/index is the in-memory index, Bitcask's keydir: maps each key to the location of its latest
+ * record in the log. A hash table serves point look-ups. It uses lock striping: it has 64 parts
+ * ("stripes"), each with its own lock. A B+-tree of the same entries serves range scans, and an
+ * expiry queue orders the entries that have a TTL.
  *
  * Invariants: the index holds no values, does no I/O, and can be rebuilt from the log. Outside a
- * bulk load, hash table and tree have the same keys. A put that was reserved cannot fail, and
- * neither can a removal.
+ * bulk load, hash table and tree have the same keys. A put whose memory was reserved cannot fail,
+ * and neither can a removal.
  *
  * Threads: one writer at a time (the commit thread, or recovery before that starts), and any number
  * of readers at any time. A look-up holds the lock of one stripe while it copies an entry. A range
- * scan (ary_index_page) holds the tree's lock until it ends. A removal holds the tree's lock too,
- * and so do puts of new keys, once for all that are put together.
+ * scan (ary_index_scan) holds the tree's lock until it ends. Removals and puts of new keys hold the
+ * tree's lock, too; ary_index_put_many takes it once for all its puts.
  * Memory: a key takes its own bytes, 24 bytes of entry, a 4-byte handle and a byte of hash in the
  * table, and a 4-byte handle and 2 bytes in the tree. Free room in table and tree comes on top.
  * With a million keys, the overhead is about 42 bytes a key. A key with a TTL also takes a timer
@@ -35,7 +36,7 @@ enum { ARY_INDEX_KEY_BYTES_MAX = 65535, ARY_INDEX_PUTS_MAX = 16 };
 /* Where a record is in the log. */
 struct ary_location {
 	uint64_t offset; /* below 2^48 */
-	uint32_t size;	 /* of the line, newline included */
+	uint32_t size;	 /* of the record's line, newline included */
 	uint32_t slot;	 /* identifies the segment (ary_segment_slot) */
 };
 
@@ -43,10 +44,11 @@ struct ary_entry {
 	uint64_t seq; /* below 2^63 */
 	struct ary_location location;
 	bool has_ttl;
-	struct ary_instant expiry; /* if `has_ttl`. 0 by ARY_CLOCK_STORE: permanently expired */
+	struct ary_instant expiry; /* if `has_ttl`; ms[ARY_CLOCK_STORE] == 0: already expired */
 };
 
-/* Copies SECRET. Returns owned. Aborts if memory runs out (the program chooses the size). */
+/* Creates an empty index, with a copy of SECRET as its hash key. Returns owned. Aborts if memory
+ * runs out. */
 struct ary_index *ary_index_create(const struct ary_hash_secret *secret);
 
 /* Takes INDEX and frees it (NULL is fine). */
@@ -65,17 +67,17 @@ ARY_MUST_CHECK enum ary_status ary_index_reserve(struct ary_index *index, struct
 						 uint64_t hash);
 void ary_index_unreserve(struct ary_index *index);
 
-/* Reserves a timer, too. Call it after ary_index_reserve if the entry will have a TTL. On
- * NO_MEMORY, this call has reserved nothing. */
+/* Reserves one timer in the expiry queue. Call it after ary_index_reserve if the entry will have a
+ * TTL. On NO_MEMORY, this call has reserved nothing. */
 ARY_MUST_CHECK enum ary_status ary_index_reserve_timer(struct ary_index *index);
 
 /* Bulk load. Between these two calls, puts and removals are cheaper: they update only the hash
  * table, and the tree is built from all keys at the end. INDEX must be new, and no other thread may
  * use it. Reservations, range scans and range counts are not allowed meanwhile.
  *
- * KEYS_EXPECTED (0: unknown) presizes the table; unused room is freed at the end. A bulk load needs
- * 16 more bytes a key, or more time if there is no memory for them. After NO_MEMORY, INDEX can only
- * be destroyed. */
+ * KEYS_EXPECTED (0: unknown) presizes the table; unused room is freed at the end. Sorting the keys
+ * needs 16 more bytes a key. Without that memory, they are inserted one by one, which is slower.
+ * After NO_MEMORY, INDEX can only be destroyed. */
 void ary_index_bulk_begin(struct ary_index *index, uint64_t keys_expected);
 ARY_MUST_CHECK enum ary_status ary_index_bulk_end(struct ary_index *index);
 
@@ -87,7 +89,8 @@ bool ary_index_get_unlocked(struct ary_index *index, struct ary_bytes key, uint6
 			    struct ary_entry *out);
 
 /* Sets KEY's entry; copies KEY. *HAD_OUT: whether there was an entry, which is then copied to
- * *OLD_OUT. NO_MEMORY: only without an ary_index_reserve for this put; the index is unchanged. */
+ * *OLD_OUT. NO_MEMORY, with the index unchanged; that cannot happen after ary_index_reserve (and
+ * ary_index_reserve_timer, for a TTL). */
 ARY_MUST_CHECK enum ary_status ary_index_put(struct ary_index *index, struct ary_bytes key,
 					     const struct ary_entry *entry, bool *had_out,
 					     struct ary_entry *old_out);
@@ -97,7 +100,7 @@ struct ary_index_put {
 	struct ary_bytes key;
 	uint64_t hash; /* from ary_index_hash */
 	struct ary_entry entry;
-	/* Results, as *HAD_OUT and *OLD_OUT of ary_index_put. */
+	/* Results: whether the key had an entry, and a copy of that entry. */
 	bool had;
 	struct ary_entry old;
 };
@@ -122,7 +125,7 @@ bool ary_index_relocate(struct ary_index *index, struct ary_bytes key, uint64_t 
 
 uint64_t ary_index_count(struct ary_index *index);
 
-/* Bytes of memory held, keys included, timers not. */
+/* The memory that INDEX holds, in bytes. Includes the keys, but not the expiry queue. */
 uint64_t ary_index_memory_bytes(struct ary_index *index);
 
 /* The visitor of ary_index_page; KEY is borrowed until it returns. The only index functions that it
@@ -135,8 +138,8 @@ typedef bool (*ary_index_visit)(void *context, struct ary_bytes key, const struc
 void ary_index_page(struct ary_index *index, const struct ary_key_range *range,
 		    ary_index_visit visit, void *context);
 
-/* Counts keys of RANGE a leaf at a time, and adds their number to *COUNT. One call counts at most
- * some ten thousand keys, so that the writer never waits long. *FROM is then the first key that was
+/* Counts the first keys of RANGE, and adds their number to *COUNT. One call counts at most some ten
+ * thousand keys, so that it never blocks the writer for long. *FROM is then the first key that was
  * not counted, for the next call; it is empty if all were counted. RANGE may borrow its `from` from
  * *FROM.
  *
@@ -155,12 +158,13 @@ enum ary_ttl_state {
 	ARY_TTL_SUPERSEDED, /* the key has been overwritten or removed */
 };
 
-/* Whether the value of KEY with SEQ has expired at NOW. If so, marks it as permanently expired
- * (ary_expiry_queue_expire). Threads: any. */
+/* Whether the value of KEY with SEQ has expired at NOW. If so, marks it as permanently expired, so
+ * that a clock that is set back cannot revive it. Threads: any. */
 enum ary_ttl_state ary_index_expire(struct ary_index *index, struct ary_bytes key, uint64_t seq,
 				    struct ary_instant now);
 
-/* Returns the expiry queue, borrowed from INDEX: for its statistics, and to put a timer back. */
+/* Returns the expiry queue, borrowed from INDEX. Callers use it for statistics, and to requeue a
+ * timer that ary_index_take_expired has dequeued. */
 struct ary_expiry_queue *ary_index_expiry_queue(struct ary_index *index);
 
 struct ary_expired {
@@ -169,12 +173,14 @@ struct ary_expired {
 	uint32_t timer;
 };
 
-/* Dequeues the entry with the earliest expiry, if it has expired at NOW. Before the writer puts
- * that key again, it must remove the key or put the timer back. False: no entry has expired. */
+/* Dequeues the entry with the earliest expiry, if it has expired at NOW. The key stays in the
+ * index. Before the writer sets that key again, it must remove the key or call
+ * ary_expiry_queue_put_back. False: no entry has expired. */
 bool ary_index_take_expired(struct ary_index *index, struct ary_instant now,
 			    struct ary_expired *out);
 
-/* As ary_expiry_queue_rebase, for the entries whose seq is at most SEQ. Only for the writer. */
+/* Recomputes the monotonic expiry of the entries whose seq is at most SEQ, from the two clock
+ * readings in NOW (ary_expiry_queue_rebase). Only for the writer. */
 void ary_index_rebase(struct ary_index *index, uint64_t seq, struct ary_instant now);
 
 #endif

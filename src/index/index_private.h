@@ -16,7 +16,7 @@
 
 enum {
 	ARY_INDEX_STRIPES = 64,
-	/* A slot of the hash table: a handle and a tag. */
+	/* The size of a hash table slot: an entry's handle, and one byte of its hash (the tag). */
 	ARY_STRIPE_SLOT_BYTES = sizeof(uint32_t) + sizeof(uint8_t),
 };
 
@@ -41,7 +41,7 @@ struct ary_gather {
 	struct ary_sort_item *items;
 	size_t count;
 	size_t capacity;
-	bool whole; /* `items` has every key of the index */
+	bool whole; /* keys are being collected, and `items` has all of them */
 };
 
 struct ary_index {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* An instant: a reading of both clocks that decide an expiry (store/core/clock.h).
+/* An instant: a pair of readings of the wall clock and the monotonic clock. A value expires as soon
+ * as either clock reaches its expiry. See store/core/clock.h.
  * Threads: any. */
 #ifndef ARY_INDEX_INSTANT_H
 #define ARY_INDEX_INSTANT_H
@@ -8,7 +9,7 @@
 #include <stdint.h>
 
 enum ary_clock {
-	ARY_CLOCK_STORE,  /* the store's time: wall clock, but never before the last record */
+	ARY_CLOCK_STORE,  /* wall clock, but never earlier than the last record's time */
 	ARY_CLOCK_STEADY, /* the monotonic clock */
 	ARY_CLOCKS,
 };

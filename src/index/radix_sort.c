@@ -26,7 +26,7 @@ struct group {
 	struct ary_sort_item *items;
 	size_t count;
 	size_t depth;
-	uint16_t diff; /* the `diff` that its first item gets after sorting */
+	uint16_t diff; /* the bit position where its lowest key differs from the key before it */
 };
 
 /* Big-endian load. Not a loop, because gcc would not turn that into a single load. */
@@ -37,7 +37,8 @@ static uint64_t load_big(const uint8_t *bytes)
 	       (uint64_t)bytes[6] << 8 | (uint64_t)bytes[7];
 }
 
-/* The 8 key bytes at BYTES as a big-endian word, padded with zeros if only REST are left. */
+/* Loads the 8 key bytes at BYTES as a big-endian word. If REST, the number of bytes left in the
+ * key, is less than 8, pads with zeros. */
 static uint64_t word_of(const uint8_t *bytes, size_t rest)
 {
 	uint64_t word = 0;
@@ -120,9 +121,9 @@ static void distribute(struct ary_sort_item *items, size_t count, unsigned shift
 	}
 }
 
-/* One radix pass on the highest 8 bits from where the words differ. The digit is not aligned to
- * bytes, because keys with a small alphabet use only some bits of each byte. False: all words are
- * equal. *SHIFT_OUT: how many lower bits are left to sort by. */
+/* One radix pass on 8 bits of the items' words, from the highest bit in which any words differ. The
+ * digit is not aligned to bytes, because keys with a small alphabet use only some bits of each
+ * byte. False: all words are equal. *SHIFT_OUT: how many lower bits are left to sort by. */
 static bool distribute_highest(struct ary_sort_item *items, size_t count, size_t ends_out[DIGITS],
 			       unsigned *shift_out)
 {
@@ -139,7 +140,8 @@ static bool distribute_highest(struct ary_sort_item *items, size_t count, size_t
 	return true;
 }
 
-/* Sorts by words alone. Each call handles 8 bits, so calls nest at most 9 deep. */
+/* Sorts ITEMS by their `word` (8 cached key bytes) alone. Each call handles 8 bits, so calls nest
+ * at most 9 deep. */
 /* NOLINTNEXTLINE(misc-no-recursion): no deeper than that */
 static void sort_words(struct ary_sort_item *items, size_t count)
 {
@@ -159,8 +161,8 @@ static void sort_words(struct ary_sort_item *items, size_t count)
 	}
 }
 
-/* The bit position at which two keys differ, given their different words A and B at DEPTH. Correct
- * only if neither key ends before that position. */
+/* The bit position at which two keys first differ. A and B are their 8 bytes from offset DEPTH on,
+ * and must differ. Correct only if neither key ends before that position. */
 static uint16_t diff_of(size_t depth, uint64_t a, uint64_t b)
 {
 	unsigned bit = (unsigned)__builtin_clzll(a ^ b);
@@ -169,8 +171,9 @@ static uint16_t diff_of(size_t depth, uint64_t a, uint64_t b)
 	return position < ARY_RUN_UNKNOWN ? (uint16_t)position : ARY_RUN_UNKNOWN;
 }
 
-/* TIES all have the same word. Moves the keys that end within or with this word to the front, the
- * shorter ones first. Returns the longer keys, as the group to sort next. */
+/* All items of TIES have the same `word` (8 key bytes). Moves the keys that have no bytes after
+ * that word to the front, the shorter ones first. Returns the longer keys, as the group to sort
+ * next. */
 static struct group sort_short_keys(struct group ties)
 {
 	struct ary_sort_item *items = ties.items;
@@ -187,7 +190,8 @@ static struct group sort_short_keys(struct group ties)
 	}
 	for (size_t i = 0; i < ended; i++) {
 		items[i].diff = ties.diff;
-		/* fix_diffs sets the next `diff`, which depends only on the size of this key. */
+		/* A placeholder: fix_diffs computes the next item's `diff` from the size of this
+		 * key. */
 		ties.diff = ARY_RUN_UNKNOWN;
 	}
 	return (struct group){items + ended, ties.count - ended, depth, ties.diff};
@@ -195,8 +199,9 @@ static struct group sort_short_keys(struct group ties)
 
 static void sort_group(const struct ary_arena *arena, struct group group);
 
-/* GROUP is sorted by words. Sorts its subgroups of equal words, except the largest, which it
- * returns for the caller's loop. So the recursion depth is logarithmic. */
+/* GROUP is already sorted by `word` (8 key bytes). Sorts each subgroup of equal words by the later
+ * bytes. The largest subgroup is returned instead, for the caller's loop. So the recursion depth is
+ * logarithmic. */
 /* NOLINTNEXTLINE(misc-no-recursion): no deeper than that */
 static struct group sort_ties(const struct ary_arena *arena, struct group group)
 {
@@ -228,7 +233,7 @@ static struct group sort_ties(const struct ary_arena *arena, struct group group)
 	return largest;
 }
 
-/* Sorts GROUP, whose words are loaded. */
+/* Sorts GROUP, whose items already have their 8 key bytes in `word`. */
 /* NOLINTNEXTLINE(misc-no-recursion): no deeper than sort_ties says */
 static void sort_loaded(const struct ary_arena *arena, struct group group)
 {
@@ -278,8 +283,8 @@ static void sort_half(void *context)
 	sort_loaded(half->arena, half->group);
 }
 
-/* ENDS are the bucket ends of COUNT distributed items. Returns a bucket boundary near the middle; 0
- * or COUNT if there is none. */
+/* Chooses where to split the work between two threads. ENDS are the bucket ends of COUNT items
+ * after a radix pass. Returns a bucket boundary near the middle; 0 or COUNT if there is none. */
 static size_t split_of(const size_t ends[DIGITS], size_t count)
 {
 	unsigned digit = 0;
@@ -321,8 +326,8 @@ static void sort_in_halves(const struct ary_arena *arena, struct ary_sort_item *
 	do_both(halves, sort_half);
 }
 
-/* Corrects `diff` after short keys: a key that ends before the bit in which the words differ
- * differs from the next key at its end. */
+/* Corrects `diff` where the previous key is a prefix of an item's key. The two keys differ where
+ * the shorter one ends, but its zero padding may have made the sort compute a later position. */
 static void fix_diffs(struct ary_sort_item *items, size_t count)
 {
 	for (size_t i = 1; i < count; i++) {

@@ -18,13 +18,14 @@ struct ary_sort_item {
 	uint64_t word; /* while sorting: 8 bytes of the key, big-endian */
 	uint32_t handle;
 	uint16_t key_size;
-	uint16_t diff; /* as `diffs` of struct ary_run; no meaning in the first item */
+	uint16_t diff; /* first bit position where the key differs from the previous one */
 };
 
 /* Prepares ITEM for ary_sort_items: HANDLE, whose key is KEY. */
 void ary_sort_fill(struct ary_sort_item *item, uint32_t handle, struct ary_bytes key);
 
-/* As ary_sort_fill, for COUNT items whose handles are set. */
+/* Prepares COUNT ITEMS for ary_sort_items. Their `handle` must be set; the keys are read from
+ * ARENA. */
 void ary_sort_fill_all(const struct ary_arena *arena, struct ary_sort_item *items, size_t count);
 
 /* Sorts ITEMS, which ary_sort_fill has prepared, and sets `diff`. No two keys may be equal. */

@@ -6,8 +6,8 @@
 #include "index/btree_private.h"
 #include "index/index_private.h"
 
-/* How many leaves one call counts at most, so that the writer never waits long: some 10,000 keys,
- * which take less than 100 us. */
+/* How many leaves ary_index_count_some counts at most, so that it never blocks the writer for long:
+ * some 10,000 keys, which take less than 100 us. */
 enum { COUNTED_LEAVES = 512 };
 
 /* The last leaf below node HANDLE, which is LEVELS above the leaves. */
@@ -91,7 +91,7 @@ static uint64_t count_keys(const struct ary_tree *tree, struct ary_cursor *curso
 	return count;
 }
 
-/* Whether a scan of RANGE has not yet passed its far bound at KEY. */
+/* Whether KEY is within the bound at which a scan of RANGE ends: `to`, or `from` in reverse. */
 static bool is_within(const struct ary_key_range *range, struct ary_bytes key)
 {
 	int order;

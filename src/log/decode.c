@@ -18,7 +18,7 @@
 
 struct cursor {
 	const uint8_t *at;
-	const uint8_t *end; /* where the trailer begins */
+	const uint8_t *end; /* where the line's `,"crc":` trailer begins */
 };
 
 /* How a string is encoded in the line. */
@@ -53,8 +53,8 @@ static inline bool skip(struct cursor *cursor, size_t size)
 	return true;
 }
 
-/* Whether LITERAL comes next. A macro, so that the compiler knows the size: a comparison then takes
- * two instructions, and each line needs six comparisons. */
+/* Whether LITERAL comes next at CURSOR. A macro, so that the compiler knows the size, and compiles
+ * the comparison to two instructions. Each line needs six such comparisons. */
 #define FOLLOWS(cursor, literal) \
 	((size_t)((cursor)->end - (cursor)->at) >= sizeof(literal) - 1 && \
 	 memcmp((cursor)->at, literal, sizeof(literal) - 1) == 0)
@@ -71,9 +71,9 @@ static inline uint64_t load_little(const uint8_t *bytes)
 	       (uint64_t)bytes[6] << 48 | (uint64_t)bytes[7] << 56;
 }
 
-/* Appends the decimal digits at AT, at most eight, to *NUMBER, and returns how many there are. SWAR
- * parses all at once: digits become their values, the bytes after them are shifted out, and
- * adjacent values are combined in three steps. */
+/* Parses up to eight decimal digits at AT, appends them to *NUMBER, and returns their count. SWAR:
+ * one 64-bit word holds all digits. They are turned into their values, the bytes after them are
+ * shifted out, and adjacent values are combined in three steps. */
 static inline unsigned append_digits(const uint8_t *at, uint64_t *number)
 {
 	static const uint32_t powers[] = {1,	  10,	   100,	     1000,     10000,
@@ -94,8 +94,8 @@ static inline unsigned append_digits(const uint8_t *at, uint64_t *number)
 	return count;
 }
 
-/* Parses a number, reading up to 17 bytes ahead. That is safe at the end of a line, too, because
- * the trailer is longer and does not begin with a digit. */
+/* Parses a number, reading up to 17 bytes ahead. That stays within the line, because the 19-byte
+ * checksum trailer follows CURSOR's end, and does not begin with a digit. */
 static inline bool take_number(struct cursor *cursor, uint64_t *out)
 {
 	const uint8_t *first = cursor->at;
@@ -104,7 +104,7 @@ static inline bool take_number(struct cursor *cursor, uint64_t *out)
 
 	if (count == 8)
 		count += append_digits(first + 8, &number);
-	/* 2^53 - 1 has 16 digits. */
+	/* A 17th digit is out of range: ARY_SEQ_MAX has 16. */
 	if (count == 16 && (unsigned)first[16] - '0' <= 9)
 		return false;
 	if (count == 0 || number > ARY_SEQ_MAX || (*first == '0' && count > 1))
@@ -128,10 +128,11 @@ static bool close_string(struct cursor *cursor, size_t size, struct text *out)
 	return skip(cursor, size + 1);
 }
 
-/* Parses a string after its opening quote, including its closing quote. One pass finds the end of a
- * string without escapes and validates it.
- * IS_LAST: the string should end right before the trailer, so the closing quote is not searched for
- * after an escape. If the string ends earlier, ary_json_string_unescape refuses the quote. */
+/* Parses a string after its opening quote, including its closing quote. For a string without
+ * escapes, one pass finds the end and validates the UTF-8.
+ * IS_LAST: the string is the last field before the checksum. If it has escapes, it is assumed to
+ * end there, which saves a search. If it ends earlier, ary_json_string_unescape fails on the
+ * quote. */
 static bool take_text(struct cursor *cursor, bool is_last, struct text *out)
 {
 	struct ary_bytes rest = rest_of(cursor);
@@ -141,11 +142,11 @@ static bool take_text(struct cursor *cursor, bool is_last, struct text *out)
 		return close_string(cursor, plain, out);
 	rest = ary_bytes_skip(rest, plain);
 	rest.size = is_last ? rest.size - 1 : ary_json_string_span(rest);
-	/* A BASE64 or HEX string keeps its kind: it must have no escapes, so decoding refuses
-	 * it. */
+	/* A BASE64 or HEX string must have no escapes. It keeps its kind, so that its decoder fails
+	 * on the backslash. */
 	if (out->kind == PLAIN)
 		out->kind = ESCAPED;
-	/* Escapes are ASCII, so the text is UTF-8 if and only if the decoded text is. */
+	/* Escapes are ASCII, so validating the raw text also validates the decoded text. */
 	return close_string(cursor, plain + rest.size, out) && ary_utf8_valid(rest);
 }
 
@@ -221,7 +222,8 @@ static bool is_one_string(struct ary_bytes rest)
 	       ary_json_string_span(rest) == rest.size - 1;
 }
 
-/* The value is the last field before the trailer, so it can be skipped without decoding it. */
+/* Parses the value, which is the last field before the checksum. Unless WITH_VALUE, only skips
+ * it. */
 static bool take_value(struct cursor *cursor, bool with_value, struct parts *out)
 {
 	if (!TAKE(cursor, ",\"value"))
@@ -237,7 +239,8 @@ static bool take_value(struct cursor *cursor, bool with_value, struct parts *out
 	cursor->at = cursor->end;
 	if (!with_value)
 		return is_one_string(rest);
-	/* If the string ends earlier, ary_base64_decode refuses the quote. */
+	/* Assume that the string ends with the line. Otherwise ary_base64_decode fails on a
+	 * quote. */
 	out->value = (struct text){{rest.data, rest.size - 1}, BASE64};
 	return true;
 }
@@ -411,8 +414,8 @@ bool ary_record_parse_sha256(struct ary_bytes digits, uint8_t *out)
 	return true;
 }
 
-/* The memory that decoding TEXT needs: never more than its own size. One byte more, so that there
- * is a buffer to point into if an empty string is decoded. */
+/* The scratch memory that decoding TEXT needs: at most its raw size. One byte is added, so that an
+ * empty string has a buffer to point into. */
 static size_t room_for(const struct text *text)
 {
 	return text->kind != PLAIN ? text->raw.size + 1 : 0;
@@ -469,7 +472,8 @@ static bool are_plain(const struct parts *parts)
 
 #define KEEP_RAW(name, bytes_max) parts->record.attributes.name = parts->name.raw;
 
-/* As resolve_parts, if all strings are plain, as in most lines. */
+/* Fast path of resolve_parts: no string needs decoding, so the record borrows them from the
+ * line. */
 static enum ary_status resolve_plain(struct parts *parts)
 {
 	parts->record.key = parts->key.raw;

@@ -13,8 +13,8 @@
 #include "log/record.h"
 #include "log/record_private.h"
 
-/* Whether an allocation of jansson has failed on this thread. jansson reports that as an "invalid
- * token" of a string, and a good line would be taken for a damaged one. */
+/* Whether an allocation of jansson has failed on this thread. jansson reports such a failure as an
+ * "invalid token", so without this flag a good line would count as damaged. */
 static _Thread_local bool memory_ran_out;
 static _Thread_local bool is_loading;
 
@@ -103,7 +103,7 @@ enum ary_status ary_fields_number(const struct ary_fields *fields, const char *n
 
 	if (field == NULL)
 		return ary_fields_refuse(fields, name, "is missing");
-	/* Some programs write 1763796000000 as 1763796000000.0 or 1.763796e12. */
+	/* Accept reals, too: some programs write 1763796000000 as 1.763796e12, or add ".0". */
 	if (!json_is_number(field))
 		return ary_fields_refuse(fields, name, "is not a whole number");
 	/* A double is exact up to ARY_SEQ_MAX, and no larger number is rounded down to it. */
@@ -446,7 +446,7 @@ static enum ary_status read_first_line(const struct ary_fields *fields, struct a
 	return status;
 }
 
-/* Reads the name of an archive file, and its time. */
+/* Reads a Seal's reference to an archive file: the fields `history` and `history_time`. */
 static enum ary_status read_archive_ref(const struct ary_fields *fields,
 					struct ary_archive_ref *out)
 {
@@ -463,8 +463,8 @@ static enum ary_status read_archive_ref(const struct ary_fields *fields,
 				: status;
 }
 
-/* Reads the archive fields of a Seal. The struct is stored at the beginning of the scratch buffer.
- * No view borrows from that buffer, because a Seal has no texts. */
+/* Reads the archive fields of a Seal into a struct at the beginning of the scratch buffer. That
+ * overwrites nothing, because a Seal has no strings that borrow from the buffer. */
 static enum ary_status read_archive(const struct ary_fields *fields, struct ary_record *record)
 {
 	struct ary_record_archive archive = {.has_since = ary_fields_has(fields, "since")};

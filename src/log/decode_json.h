@@ -2,8 +2,8 @@
 /* Typed access to the fields of a JSON object that jansson has parsed: a record, a change, or
  * another small document.
  *
- * Threads: all functions here work on the caller's own memory. Limits: the bytes copied from a line
- * are never more than the line has. */
+ * Threads: all functions here work on the caller's own memory. Limits: the text that is copied from
+ * a line is never longer than that line. */
 #ifndef ARY_LOG_DECODE_JSON_H
 #define ARY_LOG_DECODE_JSON_H
 

@@ -7,7 +7,7 @@
 enum ary_durability {
 	ARY_DURABILITY_NEVER,	 /* after write(2); the system decides when it reaches the disk */
 	ARY_DURABILITY_INTERVAL, /* after write(2); synced at most `sync_interval_ms` later */
-	ARY_DURABILITY_ALWAYS,	 /* after it is on disk (fdatasync); a group shares one sync */
+	ARY_DURABILITY_ALWAYS,	 /* after fdatasync, which a group commit shares */
 };
 
 /* "always", "interval" or "never". Returns borrowed for ever: the string is constant. */

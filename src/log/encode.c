@@ -101,7 +101,7 @@ static uint8_t *put_number(uint8_t *out, uint64_t number)
 	return out + ary_format_u64(number, out);
 }
 
-/* NAME includes everything before the number, as in `,"prev":`. */
+/* Writes NAME and NUMBER. NAME includes the punctuation, as in `,"prev":`. */
 static uint8_t *put_number_field(uint8_t *out, const char *name, uint64_t number)
 {
 	return put_number(put_text(out, name), number);
@@ -120,7 +120,7 @@ static uint8_t *put_text_field(uint8_t *out, const char *name, struct ary_bytes 
 	return out;
 }
 
-/* As put_number_field, for bytes in base64. */
+/* Writes NAME, BYTES in base64, and the closing quote. NAME includes the opening quote. */
 static uint8_t *put_base64_field(uint8_t *out, const char *name, struct ary_bytes bytes)
 {
 	out = put_text(out, name);
@@ -130,7 +130,7 @@ static uint8_t *put_base64_field(uint8_t *out, const char *name, struct ary_byte
 	return out;
 }
 
-/* As put_text_field. NULL: BYTES are not UTF-8, or contain U+0000. */
+/* Writes NAME and BYTES as a JSON string. NULL: BYTES are not UTF-8, or contain U+0000. */
 static inline uint8_t *try_text_field(uint8_t *out, const char *name, struct ary_bytes bytes)
 {
 	out = ary_json_string_try_escape(bytes, put_text(out, name));
@@ -229,7 +229,7 @@ uint8_t *ary_attributes_put(uint8_t *out, const struct ary_attributes *attribute
 
 uint64_t ary_attributes_bytes_max(const struct ary_attributes *attributes)
 {
-	uint64_t size = 0; /* of `type` and `encoding` */
+	uint64_t size = 0; /* total size of `type` and `encoding` */
 
 	ARY_ATTRIBUTE_WORDS(ADD_SIZE)
 	return ATTRIBUTES_FRAME_BYTES + attributes->meta.size + size * ARY_JSON_ESCAPE_BYTES_MAX;

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* The names of a store's files; no other code knows them.
+/* The names of a store's files; no other code knows them. docs/FORMAT.md, "Files", describes each.
  * - The folder `logs` has the segments `N.log` (decimal, no leading zero), `N.log.tmp` while a
  *   compaction writes one, and `SNAPSHOT`.
- * - Next to that folder are `LOCK`, `NODE` and `WATERMARK`, and in a cluster `TERM` and `KEPT`.
+ * - Next to that folder are `LOCK`, `NODE`, `OPTIONS` and `WATERMARK`, and in a cluster `TERM` and
+ *   `KEPT`.
  * - The folder `history` has the archive files `SEQ-ID.log` (ID: eight hexadecimal digits), and
- *   `NEW.tmp` while a compaction writes one. `N.keys` and `SEQ-ID.keys` there are the key indexes
- *   of the segments and archive files with these names. */
+ *   `NEW.tmp` while a compaction writes one. It also has the key indexes: `N.keys` for a segment,
+ *   and `SEQ-ID.keys` for an archive file. */
 #ifndef ARY_LOG_FILENAME_H
 #define ARY_LOG_FILENAME_H
 
@@ -19,7 +20,7 @@
 #define ARY_FILENAME_WATERMARK "WATERMARK"
 #define ARY_FILENAME_SNAPSHOT "SNAPSHOT"
 #define ARY_FILENAME_SNAPSHOT_TEMPORARY "SNAPSHOT.tmp"
-#define ARY_FILENAME_CHECKPOINT "CHECKPOINT" /* of earlier versions; removed at startup */
+#define ARY_FILENAME_CHECKPOINT "CHECKPOINT" /* obsolete file; removed at startup */
 #define ARY_FILENAME_NODE "NODE"
 #define ARY_FILENAME_TERM "TERM"
 #define ARY_FILENAME_OPTIONS "OPTIONS"
@@ -36,8 +37,8 @@ enum ary_filename_kind {
 };
 
 /* Classifies NAME, a file in the folder `logs`. For a segment or its temporary file, sets
- * *NUMBER_OUT to the segment's number. "7", "3.log.log", "07.log", "-1.log" and numbers over 2^53 -
- * 1 are foreign. */
+ * *NUMBER_OUT to the segment's number. SNAPSHOT and SNAPSHOT.tmp are CACHE. All other names are
+ * FOREIGN, such as "7", "3.log.log", "07.log", "-1.log", or a number above ARY_SEQ_MAX. */
 enum ary_filename_kind ary_filename_parse(const char *name, uint64_t *number_out);
 
 /* Writes the file name of segment NUMBER, or its temporary name. */
@@ -52,8 +53,8 @@ void ary_filename_archive(uint64_t seq, uint32_t id, char out[ARY_FILENAME_BYTES
 void ary_filename_key_index(const char *file, char out[ARY_FILENAME_BYTES]);
 bool ary_filename_is_key_index(const char *name);
 
-/* Parses the name of an archive file, or of a file that belongs to one and has another suffix.
- * False: NAME has another form. */
+/* Parses the name `SEQ-ID.log` of an archive file. Accepts any suffix, such as `.keys` for its key
+ * index. False: NAME has another form. */
 bool ary_filename_parse_archive(const char *name, uint64_t *seq_out, uint32_t *id_out);
 
 #endif

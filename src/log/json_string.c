@@ -54,8 +54,8 @@ bool ary_json_string_valid(struct ary_bytes bytes)
 	return ary_utf8_span(bytes, ARY_STOPS_NUL) == bytes.size;
 }
 
-/* Copies whole chunks that have no special characters. Returns the end of the range that the caller
- * must then process byte by byte. */
+/* Copies 16-byte chunks of PASS as long as they have no quote, backslash or control character.
+ * Returns the end of the range that the caller must then process byte by byte. */
 static inline const uint8_t *copy_plain(struct ary_simd_pass *pass)
 {
 	struct ary_simd_pass own = *pass;
@@ -67,8 +67,8 @@ static inline const uint8_t *copy_plain(struct ary_simd_pass *pass)
 	}
 	pass->at = own.at;
 	pass->out = own.out;
-	/* Cover a whole block, so that the SIMD kernel does not retry the block where it
-	 * stopped. */
+	/* With SIMD, the caller processes a whole block, so that the SIMD kernel does not retry the
+	 * block that it could not handle. */
 	size_t size = ARY_CPU_HAS(ARY_CPU_VECTORS) ? ARY_SIMD_BLOCK_BYTES : ARY_CHUNK_BYTES;
 
 	return (size_t)(pass->end - pass->at) > size ? pass->at + size : pass->end;
@@ -146,8 +146,8 @@ uint8_t *ary_json_string_try_escape(struct ary_bytes bytes, uint8_t *out)
 {
 	if (bytes.size == 0)
 		return out;
-	/* Up to the first byte that needs an escape, one pass validates and a plain copy is
-	 * enough. */
+	/* One pass validates the text up to the first byte that needs an escape. That prefix is
+	 * copied as it is. */
 	size_t plain = ary_utf8_span(bytes, ARY_STOPS_JSON);
 	struct ary_bytes rest = ary_bytes_skip(bytes, plain);
 
@@ -196,7 +196,7 @@ static uint8_t *put_utf8(uint32_t code, uint8_t *out)
 	return out;
 }
 
-/* Decodes the rest of an escape after `\u`: one unit, or a surrogate pair. */
+/* Decodes the rest of an escape after `\u`: one UTF-16 code unit, or a surrogate pair. */
 static bool unescape_unicode(struct ary_simd_pass *reader)
 {
 	uint32_t code;
@@ -254,7 +254,8 @@ static bool unescape_one(struct ary_simd_pass *reader)
 	return true;
 }
 
-/* Works on a copy of *PASS, which the compiler can keep in registers. */
+/* Unescapes the next bytes of PASS without SIMD. False: the text is invalid. Works on a copy of
+ * *PASS, which the compiler can keep in registers. */
 static bool unescape_some(struct ary_simd_pass *pass)
 {
 	const uint8_t *end = copy_plain(pass);

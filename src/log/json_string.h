@@ -19,15 +19,15 @@ enum { ARY_JSON_ESCAPE_BYTES_MAX = 6 };
  * 0x20. */
 size_t ary_json_string_plain_span(const uint8_t *data, size_t size);
 
-/* As ary_json_string_plain_span, but skips each backslash together with the byte after it. So it
- * finds the closing quote of a string. It does not check the escapes. */
+/* The number of bytes of TEXT before the first quote or byte below 0x20 that no backslash escapes.
+ * So it finds the closing quote of a string. It does not check that the escapes are valid. */
 size_t ary_json_string_span(struct ary_bytes text);
 
 /* Whether BYTES can be written as text: UTF-8 throughout, without U+0000. */
 bool ary_json_string_valid(struct ary_bytes bytes);
 
-/* Writes BYTES, escaped, to OUT, which must have room for six times as many bytes. Returns the end
- * of the output. The rest of that room may be overwritten. */
+/* Writes BYTES, escaped, to OUT, which must have room for 6 * BYTES.size. Returns the end of the
+ * output. The rest of that room may be overwritten. */
 uint8_t *ary_json_string_escape(struct ary_bytes bytes, uint8_t *out);
 
 /* As ary_json_string_escape if BYTES are UTF-8 without U+0000. Otherwise writes nothing and returns

@@ -8,10 +8,12 @@
 #include "base/alloc.h"
 #include "log/record.h"
 
-/* The size of one read. A chunk is still in the processor's cache when its lines are decoded. */
+/* The size of one read. Small enough that the bytes are still in the processor's cache when their
+ * lines are decoded. */
 enum { CHUNK_BYTES = 256 * 1024 };
 
-/* The size of one read in the search for the last line. Usually nothing follows that line. */
+/* The size of one read in the backward search for the last line. Small, because that line is
+ * usually at the very end of the file. */
 enum { END_BYTES = 4096 };
 
 /* Reads SIZE bytes at OFFSET, which are within the file, to position AT of the window. */
@@ -59,7 +61,7 @@ enum ary_status ary_line_reader_open_cached(struct ary_line_reader *reader, stru
 					    const char *name, uint64_t offset, uint64_t end,
 					    struct ary_error *err)
 {
-	/* A reader of a few new lines needs no more room than they take. */
+	/* A short range, such as a few new records, gets a buffer of just its size. */
 	size_t capacity = end > offset && end - offset < CHUNK_BYTES ? (size_t)(end - offset)
 								     : CHUNK_BYTES;
 	uint8_t *data = ary_try_alloc(capacity);
@@ -183,7 +185,8 @@ enum ary_status ary_line_reader_next(struct ary_line_reader *reader, struct ary_
 
 void ary_line_reader_seek_back(struct ary_line_reader *reader, uint64_t offset)
 {
-	/* If OFFSET has left the window, read from there again. Most batches fit in the window. */
+	/* If OFFSET is no longer in the buffer, read from there again. That is rare: callers seek
+	 * back over one line or one atomic batch, and most batches fit. */
 	if (offset < reader->data_offset) {
 		reader->data_offset = offset;
 		reader->size = 0;

@@ -29,8 +29,8 @@ struct ary_line {
 	struct ary_bytes bytes; /* only of a WHOLE line; borrows until the next call */
 };
 
-/* A sliding window over the file. [start, size) of `data` has not been returned yet, and [start,
- * searched) has no newline. */
+/* A sliding window over the file. The bytes of `data` from `start` to `size` have not been returned
+ * yet. Those from `start` to `searched` are known to have no newline. */
 struct ary_line_reader {
 	struct ary_file *file;
 	const char *name;
@@ -44,8 +44,8 @@ struct ary_line_reader {
 	bool is_cached_only; /* reads only from the page cache; may be changed between calls */
 };
 
-/* Starts to read FILE at OFFSET, as if it ended at END. If END is 0, the file ends after its last
- * line: preallocated newlines after that line are ignored. Borrows FILE and NAME (for messages)
+/* Starts to read FILE at OFFSET, as if it ended at END. If END is 0, reads up to the last line, and
+ * ignores the newlines with which the file was preallocated. Borrows FILE and NAME (for messages)
  * until close. IO if reading fails, or the file ends before OFFSET or END. NO_MEMORY. After a
  * failure there is nothing to close. */
 ARY_MUST_CHECK enum ary_status ary_line_reader_open(struct ary_line_reader *reader,

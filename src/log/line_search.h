@@ -25,9 +25,10 @@ ARY_MUST_CHECK enum ary_status ary_line_file_open(const struct ary_line_file *fi
 						  struct ary_line_reader *out,
 						  struct ary_error *err);
 
-/* Sets *OUT to the offset of a line in FILE shortly before the first line with a seq above SEQ.
- * There need not be such a line. Damaged lines are skipped; the caller finds them when it reads on.
- * IO, NO_MEMORY. WOULD_BLOCK on a page cache miss with `is_cached_only`. */
+/* Sets *OUT to the offset from which to read the records after SEQ: a line shortly before the first
+ * one with a greater seq. FILE need not have such a record. The search skips damaged lines; the
+ * caller finds them when it reads on. IO, NO_MEMORY. WOULD_BLOCK on a page cache miss with
+ * `is_cached_only`. */
 ARY_MUST_CHECK enum ary_status ary_line_search(const struct ary_line_file *file, uint64_t seq,
 					       uint64_t *out, struct ary_error *err);
 

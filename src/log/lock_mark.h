@@ -3,7 +3,7 @@
  * Gemfile.lock.
  *
  * A lock is a value whose key ends with `.lock`, and whose metadata has the name `aryavarth-lock`.
- * Backups, moves between shards and replication carry the marker like any other metadata.
+ * Backups, migrations between shards and replication carry the marker like any other metadata.
  *
  * Threads: any. */
 #ifndef ARY_LOG_LOCK_MARK_H

@@ -21,13 +21,13 @@ enum { ARY_MEMBERS_MAX = 9, ARY_MEMBER_ADDRESS_BYTES = 272 };
 enum ary_member_role {
 	ARY_MEMBER_VOTER,   /* counts for the quorum */
 	ARY_MEMBER_STANDBY, /* gets all records, but does not vote */
-	ARY_MEMBER_SPARE,   /* gets no records yet */
-	/* a permanent standby (read replica); earlier versions see a plain one */
+	ARY_MEMBER_SPARE,   /* gets no records yet, and does not vote */
+	/* a read replica: a standby that is never promoted. Earlier versions read it as STANDBY */
 	ARY_MEMBER_LEARNER,
 };
 
 struct ary_member {
-	uint64_t id; /* of the node's replica of the store: random, 1 to 2^53 - 1 */
+	uint64_t id;				/* the Raft node id: random, 1 to 2^53 - 1 */
 	char address[ARY_MEMBER_ADDRESS_BYTES]; /* HOST:PORT, printable ASCII */
 	enum ary_member_role role;
 	uint64_t replaces; /* the id of the member to remove once this one is a voter; 0: none */

@@ -35,7 +35,7 @@ static bool is_name(struct ary_bytes name)
 	return name.size > 0;
 }
 
-/* Whether VALUE has no space at either end, because the value of a header field cannot have one. */
+/* Whether VALUE has no space at either end. An HTTP header could not carry such spaces. */
 static bool is_trimmed(struct ary_bytes value)
 {
 	return value.size == 0 || (value.data[0] != ' ' && value.data[value.size - 1] != ' ');
@@ -209,7 +209,7 @@ static bool find_position(struct ary_bytes object, struct ary_bytes name, size_t
 	return true;
 }
 
-/* Inserts MEMBER at OFFSET of the object that begins at START. BUF has room for it. */
+/* Inserts MEMBER at OFFSET of the JSON object that begins at START of BUF. BUF has room for it. */
 static void insert(struct ary_buf *buf, size_t start, size_t offset, const struct member *member)
 {
 	uint8_t *at = buf->data + start + offset;
@@ -222,7 +222,7 @@ static void insert(struct ary_buf *buf, size_t start, size_t offset, const struc
 		return;
 	}
 	memmove(at + bytes + COMMA_BYTES, at, buf->size - start - offset);
-	/* If MEMBER is the first one, it gets the brace, and the next one a comma. */
+	/* If MEMBER comes first, it gets the opening brace, and the former first member a comma. */
 	*at = offset == 0 ? '{' : ',';
 	*put_member(at + 1, member) = at[bytes + COMMA_BYTES] == '}' ? '}' : ',';
 	buf->size += bytes + COMMA_BYTES;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* User metadata: the name-value pairs that a client stores with a value, in addition to its content
- * type. It is held in the form that the record has, a canonical JSON object of strings. So the same
+ * type. In memory and in the log, it is the text of a canonical JSON object of strings. So the same
  * metadata always has the same bytes:
  *
  *     {"author":"John","title":"a \"b\""}
  *
  * A name is a token of RFC 9110 in lower case. Names are unique and sorted by their bytes. A value
  * is printable ASCII (0x20 to 0x7e) without a space at either end, and may be empty. Only `"` and
- * `\` are escaped. No metadata at all is the empty text, never `{}`.
+ * `\` are escaped. A value without metadata has the empty text, never `{}`.
  *
  * Threads: any. Limits: ARY_META_BYTES_MAX for the text of the object, and ARY_META_NAMES_MAX
  * names, because each one becomes a response header. */
@@ -31,7 +31,7 @@ ARY_MUST_CHECK enum ary_status ary_meta_add(struct ary_buf *buf, size_t start,
 					    struct ary_bytes name, struct ary_bytes value,
 					    struct ary_error *err);
 
-/* The number of bytes at the beginning of TEXT that are a canonical object; 0: there is none. */
+/* The length of the canonical metadata object at the beginning of TEXT; 0: there is none. */
 size_t ary_meta_span(struct ary_bytes text);
 
 /* Whether TEXT is empty, or a canonical object from its first byte to its last. */

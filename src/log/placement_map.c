@@ -204,7 +204,8 @@ enum ary_status ary_placement_map_read(struct ary_bytes text, struct ary_placeme
 		return ary_fail(err, ARY_CORRUPT, "places are one object with at most %d members",
 				ARY_PLACEMENT_COUNT_MAX);
 	}
-	/* Each string has quotes in TEXT, so a buffer of TEXT's size has room for terminators. */
+	/* TEXT's size is enough for copies of all strings: each NUL takes the room of the
+	 * quotes. */
 	map.all = ary_try_alloc_zeroed((json_object_size(root) + 1) * sizeof(*map.all));
 	if (map.all == NULL || !ary_buf_reserve(&map.text, text.size))
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory for places");

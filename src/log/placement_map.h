@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The placement map of sharding: says which shard owns the keys with each prefix. It is stored as
- * the value of ARY_PLACEMENT_KEY:
+/* The placement map of sharding: says which shard owns the keys with each prefix. A "placement" is
+ * the entry for one prefix. A migration (`move` in the JSON) gives a prefix to another shard. The
+ * map is stored as the value of ARY_PLACEMENT_KEY:
  *
  *     {"photos/":{"state":"here","to":"http://b.example:8080","move":900}}
  *
@@ -15,7 +16,8 @@
 #include "base/bytes.h"
 #include "base/status.h"
 
-/* The key that holds the placement map. Each shard owns its own, even if a prefix matches it. */
+/* The key that holds the placement map. Each shard has its own value of this key, even if a prefix
+ * of another shard matches it. */
 #define ARY_PLACEMENT_KEY "aryavarth:places"
 /* The placement map of a store that is about to get its first placement. */
 #define ARY_PLACEMENT_MAP_EMPTY "{}"
@@ -26,9 +28,10 @@ enum { ARY_PLACEMENT_COUNT_MAX = 1000, ARY_PLACEMENT_URL_BYTES_MAX = 255 };
 
 enum ary_placement_state {
 	ARY_PLACEMENT_HERE,    /* this shard owns the prefix */
-	ARY_PLACEMENT_COPYING, /* the shard `at` owns the prefix, and a move is copying it here */
+	ARY_PLACEMENT_COPYING, /* the shard `at` owns the prefix, and is migrating it here */
 	ARY_PLACEMENT_AWAY,    /* the shard `at` owns the prefix */
-	/* the store is sharded but has lost its placement map. All keys get 503 `place-unknown` */
+	/* the store is sharded but has lost its placement map. Key requests get 503
+	 * `place-unknown` */
 	ARY_PLACEMENT_UNKNOWN,
 };
 
@@ -38,16 +41,19 @@ struct ary_placement {
 	/* COPYING, AWAY: the owner's URL, without a trailing slash. A NUL follows it, which `size`
 	 * does not count. Otherwise empty */
 	struct ary_bytes at;
-	/* HERE: the URL of the target of a running move, in the form of `at`; or empty */
+	/* HERE: the URL of the shard that the prefix is migrating to, in the form of `at`; or
+	 * empty */
 	struct ary_bytes to;
-	uint64_t move; /* the number of the last move; 0: there was none */
-	/* COPYING: the copy has all changes up to this seq of the owner. AWAY: the new owner's copy
-	 * had them, and the old copy is still here; 0: the old copy is gone or being removed */
+	uint64_t move; /* the id of the last migration of the prefix; 0: there was none */
+	/* Progress of a migration, as a seq of the source shard.
+	 * - COPYING: this shard has copied all changes up to this seq.
+	 * - AWAY: the new owner had copied up to this seq at the handover, and the old data is
+	 *   still here. 0: the old data is gone or being removed. */
 	uint64_t copied;
-	/* the seq at which this shard took the keys over; it has no history of them before that. 0:
-	 * it always owned them */
+	/* the seq at which this shard became the owner of the prefix. It has no history of these
+	 * keys before that seq. 0: it always owned them */
 	uint64_t since;
-	uint64_t claimed; /* the seq at which the last copy into this shard began; 0: unknown */
+	uint64_t claimed; /* the seq at which the last migration to this shard began; 0: unknown */
 };
 
 /* Whether PLACEMENT covers a strict subset of the keys that begin with PREFIX. */
@@ -81,16 +87,19 @@ void ary_placement_map_free(struct ary_placement_map *map);
 const struct ary_placement *ary_placement_map_find(const struct ary_placement_map *map,
 						   struct ary_bytes key);
 
-/* Whether KEY and VALUE are the non-empty placement map of a sharded store, and not user data. */
+/* Whether KEY is ARY_PLACEMENT_KEY and VALUE is a valid, non-empty placement map. In a store that
+ * is not sharded, that key may hold user data. */
 bool ary_placement_is_map(struct ary_bytes key, struct ary_bytes value);
 
-/* A request to change the placement map. ary_store_submit gets it as a Set of ARY_PLACEMENT_KEY,
- * with `durability` ALWAYS. Fails with CONFLICT if the step is not possible now. If the write's
- * `seq` is not 0 then, the copy is behind: keys with the prefix have changed up to that seq. */
+/* A request to change the placement map: one step of a migration. ary_store_submit gets it in a Set
+ * of ARY_PLACEMENT_KEY, with `durability` ALWAYS. The write fails with CONFLICT if the step is not
+ * possible now. If its `seq` is then not 0, the target shard's copy is stale: keys with the prefix
+ * have changed up to that seq. */
 struct ary_placement_step {
-	struct ary_placement placement; /* a step of a move, as docs/PLACES.md lists them */
-	/* The whole new map, with `count` placements; borrowed. Used only if the current map is
-	 * unknown. Otherwise `count` must be 1, and only `placement` is used. */
+	struct ary_placement placement; /* the requested new state (docs/PLACES.md) */
+	/* The JSON text of a whole map with `count` placements; borrowed. Used only to restore a
+	 * map that the store has lost. Otherwise `count` must be 1, and only `placement` is
+	 * used. */
 	struct ary_bytes all;
 	size_t count;
 	struct ary_placement_map map; /* the parsed step; `placement` borrows from it */

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* src/log is the on-disk format: an append-only log, as in Bitcask, split into segments
- * (segment.h). The log is the only source of truth. Seqs rise through it, and sealed segments never
- * change. Each record has its own checksum, so recovery can verify it alone (scan.h).
+ * (segment.h). Compaction replaces several segments by one, called a "merge".
+ *
+ * Invariants: the log is the only source of truth. Each record has a seq (its revision), and seqs
+ * rise through the log. Sealed segments never change. Each record has its own checksum, so recovery
+ * can verify it alone (scan.h).
  *
  * This header defines a record, its encoder and its decoder. docs/FORMAT.md specifies the format;
  * this is its only implementation. Pure functions: no file, no clock, no lock.
@@ -29,7 +32,8 @@ enum {
 	ARY_RECORD_LINE_BYTES_MAX = 8 * 1024 * 1024,
 	/* Values longer than this are written as base64 even if they are text. */
 	ARY_RECORD_TEXT_VALUE_BYTES_MAX = 64 * 1024,
-	/* The most bytes in one part of a value, and the most parts of one value. */
+	/* A large value is split into Part records: the largest size of a part, and the most
+	 * parts. */
 	ARY_RECORD_PART_BYTES_MAX = 1024 * 1024,
 	ARY_RECORD_PARTS_MAX = 65536,
 	/* Content types and codings longer than this are refused. */
@@ -53,19 +57,21 @@ enum ary_op {
 	ARY_OP_SET,    /* the key has this value from here on */
 	ARY_OP_RM,     /* tombstone: the key has no value from here on */
 	ARY_OP_EXPIRE, /* tombstone for a value that has expired */
-	ARY_OP_LOG,    /* first line of a segment that compaction did not write */
-	/* first line of the merge of segments `base` to `log`; all lower segments are obsolete */
+	ARY_OP_LOG,    /* first line of an ordinary segment, as opposed to a merged one */
+	/* first line of a segment that compaction merged from the segments `base` to `log`. All
+	 * lower segments are obsolete */
 	ARY_OP_BASE,
 	ARY_OP_SEAL, /* last line of a sealed (complete, immutable) segment */
-	/* no data: records an open or a clean close of the store, a jump of seq, or only a time */
+	/* no data: records an open or a clean close of the store, a jump of the seq, the Raft
+	 * commit index, or only a time */
 	ARY_OP_MARK,
-	ARY_OP_MERGE, /* as Base, but segments below `base` are still needed */
+	ARY_OP_MERGE, /* first line of a merged segment; those below `base` are still needed */
 	ARY_OP_PART,  /* a chunk of a large value; garbage unless a Set refers to it */
 	/* Only in a replicated store: */
 	ARY_OP_TERM,	  /* a new Raft term and leader; aborts unfinished uploads */
 	ARY_OP_MEMBERS,	  /* the Raft configuration from here on */
 	ARY_OP_DROP,	  /* aborts an upload: no Set will refer to its parts */
-	ARY_OP_PLACEMENT, /* the store is sharded from here on; see log/placement_map.h */
+	ARY_OP_PLACEMENT, /* "Places" on disk: the store is sharded from here on */
 	/* a valid record of a later version, which this version does not understand */
 	ARY_OP_UNKNOWN,
 };
@@ -84,9 +90,9 @@ struct ary_record_large {
 /* The longest TTL: a hundred years. */
 #define ARY_TTL_SECONDS_MAX UINT64_C(3155760000)
 
-/* X-macro of the "words", the attributes that are short ASCII strings: Content-Type and
- * Content-Encoding. WORD gets the field's name and its maximum size in bytes. Records have the
- * words in this order. All code that stores, reads or checks a word is generated from this list. */
+/* X-macro of the attributes that are short ASCII strings, called "words": Content-Type and
+ * Content-Encoding. WORD gets the field's name and its maximum size in bytes. Records have these
+ * fields in this order. All code that stores, reads or checks them is generated from this list. */
 #define ARY_ATTRIBUTE_WORDS(WORD) \
 	WORD(type, ARY_RECORD_TYPE_BYTES_MAX) \
 	WORD(encoding, ARY_RECORD_TYPE_BYTES_MAX)
@@ -94,8 +100,8 @@ struct ary_record_large {
 #define ARY_ATTRIBUTE_MEMBER(name, bytes_max) struct ary_bytes name;
 #define ARY_ATTRIBUTE_NUMBER(name, bytes_max) ARY_ATTRIBUTE_TEXT_##name,
 
-/* The attributes of a value, all optional. Every form of a change has this struct: a record, a
- * write, a line of an import, a value that was read. */
+/* The attributes of a value, all optional. Log records, writes, imported lines and read results all
+ * embed this struct. */
 struct ary_attributes {
 	ARY_ATTRIBUTE_WORDS(ARY_ATTRIBUTE_MEMBER)
 	uint64_t expires_ms;	 /* the value expires at this time; 0: never */
@@ -126,22 +132,27 @@ ARY_MUST_CHECK enum ary_status ary_attributes_check(const struct ary_attributes 
 struct ary_archive_ref {
 	uint64_t seq; /* `seq` and `id` make the file's name */
 	uint32_t id;
-	uint64_t time_ms; /* of the record with `seq` */
+	uint64_t time_ms; /* the time of the record with `seq` */
 };
 
-/* The fields of a Seal that describe the archive (docs/FORMAT.md, "History"). */
+/* The fields of a Seal that describe the archive, the files that keep the records dropped by
+ * compaction (docs/FORMAT.md, "History"). */
 struct ary_record_archive {
-	bool has_since; /* Seal of a merge: whether `since` and `since_ms` are present */
+	/* Seal of a merged segment: whether `since` and `since_ms` are present. The history is
+	 * complete after the seq `since`, whose record has the time `since_ms` */
+	bool has_since;
 	uint64_t since;
 	uint64_t since_ms;
-	/* Seal of a merge: the newest archive file. Seal of an archive file: the previous one */
+	/* Seal of a merged segment: the newest archive file. Seal of an archive file: the previous
+	 * archive file */
 	struct ary_archive_ref newest;
-	/* Seal of an archive file: the size of all segments before the merge; 0: absent */
+	/* Seal of an archive file: the size of all segments before the compaction that wrote it; 0:
+	 * absent */
 	uint64_t log_bytes;
 };
 
-/* A decoded record. Views borrow from the caller when encoding, and from the decode buffers after
- * decoding. Fields that do not belong to `op` are zero. */
+/* A decoded record. Its byte strings are borrowed: from the caller when encoding, and from the line
+ * or the scratch buffer after decoding. Fields that do not belong to `op` are zero. */
 struct ary_record {
 	uint64_t seq;
 	uint64_t time_ms;
@@ -151,7 +162,7 @@ struct ary_record {
 	struct ary_record_large large; /* Set of a large value: replaces `value` */
 	uint64_t upload; /* Part, Drop: the upload's id, which is the seq of its first part */
 	uint64_t part;	 /* Part: its index in the upload, from 0 */
-	struct ary_attributes attributes; /* Set */
+	struct ary_attributes attributes; /* of a Set's value */
 	/* Set, Rm: seq of the record that it replaced; 0: none, or absent. Expire: seq of the Set
 	 * whose value expired */
 	uint64_t prev;
@@ -160,29 +171,30 @@ struct ary_record {
 	 * a batch */
 	uint64_t batch;
 	bool has_durable;
-	uint64_t durable_bytes; /* bytes of this file known to be durable when the line was made */
+	uint64_t durable_bytes; /* bytes of this segment that were fsynced before this record */
 	uint64_t log;		/* Log, Base, Merge: the number of the segment */
 	uint64_t version;	/* Log, Base, Merge: one of ARY_FORMAT_VERSION... */
 	/* Term: the new Raft term. Log, in a cluster: the term of the previous record */
 	uint64_t term;
 	struct ary_bytes members; /* Members: the JSON array of members.h */
 	uint64_t base;		  /* Base, Merge: the lowest segment that was merged */
-	/* Base, Merge: this segment has no Set that a write up to this seq replaced or removed; 0:
-	 * absent */
+	/* Base, Merge: compaction has dropped from this segment every Set that was overwritten or
+	 * removed up to this seq; 0: absent */
 	uint64_t cleaned;
-	/* Base, Merge: how many merges the store has made, including this one; 0: absent, and so is
-	 * `others` */
+	/* Base, Merge: how many merged segments the store has ever written, including this one. 0:
+	 * this field and `others` are absent */
 	uint64_t merges;
-	/* Base, Merge: the CRC-32C of the ary_record_crc_digits of all other merged segments that
-	 * were in use, in ascending order */
+	/* Base, Merge: a fingerprint of all other merged segments that were in use, to detect an
+	 * inconsistent copy of the folder. It is the CRC-32C of the checksum digits of their first
+	 * lines, in ascending order */
 	uint64_t others;
 	uint64_t lines;	     /* Seal: how many lines come before it in this file */
 	bool has_purged_seq; /* Seal: whether `purged_seq` is present */
-	/* Seal ("forgotten" on disk): the highest seq of any tombstone that compaction has dropped
-	 * although a change feed may need it; 0: none */
+	/* Seal ("forgotten" on disk): the highest seq of a tombstone that compaction has purged. A
+	 * change feed cannot resume from a lower seq. 0: none */
 	uint64_t purged_seq;
-	/* Seal of a merge: records may have been dropped because later ones, up to this seq,
-	 * superseded them; 0: absent */
+	/* Seal of a merged segment: compaction may have dropped records because later ones, up to
+	 * this seq, superseded them. So the log must reach this seq. 0: absent */
 	uint64_t needs;
 	const struct ary_record_archive *archive; /* Seal: borrowed; NULL: no archive fields */
 	bool clean;	    /* Mark: everything before it was synced and the store was closed */
@@ -190,21 +202,21 @@ struct ary_record {
 	/* Mark, in a cluster: the Raft commit index. A quorum has all records up to this seq, and
 	 * they are never truncated */
 	uint64_t committed;
-	/* Log, and the Mark that is written when the store opens: the durability mode, "always",
-	 * "interval" or "never". Other Marks: empty */
+	/* Log, and the Mark after an open of the store or a jump of the seq: the durability mode,
+	 * "always", "interval" or "never". Other Marks: empty */
 	struct ary_bytes durability;
 };
 
-/* Appends the line of RECORD to OUT. Keys and values may be any bytes. The caller has checked the
- * sizes, ary_attributes_check, that numbers are at most ARY_SEQ_MAX, and ary_record_large_valid.
- * Only `time_ms` may be larger; it is then written as ARY_SEQ_MAX.
+/* Appends the line of RECORD to OUT. Keys and values may be any bytes. RECORD must be valid, or the
+ * process aborts: the caller checks sizes, ary_attributes_check and ary_record_large_valid. Numbers
+ * must be at most ARY_SEQ_MAX, except `time_ms`, which is clamped to it.
  * TOO_LARGE if the line is longer than ARY_RECORD_LINE_BYTES_MAX. NO_MEMORY. On failure OUT is
  * unchanged. */
 ARY_MUST_CHECK enum ary_status ary_record_encode(const struct ary_record *record,
 						 struct ary_buf *out);
 
 /* An upper bound for the length of the line of RECORD, newline included. It depends only on the
- * sizes of the views. */
+ * sizes of RECORD's byte strings. */
 uint64_t ary_record_line_bytes_max(const struct ary_record *record);
 
 /* Whether WORD is printable ASCII of at most BYTES_MAX. */
@@ -222,11 +234,11 @@ bool ary_record_large_valid(const struct ary_record_large *large, uint64_t seq);
  * records are not replicated; each node writes its own. */
 bool ary_record_is_local(enum ary_op op);
 
-/* Returns the eight checksum digits of the intact LINE, as raw bytes. The digits of its first line
- * identify a merged segment. */
+/* Returns the eight checksum digits of the intact LINE, as raw bytes. The digits of a merged
+ * segment's first line serve as its fingerprint. */
 uint64_t ary_record_crc_digits(struct ary_bytes line);
 
-/* The number of bytes in part NUMBER of LARGE. */
+/* The size in bytes of part NUMBER (from 0) of the large value LARGE. */
 uint64_t ary_record_part_bytes(const struct ary_record_large *large, uint64_t number);
 
 /* Writes the trailer at OUT: the checksum of the bytes from LINE to OUT, the closing brace and a

@@ -8,7 +8,8 @@
 #include "log/line_reader.h"
 
 /* The scan has two passes. The first calls the visitor for each line up to the first bad one. The
- * second reads on to the end, and looks for a line that confirms the bad offset as durable. */
+ * second reads on to the end. If a line there says that the bad line had been fsynced, the file is
+ * damaged; otherwise it has a torn tail. */
 
 struct scan {
 	struct ary_line_reader lines;
@@ -19,12 +20,12 @@ struct scan {
 	struct ary_error *err;
 	struct ary_scan_report report;
 	uint64_t seq_floor; /* the next seq must be above this one */
-	/* batches up to this seq are checked; UINT64_MAX: a merged segment, which has no batches */
+	/* batches up to this seq are checked. UINT64_MAX: a merged segment; no batch is checked */
 	uint64_t batch_seq;
 	bool bad; /* the first pass ended at a line that is not intact */
 	uint64_t bad_offset;
 	struct ary_error why;	/* what is wrong with the first bad line */
-	uint64_t seq_after_bad; /* of the first intact line after the bad one; 0: none yet */
+	uint64_t seq_after_bad; /* seq of the first intact line after the bad one; 0: none yet */
 };
 
 static void note_bad(struct scan *scan, uint64_t offset)
@@ -53,9 +54,9 @@ static enum ary_status fail_damaged(struct scan *scan)
 			scan->name, scan->bad_offset, before, after, scan->why.text);
 }
 
-/* Checks BYTES, which come after the first bad line. *INTACT_OUT: they are an intact line. No error
- * text is made for other bytes, because there may be very many such lines: each preallocated
- * newline is one. */
+/* Checks BYTES, a line after the first bad one. CORRUPT if this line says that the bad one had been
+ * fsynced. *INTACT_OUT: whether BYTES are an intact line. Makes no error text if they are not,
+ * because there may be very many such lines: each preallocated newline is one. */
 static enum ary_status examine(struct scan *scan, struct ary_bytes bytes, bool *intact_out)
 {
 	struct ary_record record;
@@ -91,8 +92,9 @@ static struct ary_bytes find_last_start(struct ary_bytes bytes)
 	return (struct ary_bytes){bytes.data, 0};
 }
 
-/* Looks for an intact line at the end of the bad line BYTES, as after a hole or a flipped bit has
- * destroyed a newline. It may be the only line that confirms the destroyed bytes as durable. */
+/* Looks for an intact record at the end of the bad line BYTES. A hole or a flipped bit may have
+ * destroyed the newline before that record. It may be the only proof that the destroyed bytes had
+ * been fsynced. */
 static enum ary_status examine_end(struct scan *scan, struct ary_bytes bytes)
 {
 	struct ary_bytes end = find_last_start(bytes);

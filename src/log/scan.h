@@ -2,6 +2,9 @@
 /* The recovery scan: reads the records of one segment in order, and tells a torn tail from damage
  * in the middle.
  *
+ * A line is "intact" if its checksum is right and it can be decoded. Its field `durable`, if
+ * present, says how many bytes of the file were fsynced before the line was written.
+ *
  * The rule (docs/FORMAT.md, "Torn tail or damage"): let `bad` be the first line that is not intact,
  * or whose seq does not rise. If any intact line after it states a `durable` greater than the
  * offset of `bad`, bytes that were confirmed as durable are damaged: CORRUPT. Otherwise the file
@@ -55,14 +58,14 @@ typedef enum ary_status (*ary_scan_visit)(void *context, const struct ary_scan_l
 struct ary_scan_report {
 	uint64_t lines; /* intact lines visited */
 	uint64_t end;	/* the offset after the last visited line; if none, the start offset */
-	/* the size of the file without preallocated newlines, or `end` of ary_scan_start if that is
-	 * set */
+	/* where the scanned bytes end: the size of the file without preallocated newlines, or the
+	 * `end` that the caller has set */
 	uint64_t bytes;
-	/* the highest `durable` that any intact line states, or the start offset if that is higher;
-	 * at most `end` */
+	/* how many bytes are known to be fsynced: the highest `durable` of any intact line, or the
+	 * start offset if that is higher; at most `end` */
 	uint64_t durable_bytes;
-	/* of the last line visited; if there is none, `seq` of ary_scan_start, or 0 if the scan
-	 * began at offset 0 */
+	/* the seq of the last line visited. If there is none: `seq` of ary_scan_start, or 0 if the
+	 * scan began at offset 0 */
 	uint64_t seq_last;
 	uint64_t seq_seen; /* the highest seq of any intact line, even in a torn tail */
 	bool torn;	   /* end < bytes: what follows `end` is a torn tail */

@@ -312,7 +312,7 @@ static enum ary_status read_line(struct ary_segment *segment, bool may_block, ui
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to read a line of %" PRIu32 " bytes",
 				size);
 	enum ary_status status = read_exactly(segment, may_block, offset, out->data, size, err);
-	/* A disk that reports no space for a read is broken, not full. */
+	/* ENOSPC from a read means a broken disk, not a full one, so report IO. */
 	if (status == ARY_NO_SPACE)
 		return ary_fail(err, ARY_IO, "cannot read log %" PRIu64 ", offset %" PRIu64,
 				segment->number, offset);

@@ -18,8 +18,8 @@ struct ary_record;
 struct ary_segment;
 
 /* Creates the file of segment NUMBER, under its temporary name if TEMPORARY. Does not fsync the
- * directory. EXISTS if there is such a file. Returns owned: one reference. SLOT is a number by
- * which the caller identifies this object as long as it lives. */
+ * directory. EXISTS if there is such a file. Returns owned: one reference. SLOT is the caller's id
+ * for the open segment; index entries refer to the segment by it. */
 ARY_MUST_CHECK enum ary_status ary_segment_create(struct ary_dir *dir, uint64_t number,
 						  bool temporary, uint32_t slot,
 						  struct ary_segment **out, struct ary_error *err);
@@ -29,8 +29,9 @@ ARY_MUST_CHECK enum ary_status ary_segment_open(struct ary_dir *dir, uint64_t nu
 						struct ary_segment **out, struct ary_error *err);
 
 /* Reopens the file of SEGMENT, which ary_segment_open has opened in DIR, for reading and writing.
- * Segments that are only read are never opened for writing, because overlay file systems would copy
- * them. The file is no longer mapped afterwards. Call this while no other thread uses SEGMENT. */
+ * Segments are opened read-only at first, because an overlay file system copies every file that is
+ * opened for writing. The file is no longer mapped afterwards. Call this while no other thread uses
+ * SEGMENT. */
 ARY_MUST_CHECK enum ary_status ary_segment_make_writable(struct ary_segment *segment,
 							 struct ary_dir *dir,
 							 struct ary_error *err);
@@ -47,19 +48,19 @@ void ary_segment_unref(struct ary_segment *segment);
 uint64_t ary_segment_number(const struct ary_segment *segment);
 uint32_t ary_segment_slot(const struct ary_segment *segment);
 
-/* The size of the segment so far (initially the file's size, if it was opened), and how many of
- * these bytes are known to be durable. */
+/* The size of SEGMENT's contents (after ary_segment_open: the file's size), and how many of these
+ * bytes are known to be durable. */
 uint64_t ary_segment_bytes(const struct ary_segment *segment);
 uint64_t ary_segment_durable_bytes(const struct ary_segment *segment);
 
-/* Returns the Seal that ends a segment with LINES lines; the caller adds its seq and time. MERGE is
- * the segment itself if records were dropped from it, as in compaction, and otherwise NULL. The
- * Seal of a merge states that everything before it is durable, so that no damage can look like a
+/* Returns the Seal record that ends a segment with LINES lines; the caller adds its seq and time.
+ * For an ordinary segment, MERGE is NULL. For the output of a compaction or a salvage, MERGE is
+ * that output segment. The Seal then states its durable bytes, so that no damage can look like a
  * torn tail. It also states that tombstones up to PURGED_SEQ were purged. */
 struct ary_record ary_segment_seal(const struct ary_segment *merge, uint64_t lines,
 				   uint64_t purged_seq);
 
-/* Returns borrowed until the last unref, or until ary_segment_make_writable. */
+/* Returns the open file of SEGMENT, borrowed until the last unref or ary_segment_make_writable. */
 struct ary_file *ary_segment_file(struct ary_segment *segment);
 
 /* Appends BYTES. If that fails, truncates the file to its previous end and fsyncs it, so that no
@@ -69,10 +70,10 @@ struct ary_file *ary_segment_file(struct ary_segment *segment);
 ARY_MUST_CHECK enum ary_status ary_segment_append(struct ary_segment *segment,
 						  struct ary_bytes bytes, struct ary_error *err);
 
-/* Preallocates: writes BYTES newlines after the end, unless some are left. The next appends then do
- * not change the file's size, which fsync would have to store, too (on ext4 this saves one write).
- * A failure is harmless: the file then grows with each append. Readers ignore newlines at the end
- * of the file. */
+/* Preallocates: writes BYTES newlines after the last record, unless earlier ones are still unused.
+ * The next appends overwrite them, so fsync need not store a new file size (on ext4 this saves one
+ * write). A failure is harmless: the file then grows with each append. Readers ignore newlines at
+ * the end of the file. */
 void ary_segment_preallocate(struct ary_segment *segment, size_t bytes);
 
 /* Truncates the unused preallocated newlines. Call it when nothing more will be appended. If it

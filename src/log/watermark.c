@@ -9,8 +9,8 @@
 #include "log/decode_json.h"
 #include "log/record.h"
 
-/* The text of the field `cmd`. In a segment, such a line would count as a later version's
- * record. */
+/* The text of the field `cmd`. It is not one of enum ary_op, so in a segment this line would decode
+ * as ARY_OP_UNKNOWN. */
 static const char watermark_cmd[] = "Watermark";
 
 void ary_watermark_encode(const struct ary_watermark *mark, uint8_t out[ARY_WATERMARK_BYTES])

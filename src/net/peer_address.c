@@ -12,7 +12,8 @@
 
 #include "env/env.h"
 
-/* Ends the client's address in the abstract name of a socketpair end. */
+/* Terminates the client's address within the abstract socket name that ary_peer_address_attach
+ * builds. */
 static const char mark = '#';
 
 union name {
@@ -31,7 +32,7 @@ static void write_v6(const struct in6_addr *v6, char out[ARY_PEER_ADDRESS_BYTES]
 		(void)inet_ntop(AF_INET6, v6, out, ARY_PEER_ADDRESS_BYTES);
 }
 
-/* As ary_peer_address_get, without proxies. */
+/* As ary_peer_address_get, but ignores X-Forwarded-For. */
 static void find_peer(int fd, char out[ARY_PEER_ADDRESS_BYTES])
 {
 	union name name = {.any = {.sa_family = AF_UNSPEC}};
@@ -86,8 +87,9 @@ void ary_peer_address_get(int fd, struct ary_bytes forwarded, char out[ARY_PEER_
 		read_forwarded(forwarded, out);
 }
 
-/* A socketpair end has no name, so it can be bound to an abstract name that begins with the
- * address. Names must be unique, so the time follows. If bind fails, the client is unknown. */
+/* Binds PAIR_FD, which has no name yet, to an abstract Unix socket name that begins with the
+ * client's address. The time is appended, because names must be unique. If bind fails, the client's
+ * address stays unknown. */
 void ary_peer_address_attach(int pair_fd, int client_fd)
 {
 	union name name = {.pair = {.sun_family = AF_UNIX}};

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 
-enum { ARY_PEER_ADDRESS_BYTES = 46 }; /* of the longest numeric address, with its terminator */
+enum { ARY_PEER_ADDRESS_BYTES = 46 }; /* the longest numeric address, with its terminator */
 
 /* Writes the numeric address of the client of socket FD to OUT; an empty text if it is unknown.
  * FORWARDED is the request's last X-Forwarded-For field, or empty. It is trusted only from a proxy

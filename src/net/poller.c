@@ -10,7 +10,8 @@
 #include "base/check.h"
 #include "net/socket.h"
 
-/* How many events one wait reports at most. The next wait reports the others. */
+/* The most events that one ary_poller_wait, or one ary_poller_wait_for, collects. The next wait
+ * reports the others. */
 enum { EVENTS_MAX = 256, FEW_MAX = 4 };
 
 enum ary_status ary_poller_init(struct ary_poller *poller, struct ary_error *err)

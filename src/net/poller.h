@@ -17,7 +17,7 @@
 #include "env/thread.h"
 
 struct ary_poller {
-	int fd;		      /* private */
+	int fd;		      /* the epoll descriptor; private */
 	struct ary_wake wake; /* ends the current wait, or else the next one */
 };
 

@@ -21,9 +21,10 @@ struct ary_link_key {
 
 struct ary_link;
 
-/* Connects to ADDRESS. KEY NULL: the link is not encrypted. Returns owned.
+/* Connects to ADDRESS. If KEY is NULL, the link is not encrypted. TIMEOUT_MS limits each attempt to
+ * connect, and the handshake. Returns owned.
  * IO: the text names the address and the reason. DENIED: the other side has another key, or none.
- * UNSUPPORTED: this program was built without GnuTLS. Takes TIMEOUT_MS at most. */
+ * UNSUPPORTED: this program was built without GnuTLS. */
 ARY_MUST_CHECK enum ary_status ary_link_connect(const struct ary_address *address,
 						const struct ary_link_key *key, uint64_t timeout_ms,
 						struct ary_link **out, struct ary_error *err);
@@ -38,7 +39,8 @@ ARY_MUST_CHECK enum ary_status ary_link_accept(int fd, const struct ary_link_key
 ARY_MUST_CHECK enum ary_status ary_link_send(struct ary_link *link, const void *data, size_t size,
 					     struct ary_error *err);
 
-/* Receives exactly SIZE bytes, however long that takes. Fails with IO, also at EOF. */
+/* Receives exactly SIZE bytes. Has no timeout, except the one that ary_link_accept sets. Fails with
+ * IO, also at EOF. */
 ARY_MUST_CHECK enum ary_status ary_link_receive(struct ary_link *link, void *data, size_t size,
 						struct ary_error *err);
 

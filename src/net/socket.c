@@ -146,8 +146,8 @@ fail:
 }
 
 /* Whether OS_ERRNO means that this host lacks the address, so that the name's next address should
- * be tried. A port in use is a failure: otherwise half of "localhost" would belong to another
- * server. */
+ * be tried. A port in use does not count: otherwise one name could lead to two different servers,
+ * for example one on IPv4 and one on IPv6. */
 static bool is_absent(int os_errno)
 {
 	return os_errno == EAFNOSUPPORT || os_errno == EADDRNOTAVAIL;

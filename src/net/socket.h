@@ -14,7 +14,7 @@
 
 enum { ARY_ADDRESS_BYTES = 64 };
 
-/* An address to listen on, from HOST:PORT, [HOST]:PORT or PORT. */
+/* An address to listen on or connect to, from HOST:PORT, [HOST]:PORT or PORT. */
 struct ary_address {
 	char host[ARY_ADDRESS_BYTES]; /* numeric or a name, without brackets; never empty */
 	uint16_t port;		      /* 0: the system chooses */

@@ -24,7 +24,8 @@ enum {
 	LONG_RECORD_BYTES = 4 * 1024,
 	/* After this many records, other connections get their turn. */
 	RECORDS_MAX = 8,
-	/* A burst: so much of a reply is read with one system call, and sent with one. */
+	/* The size of a burst: the bytes of a reply that are read with one system call, and then
+	 * sent with one. */
 	BURST_BYTES = 4 * RECORD_BYTES_MAX,
 	/* After this many bursts, other connections get their turn. */
 	BURSTS_MAX = 4,
@@ -280,7 +281,7 @@ static size_t send_to_server(struct ary_tls_connection *connection)
 	return record.size;
 }
 
-/* False: the connection is broken. */
+/* Decrypts the client's records, and sends them to the server. False: the connection is broken. */
 static bool relay_from_client(struct ary_tls_connection *connection)
 {
 	bool is_broken = false;
@@ -341,7 +342,8 @@ static bool send_burst(struct ary_tls_connection *connection, struct ary_bytes b
 	return is_sent;
 }
 
-/* False: the connection is broken. */
+/* Reads the server's bytes, and sends them to the client encrypted. False: the connection is
+ * broken. */
 static bool relay_from_server(struct ary_tls_connection *connection)
 {
 	uint8_t burst[BURST_BYTES];
@@ -390,11 +392,13 @@ static enum ary_tls_state wait_for_close(struct ary_tls_connection *connection)
 									   : ARY_TLS_GONE;
 }
 
-/* False: the connection is broken. */
+/* Relays in each direction that EVENT may have unblocked. IS_CLIENT: the event is for the client's
+ * socket. False: the connection is broken. */
 static bool relay(struct ary_tls_connection *connection, bool is_client,
 		  const struct ary_poller_event *event)
 {
-	/* The server's hang-up may come in the same event as its last bytes, or as writability. */
+	/* Any event of the server's socket retries the record that is pending for the server. A
+	 * hang-up counts as readable, because the server's last bytes may still be unread. */
 	bool has_client_sent = is_client ? event->is_readable : connection->packet != NULL;
 	bool has_server_sent = is_client ? event->is_writable
 					 : event->is_readable || event->is_gone;

@@ -28,7 +28,7 @@ struct ary_tls_credentials {
 
 /* ---- Files ---- */
 
-/* GnuTLS only reads BYTES, but its type does not say so. */
+/* Wraps BYTES for GnuTLS. GnuTLS only reads them, but its pointer type is not const. */
 static gnutls_datum_t datum_of(struct ary_bytes bytes)
 {
 	gnutls_datum_t datum = {.size = (unsigned)bytes.size};

@@ -40,21 +40,22 @@ struct ary_tls_side {
 };
 
 struct ary_tls_connection {
-	TAILQ_ENTRY(ary_tls_connection) link; /* in the list of its state */
+	TAILQ_ENTRY(ary_tls_connection) link; /* in the terminator's list for `state` */
 	enum ary_tls_state state;
-	uint64_t deadline_ms;	    /* when `state` times out; 0: never */
-	struct ary_tls_side client; /* encrypted */
-	/* of the client; copied, since a disconnect erases it */
+	uint64_t deadline_ms;	    /* when `state` times out, if that state has a timeout */
+	struct ary_tls_side client; /* the encrypted socket */
+	/* the client's address; saved here, because the socket forgets it after a disconnect */
 	char address[ARY_PEER_ADDRESS_BYTES];
-	struct ary_tls_side server; /* plain; closed when the server has closed its end */
-	/* owned, like `session`; NULL until the first byte */
+	/* the plain socket; closed when the server has closed its end */
+	struct ary_tls_side server;
+	/* Owned, like `session`. Both are NULL until the client's first byte arrives. */
 	struct ary_tls_credentials *credentials;
 	gnutls_session_t session;
 	gnutls_packet_t packet; /* decrypted record for the server; NULL: none is pending */
 	size_t packet_offset;	/* bytes of `packet` that the server has taken */
 	struct ary_buf unsent;	/* encrypted bytes that the client's socket has not taken yet */
 	size_t unsent_from;	/* offset of the first byte in `unsent` that is not sent */
-	uint64_t key_bytes;	/* sent with the current session key */
+	uint64_t key_bytes;	/* bytes sent with the current session key */
 	uint64_t key_bytes_max; /* key update after this many bytes */
 	bool is_corked;		/* records are collected in `unsent`, to be sent together */
 	bool has_client_ended;	/* the client sends nothing more */

@@ -23,14 +23,16 @@ enum {
 	CLOSE_MS = 5000,
 };
 
-/* The connections in one state. All have the same timeout, so the first one expires first. */
+/* The connections that are in one state, oldest first. All have the same timeout, so the first one
+ * expires first. */
 struct list {
 	TAILQ_HEAD(ary_tls_connection_list, ary_tls_connection) connections;
 	unsigned count;
 	uint64_t timeout_ms; /* 0: none */
 };
 
-/* Default bytes per session key: so few that a client should never need to ask for a key update. */
+/* The default for how many bytes one session key encrypts. It is low enough that a client should
+ * never need to ask for a key update. */
 static const uint64_t KEY_BYTES_MAX = UINT64_C(1) << 36;
 
 struct ary_tls_terminator {
@@ -167,8 +169,8 @@ static void accept_some(struct ary_tls_terminator *tls)
 	}
 }
 
-/* Whether to accept more clients. Meanwhile they wait in the listen backlog, as they do for a
- * server without TLS. */
+/* Whether to accept more clients. While there is no room, they wait in the listen backlog, as they
+ * do for a server without TLS. */
 static bool has_room(const struct ary_tls_terminator *tls)
 {
 	unsigned count = 0;

@@ -29,11 +29,11 @@ struct ary_tls_terminator_options {
 	 * be NULL. Called on the TLS thread. */
 	void (*refused)(const char *client, const char *reason);
 	void *context;
-	struct ary_bytes plain_reply;  /* to clients that speak HTTP without TLS; borrowed */
+	struct ary_bytes plain_reply;  /* sent to clients that speak HTTP without TLS; borrowed */
 	unsigned handshakes_max;       /* most handshakes in progress at once */
 	unsigned connections_max;      /* most connections, not counting handshakes */
 	uint64_t handshake_timeout_ms; /* from accept to the end of the handshake */
-	uint64_t reply_timeout_ms;     /* for a client to take more of what it was sent */
+	uint64_t reply_timeout_ms;     /* how long a client may stall before it reads more */
 	/* Bytes sent to a client before a TLS key update; 0: 64 GiB. Java asks for an update after
 	 * 128 GiB. */
 	uint64_t key_bytes_max;
@@ -48,7 +48,7 @@ ARY_MUST_CHECK enum ary_status ary_tls_terminator_start(
 void ary_tls_terminator_set_credentials(struct ary_tls_terminator *tls,
 					struct ary_tls_credentials *credentials);
 
-/* Accepts no more clients, and drops those that the server has not taken. */
+/* Stops accepting clients, and drops the connections that the server has not taken yet. */
 void ary_tls_terminator_quiesce(struct ary_tls_terminator *tls);
 
 /* Takes TLS (NULL is fine), which must have been quiesced. The server must have closed all its

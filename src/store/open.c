@@ -184,7 +184,8 @@ enum ary_status ary_store_open(const struct ary_store_options *options, struct a
 {
 	struct ary_error own = {.os_errno = 0};
 	enum ary_status status = open_store(options, false, out, err != NULL ? err : &own);
-	/* Retry read-only if the files cannot be written, or the store belongs to a cluster. */
+	/* A read-only command (`no_expiry_writes`) retries with a read-only open if the files
+	 * cannot be written, or the store belongs to a cluster. */
 	if (options->no_expiry_writes &&
 	    (status == ARY_READ_ONLY || (status != ARY_OK && is_denied(err != NULL ? err : &own))))
 		return open_store(options, true, out, err);
@@ -207,7 +208,8 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err)
 	ary_snapshot_seal_active(store);
 	/* If nothing was written since the open, the log still ends with its clean Mark, if any. */
 	bool marked = !store->committer.wrote && store->recovered_clean;
-	/* A failure is also copied to `fault`, so the error must not be NULL. */
+	/* ary_append_close copies its error to the store's `fault`, so it must get a non-NULL
+	 * error. */
 	enum ary_status status = ary_append_close(store, &marked, err != NULL ? err : &own);
 	if (status == ARY_OK)
 		ary_watermark_file_flush(store);

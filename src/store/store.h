@@ -47,8 +47,8 @@ struct ary_store_options {
 	struct ary_env *env;
 	const char *path; /* the store's directory */
 	bool create;	  /* create the directory if it is missing */
-	/* Verify in the background the segments that SNAPSHOT let the open skip. Set by
-	 * long-running processes. */
+	/* Verify in the background the segments that the open skipped because the file SNAPSHOT had
+	 * their keys. Set by long-running processes. */
 	bool scrub;
 	/* Write no Expire records; expired values are still hidden. Set by read-only commands. With
 	 * this, a store opens even if its files cannot be written. */
@@ -64,17 +64,17 @@ struct ary_store_options {
 	/* ---- Limits ---- */
 	uint64_t key_bytes_max;
 	uint64_t value_bytes_max;
-	/* Size of one part of a large value: 1 byte to 1 MiB. While small writes arrive, a group
-	 * has few parts, so that small writes do not wait long. */
+	/* Size of one part of a large value: 1 byte to 1 MiB. While other writes arrive, a group
+	 * commit has only a few parts, so that those writes do not wait long. */
 	uint64_t part_bytes;
-	/* Backpressure: limits the writes that are queued or being committed. Further writes get
-	 * BUSY, except those of an upload. */
+	/* Backpressure: limits the bytes of the writes that are queued or being committed. Further
+	 * writes get BUSY, except those of an upload and those with `is_bounded`. */
 	uint64_t queue_bytes_max;
 	/* With less free disk space than this, writes other than deletes get NO_SPACE. */
 	uint64_t disk_reserve_bytes;
 	/* ---- Performance ---- */
-	/* A segment is sealed at this size, or at a quarter of the free disk space if that is less.
-	 * The quarter counts as at least 1 MiB. */
+	/* A segment is sealed at this size. On a nearly full disk it is sealed sooner: at a quarter
+	 * of the free space, or at 1 MiB if that is more. */
 	uint64_t rotate_bytes;
 	/* Automatic compaction starts at this many stale bytes, or sooner if half of the log is
 	 * stale or the disk is full. 0: never. */
@@ -92,10 +92,12 @@ struct ary_store_options {
 	/* How long the archive (store/archive/archive.h) keeps the records that a compaction has
 	 * dropped. 0: it keeps none. */
 	uint64_t history_ms;
-	/* Size limit of the archive, which also never takes more than half of the free disk space.
-	 * 0: the peak size of the log during `history_ms`, plus a margin. */
+	/* Size limit of the archive. 0: automatic, that is the peak size of the log during
+	 * `history_ms` plus a margin. In either case the archive takes at most half of the free
+	 * disk space. */
 	uint64_t history_bytes_max;
-	/* The margin of `history_bytes_max` is a tenth of the disk, but at least this. */
+	/* The least margin of the archive's automatic size limit (`history_bytes_max` 0). The
+	 * margin is a tenth of the disk if that is more. */
 	uint64_t history_bytes_min;
 	/* How many bytes of a segment or archive file share one key index
 	 * (store/history/key_index.h); at most 16 MiB. */
@@ -103,21 +105,22 @@ struct ary_store_options {
 	/* Size limit of one group commit. Parts of large values and other writes count
 	 * separately. */
 	uint64_t batch_bytes_max;
-	/* How long the commit thread may wait for a group to have as many writes as the last one
-	 * had. It also stops waiting once the time since the last fsync exceeds the duration of
-	 * that fsync, or five times that after a large group. 0: it never waits. */
+	/* Limit of the commit delay: how long the commit thread may wait for a group to have as
+	 * many writes as the last group had. The wait also ends one fsync duration after the last
+	 * fsync, or five after a large group. 0: no delay. */
 	uint64_t gather_us_max;
-	/* How many newlines are written in advance after a segment's end, so that the next fsyncs
-	 * need not store a new file size. 0: none. */
+	/* Preallocation: how many bytes (newlines) are written in advance after a segment's end, so
+	 * that the next fsyncs need not store a new file size. 0: none. */
 	uint64_t preallocate_bytes;
 	/* How much of each segment is memory-mapped, so that ary_store_get of a short value takes
 	 * no system call. 0: nothing. */
 	uint64_t map_bytes_max;
-	/* SNAPSHOT is written only if an open without it would have to read at least this much of
-	 * the log. 0: SNAPSHOT is neither written nor used. */
+	/* The file SNAPSHOT, a checkpoint of the index, is written only if the next open would
+	 * otherwise have to read at least this much of the log. 0: SNAPSHOT is neither written nor
+	 * used. */
 	uint64_t checkpoint_bytes_min;
-	/* SNAPSHOT is written only if it also saves reading this many times the memory of the
-	 * index. */
+	/* While the store runs, SNAPSHOT is written only if the next open would otherwise have to
+	 * read at least this many times the memory size of the index. */
 	uint64_t snapshot_ratio;
 	uint64_t watermark_interval_ms; /* least time between writes of WATERMARK while running */
 	/* Called during recovery. May be NULL. */
@@ -161,7 +164,8 @@ struct ary_value {
 	struct ary_buf part_scratch;
 };
 
-/* Longer values are written in parts, by store/core/upload.h. */
+/* The longest value that one record may hold. Longer values are written in parts
+ * (store/core/upload.h). */
 #define ARY_VALUE_INLINE_BYTES_MAX (UINT64_C(4) << 20)
 
 /* Reads KEY's value, unless it has expired. Of a large value, this reads everything but its bytes.
@@ -184,8 +188,9 @@ ARY_MUST_CHECK enum ary_status ary_store_get_cached(struct ary_store *store, str
 
 void ary_value_release(struct ary_value *value);
 
-/* Returns the seq of KEY's last Set, or 0 if KEY is missing or was removed. An expired value counts
- * until its Expire record is written. So if this number changes, the value may have changed. */
+/* Returns the seq of KEY's last Set, or 0 if KEY is missing or was removed. An expired value keeps
+ * its seq until its Expire record is written. If the result changes between two calls, the value
+ * may have changed. */
 uint64_t ary_store_seq_of(struct ary_store *store, struct ary_bytes key);
 
 /* Called for each key in order; KEY borrows until it returns. It must not call the store. Returning
@@ -206,8 +211,8 @@ struct ary_entry;
 
 /* The progress of a scan. All zero before the first call; the caller releases `last`. */
 struct ary_scanned {
-	/* Keys examined, including expired ones. Set it to 0 before each call, unless earlier scans
-	 * count towards the limit. */
+	/* Keys examined, including expired ones. Set it to 0 before each call, unless several calls
+	 * are to share one limit of ARY_SCAN_KEYS_MAX. */
 	uint64_t keys;
 	bool is_cut;	     /* the scan stopped at its limit: more keys may follow `last` */
 	struct ary_buf last; /* if `is_cut`: the last key that was looked at */
@@ -262,8 +267,9 @@ enum ary_write_op {
 	ARY_WRITE_MEMBERS, /* has only `membership`; the cluster handles it, not the store */
 };
 
-/* The highest `source_seq` that a store jumps past. Only a migration goes so high, and leaves seqs
- * for 250,000 more jumps. A restore stops far below (store/commit/precondition.c). */
+/* The highest `source_seq` that a store's seq jumps beyond. The seqs above it are enough for
+ * 250,000 more jumps. Only a shard migration goes so high; a restore has a far lower limit
+ * (store/commit/precondition.c). */
 #define ARY_SOURCE_SEQ_MAX (ARY_SEQ_MAX / 4 * 3)
 
 /* How many writes a batch may have. */
@@ -279,13 +285,13 @@ struct ary_write_timing {
 
 /* One write, allocated by the caller and borrowed by the store until `done`. */
 struct ary_write {
-	/* The command. All views are borrowed until `done`. */
+	/* The request, which the caller fills in. All views are borrowed until `done`. */
 	enum ary_write_op op;
 	struct ary_bytes key;
 	struct ary_bytes value;
 	struct ary_attributes attributes; /* stored unchecked: `sha256` need not match the value */
 	struct ary_bytes by; /* Set, removal: the name of the client's token, or empty */
-	/* TTL from the commit on, or 0; if set, `attributes.expires_ms` must be 0 */
+	/* The TTL, counted from the commit; 0: none. If set, `attributes.expires_ms` must be 0. */
 	uint64_t ttl_ms;
 	/* Part: the upload that it belongs to. Set: NULL, or the upload whose parts become the
 	 * value; `value` is empty then. See store/core/upload.h. */
@@ -295,28 +301,30 @@ struct ary_write {
 	/* For a Set of ARY_PLACEMENT_KEY: the migration step, from which the store builds `value`.
 	 * Otherwise NULL. */
 	const struct ary_placement_step *step;
-	uint64_t move; /* the migration of a prefix that this write belongs to; 0: none */
+	uint64_t move; /* number of the prefix migration that makes this write; 0: none */
 	/* Compare-and-swap preconditions, checked at the commit (RFC 9110 section 13.1): the key's
 	 * current seq must be in `if_match` (NONE: no precondition) and must not be in
 	 * `if_none_match`. */
 	struct ary_match_set if_match;
 	struct ary_match_set if_none_match;
-	/* For a restore: the seq that this write had in the source store; 0: none. The store's seq
-	 * then jumps far beyond it, unless it already is far beyond. So no seq that the source may
-	 * have used before it was lost is reused here. A replicated store cannot jump: it refuses a
-	 * seq that it has not reached. */
+	/* For a restore: the seq that this write had in the source store; 0: none. This store's seq
+	 * then jumps far beyond it, unless it is far ahead already. So this store reuses no seq
+	 * that the source may have given out after the backup. A replicated store cannot jump: it
+	 * refuses a `source_seq` that it has not reached. */
 	uint64_t source_seq;
-	/* The caller itself limits its bytes in the queue, so a full queue never gives BUSY. */
+	/* The caller itself limits how many bytes it queues, so this write gets no BUSY from a full
+	 * queue. */
 	bool is_bounded;
 	/* Pipelining: writes that share `failed_position` must happen in the order of their
-	 * `position`, from 1 on. It holds the lowest position that has failed, or 0. All later
-	 * writes get CANCELLED. A removal of a missing key and an unmet precondition are not
+	 * `position`, from 1 on. *failed_position is the lowest position that has failed, or 0. All
+	 * later writes get CANCELLED. A removal of a missing key and an unmet precondition are not
 	 * failures. Borrowed until `done`. NULL: the write depends on no other. */
 	_Atomic uint64_t *failed_position;
 	uint64_t position;
 	/* The least durability that the write needs. The store's own applies if it is stronger. */
 	enum ary_durability durability;
-	/* Borrowed until `done`, and filled before it. NULL: nothing is measured. */
+	/* Gets the durations of the write's stages before `done` is called; borrowed until then.
+	 * NULL: nothing is measured. */
 	struct ary_write_timing *timing;
 	/* Atomic batch (transaction): all its writes happen, or none. The first write has
 	 * `is_batch`, and `batch_next` links the others. Only the first one is submitted, and its
@@ -354,8 +362,9 @@ struct ary_write {
 	uint64_t seq;
 	uint64_t time_ms; /* OK, for a Set: the `time_ms` of the new value */
 	bool replaced;	  /* OK: the key had a value before */
-	/* OK, for a Set: `attributes.expires_ms` is when the value expires, or 0. */
-	/* OK: `durability` is the one that was applied. */
+	/* Also a result: after an OK Set, `attributes.expires_ms` is when the value expires, or
+	 * 0. */
+	/* Also a result: after OK, `durability` is the durability that was applied. */
 
 	/* Private to the store and the cluster. */
 	uint64_t key_hash;    /* the index's hash of `key` */
@@ -380,9 +389,9 @@ void ary_store_submit(struct ary_store *store, struct ary_write *write);
  * `context` of WRITE itself. */
 enum ary_status ary_store_write(struct ary_store *store, struct ary_write *write);
 
-/* Returns the latest time of any record, including records that a compaction has dropped. From now
- * on the result is at least AT_LEAST_MS. That also holds after a restart, once a write submitted
- * after this call is stored. */
+/* Returns the latest time that the store has seen, after raising it to AT_LEAST_MS. No record has a
+ * later time, not even one that a compaction has dropped. The raised time survives a restart once a
+ * write submitted after this call is stored. */
 uint64_t ary_store_latest_ms(struct ary_store *store, uint64_t at_least_ms);
 
 /* ---- Compaction ---- */
@@ -401,7 +410,7 @@ struct ary_compaction_report {
 	uint64_t logs_after;
 	uint64_t bytes_before; /* of all segments, including those not rewritten */
 	uint64_t bytes_after;
-	uint64_t selected_logs; /* segments to rewrite: those worth it, and cheap neighbours */
+	uint64_t selected_logs; /* segments to rewrite: those stale enough, and cheap neighbours */
 	uint64_t selected_bytes;
 	uint64_t scanned_bytes; /* progress: how much of `selected_bytes` is read */
 	uint64_t written_bytes; /* of the output segments */
@@ -413,7 +422,7 @@ struct ary_compaction_report {
 
 /* One caller's request for a compaction, allocated by the caller, borrowed until `done`. */
 struct ary_compaction_request {
-	bool full; /* rewrite every segment that has stale bytes, not only those worth it */
+	bool full; /* rewrite every segment that has any stale bytes */
 	void (*done)(struct ary_compaction_request *request);
 	void *context;
 	/* The result, in `report.status`:
@@ -431,9 +440,10 @@ struct ary_compaction_request {
 
 /* Starts a compaction of the segments whose stale share is at least a quarter of `compact_percent`.
  * A `full` request rewrites all segments that have stale bytes.
- * A request joins the running compaction if that rewrites enough for it. A full request joins only
- * if nothing was written since that compaction began. Otherwise another compaction follows. `done`
- * is called exactly once: on another thread, or on this one if the request is refused at once. */
+ * If a compaction is running and rewrites at least the segments that REQUEST asks for, REQUEST
+ * shares its result. A full request does so only if nothing was written since that compaction
+ * began. Otherwise another compaction follows. `done` is called exactly once: on another thread, or
+ * on this one if the request is refused at once. */
 void ary_store_compact(struct ary_store *store, struct ary_compaction_request *request);
 
 /* As ary_store_compact, but does not wait for the result. When this returns, reports already show a

@@ -21,7 +21,7 @@ enum {
 	ROUNDS_MORE_MAX = 100,
 };
 
-/* The lowest and highest number of a log. */
+/* Finds the lowest and the highest segment number. */
 static void log_range(const struct server *server, unsigned long *low, unsigned long *high)
 {
 	char path[SERVER_PATH_BYTES + 8];
@@ -55,7 +55,7 @@ TEST(kill_9_loses_no_acknowledged_write)
 
 	print_message("ARYAVARTH_SEED=%u ARYAVARTH_KILLS=%u\n", seed, kills);
 	struct server *server = server_start(options);
-	/* On a slow machine it takes more rounds until a compaction has ended. */
+	/* On a slow host it takes more rounds until a compaction has ended. */
 	for (unsigned i = 0; i < kills || (low == 0 && i < kills + ROUNDS_MORE_MAX); i++) {
 		size_t before = load_acknowledged(load);
 		load_go_on(load, server->port);

@@ -45,7 +45,7 @@ struct worker {
 	unsigned random;
 	unsigned version; /* the last one sent */
 	unsigned long answered;
-	unsigned long seen;    /* values that end, before that */
+	unsigned long seen;    /* values with a TTL, before their expiry */
 	unsigned long expired; /* gone by their end */
 	unsigned wrong;	       /* answers that no right server gives */
 	char first_wrong[160];

@@ -21,7 +21,7 @@ const unsigned long fuzz_runs = 2000;
 
 enum option {
 	FRAGMENTS_MASK = 7,
-	OPTION_CROWDED = 8,   /* no place is free: only probes are answered */
+	OPTION_CROWDED = 8,   /* no connection slot is free: only probes are answered */
 	OPTION_UNKNOWN = 64,  /* the HTTP library is taken for one that was never tested */
 	OPTION_NO_ROOM = 128, /* hardly any byte may be in flight */
 };

@@ -135,8 +135,8 @@ static size_t open_gap(size_t at, size_t size)
 	return size;
 }
 
-/* Copies a piece of some input, maybe of this one as it was, to AT: over what is there, or
- * between. */
+/* Copies a random fragment of some input to AT, maybe of the original of this one. Inserts it if
+ * BETWEEN, and overwrites otherwise. */
 static void splice(size_t at, bool between)
 {
 	const struct ary_buf *other = &inputs[draw_below(input_count)];

@@ -254,7 +254,7 @@ static void take_members(struct ary_bytes *input, struct ary_buf *buf)
 	}
 }
 
-/* Fills the fields of records that only a store on several machines has. */
+/* Fills the record fields that only a replicated store has. */
 static void fill_replicated(struct ary_bytes *input, struct ary_record *record, struct room *room)
 {
 	bool is_log = record->op == ARY_OP_LOG && ary_record_version_is_replicated(record->version);

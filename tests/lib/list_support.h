@@ -28,7 +28,7 @@ static inline void put_all(struct api_fixture *fixture, const char *const *keys)
 	}
 }
 
-/* GET of TARGET with Accept (or NULL); REQUEST is to be released. */
+/* Sends a GET of TARGET with the Accept header ACCEPT (NULL: none). Release REQUEST. */
 static inline unsigned get(struct api_fixture *fixture, const char *target, const char *accept,
 			   struct api_request *request)
 {
@@ -48,13 +48,13 @@ static inline const char *const *tree(void)
 	return names;
 }
 
-/* A listing of that tree, as text. */
+/* A listing of the keys of tree(): its request target, and the expected text. */
 struct listing {
 	const char *target;
 	const char *lines;
 };
 
-/* The listings, from 0 on; NULL behind the last. */
+/* Returns listing INDEX, counted from 0, or NULL after the last one. */
 static inline const struct listing *listing_at(size_t index)
 {
 	static const struct listing listings[] = {

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-/* The built program, $ARYAVARTH, run once to its end.
+/* Runs the built program, $ARYAVARTH, until it exits.
  *
- * Whatever cannot be set up fails the test that runs. Threads: any. */
+ * A failed setup fails the running test. Threads: any. */
 #ifndef TESTS_LIB_PROGRAM_H
 #define TESTS_LIB_PROGRAM_H
 
 #include <stddef.h>
 
-/* What came of a run. */
+/* The result of one run of the program. */
 struct program {
-	int status; /* its exit status, or 128 and the signal that ended it */
-	char *out;  /* standard output, terminated */
+	int status; /* the exit status, or 128 plus the number of the fatal signal */
+	char *out;  /* standard output, NUL-terminated */
 	size_t out_size;
-	char *err;	/* standard error, terminated */
-	long rss_bytes; /* the most memory that it had */
+	char *err;	/* standard error, NUL-terminated */
+	long rss_bytes; /* peak resident memory */
 };
 
 /* Runs `aryavarth WORD...` (NULL-terminated) with INPUT (NULL: none) as standard input, and fills

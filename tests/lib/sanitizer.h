@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* SANITIZED: this build is watched by a sanitizer, or by valgrind, under which everything takes
- * longer and needs more memory, and which follow real threads only. */
+/* SANITIZED is 1 in a build for a sanitizer or for valgrind. There, everything takes more time and
+ * memory, and fibers cannot be used, because these tools support only real threads. */
 #ifndef ARY_TESTS_LIB_SANITIZER_H
 #define ARY_TESTS_LIB_SANITIZER_H
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* A real server in a process of its own: `$ARYAVARTH serve` on a port of the system's choice, in a
- * directory that is removed at the end. It dies with the test, however that ends.
+/* A real server in a child process: `$ARYAVARTH serve` on a free port, in a temporary directory.
+ * The server dies with the test, however the test ends.
  *
- * Threads: one at a time. Whatever goes wrong fails the test that runs. */
+ * Threads: one at a time. Any failure fails the running test. */
 #ifndef TESTS_LIB_SERVER_PROCESS_H
 #define TESTS_LIB_SERVER_PROCESS_H
 
@@ -15,9 +15,9 @@ enum { SERVER_PATH_BYTES = 256, SERVER_OPTIONS_MAX = 32 };
 struct server {
 	pid_t pid; /* 0: not running */
 	int port;
-	char home[SERVER_PATH_BYTES];	  /* temporary: holds the store and what the server said */
+	char home[SERVER_PATH_BYTES];	  /* temporary directory with `store` and `messages` */
 	char store[SERVER_PATH_BYTES];	  /* --dir */
-	char messages[SERVER_PATH_BYTES]; /* standard error of all runs */
+	char messages[SERVER_PATH_BYTES]; /* the file with standard error of all runs */
 	const char *options[SERVER_OPTIONS_MAX];
 	size_t option_count;
 };
@@ -33,13 +33,13 @@ void server_restart(struct server *server);
 /* As server_restart, but does not wait for readiness: only for the port. */
 void server_relaunch(struct server *server);
 
-/* What the server has said so far, in all its runs. Returns owned. */
+/* Returns the log messages of all runs of SERVER so far; owned. */
 char *server_read_messages(const struct server *server);
 
-/* Sends SIGTERM and waits. Answers the exit code, or 128 and the signal that ended it. */
+/* Sends SIGTERM and waits. Returns the exit status, or 128 plus the number of the fatal signal. */
 int server_stop(struct server *server);
 
-/* Sends SIGTERM and waits for nothing; server_wait answers as server_stop. */
+/* Sends SIGTERM without waiting. server_wait then waits, and returns as server_stop. */
 void server_terminate(struct server *server);
 int server_wait(struct server *server);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Numbers that the environment gives to tests. */
+/* Numeric settings of tests, from environment variables. */
 #ifndef ARY_TESTS_LIB_SETTINGS_H
 #define ARY_TESTS_LIB_SETTINGS_H
 
@@ -14,8 +14,8 @@ static inline uint64_t number_from(const char *name, uint64_t otherwise)
 	return text != NULL ? strtoull(text, NULL, 10) : otherwise;
 }
 
-/* A test that tries many cases tries one in so many: all of them, unless ARYAVARTH_ONE_IN says
- * otherwise. script/test tries all. A build with other options is checked with a part of them. */
+/* Returns N: a test with many cases tries one of every N. N is ARYAVARTH_ONE_IN, by default 1.
+ * script/test tries all cases; builds with other options are checked with a sample. */
 static inline unsigned one_in(void)
 {
 	uint64_t many = number_from("ARYAVARTH_ONE_IN", 1);

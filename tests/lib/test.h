@@ -40,7 +40,7 @@ struct test_fixture {
 	CMFixtureFunction teardown;
 };
 
-/* What the macros define, or else all zero. */
+/* Defined by EACH, GROUP and SKIP_FILE. All zero in a file without that macro. */
 extern struct test_fixture test_each;
 extern struct test_fixture test_group;
 extern const char *test_skip_reason;
@@ -52,7 +52,7 @@ void test_add(int line, const char *name, CMUnitTestFunction run, CMFixtureFunct
 /* Ends the program, which counts as skipped: for a setup that finds out that no test can run. */
 ARY_NORETURN void test_skip(const char *reason);
 
-/* A setup for GROUP: of the messages to people, only errors are printed. */
+/* A setup for GROUP that turns off all log messages except errors. */
 int test_print_errors_only(void **state);
 
 #endif

@@ -16,13 +16,13 @@ struct tmpdir {
 /* Makes a new, empty directory. */
 void tmpdir_create(struct tmpdir *tmpdir);
 
-/* Removes it with everything in it. */
+/* Removes the directory with everything in it. */
 void tmpdir_remove(struct tmpdir *tmpdir);
 
-/* Writes the path of NAME inside the directory to OUT; answers OUT. */
+/* Writes the path of NAME inside the directory to OUT, and returns OUT. */
 const char *tmpdir_join(const struct tmpdir *tmpdir, const char *name, char out[TMPDIR_PATH_BYTES]);
 
-/* A directory that is open in the system's environment. */
+/* A temporary directory that is open in the POSIX env. */
 struct tmpdir_open {
 	struct tmpdir tmpdir;
 	struct ary_dir *dir;

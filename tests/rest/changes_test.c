@@ -57,7 +57,7 @@ TEST(client_goes_on_from_where_it_was)
 	changes_expect_end(&stream);
 }
 
-/* Such a place is from another store, or was lost with the power. */
+/* A seq that the store does not know is from another store, or was lost in a power failure. */
 TEST(unknown_position_begins_anew)
 {
 	struct rest *rest = *state;

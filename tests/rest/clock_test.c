@@ -34,7 +34,7 @@ enum {
 static char offset_path[SERVER_PATH_BYTES];
 static long offset_s; /* of the server's clock */
 
-/* Sets the server's clock ahead of the machine's, by what may be negative. */
+/* Sets the server's clock ahead of the host's by OFFSET, which may be negative. */
 static void set_clock(long offset)
 {
 	char path[SERVER_PATH_BYTES + 4];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a store of which half is garbage is compacted under load: no request fails, and the
- * memory of the server does not grow with the data; where little is garbage, and in one log, the
- * others are not rewritten.
+ * memory of the server does not grow with the data; where little is garbage, and in one segment,
+ * the others are not rewritten.
  *
  * ARYAVARTH_LOAD_MIB sets the size of the store (48). With 2048 it took 3 minutes on two processors
  * and a virtual disk. VmRSS was 9.8 MB before the compaction, and at most 13.0 MB during it. */
@@ -179,7 +179,7 @@ TEST(half_garbage_under_load)
 	rest_end(rest);
 }
 
-/* A hundredth of the store is garbage, all of it in one log, which is left alone or rewritten; the
+/* A hundredth of the store is garbage, all of it in one segment. That segment may be rewritten; the
  * others are left alone. */
 TEST(little_garbage_is_not_worth_the_whole_store)
 {

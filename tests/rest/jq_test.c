@@ -48,7 +48,7 @@ static size_t check_text(const char *name, char *text, size_t size, bool is_runn
 	return lines;
 }
 
-/* A compaction may remove a log between its name and its opening. */
+/* A compaction may remove a segment after it was listed and before it is opened. */
 static size_t check_file(int directory, const char *name, bool is_running)
 {
 	int fd = openat(directory, name, O_RDONLY | O_CLOEXEC);

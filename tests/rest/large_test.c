@@ -327,8 +327,8 @@ TEST(refused_body_may_be_sent_to_its_end)
 	rest_end(rest);
 }
 
-/* Each MiB may take as long as a body may. All of them take longer, but each one takes so little
- * time that the test also passes on a busy machine. */
+/* The body timeout applies to each MiB. The whole body takes longer than that, but each MiB is so
+ * fast that the test also passes on a busy host. */
 TEST(refused_body_may_be_sent_slowly)
 {
 	static const char *const options[] = {"--body-timeout-ms", "4000", NULL};
@@ -422,9 +422,9 @@ static unsigned long long read_stat(struct rest *rest, const char *name)
 	return value;
 }
 
-/* At each place of an upload: before its body, in a piece, at the end of one, between two, before
- * its last byte. Nothing is seen of it, its memory comes back, and a compaction drops its parts.
- * This needs a server without other values. */
+/* The client leaves at each point of an upload: before the body, within a chunk, at the end of one,
+ * between two, before the last byte. Nothing of the upload is visible, its memory is freed, and a
+ * compaction drops its parts. This needs a server without other values. */
 TEST_WITH(client_that_leaves_leaves_nothing, setup, rest_teardown)
 {
 	static const size_t offsets[] = {0,	    1,	       CHUNK - 1,     CHUNK,
@@ -470,7 +470,7 @@ TEST(upload_that_trickles_is_cut_off)
 	rest_end(rest);
 }
 
-/* Each piece may take as long as a body may. */
+/* The body timeout applies to each chunk, and not to the whole upload. */
 TEST(upload_that_gets_on_is_not_cut_off)
 {
 	static const char *const options[] = {"--body-timeout-ms", "6000", NULL};

@@ -15,7 +15,7 @@
 
 enum { REQUESTS = 6, CONNECTIONS_MAX = 512, STALLED_AFTER_MS = 60000 };
 
-/* This process and the server may have as many connections as the machine allows. */
+/* Lets this process and the server have as many connections as the host allows. */
 static int setup(void **state)
 {
 	struct rlimit files;

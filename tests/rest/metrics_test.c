@@ -78,7 +78,7 @@ TEST(each_request_is_counted_and_written_once)
 	assert_int_equal(metric(rest, KEY_REQUESTS("HEAD", "200")), 1);
 	assert_int_equal(metric(rest, KEY_REQUESTS("GET", "404")), 1);
 	assert_true(metric(rest, "\naryavarth_connections ") >= 1);
-	/* The first GET read the value, and the others got the kept reply. */
+	/* The first GET read the value, and the others got the cached reply. */
 	assert_int_equal(
 		count_lines(rest, "method=GET target=\"/keys/a\" status=200 bytes=5 ms=", 10), 10);
 	assert_int_equal(

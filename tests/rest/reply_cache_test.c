@@ -21,8 +21,8 @@ static void *start(const char *hot_bytes)
 	return rest_start(options);
 }
 
-/* Sixteen places for forty keys, so that answers come and go; values on both sides of what is
- * kept. */
+/* A cache with sixteen slots for forty keys, so that responses are evicted. Some values are too
+ * large to be cached. */
 static int setup_small(void **state)
 {
 	*state = start("64KiB");
@@ -224,7 +224,7 @@ TEST(last_modified_is_never_later_than_date)
 	}
 }
 
-/* Writes over VALUE wherever it stands in the first log. */
+/* Overwrites VALUE wherever it occurs in the first segment. */
 static void damage_log(const struct rest *rest, const char *value)
 {
 	char path[SERVER_PATH_BYTES + 16];

@@ -9,7 +9,7 @@
 
 GROUP(rest_setup, rest_teardown);
 
-/* Large enough to come in many pieces; each range must be those bytes and no others. */
+/* The value is large enough to come in many chunks. Each range must have exactly its bytes. */
 TEST(parts_make_the_whole)
 {
 	enum { VALUE_BYTES = 300001, PART_BYTES = 65537 };

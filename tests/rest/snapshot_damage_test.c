@@ -163,7 +163,7 @@ static void flip(struct scene *scene)
 		  (uint8_t)(1 + sim_draw(&scene->random, 255)));
 }
 
-/* Logs are mapped, and each line that is read is verified; SNAPSHOT is not. */
+/* Segments are mapped, and each line that is read is verified. SNAPSHOT is not mapped. */
 static void check_maps(const struct scene *scene)
 {
 	char path[TEXT_BYTES];
@@ -202,7 +202,7 @@ static void cut(struct scene *scene)
 		      sim_draw(&scene->random, file_bytes(path, ARY_FILENAME_SNAPSHOT)));
 }
 
-/* As a tool does that writes a file in its place: the name stays that of the same file. */
+/* Overwrites SNAPSHOT in place with random bytes, as some tools write: it stays the same inode. */
 static void overwrite(struct scene *scene)
 {
 	const char *path = scene->rest->server->store;
@@ -287,9 +287,9 @@ TEST(lost_contents_change_nothing)
 	end(scene, 2, 2);
 }
 
-/* ---- Damage to a listed log ---- */
+/* ---- Damage to a segment that SNAPSHOT lists ---- */
 
-/* A byte of a log. */
+/* The location of a byte in a segment. */
 struct location {
 	unsigned log;
 	uint64_t offset;
@@ -301,7 +301,7 @@ static const char *name_log(unsigned log, char out[ARY_FILENAME_BYTES])
 	return out;
 }
 
-/* Chooses a byte of any log but the last one, which has only the lines of the close. */
+/* Chooses a byte of any segment but the last one, which has only the lines of the close. */
 static struct location draw_location(struct scene *scene)
 {
 	const char *path = scene->rest->server->store;

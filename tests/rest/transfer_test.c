@@ -149,7 +149,7 @@ static long sum_of(const struct client_reply *reply)
 	return sum;
 }
 
-/* Reads all accounts as of one moment, again and again. */
+/* Reads all accounts as of one point in time, again and again. */
 static void *audit(void *context)
 {
 	struct transfer_client *own = context;

@@ -187,8 +187,8 @@ TEST(stop_completes_the_streams)
 	stream_close(&events);
 }
 
-/* What the client does not take stays in the system's buffers, and at most a piece in the
- * server. */
+/* Data that the client does not read stays in the socket buffers. The server holds at most one
+ * chunk. */
 TEST(client_that_reads_nothing_is_cut_off)
 {
 	enum { SIZE = 256 * 1024, VALUES = 64 };

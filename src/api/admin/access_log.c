@@ -16,7 +16,7 @@ enum {
 	ID_BYTES_MAX = 128,
 };
 
-/* Numbers and names are copied without printf, which would take longer than all the rest. */
+/* Appends TEXT with memcpy. printf would take longer than all the rest of logging a request. */
 static void put(struct ary_access_log *log, struct ary_bytes text)
 {
 	memcpy(log->text + log->size, text.data, text.size);

@@ -98,7 +98,7 @@ void ary_admin_compact_finish(struct ary_api *api, struct ary_call *call)
 		(void)ary_problem_respond_status(call, report->status, &report->error);
 }
 
-/* A running compaction may take a moment to stop. Its finished merges are not undone. */
+/* Cancels the running compaction, which may take a moment to stop. Its finished merges stay. */
 enum ary_step ary_admin_compact_cancel(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_store *store = ary_api_store(api);
@@ -214,8 +214,9 @@ static void check_store(struct ary_api *api, struct report *report)
 			  ary_placements_are_known(ary_api_store(api)) ? NULL : ARY_PLACEMENT_HINT);
 }
 
-/* Adds the cluster check, if this node is in a cluster. Returns false if the check failed: a node
- * that still waits for its peers has no log to replay. */
+/* Adds the cluster's readiness check to REPORT, if this node is in a cluster. Returns false if that
+ * check failed. The caller then omits the replay check, because a node that waits for its peers has
+ * no log to replay. */
 static bool check_cluster(struct ary_api *api, struct report *report)
 {
 	struct ary_error err;

@@ -106,8 +106,8 @@ enum ary_step ary_admin_cluster(struct ary_api *api, struct ary_call *call)
 
 /* ---- Readiness ---- */
 
-/* A node that has lagged behind the leader for longer is not ready. By default, reads wait equally
- * long for the node to catch up, and then fail. */
+/* A node that lags behind the leader for longer than this is not ready. This is also the default
+ * timeout of a read that waits for the node to catch up. */
 enum { LAG_MS_MAX = 2000 };
 
 /* Fails with BUSY and TEXT, followed by the addresses of the disconnected nodes. With FULL, lists
@@ -168,7 +168,8 @@ enum ary_status ary_admin_cluster_ready(struct ary_api *api, struct ary_error *e
 		return ary_fail(err, ARY_BUSY, "the store is being copied from another machine");
 	if (state.is_removed)
 		return ary_fail(err, ARY_BUSY, "this machine was removed from the cluster");
-	/* A node has no leader while it replays its log. The "replay" check reports that state. */
+	/* A node has no leader while it replays its log. The "replay" check of /readyz reports
+	 * that. */
 	if (atomic_load(&api->replica) == NULL)
 		return ARY_OK;
 	if (state.leader == SIZE_MAX)
@@ -222,7 +223,8 @@ static bool read_member(const json_t *object, struct ary_cluster_member *member)
 	return true;
 }
 
-/* Returns the peer index of the member whose address is field NAME of ROOT; SIZE_MAX: none. */
+/* Returns the peer index of the member whose address is in the JSON field NAME of ROOT. SIZE_MAX:
+ * there is no such member. */
 static size_t peer_of(const json_t *root, const char *name, const struct ary_cluster_state *state)
 {
 	const char *address = json_string_value(json_object_get(root, name));

@@ -35,8 +35,8 @@ static void free_change(void *work)
 	free(change);
 }
 
-/* Returns the kind of membership change that the query asks for, or ARY_MEMBER_OPS unless it
- * asks for exactly one. */
+/* Returns the membership change that the query asks for. Returns ARY_MEMBER_OPS (invalid) unless it
+ * asks for exactly one, with the parameters that belong to it. */
 static enum ary_member_op find_kind(struct ary_call *call)
 {
 	enum ary_member_op found = ARY_MEMBER_OPS;

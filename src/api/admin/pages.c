@@ -72,7 +72,7 @@ static void add_script_policy(struct ary_response *response, const struct ary_em
 struct page {
 	const struct ary_embedded *file;
 	const char *type;
-	const char *caching;	    /* its Cache-Control; NULL: ARY_PAGE_CACHING */
+	const char *caching;	    /* Cache-Control; NULL: ARY_PAGE_CACHING */
 	const char *placeholder;    /* the text in the file to replace */
 	struct ary_buf replacement; /* replaces `placeholder`; empty: the file is sent unchanged */
 };

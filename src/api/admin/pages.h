@@ -11,8 +11,9 @@
 
 #define ARY_TYPE_HTML "text/html; charset=utf-8"
 
-/* The Content-Security-Policy of pages. A page may load only our style sheet and inline images. No
- * site may show it in a frame. /browse and /docs have a script, and policies of their own. */
+/* The Content-Security-Policy of pages without a script. Such a page may load only our style sheet
+ * and inline images, and no site may show it in a frame. /browse and /docs have a script, so they
+ * have their own policies. */
 #define ARY_PAGE_POLICY                                                                            \
 	"default-src 'none'; style-src 'self'; img-src data:; base-uri 'none'; "                   \
 	"form-action 'none'; frame-ancestors 'none'"
@@ -31,8 +32,8 @@ struct ary_embedded {
 };
 
 extern const struct ary_embedded ary_openapi_yaml; /* the OpenAPI description */
-extern const struct ary_embedded ary_openapi_json; /* the description as JSON */
-extern const struct ary_embedded ary_docs_html;	   /* a page that shows the description */
+extern const struct ary_embedded ary_openapi_json; /* the OpenAPI description as JSON */
+extern const struct ary_embedded ary_docs_html;	   /* the /docs page, which shows the API */
 extern const struct ary_embedded ary_browse_html;  /* a page to view and edit keys */
 extern const struct ary_embedded ary_root_html;
 extern const struct ary_embedded ary_root_text;

@@ -320,7 +320,7 @@ static struct ary_bytes bytes_of(const json_t *text)
 				  json_string_length(text)};
 }
 
-/* Writes the key of a listed OBJECT to KEY, which is emptied first. */
+/* Decodes the key of OBJECT, one entry of a listing, into KEY, which is emptied first. */
 static enum ary_status read_key(const json_t *object, struct ary_buf *key)
 {
 	const json_t *text = json_object_get(object, "key");

@@ -3,7 +3,7 @@
  * parse it. Both sides are here, so that the member names are defined in one place.
  *
  * The parsers do not trust their input: a number that is missing, or has another type, counts as 0.
- * Threads: any. Limits: none of its own; the caller limits the bytes. */
+ * Threads: any. Limits: the caller must limit the size of the input. */
 #ifndef ARY_API_ADMIN_REPORT_H
 #define ARY_API_ADMIN_REPORT_H
 
@@ -37,17 +37,18 @@ bool ary_report_has_clock_skew(const struct ary_cluster_member *member);
 /* Makes STATE the body of RESPONSE. */
 void ary_report_write_cluster(struct ary_response *response, const struct ary_cluster_state *state);
 
-/* Finds out why a request failed, from the HTTP status and the body of the response. Fills ERR with
- * the title and the detail of the problem, or with the HTTP status if there is no title. Returns
- * the status of the failure, never OK:
- * - a problem of this server: as ary_problem_status
- * - any other 503: BUSY
- * - any other 5xx, if IS_WRITE: UNCERTAIN, because a proxy may have lost only the response
- * - anything else: IO */
+/* Parses the error response to a failed request. Fills ERR with the title and the detail of the
+ * problem (RFC 9457), or with the HTTP status if there is no title. Returns a status that is never
+ * OK:
+ * - for a problem that Aryavarth defines: the result of ary_problem_status
+ * - for any other 503: BUSY
+ * - for any other 5xx, if IS_WRITE: UNCERTAIN, because a proxy may have lost only the response
+ * - otherwise: IO */
 enum ary_status ary_report_read_failure(unsigned http_status, struct ary_bytes body, bool is_write,
 					struct ary_error *err);
 
-/* Returns the line number that the error response BODY refers to; 0: none. */
+/* Returns the number of the line of an import that failed, from the error response BODY; 0:
+ * none. */
 uint64_t ary_report_failed_line(struct ary_bytes body);
 
 /* Whether BODY is the summary of an import by POST /changes. Sets *CONFLICTS_OUT to the number of
@@ -80,7 +81,8 @@ ARY_MUST_CHECK enum ary_status ary_report_read_page(struct ary_bytes body, ary_s
 						    struct ary_error *err);
 
 /* Parses BODY, a page of GET /keys/KEY?history, and appends a line to OUT for each version.
- * *NEXT_OUT is as for ary_report_read_page. CORRUPT if BODY is no such page. NO_MEMORY. */
+ * *NEXT_OUT gets the token of the next page, and is empty after the last page. Fails with CORRUPT
+ * if BODY is no such page, or with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_report_read_versions(struct ary_bytes body, struct ary_buf *out,
 							struct ary_buf *next_out,
 							struct ary_error *err);

@@ -109,7 +109,7 @@ void ary_request_stats_durations(const struct ary_request_stats *first, struct a
 	}
 }
 
-/* Sums the counts for ROUTE, METHOD and STATUS over the threads from FIRST up to, but without, END.
+/* Sums the counts for ROUTE, METHOD and STATUS over the threads from FIRST to END (exclusive).
  * Returns false if none of these threads has such a tally. */
 static bool sum(const struct ary_request_stats *first, const struct ary_request_stats *end,
 		size_t route, enum ary_method method, unsigned status, uint64_t *out)

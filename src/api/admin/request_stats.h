@@ -3,7 +3,7 @@
  *
  * Each http thread has its own object, so that counting a request costs only plain additions. GET
  * /metrics sums the objects.
- * Threads: only the owning thread calls count and set_connections; any thread may read. */
+ * Threads: only the owning thread updates an object; any thread may read it. */
 #ifndef ARY_API_ADMIN_REQUEST_STATS_H
 #define ARY_API_ADMIN_REQUEST_STATS_H
 
@@ -40,14 +40,15 @@ void ary_request_stats_set_connections(struct ary_request_stats *stats, uint64_t
 
 /* ---- For api/admin/metrics.c ---- */
 
-/* Returns the open connections of all threads. FIRST is the head of their list. */
+/* Returns the number of open connections, summed over the per-thread list that begins at FIRST. */
 uint64_t ary_request_stats_connections(const struct ary_request_stats *first);
 
 /* Adds the latency histograms of all threads in the list FIRST to OUT. No other thread may use
  * OUT. */
 void ary_request_stats_durations(const struct ary_request_stats *first, struct ary_histogram *out);
 
-/* Called for each combination of a route (NULL: none was found), a method and a status. */
+/* A callback for each request counter: one per route (NULL: no route matched), method and
+ * status. */
 typedef void (*ary_request_stats_visit)(void *context, const struct ary_route *route,
 					enum ary_method method, unsigned status, uint64_t count);
 

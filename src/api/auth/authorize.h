@@ -2,9 +2,12 @@
 /* Authentication by bearer token, and authorization by key prefix. Both are off unless the server
  * has a token file (api/auth/tokens.h). This folder also has CORS.
  *
- * A request is authorized by its head: the caller's grant must have the permission that the route
- * needs, for the key or prefix that the request names. A handler that works on several keys touches
- * only the keys that ary_access_keys returns. A refusal never reveals whether a key exists. */
+ * A *grant* holds the permissions of one caller. A request is authorized before its body is read:
+ * the grant must have the permission that the route needs, for the key or prefix that the request
+ * names.
+ *
+ * Invariants: a handler that works on several keys touches only the keys that ary_access_keys
+ * returns. A refusal never reveals whether a key exists. */
 #ifndef ARY_API_AUTH_AUTHORIZE_H
 #define ARY_API_AUTH_AUTHORIZE_H
 
@@ -36,7 +39,8 @@ enum ary_step ary_access_authenticate(struct ary_api *api, struct ary_call *call
  * password dialog over the page. */
 const char *ary_access_challenge(const struct ary_call *call);
 
-/* The action whose permission CALL needs, also if CALL is proxied. */
+/* Returns the action that says which permission CALL needs. For a proxied call, this is the
+ * original action, not the proxy action. */
 static inline const struct ary_action *ary_access_action(const struct ary_call *call)
 {
 	return call->proxied_action != NULL ? call->proxied_action : call->action;
@@ -65,8 +69,8 @@ static inline const struct ary_prefixes *ary_access_keys(const struct ary_call *
  * the caller's token as their author. The name is borrowed until the write is done. */
 void ary_access_propose(struct ary_api *api, const struct ary_call *call, struct ary_write *write);
 
-/* Whether the caller has PERMISSION for KEY, and therefore for all keys that begin with KEY. If
- * this is false for a prefix, a request for that prefix may leave out keys. */
+/* Whether the caller has PERMISSION for KEY. Permissions are by prefix, so KEY may also be a
+ * prefix: true then means that the caller has PERMISSION for all keys that begin with it. */
 bool ary_access_has(const struct ary_call *call, enum ary_permission permission,
 		    struct ary_bytes key);
 

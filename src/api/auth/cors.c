@@ -15,14 +15,14 @@
 	"If-Match, If-Modified-Since, If-None-Match, If-Range, If-Unmodified-Since, Prefer, "      \
 	"Range, Repr-Digest, Want-Content-Digest, Want-Repr-Digest, X-Request-Id"
 
-/* A preflight also allows any other header that the page requests: metadata can have any name, and
- * libraries and proxies need their own headers. The response head has room for this many bytes of
- * such names. */
+/* The limit on the total size of extra header names in the response to a preflight. Besides
+ * REQUEST_HEADERS, a preflight allows any header that the page asks for: metadata can have any
+ * name, and libraries and proxies need their own headers. */
 enum { REQUESTED_BYTES_MAX = 512 };
 
-/* The value of Access-Control-Expose-Headers. `*` covers all headers if a request has no
- * credentials, and this server allows none. The names are for browsers that do not know `*`, and
- * for proxies that allow credentials. */
+/* The value of Access-Control-Expose-Headers. `*` exposes all headers to a request without
+ * credentials, and this server never allows credentials. The explicit names are for browsers that
+ * do not know `*`, and for proxies that allow credentials. */
 #define RESPONSE_HEADERS                                                                           \
 	"*, Accept-Ranges, Allow, Aryavarth-Durability, Aryavarth-Expires, Aryavarth-Seq, "        \
 	"Content-Digest, Content-Encoding, Content-Location, Content-Range, Date, ETag, Link, "    \
@@ -68,7 +68,7 @@ static bool is_listed(const char *origins, struct ary_bytes origin)
 	return false;
 }
 
-/* Whether ORIGIN, a part of a string, is a scheme, a host, and perhaps a port. */
+/* Whether ORIGIN has the form scheme://host[:port]. ORIGIN must lie in a NUL-terminated string. */
 static bool is_origin(struct ary_bytes origin)
 {
 	static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789.-+_:[]";
@@ -111,8 +111,8 @@ static bool is_own(const struct ary_call *call, struct ary_bytes origin)
 	return rest.size > 0 && ary_bytes_equal(rest, call->authority);
 }
 
-/* Prefers Sec-Fetch-Site (Fetch Metadata), which stays correct even if a proxy changes Host. Older
- * browsers send only Origin. */
+/* Decides by Sec-Fetch-Site (Fetch Metadata) if the request has it, because that header stays
+ * correct even if a proxy changes Host. Older browsers send only Origin. */
 bool ary_cors_is_foreign(const char *origins, const struct ary_call *call)
 {
 	const struct ary_bytes *origin, *site;

@@ -9,7 +9,7 @@
 
 /* ---- At the proxying shard ---- */
 
-/* Whether the owner may have to filter its reply to CALL by the caller's permissions. */
+/* Whether the owning shard may have to filter its reply to CALL by the caller's permissions. */
 static bool is_filtered(const struct ary_call *call)
 {
 	const struct ary_action *action = ary_access_action(call);
@@ -75,7 +75,8 @@ bool ary_proxy_access_append(const struct ary_call *call, struct ary_buf *out)
 	if (!is_filtered(call))
 		return true;
 	prefix = prefix_of(call, &storage);
-	/* There is at least one item, because the caller was admitted. */
+	/* `items` cannot end up empty: the caller was authorized for at least a part of the
+	 * prefix. */
 	fits = append_items(call, ARY_PERMISSION_WRITE, prefix, &items) &&
 	       append_items(call, ARY_PERMISSION_READ, prefix, &items) &&
 	       ary_buf_append(out, ary_bytes_of("Aryavarth-Permissions: ")) &&
@@ -87,8 +88,8 @@ bool ary_proxy_access_append(const struct ary_call *call, struct ary_buf *out)
 
 /* ---- At the owning shard ---- */
 
-/* Adds the permission FIRST and all weaker ones on PREFIX to ADD_PERMISSION, intersected with the
- * parent grant. */
+/* Adds the permission FIRST and all weaker ones on PREFIX to GRANT, but only as far as its parent
+ * grant has them. False: out of memory. */
 static bool add_permission(struct ary_grant *grant, enum ary_permission first,
 			   struct ary_bytes prefix)
 {
@@ -108,8 +109,8 @@ static bool add_permission(struct ary_grant *grant, enum ary_permission first,
 	return fits;
 }
 
-/* Adds the permissions in ITEMS, the value of Aryavarth-Permissions, to ADD_PERMISSION. Fails with
- * INVALID or NO_MEMORY. */
+/* Adds the permissions in ITEMS, the value of Aryavarth-Permissions, to GRANT. Fails with INVALID
+ * or NO_MEMORY. */
 static enum ary_status add_permissions(struct ary_grant *grant, struct ary_bytes items)
 {
 	struct ary_buf storage = {0};

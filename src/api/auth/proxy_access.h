@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Enforces a proxying shard's permissions at the shard that owns the keys. The owner's tokens may
- * allow more, or the owner may have none.
+/* Authorization across shards. When a shard proxies a request to the shard that owns the keys (the
+ * owner), the caller must not gain permissions. The owner's token file may allow more, or the owner
+ * may have none.
  *
  * The proxying shard authorizes a single-key request by itself. A prefix request must leave out the
  * keys that the caller has no permission for, and only the owner can filter them. So the request
@@ -19,16 +20,17 @@
 
 #define ARY_PROXY_LIMITED "limited&"
 
-/* Whether the query of the upstream request for CALL must begin with ARY_PROXY_LIMITED. */
+/* Whether the caller has its permission for only a part of the prefix that CALL asks for. The query
+ * of the proxied request must then begin with ARY_PROXY_LIMITED. */
 bool ary_proxy_access_is_limited(const struct ary_call *call);
 
-/* Appends the NUL-terminated Aryavarth-Permissions header for CALL to OUT, if the owner needs it.
- * False: out of memory. */
+/* Appends the NUL-terminated Aryavarth-Permissions header for CALL to OUT, if the owning shard must
+ * filter the keys. False: out of memory. */
 ARY_MUST_CHECK bool ary_proxy_access_append(const struct ary_call *call, struct ary_buf *out);
 
-/* Runs at the owner, if CALL has Aryavarth-Permissions. Narrows call->grant to the permissions in
- * that header, and strips ARY_PROXY_LIMITED from the query. Returns RESPOND if the header is
- * malformed or memory ran out. */
+/* Runs at the owning shard, if CALL has Aryavarth-Permissions. Narrows call->grant to the
+ * permissions in that header, and strips ARY_PROXY_LIMITED from the query. Returns RESPOND if the
+ * header is malformed or memory ran out. */
 enum ary_step ary_proxy_access_narrow(struct ary_call *call);
 
 #endif

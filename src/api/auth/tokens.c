@@ -75,7 +75,7 @@ struct line {
 	uint8_t digest[ARY_SHA256_BYTES];
 	struct ary_bytes name; /* borrows from the text */
 	enum ary_permission permission;
-	struct ary_buf prefix; /* decoded */
+	struct ary_buf prefix; /* percent-decoded */
 };
 
 struct lines {
@@ -318,7 +318,7 @@ static void hash_grant(struct ary_sha2 *hash, const struct ary_grant *grant)
 	}
 }
 
-/* False: out of memory. */
+/* Computes the SHA-256 over all grants of TOKENS. False: out of memory. */
 static bool make_fingerprint(struct ary_tokens *tokens)
 {
 	struct ary_sha2 *hash = ary_sha2_create(ARY_SHA256_BYTES);
@@ -386,7 +386,7 @@ static size_t count_same(const struct lines *lines, size_t at)
 	return end - at;
 }
 
-/* False: out of memory. */
+/* Builds the grants of TOKENS from the sorted LINES. False: out of memory. */
 static bool fill_table(struct ary_tokens *tokens, const struct lines *lines)
 {
 	bool has_anyone = lines->count > 0 && lines->items[0].is_for_anyone;
@@ -472,8 +472,8 @@ struct ary_grant *ary_tokens_find(const struct ary_tokens *tokens, const uint8_t
 	return position < tokens->count ? tokens->grants[position] : NULL;
 }
 
-/* Reuses OLD in *SLOT if it equals the new grant there. Otherwise, or if SLOT is NULL, revokes
- * OLD. */
+/* On a reload, keeps the grant OLD if it equals its replacement in *SLOT, and puts OLD there.
+ * Otherwise, or if SLOT is NULL, revokes OLD. */
 static void reuse_or_revoke(struct ary_grant *old, struct ary_grant **slot)
 {
 	if (slot == NULL || !are_equal(old, *slot)) {

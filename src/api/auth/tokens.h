@@ -30,10 +30,10 @@ ARY_MUST_CHECK bool ary_permission_find(struct ary_bytes name, enum ary_permissi
 /* The permissions of one caller. Reference-counted. Only the atomic fields ever change. */
 struct ary_grant {
 	_Atomic size_t refs;
-	_Atomic uint64_t import_bytes;	  /* memory of the caller's imports, if it has a prefix */
-	atomic_bool is_revoked;		  /* a reload has changed or removed this caller's entry */
+	_Atomic uint64_t import_bytes;	  /* memory quota used by the caller's imports */
+	atomic_bool is_revoked;		  /* the token file has changed for this caller */
 	uint8_t digest[ARY_SHA256_BYTES]; /* SHA-256 of the token */
-	struct ary_buf name;		  /* of the token; empty: the caller has no token */
+	struct ary_buf name;		  /* the token's name; empty: no token */
 	struct ary_prefixes keys[ARY_PERMISSION_COUNT]; /* the key prefixes of each permission */
 	struct ary_grant *parent; /* a reference to the grant that this one narrows, or NULL */
 };

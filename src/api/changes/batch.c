@@ -21,7 +21,7 @@
 #include "change/array.h"
 
 enum {
-	/* Bytes of the array to parse per step. Between steps, the loop serves other requests. */
+	/* Bytes to parse per step. Between steps, the event loop serves other requests. */
 	STEP_BYTES = 128 * 1024,
 	/* Writes are allocated in blocks of this many. */
 	BLOCK_WRITES = 16,
@@ -32,7 +32,7 @@ enum {
 
 struct member {
 	struct ary_write write;
-	uint64_t if_seq; /* `write` borrows it */
+	uint64_t if_seq; /* the precondition; `write` points to it */
 };
 
 struct block {
@@ -160,8 +160,8 @@ static const char *check_digest(const struct ary_change *change)
 		       : "the value does not match its sha256";
 }
 
-/* Whether the caller has permission for CHANGE. A Check needs read permission, because it reveals
- * whether the key has a certain value. */
+/* Whether the caller has permission for CHANGE. A Check (a precondition without a write) needs read
+ * permission, because it reveals whether the key has a certain value. */
 static bool is_allowed(const struct ary_call *call, const struct ary_change *change)
 {
 	enum ary_permission permission = change->op == ARY_CHANGE_CHECK ? ARY_PERMISSION_READ
@@ -317,8 +317,8 @@ enum ary_step ary_batch_begin(struct ary_api *api, struct ary_call *call)
 	return call->response.status != 0 ? ARY_STEP_RESPOND : ARY_STEP_PARK;
 }
 
-/* Proposes the batch once it is parsed. Until then only wakes the call, so that the loop serves
- * other requests between the steps. */
+/* Proposes the batch if it is fully parsed. Otherwise wakes the call at once, which yields the
+ * event loop to other requests before the next parsing step. */
 void ary_batch_launch(struct ary_api *api, struct ary_call *call)
 {
 	struct batch *batch = call->work;

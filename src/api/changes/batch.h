@@ -12,8 +12,8 @@
 /* Whether a body that begins with DATA is an array. */
 bool ary_batch_is_array(struct ary_bytes data);
 
-/* Makes http buffer the whole body of CALL, an array, instead of streaming it. Returns GO_ON, or
- * RESPOND if the body is too long. */
+/* Makes the http layer buffer the whole body of CALL, a JSON array, instead of streaming it.
+ * Returns GO_ON, or RESPOND if the body is too long. */
 enum ary_step ary_batch_collect(struct ary_api *api, struct ary_call *call);
 
 /* Handlers for the buffered body; see struct ary_action. */

@@ -21,8 +21,8 @@
  * that event has no data. */
 #define ARY_CHANGES_RETRY "retry: 2000\n"
 
-/* Call this when the response of CALL is a 503. If CALL asks for an event stream, replaces the 503
- * by an empty stream, so that EventSource reconnects. */
+/* Replaces the 503 response of CALL by an empty event stream, if CALL asks for Server-Sent Events.
+ * A browser's EventSource reconnects after an empty stream, but not after a 503. */
 void ary_changes_replace_503(struct ary_call *call);
 
 /* Handlers; see struct ary_action. */

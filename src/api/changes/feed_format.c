@@ -36,8 +36,8 @@ static bool check_too_long(struct ary_bytes line, const struct ary_record *recor
 	return status == ARY_OK;
 }
 
-/* Appends the line of RECORD, a Set, without value and checksum. Encodes it with an empty value,
- * and cuts off the end: the value is the last field before the checksum. */
+/* Appends RECORD, a Set, as a JSON line without value and checksum. These are the last two fields,
+ * so it encodes RECORD with an empty value, and cuts them off. */
 static bool put_without_value(const struct ary_record *record, struct ary_buf *out)
 {
 	static const char last_field[] = ",\"value\":\"\"";

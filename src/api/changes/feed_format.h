@@ -19,12 +19,13 @@
 /* Events omit values longer than this. The client must GET the key instead. */
 enum { ARY_CHANGE_EVENT_VALUE_BYTES_MAX = 64 * 1024 };
 
-/* Appends LINE of the log. RECORD is LINE decoded, without its value. Part records get no event.
- * SHOWS_AUTHOR: the client may see who wrote the record. */
+/* Appends LINE, a record of the log, as a JSON line or an event. RECORD is LINE decoded, without
+ * its value. The Part records of a large value get no event. SHOWS_AUTHOR: the client may see who
+ * wrote the record. */
 ARY_MUST_CHECK bool ary_changes_format_line(bool as_event, bool shows_author, struct ary_bytes line,
 					    const struct ary_record *record, struct ary_buf *out);
 
-/* Appends MARK as a line or an event. */
+/* Appends MARK, a progress notification, as a JSON line or an event. */
 ARY_MUST_CHECK bool ary_changes_format_mark(bool as_event, const struct ary_feed_mark *mark,
 					    struct ary_buf *out);
 
@@ -33,8 +34,8 @@ ARY_MUST_CHECK bool ary_changes_format_reset(bool as_event, struct ary_bytes pre
 					     uint64_t time_ms, struct ary_buf *out);
 
 /* Appends an empty heartbeat, which keeps the connection open while the client is still catching
- * up. A client that has caught up gets a Mark instead, so that its resume position advances even if
- * no change concerns it. */
+ * up. A client that has caught up gets a Mark (progress notification) instead, so that its resume
+ * position advances even if none of its keys change. */
 ARY_MUST_CHECK bool ary_changes_format_heartbeat(bool as_event, struct ary_buf *out);
 
 #endif

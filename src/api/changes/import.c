@@ -22,12 +22,12 @@
 
 struct import_job {
 	struct ary_api *api;
-	const struct ary_call *call;   /* the call that owns this struct as its `work` */
-	struct ary_error shard_error;  /* set if a change was for a key of another shard */
-	struct ary_importer *importer; /* owned */
-	struct ary_grant *charged; /* held; accounts for the importer's memory. NULL: no quota */
-	bool has_begun;		   /* the body has had a byte other than white space */
-	struct ary_budget *long_bodies; /* charged with the importer's own bytes; NULL: not yet */
+	const struct ary_call *call;	/* the call that owns this struct as its `work` */
+	struct ary_error shard_error;	/* set if a change was for a key of another shard */
+	struct ary_importer *importer;	/* owned */
+	struct ary_grant *charged;	/* a reference; holds the memory quota, or NULL */
+	bool has_begun;			/* the body has had a byte other than white space */
+	struct ary_budget *long_bodies; /* charged with ARY_IMPORTER_BASE_BYTES, or NULL */
 };
 
 static void free_job(void *work)
@@ -78,9 +78,10 @@ static bool allows_all(void *context)
 	return ary_access_has_all(job->call, ARY_PERMISSION_WRITE);
 }
 
-/* Sets a memory quota for callers that may write only some prefixes, because an import may stay
- * open for days. All importers of such a token share 7/16 of the budget. That is below the half
- * that long bodies may use, and by default has room for the longest line. */
+/* Sets a memory quota for a caller that may write only some prefixes, because an import may stay
+ * open for days. All imports of one such token share 7/16 of the memory budget. Long bodies
+ * together may use half of the budget, so one token cannot take it all. By default, the quota fits
+ * the longest line. */
 static void limit_memory(struct import_job *job, struct ary_importer_options *options)
 {
 	if (options->budget == NULL || allows_all(job))
@@ -131,8 +132,8 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ar
 	return status == ARY_OK ? ARY_STEP_GO_ON : ary_problem_respond_status(call, status, &err);
 }
 
-/* As `begin`, for a request body. Also charges the importer's own bytes to the budget for long
- * bodies, so that idle imports leave memory for other requests. */
+/* Opens an importer for the request body of CALL. Also charges the importer's fixed memory to the
+ * budget for long bodies, so that idle imports leave memory for other requests. */
 static enum ary_step begin_body(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step =
@@ -300,7 +301,8 @@ void ary_changes_launch_post(struct ary_api *api, struct ary_call *call)
 		ary_importer_await(job->importer, ary_call_wake, call);
 }
 
-/* While writes are still in flight, this sets no response, and the call parks again. */
+/* Finishes a batch or an import after `wake`. While writes are still in flight, sets no response,
+ * so that the call parks again. */
 void ary_changes_finish_post(struct ary_api *api, struct ary_call *call)
 {
 	if (is_batch(call))
@@ -310,7 +312,7 @@ void ary_changes_finish_post(struct ary_api *api, struct ary_call *call)
 }
 
 /* ---- The steps of DELETE ----
- * A prefix delete is imported as a Reset of the prefix, with no keys after it. */
+ * A prefix delete is imported as an empty snapshot of the prefix: a Reset with no keys after it. */
 
 enum ary_step ary_changes_check_remove(struct ary_api *api, struct ary_call *call)
 {
@@ -339,8 +341,8 @@ enum ary_step ary_changes_check_remove(struct ary_api *api, struct ary_call *cal
 	return step;
 }
 
-/* Gives the importer of CALL a Reset for each part of PREFIX that the caller may write. Then adds a
- * Mark, which ends the (empty) content after the Resets. */
+/* Feeds the importer of CALL an empty snapshot of PREFIX, which removes its keys. The snapshot is a
+ * Reset for each part of PREFIX that the caller may write, and a closing Mark. */
 static enum ary_importer_state add_resets(const struct ary_call *call, struct ary_bytes prefix)
 {
 	const struct import_job *job = call->work;
@@ -387,9 +389,9 @@ enum ary_step ary_changes_remove(struct ary_api *api, struct ary_call *call)
 	struct ary_bytes prefix = {NULL, 0};
 	enum ary_step step = ary_query_text(call, "prefix", &storage, &prefix);
 
-	/* Check the placement only now, after the ReadIndex wait: the delete would silently miss
-	 * keys that have moved to another shard. A move skips the check, because it deletes its old
-	 * copy of such keys. */
+	/* Check the placement only now, after the ReadIndex wait. Otherwise the delete could
+	 * silently miss keys that have moved to another shard. A migration (`move`) skips the
+	 * check, because it deletes this shard's old copy of such keys. */
 	if (step == ARY_STEP_GO_ON && !ary_query_has(call, "move"))
 		step = ary_placement_route_prefix(api, call, prefix);
 	/* No limit on key length: an earlier run of the server may have allowed longer keys. */
@@ -411,7 +413,8 @@ void ary_changes_launch_remove(struct ary_api *api, struct ary_call *call)
 	ary_importer_await(job->importer, ary_call_wake, call);
 }
 
-/* If there are keys left, there is no response yet, and the call parks again. */
+/* Continues a prefix delete after `wake`. While keys are left, sets no response, so that the call
+ * parks again. */
 void ary_changes_finish_remove(struct ary_api *api, struct ary_call *call)
 {
 	if (ary_access_recheck(api, call) == ARY_STEP_GO_ON)

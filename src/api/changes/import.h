@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* Bulk writes through an importer (store/import/importer.h). They are not atomic: each change is
- * applied by itself.
+/* The handlers (see struct ary_action) of bulk writes, which use an importer
+ * (store/import/importer.h). They are not atomic: each change is applied by itself.
  *
- * - POST /changes with lines: each change is applied as it arrives, in a body of any length. A
+ * - POST /changes with JSON lines: each change is applied as it arrives, in a body of any length. A
  *   client that relays a change feed may keep the body open indefinitely.
  * - DELETE /keys: removes the keys that begin with a prefix. It works in steps, so that other
  *   clients are not starved. Keys written after the request began are not removed.
  *
- * These functions are handlers; see struct ary_action.
  * Limits: those of an importer. The memory of a POST is taken from ary_api_flight_bytes. A DELETE
  * takes about 1 MiB. */
 #ifndef ARY_API_CHANGES_IMPORT_H

@@ -10,8 +10,9 @@
 #include "base/status.h"
 #include "store/history/history.h"
 
-/* Parses TEXT. An age counts back from NOW_MS. INVALID if TEXT is not a point in time, or is in the
- * future. The text of ERR is worded to follow the parameter's name. */
+/* Parses TEXT as a point in time. An age counts back from NOW_MS. INVALID if TEXT is malformed, or
+ * is in the future. The text of ERR has no subject: the caller puts the parameter's name before
+ * it. */
 ARY_MUST_CHECK enum ary_status ary_point_in_time_parse(struct ary_bytes text, uint64_t now_ms,
 						       struct ary_point_in_time *out,
 						       struct ary_error *err);

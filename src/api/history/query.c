@@ -15,8 +15,8 @@ static bool is_abandoned(void *context)
 				     ary_monotonic_ms(request->env) - request->launched_ms);
 }
 
-/* Runs the request's `find` on the history thread, and wakes the call. If ERR has an error, the
- * query was refused, and this may run on any thread. */
+/* Runs the request's `find` on the history thread, and wakes the call. If ERR is set, the history
+ * thread has refused the query: this then only wakes the call, and may run on any thread. */
 static void run_query(struct ary_history_query *query, const atomic_bool *stopped,
 		      const struct ary_error *err)
 {

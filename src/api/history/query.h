@@ -14,13 +14,13 @@
 #include "store/history/history.h"
 #include "store/history/worker.h"
 
-/* A history query of `call`. It is at the start of the call's `work`. */
+/* The history query of one HTTP request. It must be the first member of the call's `work`. */
 struct ary_history_request {
 	struct ary_history_query query; /* private */
 	struct ary_call *call;
 	struct ary_store *store;
 	struct ary_env *env;
-	uint64_t launched_ms; /* by the monotonic clock */
+	uint64_t launched_ms; /* when it was submitted; monotonic */
 	/* Runs the query, on the history thread. */
 	enum ary_status (*find)(struct ary_history_request *request, struct ary_history *history,
 				struct ary_error *err);

@@ -23,7 +23,7 @@ struct stream {
 	struct ary_history_changes_options options;
 	struct ary_buf prefix;
 	struct ary_buf next;
-	struct ary_grant *grant; /* held; NULL: the client may write all keys */
+	struct ary_grant *grant; /* a reference; NULL: the client may write all keys */
 	struct ary_history_changes *changes;
 	struct ary_buf chunk;
 	bool is_end;			  /* `chunk` is the last chunk */

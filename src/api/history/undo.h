@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* GET /changes with `?undo=` sends the changes that restore an earlier state. With `?at=` it sends
- * that whole state. Backpressure: the history thread produces the next chunk of the body only when
- * the client has taken the previous one. */
+/* Undo: GET /changes?undo=TIME streams the changes that would restore the state at TIME. GET
+ * /changes?at=TIME streams that whole state. Backpressure: the history thread produces the next
+ * chunk of the body only when the client has taken the previous one. */
 #ifndef ARY_API_HISTORY_UNDO_H
 #define ARY_API_HISTORY_UNDO_H
 

@@ -20,15 +20,16 @@ enum ary_step ary_cold_read_defer(struct ary_call *call, enum ary_read_class cla
 {
 	if (!ary_cold_read_is_deferred(call))
 		call->cold.was_brief = call->is_brief;
-	/* RESUME reads the request, so the connection must not be freed meanwhile. */
+	/* Not a brief wait: RESUME reads the request, so the connection must not be freed
+	 * meanwhile. */
 	call->is_brief = false;
 	call->cold.resume = resume;
 	call->cold.job.class = class;
 	return ARY_STEP_PARK;
 }
 
-/* Whether to skip the read because the client has disconnected. A half-closed connection looks
- * disconnected too, so a single record, which is cheap, is always read. */
+/* Whether to skip the disk read because the client has disconnected. The read of a single record is
+ * never skipped: it is cheap, and a half-closed client that still waits also looks disconnected. */
 static bool is_abandoned(const struct ary_call *call)
 {
 	const struct ary_cold *cold = &call->cold;

@@ -7,7 +7,7 @@
  * for the disk. So the call makes progress even if the page cache retains nothing. The function
  * checks expiry, preconditions and placement after the read, as on the event loop.
  *
- * Threads: that of the call. */
+ * Threads: one at a time for each call. */
 #ifndef ARY_API_KEYS_COLD_READ_H
 #define ARY_API_KEYS_COLD_READ_H
 
@@ -19,20 +19,22 @@ ARY_MUST_CHECK enum ary_status ary_cold_read_get(struct ary_store *store,
 						 const struct ary_call *call, struct ary_bytes key,
 						 struct ary_value *out, struct ary_error *err);
 
-/* Schedules RESUME to continue CALL on a reader thread. Returns PARK. RESUME gives CALL a response,
- * or prepares it for the `launch` of its action. RESUME is called again if the client's permissions
- * changed while it composed a response. Deferring again replaces RESUME. */
+/* Schedules RESUME to continue CALL on a reader thread. Returns PARK. RESUME must give CALL a
+ * response, or prepare it for the `launch` of its action. If the client's permissions change while
+ * RESUME composes a response, RESUME is called again. A second deferral replaces RESUME. */
 enum ary_step ary_cold_read_defer(struct ary_call *call, enum ary_read_class class,
 				  enum ary_step (*resume)(struct ary_api *api,
 							  struct ary_call *call));
 
-/* Whether CALL was deferred, and is not back on its event loop yet. */
+/* Whether CALL is queued for a reader thread or runs on one, and is not back on its event loop
+ * yet. */
 static inline bool ary_cold_read_is_deferred(const struct ary_call *call)
 {
 	return call->cold.resume != NULL;
 }
 
-/* For a deferred call, these replace `launch` and `finish` of its action. */
+/* The `launch` and `finish` of a call that is deferred to a reader thread. They run instead of
+ * those of its action. */
 void ary_cold_read_launch(struct ary_api *api, struct ary_call *call);
 void ary_cold_read_finish(struct ary_api *api, struct ary_call *call);
 

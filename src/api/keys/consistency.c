@@ -29,8 +29,8 @@ static bool has_parameter(const struct ary_call *call)
 		ary_action_parameter(call->action, ary_bytes_of("consistency")) != NULL);
 }
 
-/* Parses `?consistency`. A single node validates it too, so that a client's mistake does not first
- * show in a cluster. */
+/* Parses `?consistency`. A server without a cluster validates it too, so that a client's mistake
+ * shows before the client meets a cluster. */
 static enum ary_step read_parameter(struct ary_call *call, bool *is_stale)
 {
 	struct ary_buf storage = {0};
@@ -72,7 +72,7 @@ enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call)
 	call->find_cached = NULL;
 	call->awaits_read_index = reads_first ? !is_stale || is_ahead(api, call)
 					      : ary_pin_is_needed(api, call);
-	/* A ReadIndex round is usually faster than a commit, so the wait counts as brief. */
+	/* A ReadIndex round is usually faster than a commit, so park briefly, as for a commit. */
 	call->is_brief = call->awaits_read_index;
 	return call->awaits_read_index ? ARY_STEP_PARK : ARY_STEP_GO_ON;
 }
@@ -120,7 +120,7 @@ void ary_consistency_note_seq(struct ary_api *api, struct ary_call *call)
 		call->visible_seq = ary_visibility_seq(ary_api_store(api));
 }
 
-/* Whether the response is proxied from another cluster, whose revision is the one that counts. */
+/* Whether the response is proxied from another shard and already has that shard's Aryavarth-Seq. */
 static bool has_owner_seq(const struct ary_call *call)
 {
 	const struct ary_response *response = &call->response;

@@ -16,20 +16,20 @@ struct ary_api;
  * if the parameter is invalid. */
 enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call);
 
-/* Starts the ReadIndex wait. CALL is woken when the wait ends, with the result in `read`. */
+/* Starts the ReadIndex wait. CALL is woken when the wait ends, with the result in call->read. */
 void ary_consistency_launch(struct ary_api *api, struct ary_call *call);
 
 /* Call this after the ReadIndex wait. Returns GO_ON if CALL may read, or RESPOND if the wait failed
  * or the caller is no longer authorized. */
 enum ary_step ary_consistency_finish(struct ary_api *api, struct ary_call *call);
 
-/* Call this before an action's `finish` rereads the store, because the leader has seen a newer
- * value. If it returns true, `finish` must return, and is called again after another ReadIndex
- * wait. */
+/* Catches up before a retry. A compare-and-swap has failed at the leader, so this node may lack the
+ * newer value. An action's `finish` calls this before it rereads the store. If the result is true,
+ * `finish` must return, and is called again after a ReadIndex wait. */
 bool ary_consistency_wait_again(struct ary_api *api, struct ary_call *call);
 
-/* Notes this node's visible seq for the Aryavarth-Seq header. Call this before CALL reads, so that
- * all data in the response is at least as new as that seq. */
+/* Records the last seq that this node has applied, for the Aryavarth-Seq header. Call this before
+ * CALL reads, so that all data in the response is at least as new as that seq. */
 void ary_consistency_note_seq(struct ary_api *api, struct ary_call *call);
 
 /* Adds the header Aryavarth-Seq, so that a client can compare the progress of nodes. For a write,

@@ -3,8 +3,9 @@
 
 #include <string.h>
 
-/* Whether browsers play TYPE as media, and never render it as a page. They render any `+xml` type
- * as a page, and use the last type of a comma-separated list. */
+/* Whether browsers play TYPE as audio or video, and never render it as a page. A `+xml` type fails,
+ * because browsers render it as a page. A comma-separated list fails, because they use its last
+ * type. */
 static bool is_playable(struct ary_bytes type)
 {
 	struct ary_bytes parameters, subtype;

@@ -10,14 +10,14 @@
 
 enum {
 	UUID_BYTES = 36,
-	COUNTER_BITS = 12, /* of the counter within a millisecond */
+	COUNTER_BITS = 12, /* bits of the counter within a millisecond */
 	RANDOM_BYTES = 8,
 	TRIES_MAX = 4,
 };
 
-/* Returns the stamp after LAST. LAST is 0 for the first stamp since the server started. If the
- * clock is then behind the latest record, continues after that record's time, because an earlier
- * run may have used stamps up to it. */
+/* Returns the UUID timestamp (milliseconds and counter) that follows LAST. LAST is 0 after a start.
+ * If the clock is then behind the time of the latest record, continues after that time, because an
+ * earlier run may have used timestamps up to it. */
 static uint64_t next_stamp(struct ary_api *api, uint64_t last)
 {
 	uint64_t line_ms = last == 0 ? ary_store_latest_ms(ary_api_store(api), 0) : 0;
@@ -28,9 +28,9 @@ static uint64_t next_stamp(struct ary_api *api, uint64_t last)
 	return now_ms << COUNTER_BITS > last ? now_ms << COUNTER_BITS : last + 1;
 }
 
-/* Returns the stamp for a new key: its time and counter in one integer. Stamps always increase,
- * even if the clock was set back. The store records the time, so that this also holds across a
- * restart. */
+/* Returns the UUID timestamp for a new key: milliseconds and a counter in one integer. Timestamps
+ * always increase, even if the clock was set back. The store records the time, so that this also
+ * holds across a restart. */
 static uint64_t take_stamp(struct ary_api *api)
 {
 	uint64_t last = atomic_load(&api->last_stamp);
@@ -83,7 +83,8 @@ static enum ary_step choose_key(struct ary_api *api, struct ary_call *call)
 	return step;
 }
 
-/* Generates a trial key, and runs the checks of a PUT with it. */
+/* Checks the request head as for a PUT, with a provisional key. ary_keys_create generates the final
+ * key. */
 enum ary_step ary_keys_create_check(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = ary_conditional_refuse(call, "a new key has no value for a condition");
@@ -97,9 +98,9 @@ enum ary_step ary_keys_create_check(struct ary_api *api, struct ary_call *call)
 	return step;
 }
 
-/* Generates the final key; the trial key only served to check the headers. The body may have taken
- * long to arrive. A client that consumes keys as a queue continues after its last key, so it would
- * miss a key with the older time. */
+/* Generates the final key, and stores the value. The provisional key from the request's admission
+ * is not used, because the body may have taken long to arrive. Its timestamp would be too old: a
+ * client that consumes keys as a queue may already have passed it. */
 enum ary_step ary_keys_create(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = choose_key(api, call);

@@ -14,7 +14,7 @@
 
 enum {
 	DIGEST_BYTES_MAX = ARY_SHA512_BYTES,
-	DIGEST_TEXT_MAX = 96, /* the size of a digest in base64, and some room */
+	DIGEST_TEXT_MAX = 96, /* enough for any digest in base64 */
 	WEIGHT_MAX = 10,
 };
 
@@ -89,8 +89,8 @@ static enum ary_step refuse(struct ary_call *call, const char *field)
 				   field);
 }
 
-/* Decodes VALUE, a digest by ALGORITHM, to OUT. Some or all of the padding may be missing (RFC
- * 8941 section 4.2.7). */
+/* Decodes VALUE, a digest of ALGORITHM in base64 between colons, into OUT. Some or all of the
+ * padding may be missing (RFC 8941 section 4.2.7). */
 static enum ary_status decode(struct ary_bytes value, const struct algorithm *algorithm,
 			      uint8_t out[DIGEST_BYTES_MAX])
 {
@@ -249,7 +249,7 @@ enum ary_step ary_digest_compare(struct ary_call *call, const struct ary_digests
 
 /* ---- Adding digests to a response ---- */
 
-/* Reads a weight from 0 (not wanted) to 10. False: it is not valid. */
+/* Parses the weight of an algorithm in a Want- header: 0 (not wanted) to 10. False: invalid. */
 static bool parse_weight(struct ary_bytes value, uint64_t *out)
 {
 	return ary_parse_u64(value, out) && *out <= WEIGHT_MAX;
@@ -318,8 +318,8 @@ void ary_digest_add(struct ary_call *call, const struct ary_value *value)
 	struct ary_response *response = &call->response;
 	const struct algorithm *of_whole = NULL, *of_content = NULL;
 
-	/* The Want- fields are only preferences. They are ignored for a large value, which the
-	 * server would have to read completely before it could reply. */
+	/* Want-Repr-Digest and Want-Content-Digest are only preferences. They are ignored for a
+	 * large value, which the server would have to read completely before it could reply. */
 	if (ary_call_has_any(call, ARY_DIGEST_WANT_BITS) && !ary_value_is_large(value)) {
 		of_whole = wanted(call, ARY_FIELD_WANT_REPR_DIGEST);
 		of_content = wanted(call, ARY_FIELD_WANT_CONTENT_DIGEST);

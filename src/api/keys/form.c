@@ -12,8 +12,8 @@
 
 struct ary_form {
 	struct ary_multipart multipart;
-	size_t file_bytes;    /* file content at the start of `body`; the rest is unparsed */
-	size_t waiting_bytes; /* held back in the buffer of `body`, beyond its size */
+	size_t file_bytes;    /* bytes of the file at the start of call->body */
+	size_t waiting_bytes; /* held back in the buffer, after call->body.size */
 };
 
 void ary_form_destroy(struct ary_form *form)

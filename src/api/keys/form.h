@@ -3,7 +3,7 @@
  * gets the file's Content-Type, or a sniffed type if the file has none. Digests that the client
  * sends refer to the file, too.
  *
- * Threads: those of the call. */
+ * Threads: one at a time for each call. */
 #ifndef ARY_API_KEYS_FORM_H
 #define ARY_API_KEYS_FORM_H
 
@@ -13,14 +13,14 @@
  * RESPOND if the form cannot be parsed. */
 enum ary_step ary_form_check(struct ary_api *api, struct ary_call *call);
 
-/* If the body of CALL is a form, strips it down to the bytes of the file. PART_BYTES is 0 if the
- * body is complete. Otherwise `body` is cut to a multiple of PART_BYTES, possibly 0, and the rest
- * is held back for ary_form_next_chunk. Returns RESPOND unless the form is valid and has one
- * file. */
+/* If the body of CALL is a form, strips call->body down to the bytes of the file. Pass 0 as
+ * PART_BYTES if the body is complete. Otherwise call->body is cut to a multiple of PART_BYTES,
+ * possibly 0, and the rest is held back for ary_form_next_chunk. Returns RESPOND unless the form is
+ * valid and has one file. */
 enum ary_step ary_form_take(struct ary_api *api, struct ary_call *call, uint64_t part_bytes);
 
-/* Call this when the bytes in `body` of CALL are stored. Replaces them by the bytes that
- * ary_form_take held back, if any. */
+/* Empties call->body after its chunk is stored, and refills it with the bytes that ary_form_take
+ * held back, if any. */
 void ary_form_next_chunk(struct ary_call *call);
 
 /* For paths that accept no form: refuses CALL if its body is a form. */

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides whether a value is a lock (api/lock/lock.h), and who holds it.
+/* Decides whether a value is a lock (api/lock/lock.h), and who holds it. The value of a lock is a
+ * text that names its holder. If that text is a JSON object, as Terraform sends it, its "ID" member
+ * identifies the holder.
  *
  * Threads: any. Limits: only texts of up to ARY_HOLDER_TEXT_BYTES_MAX are searched for an ID. */
 #ifndef ARY_API_KEYS_HOLDER_H
@@ -9,8 +11,8 @@
 
 enum { ARY_HOLDER_TEXT_BYTES_MAX = 64 * 1024 };
 
-/* Whether VALUE, stored under KEY, is a lock. Older releases did not mark their locks. So an
- * unmarked value also counts if it has a TTL, or is a JSON object with an ID. */
+/* Whether VALUE, stored under KEY, is a lock. A lock has a mark in its metadata, but older releases
+ * set none. So a value also counts as a lock if it has a TTL, or is a JSON object with an "ID". */
 bool ary_holder_exists(struct ary_bytes key, const struct ary_value *value);
 
 /* Whether TEXT and VALUE are JSON objects with the same ID, as Terraform writes them. */

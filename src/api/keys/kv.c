@@ -105,8 +105,9 @@ void ary_kv_add_durability(struct ary_call *call)
 
 /* ---- Reading ---- */
 
-/* Whether CALL is a plain GET: its response depends only on the value. All plain GETs of a value
- * get the same response, except that a very recent value has no Last-Modified yet. */
+/* Whether CALL is a plain GET, whose response depends only on the value and so may be cached. All
+ * plain GETs of a value get the same response, except that a very recent value has no Last-Modified
+ * yet. */
 static bool is_plain_get(struct ary_api *api, const struct ary_call *call)
 {
 	/* The request id of a proxied request is echoed by the proxying shard, not here. */
@@ -121,23 +122,24 @@ static bool is_plain_get(struct ary_api *api, const struct ary_call *call)
 	       ary_api_phase(api) == ARY_PHASE_SERVING;
 }
 
-/* Whether http may cache the response with VALUE. Not if the value has a TTL, because the cache
- * would go on serving it after its expiry. */
+/* Whether the reply cache may keep the response with VALUE. A value with a TTL is not cached,
+ * because the cache would go on serving it after its expiry. */
 static bool is_cacheable(struct ary_api *api, const struct ary_call *call,
 			 const struct ary_value *value)
 {
 	return is_plain_get(api, call) && value->attributes.expires_ms == 0;
 }
 
-/* Names the canonical path if the client used another one (RFC 9110 section 8.7), so that caches
- * find the same response under both. */
+/* Adds Content-Location with the key's canonical path if the client used another encoding of it
+ * (RFC 9110 section 8.7), so that caches find the same response under both paths. */
 static void add_canonical_path(struct ary_call *call)
 {
 	if (!call->is_canonical)
 		ary_response_add_path(call, "Content-Location", false);
 }
 
-/* Moves VALUE into RESPONSE as its body. http reads a large value later, while it sends it. */
+/* Moves VALUE into RESPONSE as its body. The http layer reads a large value only while sending
+ * it. */
 static void hold_value(struct ary_response *response, const struct ary_value *value)
 {
 	response->body = (struct ary_bytes){value->value.data, (size_t)value->size};
@@ -176,7 +178,7 @@ static void respond_value(struct ary_api *api, struct ary_call *call, struct ary
 }
 
 /* Responds with 206 and RANGE of VALUE. A small value was read whole, so its checksum is verified.
- * Of a large value, http reads only the parts that the range needs. */
+ * For a large value, the http layer reads only the Part records that the range needs. */
 static void respond_range(struct ary_api *api, struct ary_call *call, struct ary_value *value,
 			  const struct ary_range *range)
 {
@@ -226,8 +228,8 @@ static void respond_found(struct ary_api *api, struct ary_call *call, struct ary
 	ary_digest_add(call, &call->response.value);
 }
 
-/* The response keeps the value although it is not sent: the Content-Length of a 304 must be that of
- * the 200 (RFC 9110 section 8.6), and the HTTP library always sends one. */
+/* Responds with 304. The response keeps VALUE although it is not sent: the Content-Length of a 304
+ * must be that of the 200 (RFC 9110 section 8.6), and the HTTP library always sends one. */
 static void respond_not_modified(struct ary_api *api, struct ary_call *call,
 				 struct ary_value *value)
 {
@@ -506,8 +508,8 @@ static void add_description(struct ary_call *call)
 		ary_response_constant(response, "Preference-Applied", "return=representation");
 }
 
-/* Checks that the last chunk was stored. Then prepares the final write, which refers to the parts
- * of all chunks. */
+/* Checks that the last chunk of an upload was stored. Then prepares the final write, which refers
+ * to the Part records of all chunks. */
 static void finish_last_chunk(struct ary_api *api, struct ary_call *call)
 {
 	if (ary_keys_finish_chunk(call) != ARY_STEP_GO_ON)

@@ -13,7 +13,7 @@ static bool is_unchanged(const struct ary_call *call)
 	return status == 304 || (status == 404 && !ary_call_has(call, ARY_FIELD_IF_NONE_MATCH));
 }
 
-/* Whether CALL asks for a long poll that has not timed out. The first call sets the deadline. */
+/* Whether CALL asks for a long poll that has not timed out. Sets the deadline the first time. */
 static bool may_wait(struct ary_api *api, struct ary_call *call)
 {
 	uint64_t now_ms = ary_monotonic_ms(api->options.env);

@@ -27,7 +27,7 @@ struct ary_multipart {
 	struct ary_buf type;	  /* Content-Type of the file; empty: it has none */
 	enum ary_multipart_state state;
 	bool has_file;	 /* the headers of the file's part were parsed */
-	bool is_in_file; /* private */
+	bool is_in_file; /* private: the current part is the file */
 };
 
 /* Whether TYPE, a Content-Type, is that of a form. */

@@ -16,16 +16,15 @@
 #include "log/lock_mark.h"
 #include "store/placement/placement.h"
 
-/* The maximum number of tries for a pinned write, when concurrent writes keep changing the
- * value. */
+/* The maximum number of compare-and-swap tries, when concurrent writes keep changing the value. */
 enum { PINS_MAX = 16 };
 
 struct ary_fence {
-	struct ary_write check; /* the Check of the lock; its key borrows from `texts` */
+	struct ary_write check; /* checks the lock's revision; its key is in `texts` */
 	uint64_t seq;		/* the lock's revision when it was read; 0: it was free */
 	unsigned pins;
 	bool needs_lock;     /* the write also fails if the lock is free */
-	struct ary_bytes id; /* borrows from `texts` */
+	struct ary_bytes id; /* the holder ID that the client sent; in `texts` */
 	uint8_t texts[];
 };
 
@@ -71,7 +70,8 @@ enum ary_step ary_pin_mark(struct ary_call *call, struct ary_bytes meta)
 
 /* ---- Fencing ---- */
 
-/* Returns the fence of a write to KEY, owned. NULL: no memory. */
+/* Allocates the fencing state for a write to KEY by the lock holder ID. Returns owned. NULL: no
+ * memory. */
 static struct ary_fence *make_fence(struct ary_bytes key, struct ary_bytes id)
 {
 	struct ary_bytes suffix = ary_bytes_of(ary_lock_mark_fits(key) ? "" : ARY_LOCK_SUFFIX);
@@ -174,8 +174,8 @@ static bool may_replace_lock(const struct ary_call *call)
 	       ary_lock_mark_fits(call->key);
 }
 
-/* Whether the fenced key is its own lock, because it ends with `.lock`. It then gets no separate
- * Check, because a batch cannot have a key twice. */
+/* Whether CALL is a fenced write to a key that ends with `.lock`, and so is its own lock. The lock
+ * then gets no separate Check, because a batch cannot have a key twice. */
 static bool fences_itself(const struct ary_call *call)
 {
 	return call->fence != NULL && ary_lock_mark_fits(call->key);
@@ -200,7 +200,7 @@ static enum ary_step evaluate_key(struct ary_api *api, struct ary_call *call,
 	return ARY_STEP_PARK;
 }
 
-/* Removes the pin, and restores the preconditions that the client sent. */
+/* Gives up the internal compare-and-swap, and restores the preconditions that the client sent. */
 static void unpin_key(struct ary_call *call)
 {
 	call->write.if_match = call->if_match;
@@ -208,9 +208,10 @@ static void unpin_key(struct ary_call *call)
 	call->pins = PINS_MAX;
 }
 
-/* Reads the key's value, evaluates the preconditions, and pins the write to the value's revision. A
- * pin that only preserves the lock mark must not fail the write. So that pin is dropped if the
- * value is corrupt, and on the last try: many clients may write one Gemfile.lock at once. */
+/* Reads the key's value, evaluates the preconditions, and makes the write conditional on the
+ * value's revision. If the only purpose is to keep a lock mark, that condition must not fail the
+ * write. So it is dropped if the value is corrupt, and on the last try: many clients may write an
+ * ordinary key such as Gemfile.lock at once. */
 static enum ary_step pin_key(struct ary_api *api, struct ary_call *call)
 {
 	bool is_for_mark = !compares_date(api, call) && !fences_itself(call);
@@ -256,7 +257,8 @@ enum ary_step ary_pin_begin(struct ary_api *api, struct ary_call *call)
 
 	if (call->fence != NULL && !fences_itself(call))
 		step = pin_lock(api, call);
-	/* Reading the lock was deferred. Rerun this whole function, to pin the key as well. */
+	/* The lock must be read on a reader thread. Rerun this whole function there, so that the
+	 * key is checked as well. */
 	if (call->cold.resume == pin_lock)
 		return ary_cold_read_defer(call, ARY_READ_RECORD, ary_pin_begin);
 	return step == ARY_STEP_PARK && depends_on_key(api, call) ? pin_key(api, call) : step;

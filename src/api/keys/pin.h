@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Optimistic concurrency control for writes of one key that depend on the content of a value. The
  * commit thread knows only revisions, and must not read values. So the value is read and checked
- * here, and the write is pinned to its revision (compare-and-swap). If the commit thread finds
- * another revision, the value is read and checked again.
+ * here, and the write is *pinned*: made conditional on that value's revision (compare-and-swap). If
+ * the commit thread finds another revision, the value is read and checked again.
  *
+ * Three kinds of writes depend on a value:
  * - If-Unmodified-Since (RFC 9110 section 13.1.4) depends on the modification time of the value.
- * - A PUT over a lock keeps the lock mark (log/lock_mark.h).
+ * - A PUT over a lock must keep the metadata that marks the value as a lock (log/lock_mark.h).
  * - Fencing: `PUT /keys/KEY?ID=` depends on who holds KEY.lock. The write forms an atomic batch
- *   with a Check of the lock.
+ *   with a Check of the lock's revision.
  *
  * Threads: any. */
 #ifndef ARY_API_KEYS_PIN_H
@@ -22,12 +23,14 @@ enum ary_step ary_pin_check(struct ary_call *call);
 /* Whether the write of CALL depends on a value, so that CALL must see all earlier writes. */
 bool ary_pin_is_needed(struct ary_api *api, const struct ary_call *call);
 
-/* Pins the write of CALL, if it depends on a value. The write must be filled in. Returns PARK if it
- * is ready to launch, or RESPOND if a precondition fails or the value cannot be read. */
+/* Makes the write of CALL a compare-and-swap on each value that it depends on, if any. The write
+ * must be filled in. Returns PARK if it is ready to launch, or RESPOND if a precondition fails or
+ * the value cannot be read. */
 enum ary_step ary_pin_begin(struct ary_api *api, struct ary_call *call);
 
-/* Retries the write of CALL if it failed only because a pinned value had changed. If this returns
- * true, `finish` must return: the retry is under way, or CALL has a response. */
+/* Retries the write of CALL if it failed only because a value that it depends on has changed since
+ * it was read. If this returns true, the action's `finish` must return: the retry is under way, or
+ * CALL has a response. */
 bool ary_pin_retry(struct ary_api *api, struct ary_call *call);
 
 /* As ary_cold_read_get. Fails with MOVING or UNPLACED if this shard does not own KEY now, because
@@ -40,8 +43,8 @@ ARY_MUST_CHECK enum ary_status ary_pin_read(struct ary_api *api, const struct ar
  * borrows SEQ. */
 void ary_pin_to(struct ary_write *write, const uint64_t *seq);
 
-/* Sets the metadata of CALL's write to META plus the lock mark. Returns PARK, or RESPOND if the
- * mark does not fit. */
+/* Sets the metadata of CALL's write to META plus the entry that marks a value as a lock. Returns
+ * PARK, or RESPOND if the mark does not fit. */
 enum ary_step ary_pin_mark(struct ary_call *call, struct ary_bytes meta);
 
 #endif

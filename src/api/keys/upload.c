@@ -17,9 +17,9 @@
 struct chunks {
 	struct ary_upload *upload;		 /* owned */
 	struct ary_digests digests;		 /* running hashes of the chunks so far */
-	uint64_t stored_bytes;			 /* in the chunks before the current one */
-	struct ary_write parts[ARY_CHUNK_PARTS]; /* of the current chunk */
-	unsigned part_count; /* 0: this chunk of a form has nothing to store yet */
+	uint64_t stored_bytes;			 /* size of the chunks that are already stored */
+	struct ary_write parts[ARY_CHUNK_PARTS]; /* the Part writes of the current chunk */
+	unsigned part_count;			 /* may be 0 for a chunk of a multipart form */
 	bool is_in_flight;   /* the current chunk's result is not collected yet */
 	atomic_uint pending; /* parts that have no result yet */
 };
@@ -64,9 +64,9 @@ static void part_done(struct ary_write *write)
 		call->wake(call);
 }
 
-/* Splits the chunk into parts, which get the store's default durability. The final write has the
- * durability that the client asks for, and makes everything before it in the log equally
- * durable. */
+/* Splits the chunk into Part writes, which get the store's default durability. Only the final write
+ * has the durability that the client asks for. That is enough, because syncing it also syncs
+ * everything before it in the log. */
 static enum ary_step make_parts(struct ary_call *call)
 {
 	struct chunks *chunks = call->work;
@@ -107,8 +107,8 @@ enum ary_step ary_keys_begin_last_chunk(struct ary_call *call)
 	return step == ARY_STEP_GO_ON ? make_parts(call) : step;
 }
 
-/* Responds that PART failed. The part's outcome may be unknown, but the value was certainly not
- * stored, so UNCERTAIN is reported as READ_ONLY. */
+/* Responds that the write PART failed. Even if its outcome is unknown, the value was certainly not
+ * stored, because the final write never follows. So UNCERTAIN is reported as READ_ONLY. */
 static enum ary_step refuse(struct ary_call *call, const struct ary_write *part)
 {
 	enum ary_status status = part->status == ARY_UNCERTAIN ? ARY_READ_ONLY : part->status;

@@ -3,14 +3,14 @@
  * as soon as it is complete, so that at most one chunk is in memory. After the last chunk, a final
  * write refers to the parts.
  *
- * Threads: those of the call. */
+ * Threads: one at a time for each call. */
 #ifndef ARY_API_KEYS_UPLOAD_H
 #define ARY_API_KEYS_UPLOAD_H
 
 #include "api/api.h"
 
-/* Prepare the chunk in `body` of CALL for storing. Use ary_keys_begin_last_chunk for the last of
- * several chunks; it also verifies the digests (digest-mismatch). Both return PARK if the chunk is
+/* These prepare the chunk in call->body for storing. ary_keys_begin_last_chunk is for the last of
+ * several chunks, and also verifies the digests of the whole body. Both return PARK if the chunk is
  * ready to launch, or RESPOND if it is refused. */
 enum ary_step ary_keys_begin_chunk(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_keys_begin_last_chunk(struct ary_call *call);
@@ -22,7 +22,7 @@ enum ary_step ary_keys_finish_chunk(struct ary_call *call);
 /* Whether CALL has a chunk that was begun but not finished. CALL must have begun an upload. */
 bool ary_keys_has_pending_chunk(const struct ary_call *call);
 
-/* Proposes the parts of the pending chunk. CALL is woken when all have a result. */
+/* Proposes the Part records of the pending chunk. CALL is woken when all have a result. */
 void ary_keys_launch_chunk(struct ary_replica *replica, struct ary_call *call);
 
 /* The size of CALL's body, including the chunks that are already stored. */

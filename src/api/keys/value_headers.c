@@ -231,7 +231,8 @@ static void add_metadata_of(struct ary_response *response, struct ary_bytes meta
 	struct ary_bytes name, value;
 
 	ary_meta_begin(&cursor, meta);
-	/* The HTTP library cannot send an empty field. An imported value may have one. */
+	/* Skip empty metadata, which an imported value may have: the HTTP library cannot send an
+	 * empty header. */
 	while (ary_meta_next(&cursor, &name, &value))
 		if (value.size > 0)
 			ary_response_named(response, ARY_META_PREFIX, name, value);

@@ -17,12 +17,12 @@
  * invalid-parameter, bad-percent-encoding), or with out-of-memory. */
 enum ary_step ary_value_headers_check(struct ary_call *call);
 
-/* Sniffs the bytes in CALL's body, if the type depends on them. Call this once for each chunk of
- * the value, in order. */
+/* Content sniffing: checks whether the bytes in CALL's body are text, if the value's type is to be
+ * guessed. Call this once for each chunk of the value, in order. */
 void ary_value_headers_sniff(struct ary_call *call);
 
-/* Puts the noted type, encoding and metadata into the write of CALL. The write borrows from CALL,
- * but not from the head of the request. False: out of memory. */
+/* Puts the type, encoding and metadata from ary_value_headers_check into the write of CALL. The
+ * write borrows from CALL, but not from the request's headers. False: out of memory. */
 ARY_MUST_CHECK bool ary_value_headers_fill(struct ary_call *call);
 
 /* Adds the headers for VALUE's encoding, expiry and metadata. Metadata is sorted by name. */

@@ -33,20 +33,20 @@
 enum {
 	STEP_KEYS = 128,
 	/* A page ends at this much text, or after this many bytes were read, so that it does not
-	 * block the event loop. Another thread could finish it, but would hold memory for clients
-	 * that may have gone, and clients follow `next` anyway. */
+	 * block the event loop. The client then follows `next`. Finishing the page on another
+	 * thread would hold memory for clients that may have gone. */
 	PAGE_TEXT_BYTES = 1024 * 1024,
 	PAGE_READ_BYTES = 4 * 1024 * 1024,
 	/* A page also ends after scanning this many index entries. Expired keys are scanned but not
 	 * listed, and there may be very many. */
 	PAGE_KEYS = 8 * ARY_SCAN_KEYS_MAX,
-	/* A Link header may have this many bytes, plus three times the key size limit. */
+	/* The size limit of a Link header is this plus three times the key size limit. */
 	LINK_BYTES = 256,
 };
 
 /* A key from the index, or a common prefix that stands for all keys that begin with it. */
 struct item {
-	size_t size; /* of its bytes in the page's `keys`, where items lie back to back */
+	size_t size; /* bytes of the key or prefix in the page's `keys` */
 	bool is_prefix;
 	struct ary_entry entry;
 };
@@ -63,7 +63,7 @@ struct page {
 	/* The last key or prefix that the page has advanced past. */
 	struct ary_buf last;
 	bool last_is_prefix;
-	/* The state of the current step. */
+	/* The remaining fields describe the current step: one batch of keys from the index. */
 	struct ary_scanned scanned;
 	struct ary_buf keys;
 	struct item items[STEP_KEYS];
@@ -72,7 +72,8 @@ struct page {
 	bool failed;
 };
 
-/* The size of the common prefix that is listed instead of KEY; 0: KEY itself is listed. */
+/* Returns the size of the common prefix, up to and including the delimiter, that is listed instead
+ * of KEY. 0: KEY itself is listed. */
 static size_t folded_size(const struct ary_list_query *query, struct ary_bytes key)
 {
 	struct ary_bytes delimiter = query->texts[ARY_LIST_DELIMITER];
@@ -85,8 +86,8 @@ static size_t folded_size(const struct ary_list_query *query, struct ary_bytes k
 	return at != NULL ? (size_t)(at - key.data) + delimiter.size : 0;
 }
 
-/* Scan callback: adds KEY to the step. The step ends after a common prefix, so that the next step
- * can skip the keys that begin with it. */
+/* Scan callback: adds KEY, or its common prefix, to the page's `items`. Stops the scan after a
+ * common prefix, so that the next scan can skip the keys that begin with it. */
 static bool take_item(void *context, struct ary_bytes key, uint64_t seq)
 {
 	struct page *page = context;
@@ -120,7 +121,7 @@ static enum ary_status take_step(struct page *page, size_t wanted)
 	return page->failed ? ARY_NO_MEMORY : status;
 }
 
-/* Whether more keys may follow the current step. */
+/* Whether more keys may follow those of the last index scan. */
 static bool has_more(const struct page *page)
 {
 	return page->count > 0 || page->scanned.is_cut;
@@ -183,8 +184,8 @@ static enum ary_status write_item(struct page *page, struct ary_bytes key, const
 	return status == ARY_OK ? advance(page, key, item->is_prefix) : status;
 }
 
-/* Writes the items of the step. If that fails, *KEY_OUT (borrowed from the step) is the key that
- * failed. */
+/* Writes the page's current `items` to its text. On failure, *KEY_OUT (borrowed from the page) is
+ * the key that failed. */
 static enum ary_status write_step(struct page *page, struct ary_bytes *key_out,
 				  struct ary_error *err)
 {
@@ -268,9 +269,9 @@ static bool append_parameters(const struct ary_call *call, struct ary_bytes next
 	return fits && ary_buf_append(out, ary_bytes_of("next=")) && ary_buf_append(out, next);
 }
 
-/* Adds a Link header for the next page. The response head only has room for a Location, so a longer
- * link is omitted: the body has the token too. Plain text has no token, so there a longer link is
- * an error: the page must not seem to be the last one. */
+/* Adds a Link header for the next page. A link that does not fit in the response head is omitted,
+ * because a JSON body has the token too. Plain text has no token, so there such a link is an error:
+ * the page must not seem to be the last one. */
 static void add_link(struct ary_api *api, struct ary_call *call, enum ary_list_format format,
 		     struct ary_bytes next)
 {
@@ -349,14 +350,14 @@ static enum ary_step respond_page(struct ary_api *api, struct ary_call *call,
 /* The state of a plain text response that streams all keys, page by page. */
 struct stream {
 	struct ary_list_query query;
-	struct ary_grant *grant; /* held; NULL: the client may read all keys */
+	struct ary_grant *grant; /* a reference; NULL: the client may read all keys */
 	struct page page;
 	/* The remaining fields serve a sharded store. */
 	struct ary_upstream *upstream; /* NULL: the store was not sharded */
 	struct ary_buf target;	       /* request target for other shards, without the token */
 	struct ary_buf fields;	       /* request headers for other shards */
-	struct ary_buf token;	       /* of the next page */
-	struct ary_upstream_request *outgoing; /* fetches the next page; NULL: it is local */
+	struct ary_buf token;	       /* continuation token of the next page */
+	struct ary_upstream_request *outgoing; /* fetches a remote page; NULL: local */
 	bool is_end;
 };
 
@@ -548,7 +549,8 @@ static enum ary_step respond_stream(struct ary_api *api, struct ary_call *call,
 	return ARY_STEP_RESPOND;
 }
 
-/* Limits QUERY to its first shard. Returns PARK if that is another shard: CALL is proxied. */
+/* Limits QUERY to the shard that owns its first keys. If that is another shard, proxies CALL and
+ * returns PARK. */
 static enum ary_step enter_shard(struct ary_api *api, struct ary_call *call,
 				 struct ary_list_query *query)
 {

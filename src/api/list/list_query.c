@@ -244,8 +244,8 @@ bool ary_list_query_token(const struct ary_list_query *query, struct ary_bytes k
 	return append_token(query, key, is_prefix ? 'p' : 'k', out);
 }
 
-/* The cursor may already be beyond the boundary, after a common prefix that spans both shards. The
- * token then resumes at the cursor. */
+/* Resumes at the cursor instead of the shard boundary if the cursor is already beyond the boundary.
+ * That happens after a common prefix that spans both shards. */
 bool ary_list_query_boundary_token(const struct ary_list_query *query, struct ary_buf *out)
 {
 	struct ary_bytes from = query->range.from, to = query->range.to;
@@ -279,8 +279,8 @@ static bool is_valid_token(const struct ary_list_query *query, struct ary_bytes 
 	       memchr("kps", head[CHECKSUM_BYTES], 3) != NULL;
 }
 
-/* Whether RANGE, resumed from a token, starts within BEFORE, the query's full range. Only a forged
- * token fails this check; it must not list keys out of bounds. */
+/* Whether RANGE, resumed from a token, starts within BEFORE, the query's full range. This keeps a
+ * forged token from listing keys out of bounds. */
 static bool is_in_bounds(const struct ary_key_range *before, const struct ary_key_range *range)
 {
 	if (range->reverse)

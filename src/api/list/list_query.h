@@ -30,11 +30,11 @@ struct ary_list_query {
 	/* The keys that are still to be listed: the part of `full_range` beyond the cursor. */
 	struct ary_key_range range;
 	bool is_at_end; /* no key can follow the cursor */
-	/* Set by ary_list_query_enter_shard: the shard boundary at which `range` was cut. Empty if
-	 * the listing ends in this shard. */
+	/* The key at which the next shard begins; ary_list_query_enter_shard has cut `range` there.
+	 * Empty if the listing ends in this shard. */
 	struct ary_bytes boundary;
-	struct ary_placements *placements; /* held */
-	/* Private: the remaining fields. The views above borrow from their buffers. */
+	struct ary_placements *placements; /* a reference to the placement table, or NULL */
+	/* The remaining fields are private. `texts` and `range` borrow from their buffers. */
 	struct ary_key_range full_range; /* all keys that the parameters select */
 	struct ary_buf storage[ARY_LIST_TEXT_COUNT];
 	struct ary_buf prefix_end;
@@ -57,8 +57,8 @@ ARY_MUST_CHECK bool ary_list_query_advance(struct ary_list_query *query, struct 
 const struct ary_placement *ary_list_query_enter_shard(struct ary_list_query *query,
 						       struct ary_store *store);
 
-/* Whether the placements of STORE are unchanged since QUERY entered its shard. If not, some of its
- * keys may have moved to another shard. */
+/* Whether the placement table of STORE is unchanged since ary_list_query_enter_shard. If not, some
+ * keys of QUERY may have moved to another shard. */
 bool ary_list_query_is_current(const struct ary_list_query *query, struct ary_store *store);
 
 /* Appends a continuation token to OUT. A request with the same parameters and this token as `next`

@@ -10,8 +10,8 @@
 #include "log/json_string.h"
 #include "store/core/upload.h"
 
-/* A listing omits the content of values longer than this, and of values that are stored in
- * parts. */
+/* A listing omits the content of values longer than this, and of large values, which are stored as
+ * Part records. */
 enum { VALUE_BYTES_MAX = 1024 * 1024 };
 
 static const char *const types[] = {

@@ -15,7 +15,7 @@ struct ary_list_writer {
 	bool with_meta;
 	bool with_value;
 	struct ary_buf text;
-	struct ary_buf prefixes; /* JSON only: collected here, because they follow all keys */
+	struct ary_buf prefixes; /* JSON only: common prefixes, written after the keys */
 	bool failed;
 };
 

@@ -67,8 +67,8 @@ enum ary_step ary_lock_acquire(struct ary_api *api, struct ary_call *call)
 	return ary_kv_put(api, call);
 }
 
-/* Whether CALL is a retry by the holder of VALUE, who missed the earlier response. Only an ID
- * proves that: two clients may send the same plain text. */
+/* Whether CALL is a retry by the holder of the lock VALUE, who missed the earlier response. Only an
+ * equal "ID" member in both JSON texts proves that: two clients may send the same plain text. */
 static bool is_repeated(const struct ary_call *call, const struct ary_value *value)
 {
 	return call->write.upload == NULL && ary_holder_has_same_id(value, call->write.value);
@@ -145,8 +145,8 @@ static enum ary_step rewrite(struct ary_call *call, const struct ary_value *valu
 	return ary_pin_mark(call, attributes->meta);
 }
 
-/* Pins the renewal to the lock's current revision, if the caller holds the lock. Returns PARK or
- * RESPOND. */
+/* Makes the renewal conditional on the lock's current revision, if the caller holds the lock.
+ * Returns PARK or RESPOND. */
 static enum ary_step pin_renewal(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_value value;
@@ -204,9 +204,9 @@ static enum ary_step respond_released(struct ary_call *call, const char *body)
 	return ARY_STEP_RESPOND;
 }
 
-/* Pins the removal to the lock's current revision, if the caller holds the lock. A lock that has
- * expired, or was already released, is no error. An empty body releases the lock of any holder, as
- * `terraform force-unlock` expects. Returns PARK or RESPOND. */
+/* Makes the removal conditional on the lock's current revision, if the caller holds the lock. A
+ * lock that has expired, or was already released, is no error. An empty body releases the lock of
+ * any holder, as `terraform force-unlock` expects. Returns PARK or RESPOND. */
 static enum ary_step pin_release(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_bytes text = ary_buf_view(&call->body);
@@ -280,8 +280,8 @@ enum ary_step ary_lock_check_selectors(struct ary_call *call)
 	bool is_fenced = false;
 	enum ary_step step;
 
-	/* Only a PUT uses fence (api/keys/pin.h). All methods validate it, so that a typo shows at
-	 * Terraform's first read. */
+	/* Only a PUT uses the parameter `fence` (api/keys/pin.h). Terraform sends one URL with all
+	 * methods, so all validate it, and a typo shows at the first read. */
 	step = ary_query_flag(call, "fence", &is_fenced);
 	if (step != ARY_STEP_GO_ON || (!is_put && call->method != ARY_DELETE))
 		return step;

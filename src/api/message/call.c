@@ -5,14 +5,14 @@
 #include "base/charclass.h"
 #include "net/socket.h"
 
-/* A half-closed connection looks the same as a disconnect. Its client still gets any response that
- * is ready within this time. */
+/* A call counts as abandoned only after this long. A half-closed connection looks the same as a
+ * disconnect, and its client should still get a response that is ready in this time. */
 enum { HALF_CLOSED_MS = 250 };
 
 void ary_call_init(struct ary_call *call)
 {
-	/* The fields of the response need not be cleared, because their count is 0. They are a
-	 * quarter of the struct. */
+	/* The response's header array, a quarter of the struct, need not be cleared, because
+	 * `field_count` is 0. */
 	ary_block_clear(call, offsetof(struct ary_call, response.fields));
 }
 

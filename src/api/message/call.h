@@ -8,8 +8,8 @@
  * - Append the body to `body`. Whenever `body` holds a full chunk and more has arrived, call
  *   ary_api_begin_chunk.
  * - Call ary_api_begin when the body is complete.
- * - If the result is PARK, call ary_api_launch and, after `wake`, ary_api_finish. That may park the
- *   call again.
+ * - If the result is PARK, suspend the request, and call ary_api_launch. After `wake`, call
+ *   ary_api_finish, which may park the call again.
  *
  * Threads: one at a time. `wake` hands the call back to the http layer. */
 #ifndef ARY_API_MESSAGE_CALL_H
@@ -106,12 +106,12 @@ struct ary_request {
 	struct ary_bytes target; /* raw request target, query included */
 	const struct ary_field *fields;
 	size_t field_count;
-	bool has_body; /* Content-Length is above 0, or it is chunked (maybe empty) */
+	bool has_body; /* Content-Length > 0, or a chunked body (maybe empty) */
 	bool has_length;
 	uint64_t length; /* Content-Length */
 };
 
-/* How many headers a response may have, and how many more if the value has metadata. */
+/* How many headers a response holds inline, and how many more it can allocate, as for metadata. */
 enum { ARY_RESPONSE_FIELDS_MAX = 24, ARY_RESPONSE_MORE_MAX = 64 };
 
 enum { ARY_GENERATED_ID_BYTES_MAX = 37 }; /* size limit of a generated request id */
@@ -123,11 +123,13 @@ struct ary_response_field {
 	size_t offset;
 };
 
-/* A response body (struct ary_response) is either a constant that outlives all calls, or is held by
- * `owned` or `value`. The http layer takes those two over with the response.
+/* As the `body.size` of a struct ary_response: the body is streamed, and its size is not known.
  *
- * If `value` is large, `body` has its size but no bytes. The http layer reads the bytes, one part
- * at a time, while it sends them.
+ * A response body is either a constant that outlives all calls, or is held by `owned` or `value`.
+ * The http layer takes ownership of both with the response.
+ *
+ * If `value` is large, `body` has its size but no bytes. The http layer reads the bytes, one Part
+ * record at a time, while it sends them.
  *
  * The response to a HEAD holds the body that a GET would get, and a 304 may hold the body of the
  * 200. For both, the http layer sends the size but not the bytes. A 204 has no body. */
@@ -153,23 +155,23 @@ struct ary_response {
 	struct ary_response_field *more; /* owned: the headers that do not fit in `fields` */
 	struct ary_bytes body;
 	struct ary_buf owned; /* holds `body` if the server generated it */
-	/* Owned. If set, `owned` has only the beginning of the body, and the size of `body` may be
-	 * ARY_BODY_SIZE_UNKNOWN. */
+	/* Streams the rest of the body; owned. If it is set, `owned` has only the beginning of the
+	 * body, and the size of `body` may be ARY_BODY_SIZE_UNKNOWN. */
 	struct ary_body_source source;
 	struct ary_value value; /* holds `body` if it is a stored value */
 	bool has_value;
 	uint64_t body_offset; /* offset of `body` within a large value */
-	/* Nonzero: the response is cacheable. Every plain GET of the value with this seq gets the
-	 * same response. */
+	/* If not 0, the reply cache may keep this response, and send it for other GETs of the value
+	 * with this seq. */
 	uint64_t value_seq;
 	uint64_t modified_ms; /* the Last-Modified time of the value */
-	/* Whether ary_date_may_send allowed Last-Modified. A cached response is reused only while
-	 * that result is the same. */
+	/* Whether the value was old enough to get a Last-Modified (ary_date_may_send). A cached
+	 * response is reused only while that answer is the same. */
 	bool has_last_modified;
 	bool is_cached;	 /* the http layer sends its cached copy of this response */
 	bool close;	 /* the connection must be closed after this response */
 	bool incomplete; /* private: memory ran out while the response was composed */
-	/* last: not cleared on release */
+	/* Must be last, because ary_response_release clears only the members before it. */
 	struct ary_response_field fields[ARY_RESPONSE_FIELDS_MAX];
 };
 
@@ -191,10 +193,10 @@ enum ary_method {
 struct ary_changes {
 	struct ary_store *store; /* borrowed until the store is closed */
 	uint64_t after;		 /* the client has all changes up to this seq */
-	bool begins_now;	 /* private to api: `after` is to be the store's latest seq */
-	bool wants_all;		 /* `after` asks for a full sync, so a Reset may come first */
-	/* The id of the store that the client's earlier changes came from. If set, the client
-	 * accepts no Reset. 0: not given. */
+	bool begins_now;	 /* private to api: the client sent `after=now` */
+	bool wants_all;		 /* the client asks for a snapshot, so a Reset is allowed */
+	/* The id of the store that the client's earlier changes came from; 0: not given. If it is
+	 * set, the client gets an error instead of a full resync (Reset). */
 	uint64_t store_id;
 	struct ary_bytes prefix; /* key prefix filter; borrows from the call */
 	bool follows;		 /* the stream stays open after it has caught up */
@@ -206,7 +208,7 @@ struct ary_changes {
 /* The state of a long poll: a request that waits until a key changes. */
 struct ary_long_poll {
 	struct ary_store *store; /* borrowed until the store is closed */
-	uint64_t seq;		 /* from ary_store_seq_of, before the value was read */
+	uint64_t seq;		 /* the key's seq before its value was read */
 	uint64_t until_ms;	 /* monotonic deadline; 0: the request has not waited yet */
 };
 
@@ -231,7 +233,7 @@ struct ary_cold {
 	struct ary_api *api;
 	struct ary_read_job job;
 	uint64_t launched_ms; /* by the monotonic clock */
-	bool was_brief;	      /* `is_brief` of the call when it was deferred */
+	bool was_brief;	      /* the call's `is_brief`, saved while it is deferred */
 	bool has_slot;	      /* `job` was started, and still holds its read pool slot */
 };
 
@@ -247,7 +249,7 @@ struct ary_call {
 	bool is_for_probes;	 /* arrived on the probe port, which answers only probes */
 	struct ary_buf body;	 /* the request body; the http layer appends to it */
 	uint64_t body_bytes_max; /* set by admission: limit of the whole body; 0: no body */
-	/* Set by admission: a longer body is stored in chunks of this size; see
+	/* Set by ary_api_admit: a body longer than this is stored in chunks of this size; see
 	 * ary_api_begin_chunk. 0: the body is never split. */
 	uint64_t chunk_bytes;
 	/* Set by api: the body may have any length, and the http layer gives it to ary_api_take as
@@ -256,12 +258,12 @@ struct ary_call {
 
 	void *http_context; /* private to the http layer */
 	int client_fd;	    /* set by http: the socket of the client; 0: there is none */
-	/* Set by api with PARK: the call waits only for a commit, and api does not read `request`
-	 * before `wake`. So the connection may close meanwhile. */
+	/* Set by api with PARK: the wait is short, only for a commit or a ReadIndex. The api layer
+	 * does not read `request` before `wake`, so the connection may close meanwhile. */
 	bool is_brief;
-	/* Set by http, or NULL. Looks in the reply cache for the response to a plain GET of the
-	 * value with SEQ. Returns whether such a response may be sent at NOW_MS. Only ary_api_begin
-	 * calls this. */
+	/* Set by http, or NULL. Returns whether the reply cache has a response for the value with
+	 * SEQ that may be sent at NOW_MS. Only ary_api_begin calls this, for a GET whose response
+	 * depends only on the value. */
 	bool (*find_cached)(struct ary_call *call, uint64_t seq, uint64_t now_ms);
 	/* Set by http before launch. Called exactly once for each launch, on any thread. */
 	void (*wake)(struct ary_call *call);
@@ -272,12 +274,12 @@ struct ary_call {
 
 	/* The fields from here on are private to api. The http layer may read call->method and
 	 * call->key after admission. */
-	struct ary_grant *grant; /* a reference to the caller's permissions; NULL: unrestricted */
-	bool has_password;	 /* the token came by Basic, which browsers resend unasked */
+	struct ary_grant *grant; /* the caller's permissions, a reference; NULL: all */
+	bool has_password;	 /* Basic authentication, which browsers resend unasked */
 	struct ary_request_ids *request_ids;  /* borrowed */
 	uint64_t begun_ns;		      /* time of admission; 0: the call is not timed */
-	struct ary_write_timing write_timing; /* of `write`, if the call is timed */
-	struct ary_bytes request_id; /* empty: the client sent none, and none was needed yet */
+	struct ary_write_timing write_timing; /* how long `write` took, if the call is timed */
+	struct ary_bytes request_id; /* from the client, or generated on demand; else empty */
 	uint8_t generated_id[ARY_GENERATED_ID_BYTES_MAX];
 	const struct ary_route *route; /* NULL: none was found, or the target is `*` */
 	const struct ary_action *action;
@@ -293,37 +295,37 @@ struct ary_call {
 	bool is_proxied;   /* the response came from another shard; see api/proxy/proxy.h */
 	struct ary_bytes authority;	  /* host and port in the request; empty: there are none */
 	bool has_forwarded_prefix;	  /* the response depends on X-Forwarded-Prefix */
-	struct ary_bytes query;		  /* raw, without the question mark */
+	struct ary_bytes query;		  /* still encoded, without the question mark */
 	struct ary_bytes type;		  /* the Content-Type of a PUT */
 	bool sniffs_type;		  /* the type is sniffed; see api/keys/value_headers.h */
 	struct ary_sniff sniff;		  /* sniffs the type from the body */
 	struct ary_form *form;		  /* owned: parses a multipart PUT; see api/keys/form.h */
 	struct ary_bytes encoding;	  /* the Content-Encoding of a PUT */
 	struct ary_buf meta;		  /* the metadata of a PUT; see log/meta.h */
-	struct ary_buf marked_meta;	  /* the metadata of a lock's PUT, with the lock mark */
+	struct ary_buf marked_meta;	  /* `meta` plus the entry that marks a lock */
 	struct ary_buf copies;		  /* copies of bytes that `write` borrows, such as `type` */
 	uint8_t sha256[ARY_SHA256_BYTES]; /* verified digest of a PUT, if `write` has one */
 	struct ary_match_set if_match;
 	struct ary_match_set if_none_match;
 	uint64_t *match_seqs; /* owned; `if_match` and `if_none_match` borrow from it */
-	unsigned pins;	      /* how often `write` was pinned to a revision; see api/keys/pin.h */
+	unsigned pins;	      /* compare-and-swap tries of `write`; see api/keys/pin.h */
 	uint64_t pinned_seq;
 	struct ary_fence *fence; /* owned: fencing of a PUT with a lock ID; see api/keys/pin.h */
 	unsigned tries;		 /* retries after a lost race: api/keys/create.c, api/lock/lock.c */
 	/* The action's own state between steps (NULL: none), and its destructor. */
 	void *work;
 	void (*free_work)(void *work);
-	bool asks_durability; /* the client asked for the durability in `write` */
+	bool asks_durability; /* the client has named a durability for its write */
 	struct ary_write write;
 	struct ary_compaction_request compaction;
 	struct ary_read read;	   /* the ReadIndex request; see api/keys/consistency.h */
 	bool awaits_read_index;	   /* `read` is in progress */
-	bool is_second_read_index; /* `read` was repeated so that `finish` can read again */
-	uint64_t visible_seq;	   /* in a cluster: this node's visible seq before the read */
+	bool is_second_read_index; /* this ReadIndex precedes a retry by `finish` */
+	uint64_t visible_seq;	   /* in a cluster: the applied seq before the read */
 	struct ary_cold cold;
 	struct ary_changes changes; /* the http layer reads this after HIJACK */
 
-	struct ary_response response; /* public; last, because init skips its `fields` */
+	struct ary_response response; /* public; must be last, see ary_call_init */
 };
 
 /* Initializes CALL as empty. Free its contents with ary_api_release_call, and initialize it again

@@ -11,7 +11,7 @@
 
 enum { ARY_COMPRESSED_LITERALS_MAX = 16 };
 
-/* A literal body and its compressed form. */
+/* A cache entry: a constant response body, such as an embedded page, and its gzipped form. */
 struct ary_compressed_literal {
 	const uint8_t *data; /* the literal; NULL: this entry is free */
 	struct ary_buf compressed;

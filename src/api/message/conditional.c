@@ -21,7 +21,7 @@ struct parser {
 	struct ary_match_set *set;
 	uint64_t *seqs;
 	size_t seqs_max;
-	size_t tags; /* count of all ETags, including those that are no seq */
+	size_t tags; /* ETags parsed, including those that are not a seq */
 };
 
 static bool is_etag_char(uint8_t byte)
@@ -337,8 +337,8 @@ enum ary_range_kind ary_range_parse(struct ary_bytes text, uint64_t value_bytes,
 	return ARY_RANGE_PART;
 }
 
-/* Strong comparison: whether TEXT is exactly the ETag of SEQ. If a proxy has changed the ETag, the
- * client has other bytes, which a range of ours would not continue. */
+/* Strong comparison for If-Range: whether TEXT is exactly the ETag of SEQ. A proxy that has changed
+ * the ETag has also changed the bytes, so a range of our bytes would not fit the client's copy. */
 static bool is_tag_of(struct ary_bytes text, uint64_t seq)
 {
 	uint64_t tag;

@@ -2,10 +2,10 @@
 /* Conditional requests and ranges (RFC 9110 sections 13 and 14).
  *
  * If-Match and If-None-Match are parsed into sets of seqs. Our ETags are numbers in quotes: the seq
- * of a value, or the checksum of a page. Any other ETag matches nothing.
+ * of a value, or the checksum of a built-in page. Any other ETag matches nothing.
  *
- * Proxies that compress replies make ETags weak, or append the coding (base/etag.h). RFC 9110 lets
- * weak ETags fail in If-Match. Here they match: no other value ever has the same seq, and a client
+ * Proxies that compress replies make ETags weak, or append the coding (base/etag.h). In RFC 9110, a
+ * weak ETag fails If-Match. Here it matches: no other value ever has the same seq, and a client
  * behind such a proxy never sees a strong ETag.
  *
  * If-Match takes precedence over If-Unmodified-Since, and If-None-Match over If-Modified-Since. An

@@ -14,9 +14,9 @@
 #include "cluster/cluster.h"
 #include "env/thread.h"
 
-/* The size of a body chunk, in parts of a large value (store/core/upload.h). A value that fits in
- * one chunk is stored as a single record. So it takes one write, listings show it, and clients can
- * ask for its digest. */
+/* How many Part records (store/core/upload.h) one chunk of a request body fills. A value that fits
+ * in one chunk is not split, but stored as a single record. Such a value takes one write, can
+ * appear in listings, and can get a digest on request. */
 enum { ARY_CHUNK_PARTS = 4 };
 
 struct ary_route_table;
@@ -36,14 +36,14 @@ struct ary_api {
 	_Atomic uint64_t replay_total_bytes;
 	atomic_bool is_locked_out; /* another process has locked the data directory */
 	struct ary_budget flight_bytes;
-	struct ary_budget chunk_bytes; /* reserved for long bodies, out of flight_bytes */
+	struct ary_budget chunk_bytes; /* memory for bodies longer than one chunk */
 	struct ary_budget watchers;    /* slots for change feed connections */
 	struct ary_upstream *upstream; /* HTTP client for other shards; borrowed */
 	_Atomic uint64_t
 		last_stamp; /* timestamp of the last generated key; see api/keys/create.c */
 	struct ary_request_ids request_ids;
 	struct ary_compressor compressor;
-	/* request statistics; a list that grows only at start */
+	/* One object per http thread, in a list that grows only at startup. */
 	_Atomic(struct ary_request_stats *) traffic;
 	uint64_t started_ms;	/* by the wall clock */
 	atomic_bool has_tokens; /* false: authorization is off */

@@ -7,7 +7,7 @@
 
 enum {
 	DAYS_OF_400_YEARS = 146097,
-	DAYS_BEFORE_1970 = 719468, /* since 1 March of the year 0 */
+	DAYS_BEFORE_1970 = 719468, /* days from 1 March of the year 0 to 1970 */
 };
 
 /* How far the Date header can lag behind our clock. libmicrohttpd takes Date from time(), which the
@@ -21,9 +21,9 @@ struct date {
 	unsigned second; /* since midnight */
 };
 
-/* Years are counted from March, so that the leap day is the last day and all months follow one
- * rule. The algorithm is civil_from_days of H. Hinnant's "chrono-compatible low-level date
- * algorithms". */
+/* Converts a day number to a calendar date. The algorithm is civil_from_days of H. Hinnant's
+ * "chrono-compatible low-level date algorithms". It counts years from March, so that the leap day
+ * is the last day and all months follow one rule. */
 static struct date date_of(unsigned days_since_1970)
 {
 	unsigned days = days_since_1970 + DAYS_BEFORE_1970;

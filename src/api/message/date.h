@@ -39,7 +39,7 @@ ARY_MUST_CHECK bool ary_date_parse_rfc3339(struct ary_bytes text, uint64_t *time
 uint64_t ary_date_modified_ms(uint64_t time_ms);
 
 /* Whether a response at NOW_MS may carry the Last-Modified MODIFIED_MS. That time must have passed.
- * Until then, another write could get the same Last-Modified, and it would be later than the
+ * Otherwise a later write could get the same Last-Modified, and the header would be later than the
  * response's Date (RFC 9110 section 8.8.2.1). */
 bool ary_date_may_send(uint64_t modified_ms, uint64_t now_ms);
 

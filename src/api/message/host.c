@@ -35,7 +35,7 @@ bool ary_host_is_valid(struct ary_bytes host)
 	return !is_in_brackets;
 }
 
-/* HOST without its port, and without the dot that may end a name. */
+/* Returns HOST without its port and without a trailing dot. */
 static struct ary_bytes bare(struct ary_bytes host)
 {
 	size_t size = host.size;

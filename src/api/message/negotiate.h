@@ -10,8 +10,8 @@
  * separator, and leaves the rest in *TEXT. */
 struct ary_bytes ary_parameter_take(struct ary_bytes *text, char separator);
 
-/* Finds `NAME=value` in TEXT, a list with semicolons, as after a Content-Type. *VALUE_OUT is its
- * value without quotes, and borrows from TEXT. False: there is none. */
+/* Finds `NAME=value` in TEXT, a semicolon-separated list such as the parameters of a Content-Type.
+ * *VALUE_OUT is the value without quotes, and borrows from TEXT. False: NAME is missing. */
 ARY_MUST_CHECK bool ary_parameter_find(struct ary_bytes text, const char *name,
 				       struct ary_bytes *value_out);
 

@@ -22,7 +22,7 @@ enum ary_scope {
 	ARY_SCOPE_ALL,	    /* every key */
 	ARY_SCOPE_KEY,	    /* the key in the path */
 	ARY_SCOPE_PREFIX,   /* every key that begins with the parameter `prefix` */
-	ARY_SCOPE_FILTERED, /* some keys with `prefix`; the handler leaves out the rest */
+	ARY_SCOPE_FILTERED, /* some keys with `prefix`; the handler omits the others */
 	ARY_SCOPE_BODY,	    /* the keys in the body, which the handler checks */
 };
 

@@ -37,7 +37,8 @@ static void add_key(json_t **root, struct ary_bytes key)
 	free(encoded);
 }
 
-/* The key of CALL, or nothing. A key that is too long is left out to keep the problem short. */
+/* Returns the key of CALL for the body of PROBLEM. Empty if CALL has no key, or if PROBLEM is that
+ * the key is too long. */
 static struct ary_bytes key_of(const struct ary_call *call, const struct ary_problem *problem)
 {
 	if (call->route != NULL && call->route->has_key &&

@@ -103,9 +103,9 @@ ARY_MUST_CHECK bool ary_problem_find(struct ary_bytes slug, enum ary_problem_kin
 /* Maps a STATUS of the store to the problem that an HTTP client gets. */
 enum ary_problem_kind ary_problem_of(enum ary_status status);
 
-/* Maps problem KIND to the status that a client program reports. Never OK. INVALID or TOO_LARGE:
- * the request itself is wrong. UNSUPPORTED: the server does not have the path, method or feature,
- * or does not serve that host or port. */
+/* Maps problem KIND to the status that a client program reports, which is never OK. INVALID and
+ * TOO_LARGE mean that the request itself is wrong. UNSUPPORTED means that the server does not have
+ * the path, method or feature, or does not serve that host or port. */
 enum ary_status ary_problem_status(enum ary_problem_kind kind);
 
 /* Makes problem KIND the response to CALL, with a detail made from FORMAT. If CALL has a key, the
@@ -126,7 +126,7 @@ ARY_COLD enum ary_step ary_problem_respond_status(struct ary_call *call, enum ar
 enum ary_step ary_problem_respond_key(struct ary_call *call, enum ary_status status,
 				      struct ary_bytes key, const struct ary_error *err);
 
-/* Responds with 410 and DETAIL to a history query, because history is complete only since
+/* Refuses a history query with 410 and DETAIL, because the retained history begins only at
  * SINCE_MS. */
 enum ary_step ary_problem_respond_history(struct ary_call *call, uint64_t since_ms,
 					  const char *detail);

@@ -74,7 +74,8 @@ enum ary_step ary_problem_hint_method(struct ary_api *api, struct ary_call *call
 	return ARY_STEP_RESPOND;
 }
 
-/* Many people leave out /keys/. `curl -T FILE URL/` sends a PUT of /FILE, and -d sends a POST. */
+/* Suggests the same path below /keys/, because many people leave that out. `curl -T FILE URL/`
+ * sends a PUT of /FILE, and `curl -d` sends a POST. */
 enum ary_step ary_problem_hint_path(struct ary_api *api, struct ary_call *call,
 				    struct ary_bytes path)
 {

@@ -171,7 +171,7 @@ void ary_response_release(struct ary_response *response)
 		response->source.destroy(response->source.context);
 	if (response->has_value)
 		ary_value_release(&response->value);
-	/* The fields need not be cleared, because their count is 0. */
+	/* The header array need not be cleared, because `field_count` becomes 0. */
 	ary_block_clear(response, offsetof(struct ary_response, fields));
 }
 
@@ -182,7 +182,8 @@ void ary_respond_literal(struct ary_response *response, unsigned status, const c
 	response->status = status;
 	response->body = body;
 	ary_response_constant(response, "Content-Type", type);
-	/* Browsers must not guess another type from the bytes of a key or a detail. */
+	/* Browsers must not sniff another type: the body may contain a key or text that a client
+	 * chose. */
 	ary_response_constant(response, "X-Content-Type-Options", "nosniff");
 }
 

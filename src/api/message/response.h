@@ -25,8 +25,8 @@ void ary_response_plain(struct ary_response *response, const char *name, struct 
 void ary_response_named(struct ary_response *response, const char *prefix, struct ary_bytes name,
 			struct ary_bytes value);
 
-/* Begin and end a header. Between the two calls, the caller appends the value to the response's
- * `text`. WRITTEN: there was memory for the value. */
+/* These add a header whose value is built in place. Between the two calls, the caller appends the
+ * value to the response's `text`. WRITTEN is false if that ran out of memory. */
 void ary_response_begin_field(struct ary_response *response, const char *name);
 void ary_response_end_field(struct ary_response *response, bool written);
 
@@ -59,7 +59,8 @@ void ary_json_number(json_t **object, const char *name, uint64_t number);
  * UTF-8, its non-ASCII bytes become `?`. */
 void ary_json_text(json_t **object, const char *name, const char *text);
 
-/* If RESPONSE is incomplete, replaces it with a 503 that needs hardly any memory. */
+/* If memory ran out while RESPONSE was composed, replaces it with a 503 that needs hardly any
+ * memory. */
 void ary_response_handle_oom(struct ary_response *response);
 
 /* Adds the ETag of the value with SEQ. */

@@ -12,28 +12,28 @@
 
 /* An action: the handlers and requirements for one method of one route. */
 struct ary_action {
-	/* Actions that a query parameter selects in place of this one. The first match wins. A row
-	 * without a `selector` ends the array. NULL: none. */
+	/* Alternative actions, each selected by a query parameter (its `selector`). The first match
+	 * replaces this action. A row without a `selector` ends the array. NULL: none. */
 	const struct ary_action *variants;
 	/* Required with `variants`. Checks the query before a variant is selected, and so before
 	 * authorization. May change the key of CALL. Returns GO_ON or RESPOND. */
 	enum ary_step (*check_selectors)(struct ary_call *call);
 	const char *selector;  /* of a variant: the query parameter that selects it */
-	bool selector_is_flag; /* `selector` must be a true flag; otherwise any value selects */
+	bool selector_is_flag; /* `selector` must be true, not only present */
 
 	enum ary_permission permission; /* what the caller needs, for the keys in `scope` */
 	enum ary_scope scope;
 	bool takes_body;
-	uint64_t body_bytes_max; /* 0: the size limit of values */
-	bool reads_first;	 /* `begin` reads the store, and the read must be linearizable */
-	bool ignores_query;	 /* parameters are not checked; see ary_route_ignores_query */
-	const char *const *parameters; /* known query parameters, NULL at the end; NULL: none */
+	uint64_t body_bytes_max;       /* body size limit; 0: the limit for values */
+	bool reads_first;	       /* `begin` reads, so a cluster does a ReadIndex first */
+	bool ignores_query;	       /* parameters are not checked; see ary_route_ignores_query */
+	const char *const *parameters; /* accepted query parameters, NULL-terminated; or NULL */
 	/* Optional. Checks the request head at admission. Returns GO_ON or RESPOND. */
 	enum ary_step (*check)(struct ary_api *api, struct ary_call *call);
 	/* Consumes the body of a call that `is_streamed`; see ary_api_take. */
 	enum ary_step (*take)(struct ary_api *api, struct ary_call *call, struct ary_bytes *data);
-	/* Store or proxy one chunk of a long body; see ary_api_begin_chunk and
-	 * ary_api_finish_chunk. Both are needed only if the call's `chunk_bytes` may be set. */
+	/* These store or proxy one chunk of a long body; see ary_api_begin_chunk and
+	 * ary_api_finish_chunk. They are needed only if the call's `chunk_bytes` may be set. */
 	enum ary_step (*begin_chunk)(struct ary_api *api, struct ary_call *call);
 	enum ary_step (*finish_chunk)(struct ary_call *call);
 	/* The handler; runs when the body is complete. Returns RESPOND, PARK or HIJACK. */
@@ -93,9 +93,9 @@ const char *ary_action_parameter(const struct ary_action *action, struct ary_byt
 const char *ary_route_parameter(const struct ary_route *route, enum ary_method method,
 				struct ary_bytes name);
 
-/* Whether METHOD on ROUTE (NULL: the target `*`) accepts any query. Probes, reports and pages do,
- * because monitors add cache busters, and other sites add parameters to links. OPTIONS does if GET
- * does. */
+/* Whether METHOD on ROUTE (NULL: the target `*`) accepts unknown query parameters. Probes, reports
+ * and pages do, because monitors add cache busters, and other sites add parameters to links.
+ * OPTIONS follows the route's GET. */
 bool ary_route_ignores_query(const struct ary_route *route, enum ary_method method);
 
 enum { ARY_ALLOW_BYTES = 64, ARY_PARAMETERS_BYTES = 160 };

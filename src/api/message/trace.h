@@ -36,8 +36,8 @@ void ary_request_ids_init(struct ary_request_ids *ids, struct ary_env *env);
  * replaced by a generated id. */
 void ary_request_id_take(struct ary_request_ids *ids, struct ary_call *call);
 
-/* The id of CALL. Generates one if CALL has none. Empty if the head of CALL was not read yet.
- * Returns borrowed until the call ends. */
+/* Returns the request id of CALL, borrowed until the call ends. Generates an id if CALL has none.
+ * Empty if the request's headers were not read yet. */
 struct ary_bytes ary_request_id(struct ary_call *call);
 
 /* Starts timing CALL if it has `Prefer: server-timing`. Call ary_call_note_fields first. */

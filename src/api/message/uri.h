@@ -19,13 +19,13 @@
 
 /* The parts of a request target. They borrow from the raw target. */
 struct ary_target {
-	struct ary_bytes authority; /* host and port of an absolute form; else empty */
+	struct ary_bytes authority; /* host and port of an absolute URL; else empty */
 	struct ary_bytes path;	    /* still encoded; "*" for the asterisk form */
 	struct ary_bytes query;	    /* still encoded, without its question mark */
 };
 
-/* Splits the request target RAW. INVALID if it has a space, a control character or a '#', or a form
- * that only proxies receive. */
+/* Splits the request target RAW. INVALID if it has a space, a control character or a '#', or is
+ * neither a path, nor an http or https URL, nor `*`. */
 ARY_MUST_CHECK enum ary_status ary_target_split(struct ary_bytes raw, struct ary_target *out);
 
 /* Percent-decodes TEXT, which is from a path, once. *OUT borrows from TEXT if there was nothing to

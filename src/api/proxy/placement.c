@@ -13,8 +13,9 @@
 #include "base/alloc.h"
 #include "store/placement/placement.h"
 
-/* Adds Aryavarth-Tokens, the fingerprint of the token file, so that a move can compare two shards.
- * A weak token could be guessed from the fingerprint, so only an admin gets it. */
+/* Adds the header Aryavarth-Tokens, a hash of the token file. A migration uses it to check that two
+ * shards have the same tokens. A weak token could be guessed from the hash, so only an admin gets
+ * it. */
 static void add_tokens(struct ary_api *api, struct ary_call *call)
 {
 	uint8_t digits[2 * ARY_SHA256_BYTES];
@@ -36,7 +37,7 @@ static void add_tokens(struct ary_api *api, struct ary_call *call)
 }
 
 /* GET /places?peer=PREFIX: proxies CALL to the other shard that the placement of PREFIX names. A
- * move uses this to test that proxied requests arrive there. */
+ * migration uses this to test that proxied requests arrive there. */
 static enum ary_step probe_peer(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_bytes prefix = {NULL, 0};
@@ -88,7 +89,7 @@ enum ary_step ary_placement_get(struct ary_api *api, struct ary_call *call)
 		       : respond_placements(api, call);
 }
 
-/* ---- PUT /places: the steps of a move ---- */
+/* ---- PUT /places: the steps of a migration ---- */
 
 static void free_step(void *work)
 {
@@ -96,8 +97,8 @@ static void free_step(void *work)
 	free(work);
 }
 
-/* Refuses the first placement unless every node of the cluster supports sharding. A node with an
- * older version would stop at that record, and the cluster might lose its quorum. */
+/* Refuses to store the first placement unless every node of the cluster supports sharding. A node
+ * with an older version would stop at that record, and the cluster might lose its quorum. */
 static enum ary_step check_members(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_cluster_state state;
@@ -164,7 +165,7 @@ void ary_placement_finish_put(struct ary_api *api, struct ary_call *call)
 		(void)ary_problem_respond_status(call, write->status, &write->error);
 		return;
 	}
-	/* If the step begins a move, the seq in the ETag is the id of that move. */
+	/* If the step begins a migration, the seq in the ETag is the number of that migration. */
 	call->response.status = 204;
 	ary_response_add_etag(&call->response, write->seq);
 }
@@ -195,7 +196,8 @@ enum ary_step ary_placement_route_prefix(struct ary_api *api, struct ary_call *c
 	return ary_proxy_is_active(call) ? call->action->begin(api, call) : step;
 }
 
-/* Whether STORE is receiving a copy in MOVE, or has given its keys away in MOVE. */
+/* Whether STORE takes part in migration number MOVE: as the target that is receiving the keys, or
+ * as the source that has given them away. */
 static bool knows_move(struct ary_store *store, uint64_t move)
 {
 	struct ary_placements *placements = ary_placements_hold(store);
@@ -210,7 +212,8 @@ static bool knows_move(struct ary_store *store, uint64_t move)
 
 enum ary_step ary_placement_check_move(struct ary_call *call)
 {
-	/* The writes of a move bypass the checks that keep a copy equal to its source. */
+	/* The writes of a migration bypass the checks that keep the copied keys equal to their
+	 * source, so they need write permission for all keys. */
 	if (ary_query_has(call, "move") && !ary_access_has_all(call, ARY_PERMISSION_WRITE))
 		return ary_problem_respond(call, ary_access_problem(call),
 					   "move needs the right write without a prefix");
@@ -222,7 +225,8 @@ enum ary_step ary_placement_read_move(struct ary_api *api, struct ary_call *call
 	if (!ary_query_has(call, "move"))
 		return ARY_STEP_GO_ON;
 	enum ary_step step = ary_query_number(call, "move", 1, ARY_SEQ_MAX, out);
-	/* A lagging node would not find all the keys that a Reset must remove. */
+	/* A node that does not know the migration yet is lagging, and would miss keys that the
+	 * import must remove. */
 	if (step == ARY_STEP_GO_ON && !knows_move(ary_api_store(api), *out))
 		return ary_problem_respond(call, ARY_PROBLEM_KEY_MOVING,
 					   "move %llu is over, or has not come so far",

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* GET and PUT /places: the placement map, which says which shard owns each prefix, and the steps
- * that move a prefix to another shard. */
+/* GET and PUT /places: the placement map, which says which shard owns each prefix, and the steps of
+ * a migration, which moves a prefix to another shard. */
 #ifndef ARY_API_PROXY_PLACEMENT_H
 #define ARY_API_PROXY_PLACEMENT_H
 
@@ -22,11 +22,12 @@ enum ary_step ary_placement_route_key(struct ary_api *api, struct ary_call *call
 enum ary_step ary_placement_route_prefix(struct ary_api *api, struct ary_call *call,
 					 struct ary_bytes prefix);
 
-/* Refuses the parameter `move` if CALL may not write all keys. */
+/* Refuses CALL if it has the parameter `move`, which marks the writes of a migration, and the
+ * caller may not write all keys. */
 enum ary_step ary_placement_check_move(struct ary_call *call);
 
-/* Reads the parameter `move` into OUT: the id of the shard move that CALL's changes belong to.
- * Refuses CALL if this node does not know that move. */
+/* Reads the parameter `move` into OUT: the number of the migration that CALL's changes belong to.
+ * Refuses CALL if this node does not know that migration. */
 enum ary_step ary_placement_read_move(struct ary_api *api, struct ary_call *call, uint64_t *out);
 
 #endif

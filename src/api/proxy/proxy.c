@@ -21,7 +21,7 @@ enum {
 	/* The hop limit: two shards may proxy a request to each other while its key moves. */
 	HOPS_MAX = 4,
 	TIMEOUT_MS = 5000,
-	/* The owner sends nothing during a prefix delete, so that needs a longer timeout. */
+	/* A longer timeout, because the owning shard sends nothing while it deletes a prefix. */
 	DELETE_TIMEOUT_MS = 60000,
 	FIELDS_BYTES = 512, /* enough for the headers of most requests */
 };
@@ -52,7 +52,7 @@ static void destroy(void *context)
 	outgoing->upstream->destroy(outgoing);
 }
 
-/* Appends TEXT with a terminator. */
+/* Appends TEXT and a terminating NUL. */
 static bool append_text(struct ary_buf *out, struct ary_bytes text)
 {
 	return ary_buf_append(out, text) && ary_buf_append_nul(out);
@@ -98,7 +98,7 @@ bool ary_proxy_request_fields(struct ary_call *call, uint64_t skipped, struct ar
 	       append_text(out, ary_bytes_of("Expect:"));
 }
 
-/* The path that URL has after its host, without a slash at either end. */
+/* Returns the path of URL, a shard's base URL, without a slash at either end. */
 static struct ary_bytes path_of(struct ary_bytes url)
 {
 	(void)ary_bytes_cut(url, '/', &url);
@@ -120,7 +120,7 @@ bool ary_proxy_address(struct ary_upstream_request *outgoing, const struct ary_p
 	       ary_buf_append(&outgoing->target, path) && append_text(&outgoing->target, target);
 }
 
-/* The target of CALL without its host. */
+/* Returns the request target of CALL without scheme and host. */
 static struct ary_bytes target_of(const struct ary_call *call)
 {
 	struct ary_bytes raw = call->request.target;
@@ -151,7 +151,7 @@ static bool address(const struct ary_call *call, const struct ary_placement *pla
 	return fits;
 }
 
-/* Whether the path of CALL has a `.` or `..` segment. A gateway in front of the owner could
+/* Whether the path of CALL has a `.` or `..` segment. A gateway in front of the owning shard could
  * normalize such a path into that of another key. */
 static bool has_dot_segment(const struct ary_call *call)
 {
@@ -162,9 +162,9 @@ static bool has_dot_segment(const struct ary_call *call)
 						: ary_bytes_cut(target_of(call), '?', &query));
 }
 
-/* Fills the headers of OUTGOING with ary_proxy_request_fields. Also sends the path of the owner's
- * URL as X-Forwarded-Prefix. A gateway in front of the owner may do the same, so paths in the reply
- * begin with that prefix in either case. */
+/* Fills the headers of OUTGOING with ary_proxy_request_fields. Also sends the path of the owning
+ * shard's URL as X-Forwarded-Prefix. So paths in the reply always begin with that prefix, whether
+ * or not a gateway in front of that shard sets the header too. */
 static bool append_fields(struct ary_call *call, uint64_t skipped,
 			  struct ary_upstream_request *outgoing)
 {
@@ -282,7 +282,8 @@ bool ary_proxy_is_local(struct ary_api *api, const struct ary_call *call, struct
 		return true;
 	placements = ary_placements_hold(ary_api_store(api));
 	placement = ary_placements_find(placements, key);
-	/* An unknown placement has no URL and passes here: the store itself refuses the write. */
+	/* A key whose owner is unknown has no URL, so it passes here. The store then refuses the
+	 * write. */
 	bool is_local = placement->at.size == 0;
 	if (!is_local)
 		(void)ary_fail(err, ARY_MOVING, "%.*s lives at %.*s", (int)name_of(placement).size,
@@ -349,7 +350,7 @@ struct ary_bytes ary_proxy_reply_field(const struct ary_upstream_request *outgoi
 	return head;
 }
 
-/* Has the upstream client fetch the next part of the reply's body; see struct ary_body_source. */
+/* Makes the upstream client fetch more of the reply's body; see struct ary_body_source. */
 static void prepare(void *context, void (*wake)(void *wake_context), void *wake_context)
 {
 	struct ary_upstream_request *outgoing = context;
@@ -400,8 +401,8 @@ static void set_body(struct ary_call *call, struct ary_upstream_request *outgoin
 		response->close = !has_length;
 		return;
 	}
-	/* Only a following change feed is cancelled when the client stops sending. Other replies
-	 * end by themselves, and a half-closed client may still read them. */
+	/* Cancel the request when the client stops sending, but only for an endless change feed.
+	 * Other replies end by themselves, and a half-closed client may still read them. */
 	if (!ary_route_is_changes(call))
 		outgoing->client_fd = 0;
 	else if (call->changes.follows)
@@ -415,8 +416,9 @@ static void set_body(struct ary_call *call, struct ary_upstream_request *outgoin
 	call->work = NULL;
 }
 
-/* Whether the owner has refused ARY_PROXY_LIMITED as an unknown parameter. This shard has validated
- * all other parameters. */
+/* Whether the owning shard has refused the parameter `limited` (ARY_PROXY_LIMITED), and so cannot
+ * filter by permissions. No other parameter can be the unknown one: this shard has validated
+ * them. */
 static bool has_refused_limit(const struct ary_call *call,
 			      const struct ary_upstream_request *outgoing)
 {
@@ -439,7 +441,8 @@ static void respond(struct ary_call *call, struct ary_upstream_request *outgoing
 		(void)ary_fail(&err, ARY_IO,
 			       "%s cannot limit a request to the prefixes of a token; upgrade it",
 			       url);
-	/* The owner has replied, so it may have carried out a write. */
+	/* The owning shard has replied, so it may have carried out a write: a failure now is
+	 * UNCERTAIN. */
 	if (err.status == ARY_OK &&
 	    !ary_proxy_headers_copy(call, outgoing, path_of(ary_bytes_of(url)), &length))
 		(void)ary_fail(&err, is_read(call) ? ARY_IO : ARY_UNCERTAIN,
@@ -484,8 +487,8 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 	struct ary_upstream_request *outgoing = call->work;
 
 	outgoing->is_last = true;
-	/* For a body of one chunk, this is its whole size. If earlier chunks were sent, the
-	 * upstream client no longer reads `body_bytes`. */
+	/* A body that fits in one chunk now has a known size. For a longer body this has no effect:
+	 * the upstream client has already read `body_bytes`. */
 	if (outgoing->body_bytes == ARY_LENGTH_UNKNOWN)
 		outgoing->body_bytes = call->body.size;
 	return begin_chunk(api, call);
@@ -501,9 +504,9 @@ static void launch(struct ary_api *api, struct ary_call *call)
 	outgoing->upstream->submit(outgoing);
 }
 
-/* Prepares to repeat a long poll without Prefer, after its client has stopped sending. A
- * half-closed client may still read. So, as for a local key, the wait ends and the client gets the
- * current state. */
+/* Prepares to send a proxied long poll again without `Prefer: wait`, because its client has stopped
+ * sending. A half-closed client may still read. So it gets the current state at once, as for a
+ * local key. */
 static void retry_without_wait(struct ary_call *call)
 {
 	struct ary_upstream_request *before = call->work;
@@ -525,8 +528,8 @@ static void retry_without_wait(struct ary_call *call)
 	destroy(before);
 }
 
-/* Whether the caller may still get the reply to its read. Its grant may have been revoked while the
- * owner waited. On false, CALL has an error response. */
+/* Whether the caller may still get the reply to its proxied read. Its grant may have been revoked
+ * while the request was under way. On false, CALL has an error response. */
 static bool may_read(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_error err;

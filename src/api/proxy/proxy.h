@@ -17,8 +17,8 @@
 #include "store/placement/placement.h"
 
 /* Proxies CALL if it is for one key, and another shard owns that key. Called before the body
- * arrives. Returns GO_ON both if the key is local and if call->action is now the proxy action.
- * Returns RESPOND if CALL cannot be proxied. */
+ * arrives. Proxying replaces call->action by the proxy action. Returns GO_ON for both a local and a
+ * proxied key, or RESPOND if CALL cannot be proxied. */
 enum ary_step ary_proxy_key(struct ary_api *api, struct ary_call *call);
 
 /* As ary_proxy_key, for a request about all keys that begin with PREFIX. If the keys span several
@@ -31,8 +31,8 @@ enum ary_step ary_proxy_refuse_cross_shard(struct ary_call *call,
 					   const struct ary_placements *placements,
 					   struct ary_bytes prefix);
 
-/* Whether this shard may take KEY, which is in the body of CALL. Changes that belong to a move
- * always pass. Returns false if another shard owns KEY; ERR then names that shard. */
+/* Whether this shard may write KEY, which is in the body of CALL. Returns false if another shard
+ * owns KEY; ERR then names that shard. The writes of a migration (parameter `move`) always pass. */
 bool ary_proxy_is_local(struct ary_api *api, const struct ary_call *call, struct ary_bytes key,
 			struct ary_error *err);
 

@@ -23,7 +23,7 @@ static const char *const hop_fields[] = {
 	NULL,
 };
 
-/* Reply headers that are not copied: this server sends its own, or they describe the owner's
+/* Reply headers that are not copied: this server sends its own, or they describe the other shard's
  * host. */
 static const char *const own_reply_fields[] = {
 	"Transfer-Encoding",
@@ -39,8 +39,8 @@ static const char *const own_reply_fields[] = {
 	NULL,
 };
 
-/* Names that are dropped from the owner's Vary, because the owner does not get the client's value
- * of these headers. This server adds them itself if its response depends on them. */
+/* Header names that are dropped from the Vary of a proxied reply, because the other shard does not
+ * see the client's values. This server adds them itself if its response depends on them. */
 static const char *const own_vary_names[] = {"Origin", "X-Forwarded-Prefix", NULL};
 
 static const char *const path_fields[] = {"Location", "Content-Location", "Link", NULL};
@@ -116,8 +116,8 @@ static void add_vary(struct ary_response *response, struct ary_bytes list)
 	response->incomplete = response->incomplete || list.size > 0;
 }
 
-/* Adds header NAME to the response. If VALUE is a path, or a Link to one, replaces its OWNER_PATH
- * with the client's X-Forwarded-Prefix. */
+/* Adds header NAME to the response. If VALUE is a path, or a Link to one, replaces the other
+ * shard's path prefix OWNER_PATH with the client's X-Forwarded-Prefix. */
 static void add_path(struct ary_call *call, const char *name, struct ary_bytes value,
 		     struct ary_bytes owner_path)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Which headers a proxying shard forwards, and how (RFC 9110 section 7.6).
  *
- * Hop-by-hop headers stay on their connection. Paths in a reply are rewritten, because the owner
- * and this shard may each be served below a path of a gateway. Threads: any. */
+ * Hop-by-hop headers are not forwarded. Paths in a reply are rewritten, because a gateway may serve
+ * each of the two shards below its own path prefix. Threads: any. */
 #ifndef ARY_API_PROXY_PROXY_HEADERS_H
 #define ARY_API_PROXY_PROXY_HEADERS_H
 
@@ -12,9 +12,9 @@
  * forwarded, even if Connection names it: dropping If-Match would make a write unconditional. */
 bool ary_proxy_headers_is_hop(const struct ary_call *call, const struct ary_field *field);
 
-/* Copies the headers of the reply to OUTGOING into the response to CALL. OWNER_PATH: the path of
- * the owner's URL, without a slash at either end. *LENGTH is set to the Content-Length, if there is
- * one. False: there are too many headers, or memory ran out. */
+/* Copies the headers of the reply to OUTGOING into the response to CALL. OWNER_PATH is the path of
+ * the owning shard's URL, without a slash at either end. *LENGTH is set to the Content-Length, if
+ * there is one. False: there are too many headers, or memory ran out. */
 ARY_MUST_CHECK bool ary_proxy_headers_copy(struct ary_call *call,
 					   const struct ary_upstream_request *outgoing,
 					   struct ary_bytes owner_path, uint64_t *length);

@@ -3,12 +3,12 @@
  * composes a request and reads the reply. http/upstream/client.h implements the client, and tests
  * have a fake.
  *
- * The api layer and the client take turns owning a request. `submit` begins the client's turn, and
- * `wake` ends it:
- * - While more body chunks follow: when the client has consumed the chunk.
- * - After the last chunk: when the reply has begun. A short reply is complete by then.
- * - In later turns: when more of the reply's body has arrived.
- * - In any turn: when the request `is_done`.
+ * `submit` passes ownership of a request to the upstream client, and `wake` returns it to the api
+ * layer. The client calls `wake`:
+ * - if more body chunks follow: when it has consumed the chunk;
+ * - after the last chunk: when the reply has begun (a short reply is complete by then);
+ * - after each later `submit`: when more of the reply's body has arrived;
+ * - in any case: when the request `is_done`.
  *
  * Threads: any, one at a time. */
 #ifndef ARY_API_PROXY_UPSTREAM_H
@@ -24,7 +24,8 @@ struct ary_upstream;
 struct ary_upstream_request {
 	struct ary_upstream *upstream; /* borrowed */
 
-	/* The request, which api sets before the first `submit`. The strings are NUL-terminated. */
+	/* The following fields are the request. The api layer sets them before the first `submit`.
+	 * Their strings are NUL-terminated. */
 	struct ary_buf url; /* base URL of the other shard */
 	struct ary_buf target;
 	struct ary_buf fields; /* `Name: value` of all headers */
@@ -39,14 +40,15 @@ struct ary_upstream_request {
 	bool is_last;		     /* no chunk follows */
 	void (*wake)(void *context); /* called once, on any thread, perhaps in `submit` */
 	void *wake_context;
-	/* The socket of our own client, which stays open until `wake`; 0: none. If that client
-	 * stops sending, the request ends with CANCELLED. */
+	/* The socket of the downstream client, which stays open until `wake`; 0: none. If that
+	 * client stops sending, the request ends with CANCELLED. */
 	int client_fd;
-	/* Borrowed until `wake`, or NULL. If the grant is revoked, the request ends with
-	 * CANCELLED. */
+	/* The downstream client's permissions, borrowed until `wake`; or NULL. If they are revoked,
+	 * the request ends with CANCELLED. */
 	const struct ary_grant *grant;
 
-	/* The reply, which api may read after `wake` if `is_last` or `is_done`. */
+	/* The following fields are the reply. The api layer may read them after `wake`, if
+	 * `is_last` or `is_done`. */
 	unsigned status;     /* HTTP status; 0: no reply */
 	struct ary_buf head; /* the reply's header lines, each NUL-terminated */
 	struct ary_buf body; /* bytes received; api empties this before the next `submit` */

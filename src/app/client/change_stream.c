@@ -45,7 +45,7 @@ static bool make_path(const struct ary_change_query *query, struct ary_buf *out)
 	       ary_buf_append_nul(out);
 }
 
-/* Whether LINE is a Mark. A complete reply ends with a Mark. */
+/* Whether LINE is a Mark, the kind of line that ends a complete reply. */
 static bool is_mark(struct ary_bytes line)
 {
 	static const char text[] = ",\"cmd\":\"Mark\"";
@@ -58,11 +58,12 @@ static bool handle_line(struct ary_change_stream *changes, struct ary_bytes line
 	static const char partial[] = ",\"partial\":true";
 	static const char elsewhere[] = ",\"elsewhere\":true";
 
-	/* An empty line is a keep-alive: the server has found no change for a long time. */
+	/* An empty line is a heartbeat: the server has found no change for a long time. */
 	if (line.size == 1)
 		return true;
-	/* Detect a foreign server by the first line. Our lines end with a checksum, like log
-	 * records. In the reply to a history query, only the Mark has a checksum. */
+	/* Check the first line to detect a server that is not Aryavarth. Our lines end with a
+	 * checksum, like log records. In the reply to a history query, only the final Mark line has
+	 * a checksum. */
 	if (changes->lines == 0 && !ary_record_intact(line) &&
 	    !(changes->is_history && ary_bytes_start_with(line, ary_bytes_of("{\"cmd\":")))) {
 		changes->stopped = ARY_CORRUPT;

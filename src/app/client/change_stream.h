@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Client of a server's change feed (GET /changes), which sends one line of JSON per change.
+/* Client of a server's change feed (GET /changes), which sends one line of JSON per change. A
+ * complete reply ends with a Mark line, which says up to which revision the client has all changes.
  *
  * Threads: one. Limits: a line has at most ARY_RECORD_LINE_BYTES_MAX bytes. */
 #ifndef ARY_APP_CLIENT_CHANGE_STREAM_H
@@ -27,8 +28,9 @@ struct ary_change_query {
 	bool follow;	   /* watch: keep streaming new changes */
 	/* Polled about once a second; returns true to cancel the request. May be NULL. */
 	bool (*should_stop)(void);
-	/* "undo" or "at" makes this a history query for the point in time `when`; of the fields
-	 * above, only `prefix` is needed then. NULL: an ordinary change feed. */
+	/* The query parameter "undo" or "at" makes this a history query for the point in time
+	 * `when`. Such a query needs only `prefix` of the fields above. NULL: an ordinary change
+	 * feed. */
 	const char *history_param;
 	struct ary_bytes when; /* borrowed */
 };
@@ -46,8 +48,8 @@ struct ary_change_stream {
 	bool is_history;	 /* the request is a history query */
 	uint64_t lines;		 /* lines received in this reply */
 	bool complete;		 /* the last line was a Mark */
-	bool is_partial;	 /* that Mark says: the token may not read some keys */
-	bool has_elsewhere;	 /* that Mark says: other shards own some keys */
+	bool is_partial;	 /* the last Mark says: the token may not read some keys */
+	bool has_elsewhere;	 /* the last Mark says: other shards own some keys */
 	enum ary_status stopped; /* why this client aborted the reply; OK: it did not */
 };
 
@@ -58,9 +60,9 @@ ARY_MUST_CHECK enum ary_status ary_change_stream_open(const struct ary_config *c
 						      struct ary_error *err);
 
 /* Requests the changes that QUERY selects, and calls VISIT for each line. Returns OK if the reply
- * ended properly, with a Mark line. CANCELLED if VISIT or `should_stop` stopped it. CORRUPT if the
- * reply is not from Aryavarth. CONFLICT if the server's store ID is not that of QUERY. IO if the
- * reply broke off. Other errors are those of ary_transfer_run. */
+ * ended properly, with a Mark line. CANCELLED if VISIT or `should_stop` stopped the reply. CORRUPT
+ * if the reply is not from Aryavarth. CONFLICT if the server's store ID is not that of QUERY. IO if
+ * the reply broke off. Other errors are those of ary_transfer_run. */
 ARY_MUST_CHECK enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
 						     const struct ary_change_query *query,
 						     ary_change_visit visit, void *context,
@@ -68,9 +70,9 @@ ARY_MUST_CHECK enum ary_status ary_change_stream_get(struct ary_change_stream *c
 
 void ary_change_stream_close(struct ary_change_stream *changes);
 
-/* Opens a stream to CONFIG's server, runs QUERY, and closes the stream. Prints errors, except one
- * that made VISIT return false. Warns if the reply left out keys that the token may not read, or
- * that other shards own. */
+/* Opens a stream to CONFIG's server, runs QUERY, and closes the stream. Prints errors, but nothing
+ * if VISIT returns false. Warns if the reply left out keys that the token may not read, or that
+ * other shards own. */
 enum ary_exit ary_change_stream_read(const struct ary_config *config,
 				     const struct ary_change_query *query, ary_change_visit visit,
 				     void *context);

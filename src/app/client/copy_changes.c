@@ -9,10 +9,11 @@
 #include "env/thread.h"
 
 enum {
-	/* Backpressure: the reader waits while this much is buffered. This is more than one chunk
-	 * of a reply. */
+	/* Backpressure: the reader thread waits while this many bytes are buffered. This is more
+	 * than one chunk of a reply. */
 	BUFFER_BYTES_MAX = 4 * 1024 * 1024,
-	/* Keep-alive interval. A server drops a client that is silent for much longer. */
+	/* Interval of the keep-alive lines to the target, which would drop a client that is silent
+	 * for much longer. */
 	KEEP_ALIVE_MS = 5000,
 };
 

@@ -21,9 +21,9 @@ struct ary_copy {
 	uint64_t sets; /* number of Set lines copied */
 };
 
-/* Runs COPY. The caller sets its fields from `config` to `path`. Fails like ary_transfer_run. Fails
- * with DENIED if the token may not read all keys under the prefix, so that the copy is
- * incomplete. */
+/* Runs COPY. The caller has set all fields except the results. Fails like ary_transfer_run. Fails
+ * with DENIED if the token may not read all keys under the prefix, because the copy is incomplete
+ * then. */
 ARY_MUST_CHECK enum ary_status ary_copy_changes(struct ary_copy *copy, struct ary_error *err);
 
 #endif

@@ -15,10 +15,10 @@
 enum ary_exit ary_history_lines_parse_at(const struct ary_config *config,
 					 struct ary_point_in_time *out);
 
-/* Calls VISIT for each line about a key under CONFIG's --prefix, and then for the final Mark. With
- * IS_UNDO, the lines undo the changes since --at; otherwise they are the whole state at that time.
- * Reads STORE, or CONFIG's server if STORE is NULL. Prints errors, except one that made VISIT
- * return false. */
+/* Calls VISIT for each line about a key under CONFIG's --prefix, and then for the final Mark line.
+ * With IS_UNDO, the lines undo the changes since --at; otherwise they are the whole state at that
+ * time. Reads STORE, or CONFIG's server if STORE is NULL. Prints errors, but nothing if VISIT
+ * returns false. */
 enum ary_exit ary_history_lines_read(const struct ary_config *config, struct ary_store *store,
 				     bool is_undo, ary_change_visit visit, void *context);
 

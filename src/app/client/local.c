@@ -46,8 +46,8 @@ static void show_replay(void *context, uint64_t done_bytes, uint64_t total_bytes
 	ary_console_progress("reading the log", done_bytes, total_bytes);
 }
 
-/* Warns if the directory of a cluster node has uncommitted entries. They may exist only on this
- * node, so the command does not see them. */
+/* Warns if the directory of a cluster node has uncommitted Raft entries. They may exist only on
+ * this node, so they are not applied, and the command does not see them. */
 static void warn_uncommitted(const struct ary_config *config, struct ary_store *store)
 {
 	struct ary_stats stats;
@@ -74,7 +74,8 @@ enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use
 	options.create = use == ARY_LOCAL_CREATE;
 	options.progress = show_replay;
 	options.no_expiry_writes = use == ARY_LOCAL_READ;
-	/* A command reads few values before it exits, so skip mmap and the scrub. */
+	/* A command reads few values before it exits, so skip mmap and the scrub (the background
+	 * verification of segments). */
 	options.map_bytes_max = 0;
 	options.scrub = false;
 	if (use == ARY_LOCAL_READ || use == ARY_LOCAL_COMPACT)

@@ -46,8 +46,9 @@ bool ary_local_check_owner(struct ary_store *store, struct ary_bytes prefix);
 /* Prints ERR, the reason why a request failed, and returns the matching exit code. */
 enum ary_exit ary_local_refused(const struct ary_error *err);
 
-/* Compacts STORE, or joins the running compaction, and waits until it ends. FULL is as in struct
- * ary_compaction_request. Sets *OUT to the compaction's report, and returns its status. */
+/* Compacts STORE, or joins the running compaction, and waits until the compaction ends. FULL asks
+ * for a full compaction (struct ary_compaction_request). Sets *OUT to the compaction's report, and
+ * returns its status. */
 enum ary_status ary_local_compact(struct ary_store *store, bool full,
 				  struct ary_compaction_report *out);
 

@@ -18,7 +18,7 @@ enum {
 	TTL_FIELD_BYTES = 48,
 	RUN_PATH_BYTES = 48,
 	PAGE_KEYS = 1000,
-	/* Aryavarth never sends a longer page, so a longer reply is from a foreign server. */
+	/* Aryavarth never sends a longer page, so a longer reply is from some other web server. */
 	PAGE_BYTES_MAX = 16 * 1024 * 1024,
 };
 
@@ -54,7 +54,7 @@ static enum ary_status request_key(struct remote *remote, struct ary_bytes key,
 {
 	enum ary_status status;
 
-	/* The path of an empty key would be that of the whole collection. */
+	/* With an empty key, the path would be /keys/, which names all keys. */
 	if (key.size == 0)
 		return ary_fail(err, ARY_NOT_FOUND, "a key has at least one byte");
 	status = ary_server_url_key_path(key, &remote->path, err);
@@ -90,7 +90,7 @@ static enum ary_exit report_status(const struct remote *remote, struct ary_bytes
 	}
 }
 
-/* Sink that prints BYTES, unless the reply is from a foreign server. CONTEXT is the transfer. */
+/* Sink that prints BYTES, unless the reply is not from Aryavarth. CONTEXT is the transfer. */
 static bool print_chunk(void *context, struct ary_bytes bytes)
 {
 	if (!ary_transfer_is_ours(context))
@@ -161,8 +161,8 @@ static bool discard_body(void *context, struct ary_bytes bytes)
 	return false;
 }
 
-/* Whether the server that accepted the PUT of KEY is Aryavarth. A proxy may have removed the ETag
- * that shows this; then a GET of KEY decides. */
+/* Whether the server that accepted the PUT of KEY is Aryavarth. The reply's ETag shows that. If a
+ * proxy has removed the ETag, a GET of KEY decides. */
 static bool was_stored_by_ours(struct remote *remote, struct ary_bytes key)
 {
 	struct ary_transfer_request request = {.method = ARY_GET, .sink = discard_body};
@@ -252,9 +252,9 @@ static enum ary_status poll_compaction(struct remote *remote, bool full,
 	return ARY_OK;
 }
 
-/* Starts a compaction asynchronously and polls its progress. So no connection stays open for the
- * whole run, which a proxy might cut off, and the request needs no special timeout. A server that
- * ignores `Prefer: respond-async` replies when the run ends, which works too. */
+/* Starts a compaction asynchronously and polls its progress. One long request would need a special
+ * timeout, and a proxy might cut it off. A server that ignores `Prefer: respond-async` replies when
+ * the compaction ends, which works too. */
 static enum ary_status compact(struct remote *remote, bool full, struct ary_compaction_report *out,
 			       struct ary_error *err)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The folder client is how commands reach a store: through a server's REST API (this header, a
- * blocking libcurl client), or by opening a directory (local.h). Large values and change feeds are
- * streamed, so memory stays bounded. A transfer never resends a write by itself: a lost reply is
- * reported as an unknown outcome (transfer.h).
+/* The client folder gives commands two ways to reach a store: a server's REST API (this header, a
+ * blocking libcurl client), or a directory (local.h). Large values and change feeds are streamed,
+ * so memory stays bounded. A transfer never resends a write by itself: a lost reply is reported as
+ * an unknown outcome (transfer.h).
  *
  * This header runs the data commands on CONFIG's server. Its functions print errors to standard
  * error; callers only pass the exit code on. */
@@ -20,9 +20,9 @@ enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes k
 /* Writes a line to standard output for each change of KEY, the newest first. */
 enum ary_exit ary_remote_versions(const struct ary_config *config, struct ary_bytes key);
 
-/* Sends WRITE to the server. Uses its op, key, value, type, `ttl_ms`, and `if_none_match` if that
- * is ARY_MATCH_ANY. With IS_STREAMED, the value continues on standard input, and is sent as it is
- * read. */
+/* Sends WRITE to the server. Only these fields are sent: op, key, value, content type, `ttl_ms`,
+ * and an `if_none_match` of ARY_MATCH_ANY. With IS_STREAMED, the value continues on standard input,
+ * and is sent as it is read. */
 enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary_write *write,
 			       bool is_streamed);
 

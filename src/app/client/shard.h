@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Client of one shard: reads and changes its placement map, for the commands `move` and
- * `map`. */
+ * `places`. */
 #ifndef ARY_APP_CLIENT_SHARD_H
 #define ARY_APP_CLIENT_SHARD_H
 
@@ -16,7 +16,8 @@ struct ary_shard_client {
 	struct ary_buf text;	      /* the reply that `map` was parsed from */
 	bool is_cluster;
 	/* The fingerprint of the shard's tokens, or "none". Empty if the caller is not an admin, or
-	 * if the server is too old to report it; such a server cannot probe other shards either. */
+	 * if the server is too old to report it. Such an old server cannot probe its routes to
+	 * other shards either. */
 	char tokens[2 * ARY_SHA256_BYTES + 1];
 };
 
@@ -27,9 +28,9 @@ ARY_MUST_CHECK enum ary_status ary_shard_open(const struct ary_config *config, c
 					      const struct ary_shard_client *credentials,
 					      struct ary_shard_client *out, struct ary_error *err);
 
-/* Sends STEP, one step of a move, to SHARD (PUT /places). Sets *SEQ_OUT to the revision of the
- * step. Fails like ary_transfer_run: with MOVING if the copy of the prefix lacks changes, and with
- * CONFLICT if the step is not allowed now. */
+/* Sends STEP, one step of a prefix migration, to SHARD (PUT /places). Sets *SEQ_OUT to the revision
+ * of the step. Fails like ary_transfer_run: with MOVING if the target's copy of the prefix is
+ * behind, and with CONFLICT if the step is not allowed now. */
 ARY_MUST_CHECK enum ary_status ary_shard_step(struct ary_shard_client *shard,
 					      const struct ary_placement *step, uint64_t *seq_out,
 					      struct ary_error *err);

@@ -13,8 +13,8 @@
 
 enum {
 	ANSWER_BYTES_MAX = 64 * 1024,
-	/* Bodies from this size on wait for 100 Continue. If the server refused one halfway, the
-	 * client could lose the error reply along with the connection. */
+	/* Bodies from this size on wait for 100 Continue. If the server refused such a body
+	 * halfway, the client could lose the error reply along with the connection. */
 	EXPECT_BYTES_MIN = 16 * 1024,
 	/* Up to this body size, the timeout limits the whole request, not the time without
 	 * progress. */
@@ -66,8 +66,8 @@ static size_t sink(struct ary_transfer *transfer, struct ary_bytes bytes)
 	return bytes.size;
 }
 
-/* Receives the body of a reply. A body that is too long aborts the transfer, because a foreign
- * server might send forever. */
+/* Receives the body of a reply. A body that is too long aborts the transfer, because a server that
+ * is not Aryavarth might send forever. */
 static size_t receive_body(char *data, size_t size, size_t count, void *context)
 {
 	struct ary_transfer *transfer = context;
@@ -441,7 +441,7 @@ bool ary_transfer_is_ours(const struct ary_transfer *transfer)
 
 	if (read_etag(transfer, &number))
 		return true;
-	/* A proxy that strips the ETag still passes this header on. */
+	/* Aryavarth sends this header with values, and it survives a proxy that strips the ETag. */
 	if (strcmp(ary_transfer_header(transfer, "Content-Security-Policy"), "sandbox") == 0)
 		return true;
 	return transfer->body.size > 0 &&

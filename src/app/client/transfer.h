@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* One blocking HTTP request and its reply, on a libcurl handle.
+/* A transfer: one blocking HTTP request and its reply, on a libcurl handle.
  *
  * A write is sent at most once. If a keep-alive connection turns out to be dead, libcurl would
  * resend the write, although the server may have applied it. A transfer reports an unknown outcome
  * instead.
  *
- * Timeouts: the endpoint's `timeout_ms` limits the whole request. If the request has a source, a
- * sink or a long body, it limits the time without progress instead. Time spent in the source and
- * the sink does not count.
+ * Timeouts: the endpoint's `timeout_ms` limits the whole request. If a body is streamed (from a
+ * source callback, or to a sink callback) or is long, `timeout_ms` limits the time without progress
+ * instead. Time spent in these callbacks does not count.
  *
  * Threads: one for each transfer.
  * Limits: at most 64 KiB of a reply are buffered; a reply that goes to a sink has no limit. */
@@ -51,7 +51,7 @@ typedef bool (*ary_transfer_source)(void *context, void *out, size_t size, size_
 struct ary_transfer_request {
 	enum ary_method method;	    /* GET, PUT, DELETE or POST */
 	const char *path;	    /* appended to the base URL; percent-encoded */
-	struct ary_bytes body;	    /* of a PUT */
+	struct ary_bytes body;	    /* of a PUT or POST */
 	ary_transfer_source source; /* streams more body after `body`; may be NULL */
 	void *source_context;
 	struct ary_bytes type;	/* Content-Type of the body; empty: none */
@@ -77,7 +77,7 @@ struct ary_transfer {
 	bool source_failed; /* `source` aborted the request, so a PUT stored nothing */
 	/* Private. */
 	uint64_t progress_bytes; /* sent plus received, at the last progress check */
-	uint64_t progress_ms;	 /* time of the last progress, or return from source or sink */
+	uint64_t progress_ms;	 /* time of the last progress, or last callback return */
 	bool has_stalled;
 	struct curl_slist *fields;
 	unsigned times_sent;
@@ -96,9 +96,9 @@ ARY_MUST_CHECK enum ary_status ary_transfer_run(struct ary_transfer *transfer,
 						const struct ary_transfer_request *request,
 						struct ary_error *err);
 
-/* Whether the reply is recognizably from Aryavarth: by a numeric ETag or our
- * Content-Security-Policy on a value, or by the problem type of an error. For a GET, the answer is
- * known when the sink gets its first byte. */
+/* Whether the reply is recognizably from Aryavarth. A value is recognized by its numeric ETag or
+ * our Content-Security-Policy, and an error by its problem type. For a GET, the result is valid as
+ * soon as the sink gets its first byte. */
 bool ary_transfer_is_ours(const struct ary_transfer *transfer);
 
 /* Returns the revision in the reply's ETag; 0: there is none. */
@@ -112,7 +112,7 @@ const char *ary_transfer_header(const struct ary_transfer *transfer, const char 
 
 #define ARY_OTHER_SERVER "another web server answers at this address, not Aryavarth"
 
-/* If a failed request was answered by a foreign web server, not by Aryavarth, appends that fact to
+/* If a failed request was answered by some other web server, not by Aryavarth, appends that fact to
  * ERR and returns true. */
 bool ary_transfer_note_foreign(const struct ary_transfer *transfer, struct ary_error *err);
 

@@ -57,8 +57,8 @@ static bool has_clock_skew(const struct ary_cluster_state *state)
 	return peer < state->count;
 }
 
-/* Prints the last columns of PEER's row. The clock and version columns appear only if the nodes
- * differ in them. */
+/* Prints the last columns of PEER's row. The clock column appears only if the nodes' clocks differ,
+ * and the version column only if their versions do. */
 static void print_last_columns(const struct ary_cluster_state *state, size_t peer, bool has_clocks,
 			       bool has_mixed_versions)
 {
@@ -122,8 +122,8 @@ static bool report_full_disks(const struct ary_cluster_state *state)
 	return is_any;
 }
 
-/* Warns about a problem of member PEER, other than a full disk, and returns whether it did. Without
- * IS_CHECK, skips problems that the table already shows. */
+/* Warns about a problem of member PEER, other than a full disk. Returns whether it has warned.
+ * Without IS_CHECK (--check), skips problems that the table already shows. */
 static bool report_member(const struct ary_cluster_state *state, size_t peer, bool is_check)
 {
 	const struct ary_cluster_member *member = &state->members[peer];
@@ -186,7 +186,8 @@ static enum ary_exit show(const struct ary_config *config, struct ary_bytes body
 	return ARY_EXIT_OK;
 }
 
-/* Checks /readyz. A healthy cluster may still serve no key, as after the restore of a shard. */
+/* Checks /readyz. Even a healthy cluster may serve no key, for example if it is a shard that was
+ * just restored from a backup. */
 static enum ary_exit check_ready(const struct ary_endpoint *server, struct ary_transfer *transfer)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/readyz"};

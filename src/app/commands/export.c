@@ -33,7 +33,7 @@ struct export
 	struct ary_buf line;
 	uint64_t done_bytes;
 	uint64_t total_bytes;
-	bool needs_placement; /* export the placement record too; see export.h */
+	bool needs_placement; /* export the placement map too; see export.h */
 };
 
 static bool collect_key(void *context, struct ary_bytes key, uint64_t seq)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* The other modes of `export`, beside the plain dump of a directory in export.c.
  *
- * A store that imports a placement record serves no key until it is told which keys it owns. So an
- * export contains that record if and only if it covers a whole store, and other shards own some
- * keys.
+ * The placement map (which shard owns which prefix) is stored under a key. A store that imports
+ * this key serves nothing until it is told which keys it owns. So an export contains the placement
+ * map only if the export covers a whole store, and other shards own some keys.
  *
  * These functions print errors to standard error; callers only pass the exit code on. */
 #ifndef ARY_APP_COMMANDS_EXPORT_H

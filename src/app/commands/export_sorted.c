@@ -36,9 +36,9 @@ struct sorter {
 	struct ary_buf line;
 	uint64_t parts_offset; /* file offset of the first part of the next value */
 	bool has_parts;
-	struct ary_buf placement; /* value of the last placement record; empty: none came */
-	bool needs_placement;	  /* export the placement record too; see export.h */
-	uint64_t mark_ms;	  /* the server's time at the last Mark */
+	struct ary_buf placement; /* the last placement map received; empty: none */
+	bool needs_placement;	  /* export the placement map too; see export.h */
+	uint64_t mark_ms;	  /* the server's time in the last Mark line */
 	enum ary_status status;
 	struct ary_error err;
 };
@@ -62,7 +62,8 @@ static enum ary_status add_line(struct sorter *sorter, const struct ary_change *
 	return ary_temp_file_append(&sorter->lines, ary_buf_view(&sorter->line), &sorter->err);
 }
 
-/* Spools PART. The parts of a large value come directly before the Set that refers to them. */
+/* Appends PART to the temporary file. The parts of a large value come directly before the Set that
+ * refers to them. */
 static enum ary_status add_part(struct sorter *sorter, const struct ary_change *part)
 {
 	if (!sorter->has_parts)
@@ -95,7 +96,8 @@ static enum ary_status add_location(struct sorter *sorter, const struct ary_chan
 	return ARY_OK;
 }
 
-/* Holds back SET, the placement record, until the last Mark shows whether the export needs it. */
+/* Holds back SET, which has the placement map. Only the last Mark line shows whether the export
+ * needs the map. */
 static enum ary_status save_placement(struct sorter *sorter, const struct ary_change *set)
 {
 	const struct ary_change removal = {.op = ARY_CHANGE_RM, .key = set->key};
@@ -106,8 +108,8 @@ static enum ary_status save_placement(struct sorter *sorter, const struct ary_ch
 	return add_location(sorter, &removal);
 }
 
-/* Adds the placement record to the export. A point-in-time read may lack the record; then the
- * placement is exported as unknown. */
+/* Adds the placement map to the export. A point-in-time read may not have delivered the map; then
+ * the state "unknown" is exported for all keys. */
 static enum ary_status add_placement(struct sorter *sorter)
 {
 	const struct ary_change set = {
@@ -162,7 +164,7 @@ static struct ary_bytes key_of(const struct sorter *sorter, const struct locatio
 	return (struct ary_bytes){sorter->keys.data + location->key_offset, location->key_size};
 }
 
-/* Orders locations by key, and those of one key by arrival. */
+/* Orders locations by key. Locations of the same key stay in the order of arrival. */
 static int compare(const void *a, const void *b, void *context)
 {
 	const struct sorter *sorter = context;
@@ -175,8 +177,8 @@ static int compare(const void *a, const void *b, void *context)
 	return one->key_offset < other->key_offset ? -1 : one->key_offset > other->key_offset;
 }
 
-/* Whether the value at LOCATION existed at the time of the Mark. Checks the expiry itself, because
- * the line for an expiry may come up to a second late. */
+/* Whether the value at LOCATION existed at the time of the last Mark line. Also compares the
+ * value's expiry time, because an Expire line may come up to a second late. */
 static bool existed(const struct sorter *sorter, const struct location *location)
 {
 	return location->size > 0 &&

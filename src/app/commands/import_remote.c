@@ -13,11 +13,11 @@
 #include "index/index.h"
 
 enum {
-	/* While an input is idle, the server gets a blank line as a keep-alive at this interval, or
-	 * every third of --timeout-ms if that is shorter. Otherwise the server would drop the
-	 * client. */
+	/* While an input is idle, the server gets a blank line as a keep-alive, or it would drop
+	 * the client. The interval is a third of --timeout-ms, but at most this. */
 	KEEP_ALIVE_MS_MAX = 10000,
-	/* How long to retry while the server is busy or restarting; --timeout-ms is a limit too. */
+	/* How long to retry while the server is busy or restarting, unless --timeout-ms is
+	 * shorter. */
 	RETRY_MS_MAX = 30000,
 };
 
@@ -53,8 +53,8 @@ static bool supply_lines(void *context, void *out, size_t size, size_t *size_out
 	return true;
 }
 
-/* Whether all inputs can be sent again. Pipes cannot. Nor can an undo: the preconditions of its
- * lines no longer hold once they are applied. */
+/* Whether all inputs can be sent again. A pipe cannot be read twice. Undo lines cannot be repeated
+ * either: they are compare-and-swap writes, and would conflict once they are applied. */
 static bool can_repeat(const struct ary_import_source *source)
 {
 	const struct ary_config *config = source->config;
@@ -137,8 +137,8 @@ static const char *describe_applied(const struct sender *sender,
 		return "nothing was applied; use --server with the shard that owns the keys";
 	if (transfer->status == 400 && line == 1 && !sender->may_have_applied)
 		return "nothing was applied";
-	/* 400 means an invalid line. After a failed write, however, later writes may be in
-	 * flight. */
+	/* 400 means an invalid line, where the import stops. Any other status means a failed write,
+	 * and later writes may have been in flight. */
 	if (transfer->status == 400)
 		return "the lines before it were applied";
 	return line == 1 ? "later lines may have been applied"

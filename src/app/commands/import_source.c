@@ -148,8 +148,8 @@ enum ary_status ary_import_source_read_live(struct ary_import_source *source, vo
 		status = open_next(source, err);
 	if (status != ARY_OK || source->input == NULL)
 		return status;
-	/* Return data if there is any, or if a line is unfinished. An input may also be idle before
-	 * its first line. */
+	/* Send no keep-alive in the middle of a line, or if data is ready. The input was opened
+	 * first, because it may also be idle before its first line. */
 	if (source->is_in_line || ary_import_text_has_more(&source->text) ||
 	    ary_input_has_more(source->input, wait_ms))
 		return ary_import_source_read(source, out, size, got_out, err);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Concatenates the inputs of an import into one stream of lines. If an input does not end with a
- * newline, one is added. An empty line separates two inputs, so that the second may begin with
- * older changes (store/import/importer.h).
+ * newline, one is added. An empty line separates two inputs. It tells the importer that the seqs
+ * may start lower again (store/import/importer.h).
  *
  * Threads: one. Limits: none; a line may have any length. */
 #ifndef ARY_APP_COMMANDS_IMPORT_SOURCE_H
@@ -18,17 +18,18 @@
 #include "base/status.h"
 #include "env/input.h"
 
-/* Maps a run of lines in the stream back to an input and a line number, for error messages. */
+/* A span: consecutive lines of the stream that come from one input. Maps them back to the input's
+ * line numbers, for error messages. */
 struct ary_import_span {
 	const char *path;     /* borrowed from the config */
 	uint64_t stream_line; /* number of the span's first line in the stream, from 1 */
 	uint64_t line;	      /* number of the same line in the input */
 };
 
-/* The caller sets the first three fields, and zeroes the others. */
+/* The caller sets `config`, `lines` and `is_for_check`, and zeroes the other fields. */
 struct ary_import_source {
 	const struct ary_config *config;
-	struct ary_temp_file *lines; /* read instead of the inputs that CONFIG names; may be NULL */
+	struct ary_temp_file *lines; /* replaces the inputs that `config` names; or NULL */
 	bool is_for_check;	     /* validation pass: skip inputs that can be read only once */
 	uint64_t bytes;		     /* read so far */
 	/* Private. */

@@ -255,7 +255,7 @@ static enum ary_status read_value(const struct ary_config *config, struct ary_st
 	return status;
 }
 
-/* Prints an error and fails if another shard owns KEY. A local copy of KEY may be stale. */
+/* Prints an error and fails if another shard owns KEY, because a local copy of KEY may be stale. */
 static enum ary_exit refuse_moved(struct ary_store *store, struct ary_bytes key)
 {
 	struct ary_placements *placements = ary_placements_hold(store);
@@ -357,8 +357,8 @@ enum ary_exit ary_cmd_get(const struct ary_config *config)
 	return config->on_server ? ary_remote_get(config, key) : local_get(config, key);
 }
 
-/* One page of a key listing. The text is buffered and printed afterwards, because the visitor of
- * the keys blocks the index. `last` is the cursor for the next page. */
+/* One page of a key listing. The text is buffered and printed afterwards, because the index is
+ * locked while the keys are visited. `last` is the cursor for the next page. */
 struct page {
 	bool json;
 	uint64_t keys;
@@ -404,7 +404,7 @@ static bool print_page(void *context)
 struct local_page {
 	struct ary_store *store;
 	struct page *page;
-	uint64_t visited; /* keys visited, including hidden ones */
+	uint64_t visited; /* keys visited, including those hidden by a migration */
 };
 
 static bool append_local_key(void *context, struct ary_bytes key, uint64_t seq)

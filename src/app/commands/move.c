@@ -16,14 +16,14 @@
 
 enum {
 	SHARDS_MAX = 8, /* longest proxy chain from --server to the owner */
-	/* Catch-up passes: each copies the changes made during the last, so few are needed. */
+	/* Most catch-up passes. Each copies the changes made during the pass before it. */
 	COPIES_MAX = 100,
 };
 
 struct move {
 	const struct ary_config *config;
 	struct ary_bytes prefix;
-	struct ary_shard_client shards[SHARDS_MAX]; /* proxy chain to the (old) owner */
+	struct ary_shard_client shards[SHARDS_MAX]; /* proxy chain, --server to source */
 	size_t count;
 	struct ary_shard_client target;
 	uint64_t number;
@@ -52,8 +52,8 @@ static enum ary_status send_step(struct move *move, struct ary_shard_client *sha
 	return ary_shard_step(shard, &step, seq_out, &move->err);
 }
 
-/* Sends STEP before a POST of change lines. A cluster node accepts the lines only after it has
- * applied STEP itself, so a linearizable read follows as a barrier. */
+/* Sends STEP, then makes a linearizable read as a barrier. A cluster node accepts the change lines
+ * that follow only after it has applied STEP itself. */
 static enum ary_status send_and_sync(struct move *move, struct ary_shard_client *shard,
 				     struct ary_placement step)
 {
@@ -86,8 +86,8 @@ static enum ary_status begin(struct move *move)
 						    .move = move->number});
 }
 
-/* Checks that SHARD can proxy to the shard that has the prefix in STATE (ary_move_check_route).
- * DENIED also proves that the route works, and --force allows different tokens. */
+/* Probes SHARD's route to the shard that has the prefix in STATE (ary_move_check_route). With
+ * --force, DENIED counts as OK: the route works, and only the tokens differ. */
 static enum ary_status probe(struct move *move, struct ary_shard_client *shard,
 			     enum ary_placement_state state)
 {
@@ -175,7 +175,7 @@ static enum ary_status take_over(struct move *move)
 			 &seq);
 }
 
-/* Removes SHARD's copy of the prefix, which it does not own: an empty Reset deletes a prefix. */
+/* Deletes SHARD's copy of the prefix, which SHARD does not own, by posting a Reset line. */
 static enum ary_status remove_copy(struct move *move, struct ary_shard_client *shard)
 {
 	struct ary_buf lines = {.size = 0};
@@ -306,7 +306,7 @@ static enum ary_exit run(struct move *move)
 	return finish(move);
 }
 
-/* Resumes an interrupted move. PLACEMENT, of the last shard in the chain, names the target. */
+/* Resumes an interrupted move. PLACEMENT is the source's entry, which names the target. */
 static enum ary_exit resume(struct move *move, const struct ary_placement *placement)
 {
 	const struct ary_placement *there = ary_shard_lookup(&move->target, move->prefix);
@@ -362,7 +362,7 @@ static enum ary_status find_owner(struct move *move)
 
 		if (status != ARY_OK)
 			return status;
-		/* A shard that a route names has placements, unless it lost its data. */
+		/* A shard that a route names has a placement map, unless it lost its data. */
 		if (++move->count > 1 && shard->map.count == 0)
 			return ary_fail(&move->err, ARY_UNPLACED,
 					"%s should have these keys, but has no places; was "
@@ -383,8 +383,8 @@ static enum ary_status find_owner(struct move *move)
 			"with the --to of the last move");
 }
 
-/* Refuses a move that would overwrite the last copy of some keys. That is so if the source has no
- * placements, so it has lost what the target gave it, and the target still has its old copy. */
+/* Refuses a move that would overwrite the last copy of some keys: the target once moved them to the
+ * source and kept its old copy, and the source has since lost its data (its map is empty). */
 static enum ary_status check_last_copy(struct move *move)
 {
 	const struct ary_shard_client *source = owner_of(move);
@@ -439,7 +439,7 @@ static enum ary_exit move_prefix(struct move *move)
 
 /* ---- --cancel and --take-back ---- */
 
-/* Cancels a move while --server still owns the prefix. PLACEMENT is its entry there, or NULL. */
+/* Cancels a move while --server still owns the prefix. PLACEMENT: --server's entry, or NULL. */
 static enum ary_exit cancel_move(struct move *move, const struct ary_placement *placement)
 {
 	struct ary_shard_client *shard = move->shards;
@@ -489,7 +489,7 @@ static enum ary_status fence(struct move *move, const struct ary_placement *plac
 		return ary_fail(&move->err, ARY_CONFLICT,
 				"%s has these keys; to move them back, use --to %s",
 				target->server.url.base, move->shards->server.url.base);
-	/* The target's seqs stay above `move`, so a higher `since` is not from an older move. */
+	/* The target continues above seq `move`, so a higher `since` means that it took over. */
 	if (there != NULL &&
 	    (there->since > placement->move ||
 	     (there->state == ARY_PLACEMENT_AWAY && there->move >= placement->move)))
@@ -502,7 +502,7 @@ static enum ary_status fence(struct move *move, const struct ary_placement *plac
 			"%s was restored, and may have later writes; tell it its places, or use "
 			"--force",
 			target->server.url.base);
-	/* A take-over step may still be in flight. A higher move number makes it fail. */
+	/* A takeover step may still be in flight. A higher move number makes it fail. */
 	return there != NULL && there->state == ARY_PLACEMENT_COPYING &&
 			       there->move == placement->move
 		       ? send_step(move, target, later, &seq)
@@ -522,7 +522,7 @@ static bool is_down(struct move *move)
 	return status == ARY_BUSY || status == ARY_UNSUPPORTED;
 }
 
-/* Makes --server the owner of the prefix again. PLACEMENT is its entry there, or NULL. If the
+/* Makes --server the owner of the prefix again. PLACEMENT is --server's entry, or NULL. If the
  * target does not reply, only an operator can know that the target has lost the keys. */
 static enum ary_exit take_back(struct move *move, const struct ary_placement *placement)
 {

@@ -9,7 +9,7 @@
 
 /* ---- The target ---- */
 
-/* Whether SHARD has an empty placement record, left by an interrupted first move. That record
+/* Whether SHARD has stored an empty placement map, left by an interrupted first move. That map
  * counts as a key, but is not client data. */
 static bool has_empty_map(struct ary_shard_client *shard)
 {
@@ -24,8 +24,8 @@ static bool has_empty_map(struct ary_shard_client *shard)
 			       ary_bytes_of(ARY_PLACEMENT_MAP_EMPTY));
 }
 
-/* A TARGET without placements must be a single node without keys: only such a store can get its
- * first prefix. */
+/* A TARGET without a placement map must be a single node without keys: only such a store can get
+ * its first prefix. */
 static enum ary_status check_empty(struct ary_shard_client *target, struct ary_error *err)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
@@ -185,8 +185,8 @@ enum ary_status ary_move_check_route(struct ary_shard_client *shard,
 	if (status == ARY_OK && !has_placement(ary_buf_view(&shard->transfer.body), expected))
 		return ary_fail(err, ARY_CONFLICT, "for %s, another store has that address",
 				shard->server.url.base);
-	/* A proxied 404 does not mean that SHARD is old, nor a proxied 503 that the route is
-	 * down. */
+	/* Here the shard behind SHARD has sent a 404 or 503. Return IO, because UNSUPPORTED would
+	 * mean that SHARD is too old, and BUSY that the route is down. */
 	if (status == ARY_UNSUPPORTED || (status == ARY_BUSY && !is_unreachable(&shard->transfer)))
 		return ARY_IO;
 	return status;

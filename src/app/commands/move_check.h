@@ -11,8 +11,8 @@ ARY_MUST_CHECK enum ary_status ary_move_check_target(struct ary_shard_client *ta
 						     struct ary_bytes prefix,
 						     struct ary_error *err);
 
-/* Checks that SOURCE really owns PREFIX. A store without placements claims all keys, even if it has
- * merely lost its disk. Fails with CONFLICT if SOURCE has no placements, and TARGET's map names an
+/* Checks that SOURCE really owns PREFIX. A store without a placement map claims all keys, even if
+ * it has merely lost its disk. Fails with CONFLICT if SOURCE has no map, and TARGET's map names an
  * owner of PREFIX. */
 ARY_MUST_CHECK enum ary_status ary_move_check_source(const struct ary_shard_client *source,
 						     const struct ary_shard_client *target,
@@ -25,10 +25,13 @@ ARY_MUST_CHECK enum ary_status ary_move_check_tokens(struct ary_shard_client *so
 						     struct ary_shard_client *target,
 						     struct ary_error *err);
 
-/* Probes a route: makes SHARD proxy a request to the shard that its map names for the prefix of
- * EXPECTED. Returns OK if that shard replies, with the state and move number of EXPECTED. CONFLICT
- * if it replies with others. DENIED if it refuses the token. BUSY if SHARD cannot reach it.
- * UNSUPPORTED if SHARD is too old to probe. */
+/* Probes a route: makes SHARD proxy a request to the shard that SHARD's map names for EXPECTED's
+ * prefix. Returns:
+ * - OK if that shard replies with the state and move number of EXPECTED.
+ * - CONFLICT if it replies with another state or move number.
+ * - DENIED if it refuses the token.
+ * - BUSY if SHARD cannot reach it.
+ * - UNSUPPORTED if SHARD is too old to probe. */
 ARY_MUST_CHECK enum ary_status ary_move_check_route(struct ary_shard_client *shard,
 						    const struct ary_placement *expected,
 						    struct ary_error *err);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The command `map`. Visits every shard that another shard's placement map names, and checks
+/* The command `places`. Visits every shard that another shard's placement map names, and checks
  * that each prefix has exactly one owner. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -37,7 +37,8 @@ static uint64_t fetch_id(struct ary_shard_client *shard)
 
 	if (ary_transfer_run(&shard->transfer, &shard->server, &request, &err) != ARY_OK)
 		return 0;
-	/* Only the Mark has the store ID, and changes may come before the Mark. */
+	/* Only the Mark line at the end of the reply has the store ID. Changes may come before
+	 * it. */
 	struct ary_bytes rest = ary_buf_view(&shard->transfer.body);
 	while (rest.size > 0 && line.store == 0) {
 		struct ary_bytes text = ary_bytes_cut(rest, '\n', &rest);
@@ -198,7 +199,7 @@ static void print_owner(struct ary_shard_client *shard, struct ary_bytes prefix)
 	putchar('\n');
 }
 
-/* Whether shard I is one of several, but has no placements. Such a shard has lost its data. */
+/* Whether shard I is one of several, but has no placement map. Such a shard has lost its data. */
 static bool is_empty(const struct survey *survey, size_t i)
 {
 	return survey->count > 1 && survey->shards[i]->map.count == 0;
@@ -227,8 +228,8 @@ static void print_owners(struct survey *survey, struct ary_bytes prefix)
 		     (int)prefix.size, (const char *)prefix.data);
 }
 
-/* Whether PREFIX was already printed: it is empty, or in the map of one of the first COUNT
- * shards. */
+/* Whether PREFIX was already printed: PREFIX is empty (printed first), or is in the map of one of
+ * the first COUNT shards. */
 static bool was_printed(const struct survey *survey, size_t count, struct ary_bytes prefix)
 {
 	for (size_t i = 0; i < count; i++) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The command undo. It first spools all undo lines to a temporary file, and applies them only if
- * they are complete. */
+/* The command undo. It first spools all undo lines (the writes that restore the old state) to a
+ * temporary file, and applies them only if they are complete. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -18,7 +18,7 @@ struct undo {
 	uint64_t seq;	      /* the store's revision before the undo */
 };
 
-/* Among the undo lines, only the Mark begins with a seq. */
+/* Among the undo lines, only the final Mark line begins with a seq. */
 #define MARK_START "{\"seq\":"
 
 static bool is_mark(struct ary_bytes line)

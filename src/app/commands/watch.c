@@ -13,7 +13,7 @@
 #include "env/thread.h"
 
 enum {
-	/* Read timeout. The server sends a keep-alive every 15 seconds. */
+	/* Read timeout. The server sends a heartbeat every 15 seconds. */
 	SILENCE_MS_MAX = 45000,
 	BACKOFF_MS_MIN = 100,
 	BACKOFF_MS_MAX = 5000,
@@ -76,12 +76,14 @@ static enum ary_status run_command(struct watch *watch, const struct ary_change 
 /* Whether a reconnect can resume from the seq of CHANGE. */
 static bool is_resume_point(const struct watch *watch, const struct ary_change *change)
 {
-	/* A Part has a lower seq than the changes before it, so it is no resume point. Seq 0 is
-	 * one: it occurs in the Mark of an empty store, and in a Reset, which all keys follow. */
+	/* A Part line has a lower seq than the changes before it, so it is no resume point. Seq 0
+	 * is a valid resume point. It occurs in the Mark of an empty store, and in a Reset, after
+	 * which the server sends all keys. */
 	if (change->op == ARY_CHANGE_PART || change->op == ARY_CHANGE_NONE)
 		return false;
-	/* A full resync with --store can resume only after its Mark. The server may have purged
-	 * tombstones newer than the first changes sent, and would refuse to resume from those. */
+	/* A full sync with --store can resume only after its first Mark line. The seqs before that
+	 * may be older than tombstones that the server has purged, and the server would refuse to
+	 * resume from such a seq. */
 	return watch->has_mark || watch->config->store_id == 0 ||
 	       watch->config->watch_after != ARY_SEQ_MAX;
 }
@@ -113,7 +115,8 @@ static bool is_temporary(const struct watch *watch, enum ary_status status)
 	if (status == ARY_BUSY || status == ARY_SHUTDOWN || status == ARY_NO_MEMORY ||
 	    status == ARY_NOT_LEADER)
 		return true;
-	/* If there never was a connection, the address is probably wrong. */
+	/* Retry an I/O error only if a connection has worked before. Otherwise the address is
+	 * probably wrong. */
 	return status == ARY_IO && watch->ever_connected;
 }
 

@@ -48,7 +48,8 @@ static bool put_key(struct ary_buf *text, struct ary_bytes key)
 	return true;
 }
 
-/* Writes the environment variables for CHANGE to TEXT. Their number must be VARIABLES. */
+/* Writes the environment variables for CHANGE to TEXT. Keep the constant VARIABLES equal to their
+ * number. */
 static bool describe(const struct ary_config *config, const struct ary_change *change,
 		     struct ary_buf *text)
 {

@@ -229,9 +229,9 @@ static enum ary_status check_flags(const struct parser *parser, struct ary_error
 	return ARY_OK;
 }
 
-/* Decides between directory and server. If the environment names both, the command works on the
- * server: ARYAVARTH_DIR is also meant for serve and verify, and while a server has a directory
- * open, no command can work on that directory. */
+/* Decides between directory and server. If the environment names both, the server wins.
+ * ARYAVARTH_DIR may be set only for `serve` and `verify`, and a running server keeps its directory
+ * locked. */
 static enum ary_status choose_store(struct parser *parser, struct ary_error *err)
 {
 	char name[ARY_OPTION_TEXT_BYTES];

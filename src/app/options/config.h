@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The folder options parses the command line, and has the console I/O that all commands share. One
+/* The options folder parses the command line, and has the console I/O that all commands share. One
  * X-macro table, config.def, defines every option: its field in struct ary_config, flag,
  * environment variable, default and help.
  *
@@ -55,7 +55,8 @@ enum {
 		       ARY_FOR_STATS | ARY_FOR_LIST | ARY_FOR_EXPORT | ARY_FOR_UNDO,
 	/* The option applies to a single invocation, so it has no environment variable. */
 	ARY_FOR_FLAG_ONLY = 1 << 21,
-	/* The option applies only with --dir. A server has its own setting, from its start. */
+	/* The option applies only with --dir. A server uses the setting that it was started
+	 * with. */
 	ARY_FOR_DIRECTORY = 1 << 22,
 	/* The option applies only with --server. */
 	ARY_FOR_SERVER = 1 << 23,
@@ -75,7 +76,7 @@ enum ary_option_kind {
 	ARY_KIND_SIZE,	  /* bytes: 4096, 64k, 4MiB */
 	ARY_KIND_COUNT,
 	ARY_KIND_DURATION, /* milliseconds: 500, 500ms, 5s */
-	ARY_KIND_SECONDS,  /* 30, 30s, 15m, 7d */
+	ARY_KIND_SECONDS,  /* seconds: 30, 30s, 15m, 7d */
 	ARY_KIND_BOOLEAN,
 	ARY_KIND_DURABILITY,
 	ARY_KIND_LEVEL,
@@ -140,9 +141,9 @@ const struct ary_option *ary_options(size_t *count_out);
 /* Fills OUT for COMMAND (one ARY_FOR_ bit) from WORDS and from the environment, both borrowed as
  * long as OUT is used. Release OUT only after OK.
  *
- * Some commands work on a directory or on a server. A flag, --dir or --server, decides which.
- * Without one, the command uses the server that the environment names, or else the directory.
- * Environment variables that apply only to the other mode are ignored.
+ * Some commands have two modes: they work on a directory or on a server. A flag, --dir or --server,
+ * selects the mode. Without such a flag, the command uses the server that the environment names, or
+ * else the directory. Environment variables that apply only to the other mode are ignored.
  *
  * Fails with INVALID if an option is unknown or belongs to another command, or if its value is
  * missing, malformed or out of range. The text of ERR names the option and its valid values. Also

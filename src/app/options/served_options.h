@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The file DIR/OPTIONS, in which a server records its retention and its size limits. Commands that
- * work on the directory inherit them. With their own defaults they would drop history that the
- * server keeps, or refuse keys that the server has stored.
+/* The file DIR/OPTIONS, in which a server records its retention settings and size limits. Commands
+ * that work on the directory inherit these settings. With their own defaults, the commands would
+ * drop history that the server keeps, or refuse keys that the server has stored.
  *
  * Threads: any one. */
 #ifndef ARY_APP_OPTIONS_SERVED_OPTIONS_H

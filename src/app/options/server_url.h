@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The address of a server, as people type it: http://HOST[:PORT][/PATH] or https://..., with
- * USER:PASSWORD@ before the host if a proxy in front of the server requires them. HOST:PORT is
- * short for http://HOST:PORT, and PORT for http://127.0.0.1:PORT.
+/* The address of a server, as people type it: http://HOST[:PORT][/PATH] or the same with https.
+ * USER:PASSWORD@ before the host gives credentials for HTTP Basic authentication: a token as the
+ * password, or a login for a proxy. HOST:PORT is short for http://HOST:PORT, and PORT for
+ * http://127.0.0.1:PORT.
  *
  * Threads: any. */
 #ifndef ARY_APP_OPTIONS_SERVER_URL_H

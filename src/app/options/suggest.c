@@ -92,8 +92,8 @@ static size_t edit_distance(struct ary_bytes a, const char *b)
 	return steps[a.size][size];
 }
 
-/* Makes NAME the best match of SEARCH if WORD, which is NAME or a synonym of it, is the closest so
- * far. */
+/* If WORD is closer to the user's word than any candidate so far, makes NAME the best match of
+ * SEARCH. WORD is NAME, or a synonym of NAME. */
 static void consider(struct search *search, const char *word, const char *name)
 {
 	size_t distance;

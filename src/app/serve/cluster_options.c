@@ -9,8 +9,8 @@
 /* Bounds for the length of the --peer-key text. `aryavarth cluster-key` makes 64 bytes. */
 enum { KEY_TEXT_BYTES_MIN = 32, KEY_TEXT_BYTES_MAX = 4096 };
 
-/* Nodes send a batch in one frame. JSON escaping can make it six times as long, and that must stay
- * below ARY_FRAME_BYTES_MAX. */
+/* Limit of --batch-bytes-max in a cluster. Nodes send a batch in one frame. JSON escaping can make
+ * a batch six times as long, and the frame must stay below ARY_FRAME_BYTES_MAX. */
 enum { BATCH_BYTES_MAX = 10 << 20 };
 
 /* ---- The peers ---- */

@@ -19,8 +19,8 @@ enum {
 };
 
 /* Allows fewer clients if descriptors are short, because a server without free descriptors could
- * not even rotate its log. Watchers get what ordinary connections leave over, but at least a
- * quarter. */
+ * not even start a new segment. Watchers (change feed clients) get the descriptors that ordinary
+ * connections leave over, but at least a quarter. */
 struct ary_fd_limits ary_fd_limits_compute(const struct ary_config *config)
 {
 	bool has_tls = *config->tls_cert != '\0';

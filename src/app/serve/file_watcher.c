@@ -110,8 +110,8 @@ static bool poll_files(struct ary_file_watcher *watcher, uint64_t wait_ms,
 }
 
 /* Debounce: polls until the files are stable, at most DEBOUNCE_POLLS_MAX times, and replaces
- * *CONTENTS by the result. A file that is being rewritten in place is too short, so the longest of
- * the last polls wins. Returns false if poll_files does. */
+ * *CONTENTS by the result. If they never get stable, the longer of the last two reads wins, because
+ * a file that is being rewritten in place is too short. Returns false if poll_files does. */
 static bool debounce(struct ary_file_watcher *watcher, struct ary_file_contents *contents)
 {
 	unsigned quiet = 0;

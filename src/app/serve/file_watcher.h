@@ -23,13 +23,13 @@ struct ary_file_contents {
 	struct ary_buf bytes[ARY_WATCHED_FILES_MAX];
 };
 
-/* The callback for changed files, and the names that the watcher uses for it. */
+/* The callback for changed files, and the names of the watcher's thread and log event. */
 struct ary_file_listener {
 	const char *thread;	 /* name of the watcher thread */
 	const char *error_event; /* log event for a file that cannot be read */
-	/* Applies or rejects CONTENTS (borrowed), which differ from those handled last. Returns
-	 * false if memory ran out; it is then called again after the next poll. Runs on the watcher
-	 * thread. */
+	/* Applies or rejects CONTENTS (borrowed), which differ from the contents of the last call.
+	 * Returns false if memory ran out; the watcher then calls it again after the next poll.
+	 * Runs on the watcher thread. */
 	bool (*reload)(void *context, const struct ary_file_contents *contents);
 	void *context;
 };

@@ -56,15 +56,15 @@ struct serve {
 	struct ary_token_file token_file;   /* all zero without --tokens */
 	struct ary_certificate certificate; /* all zero: no TLS */
 	struct ary_thread opener;
-	enum ary_status opened; /* the opener thread's result; read it only after its post */
+	enum ary_status opened; /* the opener thread's result; valid once it has posted */
 	struct ary_error open_error;
 	struct ary_store *store;
 	struct ary_replica *replica;
 	struct ary_cluster_options cluster_options; /* no peers: not a cluster */
 	struct ary_cluster *cluster;
 	enum ary_exit close_code;   /* the result of closing the store */
-	bool has_joined;	    /* the join is done or not needed, so the store can be opened */
-	bool was_open;		    /* this is an in-process restart */
+	bool has_joined;	    /* the cluster is joined, or there is none */
+	bool was_open;		    /* this run is an in-process restart */
 	_Atomic bool must_restart;  /* in-process restart: reopen or recopy the store */
 	_Atomic bool must_back_off; /* pause before the restart: a resource ran out */
 	_Atomic bool has_failed;    /* fatal cluster failure: exit instead of restarting */
@@ -110,7 +110,7 @@ static bool pause_for(struct serve *serve, enum ary_diag_level level, const stru
 }
 
 /* Waits briefly for another process to release the port or directory that ERR is about. Returns
- * false if --wait-lock has run out, or a signal came. *LOGGED is as for pause_for. */
+ * false if --wait-lock has run out, or a signal came. Logs ERR only once (*LOGGED). */
 static bool wait_for_release(struct serve *serve, const struct ary_error *err, bool *logged)
 {
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
@@ -243,8 +243,8 @@ static enum ary_status join_cluster(struct serve *serve, struct ary_store_option
 	return status;
 }
 
-/* During a restart, waits before a retry if ERR is transient; longer after a slow attempt. Returns
- * false if a signal came, or if ERR is not to be retried. *LOGGED is as for pause_for. */
+/* Backoff during a restart: if ERR is transient or LOCKED, logs it once (*LOGGED) and waits, longer
+ * after a slow attempt. Returns whether to retry; false also if a signal came. */
 static bool back_off(struct serve *serve, const struct ary_error *err, uint64_t begun_ms,
 		     bool *logged)
 {
@@ -256,10 +256,10 @@ static bool back_off(struct serve *serve, const struct ary_error *err, uint64_t 
 			 ary_min_u64(ary_max_u64(took_ms, BACKOFF_MS), BACKOFF_MS_MAX), logged);
 }
 
-/* Repairs or waits after a failed open, and returns whether to retry. *LOGGED: see pause_for. */
+/* After a failed open, repairs the store or waits. Returns whether to retry the open. */
 static bool can_open_again(struct serve *serve, uint64_t begun_ms, bool *logged)
 {
-	/* Repair damage from the peers. Damage that made the join fail needs an operator. */
+	/* Repair a corrupt store from the peers. If the join found the damage, give up. */
 	if (serve->has_joined && serve->opened == ARY_CORRUPT && serve->cluster != NULL) {
 		serve->opened = ary_cluster_heal(serve->cluster, &serve->open_error);
 		serve->has_joined = serve->opened == ARY_OK;
@@ -332,7 +332,7 @@ static enum ary_exit log_stopped(const struct serve *serve, bool closed)
 	return ARY_EXIT_OK;
 }
 
-/* Closes the connections within TIMEOUT_MS, and stops the server. No request may be parked. */
+/* Stops the server; clients get TIMEOUT_MS to finish. No request may still wait for a write. */
 static void stop_server(struct serve *serve, uint64_t timeout_ms)
 {
 	ary_token_file_close(&serve->token_file);
@@ -370,7 +370,7 @@ static enum ary_exit stop_opening(struct serve *serve)
 		_Exit((int)log_stopped(serve, false));
 	}
 	ary_thread_join(&serve->opener);
-	/* The opener was still waiting for the lock, peers or a resource: nothing to close. */
+	/* The opener thread was still waiting (lock, peers, resources): no store to close. */
 	if (serve->opened == ARY_LOCKED || serve->opened == ARY_CANCELLED ||
 	    (serve->opened != ARY_OK && serve->was_open &&
 	     ary_error_is_transient(&serve->open_error)))
@@ -415,7 +415,7 @@ static enum ary_exit stop_serving(struct serve *serve)
 	if (serve->cluster != NULL)
 		ary_cluster_transfer_leadership(serve->cluster, LEADER_TRANSFER_MS);
 	ary_replica_close_gate(serve->replica);
-	/* Wait for all pending writes, however long: their connections are parked until then. */
+	/* Wait for all pending writes, however long: their requests cannot end before. */
 	while (ary_replica_drain(serve->replica, timeout_ms) != ARY_OK)
 		ary_diag(ARY_DIAG_WARN, "drain_slow", "waited_ms=%" PRIu64, timeout_ms);
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
@@ -522,7 +522,7 @@ static enum ary_exit run_server(struct serve *serve)
 	ary_certificate_close(&serve->certificate);
 	ary_api_destroy(serve->api);
 	ary_signals_stop(&serve->signals);
-	/* A signal cancels a restart, even if it came while the server was stopping for it. */
+	/* A signal cancels a restart, even if it came during the shutdown for that restart. */
 	if (serve->signals.received)
 		atomic_store(&serve->must_restart, false);
 	/* A failure to close the store is ignored if a restart follows. */
@@ -565,7 +565,7 @@ static enum ary_exit serve_once(const struct ary_config *config, bool *again)
 	if (ary_signals_start(&serve.signals, &err) != ARY_OK)
 		return fail("start_failed", &err);
 	while (open_files(&serve, &err) != ARY_OK) {
-		/* In a restart, retry: the files worked before, and may just be being replaced. */
+		/* In a restart, retry: the files worked before, and may be in mid-replacement. */
 		if (serve.was_open && pause_for(&serve, ARY_DIAG_WARN, &err, BACKOFF_MS, &logged))
 			continue;
 		ary_signals_stop(&serve.signals);

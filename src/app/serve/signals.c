@@ -29,7 +29,8 @@ static void fill_set(sigset_t *set)
 	sigaddset(set, SIGTERM);
 	sigaddset(set, SIGINT);
 	sigaddset(set, SIGNAL_QUIT_THREAD);
-	/* nohup ignores SIGHUP, so that the server survives the end of its terminal. */
+	/* Leave SIGHUP alone if it is ignored, as under nohup: the server must then outlive its
+	 * terminal. */
 	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
 		sigaddset(set, SIGHUP);
 }
@@ -42,8 +43,9 @@ static bool forces_exit_locked(const struct ary_signals *signals, int number, ui
 	return number != SIGHUP && now_ms - signals->received_ms >= DUPLICATE_MS;
 }
 
-/* Records signal NUMBER. Returns whether the signal thread goes on. Must not log: a write to an
- * unread standard error could block forever, and the second signal would never be handled. */
+/* Records signal NUMBER. Returns whether the signal thread goes on. Must not log: if no process
+ * reads standard error, the write could block forever, and the second signal would never be
+ * handled. */
 static bool handle_signal(struct ary_signals *signals, int number)
 {
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());

@@ -5,7 +5,8 @@
 
 #if ARY_SIMD
 
-/* The alphabet consists of five ranges. In each, the digit is the sextet plus a constant. */
+/* Maps sextets (0 to 63) to base64 digits. The alphabet consists of five ranges. In each range, the
+ * digit is the sextet plus a constant. */
 ARY_INLINE ary_lanes digits_of(ary_lanes sextets)
 {
 	/* clang-format off */
@@ -16,8 +17,8 @@ ARY_INLINE ary_lanes digits_of(ary_lanes sextets)
 		256 + '+' - 62, 256 + '/' - 63,
 	};
 	/* clang-format on */
-	/* The range: 0 for upper case, 1 for lower case, 2 and up for the other digits. A true
-	 * comparison gives -1. */
+	/* The index into `offsets`: 0 for upper case, 1 for lower case, 2 and up for the other
+	 * digits. A true comparison gives -1, so subtracting it adds 1. */
 	ary_lanes range = lanes_reduce(sextets, 51) - (ary_lanes)((ary_signed_lanes)sextets > 25);
 
 	return sextets + lanes_look_up(lanes_table(offsets), range);
@@ -47,8 +48,8 @@ ARY_INLINE ary_lanes strangers_in(ary_lanes text)
 
 #if defined(__x86_64__)
 
-/* One step encodes 24 bytes as 32 digits. Each half of a register holds 12 of the bytes, but is
- * loaded and stored whole. So a step touches 4 more bytes. */
+/* One step encodes 24 bytes as 32 digits. Each 16-byte half of a register holds only 12 of these
+ * bytes, but is loaded and stored whole. So a step touches SLACK_BYTES beyond its end. */
 enum { STEP_BYTES = 24, STEP_DIGITS = 32, SLACK_BYTES = 4 };
 
 ARY_INLINE void encode_step(const uint8_t *bytes, uint8_t *out)
@@ -83,7 +84,8 @@ ARY_INLINE ary_lanes decode_step(const uint8_t *text, uint8_t *out)
 
 #else
 
-/* NEON's loads and stores deinterleave: register N holds byte or digit N of 16 groups. */
+/* NEON's loads and stores deinterleave: register N holds byte N of 16 groups of 3 bytes, or digit N
+ * of 16 groups of 4 digits. */
 enum { STEP_BYTES = 48, STEP_DIGITS = 64, SLACK_BYTES = 0 };
 
 ARY_INLINE void encode_step(const uint8_t *bytes, uint8_t *out)

@@ -22,8 +22,8 @@ enum {
 /* The features in use. Only tests change it: they clear bits to run the fallback code. */
 extern unsigned ary_cpu_features;
 
-/* A macro, so that a build for another architecture refers to no SIMD kernel, even without
- * optimisation. */
+/* Whether the processor has FEATURE. A macro, so that a build without SIMD has no reference to a
+ * SIMD kernel, even without optimisation. */
 #define ARY_CPU_HAS(feature) (ARY_SIMD && (ary_cpu_features & (feature)) != 0)
 
 #endif

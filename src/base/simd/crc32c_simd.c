@@ -67,8 +67,8 @@ static inline uint32_t add_1(uint32_t state, uint8_t byte)
 	return state;
 }
 
-/* Carry-less multiplication in software, because a Raspberry Pi lacks PMULL. Only long streams need
- * it, twice in 3 KiB. */
+/* Carry-less multiplication in software, because a Raspberry Pi lacks the PMULL instruction. The
+ * cost is small: two multiplications for each 3 KiB of input. */
 static inline uint64_t multiply(uint64_t state, uint32_t shift)
 {
 	uint64_t product = 0;
@@ -109,11 +109,12 @@ WITH_CRC static uint32_t in_one_stream(uint32_t state, const uint8_t *bytes, siz
 	return state;
 }
 
-/* Three consecutive streams of `bytes` each, which are checksummed in parallel. */
+/* Describes three consecutive ranges of the input (streams) of `bytes` each, which are checksummed
+ * in parallel. */
 struct streams {
 	size_t bytes;
-	uint32_t shift;	    /* advances a checksum over one stream */
-	uint32_t shift_two; /* advances a checksum over two streams */
+	uint32_t shift;	    /* multiplier that advances a CRC over one stream */
+	uint32_t shift_two; /* multiplier that advances a CRC over two streams */
 };
 
 struct sums {
@@ -148,7 +149,8 @@ WITH_CLMUL static inline uint32_t add_streams(uint32_t state, const uint8_t *byt
 	return join(sums, streams);
 }
 
-/* Short streams are for records with a small value. They pay off only with an instruction for
+/* Checksums the input in blocks of three parallel streams of 1 KiB. If ALSO_SHORT, streams of 56
+ * bytes follow, for records with a small value. Short streams pay off only with an instruction for
  * carry-less multiplication. */
 WITH_CLMUL static inline uint32_t in_three_streams(uint32_t state, const uint8_t *bytes,
 						   size_t size, bool also_short)
@@ -169,8 +171,8 @@ WITH_CLMUL static inline uint32_t in_three_streams(uint32_t state, const uint8_t
 #if defined(__x86_64__)
 
 /* Folding by VPCLMULQDQ and the CRC instruction use different units of the processor, so both run
- * at once. A stretch is FOLDED_BYTES that are folded in four registers, followed by three streams
- * for the CRC instruction. */
+ * at once. The input is processed in "stretches". The first FOLDED_BYTES of a stretch are folded in
+ * four registers. The rest is three parallel streams for the CRC instruction. */
 enum {
 	ROUNDS = 7,
 	ROUND_FOLDED_BYTES = 4 * 32,
@@ -204,8 +206,8 @@ WITH_VCLMUL static inline uint64_t reduce(const __m256i folded[4])
 		     (uint64_t)_mm_extract_epi64(half, 1));
 }
 
-/* Adds one stretch to STATE. STATE is combined last, so that the processor can begin a stretch
- * before the previous one has finished. */
+/* Adds the STRETCH_BYTES at BYTES to the checksum STATE. STATE is combined last, so that the
+ * processor can begin one call before the previous one has finished. */
 WITH_VCLMUL static inline uint32_t add_stretch(uint32_t state, const uint8_t *bytes)
 {
 	const struct streams streams = {STREAM_BYTES, 0xf37c5aee, 0xc7a68855};

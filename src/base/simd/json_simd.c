@@ -9,9 +9,9 @@
 
 enum { GROUP_BYTES = 8, GROUPS = ARY_BLOCK_BYTES / GROUP_BYTES };
 
-/* Shuffles, indexed by the bit mask of a group of 8 bytes. `insertions` puts index 8 (the filler)
- * before each marked byte. `selections` keeps only the marked bytes: [0] for the first of two
- * groups, and [1] for the second. */
+/* Shuffle tables, indexed by the bit mask of a group of 8 bytes. `insertions` puts index 8, which
+ * stands for a backslash, before each marked byte. `selections` keeps only the marked bytes: [0]
+ * for the first group of a 16-byte register, and [1] for the second. */
 static _Alignas(16) uint8_t insertions[256][2 * GROUP_BYTES];
 static _Alignas(8) uint8_t selections[2][256][GROUP_BYTES];
 
@@ -70,13 +70,13 @@ struct translation {
 	uint8_t to[16];
 };
 
-/* Control characters to their escape letters. Entry 0 is 1, so that the byte 0 does not match. */
+/* Maps control characters to their escape letters. `from[0]` is 1, so that NUL finds no match. */
 static const struct translation to_letters = {
 	{1, ['\b'] = '\b', ['\t'] = '\t', ['\n'] = '\n', ['\f'] = '\f', ['\r'] = '\r'},
 	{['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n', ['\f'] = 'f', ['\r'] = 'r'},
 };
 
-/* Escape letters to the bytes that they mean. Lacks 'b', which has the same low nibble as 'r'. */
+/* Maps escape letters to the bytes that they mean. Lacks 'b', whose low nibble is that of 'r'. */
 static const struct translation from_letters = {
 	{1, ['r' & 15] = 'r', ['t' & 15] = 't', ['f' & 15] = 'f', ['n' & 15] = 'n',
 	 ['/' & 15] = '/'},
@@ -130,8 +130,8 @@ ARY_INLINE void finish(struct ary_simd_pass *pass, const uint8_t *output, const 
 	pass->at = pass->end;
 }
 
-/* Escapes BLOCK to OUT, which takes up to two blocks. Returns the end of the output. NULL: BLOCK
- * needs a `\u`. */
+/* Escapes BLOCK to OUT, which needs room for two blocks. Returns the end of the output. NULL: BLOCK
+ * needs a `\u` escape. */
 ARY_INLINE uint8_t *escape_block(const uint8_t *block, uint8_t *out)
 {
 	uint8_t translated[ARY_BLOCK_BYTES];
@@ -175,10 +175,10 @@ ARY_KERNEL void ary_simd_escape(struct ary_simd_pass *pass)
 		finish(pass, output, end);
 }
 
-/* Returns the bits of BACKSLASHES that begin an escape: in each run the first, the third, and so
- * on. CARRY is 1 if the previous block ended with such a backslash. Adding its first bit clears a
- * run, and so finds the runs that begin at an even position (Langdale and Lemire, Parsing Gigabytes
- * of JSON per Second, 2019). */
+/* Returns the bits of BACKSLASHES that begin an escape: the first, third, and so on of each run of
+ * backslashes. CARRY is 1 if the previous block ended with such a backslash. Adding the lowest bit
+ * of a run to the mask clears that run; this separates the runs at even positions from those at odd
+ * ones (Langdale and Lemire, Parsing Gigabytes of JSON per Second, 2019). */
 static inline uint64_t openers_of(uint64_t backslashes, uint64_t carry)
 {
 	const uint64_t even = UINT64_C(0x5555555555555555);
@@ -188,8 +188,9 @@ static inline uint64_t openers_of(uint64_t backslashes, uint64_t carry)
 	return runs & (odd_runs ^ even);
 }
 
-/* Unescapes BLOCK to OUT, which takes up to one block. Returns the end of the output. NULL: BLOCK
- * is left to the portable code, and *CARRY is unchanged. */
+/* Unescapes BLOCK to OUT, which needs room for one block. Returns the end of the output. *CARRY is
+ * 1 if the previous block ended inside an escape, and is updated. NULL: the portable code must
+ * handle BLOCK, and *CARRY is unchanged. */
 ARY_INLINE uint8_t *unescape_block(const uint8_t *block, uint64_t *carry, uint8_t *out)
 {
 	uint8_t translated[ARY_BLOCK_BYTES];

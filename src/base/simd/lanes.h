@@ -76,8 +76,8 @@ ARY_INLINE uint64_t lanes_mask(const ary_lanes flags[ARY_BLOCK_PARTS])
 	       (uint64_t)(uint32_t)_mm256_movemask_epi8((__m256i)flags[1]) << 32;
 }
 
-/* Shuffles the 16 bytes at DATA twice, each time by 8 indexes: by LOW to OUT, and then by HIGH to
- * OUT + GAP. */
+/* Shuffles the 16 bytes at DATA twice. The 8 indexes in LOW select the bytes for OUT. Then the 8
+ * indexes in HIGH select the bytes for OUT + GAP. */
 ARY_INLINE void lanes_select(const uint8_t *data, const uint8_t *low, const uint8_t *high,
 			     uint8_t *out, size_t gap)
 {
@@ -155,7 +155,8 @@ ARY_INLINE ary_lanes lanes_choose(ary_lanes flags, ary_lanes yes, ary_lanes no)
 	return (flags & yes) | (~flags & no);
 }
 
-/* Nonzero in the lanes whose byte is in SET, a table as for ary_simd_utf8_span. */
+/* Nonzero in the lanes whose byte is in SET. Bit H of entry L of SET stands for the byte 16 * H +
+ * L. */
 ARY_INLINE ary_lanes lanes_in_set(ary_lanes lanes, ary_lanes set)
 {
 	static const uint8_t bits[16] = {1, 2, 4, 8, 16, 32, 64, 128};

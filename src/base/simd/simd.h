@@ -41,12 +41,12 @@ struct ary_simd_pass {
 	uint8_t *out;
 };
 
-/* Escapes the input of PASS for a JSON string, up to the first block that needs a `\u`. May write
- * six times as many bytes as the remaining input has. */
+/* Escapes the input of PASS for a JSON string, up to the first block that needs a `\u`. The output
+ * needs room for six times the remaining input. */
 void ary_simd_escape(struct ary_simd_pass *pass);
 
 /* Unescapes the input of PASS, the inside of a JSON string, up to the first block that is invalid
- * or has a `\u` or a `\b`. May write as many bytes as the remaining input has. */
+ * or has a `\u` or a `\b`. The output needs as much room as the remaining input. */
 void ary_simd_unescape(struct ary_simd_pass *pass);
 
 /* Continues the CRC-32C in the register STATE over all SIZE BYTES. This kernel needs ARY_CPU_CRC

@@ -69,9 +69,9 @@ ARY_INLINE bool has_errors(const uint8_t *block)
 	return lanes_any(errors);
 }
 
-/* As has_errors, for the block at OFFSET of DATA. Near the beginning, zeros stand in for the bytes
- * before the block. At OFFSET 1 or 2 that can find a false error, but hides none: the block at 0
- * has covered those bytes. */
+/* Whether the block at OFFSET of DATA has UTF-8 errors. Near the beginning of DATA, zeros stand in
+ * for the bytes before the block. At OFFSET 1 or 2 this can report a false error. It cannot hide an
+ * error, because the block at offset 0 was checked before. */
 ARY_INLINE bool has_errors_from(const uint8_t *data, size_t offset)
 {
 	if (offset >= BEHIND_BYTES)
@@ -110,8 +110,8 @@ ARY_INLINE struct marks marks_of(const uint8_t *block, ary_lanes set)
 	return (struct marks){~lanes_mask(others), lanes_mask(high)};
 }
 
-/* Inner loop: skips blocks of ASCII without a byte of SET, starting at OFFSET, which follows a
- * block without errors. Returns the offset of the first block that it cannot skip. */
+/* Inner loop: from OFFSET on, skips blocks that are ASCII and have no byte of SET. The block before
+ * OFFSET must have no errors. Returns the offset of the first block that was not skipped. */
 
 ARY_INLINE size_t skip_ascii(struct ary_bytes bytes, size_t offset, ary_lanes set)
 {
@@ -130,8 +130,9 @@ ARY_INLINE size_t skip_ascii(struct ary_bytes bytes, size_t offset, ary_lanes se
 	return offset;
 }
 
-/* As skip_ascii, for blocks of valid UTF-8. Also returns after a block of pure ASCII, because
- * skip_ascii is faster for more such blocks. */
+/* Inner loop: skips blocks that are valid UTF-8 and have no byte of SET, and returns the offset
+ * after them. Also returns after a block of pure ASCII, because skip_ascii is faster for such
+ * text. */
 ARY_INLINE size_t skip_utf8(struct ary_bytes bytes, size_t offset, ary_lanes set)
 {
 	for (; bytes.size - offset >= ARY_BLOCK_BYTES; offset += ARY_BLOCK_BYTES) {

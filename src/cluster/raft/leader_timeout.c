@@ -7,7 +7,8 @@
 
 #include "base/number.h"
 
-/* A node that defers elections waits this many election timeouts longer than the other nodes. */
+/* A node that lets the others stand for election first (`defers`) waits this many election timeouts
+ * longer than they do. */
 enum { DEFERRED_ELECTIONS = 4 };
 
 /* A voter becomes a candidate after at most so many election timeouts. */
@@ -22,15 +23,16 @@ static bool is_voter(const struct raft *raft)
 	return false;
 }
 
-/* Returns when the leader is to be forgotten. UINT64_MAX: there is no leader, or libraft forgets it
- * in time. */
+/* Returns when this node should forget its silent leader. UINT64_MAX: there is no leader, or
+ * libraft forgets it in time. */
 static uint64_t forget_ms(const struct raft *raft, const struct ary_leader_timeout *timeout)
 {
 	if (raft->state != RAFT_FOLLOWER || raft->follower_state.current_leader.id == 0)
 		return UINT64_MAX;
 	if (!is_voter(raft))
 		return timeout->heard_ms + (uint64_t)SILENT_ELECTIONS_MAX * raft->election_timeout;
-	/* One election timeout is soon enough: no other node requests a vote earlier. */
+	/* Forgetting the leader after one election timeout is soon enough, because no other node
+	 * requests a vote earlier. */
 	return timeout->defers ? timeout->heard_ms + raft->election_timeout : UINT64_MAX;
 }
 

@@ -20,8 +20,8 @@ struct ary_leader_timeout {
 uint64_t ary_leader_timeout_due_ms(const struct raft *raft,
 				   const struct ary_leader_timeout *timeout);
 
-/* Forgets a leader that has been silent for too long at NOW_MS. This is only for a node that does
- * not become a candidate in time: it defers elections, or it is no voter. */
+/* Forgets a leader that has been silent for too long at NOW_MS. Only affects a node that would not
+ * become a candidate in time: a non-voter, or a node with `defers` set. */
 void ary_leader_timeout_check(struct raft *raft, const struct ary_leader_timeout *timeout,
 			      uint64_t now_ms);
 

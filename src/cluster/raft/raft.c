@@ -23,7 +23,8 @@
 #error "this file was written for libraft 0.22.1"
 #endif
 
-/* The most entries in flight to one follower. A batch is never split, and has fewer entries. */
+/* The most entries in flight to one follower. An atomic batch is never split, so this exceeds the
+ * size of the largest batch. */
 enum { INFLIGHT_ENTRIES_MAX = 1 << 15 };
 
 struct ary_raft {
@@ -32,14 +33,14 @@ struct ary_raft {
 	struct ary_raft_driver driver_copy;
 	struct ary_members members; /* the latest configuration, which is in effect */
 	struct ary_members committed_members;
-	uint64_t change_seq; /* the entry that has `members`; 0: it is committed */
+	uint64_t change_seq; /* the seq of the entry that set `members`; 0: it is committed */
 	uint64_t id;
 	uint64_t now_ms;
 	uint64_t last;	      /* the seq of the last entry in the log */
 	uint64_t committed;   /* the commit index; libraft's own can fall after a restart */
 	uint64_t applied;     /* the driver has applied the entries up to this seq */
 	uint64_t leader_term; /* the last term that this node began as the leader */
-	uint64_t barrier_seq; /* the no-op entry that began `leader_term` */
+	uint64_t barrier_seq; /* the seq of the no-op entry that began `leader_term` */
 	bool has_group;	      /* the driver waits for a group of entries to be committed */
 	uint64_t group_term;
 	struct ary_leader_timeout timeout;
@@ -50,12 +51,13 @@ struct step {
 	struct raft_event event;
 	const struct ary_raft_message *received; /* NULL: no message */
 	const struct ary_members *change;	 /* NULL: the event proposes no membership change */
-	bool is_group;				 /* the driver has appended the entries already */
+	bool is_group; /* a group commit: the driver has appended the entries already */
 };
 
 /* ---- Members ---- */
 
-/* Entry SEQ has the configuration MEMBERS. It takes effect at once: it may be committed already. */
+/* Notes that entry SEQ has the configuration MEMBERS. A configuration takes effect as soon as it is
+ * in the log, because it may be committed already. */
 static void note_change(struct ary_raft *raft, uint64_t seq, const struct ary_members *members)
 {
 	raft->members = *members;
@@ -86,10 +88,10 @@ static void send_all(struct ary_raft *raft, const struct raft_update *update,
 		if (message.kind == ARY_RAFT_APPEND_ENTRIES_RESULT && received != NULL &&
 		    received->term < message.term)
 			message.seq = raft->last;
-		/* Send our commit index: libraft's is lower after a restart, and a membership
-		 * change needs the previous one known as committed. During a group, send only what
-		 * we have applied, or a client could read the new value on a follower, then the old
-		 * one here. */
+		/* Send our own commit index, because libraft's is lower after a restart. A follower
+		 * must know that one membership change is committed before it gets the next. During
+		 * a group commit, send only the applied seq. Otherwise a client could read a new
+		 * value on a follower, and then the old value on this leader. */
 		message.committed = ary_max_u64(message.committed, raft->committed);
 		if (raft->has_group)
 			message.committed = raft->applied;
@@ -188,7 +190,8 @@ static enum ary_status commit_members(struct ary_raft *raft, struct ary_error *e
 	return do_step(raft, &step, &is_synced, err);
 }
 
-/* Advances the commit index, and has the driver apply the entries, unless a group is open. */
+/* Advances the commit index. Has the driver apply the committed entries, unless a group commit is
+ * in progress. */
 static enum ary_status apply_committed(struct ary_raft *raft, struct ary_error *err)
 {
 	const struct ary_raft_driver *driver = raft->driver;
@@ -236,7 +239,8 @@ static enum ary_status run_steps(struct ary_raft *raft, const struct step *first
 
 /* ---- Start and stop ---- */
 
-/* Fills EVENT, which starts libraft, with the entries of LOG after its base. */
+/* Fills EVENT, which starts libraft. The base of LOG serves as libraft's snapshot, and the later
+ * entries as its log. */
 static enum ary_status fill_start(const struct ary_replicated_log *log,
 				  struct raft_snapshot_metadata *metadata, struct raft_event *event,
 				  struct ary_error *err)
@@ -384,7 +388,8 @@ static enum ary_status receive(struct ary_raft *raft, const struct ary_raft_mess
 	if (message->kind == ARY_RAFT_REQUEST_VOTE_RESULT &&
 	    raft_state(&raft->lib) != RAFT_CANDIDATE)
 		return ARY_OK;
-	/* The sender may be a leader that was added since. This node learns of it from the log. */
+	/* An unknown sender may be a leader that joined while this node was behind. This node will
+	 * learn of that member from the log. */
 	given.server_address = sender != NULL ? sender->address : "?";
 	if (message->kind != ARY_RAFT_APPEND_ENTRIES)
 		ary_raft_message_to_lib(message, &given);
@@ -413,8 +418,9 @@ enum ary_status ary_raft_receive(struct ary_raft *raft, uint64_t now_ms,
 	enum ary_status status = ARY_OK;
 
 	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
-	/* Before a configuration entry, deliver the commit index alone. The previous change must be
-	 * known as committed, because a truncation falls back to the last committed members. */
+	/* Before a configuration entry, deliver the same message without entries, for its commit
+	 * index. The previous change must be known as committed, because a truncation falls back to
+	 * the last committed members. */
 	if (message->members != NULL) {
 		struct ary_raft_message empty = *message;
 		empty.members = NULL;

@@ -11,7 +11,9 @@
  * (cluster/read_index.h), the snapshot install (cluster/state_transfer.c), and the steps of a
  * membership change (cluster/membership.h).
  *
- * An entry is one record of the store's log, and its Raft index is the record's *seq*.
+ * An entry is one record of the store's log, and its Raft index is the record's *seq*. A *group* is
+ * the entries of one group commit. The log's *base* is like Raft's last snapshot index: only the
+ * entries after it can be read one by one.
  *
  * Invariants:
  * - The term and the vote are durable before any message of that term is sent.
@@ -54,7 +56,8 @@ struct ary_raft_message {
 	uint64_t committed; /* AppendEntries: the leader's commit index */
 	uint64_t count;	    /* AppendEntries: how many entries follow `seq` */
 	uint64_t rejected;  /* AppendEntries result: the seq that did not match, or 0 */
-	uint64_t features;  /* libraft's own, passed through, as are `capacity` and `version` */
+	/* This field, `capacity` and `version` are libraft's, and are passed through unchanged. */
+	uint64_t features;
 	uint64_t capacity;
 	uint64_t version;
 	uint64_t time_ms; /* AppendEntries: the leader's clock; not used by this module */
@@ -89,7 +92,8 @@ struct ary_raft_driver {
 				       uint64_t seq, struct ary_error *err);
 	/* Makes the appended entries durable. */
 	enum ary_status (*sync)(void *context, struct ary_error *err);
-	/* Applies the entries up to SEQ, the new commit index. Not called while a group is open. */
+	/* Applies the entries up to SEQ, the new commit index. Not called between
+	 * ary_raft_open_group and ary_raft_close_group. */
 	enum ary_status (*apply)(void *context, uint64_t seq, struct ary_error *err);
 	/* Sends MESSAGE. It may be lost. */
 	void (*send)(void *context, const struct ary_raft_message *message);
@@ -134,7 +138,7 @@ ARY_MUST_CHECK enum ary_status ary_raft_receive(struct ary_raft *raft, uint64_t 
  * messages and ticks while the group's state is OPEN, and then calls ary_raft_close_group. */
 
 /* Whether this node may append entries: it is the leader, its whole log is committed, and no group
- * or leadership transfer is in progress. */
+ * commit or leadership transfer is in progress. */
 bool ary_raft_may_write(const struct ary_raft *raft);
 
 /* Replicates the entries up to LAST, which the driver has appended. CANCELLED if they were not
@@ -154,8 +158,9 @@ enum ary_group_state {
 
 enum ary_group_state ary_raft_group_state(const struct ary_raft *raft);
 
-/* Ends the group, whatever its state is. If it is not committed, its entries are ordinary
- * uncommitted entries from now on, and a later tick applies them if they get committed. */
+/* Ends the group commit that ary_raft_open_group began, whatever its state is. If the group is not
+ * committed, its entries stay in the log as uncommitted entries. A later tick applies them if they
+ * get committed. */
 void ary_raft_close_group(struct ary_raft *raft);
 
 /* ---- Members ---- */
@@ -173,7 +178,7 @@ ARY_MUST_CHECK enum ary_status ary_raft_change_members(struct ary_raft *raft, ui
 /* ---- Leadership, log trimming and state ---- */
 
 /* Transfers leadership to the voter with the id TO. Does nothing if that voter lacks entries, if
- * this node is not the leader, or if a group or another transfer is in progress. */
+ * this node is not the leader, or if a group commit or another transfer is in progress. */
 ARY_MUST_CHECK enum ary_status ary_raft_transfer_leadership(struct ary_raft *raft, uint64_t now_ms,
 							    uint64_t to, struct ary_error *err);
 

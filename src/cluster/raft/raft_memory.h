@@ -13,7 +13,8 @@
 
 #ifdef ARY_HAS_CLUSTER
 
-/* The dummy batch that all entries point to. */
+/* libraft wants each entry to point to a block of memory, its batch. All our entries point to this
+ * dummy, which is never freed. */
 extern char ary_raft_batch;
 
 /* Installs the allocator. Call this before libraft is used. */

@@ -15,7 +15,8 @@ static enum ary_status forget_cluster(struct ary_env *env, const char *path, str
 
 	if (status != ARY_OK)
 		return status;
-	/* Read NODE only to check it: if it is damaged, the segments may be an incomplete copy. */
+	/* Read the file NODE only to check it. If it is damaged, nothing tells whether the segments
+	 * are an incomplete copy. */
 	status = ary_node_read(root, &node, err);
 	node = (struct ary_node){.id = 0};
 	if (status == ARY_OK)

@@ -45,8 +45,9 @@ enum ary_status ary_install_copy_begin(struct ary_dir *root, struct ary_dir *log
 	if (!node->is_copying)
 		status = first > 0 ? ary_surviving_tail_keep(root, logs, tail, head, &first, err)
 				   : ary_kept_file_remove(root, err);
-	/* From here on, only a complete copy can be opened. Write NODE every time, because an
-	 * earlier attempt may have failed after it had marked its copy as complete there. */
+	/* Set `is_copying` in the file NODE, so that the store cannot be opened until the copy is
+	 * complete. Write it on every attempt: an earlier attempt may have failed after it had
+	 * cleared the flag there. */
 	next.is_copying = true;
 	next.has_own_log = false;
 	if (status == ARY_OK)

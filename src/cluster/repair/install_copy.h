@@ -16,18 +16,19 @@
 #include "cluster/repair/surviving_tail.h"
 #include "store/datadir/node_file.h"
 
-/* Removes the old segments. The copy will have at least all entries up to seq HEAD. First saves
- * TAIL in KEPT, unless its `first` is 0 or an earlier copy was interrupted. *NODE and *TAIL change
- * as soon as the files do, even if a later step fails. Fails with IO, NO_SPACE or NO_MEMORY. */
+/* Removes the old segments, to make way for a copy that has at least all entries up to seq HEAD.
+ * First saves the entries of TAIL in the file KEPT, unless its `first` is 0 or an earlier copy was
+ * interrupted. *NODE and *TAIL are updated as soon as their files are, even if a later step fails.
+ * Fails with IO, NO_SPACE or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_install_copy_begin(struct ary_dir *root, struct ary_dir *logs,
 						      uint64_t head, struct ary_node *node,
 						      struct ary_surviving_tail *tail,
 						      struct ary_error *err);
 
-/* Call this when the copy is in LOGS, and all its files are synced. Appends the entries of KEPT
- * that the copy lacks. Then notes in NODE that this node belongs to CLUSTER and has a complete
- * store. *NODE is unchanged if this fails. After CONFLICT, CORRUPT, IO, NO_SPACE or NO_MEMORY, the
- * copy must be made again. */
+/* Call this when the copied segments are in LOGS, and are all synced. Appends the entries from the
+ * file KEPT that the copy lacks. Then records in the file NODE, and in *NODE, that this node
+ * belongs to CLUSTER and has a complete store. *NODE is unchanged if this fails. After CONFLICT,
+ * CORRUPT, IO, NO_SPACE or NO_MEMORY, the copy must be made again. */
 ARY_MUST_CHECK enum ary_status ary_install_copy_finish(struct ary_dir *root, struct ary_dir *logs,
 						       uint64_t cluster, struct ary_node *node,
 						       struct ary_error *err);

@@ -53,8 +53,8 @@ static void close_kept(struct reader *reader)
 	ary_buf_release(&reader->scratch);
 }
 
-/* Whether the intact line in READER continues the file: it is the entry with the next seq, or a
- * Seal that matches the entries read. */
+/* Whether the intact line in READER continues the file. It must be the entry with the next seq, or
+ * the Seal record that ends the file, with the right count and last seq. */
 static bool is_next(const struct reader *reader)
 {
 	const struct ary_record *record = &reader->record;
@@ -102,8 +102,8 @@ enum ary_status ary_kept_file_find(struct ary_dir *root, struct ary_surviving_ta
 	while (reader.file != NULL && (status = next_kept(&reader, err)) == ARY_OK &&
 	       reader.line.size > 0)
 		continue;
-	/* The Seal has the seq of the node's last entry, even if KEPT does not contain that
-	 * entry. */
+	/* The Seal record at the end of KEPT has the seq of the node's last entry, even if KEPT
+	 * does not contain that entry. */
 	if (status == ARY_OK && reader.file != NULL) {
 		found.last = reader.record.seq;
 		found.first = found.last + 1 - reader.count;
@@ -122,8 +122,9 @@ struct copy_end {
 	uint64_t time_ms;    /* the time of the copy's last line */
 	uint64_t segment;    /* the number of the copy's last segment */
 	bool is_sealed;
-	uint64_t term;		   /* the term of the last entry, if the last segment is sealed */
-	struct ary_term_run begun; /* the last term that begins at `kept_first` or later */
+	uint64_t term; /* the term of the last entry, if the last segment is sealed */
+	/* the last term that begins in the copy at `kept_first` or later */
+	struct ary_term_run begun;
 	/* For the segment that is being scanned: */
 	bool is_last;		/* it is the copy's last segment */
 	uint64_t segment_first; /* the seq of its first line */
@@ -175,8 +176,8 @@ static enum ary_status read_end(struct ary_dir *logs, uint64_t number, struct co
 		       : status;
 }
 
-/* Fills END by scanning the copy's segments, last one first. Goes back only while the last term is
- * still unknown, or an earlier segment may overlap KEPT. */
+/* Fills END by scanning the copy's segments, from the last one backwards. Stops as soon as the last
+ * term is known and no earlier segment can overlap the entries of KEPT. */
 static enum ary_status find_end(struct ary_dir *logs, struct copy_end *end, struct ary_error *err)
 {
 	struct ary_inventory inventory;
@@ -211,9 +212,9 @@ static enum ary_status append(struct ary_segment *segment, struct ary_buf *buffe
 	return status;
 }
 
-/* Encodes into BUFFER the line that marks the whole copy as committed: the first line of a new
- * segment, or a Mark. The node must know that the copy is committed, because a compacted segment
- * lacks the entries that later entries have overwritten. */
+/* Encodes into BUFFER the record that marks the whole copy as committed: a Mark, or the header of a
+ * new segment if the last one is sealed. The node must know that the copy is committed, because a
+ * compacted segment lacks the entries that later entries have overwritten. */
 static enum ary_status put_local_line(const struct copy_end *end, struct ary_buf *buffer,
 				      struct ary_error *err)
 {
@@ -273,10 +274,10 @@ static enum ary_status skip_copied(struct reader *reader, const struct copy_end 
 
 /* Positions READER at the entries of KEPT to append after END, or at the end if there are none.
  * Entries before KEPT are committed, and so equal on all nodes. Where the copy and KEPT overlap,
- * their entries are equal if the same last term begins in both (Raft's log matching). Otherwise
- * another leader has committed other entries there, and the rest of KEPT is dropped. After the
- * copy, those entries would seem to have a later term, and a leader could mistake them for its
- * own. */
+ * their entries are equal if the last Term record is the same in both (Raft's log matching). If it
+ * differs, another leader has committed other entries there, and the rest of KEPT is dropped.
+ * Appended to the copy, those entries would seem to have the later term, and a leader could mistake
+ * them for its own. */
 static enum ary_status find_missing(struct reader *reader, const struct copy_end *end,
 				    struct ary_error *err)
 {

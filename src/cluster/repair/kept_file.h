@@ -14,9 +14,9 @@ ARY_MUST_CHECK enum ary_status ary_kept_file_find(struct ary_dir *root,
 						  struct ary_surviving_tail *out,
 						  struct ary_error *err);
 
-/* Durably marks the copied segments in LOGS as committed, then appends the entries of KEPT that
- * they lack, as uncommitted. If the cluster has committed other entries at those seqs, the leader
- * makes this node truncate them. If the copy already shows that, nothing is appended.
+/* Durably marks the copied segments in LOGS as committed. Then appends the entries of KEPT that
+ * they lack, as uncommitted entries, which the leader may still truncate. Appends nothing if the
+ * copy shows that another leader has replaced those entries.
  * CONFLICT if there is a gap between the copy and KEPT. CORRUPT, IO, NO_SPACE, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_kept_file_restore(struct ary_dir *root, struct ary_dir *logs,
 						     struct ary_error *err);

@@ -60,19 +60,19 @@ static enum ary_status read_segments(struct ary_dir *logs, uint64_t first, line_
 struct survey {
 	struct ary_surviving_tail tail;
 	uint64_t seq;	  /* the seq of the last entry so far */
-	uint64_t stated;  /* the highest seq that a node-local line (Mark, Seal, ...) states */
+	uint64_t stated;  /* the highest seq in a control record (Mark, Seal, ...) */
 	uint64_t segment; /* the segment of the last intact line, which ends at offset `end` */
 	uint64_t end;
 	bool is_sealed;	      /* the last intact line is a Seal */
 	bool is_out_of_order; /* an entry's seq was not higher than the one before */
 };
 
-/* Notes what RECORD, a node-local line without data, says about the commit index and the last
- * seq. */
+/* Notes what RECORD, a control record that is not replicated, says about the commit index and the
+ * last seq. */
 static void survey_local_line(struct survey *survey, const struct ary_record *record)
 {
 	/* A segment is sealed only when all its entries are committed. So only a Mark can follow
-	 * uncommitted entries; any other local line proves that its seq is committed. */
+	 * uncommitted entries; any other control record proves that its seq is committed. */
 	uint64_t relied = ary_max_u64(record->cleaned, record->needs);
 	uint64_t committed = record->op == ARY_OP_MARK ? record->committed
 						       : ary_max_u64(record->seq, relied);
@@ -99,8 +99,8 @@ static enum ary_status survey_line(void *context, uint64_t segment,
 		survey->tail.first_segment = segment;
 	}
 	survey->seq = record->seq;
-	/* Count only complete batches. A crash may have cut a batch short, but then it was never
-	 * acknowledged. */
+	/* Count only complete atomic batches. A crash may have cut a batch short, but such a batch
+	 * was never acknowledged. */
 	if (record->batch <= record->seq)
 		survey->tail.last = record->seq;
 	return ARY_OK;
@@ -127,8 +127,8 @@ enum ary_status ary_surviving_tail_find(struct ary_dir *root, struct ary_dir *lo
 	if (status != ARY_OK)
 		return status;
 	tail->committed = ary_max_u64(tail->committed, mark.seq);
-	/* A new leader may have overwritten uncommitted entries. kept_file.c can detect that only
-	 * if all of them are intact. */
+	/* The tail is complete only if all uncommitted entries are intact. A new leader may have
+	 * overwritten them, and kept_file.c needs all of them to detect that. */
 	tail->is_complete = tail->last >= tail->first && tail->last > 0 &&
 			    tail->last >= survey.stated && tail->last >= mark.seq &&
 			    tail->first <= tail->committed + 1 && !ends_early(&survey, &mark) &&
@@ -178,7 +178,7 @@ static enum ary_status keep_line(void *context, uint64_t segment,
 	return add_line(keeper, line->line, err);
 }
 
-/* Ends KEPT with a Seal. Without it, a truncated file would look complete. */
+/* Ends the file KEPT with a Seal record. Without one, a truncated file would look complete. */
 static enum ary_status add_seal(struct keeper *keeper, struct ary_error *err)
 {
 	struct ary_record seal = ary_segment_seal(NULL, keeper->last - keeper->first + 1, 0);
@@ -207,7 +207,8 @@ enum ary_status ary_surviving_tail_keep(struct ary_dir *root, struct ary_dir *lo
 	if (status != ARY_OK)
 		return status;
 	status = read_segments(logs, tail->first_segment, keep_line, &keeper, err);
-	/* A compaction has dropped the last entry, so KEPT gets only its Seal. */
+	/* A compaction has dropped the last entry, so KEPT gets no entry, only its closing Seal
+	 * record. */
 	if (keeper.first == keeper.last && keeper.next == keeper.last &&
 	    keeper.last <= ary_min_u64(head, tail->committed))
 		keeper.first = ++keeper.next;

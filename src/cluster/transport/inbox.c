@@ -76,8 +76,8 @@ static bool coalesce(struct ary_inbound_message *inbound, struct ary_inbound_mes
 	struct ary_raft_message message = inbound->message;
 	struct ary_raft_message last = next->message;
 
-	/* A commit hint may name entries that are still in flight, so clamp it to the end of
-	 * INBOUND. */
+	/* A commit hint (a locally made heartbeat) may name entries that have not arrived yet, so
+	 * clamp its seq to the last entry of INBOUND. */
 	if (next->is_commit_hint)
 		last.seq = ary_min_u64(last.seq, message.seq + message.count);
 	if (inbound->lines.size + next->lines.size > COALESCED_BYTES_MAX ||
@@ -91,7 +91,7 @@ static bool coalesce(struct ary_inbound_message *inbound, struct ary_inbound_mes
 	       ary_buf_append(&inbound->terms, ary_buf_view(&next->terms));
 }
 
-/* INBOX must not be empty. */
+/* Removes the first message from INBOX, which must not be empty, and returns it owned. */
 static struct ary_inbound_message *take_first_locked(struct ary_inbox *inbox)
 	ARY_REQUIRES(&inbox->lock)
 {

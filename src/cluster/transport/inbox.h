@@ -19,7 +19,8 @@ struct ary_inbound_message {
 	struct ary_buf lines;	     /* the entries, as lines of the log */
 	struct ary_buf terms;	     /* the term of each entry, as uint64_t */
 	struct ary_members *members; /* the members of its configuration entry; owned; NULL: none */
-	bool is_commit_hint;	     /* made locally to deliver a commit index; see read_index.c */
+	/* a heartbeat that read_index.c made locally, to pass on a commit index */
+	bool is_commit_hint;
 };
 
 struct ary_inbox {

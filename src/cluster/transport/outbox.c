@@ -6,9 +6,10 @@
 #include "base/alloc.h"
 
 enum {
-	/* Smaller shared frames are copied, which costs less than a separate send. */
+	/* Shared frames below this size are copied into the outbox, which costs less than a
+	 * separate send. */
 	SHARED_BYTES_MIN = 16 * 1024,
-	/* A larger buffer is freed after its frames were sent. */
+	/* An outbox's buffer above this size is freed after its frames were sent. */
 	BUFFER_RETAINED_BYTES = 1 << 20,
 };
 

@@ -37,7 +37,7 @@ struct ary_outbox {
 	size_t shared_count;
 };
 
-/* Append frames to OUTBOX. False: no memory; nothing has changed. */
+/* Each appends frames to OUTBOX. False: no memory; nothing has changed. */
 ARY_MUST_CHECK bool ary_outbox_put(struct ary_outbox *outbox, struct ary_bytes frames);
 ARY_MUST_CHECK bool ary_outbox_put_shared(struct ary_outbox *outbox,
 					  struct ary_shared_frames *shared);

@@ -188,7 +188,8 @@ uint64_t ary_peer_sender_connection(struct ary_peer_sender *sender)
 void ary_peer_sender_resend_hello(struct ary_peer_sender *sender)
 {
 	ary_mutex_lock(&sender->lock);
-	/* Set this even during a connect: its HELLO may have been built already. */
+	/* Reconnect even if a connect is in progress, because that connection's HELLO may have been
+	 * built already. */
 	sender->must_reconnect = true;
 	ary_cond_signal(&sender->changed);
 	ary_mutex_unlock(&sender->lock);

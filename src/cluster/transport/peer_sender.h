@@ -49,9 +49,10 @@ uint64_t ary_peer_sender_connection(struct ary_peer_sender *sender);
 void ary_peer_sender_resend_hello(struct ary_peer_sender *sender);
 void ary_peer_sender_pause(struct ary_peer_sender *sender, bool is_paused);
 
-/* Call this when the peer has shown that it is up. Connects at once, without backoff. Also
- * reconnects if the peer has closed the connection, because it restarted or refused this node as
- * unknown. Otherwise that would be noticed only when frames are lost. */
+/* Call this when the peer has shown that it is up. If there is no connection, connects at once,
+ * without backoff. If the peer has closed the connection (it restarted, or refused this node as
+ * unknown), reconnects. Without this check, the close would be noticed only when frames are
+ * lost. */
 void ary_peer_sender_check(struct ary_peer_sender *sender);
 
 #endif

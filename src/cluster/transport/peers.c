@@ -18,7 +18,8 @@ enum {
 	BUSY_PAUSE_MS = 100,
 	/* The most incoming connections. Each takes a thread, even if its sender is unknown. */
 	INCOMING_MAX = 64,
-	/* A larger receive buffer is freed after use. A typical AppendEntries is smaller. */
+	/* A receive buffer above this size is freed after use. A typical AppendEntries is
+	 * smaller. */
 	BUFFER_RETAINED_BYTES = 2 << 20,
 };
 
@@ -180,8 +181,9 @@ static void serve_link(struct incoming *incoming, struct ary_link *link)
 		 * Reconnect at once. */
 		if (!ary_peers_is_connected(incoming->peers, incoming->from))
 			ary_peer_sender_check(&incoming->peers->outgoing[incoming->from]);
-		/* On a superseded connection, handle only the results of forwarded writes: the peer
-		 * may have reconnected right after sending one. That connection ends soon. */
+		/* If the peer has a newer connection, handle only the results of forwarded writes
+		 * on this one. The peer may have reconnected right after sending such a result.
+		 * This connection ends soon. */
 		goes_on = (head.kind != ARY_FRAME_WRITE_DONE && !is_current(incoming)) ||
 			  handler->on_frame(handler->context, incoming->from,
 					    (enum ary_frame_kind)head.kind, ary_buf_view(&body));
@@ -189,7 +191,8 @@ static void serve_link(struct incoming *incoming, struct ary_link *link)
 			ary_buf_release(&body);
 	}
 	ary_buf_release(&body);
-	/* Usually the peer has stopped, and will not answer the requests that it got. */
+	/* The connection has ended. Usually the peer has stopped, and will not answer the requests
+	 * that it got. */
 	if (incoming->from != SIZE_MAX && is_current(incoming))
 		handler->on_lost(handler->context, incoming->from);
 }
@@ -462,8 +465,8 @@ bool ary_peers_has_incoming(struct ary_peers *peers, size_t peer)
 void ary_peers_abort_copies(struct ary_peers *peers)
 {
 	ary_mutex_lock(&peers->lock);
-	/* A copy connection has no HELLO, so its `from` is unset. A peer that was just about to
-	 * send its HELLO will reconnect. */
+	/* A connection that copies the store sends no HELLO, so its `from` is unset. This also
+	 * breaks a connection whose HELLO has not arrived yet, but that peer will reconnect. */
 	for (struct incoming *incoming = peers->incoming; incoming != NULL;
 	     incoming = incoming->next) {
 		if (incoming->link != NULL && incoming->from == SIZE_MAX)

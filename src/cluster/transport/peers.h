@@ -82,7 +82,8 @@ bool ary_peers_send_shared(struct ary_peers *peers, size_t to, struct ary_shared
 /* Returns how many peer indexes are in use. */
 size_t ary_peers_count(const struct ary_peers *peers);
 
-/* Return the address of PEER, parsed or as HOST:PORT. Borrowed as long as PEERS lives. */
+/* Each returns the address of PEER: parsed, or as the text HOST:PORT. Borrowed as long as PEERS
+ * lives. */
 const struct ary_address *ary_peers_address(const struct ary_peers *peers, size_t peer);
 const char *ary_peers_name(const struct ary_peers *peers, size_t peer);
 
@@ -90,7 +91,8 @@ const char *ary_peers_name(const struct ary_peers *peers, size_t peer);
  * not HOST:PORT, or there are too many peers. */
 size_t ary_peers_add(struct ary_peers *peers, const char *name);
 
-/* Stops connecting to PEER, or resumes that. PEER can still connect to this node. */
+/* With IS_PAUSED, closes the outgoing connection to PEER and stops reconnecting; without it,
+ * resumes. PEER can still connect to this node. */
 void ary_peers_pause(struct ary_peers *peers, size_t peer, bool is_paused);
 
 /* Call this if a reply to peer TO could not be sent. Reconnects and tells the peer, so that it does

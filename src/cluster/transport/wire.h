@@ -40,8 +40,8 @@ enum ary_frame_kind {
 
 enum {
 	ARY_FRAME_HEAD_BYTES = 8,
-	/* A batch is never split across frames. With all its bytes escaped, it can be this
-	 * large. */
+	/* The largest frame. An atomic batch is never split across frames, and can be this large if
+	 * all its bytes are escaped. */
 	ARY_FRAME_BYTES_MAX = 64 << 20,
 };
 

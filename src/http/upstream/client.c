@@ -11,8 +11,8 @@
 #include "http/upstream/client_private.h"
 
 enum {
-	/* Least idle timeout once a reply has begun. Change feeds send a heartbeat every 15
-	 * seconds. */
+	/* Once a reply has begun, the idle timeout is at least this long. Change feeds send a
+	 * heartbeat every 15 seconds. */
 	IDLE_MS = 60000,
 	/* How often to check transfers for timeouts. */
 	CHECK_MS = 1000,
@@ -39,7 +39,7 @@ static void begin_turn(struct ary_upstream_transfer *transfer)
 	transfer->chunk = transfer->request.chunk;
 	transfer->is_last = transfer->request.is_last;
 	watch_client(transfer);
-	/* The transfer may have made progress during the api layer's turn. */
+	/* The transfer may have made progress while the api layer owned the request. */
 	ary_upstream_transfer_touch(transfer);
 	if (transfer->is_paused && transfer->curl != NULL) {
 		transfer->is_paused = false;
@@ -140,7 +140,8 @@ static uint64_t timeout_ms(const struct ary_upstream_transfer *transfer)
 	return transfer->has_begun ? ary_max_u64(limit_ms, IDLE_MS) : limit_ms;
 }
 
-/* Ends the transfers that have timed out or lost their grant, and those that a shutdown cancels. */
+/* Ends the transfers that have timed out, whose client's permissions were revoked, or that a
+ * shutdown cancels. */
 static void expire(struct ary_upstream_loop *loop, bool wants_drain, bool wants_abort)
 {
 	struct ary_upstream_transfer *next;

@@ -19,8 +19,8 @@
 ARY_MUST_CHECK enum ary_status ary_upstream_start(const char *tls_ca, struct ary_upstream **out,
 						  struct ary_error *err);
 
-/* Cancels all endless requests (such as watches), now and later. With EVERYTHING, cancels all
- * others too. */
+/* Cancels all endless requests (watches and long polls), including those submitted later. With
+ * EVERYTHING, cancels all other requests too. */
 void ary_upstream_cancel(struct ary_upstream *upstream, bool everything);
 
 /* Takes UPSTREAM (NULL is fine). All requests must be over or cancelled. */

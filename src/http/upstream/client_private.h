@@ -29,23 +29,24 @@ struct ary_upstream_socket {
 struct ary_upstream_transfer {
 	struct ary_upstream_request request; /* must be first */
 	struct ary_upstream_loop *loop;
-	/* guarded by the loop's `lock`, which also publishes `is_destroyed` */
+	/* Link in the loop's `queued`. Guarded by the loop's `lock`, which also makes
+	 * `is_destroyed` visible to the upstream thread. */
 	struct ary_upstream_transfer *next_queued;
 	bool is_destroyed;
-	bool is_submitted; /* was queued for the thread at least once; used by the api side */
+	bool is_submitted; /* was queued for the thread at least once; api layer only */
 	enum ary_upstream_turn turn;
 	LIST_ENTRY(ary_upstream_transfer) link; /* in `transfers` of the loop, while `is_listed` */
 	struct ary_upstream_transfer *next_touched;
 	bool is_listed;
 	bool is_touched;
-	struct ary_upstream_socket client; /* polled while its `transfer` is set */
+	struct ary_upstream_socket client; /* polled while `client.transfer` is set */
 	CURL *curl;			   /* NULL: the transfer has ended */
-	struct curl_slist *headers;	   /* an array; the texts are in `request.fields` */
+	struct curl_slist *headers;	   /* an array; points into `request.fields` */
 	struct ary_bytes chunk;		   /* request body bytes that libcurl has not read yet */
 	bool is_last;
 	unsigned times_sent;
 	uint64_t active_ms; /* when the other shard last received or sent something */
-	bool is_paused;	    /* libcurl is paused until the next turn */
+	bool is_paused;	    /* libcurl is paused until the next submit */
 	bool is_short;	    /* the reply is small enough to be buffered whole */
 	bool has_begun;	    /* the api layer knows that the reply has begun */
 	bool has_ended;
@@ -62,7 +63,7 @@ struct ary_upstream_loop {
 	struct ary_poller poller;
 	struct ary_thread thread;
 
-	struct ary_mutex lock; /* guards what follows */
+	struct ary_mutex lock; /* guards the fields from here to `queued` */
 	bool has_thread;
 	bool is_waiting; /* the thread sleeps, and has not been woken yet */
 	bool wants_drain;
@@ -75,7 +76,7 @@ struct ary_upstream_loop {
 	CURL *spare[ARY_UPSTREAM_SPARE_MAX];
 	size_t spare_count;
 	LIST_HEAD(ary_transfer_list, ary_upstream_transfer) transfers;
-	struct ary_upstream_socket *gone; /* freed later: pending events may still point to them */
+	struct ary_upstream_socket *gone;      /* closed; freed after their pending events */
 	struct ary_upstream_transfer *touched; /* transfers with activity in this iteration */
 	uint64_t now_ms;
 	uint64_t curl_ms; /* when libcurl wants to be called */

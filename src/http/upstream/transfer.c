@@ -13,13 +13,14 @@ enum {
 	SHORT_BYTES_MAX = 64 * 1024,
 	HELD_BYTES_MAX = 256 * 1024,
 	HEAD_BYTES_MAX = 64 * 1024,
-	/* libcurl allocates a buffer of this size for each transfer. When 64 KiB are freed at once,
-	 * the C library gives memory back to the system, which costs more than the request. */
+	/* libcurl allocates a buffer of this size for each transfer. It stays below 64 KiB, because
+	 * freeing that much makes the C library return memory to the system, which costs more than
+	 * the request. */
 	BUFFER_BYTES = 32 * 1024,
 	CONNECTIONS_MAX = 256,
 	CONNECT_MS = 5000,
-	/* Longest idle time of a keep-alive connection. Shards close connections idle for
-	 * longer. */
+	/* Do not reuse a keep-alive connection that was idle for longer: the other shard may have
+	 * closed it. */
 	IDLE_SECONDS_MAX = 30,
 };
 
@@ -109,7 +110,7 @@ static bool is_write(const struct ary_upstream_transfer *transfer)
 	return transfer->request.method != ARY_GET && transfer->request.method != ARY_HEAD;
 }
 
-/* libcurl calls this each time it is about to send the request on a connection. */
+/* libcurl calls this before each attempt to send the request. Refuses to resend a write. */
 static int count_sending(void *context, char *their_address, char *our_address, int their_port,
 			 int our_port)
 {
@@ -175,8 +176,8 @@ static CURL *make_handle(const struct ary_upstream_loop *loop)
 	curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(curl, CURLOPT_PROXY, "");
 	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-	/* Each name lookup has a thread. Without this, libcurl joins that thread when the request
-	 * ends, and no other request moves until the name server has answered. */
+	/* Each name lookup has a thread. Without this option, libcurl joins that thread when the
+	 * request ends, and all other requests stall until the name server has answered. */
 	curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);
 	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
 	curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, (long)IDLE_SECONDS_MAX);
@@ -197,7 +198,7 @@ static void set_method(CURL *curl, const struct ary_upstream_request *request)
 {
 	bool has_length = request->body_bytes != ARY_LENGTH_UNKNOWN;
 
-	/* Undoes what an earlier request has set. */
+	/* Resets the method that an earlier request has set on this handle. */
 	curl_easy_setopt(curl, CURLOPT_HTTPGET, 1L);
 	/* Always sets the method, because libcurl makes any request with a body a PUT. */
 	curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, ary_method_name(request->method));
@@ -253,7 +254,7 @@ bool ary_upstream_transfer_start(struct ary_upstream_transfer *transfer)
 }
 
 /* Whether the handle of TRANSFER may serve another request. libcurl keeps state from a transfer
- * that failed or was retried. With 8.14, every request after a broken upload would fail. */
+ * that failed or was retried. With libcurl 8.14, every request after a broken upload would fail. */
 static bool is_reusable(const struct ary_upstream_transfer *transfer)
 {
 	return transfer->has_succeeded && transfer->times_sent == 1;
@@ -330,7 +331,8 @@ static void free_gone(struct ary_upstream_loop *loop)
 	}
 }
 
-/* libcurl may ask for an immediate timeout several times in a row. */
+/* Runs the timer in a loop, because libcurl may ask for an immediate timeout several times in a
+ * row. */
 void ary_upstream_run_curl(struct ary_upstream_loop *loop)
 {
 	enum { RUNS_MAX = 8 };

@@ -11,7 +11,8 @@
 #include "store/placement/placement.h"
 
 enum {
-	/* A chunk ends after the line with which it reaches this size. */
+	/* Catch-up reads and sends the log in chunks of about this size. A chunk ends only after a
+	 * whole line. */
 	CHUNK_BYTES = 64 * 1024,
 	/* A chunk also ends after this time, so that other watchers do not wait long. */
 	CHUNK_MS = 2,
@@ -61,13 +62,13 @@ static void expect_heartbeat(struct ary_watchers *watchers, struct ary_watcher *
 }
 
 enum importance {
-	OPTIONAL, /* dropped if the socket takes nothing of the text */
+	OPTIONAL, /* dropped if the socket is full before the first byte */
 	NEEDED,
 	LAST, /* needed, and the reply ends with this text */
 };
 
-/* Sends `watchers->text`, which the caller has filled. If that failed (IS_WRITTEN is false),
- * destroys WATCHER. */
+/* Sends `watchers->text` to WATCHER. IS_WRITTEN says whether the caller could fill that buffer; if
+ * not, this destroys WATCHER. */
 static enum ary_sent send_text(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			       bool is_written, enum importance importance)
 {
@@ -122,8 +123,8 @@ static void heartbeat(struct ary_watchers *watchers, struct ary_watcher *watcher
 		expect_heartbeat(watchers, watcher, watchers->now_ms);
 }
 
-/* Ends a long poll that timed out without a change. While the topic has unpublished changes, the
- * client must not get a Mark, so this retries shortly. */
+/* Ends a long poll that timed out without a change. The final Mark would tell the client that it is
+ * up to date. So if the topic has changes that are not sent yet, this retries shortly. */
 static void give_up_waiting(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	if (watcher->topic->has_changed) {
@@ -197,7 +198,7 @@ static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
 		if (sent != ARY_SENT_ALL)
 			return;
 	}
-	/* If the watcher is still owed a Mark, that Mark comes with the next changes. */
+	/* If `owes_mark` is still set, the watcher gets its Mark with the next changes. */
 	watcher->may_reset = false;
 	ary_live_admit(watchers, watcher->topic);
 	ary_watcher_move(watchers, watcher, ARY_WATCHER_SYNCED);
@@ -224,8 +225,8 @@ void ary_watcher_resume(struct ary_watchers *watchers, struct ary_watcher *watch
 enum fill_result {
 	CHUNK_FULL,  /* there is more to read */
 	CHUNK_MARK,  /* after this chunk, the client has exactly the state at `seq` */
-	CHUNK_LIMIT, /* reached `live_seq`: the watcher can sync, and gets its Mark then */
-	CHUNK_RESET, /* a Reset comes next, which this client must not get */
+	CHUNK_LIMIT, /* reached `live_seq`; the Mark comes once the watcher is synced */
+	CHUNK_RESET, /* a Reset comes next, but the watcher has `forbids_reset` */
 	CHUNK_MOVED, /* another shard owns the keys now, so the chunk is not sent */
 	CHUNK_COLD,  /* the next line is not in the page cache */
 	CHUNK_FAILED,
@@ -241,8 +242,8 @@ static bool has_room(const struct ary_watchers *watchers)
 			       ary_min_u64(ARY_RECORD_LINE_BYTES_MAX, flight_bytes->max / 4));
 }
 
-/* The last seq that WATCHER may read. A watcher that will sync must not overtake the live feed.
- * There is no limit if it is ahead already, because its seq is from another store. */
+/* The last seq that WATCHER may read. A watcher that will become synced must not overtake the live
+ * feed. A watcher that is ahead already has a seq from another store, and gets no limit. */
 static uint64_t limit_of(const struct ary_watchers *watchers, const struct ary_watcher *watcher)
 {
 	if (watchers->is_draining || !ary_watcher_is_live(watcher) ||
@@ -251,7 +252,8 @@ static uint64_t limit_of(const struct ary_watchers *watchers, const struct ary_w
 	return watchers->live_seq;
 }
 
-/* Writes Resets, which tell the client of WATCHER to forget all keys that it may have. */
+/* Writes a Reset line for each watched prefix that WATCHER's client may read. A Reset tells the
+ * client to discard its keys with that prefix. */
 static bool put_resets(struct ary_watchers *watchers, const struct ary_watcher *watcher)
 {
 	const struct ary_prefixes *keys = ary_topic_keys(watcher->topic);
@@ -326,8 +328,8 @@ static enum fill_result fill_chunk(struct ary_watchers *watchers, struct ary_wat
 	return CHUNK_FULL;
 }
 
-/* Frees the read buffers of WATCHER's feed, unless it is or can become one of WARM_MAX warm
- * feeds. */
+/* Bounds the memory of catch-up: only WARM_MAX feeds ("warm" ones) keep their read buffers between
+ * chunks. Makes WATCHER's feed warm if there is room, and frees its buffers otherwise. */
 static void cool_down(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	if (watcher->is_warm)
@@ -346,8 +348,9 @@ static void read_later(struct ary_watchers *watchers, struct ary_watcher *watche
 	ary_timer_set(&watchers->timers, &watcher->timer, watchers->now_ms + PAUSE_MS);
 }
 
-/* Called when WATCHER has caught up, or has reached its limit (INEXACT, see `is_inexact`). Ends its
- * reply, unless it goes on to follow the live feed. */
+/* Called when WATCHER has caught up. INEXACT: it has stopped at the seq of the live feed, not at a
+ * Mark of its own feed (see `is_inexact`). Ends the reply, unless WATCHER goes on to follow the
+ * live feed. */
 static void finish_catch_up(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			    bool inexact)
 {
@@ -418,7 +421,8 @@ static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher
 		result = CHUNK_MOVED;
 	switch (result) {
 	case CHUNK_MOVED:
-		/* A reply that must end with a Mark cannot be completed. */
+		/* A watch just ends, and its client reconnects. Other replies must end with a Mark,
+		 * which cannot be given now, so abort them. */
 		if (watcher->follows)
 			ary_watcher_end(watchers, watcher, true);
 		else
@@ -430,7 +434,7 @@ static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher
 	case CHUNK_FAILED:
 		cut_off(watchers, watcher, &err);
 		break;
-	case CHUNK_RESET: /* the client learns why when it reconnects */
+	case CHUNK_RESET: /* abort; the client learns why when it reconnects */
 		ary_watcher_destroy(watchers, watcher, true);
 		break;
 	case CHUNK_MARK:

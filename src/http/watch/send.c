@@ -65,8 +65,8 @@ void ary_watch_frame_release(struct ary_watch_frame *frame)
 	frame->chunk = NULL;
 }
 
-/* Moves the text of FRAME into a shared chunk, charged to the bytes in flight. False: out of memory
- * or budget. */
+/* Moves the text of FRAME into a reference-counted chunk, which blocked watchers share. Charges it
+ * to the budget of bytes in flight. False: out of memory or budget. */
 static bool make_chunk(struct ary_watchers *watchers, struct ary_watch_frame *frame)
 {
 	struct ary_budget *flight_bytes = watchers->options.flight_bytes;

@@ -2,13 +2,13 @@
 /* The live feed: one reader of the log that fans out changes to all synced watchers, and wakes the
  * requests that wait for a key to change (long polls).
  *
- * The live feed reads the new changes up to the next Mark, and collects their text by topic. Then
- * it sends each text to all members of its topic.
+ * The live feed reads the new changes up to the next Mark (a consistent point, store/feed/feed.h),
+ * and collects their text by topic. Then it sends each text to all members of its topic.
  *
  * If the thread was idle, the store wakes it for the next change. After that the thread polls, so
  * that commits need not wake it each time. The interval adapts: the more changes were found, the
- * longer it is. So two clients that answer each other lose no time, and polling costs little during
- * thousands of writes a second. */
+ * longer it is. So a single write is delivered at once, and polling costs little during thousands
+ * of writes a second. */
 #include <stddef.h>
 
 #include "api/changes/feed_format.h"
@@ -22,17 +22,17 @@
 enum {
 	POLL_MS_MIN = 2,
 	POLL_MS_MAX = 20,
-	/* After a failure to read the log. */
+	/* Pause before a retry, after a failure to read the log. */
 	RETRY_MS = 1000,
 	/* If reading fails for this long, all watchers are unsynced and read the log themselves.
 	 * The watchers that need the unreadable line are then disconnected, so their clients
 	 * notice. */
 	STUCK_MS_MAX = 3000,
-	/* If a topic gets more text between two Marks, its members are unsynced and catch up
-	 * alone. */
+	/* Most text that one topic collects between two Marks. Beyond this, its members become
+	 * unsynced, and read the log themselves. */
 	TEXT_BYTES_MAX = 256 * 1024,
-	/* The limit of all topics' texts together: a change is copied for each watched prefix of
-	 * its key. */
+	/* Most text of all topics together. This needs its own limit, because a change is copied
+	 * once for each watched prefix of its key. */
 	TEXTS_BYTES_MAX = 4 * 1024 * 1024,
 };
 
@@ -74,8 +74,9 @@ void ary_live_unref(struct ary_watchers *watchers)
 	}
 }
 
-/* A request that waits for a moved key gets proxied. So a single key counts as moved only when the
- * old copy is about to be deleted: until then, the other shard may not have taken it over. */
+/* A prefix has moved as soon as another shard owns all of it. A single key counts as moved only
+ * when the old copy is about to be deleted. The request that waits for the key is then proxied, and
+ * before that point the other shard may not have taken the key over. */
 bool ary_topic_has_moved(const struct ary_watchers *watchers, const struct ary_topic *topic)
 {
 	struct ary_placements *placements = ary_placements_hold(watchers->store);
@@ -154,10 +155,12 @@ void ary_live_touch(struct ary_watchers *watchers, struct ary_topic *topic)
 		drop_text(topic);
 }
 
-/* If the live feed is in the middle of a batch and waits for the disk, that batch is of no use to a
- * new member. The feed has collected nothing for a topic without members. And its Mark may precede
- * a change for which the new member has skipped an earlier one. So the members of TOPIC read that
- * batch from the log. */
+/* While the live feed waits for the disk between two Marks, the text collected so far is of no use
+ * to a new member, for two reasons:
+ * - Nothing was collected for a topic without members.
+ * - The new member may have skipped a change that a later one overwrites, and the next Mark may
+ *   come before that later change.
+ * So this drops the text, and the members of TOPIC read those changes from the log. */
 void ary_live_admit(struct ary_watchers *watchers, struct ary_topic *topic)
 {
 	if (watchers->live_fetch == NULL)
@@ -171,8 +174,9 @@ struct found {
 	const struct ary_feed_item *item;
 };
 
-/* Appends the found change to TOPIC's text. A large value drops the text of a JSON lines topic:
- * that format includes the value's parts, which the live feed leaves out. */
+/* Appends the found change to TOPIC's text. If the value is large and the format is JSON lines,
+ * drops the text instead, so that the members read the log: they need the value's parts, which the
+ * live feed leaves out. */
 static void add_change(void *context, struct ary_topic *topic)
 {
 	const struct found *found = context;
@@ -202,7 +206,7 @@ static void add_change(void *context, struct ary_topic *topic)
 
 /* ---- Fan-out ---- */
 
-/* Sends FRAME to WATCHER, a member of a topic, which had the state at FROM. */
+/* Sends FRAME to WATCHER, a synced watcher that has all changes up to seq FROM. */
 static void deliver(struct ary_watchers *watchers, struct ary_watcher *watcher,
 		    struct ary_watch_frame *frame, uint64_t from)
 {
@@ -249,8 +253,8 @@ static bool finish_text(struct ary_watchers *watchers, struct ary_topic *topic,
 				   out);
 }
 
-/* Ends the replies to the members of TOPIC, which have the changes up to FROM. When the clients
- * reconnect, the shard that now owns the keys answers. */
+/* Ends the replies to the members of TOPIC, whose keys have moved to another shard. The members
+ * have all changes up to seq FROM. When they reconnect, the new owner answers. */
 static void end_replies(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
 {
 	while (!TAILQ_EMPTY(&topic->members)) {
@@ -291,7 +295,7 @@ static void deliver_topic(struct ary_watchers *watchers, struct ary_topic *topic
 	ary_watch_frame_release(&frame);
 }
 
-/* The live feed has reached a Mark at TO: sends the texts collected since the previous Mark. */
+/* The live feed has reached a Mark at seq TO: sends the texts collected since the previous Mark. */
 static void publish(struct ary_watchers *watchers, uint64_t to)
 {
 	uint64_t from = watchers->live_seq;
@@ -321,8 +325,8 @@ static void unsync_topic(void *context, struct ary_topic *topic)
 	drop_text(topic);
 }
 
-/* Called when the placement has changed. The next Mark tells a client if another shard owns some of
- * its keys. */
+/* Called for each TOPIC when the placement map has changed. Schedules a Mark, which tells the
+ * clients whether another shard owns some of their keys. */
 static void touch_for_placement(void *context, struct ary_topic *topic)
 {
 	if (!topic->kind.is_key || ary_topic_has_moved(context, topic))
@@ -339,8 +343,8 @@ static void restart(struct ary_watchers *watchers)
 }
 
 /* Handles a read error of the live feed: drops the texts collected since the last Mark, and retries
- * from that Mark later. Their topics stay in `changed`, so their members are unsynced then.
- * Restarts the live feed if it has failed for too long. */
+ * from that Mark later. The topics of these texts stay in `changed`, so their members become
+ * unsynced at the next Mark. Restarts the live feed if it has failed for too long. */
 static void retry_later(struct ary_watchers *watchers, const struct ary_error *err)
 {
 	ary_diag_failure(ARY_DIAG_WARN, "changes_delayed", err);
@@ -393,7 +397,7 @@ static bool handle_item(struct ary_watchers *watchers)
 	case ARY_FEED_RESET:
 		restart(watchers);
 		return false;
-	case ARY_FEED_END: /* nothing appended since the last Mark was a change */
+	case ARY_FEED_END: /* the records since the last Mark changed no key */
 		publish(watchers, last_seq);
 		return false;
 	}
@@ -460,8 +464,8 @@ void ary_live_drain(struct ary_watchers *watchers)
 {
 	if (watchers->live_refs == 0)
 		return;
-	/* The texts are not complete while the feed waits for the disk. Then each client reads the
-	 * rest by itself. */
+	/* While the live feed waits for the disk, the collected texts are incomplete. Then each
+	 * watcher reads the rest from the log by itself. */
 	if (watchers->live_fetch != NULL) {
 		close_live(watchers);
 		ary_topics_each(&watchers->topics, unsync_topic, watchers);

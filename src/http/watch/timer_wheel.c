@@ -50,7 +50,7 @@ int64_t ary_timer_wheel_wait_ms(const struct ary_timer_wheel *timers, uint64_t n
 
 struct ary_timer *ary_timer_wheel_pop_due(struct ary_timer_wheel *timers, uint64_t now_ms)
 {
-	/* After a long pause, one revolution of the wheel is enough. */
+	/* After a long pause, skip ahead: one full turn of the wheel visits every timer. */
 	if (timers->slot + ARY_TIMER_SLOTS < now_ms / ARY_TIMER_SLOT_MS)
 		timers->slot = now_ms / ARY_TIMER_SLOT_MS - ARY_TIMER_SLOTS;
 	for (; timers->slot * ARY_TIMER_SLOT_MS <= now_ms; timers->slot++) {

@@ -2,9 +2,10 @@
 /* A hash table of topics (as in publish/subscribe). A topic is a watched key prefix or a single
  * key.
  *
- * Clients that watch the same prefix in the same format share a topic, so that its text is made
- * once for all of them. The topics of a changed key are found by hashing its prefixes, one for each
- * name length in use. So the time does not depend on the number of topics.
+ * Clients that watch the same prefix in the same format share a topic, so that the text of a change
+ * is formatted once for all of them. To find the topics of a changed key, the table looks up one
+ * prefix of the key for each length that a topic name has. So the time does not depend on the
+ * number of topics.
  * Threads: one. */
 #ifndef ARY_HTTP_WATCH_TOPICS_H
 #define ARY_HTTP_WATCH_TOPICS_H
@@ -30,7 +31,7 @@ struct ary_topic_kind {
 	bool is_key;	 /* the name is a whole key, for requests that wait for its change */
 	bool are_events; /* Server-Sent Events, or else JSON lines; see api/changes/feed_format.h */
 	bool is_chunked;
-	struct ary_grant *grant; /* that all members have (api/auth/tokens.h); or NULL */
+	struct ary_grant *grant; /* the members' permissions (api/auth/tokens.h); or NULL */
 };
 
 struct ary_topic {
@@ -40,9 +41,10 @@ struct ary_topic {
 	struct ary_topic_kind kind;
 	struct ary_watcher_list members; /* the synced watchers */
 	struct ary_key_wait_list waits;	 /* if `is_key`: the requests that wait for the key */
-	/* Collected since the last Mark of the live feed: */
+	/* State of the changes that the live feed has collected for this topic since its last
+	 * Mark. */
 	struct ary_topic *next_changed;
-	bool has_changed; /* the topic is in the list `changed` */
+	bool has_changed; /* the topic is in `changed` of struct ary_watchers */
 	bool has_line;	  /* a change has matched the topic */
 	bool is_too_long; /* the text was dropped; the members must read the log */
 	struct ary_buf text;
@@ -50,7 +52,7 @@ struct ary_topic {
 	uint8_t name[];
 };
 
-/* How many topics have a name of one length. */
+/* A name length that is in use, and how many topics have it. */
 struct ary_topic_length {
 	size_t size;
 	size_t topics;
@@ -82,8 +84,8 @@ ARY_MUST_CHECK struct ary_topic *ary_topics_acquire(struct ary_topics *topics,
 /* Takes another reference to TOPIC. */
 void ary_topic_ref(struct ary_topic *topic);
 
-/* Drops a reference. The last one frees TOPIC, which must then have no members and no waits, and
- * must not be in the list of changed topics. */
+/* Drops a reference. Dropping the last one frees TOPIC, which must then have no members and no
+ * waits, and must not be in the list of changed topics. */
 void ary_topics_unref(struct ary_topics *topics, struct ary_topic *topic);
 
 struct ary_bytes ary_topic_name(const struct ary_topic *topic);

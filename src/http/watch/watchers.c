@@ -159,8 +159,8 @@ static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
 	watcher->follows = changes->follows;
 	watcher->until_ms = changes->wait_ms > 0 ? watchers->now_ms + changes->wait_ms : 0;
 	watcher->owes_mark = true;
-	/* The client may have stopped between two Marks. If the live feed is behind, being at its
-	 * seq does not prove that the client has the state there. */
+	/* The client may have disconnected between two Marks, where changes can be skipped. If the
+	 * live feed is behind, a client at the feed's seq may thus still lack changes. */
 	watcher->is_inexact = watchers->live_fetch != NULL || watchers->stuck_ms != 0;
 	watcher->keeps_store = changes->store_id > 0;
 	watcher->may_reset = changes->wants_all;
@@ -246,9 +246,9 @@ static struct inbox take_inbox(struct ary_watchers *watchers)
 	return inbox;
 }
 
-/* Starts the subscriptions and key waits in INBOX. A client that begins "now" has the store's last
- * seq. The live feed was polled after the client arrived. So the feed is at that seq or beyond,
- * unless it waits for the disk. */
+/* Starts the subscriptions and key waits in INBOX. The caller has just polled the live feed. So a
+ * client that begins at "now" (the store's last seq) is not ahead of the live feed, unless the feed
+ * waits for the disk. */
 static void receive(struct ary_watchers *watchers, const struct inbox *inbox)
 {
 	struct ary_subscription *subscription = inbox->subscriptions;
@@ -279,8 +279,9 @@ static void unsync_revoked(void *context, struct ary_topic *topic)
 		ary_live_unsync(watchers, topic, watchers->live_seq);
 }
 
-/* Disconnects the watchers whose grants were revoked. Watchers in `others` go now; synced and
- * unsynced watchers go at their next read. A later subscription with such a grant is refused. */
+/* Disconnects the watchers whose grants were revoked. Watchers in the list `others` are
+ * disconnected now; synced and unsynced watchers at their next read. A later subscription with such
+ * a grant is refused. */
 static void check_grants(struct ary_watchers *watchers)
 {
 	struct ary_watcher *next;

@@ -5,9 +5,9 @@
  * One thread sends to all watchers, on sockets hijacked from libmicrohttpd (http/hijack.h). So an
  * idle watcher takes about a KiB of memory and no CPU time. The thread never waits for the disk.
  *
- * As in etcd, watchers are synced or unsynced. One live feed reads the log for all synced watchers.
- * A watcher that is behind, because it is new, slow or a backup, has a feed of its own, and becomes
- * synced when it has caught up.
+ * As in etcd, watchers are synced or unsynced. One reader of the log, the live feed, serves all
+ * synced watchers. A watcher that is behind (new, slow, or making a backup) is unsynced: it reads
+ * the log through a feed of its own until it has caught up.
  *
  * Backpressure: if a socket is full, the thread buffers at most one chunk for it, and reads the log
  * again later. A watcher is disconnected if it takes nothing for `reply_timeout_ms`, or if there is
@@ -30,12 +30,12 @@ struct ary_watchers;
 struct ary_topic;
 
 struct ary_watchers_options {
-	struct ary_budget *slots; /* borrowed until stop; each watcher frees one at its end */
+	struct ary_budget *slots; /* borrowed until stop; a watcher returns a slot when it ends */
 	struct ary_budget *flight_bytes; /* borrowed until stop; charged for buffered chunks */
 	uint64_t reply_timeout_ms;
 };
 
-/* Starts the thread. Returns owned. BUSY, IO, NO_MEMORY. */
+/* Starts the watchers thread. Returns owned. Fails with BUSY, IO or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_watchers_start(const struct ary_watchers_options *options,
 						  struct ary_watchers **out, struct ary_error *err);
 
@@ -44,10 +44,11 @@ struct ary_subscription {
 	struct ary_subscription *next; /* private */
 	int fd;			       /* taken: the socket; nothing of the reply was sent */
 	bool is_chunked;	       /* otherwise closing the connection ends the reply */
-	/* `store` is borrowed until stop; holds a reference to the grant */
+	/* The requested changes. `changes.store` is borrowed until stop. The subscription holds a
+	 * reference to `changes.grant`. */
 	struct ary_changes changes;
 	struct ary_buf head; /* taken: the head of the reply */
-	/* Called when the connection is not used any more, after `fd` was closed. NULL: nothing. */
+	/* Called when the watcher has ended, after `fd` was closed. May be NULL. */
 	void (*on_end)(void *context);
 	void *end_context;
 	uint8_t prefix[]; /* private: storage of `changes.prefix` */
@@ -68,15 +69,15 @@ struct ary_key_wait {
 	bool is_key_wait; /* always true; type tag, see struct ary_watcher */
 	bool has_events;  /* `fd` is polled for a disconnect */
 	int fd;
-	LIST_ENTRY(ary_key_wait) link; /* in `waits` of the watchers, then of its topic */
+	LIST_ENTRY(ary_key_wait) link; /* in watchers->waits, later in topic->waits */
 	struct ary_timer timer;
 	struct ary_topic *topic;
 	struct ary_call *call;
 };
 
-/* Calls CALL's `wake` as soon as CALL's key may have changed from the seq that CALL has seen, or at
- * CALL's deadline. The wait counts as timed out if the client at socket FD disconnects, or if there
- * is no memory to wait. Borrows WAIT, CALL and FD until `wake`. */
+/* Starts a long poll: calls CALL's `wake` as soon as CALL's key may have changed since the seq that
+ * CALL has seen, or at CALL's deadline. The wait counts as timed out if the client at socket FD
+ * disconnects, or if there is no memory to wait. Borrows WAIT, CALL and FD until `wake`. */
 void ary_watchers_await_key(struct ary_watchers *watchers, struct ary_key_wait *wait,
 			    struct ary_call *call, int fd);
 

@@ -2,15 +2,15 @@
 /* Internals of src/http/watch. Everything here belongs to the watchers thread, unless a comment
  * says otherwise.
  *
- * A watcher is a client of the change feed. A Mark tells it that it has exactly the store's state
- * at a seq (store/feed/feed.h). The states of a watcher:
+ * A watcher is a client of the change feed. A Mark line tells the client that it has exactly the
+ * store's state at a seq (store/feed/feed.h). The states of a watcher:
  *   UNSYNCED -> SYNCED     it has caught up with the live feed, and follows it
- *   SYNCED -> UNSYNCED     there is too much text for it, or it was too slow
+ *   SYNCED -> UNSYNCED     its topic has collected too much text, or it was too slow
  *   any -> BLOCKED         its socket is full; it resumes when the socket is writable
- *   UNSYNCED -> PAUSED     there is no memory to buffer a chunk, or it is ahead of the live feed,
- *                          which cannot read the log
+ *   UNSYNCED -> PAUSED     there is no memory to buffer a chunk, or it is ahead of a live feed
+ *                          that has read errors
  *   UNSYNCED -> FETCHING   its next line is not in the page cache; a reader thread has its feed
- *   any -> CLOSING         everything is sent; its client is to close the connection */
+ *   any -> CLOSING         everything is sent; it waits for the client to close the connection */
 #ifndef ARY_HTTP_WATCH_WATCHERS_PRIVATE_H
 #define ARY_HTTP_WATCH_WATCHERS_PRIVATE_H
 
@@ -48,15 +48,16 @@ struct ary_watcher {
 	/* Always false. Type tag: the context of a poller event is a watcher or an ary_key_wait,
 	 * and both begin with this field. */
 	bool is_key_wait;
-	TAILQ_ENTRY(ary_watcher) link; /* in the list of its state */
-	/* By state: the next heartbeat, the send or close timeout, or the end of a pause or long
-	 * poll. */
+	TAILQ_ENTRY(ary_watcher) link; /* in `unsynced`, `others` or the topic's `members` */
+	/* Its meaning depends on `state`: the next heartbeat, the send or close timeout, or the end
+	 * of a pause or long poll. */
 	struct ary_timer timer;
 	struct ary_topic *topic;
 	struct ary_feed *feed; /* NULL: the client has all changes up to `seq` */
-	/* cold read that borrows `feed`, which is off limits meanwhile; or NULL */
+	/* The cold read in which a reader thread uses `feed`; or NULL. The watchers thread must not
+	 * touch `feed` meanwhile. */
 	struct ary_fetch *fetch;
-	uint64_t seq;		       /* of the last change or Mark that was sent */
+	uint64_t seq;		       /* last seq sent; while synced, `live_seq` counts */
 	struct ary_watch_chunk *chunk; /* NULL: the socket has taken everything */
 	struct ary_bytes rest;	       /* unsent bytes of `chunk` */
 	uint64_t sent_ms;
@@ -67,12 +68,13 @@ struct ary_watcher {
 	enum ary_watcher_state state;
 	bool follows;
 	bool owes_mark; /* the client has had no Mark since its last change */
-	/* `seq` is reached, but changes up to it were skipped because later ones, which are still
-	 * to come, overwrite them */
+	/* The client is at `seq`, but lacks the exact state there, so it must get no Mark yet. Some
+	 * changes up to `seq` were skipped, because later changes overwrite them, and those are not
+	 * sent yet. */
 	bool is_inexact;
 	bool has_sent_change; /* the client was sent a change */
-	bool keeps_store;     /* after its first Mark, the reply is aborted instead of a Reset */
-	bool may_reset;	      /* the client asked for everything, and has had no Mark yet */
+	bool keeps_store;     /* the client named a store ID: abort rather than Reset */
+	bool may_reset;	      /* overrides `forbids_reset` until a full sync's first Mark */
 	bool is_warm;	      /* `feed` keeps its read buffers between chunks */
 	bool is_last;	      /* the last chunk contains the end of the reply */
 	bool is_half_closed;  /* the client sends no more */
@@ -83,7 +85,7 @@ struct ary_watchers {
 	struct ary_thread thread;
 	struct ary_poller poller;
 
-	struct ary_mutex lock; /* protects what follows */
+	struct ary_mutex lock; /* guards the fields from here to `count` */
 	struct ary_cond left;  /* signalled when the last watcher leaves during a drain */
 	struct ary_subscription *subscriptions;
 	struct ary_key_wait_list waits;
@@ -94,7 +96,7 @@ struct ary_watchers {
 	bool wants_grant_check; /* some grants were revoked */
 	size_t count;		/* of watchers, including subscriptions */
 
-	/* Used only by the watchers thread. */
+	/* The fields from here on are used only by the watchers thread, except `is_notified`. */
 	uint64_t now_ms;
 	struct ary_timer_wheel timers;
 	struct ary_timer_wheel key_timers;
@@ -111,16 +113,16 @@ struct ary_watchers {
 	struct ary_store *store;      /* NULL until the first subscription or key wait */
 	struct ary_feed *live;	      /* NULL: not open */
 	struct ary_fetch *live_fetch; /* cold read that borrows `live` between two Marks; or NULL */
-	size_t live_refs;	      /* watchers that follow or long-poll, and key waits */
+	size_t live_refs;	      /* number of watchers and key waits that use `live` */
 	uint64_t live_seq;	      /* synced watchers have all changes up to this seq */
 	uint64_t poll_ms;	      /* when to poll for changes, unless `is_awaiting` */
-	uint64_t stuck_ms;	      /* since when reads after `live_seq` fail; 0: they work */
+	uint64_t stuck_ms;	      /* when reads of `live` began to fail; 0: they work */
 	uint64_t found;		      /* changes found by the last poll */
 	uint64_t text_bytes;	      /* text collected for all topics since the last Mark */
 	bool is_awaiting;	      /* the store will notify us of the next change */
 	atomic_bool is_notified;      /* set by the commit thread: there are new changes */
-	/* Topics whose members get a Mark when the live feed reaches its next Mark. While a topic
-	 * is in this list, its members must get no other Mark. */
+	/* The list of topics whose members get their text and a Mark when the live feed reaches its
+	 * next Mark. While a topic is in this list, its members must get no other Mark. */
 	struct ary_topic *changed;
 };
 
@@ -129,13 +131,13 @@ void ary_watchers_free_slot(struct ary_watchers *watchers);
 
 /* ---- send.c ---- */
 
-/* Server-Sent Events or JSON lines for one or many watchers. Framed as one HTTP chunk if their
- * replies are chunked. */
+/* A frame: the text of one send to one or many watchers, as Server-Sent Events or JSON lines. It is
+ * one HTTP chunk if their replies are chunked. */
 struct ary_watch_frame {
 	struct ary_buf *text;	/* moved into `chunk` if a socket does not take all of it */
 	struct ary_bytes bytes; /* the part of `text` to send */
 	struct ary_watch_chunk *chunk;
-	bool is_optional; /* may be dropped if a socket takes nothing of it */
+	bool is_optional; /* may be dropped if a socket is already full */
 };
 
 enum ary_sent {
@@ -145,10 +147,11 @@ enum ary_sent {
 	ARY_SENT_GONE,	/* the connection was broken: the watcher is destroyed */
 };
 
-/* Empties OUT, for the text of one chunk. False: out of memory. */
+/* Begins a frame: empties OUT, and reserves room for an HTTP chunk header. False: out of memory. */
 ARY_MUST_CHECK bool ary_watch_frame_begin(struct ary_buf *out);
 
-/* Frames what was appended to TEXT. IS_LAST: the reply ends with it. False: out of memory. */
+/* Ends the frame that was begun in TEXT, and describes it in OUT. Adds the HTTP chunk framing if
+ * IS_CHUNKED. IS_LAST: the reply ends with this frame. False: out of memory. */
 ARY_MUST_CHECK bool ary_watch_frame_end(struct ary_buf *text, bool is_chunked, bool is_last,
 					struct ary_watch_frame *out);
 void ary_watch_frame_release(struct ary_watch_frame *frame);
@@ -165,10 +168,11 @@ ARY_MUST_CHECK bool ary_watcher_send_rest(struct ary_watchers *watchers,
  * close first. Otherwise the client could lose bytes that it has not read yet. */
 void ary_watcher_finish(struct ary_watchers *watchers, struct ary_watcher *watcher);
 
-/* Adds WATCHER, a new one, to the list of its state. */
+/* Appends WATCHER, which is in no list, to the list for its state: `unsynced`, `others`, or its
+ * topic's `members`. */
 void ary_watcher_add(struct ary_watchers *watchers, struct ary_watcher *watcher);
 
-/* Changes the state of WATCHER, and moves it to the end of the list of the new one. */
+/* Sets the state of WATCHER to STATE, and moves WATCHER to the end of the list for that state. */
 void ary_watcher_move(struct ary_watchers *watchers, struct ary_watcher *watcher,
 		      enum ary_watcher_state state);
 
@@ -179,12 +183,14 @@ void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watc
 
 /* ---- cold_read.c ---- */
 
-/* Lends WATCHER's feed, which has returned WOULD_BLOCK, to a reader thread. If WATCHER is NULL,
- * lends the live feed. Returns borrowed until the fetch ends. NULL: no memory. */
+/* Starts a cold read (a fetch): lends WATCHER's feed, which has returned WOULD_BLOCK, to a reader
+ * thread. If WATCHER is NULL, lends the live feed. Returns borrowed until the fetch ends. NULL: no
+ * memory. */
 struct ary_fetch *ary_fetch_start(struct ary_watchers *watchers, struct ary_watcher *watcher,
 				  struct ary_error *err);
 
-/* Takes FEED (NULL is fine). If FETCH is not NULL, abandons it, and FEED is closed at its end. */
+/* Takes FEED (NULL is fine) and closes it. FETCH is the cold read that uses FEED, or NULL. If there
+ * is one, it is abandoned, and FEED is closed when that read ends. */
 void ary_fetch_close_feed(struct ary_fetch *fetch, struct ary_feed *feed);
 
 /* Completes the list of finished fetches that begins at FIRST, and gives their feeds back. */
@@ -207,11 +213,13 @@ void ary_watchers_catch_up(struct ary_watchers *watchers);
 struct ary_feed_mark ary_watchers_mark(const struct ary_watchers *watchers,
 				       const struct ary_topic *topic, uint64_t seq);
 
-/* Ends the reply to WATCHER, whose client has exactly the state at `seq`. Sends a final Mark,
- * unless HAS_MARK. */
+/* Ends the reply to WATCHER with a Mark at its `seq`, where the client must have the exact state.
+ * OMITS_MARK: ends the reply without that Mark, because it was just sent, or the keys have
+ * moved. */
 void ary_watcher_end(struct ary_watchers *watchers, struct ary_watcher *watcher, bool has_mark);
 
-/* Does what is due for WATCHER, whose timer has fired. */
+/* Handles the timer of WATCHER, by state: sends a heartbeat, ends a long poll or a pause, or closes
+ * a connection that has timed out. */
 void ary_watcher_expire(struct ary_watchers *watchers, struct ary_watcher *watcher);
 
 /* Closes the feed of WATCHER. */
@@ -232,19 +240,20 @@ static inline bool ary_topic_shows_author(const struct ary_topic *topic, struct 
 
 /* ---- synced.c ---- */
 
-/* Whether the keys of TOPIC have moved to another shard. Watchers must not see the deletion of the
- * old copy here as changes. Call this after reading the log: the keys move before the old copy is
- * deleted. */
+/* Whether the keys of TOPIC have moved to another shard. This shard then deletes its old copy, and
+ * watchers must not see those deletions as changes. Call this after reading the log, not before:
+ * the keys move before the old copy is deleted. */
 bool ary_topic_has_moved(const struct ary_watchers *watchers, const struct ary_topic *topic);
 
-/* Unsyncs all members of TOPIC: each reads the log from FROM on by itself. */
+/* Makes all members of TOPIC unsynced: each reads the log after seq FROM by itself. */
 void ary_live_unsync(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from);
 
-/* Adds TOPIC to `changed`, so that its members get a Mark when the live feed reaches its next
- * one. */
+/* Adds TOPIC to the list `changed`, so that its members get a Mark when the live feed reaches its
+ * next Mark. */
 void ary_live_touch(struct ary_watchers *watchers, struct ary_topic *topic);
 
-/* Call before a watcher becomes a synced member of TOPIC. */
+/* Call before a watcher becomes a synced member of TOPIC. If the live feed is between two Marks,
+ * this makes the members read those changes from the log. */
 void ary_live_admit(struct ary_watchers *watchers, struct ary_topic *topic);
 
 /* Called when the cold read of the live feed has ended with RESULT. */
@@ -269,8 +278,8 @@ void ary_live_drain(struct ary_watchers *watchers);
 /* Adds WAIT to the requests that wait for a key, or wakes it at once. */
 void ary_key_wait_begin(struct ary_watchers *watchers, struct ary_key_wait *wait);
 
-/* Wakes the request of WAIT as timed out, so that it does not wait again. For a client that has
- * disconnected, or when there is no memory for WAIT. */
+/* Wakes the request of WAIT as timed out, so that it does not wait again. Used if the client has
+ * disconnected, if there is no memory for WAIT, or at shutdown. */
 void ary_key_wait_abandon(struct ary_watchers *watchers, struct ary_key_wait *wait);
 
 /* Unregisters WAIT and wakes its request. WAIT must not be used afterwards. */

@@ -29,8 +29,8 @@ static void list_files(struct ary_store *store, uint64_t after, struct ary_archi
 	ary_mutex_unlock(&store->archive->lock);
 }
 
-/* A file that a compaction removed is not reported as an early drop, because the compaction has
- * raised `since` before. */
+/* Reports an early drop only if the history horizon rises. So a file that the retention policy
+ * removed causes no warning: the horizon was raised before that removal. */
 void ary_archive_mark_missing(struct ary_store *store, struct ary_archive *archive, size_t index,
 			      enum ary_early_drop_reason reason)
 {
@@ -93,7 +93,7 @@ static enum ary_status find_missing(struct ary_store *store, struct ary_archive 
 	return status;
 }
 
-/* Removes from the listing ARCHIVE the files that are not above the history horizon `since`. */
+/* Removes from the listing ARCHIVE the files whose seq is at or below the history horizon. */
 static void drop_old(struct ary_archive *archive)
 {
 	size_t count = 0;

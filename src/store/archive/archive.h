@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The archive: the folder `archive`, which keeps the lines that compactions have dropped, like a
- * WAL archive. Point-in-time reads and undo (store/history/history.h) read it together with the
- * segments.
+/* The archive keeps the log lines that compactions have dropped, like a WAL archive. Its files are
+ * in the folder `history` of the data directory. Point-in-time reads and undo
+ * (store/history/history.h) read the archive together with the segments.
  *
  * Invariants:
  * - The archive and the segments together have every change after the seq `since`, the history
@@ -25,8 +25,8 @@
 /* A complete archive file. It has Set, Part, Rm and Expire lines with rising seqs from offset 0 to
  * `end`, followed by its Seal. */
 struct ary_archive_file {
-	/* a derived file (the key index) may have the same name with another extension than `log`.
-	 * Both are removed together */
+	/* The file's key index, if any, has the same name with another extension than `log`. Both
+	 * files are removed together. */
 	char name[ARY_FILENAME_BYTES];
 	uint64_t seq;	  /* a read at this seq or later needs no line of this file */
 	uint64_t time_ms; /* time of the record with `seq` */
@@ -40,19 +40,19 @@ struct ary_archive_file {
 struct ary_archive {
 	struct ary_archive_file *files; /* oldest first; their seq ranges overlap; owned */
 	size_t count;
-	uint64_t since;	   /* all changes after this seq are known; 0: the whole history is */
+	uint64_t since;	   /* all changes after this seq are known; 0: nothing is lost */
 	uint64_t since_ms; /* the time of record `since`, or a later one; 0 if `since` is 0 */
 };
 
-/* Lists the archive files with lines that were replaced after seq AFTER. Opens no file. Take
- * references to the segments before this call, or lines that a compaction archives meanwhile may be
- * missed.
+/* Lists the archive files that a read at revision AFTER may need: those whose `seq` is above AFTER.
+ * Opens no file. Take references to the segments before this call. Otherwise the listing may miss
+ * lines that a compaction archives meanwhile.
  * Fails with IO, BUSY or NO_MEMORY; *OUT is then untouched. */
 ARY_MUST_CHECK enum ary_status ary_archive_open(struct ary_store *store, uint64_t after,
 						struct ary_archive *out, struct ary_error *err);
 
 /* Opens file INDEX of ARCHIVE for reading. Returns owned. NOT_FOUND if the file was removed after
- * the listing; `since` of ARCHIVE has then risen. IO, BUSY, NO_MEMORY. */
+ * the listing; the history horizon of ARCHIVE has then risen past the file. IO, BUSY, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_archive_open_file(struct ary_store *store,
 						     struct ary_archive *archive, size_t index,
 						     struct ary_file **out, struct ary_error *err);

@@ -2,9 +2,9 @@
 /* Detects damage in archive files. A damaged file counts as missing: the history horizon `since`
  * rises past it, and the later history stays readable.
  *
- * A reader verifies each line that it reads, but cannot notice a missing line. The file size shows
- * that, because the Seal states its own offset in `durable`. A file is read in full only if its
- * size is suspect, or after a read of it has failed.
+ * A reader verifies each line that it reads, but cannot notice a missing line. The file size
+ * reveals a missing line, because the file's last record, the Seal, states its own offset in
+ * `durable`. A file is read in full only if its size is suspect, or after a read of it has failed.
  *
  * Threads: any; one at a time for each struct ary_archive. Once *STOPPED is true, the functions
  * return SHUTDOWN; STOPPED may be NULL. */

@@ -11,7 +11,7 @@
 struct ary_store;
 
 enum ary_early_drop_reason {
-	ARY_EARLY_DROP_SIZE_LIMIT, /* `history_bytes_max`, or its default */
+	ARY_EARLY_DROP_SIZE_LIMIT, /* the archive exceeds `history_bytes_max`, or its default */
 	ARY_EARLY_DROP_FREE_SPACE,
 	ARY_EARLY_DROP_WRITE_FAILED,
 	ARY_EARLY_DROP_FILE_MISSING,

@@ -11,15 +11,15 @@
 /* The archive may take at most the free disk space divided by this. */
 enum { FREE_DIVISOR = 2 };
 
-/* By default the archive may be larger than the segments by the file system's size divided by
- * this. */
+/* The default size limit of the archive is the peak size of the segments plus a margin. The margin
+ * is the size of the file system divided by this. */
 enum { MARGIN_DIVISOR = 10 };
 
 /* ---- Removing ---- */
 
 struct sweep {
 	struct ary_dir *dir;
-	struct ary_store *store; /* the files in its archive table stay; NULL: remove all */
+	struct ary_store *store; /* files in this store's archive table stay; NULL: none stay */
 	enum ary_status status;	 /* the last failure, or OK */
 	struct ary_error *err;
 };
@@ -73,7 +73,8 @@ enum ary_status ary_archive_remove(struct ary_env *env, const char *path, struct
 	return status;
 }
 
-/* Removes the files that are not in the archive table, if there may be any. */
+/* Removes the archive files that are not in the archive table. Does nothing unless `has_leftovers`
+ * is set. */
 static enum ary_status remove_unlisted(struct ary_store *store, struct ary_error *err)
 {
 	struct ary_dir *dir;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Retention policy of the archive. Removes whole files, oldest first, when they are too old or
- * exceed the size limit together. On a full disk it removes all files.
+/* Retention policy of the archive. Removes whole files, oldest first, when they are too old or the
+ * archive exceeds its size limit. On a full disk it removes all files.
  *
  * Threads: the compaction thread's, except for ary_archive_remove. */
 #ifndef ARY_STORE_ARCHIVE_RETENTION_H

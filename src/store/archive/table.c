@@ -88,7 +88,7 @@ struct seal {
 	uint64_t start;
 	uint64_t time_ms;
 	uint64_t needs;
-	bool is_at_stated_offset;	   /* `durable` equals the Seal's actual offset */
+	bool is_at_stated_offset; /* the Seal is at the offset that it states in `durable` */
 	struct ary_record_archive archive; /* all zero: the Seal has no archive fields */
 };
 
@@ -129,8 +129,8 @@ static enum ary_status read_seal(struct ary_file *file, struct seal *out)
 	return status;
 }
 
-/* Reads the Seal of the last merge: sets the history horizon `since`, and returns the newest
- * archive file. */
+/* Reads the Seal of the most recently merged segment. Sets the history horizon `since` from that
+ * Seal, and returns the newest archive file. */
 static struct ary_archive_ref read_last_merge(struct ary_store *store)
 	ARY_REQUIRES(&store->archive->lock)
 {

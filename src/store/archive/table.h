@@ -3,16 +3,17 @@
  *
  * On disk the files form a linked list. A merge writes the lines that it drops to one archive file,
  * and makes that file durable under its name before it replaces its segments (writer.h). Each
- * archive file ends with a Seal, which names the previous file. The Seal of the merge names the
- * newest file, and states `since`. So all files are reachable from the last merge. An unreachable
- * file is ignored, and the next compaction removes it.
+ * archive file ends with a Seal record, which names the previous file. The Seal of the merged
+ * segment names the newest file, and states `since`. So all files are reachable from the last
+ * merge. An unreachable file is ignored, and the next compaction removes it.
  *
  * `since` is the highest seq up to which changes may be missing. It rises in these cases:
- * - A merge archives nothing: to the last seq that the merge has taken into account.
- * - A file is removed, by a compaction (retention.h) or from outside: to the first number in the
- *   file's name. All lines of the file were replaced up to that seq.
- * - A merge by an earlier version does not say what it dropped: to the `needs` of that merge, or
- *   else to the last seq at the open.
+ * - A merge drops lines without archiving them. `since` becomes the last seq that the merge has
+ *   taken into account.
+ * - A file is removed, by a compaction (retention.h) or from outside. `since` becomes the first
+ *   number in the file's name. All lines of the file were replaced up to that seq.
+ * - An earlier version of the program made the last merge, which does not say what it dropped.
+ *   `since` becomes the `needs` field of that merge's Seal, or else the last seq at the open.
  *
  * The table is loaded lazily: not when the store opens, but by the first function that needs it.
  *
@@ -24,7 +25,7 @@
 
 struct ary_inventory;
 
-/* An archive file that is reachable through the chain of Seals. */
+/* One file in the archive table: a file that the linked list on disk reaches. */
 struct ary_archive_entry {
 	struct ary_archive_ref ref;
 	uint64_t created_ms; /* creation time, by the host's wall clock */

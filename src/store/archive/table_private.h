@@ -9,8 +9,9 @@
 struct ary_archive_table {
 	/* Constant after open: */
 	bool is_never_merged; /* no compaction has dropped any line */
-	/* the segment in `seal_slot` is the last merge, and its checksum covers all other merges.
-	 * If false, an earlier version may have dropped any line up to `opened_seq` */
+	/* The segment in `seal_slot` is the output of the last merge, and its checksum of all other
+	 * merged segments matches. If false, an earlier version of the program may have dropped any
+	 * line up to `opened_seq`. */
 	bool has_seal;
 	uint32_t seal_slot;
 	uint64_t opened_seq;

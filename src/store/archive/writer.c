@@ -44,7 +44,8 @@ static enum ary_status abandon_file(struct ary_archive_writer *writer, enum ary_
 						: ARY_EARLY_DROP_WRITE_FAILED;
 	if (status != ARY_NO_SPACE)
 		return ARY_OK;
-	/* The older archive files are useless after this gap, and the merge needs the space. */
+	/* The gap that this failure leaves in the history makes the older archive files useless,
+	 * and the merge needs their space. */
 	ary_archive_early_drop(writer->store, ary_archive_table_newest(writer->store),
 			       writer->reason);
 	(void)ary_archive_clear(writer->store, NULL);
@@ -146,7 +147,8 @@ static enum ary_status finish_file(struct ary_archive_writer *writer,
 	seal.seq = writer->seq;
 	seal.time_ms = ary_wall_ms(store->options.env);
 	seal.archive = &links;
-	/* The Seal may declare all lines durable, because the file is synced before its rename. */
+	/* The Seal record may declare all lines durable now: the file is synced before it gets its
+	 * final name. */
 	seal.has_durable = true;
 	seal.durable_bytes = entry->bytes;
 	entry->has_all_lines = true;

@@ -19,8 +19,8 @@
 enum { SEGMENT_SPACE_DIVISOR = 4 };
 static const uint64_t SEGMENT_BYTES_MIN = 1 << 20;
 
-/* Returns the next segment's slot in the segment table. Slots are few, and never reused. So if the
- * segment cannot be created, its slot is kept for the next attempt. */
+/* Returns the slot (the ID in the segment table) for the next segment. Slots are limited, and never
+ * reused. So if the segment cannot be created, its slot is kept for the next attempt. */
 static uint32_t next_slot(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
@@ -187,8 +187,9 @@ enum ary_status ary_append_jump_beyond(struct ary_store *store, struct ary_appen
 	return status;
 }
 
-/* Adds a Mark record that persists `latest_ms` across a restart. Needed if the clock was set back
- * after the server generated a time-ordered key: no record has that key's time. */
+/* Adds a Mark record that persists `latest_ms` across a restart. The Mark is needed if the server
+ * generated a time-ordered key and the clock was then set back, because no record has that key's
+ * time. */
 static enum ary_status put_latest_time(struct ary_store *store, struct ary_append *append)
 {
 	struct ary_record record = {
@@ -216,8 +217,8 @@ enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *app
 		.offset = ary_segment_bytes(committer->active->segment),
 		.time_ms = ary_clock_next_record_ms(store),
 		.seq_before = committer->seq,
-		/* Records that recovery cut off have raised `seq`, but change feeds never saw them.
-		 * So jumps are measured from the last seq that is stored or visible. */
+		/* `seq` also counts the records that recovery truncated, which change feeds never
+		 * saw. So a jump is measured from the last seq that is stored or visible. */
 		.seq_last = ary_max_u64(committer->seq_stored, atomic_load(&store->visibility.seq)),
 		.durability = store->options.durability,
 	};
@@ -293,12 +294,14 @@ void ary_append_account(struct ary_store *store, const struct ary_append *append
 	uint64_t size = committer->lines.size;
 	if (active->lines == 0) {
 		active->seq_first = append->seq_before + 1;
-		/* A segment's first line means that the previous segment is sealed. */
+		/* This is the segment's first line, so the previous segment is sealed and may be
+		 * compacted. */
 		store->callbacks.wake_compactor(store);
 	}
 	active->is_replicated = store->is_replicated;
 	active->lines += append->lines;
-	/* `bytes` grows first, so that other threads never miscount the dead bytes. */
+	/* Raise `bytes` before the other counters, so that other threads never count too few dead
+	 * bytes (segment_table.h). */
 	atomic_fetch_add(&active->bytes, size);
 	atomic_fetch_add(&active->tombstone_bytes, append->tombstone_bytes);
 	if (append->tombstone_bytes > 0)
@@ -367,8 +370,8 @@ enum ary_status ary_append_make_durable(struct ary_store *store, struct ary_erro
 	return status;
 }
 
-/* Preallocate only for groups up to this size. For them, writing the bytes twice costs less than
- * syncing a new file size. */
+/* Preallocate only after groups up to this size. Preallocation writes each byte of the file twice,
+ * which for such small groups costs less than syncing a new file size. */
 enum { PREALLOCATE_GROUP_BYTES_MAX = 64 * 1024 };
 
 /* Preallocation uses at most a sixteenth of the usable free space. */
@@ -429,7 +432,8 @@ enum ary_status ary_append_commit(struct ary_store *store, struct ary_append *ap
 	    prepare_next(store, &ignored) == ARY_OK)
 		(void)put_seal(store, append);
 	enum ary_status status = ary_append_write(store, append, err);
-	/* Nothing was written. Roll the seq back, so that a seq jump in the group is redone. */
+	/* Nothing was written. Roll the seq back, so that the next group repeats any seq jump that
+	 * this group had. */
 	if (status == ARY_NO_SPACE)
 		ary_append_discard(store, append);
 	if (status != ARY_OK)

@@ -19,14 +19,16 @@
  * keeps those seqs from being reused. There are two cases:
  *
  * - After a crash. With durability `interval` or `never`, a power failure may lose records whose
- *   seqs clients have seen. So after an unclean shutdown in these modes, the next seq is this much
- *   above the highest one found. If a new segment begins then, its Log record comes before the Mark
- *   and has that seq. After a merge there is no jump, because everything before it was synced. With
- *   `always`, no seq leaves the process before its record is on disk.
- * - When a value of another store is restored. That store may have written more after the backup.
- *   So before a record that had the seq S there, the seq jumps to S + ARY_SEQ_JUMP + a random
- *   number below ARY_SEQ_JUMP, unless it already is more than ARY_SEQ_JUMP_MIN above S. So two
- *   stores restored from the same backup do not use the same seqs. */
+ *   seqs clients have seen. So after an unclean shutdown in these modes, the next seq is
+ *   ARY_SEQ_JUMP above the highest seq found. A Mark record gets that seq or, if a new segment
+ *   begins, the Log record before the Mark. If the log ends with a merged segment there is no jump,
+ *   because everything was synced before the merge. With `always`, no seq leaves the process before
+ *   its record is on disk.
+ * - When a value is restored from the backup of another store. That store may have written more
+ *   after the backup. So before a record that had the seq S there, the seq jumps to S +
+ *   ARY_SEQ_JUMP + a random number below ARY_SEQ_JUMP. There is no jump if the seq already is more
+ *   than ARY_SEQ_JUMP_MIN above S. The random number keeps two stores restored from the same backup
+ *   from using the same seqs. */
 #define ARY_SEQ_JUMP (UINT64_C(1) << 32)
 
 /* A gap of at least this many seqs between two records counts as a jump. A restored store jumps
@@ -43,17 +45,18 @@ struct ary_append {
 	struct ary_segment_entry *active; /* the segment to append to; borrowed */
 	uint64_t offset;		  /* where the group begins in the segment file */
 	uint64_t time_ms;		  /* default timestamp of the group's records */
-	uint64_t latest_ms; /* of a Mark in the group that persists the store's `latest_ms`; or 0 */
+	/* `latest_ms` of the store, if the group has a Mark to persist it; or 0 */
+	uint64_t latest_ms;
 	uint64_t seq_before; /* the store's seq before the group, for a rollback */
 	uint64_t seq_last;   /* of the last record, in the group or before it */
 	uint64_t seq_jumped; /* of the group's last record that follows a seq jump; or 0 */
 	uint64_t lines;
-	uint64_t data_bytes;		/* of the records to replicate, which end the group */
+	uint64_t data_bytes; /* size of the records to replicate, which come last in the group */
 	uint64_t tombstone_bytes;	/* of Rm and Expire records */
 	uint64_t mark_bytes;		/* of Mark records */
 	uint64_t overhead_bytes;	/* of Log and Seal records */
 	enum ary_durability durability; /* the store's, or a stronger one that a write asks for */
-	bool sync;			/* fsync whatever the durability mode */
+	bool sync;			/* fsync the group, whatever the durability mode */
 	bool has_batch;			/* has a batch, which must become visible atomically */
 	bool has_seal;			/* ends with a Seal: rotate after this group */
 	bool is_last;			/* the segment gets no more groups until a restart */
@@ -66,8 +69,9 @@ struct ary_append {
 ARY_MUST_CHECK enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *append,
 						struct ary_error *err);
 
-/* Encodes RECORD into the group. Sets its seq and watermark, and its time if it has none. After
- * NO_MEMORY or TOO_LARGE, RECORD was not added. */
+/* Encodes RECORD into the group. Sets its seq, and its time if it has none. The group's first
+ * record also gets `durable_bytes`: how much of the segment is synced. After NO_MEMORY or
+ * TOO_LARGE, RECORD was not added. */
 ARY_MUST_CHECK enum ary_status ary_append_line(struct ary_store *store, struct ary_append *append,
 					       struct ary_record *record);
 
@@ -113,8 +117,8 @@ void ary_append_discard(struct ary_store *store, const struct ary_append *append
 ARY_MUST_CHECK enum ary_status ary_append_sync(struct ary_store *store, struct ary_error *err);
 
 /* Makes every record that is in the index durable, so that recovery will find it. Call this before
- * committing a file that omits the older records which these supersede. Fails as ary_append_sync
- * does, or with READ_ONLY. */
+ * installing a file, such as a merged segment, that omits the records which the indexed ones have
+ * superseded. Fails as ary_append_sync does, or with READ_ONLY. */
 ARY_MUST_CHECK enum ary_status ary_append_make_durable(struct ary_store *store,
 						       struct ary_error *err);
 

@@ -94,7 +94,8 @@ static bool is_enough_locked(const struct ary_store *store) ARY_REQUIRES(&store-
 {
 	const struct ary_queue *queue = &store->queue;
 	uint64_t bytes_max = store->options.batch_bytes_max;
-	/* An ordinary write ends a wait for upload parts, which will not share its group. */
+	/* While the commit thread waits for upload parts, any other write ends the wait: that write
+	 * will not share a group with the parts. */
 	if (queue->wants_parts)
 		return queue->writes.count > 0 || queue->parts.count >= queue->wanted ||
 		       queue->part_bytes >= bytes_max;
@@ -103,7 +104,7 @@ static bool is_enough_locked(const struct ary_store *store) ARY_REQUIRES(&store-
 
 /* Adds WRITE to the queue. SHUTDOWN if the store is closing. BUSY if the queue is full
  * (backpressure). The writes of an upload never get BUSY, because their client may already have
- * sent a GiB. The caller accounts for their memory, as it does for writes that are `is_bounded`. */
+ * sent a GiB. Nor do writes with `is_bounded`. For both kinds the caller limits the memory. */
 static enum ary_status enqueue_locked(struct ary_store *store, struct ary_write *write)
 	ARY_REQUIRES(&store->queue.lock)
 {
@@ -172,7 +173,7 @@ struct taken {
 	struct ary_write_list writes; /* a batch is one entry */
 	size_t all;		      /* number of writes, counting each write of a batch */
 	size_t parts;
-	size_t others;	     /* writes that belong to no upload */
+	size_t others;	     /* number of writes that belong to no upload */
 	uint64_t bytes;	     /* sum of `queue_bytes`, without upload parts */
 	uint64_t part_bytes; /* sum of `queue_bytes` of the upload parts */
 };
@@ -214,9 +215,10 @@ static bool is_quiet_locked(const struct ary_store *store) ARY_REQUIRES(&store->
 	       (committer->writes_ns == 0 || since_ns > QUIET_NS_MIN);
 }
 
-/* Returns how many bytes of upload parts the next group may have; one part is always allowed. A
- * small write waits for the parts in its own group and in the previous one. So while small writes
- * arrive, the limit is what a disk of 100 MB/s writes during one fsync without parts. */
+/* Returns how many bytes of upload parts the next group may have; one part is always allowed. Parts
+ * delay the small writes (those outside uploads) of their own group and of the next. So while small
+ * writes arrive, the limit is what a disk of 100 MB/s writes in the time of one fsync without
+ * parts. */
 static uint64_t part_bytes_max_locked(const struct ary_store *store)
 	ARY_REQUIRES(&store->queue.lock)
 {
@@ -227,9 +229,9 @@ static uint64_t part_bytes_max_locked(const struct ary_store *store)
 	return ary_min_u64(store->committer.plain_sync_ns / NS_PER_BYTE, bytes_max);
 }
 
-/* Takes the writes of the next group off the queue. While small writes are queued, at most every
- * second group has upload parts. So a small write waits for the parts of only one group: the
- * running group, or its own. Uploads still make progress. */
+/* Takes the writes of the next group off the queue. While small writes (those outside uploads) are
+ * queued, at most every second group has upload parts. So a small write waits for the parts of only
+ * one group: the running group, or its own. Uploads still make progress. */
 static struct taken take_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
 {
 	struct ary_queue *queue = &store->queue;
@@ -245,8 +247,8 @@ static struct taken take_locked(struct ary_store *store) ARY_REQUIRES(&store->qu
 	return taken;
 }
 
-/* After a group, updates the times by which the next groups are sized: when the last small write
- * came, and the estimated fsync duration. */
+/* After a group, updates the two inputs of part_bytes_max_locked: the time of the last write
+ * outside an upload, and the estimated fsync duration. */
 static void update_estimates(struct ary_committer *committer)
 {
 	enum { SMOOTHING = 16 };
@@ -255,7 +257,7 @@ static void update_estimates(struct ary_committer *committer)
 	uint64_t sync_ns = between_ns(times->written_ns, times->synced_ns);
 	if (committer->group_writes > 0)
 		committer->writes_ns = times->begun_ns;
-	/* Only a group without parts that was written gives a sample of the fsync duration. */
+	/* Sample the fsync duration only from a group that was written and had no upload parts. */
 	if (committer->group_parts > 0 || times->written_ns == 0)
 		return;
 	/* The estimate falls at once but rises slowly, because the fsync that follows a group with
@@ -265,17 +267,19 @@ static void update_estimates(struct ary_committer *committer)
 	committer->plain_sync_ns = sync_ns;
 }
 
-/* After a large group, one of at least LARGE_GROUP_WRITES writes, the next group may wait for more
- * writes as long as LARGE_GROUP_SYNCS fsyncs take. */
+/* A group of at least LARGE_GROUP_WRITES writes is large. After a large group, the next group may
+ * wait for more writes for the duration of LARGE_GROUP_SYNCS fsyncs. */
 enum { LARGE_GROUP_WRITES = 16, LARGE_GROUP_SYNCS = 5 };
 
-/* The commit delay: waits until as many writes are queued as the last group had. The clients that
- * were just answered may write again soon. If the group began with the first few of them, the rest
- * would wait for two fsyncs. The expected writes may not come, so the delay is at most the duration
- * of one fsync. After a large group it is longer: the CPUs are still busy with its requests, and
- * each late write would cost all others an fsync. Upload parts count only if the last group had
- * nothing else, because not every group has parts. A single client never waits here: the last group
- * had one write, and one is queued. */
+/* The commit delay of the group commit: waits until as many writes are queued as the last group
+ * had. The clients that were just answered may write again soon. If the group began with the first
+ * few of their writes, the rest would wait for two fsyncs.
+ *
+ * - The expected writes may not come, so the delay is at most the duration of one fsync.
+ * - After a large group the delay is longer: the CPUs are still busy with that group's requests,
+ *   and each late write would cost all other writes an fsync.
+ * - Upload parts count only if the last group had nothing else, because not every group has parts.
+ * - A single client never waits here: the last group had one write, and one is queued. */
 static void gather_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
 {
 	const struct ary_committer *committer = &store->committer;
@@ -399,8 +403,8 @@ static void sync_if_due(struct ary_store *store)
 		ary_diag_failure(ARY_DIAG_ERROR, "sync_failed", &err);
 }
 
-/* At shutdown, writes the Expire records of values that readers have already seen as expired. Only
- * these records tell the store so after a restart. */
+/* At shutdown, writes the Expire records of values that readers have already seen as expired.
+ * Without these records, such a value could come back after a restart with an earlier clock. */
 static void flush_expired(struct ary_store *store)
 {
 	static const struct taken none;
@@ -411,8 +415,8 @@ static void flush_expired(struct ary_store *store)
 
 /* ---- Driving Raft ---- */
 
-/* Calls `run` of the replicator if it was woken or its deadline has come. This is also how the
- * replicator learns that the store has become read-only, for any reason. */
+/* Calls `run` of the replicator if IS_WOKEN, or if the replicator's deadline has come. In this call
+ * the replicator also notices that the store has become read-only, for any reason. */
 static void run_replicator(struct ary_store *store, bool is_woken)
 {
 	const struct ary_replicator *replicator = store->options.replicator;

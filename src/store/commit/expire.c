@@ -9,8 +9,8 @@
 /* After a failure, Expire records are tried again this much later. */
 static const uint64_t RETRY_NS = 1000000000;
 
-/* Without client writes, expired values are collected for this long, because each group costs an
- * fsync. */
+/* Without client writes, Expire records are delayed this long so that several share a group,
+ * because each group costs an fsync. */
 static const uint64_t GATHER_NS = 100000000;
 
 /* The commit thread polls the wall clock at least this often, because the clock may be set. */
@@ -92,8 +92,9 @@ void ary_expire_back_off(struct ary_store *store)
 		set_retry(store);
 }
 
-/* Call while a value is expired. Returns how much longer its Expire record is delayed, to share a
- * group with others. Uses the monotonic clock, because the store's time may stand still. */
+/* Returns how many more milliseconds the due Expire records are delayed, so that several share a
+ * group. Call this only while a value is expired. Uses the monotonic clock, because the store's
+ * time may stand still. */
 static uint64_t gather_ms(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;

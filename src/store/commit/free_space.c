@@ -20,11 +20,13 @@ static uint64_t usable(const struct ary_store *store, uint64_t free_bytes)
 	return free_bytes - ary_min_u64(free_bytes, store->options.disk_reserve_bytes);
 }
 
-/* Corrects FREE_BYTES, the free space that the file system reports. Some file systems (btrfs) count
- * written bytes late. Writes that trusted the report would fill the reserve, and on a completely
- * full disk neither deletes nor compaction work. So this estimates the space as the last exact
- * count less the bytes appended since. It asks for a new exact count if the estimate leaves writes
- * less than half of what FREE_BYTES does, or too little for one group. */
+/* Returns the free space, corrected from FREE_BYTES, which the file system reports. Some file
+ * systems (btrfs) count written bytes late. Writes that trusted the report would fill the reserve,
+ * and on a completely full disk neither deletes nor compaction work.
+ *
+ * So the space is estimated: the last exact count less the bytes appended since. A new exact count
+ * is requested if the usable space by the estimate is less than half of that by FREE_BYTES, or is
+ * too little for one group. */
 static uint64_t correct_space(struct ary_store *store, uint64_t free_bytes)
 {
 	struct ary_committer *committer = &store->committer;
@@ -88,18 +90,19 @@ enum ary_status ary_append_check_space(struct ary_store *store, uint64_t more,
 void ary_append_set_disk_full(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
-	/* The free space does not show an exhausted quota. So wait a while before the next
-	 * check. */
+	/* A write may be refused for an exhausted quota, which the free space does not show. So
+	 * wait a while before checking the free space again. */
 	committer->space_probe_ns = ary_monotonic_ns(store->options.env) +
 				    ARY_SPACE_PROBE_MS * UINT64_C(1000000);
-	/* Wake the compactor, which deletes the archive to free space. Do so even if
-	 * `disk_has_room` was not logged since the disk was last full. */
+	/* Wake the compactor, which deletes the archive to free space. Do so each time `disk_full`
+	 * gets set, even if no log message follows. */
 	if (!atomic_exchange(&store->disk_full, true))
 		store->callbacks.wake_compactor(store);
 	if (committer->full_logged)
 		return;
 	committer->full_logged = true;
-	/* On a full disk, segments that the picker skipped before are worth compacting. */
+	/* Make the compactor check again: on a full disk, segments that it skipped before are worth
+	 * compacting. */
 	store->committer.quiet_stale_bytes = 0;
 	ary_diag(ARY_DIAG_ERROR, "disk_full",
 		 "free_bytes=%" PRIu64 " reserve_bytes=%" PRIu64

@@ -141,9 +141,9 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 	enum ary_status status = ary_append_begin(store, &append, err);
 	if (status != ARY_OK)
 		return status;
-	/* The clock was set back, so up to millions of Expire records may be due. Do not sync each
-	 * group of them: if the records are lost, the values are still expired. The first group
-	 * with an earlier time syncs them too. */
+	/* The clock was set back, so millions of Expire records may be due. Do not sync each group
+	 * of them: if the records are lost, the values are still expired. The first group that has
+	 * the clock's earlier time syncs these records too. */
 	if (writes == NULL && ary_clock_is_held(store))
 		append.durability = ARY_DURABILITY_NEVER;
 	ary_group_clear(committer->group);
@@ -156,7 +156,7 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 	if (append.data_bytes == 0) {
 		ary_append_discard(store, &append);
 		/* A batch that changes nothing still promises that the state it checked is durable.
-		 * That state may come from an earlier write that was not synced. */
+		 * That state may come from an earlier write that was not synced, so sync now. */
 		if (append.durability == ARY_DURABILITY_ALWAYS && committer->dirty &&
 		    !store->is_replicated) {
 			status = ary_append_sync(store, err);
@@ -179,9 +179,9 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 	return status;
 }
 
-/* After the clock was set back, writes may get an earlier time than the records before them. That
- * must not revive expired values, so this first writes all their Expire records. If the disk has no
- * room for those, the store's time stands still. */
+/* If the clock was set back, writes the Expire records of all values that had expired before. Only
+ * then may writes get an earlier time than the last record, without reviving those values. If the
+ * disk has no room for the Expire records, the store's time stands still. */
 static enum ary_status release_clock(struct ary_store *store, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
@@ -195,9 +195,8 @@ static enum ary_status release_clock(struct ary_store *store, struct ary_error *
 	return status == ARY_NO_SPACE ? ARY_OK : status;
 }
 
-/* Gives all WRITES the error ERR of their group, which failed or has an unknown outcome. This
- * includes writes that were refused, because another write of the group may have been the
- * reason. */
+/* Gives all WRITES the error ERR of their group, which failed or has an unknown outcome. Refused
+ * writes get ERR too, because their refusal may have depended on another write of the group. */
 static void fail_all(struct ary_write *writes, const struct ary_error *err)
 {
 	for (struct ary_write *write = writes; write != NULL; write = write->next) {
@@ -231,8 +230,8 @@ static void commit(struct ary_store *store, struct ary_write *writes)
 		return;
 	if (status == ARY_NO_SPACE)
 		ary_append_set_disk_full(store);
-	/* ERR may have another status than the group. A group that was sent to other nodes may
-	 * still be committed (UNCERTAIN), although this node ran out of space. */
+	/* STATUS overrides the status in ERR. For example, ERR says that this node ran out of
+	 * space, but the group was sent to other nodes and may still be committed (UNCERTAIN). */
 	err.status = status;
 	fail_all(writes, &err);
 }

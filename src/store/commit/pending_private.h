@@ -6,7 +6,7 @@
 #include "store/commit/pending.h"
 
 struct ary_group_slot {
-	uint32_t generation; /* of the group that filled the slot; if older, the slot is empty */
+	uint32_t generation; /* the slot is empty unless this equals the group's `generation` */
 	uint32_t pending;    /* index of the latest write of the slot's key */
 };
 
@@ -16,7 +16,7 @@ struct ary_group_slot {
 struct ary_group {
 	struct ary_group_slot *slots;
 	uint32_t slot_mask;  /* the number of slots, a power of two, less 1 */
-	uint32_t generation; /* of the current group; see struct ary_group_slot */
+	uint32_t generation; /* incremented for each commit, which empties all slots at once */
 	size_t writes_max;
 	size_t count;
 	struct ary_pending pending[];

@@ -95,7 +95,8 @@ static enum ary_status check_duplicates(struct ary_write *first)
 				  "an earlier change of the batch has the same key");
 }
 
-/* Whether the batch FIRST is a fenced Set: one Set and one Check of another key, so one record. */
+/* Whether the batch FIRST is a fenced Set: one Set, guarded by one Check of another key, such as a
+ * lock. Such a batch needs only one record. */
 static bool is_fenced_set(const struct ary_write *first)
 {
 	const struct ary_write *second = first->batch_next;
@@ -339,12 +340,13 @@ static uint64_t space_of(const struct ary_append *append, const struct ary_write
 	return ary_record_line_bytes_max(&record);
 }
 
-/* Returns the seq that the store must jump beyond before WRITE.
+/* Returns the seq that the store must jump beyond before the restored WRITE: usually its
+ * `source_seq`.
  *
- * No store counts up to RESTORED_MAX, so a higher seq comes from a forged line. Jumping beyond it
- * would use up the seqs. Refusing it would refuse every backup of the store that accepted that
- * line. So the store jumps into the gap that the forged line left. A migration needs the real
- * seq. */
+ * No store counts up to RESTORED_MAX, so a higher seq comes from a forged backup line. Jumping that
+ * far would use up the seqs. Refusing the line would refuse every backup of a store that once
+ * accepted it. So the store jumps to RESTORED_MAX / 2, into the range of seqs that the forged line
+ * skipped. A shard migration needs the real seq, so it has a higher limit. */
 static uint64_t jump_base(const struct ary_write *write)
 {
 	static const uint64_t RESTORED_MAX = ARY_SEQ_MAX / 4;
@@ -355,9 +357,9 @@ static uint64_t jump_base(const struct ary_write *write)
 	return RESTORED_MAX / 2;
 }
 
-/* Makes sure that a WRITE restored from another store gets a seq which that store has not used, by
- * a seq jump. A replicated store cannot jump, so it fails with CONFLICT unless its seq has already
- * reached `source_seq`. */
+/* Makes the seq jump before a WRITE that is restored from another store, so that WRITE gets a seq
+ * which that store has not used. A replicated store cannot jump, so it fails with CONFLICT unless
+ * its seq has already reached `source_seq`. */
 static enum ary_status skip_source_seqs(struct ary_store *store, struct ary_append *append,
 					const struct ary_write *write, struct ary_error *err)
 {
@@ -464,7 +466,8 @@ bool ary_precondition_has_failed(const struct ary_write *write, enum ary_status 
 	return status == ARY_CONFLICT && has_condition;
 }
 
-/* Calls try_write, but fails with CANCELLED if an earlier write of WRITE's sequence has failed. */
+/* Calls try_write, but fails with CANCELLED if an earlier write of WRITE's pipeline has failed
+ * (`failed_position`). */
 static enum ary_status try_in_order(struct ary_store *store, struct ary_append *append,
 				    struct ary_write *write)
 {
@@ -478,7 +481,8 @@ static enum ary_status try_in_order(struct ary_store *store, struct ary_append *
 	    !ary_precondition_has_failed(write, status))
 		ary_commit_note_failure(write->failed_position, write->position);
 	else if (failed == write->position)
-		/* A group is retried on a full disk: clear the failure of the first attempt. */
+		/* WRITE failed in the group's first attempt, on a full disk, but not in this retry.
+		 * Clear that failure. */
 		(void)atomic_compare_exchange_strong(write->failed_position, &failed, 0);
 	return status;
 }
@@ -490,9 +494,9 @@ static void prefetch(const struct ary_store *store, const struct ary_write *writ
 }
 
 /* ---- Batches ----
- * Each record of a batch has the seq of the last one, so the records must be counted first. A batch
- * therefore takes two passes: check, then encode. No key occurs twice in a batch, so each write can
- * be checked against the state before the batch. */
+ * Each record of a batch also stores the seq of the batch's last record, so the records must be
+ * counted first. A batch therefore takes two passes: check, then encode. No key occurs twice in a
+ * batch, so each write can be checked against the state before the batch. */
 
 /* Whether WRITE, after check_key, changes its key and so needs a record. */
 static bool has_record(const struct ary_write *write)
@@ -530,8 +534,9 @@ static enum ary_status check_batch(struct ary_store *store, const struct ary_app
 	return space == 0 ? ARY_OK : ary_append_check_space(store, space, &first->error);
 }
 
-/* Removes the records of a batch that cannot be stored as a whole. Before the batch, APPEND was
- * BEFORE, and the group had BYTES encoded bytes and COUNT pending writes. */
+/* Removes from the group the records of a batch that cannot be stored as a whole. The other
+ * parameters describe the group before the batch: a copy BEFORE of APPEND, the encoded BYTES, and
+ * the COUNT of pending writes. */
 static void roll_back_batch(struct ary_store *store, struct ary_append *append,
 			    const struct ary_append *before, size_t bytes, size_t count)
 {

@@ -24,8 +24,9 @@ ARY_MUST_CHECK enum ary_status ary_commit_validate(struct ary_store *store,
 void ary_commit_accept_writes(struct ary_store *store, struct ary_append *append,
 			      struct ary_write *writes);
 
-/* Notes that the write at POSITION of an ordered sequence has failed: lowers *FAILED_POSITION (see
- * struct ary_write) to POSITION, so that later writes are cancelled. Threads: any. */
+/* Notes that the write at POSITION of a pipeline of ordered writes has failed. Lowers
+ * *FAILED_POSITION (see struct ary_write) to POSITION, so that later writes are cancelled. Threads:
+ * any. */
 void ary_commit_note_failure(_Atomic uint64_t *failed_position, uint64_t position);
 
 /* Whether STATUS, the result of WRITE, only means that its precondition did not hold. Threads:
@@ -33,8 +34,8 @@ void ary_commit_note_failure(_Atomic uint64_t *failed_position, uint64_t positio
 bool ary_precondition_has_failed(const struct ary_write *write, enum ary_status status);
 
 /* ---- Evaluating preconditions; exported for tests ----
- * These functions use no wall clock and no I/O. So the same writes in the same order always have
- * the same results. */
+ * These functions do no I/O, and do not read the wall clock. So the same writes in the same order
+ * have the same results, unless a TTL elapses on the monotonic clock. */
 
 /* The state of a key, as a precondition sees it. */
 struct ary_key_state {
@@ -52,10 +53,10 @@ struct ary_key_state ary_precondition_key_state(struct ary_store *store,
  * if they hold, but WRITE removes a missing key. */
 enum ary_status ary_precondition_check(const struct ary_write *write, struct ary_key_state state);
 
-/* Returns a marker write that ends a restore of lines without seqs. It makes the seq jump beyond
- * SOURCE_SEQ, which is not 0. History queries find a jump by the change after it, so the marker is
- * stored although it changes no value: it removes ARY_PLACEMENT_KEY on the condition that the key
- * is missing. */
+/* Returns the marker write that ends a restore whose lines have no seqs. The marker makes the
+ * store's seq jump beyond SOURCE_SEQ, which must not be 0. It changes no value: it removes
+ * ARY_PLACEMENT_KEY on the condition that this key is missing. It is still stored, because history
+ * queries find a jump by the change that follows the jump. */
 struct ary_write ary_commit_restore_marker(uint64_t source_seq);
 bool ary_commit_is_restore_marker(const struct ary_write *write);
 

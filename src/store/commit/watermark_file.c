@@ -4,8 +4,8 @@
 #include "base/diag.h"
 #include "log/filename.h"
 
-/* Rate-limits updates of the file: one after each fsync would cost a single client a tenth of its
- * write speed. */
+/* Sets the earliest time for the next write of WATERMARK. A write after each fsync would cost a
+ * single client a tenth of its write speed. */
 static void set_due(struct ary_store *store)
 {
 	store->committer.watermark.due_ns = ary_monotonic_ns(store->options.env) +
@@ -20,15 +20,15 @@ void ary_watermark_file_start(struct ary_store *store, const struct ary_watermar
 
 void ary_watermark_file_note(struct ary_store *store, uint64_t number, uint64_t bytes, uint64_t seq)
 {
-	/* An empty segment needs no watermark. Keep that of the previous segment, which does. */
+	/* An empty segment needs no watermark. Keep the watermark of the previous segment. */
 	if (bytes == 0)
 		return;
 	store->committer.watermark.known =
 		(struct ary_watermark){.seq = seq, .log = number, .durable_bytes = bytes};
 }
 
-/* Without replication the watermark never moves back, because it stays true: confirmed bytes are
- * never truncated, and segment numbers are never reused. */
+/* Only a higher watermark needs a write. Without replication an older watermark stays true:
+ * confirmed bytes are never truncated, and segment numbers are never reused. */
 bool ary_watermark_file_pending(const struct ary_store *store)
 {
 	const struct ary_watermark *known = &store->committer.watermark.known;

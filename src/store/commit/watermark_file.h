@@ -4,17 +4,19 @@
  * changes data, and may be missing.
  *
  * The file is written only after the fsync of the bytes that it confirms:
- * - at a close, after the closing Mark, and before the rename of a compaction, after the fsync of
- *   the active segment. Then the file is synced too, and its directory if the file is new.
- * - while the store runs, within 10 ms of a group's fsync. Then the file is not synced.
+ * - At a close, after the closing Mark, and before a compaction renames its output. Then the file
+ *   is synced too, and its directory if the file is new.
+ * - While the store runs, within `watermark_interval_ms` (10 ms) of a group's fsync. Then the file
+ *   is not synced.
  *
  * So after any crash, the watermark is never ahead of the log on disk. A watermark stays true:
- * - A segment's directory entry is synced before its first line. A segment is deleted only after
- *   one with a higher number has replaced it.
+ * - A segment's directory entry is synced before its first line. A segment is deleted only after a
+ *   segment with a higher number has replaced it.
  * - A failed write or a recovery truncates only bytes that come after everything that was synced.
+ * - Before Raft truncates synced entries, the watermark is lowered (ary_watermark_file_lower).
  * - The number of a segment that had a durable line is never reused.
  *
- * If the file cannot be written, that is logged, and no write fails because of it.
+ * If the file cannot be written, that is logged, and no client write fails because of it.
  *
  * store/datadir/watermark_check.h reads the file.
  *
@@ -38,8 +40,8 @@ void ary_watermark_file_note(struct ary_store *store, uint64_t number, uint64_t 
 ARY_MUST_CHECK enum ary_status ary_watermark_file_lower(struct ary_store *store, uint64_t number,
 							uint64_t bytes, struct ary_error *err);
 
-/* Whether the durable part of the log is ahead of the file. The file is then written at `due_ns` or
- * later. */
+/* Whether the log is durable further than the file WATERMARK says. If so, the file is written at
+ * `due_ns` or later. */
 bool ary_watermark_file_pending(const struct ary_store *store);
 
 /* Writes the file if an update is pending and due. Failures are logged and otherwise ignored. */

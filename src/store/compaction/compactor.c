@@ -15,21 +15,23 @@
 #include "store/history/key_index_builder.h"
 #include "store/recovery/snapshot.h"
 
-/* A compaction starts when half of all bytes are stale, provided that at least this many are. */
+/* A compaction starts when half of all bytes are stale, but only with at least this many stale
+ * bytes. */
 static const uint64_t HALF_STALE_BYTES_MIN = 4 << 20;
 /* On a full disk, this many stale bytes start a compaction. */
 static const uint64_t FULL_STALE_BYTES_MIN = 1 << 20;
 /* After a failure, no automatic compaction starts for this long. */
 static const uint64_t RETRY_NS = UINT64_C(30000000000);
-/* If no segment was worth a compaction, the next check waits until the stale bytes have grown by 1
- * / QUIET_DIVISOR. */
+/* If no segment was worth a compaction, the next check waits until the stale bytes have grown by a
+ * fraction of 1/QUIET_DIVISOR. */
 enum { QUIET_DIVISOR = 8 };
 /* The wall clock may jump, so the archive is checked for expired files at least this often. */
 static const uint64_t ARCHIVE_CHECK_MS = 3600000;
 /* This many requests may wait for a compaction at the same time. */
 enum { WAITING_MAX = 64 };
 
-/* A full disk retains no tombstones: the space matters more, and change feeds can start over. */
+/* On a full disk no tombstones are retained: the space matters more, and watchers can start
+ * over. */
 uint64_t ary_compactor_retain_ms(struct ary_store *store, enum ary_compaction_effort effort)
 {
 	uint64_t retention_ms = store->options.tombstone_ms;
@@ -131,8 +133,8 @@ static uint64_t request_run(struct ary_store *store, enum ary_compaction_effort 
 	return number;
 }
 
-/* Whether to skip the check: no segment was worth a compaction last time, and STALE_BYTES have
- * hardly grown since. On a full disk a smaller growth triggers the next check. */
+/* Whether to skip the search for segments to compact: the last search found none, and STALE_BYTES
+ * have hardly grown since. On a full disk a smaller growth triggers the next search. */
 static bool is_quiet(struct ary_store *store, uint64_t stale_bytes)
 {
 	uint64_t quiet_bytes = store->committer.quiet_stale_bytes;
@@ -142,8 +144,8 @@ static bool is_quiet(struct ary_store *store, uint64_t stale_bytes)
 	return quiet_bytes > 0 && stale_bytes <= quiet_bytes + more;
 }
 
-/* Wakes the compaction thread when the active segment completes a block, so that the block gets its
- * key index table. */
+/* Wakes the compaction thread when the active segment has grown by another `key_index_block_bytes`,
+ * so that the thread adds this block to the key index. */
 static void note_blocks(struct ary_store *store)
 {
 	const struct ary_segment_entry *active = store->committer.active;
@@ -413,8 +415,9 @@ static void finish_run(struct ary_store *store, const struct ary_error *err)
 	answer_all(answered, &copy);
 }
 
-/* Returns how long to sleep until the archive must be trimmed; UINT64_MAX: no deadline. So a
- * long-running process removes expired archive files even if there are no writes. */
+/* Returns how long the compaction thread may sleep before it must trim the archive; UINT64_MAX: no
+ * deadline. The deadline makes a long-running process remove expired archive files even if there
+ * are no writes. */
 static uint64_t archive_wait_ms(struct ary_store *store)
 {
 	if (!store->options.scrub || atomic_load(&store->read_only))
@@ -441,7 +444,8 @@ static bool wait_for_work(struct ary_store *store, bool *is_run_out)
 	}
 	bool should_continue = !compactor->stopping;
 	*is_run_out = compactor->report.state == ARY_COMPACTION_RUNNING;
-	/* Writing SNAPSHOT needs a started pacer. A run has started the pacer already. */
+	/* Writing SNAPSHOT needs the rate limiter (`pacer`). A compaction run has started it
+	 * already. */
 	if (should_continue && !*is_run_out)
 		ary_pacer_start(&compactor->pacer);
 	ary_mutex_unlock(&compactor->lock);
@@ -457,8 +461,8 @@ void ary_compactor_wake(struct ary_store *store)
 }
 
 /* Commit thread job: considers another compaction, for the bytes that became stale during the run.
- * If the run picked no segment, the current stale bytes count as checked. Otherwise the next run
- * would start at once, and pick nothing again. */
+ * If the run picked no segment, the next run waits until more bytes are stale. Otherwise it would
+ * start at once, and pick nothing again. */
 static void consider_again(struct ary_store *store, struct ary_job *job)
 {
 	struct ary_segment_table_sum sum;

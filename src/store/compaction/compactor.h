@@ -42,11 +42,13 @@ void ary_compactor_stop(struct ary_store *store);
 void ary_compactor_consider(struct ary_store *store);
 
 /* Returns the tombstone cutoff of a compaction with EFFORT: tombstones written at or after this
- * time are retained for change feeds. UINT64_MAX: none are retained. Threads: any. */
+ * time are retained, so that watchers still get them. UINT64_MAX: none are retained. Threads:
+ * any. */
 uint64_t ary_compactor_retain_ms(struct ary_store *store, enum ary_compaction_effort effort);
 
-/* Wakes the compaction thread to consider a new SNAPSHOT and to build key indexes. Called when a
- * segment was sealed, or has another complete block to index. */
+/* Wakes the compaction thread to consider a new SNAPSHOT and to build key indexes
+ * (store/history/key_index.h). Called when a segment was sealed, or has grown by a block that can
+ * be indexed. */
 void ary_compactor_wake(struct ary_store *store);
 
 #endif

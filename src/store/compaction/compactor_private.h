@@ -13,11 +13,12 @@ enum { ARY_UNREADABLE_MAX = 16 };
 struct ary_compactor {
 	struct ary_thread thread;
 	struct ary_pacer pacer; /* rate limiter; stopping it cancels the run */
-	/* slots of segments that a merge could not read; compaction thread only */
+	/* The segments that a merge could not read, by their slots in the segment table. Compaction
+	 * thread only. */
 	uint32_t unreadable[ARY_UNREADABLE_MAX];
 	size_t unreadable_count;
-	/* number of the active segment (high 32 bits) and count of its complete key index blocks;
-	 * commit thread only */
+	/* High 32 bits: the number of the active segment. Low 32 bits: how many complete key index
+	 * blocks that segment has. Commit thread only. */
 	uint64_t active_block;
 	struct ary_mutex lock; /* guards all fields below, except the atomic counters */
 	struct ary_cond work;  /* signalled when a run begins, and to end the thread */
@@ -30,7 +31,8 @@ struct ary_compactor {
 	bool cancelled;				/* the current run was cancelled by a request */
 	_Atomic bool stopping; /* the SNAPSHOT writer reads this without the lock */
 	struct ary_compaction_report report;
-	/* ring buffer, indexed by run number; NULL: no earlier run, or no memory */
+	/* Reports of earlier runs: a ring buffer, indexed by run number. NULL: no earlier run, or
+	 * no memory. */
 	struct ary_compaction_report *old_reports;
 	uint64_t started_seq; /* the last seq when the current run began */
 	uint64_t started_ns;  /* when the current run began */

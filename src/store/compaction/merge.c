@@ -30,14 +30,15 @@ struct work {
 	struct ary_segment *output;
 	struct ary_buf buffer;	  /* lines that are not yet in the output */
 	uint64_t lines;		  /* number of lines in the output and the buffer */
-	uint64_t tombstone_bytes; /* bytes of the tombstones among these lines */
+	uint64_t tombstone_bytes; /* bytes of tombstones in the output and the buffer */
 	uint64_t removed_ms;	  /* time of the latest tombstone in the output */
 	/* seq of the last tombstone that was dropped although a change feed may need it; 0: none */
 	uint64_t purged_seq;
 	uint64_t overhead_bytes; /* bytes of control lines, such as the Seal */
-	uint64_t seal_seq;	 /* seq of the last line read; finally of the last Seal */
-	uint64_t needed_seq;	 /* writes up to this seq may have made the merge drop lines */
-	uint64_t needed_ms;	 /* time of the record with `needed_seq` */
+	uint64_t seal_seq;	 /* seq of the last input line read; the output's Seal gets it */
+	/* The merge may have dropped lines because of writes up to this seq. */
+	uint64_t needed_seq;
+	uint64_t needed_ms;		   /* time of the record with `needed_seq` */
 	struct ary_archive_writer archive; /* archives the dropped lines */
 	uint64_t digits;		   /* checksum digits of the first line */
 	bool write_failed;		   /* the last write to the output failed */
@@ -102,8 +103,9 @@ static enum ary_status put_control_line(struct work *work, const struct ary_reco
 	return ARY_OK;
 }
 
-/* Returns the checksum over the merged segments that this merge does not replace. Only the
- * compaction thread creates merged segments, so the checksum stays valid until the next merge. */
+/* Returns a checksum over the first lines of all merged segments that this merge does not replace.
+ * Only the compaction thread creates merged segments, so the checksum stays valid until the next
+ * merge. */
 static uint32_t sum_others(struct work *work)
 {
 	struct ary_segment_table *table = &work->store->segments;
@@ -121,8 +123,8 @@ static uint32_t sum_others(struct work *work)
 	return sum;
 }
 
-/* Writes the Base or Merge line. It has the latest time of any record, because the record with that
- * time may be dropped. */
+/* Writes the output's first line, a Base or Merge record. The line carries the store's latest
+ * timestamp, because the merge may drop the record that has this timestamp. */
 static enum ary_status put_first_line(struct work *work, struct ary_error *err)
 {
 	bool is_replicated = work->store->is_replicated;
@@ -144,9 +146,9 @@ static enum ary_status put_first_line(struct work *work, struct ary_error *err)
 	return status;
 }
 
-/* Finishes the archive file, and writes the Seal. The Seal has the time of the store's last line,
- * because it may become that line. It also states the purged seq of the whole store, because this
- * merge may drop the lines that stated it. */
+/* Finishes the archive file, and writes the output's last line, the Seal. The Seal gets the time of
+ * the log's last line, because the Seal may become the last line itself. The Seal also repeats the
+ * purged seq of the whole store, because this merge may drop the Seal that stated it. */
 static enum ary_status put_seal_line(struct work *work, struct ary_error *err)
 {
 	struct ary_record_archive archive;
@@ -174,7 +176,8 @@ static bool is_tombstone_needed(struct work *work, const struct ary_record *reco
 {
 	const struct ary_merge *merge = work->merge;
 	struct ary_entry entry;
-	/* A later value of the key hides the older values too, and change feeds get that value. */
+	/* If the key has a later value, that value hides the older ones, and watchers get it
+	 * instead of the tombstone. */
 	if (ary_index_get(work->store->index, record->key, &entry) && entry.seq > record->seq)
 		return false;
 	bool may_hide = !merge->is_lowest && record->seq > merge->clean_seq;
@@ -184,7 +187,7 @@ static bool is_tombstone_needed(struct work *work, const struct ary_record *reco
 	return false;
 }
 
-/* Whether the new segment needs RECORD. This decides for every record of a merge. */
+/* Whether RECORD is still live, and so must be copied to the new segment. */
 static bool is_needed(struct work *work, const struct ary_record *record)
 {
 	struct ary_entry entry;
@@ -220,8 +223,8 @@ static enum ary_status copy_line(void *context, const struct ary_scan_line *line
 		work->tombstone_bytes += line->line.size;
 		work->removed_ms = ary_max_u64(work->removed_ms, line->record->time_ms);
 	}
-	/* The latest Term and Members records are never dropped, so count them as overhead. If they
-	 * counted as stale, compactions would never end. */
+	/* The latest Term and Members records (Raft state) are never dropped, so count them as
+	 * overhead. If they counted as stale, compactions would never end. */
 	if (line->record->op == ARY_OP_TERM || line->record->op == ARY_OP_MEMBERS)
 		work->overhead_bytes += line->line.size;
 	return put_line(work, line->line, err);
@@ -257,8 +260,8 @@ static enum ary_status write_lines(struct work *work, struct ary_error *err)
 	return status == ARY_OK ? flush_and_sync(work, err) : status;
 }
 
-/* Writes the Seal, and syncs the output. The Seal confirms everything before it, so that no damage
- * can look like a torn tail. */
+/* Writes the Seal record, and syncs the output. The Seal states that all bytes before it are
+ * durable, so recovery cannot mistake damage there for a torn tail. */
 static enum ary_status write_seal(struct work *work, struct ary_error *err)
 {
 	enum ary_status status = put_seal_line(work, err);
@@ -366,8 +369,8 @@ static struct ary_segment_entry *make_entry(const struct work *work)
 	return entry;
 }
 
-/* Commit thread job: makes the new segment readable by its slot. Raises the purged seq first, so
- * that change feeds know which tombstones the segment lacks. */
+/* Commit thread job: makes the new segment available to readers, so that index entries may point to
+ * it. Raises the purged seq first, so that change feeds know which tombstones the segment lacks. */
 static void publish_slot(struct ary_store *store, struct ary_job *job)
 {
 	const struct move *move = job->context;
@@ -511,8 +514,8 @@ static enum ary_status merge_segments(struct work *work, struct ary_error *err)
 		return status;
 	}
 	status = commit_output(work, err);
-	/* A reader that finds the new segment must also find the lines that it dropped. That
-	 * includes READ_ONLY, because the rename may be durable. */
+	/* Publish the archive file before the new segment, so that a history reader finds every
+	 * dropped line. Do so also after READ_ONLY, because the rename may be durable. */
 	if (status == ARY_OK || status == ARY_READ_ONLY)
 		ary_archive_writer_commit(&work->archive);
 	if (status != ARY_OK)

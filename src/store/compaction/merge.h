@@ -2,10 +2,10 @@
 /* One merge: replaces the adjacent sealed segments `a` to `k` by one segment, while the store is in
  * use. Often the input is a single segment. The merge writes `k.log.tmp`:
  *
- * 1. The first line: Base if `a` is the lowest segment, otherwise Merge. Its `cleaned` is the seq
- *    of the last line in any segment when the merge began. It is never a seq that no line has
- *    yet, because after a crash later writes could get lower seqs.
- * 2. Byte for byte, every Set that is the current value of its key, every live Part, and the
+ * 1. Write the first record: Base if `a` is the lowest segment, otherwise Merge. Its field
+ *    `cleaned` is the seq of the last line in any segment when the merge began. It is never a seq
+ *    that no line has yet, because after a crash later writes could get lower seqs.
+ * 2. Copy, byte for byte, every Set that is the current value of its key, every live Part, and the
  *    tombstones that may still be needed (picker.h).
  * 3. Sync the file. Sync the active segment too, because a line may have been dropped on account
  *    of a later line there.
@@ -17,11 +17,11 @@
  *
  * A crash is safe at every point: store/datadir/inventory.h finds out which segments are in use.
  *
- * A change feed client would keep a deleted key for ever if the tombstone were purged before the
- * client has read it. So a merge also retains each tombstone for `--tombstone-seconds`, unless its
- * key has a later value. A full compaction, or one on a full disk, retains none. The Seal states
- * the purged seq (on disk: "forgotten"), the highest seq of a tombstone that any merge has purged.
- * A client below that seq must start over.
+ * A watcher would keep a deleted key for ever if the tombstone were purged before the watcher has
+ * read it. So a merge also retains each tombstone for `--tombstone-seconds`, unless its key has a
+ * later value. A full compaction, or one on a full disk, retains none. The Seal states the purged
+ * seq (on disk: "forgotten"), the highest seq of a tombstone that any merge has purged. A watcher
+ * below that seq must start over.
  *
  * Memory does not grow with the data: records are copied through one buffer. To point the index to
  * the new file, the merge reads that file again, in batches. Readers keep the old files open until
@@ -35,9 +35,10 @@
 struct ary_merge {
 	struct ary_segment_entry *const *inputs; /* adjacent sealed segments; oldest first */
 	size_t count;
-	bool is_lowest;	    /* no segment is older than the inputs */
-	uint64_t clean_seq; /* every older segment is clean (picker.h) up to this seq */
-	uint64_t seq;	    /* the index has all writes up to this seq */
+	bool is_lowest; /* no segment is older than the inputs */
+	/* No older segment has a value that was overwritten or deleted up to this seq. */
+	uint64_t clean_seq;
+	uint64_t seq; /* the index has all writes up to this seq */
 	/* tombstones since this time are retained for change feeds; UINT64_MAX: none are */
 	uint64_t retain_ms;
 	uint64_t kept_bytes; /* the expected size of the new segment */

@@ -10,8 +10,8 @@ enum {
 	/* If all segments together have at most `bytes_max` / SMALL_DIVISOR bytes, any gain is
 	 * worth a merge. */
 	SMALL_DIVISOR = 256,
-	/* A merge may copy up to its gain / EXTRA_DIVISOR from neighbours that are not worth a
-	 * merge themselves. */
+	/* A merge may include neighbours that are not worth a merge themselves. It copies from them
+	 * about 1/EXTRA_DIVISOR of the bytes that it frees, at most. */
 	EXTRA_DIVISOR = 4,
 };
 
@@ -19,7 +19,9 @@ struct score {
 	uint64_t gain; /* bytes that a merge drops */
 	uint64_t kept; /* bytes that a merge copies */
 	bool is_worthwhile;
-	bool blocks; /* blocks more bytes of tombstones than its own size, so any gain is enough */
+	/* Newer segments must keep tombstones because of this segment's dead values, and those
+	 * tombstones outweigh this segment. So any gain is worth a merge. */
+	bool blocks;
 };
 
 /* A candidate merge: the segments from `first` to `end`, exclusive. */
@@ -83,8 +85,8 @@ static bool can_merge(const struct picker *picker, const struct ary_picker_segme
 	return !segment->unreadable && kept_bytes <= picker->limits->room_bytes;
 }
 
-/* Estimates the gain of merging each segment. The gain includes the tombstones if all older
- * segments are clean (picker.h), or will be after their own merges. */
+/* Estimates the gain of merging each segment. The gain includes the segment's tombstones only if no
+ * older segment will have dead values after this pass. */
 static void estimate(struct picker *picker)
 {
 	bool clean = true;
@@ -100,8 +102,8 @@ static void estimate(struct picker *picker)
 	}
 }
 
-/* Returns the bytes of tombstones in SEGMENT, if the segment would be merged once they can be
- * dropped. Otherwise returns 0. */
+/* Returns the bytes of tombstones that a merge of SEGMENT would drop if no older segment needed
+ * them. Returns 0 if SEGMENT would not be merged even then. */
 static uint64_t blocked_bytes(const struct picker *picker, const struct ary_picker_segment *segment)
 {
 	uint64_t gain = segment->dead + segment->marks + segment->tombstones;
@@ -116,7 +118,8 @@ static uint64_t blocked_bytes(const struct picker *picker, const struct ary_pick
 static void find_blocking(struct picker *picker)
 {
 	uint64_t blocked = 0;
-	uint64_t blocking = 0; /* bytes of the older segments that block these tombstones */
+	/* bytes of the older segments that keep the `blocked` tombstones alive */
+	uint64_t blocking = 0;
 	for (size_t i = 0; i < picker->count; i++) {
 		const struct ary_picker_segment *segment = &picker->segments[i];
 		const struct score *score = &picker->scores[i];
@@ -133,8 +136,8 @@ static void find_blocking(struct picker *picker)
 	}
 }
 
-/* Picks one merge of all segments if they are small, because copying them costs next to nothing.
- * Returns whether it did. */
+/* If all segments together are small, picks one merge of all of them, because copying costs next to
+ * nothing. Returns whether it picked that merge. */
 static bool pick_all(struct picker *picker)
 {
 	uint64_t bytes = 0;

@@ -5,20 +5,20 @@
  * are merged into one. A neighbour that is not worth it is included if copying it costs little
  * compared with the space won. Otherwise segments would shrink, but never become fewer.
  *
+ * A segment is "clean" up to a seq if no write up to that seq has overwritten or deleted one of its
+ * values. A merged segment is clean up to the seq `cleaned` in its first record. Any segment is
+ * clean up to the last seq if all of its Sets are current values.
+ *
  * A tombstone (Rm or Expire) can be dropped only if no lower (older) segment holds a value that it
  * hides. That is so in these cases:
- * - The merge includes the lowest segment, and so begins with Base.
+ * - The merge includes the lowest segment, and so begins with a Base record.
  * - The key has a later value, whose line hides the older ones.
  * - Every lower segment is clean up to the seq of the tombstone.
  * A merge may also drop a tombstone if it keeps a later one of the same key.
  *
- * A segment is "clean" up to a seq if no line up to that seq has replaced or removed one of its
- * values. A merged segment is clean up to its `cleaned`. Any other segment is clean if all of its
- * Sets are current values.
- *
- * So a segment is also worth a merge if the tombstones that it blocks have more bytes than the
- * segment itself. Tombstones that are retained for change feeds count as live. Otherwise a segment
- * full of them would be rewritten again and again.
+ * So a segment with dead values blocks the tombstones in newer segments. It is also worth a merge
+ * if those tombstones have more bytes than the segment itself. Tombstones that are retained for
+ * change feeds count as live. Otherwise a segment full of them would be rewritten again and again.
  *
  * Threads: the functions use only the caller's memory. */
 #ifndef ARY_STORE_COMPACTION_PICKER_H
@@ -38,7 +38,7 @@ struct ary_picker_segment {
 	uint64_t retained;   /* tombstones that are retained for change feeds */
 	uint64_t dead;	     /* overwritten or deleted values */
 	uint64_t marks;
-	bool active;	 /* not sealed yet, so never merged just as a cheap neighbour */
+	bool active;	 /* not sealed yet, so merged only if it is worth a merge itself */
 	bool unreadable; /* a merge could not read the segment; never picked */
 	bool merged;	 /* the output of a merge, so some records are gone */
 };
@@ -63,15 +63,17 @@ struct ary_pick {
 	size_t too_large; /* segments that are worth a merge, but do not fit on the disk */
 };
 
-/* Returns the space usage of the segment ENTRY. Tombstones since RETAIN_MS are retained for change
- * feeds (store/core/segment_table.h). */
+/* Returns the space usage of the segment ENTRY. Tombstones written at or after the time RETAIN_MS
+ * count as retained for change feeds (store/core/segment_table.h). */
 struct ary_picker_segment ary_picker_segment_of(const struct ary_segment_entry *entry,
 						uint64_t retain_ms);
 
 /* Excludes the newest segments from compaction, because other nodes may need their records to catch
- * up. SEGMENTS has COUNT items, oldest first. Excludes as many bytes as the live data has, but at
- * most FREE_BYTES and at least BYTES_MIN. A node that copies the store can then catch up, if the
- * cluster writes less than half as fast as the node copies. Returns how many segments remain. */
+ * up. SEGMENTS has COUNT items, oldest first. Returns how many segments remain.
+ *
+ * Excludes whole segments until they reach a target size, and stops at a merged segment. The target
+ * is the size of the live data, but at most FREE_BYTES and at least BYTES_MIN. A node that copies
+ * the store can then catch up, if the cluster writes less than half as fast as the node copies. */
 size_t ary_picker_skip_recent(const struct ary_picker_segment *segments, size_t count,
 			      uint64_t free_bytes, uint64_t bytes_min);
 

@@ -12,16 +12,17 @@ enum { POLL_MS = 10 };
 struct purge {
 	uint64_t seq;
 	uint64_t deadline_ms;
-	/* the segment that was active at the first poll, or NULL */
+	/* the segment that was active when the wait began, or NULL */
 	const struct ary_segment_entry *active;
 	bool is_done;
 	enum ary_status status;
 	struct ary_error *err;
 };
 
-/* Seals the segment that was active at the first poll. BUSY if it ends with uncommitted entries.
- * Under load a follower's segment always does, except just before the follower appends the next
- * entries. */
+/* Seals the segment that was active when the wait began, so that it can be merged. BUSY if it ends
+ * with uncommitted Raft entries. Under load, a follower's segment nearly always does. The exception
+ * is the instant before the follower appends the next entries, so `wants_seal` asks for a seal
+ * then. */
 static enum ary_status seal(struct ary_store *store, struct purge *purge)
 {
 	struct ary_committer *committer = &store->committer;

@@ -18,8 +18,8 @@
  * divided by this. */
 enum { REQUESTED_DIVISOR = 4 };
 
-/* A compaction leaves 1 / RESERVE_DIVISOR of the disk reserve free for deletes, but at most 1 /
- * FREE_DIVISOR of the free space. */
+/* A compaction leaves some disk space free for deletes: the disk reserve divided by
+ * RESERVE_DIVISOR, but at most the free space divided by FREE_DIVISOR. */
 enum { RESERVE_DIVISOR = 4, FREE_DIVISOR = 2 };
 
 struct run {
@@ -27,7 +27,7 @@ struct run {
 	enum ary_compaction_effort effort;
 	bool skips_unreadable; /* skip segments that an earlier merge could not read */
 	uint64_t room_bytes;
-	uint64_t retain_ms; /* later tombstones are retained for change feeds */
+	uint64_t retain_ms; /* tombstones since this time are retained for watchers */
 	/* The segments that the picker chooses from, oldest first. */
 	struct ary_segment_entry **candidates;
 	struct ary_picker_segment *usage;
@@ -156,9 +156,9 @@ static void choose(struct ary_store *store, struct ary_job *job)
 	pick_segments(run);
 	if (picks_active(run))
 		run->status = ary_append_seal(store, run->err);
-	/* Use the seq of a stored record, not the store's own seq, which may be higher. After a
-	 * crash, later writes could get seqs below the store's own, and the merged segments would
-	 * wrongly count as clean of them. */
+	/* Use the seq of the last stored record. The store's seq counter may be higher, and after a
+	 * crash new writes could get seqs below that counter. The merged segments would then
+	 * wrongly claim to have taken those writes into account. */
 	run->seq = store->committer.seq_stored;
 }
 
@@ -193,14 +193,15 @@ static void report_selection(const struct run *run)
 	ary_mutex_unlock(&compactor->lock);
 }
 
-/* Returns the seq up to which segment I is clean (picker.h) if it is not merged. */
+/* Returns the seq up to which no write has overwritten or deleted a value in segment I (see "clean"
+ * in picker.h). For a segment that this pass does not rewrite. */
 static uint64_t clean_seq(const struct run *run, size_t i)
 {
 	return run->usage[i].dead == 0 ? run->seq : run->candidates[i]->cleaned;
 }
 
-/* Lowers *CLEAN to the seq up to which the unmerged segments FIRST to END - 1 are all clean
- * (picker.h). */
+/* Lowers *CLEAN to the lowest clean_seq of the segments FIRST to END - 1, which this pass does not
+ * rewrite. */
 static void lower_clean(const struct run *run, size_t first, size_t end, uint64_t *clean)
 {
 	for (size_t i = first; i < end; i++) {
@@ -216,10 +217,10 @@ static bool is_local_failure(const struct run *run, enum ary_status status)
 	       (status == ARY_NO_SPACE || status == ARY_CORRUPT || status == ARY_IO);
 }
 
-/* Runs the picked merges, oldest segments first: once the older segments are clean, later merges
- * can drop tombstones. If one merge does not fit on the disk, the others are still tried. An
- * unreadable segment ends the pass, because the pick relies on that segment for its neighbours and
- * for the tombstones in newer segments. */
+/* Runs the picked merges, oldest segments first: once the older segments have no dead values, later
+ * merges can drop tombstones. If one merge does not fit on the disk, the others are still tried. An
+ * unreadable segment ends the pass, because the picker chose the other merges assuming that this
+ * segment would be merged. */
 static enum ary_status run_merges(struct run *run, struct ary_error *err)
 {
 	uint64_t clean = run->seq;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Applies records to the index, and makes a batch atomic for readers. The records that they replace
- * are counted as stale in their segments.
+/* Applies records to the index, and makes a batch atomic for readers. Each replaced or removed
+ * value is counted as stale in its segment.
  *
  * Threads: the thread that may change the index at the time: the commit thread, or the thread that
  * opens the store. Any thread may call ary_apply_await_batch. */
@@ -23,9 +23,9 @@ ARY_MUST_CHECK enum ary_status ary_apply_put_keys(struct ary_store *store,
 /* Removes KEY, if the index has it. */
 void ary_apply_remove_key(struct ary_store *store, struct ary_bytes key);
 
-/* Waits until no batch is being applied to the index. A reader that calls this first sees the whole
- * batch once any reader has seen a part of it. Costs one atomic load if there is no batch. Threads:
- * any. */
+/* Waits until no batch is being applied to the index. Readers call this before a look-up: once any
+ * reader has seen one write of a batch, later readers then see all its writes. Costs one atomic
+ * load if there is no batch. Threads: any. */
 void ary_apply_await_batch(struct ary_store *store);
 
 /* Blocks readers while a batch is applied. Only for the thread that changes the index. */

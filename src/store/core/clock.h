@@ -4,12 +4,12 @@
  * The store's time is the host's wall clock, but never earlier than the last record in the log. So
  * if the wall clock is set back, values that had expired by the time of that record stay expired,
  * also after a restart and in a read-only process. The commit thread first writes the Expire
- * records of all those values. Only then does its next record get the wall clock's time again. A
- * process that finds that record last in the log needs no other time.
+ * records of all those values. Only then do new records get the wall clock's earlier time. So a
+ * later open needs only the time of the last record.
  *
  * The server generates keys that sort by time, so the store also tracks the latest time that it has
- * ever seen. A Mark that has only a time persists it. That Mark does not count as the last
- * record. */
+ * ever seen (`latest_ms`). A Mark record that has only a time persists `latest_ms`. The store's
+ * time ignores such a Mark. */
 #ifndef ARY_STORE_CORE_CLOCK_H
 #define ARY_STORE_CORE_CLOCK_H
 
@@ -28,17 +28,19 @@ uint64_t ary_clock_local_ms(struct ary_store *store);
 uint64_t ary_clock_now_ms(struct ary_store *store);
 
 /* Whether the store's time is only a guess: this node is a follower, and no leader has sent its
- * time since the open. The node then uses its own clock, which may be wrong. So a guess hides
- * values from readers, but expires none permanently. Once false, this stays false. Threads: any. */
+ * time since the open. The node then uses its own clock, which may be wrong. So values that have
+ * expired by a guessed time are hidden from readers, but not marked as expired. Once false, this
+ * stays false. Threads: any. */
 bool ary_clock_is_guessed(struct ary_store *store);
 
 /* Returns the clock readings against which expiry is checked now. On a follower only the leader's
  * time counts, so that all nodes give the same answer. Threads: any. */
 struct ary_instant ary_clock_now(struct ary_store *store);
 
-/* Returns the expiry, on both clocks, of a value that expires at EXPIRES_MS. NOW_MS is the current
- * time on the clock of EXPIRES_MS, and the remaining TTL counts from now. Returns all zero if
- * EXPIRES_MS is 0, which means no TTL. Threads: any. */
+/* Returns when a value expires, by the store's time and by the monotonic clock. EXPIRES_MS is its
+ * expiry time, and NOW_MS is the current time on the same clock. Their difference, the remaining
+ * TTL, is added to the monotonic clock. Returns all zero if EXPIRES_MS is 0, which means no TTL.
+ * Threads: any. */
 struct ary_instant ary_clock_expiry(struct ary_store *store, uint64_t expires_ms, uint64_t now_ms);
 
 /* Whether the store's time is held at the last record's: the wall clock was set back, and values
@@ -50,10 +52,12 @@ bool ary_clock_is_held(struct ary_store *store);
  * follower and while ary_clock_is_held. */
 uint64_t ary_clock_next_record_ms(struct ary_store *store);
 
-/* Notes that the last records in the log have TIME_MS. */
+/* Notes that the log now ends with records of time TIME_MS. The store's time is never earlier than
+ * that. */
 void ary_clock_note_last(struct ary_store *store, uint64_t time_ms);
 
-/* Notes that a record in the log has TIME_MS. Records after it may have earlier times. */
+/* Notes that some record in the log has TIME_MS, which may raise `latest_ms`. Later records may
+ * have earlier times, so this does not change the store's time. */
 void ary_clock_note_record(struct ary_store *store, uint64_t time_ms);
 
 #endif

@@ -11,8 +11,8 @@ enum ary_ttl_state ary_expiry_check_entry(struct ary_store *store, struct ary_by
 		return ARY_TTL_LIVE;
 	if (entry->expiry.ms[ARY_CLOCK_STORE] == 0)
 		return ARY_TTL_EXPIRED;
-	/* The time must be read after the caller has found ENTRY. In the opposite order it could be
-	 * the time of an earlier record, which says nothing about a value written since. */
+	/* Read the store's time only after ENTRY was found. A time read earlier may be from before
+	 * the clock was set back, and would wrongly expire a value written since. */
 	if (!ary_clock_is_guessed(store)) {
 		struct ary_instant now = ary_clock_now(store);
 		return ary_instant_is_reached(entry->expiry, now)

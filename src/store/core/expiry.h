@@ -27,9 +27,9 @@
 struct ary_store;
 
 /* Checks whether the value of KEY, whose index entry was ENTRY, has expired. An expired value stays
- * expired, even if the clock is set back before any record is written; but see
- * ary_clock_is_guessed. SUPERSEDED: the expiry time has passed, and KEY has been overwritten or
- * removed meanwhile. Threads: any. */
+ * expired, even if the clock is set back before any record is written. The exception is a value
+ * that expired while ary_clock_is_guessed. ARY_TTL_SUPERSEDED: the expiry time has passed, and KEY
+ * has been overwritten or removed meanwhile. Threads: any. */
 enum ary_ttl_state ary_expiry_check_entry(struct ary_store *store, struct ary_bytes key,
 					  const struct ary_entry *entry);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The only functions that a lower folder of the store calls in a higher one. They all run inside
- * the group commit, between steps whose order matters for durability. They are plain calls, because
- * each has one implementation. A feature that only needs a notification belongs in struct
- * ary_store_callbacks instead.
+/* The upcalls of the store: the only functions that a lower folder calls in a higher one. They all
+ * run on the write path, between steps whose order matters for durability. They are plain calls,
+ * not function pointers, because each has one implementation. A feature that only needs a
+ * notification belongs in struct ary_store_callbacks instead.
  *
  * Threads: the commit thread's; also open before that thread runs, and close after it. */
 #ifndef ARY_STORE_CORE_HOOKS_H
@@ -26,17 +26,20 @@ struct ary_write;
 /* Whether the active segment has no uncommitted records. */
 bool ary_raft_log_is_committed(const struct ary_store *store);
 
-/* Adds RECORD, the first record of a segment, with the current term. NO_MEMORY. */
+/* Adds RECORD, the first record of a segment, to APPEND, and sets its Raft term. Fails with
+ * NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_put_first_line(struct ary_store *store,
 							   struct ary_append *append,
 							   struct ary_record *record);
 
-/* Adds the Mark that comes before the data of a group. NO_MEMORY. */
+/* Adds to APPEND the Mark record that precedes the data records of each group, and stores the
+ * commit index. Fails with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_put_mark(struct ary_store *store,
 						     struct ary_append *append);
 
-/* Appends a Mark, so that the next open treats all records that are now in the index as committed.
- * A full disk is no error: the node may then have to learn again what is committed. */
+/* Persists the Raft commit index in a Mark record, so that the next open treats all records that
+ * are now in the key index as committed. A full disk is no error: the node may then have to learn
+ * the commit index again. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_persist_commit(struct ary_store *store,
 							   struct ary_error *err);
 
@@ -63,8 +66,8 @@ void ary_raft_log_clear_drops(struct ary_store *store);
  * Whether this shard owns a key is a precondition of a write, and an earlier write of the same
  * group may change the answer. A new placement table must become visible with its group. */
 
-/* Turns on sharding, if the first migration step among WRITES allows that. WRITES may have no step.
- * NOT_LEADER: this node may no longer write. */
+/* Turns on sharding, if the first migration step among WRITES allows that. It is fine if WRITES
+ * have no step. NOT_LEADER: this node may no longer write. */
 ARY_MUST_CHECK enum ary_status ary_placements_bootstrap_for(struct ary_store *store,
 							    const struct ary_write *writes,
 							    struct ary_error *err);
@@ -73,8 +76,8 @@ ARY_MUST_CHECK enum ary_status ary_placements_bootstrap_for(struct ary_store *st
  * MOVING: another shard owns the key or is about to, or WRITE belongs to an earlier migration.
  * UNPLACED: the owner of the key is unknown.
  * DENIED: WRITE would change the placement map, but is no migration step.
- * CONFLICT: this step is not possible now. If `seq` of WRITE is not 0, the copy of the keys lacks
- * changes up to that seq. */
+ * CONFLICT: WRITE is a migration step that is not possible now. If `seq` of WRITE is not 0, the
+ * target shard's copy still lacks changes up to that seq. */
 ARY_MUST_CHECK enum ary_status ary_placements_check_write(struct ary_store *store,
 							  struct ary_write *write,
 							  struct ary_error *err);
@@ -85,7 +88,8 @@ ARY_MUST_CHECK enum ary_status ary_placements_fill_step(struct ary_store *store,
 							struct ary_write *write,
 							struct ary_error *err);
 
-/* Notes that WRITE was added to the group. Its seq is the last one that the store has assigned. */
+/* Tells the sharding state that WRITE was just added to the group. WRITE must have the last seq
+ * that the store has assigned. */
 void ary_placements_note_write(struct ary_store *store, const struct ary_write *write);
 
 /* Call this when a group begins. Discards the placement tables left from a failed group. */

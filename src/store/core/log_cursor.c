@@ -22,9 +22,10 @@ static size_t find_locked(const struct ary_segment_table *table, uint64_t seq)
 	return 0;
 }
 
-/* Pins segment I. Its counters tell whether it is clean: they count a Set as live before the index
- * has it, and as dead before the seq that replaced it is visible. While a merge relocates records,
- * the counters are unreliable, so no segment counts as clean. */
+/* Pins segment I into OUT. The segment is clean if it has no dead bytes, that is, no superseded
+ * Sets or parts. Its counters are safe to use for that: a Set counts as live before the index has
+ * it, and as dead before the seq that replaced it is visible. While a merge relocates records, the
+ * counters are unreliable, so no segment counts as clean. */
 static void pin_locked(const struct ary_segment_table *table, size_t i,
 		       enum ary_log_cursor_extent extent, struct ary_pinned_segment *out)
 {
@@ -67,8 +68,8 @@ enum ary_status ary_log_cursor_pin(struct ary_store *store, uint64_t seq,
 	for (;;) {
 		ary_rwlock_read(&table->lock);
 		/* Read the announced seq first, and under the lock. Then the segments and sizes
-		 * read below cover all lines up to this seq. And the compactions whose output is in
-		 * the table have dropped lines only because of writes up to this seq. */
+		 * read below cover all lines up to this seq. Also, no merged segment in the table
+		 * lacks a line because of a write after this seq. */
 		*announced_out = atomic_load(&store->visibility.announced_seq);
 		size_t first = find_locked(table, seq);
 		size_t count = table->count - first;

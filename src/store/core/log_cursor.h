@@ -49,15 +49,18 @@ struct ary_log_cursor {
 };
 
 enum ary_log_cursor_extent {
-	ARY_CURSOR_FIRST_SEGMENT, /* only the first segment that may have a line after the seq */
+	/* only the first segment that may have a line after the starting seq */
+	ARY_CURSOR_FIRST_SEGMENT,
 	ARY_CURSOR_ALL_SEGMENTS,
 	ARY_CURSOR_WITH_UNCOMMITTED, /* all segments, with Raft's uncommitted entries */
 };
 
-/* Pins the segments that have the lines after SEQ. CURSOR must have none pinned. *ANNOUNCED_OUT
- * gets the announced seq (visibility.h). If all segments are pinned, they have every line that the
- * state at that seq needs: no compaction has dropped a line because of a later write. That seq may
- * become visible to readers only a moment later. NO_MEMORY. */
+/* Pins the segments that have the lines after SEQ. CURSOR must have none pinned. Fails with
+ * NO_MEMORY.
+ *
+ * *ANNOUNCED_OUT gets the announced seq (visibility.h), which readers may see only a moment later.
+ * If EXTENT pins all segments, they have every line that the store's state at that seq needs: no
+ * compaction has dropped a line because of a later write. */
 ARY_MUST_CHECK enum ary_status ary_log_cursor_pin(struct ary_store *store, uint64_t seq,
 						  enum ary_log_cursor_extent extent,
 						  struct ary_log_cursor *cursor,
@@ -76,7 +79,7 @@ ARY_MUST_CHECK enum ary_status ary_pinned_segment_verify(const struct ary_pinned
 ARY_MUST_CHECK enum ary_status ary_log_cursor_next(struct ary_log_cursor *cursor, uint64_t seq,
 						   struct ary_bytes *out, struct ary_error *err);
 
-/* Prefetches the line that the next ary_log_cursor_next with SEQ returns, so that this call needs
+/* Prefetches the line that the next ary_log_cursor_next with SEQ will return, so that it then needs
  * no I/O. CORRUPT, IO, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_log_cursor_peek(struct ary_log_cursor *cursor, uint64_t seq,
 						   struct ary_error *err);

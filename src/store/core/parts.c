@@ -282,7 +282,8 @@ bool ary_parts_drop_due(struct ary_store *store)
 	ary_mutex_lock(&parts->lock);
 	struct ary_upload *upload = parts->due;
 	parts->due = NULL;
-	/* Unlink each upload. Until then its parts are live, and a compaction copies them. */
+	/* Remove each upload from the hash table. While an upload is in the table, its parts count
+	 * as live, and a compaction copies them. */
 	for (struct ary_upload *each = upload; each != NULL; each = each->due_next) {
 		if (store->is_replicated && each->large.count == 0 && each->by_upload.number > 0)
 			ary_raft_log_queue_drop(store, each->by_upload.number);
@@ -446,8 +447,8 @@ void ary_parts_abort_held(struct ary_upload **held, uint64_t first, uint64_t las
 	}
 }
 
-/* CORRUPT if UPLOAD is a current value and lacks a part. SNAPSHOT may have attached it to its Set
- * before all its parts were found. */
+/* Fails with CORRUPT if UPLOAD is a key's current value and lacks a part. Loading SNAPSHOT attaches
+ * an upload to its Set before all parts are found, so this is checked afterwards. */
 static enum ary_status check_complete(const struct ary_upload *upload, struct ary_error *err)
 {
 	uint64_t part = 0;

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /* Tracks where the parts of large values are, and which of them are live. See docs/FORMAT.md,
- * "Large values".
+ * "Large values". An upload is the set of parts of one large value, also after the value is
+ * complete.
  *
  * Uploads are reference counted. References are held by: the code that uploads the value, the Set
  * that refers to the upload while it is its key's value, a replay until it ends, and each reader.
  * When the last reference is released, the upload is dropped, and its parts become stale.
  *
- * Threads: only the commit thread adds, moves and drops parts (or recovery, before that thread
- * starts, and its loader, which only retires). Any thread may look up uploads, and take and release
- * references. The lock is held briefly, never together with another lock, and never during I/O.
+ * Threads: only the commit thread adds, moves and drops parts. Before that thread starts, recovery
+ * does, and recovery's loader calls only ary_parts_retire. Any thread may look up uploads, and take
+ * and release references. The lock is held briefly, never together with another lock, and never
+ * during I/O.
  * Memory: 16 bytes for each part, and about 220 for each upload. */
 #ifndef ARY_STORE_CORE_PARTS_H
 #define ARY_STORE_CORE_PARTS_H
@@ -25,8 +27,9 @@ struct ary_segment;
 struct ary_store;
 struct ary_write;
 
-/* An entry of the hash table of uploads. An upload has two, with different keys in `number`: the
- * seq of its first part, and the seq of its Set. Seqs are unique, so no two uploads share a key. */
+/* An entry of the hash table of uploads. Each upload has two entries, with different keys in
+ * `number`: the seq of its first part, and the seq of its Set. Seqs are unique, so no two uploads
+ * share a key. */
 struct ary_parts_link {
 	uint64_t number;
 	struct ary_upload *upload;
@@ -51,13 +54,14 @@ struct ary_upload {
 	uint64_t location_count;
 	uint64_t location_capacity;
 	uint64_t refs;
-	bool is_current;	     /* its Set is the key's current value */
-	uint64_t retired_seq;	     /* the last seq when its Set was replaced or removed; or 0 */
-	struct ary_upload *due_next; /* in the list `due`, or in a replay's list */
+	bool is_current;      /* its Set is the key's current value */
+	uint64_t retired_seq; /* the store's seq when its Set was replaced or removed; or 0 */
+	struct ary_upload *due_next; /* next in `due` of struct ary_parts, or in a replay's list */
 	/* Only for the thread that changes the parts. */
 	struct ary_record_large large; /* as recorded in its Set */
 	struct ary_upload_state stored;
-	struct ary_upload_state decided; /* `stored`, plus the writes of the current group */
+	/* `stored`, plus the writes accepted into the current group */
+	struct ary_upload_state decided;
 	/* Only for the code that uploads the value. */
 	uint64_t tag;
 	uint64_t next_part; /* how many parts ary_upload_next has made */
@@ -80,14 +84,14 @@ void ary_parts_release(struct ary_parts *parts);
 ARY_MUST_CHECK struct ary_upload *ary_parts_new(struct ary_store *store, uint64_t seq);
 
 /* ---- For the thread that changes the parts ----
- * In the functions below, an upload's own seq is the seq of its first part. */
+ * An upload is identified by the seq of its first part: "the upload with SEQ". */
 
 /* Makes room for part NUMBER of UPLOAD, so that ary_parts_put cannot fail. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_parts_reserve(struct ary_upload *upload, uint64_t number);
 
-/* Adds part NUMBER of UPLOAD, which is at LOCATION. SEQ is the upload's own, and from now on the
- * upload can be found by it. The caller has counted the part as live. Returns false if the upload
- * has that part already. */
+/* Adds part NUMBER of UPLOAD, which is at LOCATION. SEQ is the seq of the upload's first part, by
+ * which UPLOAD can be found from now on. The caller has counted the part as live. Returns false if
+ * UPLOAD has that part already. */
 bool ary_parts_put(struct ary_upload *upload, uint64_t seq, uint64_t number,
 		   const struct ary_location *location);
 
@@ -115,7 +119,8 @@ void ary_parts_unref_now(struct ary_upload *upload);
 /* Drops the uploads that ary_parts_unref has queued in `due`. Returns whether there were any. */
 bool ary_parts_drop_due(struct ary_store *store);
 
-/* Returns the upload with SEQ, or NULL. Returns borrowed while the upload is referenced. */
+/* Returns the upload whose first part has SEQ, or NULL. It is borrowed, and valid while it is
+ * referenced. */
 struct ary_upload *ary_parts_find(struct ary_parts *parts, uint64_t seq);
 
 /* Called for each upload. Returning false stops the iteration. */
@@ -147,16 +152,18 @@ void ary_parts_unref(struct ary_upload *upload);
  * Recovery holds a reference to every upload that it finds, until it has read all segments. These
  * uploads form the list HELD, linked by `due_next`. */
 
-/* Returns the upload with SEQ. If it is new, creates it and adds it to HELD. NULL: no memory. */
+/* Returns the upload whose first part has SEQ. If there is none, creates it and adds it to HELD,
+ * recovery's list of uploads. NULL: no memory. */
 struct ary_upload *ary_parts_hold_new(struct ary_store *store, struct ary_upload **held,
 				      uint64_t seq);
 
-/* Releases the uploads in HELD with seqs from FIRST to LAST. They will never get a Set. */
+/* Releases the uploads in recovery's list HELD whose first parts have seqs from FIRST to LAST. They
+ * will never get a Set. */
 void ary_parts_abort_held(struct ary_upload **held, uint64_t first, uint64_t last);
 
-/* Releases the uploads in HELD, so that only the parts of current values stay live. In a replicated
- * store, uploads without a Set stay in HELD, because the leader may continue them. CORRUPT: a
- * current value lacks a part. */
+/* Releases the uploads in recovery's list HELD, so that only the parts of current values stay live.
+ * In a replicated store, uploads without a Set stay in HELD, because the leader may continue them.
+ * CORRUPT: a current value lacks a part. */
 ARY_MUST_CHECK enum ary_status ary_parts_finalize_held(struct ary_store *store,
 						       struct ary_upload **held,
 						       struct ary_error *err);
@@ -178,7 +185,7 @@ ARY_MUST_CHECK enum ary_status ary_upload_fill(const struct ary_store *store,
 					       const struct ary_write *write, uint64_t seq,
 					       struct ary_record *record);
 
-/* Notes that the record of WRITE, with SEQ, is in the group. */
+/* Advances the upload of WRITE, whose record with SEQ was accepted into the current group. */
 void ary_upload_decided(const struct ary_store *store, const struct ary_write *write, uint64_t seq);
 
 /* Rolls back the upload of WRITE to its stored state, because the group of WRITE was not stored. */

@@ -3,7 +3,8 @@
 
 #include "store/core/state.h"
 
-/* The burst allowance: unused time is credited up to this much, and shorter waits are deferred. */
+/* The burst allowance: idle time earns at most this much credit, and a wait shorter than this is
+ * put off. */
 static const uint64_t SLACK_NS = 20000000;
 
 void ary_pacer_init(struct ary_pacer *pacer)

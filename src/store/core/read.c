@@ -82,7 +82,8 @@ uint64_t ary_store_seq_of(struct ary_store *store, struct ary_bytes key)
 /* How to read, and which value the caller already has; see ary_store_get_cached. */
 struct read_options {
 	bool may_block;
-	const struct ary_entry *listed; /* entry for the first try; NULL: look KEY up */
+	/* a scan's entry, for the first try; NULL: look the key up */
+	const struct ary_entry *listed;
 	ary_store_holds holds;
 	void *context;
 };
@@ -100,7 +101,8 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 		entry = *options->listed;
 	else if (!ary_index_get(store->index, key, &entry))
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
-	/* HOLDS cannot spare the read of a value with a TTL, because it may have expired. */
+	/* Skip the read if the caller has cached the value with this seq. A value with a TTL is
+	 * always read, because it may have expired. */
 	if (!entry.has_ttl && options->holds != NULL &&
 	    options->holds(options->context, entry.seq)) {
 		ary_block_clear(out, sizeof(*out));
@@ -136,7 +138,7 @@ static enum ary_status get(struct ary_store *store, struct ary_bytes key,
 	enum ary_status status;
 	bool gone;
 	ary_apply_await_batch(store);
-	/* The loop terminates: a value is gone only after the index has the key's next state. */
+	/* The loop terminates: `gone` is set only after the index has the key's next state. */
 	do {
 		status = try_get(store, key, options, out, &gone, err);
 		options->listed = NULL;
@@ -222,7 +224,8 @@ static enum ary_status read_part(struct ary_value *value, uint64_t number, bool 
 				 struct ary_error *err)
 {
 	struct ary_record record;
-	/* A part of an earlier value needs an archive file to be opened, which may block too. */
+	/* A part of a historical value may be in an archive file, and opening that file may
+	 * block. */
 	if (value->part_source != NULL && !may_block)
 		return ary_fail(err, ARY_WOULD_BLOCK, "the part may be in a history file");
 	enum ary_status status =

@@ -78,7 +78,7 @@ static void run(void *context)
 		job->run(job->context);
 }
 
-/* Starts a thread if more jobs could have a slot than there are threads. */
+/* Starts another thread if more jobs could run at once than there are threads. */
 static void grow_locked(struct ary_read_pool *pool) ARY_REQUIRES(&pool->lock)
 {
 	uint64_t wanted = 0;

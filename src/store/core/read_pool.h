@@ -17,8 +17,9 @@
 
 struct ary_store;
 
-/* Each class has its own queue. Pages and feeds may use only a few slots, so they cannot starve
- * reads of one record. Within that limit they have priority, so they do not starve either. */
+/* The kinds of read jobs; each has its own queue. List pages and feeds may use only a few of the
+ * pool's slots, so they cannot starve reads of one record. Within that limit they have priority, so
+ * they do not starve either. */
 enum ary_read_class {
 	ARY_READ_PAGE,	 /* reads the records of a page of a listing */
 	ARY_READ_FEED,	 /* reads the log for a watcher that is behind */
@@ -28,7 +29,7 @@ enum ary_read_class {
 
 enum {
 	ARY_READ_SLOTS = 32,	 /* of all classes together; as many threads may start */
-	ARY_READ_BULK_SLOTS = 8, /* the limit for pages, and separately for feeds */
+	ARY_READ_BULK_SLOTS = 8, /* the most slots for list pages, and as many for feeds */
 };
 
 /* Allocated by the caller, and borrowed until ary_read_job_finish. */

@@ -27,7 +27,7 @@
 struct ary_store;
 struct ary_upload;
 
-/* The records from seq FIRST on, up to the next run, belong to TERM. */
+/* A run of consecutive records of one Raft term: from seq `first` up to the next run. */
 struct ary_term_run {
 	uint64_t first;
 	uint64_t term;
@@ -35,12 +35,12 @@ struct ary_term_run {
 
 /* The state of a replicated store's log, as Raft needs it. */
 struct ary_replicated_log {
-	uint64_t base;	    /* a committed seq; all later records can be read one by one */
+	uint64_t base;	    /* a committed seq; no later record has been compacted away */
 	uint64_t committed; /* the commit index: the highest seq known to be committed */
 	uint64_t last;
 	const struct ary_members *members; /* as of `committed`; borrowed */
-	/* Only right after the open: the membership in the Members record at `next_seq`, which is
-	 * not known to be committed. `next_seq` is 0 if there is no such record. */
+	/* The uncommitted membership that the open found in the Members record at `next_seq`. Valid
+	 * only right after the open. `next_seq` is 0 if there is no such record. */
 	const struct ary_members *next;
 	uint64_t next_seq;
 	const struct ary_term_run *terms; /* the first run begins at or before `base`; borrowed */
@@ -54,7 +54,7 @@ uint64_t ary_replicator_term_of(const struct ary_term_run *terms, size_t count, 
 struct ary_replicator_group {
 	uint64_t last;		/* the seq of the last record */
 	struct ary_bytes lines; /* borrowed until `wait_for_quorum` returns */
-	bool has_batch;		/* it has an atomic batch, so it cannot be split at just any line */
+	bool has_batch;		/* has an atomic batch, so `lines` may not be split at every line */
 };
 
 struct ary_replicator {
@@ -76,8 +76,8 @@ struct ary_replicator {
 	/* Waits until the submitted group, which is now synced locally, is committed. UNCERTAIN:
 	 * leadership was lost, and the outcome is unknown. */
 	enum ary_status (*wait_for_quorum)(void *context, struct ary_error *err);
-	/* Reports that UPLOAD was closed, since another node may hold parts of it. NULL if no other
-	 * node can. */
+	/* Called when an UPLOAD that has a tag is dropped, because another node may hold its parts.
+	 * NULL if no other node can. */
 	void (*upload_closed)(void *context, const struct ary_upload *upload);
 	/* Reports damage to the log, which ERR describes. May be NULL. Threads: any. */
 	void (*damaged)(void *context, const struct ary_error *err);
@@ -96,8 +96,8 @@ ARY_MUST_CHECK enum ary_status ary_replicator_check_leader(const struct ary_stor
 void ary_replicator_wake(struct ary_store *store);
 
 /* Reports that a damaged line was read; ERR (may be NULL) describes it. Tells the replicator,
- * because another node may have an intact copy. Gives up SNAPSHOT, so that the next open finds the
- * damage too.
+ * because another node may have an intact copy. Disables the file SNAPSHOT, so that the next open
+ * reads all segments and finds the damage too.
  * Threads: any. */
 void ary_replicator_report_damage(struct ary_store *store, const struct ary_error *err);
 

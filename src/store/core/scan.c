@@ -16,7 +16,7 @@ struct scan {
 static bool visit_entry(void *context, struct ary_bytes key, const struct ary_entry *entry)
 {
 	struct scan *scan = context;
-	/* A SUPERSEDED entry is still visited: its key has another value by now. */
+	/* An ARY_TTL_SUPERSEDED entry is still visited: its key has another value by now. */
 	if (ary_expiry_check_entry(scan->store, key, entry) == ARY_TTL_EXPIRED)
 		return true;
 	return scan->visit(scan->context, key, entry->seq);

@@ -13,7 +13,7 @@
 bool ary_store_key_in_prefixes(const struct ary_prefixes *filter, struct ary_bytes key);
 
 /* As ary_store_scan, for the keys of RANGE that match FILTER (NULL: all keys). Each prefix counts
- * as one key towards the scan's limit. So `last` may be a prefix that has no keys. */
+ * as one key towards the scan's limit. So `last` of SCANNED may be a prefix that has no keys. */
 ARY_MUST_CHECK enum ary_status ary_store_scan_prefixes(struct ary_store *store,
 						       const struct ary_prefixes *filter,
 						       const struct ary_key_range *range,
@@ -29,7 +29,7 @@ struct ary_counted_prefixes {
 };
 
 /* As ary_store_count, for the keys of RANGE that pass ary_store_key_in_prefixes for FILTER. FILTER
- * must be the same in each call, too. */
+ * and RANGE must be the same in each call of one count. */
 ARY_MUST_CHECK enum ary_status ary_store_count_prefixes(struct ary_store *store,
 							const struct ary_prefixes *filter,
 							const struct ary_key_range *range,

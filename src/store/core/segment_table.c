@@ -35,8 +35,8 @@ uint32_t ary_segment_table_new_slot(struct ary_segment_table *table)
 	return atomic_fetch_add(&table->slot_next, 1);
 }
 
-/* Makes room for COUNT pointers in *ARRAY. The number of segments is under the program's control,
- * so this aborts if memory is out. */
+/* Makes room for COUNT pointers in *ARRAY. Aborts if memory is out, which is acceptable because the
+ * program, not a client, controls the number of segments. */
 static void grow(struct ary_segment_entry ***array, size_t *capacity, size_t count)
 {
 	if (count <= *capacity)

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* The segment table: the store's segments in order, and how many bytes of each are live.
+/* The segment table: the store's segments in order, and how many bytes of each are live. A
+ * segment's slot is its ID in memory, by which index entries refer to it.
  *
  * Threads: only the commit thread changes the table (or recovery, before that thread starts), so it
  * reads the table without the lock. Any thread may get a segment by its slot, or the sums. Both
  * hold the read lock briefly, and do no I/O.
- * The counters are atomic. On the commit thread they are exact: the compaction picker, and which
- * tombstones may be dropped, depend on that. On other threads, change feeds use them to find out
- * whether a segment has dead bytes (ary_segment_entry_dead_bytes). A segment must never seem to
- * have none while it has some, so the order of the updates matters:
+ * The counters are atomic. On the commit thread they are exact, which compaction needs to pick
+ * segments and to drop tombstones. On other threads, change feeds use them to find out whether a
+ * segment has dead bytes (ary_segment_entry_dead_bytes). A segment must never seem to have none
+ * while it has some, so the order of the updates matters:
  * 1. `bytes` grows before the counters that classify these bytes (store/commit/append.c).
  * 2. A Set counts as live before it is in the index (store/commit/group.c).
  * 3. The Set that it replaces stops counting as live before the new Set's seq is visible.
@@ -32,7 +33,7 @@ struct ary_segment_entry {
 	bool in_snapshot;	    /* SNAPSHOT has its keys, so the open need not read it */
 	_Atomic uint64_t seq_first; /* of its first record; 0 while it has none */
 	uint64_t base;	     /* the lowest segment number it replaces; its own if not merged */
-	uint64_t cleaned;    /* if merged: `cleaned` of its first record (log/record.h) */
+	uint64_t cleaned;    /* if merged: has no Set that was superseded by this seq or before */
 	uint64_t crc_digits; /* ary_record_crc_digits of its first record; 0 if not merged */
 	uint64_t lines;
 	_Atomic uint64_t live_bytes;	  /* of records that hold a current value, or a live part */
@@ -48,7 +49,7 @@ struct ary_segment_table {
 	struct ary_segment_entry **ordered; /* by segment number; the last may be active */
 	size_t count;
 	size_t ordered_capacity;
-	/* NULL if the segment is gone; slots are never reused */
+	/* indexed by slot; NULL if the segment is gone. Slots are never reused */
 	struct ary_segment_entry **by_slot;
 	size_t slot_count;
 	size_t slot_capacity;
@@ -56,7 +57,7 @@ struct ary_segment_table {
 	/* A merged segment that is not in `ordered` yet, or NULL. Records that have moved to it
 	 * still count as live in the segments that it replaces. */
 	const struct ary_segment_entry *announced;
-	/* Only the open and the compaction thread change these, without the lock: */
+	/* Only the open and the compaction thread change the next two fields, without the lock. */
 	uint64_t merges; /* how many merges this store has made */
 	bool broken;	 /* relocating the index to a merged segment failed: no more merges */
 };
@@ -96,18 +97,19 @@ struct ary_segment_entry *ary_segment_table_last(struct ary_segment_table *table
  * and the index has newer locations for its records. Threads: any. */
 struct ary_segment *ary_segment_table_ref(struct ary_segment_table *table, uint32_t slot);
 
-/* Makes ENTRY (taken) available by its slot, without adding it to `ordered`. For a merged segment,
- * while index entries are relocated to it. */
+/* Makes ENTRY (taken), a merged segment, available by its slot while index entries are relocated to
+ * it. ENTRY enters `ordered` only with ary_segment_table_replace. */
 void ary_segment_table_announce(struct ary_segment_table *table, struct ary_segment_entry *entry);
 
-/* Replaces COUNT entries from FIRST on with ENTRY, which was announced before, and releases
- * them. */
+/* Replaces COUNT entries from FIRST on with ENTRY, and releases the replaced entries. ENTRY must
+ * have been passed to ary_segment_table_stage. */
 void ary_segment_table_replace(struct ary_segment_table *table,
 			       const struct ary_segment_entry *first, size_t count,
 			       struct ary_segment_entry *entry);
 
-/* In the functions below, tombstones written at RETAIN_MS or later are retained for change feeds.
- * UINT64_MAX: none are. Threads: any. */
+/* Sums up the counters of all segments into OUT. Here and below, tombstones written at RETAIN_MS or
+ * later are retained for change feeds, and so are not stale. UINT64_MAX: none are retained.
+ * Threads: any. */
 void ary_segment_table_sum(struct ary_segment_table *table, uint64_t retain_ms,
 			   struct ary_segment_table_sum *out);
 
@@ -118,8 +120,9 @@ uint64_t ary_segment_entry_stale_bytes(const struct ary_segment_entry *entry, ui
 uint64_t ary_segment_entry_retained_bytes(const struct ary_segment_entry *entry,
 					  uint64_t retain_ms);
 
-/* Returns the bytes of overwritten or removed Set records, and of parts that are not live. A
- * segment without dead bytes is clean (store/compaction/picker.h). */
+/* Returns the dead bytes of ENTRY: overwritten or removed Set records, and parts that are not live.
+ * Unlike stale bytes, they exclude tombstones and Marks. A segment without dead bytes is clean
+ * (store/compaction/picker.h). */
 uint64_t ary_segment_entry_dead_bytes(const struct ary_segment_entry *entry);
 
 #endif

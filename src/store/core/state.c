@@ -13,8 +13,8 @@ uint64_t ary_store_version(const struct ary_store *store)
 	return store->is_sharded ? ARY_FORMAT_VERSION_SHARDED : ARY_FORMAT_VERSION;
 }
 
-/* Maps the size to which a segment may grow. Only a segment with a single long value may grow
- * beyond that, so mapping more would waste address space. */
+/* The mapping covers the size to which a segment may grow, not more, to save address space. Only a
+ * single long value can make a segment grow beyond that size. */
 void ary_store_map(struct ary_store *store, struct ary_segment *segment)
 {
 	const struct ary_store_options *options = &store->options;
@@ -24,8 +24,8 @@ void ary_store_map(struct ary_store *store, struct ary_segment *segment)
 	ary_segment_map(segment, wanted < options->map_bytes_max ? wanted : options->map_bytes_max);
 }
 
-/* Whether the store cannot be opened again after FAULT. A cluster node can: its peers have intact
- * copies of the damaged data. */
+/* Whether FAULT keeps the store from being opened again: its data is damaged, and it is a single
+ * node. A cluster node can start, because its peers have intact copies. */
 static bool cannot_start(const struct ary_store *store, const struct ary_error *fault)
 {
 	return fault->status == ARY_CORRUPT && store->options.replicator == NULL;

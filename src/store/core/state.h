@@ -44,18 +44,19 @@ struct ary_write_list {
 /* The bytes that each write counts in the queue in addition to its key, value and other strings. */
 enum { ARY_QUEUE_OVERHEAD_BYTES = 512 };
 
-/* The commit thread's input queue. It has two lists, so that small writes wait neither for the
- * parts of large values nor for their memory. A part depends only on earlier parts, which are ahead
- * of it in the same list. All other writes keep their order. `lock` guards all fields. */
+/* The commit thread's input queue. Parts of large values have their own list and byte count, so
+ * that other writes neither wait behind them nor get BUSY because of them. A part depends only on
+ * earlier parts, which are ahead of it in the same list. All other writes keep their order. `lock`
+ * guards all fields. */
 struct ary_queue {
 	struct ary_mutex lock;
 	struct ary_cond work; /* signalled if the commit thread has something to do */
 	struct ary_cond job_done;
 	struct ary_write_list writes;
 	struct ary_write_list parts; /* the Part writes of uploads */
-	size_t wanted;		     /* the commit thread is gathering this many writes; or 0 */
-	bool wants_parts;	     /* `wanted` counts parts; any other write ends the wait */
-	uint64_t bytes;	     /* of `writes` and of the group being committed, without parts */
+	size_t wanted;	     /* during the commit delay: how many writes to wait for; or 0 */
+	bool wants_parts;    /* `wanted` counts parts; any other write ends the wait */
+	uint64_t bytes;	     /* size of the queued and committing writes, without parts */
 	uint64_t part_bytes; /* of queued parts, and parts being committed */
 	struct ary_job *jobs;
 	bool parts_due;	     /* there may be uploads to drop */
@@ -65,11 +66,11 @@ struct ary_queue {
 
 /* The state of the file WATERMARK: what it records, and what it could record by now. */
 struct ary_watermark_file {
-	struct ary_file *file;	     /* NULL: not opened yet */
-	bool created;		     /* since the open: its directory entry may not be durable */
-	bool dirty;		     /* written since the open, and not synced */
-	bool failed;		     /* a write or sync of it failed, and that was logged */
-	uint64_t due_ns;	     /* earliest time of its next write */
+	struct ary_file *file; /* NULL: not opened yet */
+	bool created;	       /* created since the open: its directory entry may not be durable */
+	bool dirty;	       /* written since the open, and not synced */
+	bool failed;	       /* a write or sync of it failed, and that was logged */
+	uint64_t due_ns;       /* earliest time of its next write */
 	struct ary_watermark stated; /* the watermark in the file */
 	struct ary_watermark known;  /* the watermark as of the last sync of the log */
 };
@@ -87,10 +88,11 @@ struct ary_group_times {
 /* The commit thread's own state: no other thread reads or writes it while that thread runs. */
 struct ary_committer {
 	struct ary_thread thread;
-	uint64_t seq;			  /* the last seq assigned, or skipped after a crash */
-	uint64_t seq_stored;		  /* of the last record in the log */
-	uint64_t seq_jumped;		  /* the seq after the latest jump since the open; or 0 */
-	uint64_t max_record_ms;		  /* the latest time of any record in the log */
+	uint64_t seq; /* the last seq assigned, or skipped after a crash */
+	/* of the last record in the log; if replicated, of the last applied one */
+	uint64_t seq_stored;
+	uint64_t seq_jumped;	/* the first seq after the latest jump since the open; or 0 */
+	uint64_t max_record_ms; /* the latest time of any record in the log */
 	struct ary_segment_entry *active; /* NULL: the next group starts a segment */
 	struct ary_segment *next;	  /* created for the coming rotation, still empty; owned */
 	uint32_t slot;			  /* of the next segment, if `has_slot` */
@@ -106,9 +108,10 @@ struct ary_committer {
 	uint64_t space_free_bytes;  /* free space at that check, minus bytes appended since */
 	uint64_t space_exact_bytes; /* free space at the file system's last exact count */
 	uint64_t space_exact_at;    /* counters.appended_bytes at that exact count */
-	bool full_logged;	    /* "disk full" was logged, and its end not yet */
+	bool full_logged;	    /* `disk_full` was logged, and `disk_has_room` not yet */
 	uint64_t space_probe_ns;    /* a full disk is not checked again before this */
-	/* stale bytes when no segment was worth compacting; 0: unknown */
+	/* the stale bytes when the compactor last found no segment worth compacting; 0: check
+	 * again */
 	uint64_t quiet_stale_bytes;
 	struct ary_watermark_file watermark;
 	struct ary_raft_log *raft_log; /* owned; see store/raftlog/raft_log.h */
@@ -120,9 +123,9 @@ struct ary_committer {
 	/* Earliest time for a group of only Expire records. 0: no expired value is known. */
 	uint64_t expire_due_ns;
 	struct ary_group_times times;
-	size_t group_writes;	 /* writes in the last group that belong to no upload */
-	size_t group_parts;	 /* parts in the last group */
-	uint64_t writes_ns;	 /* start of the last group that had such writes; 0: never */
+	size_t group_writes; /* number of writes in the last group that belong to no upload */
+	size_t group_parts;  /* number of upload parts in the last group */
+	uint64_t writes_ns;  /* start of the last group with a write outside an upload; 0: never */
 	uint64_t plain_sync_ns;	 /* estimated fsync time of a group without parts */
 	struct ary_buf lines;	 /* the encoded records of one group */
 	struct ary_group *group; /* the writes accepted into the current group; owned */
@@ -131,8 +134,8 @@ struct ary_committer {
 /* The visible seq, and the listener that waits for it to advance; see visibility.h. */
 struct ary_visibility {
 	_Atomic uint64_t seq; /* of the last record whose change is in the index */
-	/* Upper bound of the seqs in the index: the last seq of the group that is being applied, or
-	 * else `seq`. */
+	/* The announced seq, an upper bound of the seqs in the index: the last seq of the group
+	 * that is being applied, or else `seq`. */
 	_Atomic uint64_t announced_seq;
 	_Atomic bool is_awaited; /* call the listener at the next publish */
 	struct ary_mutex lock;	 /* guards `listener`, also while it is called */
@@ -179,7 +182,7 @@ struct ary_store {
 	_Atomic uint64_t id;	   /* see ary_store_id */
 	struct ary_error id_error; /* why `id` is 0 */
 
-	/* These have locks of their own. */
+	/* The structs below have locks of their own. */
 	struct ary_index *index;
 	_Atomic bool batch_applying;  /* a batch is being applied to the index */
 	struct ary_rwlock batch_lock; /* held for writing while `batch_applying` is true */
@@ -199,9 +202,9 @@ struct ary_store {
 
 	struct ary_counters counters;
 	struct ary_visibility visibility;
-	/* A change feed that is behind this seq gets RESET. It is the highest seq of a tombstone
-	 * that a compaction has dropped although a feed may need it, or of the first record after a
-	 * seq jump. */
+	/* A change feed that is behind this seq gets RESET, and must start over. This is the higher
+	 * of two seqs: that of the last tombstone that a compaction has dropped although a feed may
+	 * need it, and that of the first record after the last seq jump. */
 	_Atomic uint64_t purged_seq;
 	_Atomic uint64_t last_ms;   /* the time of the last record; see clock.h */
 	_Atomic uint64_t latest_ms; /* the latest time of any record or generated key */
@@ -210,9 +213,10 @@ struct ary_store {
 	_Atomic uint64_t leader_ms;	   /* the leader's time; values expire by it */
 	_Atomic uint64_t leader_offset_ms; /* leader's time minus monotonic clock; 0: unknown */
 	uint64_t opened_offset_ms;	   /* wall clock minus monotonic clock, at the open */
-	_Atomic uint64_t offset_ms;	   /* see ary_raft_log_set_clock; 0: not set */
-	_Atomic uint64_t term_seq;	   /* of the last Term record; merges keep it */
-	_Atomic uint64_t members_seq;	   /* of the last Members record; merges keep it */
+	/* the leader's clock minus monotonic clock (ary_raft_log_set_clock); or 0 */
+	_Atomic uint64_t offset_ms;
+	_Atomic uint64_t term_seq;    /* of the last Term record, which merges must keep */
+	_Atomic uint64_t members_seq; /* of the last Members record, which merges must keep */
 
 	_Atomic bool is_sharded;     /* sharding was turned on: format version 3 or 4 */
 	_Atomic bool wants_sharding; /* a migration step was submitted before `is_sharded` */
@@ -244,8 +248,8 @@ ARY_MUST_CHECK enum ary_status ary_store_sync_dir(struct ary_store *store, struc
 /* Returns the format version for new segments of STORE. Threads: any. */
 uint64_t ary_store_version(const struct ary_store *store);
 
-/* Fills VALUE from RECORD. The fields borrow from the buffers of VALUE, from which RECORD was
- * decoded. */
+/* Fills VALUE from RECORD. RECORD must have been decoded from the buffers of VALUE, because the
+ * fields of VALUE borrow from the same memory. */
 void ary_value_from_record(struct ary_value *value, const struct ary_record *record);
 
 /* Reads the line at LOCATION in SEGMENT into OUT. WOULD_BLOCK: only without MAY_BLOCK. */

@@ -90,7 +90,7 @@ enum ary_status ary_upload_check(const struct ary_store *store, const struct ary
 	return ARY_OK;
 }
 
-/* Returns how a Set describes an upload in state STATE. */
+/* Returns the description of the upload in STATE, as its Set record stores it. */
 static struct ary_record_large large_of(const struct ary_store *store,
 					const struct ary_upload_state *state)
 {

@@ -46,7 +46,7 @@ struct ary_write ary_upload_next(struct ary_upload *upload, struct ary_bytes *by
 /* Closes UPLOAD (taken; NULL is fine). All of its writes must be finished. */
 void ary_upload_close(struct ary_upload *upload);
 
-/* Reads the parts of a large value from the history, which the index no longer has. */
+/* A source for the parts of a historical large value: one that the index no longer has. */
 struct ary_part_source {
 	struct ary_store *store;
 	/* Reads part NUMBER into the part buffers of VALUE, whose `part_source` is this source. May
@@ -72,8 +72,8 @@ ARY_MUST_CHECK enum ary_status ary_value_read(struct ary_value *value, uint64_t 
 					      struct ary_bytes *out, struct ary_error *err);
 
 /* As ary_value_read, for event loops. WOULD_BLOCK: the read may have to wait for the disk.
- * A part that begins at OFFSET and has the size of TARGET may be decoded there: *OUT is then
- * TARGET. */
+ * TARGET is an optional buffer that saves a copy. If a part begins at OFFSET and has the size of
+ * TARGET, it may be decoded into TARGET; *OUT is then TARGET. */
 ARY_MUST_CHECK enum ary_status ary_value_read_cached(struct ary_value *value, uint64_t offset,
 						     struct ary_span target, struct ary_bytes *out,
 						     struct ary_error *err);

@@ -50,8 +50,8 @@ void ary_visibility_publish(struct ary_store *store)
 {
 	struct ary_visibility *visibility = &store->visibility;
 	ary_visibility_announce(store);
-	/* A feed that is behind a seq jump may have records that this store never had, or has
-	 * lost. */
+	/* A feed that is behind a seq jump must get RESET: its consumer may have records that this
+	 * store never had, or has lost. */
 	ary_visibility_raise_purged(store, store->committer.seq_jumped);
 	atomic_store(&visibility->seq, store->committer.seq_stored);
 	if (!atomic_load(&visibility->is_awaited) ||

@@ -27,22 +27,23 @@ void ary_visibility_set_listener(struct ary_store *store, struct ary_visibility_
  * already does; the listener may then not be called. Threads: any. */
 bool ary_visibility_await(struct ary_store *store, uint64_t seq);
 
-/* Sets the announced seq: the records appended last are as durable as promised, and are about to be
- * applied to the index. Call ary_visibility_publish after applying them. Threads: the commit
- * thread's. */
+/* Sets the announced seq, an upper bound of the seqs in the index, to that of the last stored
+ * record. Call this when the new records are as durable as promised, before applying them to the
+ * index. Call ary_visibility_publish after applying them. Threads: the commit thread's. */
 void ary_visibility_announce(struct ary_store *store);
 
-/* Moves the visible seq and the purged seq to SEQ, beyond the last record. The previous process may
- * have lost changes for whose sake feeds had skipped earlier ones. So every feed gets RESET, even
- * one that has not seen a lost seq. Threads: open, before the commit thread runs. */
+/* After a crash, moves the visible seq and the purged seq to SEQ, beyond the last record, so that
+ * every change feed gets RESET. Even a feed that has seen no lost seq needs the RESET: it may have
+ * skipped a change because of a later change that the crash lost. Threads: open, before the commit
+ * thread runs. */
 void ary_visibility_jump(struct ary_store *store, uint64_t seq);
 
 /* Advances the visible seq to the last appended record, and calls the listener if that was
  * requested. Threads: the commit thread's; also open, before that thread runs. */
 void ary_visibility_publish(struct ary_store *store);
 
-/* Withdraws the announcement of records that will never be published, because their fsync
- * failed. */
+/* Lowers the announced seq to the visible seq. Call this after a failed fsync, whose records will
+ * never be published. */
 void ary_visibility_retract(struct ary_store *store);
 
 /* Raises `purged_seq` to SEQ, if it is lower: a change feed behind SEQ can no longer rely on

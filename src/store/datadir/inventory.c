@@ -19,7 +19,7 @@ struct listing {
 	struct ary_buf temporary;
 	size_t foreign_count;
 	bool out_of_memory;
-	bool skip_unreadable; /* see ary_inventory_load_lenient */
+	bool skip_unreadable; /* an I/O error on a segment's first line is no failure */
 };
 
 static bool note_name(void *context, const char *name)
@@ -98,8 +98,8 @@ static enum ary_status inspect_segment(struct ary_dir *dir, uint64_t number, str
 	if (status == ARY_OK)
 		status = ary_file_read_at(file, 0, bytes, sizeof(bytes), &size, err);
 	ary_file_close(file, NULL);
-	/* A short read must fail: missing a Base line would put the segments below it back in
-	 * use. */
+	/* A short read must fail. If it hid a Base record, the obsolete segments below this one
+	 * would count as in use. */
 	if (status == ARY_OK && size < sizeof(bytes) && size < *bytes_out)
 		status = ary_fail(err, ARY_IO, "%s: became shorter while it was read", name);
 	if (status != ARY_OK)
@@ -273,8 +273,8 @@ enum ary_status ary_inventory_check_merges(const struct ary_inventory *inventory
 	bool is_known = !inventory->has_damaged;
 	for (size_t j = 0; j < inventory->segment_count; j++) {
 		const struct ary_inventory_merge *merge = &inventory->merges[j];
-		/* A missing segment may have been a merged one, so a gap makes the checksum
-		 * unknown. */
+		/* A missing segment may have been a merged one. So after a gap, the checksum over
+		 * all merged segments cannot be compared. */
 		is_known = is_known && ary_inventory_check_gap(inventory, j, NULL) == ARY_OK;
 		if (merge->crc_digits == 0 || j == i)
 			continue;

@@ -25,15 +25,17 @@
 
 /* The fields of the first record of a merged segment. All zero: the segment is not merged. */
 struct ary_inventory_merge {
-	uint64_t crc_digits; /* ary_record_crc_digits of that record; identifies the merge */
-	uint64_t cleaned;    /* this field and the next two are copied from the record */
+	uint64_t crc_digits; /* checksum of the segment's first record; identifies the merge */
+	uint64_t cleaned;    /* `cleaned`, `merges`, `others`: see docs/FORMAT.md, "Compaction" */
 	uint64_t merges;
 	uint64_t others;
 };
 
 struct ary_inventory {
 	uint64_t *segments; /* the numbers of the segments in use, ascending; owned */
-	uint64_t *bases; /* per segment: its `base`, or its own number if it is not merged; owned */
+	/* Per segment: the lowest segment number that it replaces, or its own number if it is not
+	 * merged. Owned. */
+	uint64_t *bases;
 	struct ary_inventory_merge *merges; /* one per segment; owned */
 	size_t segment_count;
 	uint64_t *obsolete; /* numbers of the segments that a merged segment replaces; owned */
@@ -73,9 +75,9 @@ ARY_MUST_CHECK enum ary_status ary_inventory_check_gap(const struct ary_inventor
 /* Returns the index in `merges` of the most recent merge, or `segment_count` if none is known. */
 size_t ary_inventory_last_merge(const struct ary_inventory *inventory);
 
-/* Returns the CRC-32C over the `crc_digits` of all merged segments except the I-th. The most recent
- * merge stores this checksum in `others`. The two match unless an earlier version of the program
- * has compacted the store since. */
+/* Returns the CRC-32C over the `crc_digits` of all merged segments except the I-th. If the I-th
+ * segment is the most recent merge, the result should equal its field `others`. It differs if an
+ * earlier version of the program has compacted the store since. */
 uint32_t ary_inventory_crc_others(const struct ary_inventory *inventory, size_t i);
 
 /* Fails with CORRUPT if the segments are from different points in time, as if they were copied one
@@ -83,9 +85,9 @@ uint32_t ary_inventory_crc_others(const struct ary_inventory *inventory, size_t 
  * lower segment has the value, but an older copy of that segment still has it. The I-th segment is
  * the most recent merge.
  *
- * Checks nothing if another merged segment lacks `merges`, and its `cleaned` is missing or not
- * lower than that of the I-th. A version that does not know `merges` may then have compacted the
- * store since. */
+ * Checks nothing if an earlier version of the program may have compacted the store since. The sign
+ * of that is another merged segment without the field `merges`, whose `cleaned` is missing or at
+ * least that of the I-th. */
 ARY_MUST_CHECK enum ary_status ary_inventory_check_merges(const struct ary_inventory *inventory,
 							  size_t i, struct ary_error *err);
 

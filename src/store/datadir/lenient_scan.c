@@ -13,14 +13,16 @@ enum { WINDOW_BYTES = 2 * ARY_RECORD_LINE_BYTES_MAX };
 /* The smallest unit in which a disk fails to read. */
 enum { BLOCK_BYTES = 4096 };
 
-/* The texts with which this program begins a line and its checksum trailer. */
+/* Every line that this program writes begins with `start_text`, and its checksum trailer begins
+ * with `crc_text`. */
 static const char start_text[] = "{\"seq\":";
 static const char crc_text[] = ",\"crc\":\"";
 
 enum {
 	START_BYTES = sizeof(start_text) - 1,
 	CRC_BYTES = sizeof(crc_text) - 1,
-	/* Metadata may contain the text of a trailer, so this many matches are tried. */
+	/* A value's metadata may contain text that looks like a checksum trailer, so up to this
+	 * many matches are tried. */
 	TRAILERS_MAX = 4,
 };
 

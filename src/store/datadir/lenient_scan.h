@@ -4,7 +4,7 @@
  *
  * A line is intact if its checksum matches. The checksum does not cover the newline. So a line is
  * also intact if its newline was overwritten, or if the newline before it is lost. Such a line is
- * found if it begins the way this program begins lines.
+ * found if it begins with `{"seq":`, as all lines of this program do.
  *
  * Bytes that the disk cannot read count as zeros.
  *
@@ -48,9 +48,9 @@ ARY_MUST_CHECK enum ary_status ary_lenient_scan_next(struct ary_lenient_scan *sc
 						     struct ary_lenient_line *out,
 						     struct ary_error *err);
 
-/* Starts OUT as a lookahead scan over the bytes that SCAN has buffered after its last line. These
- * are nearly as many as the longest line may have, or more. OUT borrows the buffer, so SCAN must
- * not advance before OUT is released. */
+/* Starts OUT as a lookahead scan over the bytes that SCAN has buffered after its last line. That is
+ * usually about ARY_RECORD_LINE_BYTES_MAX or more. OUT borrows the buffer, so SCAN must not advance
+ * before OUT is released. */
 void ary_lenient_scan_ahead(const struct ary_lenient_scan *scan, struct ary_lenient_scan *out);
 
 void ary_lenient_scan_release(struct ary_lenient_scan *scan);

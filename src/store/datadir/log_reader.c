@@ -85,7 +85,8 @@ static enum ary_status read_segment(struct ary_log_reader *reader, uint64_t numb
 	report->end = scan.end;
 	report->seq_last = scan.seq_last;
 	report->durable_bytes = scan.durable_bytes;
-	/* The seqs of records after the damage count as used, too. */
+	/* Intact records after the damage have used up their seqs too, so these must not be
+	 * assigned again. */
 	if (scan.seq_seen > reader->seq)
 		reader->seq = scan.seq_seen;
 	if (status != ARY_OK)
@@ -162,7 +163,7 @@ static void skip_segment(struct ary_log_reader *reader, size_t i)
 	reader->seq = reader->known_seqs[i];
 }
 
-/* Reports a segment that WATERMARK names, but that is missing at the end of the log. */
+/* Reports damage if WATERMARK names a segment that is higher than the last one on disk. */
 static enum ary_status check_highest(struct ary_log_reader *reader, struct ary_error *err)
 {
 	const struct ary_inventory *inventory = reader->inventory;
@@ -196,9 +197,9 @@ static enum ary_status check_merges(struct ary_log_reader *reader, struct ary_er
 	return emit_damage(reader, status, inventory->segments[last], err);
 }
 
-/* Reports damage that shows only across all segments. Skipped if a segment is damaged, because the
- * records that it hides may explain such findings. Missing records are checked before missing
- * parts, because they may have overwritten a value that lacks parts. */
+/* Reports damage that shows only across all segments. Skipped if a segment is damaged, because its
+ * unreadable records may explain such findings. Checks for missing records before missing parts: a
+ * missing record may have overwritten the value that lacks parts. */
 static enum ary_status check_all(struct ary_log_reader *reader, struct ary_error *err)
 {
 	if (reader->damaged)

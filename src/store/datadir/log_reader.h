@@ -52,8 +52,8 @@ struct ary_log_reader {
 	struct ary_env *env;
 	struct ary_dir *root; /* the directory that contains WATERMARK */
 	const struct ary_inventory *inventory;
-	/* NULL, or one per segment of the inventory: its last seq if the segment can be skipped, 0
-	 * if it must be read */
+	/* NULL, or one item per segment of the inventory: the segment's last seq if SNAPSHOT lets
+	 * the reader skip it, 0 if it must be read. */
 	const uint64_t *known_seqs;
 	bool with_values; /* also decode and verify the values */
 	/* Opens segment NUMBER. Returns owned. */
@@ -70,7 +70,7 @@ struct ary_log_reader {
 	void *progress_context;
 	uint64_t total_bytes; /* bytes to read in total, for `progress` */
 	/* Private state. */
-	struct ary_validator validator; /* its state after the records read so far */
+	struct ary_validator validator; /* the state after the records read so far */
 	struct ary_validator_parts parts;
 	struct ary_watermark watermark;
 	/* the highest seq of any intact record, also after damage or in a torn tail */

@@ -15,12 +15,12 @@
 
 /* The contents of NODE. All zero: the file does not exist. */
 struct ary_node {
-	/* The node's id; an empty disk gets a new one. Equals `store_id` if the node was never
-	 * started in a cluster. */
+	/* The node's id. A node that starts with an empty data directory gets a new id. Equals
+	 * `store_id` if the node was never started in a cluster. */
 	uint64_t id;
 	uint64_t cluster;  /* the cluster's id; 0: the node has not joined one yet */
 	bool is_copying;   /* the node must copy the store of another node */
-	bool has_own_log;  /* that copy has not begun: the segments are still the node's own */
+	bool has_own_log;  /* `is_copying`, but the segments are still the node's own */
 	uint64_t lost_id;  /* the node's id before it lost acknowledged records; 0: none */
 	uint64_t store_id; /* the store's id while it belongs to no cluster; 0: none */
 };
@@ -37,9 +37,10 @@ struct ary_vote {
 	uint64_t voted_for; /* id of the member that got the vote in `term`; 0: none yet */
 };
 
-/* These two functions read NODE and TERM. *OUT is all zero if the file does not exist. CORRUPT if
- * it is damaged: the node could then vote twice, so the error text says what to do. IO, NO_MEMORY.
- * A vote that was read is durable. */
+/* These two functions read the files NODE and TERM. *OUT is all zero if the file does not exist.
+ * CORRUPT if the file is damaged, because the node could then vote twice; the error text says what
+ * to do. IO, NO_MEMORY. ary_vote_read syncs the directory first, so the vote that it returns is
+ * durable. */
 ARY_MUST_CHECK enum ary_status ary_node_read(struct ary_dir *root, struct ary_node *out,
 					     struct ary_error *err);
 ARY_MUST_CHECK enum ary_status ary_vote_read(struct ary_dir *root, struct ary_vote *out,

@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <string.h>
 
-/* Includes the version of the program, because another version may use another layout. */
+/* The magic includes the version of the program, because another version may use another layout. */
 static const char magic[ARY_SNAPSHOT_MAGIC_BYTES] = "aryavarth " PACKAGE_VERSION " snapshot 1\n";
 
 /* So many bytes at the end of a segment distinguish it from any other segment. */

@@ -36,11 +36,12 @@ struct ary_snapshot_head {
 	uint64_t keys_bytes;   /* size of the key blocks, which follow this head */
 	uint64_t footer_bytes; /* size of the footer, which follows the blocks and ends the file */
 	uint64_t footer_hash;
-	/* entries of struct ary_snapshot_segment, with which the footer begins */
+	/* number of struct ary_snapshot_segment entries, with which the footer begins */
 	uint64_t segment_count;
-	/* the first so many segments are listed: their keys are in the blocks */
+	/* how many of the footer's segments, from the first on, have their keys in this file */
 	uint64_t listed_count;
-	/* entries of struct ary_term_run, which follow the segments. The uploads come last. */
+	/* number of struct ary_term_run entries, which follow the segments in the footer. The
+	 * uploads of large values come last. */
 	uint64_t term_count;
 	uint64_t seq;	     /* seq of the last record when the file was completed */
 	uint64_t purged_seq; /* this field and the next ones are copied from the store */
@@ -58,14 +59,14 @@ void ary_snapshot_head_finish(struct ary_snapshot_head *head);
 /* Whether HEAD is intact, and was written by this version of the program. */
 bool ary_snapshot_head_is_valid(const struct ary_snapshot_head *head);
 
-/* A segment at the time when the file was completed: what identifies it, and its entry in the
- * segment table. */
+/* One segment as it was when SNAPSHOT was completed: fields that identify the segment, and a copy
+ * of its entry in the segment table. */
 struct ary_snapshot_segment {
 	uint64_t number;
 	uint64_t base;
 	uint64_t bytes;
 	uint64_t tail_hash; /* ary_snapshot_tail_hash of the first `bytes` bytes */
-	/* Valid only for a listed segment: */
+	/* Valid only if SNAPSHOT lists the keys of this segment: */
 	uint64_t seq_first;
 	uint64_t seq_last; /* no record of the segment has a higher seq */
 	uint64_t lines;
@@ -78,13 +79,14 @@ struct ary_snapshot_segment {
 	uint32_t is_replicated;
 };
 
-/* Hashes the end of the first BYTES of SEGMENT. The hash distinguishes this segment from others.
- * IO. */
+/* Hashes the last 4,096 bytes before offset BYTES in SEGMENT. The hash distinguishes this segment
+ * from others. IO. */
 ARY_MUST_CHECK enum ary_status ary_snapshot_tail_hash(struct ary_segment *segment, uint64_t bytes,
 						      const struct ary_hash_secret *secret,
 						      uint64_t *out, struct ary_error *err);
 
-/* The header of a block of keys. `bytes` bytes of struct ary_snapshot_key and their keys follow. */
+/* The header of a block of keys. The block follows: `bytes` bytes of struct ary_snapshot_key
+ * entries, each with its key. */
 struct ary_snapshot_block {
 	uint64_t bytes;
 	uint64_t hash;
@@ -99,12 +101,13 @@ struct ary_snapshot_key {
 	uint32_t segment_index; /* index into the segments of the footer */
 };
 
-/* An upload that has parts in listed segments. `part_count` of struct ary_snapshot_part follow. */
+/* A large value, or an unfinished upload of one, with parts in the segments that SNAPSHOT lists.
+ * `part_count` entries of struct ary_snapshot_part follow. */
 struct ary_snapshot_upload {
 	uint64_t upload; /* the seq of its first part */
 	/* seq of the Set that refers to the upload, if that Set is in a listed segment; else 0 */
 	uint64_t set_seq;
-	struct ary_record_large large; /* copied from that Set */
+	struct ary_record_large large; /* copied from the Set with `set_seq` */
 	uint64_t part_count;
 };
 

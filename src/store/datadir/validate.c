@@ -98,9 +98,11 @@ static enum ary_status check_first_line(struct ary_validator *validator,
 	return ARY_OK;
 }
 
-/* Whether whole lines are missing before LINE. In a merged segment gaps are normal, and only its
- * Seal can tell. A cluster skips no seq. A single node may skip seqs, but there a line never
- * confirms more durable bytes than come before it. */
+/* Whether whole lines are missing before LINE.
+ * - In a merged segment seq gaps are normal. Only the line count in its Seal shows a loss.
+ * - A replicated store skips no seq, so any gap is a loss.
+ * - A single node may skip seqs. There, lines are missing if LINE states more durable bytes than
+ *   come before it. */
 static bool has_gap(const struct ary_validator *validator, const struct ary_scan_line *line)
 {
 	const struct ary_record *record = line->record;

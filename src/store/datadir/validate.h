@@ -17,7 +17,7 @@
 /* The validator's state after the records read so far. Before the first segment, `strict` is true
  * and all other fields are zero. */
 struct ary_validator {
-	uint64_t number; /* of the current segment */
+	uint64_t number; /* number of the current segment */
 	uint64_t lines;
 	uint64_t version;   /* the segment's format version, from its first record */
 	uint64_t seq_first; /* see ary_validator_seq_first; 0 while the segment has no record */
@@ -27,19 +27,19 @@ struct ary_validator {
 	uint64_t cleaned; /* from the segment's first record; 0: not stated */
 	/* These fields carry over from segment to segment. */
 	bool clean; /* the last record so far is a Mark of a clean shutdown */
-	/* The last process ran with durability `always`, or the last segment is a merged one. So no
-	 * crash has lost a record that a client has seen. */
+	/* No crash has lost a record that a client has seen: the last process ran with durability
+	 * `always`, or the last segment is a merged one. */
 	bool strict;
 	uint64_t seq_last; /* seq of the last record */
-	/* The log must reach this seq, because a merge relied on the writes up to it: the highest
-	 * `cleaned` or `needs` of any merged segment. */
+	/* The log must reach this seq, because a merge relied on the writes up to it. It is the
+	 * highest value of the record fields `cleaned` and `needs` in any merged segment. */
 	uint64_t required_seq;
 	uint64_t required_by; /* the number of the merged segment that set `required_seq` */
 };
 
 /* Returns the lowest seq that data can have in the segment that begins with RECORD. On a single
- * node that is the seq of RECORD itself. In a replicated store it is one more, because RECORD
- * repeats the previous seq. */
+ * node that is the seq of RECORD itself. In a replicated store it is one more, because a segment's
+ * first record repeats the previous seq there. */
 uint64_t ary_validator_seq_first(const struct ary_record *record);
 
 /* Begins segment NUMBER, to which the next records belong. */
@@ -63,9 +63,9 @@ ARY_MUST_CHECK enum ary_status ary_validator_check_end(const struct ary_validato
 						       const struct ary_scan_report *scan,
 						       bool may_tear, struct ary_error *err);
 
-/* Checks the end of the whole log. CORRUPT if records are missing on which the merged segment
- * `required_by` relied. That merge dropped older records because of them, so some keys would now
- * have neither their old nor their new value. */
+/* Checks the end of the whole log. CORRUPT if the log ends before `required_seq`. A merge has
+ * dropped older values because the missing records replaced them, so some keys would have neither
+ * their old nor their new value. */
 ARY_MUST_CHECK enum ary_status ary_validator_finish(const struct ary_validator *validator,
 						    struct ary_error *err);
 
@@ -75,15 +75,15 @@ ARY_MUST_CHECK enum ary_status ary_validator_finish(const struct ary_validator *
  * its key. Otherwise it is damage.
  *
  * Memory: 40 bytes for each upload, 4 for each part until a Set refers to it, 40 for each suspect,
- * and an index of the keys of uncleared suspects. While there are any, each record costs one
- * look-up, however many there are. */
+ * and an index of the keys of uncleared suspects. While any suspect is uncleared, each record costs
+ * one look-up in that index. */
 
 /* The parts of one upload that have been read so far. */
 struct ary_validator_upload {
 	uint64_t upload; /* the seq of its first part */
 	uint64_t count;	 /* the highest part number, plus 1 */
-	/* By part number: the size, or 1 if values are not read; 0: the part was not seen.
-	 * Owned. */
+	/* The size of each part, indexed by part number; 1 if values are not read; 0: the part was
+	 * not seen. Owned. */
 	uint32_t *sizes;
 	uint64_t capacity;
 	bool is_complete; /* a Set refers to the upload */
@@ -109,7 +109,8 @@ struct ary_validator_parts {
 	size_t suspect_count;
 	size_t suspect_capacity;
 	size_t cleared_count; /* how many suspects are cleared */
-	/* the keys of uncleared suspects; an entry's `seq` is the index in `suspects`; owned */
+	/* The keys of the suspects that are not cleared. An entry's `seq` holds no seq, but the
+	 * position in `suspects`. Owned. */
 	struct ary_index *keys;
 };
 
@@ -129,8 +130,8 @@ ARY_MUST_CHECK enum ary_status ary_validator_parts_add(struct ary_validator_part
 /* Marks UPLOAD as complete: it has all its parts, and a Set in a skipped segment refers to it. */
 void ary_validator_parts_complete(struct ary_validator_parts *parts, uint64_t upload);
 
-/* Call this after all segments are read. Returns OK if suspect NUMBER was cleared. Otherwise fails
- * with CORRUPT, and ERR says which part is missing. */
+/* Call this after all segments are read. Fails with CORRUPT if suspect NUMBER, a Set that lacks
+ * parts, is still the last write of its key. ERR then says which part is missing. */
 enum ary_status ary_validator_check_suspect(const struct ary_validator_parts *parts, size_t number,
 					    struct ary_error *err);
 

@@ -17,16 +17,16 @@ ARY_MUST_CHECK enum ary_status ary_watermark_check_read(struct ary_dir *root,
 							struct ary_watermark *out,
 							struct ary_error *err);
 
-/* Checks MARK against *HIGHEST, the number of the last segment; HIGHEST is NULL if there is none.
- * CORRUPT if MARK names a higher segment, which is then missing. The error text begins with the
- * name of that file. */
+/* Checks the watermark MARK against *HIGHEST, the number of the last segment; HIGHEST is NULL if
+ * there is none. CORRUPT if MARK names a higher segment, which is then missing. The error text
+ * begins with the name of that file. */
 ARY_MUST_CHECK enum ary_status ary_watermark_check_highest(const struct ary_watermark *mark,
 							   const uint64_t *highest,
 							   struct ary_error *err);
 
-/* Checks MARK against segment NUMBER, which has no Seal. The segment ends at offset END, and its
- * last record has SEQ_LAST. CORRUPT if MARK confirms more than END bytes of it. OK if MARK is about
- * another segment. */
+/* Checks the watermark MARK against the unsealed segment NUMBER. The segment ends at offset END,
+ * and its last record has SEQ_LAST. CORRUPT if MARK says that more than END bytes of the segment
+ * were synced. OK if MARK is about another segment. */
 ARY_MUST_CHECK enum ary_status ary_watermark_check_end(const struct ary_watermark *mark,
 						       uint64_t number, uint64_t end,
 						       uint64_t seq_last, struct ary_error *err);

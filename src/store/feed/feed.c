@@ -14,7 +14,8 @@
 /* A call returns PAUSE after it has read this many bytes without finding an item. */
 enum { CALL_BYTES_MAX = 512 * 1024 };
 
-/* A consumer that is more seqs behind than this gets a coalescing pass instead of a full one. */
+/* A consumer that is more than this many seqs behind gets only the latest value of each key
+ * (PASS_COALESCING), instead of every change (PASS_FULL). */
 enum { FULL_CHANGES_MAX = 1000 };
 
 /* A feed reads in passes. Each pass reads the changes from `seq` to `end_seq`, and advances `seq`.
@@ -29,8 +30,8 @@ enum { FULL_CHANGES_MAX = 1000 };
  * (see ary_log_cursor_pin). So the state at `end_seq` is exact, and MARK follows.
  *
  * A compaction that drops tombstones raises `purged_seq` to their highest seq before its output
- * enters the segment table. So if `purged_seq` is not above `baseline_seq` after segments were
- * pinned, they have all tombstones since that seq. */
+ * enters the segment table. So a feed first pins segments, and then checks `purged_seq`. If that is
+ * not above the feed's `seq` or `baseline_seq`, the segments have all tombstones that it needs. */
 enum feed_pass {
 	PASS_NONE,
 	PASS_COALESCING,
@@ -55,9 +56,11 @@ struct ary_feed {
 	struct ary_bytes prefix;
 	const struct ary_prefixes *filter; /* NULL: all keys */
 	uint64_t limit;
-	uint64_t seq;	       /* the consumer has all changes that it needs up to this seq */
-	uint64_t baseline_seq; /* no tombstones are needed up to this seq, or `seq` if higher */
-	uint64_t takeover_seq; /* no keys that this shard took over up to this seq were missed */
+	uint64_t seq; /* the consumer has all changes that it needs up to this seq */
+	/* the consumer needs no tombstones up to this seq, nor up to `seq` */
+	uint64_t baseline_seq;
+	/* migrations to this shard were checked up to this seq (check_takeovers) */
+	uint64_t takeover_seq;
 	enum feed_pass pass;
 	uint64_t end_seq; /* the last seq of the current pass */
 	bool is_initial;  /* COALESCING: the consumer had nothing when the pass began */
@@ -159,9 +162,9 @@ static bool is_purged(const struct ary_feed *feed)
 	return atomic_load(&feed->store->purged_seq) > ary_max_u64(feed->seq, feed->baseline_seq);
 }
 
-/* Restarts FEED if this shard has taken over keys that the feed skipped while they were hidden. The
- * placement table changes before the visible seq does, so every change after a takeover is
- * checked. */
+/* Restarts FEED if this shard has taken over keys that the feed skipped while a migration hid them.
+ * The placement table changes before the visible seq does, so a takeover is noticed before any
+ * later change is emitted. */
 static void check_takeovers(struct ary_feed *feed, struct ary_feed_item *out)
 {
 	uint64_t last = ary_visibility_seq(feed->store);
@@ -213,8 +216,9 @@ static enum ary_status begin_pass(struct ary_feed *feed, struct ary_feed_item *o
 				  struct ary_error *err)
 {
 	struct ary_visibility *visibility = &feed->store->visibility;
-	/* Read the purged seq before the visible seq. Then the index at that visible seq reflects
-	 * every purged tombstone, so a consumer that begins there misses none. */
+	/* Read the purged seq before the visible seq. Then the index at that visible seq already
+	 * lacks the keys of all purged tombstones, so a consumer that begins there needs none of
+	 * them. */
 	uint64_t purged_seq = atomic_load(&feed->store->purged_seq);
 	uint64_t seq = atomic_load(&visibility->seq);
 	/* ary_visibility_publish has raised the purged seq, but not yet the visible seq. */
@@ -225,8 +229,8 @@ static enum ary_status begin_pass(struct ary_feed *feed, struct ary_feed_item *o
 		return ARY_OK;
 	}
 	if (!feed->is_marked && atomic_load(&visibility->announced_seq) <= feed->seq) {
-		/* No later change exists, so nothing was skipped because of one: the state is
-		 * exact. */
+		/* The store has no change after the feed's seq, so no change was skipped as
+		 * overwritten. The consumer's state is exact. */
 		feed->is_marked = true;
 		emit_position(feed, ARY_FEED_MARK, out);
 		return ARY_OK;
@@ -246,7 +250,8 @@ static enum ary_status begin_pass(struct ary_feed *feed, struct ary_feed_item *o
 	return ARY_OK;
 }
 
-/* Ends a pass that has no more lines. Emits MARK if it was an exact full pass. */
+/* Ends a pass that has no more lines. Emits MARK if it was a full pass that skipped nothing
+ * (`is_exact`). */
 static void end_pass(struct ary_feed *feed, struct ary_feed_item *out)
 {
 	feed->is_marked = feed->pass == PASS_FULL && feed->is_exact;
@@ -289,9 +294,10 @@ static void finish_segments(struct ary_feed *feed, struct ary_feed_item *out)
 
 /* ---- Lines ---- */
 
-/* Whether RECORD, a Set, has expired on a Raft follower. Only the leader writes the Expire record,
- * which never arrives while this node is partitioned. A guessed time is not enough: a backup would
- * lack the value permanently. */
+/* Whether this node is a Raft follower, and the value of RECORD, a Set, has expired. Only the
+ * leader writes the Expire record, which never arrives while this node is partitioned. Returns
+ * false while the time is only a guess (ary_clock_is_guessed): after a wrong guess, a backup would
+ * lack the value for good. */
 static bool awaits_expire(struct ary_store *store, const struct ary_record *record)
 {
 	return record->attributes.expires_ms != 0 && atomic_load(&store->is_follower) &&
@@ -300,8 +306,8 @@ static bool awaits_expire(struct ary_store *store, const struct ary_record *reco
 		       ARY_TTL_EXPIRED;
 }
 
-/* Whether the current pass emits RECORD. A large value whose parts are gone is still skipped
- * later. */
+/* Whether the current pass emits RECORD. Even so, begin_large may skip a large value whose parts
+ * are gone. */
 static bool is_wanted(const struct ary_feed *feed, const struct ary_record *record)
 {
 	struct ary_entry entry;
@@ -326,7 +332,8 @@ static bool is_wanted(const struct ary_feed *feed, const struct ary_record *reco
 
 /* Takes a reference to the parts of the large value whose Set is LINE, which was just read. If the
  * Set is no longer its key's value, the parts may be gone, and LINE is skipped. The change that
- * replaced it may come after this pass, so the pass is then not exact. */
+ * replaced the Set may come after this pass, so the pass must then not end with MARK
+ * (`is_exact`). */
 static enum ary_status begin_large(struct ary_feed *feed, struct ary_bytes line,
 				   struct ary_error *err)
 {

@@ -2,12 +2,12 @@
 /* The change feed (change data capture): reads the changes of a running store from its log, in seq
  * order. Watches, backups and copies of a store are built on it.
  *
- * A consumer gets the lines of the log that change keys (Set, Part, Rm, Expire). Each MARK is a
- * consistent point: a consumer that has applied all lines so far has exactly the keys and values
- * that the store had at that seq. Between two MARKs a change may be skipped if a later change of
- * the same key follows. A consumer can stop at any line, and resume from the highest seq that it
- * has applied. The parts of a large value come right before their Set, so their seqs may be lower
- * than that.
+ * A consumer gets the lines of the log that change keys (Set, Part, Rm, Expire), and MARK items.
+ * Each MARK is a consistent point: a consumer that has applied all lines so far has exactly the
+ * keys and values that the store had at that seq. Between two MARKs a change may be skipped if a
+ * later change of the same key follows. A consumer can stop at any line, and resume from the
+ * highest seq that it has applied. Only the parts of a large value are out of seq order: they come
+ * right before their Set.
  *
  * A consumer needs the tombstones since its seq. Compactions retain them for `tombstone_ms`. The
  * consumer gets RESET if a tombstone that it needs is purged, if its seq belongs to another store,
@@ -93,9 +93,9 @@ ARY_MUST_CHECK enum ary_status ary_feed_next_cached(struct ary_feed *feed,
  * ary_feed_next does. */
 ARY_MUST_CHECK enum ary_status ary_feed_fetch(struct ary_feed *feed, struct ary_error *err);
 
-/* Makes FEED stop with END at SEQ, which the store must have reached. There may be no MARK before
- * END, because a change that was overwritten after SEQ may have been skipped. The consumer is
- * consistent again at the next MARK of any feed that it resumes from SEQ. UINT64_MAX: no limit. */
+/* Makes FEED stop with END at SEQ, which the store must have reached. UINT64_MAX: no limit.
+ * END may come without a MARK, because the feed may have skipped a change that was overwritten
+ * after SEQ. The consumer is then consistent only once it has resumed from SEQ and got a MARK. */
 void ary_feed_set_limit(struct ary_feed *feed, uint64_t seq);
 
 /* Frees the buffers of FEED and unpins its segments, but keeps its position. Call this if FEED may

@@ -53,8 +53,8 @@ enum ary_status ary_store_id_read(struct ary_store *store, struct ary_node *out,
 	enum ary_status status = ary_node_read(store->root, out, why);
 	if (status == ARY_CORRUPT)
 		return ARY_OK;
-	/* A killed process may have left the directory entry of NODE unsynced. This process gives
-	 * the ID to feed consumers, so it must survive a power failure. */
+	/* Sync the directory: a killed process may have left the entry of NODE unsynced. Feed
+	 * consumers are about to get the ID, so NODE must survive a power failure. */
 	if (status == ARY_OK && out->id != 0 && !store->opened_read_only)
 		status = ary_dir_sync_if_able(store->root, why);
 	if (status != ARY_OK && err != NULL)
@@ -78,7 +78,7 @@ static enum ary_status generate_id(struct ary_store *store, struct ary_node *nod
 				   struct ary_error *err)
 {
 	enum ary_status status = ary_node_random_id(store->options.env, &node->store_id, err);
-	/* Earlier versions do not accept a NODE without a node ID. */
+	/* Earlier versions of the program refuse a file NODE without a node ID. */
 	if (node->id == 0)
 		node->id = node->store_id;
 	if (status == ARY_OK)
@@ -93,7 +93,7 @@ void ary_store_id_ensure(struct ary_store *store, struct ary_node *node)
 {
 	struct ary_error *why = &store->id_error;
 	bool is_standalone = !store->is_replicated && store->options.replicator == NULL;
-	/* A standalone store can replace a damaged NODE: all of it can be generated again. */
+	/* A standalone store ignores a damaged file NODE, because it can generate a new one. */
 	if (why->status == ARY_CORRUPT && is_standalone)
 		why->status = ARY_OK;
 	bool is_missing = why->status == ARY_OK && ary_node_store_id(node) == 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The store ID: a random number that tells a store from all others. Each Mark of a change feed has
- * it, so that a backup or a copy never resumes from another store: an emptied disk gets a new ID.
- * The ID is kept in the file NODE.
+/* The store ID: a random number that distinguishes a store from all others. Change feeds send it
+ * with each MARK, so that a backup or a copy never resumes from another store: an emptied disk gets
+ * a new ID. The ID is kept in the file NODE.
  *
  * Threads: any for the first two functions; the others belong to the open, and to the start of a
  * cluster. */
@@ -17,9 +17,9 @@
 /* Returns the ID of STORE. 0: it has none, and ERR (may be NULL) gets the reason. */
 uint64_t ary_store_id(const struct ary_store *store, struct ary_error *err);
 
-/* Checks that a consumer that has the changes of store ID up to seq AFTER, for the keys with
- * PREFIX, can resume from STORE without a RESET. AFTER 0 and ARY_SEQ_MAX ask for everything, so
- * they pass the check of the seq. The text of ERR is for users.
+/* Checks that a feed consumer can resume from STORE without a RESET. The consumer has the changes
+ * of the store with ID up to seq AFTER, for the keys with PREFIX. If AFTER is 0 or ARY_SEQ_MAX, the
+ * consumer wants everything, so only ID is checked. The text of ERR is for users.
  * CONFLICT: STORE has another ID, or none. NOT_FOUND: it is the same store, but does not have all
  * changes after AFTER. Threads: any. */
 ARY_MUST_CHECK enum ary_status ary_store_continues(struct ary_store *store, uint64_t id,

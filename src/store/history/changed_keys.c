@@ -66,7 +66,8 @@ static bool copy_first(void *context, struct ary_bytes key, const struct ary_ent
 	return false;
 }
 
-/* The memory of one key besides twice its length, and how much of the budget is taken at once. */
+/* KEY_BYTES: the memory of one key, besides twice its length. STEP_BYTES: how much of the memory
+ * budget is taken at once. */
 enum { KEY_BYTES = 85, STEP_BYTES = 256 * 1024 };
 
 /* Takes enough of the memory budget for the keys. Returns false if that would leave less than half
@@ -125,8 +126,8 @@ static enum ary_status visit_now(void *context, const struct ary_history_line *l
 		return status;
 	keys->bytes += KEY_BYTES + 2 * line->record->key.size;
 	while (ary_index_count(keys->now) > keys->max || !reserve_budget(keys)) {
-		/* Give up on a small share of the budget: each range of keys reads all changes
-		 * again, and there would be too many ranges. */
+		/* Fail if this query got less than an eighth of the memory budget. It would need
+		 * too many key ranges, and each range reads all changes again. */
 		if (ary_index_count(keys->now) <= keys->max &&
 		    keys->taken_bytes < keys->budget->max / 8)
 			return ary_fail(err, ARY_BUSY,

@@ -2,9 +2,10 @@
 /* Collects the keys that have changed after a point in time, and finds the version that each had at
  * that point.
  *
- * Threads: one at a time. Memory: about 85 bytes for each key, plus twice its length. If there are
- * more than `max` keys, or more than half of `budget` covers, only the first keys in byte order are
- * collected. The caller then collects the next range. */
+ * The keys are collected in ranges, in byte order. A range ends at `max` keys, or where more keys
+ * would leave less than half of the memory `budget` free. The caller then collects the next range.
+ *
+ * Threads: one at a time. Memory: about 85 bytes for each key, plus twice its length. */
 #ifndef ARY_STORE_HISTORY_CHANGED_KEYS_H
 #define ARY_STORE_HISTORY_CHANGED_KEYS_H
 
@@ -19,24 +20,27 @@ struct ary_changed_keys {
 	const struct ary_prefixes *only; /* prefix filter; borrowed; NULL: all keys */
 	uint64_t max;
 	struct ary_budget *budget; /* memory budget; borrowed; NULL: no limit */
-	/* The memory that the keys need, and the amount taken from `budget` until the release. */
+	/* `bytes`: the memory that the keys need. `taken_bytes`: the amount taken from `budget`,
+	 * until ary_changed_keys_release returns it. */
 	uint64_t bytes;
 	uint64_t taken_bytes;
 	/* The last change of each key, with its location. A tombstone has a location of size 0. */
 	struct ary_index *now;
-	/* The last change of each key up to the point in time. A missing key had no such change. */
+	/* The last change of each key up to the queried point in time. A key that is missing here
+	 * had no change until then. */
 	struct ary_index *then;
 	struct ary_buf from; /* first key of the range, inclusive; empty: no lower bound */
 	/* the first key that did not fit, which ends the range; empty: no upper bound */
 	struct ary_buf to;
 };
 
-/* Empties KEYS, and starts the next range at the key `to`. Fails as ary_random. */
+/* Empties KEYS, and starts the next range of keys where the previous one ended (`to`). Fails as
+ * ary_random. */
 ARY_MUST_CHECK enum ary_status ary_changed_keys_begin(struct ary_changed_keys *keys,
 						      struct ary_env *env, struct ary_error *err);
 
-/* Adds the keys that FILES change from seq FIRST to LAST. BUSY if other requests use up the memory
- * budget. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+/* Adds the keys of all changes in FILES with seqs from FIRST to LAST. BUSY if other requests use up
+ * the memory budget. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_changed_keys_add(struct ary_changed_keys *keys,
 						    struct ary_history_files *files, uint64_t first,
 						    uint64_t last, struct ary_error *err);

@@ -68,8 +68,8 @@ enum ary_status ary_history_begin_at(struct ary_history *history, uint64_t seq,
 	return status;
 }
 
-/* Checks that this shard owns KEY, and starts the history at the key's migration. Sets
- * *MIGRATED_SEQ_OUT to the seq of that migration, or to 0 if KEY was always here. */
+/* Checks that this shard owns KEY. If KEY migrated here, raises the history horizon to that
+ * migration. Sets *MIGRATED_SEQ_OUT to the seq of the migration, or to 0 if KEY was always here. */
 static enum ary_status check_placement(struct ary_history *history, struct ary_bytes key,
 				       uint64_t *migrated_seq_out, struct ary_error *err)
 {
@@ -84,8 +84,8 @@ static enum ary_status check_placement(struct ary_history *history, struct ary_b
 
 /* ---- Points in time ---- */
 
-/* Raises the history horizon `since` to the last restore. Sets *SEQ_OUT to the first change of that
- * restore, or to 0 if there is none. */
+/* Raises the history horizon `since` to the last restore of a backup. Sets *SEQ_OUT to the seq of
+ * the first change of that restore, or to 0 if there was no restore. */
 static enum ary_status begin_at_restore(struct ary_history *history, uint64_t *seq_out,
 					struct ary_error *err)
 {
@@ -116,9 +116,11 @@ static enum ary_status refuse_before_restore(uint64_t seq, struct ary_error *err
 /* The tolerated clock skew between nodes: a change may be this far in the future. */
 enum { CLOCK_SKEW_MS = 60 * 1000 };
 
-/* Detects a clock that was set back: marks in AT the earlier changes that have a later time than
- * AT. A change with a time in the future is not ambiguous: either its time or the current clock is
- * wrong. But if that change directly follows AT, this fails with FORGOTTEN. */
+/* Detects a clock that was set back. Changes up to the seq of AT whose time is later than AT are
+ * ambiguous; sets `ambiguous_seq` of AT to the first of them.
+ *
+ * A change with a time in the future is not ambiguous: either its time or the current clock is
+ * wrong. Fails with FORGOTTEN if such a change directly follows AT. */
 static enum ary_status check_clock(struct ary_history *history, struct ary_history_point *at,
 				   struct ary_error *err)
 {
@@ -156,7 +158,7 @@ enum ary_status ary_history_refuse_ambiguous(struct ary_history *history,
 			at->ambiguous_seq - 1, at->seq);
 }
 
-/* Resolves TIME_MS to the state after the last change that is not later. */
+/* Resolves TIME_MS to the state after the last change made at or before that time. */
 static enum ary_status find_time(struct ary_history *history, uint64_t time_ms,
 				 struct ary_history_point *out, struct ary_error *err)
 {

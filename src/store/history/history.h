@@ -11,7 +11,7 @@
  *
  * Threads: one at a time for each reader. These functions may read the whole log, so a server calls
  * them on the history worker (store/history/worker.h).
- * Memory: that of a scan, and 24 bytes for each requested version. */
+ * Memory: that of a scan, and 48 bytes for each requested version. */
 #ifndef ARY_STORE_HISTORY_HISTORY_H
 #define ARY_STORE_HISTORY_HISTORY_H
 
@@ -41,7 +41,7 @@ struct ary_history_point {
 	 * from this seq up to `seq` are then ambiguous: they may have come before or after that
 	 * time. */
 	uint64_t ambiguous_seq;
-	uint64_t unambiguous_ms; /* for this time or a later one, those changes are not ambiguous */
+	uint64_t unambiguous_ms; /* queries for this time or later avoid the ambiguity */
 };
 
 /* Opens a history reader on STORE (borrowed until close). Once *STOPPED is true, all functions
@@ -57,17 +57,19 @@ void ary_history_set_abandon_check(struct ary_history *history, bool (*is_abando
 /* Takes HISTORY (NULL is fine). Values that were read from it stay valid. */
 void ary_history_close(struct ary_history *history);
 
-/* Returns the history horizon for the keys that HISTORY was queried for: all their later changes
- * are known. Its seq is 0 if the history is complete. The history of keys that migrated from
- * another shard begins when this shard took them over. For timestamps and for version lists, the
- * history begins with the last restore. */
+/* Returns the history horizon for the keys queried so far: all their changes after this point are
+ * known. Its seq is 0 if the history is complete. Two things can raise it above the archive's
+ * horizon:
+ * - The history of migrated keys begins when this shard took them over.
+ * - For queries by timestamp and for version lists, the history begins with the last restore of a
+ *   backup. */
 struct ary_history_point ary_history_since(const struct ary_history *history);
 
 /* Resolves WHEN to the state after the last change that is not later than WHEN. A seq inside a
  * batch means the whole batch.
  * INVALID if the store has not reached that seq, or has jumped over it.
- * FORGOTTEN if a backup was restored after that time, or if the next change has a time in the
- * future.
+ * FORGOTTEN if a backup was restored after that time, or if the first change after WHEN has a
+ * timestamp in the future.
  * CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_resolve(struct ary_history *history,
 						   const struct ary_point_in_time *when,

@@ -9,7 +9,7 @@
 struct ary_history {
 	struct ary_store *store;
 	struct ary_history_files *files; /* one reference */
-	/* this reader's horizon; applies if it is above the archive's */
+	/* this reader's own history horizon; applies if it is above the archive's */
 	struct ary_history_point since;
 };
 

@@ -10,9 +10,9 @@
 #include "store/history/worker_private.h"
 #include "store/placement/placement.h"
 
-/* How many control lines may follow the last change before a jump: a close, an open and a
- * compaction each write one or two. Their seqs are valid revisions, because clients get them in
- * Marks. */
+/* How many control lines (without data) may follow the last change before a seq jump. A close, an
+ * open and a compaction each write one or two. Their seqs are valid revisions, because change feeds
+ * send them to clients. */
 enum { TRAILING_LINES_MAX = 16 };
 
 /* Whether crashes alone explain a gap of DISTANCE seqs without a change. */
@@ -62,11 +62,13 @@ static enum ary_status is_migration_gap(struct ary_history_files *files, uint64_
 		       (value.seq == seq && list.all[i].state != ARY_PLACEMENT_UNKNOWN);
 	ary_placement_map_free(&list);
 	ary_value_release(&value);
-	/* CORRUPT is no error here: after a restore, the value is not a placement map. */
+	/* CORRUPT is no error here: in a restored store, this key's value need not be a placement
+	 * map. */
 	return status == ARY_CORRUPT ? ARY_OK : status;
 }
 
-/* Advances the search KNOWN over the next jump, or by ARY_SEQ_JUMP_MIN seqs. NOT_FOUND if no change
+/* One step of the search for the last restore: advances KNOWN past the next seq jump, or by about
+ * ARY_SEQ_JUMP_MIN seqs. Records the jump in KNOWN if a restore caused it. NOT_FOUND if no change
  * follows. */
 static enum ary_status step(struct ary_history_files *files, struct ary_history_restore *known,
 			    struct ary_error *err)

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the jumps of the seq (store/commit/append.h) in the segments and the archive.
+/* Finds seq jumps in the segments and the archive. The store's seq jumps far ahead after a crash, a
+ * restore or a shard migration, so that no seq is reused (store/commit/append.h).
  *
- * A compaction drops the Mark of a jump, but the gap between the changes around it stays. So jumps
- * are found by their gaps, also in a store that an earlier version restored, and on every node of a
- * cluster. The gap shows the cause:
+ * A compaction drops the Mark record of a jump, but the gap between the changes around it stays. So
+ * jumps are found by their gaps, also in a store that an earlier version restored, and on every
+ * node of a cluster. The gap shows the cause:
  * - A crash leaves a multiple of ARY_SEQ_JUMP, plus a few lines.
  * - The gap of a shard migration comes with a placement change, or while a prefix is copied.
  * - Any other gap is a restore.
@@ -14,8 +15,8 @@
 
 #include "store/history/search.h"
 
-/* Finds the first change of the last restore after the history horizon of FILES. *OUT is all zero
- * if there is no such restore. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+/* Finds the last restore of a backup after the history horizon of FILES, and sets *OUT to its first
+ * change. *OUT is all zero if there is no such restore. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_jumps_find_restore(struct ary_history_files *files,
 							      struct ary_history_stamp *out,
 							      struct ary_error *err);

@@ -11,7 +11,7 @@
 #include "store/archive/table.h"
 #include "store/core/state.h"
 
-/* "ary keys", as a number in host byte order. */
+/* The ASCII text "ary-keys", read as a big-endian number. */
 static const uint64_t MAGIC = 0x6172792d6b657973;
 
 /* The fingerprint hashes at most this many bytes of a line, which include the seq and the time. */

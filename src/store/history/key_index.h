@@ -46,7 +46,7 @@ void ary_key_index_sort(uint64_t *numbers, size_t count);
 struct ary_key_index_header {
 	uint64_t magic;
 	uint64_t end;	      /* the block's lines begin before this file offset */
-	uint64_t last;	      /* file offset of the block's last line */
+	uint64_t last;	      /* file offset of the block's last data line */
 	uint64_t fingerprint; /* identifies the indexed file; see ary_key_index_fingerprint */
 	uint64_t time_min;    /* the earliest time of a change in the block */
 	uint64_t is_ordered;  /* 1: the times of the block's changes never decrease */
@@ -68,17 +68,17 @@ ARY_MUST_CHECK enum ary_status ary_key_index_fingerprint(const struct ary_line_f
 
 struct ary_key_index_block {
 	uint64_t offset;   /* of the block's table in the key index file */
-	uint64_t time_min; /* this and the next fields are copied from the table's header */
+	uint64_t time_min; /* `time_min`, `last`, `is_ordered`: as in the table's header */
 	uint64_t last;
 	bool is_ordered;
 };
 
 struct ary_key_index {
 	struct ary_file *file; /* NULL: no block has a table */
-	/* the first `count` blocks of the indexed file; owned */
+	/* the blocks that have a table: the first `count` of the indexed file; owned */
 	struct ary_key_index_block *blocks;
 	size_t count;
-	uint64_t bytes; /* size of the valid tables; the next table begins here */
+	uint64_t bytes; /* total size of the valid tables, and offset of the next one */
 	uint64_t last;	/* file offset of the last indexed line */
 };
 

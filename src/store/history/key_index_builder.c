@@ -14,12 +14,12 @@
 #include "store/history/key_index.h"
 #include "store/history/sources.h"
 
-/* The partial last block of a file gets a table if it has at least the block size divided by
- * this. */
+/* The incomplete last block of a file is indexed only if it has at least 1/PARTIAL_BLOCK_DIVISOR of
+ * the block size. */
 enum { PARTIAL_BLOCK_DIVISOR = 16 };
 
-/* Key indexes take at most an eighth of the indexed bytes. They are built only if the free disk
- * space is at least the indexed bytes divided by this. */
+/* Key indexes are built only if the free disk space is at least 1/FREE_DIVISOR of the indexed
+ * bytes. They take at most an eighth of the indexed bytes. */
 enum { FREE_DIVISOR = 4 };
 
 /* How much of a file is indexed. The fields are those of struct ary_key_index. */
@@ -151,7 +151,8 @@ static enum ary_status build_next(struct ary_history_files *files, struct ary_pa
 
 /* ---- All tables ---- */
 
-/* Whether the first block of FILE without a table is complete, so that it can be indexed. */
+/* Whether FILE has an unindexed block that can be indexed now, because the block no longer
+ * grows. */
 static bool lacks_table(const struct ary_store *store, const struct ary_history_source *file,
 			const struct progress *done)
 {
@@ -186,7 +187,8 @@ static bool sweep_file(void *context, const char *name)
 	return true;
 }
 
-/* Removes the key indexes that belong to none of FILES, such as those of merged segments. */
+/* Removes the key indexes that belong to none of FILES, such as those of segments that a merge has
+ * replaced. */
 static void sweep_tables(struct ary_store *store, const struct ary_history_files *files,
 			 const struct progress *done)
 {

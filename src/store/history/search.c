@@ -33,7 +33,7 @@ struct search {
 	size_t wanted;
 	ary_history_visit visit;
 	void *context;
-	uint64_t *hashes; /* of the keys, sorted; owned */
+	uint64_t *hashes; /* hashes of the searched keys, sorted; owned */
 	size_t count;
 	struct ary_key_index key_index; /* of the file that is being searched */
 	/* The bucket and the line that were read last: */
@@ -124,8 +124,8 @@ static enum ary_status search_table(struct search *search, const struct ary_hist
 	return status;
 }
 
-/* The size of a short line. With at least one key for each SHORT_BYTES of a block, a scan is faster
- * than the key index. */
+/* The size of a short line. A scan of a block is faster than key index look-ups if the search has
+ * at least one key per SHORT_BYTES of the block. */
 enum { SHORT_BYTES = 128 };
 
 /* Searches the file with the number FILE. Scans a block if its key index table is missing, damaged
@@ -186,8 +186,9 @@ enum ary_status ary_history_search(struct ary_history_files *files, struct ary_i
 	ary_index_page(keys, &all, add_hash, &search);
 	ary_key_index_sort(search.hashes, search.count);
 	for (size_t i = files->count; status == ARY_OK && i > 0; i--) {
-		/* Skip an archive file whose lines were all replaced by seq LAST. If it is damaged,
-		 * reading half of it could bring back a value without its tombstone. */
+		/* Skip an archive file whose lines were all superseded at or before seq LAST. It is
+		 * not needed, and if it is damaged, reading half of it could yield a value without
+		 * its tombstone. */
 		bool is_replaced = wanted == 1 && i <= files->archive.count &&
 				   files->files[i - 1].seq_end <= last;
 		if (files->files[i - 1].seq_first <= last && !is_replaced)
@@ -223,8 +224,8 @@ static enum ary_status visit_latest(void *context, const struct ary_history_line
 	return ARY_OK;
 }
 
-/* Searches file NUMBER for a later matching change than LATEST has, beginning with the last
- * block. */
+/* Searches file NUMBER, from its last block backwards, for the last change up to `time_max` of
+ * LATEST. Updates LATEST if that change is newer than the best one so far. */
 static enum ary_status search_latest(struct ary_history_files *files, size_t number,
 				     struct latest *latest, struct ary_error *err)
 {
@@ -304,8 +305,8 @@ static enum ary_status visit_disorder(void *context, const struct ary_history_li
 	return scan->block_ms > 0 ? ary_fail(err, ARY_NOT_FOUND, "later lines") : ARY_OK;
 }
 
-/* Searches LINES, one block, for out-of-order changes. BLOCK is its key index summary, or NULL if
- * it has no table. */
+/* Searches the block with the extent LINES for out-of-order changes. BLOCK is the key index's
+ * summary of that block, or NULL if the block is not indexed. */
 static enum ary_status search_block_disorder(struct ary_history_files *files,
 					     const struct ary_history_extent *lines,
 					     const struct ary_key_index_block *block,

@@ -9,9 +9,9 @@
 #include "index/index.h"
 #include "store/history/sources.h"
 
-/* Visits the Set, Rm and Expire lines of the keys in KEYS whose seq is at most LAST. For each key
- * it visits at least the newest WANTED lines. If WANTED is 1, only the state at LAST matters: a key
- * without a value may get no line. Lines come in any order, and may come twice. CORRUPT, IO,
+/* Visits the Set, Rm and Expire lines of KEYS, up to seq LAST. For each key it visits at least the
+ * newest WANTED lines. With WANTED 1 the caller asks only for the state at LAST, so a key that had
+ * no value then may get no visit. Lines come in any order, and may come twice. CORRUPT, IO,
  * NO_MEMORY, SHUTDOWN, or the error of VISIT, which must not be CORRUPT or IO. */
 ARY_MUST_CHECK enum ary_status ary_history_search(struct ary_history_files *files,
 						  struct ary_index *keys, uint64_t last,
@@ -40,8 +40,8 @@ struct ary_history_disorder {
 	uint64_t after_ms;
 	uint64_t until_ms;
 	/* The result; 0: no such change was found. */
-	uint64_t first;	    /* the lowest seq of these changes */
-	uint64_t latest_ms; /* upper bound for their times */
+	uint64_t first;	    /* the lowest seq of the out-of-order changes */
+	uint64_t latest_ms; /* upper bound for the times of the out-of-order changes */
 };
 
 /* Finds the out-of-order changes that DISORDER describes, and fills in its result. CORRUPT, IO,

@@ -42,8 +42,8 @@ static void add_segments(struct ary_history_files *files)
 	}
 }
 
-/* Waits until the visible seq of STORE reaches `last`. Otherwise the current value of a key could
- * be older than what the files say. */
+/* Waits until ordinary reads of STORE see all writes up to `files->last`. Otherwise the current
+ * value of a key could be older than the newest version in FILES. */
 static void await_last(struct ary_store *store, struct ary_history_files *files)
 {
 	while (ary_visibility_seq(store) < files->last &&

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* The files that a history reader holds, segments and archive files, and access to their lines. A
+/* The files that a history reader holds (segments and archive files), and access to their lines. A
  * compaction may replace the segments, but their lines stay readable.
  *
  * There may be thousands of archive files, so each is open only while it is read. A file that is
- * gone by then counts as empty, and the history horizon `archive.since` rises. So compare a point
- * in time with the horizon after a search, not only before.
+ * gone by then counts as empty, and the history horizon `archive.since` rises. So callers must
+ * check their point in time against the horizon again after each search.
  *
  * Threads: one at a time, except for ary_history_files_ref and ary_history_files_unref.
  * Limits: two descriptors during a call, and none between calls. */
@@ -27,7 +27,7 @@
 struct ary_store;
 
 struct ary_history_source {
-	struct ary_line_file lines; /* `file` is valid only while pinned */
+	struct ary_line_file lines; /* `lines.file` is valid only while `pins` is above 0 */
 	char name[ARY_FILENAME_BYTES];
 	unsigned pins;	    /* pin count */
 	uint64_t seq_first; /* no line has a lower seq */
@@ -66,7 +66,8 @@ ARY_MUST_CHECK enum ary_status ary_history_files_pin(struct ary_history_files *f
 						     struct ary_error *err);
 void ary_history_files_unpin(struct ary_history_files *files, size_t number);
 
-/* Finds the offset for SEQ in file NUMBER, as ary_line_search does. */
+/* Sets *OUT to the offset of a line in file NUMBER shortly before the first line with a seq above
+ * SEQ. See ary_line_search. */
 ARY_MUST_CHECK enum ary_status ary_history_files_seek(struct ary_history_files *files,
 						      size_t number, uint64_t seq, uint64_t *out,
 						      struct ary_error *err);

@@ -22,9 +22,10 @@
 
 enum {
 	KEYS_MAX = 1000000,
-	/* A call returns once its output has reached this size. */
+	/* ary_history_changes_next returns once its output has reached this size. */
 	TEXT_BYTES = 256 * 1024,
-	/* A call also returns after this many steps, so that other queries get their turn. */
+	/* ary_history_changes_next returns after at most this many steps, so that other queries get
+	 * their turn. */
 	STEPS_MAX = 4096,
 };
 
@@ -37,11 +38,11 @@ struct ary_history_changes {
 	struct ary_history_point at;
 	/* yields the unchanged values of an export; NULL: done, or this is an undo */
 	struct ary_feed *feed;
-	/* for changes after those in `files`; one reference, or NULL */
+	/* the files with the changes made since the reading began; one reference, or NULL */
 	struct ary_history_files *later;
 	struct ary_changed_keys keys; /* the keys that have changed since `at` */
 	bool has_keys;		      /* `keys` has been collected */
-	struct ary_buf key;	      /* the last key that was written */
+	struct ary_buf key;	      /* the key that was output last */
 	/* A large value whose parts are being written. */
 	struct ary_value value;
 	bool has_value;
@@ -120,8 +121,9 @@ enum ary_status ary_history_changes_open(struct ary_history *history,
 	enum ary_status status = options->next.size > 0
 					 ? parse_cursor(options->next, &at, &first, err)
 					 : ary_history_resolve(history, &options->when, &at, err);
-	/* Take the placement map after the files were opened. So if the files have the deletes that
-	 * clean up after a migration, the map has that migration. */
+	/* Take the placement map after the files were opened. The files may have the deletes that
+	 * clean up after a shard migration. With this order, the map then shows that migration, so
+	 * the deletes are not undone. */
 	struct ary_placements *placements = ary_placements_hold(history->store);
 	if (status == ARY_OK)
 		status = ary_history_begin_at(history,
@@ -313,8 +315,8 @@ static enum ary_status read_value(struct ary_history_files *files, const struct 
 	return ary_fail(err, ARY_NOT_FOUND, "the value had expired");
 }
 
-/* Reads the value that `key` had at the point in time into `value`. An undo does not restore a
- * value that would have expired by now. */
+/* Reads into `changes->value` the value that the current key had at the point in time. For an undo,
+ * a value that would have expired by now counts as missing. */
 static enum ary_status read_then(struct ary_history_changes *changes, struct ary_error *err)
 {
 	struct ary_entry then;
@@ -360,7 +362,8 @@ static enum ary_status compare_now(struct ary_history_changes *changes, const st
 	return status;
 }
 
-/* Begins the output for `key`. An undo writes nothing for a key that has its old value. */
+/* Begins the output for the current key. An undo writes nothing for a key whose present value
+ * equals its old one. */
 static enum ary_status begin_key(struct ary_history_changes *changes, const struct ary_entry *now,
 				 struct ary_buf *out, struct ary_error *err)
 {
@@ -437,8 +440,8 @@ static enum ary_status step_keys(struct ary_history_changes *changes, struct ary
 
 /* ---- The end of the output ---- */
 
-/* Ends the export of a shard with a placement of "unknown". A store that is restored from the
- * export must not claim to own all keys. */
+/* Appends a line that sets the placement map to "unknown", to end the export of a shard. A store
+ * that is restored from this export must not claim to own all keys. */
 static bool put_unknown_placement(struct ary_buf *out)
 {
 	const struct ary_change set = {

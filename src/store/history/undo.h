@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Undo and point-in-time export. Writes the changes that lead back to an earlier state, or that
- * whole state, as lines that `POST /changes` accepts (change/change.h).
+/* Undo and point-in-time export. An undo is the list of changes that lead back to an earlier state.
+ * An export is that whole state. Both are written as lines that `POST /changes` accepts
+ * (change/change.h).
  *
  * An undo has a line for each key that differs from the earlier state: a Set with the old value, or
  * an Rm. Each line is a compare-and-swap: its `if_seq` is the key's revision when the reading
@@ -37,7 +38,8 @@ struct ary_history_changes_options {
 	/* memory for the changed keys; borrowed until the close. NULL: no limit */
 	struct ary_budget *budget;
 	/* Only for an undo: */
-	/* end after `keys_max` keys. If there are more, the final Mark has the cursor `next` */
+	/* Pagination: end after `keys_max` keys. If there are more, the final Mark line has a
+	 * cursor, to pass as `next`. */
 	bool is_page;
 	/* cursor from the previous page, used instead of `when`; borrowed until the open returns.
 	 * Empty: the first page */
@@ -54,8 +56,8 @@ ARY_MUST_CHECK enum ary_status ary_history_changes_open(
 /* Takes CHANGES (NULL is fine). */
 void ary_history_changes_close(struct ary_history_changes *changes);
 
-/* Appends the next lines to OUT: some ten thousand bytes, or one long line. A call may append
- * nothing. Sets *IS_END_OUT if these lines are the last; they end with a Mark then. FORGOTTEN if a
+/* Appends the next lines to OUT, until OUT has about 256 KiB. A call may append less, or nothing.
+ * Sets *IS_END_OUT if these lines are the last; they end with a Mark then. FORGOTTEN if a
  * compaction has dropped needed history meanwhile. CORRUPT, IO, NO_MEMORY, SHUTDOWN. After a
  * failure, CHANGES can only be closed. */
 ARY_MUST_CHECK enum ary_status ary_history_changes_next(struct ary_history_changes *changes,

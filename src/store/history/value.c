@@ -46,7 +46,8 @@ static enum ary_status visit_part(void *context, const struct ary_history_line *
 	return ARY_OK;
 }
 
-/* Locates the parts of the large value that SET refers to. CORRUPT if a part is missing. */
+/* Locates the parts of the large value that SET refers to. If a part is missing, fails with
+ * FORGOTTEN if SET is at or below the history horizon, and otherwise with CORRUPT. */
 static enum ary_status find_parts(struct ary_history_files *files, const struct ary_record *set,
 				  struct ary_part_source **out, struct ary_error *err)
 {

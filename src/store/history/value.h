@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads old values. No index knows the parts of an old large value, so the files are scanned for
- * them, from the first seq of the upload to the seq of the Set.
+/* Reads old values. A large value is stored as Part lines followed by a Set, and no index knows the
+ * parts of an old one. So the files are scanned for the parts, from the seq of the first part to
+ * the seq of the Set.
  *
  * Threads: one at a time. Memory: 16 bytes for each part. */
 #ifndef ARY_STORE_HISTORY_VALUE_H

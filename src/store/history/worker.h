@@ -19,10 +19,11 @@ enum { ARY_HISTORY_QUERIES_MAX = 64 };
 
 /* One history query, allocated by the caller, borrowed until `answer` is called. */
 struct ary_history_query {
-	/* Called once. If the status of ERR is OK, this runs the query on the worker thread, which
-	 * does nothing else meanwhile. It should return soon once *STOPPED is true. Otherwise the
-	 * query was refused with BUSY (the queue is full, or no thread can be started) or SHUTDOWN.
-	 * A refusal may come before ary_history_worker_submit returns. */
+	/* Called once, in one of two ways:
+	 * - ERR is OK: run the query. This is on the worker thread, which does nothing else
+	 *   meanwhile. Return soon once *STOPPED is true.
+	 * - ERR is BUSY (the queue is full, or no thread can be started) or SHUTDOWN: the query was
+	 *   refused. A refusal may come before ary_history_worker_submit returns. */
 	void (*answer)(struct ary_history_query *query, const atomic_bool *stopped,
 		       const struct ary_error *err);
 	bool is_continuation; /* continues an earlier query, so the queue limit does not apply */

@@ -8,7 +8,8 @@
 #include "env/thread.h"
 #include "store/history/worker.h"
 
-/* Caches the search for the last restore (jumps.h), so that the next reader need not repeat it. */
+/* Caches the search for the last restore of a backup (jumps.h), so that the next history reader
+ * need not repeat it. */
 struct ary_history_restore {
 	uint64_t searched; /* the seq jumps up to here were examined */
 	uint64_t seq;	   /* first change of the last restore found; 0: none */

@@ -116,7 +116,7 @@ void ary_importer_report(struct ary_importer *importer, struct ary_importer_repo
 	out->swept = results->swept;
 	out->seq = results->seq;
 	out->durability = results->durability;
-	/* A failed write wins: its line comes before the line at which reading stopped. */
+	/* A write error overrides a parse error, because the write came from an earlier line. */
 	if (results->error.status != ARY_OK) {
 		out->error = results->error;
 		out->line = results->error_line;
@@ -208,7 +208,7 @@ bool ary_importer_is_protected(const struct ary_importer *importer, struct ary_b
 	       (store->is_sharded || !ary_importer_allows_all(importer));
 }
 
-/* Whether MAP is the one that an operator gives a store that owns all keys and never moved any. */
+/* Whether MAP says that the store owns all keys and has never migrated any. */
 static bool is_unsharded(const struct ary_placement_map *map)
 {
 	const struct ary_placement *placement = map->all;
@@ -216,7 +216,7 @@ static bool is_unsharded(const struct ary_placement_map *map)
 	       placement->state == ARY_PLACEMENT_HERE && placement->move == 0;
 }
 
-/* Whether LINE sets a non-empty placement map. *IS_UNSHARDED_OUT: see is_unsharded. */
+/* Whether LINE sets a non-empty placement map. Sets *IS_UNSHARDED_OUT to is_unsharded of it. */
 static bool is_placement_map(const struct ary_change *line, bool *is_unsharded_out)
 {
 	struct ary_placement_map map = {.count = 0};
@@ -243,14 +243,14 @@ static enum ary_status apply_map(struct ary_importer *importer, const struct ary
 				"it on one machine, and make that a cluster");
 	write.value.size = 0;
 	write.step = &unknown;
-	/* The lines of an export have no seq, so this write must cause the seq jump. */
+	/* An export's lines have no seq, so this write must trigger the restore's seq jump. */
 	if (write.source_seq == 0 && importer->options.store != NULL)
 		write.source_seq = ary_visibility_seq(importer->options.store) + 1;
 	importer->input_kind = ARY_IMPORTER_INPUT_OTHER;
 	return submit(importer, &write, err);
 }
 
-/* Notes whether LINE, a Set or removal, can belong to the dump of a point-in-time read. */
+/* Tracks whether the input looks like a point-in-time export. LINE is a Set or a removal. */
 static void note_input_kind(struct ary_importer *importer, const struct ary_change *line)
 {
 	if (line->op == ARY_CHANGE_RM || line->seq > 0 || line->has_if_seq)
@@ -259,14 +259,14 @@ static void note_input_kind(struct ary_importer *importer, const struct ary_chan
 		importer->input_kind = ARY_IMPORTER_INPUT_DUMP;
 }
 
-/* Only its MARK shows that Sets without seqs were a dump of another store. The seq then jumps after
- * the Sets. The write from ary_commit_restore_marker gives that jump a change and a time. */
+/* If MARK ends a point-in-time export of another store, makes the seq jump, as every restore does.
+ * The export's Sets have no seqs, so a marker write causes the jump and records its time. */
 static enum ary_status finish_dump(struct ary_importer *importer, const struct ary_change *mark,
 				   struct ary_error *err)
 {
 	struct ary_store *store = importer->options.store;
 	bool is_dump = importer->input_kind == ARY_IMPORTER_INPUT_DUMP;
-	/* A dump has one Mark. A feed without seqs must not cause a jump at every Mark. */
+	/* An export has one Mark. A feed without seqs must not cause a jump at every Mark. */
 	importer->input_kind = ARY_IMPORTER_INPUT_OTHER;
 	if (!is_dump || store == NULL || store->is_replicated || store->is_sharded ||
 	    mark->store == 0 || mark->store == ary_store_id(store, NULL) ||
@@ -277,8 +277,8 @@ static enum ary_status finish_dump(struct ary_importer *importer, const struct a
 	return submit(importer, &write, err);
 }
 
-/* Whether LINE, the placement map of another store, restores that shard. Only the first such line
- * does. An export (no seq, no Reset) into a store that already has keys is merged instead. */
+/* Whether LINE, another store's placement map, makes this import the restore of a shard. Only the
+ * first such line does. An export (no seq, no Reset) into a non-empty store does not. */
 static bool restores_shard(struct ary_importer *importer, const struct ary_change *line)
 {
 	bool is_merged = line->seq == 0 && importer->reset_line == 0 && importer->had_keys;
@@ -305,7 +305,7 @@ static enum ary_status apply_write(struct ary_importer *importer, const struct a
 		return has_no_shards || !restores_shard(importer, line)
 			       ? ARY_OK
 			       : apply_map(importer, line, err);
-	/* The store skips this check for imports, so that a restore of a shard can finish. */
+	/* Checked here: the store lets imports pass, so that a shard's restore can finish. */
 	if (!ary_importer_allows_all(importer) &&
 	    ary_placements_check(importer->options.store, line->key) == ARY_UNPLACED)
 		return ary_fail(err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
@@ -343,7 +343,7 @@ static enum ary_status apply_reset(struct ary_importer *importer, const struct a
 		status = check_access(importer, line->key, err);
 	if (status != ARY_OK)
 		return status;
-	/* The sweep spares keys that other clients write after the first Reset of a run. */
+	/* The sweep spares keys that were written after the first of consecutive Resets. */
 	if (!importer->is_after_reset)
 		begin_reset_run(importer);
 	importer->reset_bytes += sizeof(struct ary_prefix) + 2 * line->key.size;
@@ -432,7 +432,7 @@ struct stale_key {
 	size_t size;
 };
 
-/* The keys that one step of the sweep removes. */
+/* The keys that one step of the sweep removes: those not written since the Reset. */
 struct stale_keys {
 	const struct ary_importer *importer;
 	uint64_t seq_max;

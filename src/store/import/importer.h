@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /* store/import is the bulk loader: it applies a stream of change lines to the store, with many
- * writes pipelined and with backpressure. Restores, followers of a change feed and imports use it.
+ * writes pipelined and with backpressure. Restores, imports and mirrors of a change feed use it.
  * change/change.h defines the lines.
  *
  * The input comes as bytes, split anywhere. The lines are applied in order, each as a write of its
  * own. An invalid line stops the importer: the lines before it stay applied, and those after it are
- * not. (Some may be, if another node is the leader.) Importing all lines again is harmless.
+ * not. (If another node is the leader, some later lines may be applied too.) Importing all lines
+ * again is harmless.
  *
- * A Reset announces that all keys with a prefix follow. At the next Mark, the importer sweeps: it
- * removes the keys with that prefix that were not written since the Reset. It sweeps in steps, so
- * that other clients are served meanwhile. Consecutive Resets add up; there may be some thousands.
- * Without a Reset, the lines are merged into the existing keys.
+ * A Reset line announces that all keys with a prefix follow, up to the next Mark line. At that
+ * Mark, the importer sweeps: it removes the keys with that prefix that were not written since the
+ * Reset. It sweeps in steps, so that other clients are served meanwhile. The prefixes of
+ * consecutive Resets are swept together; there may be some thousands. Without a Reset, the lines
+ * are merged into the existing keys.
  *
  * Resets at the start of the input make the store a mirror: the existing keys with those prefixes
  * are removed, also by later Resets. Any other Reset is refused if it would remove a key that this
@@ -39,7 +41,8 @@
 #include "change/change.h"
 #include "store/store.h"
 
-/* The bytes that every importer charges to its budget, for writes in flight and short lines. */
+/* The bytes that every importer charges to its memory budget, for writes in flight and short
+ * lines. */
 enum { ARY_IMPORTER_BASE_BYTES = 4 * 1024 * 1024 };
 
 struct ary_importer;
@@ -53,24 +56,27 @@ struct ary_importer_options {
 	 * fails with DENIED. NULL: every key is allowed. The result may change during the
 	 * import. */
 	bool (*allows)(void *context, struct ary_bytes key);
-	/* Whether the caller may write all keys. If not, its lines restore no store-wide state:
-	 * their seqs cause no seq jump, their Resets spare ARY_PLACEMENT_KEY, and they get UNPLACED
-	 * like other writes. NULL means true. The result may change during the import. */
+	/* Whether the caller may write all keys. NULL means true. The result may change during the
+	 * import. Without that permission, the lines cannot restore store-wide state:
+	 * - their seqs cause no seq jump;
+	 * - their Resets spare ARY_PLACEMENT_KEY;
+	 * - they fail with UNPLACED while a key's owner is unknown, like other writes. */
 	bool (*allows_all)(void *context);
 	void *allows_context;
 	/* The importer charges its memory to this budget. Borrowed until the last write is done.
 	 * NULL: no limit. */
 	struct ary_budget *budget;
-	/* The same memory also counts in *CALLER_BYTES, which all importers of one caller share, up
-	 * to `caller_bytes_max`. Borrowed until the importer is closed. NULL: only `budget`
-	 * counts. */
+	/* A per-caller memory limit. The importer also counts its memory in *CALLER_BYTES, which
+	 * all importers of one caller share, and which may not exceed `caller_bytes_max`. Borrowed
+	 * until the importer is closed. NULL: only `budget` counts. */
 	_Atomic uint64_t *caller_bytes;
 	uint64_t caller_bytes_max;
 	uint64_t key_bytes_max;
 	uint64_t value_bytes_max;
-	enum ary_durability durability; /* for every write; see struct ary_write */
-	struct ary_bytes by;		/* for every write, whatever the lines say; copied */
-	uint64_t move;			/* for every write; see struct ary_write */
+	enum ary_durability durability; /* set on every write */
+	/* the token name that every write records, whatever the lines say; copied */
+	struct ary_bytes by;
+	uint64_t move; /* the shard migration of the writes; 0: none */
 };
 
 enum ary_importer_state {
@@ -86,11 +92,12 @@ struct ary_importer_report {
 	uint64_t removes;
 	uint64_t skipped; /* lines that change nothing, such as blank ones */
 	uint64_t swept;	  /* keys that were removed at a Mark, because of a Reset */
-	bool is_partial;  /* a Mark said that its feed omits keys that the watcher may not read */
-	bool is_of_shard; /* a line had the placement map of a sharded store */
-	uint64_t applied; /* completed Sets and removals */
+	/* a Mark said that the source feed omits keys that its reader may not read */
+	bool is_partial;
+	bool is_of_shard;    /* a line had the placement map of a sharded store */
+	uint64_t applied;    /* completed Sets and removals */
 	uint64_t conditions; /* lines with an `if_seq` */
-	/* those of `conditions` that changed nothing, because the key had another seq */
+	/* lines with an `if_seq` that changed nothing, because the key had another seq */
 	uint64_t conflicts;
 	uint64_t seq; /* the highest seq of the completed writes; 0: there was none */
 	enum ary_durability durability; /* the durability that all writes got, if there was any */
@@ -110,8 +117,8 @@ ARY_MUST_CHECK enum ary_status ary_importer_open(const struct ary_importer_optio
  * IMPORTER. */
 void ary_importer_close(struct ary_importer *importer);
 
-/* Consumes bytes from the front of DATA. After FULL at least one byte is left in DATA, and the next
- * call must begin with that byte. */
+/* Parses and applies bytes from the front of DATA, and advances DATA past them. After FULL at least
+ * one byte is left in DATA, and the next call must begin with that byte. */
 ARY_MUST_CHECK enum ary_importer_state ary_importer_push(struct ary_importer *importer,
 							 struct ary_bytes *data);
 
@@ -120,16 +127,16 @@ ARY_MUST_CHECK enum ary_importer_state ary_importer_push(struct ary_importer *im
 ARY_MUST_CHECK enum ary_importer_state ary_importer_push_change(struct ary_importer *importer,
 								const struct ary_change *change);
 
-/* Ends the input; the last line may lack its newline. TAKEN: all changes are applied. FULL: wait,
- * and call this again. Also returns FAILED if no Mark follows a Reset, or if parts of a value are
- * missing. */
+/* Ends the input; the last line may lack its newline. Returns TAKEN once all changes are applied.
+ * After FULL, wait and call this again. Returns FAILED also for an incomplete input: if no Mark
+ * follows a Reset, or if parts of a value are missing. */
 ARY_MUST_CHECK enum ary_importer_state ary_importer_finish(struct ary_importer *importer);
 
-/* Call this after FULL. It calls WAKE once, as soon as IMPORTER can continue: on another thread, or
- * before this returns. IMPORTER must not be used until then. */
+/* Call this after ARY_IMPORTER_FULL. It calls WAKE once, as soon as IMPORTER can continue: on
+ * another thread, or before this returns. IMPORTER must not be used until then. */
 void ary_importer_await(struct ary_importer *importer, void (*wake)(void *context), void *context);
 
-/* Call this after FULL. Blocks until IMPORTER can continue. */
+/* Call this after ARY_IMPORTER_FULL. Blocks until IMPORTER can continue. */
 void ary_importer_wait(struct ary_importer *importer);
 
 void ary_importer_report(struct ary_importer *importer, struct ary_importer_report *out);

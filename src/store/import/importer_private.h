@@ -27,11 +27,11 @@ enum {
 struct ary_importer_slot {
 	struct ary_write write;
 	struct ary_importer *importer;
-	struct ary_buf bytes;	   /* the memory that the views of `write` borrow */
-	struct ary_upload *upload; /* owned; closed when the write is done. NULL: none */
-	uint64_t line;		   /* the number of the input line that caused the write */
-	uint64_t if_seq;	   /* the seq in the write's precondition, if it has one */
-	bool is_swept; /* the write belongs to a sweep: it removes a key that still has `if_seq` */
+	struct ary_buf bytes;		/* the memory that the views of `write` borrow */
+	struct ary_upload *upload;	/* owned; closed when the write is done. NULL: none */
+	uint64_t line;			/* the number of the input line that caused the write */
+	uint64_t if_seq;		/* the seq in the write's precondition, if it has one */
+	bool is_swept;			/* a removal after a Reset, if the key still has `if_seq` */
 	struct ary_importer_slot *next; /* in a list of free slots */
 };
 
@@ -41,8 +41,8 @@ struct ary_importer_range {
 	uint64_t last;
 };
 
-/* Writes of other clients split the importer's seqs into ranges. At this many, the importer drops
- * the older half, whose values then count as written by other clients. */
+/* The importer remembers its own seqs as ranges; each write of another client ends a range. At this
+ * many ranges it drops the older half, whose values then count as written by other clients. */
 enum { ARY_IMPORTER_RANGES_MAX = 4096 };
 
 /* The seqs of the records that this importer has written. */
@@ -51,11 +51,11 @@ struct ary_importer_own_seqs {
 	size_t count;
 };
 
-/* A source store: one whose Marks were seen in the input. */
+/* A store that the input comes from, known by the id in its Mark lines. */
 struct ary_importer_source {
 	uint64_t id;
 	uint64_t seq;	  /* seq of its last Mark in the current input; 0: there is none */
-	uint64_t line;	  /* line number of that Mark */
+	uint64_t line;	  /* line number of the Mark with `seq` */
 	uint64_t reached; /* the highest seq of its Marks in earlier inputs */
 };
 
@@ -64,12 +64,12 @@ enum { ARY_IMPORTER_SOURCES_MAX = 8 };
 /* The state of the check that the seqs of the lines do not go backwards (seq_check.c). */
 struct ary_importer_seq_check {
 	uint64_t seq;  /* seq of the last change; 0: the next change may have any seq */
-	uint64_t line; /* line number of that change */
+	uint64_t line; /* line number of the change with `seq` */
 	uint64_t mark; /* seq of a Mark right before the next change, or 0 */
-	/* The number of a line whose seq is lower than the Mark before it. That is an error, unless
-	 * a later Mark shows that the line began another feed. 0: none. */
+	/* The number of a line whose seq is lower than that of the Mark before it; 0: none. The
+	 * import fails, unless a later Mark shows that this line began another feed. */
 	uint64_t unmarked;
-	/* a ring of the latest sources */
+	/* the most recently seen source stores; a ring buffer */
 	struct ary_importer_source sources[ARY_IMPORTER_SOURCES_MAX];
 	size_t next; /* how many were ever added to `sources` */
 };
@@ -94,7 +94,7 @@ struct ary_importer_results {
 	void *wake_context;
 	uint64_t wake_count;
 	uint64_t wake_bytes;
-	bool is_closed; /* the importer is closed: completed write number `wake_count` frees it */
+	bool is_closed; /* the importer is closed; the last write in flight frees it */
 };
 
 /* A large value whose parts are arriving, and whose Set has not arrived yet. */
@@ -104,8 +104,9 @@ struct ary_importer_value {
 	uint64_t part_bytes; /* size of the first part */
 	bool has_last_part;  /* a shorter part has arrived, so no more may follow */
 	uint64_t size;
-	struct ary_sha2 *sha2; /* owned; hashes all parts, because their Set may state a SHA-256 */
-	/* Unused in a dry run. The store's part size may differ from that of the input. */
+	struct ary_sha2 *sha2; /* owned; SHA-256 of the parts so far, to compare with the Set's */
+	/* The value is split again, because this store's part size may differ from that of the
+	 * input. Unused in a dry run. */
 	struct ary_upload *upload; /* owned */
 	struct ary_buf rest;	   /* bytes that do not fill a part yet */
 };
@@ -114,15 +115,15 @@ struct ary_importer_value {
 enum ary_importer_pending {
 	ARY_IMPORTER_NOTHING,
 	ARY_IMPORTER_SUBMIT_SET, /* close discarded values, and submit `pending_set`, if any */
-	ARY_IMPORTER_RESET, /* note the store's seq, and search for keys that must not be removed */
-	ARY_IMPORTER_SWEEP, /* remove the keys that were not written since the Reset */
+	ARY_IMPORTER_RESET,	 /* note the store's seq, and check what the Reset would remove */
+	ARY_IMPORTER_SWEEP,	 /* remove the keys that were not written since the Reset */
 	ARY_IMPORTER_FAIL,
 };
 
-/* Whether the changes before the first Mark are a dump of the state of a store. */
+/* Whether the changes before the first Mark are a point-in-time export of a store. */
 enum ary_importer_input_kind {
 	ARY_IMPORTER_INPUT_EMPTY,
-	/* only Sets without a seq or a precondition, as a point-in-time read returns them */
+	/* only Sets without a seq or a precondition, as an export has them */
 	ARY_IMPORTER_INPUT_DUMP,
 	ARY_IMPORTER_INPUT_OTHER,
 };
@@ -140,19 +141,20 @@ struct ary_importer {
 	struct ary_importer_slot *pending_set;
 	/* The latest run of consecutive Resets. */
 	uint64_t reset_line; /* line of the last Reset; 0: there was none, or its sweep is done */
-	uint64_t reset_seq;  /* the store's seq when the run began; UINT64_MAX: not known yet */
+	uint64_t reset_seq;  /* the store's seq at the first Reset; UINT64_MAX: not known yet */
 	struct ary_prefixes resets;
 	size_t reset_bytes;	    /* estimated memory of `resets` */
 	bool is_after_reset;	    /* only blank lines have come since the last Reset */
-	struct ary_scanned scanned; /* the cursor of the sweep, or of the search before it */
+	struct ary_scanned scanned; /* cursor of the key scan that checks a Reset, or sweeps */
 	bool has_restored_shard; /* the write that marks the placement as unknown was submitted */
 	bool had_keys;		 /* the store had keys when the importer was opened */
 	bool has_begun;		 /* a line other than a Reset has been applied */
 	bool is_first_run;	 /* `resets` came at the very start of the input */
-	/* The prefixes of the first run, once a later run has begun. The keys with these prefixes
-	 * mirror the input, so later Resets may remove them. */
+	/* The prefixes of the Resets at the very start of the input; filled once a later Reset
+	 * comes. The keys with these prefixes mirror the input, so later Resets may remove them. */
 	struct ary_prefixes mirrored;
-	/* the prefix of the last Reset, if it could remove keys of other clients */
+	/* the prefix of the last Reset, until it is checked that the Reset removes no keys of other
+	 * clients */
 	struct ary_prefixes unchecked;
 	struct ary_importer_seq_check seq_check;
 	enum ary_importer_input_kind input_kind;
@@ -161,7 +163,7 @@ struct ary_importer {
 	struct ary_bytes text; /* transcoded, but not parsed yet; borrowed from `transcoder` */
 	bool has_text;	       /* `transcoder` may have more output */
 	bool is_rewound; /* the caller's next byte was consumed already, and must be skipped */
-	bool is_in_line; /* the last object did not end its line, so more may follow there */
+	bool is_in_line; /* the last JSON object did not end its line, so more may follow */
 	struct ary_object_scan scan; /* how far the object in `line` is scanned */
 	struct ary_buf line;	     /* the start of an object whose rest has not arrived */
 	/* Used by large_values.c. */
@@ -178,8 +180,9 @@ struct ary_importer {
 	uint64_t seen_count; /* `results.count` and `results.bytes` when they were last polled */
 	uint64_t seen_bytes;
 	struct ary_importer_slot *free;
-	/* See struct ary_write. If not 0, `results` has an error, or will have one when the writes
-	 * in flight are done. */
+	/* The position of the first failed write, which cancels the later ones (see struct
+	 * ary_write). If not 0, `results` has an error, or will have one when the writes in flight
+	 * are done. */
 	_Atomic uint64_t failed_position;
 	struct ary_importer_results results;
 };
@@ -222,14 +225,14 @@ ARY_MUST_CHECK enum ary_status ary_importer_scan(struct ary_importer *importer,
 void ary_importer_apply(struct ary_importer *importer, const struct ary_change *line,
 			uint64_t number);
 
-/* Fails the import if the input is incomplete: a Reset has no Mark, a Set lacks parts, or the input
- * ends before earlier ones. Call this after all lines are applied. */
+/* Fails the import if the input is incomplete: a Reset has no Mark, a Set lacks parts, or the last
+ * input ends at a lower seq than an earlier input. Call this after all lines are applied. */
 void ary_importer_check_end(struct ary_importer *importer);
 
 /* ---- pipeline.c ---- */
 
-/* Whether the limits on writes in flight allow another write. Polls `results` only if they seem not
- * to. */
+/* Whether the limits on writes in flight allow another write. Polls `results` for completed writes
+ * only if the limits seem to be reached. */
 bool ary_importer_has_room(struct ary_importer *importer);
 
 /* Whether no write is in flight. */
@@ -257,8 +260,8 @@ void ary_importer_submit(struct ary_importer *importer, struct ary_importer_slot
  * import has then failed. */
 bool ary_importer_check_seq(struct ary_importer *importer, const struct ary_change *line);
 
-/* Ends one input, such as a file. Returns false if it ends before an earlier input; the import has
- * then failed. */
+/* Ends one input, such as a file. Returns false if its last Mark has a lower seq than a Mark of the
+ * same store in an earlier input; the import has then failed. */
 bool ary_importer_end_input(struct ary_importer *importer);
 
 /* ---- reset_guard.c ---- */

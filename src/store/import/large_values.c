@@ -9,11 +9,11 @@
 #include "store/core/state.h"
 #include "store/import/importer_private.h"
 
-/* What an unfinished value is charged to the budget, besides the bytes of one part. */
+/* The memory that each unfinished value charges to the budget, besides the bytes of one part. */
 enum { VALUE_BYTES = 1024 };
 
-/* Discarded values are charged to no budget. At this many, the importer waits until it can close
- * them. */
+/* A discarded value stays open while writes are in flight, and is charged to no budget. At this
+ * many, the importer waits for its writes, and then closes the discarded values. */
 enum { DISCARDED_MAX = 256 };
 
 static uint64_t value_bytes(const struct ary_importer *importer)
@@ -219,7 +219,7 @@ static enum ary_status apply_parts_set(struct ary_importer *importer, const stru
 static enum ary_status apply_long_set(struct ary_importer *importer, const struct ary_change *set,
 				      struct ary_importer_slot **set_out, struct ary_error *err)
 {
-	/* No upload in the input has the number UINT64_MAX. */
+	/* UINT64_MAX is a placeholder for the upload number: no upload in the input has it. */
 	struct ary_importer_value *value = begin(importer, UINT64_MAX, set->value.size, err);
 	if (value == NULL)
 		return err->status;
@@ -259,7 +259,7 @@ enum ary_status ary_importer_check_sha256(const struct ary_change *set,
 
 /* ---- Sets whose parts are missing ---- */
 
-/* What a key in `incomplete` is charged to the budget, besides its own bytes. */
+/* The memory that a key in `incomplete` charges to the budget, besides the key's own bytes. */
 enum { INCOMPLETE_KEY_BYTES = 128 };
 
 enum ary_status ary_importer_incomplete_add(struct ary_importer *importer, struct ary_bytes key,

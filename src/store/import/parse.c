@@ -75,8 +75,8 @@ static void clear_line(struct ary_importer *importer)
 	importer->line_bytes = 0;
 }
 
-/* Returns the buffered object as a log would have it: on one line that ends with a newline, without
- * a BOM or surrounding white space. Only then can its checksum be found. */
+/* Returns the buffered JSON object in the form of a log line: on one line that ends with a newline,
+ * without a BOM or surrounding white space. The decoder finds the checksum only in that form. */
 static struct ary_bytes normalize_line(struct ary_importer *importer)
 {
 	struct ary_buf *line = &importer->line;
@@ -143,8 +143,8 @@ static void parse_front(struct ary_importer *importer, struct ary_bytes *text)
 		parse_object(importer);
 }
 
-/* Transcodes more text from the front of DATA. Plain input needs no transcoding, and stays in
- * DATA. */
+/* Decompresses more bytes from the front of DATA, or converts them from UTF-16, into `text`. Plain
+ * input needs no transcoding, and stays in DATA. */
 static void transcode(struct ary_importer *importer, struct ary_bytes *data)
 {
 	struct ary_error err;
@@ -159,8 +159,9 @@ static void transcode(struct ary_importer *importer, struct ary_bytes *data)
 	importer->has_text = importer->text.size > 0;
 }
 
-/* Returns STATE. The caller of ary_importer_push calls again only if a byte is left in DATA. So on
- * FULL this hands back the last byte, which the next call skips. */
+/* Returns STATE. If STATE is FULL and DATA is used up, puts the last byte back into DATA, because
+ * the caller of ary_importer_push retries only while DATA is not empty. The next call skips that
+ * byte. */
 static enum ary_importer_state rewind_if_full(struct ary_importer *importer, struct ary_bytes *data,
 					      enum ary_importer_state state)
 {

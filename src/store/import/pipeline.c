@@ -11,7 +11,7 @@
 #include "store/commit/precondition.h"
 #include "store/import/importer_private.h"
 
-/* A slot keeps its buffer for reuse only up to this size. So all slots together keep at most 1
+/* A slot keeps its buffer for reuse only up to this size. So all free slots together keep at most 1
  * MiB. */
 enum { RETAINED_BYTES_MAX = 512 };
 
@@ -138,8 +138,8 @@ void ary_importer_slot_free(struct ary_importer_slot *slot)
 
 /* ---- Results ---- */
 
-/* Whether the write of SLOT counts as a success. A failed precondition and the removal of a missing
- * key do. */
+/* Whether the write of SLOT counts as a success. A failed precondition counts as one, and so does
+ * the removal of a missing key. */
 static bool has_succeeded(const struct ary_importer_slot *slot)
 {
 	enum ary_status status = slot->write.status;
@@ -235,7 +235,8 @@ void ary_importer_await(struct ary_importer *importer, void (*wake)(void *contex
 {
 	struct ary_importer_results *results = &importer->results;
 	bool drains = importer->pending != ARY_IMPORTER_NOTHING || importer->has_ended;
-	/* Wakes when half of the window is free, so that the commit thread has work meanwhile. */
+	/* Wakes the importer when half of its writes in flight are done, so that the commit thread
+	 * never runs out of work. */
 	uint64_t left_count = drains ? 0 : ARY_IMPORTER_WRITES_MAX / 2;
 	uint64_t left_bytes = drains ? 0 : ARY_IMPORTER_BYTES_MAX / 2;
 

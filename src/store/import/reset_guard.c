@@ -38,7 +38,8 @@ static bool check_key(void *context, struct ary_bytes key, uint64_t seq)
 	struct search *search = context;
 	const struct ary_importer_own_seqs *own = search->own;
 	const struct ary_importer *importer = search->importer;
-	/* Keys that were written after the Reset are not swept, so they do not count. */
+	/* A Reset does not remove keys that were written after it, so these keys are no reason to
+	 * refuse it. */
 	search->has_found =
 		seq <= importer->reset_seq && !ary_importer_is_protected(importer, key) &&
 		!ary_prefixes_contain(&importer->mirrored, key) &&

@@ -6,7 +6,8 @@
 #include "store/core/visibility.h"
 #include "store/placement/placement_private.h"
 
-/* Commits a Places record, which turns on sharding on all nodes of the cluster. */
+/* Commits a Places record (ARY_OP_PLACEMENT), which turns on sharding on all nodes of the
+ * cluster. */
 static enum ary_status replicate_enable(struct ary_store *store, struct ary_error *err)
 {
 	struct ary_record record = {.op = ARY_OP_PLACEMENT};

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* The state machine of a prefix migration, and the ownership check of every write. A prefix has at
- * most one owner: the source shard gives it away before the target takes it over. The target takes
- * it over only with the migration number (`move`) and the copied seq that the source has named.
- * docs/PLACES.md lists the steps. */
+ * most one owner: the source shard gives it away before the target shard takes it over. The
+ * takeover must name the same migration (`move`) and the same last copied seq (`copied`) as the
+ * source did when it gave the prefix away. docs/PLACES.md lists the steps. */
 #include <inttypes.h>
 
 #include "base/alloc.h"
@@ -11,8 +11,8 @@
 #include "store/commit/pending.h"
 #include "store/placement/placement_private.h"
 
-/* How long writes to a prefix are refused after its handoff failed because the copy was behind. The
- * copy can catch up meanwhile. */
+/* How long the source shard refuses writes to a prefix after a handoff failed because the target's
+ * copy was behind. The copy can catch up meanwhile. */
 static const uint64_t WRITE_BLOCK_NS = 2000000000;
 
 #define NOT_EMPTY "cannot come here: a store must be empty when it gets its first prefix"
@@ -21,7 +21,8 @@ static const uint64_t WRITE_BLOCK_NS = 2000000000;
 /* The two printf arguments for "%.*s" that show TEXT, a prefix or URL, cut to 80 bytes. */
 #define SHOW(text) (int)ary_min_u64((text).size, 80), (const char *)(text).data
 
-/* Returns the placement table with the group's migration steps so far applied. */
+/* Returns the placement table as it is after the migration steps accepted into the current group so
+ * far. */
 static struct ary_placements *latest_table(const struct ary_store *store)
 {
 	return store->placements->next != NULL ? store->placements->next : store->placements->table;
@@ -69,8 +70,8 @@ static bool is_at(const struct step *step, enum ary_placement_state state)
 	       step->exact->move == step->wanted->move;
 }
 
-/* On the source: begins a migration to the shard `to`. The step's seq becomes the migration's
- * number, and must be above the requested `move`. */
+/* On the source shard: begins a migration to the shard `to`. The step's seq becomes the migration's
+ * number. It must be above the requested `move`, so the seq jumps if needed. */
 static enum ary_status step_begin(const struct step *step)
 {
 	if (step->match->state != ARY_PLACEMENT_HERE)
@@ -89,15 +90,16 @@ static enum ary_status step_cancel(const struct step *step)
 
 #define OLD_COPY "is a part of a prefix whose old copy is still here; complete that move first"
 
-/* Whether the step would add a placement inside a prefix that has migrated away, but whose old copy
- * is still here. That placement would keep the old copy from being removed. */
+/* Whether the step would add a placement inside a prefix that has migrated away, but whose keys
+ * (the old copy) are still on this shard. That placement would keep these keys from being
+ * removed. */
 static bool is_in_old_copy(const struct step *step)
 {
 	return step->exact == NULL && step->match->state == ARY_PLACEMENT_AWAY &&
 	       step->match->copied > 0;
 }
 
-/* On the target: prepares to receive the copy of a prefix. */
+/* On the target shard: prepares to receive a copy of the keys with the prefix. */
 static enum ary_status step_claim(const struct step *step)
 {
 	const struct ary_store *store = step->store;
@@ -120,8 +122,8 @@ static enum ary_status step_claim(const struct step *step)
 	return ARY_OK;
 }
 
-/* On the target: records that the copy has all changes up to `copied`. As after a restore, the seq
- * jumps beyond `copied`, so that no ETag of the source is reused. */
+/* On the target shard: records that its copy has all changes up to the source's seq `copied`. As
+ * after a restore, the seq jumps beyond `copied`, so that no ETag of the source is reused. */
 static enum ary_status step_copied(const struct step *step)
 {
 	if (!is_at(step, ARY_PLACEMENT_COPYING) || step->wanted->copied < step->exact->copied)
@@ -130,8 +132,8 @@ static enum ary_status step_copied(const struct step *step)
 	return ARY_OK;
 }
 
-/* On the source: gives the prefix away. If the copy is behind, fails with CONFLICT and blocks
- * writes to the prefix for WRITE_BLOCK_NS. */
+/* On the source shard: gives the prefix away (the handoff). If the target's copy is behind, fails
+ * with CONFLICT and blocks writes to the prefix for WRITE_BLOCK_NS. */
 static enum ary_status step_give_away(const struct step *step)
 {
 	if (!is_at(step, ARY_PLACEMENT_HERE) || !ary_bytes_equal(step->exact->to, step->wanted->at))
@@ -159,7 +161,8 @@ static enum ary_status step_take_over(const struct step *step)
 	return ARY_OK;
 }
 
-/* On the source: clears `copied`, before the old copy of the prefix is removed. */
+/* On the source shard, after the handoff: clears `copied`, which allows the migrated keys to be
+ * removed here. */
 static enum ary_status step_drop_copy(const struct step *step)
 {
 	return is_at(step, ARY_PLACEMENT_AWAY) ? ARY_OK : refuse(step, "has another move");
@@ -180,9 +183,9 @@ static enum ary_status step_forget_map(const struct step *step)
 								       : ARY_OK;
 }
 
-/* Gives a restored shard its whole placement map. The map may name seqs of the lost shard that this
- * one has not reached. The seq jumps beyond those, or new changes would count as part of a
- * migration's copy. */
+/* Gives a restored shard its whole placement map. The map may name seqs of the lost shard that the
+ * restored shard has not reached. The seq jumps beyond them. Otherwise new changes would look like
+ * changes that a migration had copied. */
 static enum ary_status step_load_map(const struct step *step)
 {
 	const struct ary_placement_step *request = step->write->step;
@@ -199,9 +202,9 @@ static enum ary_status step_load_map(const struct step *step)
 	return ARY_OK;
 }
 
-/* Whether another placement is nested inside the prefix of WANTED. A migration would leave it
- * behind. When a migration begins, nested placements that are owned here and not migrating do not
- * count: that step removes them. */
+/* Whether another placement is nested inside the prefix of WANTED. A migration of the prefix would
+ * leave that placement behind. The step that begins a migration ignores nested placements that are
+ * owned here and not migrating, because it removes them. */
 static bool has_nested(const struct ary_placements *table, const struct ary_placement *wanted)
 {
 	const struct ary_placement *placement;
@@ -223,7 +226,8 @@ static enum ary_status dispatch_step(const struct step *step)
 		return step_forget_map(step);
 	if (wanted->state == ARY_PLACEMENT_AWAY && wanted->move == 0 && !has_copy)
 		return step_set_route(step);
-	/* These two steps transfer no ownership, so nested placements do not matter. */
+	/* Cancelling a migration and dropping its old copy transfer no ownership, so nested
+	 * placements do not matter. */
 	if (wanted->state == ARY_PLACEMENT_HERE && wanted->to.size == 0 && wanted->move > 0 &&
 	    !has_copy)
 		return step_cancel(step);
@@ -296,15 +300,17 @@ enum ary_status ary_placements_check_write(struct ary_store *store, struct ary_w
 		if (write->move == 0)
 			return ary_fail(err, ARY_MOVING, "'%.*s' lives at %.*s",
 					SHOW(placement->prefix), SHOW(placement->at));
-		/* After the handoff, the migration may only remove keys, and only once the old copy
-		 * is no longer needed (`copied` is 0). */
+		/* A migration may write freely while it copies to this shard. After this shard has
+		 * given the prefix away, the migration may only remove keys, and only once they are
+		 * no longer needed (`copied` is 0). */
 		if (write->move == placement->move &&
 		    (placement->state == ARY_PLACEMENT_COPYING ||
 		     (write->op == ARY_WRITE_REMOVE && placement->copied == 0)))
 			return ARY_OK;
 		break;
 	case ARY_PLACEMENT_UNKNOWN:
-		/* Ownership is unknown during a restore, whose ordered writes must still pass. */
+		/* Ownership is unknown during a restore. Let the restore's own writes pass, which
+		 * are those with `failed_position`. */
 		if (write->failed_position != NULL)
 			return ARY_OK;
 		return ary_fail(err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
@@ -326,8 +332,8 @@ static struct ary_placement placement_after(const struct ary_placements *table,
 
 	after.since = wanted->to.size > 0 ? ary_placements_since(table, wanted->prefix)
 					  : match->since;
-	/* A later `since` comes from a nested placement, whose copy may have begun at any time.
-	 * `claimed` is unknown (0) then. */
+	/* If `since` is later than that of MATCH, it comes from a nested placement. When the copy
+	 * of that placement began is unknown, so `claimed` is 0. */
 	after.claimed = after.since == match->since ? match->claimed : 0;
 	if (wanted->state == ARY_PLACEMENT_COPYING && match->state != ARY_PLACEMENT_COPYING)
 		after.claimed = seq;
@@ -389,8 +395,9 @@ enum ary_status ary_placements_fill_step(struct ary_store *store, struct ary_wri
 	return ary_placements_parse(write->value, &state->candidate, err);
 }
 
-/* Copies the in-memory notes from OLD to the placements of TABLE with the same prefix. The last
- * change under a new prefix is unknown, so its upper bound SEQ is used. */
+/* Copies `changed_seq` and `blocked_ns` from each placement of OLD to the placement of TABLE with
+ * the same prefix. The last change under a new prefix is unknown, so its upper bound SEQ is
+ * used. */
 static void copy_notes(const struct ary_placements *old, struct ary_placements *table, uint64_t seq)
 {
 	for (size_t i = 0; i < table->map.count; i++) {
@@ -410,8 +417,8 @@ void ary_placements_note_write(struct ary_store *store, const struct ary_write *
 
 	if (write->step == NULL) {
 		placement = ary_placements_find(latest_table(store), write->key);
-		/* Track the last change only after a migration has begun: only a handoff needs
-		 * it. */
+		/* Track the prefix's last change only after a migration has begun: only the handoff
+		 * needs it, to check that the target's copy is complete. */
 		if (placement->move > 0)
 			note_of(latest_table(store), placement)->changed_seq = seq;
 		return;
@@ -420,7 +427,8 @@ void ary_placements_note_write(struct ary_store *store, const struct ary_write *
 	ary_placements_release(state->next);
 	state->next = state->candidate;
 	state->candidate = NULL;
-	/* A step resets the tracking: all changes before a migration begins are in its copy. */
+	/* A step restarts the tracking of its prefix's changes: the target's copy has all changes
+	 * from before the migration began. */
 	placement = find_exact(state->next, write->step->placement.prefix);
 	if (placement != NULL) {
 		note_of(state->next, placement)->changed_seq = seq;
@@ -448,8 +456,9 @@ void ary_placements_apply(struct ary_store *store)
 
 /* ---- Turning on sharding ---- */
 
-/* Finds out whether an attempt to turn on sharding was interrupted by a crash, and left its empty
- * placement map. CONFLICT if a client has stored another value under ARY_PLACEMENT_KEY. */
+/* Sets *IS_THERE_OUT if the empty placement map exists already, because a crash interrupted an
+ * attempt to turn on sharding. CONFLICT if a client has stored another value under
+ * ARY_PLACEMENT_KEY. */
 static enum ary_status find_attempt(struct ary_store *store, bool *is_there_out,
 				    struct ary_error *err)
 {

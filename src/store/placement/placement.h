@@ -71,14 +71,15 @@ bool ary_placements_are_local(const struct ary_placements *table, struct ary_byt
  * keys that it still owns count. 0 if it always had them. */
 uint64_t ary_placements_since(const struct ary_placements *table, struct ary_bytes prefix);
 
-/* Whether KEY, if STORE has it, must be hidden from readers because it is in a migration's copy: an
- * incomplete or cancelled copy on the target, or an old copy that the source is removing. An old
- * copy that can still be taken back is not hidden, because a backup must have the keys while no
- * shard owns them. */
+/* Whether feeds, backups and lists must skip KEY, because it is only a by-product of a migration.
+ * Hidden are an incomplete or cancelled copy on the target shard, and the migrated keys that the
+ * source shard is removing. Keys that the source can still take back are not hidden, because a
+ * backup must have them while no shard owns them. */
 bool ary_placements_is_hidden(struct ary_store *store, struct ary_bytes key);
 
-/* Whether a change feed of PREFIX that has read up to READ may have skipped keys while they were
- * hidden. Only keys count that STORE took over at a seq above AFTER and at most UPTO. */
+/* Whether a change feed of PREFIX that has read up to the seq READ may have skipped keys while a
+ * migration hid them (ary_placements_is_hidden). Considers only the keys that STORE took over at a
+ * seq above AFTER and at most UPTO. */
 bool ary_placements_were_missed(struct ary_store *store, struct ary_bytes prefix, uint64_t read,
 				uint64_t after, uint64_t upto);
 

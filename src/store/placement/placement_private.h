@@ -9,7 +9,7 @@
 struct ary_placement_note {
 	struct ary_buf range_end; /* exclusive end of the prefix's key range; constant */
 	uint64_t changed_seq;	  /* if owned here: no change under the prefix has a higher seq */
-	uint64_t blocked_ns;	  /* if owned here: writes are refused until then; or 0 */
+	uint64_t blocked_ns;	  /* if owned here: writes are refused until this time; or 0 */
 };
 
 struct ary_placements {

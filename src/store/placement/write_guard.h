@@ -48,8 +48,9 @@ ARY_MUST_CHECK enum ary_status ary_placements_apply_line(struct ary_store *store
 							 const struct ary_scan_line *line,
 							 struct ary_error *err);
 
-/* Assumes that every prefix has changed at the store's last seq. Call after records were applied
- * without tracking, because any of them may have changed a key that is being migrated. */
+/* Marks every prefix as changed at the store's last seq. Call this after records were applied
+ * without ary_placements_note_write, because any of them may have changed a key that is being
+ * migrated. */
 void ary_placements_mark_changed(struct ary_store *store);
 
 #endif

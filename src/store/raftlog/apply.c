@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Applies newly committed Raft entries to the index. They are read back from the log, as in
- * recovery: this node received them from the leader, or lost leadership before they were
- * committed. */
+/* Applies newly committed Raft entries to the index, by reading them back from the log as recovery
+ * does. This is the path of entries that this node received as a follower, or that it wrote as the
+ * leader but did not see committed in time. */
 #include <inttypes.h>
 
 #include "base/check.h"
@@ -22,7 +22,7 @@ struct extent {
 	uint64_t seq;
 	uint64_t end; /* the offset after the last record */
 	uint64_t seq_last;
-	uint64_t seq_first; /* of the segment, if these records begin it; or 0 */
+	uint64_t seq_first; /* the segment's first seq, if these records begin the segment; or 0 */
 	uint64_t lines;
 	uint64_t tombstone_bytes;
 	uint64_t removed_ms;
@@ -81,15 +81,16 @@ static enum ary_status scan_unapplied(struct ary_store *store, uint64_t before, 
 	return status;
 }
 
-/* Adds EXTENT to the statistics of the active segment and the store. As in store/commit/append.c,
- * `bytes` grows first. */
+/* Adds EXTENT to the statistics of the active segment and the store. Raises `bytes` before the
+ * other counters, as store/core/segment_table.h requires. */
 static void account(struct ary_store *store, const struct extent *extent)
 {
 	struct ary_committer *committer = &store->committer;
 	struct ary_segment_entry *active = committer->active;
 	if (extent->seq_first > 0) {
 		active->seq_first = extent->seq_first;
-		/* A segment's first line means that the previous segment is sealed. */
+		/* This is the segment's first line, so the previous segment is sealed and may be
+		 * compacted. */
 		store->callbacks.wake_compactor(store);
 	}
 	active->is_replicated = true;
@@ -132,8 +133,8 @@ void ary_raft_log_keep_upload(struct ary_store *store, struct ary_upload *upload
 	const struct ary_upload *held = raft_log->uploads;
 	while (held != NULL && held != upload)
 		held = held->due_next;
-	/* Nothing to do if UPLOAD is held already, or has no stored part yet. In that case,
-	 * applying its first Part record creates a new upload. */
+	/* Nothing to do if UPLOAD is held already. Nor if it has no stored part yet: applying its
+	 * first Part record will create a new upload. */
 	if (held != NULL || upload->by_upload.number == 0)
 		return;
 	ary_parts_ref(upload);
@@ -147,9 +148,9 @@ static void release_all_uploads(struct ary_store *store)
 		release_upload(store, store->committer.raft_log->uploads);
 }
 
-/* Releases all unfinished uploads on the leader. A leader applies entries here only after a group
- * has timed out. The clients of that group's uploads got an error, so no Set will refer to them.
- * The next group tells the followers, with Drop records. */
+/* Releases all unfinished uploads on the leader. A leader gets here only after the commit of a
+ * group has timed out. The clients of that group's uploads got an error, so no Set will refer to
+ * these uploads. Drop records in the next group tell the followers. */
 static void abandon_uploads(struct ary_store *store)
 {
 	struct ary_raft_log *raft_log = store->committer.raft_log;

@@ -11,7 +11,8 @@
 
 /* ---- Finding the commit index ---- */
 
-/* How much of a segment's end is read first. That usually includes the last Mark record. */
+/* How many bytes at the end of a segment are searched first for the last Mark record, which has the
+ * commit index. That is usually enough. */
 static const uint64_t WINDOW_BYTES = UINT64_C(256) << 10;
 
 /* What the last records of a segment say about the commit index. */
@@ -90,8 +91,8 @@ enum ary_status ary_raft_log_load_members(struct ary_store *store, const struct 
 					  bool is_committed, struct ary_error *err)
 {
 	struct ary_raft_log *raft_log = store->committer.raft_log;
-	/* The first node may merge its segments before any election, so there may be no Term
-	 * record. Assume term 1. */
+	/* The cluster's first node may merge its segments before any election, so the log may have
+	 * no Term record. Assume term 1. */
 	if (raft_log->terms.size == 0)
 		ary_raft_log_note_term(store, record->seq, 1);
 	if (!is_committed) {

@@ -83,8 +83,8 @@ void ary_raft_log_describe(const struct ary_store *store, struct ary_replicated_
 		.terms = terms_of(store),
 		.term_count = term_count(store),
 	};
-	/* Entries can be read one by one only after the last segment that is merged, or older than
-	 * the replication. Such a segment lacks entries. */
+	/* Find `base`, after which the log has every entry. Merged segments, and segments from
+	 * before the store was replicated, lack entries. So skip past the last such segment. */
 	size_t i = table->count;
 	while (i > 0 && !table->ordered[i - 1]->merged && table->ordered[i - 1]->is_replicated)
 		i--;
@@ -220,7 +220,8 @@ enum ary_status ary_raft_log_commit_group(struct ary_store *store, struct ary_ap
 					  struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
-	/* Only the closing Mark record can be appended after uncommitted entries. */
+	/* A group follows uncommitted entries only at a close, when it has just the closing Mark
+	 * record. */
 	bool had_uncommitted = !ary_raft_log_is_committed(store);
 	enum ary_status status = write_uncommitted(store, append, err);
 	if (status != ARY_OK)
@@ -278,7 +279,7 @@ void ary_raft_log_clear_drops(struct ary_store *store)
 struct search {
 	uint64_t seq;
 	uint64_t offset;
-	uint64_t watermark_line; /* the last later line that has a watermark; 0: none */
+	uint64_t watermark_line; /* offset of the last later line with `durable_bytes`; 0: none */
 	bool is_found;
 };
 
@@ -319,11 +320,11 @@ static enum ary_status find_truncation_point(struct ary_store *store, struct sea
 				  search->seq);
 }
 
-/* Truncates the active segment before the record SEQ. A power failure during that may leave a hole
- * at the truncation point, and the old end of the file after it. If a line after the hole has a
- * watermark that covers the hole, recovery would report damage. So lines with a watermark are
- * truncated first, from last to first, each durably. There are few, because a leader sends no more
- * until a group is committed. */
+/* Truncates the active segment before the record SEQ. A power failure during the truncation may
+ * leave a hole at that point, followed by the old end of the file. If a line after the hole says
+ * that the hole was durable (`durable_bytes`, the line's watermark), recovery would report damage.
+ * So such lines are truncated first, from last to first, each durably. They are few, because a
+ * leader sends no further group until the last one is committed. */
 static enum ary_status truncate_file(struct ary_store *store, uint64_t seq, struct ary_error *err)
 {
 	struct ary_segment *segment = store->committer.active->segment;
@@ -331,8 +332,9 @@ static enum ary_status truncate_file(struct ary_store *store, uint64_t seq, stru
 	enum ary_status status = ary_raft_log_sync(store, err);
 	if (status == ARY_OK)
 		status = find_truncation_point(store, &search, err);
-	/* Lower WATERMARK first: it must never cover truncated bytes, even after a power failure.
-	 * It also keeps the commit index, whose Mark record may be truncated too. */
+	/* Lower the file WATERMARK first: it must never cover truncated bytes, even after a power
+	 * failure. The file also preserves the commit index, whose Mark record may be truncated
+	 * too. */
 	if (status == ARY_OK)
 		status = ary_watermark_file_lower(store, ary_segment_number(segment), search.offset,
 						  err);
@@ -347,7 +349,7 @@ static enum ary_status truncate_file(struct ary_store *store, uint64_t seq, stru
 				: status;
 }
 
-/* The truncation is durable before new records are written at these offsets. Otherwise a power
+/* The truncation is made durable before new records reuse the truncated offsets. Otherwise a power
  * failure could leave some of the old records after the new ones. */
 enum ary_status ary_raft_log_truncate(struct ary_store *store, uint64_t seq, struct ary_error *err)
 {
@@ -365,8 +367,9 @@ enum ary_status ary_raft_log_truncate(struct ary_store *store, uint64_t seq, str
 	committer->dirty = false;
 	committer->seq = seq - 1;
 	truncate_terms(store, seq);
-	/* Node-local records may be left at the end. Apply them, so that they do not count as
-	 * uncommitted entries, which a leader must not have. */
+	/* Node-local records, such as a Mark, may be left at the end of the segment. Apply them.
+	 * Otherwise they would count as uncommitted entries, and keep this node from writing as the
+	 * leader. */
 	return ary_raft_log_commit(store, committer->seq_stored, err);
 }
 
@@ -387,9 +390,9 @@ void ary_raft_log_note_time(struct ary_store *store, uint64_t time_ms)
 
 void ary_raft_log_become_follower(struct ary_store *store, uint64_t time_ms)
 {
-	/* No message is delayed this long. So a time this far back means that the leader's clock
-	 * was ahead and has been corrected. Follow it back, or later values would expire too
-	 * early. */
+	/* No message is delayed this long. So if TIME_MS is this far behind `leader_ms`, the
+	 * leader's clock was ahead and has been corrected. Set `leader_ms` back too, or later
+	 * values would expire too early. */
 	static const uint64_t LATE_MS_MAX = 10000;
 	if (time_ms != 0 && time_ms + LATE_MS_MAX < atomic_load(&store->leader_ms))
 		atomic_store(&store->leader_ms, time_ms);
@@ -431,12 +434,12 @@ void ary_raft_log_become_leader(struct ary_store *store)
 	struct ary_raft_log *raft_log = store->committer.raft_log;
 	if (!atomic_load(&store->is_follower))
 		return;
-	/* Treat the old leader's time as that of the last record. If this node's clock is behind
-	 * it, that is handled like a clock that was set back (store/core/clock.h). */
+	/* Treat the old leader's time as the time of the last record. If this node's clock is
+	 * behind that time, it is handled like a clock that was set back (store/core/clock.h). */
 	ary_clock_note_last(store, ary_max_u64(atomic_load(&store->last_ms),
 					       atomic_load(&store->leader_ms)));
-	/* Recompute the expiry times that the open loaded: it derived them from a wall clock that
-	 * may have been wrong. */
+	/* Recompute the monotonic expiry times of the values that the open loaded. The open derived
+	 * them from a wall clock that may have been wrong. */
 	uint64_t now_ms = ary_clock_is_guessed(store) ? ary_clock_local_ms(store)
 						      : ary_clock_now_ms(store);
 	if (raft_log->loaded_seq > 0)

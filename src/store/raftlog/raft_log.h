@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Raft's log storage. In a replicated store (store/core/replicator.h), the store's log is also the
- * Raft log: a data record is an entry, its seq is the Raft index, and the in-memory index is the
- * state machine. This folder appends, truncates, applies and reads the entries.
+ * Raft log: a data record is an entry, its seq is the Raft log index, and the in-memory index of
+ * keys is the state machine. This folder appends, truncates, applies and reads the entries.
  *
  * Invariants:
  * - Uncommitted entries are only at the end of the active segment. A segment is sealed only while
  *   it has none.
- * - Uncommitted entries are not in the index, so no reader sees them. They are applied when the
- *   replicator learns that they are committed, or truncated if a new leader lacks them.
+ * - Uncommitted entries are not in the index of keys, so no reader sees them. They are applied when
+ *   the replicator learns that they are committed, or truncated if a new leader lacks them.
  * - All nodes write the same data records. Each group of them follows a node-local Mark record,
  *   which stores the durable size of the file and the commit index.
  *
@@ -24,8 +24,9 @@ struct ary_raft_log *ary_raft_log_create(void);
 void ary_raft_log_destroy(struct ary_raft_log *raft_log);
 
 /* ---- For the replicator ----
- * If one of these functions fails, the store is read-only, except after NO_SPACE. ERR must not be
- * NULL. */
+ * If one of these functions fails, except with NO_SPACE, the store must accept no more writes. An
+ * I/O error has made it read-only already; after other errors call ary_replicator_fail. ERR must
+ * not be NULL. */
 
 /* Fills OUT with the bounds, commit index, terms and members of the Raft log. OUT borrows until the
  * log changes. */
@@ -59,7 +60,8 @@ ARY_MUST_CHECK enum ary_status ary_raft_log_sync(struct ary_store *store, struct
 ARY_MUST_CHECK enum ary_status ary_raft_log_truncate(struct ary_store *store, uint64_t seq,
 						     struct ary_error *err);
 
-/* Advances the commit index to SEQ: applies the unapplied entries up to SEQ to the index. */
+/* Advances the Raft commit index to SEQ, and applies the newly committed entries to the index of
+ * keys. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_commit(struct ary_store *store, uint64_t seq,
 						   struct ary_error *err);
 
@@ -78,8 +80,8 @@ uint64_t ary_raft_log_now_ms(struct ary_store *store);
  * the records may be removals, which a full disk must accept. */
 bool ary_raft_log_has_room(struct ary_store *store, uint64_t bytes);
 
-/* Sets the clock that this node uses as the leader: the monotonic clock plus OFFSET_MS. So a wall
- * clock that is set wrong expires no values. Threads: any. */
+/* Sets the clock that this node uses as the leader: the monotonic clock plus OFFSET_MS, instead of
+ * the wall clock. So a wrongly set wall clock expires no values. Threads: any. */
 void ary_raft_log_set_clock(struct ary_store *store, uint64_t offset_ms);
 
 /* Whether the disk has room for a short record. This lets a node notice a full disk without
@@ -93,8 +95,8 @@ void ary_raft_log_become_leader(struct ary_store *store);
 /* ---- For opening a store ---- */
 
 /* Finds the highest commit index that a Mark record of SEGMENT stores. If no Mark has one, *OUT is
- * the seq before the first data record. If SEGMENT is sealed, all of it is committed, and *OUT is
- * UINT64_MAX. */
+ * the seq before the first data record. *OUT is UINT64_MAX if all of SEGMENT is committed: it is
+ * sealed, or was written before the store was replicated. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_find_committed(struct ary_segment *segment,
 							   uint64_t *out, struct ary_error *err);
 
@@ -107,8 +109,9 @@ ARY_MUST_CHECK enum ary_status ary_raft_log_load_members(struct ary_store *store
 /* Sets the committed membership to MEMBERS (copied), as read from SNAPSHOT. */
 void ary_raft_log_set_members(struct ary_store *store, const struct ary_members *members);
 
-/* Ends the replay: the uncommitted entries begin after the `bytes` that the active segment has
- * counted. Takes UPLOADS, the list of unfinished uploads to which later records may refer. */
+/* Call this when recovery has replayed the committed records. Everything in the active segment
+ * beyond its `bytes` counts as uncommitted. Takes UPLOADS, the list of unfinished uploads to which
+ * later records may refer. */
 void ary_raft_log_resume(struct ary_store *store, struct ary_upload *uploads);
 
 /* Starts the store as a follower in its cluster. If the options name other members than the log

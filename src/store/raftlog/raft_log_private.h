@@ -16,7 +16,8 @@ struct ary_raft_log {
 	struct ary_upload *uploads;
 	struct ary_buf dropped;	 /* seqs of uploads whose Drop records are still to be written */
 	size_t dropped_in_group; /* bytes of `dropped` whose records are in the current group */
-	uint64_t loaded_seq; /* the last seq that the open applied; 0 once this node was leader */
+	/* the last seq that the open applied; 0 once this node has been leader */
+	uint64_t loaded_seq;
 };
 
 #endif

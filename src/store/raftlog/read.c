@@ -73,7 +73,8 @@ enum ary_status ary_raft_log_read(struct ary_store *store, struct ary_raft_log_r
 				  struct ary_error *err)
 {
 	uint64_t coming;
-	/* The follower may need older entries again. Then the cursor must seek. */
+	/* If the follower needs other entries than those after the last read, the cursor must
+	 * seek. */
 	if (reader->seq != seq)
 		reader->cursor.has_position = false;
 	reader->seq = seq;

@@ -13,7 +13,8 @@ enum { CHANGES_MAX = 1024, CHUNKS = 16, WAKE_CHUNKS = CHUNKS / 4 };
 /* A chunk is also full once its keys have this many bytes. So all chunks take a few MiB. */
 enum { KEY_BYTES = 256 * 1024 };
 
-/* Smaller than an index entry, because each change moves from one CPU's cache to another's. */
+/* One queued change of the index. It is smaller than an index entry, because it travels from one
+ * CPU's cache to another's. */
 struct change {
 	uint64_t seq;
 	struct ary_location location;
@@ -144,7 +145,8 @@ static enum ary_status submit_chunk(struct ary_loader *loader, struct ary_load_c
 	loader->filled++;
 	if (loader->filled % WAKE_CHUNKS != 0)
 		return ARY_OK;
-	/* After this, WAKE_CHUNKS chunks can be filled without checking for free ones. */
+	/* This wait leaves at least WAKE_CHUNKS chunks free, so the next ones can be filled without
+	 * a check. */
 	return publish(loader, CHUNKS - WAKE_CHUNKS, CHUNKS / 2);
 }
 

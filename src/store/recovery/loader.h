@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Applies the records that log replay reads to the index, in chunks. For a large log this is a
- * producer-consumer pipeline: a loader thread applies while the caller reads on. Reading and
- * applying stall on memory in different ways, so both together take little more time than either
- * alone.
+ * producer-consumer pipeline: a loader thread applies while the caller reads on. The two overlap
+ * well, so together they take little more time than either alone.
  *
  * Threads: the thread that opens the store calls the functions. Between ary_loader_start and
  * ary_loader_drain, only the loader may use the index and the counters of stale bytes, and the
@@ -35,8 +34,8 @@ struct ary_loader {
  * ary_index_bulk_end. THREADED: apply the changes on a separate thread, if one can be started. */
 void ary_loader_start(struct ary_loader *loader, struct ary_store *store, bool threaded);
 
-/* Puts ENTRY under KEY (copied), or removes KEY if ENTRY is NULL. Of the entry's expiry, only the
- * time on the store's clock is used; 0: no TTL. The change is applied at some time before
+/* Puts ENTRY under KEY (copied), or removes KEY if ENTRY is NULL. The expiry time is taken from
+ * `expiry.ms[ARY_CLOCK_STORE]` of ENTRY; 0: no TTL. The change is applied at some time before
  * ary_loader_drain returns. NO_MEMORY if this change or an earlier one could not be applied. */
 ARY_MUST_CHECK enum ary_status ary_loader_add(struct ary_loader *loader, struct ary_bytes key,
 					      const struct ary_entry *entry);

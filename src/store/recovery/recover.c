@@ -15,8 +15,8 @@
 #include "store/recovery/loader.h"
 #include "store/recovery/snapshot.h"
 
-/* The index is presized for one key per this many bytes of log, as short values have. It shrinks
- * again if lines are longer or many are stale. The maximum limits the excess. */
+/* The index is presized for one key per LINE_BYTES_EXPECTED of log, the line size of a short value,
+ * but for at most KEYS_EXPECTED_MAX keys. It shrinks again if there are fewer keys. */
 enum { LINE_BYTES_EXPECTED = 160, KEYS_EXPECTED_MAX = 16 << 20 };
 
 /* With this many bytes to read, a loader thread saves more time than it takes to start. */
@@ -30,7 +30,7 @@ struct recovery {
 	struct ary_loader loader;   /* applies Set, Rm and Expire records to the index */
 	struct ary_upload *uploads; /* referenced until replay ends; linked by `due_next` */
 	bool unused;		    /* the last segment is empty and unused, so not in the table */
-	uint64_t last_ms;	    /* these two times are copied to the store after each segment */
+	uint64_t last_ms; /* `last_ms`, `latest_ms`: copied to the store after each segment */
 	uint64_t latest_ms;
 	uint64_t seq_last; /* seq of the last record read */
 	/* Only for a replicated store: */
@@ -39,12 +39,12 @@ struct recovery {
 	uint64_t commit_offset;
 	uint64_t commit_seq;   /* seq of the last committed record */
 	uint64_t commit_lines; /* number of committed records in its segment */
-	/* The current or last segment. The bytes are added to its counters at its end. */
+	/* The segment being read, and its byte totals, which go into its table entry at its end. */
 	struct ary_segment_entry *current;
 	uint64_t live_bytes;
 	uint64_t tombstone_bytes;
-	uint64_t removed_ms;		    /* the latest time of its tombstones */
-	struct ary_segment_report report;   /* set once the segment has been read */
+	uint64_t removed_ms;		    /* the latest time of a tombstone in `current` */
+	struct ary_segment_report report;   /* the report of the last segment that was read */
 	struct ary_segment_report previous; /* the report of the segment before */
 };
 
@@ -60,8 +60,8 @@ static enum ary_status find_committed(struct recovery *recovery, struct ary_segm
 				      struct ary_error *err)
 {
 	enum ary_status status = ary_raft_log_find_committed(segment, &recovery->committed, err);
-	/* Every record that a merge or SNAPSHOT relied on was committed. WATERMARK preserves the
-	 * commit seq of Marks that were truncated. */
+	/* Every record that a merge or SNAPSHOT relied on was committed. WATERMARK also proves a
+	 * commit seq, in case the Mark records that stated it were truncated. */
 	recovery->committed =
 		ary_max_u64(recovery->committed, recovery->reader.validator.required_seq);
 	recovery->committed = ary_max_u64(recovery->committed, recovery->snapshot.head.seq);
@@ -141,7 +141,7 @@ static enum ary_status load_change(struct recovery *recovery, const struct ary_s
 }
 
 /* Registers LINE, a Part or a Set that refers to parts; the log reader has validated it. Call this
- * before the loader gets the Set, because the loader may retire the Set at once. */
+ * before the loader gets the Set, because the loader may overwrite that value at once. */
 static enum ary_status load_parts(struct recovery *recovery, const struct ary_scan_line *line,
 				  struct ary_error *err)
 {
@@ -177,9 +177,9 @@ static void note_time(struct recovery *recovery, const struct ary_record *record
 }
 
 /* Raises the purged seq, below which watchers may have missed tombstones. It is the highest of:
- * - `forgotten` in the Seal of each merged segment. A merge without that field is by a version that
- *   retains no tombstones for watchers, so the seq of its Seal counts.
- * - The seq of each line after a seq jump. Inside a merged segment, its Seal covers these. */
+ * - The purged seq in the Seal of each merged segment. Earlier versions wrote none, and retained no
+ *   tombstones for watchers, so the seq of their Seal counts.
+ * - The seq of each line after a seq jump. A merged segment's Seal covers the jumps inside it. */
 static void note_purged_seq(struct recovery *recovery, const struct ary_record *record)
 {
 	const struct ary_validator *validator = &recovery->reader.validator;
@@ -220,7 +220,7 @@ static enum ary_status load_raft_record(struct recovery *recovery, const struct 
 		if (recovery->uncommitted)
 			return ARY_OK;
 		atomic_store(&store->term_seq, record->seq);
-		/* A new term ends all earlier uploads. SNAPSHOT may have added later ones. */
+		/* A new Raft term ends all earlier uploads, but not later ones from SNAPSHOT. */
 		return abort_uploads(recovery, 0, record->seq, err);
 	case ARY_OP_DROP:
 		if (recovery->uncommitted)
@@ -289,7 +289,7 @@ static enum ary_status load_line(void *context, const struct ary_scan_line *line
 		break;
 	case ARY_OP_TERM:
 	case ARY_OP_MEMBERS:
-		/* The merge counted these records as overhead, so replay does the same. */
+		/* A merge counts the Raft records that it keeps as overhead. Do the same. */
 		if (recovery->reader.validator.merged)
 			atomic_fetch_add(&recovery->current->overhead_bytes, line->line.size);
 		break;
@@ -405,9 +405,9 @@ static bool is_previous_unsynced(const struct ary_segment_table *table)
 	       !table->ordered[table->count - 2]->merged;
 }
 
-/* Truncates a torn tail and syncs the end of the log, before anything is served from it. This is
- * also needed after a clean close: a later process may have truncated a failed write, and been
- * killed before it synced that. The write could then come back. */
+/* Truncates a torn tail and syncs the end of the log, before anything is served from it. The sync
+ * is needed even if the log ends with a clean close. A later process may have truncated a failed
+ * write, and died before syncing the truncation. That write could then come back. */
 static enum ary_status repair_tail(struct recovery *recovery, struct ary_error *err)
 {
 	struct ary_store *store = recovery->store;
@@ -431,7 +431,7 @@ static enum ary_status repair_tail(struct recovery *recovery, struct ary_error *
 	return status == ARY_OK ? repair(recovery, last, report, err) : status;
 }
 
-/* A Raft log has no gaps, so there is no seq jump: the next record follows the last one. */
+/* Sets the next seq of a replicated store. A Raft log has no gaps, so the seq never jumps. */
 static void resume_replicated(struct recovery *recovery)
 {
 	struct ary_store *store = recovery->store;
@@ -460,9 +460,9 @@ static void resume_seq(struct recovery *recovery)
 	bool fresh = store->segments.count == 0;
 	bool strict = store->options.durability == ARY_DURABILITY_ALWAYS;
 	bool has_lost = !fresh && !validator->clean && !validator->strict;
-	/* The seq announced to watchers. It depends only on lines that the next start also finds,
-	 * not on truncated ones. So that start announces the same seq if nothing is written until
-	 * then. A merge may state a seq jump that no line has. */
+	/* The seq that watchers are told. It ignores truncated lines, so that the next start
+	 * announces the same seq if nothing is written until then. The purged seq counts too,
+	 * because a merge may state a seq jump that no line has. */
 	uint64_t announced = ary_max_u64(validator->seq_last + (has_lost ? ARY_SEQ_JUMP : 0),
 					 atomic_load(&store->purged_seq));
 	bool jump = announced > validator->seq_last;
@@ -477,7 +477,7 @@ static void resume_seq(struct recovery *recovery)
 		ary_visibility_jump(store, announced);
 }
 
-/* Copies the identity of each merge to the segment table: the next merge checksums them all. */
+/* Copies each merged segment's identity to the segment table, for the next merge's checksum. */
 static void note_merges(struct recovery *recovery)
 {
 	struct ary_store *store = recovery->store;
@@ -495,7 +495,7 @@ static enum ary_status remove_files(struct recovery *recovery, struct ary_error 
 	struct ary_store *store = recovery->store;
 	struct ary_inventory *inventory = &recovery->inventory;
 	enum ary_status status = ARY_OK;
-	/* A stale SNAPSHOT must go before the segments can grow and seem to match it. */
+	/* Remove an unusable SNAPSHOT now, before the segments can grow and seem to match it. */
 	if (recovery->snapshot.file == NULL)
 		status = ary_snapshot_remove(store, err);
 	(void)ary_dir_unlink_if_there(store->dir, ARY_FILENAME_SNAPSHOT_TEMPORARY, NULL);

@@ -6,11 +6,12 @@
  *
  * Invariants:
  * - Recovery changes no segment before it has verified all records that SNAPSHOT does not list.
- * - All that it has read is durable before the first read is served. So it syncs the directory,
- *   because a killed process may have left the name of a segment unsynced. It also rewrites
- *   everything after the last watermark in place, and syncs it. After a failed fsync the kernel may
- *   treat pages as clean that it never wrote, and a truncation just before a crash may not be on
- *   disk yet.
+ * - Everything that recovery has read is durable before the first read is served.
+ *
+ * For the second invariant, recovery syncs the directory, because a killed process may have left
+ * the name of a segment unsynced. It also rewrites in place all bytes that are not known to be
+ * synced, and syncs them. A sync alone is not enough: after a failed fsync the kernel may treat
+ * pages as clean that it never wrote. And a truncation just before a crash may not be on disk yet.
  *
  * Threads: the one that opens the store, before any other thread runs. */
 #ifndef ARY_STORE_RECOVERY_RECOVER_H

@@ -17,7 +17,7 @@ struct ary_scrub_segment {
 	uint64_t lines;
 };
 
-/* The thread that verifies unread records in the background. */
+/* The thread that verifies, in the background, the segments that recovery skipped. */
 struct ary_scrubber {
 	struct ary_thread thread;
 	struct ary_pacer pacer;

@@ -13,7 +13,8 @@
 #include "store/commit/commit.h"
 #include "store/raftlog/raft_log.h"
 
-/* The index is read in pages. Adding or removing a key waits for a page, so pages are short. */
+/* The index is read in pages of PAGE_KEYS keys. A write that adds or removes a key waits while a
+ * page is read, so pages are short. */
 enum { PAGE_KEYS = 256, BLOCK_BYTES = 1 << 16 };
 
 /* When the store closes, SNAPSHOT is already worth writing at the usual threshold divided by
@@ -31,7 +32,8 @@ struct writer {
 	struct ary_buf slots;	 /* array of uint32_t: the table slot of each segment */
 	struct ary_buf terms;
 	struct ary_buf uploads;
-	/* by table slot: the segment's index in the file, plus 1; 0: not listed */
+	/* Indexed by a segment's slot in the segment table: its position in SNAPSHOT, plus 1. 0:
+	 * SNAPSHOT does not list the segment. */
 	uint32_t *positions;
 	uint32_t slot_count;
 	uint64_t seq_last; /* the last seq of the last listed segment */
@@ -70,7 +72,7 @@ static bool is_worth_writing(const struct ary_store *store, uint64_t bytes, bool
 	       bytes >= (is_closing ? wanted / CLOSING_DIVISOR : wanted);
 }
 
-/* Returns how many segments can be listed: all before the last one that has records. */
+/* Returns how many segments SNAPSHOT can list: all that come before the last non-empty segment. */
 static size_t count_sealed(const struct ary_store *store)
 {
 	size_t count = store->segments.count;
@@ -122,8 +124,8 @@ static void choose_segments(struct ary_store *store, struct ary_job *job)
 	struct writer *writer = job->context;
 	const struct ary_segment_table *table = &store->segments;
 	size_t count = count_sealed(store);
-	/* `broken`: the index could not be moved to a merged segment, so the table does not match
-	 * the files. */
+	/* `broken` means that a merge failed to update the index, so the segment table does not
+	 * match the files. */
 	if (count == 0 || store->segments.broken || atomic_load(&store->read_only) ||
 	    atomic_load(&store->is_damaged) ||
 	    !is_worth_writing(store, unlisted_bytes(store, count), writer->is_closing))
@@ -175,7 +177,8 @@ static void flush_block(struct writer *writer)
 static void add_key(struct writer *writer, struct ary_bytes key, const struct ary_entry *entry)
 {
 	uint32_t position = position_of(writer, entry->location.slot);
-	/* A value that has expired for good gets the expiry time 1, because 0 means no TTL. */
+	/* The index may hold the expiry time 0 for an expired value. Write 1 instead, because the
+	 * loader takes 0 for "no TTL". */
 	uint64_t expires_ms = ary_max_u64(entry->expiry.ms[ARY_CLOCK_STORE], 1);
 	if (position == 0)
 		return;
@@ -294,9 +297,11 @@ static void add_terms(struct writer *writer, const struct ary_term_run *runs, si
 	writer->head.term_count = count;
 }
 
-/* Collects everything but the keys. Runs as a job of the commit thread. A key may be missing from
- * the file because of a record in a later segment. So that record must be durable, and the next
- * start must not take it for uncommitted. */
+/* Collects the data for the head and the footer. Runs as a job of the commit thread.
+ *
+ * Syncs the log first, and records its last seq. A key may be missing from SNAPSHOT because a
+ * record in a later segment has changed it. So that record must be durable, and the next start must
+ * not take it for uncommitted. */
 static void collect_footer(struct ary_store *store, struct ary_job *job)
 {
 	struct writer *writer = job->context;
@@ -408,7 +413,8 @@ static void note_listed(struct ary_store *store, struct ary_job *job)
 static enum ary_status sync_name(struct ary_store *store, struct ary_error *err)
 {
 	enum ary_status status = ary_store_sync_dir(store, store->dir, err);
-	/* The kernel reports an fsync error only once, and this one may concern a new segment. */
+	/* The kernel reports an fsync error only once, and this one may concern the name of a new
+	 * segment. So the store must stop writing. */
 	if (status != ARY_OK)
 		ary_store_set_read_only(store, err);
 	return status;
@@ -472,7 +478,7 @@ void ary_snapshot_seal_active(struct ary_store *store)
 {
 	const struct ary_segment_entry *active = store->committer.active;
 	struct ary_error err;
-	/* The nodes of a cluster seal their segments together, so one node cannot do it alone. */
+	/* A replicated store writes no SNAPSHOT when it closes, so it need not seal. */
 	if (active == NULL || store->is_replicated || atomic_load(&store->read_only) ||
 	    atomic_load(&active->bytes) < store->options.checkpoint_bytes_min ||
 	    !is_worth_writing(store, unlisted_bytes(store, store->segments.count), true))

@@ -5,19 +5,21 @@
  * do not read it, and nothing depends on it.
  *
  * It is written after a segment is sealed and after a compaction, if the next start would otherwise
- * read at least `--checkpoint-bytes-min` and 8 times the memory of the index. At a clean shutdown
- * the factor is 1 instead of 8, and the active segment is sealed first, so that it is listed, too.
+ * read at least `--checkpoint-bytes-min` and 8 times the memory of the index. A store outside a
+ * cluster also writes it at a clean shutdown. The factor is then 1 instead of 8, and the active
+ * segment is sealed first, so that it is listed, too.
  *
  * It is a fuzzy checkpoint: a key that changes while the file is written may have its old location
  * there, or be missing. That is harmless, because the change is in a later segment, which the next
  * start replays. So that segment is synced before the file is renamed into place.
  *
- * A start uses the file only if each segment that it describes is unchanged, or was merged into a
- * segment whose `cleaned` is at least the last seq of the file. Unlisted segments may have grown.
- * The start replays the new merged segments and the unlisted ones. If it cannot use the file, it
- * logs the reason, removes the file before the first write, and replays all segments. Otherwise
- * older segments, restored over the present ones, could grow until they seem to match the file.
- * Versions that do not know the file leave it there.
+ * A start uses the file only if each segment that it describes is unchanged, or was replaced by a
+ * merge that took all writes up to the file's last seq into account. Unlisted segments may have
+ * grown. The start replays the new merged segments and the unlisted ones.
+ *
+ * If a start cannot use the file, it logs the reason and replays all segments. It also removes the
+ * file before the first write. Otherwise segments that were restored from an older backup could
+ * grow until they seem to match the file. Versions that do not know the file leave it there.
  *
  * A start does not read the listed segments, so damage to them does not stop it. The scrub verifies
  * them in the background (scrub.c), and each line is verified again when it is read. If a segment
@@ -46,8 +48,9 @@ void ary_snapshot_write_if_due(struct ary_store *store, struct ary_pacer *pacer,
 			       const atomic_bool *cancelled);
 
 /* For closing the store, after all other threads have ended. Call ary_snapshot_seal_active before
- * the closing Mark, so that SNAPSHOT can list the active segment, too. ary_snapshot_write_at_close
- * then works like ary_snapshot_write_if_due. */
+ * the closing Mark is written, so that SNAPSHOT can list the active segment, too.
+ * ary_snapshot_write_at_close then works like ary_snapshot_write_if_due. Both do nothing in a
+ * replicated store. */
 void ary_snapshot_seal_active(struct ary_store *store);
 void ary_snapshot_write_at_close(struct ary_store *store);
 
@@ -64,8 +67,8 @@ struct ary_snapshot {
 	struct ary_file *file; /* NULL: there is no usable SNAPSHOT */
 	struct ary_snapshot_head head;
 	uint8_t *footer; /* owned */
-	/* The table entry of each listed segment; NULL if it was merged since, and so is replayed.
-	 * Owned. */
+	/* For each segment whose keys SNAPSHOT has: its entry in the segment table. NULL if a merge
+	 * has replaced the segment since, so that replay reads its keys instead. Owned. */
 	struct ary_segment_entry **entries;
 	/* One per segment of the inventory: its last seq if it is skipped, 0 if it is replayed.
 	 * Owned. */

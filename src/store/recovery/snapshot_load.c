@@ -16,7 +16,7 @@ struct validation {
 	const struct ary_inventory *inventory;
 	struct ary_snapshot *snapshot;
 	struct ary_segment **segments; /* by index in the inventory: the segments opened so far */
-	size_t skipped_end;	       /* the inventory index after the last skipped segment */
+	size_t skipped_end; /* inventory index after the last segment that replay skips */
 	struct ary_error *err;
 };
 
@@ -40,8 +40,8 @@ static enum ary_status fail_keys(struct ary_error *err)
 	return ary_fail(err, ARY_CORRUPT, "the keys in " ARY_FILENAME_SNAPSHOT " are damaged");
 }
 
-/* Reads SIZE bytes. A short file is CORRUPT. An I/O error is not, since the next start may
- * succeed. */
+/* Reads SIZE bytes. A short file gives CORRUPT. An I/O error is returned as it is, since the next
+ * start may succeed. */
 static enum ary_status read_all(struct ary_file *file, uint64_t offset, void *data, size_t size,
 				struct ary_error *err)
 {
@@ -170,8 +170,8 @@ static enum ary_status match_segment(struct validation *work, size_t i)
 	return ARY_OK;
 }
 
-/* Checks all segments that SNAPSHOT describes. Also opens the segments between the skipped ones,
- * because the segment table must be filled in order. */
+/* Checks all segments that SNAPSHOT describes. Also opens the other segments up to the last one
+ * that replay skips, because the segment table must be filled in order. */
 static enum ary_status match_segments(struct validation *work)
 {
 	struct ary_store *store = work->store;
@@ -338,8 +338,8 @@ static enum ary_status load_keys(const struct ary_snapshot *snapshot, struct ary
 	return status;
 }
 
-/* Registers the parts of UPLOAD that are in skipped segments, and sets *FOUND_OUT to their
- * number. */
+/* Registers the parts of UPLOAD that are in segments which replay skips, and sets *FOUND_OUT to
+ * their count. */
 static enum ary_status load_parts(const struct ary_snapshot *snapshot,
 				  struct ary_log_reader *reader, struct ary_upload *upload,
 				  const struct ary_snapshot_upload *item, struct ary_bytes *rest,
@@ -421,7 +421,8 @@ enum ary_status ary_snapshot_load(struct ary_store *store, struct ary_snapshot *
 	ary_visibility_raise_purged(store, head->purged_seq);
 	for (size_t i = 0; i < head->term_count; i++)
 		ary_raft_log_note_term(store, terms[i].first, terms[i].term);
-	/* In a cluster, the only record that says "sharded" may be in a skipped segment. */
+	/* In a cluster, the only record that marks the store as sharded may be in a segment that
+	 * replay skips. */
 	if (head->is_sharded != 0)
 		atomic_store(&store->is_sharded, true);
 	atomic_store(&store->term_seq, head->term_seq);

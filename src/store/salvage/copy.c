@@ -36,8 +36,8 @@ static enum ary_status find_lower_seq(struct ary_salvage_copy *copy, struct ary_
 }
 
 /* Detects a misdirected write. The line with SEQ is the first data line after damage. If a line
- * with a lower seq follows soon, the disk has written the line with SEQ too early in the log.
- * Copying it would shut out the lower line, because seqs must rise. */
+ * with a lower seq follows soon, the disk has written the line with SEQ too early in the log. If
+ * the line with SEQ were copied, the lower line could not be, because seqs must rise. */
 static enum ary_status look_ahead(struct ary_salvage_copy *copy, uint64_t seq,
 				  struct ary_error *err)
 {
@@ -84,7 +84,8 @@ static enum ary_status copy_line(struct ary_salvage_copy *copy, const struct ary
 {
 	const struct ary_record *record = &line->record;
 	const struct ary_scan_line plain = {line->offset, line->line, record};
-	/* only for an error text that is not used */
+	/* A dummy: the parts check needs a validator only for its error text, which is discarded
+	 * here. */
 	const struct ary_validator validator = {.number = 0};
 	size_t suspects = copy->parts.suspect_count;
 	/* Drops the placement map, because its latest version may be lost. Without a map, the new
@@ -129,8 +130,8 @@ static enum ary_status visit_data(struct ary_salvage_copy *copy,
 	return ARY_OK;
 }
 
-/* A cluster became sharded with the record at SEQ, and no segment's format version may show that
- * yet. */
+/* Handles a Placement record with SEQ, which made a cluster sharded. The format version of the
+ * segments may not show the sharding yet, so this marks the new store as a shard. */
 static enum ary_status note_sharded(struct ary_salvage_copy *copy, uint64_t seq,
 				    struct ary_error *err)
 {
@@ -196,7 +197,7 @@ static enum ary_status visit_line(struct ary_salvage_copy *copy,
 	copy->lines++;
 	copy->seq_seen = ary_max_u64(copy->seq_seen, record->seq);
 	copy->output.latest_ms = ary_max_u64(copy->output.latest_ms, record->time_ms);
-	/* A Mark that only states a time does not count for the time of the last line. */
+	/* A Mark that only persists the store's latest time does not update `last_ms`. */
 	if (record->op != ARY_OP_MARK || record->clean || record->durability.size > 0)
 		copy->output.last_ms = record->time_ms;
 	return visit_record(copy, line, err);
@@ -279,9 +280,9 @@ static void check_all(struct ary_salvage_copy *copy)
 					      });
 }
 
-/* Finishes the new segments with a random seq jump, as after a restore. Clients may know seqs that
- * are lost, and the damaged store may be used again. So the new store continues with a seq that
- * neither has. */
+/* Finishes the new segments with a random seq jump, as after a restore. Clients may have seen seqs
+ * that are lost, and the damaged store may be used again. The jump keeps the new store from reusing
+ * the seqs of either. */
 static enum ary_status finish(struct ary_salvage_copy *copy, struct ary_error *err)
 {
 	uint32_t more;
@@ -295,7 +296,8 @@ enum ary_status ary_salvage_copy_all(struct ary_salvage_copy *copy, struct ary_e
 {
 	const struct ary_inventory *inventory = &copy->inventory;
 	size_t count = inventory->segment_count;
-	/* An empty last segment may be for a rotation that did not happen. */
+	/* An empty last segment may have been created for a rotation that did not happen. The
+	 * segment before it then needs no Seal. */
 	size_t last = inventory->last_empty ? count - 1 : count;
 	struct ary_hash_secret *secret = &copy->losses.secret;
 	enum ary_status status =

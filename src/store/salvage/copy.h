@@ -23,7 +23,7 @@ struct ary_salvage_copy {
 	struct ary_dir *dir;		/* the damaged store's directory of segments */
 	struct ary_inventory inventory; /* the segments in `dir`; owned */
 	struct ary_watermark watermark;
-	struct ary_salvage_output output; /* prepared as output.h says; owned */
+	struct ary_salvage_output output; /* the caller sets its first fields; owned */
 	/* The results. */
 	struct ary_losses losses;
 	uint64_t lines; /* number of intact lines */
@@ -34,7 +34,7 @@ struct ary_salvage_copy {
 	const struct ary_lenient_scan *scan; /* the scan of that segment */
 	bool is_sealed;
 	bool is_after_damage;	/* no data line has been read since the last damage */
-	uint64_t misplaced_seq; /* lines from this seq on are misplaced; 0: none are */
+	uint64_t misplaced_seq; /* lines from this seq on are too early in the log; 0: none are */
 	uint64_t done_bytes;
 };
 

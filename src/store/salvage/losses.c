@@ -14,7 +14,7 @@ struct entry {
 	bool is_blank;	   /* all bytes so far were newlines, which may have been preallocated */
 	bool lacks_seal;   /* the segment ends in this region, without its Seal */
 	bool is_harmless;  /* no record with data can have been in this region */
-	bool is_unproved;  /* part of a seq gap; counts only if the segment provably lost lines */
+	bool is_unproved;  /* a mere seq gap: no loss without proof that lines are missing */
 };
 
 static struct entry *entries_of(const struct ary_losses *losses)
@@ -178,8 +178,8 @@ static void add_line(struct ary_losses *losses, uint64_t offset, struct ary_byte
 
 /* ---- Damaged regions ---- */
 
-/* The segment's first line is damaged, so the segment may be a merge that replaced the missing ones
- * before it. Marks their loss as unsure. */
+/* Marks the loss of the missing segments before the current one as unsure. The current segment's
+ * first line is damaged, so this segment may be a merge that replaced them. */
 static void doubt_missing_segments(struct ary_losses *losses)
 {
 	for (size_t i = losses->first_open; i < count_of(losses); i++)
@@ -233,8 +233,8 @@ bool ary_losses_add_damage(void *context, uint64_t offset, struct ary_bytes byte
 	return !losses->lacks_memory;
 }
 
-/* Returns how many lines without data may be missing in REGION: a segment's first line, and its
- * Seal. */
+/* Returns how many control lines (without data) may be missing in the damaged REGION: a segment's
+ * first line, and its Seal. */
 static uint64_t frames_at(const struct entry *region)
 {
 	if (region->loss.kind != ARY_LOSS_BYTES)
@@ -242,8 +242,8 @@ static uint64_t frames_at(const struct entry *region)
 	return (uint64_t)(region->loss.offset == 0) + region->lacks_seal;
 }
 
-/* Whether no data can be lost in REGION, given that the line after it has the seq BEFORE. Up to
- * FRAMES of the seqs missing there and in adjacent regions are of lines without data. */
+/* Whether no data can be lost in the damaged REGION. BEFORE is the seq of the first intact line
+ * after REGION. CONTROL_LINES is how many of the missing seqs may belong to lines without data. */
 static bool is_harmless(const struct entry *region, uint64_t before, uint64_t frames)
 {
 	uint64_t after = region->loss.seq_after;
@@ -252,8 +252,8 @@ static bool is_harmless(const struct entry *region, uint64_t before, uint64_t fr
 	return before - after <= frames + 1;
 }
 
-/* Closes all open regions. BEFORE is the seq of the next intact line, or 0 if unknown. Returns
- * whether data may be lost in any of them. */
+/* Closes the open damaged regions, by setting their `seq_before` to BEFORE: the seq of the next
+ * intact line, or 0 if unknown. Returns whether data may be lost in any of them. */
 static bool close_regions(struct ary_losses *losses, uint64_t before)
 {
 	struct entry *entries = entries_of(losses);
@@ -290,7 +290,8 @@ static void add_batch(struct ary_losses *losses, uint64_t seq)
 
 /* ---- Whole lines that are missing ---- */
 
-/* Whether DURABLE_BYTES exceed the BYTES that are there by more than a lost newline explains. */
+/* Whether a line is missing: DURABLE_BYTES were synced, but only BYTES are there, and a lost
+ * newline cannot explain the difference. */
 static bool lacks_line(uint64_t bytes, uint64_t durable_bytes)
 {
 	return durable_bytes > bytes + ARY_RECORD_TRAILER_BYTES;
@@ -306,8 +307,8 @@ static void note_proof(struct ary_losses *losses, const struct ary_lenient_line 
 		losses->proof_offset = line->offset;
 }
 
-/* Adds a region if lines may be missing right before LINE, although no byte is damaged there. The
- * missing lines have seqs below BEFORE. Returns whether that loss still needs proof. */
+/* Records a loss if whole lines may be missing right before LINE, although no byte is damaged
+ * there. The missing lines have seqs below BEFORE. Returns whether that loss still needs proof. */
 static bool note_gap(struct ary_losses *losses, const struct ary_lenient_line *line,
 		     uint64_t before)
 {
@@ -356,7 +357,8 @@ void ary_losses_end_segment(struct ary_losses *losses, uint64_t durable_bytes, u
 void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_line *line)
 {
 	const struct ary_record *record = &line->record;
-	/* Once set, this stays: segments from before the store was replicated come first. */
+	/* The flag is never cleared, because all segments from before the store was replicated come
+	 * first. */
 	losses->is_replicated = losses->is_replicated || record->term > 0 ||
 				record->has_committed ||
 				ary_record_version_is_replicated(record->version);
@@ -406,7 +408,7 @@ uint64_t ary_losses_report(const struct ary_losses *losses, struct ary_store *st
 			   ary_salvage_lost lost, void *context)
 {
 	uint64_t reported = 0;
-	bool is_left_out = false; /* whether the last region was left out */
+	bool is_left_out = false; /* whether the last loss was harmless or unproved */
 	for (size_t i = 0; i < count_of(losses); i++) {
 		const struct entry *entry = &entries_of(losses)[i];
 		struct ary_loss loss = entry->loss;

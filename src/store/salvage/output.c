@@ -24,8 +24,8 @@ static enum ary_status put_record(struct ary_salvage_output *output,
 	return ARY_OK;
 }
 
-/* Begins segment NUMBER with a first line that has SEQ. That line has no `cleaned`, because the
- * segment may contain deleted values. */
+/* Begins segment NUMBER with a first line that has SEQ. That line lacks the field `cleaned`, which
+ * would promise that the segment has no overwritten or deleted values. */
 static enum ary_status begin_segment(struct ary_salvage_output *output, uint64_t number,
 				     uint64_t seq, struct ary_error *err)
 {
@@ -123,7 +123,8 @@ enum ary_status ary_salvage_output_drop_placement(struct ary_salvage_output *out
 enum ary_status ary_salvage_output_finish(struct ary_salvage_output *output, uint64_t seq,
 					  struct ary_error *err)
 {
-	/* The Mark preserves the latest time, whose line may not have been copied. */
+	/* The Mark record preserves the store's latest timestamp, because the line with that
+	 * timestamp may not have been copied. */
 	const struct ary_record mark = {
 		.seq = seq - 1,
 		.time_ms = output->latest_ms,

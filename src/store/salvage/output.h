@@ -3,9 +3,10 @@
  * because only those may have gaps between their lines.
  *
  * 0.log begins with a Base record, and each further segment with a Merge record that replaces only
- * itself. They have no `cleaned`, because they still contain overwritten values. Before the last
- * Seal, a Mark states the latest time of any record. The last Seal has a seq after a seq jump
- * (store/commit/append.h), as after a restore, and makes that the purged seq.
+ * itself. These records lack the field `cleaned`, because the segments still contain overwritten
+ * values. Before the last Seal, a Mark states the latest time of any record. The seq jumps before
+ * the last Seal (store/commit/append.h), as after a restore. That Seal states its own seq as the
+ * purged seq, so watchers start over.
  *
  * 0.log is sealed last of all. So after an interruption the new store is refused as damaged, and a
  * partial result cannot be mistaken for a complete one.
@@ -19,7 +20,8 @@
 /* The caller sets the first fields, and zeroes all others. */
 struct ary_salvage_output {
 	struct ary_dir *dir; /* the new store's directory of segments */
-	/* rotate at this size, once a seq gap has room for a Seal and a first line */
+	/* A segment is rotated at this size, as soon as two seqs between its lines are unused: one
+	 * for the Seal, and one for the next segment's first line. */
 	uint64_t rotate_bytes;
 	uint64_t version; /* the format version to write */
 	/* The times of the damaged store, as far as it was read. */

@@ -23,8 +23,8 @@ static bool note_any(void *context, const char *name)
 	return false;
 }
 
-/* Creates the new directory, or checks that it is empty. It is no store until it has a directory of
- * segments. */
+/* Creates the new store's directory, or checks that it is empty. The directory becomes a store only
+ * later, when it gets its subdirectory of segments. */
 static enum ary_status check_new(const struct ary_salvage_options *options, struct ary_error *err)
 {
 	struct ary_dir *dir;

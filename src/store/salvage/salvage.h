@@ -35,7 +35,7 @@ enum ary_loss_kind {
 	/* `size` bytes of `segment` from `offset` on belong to no intact line. If `size` is 0,
 	 * lines are missing there, although all bytes around are intact. */
 	ARY_LOSS_BYTES,
-	ARY_LOSS_SEGMENTS, /* `segment` to `segment_last` are missing */
+	ARY_LOSS_SEGMENTS, /* the segments `segment` to `segment_last` are missing */
 	/* What can still be read of a damaged line; it may be wrong. Follows the BYTES loss that
 	 * contains the line. */
 	ARY_LOSS_LINE,
@@ -55,17 +55,18 @@ struct ary_loss {
 	enum ary_loss_kind kind;
 	uint64_t segment;
 	uint64_t segment_last;
-	bool is_unsure; /* SEGMENTS: perhaps no loss, since the next segment may replace them */
-	bool is_gap;	/* BYTES: whole lines are missing before `offset`, and `size` is 0 */
+	bool is_unsure; /* for SEGMENTS: the next segment may be a merge of the missing ones */
+	bool is_gap;	/* for BYTES: whole lines are missing before `offset`; `size` is 0 */
 	uint64_t offset;
 	uint64_t size;
-	/* BYTES, SEGMENTS: the loss lies after this seq and before `seq_before`; 0: no such line */
+	/* For BYTES and SEGMENTS: the lost records have seqs between `seq_after` and `seq_before`,
+	 * both exclusive. 0: no intact line is on that side. */
 	uint64_t seq_after;
 	uint64_t seq_before;
-	uint64_t seq; /* LINE: 0 if it cannot be read */
+	uint64_t seq; /* the record's seq; for LINE, 0 if it cannot be read */
 	uint64_t part;
-	char command[ARY_LOSS_COMMAND_BYTES]; /* LINE: its `cmd`; empty if it cannot be read */
-	struct ary_bytes key;		      /* LINE: empty if it cannot be read */
+	char command[ARY_LOSS_COMMAND_BYTES]; /* for LINE: its `cmd` field; empty if unreadable */
+	struct ary_bytes key;		      /* the record's key; for LINE, empty if unreadable */
 	uint64_t seq_now; /* seq of the value that `key` has in the new store; 0: it has none */
 	bool has_later;	  /* a later line wrote `key`, so this loss does not affect its value */
 };
@@ -86,7 +87,7 @@ struct ary_salvage_options {
 struct ary_salvage_report {
 	uint64_t lines;	 /* number of intact lines */
 	uint64_t keys;	 /* number of keys in the new store, without expired ones */
-	uint64_t losses; /* calls of `lost`, without those for LINE and BATCH */
+	uint64_t losses; /* calls of `lost`, except for ARY_LOSS_LINE and ARY_LOSS_BATCH */
 	bool is_begun;	 /* there may be files in the new directory; valid also after a failure */
 };
 

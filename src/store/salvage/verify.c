@@ -111,8 +111,8 @@ static enum ary_status read_archive(struct verify *verify, struct ary_error *err
 	return status;
 }
 
-/* Fails with LOCKED if there was no lock file at the start, but is one now: a process has opened
- * the store meanwhile. */
+/* Fails with LOCKED if a process has opened the store during the verification. That is possible
+ * only if there was no lock file at the start, and shows by a lock file that exists now. */
 static enum ary_status check_alone(struct verify *verify, struct ary_error *err)
 {
 	const struct ary_store *store = &verify->store;

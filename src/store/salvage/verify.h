@@ -24,13 +24,12 @@ struct ary_verify_report {
 	uint64_t sets;
 	uint64_t removes;
 	uint64_t torn_bytes;
-	/* calls of `found` for a segment that is not OK; if there are any, the store does not
-	 * open */
+	/* number of reports of a damaged or missing segment; the store opens only if this is 0 */
 	uint64_t bad_segments;
-	uint64_t leftover_files; /* left by a compaction; an open removes them */
-	uint64_t foreign_files;	 /* files with unknown names among the segments */
-	uint64_t archive_files;	 /* files in the folder `history`; the totals above exclude them */
-	uint64_t bad_archive_files; /* the store still opens, but cannot read all its history */
+	uint64_t leftover_files;    /* left by a compaction; an open removes them */
+	uint64_t foreign_files;	    /* files with unknown names among the segments */
+	uint64_t archive_files;	    /* archive files read; the totals above exclude them */
+	uint64_t bad_archive_files; /* damaged archive files; the store still opens */
 	struct ary_error first;	    /* the error of the first segment that is not OK, if any */
 };
 

@@ -48,7 +48,7 @@ void heal_copy_release(struct heal_copy *copy)
 	*copy = (struct heal_copy){.head = 0};
 }
 
-/* ---- This machine ---- */
+/* ---- The damaged node ---- */
 
 static enum ary_status open_folders(const struct heal *heal, struct ary_dir **root,
 				    struct ary_dir **logs, struct ary_error *err)

@@ -9,35 +9,38 @@
 #include "cluster/repair/install_copy.h"
 #include "lib/cluster/sim_node.h"
 
-/* The cluster that NODE names before a copy is complete. After that it names the copy's. */
+/* The cluster id in the file NODE until the copy is complete. After that, NODE has the copy's
+ * `cluster`. */
 enum { HEAL_DAMAGED = 1 };
 
-/* The logs that another machine sends. */
+/* A copy of the store, as a healthy node sends it. */
 struct heal_copy {
-	struct sim_disk files; /* only logs */
-	uint64_t head;	       /* they have all records up to this seq */
-	uint64_t cluster;      /* tells the copies apart */
-	struct model model;    /* of that machine */
+	struct sim_disk files; /* only segments */
+	uint64_t head;	       /* `files` have all records up to this seq */
+	uint64_t cluster;      /* a cluster id; tells the copies apart */
+	struct model model;    /* of the sending node */
 };
 
-/* Takes the committed records of NODE, whose store is open. OUT has only its `cluster`. */
+/* Copies the segments and the model of NODE, whose store is open, to OUT. OUT must be all zero
+ * except for its `cluster`. */
 void heal_copy_take(struct sim_node *node, struct heal_copy *out);
 void heal_copy_release(struct heal_copy *copy);
 
-/* A start of the machine's program. */
+/* The state of the repair during one run of the damaged node's process. */
 struct heal {
 	struct ary_env *env;
 	struct ary_node node;
 	struct ary_surviving_tail surviving_tail;
 };
 
-/* Finds out what is left of the store, or of an interrupted copy. */
+/* Begins the repair: finds the surviving tail in the damaged segments, or in the file KEPT if a
+ * copy was interrupted. */
 enum ary_status heal_start(struct heal *heal, struct ary_env *env, struct ary_error *err);
 
-/* Whether the other machine would send COPY. */
+/* Whether the healthy node would send COPY: it must leave no gap before the surviving tail. */
 bool heal_accepts(const struct heal *heal, const struct heal_copy *copy);
 
-/* Replaces the logs by COPY. After a failure, it can be called again. */
+/* Replaces the damaged segments by COPY. May be called again after a failure. */
 enum ary_status heal_finish(struct heal *heal, const struct heal_copy *copy, struct ary_error *err);
 
 #endif

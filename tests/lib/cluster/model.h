@@ -20,21 +20,22 @@ enum {
 	MODEL_WHY_BYTES = 400,
 };
 
-/* One record of data. */
+/* One record with data, that is, one Raft log entry. */
 struct model_record {
 	uint64_t seq;
 	uint64_t term;
 	uint64_t batch;
 	enum ary_op op;
-	int key;	 /* Set, Rm: its number */
-	uint64_t upload; /* Part, Drop */
+	int key;	 /* Set, Rm: the key's number */
+	uint64_t upload; /* Part, Drop: the upload's id */
 	uint64_t part;
 	struct ary_record_large large;
 	bool ends;     /* Set: the value expires */
-	size_t offset; /* of its line in `lines` */
+	size_t offset; /* of the record's line in `lines` of the model */
 	size_t size;
-	uint64_t stated; /* lines without data after this record say that records up to this
-			       * seq are committed */
+	/* The highest commit index that is stated by the lines without data (such as Marks)
+	 * directly after this record. */
+	uint64_t stated;
 };
 
 struct model {
@@ -42,12 +43,13 @@ struct model {
 	size_t count;
 	size_t capacity;
 	struct ary_buf lines;
-	uint64_t synced;    /* this machine has confirmed that records up to this seq are durable */
-	uint64_t committed; /* so many are committed, and this machine was told so */
-	uint64_t void_from; /* the records from here on are being cut off, or were; 0: none */
-	uint64_t stated;    /* records up to it counted as committed before a cut */
-	bool is_founding;   /* the store becomes a shared one just now */
-	/* Of TERM and NODE: what was stored last, and what is being stored or was. */
+	uint64_t synced;    /* the node has acknowledged the records up to this seq as durable */
+	uint64_t committed; /* the commit index that the node was told */
+	uint64_t void_from; /* the records from this seq on are being truncated, or were; 0: none */
+	uint64_t stated;    /* the durable commit index before the last truncation */
+	bool is_founding;   /* the store is just becoming a replicated store */
+	/* Contents of the files TERM and NODE. `vote` and `node` were stored last. `next_vote` and
+	 * `next_node` are being stored, so a crash may leave either version. */
 	struct ary_vote vote;
 	struct ary_vote next_vote;
 	struct ary_node node;
@@ -57,49 +59,52 @@ struct model {
 void model_release(struct model *model);
 void model_copy(const struct model *model, struct model *out);
 
-/* The name of key NUMBER, one byte. Borrowed for ever. */
+/* Returns the name of key NUMBER: one byte, in static memory. */
 struct ary_bytes model_key(int number);
 
 /* The seq of the last record; 0: there is none. */
 uint64_t model_last(const struct model *model);
 uint64_t model_last_term(const struct model *model);
-/* A term in which nobody has led yet. */
+/* Returns a term that has had no leader yet. */
 uint64_t model_next_term(const struct model *model);
 
 /* The record with SEQ, or NULL. */
 const struct model_record *model_find(const struct model *model, uint64_t seq);
 struct ary_bytes model_line(const struct model *model, const struct model_record *record);
 
-/* Adds the records in LINES, whole lines of a log. */
+/* Adds the records in LINES, which are whole lines of a segment. */
 void model_add_lines(struct model *model, struct ary_bytes lines);
 
-/* Adds what CALL writes, if it appends to a log. */
+/* Adds the records that CALL writes, if it appends to a segment. */
 void model_note_call(struct model *model, const struct sim_call *call);
 
-/* The records from SEQ on are gone for ever. */
+/* Truncates the model: removes the records from SEQ on. */
 void model_cut(struct model *model, uint64_t seq);
-/* So are those from `void_from` on. */
+/* Removes the records from `void_from` on, if it is set, and resets it. */
 void model_cut_void(struct model *model);
 
-/* After a crash this machine has LOG. All of it is durable now. */
+/* Adapts the model to LOG, which the node has recovered after a crash: drops the lost records, and
+ * counts all others as durable. */
 void model_lose(struct model *model, const struct ary_replicated_log *log);
 
-/* So many records must be known as committed after a crash, because a durable line says so. */
+/* Returns the lowest commit index that the node may have after a crash: the highest that a durable
+ * line states. */
 uint64_t model_stated(const struct model *model);
 
-/* The upload at the end of the log to which another part of PART_BYTES can be added. False: there
- * is none. *COUNT_OUT: of its parts. */
+/* Finds the unfinished upload at the end of the log to which another part of PART_BYTES can be
+ * added. False: there is none. *COUNT_OUT is the number of its parts. */
 bool model_upload(const struct model *model, uint64_t part_bytes, uint64_t *upload_out,
 		  uint64_t *count_out);
 
-/* The record that gives key NUMBER its value if all records up to SEQ count; NULL: it has none. */
+/* Returns the Set that gives key NUMBER its value after all records up to SEQ are applied. NULL:
+ * the key has no value then. */
 const struct model_record *model_value(const struct model *model, int number, uint64_t seq);
 
-/* Whether the records up to SEQ end within a batch. */
+/* Whether SEQ is within an atomic batch, and not its last record. */
 bool model_splits_batch(const struct model *model, uint64_t seq);
 
-/* Compares the readable records of STORE, which has LOG, with the model. On the commit thread.
- * False: WHY says what differs. */
+/* Compares the readable records of STORE with the model. LOG describes the Raft log of STORE. Call
+ * it on the commit thread. False: WHY says what differs. */
 bool model_check_log(const struct model *model, struct ary_store *store,
 		     const struct ary_replicated_log *log, char why[MODEL_WHY_BYTES]);
 

@@ -13,45 +13,48 @@ struct node {
 	struct store_test test;
 	struct ary_replicator replicator;
 	struct ary_members members;
-	bool has_joined; /* its store is a shared one already */
+	bool has_joined; /* the store is a replicated store already */
 	_Atomic bool is_leader;
-	bool loses;		/* the groups that it writes are not committed */
-	struct ary_buf sent;	/* what it has sent since the last machine_forget; owned */
-	uint64_t sent_last;	/* the seq of the last of them */
-	struct ary_error error; /* of the last call that could not be done */
+	bool loses;	     /* the node's write groups get no quorum: they fail with UNCERTAIN */
+	struct ary_buf sent; /* the records sent since the last node_deliver; owned */
+	uint64_t sent_last;  /* the seq of the last record sent */
+	struct ary_error error; /* of the last call, if it failed */
 };
 
-/* Makes a store on one machine only, as setup; machine_found makes it a shared one. */
+/* Sets up NODE without opening its store. The first node_open makes the store a replicated one. */
 void node_begin(struct node *node);
 void node_end(struct node *node);
 
-/* Opens the store; if it is not shared yet, this machine founds a cluster of two. It must work. */
+/* Opens the store, or fails the test. If the store is not replicated yet, NODE founds a cluster of
+ * two. */
 void node_open(struct node *node);
 void node_reopen(struct node *node);
 
-/* Makes OTHER, which has no files yet, a copy of the closed store of NODE, and opens neither. */
+/* Copies the closed store of NODE to OTHER, which has no files yet. Opens neither store. */
 void node_copy(const struct node *node, struct node *other);
 
-/* Lets NODE lead in TERM. The record that begins it is committed at once, and sent. */
+/* Makes NODE the leader of TERM. The record that begins the term is committed at once, and is added
+ * to `sent`. */
 void node_become_leader(struct node *node, uint64_t term);
 void node_become_follower(struct node *node);
 
-/* Gives OTHER, which follows, all records that NODE has sent. They are not committed there. */
+/* Appends all records that NODE has sent to the log of OTHER, a follower. They stay uncommitted
+ * there. */
 void node_deliver(struct node *node, struct node *other);
 void node_commit(struct node *node, uint64_t seq);
 void node_cut(struct node *node, uint64_t seq);
 
-/* What the log has. */
+/* Fills OUT with the state of the Raft log of NODE. */
 void node_describe(struct node *node, struct ary_replicated_log *out);
 
-/* As the functions above, while calls may fail: each returns how it ended. `take` is given what
- * another machine has sent, up to LAST. */
+/* Variants for fault injection: each returns its status and does not fail the test. node_try_append
+ * appends LINES, which are a leader's records up to seq LAST. */
 enum ary_status node_try_open(struct node *node);
 enum ary_status node_try_become_leader(struct node *node, uint64_t term);
 enum ary_status node_try_append(struct node *node, struct ary_bytes lines, uint64_t last);
 enum ary_status node_try_commit(struct node *node, uint64_t seq);
 enum ary_status node_try_cut(struct node *node, uint64_t seq);
-/* Reads all records after SEQ, a few at a time, as for a machine that lacks them. */
+/* Reads all records after SEQ, a few at a time, as a leader does for a lagging follower. */
 enum ary_status node_try_read(struct node *node, uint64_t seq);
 
 #endif

@@ -28,7 +28,8 @@ struct script {
 
 /* ---- Going on after a crash ---- */
 
-/* Another machine leads: it may lack the end of the log, and has a record of its own. */
+/* Makes NODE a follower of a new leader. That leader may lack the end of the log, and sends the
+ * record that begins its term. */
 static bool follow(struct sim_node *node)
 {
 	struct model *model = &node->model;
@@ -195,8 +196,8 @@ static enum sim_verdict hook(void *context, struct sim_call *call)
 
 	if (is_beside(call) && node->store != NULL)
 		node->store->options.snapshot_ratio = UINT32_MAX;
-	/* After a compaction's job, the commit thread may still be sealing a log. The disk must not
-	 * change while its states are looked at. */
+	/* After a compaction's job, the commit thread may still be sealing a segment. The disk must
+	 * not change while its states are checked. */
 	if (!node->failed && is_beside(call) && call->op != SIM_OP_UNLINK)
 		sim_node_wait_idle(node);
 	if (!node->failed && call->op != SIM_OP_OPEN && script->stats != NULL)
@@ -214,7 +215,8 @@ static enum sim_verdict hook(void *context, struct sim_call *call)
 	return sim_node_judge(node, call);
 }
 
-/* A disk that is full for a moment, or a sync that fails. After that the machine starts again. */
+/* Injects one fault: a full disk, or a failing sync. Restarts the node if its store has become
+ * read-only. */
 static bool meet_fault(struct sim_node *node)
 {
 	bool is_sync = sim_draw(&node->random, 2) == 0;
@@ -272,7 +274,7 @@ static bool do_step(struct script *script)
 	return kind < 65 ? take_more(node) : commit_some(node);
 }
 
-/* The store holds some keys already when it becomes a shared one. */
+/* Fills the store with some keys before it becomes a replicated store. */
 static bool begin(struct sim_node *node)
 {
 	struct ary_store_options options = node->options;

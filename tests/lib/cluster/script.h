@@ -11,25 +11,26 @@
 #include "lib/cluster/sim_node.h"
 #include "lib/crash/check.h"
 
-/* What was done, over many scripts. */
+/* Statistics of the cluster crash test, summed over many scripts. */
 struct cluster_script_stats {
 	uint64_t scripts;
-	uint64_t points;	 /* calls before which the power was cut */
-	uint64_t cuts;		 /* of them, while the end of the log was cut off */
-	uint64_t votes;		 /* of them, while TERM was written */
+	uint64_t points;	 /* crash points: calls before which the power was cut */
+	uint64_t cuts;		 /* crash points during a truncation of the log */
+	uint64_t votes;		 /* crash points while the file TERM was written */
 	struct crash_set images; /* distinct states of the disk */
-	struct crash_set checks; /* distinct states, each with what it had to hold */
+	struct crash_set checks; /* distinct pairs of a disk state and its expected contents */
 };
 
-/* Runs script SEED. False: WHY says what was wrong. */
+/* Runs the script of SEED, and adds to STATS. BUG may be NULL. False: WHY says what was wrong. */
 bool cluster_script_run(uint64_t seed, sim_node_bug bug, struct cluster_script_stats *stats,
 			char why[MODEL_WHY_BYTES]);
 
-/* Called after each step. The store of NODE is open, and has nothing to do. LEFT: so many steps
- * will follow. False: something was wrong, and `why` of the machine says what. */
+/* Called after each step of a script. The store of NODE is open and idle. LEFT is the number of
+ * steps that follow. Returns false after a failure, which `why` of NODE describes. */
 typedef bool (*cluster_script_visit)(void *context, struct sim_node *node, uint64_t left);
 
-/* Runs script SEED, and cuts no power while a call is made. False: WHY says what was wrong. */
+/* Runs the script of SEED without cutting the power before each call, and calls VISIT after each
+ * step. False: WHY says what was wrong. */
 bool cluster_script_play(uint64_t seed, cluster_script_visit visit, void *context,
 			 char why[MODEL_WHY_BYTES]);
 

@@ -44,7 +44,7 @@ struct cluster {
 	uint64_t acknowledged;		    /* the highest seq of a write that was acknowledged */
 	struct sim_record answers[LOG_MAX]; /* what was acknowledged, by seq */
 	const char *wrong;
-	unsigned self; /* the machine whose code runs */
+	unsigned self; /* the node whose code runs */
 };
 
 static struct node *self_of(struct cluster *cluster)
@@ -70,7 +70,7 @@ static enum ary_status die(struct cluster *cluster)
 	return ARY_IO;
 }
 
-/* ---- What a machine does for the agreement ---- */
+/* ---- The Raft driver of a node ---- */
 
 static enum ary_status store_vote(void *context, uint64_t term, uint64_t vote,
 				  struct ary_error *err)
@@ -191,7 +191,7 @@ static void send_message(void *context, const struct ary_raft_message *head)
 	sim_mail_put(&cluster->mail, head, cluster->self, self_of(cluster)->log);
 }
 
-/* ---- A machine ---- */
+/* ---- A node ---- */
 
 /* Records that were not synced may be on the disk in part. */
 static void crash(struct cluster *cluster, unsigned id)
@@ -205,7 +205,8 @@ static void crash(struct cluster *cluster, unsigned id)
 	node->group = 0;
 	node->is_leader = false;
 	node->last = node->synced + sim_draw(&cluster->random, unsure + 1);
-	/* The disk may lose more. But then the machine must not come back as the same member. */
+	/* The disk may lose synced records, too. But then the node must not come back as the same
+	 * member. */
 	if (cluster->options->fault == SIM_LOST_END_IGNORED && draw(cluster, 4))
 		node->last -= sim_draw(&cluster->random, node->last - node->committed + 1);
 	/* What a fault left behind the end is found, too. */
@@ -216,7 +217,8 @@ static void crash(struct cluster *cluster, unsigned id)
 	cluster->stats->crashes++;
 }
 
-/* Committed records of machine ID were damaged. Another one may have them. */
+/* Simulates damage to committed records of node ID, and repairs it from another node, if that one
+ * has them. */
 static void heal(struct cluster *cluster, unsigned id)
 {
 	struct node *node = &cluster->nodes[id];
@@ -302,7 +304,7 @@ static void acknowledge(struct cluster *cluster, struct node *node, uint64_t las
 	cluster->stats->acknowledged++;
 }
 
-/* Ends the group of machine ID if it can, or must. */
+/* Ends the pending write group of node ID if its outcome is known, or if MUST_END. */
 static enum ary_status look_at_group(struct cluster *cluster, unsigned id, bool must_end)
 {
 	struct node *node = &cluster->nodes[id];
@@ -321,7 +323,8 @@ static enum ary_status look_at_group(struct cluster *cluster, unsigned id, bool 
 	return ARY_OK;
 }
 
-/* After each call for machine ID, which had STATUS. */
+/* Runs after each Raft call of node ID, which returned STATUS. Crashes the node if the call
+ * failed. */
 static void after_call(struct cluster *cluster, unsigned id, enum ary_status status)
 {
 	struct node *node = &cluster->nodes[id];
@@ -363,7 +366,8 @@ static void write_group(struct cluster *cluster, unsigned id)
 	after_call(cluster, id, status);
 }
 
-/* Whether most voters say that they know of no later term than that of machine ID. */
+/* ReadIndex: whether a quorum of voters confirms that it knows no later term than that of node
+ * ID. */
 static bool is_confirmed(const struct cluster *cluster, unsigned id)
 {
 	uint64_t members = sim_roles(ary_raft_members(cluster->nodes[id].consensus));
@@ -381,7 +385,8 @@ static bool is_confirmed(const struct cluster *cluster, unsigned id)
 	return votes > voters / 2;
 }
 
-/* A machine that leads answers a read. It must see all that was acknowledged before. */
+/* Node ID answers a read, if it is the leader. The read must see all writes that were acknowledged
+ * before. */
 static void read_value(struct cluster *cluster, unsigned id)
 {
 	const struct node *node = &cluster->nodes[id];
@@ -397,7 +402,8 @@ static void read_value(struct cluster *cluster, unsigned id)
 		fail(cluster, "a read missed a write that was acknowledged before");
 }
 
-/* The machine that leads lets another one in, gives it a vote, or sends it away. */
+/* If node ID is the leader, it adds another node as a standby, promotes it to voter, or removes
+ * it. */
 static void change_members(struct cluster *cluster, unsigned id)
 {
 	struct node *node = &cluster->nodes[id];
@@ -470,7 +476,7 @@ static void let_time_pass(struct cluster *cluster, unsigned id)
 	after_call(cluster, id, ary_raft_tick(node->consensus, cluster->now_ms, NULL));
 }
 
-/* Cuts one machine off, in both directions or in one, or joins all again. */
+/* Partitions one node from the others, in both directions or in one, or heals all links. */
 static void change_links(struct cluster *cluster)
 {
 	unsigned alone = 1 + (unsigned)sim_draw(&cluster->random, cluster->count);

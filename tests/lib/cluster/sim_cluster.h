@@ -13,30 +13,30 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Mistakes that the program around the agreement could make. The simulation must find each. */
+/* Seeded bugs: mistakes that the code around Raft could make. The simulation must find each. */
 enum sim_cluster_fault {
 	SIM_NO_FAULT,
 	SIM_ANSWERS_BEFORE_QUORUM, /* a write is acknowledged after the leader's own sync */
 	SIM_FOLLOWER_SKIPS_SYNC,
 	SIM_VOTE_NOT_STORED,
-	SIM_READS_UNCONFIRMED,	   /* the leader answers a read without asking the others */
-	SIM_READS_TOO_EARLY,	   /* before the record that begins its term is committed */
-	SIM_UNCOMMITTED_INDEXED,   /* a start takes all records on the disk as committed */
-	SIM_UNCOMMITTED_NOT_CUT,   /* what a new leader lacks stays on the disk */
-	SIM_LONE_VOTER_KEEPS_TERM, /* the only voter begins again in its old term */
-	SIM_LOST_END_IGNORED,	   /* one that has lost its last records goes on as before */
-	SIM_HEALED_UNCOMPARED,	   /* one with a damaged log keeps records that were replaced */
-	SIM_JOINED_UNCOMPARED,	   /* messages count as one although others belong between them */
+	SIM_READS_UNCONFIRMED,	   /* the leader answers a read without a ReadIndex round */
+	SIM_READS_TOO_EARLY,	   /* the leader reads before its term's first record commits */
+	SIM_UNCOMMITTED_INDEXED,   /* a start treats all records on disk as committed */
+	SIM_UNCOMMITTED_NOT_CUT,   /* records that a new leader lacks stay on disk */
+	SIM_LONE_VOTER_KEEPS_TERM, /* the only voter restarts in its old term */
+	SIM_LOST_END_IGNORED,	   /* a node that lost synced records rejoins with its old id */
+	SIM_HEALED_UNCOMPARED,	   /* a repair keeps records that a later leader replaced */
+	SIM_JOINED_UNCOMPARED,	   /* messages are coalesced although they are not consecutive */
 	SIM_FAULTS,
 };
 
 struct sim_cluster_options {
 	uint64_t seed;
 	unsigned voters;   /* 1, 3 or 5 */
-	unsigned standbys; /* get all records, and do not vote */
+	unsigned standbys; /* members that get all records, but do not vote */
 	unsigned steps;
-	bool changes; /* members come, go, and get a vote */
-	bool heals;   /* some have a damaged log when they start again */
+	bool changes; /* members are added, promoted to voter, and removed */
+	bool heals;   /* some nodes restart with a damaged log, and repair it */
 	enum sim_cluster_fault fault;
 };
 
@@ -51,7 +51,8 @@ struct sim_cluster_stats {
 	uint64_t healed;
 };
 
-/* Runs one history. Adds to STATS. Returns NULL, or what went wrong (borrowed for ever). */
+/* Runs one simulation, and adds to STATS. Returns NULL, or a static text that says what went
+ * wrong. */
 const char *sim_cluster_run(const struct sim_cluster_options *options,
 			    struct sim_cluster_stats *stats);
 

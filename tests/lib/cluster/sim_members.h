@@ -11,7 +11,7 @@ enum { SIM_NODES_MAX = 6 };
 
 enum { SIM_ABSENT, SIM_VOTER, SIM_STANDBY };
 
-/* The role of machine ID, and ROLES with another one. */
+/* Returns the role of node ID in ROLES. sim_with_role returns ROLES with that role set to ROLE. */
 unsigned sim_role(uint64_t roles, unsigned id);
 uint64_t sim_with_role(uint64_t roles, unsigned id, uint64_t role);
 

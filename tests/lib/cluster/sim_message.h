@@ -14,7 +14,7 @@ struct sim_message {
 	struct ary_raft_message head;
 	unsigned from;
 	unsigned to;
-	size_t size;		     /* with the records */
+	size_t size;		     /* in bytes, including `records` */
 	struct sim_record records[]; /* head.count, at most SIM_MESSAGE_RECORDS_MAX */
 };
 
@@ -23,15 +23,17 @@ struct sim_mail {
 	size_t count;
 };
 
-/* Sends HEAD with its records, which are in LOG by seq. It is lost if there is no room. */
+/* Queues the message HEAD with its records, which are copied from LOG (indexed by seq). The message
+ * is lost if the queue is full. */
 void sim_mail_put(struct sim_mail *mail, const struct ary_raft_message *head, unsigned from,
 		  const struct sim_record *log);
 
-/* Returns owned: message I. STAYS: a double of it is still on its way. */
+/* Takes message I from the queue. Returns owned. If STAYS, a duplicate stays in the queue. */
 struct sim_message *sim_mail_take(struct sim_mail *mail, size_t i, bool stays);
 
-/* Returns MESSAGE (taken) together with those on their way that the real program handles as one
- * with it. Without COMPARES, also with others, which is a mistake. */
+/* Coalesces MESSAGE (taken) with the queued messages that follow it directly, as the real inbox
+ * does. Returns owned. Without COMPARES, it also coalesces messages that are not consecutive: a
+ * seeded bug. */
 struct sim_message *sim_mail_join(struct sim_mail *mail, struct sim_message *message,
 				  bool compares);
 

@@ -135,7 +135,7 @@ static void prepare(struct sim_node *node)
 	node->options.members = &node->members;
 }
 
-/* With these addresses the first lines of a log take more than one sector. */
+/* With these addresses the first lines of a segment take more than one sector. */
 static void name_members(struct ary_members *members)
 {
 	members->count = 3;
@@ -227,7 +227,7 @@ void sim_node_release(struct sim_node *node)
 	sim_env_release(&node->sim);
 }
 
-/* A store has become a shared one: its first record names the members. */
+/* Checks a store that has just become replicated: its first record names the members. */
 static bool check_founded(struct task *task, struct ary_store *store)
 {
 	struct sim_node *node = task->node;
@@ -241,7 +241,7 @@ static bool check_founded(struct task *task, struct ary_store *store)
 				     log->members->count, log->committed, log->last);
 	struct ary_raft_log_reader reader = {.seq = 0};
 	struct ary_raft_log_chunk chunk = {.count_max = 1000, .bytes_max = 1 << 20};
-	/* If the commit thread has sealed its log already, the base is this record. */
+	/* If the commit thread has sealed its segment already, the base is this record. */
 	if (ary_raft_log_read(store, &reader, log->last - 1, &chunk, &task->err) == ARY_OK)
 		model_add_lines(model, ary_buf_view(&chunk.lines));
 	ary_buf_release(&chunk.lines);

@@ -43,8 +43,8 @@ static void put(struct maker *maker, struct ary_record *record)
 	ARY_CHECK(ary_record_encode(record, maker->out) == ARY_OK);
 }
 
-/* A time at which a value expires. The clocks of this machine do not reach it, so only another
- * leader writes Expire records. */
+/* Draws an expiry time. The clocks of this node never reach it, so only another leader writes
+ * Expire records. */
 static uint64_t draw_end(struct sim_node *node)
 {
 	return atomic_load(&node->sim.wall_ms) + TTL_MS + draw(node, 2000);
@@ -271,7 +271,7 @@ static bool go_on_with_upload(struct sim_node *node)
 	enum ary_status status = ary_store_write(node->store, &write);
 	if (status == ARY_CANCELLED || status == ARY_NO_SPACE)
 		model_cut_void(&node->model);
-	/* Another machine may have led since it began. */
+	/* The write may fail because another node has been the leader since the upload began. */
 	if (names || status != ARY_OK) {
 		ary_upload_close(node->upload);
 		node->upload = NULL;

@@ -8,12 +8,12 @@
 
 #include "lib/cluster/sim_node.h"
 
-/* Appends to OUT some records that may follow the log of NODE: values, removals, batches, and
- * parts of large values. TERM: the first of them begins this term; 0: none does. */
+/* Appends to OUT some random records that can follow the log of NODE: values, removals, batches,
+ * and parts of large values. Unless TERM is 0, the first record begins that term. */
 void cluster_writes_make(struct sim_node *node, uint64_t term, struct ary_buf *out);
 
-/* Lets clients write something to NODE, which leads. What becomes of it is `fate`. False: a
- * write was answered wrongly. */
+/* Submits random client writes to NODE, the leader. Its `fate` decides their outcome. False: a
+ * write got a wrong result. */
 bool cluster_writes_send(struct sim_node *node);
 
 #endif

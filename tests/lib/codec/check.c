@@ -167,7 +167,7 @@ static void check_escapes(void)
 	EXPECT(ary_json_string_span(placed) == expected.string_span);
 }
 
-/* Whether the input is valid if it comes in two pieces, the first of CUT bytes. */
+/* Whether the input is valid UTF-8 if it comes in two fragments, the first of CUT bytes. */
 static bool is_valid_in_fragments(size_t cut, enum ary_stops stops)
 {
 	struct ary_utf8 utf8 = {0};

@@ -16,14 +16,14 @@ enum {
 	CODEC_ALIGNMENTS = 64,
 };
 
-/* Prints the versions that are checked, in one line. */
+/* Prints, in one line, the codec versions (portable, SIMD) that this processor can run. */
 void codec_print_versions(void);
 
-/* Gives INPUT to each codec of text, both as bytes to encode and as text to decode. INPUT is placed
- * right before a guard page, and from FIRST to LAST bytes behind one. */
+/* Gives INPUT to each text codec, both as bytes to encode and as text to decode. INPUT is tried at
+ * each offset from FIRST to LAST after a guard page, and directly before a guard page. */
 void codec_check_text(struct ary_bytes input, size_t first, size_t last);
 
-/* The same for CRC-32C. */
+/* Checks CRC-32C of INPUT, at the same addresses as codec_check_text. */
 void codec_check_crc(struct ary_bytes input, size_t first, size_t last);
 
 /* Only the UTF-8 validation of codec_check_text, for long series of inputs. */

@@ -86,7 +86,8 @@ static enum sim_verdict unlink_before_dir_sync(struct sim_call *call)
 		       !has_change(call, SIM_UNLINK));
 }
 
-/* What a merge rests on, in the active log, is not made durable before the merge counts. */
+/* The lines in the active segment on which a merge depends are not synced before the merge is
+ * committed. */
 static enum sim_verdict merge_before_active(struct sim_call *call)
 {
 	bool merged = false;
@@ -102,14 +103,15 @@ static enum sim_verdict merge_before_active(struct sim_call *call)
 	return skip_if(merged);
 }
 
-/* What SNAPSHOT rests on, in the active log, is not made durable before SNAPSHOT counts. */
+/* The lines in the active segment on which SNAPSHOT depends are not synced before SNAPSHOT is
+ * committed. */
 static enum sim_verdict snapshot_before_active(struct sim_call *call)
 {
 	return skip_if(call->op == SIM_OP_SYNC && ends_with(call->name, ".log") &&
 		       sim_names_find(&call->disk->cache, ARY_FILENAME_SNAPSHOT_TEMPORARY) >= 0);
 }
 
-/* In the place of the rename, the old file is written over. */
+/* A merge overwrites the old segment in place, instead of being renamed over it. */
 static enum sim_verdict merge_overwrites(struct sim_call *call)
 {
 	if (!is_commit(call))
@@ -211,7 +213,7 @@ static enum sim_verdict merge_without(struct sim_call *call, enum ary_op op)
 	return SIM_DO;
 }
 
-/* Those of logs that are not the lowest drop them, as if they were. */
+/* Every merge drops its tombstones, as only a merge of the lowest segment may. */
 static enum sim_verdict merge_without_tombstones(struct sim_call *call)
 {
 	return merge_without(call, ARY_OP_RM);
@@ -270,7 +272,7 @@ static enum sim_verdict recovery_trusts_cache(struct sim_call *call)
 	return skip_if(call->op == SIM_OP_WRITE && call->recovering && is_log(call));
 }
 
-/* Whether a log with a higher number is there. */
+/* Whether a segment with a higher number than that of CALL exists. */
 static bool has_successor(const struct sim_call *call)
 {
 	uint64_t own;
@@ -320,7 +322,7 @@ static enum sim_verdict seal_not_synced(struct sim_call *call)
 		       memmem(bytes->data, bytes->size, seal, sizeof(seal) - 1) != NULL);
 }
 
-/* What a walk over the lines of a log does with one. */
+/* How walk_log changes the lines of a segment, and what it has found. */
 struct walk {
 	bool drops_bad;	   /* lines that are not intact are left out, later ones kept */
 	bool believes;	   /* a checksum is made to fit */
@@ -366,7 +368,7 @@ static void take_line(struct walk *walk, uint8_t *line, size_t size)
 	ARY_CHECK(ary_buf_append(&walk->kept, (struct ary_bytes){line, size}));
 }
 
-/* Walks the log that is opened for a recovery, and leaves what was kept in its place. */
+/* Rewrites the segment that a recovery opens with the lines that WALK keeps. */
 static void walk_log(struct walk *walk, const struct sim_call *call)
 {
 	struct sim_inode *inode = inode_of(call);

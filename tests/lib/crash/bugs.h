@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Bugs that a store could have, made between the real store and the simulated env: a call that is
- * left out, made at another time, or made with other bytes. The crash test must find each.
+/* Seeded bugs, to test the crash test: it must find each. A bug is a hook between the real store
+ * and the simulated env that skips a call, moves it, or changes its bytes.
  *
  * Threads: one at a time. */
 #ifndef ARY_TESTS_LIB_CRASH_BUGS_H
@@ -13,7 +13,7 @@ struct crash_bug_row {
 	crash_bug bug;
 };
 
-/* The table; *COUNT_OUT rows. Returns borrowed until for ever. */
+/* Returns the static table of all seeded bugs, which has *COUNT_OUT rows. */
 const struct crash_bug_row *crash_bugs(size_t *count_out);
 
 #endif

@@ -88,7 +88,7 @@ static enum sim_verdict hook_bug(void *context, struct sim_call *call)
 	return check->bug(call);
 }
 
-/* A machine on DISK (taken), with the bug and nothing else. */
+/* Starts the simulated env SIM on DISK (taken). Its only hook is the seeded bug. */
 static void start(struct crash_check *check, struct sim_env *sim, struct sim_disk *disk)
 {
 	sim_env_init(sim);
@@ -135,7 +135,8 @@ void crash_abandon(struct sim_env *sim, struct ary_store *store)
 	sim->frozen = false;
 }
 
-/* Opens a store on SIM and reads what it holds, which must be after LOW to HIGH writes. */
+/* Opens a store on SIM and reads its keys. They must be the state after at least LOW of the issued
+ * writes. */
 static struct ary_store *open_and_read(struct crash_check *check, struct sim_env *sim, size_t low,
 				       struct oracle_state *out)
 {
@@ -202,7 +203,7 @@ static void write_probe(struct crash_check *check, struct ary_store *store,
 	state->serials[ORACLE_PROBE] = serial;
 }
 
-/* How many Part lines the logs of DISK hold. */
+/* How many Part lines the segments of DISK hold. */
 static size_t count_parts(const struct sim_disk *disk)
 {
 	static const char part[] = "\"cmd\":\"Part\"";

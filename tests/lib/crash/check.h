@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Opens the real store on what a crash left, and holds it against the oracle.
+/* Opens the real store on the disk states that a crash can leave, and compares it with the oracle
+ * (the reference model in oracle.h).
  *
  * Threads: one at a time, any. */
 #ifndef ARY_TESTS_LIB_CRASH_CHECK_H
@@ -9,41 +10,43 @@
 #include "lib/sim/crash.h"
 #include "lib/sim/env.h"
 
-/* Hashes seen before; all zero is empty. */
+/* A set of hashes, to skip states that were seen before. All zero is the empty set. */
 struct crash_set {
 	uint64_t *slots; /* 0 where empty; owned */
 	size_t capacity;
 	size_t count;
 };
 
-/* Whether HASH is new; it is not from now on. */
+/* Adds HASH to SET. Returns whether it was new. */
 bool crash_set_add(struct crash_set *set, uint64_t hash);
 void crash_set_release(struct crash_set *set);
 
-/* What was done, over many scripts. */
+/* Statistics of the crash test, summed over many scripts. */
 struct crash_stats {
 	uint64_t scripts;
 	uint64_t writes;
-	uint64_t batches;	/* of them, how many had several changes */
-	uint64_t points;	/* calls before which the power was cut */
-	uint64_t exhaustive;	/* of them, how many had all their states looked at */
-	uint64_t states;	/* before equal ones were dropped */
-	uint64_t recovery_cuts; /* states of cuts during a recovery */
+	uint64_t batches;	/* writes that were atomic batches */
+	uint64_t points;	/* crash points: calls before which the power was cut */
+	uint64_t exhaustive;	/* crash points at which all possible states were checked */
+	uint64_t states;	/* disk states, including duplicates */
+	uint64_t recovery_cuts; /* disk states from power cuts during a recovery */
 	uint64_t kills;		/* kill -9, each followed by a power failure */
 	uint64_t opens;
-	_Atomic uint64_t by_snapshot; /* of them, how many used SNAPSHOT; counted once the store is
-				       * open, and its threads may look at states, too */
-	struct crash_set images;      /* distinct states */
-	struct crash_set checks;      /* distinct states, each under what it had to hold */
+	/* Opens that used SNAPSHOT. Atomic, because the threads of a store that has just opened may
+	 * check states, too. */
+	_Atomic uint64_t by_snapshot;
+	struct crash_set images; /* distinct disk states */
+	struct crash_set checks; /* distinct pairs of a state and its expected contents */
 };
 
-/* What stands between a store and the simulated machine: a seeded bug, or NULL. */
+/* A seeded bug: a hook between a store and the simulated env, which may skip or change CALL. NULL:
+ * no bug. */
 typedef enum sim_verdict (*crash_bug)(struct sim_call *call);
 
 struct crash_check {
-	const struct ary_store_options *options; /* of the run: mode, sizes */
+	const struct ary_store_options *options; /* of the script: durability, sizes */
 	const struct oracle *oracle;
-	uint64_t id; /* that the store has told others, see ary_store_id; 0: none yet */
+	uint64_t id; /* the ary_store_id that must not change any more; 0: none yet */
 	crash_bug bug;
 	struct sim_random random;
 	struct crash_stats *stats;
@@ -51,19 +54,20 @@ struct crash_check {
 	char why[ORACLE_WHY_BYTES];
 };
 
-/* Fails CHECK, which keeps its first reason. */
+/* Marks CHECK as failed. Only the first reason is kept. */
 void crash_check_fail(struct crash_check *check, const char *format, ...) ARY_PRINTF(2, 3);
 
-/* All states that a power failure may leave of DISK: each must open, hold at least what had to
- * survive and at most what was issued, take a write, and keep it through a second cut. */
+/* Checks the states that a power failure may leave of DISK. In each, the store must open, have all
+ * durable writes and only issued ones, accept a new write, and keep that through a second power
+ * failure. */
 void crash_check_power(struct crash_check *check, const struct sim_disk *disk);
 
-/* A process killed now: the store must open with all that was acknowledged, and what it then
- * serves must survive a power failure. */
+/* Checks DISK as after a kill -9: the store must open with all acknowledged writes, and the data
+ * that it then serves must survive a power failure. */
 void crash_check_kill(struct crash_check *check, const struct sim_disk *disk);
 
-/* Opens a store on SIM. False: it did not open, and CHECK has failed. It also fails if this is
- * another store. */
+/* Opens a store on SIM. False: it did not open, and CHECK has failed. CHECK also fails if the
+ * store's id has changed. */
 bool crash_check_open(struct crash_check *check, struct sim_env *sim,
 		      const struct ary_store_options *options, struct ary_store **out);
 

@@ -51,11 +51,11 @@ static void find_logs(const struct sim_disk *disk, struct logs *out)
 	}
 }
 
-/* A line of a log that is whole. */
+/* A line of an undamaged segment. */
 struct line {
 	size_t offset;
 	size_t size;
-	struct ary_record record; /* keys are plain, and so borrow from the log */
+	struct ary_record record; /* keys need no decoding, and so borrow from the segment */
 };
 
 /* Reads the line at OFFSET of LOG; false: there is none, but newlines at most. */
@@ -149,7 +149,7 @@ static struct sim_entry draw_any_byte(struct sim_disk *disk, struct sim_random *
 	return sim_disk_entry(disk, i);
 }
 
-/* One of the last bytes of the last log that has some. */
+/* Draws one of the last bytes of the last segment that is not empty. */
 static struct sim_entry draw_end(struct sim_disk *disk, struct sim_random *random,
 				 size_t *offset_out)
 {
@@ -241,8 +241,9 @@ static bool is_merge(const struct ary_record *record)
 	return record->op == ARY_OP_BASE || record->op == ARY_OP_MERGE;
 }
 
-/* It opens, with the lines up to SEQ; log I of WHOLE is the last that is there, or the first that
- * is not. Unless a merge before it has taken into account a line that is gone now. */
+/* Predicts an open that recovers the lines up to SEQ. Segment I of WHOLE is the last one that is
+ * left, or the first one that is gone. Predicts a refusal if an earlier merge depends on a line
+ * that is gone now. */
 static struct damage_forecast opening(const struct logs *whole, size_t i, uint64_t seq)
 {
 	for (size_t k = 0; k < i; k++) {
@@ -256,7 +257,8 @@ static struct damage_forecast opening(const struct logs *whole, size_t i, uint64
 	return (struct damage_forecast){.seq = seq};
 }
 
-/* Log I of WHOLE, the one that was written to last, is now AFTER. */
+/* Predicts the open if segment I of WHOLE, the one that was written last, now has the bytes
+ * AFTER. */
 static struct damage_forecast forecast_tail(const struct logs *whole, size_t i,
 					    const struct ary_buf *after,
 					    const struct ary_watermark *mark)
@@ -274,7 +276,7 @@ static struct damage_forecast forecast_tail(const struct logs *whole, size_t i,
 		at += line.size;
 	}
 	size_t bad = at;
-	/* Without its first line, the logs are missing that a merge stands for. */
+	/* A merge has lost its first line, so the segments that it replaced seem to be missing. */
 	if (bad == 0 && read_line(before, 0, &line) && is_merge(&line.record) &&
 	    line.record.base < whole->numbers[i])
 		return refusal;
@@ -288,7 +290,7 @@ static struct damage_forecast forecast_tail(const struct logs *whole, size_t i,
 	return opening(whole, i, seq);
 }
 
-/* Log I of WHOLE is gone. */
+/* Predicts the open if segment I of WHOLE is gone. */
 static struct damage_forecast forecast_gone(const struct logs *whole, size_t i,
 					    const struct ary_watermark *mark)
 {

@@ -190,7 +190,7 @@ static void run(struct damage_store *self, uint64_t steps)
 	}
 }
 
-/* Options of the last run, whose ending asks for some. */
+/* Sets the options that the last run needs in order to end as SHUTDOWN_KIND. */
 static void set_last(struct damage_store *self, enum damage_shutdown shutdown_kind)
 {
 	bool closes = shutdown_kind == DAMAGE_CLOSED;
@@ -212,13 +212,13 @@ void damage_store_begin(struct damage_store *self, uint64_t seed,
 	self->options.path = "store";
 	self->options.create = true;
 	self->options.compact_stale_bytes = 0;
-	/* Only the logs are damaged, and copied to other places. */
+	/* No archive: the tests damage and copy only the segments. */
 	self->options.history_ms = 0;
 	self->options.part_bytes = 20 + sim_draw(&self->random, 400);
 	self->options.rotate_bytes = sim_draw(&self->random, 4) == 0
 					     ? UINT64_C(1) << 30
 					     : 400 + sim_draw(&self->random, 4000);
-	/* Mostly so little that some logs are left alone, and others merged one by one. */
+	/* Mostly so small that some segments are not merged, and others are merged one by one. */
 	self->options.merge_bytes_max = sim_draw(&self->random, 4) == 0
 						? UINT64_C(1) << 30
 						: 512 + sim_draw(&self->random, 8000);

@@ -128,7 +128,7 @@ static void write_beside(struct script *script, const struct sim_call *call)
 	write_some(script, 1 + sim_draw(&script->random, 3));
 }
 
-/* The faults of the machine itself. */
+/* Injects the faults of the simulated disk, as opposed to the seeded bugs. */
 static enum sim_verdict fail_call(struct script *script, struct sim_call *call)
 {
 	if (call->op == SIM_OP_SYNC && is_due(&script->fail_sync))
@@ -148,12 +148,12 @@ static void cut_here(struct script *script, const struct sim_call *call)
 		crash_check_kill(&script->check, call->disk);
 }
 
-/* Before every call that changes something. */
 static bool is_snapshot(const struct sim_call *call)
 {
 	return call->name != NULL && strcmp(call->name, ARY_FILENAME_SNAPSHOT_TEMPORARY) == 0;
 }
 
+/* Runs before every call that changes something. */
 static enum sim_verdict hook(void *context, struct sim_call *call)
 {
 	struct script *script = context;
@@ -225,7 +225,7 @@ static void draw_options(struct script *script)
 						: ARY_DURABILITY_INTERVAL;
 	script->options.part_bytes = 20 + sim_draw(&script->random, 400);
 	script->options.rotate_bytes = 400 + sim_draw(&script->random, 2000);
-	/* Mostly so little that some logs are left alone, and others merged one by one. */
+	/* Mostly so small that some segments are not merged, and others are merged one by one. */
 	script->options.merge_bytes_max = sim_draw(&script->random, 4) == 0
 						  ? UINT64_C(1) << 30
 						  : 512 + sim_draw(&script->random, 4000);
@@ -330,7 +330,7 @@ static void compact(struct script *script)
 	bool full = sim_draw(&script->random, 3) == 0;
 	struct reader *reader = ARY_NEW(struct reader);
 	begin_reading(script, reader);
-	/* Only these may forget the past: a full compaction, any on a full disk, and one that a
+	/* Only these compactions may drop history: a full one, one on a full disk, and one that a
 	 * fault has hit. */
 	bool may_forget = full || may_fail || atomic_load(&script->store->disk_full);
 	if (may_forget)
@@ -357,8 +357,8 @@ static void write_snapshot(struct script *script)
 	script->store->options.snapshot_ratio = SNAPSHOT_NEVER;
 }
 
-/* Time passes, and some values end. Where all of them have lines that are durable, the clock may be
- * set back afterwards. */
+/* Advances the wall clock, so that some values expire. If all their Expire lines are durable, the
+ * clock may then be set back. */
 static void pass_time(struct script *script)
 {
 	script->oracle.now_ms += sim_draw(&script->random, TTL_UNITS_MAX) * TTL_UNIT_MS;
@@ -428,10 +428,12 @@ static void begin(struct script *script, uint64_t seed, crash_bug bug, struct cr
 	script->options.scrub = false;
 	/* Time passes in large steps. */
 	script->options.history_ms = UINT64_MAX / 2;
-	/* SNAPSHOT is large beside the logs, and its states many: not in every script. */
+	/* SNAPSHOT is large compared with the segments and has many crash states, so only some
+	 * scripts use it. */
 	script->options.checkpoint_bytes_min = seed % 4 == 0 ? 300 : 0;
 	script->options.snapshot_ratio = SNAPSHOT_NEVER;
-	/* A log that grows with each group, by a few sectors, or up to its size. */
+	/* A segment grows with each group, by a few sectors at a time, or at once to its full
+	 * size. */
 	script->options.preallocate_bytes = seed % 3 * 1024;
 	draw_options(script);
 }

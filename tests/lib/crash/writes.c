@@ -179,7 +179,7 @@ static void go_on_with_upload(struct script *script, struct step_write *own)
 	own->write.done = note_named;
 }
 
-/* Some values end, after a while or at a time. */
+/* Gives some values a TTL or an absolute expiry time. */
 static void draw_end(struct script *script, unsigned number, struct ary_write *write)
 {
 	struct oracle *oracle = &script->oracle;

@@ -173,7 +173,8 @@ static void launch(struct ary_api *api, struct api_request *request)
 	wait_for_wake(request);
 }
 
-/* Passes the front of the body on, as long as it is longer than a piece. False: refused. */
+/* Gives the body to the api chunk by chunk, while more than one chunk is left. False: the api
+ * refused it. */
 static bool pass_chunks(struct ary_api *api, struct api_request *request)
 {
 	struct ary_call *call = &request->call;

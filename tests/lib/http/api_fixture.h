@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The api layer without sockets: a service over a real store in a directory of its own, and
- * requests that are carried out as http does it, one after the other.
+/* The api layer without sockets, over a real store in a temporary directory. Requests are driven
+ * through the same calls as by the http layer, one at a time.
  *
- * Whatever cannot be set up ends the test. Threads: one. */
+ * A failed setup ends the test. Threads: one. */
 #ifndef ARY_TESTS_LIB_HTTP_API_FIXTURE_H
 #define ARY_TESTS_LIB_HTTP_API_FIXTURE_H
 
@@ -23,26 +23,28 @@ enum {
 
 struct api_fixture {
 	struct tmpdir dir;
-	struct fault_env *faults; /* what it all runs in */
+	struct fault_env *faults; /* the env of the api and the store */
 	struct ary_store *store;
 	struct ary_replica *replica;
 	struct ary_api *api;
-	uint64_t part_bytes;	  /* of the store, as below */
-	uint64_t queue_bytes_max; /* of the store; may be set before it is served; 0: as ever */
+	uint64_t part_bytes;	  /* store option; set it before serving; 0: the default */
+	uint64_t queue_bytes_max; /* store option; set it before serving; 0: the default */
 };
 
-/* A service that is starting, with CORS for ORIGINS (or NULL). */
+/* Creates a service that is still starting: it has no store yet. ORIGINS are allowed by CORS, and
+ * may be NULL. */
 void api_fixture_create(struct api_fixture *fixture, const char *origins);
 
-/* Opens its store and serves it. */
+/* Opens the store of FIXTURE with durability `always`, and begins to serve it. */
 void api_fixture_serve(struct api_fixture *fixture);
 
-/* The same, with writes as durable as DURABILITY (else: always). */
+/* Opens the store of FIXTURE with DURABILITY, and begins to serve it. */
 void api_fixture_serve_with(struct api_fixture *fixture, enum ary_durability durability);
 
 void api_fixture_destroy(struct api_fixture *fixture);
 
-/* For cmocka: a service in *STATE, without origins and serving; and the end of any in *STATE. */
+/* For cmocka: the setups put a serving fixture without CORS into *STATE. The teardown destroys any
+ * fixture in *STATE. */
 int api_fixture_setup(void **state);
 int api_fixture_setup_without_syncs(void **state); /* for tests that write very often */
 int api_fixture_teardown(void **state);
@@ -53,10 +55,10 @@ struct api_request {
 	struct ary_field fields[API_FIELDS_MAX];
 	size_t field_count;
 	struct ary_bytes body;
-	struct ary_bytes rest; /* of it, that was not passed on */
+	struct ary_bytes rest; /* the end of `body` that the api has not got yet */
 	bool chunked;
-	bool refused;			      /* by the head alone */
-	void (*before_launch)(void *context); /* called before each launch, unless NULL */
+	bool refused;			      /* the api responded before it saw the body */
+	void (*before_launch)(void *context); /* called before each ary_api_launch; may be NULL */
 	void *before_launch_context;
 	struct ary_mutex mutex;
 	struct ary_cond cond;
@@ -66,28 +68,29 @@ struct api_request {
 /* Begins a request; METHOD and TARGET are borrowed. */
 void api_request_init(struct api_request *request, const char *method, const char *target);
 
-/* Adds a header; both are borrowed. */
+/* Adds a header. NAME and VALUE are borrowed. */
 void api_request_header(struct api_request *request, const char *name, const char *value);
 
-/* Gives it a body, which is borrowed. */
+/* Sets the body of REQUEST. BODY is borrowed. */
 void api_request_body(struct api_request *request, struct ary_bytes body);
 
-/* Carries it out and answers the status. */
+/* Runs REQUEST to its end, and returns the status of the response. */
 unsigned api_request_send(struct api_fixture *fixture, struct api_request *request);
 
-/* The value of response header NAME, or NULL; fails the test when it is there twice, but for Vary,
- * of which it is the first. */
+/* Returns the value of response header NAME, or NULL. Fails the test if the header occurs twice.
+ * Only Vary may; its first value is returned. */
 const char *api_request_field(const struct api_request *request, const char *name);
 
-/* Fails the test unless the response is a problem SLUG, complete, with its status. */
+/* Fails the test unless the response is a complete problem document of type SLUG, with the status
+ * of that type. */
 void api_request_expect_problem(const struct api_request *request, const char *slug);
 
 void api_request_release(struct api_request *request);
 
-/* Sends METHOD TARGET without headers; answers the status, and forgets the rest. */
+/* Sends METHOD TARGET without headers, and returns only the status. */
 unsigned api_send(struct api_fixture *fixture, const char *method, const char *target);
 
-/* Puts VALUE at TARGET; answers the status. */
+/* Sends a PUT of VALUE to TARGET, and returns the status. */
 unsigned api_put(struct api_fixture *fixture, const char *target, const char *value);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Certificates that last for an hour, for tests of TLS.
+/* Certificates that are valid for an hour, for tests of TLS.
  *
- * Threads: any. What cannot be made ends the test program. */
+ * Threads: any. A failure ends the test program. */
 #ifndef TESTS_LIB_HTTP_CERTIFICATES_H
 #define TESTS_LIB_HTTP_CERTIFICATES_H
 
@@ -22,7 +22,8 @@ struct certificate {
 	gnutls_datum_t key_text;
 };
 
-/* Makes a certificate for NAME, which ISSUER has signed; NULL: itself. Release OUT. */
+/* Makes a certificate for NAME that is signed by ISSUER, or self-signed if ISSUER is NULL. Release
+ * OUT. */
 void certificate_make(const char *name, enum certificate_use use, const struct certificate *issuer,
 		      struct certificate *out);
 void certificate_release(struct certificate *certificate);

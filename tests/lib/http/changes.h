@@ -1,24 +1,25 @@
 /* SPDX-License-Identifier: MIT */
-/* What tests of GET /changes expect of a stream. Each of these fails the test if it is not so. */
+/* Assertions on the change feed, GET /changes. Each function fails the test on a mismatch. */
 #ifndef TESTS_LIB_HTTP_CHANGES_H
 #define TESTS_LIB_HTTP_CHANGES_H
 
 #include "lib/http/rest.h"
 #include "lib/http/stream.h"
 
-/* Nothing is to come, or at least not soon. */
+/* How long a test waits to see that no line comes. */
 enum { CHANGES_SILENCE_MS = 300 };
 
-/* Asks for TARGET, which must answer 200. */
+/* Opens STREAM with a GET of TARGET. The status must be 200. */
 void changes_open(struct rest *rest, const char *target, struct stream *stream);
 
-/* The number that LINE has as member NAME. */
+/* Returns the numeric member NAME of the JSON object in LINE. */
 unsigned long long changes_number(const char *line, const char *name);
 
 /* Reads the next line, which must have COMMAND and KEY (NULL: none). Returns its seq. */
 unsigned long long changes_expect(struct stream *stream, const char *command, const char *key);
 
-/* Reads the next event, which must have COMMAND and KEY. Returns its id; 0: it has none. */
+/* Reads the next Server-Sent Event, which must have COMMAND and KEY. Returns its id; 0: it has
+ * none. */
 unsigned long long changes_expect_event(struct stream *stream, const char *command,
 					const char *key);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* An HTTP client that keeps its connection: libcurl, with the target sent as it is written.
+/* An HTTP client with keep-alive, over libcurl. It sends the target without normalizing it.
  *
- * Threads: any, each with its own client. Nothing here fails a test: status 0 is no answer. */
+ * Threads: any, each with its own client. Nothing here fails a test: status 0 means no response. */
 #ifndef TESTS_LIB_HTTP_CLIENT_H
 #define TESTS_LIB_HTTP_CLIENT_H
 
@@ -11,11 +11,11 @@
 struct client;
 
 struct client_reply {
-	long status;	     /* 0: no answer */
-	char *head;	     /* all header lines, terminated */
-	unsigned char *body; /* terminated; may hold NULs before that */
+	long status;	     /* 0: no response */
+	char *head;	     /* all header lines, NUL-terminated */
+	unsigned char *body; /* NUL-terminated; may also contain NULs */
 	size_t body_size;
-	long connections_opened; /* for this request: 0 when the old one was used again */
+	long connections_opened; /* for this request; 0 if a connection was reused */
 };
 
 struct client_request {
@@ -28,22 +28,24 @@ struct client_request {
 	bool is_chunked; /* send the body without a Content-Length */
 };
 
-/* A client of the server at PORT of this machine; returns owned. NULL: out of memory. */
+/* Creates a client of the server at 127.0.0.1:PORT. Returns owned. NULL: out of memory. */
 struct client *client_create(int port);
 void client_destroy(struct client *client);
 
-/* Sends REQUEST and receives the answer into REPLY; release it in any case. Answers its status. */
+/* Sends REQUEST, receives the response into REPLY, and returns its status. Release REPLY in any
+ * case. */
 long client_send(struct client *client, const struct client_request *request,
 		 struct client_reply *reply);
 void client_reply_release(struct client_reply *reply);
 
-/* Without a body, and with one; HEADER is one more header line or NULL. */
+/* Short forms of client_send: client_ask sends no body, client_put a PUT with BODY. HEADER is one
+ * more header line, or NULL. */
 long client_ask(struct client *client, const char *method, const char *target, const char *header,
 		struct client_reply *reply);
 long client_put(struct client *client, const char *target, const void *body, size_t body_size,
 		const char *header, struct client_reply *reply);
 
-/* As those, with the answer dropped. */
+/* As client_ask and client_put, but they return only the status and drop the response. */
 long client_status(struct client *client, const char *method, const char *target);
 long client_put_status(struct client *client, const char *target, const char *text);
 

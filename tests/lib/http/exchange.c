@@ -14,7 +14,8 @@ enum {
 	/* Of JSON all is looked at, of anything else only how much it is. */
 	JSON_BYTES_MAX = 8 << 20,
 	OTHER_BYTES_MAX = 1024,
-	/* Of what is sent, only heads are needed. Other pieces mostly belong to a body. */
+	/* Of the bytes that are sent, only request heads are needed. Other fragments mostly belong
+	 * to a body. */
 	HEAD_BYTES_MAX = 65536,
 	FRAGMENT_BYTES_MAX = 4096,
 	PATH_BYTES = 1024,

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* What a test asked a server, and was answered: a line of JSON each, in a file of this process in
- * folder $EXCHANGES. tests/contract reads them after the tests, and holds every answer against
- * openapi/aryavarth.yaml. Without $EXCHANGES nothing is written.
+/* Records the HTTP requests and responses of a test, for the contract tests. Each becomes a JSON
+ * line in a file of this process, in the folder $EXCHANGES. After the tests, tests/contract checks
+ * every response against openapi/aryavarth.yaml. Without $EXCHANGES nothing is written.
  *
- * Bytes are written as the characters of Latin-1, so that any can be. Threads: any. */
+ * Bytes are written as Latin-1 characters, so that any byte fits into JSON. Threads: any. */
 #ifndef TESTS_LIB_HTTP_EXCHANGE_H
 #define TESTS_LIB_HTTP_EXCHANGE_H
 
@@ -28,8 +28,8 @@ struct exchange_record {
 /* Records EXCHANGE (borrowed). A file that cannot be written ends the process. */
 void exchange_write(const struct exchange_record *exchange);
 
-/* Records what happens to raw socket FD: it was opened; DATA is sent to it; a response was read
- * from it. Which answer belongs to which request is found out by who reads the file. */
+/* Record the events of raw socket FD: it was opened; DATA is sent to it; a response was read from
+ * it. The reader of the file matches the responses to the requests. */
 void exchange_opened(int fd);
 void exchange_sends(int fd, struct exchange_bytes data);
 void exchange_got(int fd, struct exchange_bytes head, struct exchange_bytes body);

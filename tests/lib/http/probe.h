@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Raw requests that must do no harm, one a row, for tests of what comes in on the wire. A row that
- * puts something puts it at /keys/probe, and what it might smuggle at /keys/inner.
+/* Table-driven tests with raw HTTP requests (probes) that are malformed or unusual, and must do no
+ * harm. A probe that writes uses /keys/probe. A request that it tries to smuggle writes
+ * /keys/inner.
  *
- * Threads: one at a time. Whatever goes wrong fails the test that runs, with the row's name. */
+ * Threads: one at a time. Any failure fails the running test, with the probe's name. */
 #ifndef TESTS_LIB_HTTP_PROBE_H
 #define TESTS_LIB_HTTP_PROBE_H
 
@@ -12,11 +13,12 @@ struct probe {
 	const char *name;
 	const char *bytes;
 	size_t size;
-	int status;    /* 0: refused in any way, or closed without an answer */
-	bool is_clear; /* where it ends is known, so the connection may stay open */
+	int status;    /* expected; 0: any refusal, or a close without a response */
+	bool is_clear; /* its framing is unambiguous, so the connection may stay open */
 };
 
-/* A row with its end in doubt, and one whose end is clear. BYTES is a literal; it may hold NULs. */
+/* Table rows: PROBE for a request with ambiguous framing, CLEAR for one whose end is known. BYTES
+ * is a string literal, and may contain NULs. */
 #define PROBE(name, status, bytes) { name, bytes, sizeof(bytes) - 1, status, false }
 #define CLEAR(name, status, bytes) { name, bytes, sizeof(bytes) - 1, status, true }
 
@@ -25,17 +27,20 @@ struct probe {
 #define PROBE_CHUNKS "3\r\nabc\r\n0\r\n\r\n"
 #define PROBE_INNER "PUT /keys/inner HTTP/1.1\r\nHost: h\r\n" PROBE_BODY
 
-/* Sends a row. Fails unless it is answered as it says or its connection ends, within
- * WIRE_TIMEOUT_MS, by nothing that is a success and no 5xx but 501 and 505; unless the connection
- * ends where the end of the request is in doubt; and unless nothing of it was carried out. */
+/* Sends PROBE, and fails the test unless:
+ * - within WIRE_TIMEOUT_MS the server refuses it (4xx, 501 or 505) or closes the connection;
+ * - the status is the probe's `status`, if that is not 0;
+ * - the server closes the connection, if the framing is ambiguous;
+ * - nothing was stored. */
 void probe_refused(struct rest *rest, const struct probe *probe);
 
-/* Sends a row that is odd and legal. Fails unless it is answered by its status, and VALUE is at
- * TARGET then; removes that again. */
+/* Sends PROBE, which is unusual but valid. Fails the test unless the response has the probe's
+ * `status`, and TARGET then has VALUE. Deletes TARGET afterwards. */
 void probe_taken(struct rest *rest, const struct probe *probe, const char *target,
 		 const char *value);
 
-/* As probe_taken, or refused and nothing done: versions of the library differ. */
+/* As probe_taken, but the server may also refuse PROBE and store nothing: versions of libmicrohttpd
+ * differ. */
 void probe_taken_or_refused(struct rest *rest, const struct probe *probe, const char *target,
 			    const char *value);
 

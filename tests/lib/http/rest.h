@@ -12,36 +12,38 @@ struct rest {
 	struct client *client;
 };
 
-/* Starts a server with OPTIONS, and a client of it; returns owned. Fails the test otherwise. */
+/* Starts a server with OPTIONS, and a client for it, or fails the test. Returns owned. */
 struct rest *rest_start(const char *const *options);
 
-/* Makes the client anew, for a server that was started again. */
+/* Replaces the client with a new one, after the server has restarted. */
 void rest_reconnect(struct rest *rest);
 
-/* Takes REST (NULL is fine). Fails the test when the server does not end in order: in a build with
- * a sanitizer this is where it tells of leaks. */
+/* Stops the server and frees REST, which may be NULL. Fails the test unless the server exits
+ * cleanly. In a sanitizer build, this is how leaks are reported. */
 void rest_end(struct rest *rest);
 
-/* For cmocka: a server with no further options in *STATE, and its end. */
+/* For cmocka: the setup starts a server with default options in *STATE, and the teardown ends
+ * it. */
 int rest_setup(void **state);
 int rest_teardown(void **state);
 
-/* Fails unless METHOD of TARGET answers STATUS. */
+/* Fails the test unless METHOD TARGET gets a response with STATUS. */
 void rest_expect(struct rest *rest, const char *method, const char *target, long status);
 
-/* Fails unless a PUT of the SIZE bytes at BODY answers STATUS, or a GET 200 with exactly those. */
+/* rest_expect_put fails the test unless a PUT of the SIZE bytes at BODY gets STATUS.
+ * rest_expect_value fails it unless a GET gets 200 and exactly these bytes. */
 void rest_expect_put(struct rest *rest, const char *target, const void *body, size_t size,
 		     long status);
 void rest_expect_value(struct rest *rest, const char *target, const void *body, size_t size);
 
-/* Reads TARGET until the reply has a Last-Modified, which comes when the second of the write is
- * over. REPLY is to be released. */
+/* Repeats a GET of TARGET until the response has Last-Modified. The server sends that header only
+ * after the second in which the value was written. Release REPLY. */
 void rest_await_modified(struct rest *rest, const char *target, struct client_reply *reply);
 
 /* How many bytes GET /stats says are in flight. */
 unsigned long long rest_flight_bytes(struct rest *rest);
 
-/* Fails unless there come to be BYTES. */
+/* Waits until GET /stats reports BYTES in flight. Fails the test on a timeout. */
 void rest_expect_flight(struct rest *rest, unsigned long long bytes);
 
 #endif

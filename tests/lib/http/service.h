@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* A whole service in this process: a store in memory, the api over it, and one loop that turns only
- * when the test turns it, with connections that are socket pairs.
+/* A whole service in this process: a store on a simulated disk, the api layer, and one event loop
+ * that runs only when the test steps it. Connections are socket pairs.
  *
- * Whatever cannot be set up ends the test program. Threads: one, beside the store's own. */
+ * A failed setup ends the test program. Threads: one, besides the store's own. */
 #ifndef ARY_TESTS_LIB_HTTP_SERVICE_H
 #define ARY_TESTS_LIB_HTTP_SERVICE_H
 
@@ -16,13 +16,13 @@
 enum { SERVICE_TIMEOUT_MS = 20000 };
 
 struct service_options {
-	uint64_t slots;		   /* connections that are served; others are surplus */
-	uint64_t flight_bytes_max; /* that may be in flight */
-	uint64_t hot_bytes_max;	   /* of kept answers; 0: none */
-	uint64_t watchers_max;	   /* clients that read changes; 0: nobody can */
-	unsigned connections_max;  /* that the loop takes; 0: four */
-	uint64_t part_bytes;	   /* of a large value; 0: as ever */
-	bool is_library_unknown;   /* the HTTP library is taken for a version that nobody tested */
+	uint64_t slots;		   /* connections that are served; further ones only for probes */
+	uint64_t flight_bytes_max; /* limit for the bytes in flight */
+	uint64_t hot_bytes_max;	   /* size of the reply cache; 0: no cache */
+	uint64_t watchers_max;	   /* limit for clients of the change feed; 0: none are allowed */
+	unsigned connections_max;  /* connections that the loop accepts; 0: four */
+	uint64_t part_bytes;	   /* size of a large value's parts; 0: the default */
+	bool is_library_unknown;   /* pretend that libmicrohttpd has an untested version */
 };
 
 struct service {
@@ -32,17 +32,19 @@ struct service {
 	struct ary_api *api;
 	struct ary_flight flight;
 	struct ary_budget slots;
-	struct ary_watchers *watchers; /* NULL: see above */
+	struct ary_watchers *watchers; /* NULL if `watchers_max` is 0 */
 	struct ary_loop *loop;
 };
 
-/* Values of at most 1,000 bytes, keys of 32; no deadline comes in the way. */
+/* Starts SERVICE. Values have at most 1,000 bytes, and keys at most 32. The timeouts are too long
+ * to matter. */
 void service_start(struct service *service, const struct service_options *options);
 
-/* Ends it; no request may be under way, and nothing may be held. */
+/* Stops SERVICE. Aborts if a request is still in progress, or a slot or bytes in flight are still
+ * held. */
 void service_stop(struct service *service);
 
-/* The client's end of a new connection, not blocking. Owned. */
+/* Opens a connection to SERVICE. Returns the client's socket, non-blocking and owned. */
 int service_connect(struct service *service);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* A client of GET /changes that reads line by line, while the reply goes on.
+/* A streaming client of GET /changes, which reads the response line by line as it arrives.
  *
- * Threads: any, each with its own stream. Nothing here fails a test: answers say what happened. */
+ * Threads: any, each with its own stream. Nothing here fails a test: the results report errors. */
 #ifndef TESTS_LIB_HTTP_STREAM_H
 #define TESTS_LIB_HTTP_STREAM_H
 
@@ -10,11 +10,11 @@
 
 struct stream {
 	int fd;
-	char *head; /* of the reply, terminated; NULL: none came */
-	int status; /* 0: as above */
+	char *head; /* of the response, NUL-terminated; NULL: no response came */
+	int status; /* 0: no response came */
 	bool is_chunked;
 	size_t chunk_left; /* bytes of the present chunk that were not read yet */
-	bool is_complete;  /* the last chunk came, or without chunks the end of the connection */
+	bool is_complete;  /* the last chunk came, or an unchunked response reached EOF */
 	char *line;
 	size_t line_capacity;
 	char bytes[4096]; /* received, and not read yet */
@@ -26,7 +26,7 @@ struct stream {
  * the reply. Close STREAM in any case. */
 void stream_open(struct stream *stream, int port, const char *target, const char *headers);
 
-/* As stream_open; sends REQUEST as it is. */
+/* As stream_open, but sends the raw bytes of REQUEST. */
 void stream_open_with(struct stream *stream, int port, const char *request);
 
 /* As stream_open_with; then ends the sending side of the connection. */
@@ -34,8 +34,8 @@ void stream_open_half(struct stream *stream, int port, const char *request);
 
 void stream_close(struct stream *stream);
 
-/* The next line of the body, without its newline; it is there until the next call. NULL: the reply
- * has ended, or nothing came within TIMEOUT_MS. */
+/* Returns the next line of the body, without its newline; borrowed until the next call. NULL: the
+ * response has ended, or nothing came within TIMEOUT_MS. */
 const char *stream_next(struct stream *stream, int timeout_ms);
 
 #endif

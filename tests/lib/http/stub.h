@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* A server that answers what a test wants: refusals, halves, silence. One thread for each
- * connection.
+/* A stub HTTP server that responds as the test wants: with errors, truncated responses, or not at
+ * all. It has one thread for each connection.
  *
- * Whatever cannot be set up fails the test that runs. */
+ * A failed setup fails the running test. */
 #ifndef TESTS_LIB_HTTP_STUB_H
 #define TESTS_LIB_HTTP_STUB_H
 
@@ -14,24 +14,24 @@ enum { STUB_HEAD_BYTES = 16384, STUB_BODY_BYTES = 65536, STUB_REPLY_BYTES = 4096
 struct stub;
 
 struct stub_request {
-	unsigned number;	/* of all requests, from 1 */
-	unsigned on_connection; /* of those on its connection, from 1 */
+	unsigned number;	/* counts all requests, from 1 */
+	unsigned on_connection; /* counts the requests of its connection, from 1 */
 	char method[16];
 	char target[4096];
-	char head[STUB_HEAD_BYTES]; /* terminated; the request line too */
-	char body[STUB_BODY_BYTES]; /* terminated */
+	char head[STUB_HEAD_BYTES]; /* NUL-terminated; includes the request line */
+	char body[STUB_BODY_BYTES]; /* NUL-terminated */
 	size_t body_size;
 };
 
-/* What to send: text, then so many further bytes, then `rest`. Nothing and `closes` is silence,
- * then the end. */
+/* What the stub sends: `text`, then `filler_bytes` of filler, then `rest`. If all are empty and
+ * `closes` is set, it closes the connection without a response. */
 struct stub_reply {
 	char text[STUB_REPLY_BYTES];
 	size_t filler_bytes;
-	unsigned drips;	  /* before `rest`, sends a newline so many times, */
-	unsigned drip_ms; /* each after so long a pause */
+	unsigned drips;	  /* the number of newlines that are sent slowly before `rest` */
+	unsigned drip_ms; /* the pause before each of the `drips` */
 	const char *rest; /* borrowed; may be NULL */
-	bool closes;	  /* ends the connection */
+	bool closes;	  /* close the connection after the reply */
 	bool hangs;	  /* sends nothing, and holds the connection open */
 };
 
@@ -39,18 +39,20 @@ struct stub_reply {
 typedef void (*stub_answer)(void *context, const struct stub_request *request,
 			    struct stub_reply *reply);
 
-/* Starts a server on a port of the system's choice; CONTEXT is borrowed until its end. Owned. */
+/* Starts a server on a free port. CONTEXT is borrowed until stub_end. Returns owned. */
 struct stub *stub_start(stub_answer answer, void *context);
 int stub_port(const struct stub *stub);
 
-/* From here on `answer` sees what this thread wrote, and this thread what `answer` wrote. */
+/* A memory barrier between this thread and the stub_answer callback: each then sees what the other
+ * has written. */
 void stub_sync(struct stub *stub);
 
 /* How many requests have come, and how many bytes of filler were taken by clients. */
 unsigned stub_requests(struct stub *stub);
 size_t stub_filled_bytes(struct stub *stub);
 
-/* Refuses new connections for AWAY_MS, as a server that restarts. For `answer` to call. */
+/* Refuses new connections for AWAY_MS, like a restarting server. Call it from the stub_answer
+ * callback. */
 void stub_restart(struct stub *stub, unsigned away_ms);
 
 /* Takes STUB: ends its connections and threads. */

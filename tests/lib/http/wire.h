@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Raw bytes to and from a server on this host, for what no HTTP client would send.
+/* Raw sockets to a server on this host, for requests that no HTTP client would send.
  *
- * Threads: any, each with its own socket. Nothing here fails a test: answers say what happened. */
+ * Threads: any, each with its own socket. Nothing here fails a test: the results report errors. */
 #ifndef TESTS_LIB_HTTP_WIRE_H
 #define TESTS_LIB_HTTP_WIRE_H
 
@@ -12,29 +12,29 @@ enum { WIRE_TIMEOUT_MS = 20000 };
 
 /* One response as received. */
 struct wire_reply {
-	int status;	  /* 0: the connection ended, or time ran out, before a whole one */
-	char *data;	  /* the head, terminated, and the body after it; owned */
-	size_t head_size; /* its empty line included */
+	int status;	  /* 0: EOF or a timeout came before a whole response */
+	char *data;	  /* the head, NUL-terminated, and then the body; owned */
+	size_t head_size; /* including the empty line */
 	size_t body_size;
 	bool is_closed; /* the connection ended */
 };
 
-/* Connects to PORT. Answers the socket, or -1. */
+/* Connects to PORT. Returns the socket, or -1. */
 int wire_open(int port);
 void wire_close(int fd);
 
 /* Sends all of DATA. False: the peer does not take it. */
 bool wire_send(int fd, const void *data, size_t size);
-/* The same with what follows a refusal, which no answer belongs to: it is not recorded
- * (lib/http/exchange.h). */
+/* As wire_send, but DATA is not recorded for the contract tests (lib/http/exchange.h). For bytes
+ * that follow a refusal, and so get no response. */
 bool wire_send_on(int fd, const void *data, size_t size);
 
-/* Reads one response (its interim responses each count as one). HAS_BODY: false for the answer to
- * a HEAD. Answers its status, 0 as in wire_reply. Release REPLY in either case. */
+/* Reads one response; an interim (1xx) response counts as one. HAS_BODY is false for the response
+ * to a HEAD. Returns the status, or 0 if no whole response came. Release REPLY in either case. */
 int wire_receive(int fd, bool has_body, int timeout_ms, struct wire_reply *reply);
 void wire_reply_release(struct wire_reply *reply);
 
-/* Connects, sends, reads one response, closes. Answers as wire_receive. */
+/* Connects, sends DATA, reads one response, and closes. Returns as wire_receive. */
 int wire_ask(int port, const void *data, size_t size, struct wire_reply *reply);
 
 /* Whether the peer ends the connection within TIMEOUT_MS; what it sends before is dropped. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Which states a power failure may leave of a disk: all of them where they are few, otherwise
- * nothing of what was not synced, all of it, and mixes drawn by a seed.
+/* Enumerates the states that a power failure may leave of a simulated disk. If there are few, all
+ * are visited. Otherwise these are: the state with none of the unsynced changes, the state with all
+ * of them, and seeded random mixes.
  *
  * Threads: one at a time. */
 #ifndef ARY_TESTS_LIB_SIM_CRASH_H
@@ -8,17 +9,18 @@
 
 #include "lib/sim/disk.h"
 
-/* A generator of its own (splitmix64), so that a seed means the same everywhere. */
+/* A random number generator (splitmix64), so that a seed gives the same numbers on every
+ * platform. */
 struct sim_random {
 	uint64_t state;
 };
 
-/* A number below BELOW, which is not 0. */
+/* Returns a random number less than BELOW, which must not be 0. */
 uint64_t sim_draw(struct sim_random *random, uint64_t below);
 
 struct sim_crash_options {
-	uint64_t exhaustive_max; /* up to so many states, all of them */
-	unsigned mixes;		 /* else so many mixes, beside all and none */
+	uint64_t exhaustive_max; /* visit all states if there are at most this many */
+	unsigned mixes;		 /* otherwise this many random ones, besides the two extremes */
 	struct sim_random *random;
 };
 
@@ -26,12 +28,12 @@ struct sim_crash_options {
  * Returning false ends the enumeration. */
 typedef bool (*sim_crash_visit)(void *context, struct sim_disk *state);
 
-/* Visits states of DISK, which may be visited more than once where they are equal. Answers whether
- * all there are were. */
+/* Calls VISIT for states that a power failure may leave of DISK. Equal states may be visited more
+ * than once. Returns whether all possible states were visited. */
 bool sim_crash_states(const struct sim_disk *disk, const struct sim_crash_options *options,
 		      sim_crash_visit visit, void *context);
 
-/* Makes OUT (all zero) one state of DISK, drawn at random. */
+/* Makes OUT (all zero) a random one of the states that a power failure may leave of DISK. */
 void sim_crash_draw(const struct sim_disk *disk, struct sim_random *random, struct sim_disk *out);
 
 /* A hash of the names and contents of a state. */

@@ -32,24 +32,24 @@
 
 enum { SIM_SECTOR_BYTES = 512, SIM_INODES_MAX = 512, SIM_NAMES_MAX = 160, SIM_NAME_BYTES = 48 };
 
-/* What a write left of one sector. */
+/* The contents of one sector after an unsynced write. */
 struct sim_version {
 	uint64_t sector;
 	uint8_t bytes[SIM_SECTOR_BYTES];
 };
 
 struct sim_inode {
-	struct ary_buf cache;	      /* what a reader sees */
+	struct ary_buf cache;	      /* the contents in the page cache, which readers see */
 	struct ary_buf durable;	      /* what was on disk at the last sync */
-	struct sim_version *versions; /* of sectors, since then, oldest first; owned */
+	struct sim_version *versions; /* sector writes since the last sync, oldest first; owned */
 	size_t version_count;
 	size_t version_capacity;
-	uint64_t *sizes; /* that it has had since then; owned */
+	uint64_t *sizes; /* the file's sizes since the last sync; owned */
 	size_t size_count;
 	size_t size_capacity;
-	bool truncated;	     /* the last change was of the size */
-	unsigned handles;    /* that have it open */
-	bool always_durable; /* as its disk */
+	bool truncated;	     /* the last change was a truncation */
+	unsigned handles;    /* the number of open handles */
+	bool always_durable; /* copied from the file's disk */
 };
 
 struct sim_name {
@@ -69,12 +69,13 @@ struct sim_dir_change {
 	enum sim_change change;
 	int inode;
 	char name[SIM_NAME_BYTES];
-	char to[SIM_NAME_BYTES]; /* of a rename */
+	char to[SIM_NAME_BYTES]; /* the new name, for SIM_RENAME */
 };
 
 struct sim_disk {
 	bool always_durable;
-	struct sim_inode *inodes[SIM_INODES_MAX]; /* NULL: free, if the disk is always durable */
+	/* NULL: a freed slot (only if `always_durable`) */
+	struct sim_inode *inodes[SIM_INODES_MAX];
 	int inode_count;
 	struct sim_names cache;
 	struct sim_names durable;
@@ -83,18 +84,18 @@ struct sim_disk {
 	size_t change_capacity;
 };
 
-/* All zero is an empty disk. */
+/* Frees all files of DISK. A disk that is all zero is empty, and needs no initialization. */
 void sim_disk_release(struct sim_disk *disk);
-/* Makes OUT (all zero) the same as DISK, all that is not durable included. */
+/* Copies DISK to OUT (all zero), including the changes that are not durable. */
 void sim_disk_copy(const struct sim_disk *disk, struct sim_disk *out);
 
-/* Whether NAME is not one of the folder of logs. */
+/* Whether NAME is outside the folder of segments. */
 bool sim_name_outer(const char *name);
-/* How many bytes of NAME say its folder. */
+/* Returns the length of the folder prefix of NAME. */
 size_t sim_name_folder_bytes(const char *name);
-/* The file called NAME, or -1. */
+/* Returns the inode of the file NAME, or -1. */
 int sim_names_find(const struct sim_names *names, const char *name);
-/* Carries CHANGE out on NAMES. */
+/* Applies CHANGE to NAMES. */
 void sim_names_change(struct sim_names *names, const struct sim_dir_change *change);
 
 /* A file as its readers see it; borrowed until the disk changes. */
@@ -103,16 +104,16 @@ struct sim_entry {
 	struct ary_buf *bytes; /* NULL: there is no such file */
 };
 
-/* The file that has name number I of the cache. */
+/* Returns file I of DISK, in the order of the names in `cache`. */
 struct sim_entry sim_disk_entry(const struct sim_disk *disk, size_t i);
 struct sim_entry sim_disk_find(const struct sim_disk *disk, const char *name);
 
 /* Adds an empty file without a name. */
 int sim_disk_new_inode(struct sim_disk *disk);
-/* Counts one more or one less handle of a file. */
+/* Count an open or a close of a handle of INODE. */
 void sim_disk_open(struct sim_disk *disk, int inode);
 void sim_disk_close(struct sim_disk *disk, int inode);
-/* Creates NAME, which must not be there, empty. Answers its inode. */
+/* Creates the empty file NAME, which must not exist. Returns its inode. */
 int sim_disk_create(struct sim_disk *disk, const char *name);
 /* Adds NAME with BYTES, durably. */
 void sim_disk_put(struct sim_disk *disk, const char *name, struct ary_bytes bytes);
@@ -125,7 +126,8 @@ void sim_inode_write(struct sim_inode *inode, uint64_t offset, const void *data,
 void sim_inode_truncate(struct sim_inode *inode, uint64_t size);
 /* Makes what was written durable. */
 void sim_inode_sync(struct sim_inode *inode);
-/* Does what the system does after a failed sync: what was written is clean, and not on the disk. */
+/* Does what the kernel does after a failed fsync: marks the dirty pages as clean, although they are
+ * not on the disk. */
 void sim_inode_forget(struct sim_inode *inode);
 
 #endif

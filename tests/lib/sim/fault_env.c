@@ -303,7 +303,7 @@ static enum ary_status file_read_at(struct ary_file *file, uint64_t offset, void
 	return ary_file_read_at(file_of(file)->inner, offset, data, size, read_out, err);
 }
 
-/* The page cache of the real machine does not decide what is cold. */
+/* The host's real page cache does not decide what is cold. */
 static enum ary_status file_read_cached(struct ary_file *file, uint64_t offset, void *data,
 					size_t size, size_t *read_out, struct ary_error *err)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* An environment that fails on demand: it passes every call on to another one, counts it, and fails
- * the n-th call of a kind that a test has chosen, once or from then on.
+/* Fault injection: an env that wraps another env and counts its calls. It fails the n-th call of a
+ * kind that the test chooses, once or from then on.
  *
- * Threads: any, also with handles in use; faults may be set at any time. At most
- * FAULT_RULES_MAX faults at once. Everything opened must be closed before destroy. */
+ * Threads: any, also with handles in use; faults may be set at any time. At most FAULT_RULES_MAX
+ * faults at once. Close all handles before fault_env_destroy. */
 #ifndef ARY_TESTS_LIB_SIM_FAULT_ENV_H
 #define ARY_TESTS_LIB_SIM_FAULT_ENV_H
 
@@ -33,28 +33,29 @@ enum fault_kind {
 	FAULT_FILE_TRUNCATE,
 	FAULT_FILE_SYNC,
 	FAULT_RANDOM,
-	FAULT_KINDS, /* how many there are; as a kind: any of those above */
+	FAULT_KINDS, /* the number of kinds that can fail; as a `kind`: any of them */
 	/* These cannot fail; they are counted only. */
 	FAULT_DIR_CLOSE = FAULT_KINDS + 1,
 	FAULT_WALL_MS,
 	FAULT_MONOTONIC_NS,
-	FAULT_COUNTS, /* how many kinds are counted, with those that fail */
+	FAULT_COUNTS, /* the size of an array with a counter for each kind */
 };
 
-/* What to fail. */
+/* A fault to inject: which call fails, and how. */
 struct fault {
 	enum fault_kind kind;
-	/* Only calls on this name count: of the file, of the file that is renamed, or the path of a
-	 * directory that is opened. NULL: every call. Borrowed until the reset. */
+	/* Only calls with this name count: the file's name, the old name in a rename, or the path
+	 * of a directory that is opened. NULL: every call counts. Borrowed until
+	 * fault_env_reset. */
 	const char *name;
-	unsigned long nth; /* the how manieth call from now on fails; 1 is the next */
-	bool forever;	   /* and every later one */
+	unsigned long nth; /* which matching call fails; 1 is the next one */
+	bool forever;	   /* all later matching calls fail, too */
 	int os_errno;	   /* 0: EIO */
-	/* A write that fails still takes this many bytes; a read that fails hands out this many and
-	 * answers OK, as at the end of a file, when `short_read` is set. */
+	/* A failing write still writes this many bytes. With `short_read`, a failing read returns
+	 * OK with this many bytes, as at the end of a file. */
 	size_t short_bytes;
 	bool short_read;
-	/* The call is made, and its success is not told: as when the answer is lost. */
+	/* The call is made, but an error is returned, as if its result was lost. */
 	bool after;
 };
 
@@ -68,45 +69,46 @@ typedef void (*fault_hook)(void *context, enum fault_kind kind, const char *name
 struct fault_env *fault_env_create(struct ary_env *inner);
 void fault_env_destroy(struct fault_env *fault_env);
 
-/* The environment to hand out; returns borrowed until destroy. */
+/* Returns the env to give to the code under test; borrowed until fault_env_destroy. */
 struct ary_env *fault_env_env(struct fault_env *fault_env);
 
-/* Syncs that do not fail are answered without being made, for tests that make very many and take
- * no power away. To be called before anything is opened; the reset does not end it. */
+/* Makes syncs return OK without being made, unless a fault hits them. For tests that sync very
+ * often and cut no power. Call it before anything is opened. fault_env_reset does not undo it. */
 void fault_env_skip_syncs(struct fault_env *fault_env);
 
-/* Empties the page cache for good (IS_COLD), or ends that: each ary_file_read_cached says
- * WOULD_BLOCK, and is not counted. Otherwise it is a FAULT_FILE_READ. The reset does not end it. */
+/* While IS_COLD, the page cache seems empty: ary_file_read_cached returns WOULD_BLOCK, and is not
+ * counted. Otherwise that call counts as a FAULT_FILE_READ. fault_env_reset does not undo it. */
 void fault_env_set_cold(struct fault_env *fault_env, bool is_cold);
 
-/* Adds FAULT to those that wait. */
+/* Adds FAULT to the pending faults. */
 void fault_env_fail(struct fault_env *fault_env, struct fault fault);
 
-/* Forgets all faults, the hook, and what space and clocks were set; counts begin anew. */
+/* Removes all faults, the hook, and the overrides of disk space and clocks. Resets the counters. */
 void fault_env_reset(struct fault_env *fault_env);
 
-/* How many calls of KIND there were since the reset (FAULT_KINDS: of all that can fail), and how
- * many of all calls failed by a fault. */
+/* fault_env_calls counts the calls of KIND since the reset (FAULT_KINDS: all calls that can fail).
+ * fault_env_fired counts the calls that a fault has hit. */
 unsigned long fault_env_calls(struct fault_env *fault_env, enum fault_kind kind);
 unsigned long fault_env_fired(struct fault_env *fault_env);
 
-/* HOOK may be NULL: none. */
+/* Sets the hook that is called before each call. NULL removes it. */
 void fault_env_set_hook(struct fault_env *fault_env, fault_hook hook, void *context);
 
-/* From now on ary_dir_space answers these, and ary_dir_space_exact, too. */
+/* From now on ary_dir_space and ary_dir_space_exact report FREE_BYTES and TOTAL_BYTES. */
 void fault_env_set_space(struct fault_env *fault_env, uint64_t free_bytes, uint64_t total_bytes);
 
-/* After fault_env_set_space: so much is free in truth, as on a file system that counts late. */
+/* Makes only ary_dir_space_exact report FREE_BYTES, as on a file system that counts freed space
+ * late. Call it after fault_env_set_space. */
 void fault_env_set_exact_space(struct fault_env *fault_env, uint64_t free_bytes);
 
-/* From now on ary_monotonic_ns answers so much more; it does after the reset, too. */
+/* Advances ary_monotonic_ns by NS. fault_env_reset does not undo it. */
 void fault_env_pass_time(struct fault_env *fault_env, uint64_t ns);
 
-/* From now on ary_wall_ms answers this. */
+/* From now on ary_wall_ms returns WALL_MS. */
 void fault_env_set_wall_ms(struct fault_env *fault_env, uint64_t wall_ms);
 
-/* Lets the monotonic clock stand still, or go on again, where it would be else. Waits take as long
- * as ever. */
+/* Stops the monotonic clock if HOLD. Otherwise lets it run again, from the real time. Timed waits
+ * are not affected. */
 void fault_env_hold_clock(struct fault_env *fault_env, bool hold);
 
 #endif

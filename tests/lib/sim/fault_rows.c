@@ -24,7 +24,7 @@ const struct fault_row fault_rows[] = {
 	{OPERATION(dir_lock_shared), .kind = FAULT_DIR_LOCK_SHARED, .verify = SELF},
 	{OPERATION(dir_space), .kind = FAULT_DIR_SPACE},
 	{OPERATION(file_open), .kind = FAULT_FILE_OPEN, .open = SELF, .verify = SELF},
-	/* A log goes on growing while there can be no next one. */
+	/* A segment goes on growing while the next one cannot be created. */
 	{OPERATION(file_open), .kind = FAULT_FILE_CREATE, .write = SELF | BIT(EXISTS),
 	 .compact = SELF | BIT(EXISTS)},
 	{OPERATION(file_close), .kind = FAULT_FILE_CLOSE},

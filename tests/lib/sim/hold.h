@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Holds the thread that makes a call of one kind until the test lets it go on.
+/* Blocks a thread in an env call of a chosen kind until the test releases it.
  *
  * Threads: any. */
 #ifndef ARY_TESTS_LIB_SIM_HOLD_H
@@ -12,21 +12,21 @@
 
 struct hold {
 	enum fault_kind kind;  /* of the calls that are held */
-	const char *name_part; /* which the name of their file contains */
+	const char *name_part; /* only calls on files whose name contains this */
 	struct ary_mutex lock;
 	struct ary_cond cond;
 	bool wanted;
 	bool holding;
 };
 
-/* Holds nothing yet. NAME_PART is borrowed. */
+/* Initializes HOLD, which blocks no call until hold_set. NAME_PART is borrowed. */
 void hold_init(struct hold *hold, enum fault_kind kind, const char *name_part);
 void hold_release(struct hold *hold);
 
 /* The hook for a fault_env, with the hold as context. */
 void hold_hook(void *context, enum fault_kind kind, const char *name);
 
-/* From now on calls wait (WANTED), or go on. */
+/* From now on matching calls block if WANTED. Otherwise blocked and later calls go on. */
 void hold_set(struct hold *hold, bool wanted);
 /* Waits until a call is held. */
 void hold_await(struct hold *hold);

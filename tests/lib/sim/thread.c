@@ -24,7 +24,7 @@ _Static_assert(sizeof(struct sim_signal) <= sizeof(pthread_cond_t), "fits into a
 
 struct fiber {
 	ucontext_t context;
-	void *stack; /* kept for the next one that takes the place; owned */
+	void *stack; /* reused by the next fiber in this slot; owned */
 	void (*function)(void *context);
 	void *argument;
 	bool used;

@@ -11,7 +11,8 @@
 
 #include "env/thread.h"
 
-/* Contracts as of the functions of env/thread.h with these names. */
+/* Fiber versions of the functions of env/thread.h, with the same contracts. LIMITED: the wait has a
+ * timeout. */
 void sim_mutex_lock(struct ary_mutex *mutex);
 void sim_mutex_unlock(struct ary_mutex *mutex);
 bool sim_cond_wait(struct ary_cond *cond, struct ary_mutex *mutex, bool limited);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Gives the program that includes it, in one of its files, fibers for threads: see
- * lib/sim/thread.h. The linker then finds the functions of env/thread.h here, and leaves those of
- * env out. Not where a sanitizer watches, which follows real threads only. */
+/* Replaces the threads of a test program by fibers (lib/sim/thread.h). Include it in exactly one
+ * file of the program. The linker then takes the functions of env/thread.h from here, and not from
+ * src/env. Does nothing under a sanitizer, which supports only real threads. */
 #ifndef ARY_TESTS_LIB_SIM_THREAD_USE_H
 #define ARY_TESTS_LIB_SIM_THREAD_USE_H
 
@@ -11,7 +11,7 @@
 
 #include "lib/sim/thread_locks.h"
 
-/* Nobody waits while holding one of these, so nobody ever finds one taken. */
+/* Read-write locks do nothing: no fiber waits while it holds one, so they are never contended. */
 void ary_rwlock_init(struct ary_rwlock *lock)
 {
 	(void)lock;
@@ -64,7 +64,7 @@ void ary_thread_sleep(uint64_t timeout_ms)
 	ary_mutex_unlock(&mutex);
 }
 
-/* More than one, so that the program starts the threads that it starts on most machines. */
+/* More than one, so that the program starts the same threads as on most hosts. */
 unsigned ary_thread_cpu_count(void)
 {
 	return 2;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes random changes to a store, alone, together or as a batch, and notes them in a history.
+/* Makes random writes to a store: single ones, concurrent ones, or atomic batches. Records them in
+ * a struct history (follower.h).
  *
- * Whatever goes wrong fails the test. Threads: one at a time for each writer. */
+ * Any failure fails the test. Threads: one at a time for each writer. */
 #ifndef ARY_TESTS_LIB_STORE_CHANGE_WRITER_H
 #define ARY_TESTS_LIB_STORE_CHANGE_WRITER_H
 
@@ -22,13 +23,14 @@ struct change_write {
 	uint8_t value[FOLLOWER_VALUE_BYTES_MAX];
 };
 
-/* All zero, except for what is set first: */
+/* Initialize it to all zero, and set the fields before the private ones. */
 struct change_writer {
 	struct history *history;
 	struct sim_random *random;
-	const _Atomic bool *frozen; /* while it is set, nothing happens whatever is answered; or
-				     * NULL */
-	uint64_t *last_id;	    /* of a value; shared by writers that take turns */
+	/* While *frozen is set, the simulated disk drops all writes, so their results are ignored.
+	 * May be NULL. */
+	const _Atomic bool *frozen;
+	uint64_t *last_id; /* the last value id; shared by writers that take turns */
 	/* Private. */
 	struct ary_store *store;
 	struct change_write writes[CHANGE_GROUP_MAX];

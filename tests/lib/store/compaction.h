@@ -18,13 +18,14 @@ struct compaction {
 };
 
 void compaction_init(struct compaction *compaction, bool full);
-/* No answer may be due. */
+/* Releases COMPACTION. Its request must not be pending. */
 void compaction_release(struct compaction *compaction);
 
-/* Waits for the answer. After that the same request can be made again. */
+/* Waits until the compaction has ended, and returns its report. The same request can then be made
+ * again. */
 struct ary_compaction_report compaction_await(struct compaction *compaction);
 
-/* Compacts STORE and waits for the answer. */
+/* Compacts STORE, waits, and returns the report. */
 struct ary_compaction_report compaction_run(struct ary_store *store, bool full);
 
 #endif

@@ -83,8 +83,8 @@ static int is_file(const struct dirent *entry)
 	return entry->d_type != DT_DIR;
 }
 
-/* Visits the files of FOLDER in the order of their names: "" has the logs, and a folder beside that
- * one begins with "../" and ends with "/". One that is missing has no files. */
+/* Visits the files of FOLDER in the order of their names. FOLDER is "" for the segments; any other
+ * begins with "../" and ends with "/". A missing folder has no files. */
 static int visit_folder(const char *path, const char *folder, name_visit visit, void *context)
 {
 	char full[TMPDIR_PATH_BYTES];

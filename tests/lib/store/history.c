@@ -77,7 +77,8 @@ static int compare(const void *a, const void *b)
 	return seq < other ? -1 : seq > other;
 }
 
-/* After a crash some lines are in both places. */
+/* Sorts the lines by seq and drops duplicates: after a crash, some lines are both in a segment and
+ * in the archive. */
 static void sort(struct store_history *known)
 {
 	size_t count = 0;

@@ -11,7 +11,7 @@
 #include "store/core/state.h"
 
 struct store_history_line {
-	struct ary_record record; /* borrows from the other two */
+	struct ary_record record; /* borrows from `line` and `scratch` */
 	struct ary_buf line;
 	struct ary_buf scratch;
 };
@@ -20,12 +20,12 @@ struct store_history {
 	struct store_history_line **lines; /* Set, Part, Rm and Expire, by seq, each once; owned */
 	size_t count;
 	size_t capacity;
-	size_t moved;	/* so many came from `history` */
-	uint64_t since; /* as struct ary_archive */
+	size_t moved;	/* the number of lines that came from the archive */
+	uint64_t since; /* the history horizon: all changes after this seq are known */
 	uint64_t since_ms;
 };
 
-/* Reads all of STORE. Release OUT in any case. */
+/* Reads all changes in the segments and the archive of STORE. Release OUT in any case. */
 ARY_MUST_CHECK enum ary_status store_history_read(struct ary_store *store,
 						  struct store_history *out, struct ary_error *err);
 void store_history_release(struct store_history *known);
@@ -34,13 +34,13 @@ void store_history_release(struct store_history *known);
 const struct store_history_line *store_history_find(const struct store_history *known,
 						    uint64_t seq);
 
-/* Appends the value that LINE, a Set, gives to its key. False: a part of it is missing. */
+/* Appends the value of LINE, a Set, to OUT. False: a part of the value is missing. */
 ARY_MUST_CHECK bool store_history_value(const struct store_history *known,
 					const struct store_history_line *line, struct ary_buf *out);
 
-/* Copies the first MAX entries of the table of files in `history` to OUT, the oldest first. Returns
- * how many the table has. The compaction thread may use the table meanwhile: it trims the folder
- * also after it has reported a run. */
+/* Copies the first MAX entries of the archive table to OUT, oldest first. Returns the number of all
+ * entries. Takes the table's lock, because the compaction thread trims the archive even after it
+ * has reported a run. */
 size_t store_history_files(struct ary_store *store, struct ary_archive_entry *out, size_t max);
 
 #endif

@@ -10,26 +10,30 @@
 
 enum { LOGS_KEYS = 8, LOGS_NUMBER_MAX = 64, LOGS_NAME_BYTES = 32 };
 
-/* What every key is set to. */
+/* The value to which logs_fill and logs_set set each key. */
 extern const char logs_value[];
 
-/* Opens the store of TEST, begun before: logs of about LOGS_KEYS keys each, of which several are
- * made one only while they stay below 4000 bytes; a quarter of a log pays when a compaction is
- * asked for, and no removal is kept for followers. There is a log already, with key "first". */
+/* Opens the store of TEST, after store_test_begin, and sets the key "first". Its options:
+ * - A segment holds about LOGS_KEYS keys.
+ * - Segments are merged into one only while the result stays below 4000 bytes.
+ * - A requested compaction rewrites a segment if a quarter of it is stale.
+ * - No tombstones are retained for watchers. */
 void logs_begin(struct store_test *test);
 
-/* Sets keys LOG0, LOG1, ... until the log is full and the next one begun. Answers how many. */
+/* Sets keys named by the letter LOG and a number (a0, a1, ...), until the segment is full and the
+ * next one has begun. Returns the number of keys. */
 int logs_fill(struct store_test *test, char log);
 
-/* Sets, removes or expects keys LOG followed by FROM to COUNT - 1; EXPECTED NULL: nothing. */
+/* Set, remove or check the keys named by the letter LOG and the numbers FROM to COUNT - 1. If
+ * EXPECTED is NULL, the keys must have no value. */
 void logs_set(struct store_test *test, char log, int from, int count);
 void logs_remove(struct store_test *test, char log, int from, int count);
 void logs_expect(struct store_test *test, char log, int from, int count, const char *expected);
 
-/* A checksum over the contents of log NUMBER. */
+/* Returns a checksum over the contents of segment NUMBER. */
 uint64_t logs_sum(struct store_test *test, int number);
 
-/* How often TEXT is in any log. */
+/* Returns how often TEXT occurs in all segments. */
 int logs_count_text(struct store_test *test, const char *text);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes that are under way at the same time, for tests that must see them in one group.
+/* Concurrent writes, for tests of group commit. They are independent writes, not an atomic batch.
  *
- * Threads: one; the store's answers come from any. */
+ * Threads: one; the writes may complete on any thread. */
 #ifndef ARY_TESTS_LIB_STORE_WRITE_BATCH_H
 #define ARY_TESTS_LIB_STORE_WRITE_BATCH_H
 
@@ -19,26 +19,28 @@ struct write_batch {
 	size_t count;
 	struct ary_mutex lock;
 	struct ary_cond cond;
-	size_t done_count;					       /* under lock */
-	void (*on_done)(void *context, const struct ary_write *write); /* may be NULL */
+	size_t done_count; /* under lock */
+	/* called for each completed write; may be NULL */
+	void (*on_done)(void *context, const struct ary_write *write);
 	void *on_done_context;
 };
 
-/* Returns owned. */
+/* Creates an empty batch. Returns owned. */
 struct write_batch *write_batch_create(void);
-/* Takes BATCH; all of it must be answered. */
+/* Destroys BATCH. All its writes must be complete. */
 void write_batch_destroy(struct write_batch *batch);
 
-/* Adds a write (VALUE NULL: a removal; both are copied) without submitting it; returns borrowed. */
+/* Adds a Set of KEY to VALUE, or a removal if VALUE is NULL, without submitting it. Copies KEY and
+ * VALUE. Returns borrowed. */
 struct ary_write *write_batch_add(struct write_batch *batch, const char *key, const char *value);
-/* The same for part NUMBER of UPLOAD; BYTES are borrowed. */
+/* Adds a write of part NUMBER of UPLOAD, without submitting it. BYTES are borrowed. */
 struct ary_write *write_batch_add_part(struct write_batch *batch, struct ary_upload *upload,
 				       uint64_t number, struct ary_bytes bytes);
 /* Submits the writes from number FROM on. */
 void write_batch_submit(struct write_batch *batch, struct ary_store *store, size_t from);
-/* Waits until all are answered. */
+/* Waits until all writes of BATCH are complete. */
 void write_batch_wait(struct write_batch *batch);
-/* The same, but gives up after TIMEOUT_MS without an answer. False: it gave up. */
+/* As write_batch_wait, but returns false if no write completes for TIMEOUT_MS. */
 bool write_batch_wait_ms(struct write_batch *batch, uint64_t timeout_ms);
 
 #endif

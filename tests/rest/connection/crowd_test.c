@@ -44,7 +44,7 @@ static void expect_live(int fd)
 	wire_reply_release(&reply);
 }
 
-/* A connection that is served, as soon as there is a place for one; REPLY is its first answer. */
+/* Returns a connection that is served, as soon as a slot is free. REPLY is its first response. */
 static int take_slot(int port, struct wire_reply *reply)
 {
 	long long deadline_ms = test_now_ms() + TIMEOUT_MS;
@@ -75,7 +75,7 @@ static void begin(struct crowd *crowd)
 	for (int i = 0; i < SLOTS; i++) {
 		struct wire_reply reply;
 
-		/* The place of a connection that has just ended may not be free yet. */
+		/* The slot of a connection that has just ended may not be free yet. */
 		crowd->fds[i] = take_slot(crowd->server->port, &reply);
 		wire_reply_release(&reply);
 	}
@@ -184,7 +184,8 @@ TEST(free_slot_is_taken)
 	end(&crowd);
 }
 
-/* What was surplus when it came is like any other once there is a place, and stays open. */
+/* A connection that was accepted as surplus is served like any other once a slot is free, and stays
+ * open. */
 TEST(surplus_connection_moves_up)
 {
 	struct crowd crowd;
@@ -197,7 +198,8 @@ TEST(surplus_connection_moves_up)
 		waiting[i] = wire_open(crowd.server->port);
 	expect_turned_away(crowd.server->port, get);
 	wire_close(crowd.fds[0]);
-	/* One that asks before the server has seen that there is a place is turned away. */
+	/* A connection that sends its request before the server has noticed the free slot is
+	 * refused. */
 	while (first < WAITING && ask_on(waiting[first], get, &reply) != 200) {
 		wire_reply_release(&reply);
 		wire_close(waiting[first++]);

@@ -14,8 +14,8 @@
 enum { MIB = 1024 * 1024, CHUNK = MIB, CHUNKS = 8, FLIGHT_MAX = CHUNKS * CHUNK };
 enum { TIMEOUT_MS = 20000, BODY_TIMEOUT_MS = 60000 };
 
-/* One loop, so that the answer that tells the figure is not itself in flight any more when the next
- * bytes come in; and no kept answers, which need no room. */
+/* One event loop, so that the /stats response is no longer in flight itself when the next bytes
+ * come in. No reply cache, because cached responses do not count as in flight. */
 static int setup(void **state)
 {
 	static const char *const options[] = {"--flight-bytes-max", "8MiB", "--threads", "1",
@@ -180,7 +180,7 @@ TEST(body_is_refused_as_it_grows)
 	rest_expect(rest, "GET", "/keys/late", 404);
 }
 
-/* Announcing alone takes nothing, but for what is longer than a piece. */
+/* Announcing a body reserves no bytes in flight, unless the body is longer than a chunk. */
 TEST(announcing_takes_no_room)
 {
 	struct rest *rest = *state;
@@ -194,8 +194,8 @@ TEST(announcing_takes_no_room)
 		wire_close(fds[i]);
 }
 
-/* Room for a piece of each long body is set aside, in half of the room: what comes after is refused
- * before it is sent, and what is short still has the other half. */
+/* Each long body reserves one chunk, within half of the limit for bytes in flight. A further long
+ * body is refused before it is sent. Short bodies still have the other half. */
 TEST(long_bodies_have_half_of_the_room)
 {
 	static const char one_more[] = "PUT /keys/two HTTP/1.1\r\nHost: h\r\n"

@@ -311,7 +311,7 @@ TEST(next_request_leaves_room)
 	}
 }
 
-/* A kept answer and one that is made anew: a value is given, or it is said that it cannot be. */
+/* Both a cached response and a new one either give the value or say that they cannot. */
 TEST(reads_are_answered_or_refused)
 {
 	const struct shape made = {.method = "PUT", .key_bytes = 8};

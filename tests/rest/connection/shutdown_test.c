@@ -49,7 +49,7 @@ TEST(readiness_fails_before_the_end)
 		wire_reply_release(&reply);
 		assert_true(test_now_ms() < end);
 	} while (status == 200);
-	/* Not ready, or no longer listening when the machine was too slow to see that. */
+	/* The server is not ready, or no longer listens if the host was too slow to see that. */
 	assert_true(status == 503 || status == 0);
 	assert_int_equal(server_wait(rest->server), 0);
 	rest_end(rest);
@@ -133,7 +133,7 @@ static void expect_reply(int fd, int status)
 	wire_close(fd);
 }
 
-/* They arrive piece by piece: a short value, a long one, one of unknown length, and lines. */
+/* The uploads arrive in fragments: a short value, a long one, one of unknown length, and lines. */
 TEST(uploads_that_are_arriving_are_stored)
 {
 	static char chunk[CHUNK_BYTES];

@@ -11,8 +11,8 @@
 #include "lib/http/wire.h"
 #include "lib/test.h"
 
-/* Deadlines are 300 ms; this is far beyond, for machines under load. On such a machine this client
- * can also miss a deadline that it wants to keep, but not each time. */
+/* The server's deadlines are 300 ms. CLOSED_WITHIN_MS is far longer, for hosts under load. There,
+ * this client can also miss a deadline that it wants to keep, but not in all ATTEMPTS. */
 enum { CLOSED_WITHIN_MS = 20000, DRIP_MS = 50, ATTEMPTS = 5 };
 
 static int setup(void **state)
@@ -205,8 +205,8 @@ TEST(reply_that_is_not_taken_is_given_up)
 	rest_end(rest);
 }
 
-/* All places, and those beyond them that are kept for probes, are taken by connections that never
- * send a thing. */
+/* All connection slots, and the extra ones for probes, are taken by connections that send
+ * nothing. */
 TEST(full_house_is_cleared)
 {
 	static const char *const options[] = {"--connections-max", "4", "--header-timeout-ms",

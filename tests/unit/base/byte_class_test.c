@@ -40,7 +40,7 @@ TEST(one_other_byte_is_found_anywhere)
 	}
 }
 
-/* Every byte at every place of a text, beside bytes that a carry could come from. */
+/* Tries every byte at every position of a text, next to bytes that a carry could come from. */
 static void expect_least_in(struct ary_bytes bytes, uint8_t *text, uint8_t least)
 {
 	assert_true(ary_bytes_are_above(bytes, least));

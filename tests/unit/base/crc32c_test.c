@@ -100,7 +100,7 @@ TEST(chunks_give_the_checksum_of_the_whole)
 	}
 }
 
-/* Long pieces are summed in another way than short ones, each with a rest. */
+/* Long inputs take another code path than short ones. Each path also has a remainder to handle. */
 TEST(long_ones_agree_with_the_definition)
 {
 	static uint8_t data[LONG_BYTES];

@@ -66,8 +66,8 @@ TEST(other_tags_are_not_ours)
 	assert_int_equal(seq, UNTOUCHED);
 }
 
-/* Texts of random pieces: what is read begins with exactly that number, and only a coding with its
- * separator may follow. */
+/* Texts of random fragments: an ETag that is accepted begins with exactly its number, and only a
+ * content coding with its separator may follow. */
 TEST(whatever_is_read_begins_with_its_number)
 {
 	static const char *const fragments[] = {"0", "1", "29",	  "-",	"--",

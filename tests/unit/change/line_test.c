@@ -242,7 +242,7 @@ TEST(lines_of_a_feed_are_read)
 	ary_buf_release(&scratch);
 }
 
-/* Lines of logs and feeds, without their trailers. */
+/* Lines of segments and of the change feed, without their trailers. */
 static const char *const own_lines[] = {
 	"{\"seq\":9007199254740991,\"time\":1763796000123,\"cmd\":\"Set\",\"durable\":493,"
 	"\"key\":\"a/\u00e4\x7f\xf0\x9f\x98\x80\",\"type\":\"text/plain; a=\\\"b\\\"\","

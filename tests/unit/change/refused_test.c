@@ -69,7 +69,7 @@ static const char *const rows[][2] = {
 	{"{\"cmd\":\"Rm\",\"key\":\"k\",\"ttl\":1}", "Set only"},
 	{"{\"cmd\":\"Rm\",\"key\":\"k\",\"expires\":1763796000123}", "Set only"},
 	{"{\"cmd\":\"Check\",\"key\":\"k\",\"if_seq\":1}", "batch"},
-	/* In seconds, as a lifetime, and in microseconds. */
+	/* Expiry times in wrong units: in seconds, as a TTL, and in microseconds. */
 	{SET_WITH("\"expires\":1763796000"), "milliseconds"},
 	{SET_WITH("\"expires\":3600"), "milliseconds"},
 	{SET_WITH("\"expires\":1763796000123456"), "milliseconds"},

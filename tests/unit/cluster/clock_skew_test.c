@@ -102,7 +102,7 @@ TEST(a_difference_is_as_exact_as_the_best_reply)
 	expect_ahead(node, -3, 3);
 }
 
-/* The machine has begun anew since it asked, or the other one says nonsense. */
+/* This node has restarted since it asked, or the peer's reply is nonsense. */
 TEST(impossible_replies_change_nothing)
 {
 	struct node *node = *state;

@@ -203,7 +203,7 @@ TEST(writes_of_a_move_come_back_and_have_another_op)
 	ary_placement_step_release(&step);
 }
 
-/* Machines with an earlier version do not say who wrote. */
+/* Nodes with an earlier version do not say who wrote. */
 TEST(half_a_write_is_refused)
 {
 	static struct made made;

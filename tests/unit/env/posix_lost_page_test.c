@@ -141,7 +141,7 @@ TEST(lost_pages_are_told_and_end_nothing)
 	assert_int_equal(run(check_lost_pages, *state), 0);
 }
 
-/* The place of a broken map is taken by the next one. */
+/* The next mapping reuses the slot of a broken one. */
 static int check_next_map(struct scene *scene)
 {
 	struct ary_file *file = make_file(scene, "broken");

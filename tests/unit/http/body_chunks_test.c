@@ -53,7 +53,8 @@ static void announce(uint64_t length)
 	call.request.length = length;
 }
 
-/* Takes SIZE bytes in steps of STEP, checking each piece; answers the first status but OK. */
+/* Feeds SIZE bytes in steps of STEP, and checks each chunk. Returns the first status that is not
+ * OK. */
 static enum ary_status take(size_t size, size_t step)
 {
 	size_t passed = 0;

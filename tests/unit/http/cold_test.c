@@ -483,7 +483,7 @@ TEST(a_watcher_that_is_behind_delays_no_other)
 	int behind = park("GET /changes?after=0", "");
 	hold_disk(false);
 	finish(behind, 200, "\"value\":\"old\"");
-	/* The live feed finds its place in the log while that is in memory. */
+	/* The live feed finds its position in the log while that is in memory. */
 	disk.warm_from = 0;
 	int live = begin("GET /changes?after=now&follow", "Accept: text/event-stream\r\n", "");
 	follow(live, "Mark");

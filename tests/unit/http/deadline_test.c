@@ -93,7 +93,7 @@ TEST(deadline_shuts_down_in_time)
 	drop(&model);
 }
 
-/* The same numbers on every machine. */
+/* Gives the same numbers on every host. */
 static int draw(int below)
 {
 	static uint32_t state = 7;

@@ -234,7 +234,7 @@ TEST_TWICE(one_answer_follows_the_other)
 	turn(fixture);
 }
 
-/* Answers that have bodies, one after the other, and a head that comes in pieces. */
+/* Responses with bodies, one after the other, and a request head that comes in fragments. */
 TEST_TWICE(others_go_on_to_their_ends_while_a_write_waits)
 {
 	struct fixture *fixture = *state;

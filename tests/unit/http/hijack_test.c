@@ -102,7 +102,7 @@ static void check_streams(bool is_library_unknown)
 	service_stop(&service);
 }
 
-/* Otherwise it would take a place until its time is over. */
+/* Otherwise the client would hold a slot until its wait times out. */
 TEST(client_may_leave_while_it_waits)
 {
 	struct service service;

@@ -64,7 +64,7 @@ static uint64_t draw(uint64_t below)
 	return random_below(&dice, below);
 }
 
-/* A moment from 1 to LAST by each clock. */
+/* Draws an instant from 1 to LAST by each clock. */
 static struct ary_instant draw_instant(uint64_t last)
 {
 	uint64_t store_ms = 1 + draw(last);

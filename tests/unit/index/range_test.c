@@ -205,8 +205,8 @@ TEST(random_ranges_match_a_sorted_array)
 	}
 }
 
-/* Every bound at every place of every leaf, with all keys there: what is counted in one step, and
- * where a step must go on. */
+/* Tries every bound at every position of every leaf, with all keys present. Checks what one step
+ * counts, and where the next step must go on. */
 TEST(every_bound_is_exact)
 {
 	struct model *model = model_create(4);

@@ -205,7 +205,7 @@ TEST(views_in_scratch_stand_together)
 	assert_bytes(r.record.key, BYTES("\xff\x00\xff"));
 	assert_bytes(r.record.attributes.type, BYTES("a/\"b\""));
 	assert_bytes(r.record.value, BYTES("\0\1\2\3\4\5\6\7\x8\x9"));
-	/* An empty value in base64 has nothing to decode, and a place all the same. */
+	/* An empty value in base64 has nothing to decode, but its pointer is not NULL. */
 	read_ok(&r, "{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",\"value_b64\":\"\"");
 	assert_bytes(r.record.value, BYTES(""));
 	assert_non_null(r.record.value.data);
@@ -473,7 +473,7 @@ static const char *const malformed[] = {
 	SET "\"key\":\"k\",\"prev\":0,\"value\":\"v\"",
 	SET "\"key\":\"k\",\"prev\":\"1\",\"value\":\"v\"",
 	HEAD "\"Rm\",\"key\":\"k\",\"prev\":0", HEAD "\"Seal\",\"lines\":null",
-	/* Records of several machines. */
+	/* Records of a replicated store. */
 	HEAD "\"Term\"", HEAD "\"Term\",\"term\":0", HEAD "\"Term\",\"term\":\"1\"",
 	HEAD "\"Drop\"", HEAD "\"Drop\",\"upload\":0", HEAD "\"Drop\",\"upload\":-1",
 	HEAD "\"Members\"", HEAD "\"Members\",\"members\":{}", HEAD "\"Members\",\"members\":\"a\"",

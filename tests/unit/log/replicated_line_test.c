@@ -41,7 +41,8 @@ TEST(members_lose_their_spaces)
 	assert_true(ary_bytes_equal(record.members, ary_bytes_of("[{\"id\":7}]")));
 }
 
-/* The rules refuse the log, so that the message can say why. */
+/* The decoder accepts the line. The validator refuses the segment, so that the message can say
+ * why. */
 TEST(a_later_version_may_say_other_things)
 {
 	struct ary_record record = read_line("{\"seq\":3,\"time\":4,\"cmd\":\"Log\",\"version\":3,"

@@ -351,7 +351,7 @@ TEST(readers_go_along_with_the_writer)
 		if (i % 100 == 0)
 			assert_int_equal(ary_segment_sync(fixture->segment, NULL), ARY_OK);
 	}
-	/* The readers may still hold the file when the owner lets go. */
+	/* The readers may still hold the file when the owner drops its reference. */
 	ary_segment_unref(fixture->segment);
 	fixture->segment = NULL;
 	for (int i = 0; i < 2; i++)

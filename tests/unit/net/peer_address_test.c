@@ -11,7 +11,7 @@
 #include "net/peer_address.h"
 #include "net/socket.h"
 
-/* A connection from LOCAL, an address of this machine, to a socket that listens at HOST. */
+/* A connection from LOCAL, an address of this host, to a socket that listens at HOST. */
 struct line {
 	int listener;
 	int client;
@@ -100,7 +100,7 @@ TEST(other_end_of_a_pair_stands_for_the_client)
 	hang_up(&line);
 }
 
-/* Only the machine itself has loopback addresses, so a stranger is made from a pair. */
+/* Only the host itself has loopback addresses, so a stranger is made from a pair. */
 TEST(stranger_is_not_believed)
 {
 	struct sockaddr_un name = {.sun_family = AF_UNIX,

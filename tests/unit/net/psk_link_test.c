@@ -20,7 +20,7 @@ enum { TIMEOUT_MS = 20000 };
 
 static const struct ary_link_key key = {{1, 2, 3}};
 
-/* The other machine, which uses GnuTLS itself. */
+/* The peer, which uses GnuTLS directly. */
 struct other {
 	int fd;
 	gnutls_session_t session;
@@ -140,8 +140,8 @@ static int option_of(int fd, int option)
 	return value;
 }
 
-/* While nothing is sent, the system asks whether the other side is there. If one question was
- * answered too late, or got lost, there must be time for another one. */
+/* TCP keep-alive: if the reply to one probe is late or lost, there must be time for another
+ * probe. */
 static void expect_second_keepalive(int fd)
 {
 	int until_second_s = option_of(fd, TCP_KEEPIDLE) + option_of(fd, TCP_KEEPINTVL);

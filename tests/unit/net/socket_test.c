@@ -279,7 +279,7 @@ TEST(port_is_free_again_at_once)
 
 TEST(address_that_is_not_here_is_refused)
 {
-	/* From the range for documentation (RFC 5737), and on an interface that no machine has. */
+	/* From the range for documentation (RFC 5737), and on an interface that no host has. */
 	static const char *const hosts[] = {"192.0.2.1", "fe80::1%no/interface"};
 
 	for (size_t i = 0; i < sizeof(hosts) / sizeof(hosts[0]); i++) {

@@ -27,7 +27,7 @@ static void ignore_loss(void *context, const struct ary_loss *loss)
 	(void)loss;
 }
 
-/* Logs with a large value, removals, and one damaged line. */
+/* Segments with a large value, removals, and one damaged line. */
 static void make_damaged(struct store_test *test)
 {
 	test->options.rotate_bytes = 1000;

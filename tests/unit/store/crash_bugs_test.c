@@ -35,7 +35,7 @@ TEST(each_bug_is_found)
 	const struct crash_bug_row *rows = crash_bugs(&count);
 	size_t missed = 0;
 
-	/* It would take long, and the calls are those of crash_test. */
+	/* It would take long, and the calls are those of crash_test.c. */
 	if (SANITIZED || one_in() > 1)
 		skip();
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);

@@ -4,10 +4,10 @@
  * call of the store returns a status that lib/sim/fault_rows.c lists for the operation that failed.
  *
  * One fixed script runs again and again, each time with another call failing: every operation of
- * the seam, each of its calls, as a broken disk (EIO), as a full one (ENOSPC), as a sync or a call
- * that a signal cut short (EINTR; the seam lets no other through, but one that did must do no
- * harm), and by halves. It begins with an empty folder, or with a store that a crash left: old
- * segments that a merge has replaced, a merge that never counted, a torn tail. */
+ * the env, each of its calls, as a broken disk (EIO), as a full one (ENOSPC), as a sync or a call
+ * that a signal cut short (EINTR; the env lets no other through, but one that did must do no harm),
+ * and by halves. It begins with an empty folder, or with a store that a crash left: old segments
+ * that a merge has replaced, a merge that never counted, a torn tail. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

@@ -23,7 +23,7 @@ static struct tmpdir made_dir;
 static char made_path[TMPDIR_PATH_BYTES];
 static char *large;
 
-/* Logs of a merge and after it, the last with lines from a later version of this program. */
+/* Segments of a merge and after it, the last with lines from a later version of this program. */
 static int make_store(void **state)
 {
 	struct store_test made;

@@ -46,7 +46,7 @@ TEST(a01_tombstone_goes_to_the_active_log)
 	ary_buf_release(&after);
 }
 
-/* The old value's log holds nothing that counts, and goes with the tombstone. */
+/* The old value's segment holds no live data, and is dropped together with the tombstone. */
 TEST(a02_removed_key_stays_removed_after_compaction)
 {
 	store_test_open(&store);
@@ -151,7 +151,7 @@ TEST(a05_failed_removal_loses_no_later_write)
 	store_test_expect(&store, "k2", "k2");
 }
 
-/* Whatever subset of the old logs a crash kept. */
+/* Whatever subset of the old segments a crash kept. */
 TEST(a06_any_subset_of_old_logs_is_harmless)
 {
 	char name[16];

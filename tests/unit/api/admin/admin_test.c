@@ -10,7 +10,8 @@
 
 EACH(api_fixture_setup, api_fixture_teardown);
 
-/* Sends REQUEST; answers the body, owned, after it was checked to be JSON of the moment. */
+/* Sends REQUEST, and checks that the response has STATUS, is JSON, and must not be cached. Returns
+ * the parsed body; owned. */
 static json_t *json_for(struct api_fixture *fixture, struct api_request *request, unsigned status)
 {
 	const struct ary_bytes *body = &request->call.response.body;

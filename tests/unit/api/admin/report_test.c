@@ -407,7 +407,7 @@ TEST(what_is_no_cluster_is_refused)
 	assert_int_equal(ary_report_read_cluster(ary_buf_view(&long_one), &read, &err),
 			 ARY_CORRUPT);
 	ary_buf_release(&long_one);
-	/* Nobody leads, and it does not say who has answered. */
+	/* A report without a leader, which does not say which node has sent it. */
 	assert_int_equal(ary_report_read_cluster(ary_bytes_of(
 							 "{\"leader\":null,\"members\":"
 							 "[{\"address\":\"a:1\",\"seq\":-1}]}"),

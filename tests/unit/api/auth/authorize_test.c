@@ -93,7 +93,7 @@ TEST_WITH(decision, NULL, NULL)
 	ary_tokens_destroy(tokens);
 }
 
-/* An action that says nothing about rights is for administrators of all keys only. */
+/* An action that declares no permissions is only for administrators of all keys. */
 TEST_WITH(nothing_is_open_by_mistake, NULL, NULL)
 {
 	const struct ary_action action = {.takes_body = false};
@@ -515,7 +515,7 @@ TEST(change_counts_for_what_is_in_progress)
 		assert_true(ary_bytes_equal(ary_grant_name(call.grant), ary_bytes_of("t")));
 		if (goes == 0)
 			take_permissions_away(fixture);
-		else /* the same rights in a new file change nothing */
+		else /* the same permissions in a new file change nothing */
 			ary_api_set_tokens(fixture->api, tokens_of(lines, 1));
 		assert_int_equal(ary_api_begin(fixture->api, &call),
 				 goes == 0 ? ARY_STEP_RESPOND : ARY_STEP_PARK);

@@ -185,7 +185,7 @@ TEST(random_times_are_read_exactly)
 		if (ary_point_in_time_parse(bytes, NOW_MS, &when, NULL) != ARY_OK || when.is_seq ||
 		    when.number != time_ms)
 			fail_msg("%s is not %llu", text, (unsigned long long)time_ms);
-		/* No form has these bytes, in any place. */
+		/* No valid form has one of these bytes, at any position. */
 		text[pick((unsigned)bytes.size)] = "\0\nx_\xff"[pick(5)];
 		if (ary_point_in_time_parse(bytes, NOW_MS, &when, NULL) != ARY_INVALID)
 			fail_msg("%s is understood", text);

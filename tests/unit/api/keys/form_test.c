@@ -86,7 +86,7 @@ TEST(file_of_every_size_is_the_value)
 	}
 }
 
-/* The field fills pieces of which nothing is stored. */
+/* The ignored field fills whole chunks, of which nothing is stored. */
 TEST(long_fields_are_ignored)
 {
 	struct ary_buf form = make_form(FIELD, 600, "\r\n" FILE_HEAD PNG "\r\n--b--");

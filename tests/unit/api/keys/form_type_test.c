@@ -125,7 +125,8 @@ TEST(all_answers_say_the_same)
 	api_request_release(&post);
 }
 
-/* With a letter more or less in front, each character is cut where a piece ends. */
+/* The text is shifted by one letter at a time, so that each character is split at the end of a
+ * chunk. */
 TEST(all_chunks_are_looked_at)
 {
 	uint8_t bytes[3 * CHUNK + 2];

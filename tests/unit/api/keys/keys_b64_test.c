@@ -29,8 +29,8 @@ static const struct paths keys[] = {
 	{"/keys/~", "/keys/%7E", "/keys-b64/fg"},
 };
 
-/* Fails the test unless METHOD of TARGET answers STATUS with BODY and the header NAME with VALUE
- * (NULL: without it). */
+/* Fails the test unless the response to METHOD TARGET has STATUS, and the header NAME with VALUE
+ * (NULL: no such header). */
 static void expect(struct api_fixture *fixture, const char *method, const char *target,
 		   unsigned status, const char *name, const char *value)
 {

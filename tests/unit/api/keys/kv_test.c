@@ -12,7 +12,8 @@ EACH(api_fixture_setup, api_fixture_teardown);
 
 enum { ETAG_BYTES = 32 };
 
-/* Sends METHOD TARGET with header NAME (or NULL), and a body when it is a PUT. */
+/* Sends LINE, "METHOD TARGET", with the header NAME (NULL: none) and its VALUE. A method that
+ * begins with P gets a body. */
 static unsigned send_with(struct api_fixture *fixture, struct api_request *request,
 			  const char *line, const char *name, const char *value)
 {
@@ -308,7 +309,7 @@ TEST(a_refused_write_says_what_the_key_has)
 	}
 }
 
-/* Read, change, write, with the tag as a proxy passes it on. */
+/* Read-modify-write, with the ETag as a proxy may have changed it. */
 TEST(a_tag_changed_by_a_proxy_is_still_that_of_the_value)
 {
 	static const char *const forms[] = {

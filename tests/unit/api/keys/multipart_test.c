@@ -41,7 +41,7 @@ static void put(struct ary_buf *out, const char *text)
 	assert_true(ary_buf_append(out, ary_bytes_of(text)));
 }
 
-/* Takes FORM in pieces of up to CUT bytes. *FILE gets what comes out. */
+/* Parses FORM in chunks of up to CUT bytes. *FILE gets the contents of the file field. */
 static enum ary_status take(const char *type, struct ary_bytes form, size_t cut,
 			    struct ary_buf *file, struct ary_error *err)
 {

@@ -32,7 +32,7 @@ static bool find_cached(struct ary_call *call, uint64_t seq, uint64_t now_ms)
 	return answer;
 }
 
-/* METHOD of TARGET with HEADER (or NULL: none) and its VALUE; REQUEST is to be released. */
+/* Sends METHOD /keys/a with HEADER (NULL: none) and its VALUE. Release REQUEST. */
 static unsigned ask(struct api_fixture *fixture, struct api_request *request, const char *method,
 		    const char *header, const char *value)
 {

@@ -124,7 +124,7 @@ static void digest_field(size_t size, bool is_512, char out[160])
 		       (int)ary_base64_size(digest_bytes), text);
 }
 
-/* Over all pieces, and told to who reads the value. */
+/* The digest covers all chunks, and is sent to a client that reads the value. */
 TEST(digest_is_that_of_the_whole)
 {
 	struct api_request put, get;
@@ -203,7 +203,7 @@ static void expect_all_gone(struct api_fixture *fixture)
 {
 	struct ary_stats stats;
 
-	/* Parts that were let go of are dropped before the write that follows is decided. */
+	/* The parts of a closed upload are dropped before the next write is decided. */
 	assert_int_equal(api_send(fixture, "DELETE", "/keys/none"), 404);
 	assert_int_equal(api_send(fixture, "DELETE", "/keys/none"), 404);
 	ary_store_stats(fixture->store, &stats);
@@ -266,7 +266,7 @@ static void close_gate(void *context)
 		ary_replica_close_gate(closer->fixture->replica);
 }
 
-/* Before any of its four pieces, or before the write that names them. */
+/* Shuts down before one of the upload's four chunks, or before the Set that completes it. */
 static void shut_down_before(unsigned nth)
 {
 	struct api_fixture *fixture;

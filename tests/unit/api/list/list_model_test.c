@@ -22,7 +22,7 @@
 enum { KEYS = 300, KEY_BYTES_MAX = 6, QUERIES = 400, ITEMS_MAX = KEYS + 1 };
 enum { KEYS_OVER = 12000, QUERIES_OVER = 60 };
 
-static const uint64_t NOW_MS = 4000000000000; /* after the machine's own clock */
+static const uint64_t NOW_MS = 4000000000000; /* later than the host's real clock */
 /* When values are written. The monotonic clock does not reach their ends during a test. */
 static const uint64_t BEFORE_MS = 3999990000000;
 

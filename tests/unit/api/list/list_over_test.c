@@ -15,7 +15,7 @@
  * whether anything follows. The first bytes of a token are not of its key. */
 enum { MANY = 20000, PAGE_KEYS = 8 * ARY_SCAN_KEYS_MAX, TOKEN_HEAD_BYTES = 5 };
 
-static const uint64_t NOW_MS = 4000000000000; /* after the machine's own clock */
+static const uint64_t NOW_MS = 4000000000000; /* later than the host's real clock */
 /* When values are written. The monotonic clock does not reach their ends during a test. */
 static const uint64_t BEFORE_MS = 3999990000000;
 
@@ -211,7 +211,7 @@ static void expect_count(struct api_fixture *fixture, const char *target, const 
 	api_request_release(&request);
 }
 
-/* Lists and figures agree on what is there. */
+/* Listings and statistics agree on which keys exist. */
 TEST(a_count_leaves_out_what_is_over)
 {
 	struct api_fixture *fixture = *state;

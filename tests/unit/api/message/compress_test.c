@@ -207,7 +207,7 @@ TEST_WITH(nothing_is_packed_when_it_is_switched_off, NULL, NULL)
 	ary_compressor_release(&encoding);
 }
 
-/* More literals than there are places for: those go out as they are. */
+/* There are more literals than slots for them. The others are sent uncompressed. */
 TEST_WITH(more_literals_than_slots, NULL, NULL)
 {
 	static char bodies[ARY_COMPRESSED_LITERALS_MAX + 2][100];

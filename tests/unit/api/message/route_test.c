@@ -43,7 +43,7 @@ static const struct row rows[] = {
 	 {200, 200, 405, 200, 200, 204, 405, 405, 405, 501, 501, 501}},
 	{"/stats", GET_ALLOW, GET_ROW},
 	{"/metrics", GET_ALLOW, GET_ROW},
-	/* The store is on one machine. */
+	/* The store is not replicated. */
 	{"/cluster",
 	 "GET, HEAD, POST, OPTIONS",
 	 {404, 404, 405, 404, 405, 204, 405, 405, 405, 501, 501, 501}},

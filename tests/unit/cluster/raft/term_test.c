@@ -13,7 +13,7 @@ SKIP_FILE("built without libraft");
 
 enum { SELF = 1, OTHER = 2, ELECTION_MS = 1000 };
 
-/* What the agreement has asked for last. */
+/* What Raft has last told the node to store or send. */
 struct node {
 	uint64_t term;
 	uint64_t last;
@@ -149,7 +149,7 @@ static struct ary_raft *start(struct node *node)
 	return start_as(node, ARY_MEMBER_VOTER);
 }
 
-/* Lets OTHER vote for this machine until it leads. Returns the time. */
+/* Lets OTHER vote for this node until it is the leader. Returns the time. */
 static uint64_t elect(struct node *node, struct ary_raft *consensus)
 {
 	struct ary_raft_view view = {.leader = 0};
@@ -221,7 +221,7 @@ TEST(earlier_leader_learns_where_the_log_ends)
 	ary_raft_stop(consensus);
 }
 
-/* They are for a candidate. This machine is none any more, or has started again. */
+/* The votes are for a candidate. This node is no longer one, or has restarted. */
 TEST(late_votes_begin_no_term)
 {
 	struct node node = {.term = 1, .last = 1, .committed = 1};
@@ -238,7 +238,7 @@ TEST(late_votes_begin_no_term)
 	ary_raft_stop(consensus);
 }
 
-/* The others have time for an election. If nobody leads after it, this machine does. */
+/* The other nodes get time for an election. If none of them wins, this node becomes the leader. */
 TEST(a_node_that_defers_is_elected_last)
 {
 	struct node node = {.term = 1, .last = 1, .committed = 1};
@@ -250,7 +250,7 @@ TEST(a_node_that_defers_is_elected_last)
 	assert_int_equal(ary_raft_tick(consensus, 4 * ELECTION_MS, NULL), ARY_OK);
 	assert_int_equal(node.vote.kind, 0);
 	(void)elect(&node, consensus);
-	/* A leader sends its signs of life in time. */
+	/* A leader sends its heartbeats in time. */
 	uint64_t due_ms = ary_raft_due_ms(consensus);
 	ary_raft_defer_election(consensus, false);
 	assert_int_equal(ary_raft_due_ms(consensus), due_ms);

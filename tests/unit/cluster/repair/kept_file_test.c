@@ -59,7 +59,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-/* Makes the log NAME of BODIES, which end with NULL. */
+/* Makes the segment NAME of BODIES, which end with NULL. */
 static void put_log(const char *name, const char *const bodies[LINES_MAX])
 {
 	struct ary_buf lines = {0};
@@ -104,7 +104,8 @@ static uint64_t keep(uint64_t head)
 	return first;
 }
 
-/* A machine that knows that seq 3 is committed, and has confirmed two records more. */
+/* Makes the log of a node that knows that seq 3 is committed, and has acknowledged two more
+ * records. */
 static void put_node(void)
 {
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), MARK(3, 3), SET(4), SET(5));
@@ -119,7 +120,7 @@ TEST(a_new_log_follows_a_sealed_one)
 	ASSERT_LOG("1.log", LOG(3, 1, 2), SET(4), SET(5));
 }
 
-/* The first machine of a cluster may merge its logs before anybody has led. */
+/* The first node of a cluster may merge its segments before there has been a leader. */
 TEST(the_first_term_needs_no_line)
 {
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), MARK(2, 2), SET(3));
@@ -132,7 +133,8 @@ TEST(the_first_term_needs_no_line)
 TEST(a_copy_may_have_more)
 {
 	put_node();
-	/* What is not known to be committed stays, because it shows who has led. */
+	/* Records that are not known to be committed are kept, because they show who was the
+	 * leader. */
 	assert_int_equal(keep(6), 4);
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), SET(6));
 	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_OK);
@@ -174,8 +176,8 @@ TEST(a_dropped_last_record_says_it_too)
 	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), SET(4), SET(5), MARK(5, 5));
 }
 
-/* Another machine has led since, and did not have seq 4. Behind its records, seq 5 would seem to be
- * of its term. */
+/* Another node has been the leader since, and did not have seq 4. After that leader's records, seq
+ * 5 would seem to be of its term. */
 TEST(replaced_records_are_not_added)
 {
 	put_node();
@@ -199,7 +201,7 @@ TEST(an_unfinished_batch_is_not_kept)
 	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), MARK(2, 2), BATCH(3, 4), BATCH(4, 4));
 }
 
-/* In the logs from before, lines without data have seqs of their own. */
+/* In segments from before the cluster, lines without data have seqs of their own. */
 TEST(a_store_from_before_the_cluster_is_no_damage)
 {
 	PUT_LOG("0.log",
@@ -223,7 +225,7 @@ TEST(a_gap_after_what_is_committed_loses_the_end)
 	assert_false(surviving_tail.is_complete);
 }
 
-/* A compaction makes a log shorter than WATERMARK says. */
+/* A compaction makes a segment shorter than WATERMARK says. */
 TEST(a_merge_at_the_end_is_no_damage)
 {
 	struct ary_surviving_tail surviving_tail;
@@ -269,7 +271,7 @@ static enum ary_status keep_and_add(unsigned long n, bool *has_failed_out)
 		status = ary_surviving_tail_keep(root, logs, &surviving_tail, 3, &first, &err);
 	if (status == ARY_OK)
 		status = ary_kept_file_find(root, &surviving_tail, &err);
-	/* The machine's own logs serve as a copy that has all. */
+	/* The node's own segments serve as a complete copy. */
 	if (status == ARY_OK)
 		status = ary_kept_file_restore(root, logs, &err);
 	*has_failed_out = ary_alloc_failed();

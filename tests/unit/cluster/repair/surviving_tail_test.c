@@ -47,13 +47,14 @@ struct stats {
 	uint64_t breaks;
 };
 
-/* One script. Its machine is damaged as it was at one moment, and copies what it had at others. */
+/* One script. The files of its node at one step are damaged. Its files at other steps serve as the
+ * copies for the repair. */
 struct story {
 	struct stats *stats;
 	struct sim_random random;
 	uint64_t damaged_at; /* so many steps before the end */
 	uint64_t copied_at[COPIES];
-	struct sim_disk disk; /* logs and WATERMARK before the damage */
+	struct sim_disk disk; /* segments and WATERMARK before the damage */
 	struct model model;
 	bool has_crashed; /* the power failed, so the log may have a torn end */
 	struct heal_copy copies[COPIES];
@@ -64,7 +65,7 @@ struct patient {
 	struct story *story;
 	struct sim_node *node;
 	struct sim_disk damaged;
-	sim_hook hook; /* of the machine, for the time after the copy */
+	sim_hook hook; /* the node's own hook, for the time after the copy */
 	void *hook_context;
 	uint64_t calls_left;	      /* the process ends before the last of them; 0: it does not */
 	const struct heal_copy *copy; /* the one that was begun last; in the end, the whole one */
@@ -88,7 +89,7 @@ static bool is_log(struct sim_entry file, uint64_t *number_out)
 	       ary_filename_parse(file.name, number_out) == ARY_FILENAME_SEGMENT;
 }
 
-/* Finds RECORD in the logs of DISK, except for its newline. */
+/* Finds RECORD in the segments of DISK. Its newline may be missing. */
 static bool find_record(const struct sim_disk *disk, const struct model *model,
 			const struct model_record *record, uint64_t *log_out, uint64_t *end_out)
 {
@@ -154,8 +155,8 @@ static bool shows(const struct patient *patient, uint64_t seq)
 				   mark.log == number && mark.durable_bytes >= end);
 }
 
-/* The last record that is left, or the last one that the machine had confirmed. *IS_SHOWN_OUT:
- * something shows that confirmed records came after it. */
+/* Returns the seq of the last record that is left, or of the last one that the node had
+ * acknowledged. *IS_SHOWN_OUT: the files show that acknowledged records came after it. */
 static uint64_t find_last(const struct patient *patient, bool *is_shown_out)
 {
 	const struct model *model = &patient->story->model;
@@ -179,7 +180,7 @@ static uint64_t find_last(const struct patient *patient, bool *is_shown_out)
 	return seq;
 }
 
-/* The last log that has something, as it was. */
+/* Returns the last segment that was not empty before the damage. */
 static struct sim_entry find_last_log(const struct sim_disk *whole)
 {
 	struct sim_entry last = {.bytes = NULL};
@@ -214,7 +215,7 @@ static bool has_whole_end(const struct patient *patient)
 
 /* ---- What must come of it ---- */
 
-/* Whether the machine had the same records as COPY up to its end. */
+/* Whether the node had the same records as COPY, up to the end of COPY. */
 static bool is_same(const struct model *model, const struct heal_copy *copy)
 {
 	const struct model_record *own = model_find(model, copy->head);
@@ -224,7 +225,8 @@ static bool is_same(const struct model *model, const struct heal_copy *copy)
 	       ary_bytes_equal(model_line(model, own), model_line(&copy->model, other));
 }
 
-/* Makes OUT what the machine must have now. Confirmed records up to LAST are still there. */
+/* Makes OUT the model of the node after the repair. Its acknowledged records up to LAST have
+ * survived. */
 static void expect(struct patient *patient, uint64_t last, struct model *out)
 {
 	const struct model *own = &patient->story->model;
@@ -272,7 +274,7 @@ static bool check_store(struct patient *patient, uint64_t last)
 
 /* ---- Interruptions ---- */
 
-/* Before the machine changes something. */
+/* The hook before each change of the disk: ends the node's process when `calls_left` reaches 0. */
 static enum sim_verdict count_call(void *context, struct sim_call *call)
 {
 	struct patient *patient = context;
@@ -314,7 +316,7 @@ static bool choose_copy(struct patient *patient, const struct heal *heal)
 	return false;
 }
 
-/* Replaces the logs while a call fails. */
+/* Replaces the segments while a call fails. */
 static enum ary_status finish_with_fault(struct patient *patient, struct heal *heal,
 					 struct ary_error *err)
 {
@@ -332,7 +334,7 @@ static enum ary_status finish_with_fault(struct patient *patient, struct heal *h
 	return status;
 }
 
-/* Lets the machine copy, and be interrupted up to BREAKS times. */
+/* Lets the node install a copy, and interrupts it up to BREAKS times. */
 static bool heal_it(struct patient *patient, struct heal *heal, uint64_t breaks)
 {
 	struct story *story = patient->story;
@@ -383,7 +385,7 @@ static bool has_bytes(const struct sim_disk *disk)
 	return bytes > 0;
 }
 
-/* Damages the files. Half of the stores keep their last log and WATERMARK. */
+/* Damages the files. In half of the stores, the last segment and WATERMARK are spared. */
 static void damage_files(struct patient *patient)
 {
 	struct story *story = patient->story;
@@ -411,7 +413,7 @@ static void damage_files(struct patient *patient)
 	}
 }
 
-/* Starts the machine on the damaged files. */
+/* Starts the node on the damaged files. */
 static bool treat(struct patient *patient)
 {
 	struct story *story = patient->story;
@@ -437,7 +439,7 @@ static bool treat(struct patient *patient)
 	return check_store(patient, last);
 }
 
-/* Puts the damaged files on the disk of the machine. */
+/* Puts the damaged files on the node's disk. */
 static void fill_disk(const struct patient *patient, struct sim_disk *out)
 {
 	const struct sim_disk *damaged = &patient->damaged;
@@ -487,7 +489,7 @@ static bool damage_store(struct story *story, struct sim_node *node)
 
 /* ---- One script ---- */
 
-/* Takes the files that the machine has now: closed, killed, or after a power failure. */
+/* Takes the files that the node has now: closed, killed, or after a power failure. */
 static bool take_disk(struct story *story, struct sim_node *node)
 {
 	uint64_t way = draw(story, 3);

@@ -110,7 +110,8 @@ TEST(other_messages_keep_their_position)
 	expect(7, "8\n", 3);
 }
 
-/* This machine makes a hint when it hears what is committed in another way. */
+/* A node makes a commit hint when it learns the commit index in another way than by
+ * AppendEntries. */
 TEST(a_hint_beyond_the_records_loses_none)
 {
 	struct ary_inbound_message *hint = make(20, 0, 20);

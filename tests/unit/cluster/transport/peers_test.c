@@ -39,7 +39,7 @@ static bool welcome(void *context, struct ary_bytes body)
 	return false;
 }
 
-/* Replies when the machine has had the time to stop. */
+/* Replies after the node has had the time to stop. */
 static void reply_late(struct node *node, size_t to)
 {
 	struct ary_buf frame = {0};
@@ -86,7 +86,7 @@ static void lost(void *context, size_t to)
 	(void)to;
 }
 
-/* The options of machine SELF. Each process has addresses of its own. */
+/* The options of node SELF. Each process has addresses of its own. */
 static struct ary_peers_options options_of(struct node *node, size_t self)
 {
 	struct ary_peers_options options = {
@@ -125,7 +125,7 @@ static struct ary_buf make_frame(size_t size)
 	return frame;
 }
 
-/* Sends a frame whose body has SIZE bytes to the other machine, and waits for it. */
+/* Sends a frame whose body has SIZE bytes to the other node, and waits until it arrives. */
 static void send_frame(struct node *nodes, size_t size)
 {
 	struct ary_buf frame = make_frame(size);
@@ -160,8 +160,7 @@ TEST(frames_of_any_size_arrive)
 		ary_peers_stop(nodes[i].peers);
 }
 
-/* A machine that stops while another one's message is being handled still has the connections for
- * the reply. */
+/* A node that stops while it handles a peer's message still has the connections for the reply. */
 TEST(replies_end_before_the_connections)
 {
 	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_ASKED}};
@@ -180,7 +179,7 @@ TEST(replies_end_before_the_connections)
 	ary_peers_stop(nodes[0].peers);
 }
 
-/* The other machine takes nothing, so that a reply has no room. */
+/* The other node reads nothing, so there is no room for a reply. */
 TEST(a_node_hears_of_lost_replies)
 {
 	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_PAUSES}};
@@ -229,7 +228,7 @@ TEST(replies_survive_a_new_connection)
 		ary_peers_stop(nodes[i].peers);
 }
 
-/* Connects as machine 0, which does not run. */
+/* Connects as node 0, which does not run. */
 static struct ary_link *connect_by_hand(const struct ary_peers_options *options)
 {
 	struct ary_link *link;
@@ -293,7 +292,7 @@ TEST(a_peer_that_fails_is_retried_with_backoff)
 	int listen_fd;
 	int fd;
 
-	/* A machine without the key. */
+	/* The peer behaves like a node without the key: it closes each connection. */
 	options.has_key = true;
 	assert_int_equal(ary_net_listen(&options.addresses[1], &listen_fd, &bound, NULL), ARY_OK);
 	ary_net_set_blocking(listen_fd);

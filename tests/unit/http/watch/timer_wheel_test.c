@@ -88,7 +88,7 @@ TEST(timers_fire_in_time)
 	free(models);
 }
 
-/* As after a machine has slept. */
+/* The clock jumps, as after the host was suspended. */
 TEST(long_pause_fires_all)
 {
 	struct ary_timer timer = {0};

@@ -140,7 +140,7 @@ static void apply(struct fixture *fixture, struct client *client, const char *li
 	const char *at = strstr(line, "\"key\":\"");
 	int key;
 
-	if (!*line) /* a sign of life */
+	if (!*line) /* a heartbeat */
 		return;
 	assert_int_equal(
 		sscanf(line, "{\"seq\":%llu,\"time\":%*u,\"cmd\":\"%15[A-Za-z]", &seq, command), 2);
@@ -294,7 +294,7 @@ static void start(struct fixture *fixture)
 	assert_int_equal(ary_watchers_start(&options, &fixture->watchers, NULL), ARY_OK);
 }
 
-/* No place and no memory may be in use afterwards. */
+/* Stops the fixture. No slot and no memory may be in use afterwards. */
 static void stop(struct fixture *fixture)
 {
 	(void)ary_watchers_drain(fixture->watchers, TIMEOUT_MS);

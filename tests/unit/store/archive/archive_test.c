@@ -21,14 +21,14 @@
 
 EACH(store_test_setup, store_test_teardown);
 
-static const uint64_t NOW_MS = 4000000000000; /* after the machine's own clock */
+static const uint64_t NOW_MS = 4000000000000; /* later than the host's real clock */
 static const uint64_t DAY_MS = 86400000;
 
 enum { FILES_MAX = 4 };
 
 #define FOLDER "../" ARY_FILENAME_HISTORY "/"
 
-/* Opens a store with small logs, and with a value that stays. */
+/* Opens a store with small segments, and with a value that stays. */
 static void begin(struct store_test *test)
 {
 	test->options.rotate_bytes = 600;
@@ -310,7 +310,7 @@ TEST(a_store_of_which_all_was_removed_can_be_had_back)
 		snprintf(key, sizeof(key), "k%d", i);
 		store_test_remove(test, key);
 	}
-	/* Later compactions begin with small logs, also after a restart. */
+	/* Later compactions begin with small segments, also after a restart. */
 	for (int i = 0; i < 3; i++) {
 		assert_int_equal(store_test_compact(test).status, ARY_OK);
 		expect_since(test, 0, last);
@@ -484,7 +484,7 @@ TEST(damaged_files_do_not_count)
 	expect_since(test, first, second);
 }
 
-/* Takes the fields from LAST on out of the Seal of log NAME, and those from FIRST on out of its
+/* Takes the fields from LAST on out of the Seal of segment NAME, and those from FIRST on out of its
  * first line (NULL: none), as if an earlier version had made it. */
 static void forget_fields(struct store_test *test, const char *name, const char *first,
 			  const char *last)

@@ -127,7 +127,7 @@ TEST(never_syncs_the_first_group_of_a_run_and_of_a_log_only)
 	assert_int_equal(recorder_count(&recorder, 's'), 1);
 }
 
-/* Before the next log gets its first byte, the sealed one is on disk. */
+/* Before the next segment gets its first byte, the sealed one is on disk. */
 TEST(never_syncs_a_log_that_is_sealed)
 {
 	store.options.durability = ARY_DURABILITY_NEVER;
@@ -363,7 +363,7 @@ TEST(log_goes_on_when_the_next_one_cannot_be_created)
 	assert_true(file_bytes(store.path, "0.log") > 1000);
 	assert_int_equal(store_count(store.path), 1);
 	assert_int_equal(store_test_compact(&store).status, ARY_BUSY);
-	/* However often it was tried: what has a slot has a place in a table. */
+	/* Repeated tries use up no slots, each of which would need an entry in a table. */
 	assert_int_equal(atomic_load(&store.store->segments.slot_next), 2);
 	fault_env_reset(store.faults);
 	store_test_set(&store, "k", "w");
@@ -393,7 +393,7 @@ TEST(name_of_the_next_log_that_cannot_be_synced_latches)
 	expect_read_only("k", "v");
 }
 
-/* Stores one value whose group finds that the next log's name cannot be synced. */
+/* Stores one value whose group finds that the next segment's name cannot be synced. */
 static void set_the_last_value(enum ary_durability durability)
 {
 	static char value[501];

@@ -45,9 +45,9 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-/* Opens the store and stores two groups: one write, and COUNT that waited for its sync. The
- * first line of a log wakes the compaction thread, whose job could end a wait at any later moment.
- * So that thread is stopped. */
+/* Opens the store and stores two groups: one write, and COUNT writes that waited for its sync.
+ * Stops the compaction thread: the first line of a segment wakes it, and its job could end a wait
+ * at any later time. */
 static void store_behind_one(int count)
 {
 	store_test_open(&store);

@@ -22,7 +22,8 @@ static int setup(void **state)
 
 EACH(setup, store_test_teardown);
 
-/* Where the last line of log NAME ends; *FILE_BYTES_OUT is where the file does. */
+/* Returns the offset at which the last line of segment NAME ends. *SIZE_OUT is the size of the
+ * file. */
 static uint64_t end_of_lines(const char *name, uint64_t *size_out)
 {
 	struct ary_buf bytes = file_read(store.path, name);
@@ -108,7 +109,7 @@ TEST(a_close_and_a_seal_cut_it_off)
 	store_test_expect_filled(&store, 12);
 }
 
-/* Beyond its size a log does not grow for that. */
+/* Preallocation does not extend a segment beyond `rotate_bytes`. */
 TEST(no_log_is_longer_than_it_may_be)
 {
 	uint64_t size;

@@ -95,8 +95,8 @@ TEST(seq_lost_with_the_tail_is_never_used_again)
 	store_test_expect(test, "a", "1");
 }
 
-/* Lines behind a damaged one are cut off with it. Whoever has read up to the place of a start must
- * hear of everything that comes after it. */
+/* Lines after a damaged one are cut off with it. A watcher that has read up to the seq of a start
+ * must get every later change. */
 TEST(each_start_jumps_as_far_until_something_is_written)
 {
 	struct store_test *test = *state;
@@ -138,7 +138,7 @@ TEST(a_jump_that_only_a_merge_has_stated_is_made_again)
 	store_test_open(test);
 	store_test_fill(test, 5);
 	store_test_fill(test, 5);
-	/* A compaction that ends here has sealed the log, and the next one is empty. */
+	/* A compaction that fails here has sealed the segment, and the next one is empty. */
 	fault_env_fail(test->faults,
 		       (struct fault){.kind = FAULT_FILE_CREATE, .name = "0.log.tmp", .nth = 1});
 	assert_int_equal(store_test_compact_full(test).status, ARY_IO);

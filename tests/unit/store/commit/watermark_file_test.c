@@ -147,7 +147,7 @@ TEST(only_log_that_is_missing_is_refused)
 	expect_corrupt(test, "0.log is missing", "up to seq 5");
 }
 
-/* The log that was sealed last has no successor with a line to confirm it. */
+/* The segment that was sealed last has no successor with a line to confirm it. */
 TEST(sealed_log_before_an_empty_one_has_a_witness)
 {
 	struct store_test *test = *state;
@@ -214,7 +214,7 @@ TEST(tail_behind_the_watermark_is_cut)
 	store_test_expect(test, "more", "4");
 }
 
-/* A merge has fewer bytes than the log whose number it takes, and lower logs go away. */
+/* A merge has fewer bytes than the segment whose number it takes, and lower segments go away. */
 TEST(merge_does_not_stand_against_it)
 {
 	struct store_test *test = *state;

@@ -27,7 +27,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-/* Writes K with the wish for DURABILITY; answers what it got. */
+/* Writes the key "k", and requests DURABILITY for it. Returns the durability that the write got. */
 static enum ary_durability write_with(enum ary_durability durability)
 {
 	struct ary_write write = {

@@ -24,7 +24,7 @@ static int setup(void **state)
 
 EACH(setup, store_test_teardown);
 
-/* Several logs, mostly stale: k0 to k9 hold their names, k3 is removed. */
+/* Several segments, mostly stale: k0 to k9 hold their names, k3 is removed. */
 static void write_history(void)
 {
 	store.options.rotate_bytes = 800;
@@ -178,7 +178,8 @@ static void expect_harmless(enum ary_status expected)
 	check_history();
 }
 
-/* Every log there will be has a temporary name; the fault is for the newest of them, whichever. */
+/* Injects a fault for the temporary file of the next merge, which is named after the newest segment
+ * that is merged. */
 static void fail_merge_file(enum fault_kind kind, int os_errno, unsigned long nth)
 {
 	static char name[32];
@@ -187,7 +188,7 @@ static void fail_merge_file(enum fault_kind kind, int os_errno, unsigned long nt
 	do {
 		snprintf(name, sizeof(name), "%d.log", ++newest);
 	} while (file_exists(store.path, name));
-	/* The active log is sealed for the compaction, unless it is empty. */
+	/* The active segment is sealed for the compaction, unless it is empty. */
 	snprintf(name, sizeof(name), "%d.log", newest - 1);
 	bool empty = file_bytes(store.path, name) == 0;
 	snprintf(name, sizeof(name), "%d.log.tmp", empty ? newest - 2 : newest - 1);

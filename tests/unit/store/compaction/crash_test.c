@@ -72,7 +72,7 @@ static void take_snapshot(void)
 	}
 }
 
-/* Whether NAME is that of a log, or of one that a compaction writes. */
+/* Whether NAME is that of a segment, or of one that a compaction writes. */
 static bool is_log(const char *name)
 {
 	uint64_t log;
@@ -83,7 +83,7 @@ static bool is_log(const char *name)
 /* What the call, which is about to be made, will have made sure of. */
 static void note_call(enum fault_kind kind, const char *name)
 {
-	/* The logs do not rest on other files, and snapshots have none. */
+	/* The segments depend on no other files, and the test's copies have no others. */
 	if (!is_log(name))
 		return;
 	if (kind == FAULT_FILE_CREATE) {
@@ -162,7 +162,7 @@ static void check_snapshots(void (*check)(struct store_test *test))
 	}
 }
 
-/* Some logs with values that were overwritten, removed, and removed and set again. */
+/* Some segments with values that were overwritten, removed, and removed and set again. */
 static void write_history(void)
 {
 	char key[16];
@@ -257,7 +257,7 @@ TEST(crash_in_a_second_compaction_changes_nothing)
 static void overwrite_meanwhile(struct store_test *test)
 {
 	camera.on_merge = NULL;
-	/* The first group of a log is synced with its Log line; what comes after it is not. */
+	/* The first group of a segment is synced with its Log line; what comes after it is not. */
 	store_test_set(test, "first", "of its log");
 	store_test_set(test, "overwritten", "2");
 	store_test_remove(test, "removed");
@@ -347,7 +347,7 @@ TEST(merge_does_not_count_when_what_it_rests_on_cannot_be_synced)
 	store.store = NULL;
 }
 
-/* All that a crash can leave at once: old logs below a merge, a temporary file, a torn end. */
+/* All that a crash can leave at once: old segments below a merge, a temporary file, a torn end. */
 TEST(crash_before_any_call_of_a_recovery_changes_nothing)
 {
 	write_history();

@@ -71,7 +71,7 @@ TEST(log_that_does_not_pay_is_left_alone_unless_all_are_wanted)
 	logs_expect(&store, 'a', 0, count, logs_value);
 }
 
-/* Key a0 lies in a log that stays as it is; what hides it must stay, too. */
+/* Key a0 lies in a segment that stays as it is, so its tombstone must stay, too. */
 TEST(tombstone_stays_while_a_lower_log_may_hold_its_key)
 {
 	int a = logs_fill(&store, 'a');
@@ -92,7 +92,7 @@ TEST(tombstone_stays_while_a_lower_log_may_hold_its_key)
 		logs_expect(&store, 'c', 0, c, logs_value);
 		store_test_reopen(&store);
 	}
-	/* Once no lower log holds it, the tombstone goes. */
+	/* Once no lower segment holds the key, the tombstone goes. */
 	assert_int_equal(store_test_compact_full(&store).status, ARY_OK);
 	assert_int_equal(logs_count_text(&store, "\"cmd\":\"Rm\""), 0);
 	store_test_reopen(&store);
@@ -100,8 +100,8 @@ TEST(tombstone_stays_while_a_lower_log_may_hold_its_key)
 	logs_expect(&store, 'a', 1, a, logs_value);
 }
 
-/* A log whose values are all present hides nothing; one that a merge cleaned says so, also after
- * the store was closed. */
+/* A segment whose values are all live needs no tombstones above it. A segment that a merge has
+ * cleaned says so, also after the store was closed. */
 TEST(tombstones_above_clean_logs_go)
 {
 	int a = logs_fill(&store, 'a');
@@ -130,7 +130,8 @@ TEST(what_a_merge_cleaned_is_known_after_a_restart)
 	assert_int_equal(store_test_compact(&store).selected_logs, 1);
 	assert_int_equal(logs_count_text(&store, "\"cmd\":\"Rm\""), 1);
 	assert_int_equal(logs_count_text(&store, "\"key\":\"a0\",\"value\""), 0);
-	/* Something else becomes stale there, so that the log is not clean by itself any more. */
+	/* Something else becomes stale there, so that the segment is not clean by itself any
+	 * more. */
 	store_test_set(&store, "a5", logs_value);
 	store_test_close(&store);
 	store.options.compact_percent = 140;
@@ -144,7 +145,7 @@ TEST(what_a_merge_cleaned_is_known_after_a_restart)
 	logs_expect(&store, 'a', 1, a, logs_value);
 }
 
-/* The largest `cleaned` of any log; 0: there is none. */
+/* The largest `cleaned` of any segment; 0: there is none. */
 static uint64_t find_cleaned(void)
 {
 	static const char field[] = "\"cleaned\":";
@@ -186,7 +187,7 @@ TEST(merge_is_not_clean_of_writes_to_come)
 	assert_true(store_test_set(&store, "next", logs_value) > last);
 }
 
-/* The number of the last log. */
+/* The number of the last segment. */
 static int last_log(void)
 {
 	char name[LOGS_NAME_BYTES];
@@ -198,8 +199,9 @@ static int last_log(void)
 	return last;
 }
 
-/* What replaced a value is lost with the last log's lines, and the value was left out because of
- * it. Without the merge's word, the key would be gone as if it had been removed. */
+/* A merge has dropped a value because of a later line, and that line is lost with the end of the
+ * last segment. If the merge did not state this dependency, the key would be gone as if it had been
+ * removed. */
 TEST(lines_that_a_merge_took_into_account_are_missed)
 {
 	const char *words[3] = {"took those up to seq", "lines after it are gone", NULL};
@@ -252,7 +254,8 @@ TEST(neighbours_that_pay_become_one)
 	store_test_expect(&store, "b0", NULL);
 }
 
-/* A file that a merge stands for may outlive the merge: nobody may take it for a log again. */
+/* A file that a merge has replaced may outlive the merge. It must never count as a segment
+ * again. */
 TEST(file_that_outlives_its_merge_does_not_count)
 {
 	int a = logs_fill(&store, 'a');
@@ -328,8 +331,8 @@ TEST(logs_do_not_become_many)
 	logs_expect(&store, 'x', 0, 4, logs_value);
 }
 
-/* However often a key is written and removed above a log of which too little is stale to pay: what
- * hides its values does not pile up. */
+/* Tombstones do not pile up, however often a key is written and removed above a segment that has
+ * too little stale data to be merged. */
 TEST(tombstones_do_not_pile_up)
 {
 	store_test_close(&store);
@@ -353,7 +356,8 @@ TEST(tombstones_do_not_pile_up)
 	store_test_expect(&store, "x", NULL);
 }
 
-/* Else a log that nobody reads any more would let all others grow until the disk is full. */
+/* Otherwise one damaged segment that nobody reads would let all others grow until the disk is
+ * full. */
 TEST(damaged_log_keeps_no_other_from_being_merged)
 {
 	int a = logs_fill(&store, 'a');
@@ -378,7 +382,7 @@ TEST(damaged_log_keeps_no_other_from_being_merged)
 	}
 }
 
-/* What comes after a merge that could not be read back does nothing, and seals no log for it. */
+/* After a merge that could not be read back, later compactions do nothing, and seal no segment. */
 TEST(no_log_is_sealed_when_no_merge_is_run_any_more)
 {
 	int a = logs_fill(&store, 'a');
@@ -425,7 +429,8 @@ TEST(damaged_log_keeps_no_neighbour_from_being_merged)
 	logs_expect(&store, 'x', 0, 8, logs_value);
 }
 
-/* What hides values of a log that cannot be cleaned stays, and is not copied again and again. */
+/* The tombstones for values in a segment that cannot be merged stay, and are not copied again and
+ * again. */
 TEST(tombstones_above_a_damaged_log_rest)
 {
 	int a = logs_fill(&store, 'a');

@@ -10,12 +10,13 @@
 
 enum { LOGS_MAX = 8, TEXT_BYTES = 128 };
 
-/* Logs of live, dead and tombstone bytes; with a merge of several below BYTES_MAX. */
+/* A test case: segments with their live, dead and tombstone bytes, the picker's limits, and the
+ * merges that it must pick. */
 struct row {
 	const char *name;
 	struct ary_picker_limits rules;
 	struct ary_picker_segment logs[LOGS_MAX];
-	const char *steps; /* "first+count", and "too large: n" where logs do not fit */
+	const char *steps; /* "first+count", and "too large: n" where segments do not fit */
 };
 
 #define PERCENT(n) {.percent = (n), .bytes_max = 1000, .room_bytes = UINT64_MAX}
@@ -124,7 +125,7 @@ TEST(logs_that_pay_are_chosen)
 	}
 }
 
-/* Logs that a machine may need which copies the store. */
+/* The picker spares recent segments, which a node that copies the store may need. */
 TEST(recent_logs_are_spared)
 {
 	static const struct {
@@ -178,7 +179,7 @@ TEST(step_tells_what_it_keeps)
 	assert_int_equal(pick.count, 1);
 	assert_int_equal(pick.steps[0].first, 1);
 	assert_int_equal(pick.steps[0].count, 2);
-	/* The lowest log is left as it is, so that the tombstones stay. */
+	/* The lowest segment is left as it is, so that the tombstones stay. */
 	assert_int_equal(pick.steps[0].kept_bytes, 100 + 50 + 10 + 5);
 	ary_pick_release(&pick);
 }

@@ -101,7 +101,7 @@ static void await_end_of(uint64_t run, struct ary_compaction_report *report)
 	} while (report->state == ARY_COMPACTION_RUNNING);
 }
 
-/* Makes a log whose merge pays. MERGE holds that merge, which then fails. */
+/* Makes a segment that is worth merging. MERGE holds that merge, which then fails. */
 static void prepare_failing_merge(struct hold *merge)
 {
 	logs_set(&store, 'a', 1, logs_fill(&store, 'a'));
@@ -236,7 +236,8 @@ TEST(compaction_that_is_to_follow_can_be_asked_about)
 	assert_int_equal(report.status, ARY_CANCELLED);
 }
 
-/* What the plan hopes for and the disk does not allow is not tried again and again. */
+/* A merge that the picker wants, but for which the disk has no space, is not tried again and
+ * again. */
 TEST(compaction_that_finds_nothing_to_do_rests)
 {
 	struct ary_compaction_report report;
@@ -257,7 +258,8 @@ TEST(compaction_that_finds_nothing_to_do_rests)
 	assert_true(report.runs < 60);
 }
 
-/* Sets or removes (VALUE NULL) keys FIRST0, FIRST1, ... */
+/* Sets COUNT keys, each named by the letter FIRST and a number, to VALUE. Removes them if VALUE is
+ * NULL. */
 static void write_many(char first, int count, const char *value)
 {
 	char name[] = "?00";
@@ -301,7 +303,8 @@ TEST(full_disk_waits_for_every_log_that_pays)
 	assert_true(store_test_stats(&store).log_bytes < bytes - 1000000);
 }
 
-/* Where the system does not tell how much is free, the disk does, log by log. */
+/* If the free space is not known in advance, each segment's merge is tried, and may fail with
+ * ENOSPC. */
 TEST(log_that_does_not_fit_keeps_no_other_from_it)
 {
 	int a = logs_fill(&store, 'a');

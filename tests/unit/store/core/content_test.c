@@ -134,7 +134,7 @@ TEST(lifetime_begins_at_the_commit)
 	assert_int_equal(ary_store_write(test->store, &write), ARY_OK);
 	assert_int_equal(write.attributes.expires_ms, NOW_MS + 1500);
 	expect_content(test, &write);
-	/* A lifetime beyond all times ends with them. */
+	/* A TTL that reaches beyond the largest time is clamped to that time. */
 	write.ttl_ms = ARY_SEQ_MAX;
 	write.attributes.expires_ms = 0;
 	assert_int_equal(ary_store_write(test->store, &write), ARY_OK);
@@ -165,7 +165,7 @@ TEST(value_is_gone_at_its_millisecond)
 	store_test_open(test);
 	store_test_expect(test, "k", NULL);
 	store_test_expect(test, "other", "x");
-	/* But a new lifetime begins by the clock as it is. */
+	/* But a new TTL counts from the present time of the clock. */
 	write.attributes.expires_ms = 0;
 	write.ttl_ms = 1;
 	assert_int_equal(ary_store_write(test->store, &write), ARY_OK);

@@ -13,10 +13,10 @@
 
 EACH(store_test_setup, store_test_teardown);
 
-static const uint64_t NOW_MS = 4000000000000; /* after the machine's own clock */
+static const uint64_t NOW_MS = 4000000000000; /* later than the host's real clock */
 /* When values are written. The monotonic clock does not reach their ends during a test. */
 static const uint64_t BEFORE_MS = 3999990000000;
-/* Much later than the test runs: after an open, values end by the real time, too. */
+/* Much later than the test runs: after an open, values also expire by the real time. */
 static const uint64_t LATER_MS = 4000000100000;
 
 enum { WAIT_TRIES = 12000, WAIT_MS = 5, MANY = 1000 };
@@ -121,7 +121,8 @@ TEST(conditions_find_no_value)
 	assert_false(create.replaced);
 	store_test_expect(test, "k", "k");
 	assert_int_equal(ary_store_write(test->store, &again), ARY_CONFLICT);
-	/* What was written in its place does not end with it, nor is it ended twice. */
+	/* The value that replaced an expired one does not expire with it, and no value expires
+	 * twice. */
 	fault_env_set_wall_ms(test->faults, NOW_MS + 90000);
 	assert_int_equal(ary_store_write(test->store, &again), ARY_OK);
 	assert_false(again.replaced);
@@ -176,7 +177,7 @@ TEST(what_ended_while_closed_is_gone_at_once)
 	store_test_expect(test, "l", "l");
 }
 
-/* The line that ends a value hides what lies below it, in whichever log that is. */
+/* An Expire line hides the older values of its key, in whichever segment they are. */
 TEST(nothing_comes_back_by_a_compaction)
 {
 	struct store_test *test = *state;

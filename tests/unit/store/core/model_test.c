@@ -140,9 +140,9 @@ static struct model model;
 static struct sim_random generator;
 static uint64_t seed;
 static uint64_t seq_last;
-static uint64_t wall_ms = 4000000000000; /* after the machine's own clock */
-/* All lifetimes, and all that the clock is set by, are multiples of this. So the monotonic clock
- * reaches no end during a test. */
+static uint64_t wall_ms = 4000000000000; /* later than the host's real clock */
+/* All TTLs and all changes of the wall clock are multiples of this. So no value expires by the
+ * monotonic clock during a test. */
 static const uint64_t UNIT_MS = 1000000;
 static uint64_t noted_ms; /* the time of the last write */
 static uint8_t value_bytes[VALUE_BYTES_MAX];
@@ -409,7 +409,8 @@ static void check_all(void)
 	assert_true(stats.live_bytes + stats.stale_bytes <= stats.log_bytes);
 }
 
-/* Figures that no compaction is changing: the second one begins after all that was stale before. */
+/* Returns `live_bytes` when no compaction changes it any more: the second compaction begins after
+ * all stale data is gone. */
 static uint64_t stable_live_bytes(void)
 {
 	for (int i = 0; i < 2; i++)

@@ -25,7 +25,7 @@ struct worker {
 };
 
 static struct store_test store;
-static struct hold sync; /* of a log */
+static struct hold sync; /* of a segment */
 static _Atomic bool stopping;
 
 static int setup(void **state)
@@ -182,7 +182,8 @@ TEST(all_go_on_beside_each_other)
 		(void)store_test_write(&store, key, NULL);
 	}
 	store_test_remove(&store, "small");
-	/* Twice, so that what was let go of before the first is dropped before the second. */
+	/* Twice, so that uploads that were closed before the first compaction are dropped before
+	 * the second. */
 	assert_int_equal(store_test_compact_full(&store).status, ARY_OK);
 	assert_int_equal(store_test_compact_full(&store).status, ARY_OK);
 	assert_int_equal(store_test_stats(&store).live_bytes, 0);

@@ -35,14 +35,14 @@ static uint64_t stale_bytes(struct store_test *test)
 	return stats.stale_bytes;
 }
 
-/* Waits until the commit thread has dropped what was let go of before. */
+/* Waits until the commit thread has dropped the parts that were released before. */
 static void wait_for_drops(struct store_test *test)
 {
 	assert_int_equal(store_test_write(test, "no such key", NULL), ARY_NOT_FOUND);
 	assert_int_equal(store_test_write(test, "no such key", NULL), ARY_NOT_FOUND);
 }
 
-/* How often WORD is in the logs. */
+/* How often WORD is in the segments. */
 static unsigned count_in_logs(struct store_test *test, const char *word)
 {
 	unsigned count = 0;
@@ -105,7 +105,7 @@ static unsigned long first_upload(struct store_test *test)
 	return upload;
 }
 
-/* The open takes the value from SNAPSHOT, and reads only the last log. */
+/* The open takes the value from SNAPSHOT, and reads only the last segment. */
 TEST(a_line_for_parts_of_a_listed_value_is_refused)
 {
 	static const struct {

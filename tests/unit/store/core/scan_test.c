@@ -13,7 +13,7 @@ EACH(store_test_setup, store_test_teardown);
 
 enum { KEYS = 3 * ARY_SCAN_KEYS_MAX, ALL_VISITED = 3, LIVE_EVERY = 1500 };
 
-static const uint64_t NOW_MS = 4000000000000; /* after the machine's own clock */
+static const uint64_t NOW_MS = 4000000000000; /* later than the host's real clock */
 /* When values are written. The monotonic clock does not reach their ends during a test. */
 static const uint64_t BEFORE_MS = 3999990000000;
 

@@ -99,7 +99,7 @@ TEST(merge_replaces_a_prefix)
 	assert_ptr_equal(ary_segment_table_find(&logs, new_slot), merge);
 }
 
-/* Who has a segment may read it after its log is gone. */
+/* A reader with a reference to a segment may read it after it has left the table. */
 TEST(reader_keeps_its_segment)
 {
 	struct ary_buf line = {0};
@@ -137,14 +137,14 @@ TEST(stale_is_what_is_neither_live_nor_overhead)
 	assert_int_equal(sum.bytes, 1050);
 	assert_int_equal(sum.live_bytes, 300);
 	assert_int_equal(sum.stale_bytes, 600);
-	/* Removals since a time may be kept, all of a log's or none. */
+	/* Tombstones since a given time may be retained: all of a segment's, or none. */
 	atomic_store(&first->tombstone_bytes, 200);
 	atomic_store(&first->removed_ms, 77);
 	assert_int_equal(ary_segment_entry_stale_bytes(first, 77), 400);
 	assert_int_equal(ary_segment_entry_stale_bytes(first, 78), 600);
 	ary_segment_table_sum(&logs, 77, &sum);
 	assert_int_equal(sum.stale_bytes, 400);
-	/* Between two counters being changed, a reader of figures may come. */
+	/* A reader of statistics may come between the updates of two counters. */
 	atomic_store(&second->live_bytes, 20);
 	assert_int_equal(ary_segment_entry_stale_bytes(second, UINT64_MAX), 0);
 }

@@ -43,7 +43,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-/* A log that begins with a Log line, or (BASE) with a Base line. */
+/* Makes a segment that begins with a Log line, or with a Base line if BASE. */
 static void make_log(uint64_t number, bool base)
 {
 	struct ary_buf line = {0};
@@ -64,7 +64,7 @@ static void make_log(uint64_t number, bool base)
 	ary_buf_release(&line);
 }
 
-/* A log that is the merge of those from BASE on. */
+/* Makes segment NUMBER as the merge of the segments from BASE on. */
 static void make_merge(uint64_t number, uint64_t base)
 {
 	struct ary_buf line = {0};
@@ -167,7 +167,7 @@ static enum ary_status check_merges(size_t last)
 	return status;
 }
 
-/* Logs 1, 2 and 3 are merges. That of log 2 is the last one, and knows the others. */
+/* Segments 1, 2 and 3 are merges. Segment 2 was merged last, and knows the others. */
 TEST(last_merge_knows_the_others)
 {
 	make_log(0, false);
@@ -268,7 +268,7 @@ TEST(gap_below_a_merge_is_damage)
 	expect_corrupt("0.log");
 }
 
-/* A merge that says it is one of logs above it has no meaning, and stands for itself. */
+/* A merge that claims to replace higher segments has no meaning, and stands only for itself. */
 TEST(merge_of_later_logs_is_none)
 {
 	struct ary_inventory inventory;
@@ -301,7 +301,7 @@ TEST(missing_first_log_is_damage)
 	expect_corrupt("0.log");
 }
 
-/* A Base line that is damaged, or another log's, does not count. */
+/* A Base line that is damaged, or another segment's, does not count. */
 TEST(base_that_is_not_intact_is_none)
 {
 	make_log(3, true);
@@ -357,8 +357,8 @@ TEST(failures_are_answered)
 	}
 }
 
-/* Such a line only the JSON library reads, which takes memory; a merge that is not seen would make
- * the logs count that it stands for. */
+/* Only the JSON library can read such a line, and that needs memory. If the merge were overlooked,
+ * the segments that it replaced would count again. */
 TEST(merge_is_not_overlooked_when_memory_is_out)
 {
 	struct ary_inventory inventory;

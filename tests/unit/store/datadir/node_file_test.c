@@ -165,7 +165,7 @@ static enum sim_verdict fail_one(void *context, struct sim_call *call)
 	return (*rest)-- == 0 ? SIM_FAIL_IO : SIM_DO;
 }
 
-/* Whichever call fails, the machine has the old vote, or the new one. */
+/* Whichever call fails, the node has the old vote or the new one. */
 TEST(a_failure_damages_no_vote)
 {
 	const struct ary_vote old = {.term = 5, .voted_for = 7};

@@ -22,7 +22,7 @@ EACH(store_test_setup, store_test_teardown);
 	"{\"seq\":" seq ",\"time\":1,\"cmd\":\"Set\",\"key\":\"a\",\"parts\":{\"upload\":2," \
 	"\"count\":" count ",\"part_bytes\":1,\"size\":" size "}"
 
-/* The bodies of a log's lines, one per string; NULL ends them. */
+/* The bodies of a segment's lines, one per string; NULL ends them. */
 struct row {
 	const char *bodies[5];
 	const char *what;
@@ -73,7 +73,7 @@ static const struct row rows[] = {
 	"{\"seq\":" seq ",\"time\":1,\"cmd\":\"Members\",\"members\":[{\"id\":1," \
 	"\"address\":\"a:1\",\"role\":\"voter\"}]"
 
-/* Logs of a store on several machines. */
+/* Segments of a replicated store. */
 static const struct row replicated_rows[] = {
 	{{REPLICATED_FIRST, MEMBERS("3")}, "seq 3: lines are missing before it"},
 	{{REPLICATED_FIRST, MEMBERS("2"), "{\"seq\":4,\"time\":1,\"cmd\":\"Rm\",\"key\":\"a\""},
@@ -83,7 +83,7 @@ static const struct row replicated_rows[] = {
 	 "seq 2: it names no members"},
 };
 
-/* Logs in which a Set lacks parts, and may, because it is not its key's value any more. */
+/* Segments in which a Set lacks parts, and may, because it is not its key's value any more. */
 static const char *const lacking[][5] = {
 	{FIRST, PART("3", "2", "1"), LARGE("4", "2", "2"),
 	 "{\"seq\":5,\"time\":1,\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"b\""},
@@ -91,7 +91,7 @@ static const char *const lacking[][5] = {
 	{FIRST, PART("2", "2", "0"), PART("3", "2", "7")},
 };
 
-/* A store of one log, which holds LINES. */
+/* A store of one segment, which holds LINES. */
 static void make_log(struct store_test *test, const struct ary_buf *lines)
 {
 	store_test_open(test);
@@ -228,7 +228,7 @@ TEST(a_part_of_another_size_is_told)
 	ary_buf_release(&lines);
 }
 
-/* A log with one key, of SIZE bytes. */
+/* A segment with one key, of SIZE bytes. */
 static void make_log_of_key(struct store_test *test, const char *key, size_t size)
 {
 	struct ary_buf lines = {0};

@@ -76,7 +76,7 @@ static void describe(const struct ary_feed_item *item, char text[TEXT_BYTES])
 	}
 }
 
-/* Reads FEED to its END, which must be what EXPECTED says. */
+/* Reads FEED to its end. The result must be EXPECTED. */
 static void expect_all(struct ary_feed *feed, const char *expected)
 {
 	char text[TEXT_BYTES] = "";
@@ -171,7 +171,7 @@ TEST(feed_ends_at_its_limit)
 	ary_feed_close(feed);
 }
 
-/* The reader has to search for its place in the log. Some lines are longer than what it reads at
+/* The reader has to search for its position in the log. Some lines are longer than what it reads at
  * once. */
 TEST(any_seq_is_found_in_a_long_log)
 {
@@ -285,13 +285,13 @@ TEST(reader_goes_on_after_a_failed_read)
 	try_failures(fail_read);
 }
 
-/* ---- While a merge moves the records of a log ---- */
+/* ---- While a merge moves the records of a segment ---- */
 
 static int merged_reads;
 static bool was_gone;
 
-/* The merge reads what it has written: first its end, then one piece after the other. By the third
- * read, the first records have moved. */
+/* The merge reads back what it has written: first its end, then one chunk after the other. By the
+ * third read, the first records have moved. */
 static void remove_moved_key(void *context, enum fault_kind kind, const char *name)
 {
 	(void)context;
@@ -312,7 +312,7 @@ TEST(key_removed_during_a_merge_is_gone)
 	store_test_open(&store);
 	store_test_fill(&store, 6000);
 	assert_true(store_test_stats(&store).logs > 1);
-	/* Only the last log has something to drop. */
+	/* Only the last segment has something to drop. */
 	store_test_set(&store, "other", "1");
 	store_test_set(&store, "other", "2");
 	merged_reads = 0;

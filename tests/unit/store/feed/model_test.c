@@ -129,7 +129,7 @@ static void read_all(void)
 	}
 }
 
-/* ---- The machine ---- */
+/* ---- The simulated env ---- */
 
 static void write_some(struct change_writer *writer)
 {
@@ -245,7 +245,7 @@ static void reopen(bool kills)
 	open_store();
 }
 
-/* How many files the machine has had. */
+/* How many files the simulated disk has had. */
 static int count_files(void)
 {
 	ary_mutex_lock(&sim.lock);
@@ -271,10 +271,11 @@ static void step(void)
 	else if (choice < 990)
 		atomic_fetch_add(&sim.wall_ms, draw(1000));
 	ary_store_stats(store, &stats);
-	/* The machine has room for 160 files. */
+	/* The simulated disk has room for 160 files at once. */
 	if (!sim.frozen && stats.logs > 100)
 		(void)compaction_run(store, true);
-	/* And for 256 in its life, unless its power fails. */
+	/* The disk also has room for only SIM_INODES_MAX files in its life. A power failure renews
+	 * it. */
 	bool is_used_up = cuts_power && count_files() > 150;
 	if (sim.frozen || is_used_up || choice >= 990)
 		reopen(is_used_up || draw(2) == 0);

@@ -55,7 +55,7 @@ TEST(logs_without_node_get_another_number)
 	store_test_open(test);
 	uint64_t id = ary_store_id(test->store, NULL);
 	store_test_set(test, "k", "v");
-	store_test_kill(test); /* leaves only the logs */
+	store_test_kill(test); /* leaves only the segments */
 	store_test_open(test);
 	store_test_expect(test, "k", "v");
 	assert_true(ary_store_id(test->store, NULL) != id);

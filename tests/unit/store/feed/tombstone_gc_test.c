@@ -19,7 +19,7 @@
 
 EACH(store_test_setup, store_test_teardown);
 
-static const uint64_t NOW_MS = 4000000000000; /* after the machine's own clock */
+static const uint64_t NOW_MS = 4000000000000; /* later than the host's real clock */
 static const uint64_t DAY_MS = 86400000;
 static const uint64_t SEQ_JUMP = UINT64_C(1) << 32;
 
@@ -28,7 +28,7 @@ static void set_clock(struct store_test *test, uint64_t wall_ms)
 	fault_env_set_wall_ms(test->faults, wall_ms);
 }
 
-/* Opens a store with small logs at NOW_MS. */
+/* Opens a store with small segments at NOW_MS. */
 static void begin(struct store_test *test)
 {
 	test->options.rotate_bytes = 600;
@@ -179,7 +179,7 @@ TEST(kept_removals_start_no_compactions)
 
 /* ---- What a start finds ---- */
 
-/* Takes the field `purged` out of the last line of log NAME. Returns the seq of that line. */
+/* Takes the field `purged` out of the last line of segment NAME. Returns the seq of that line. */
 static uint64_t make_older(struct store_test *test, const char *name)
 {
 	struct ary_buf log = file_read(test->path, name);
@@ -321,7 +321,8 @@ static void compact(struct history *history)
 	assert_int_equal(report.status, ARY_OK);
 }
 
-/* Each removal is there, or the store says that it is forgotten. It says that of no other. */
+/* Checks that each removal has its tombstone, or is at or below the purged seq. The purged seq must
+ * not be higher than allowed. */
 static void check(const struct history *history)
 {
 	uint64_t purged = history->test->store->purged_seq;

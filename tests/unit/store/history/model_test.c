@@ -123,7 +123,7 @@ static void compact(struct store_test *test)
 
 /* ---- Reading ---- */
 
-/* The value that KEY must have after the way back to AT, or in a copy of it. */
+/* Returns the value that KEY must have after an undo to AT, or in a copy as of AT. */
 static const char *expected(const struct point_in_time *at, uint64_t time_ms, unsigned key)
 {
 	return exists(&at->keys[key], time_ms) ? text_of(at->keys[key].value) : NULL;
@@ -209,7 +209,7 @@ static bool read_pages(struct store_test *test, struct ary_history_changes_optio
 	}
 }
 
-/* Applies the way back to AT, of the keys that begin with PREFIX. */
+/* Applies the undo to AT, for the keys that begin with PREFIX. */
 static void go_back(struct store_test *test, const struct point_in_time *at, const char *prefix,
 		    struct ary_bytes lines, const bool written[KEYS])
 {
@@ -251,7 +251,7 @@ static void make_copy(const struct point_in_time *at, uint64_t time_ms, const ch
 	store_test_end(&copy);
 }
 
-/* Tries one moment. False: not everything is known about it. */
+/* Tries one random point in time. False: the history for it is incomplete. */
 static bool try_point(struct store_test *test)
 {
 	static const char *const prefixes[] = {"", "a/", "b/", "c/1", "d"};
@@ -287,7 +287,7 @@ static bool try_point(struct store_test *test)
 	return is_known;
 }
 
-/* Returns of how many moments everything was known. */
+/* Returns for how many points in time the history was complete. */
 static unsigned try_points(struct store_test *test, uint64_t history_ms)
 {
 	unsigned known = 0;

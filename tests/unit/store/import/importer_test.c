@@ -101,8 +101,8 @@ TEST(a_wrong_line_undoes_nothing)
 	ary_buf_release(&line);
 }
 
-/* A line has the same conditions and lifetimes as a change of a batch. One whose condition does not
- * hold changes nothing, and the others happen. */
+/* A line has the same preconditions and TTLs as a change of a batch. A line whose precondition
+ * fails changes nothing, and the others are applied. */
 TEST(a_line_has_conditions)
 {
 	struct store_test *test = *state;
@@ -315,7 +315,7 @@ TEST(what_others_write_meanwhile_stays)
 	/* The removal happens although nothing comes after the Mark. */
 	assert_int_equal(import_feed(importer, ary_bytes_of("{\"cmd\":\"Mark\"}\n"), 100),
 			 ARY_IMPORTER_TAKEN);
-	/* The store takes this write after those of the intake. */
+	/* The store takes this write after those of the importer. */
 	store_test_set(test, "c", "1");
 	store_test_expect(test, "a", NULL);
 	store_test_expect(test, "b", "2");
@@ -333,7 +333,7 @@ TEST(what_others_write_between_two_resets_stays)
 	assert_int_equal(import_feed(importer,
 				     ary_bytes_of("{\"cmd\":\"Reset\",\"prefix\":\"a\"}\n"), 100),
 			 ARY_IMPORTER_TAKEN);
-	/* The intake does what a line asks for when the next one begins. */
+	/* The importer applies a line when the next one begins. */
 	assert_int_equal(import_feed(importer, ary_bytes_of("{"), 1), ARY_IMPORTER_TAKEN);
 	store_test_set(test, "a2", "1");
 	assert_int_equal(import_feed(importer,
@@ -479,7 +479,8 @@ TEST(a_log_makes_the_same_store)
 	ary_buf_release(&log);
 }
 
-/* An intake that is closed early still does what it has begun, and gives all memory back. */
+/* An importer that is closed early still completes the writes that it has begun, and frees all
+ * memory. */
 TEST(writes_in_progress_outlive_the_importer)
 {
 	struct store_test *test = *state;

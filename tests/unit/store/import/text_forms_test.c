@@ -119,9 +119,9 @@ static struct ary_buf packed(struct ary_bytes text, enum packing packing)
 	return out;
 }
 
-/* ---- Intakes ---- */
+/* ---- Importers ---- */
 
-/* Gives TEXT to an intake, up to CHUNK bytes at a time. */
+/* Feeds TEXT to an importer, up to CHUNK bytes at a time. */
 static struct ary_importer_report take(struct store_test *test, struct ary_bytes text,
 				       unsigned chunk)
 {

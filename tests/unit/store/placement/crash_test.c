@@ -76,7 +76,7 @@ static bool check_state(void *context, struct sim_disk *state)
 	ary_placements_release(placements);
 	assert_int_equal(ary_store_get(store, ary_bytes_of("x"), &value, NULL), ARY_OK);
 	ary_value_release(&value);
-	/* A store that did not get its first place can still get it. */
+	/* A store that did not get its first placement can still get it. */
 	assert_int_equal(take(store, &first).status, is_here ? ARY_OK : ARY_CONFLICT);
 	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
 	sim_env_release(&sim);

@@ -331,7 +331,7 @@ TEST(placement_map_changes_only_with_a_move)
 	assert_int_equal(state_of(&a, ARY_PLACEMENT_KEY), ARY_PLACEMENT_HERE);
 }
 
-/* ---- Logs ---- */
+/* ---- Segments ---- */
 
 static bool has_version(const char *log, const char *version)
 {

@@ -32,7 +32,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-/* Makes a cluster of the two. The first one leads. */
+/* Makes a cluster of the two nodes. The first one is the leader. */
 static void found(void)
 {
 	node_open(&one);

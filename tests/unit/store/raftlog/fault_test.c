@@ -16,17 +16,17 @@
 enum { KEYS = 8, PART_BYTES = 300, LARGE_BYTES = 2 * PART_BYTES + 1 };
 enum { TRIES_MIN = 10, TRIES_MAX = 5000 };
 
-/* What another machine sends. */
+/* Records that a leader sends. */
 struct records {
 	struct ary_buf lines;
 	uint64_t last;
 };
 
 static struct tmpdir made_dir;
-static char made_path[TMPDIR_PATH_BYTES]; /* a store of one machine, with some keys */
-static uint64_t founded;		  /* the seq of the last record of the founding machine */
+static char made_path[TMPDIR_PATH_BYTES]; /* a store with some keys that is not replicated */
+static uint64_t founded;		  /* the seq of the founding node's last record */
 static struct records early;
-static struct records middle; /* these fill a log */
+static struct records middle; /* these fill a segment */
 static struct records late;
 
 /* Takes what LEADER has sent since the last call. */
@@ -91,7 +91,7 @@ static int release_records(void **state)
 
 GROUP(make_records, release_records);
 
-/* What the machine has done. */
+/* What the node has done. */
 struct done {
 	uint64_t confirmed; /* it has said that it has the records up to here */
 	bool has_led;	    /* it has acknowledged a write */
@@ -151,7 +151,7 @@ static enum ary_status live(struct node *node, struct done *done)
 	return status;
 }
 
-/* Nothing fails any more: the machine has what it has confirmed, and works. */
+/* With no more faults, checks that the node has all that it has acknowledged, and works. */
 static void expect_all(struct node *node, const struct done *done)
 {
 	struct ary_replicated_log log;

@@ -33,7 +33,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-/* LEADER leads, with some keys from the time before, and OTHER has a copy. */
+/* Founds a cluster: `leader` is the leader, with some keys from before, and `other` has a copy. */
 static void found(void)
 {
 	store_test_open(&leader.test);
@@ -52,8 +52,8 @@ static void expect_same(void)
 	struct ary_buf ours = store_portrait(leader.test.store);
 	struct ary_buf theirs = store_portrait(other.test.store);
 
-	/* The last line has the figures of the logs. They differ, as each machine writes its own
-	 * Marks. */
+	/* The last line has the statistics of the segments. They differ, as each node writes its
+	 * own Marks. */
 	*strrchr((char *)ours.data, '\n') = '\0';
 	*strrchr((char *)theirs.data, '\n') = '\0';
 	assert_string_equal((char *)ours.data, (char *)theirs.data);
@@ -173,7 +173,7 @@ TEST(logs_are_sealed_and_merged_on_each_node)
 	assert_int_equal(store_test_verify(&leader.test, &report, NULL), ARY_OK);
 }
 
-/* Most machines are gone. The one that is left begins a new cluster with all that it has. */
+/* The quorum is lost. The node that is left founds a new cluster with all that it has. */
 TEST(a_node_that_is_left_founds_a_new_cluster)
 {
 	struct ary_replicated_log log;
@@ -253,7 +253,7 @@ TEST(a_new_term_ends_uploads)
 	struct ary_write write = {.op = ARY_WRITE_SET,
 				  .key = ary_bytes_of("large"),
 				  .upload = upload};
-	/* The other machines have given up the part. */
+	/* The other nodes have dropped the part. */
 	node_become_leader(&leader, 3);
 	assert_int_equal(ary_store_write(leader.test.store, &write), ARY_BUSY);
 	ary_upload_close(upload);
@@ -275,7 +275,7 @@ TEST(an_upload_in_a_group_that_took_too_long_is_dropped)
 	leader.loses = true;
 	assert_int_equal(ary_store_write(leader.test.store, &write), ARY_UNCERTAIN);
 	ary_upload_close(upload);
-	/* It leads all the time. */
+	/* The node stays the leader all the time. */
 	leader.loses = false;
 	node_commit(&leader, UINT64_MAX);
 	store_test_set(&leader.test, "a", "1");

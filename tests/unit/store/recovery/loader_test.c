@@ -11,7 +11,7 @@
 
 EACH(store_test_setup, store_test_teardown);
 
-/* Some 12 MiB in logs of 3 MiB: more than what one thread loads by itself. */
+/* Some 12 MiB in segments of 3 MiB: more than what one thread loads by itself. */
 enum { KEYS = 5000, WRITES = 12000, VALUE_BYTES = 1000, ROTATE_BYTES = 3 << 20, TRIES_MIN = 60 };
 
 static const char *key_of(int i, char text[16])
@@ -34,7 +34,7 @@ static bool is_removal(int i)
 	return i % 5 == 4;
 }
 
-/* Keys are written over, and removed, in the same log and in later ones. */
+/* Keys are written over, and removed, in the same segment and in later ones. */
 static void write_all(struct store_test *test)
 {
 	char key[16];

@@ -32,7 +32,7 @@ static void open_as_verified(struct store_test *test)
 	assert_int_equal(stats.recovered_records, report.lines);
 }
 
-/* Opens a store with small logs and writes until the first one is sealed. */
+/* Opens a store with small segments and writes until the first one is sealed. */
 static void fill_first_log(struct store_test *test)
 {
 	test->options.rotate_bytes = 500;

@@ -42,7 +42,7 @@ struct copier {
 	int next;
 	int file;	      /* the open one; -1: none */
 	struct ary_buf bytes; /* what was read of it */
-	unsigned pause;	      /* a piece is read at one call in so many */
+	unsigned pause;	      /* a chunk is read at one of this many calls */
 	int passes;	      /* still to come; the copy of an earlier one is kept */
 	bool is_done;
 	int first; /* the number of the last write before the last pass */
@@ -116,7 +116,8 @@ static void open_next(void)
 	copier.next += copier.file < 0;
 }
 
-/* Reads a piece of the open file, as large as WATERMARK at least. At its end, the copy gets it. */
+/* Reads a chunk of the open file, at least as large as WATERMARK. At the end of the file, adds it
+ * to the copy. */
 static void read_chunk(void)
 {
 	size_t size = 512 + (size_t)sim_draw(&copier.random, 4000);
@@ -280,15 +281,15 @@ TEST(copy_of_a_running_store_is_the_store_at_one_point_in_time_or_refused)
 	assert_in_range(opened, 1, rounds - 1);
 }
 
-/* ---- Copies that are known to mix two moments ---- */
+/* ---- Copies that are known to mix two points in time ---- */
 
 static const char *beside(const char *name, char out[TMPDIR_PATH_BYTES])
 {
 	return tmpdir_join(&store.tmpdir, name, out);
 }
 
-/* Copies the logs as they are now, but takes log NAME from the copy "before". The result must be
- * refused with WORDS. */
+/* Copies the segments as they are now, but takes segment NAME from the copy "before". The result
+ * must be refused with WORDS. */
 static void expect_mixture_refused(const char *name, const char *const words[3])
 {
 	struct store_test copy = store;

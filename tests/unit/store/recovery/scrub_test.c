@@ -25,8 +25,8 @@ static bool await_damage(struct store_test *test)
 	return store_test_stats(test).read_only;
 }
 
-/* What an open without it would have refused is found, in a sealed log as in the last one, and ends
- * writing. */
+/* The scrub finds the damage that an open without SNAPSHOT would have refused, in a sealed segment
+ * as in the last one. The store becomes read-only. */
 static void find_damage(struct store_test *test, uint64_t rotate_bytes)
 {
 	test->options.checkpoint_bytes_min = LISTED_BYTES_MIN;
@@ -100,14 +100,15 @@ TEST(logs_that_are_replaced_are_released)
 	store_test_fill(test, KEYS);
 	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
 	assert_true(store_test_stats(test).logs < logs);
-	/* The proof may hold one for as long as it takes to read that. */
+	/* The scrub may keep a removed segment open for as long as it reads that segment. */
 	for (int i = 0; i < WAIT_TRIES && count_nameless() > 0; i++)
 		ary_thread_sleep(WAIT_MS);
 	assert_int_equal(count_nameless(), 0);
 	assert_false(store_test_stats(test).read_only);
 }
 
-/* Writes go on meanwhile, also in the log that is read, and it may end at any time. */
+/* Writes go on during the scrub, also to the segment that it reads, and the scrub may be stopped at
+ * any time. */
 TEST(proof_is_in_nobodys_way)
 {
 	struct store_test *test = *state;
@@ -131,14 +132,15 @@ TEST(proof_is_in_nobodys_way)
 
 static _Thread_local bool is_own_thread;
 
-/* A log that another thread reads is read by the proof. */
+/* Fails the scrub's read of 0.log. Any read by another thread than the test's is the scrub's. */
 static void fail_proof(void *context, enum fault_kind kind, const char *name)
 {
 	if (!is_own_thread && kind == FAULT_FILE_READ && strcmp(name, "0.log") == 0)
 		fault_env_fail(context, (struct fault){.kind = kind, .name = "0.log", .nth = 1});
 }
 
-/* Opens the store while its log cannot be proved, waits until that was tried, and closes it. */
+/* Opens the store while its segment cannot be scrubbed, waits until that was tried, and closes
+ * it. */
 static void open_without_proof(struct store_test *test)
 {
 	is_own_thread = true;

@@ -13,7 +13,8 @@
 
 EACH(store_test_setup, store_test_teardown);
 
-/* Lists all logs but the last one. The thread that does so in a running store is stopped before. */
+/* Writes a SNAPSHOT that lists all segments but the last one. First stops the compaction thread,
+ * which does that in a running store. */
 static struct ary_buf write_snapshot(struct store_test *test)
 {
 	ary_compactor_stop(test->store);
@@ -23,8 +24,8 @@ static struct ary_buf write_snapshot(struct store_test *test)
 	return file_read(test->path, ARY_FILENAME_SNAPSHOT);
 }
 
-/* An older copy takes the place of the logs. It grows, and is compacted, until each log that
- * SNAPSHOT names is as it was, or in a merge that is new enough. */
+/* An older copy replaces the segments. It grows, and is compacted, until each segment that SNAPSHOT
+ * names is as it was, or in a merge that is new enough. */
 TEST(older_logs_do_not_grow_into_it)
 {
 	struct store_test *test = *state;
@@ -57,8 +58,8 @@ TEST(older_logs_do_not_grow_into_it)
 	ary_buf_release(&snapshot);
 }
 
-/* A copy has a log from before it was merged again, and a SNAPSHOT from after that. This lists the
- * log with the removals, so a start with it would not read them. */
+/* A copy has a segment from before its last merge, and a SNAPSHOT from after that merge. SNAPSHOT
+ * lists the segment with the removals, so a start with it would not read them. */
 TEST(log_from_before_its_last_merge_is_noticed)
 {
 	struct store_test *test = *state;

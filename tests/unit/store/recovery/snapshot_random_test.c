@@ -276,7 +276,8 @@ static void compare_starts(void)
 		fflush(NULL);
 		_exit(1);
 	}
-	/* After a jump, the logs say the seq of the Mark, and a running store the one before it. */
+	/* After a jump of the seq, the segments state the seq of the Mark, and a running store the
+	 * one before it. */
 	assert_in_range(found.purged, expected.purged - (expected.purged > 0), expected.purged);
 	used += found.has_snapshot;
 	ary_buf_release(&with);
@@ -301,7 +302,7 @@ static void draw_options(void)
 	test.options.snapshot_ratio = 0;
 }
 
-/* Puts the logs of an older copy in the place of the present ones. */
+/* Replaces the present segments by those of an older copy. */
 static void return_to(const char *older)
 {
 	struct ary_buf snapshot = {0};
@@ -360,7 +361,7 @@ TEST(start_with_a_snapshot_is_one_without)
 	choices = (struct sim_random){seed};
 	for (uint64_t i = 0; i < rounds; i += ROUNDS_OF_STORE)
 		run_store(rounds - i < ROUNDS_OF_STORE ? rounds - i : ROUNDS_OF_STORE);
-	/* On a slow machine, few rounds may all be over before one has written a SNAPSHOT. */
+	/* On a slow host, a few rounds may all be over before one has written a SNAPSHOT. */
 	for (int i = 0; used == 0 && i < TRIES; i++)
 		run_store(ROUNDS_OF_STORE);
 	print_message("%u of %u starts used it\n", used, compared);

@@ -18,7 +18,8 @@
 #include "store/placement/placement.h"
 #include "store/recovery/snapshot.h"
 
-/* A log of parts is stale by half, because of its Marks. A quarter of this must be. */
+/* A segment of parts is half stale, because of its Marks. A requested compaction uses a quarter of
+ * this percentage, and so spares it. */
 enum { STALE_PERCENT = 300 };
 
 enum { LARGE_BYTES = 3000, STALE = 30, WRITES_MAX = 2000 };
@@ -56,7 +57,7 @@ static int teardown(void **state)
 
 EACH(setup, teardown);
 
-/* Fills more than a log with values that are replaced at once. */
+/* Fills more than a segment with values that are replaced at once. */
 static void write_stale(void)
 {
 	static const char value[] =
@@ -66,7 +67,8 @@ static void write_stale(void)
 		store_test_set(&node.test, "stale", value);
 }
 
-/* Lists all logs but the last one. The thread that does so in a running store is stopped before. */
+/* Writes a SNAPSHOT that lists all segments but the last one. First stops the compaction thread,
+ * which does that in a running store. */
 static void write_snapshot(void)
 {
 	struct ary_store *store = node.test.store;
@@ -77,7 +79,7 @@ static void write_snapshot(void)
 	assert_true(file_exists(node.test.path, ARY_FILENAME_SNAPSHOT));
 }
 
-/* Merges the logs that have stale values. SNAPSHOT stays as it is. */
+/* Merges the segments that have stale values. SNAPSHOT stays as it is. */
 static void merge_stale(void)
 {
 	node_reopen(&node);
@@ -133,7 +135,7 @@ TEST(a_start_knows_what_was_committed)
 	store_test_expect(&node.test, "key", "new");
 }
 
-/* Damages the log that has KEY, which SNAPSHOT lists, and opens the store. */
+/* Damages the segment that has KEY, which SNAPSHOT lists, and opens the store. */
 static void open_damaged(const char *key)
 {
 	/* An open verifies the last 4096 bytes. */
@@ -155,7 +157,7 @@ static void open_damaged(const char *key)
 	assert_int_equal(store_test_stats(&node.test).recovered_torn_bytes, 0);
 }
 
-/* A cluster's store gets from the other machines what an open finds damaged. */
+/* If an open finds damage, a replicated store gets the data from the other nodes. */
 static void expect_open_finds_damage(void)
 {
 	assert_false(file_exists(node.test.path, ARY_FILENAME_SNAPSHOT));
@@ -211,8 +213,8 @@ TEST(a_follower_writes_one_too)
 	node_end(&other);
 }
 
-/* The record that says so is in a listed log. After a copy from another machine, the next log may
- * lack the version, so SNAPSHOT has it, too. */
+/* The record with the placement is in a segment that SNAPSHOT lists. After a copy from another
+ * node, the next segment may lack the format version, so SNAPSHOT has it, too. */
 TEST(a_start_knows_that_the_cluster_has_placements)
 {
 	const struct ary_placement_step step = {

@@ -32,7 +32,8 @@ static void set_until(struct store_test *test, const char *key, uint64_t expires
 	assert_int_equal(ary_store_write(test->store, &write), ARY_OK);
 }
 
-/* Writes what differs: many keys in several logs, some merged, values that go, end, are large. */
+/* Writes varied data: many keys in several segments, some of them merged, and values that are
+ * removed, expire, or are large. */
 static void fill(struct store_test *test)
 {
 	uint64_t now_ms = ary_wall_ms(test->options.env);
@@ -164,7 +165,7 @@ TEST(expired_value_waits_for_its_record)
 	store_test_expect(test, "ends", NULL);
 }
 
-/* A close begins a log for its last lines, so that all others are listed. */
+/* A close begins a segment for its last lines, so that all others are listed. */
 TEST(only_later_logs_are_read)
 {
 	struct store_test *test = *state;
@@ -188,7 +189,7 @@ TEST(only_later_logs_are_read)
 	ary_buf_release(&expected);
 }
 
-/* A merge leaves it as it is. The next start reads the merged logs, and no others. */
+/* A merge leaves SNAPSHOT as it is. The next start reads the merged segments, and no others. */
 TEST(merged_logs_are_read)
 {
 	struct store_test *test = *state;
@@ -213,7 +214,7 @@ TEST(merged_logs_are_read)
 	ary_buf_release(&expected);
 }
 
-/* While the store runs, one is written after a log is sealed. */
+/* While the store runs, SNAPSHOT is written after a segment is sealed. */
 TEST(killed_store_has_one)
 {
 	struct store_test *test = *state;
@@ -229,8 +230,8 @@ TEST(killed_store_has_one)
 	store_test_expect_filled(test, KEYS);
 }
 
-/* A merge made everything before it durable. So if it is the last log, nothing was lost, whatever
- * the mode in the logs before it, which a start with SNAPSHOT does not read. */
+/* A merge made everything before it durable. So if it is the last segment, nothing was lost,
+ * whatever the mode in the segments before it, which a start with SNAPSHOT does not read. */
 TEST(last_merge_needs_no_jump)
 {
 	struct store_test *test = *state;
@@ -276,7 +277,7 @@ TEST(full_compaction_removes_it)
 	ary_buf_release(&expected);
 }
 
-/* Whether a log has lines that are not synced, and had them when SNAPSHOT got its name. */
+/* Whether a segment has lines that are not synced, and had them when SNAPSHOT got its name. */
 struct watch {
 	_Atomic bool is_dirty;
 	_Atomic bool was_dirty;
@@ -319,7 +320,7 @@ TEST(later_log_is_synced_first)
 	fault_env_set_hook(test->faults, NULL, NULL);
 }
 
-/* The name of a new log may be the one that is not on disk. */
+/* The name of a new segment may be the one that is not on disk. */
 TEST(unsynced_name_ends_writing)
 {
 	struct store_test *test = *state;
@@ -387,7 +388,7 @@ TEST(one_of_another_version_is_ignored)
 	ary_buf_release(&expected);
 }
 
-/* Without the later log, the values there are gone, and older ones are back. */
+/* Without the later segment, the values there are gone, and older ones are back. */
 TEST(log_that_became_shorter_is_noticed)
 {
 	struct store_test *test = *state;

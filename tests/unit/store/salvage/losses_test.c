@@ -65,7 +65,7 @@ static const struct ary_loss *find(enum ary_loss_kind kind)
 	return NULL;
 }
 
-/* Changes a byte of TEXT in the log NAME, which has it. */
+/* Changes a byte of TEXT in the segment NAME, which has it. */
 static void damage(struct store_test *test, const char *name, const char *text)
 {
 	struct ary_buf log = file_read(test->path, name);
@@ -249,7 +249,8 @@ TEST(lines_behind_a_large_hole_are_found)
 	store_test_expect_filled(test, 3);
 }
 
-/* A log of another store is among the logs. Its lines have numbers that were used before. */
+/* A segment of another store is among the segments. Its lines have numbers that were used
+ * before. */
 TEST(a_log_of_another_store_is_listed)
 {
 	struct store_test *test = *state;
@@ -314,8 +315,8 @@ TEST(the_new_store_goes_on_above_all_numbers)
 	store_test_expect(test, "key", "2");
 }
 
-/* The new store still has values that were removed. A compaction that does not reach their log must
- * keep the removals. */
+/* The new store still has values that were removed. A compaction that does not reach their segment
+ * must keep the removals. */
 TEST(compactions_bring_nothing_back)
 {
 	struct store_test *test = *state;
@@ -342,8 +343,8 @@ TEST(compactions_bring_nothing_back)
 	store_test_expect_filled(test, 30);
 }
 
-/* Opens the store at PATH after a salvage that failed. It is refused, has no log yet, or has all
- * KEYS, if only the last sync of a folder failed. */
+/* Opens the store at PATH after a salvage that failed. It is refused, has no segment yet, or has
+ * all KEYS, if only the last sync of a folder failed. */
 static void expect_no_part(struct store_test *test, const char *path, uint64_t keys)
 {
 	struct ary_store_options options = test->options;

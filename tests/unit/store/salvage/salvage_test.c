@@ -45,7 +45,7 @@ struct salvage_case {
 	size_t line_count;
 	struct ary_loss losses[LOSSES_MAX];
 	size_t loss_count;
-	uint64_t logs_max;	  /* the most logs that a new store had */
+	uint64_t logs_max;	  /* the most segments that a new store had */
 	struct fault_env *faults; /* only skips syncs */
 	struct tmpdir tmpdir;
 	char path[TMPDIR_PATH_BYTES];
@@ -157,7 +157,8 @@ static uint64_t seq_kept(const struct salvage_case *c, struct ary_bytes key)
 
 /* ---- The new store ---- */
 
-/* Returns all logs of the new store, one after the other, and how many there are. Returns owned. */
+/* Returns all segments of the new store, one after the other, and how many there are. Returns
+ * owned. */
 static struct ary_buf read_new_logs(const struct salvage_case *c, uint64_t *count_out)
 {
 	struct ary_buf all = {0};
@@ -196,7 +197,8 @@ static void check_lines(struct salvage_case *c)
 	}
 	if (logs > c->logs_max)
 		c->logs_max = logs;
-	/* The first line of a log and its Seal are its own, and a Mark states the latest time. */
+	/* The first line of a segment and its Seal are its own, and a Mark states the latest
+	 * time. */
 	wanted += 2 * logs + 1;
 	if (lines != wanted)
 		GIVE_UP(c, "the new store has %llu lines instead of %zu", (unsigned long long)lines,
@@ -237,7 +239,7 @@ static void check_values(struct salvage_case *c)
 	options.path = c->new_path;
 	options.compact_stale_bytes = 0;
 	options.tombstone_ms = 0;
-	/* So that some logs are merged, and others stay as they are. */
+	/* So that some segments are merged, and others stay as they are. */
 	options.merge_bytes_max = 1000;
 	for (int round = 0; round < 2; round++) {
 		if (ary_store_open(&options, &store, &err) != ARY_OK)
@@ -258,8 +260,8 @@ static void note_loss(void *context, const struct ary_loss *loss)
 	c->losses[c->loss_count++] = *loss;
 }
 
-/* Whether the list says that a line with SEQ may be lost. If the lines around a place are not where
- * they belong, it says that it is unknown which lines were there. */
+/* Whether the list says that a line with SEQ may be lost. If the lines around a damaged range are
+ * not where they belong, the list says that it is unknown which lines were there. */
 static bool is_listed(const struct salvage_case *c, uint64_t seq)
 {
 	for (size_t i = 0; i < c->loss_count; i++) {
@@ -284,7 +286,7 @@ static bool is_same(const struct salvage_case *c, const char *name)
 	       ary_bytes_equal(ary_buf_view(before), ary_buf_view(after));
 }
 
-/* If the damage has hit no log, the list is empty. */
+/* If the damage has hit no segment, the list is empty. */
 static void check_empty(const struct salvage_case *c)
 {
 	for (size_t i = 0; i < c->whole.cache.count; i++) {
@@ -398,7 +400,7 @@ static void damage_some(struct sim_disk *disk, struct sim_random *random)
 	}
 }
 
-/* Returns a whole sector of a log, or NULL if no log was found that has one. */
+/* Returns a whole sector of a segment, or NULL if no segment was found that has one. */
 static uint8_t *draw_sector(struct sim_disk *disk, struct sim_random *random)
 {
 	for (int i = 0; i < 100; i++) {
@@ -410,7 +412,7 @@ static uint8_t *draw_sector(struct sim_disk *disk, struct sim_random *random)
 	return NULL;
 }
 
-/* Writes a sector of a log to a wrong place. */
+/* Writes a sector of a segment to a wrong location. */
 static void misplace(struct sim_disk *disk, struct sim_random *random)
 {
 	const uint8_t *from = draw_sector(disk, random);

@@ -110,7 +110,7 @@ TEST(later_version_is_no_damage_and_not_fine)
 	assert_int_equal(told.logs[0].status, ARY_UNSUPPORTED);
 }
 
-/* Each log in turn is the one that cannot be read; the others are, with the same counts. */
+/* Each segment in turn cannot be read. The others are still verified, with the same counts. */
 TEST(log_that_cannot_be_read_does_not_stop_it)
 {
 	struct store_test *test = *state;
@@ -224,7 +224,7 @@ TEST(what_is_no_store_is_not_found)
 	struct told told;
 
 	assert_int_equal(verify(test, &told, &report, &err), ARY_NOT_FOUND);
-	/* A store of no log at all is one, and fine. */
+	/* A store without any segment is valid. */
 	store_test_open(test);
 	store_test_close(test);
 	assert_int_equal(verify(test, &told, &report, &err), ARY_OK);
