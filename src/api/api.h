@@ -96,7 +96,7 @@ struct ary_budget *ary_api_flight_bytes(struct ary_api *api);
  * half of flight_bytes_max, so that clients that only announce long bodies cannot starve other
  * clients. The http layer acquires and releases these bytes. Returns borrowed until API is
  * destroyed. */
-struct ary_budget *ary_api_chunk_bytes(struct ary_api *api);
+struct ary_budget *ary_api_long_body_bytes(struct ary_api *api);
 
 /* The budget that limits the number of change feed clients, at one slot each. A step that returns
  * HIJACK has acquired one slot. Returns borrowed until API is destroyed. */

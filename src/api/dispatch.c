@@ -41,7 +41,7 @@ struct ary_api *ary_api_create(const struct ary_api_options *options)
 	api->options.host_names = api->host_names;
 	api->routes = &ary_routes;
 	ary_budget_init(&api->flight_bytes, options->flight_bytes_max);
-	ary_budget_init(&api->chunk_bytes, options->flight_bytes_max / 2);
+	ary_budget_init(&api->long_body_bytes, options->flight_bytes_max / 2);
 	ary_budget_init(&api->watchers, options->watchers_max);
 	ary_request_ids_init(&api->request_ids, options->env);
 	ary_compressor_init(&api->compressor, options->gzip_bytes_min);
@@ -58,7 +58,7 @@ void ary_api_destroy(struct ary_api *api)
 	free(api->cors_origin);
 	free(api->host_names);
 	ary_compressor_release(&api->compressor);
-	ary_request_stats_destroy(atomic_load(&api->traffic));
+	ary_request_stats_destroy(atomic_load(&api->request_stats));
 	ary_tokens_destroy(api->tokens);
 	ary_mutex_release(&api->tokens_lock);
 	free(api);
@@ -456,8 +456,8 @@ enum ary_step ary_api_admit(struct ary_api *api, struct ary_call *call)
 static void refuse_bytes(struct ary_api *api, struct ary_call *call)
 {
 	bool is_long = call->chunk_bytes > 0 &&
-		       !ary_budget_fits(&api->chunk_bytes, call->chunk_bytes);
-	const struct ary_budget *budget = is_long ? &api->chunk_bytes : &api->flight_bytes;
+		       !ary_budget_fits(&api->long_body_bytes, call->chunk_bytes);
+	const struct ary_budget *budget = is_long ? &api->long_body_bytes : &api->flight_bytes;
 
 	(void)ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES,
 				  "%llu of %llu bytes%s are in use",

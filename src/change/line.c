@@ -215,7 +215,7 @@ static enum ary_status decode_tagged(struct ary_fields *fields, json_t *root,
 
 /* Whether the `crc` in FIELDS equals the checksum of OWN, our canonical encoding of the same
  * line. */
-static bool has_their_checksum(const struct ary_fields *fields, const struct ary_buf *own)
+static bool checksum_matches(const struct ary_fields *fields, const struct ary_buf *own)
 {
 	static const char before[] = ",\"crc\":\"";
 	const uint8_t *trailer = own->data + own->size - ARY_RECORD_TRAILER_BYTES;
@@ -244,7 +244,7 @@ static enum ary_status rewrite_feed_line(const struct ary_fields *fields, struct
 	mark.has_elsewhere = out->elsewhere;
 	bool done = out->op == ARY_CHANGE_RESET ? ary_feed_line_reset(out->key, mark.time_ms, own)
 						: ary_feed_line_mark(&mark, own);
-	if (done && mark.has_elsewhere && !has_their_checksum(fields, own)) {
+	if (done && mark.has_elsewhere && !checksum_matches(fields, own)) {
 		own->size = 0;
 		mark.has_old_order = true;
 		done = ary_feed_line_mark(&mark, own);
@@ -283,7 +283,7 @@ static enum ary_status decode_rewritten(const struct ary_fields *fields, struct 
 		status = rewrite_feed_line(fields, &own, &change);
 	else
 		status = rewrite_log_line(fields, line, &own, &change);
-	if (status == ARY_OK && has_their_checksum(fields, &own))
+	if (status == ARY_OK && checksum_matches(fields, &own))
 		*out = change;
 	else if (status != ARY_NO_MEMORY)
 		status = ary_fail(fields->err, ARY_CORRUPT,

@@ -44,17 +44,17 @@ size_t ary_cluster_peer_of(struct ary_cluster *cluster, uint64_t id)
 
 struct ary_store *ary_cluster_enter(struct ary_cluster *cluster)
 {
-	ary_flight_enter(&cluster->peer_requests);
+	ary_wait_group_enter(&cluster->peer_requests);
 	struct ary_store *store = atomic_load(&cluster->is_closed) ? NULL
 								   : atomic_load(&cluster->store);
 	if (store == NULL)
-		ary_flight_leave(&cluster->peer_requests);
+		ary_wait_group_leave(&cluster->peer_requests);
 	return store;
 }
 
 void ary_cluster_leave(struct ary_cluster *cluster)
 {
-	ary_flight_leave(&cluster->peer_requests);
+	ary_wait_group_leave(&cluster->peer_requests);
 }
 
 void ary_cluster_close_gate(struct ary_cluster *cluster)
@@ -62,7 +62,7 @@ void ary_cluster_close_gate(struct ary_cluster *cluster)
 	atomic_store(&cluster->is_closed, true);
 	/* Do not wait for a peer that is copying our store: it may have vanished. */
 	ary_peers_abort_copies(cluster->peers);
-	while (!ary_flight_wait(&cluster->peer_requests, 1000))
+	while (!ary_wait_group_wait(&cluster->peer_requests, 1000))
 		continue;
 	ary_forwards_close_uploads(&cluster->forwards);
 }
@@ -271,7 +271,7 @@ enum ary_status ary_cluster_start(const struct ary_cluster_options *options,
 	ary_mutex_init(&cluster->lock);
 	ary_cond_init(&cluster->changed);
 	ary_inbox_init(&cluster->inbox);
-	ary_flight_init(&cluster->peer_requests);
+	ary_wait_group_init(&cluster->peer_requests);
 	ary_forwards_init(&cluster->forwards, cluster);
 	ary_read_index_init(&cluster->read_index, cluster);
 	ary_membership_init(&cluster->membership, cluster);
@@ -305,7 +305,7 @@ void ary_cluster_stop(struct ary_cluster *cluster)
 	ary_forwards_release(&cluster->forwards);
 	ary_read_index_release(&cluster->read_index);
 	ary_membership_release(&cluster->membership);
-	ary_flight_release(&cluster->peer_requests);
+	ary_wait_group_release(&cluster->peer_requests);
 	ary_inbox_release(&cluster->inbox);
 	ary_cond_release(&cluster->changed);
 	ary_mutex_release(&cluster->lock);
@@ -337,15 +337,16 @@ void ary_cluster_prepare(struct ary_cluster *cluster, struct ary_store_options *
 
 /* A leadership transfer gives up when no successor has been reachable for this long. The delay
  * leaves time for a reconnect. */
-enum { ALONE_MS = 500 };
+enum { NO_SUCCESSOR_MS = 500 };
 
 /* Returns when to stop waiting for a leadership transfer: at END_MS, or earlier if no successor is
  * reachable. */
 static uint64_t transfer_deadline_ms(const struct ary_cluster *cluster, uint64_t end_ms)
 {
-	uint64_t alone_ms = atomic_load(&cluster->alone_ms);
+	uint64_t no_successor_ms = atomic_load(&cluster->no_successor_ms);
 
-	return alone_ms != 0 ? ary_min_u64(end_ms, alone_ms + ALONE_MS) : end_ms;
+	return no_successor_ms != 0 ? ary_min_u64(end_ms, no_successor_ms + NO_SUCCESSOR_MS)
+				    : end_ms;
 }
 
 void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeout_ms)
@@ -356,7 +357,7 @@ void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeo
 
 	if (store == NULL)
 		return;
-	atomic_store(&cluster->alone_ms, 0);
+	atomic_store(&cluster->no_successor_ms, 0);
 	ary_mutex_lock(&cluster->lock);
 	bool is_leader = cluster->view.is_leader;
 	cluster->is_stepping_down = is_leader;

@@ -136,9 +136,9 @@ struct ary_cluster {
 	/* since when a write has been waiting for a quorum; 0: none is waiting */
 	_Atomic uint64_t uncommitted_ms;
 	/* since when a leadership transfer has found no successor; 0: it found one */
-	_Atomic uint64_t alone_ms;
-	struct ary_replicator replicator; /* the callbacks for the store */
-	struct ary_flight peer_requests;  /* counts the threads that use the store for a peer */
+	_Atomic uint64_t no_successor_ms;
+	struct ary_replicator replicator;    /* the callbacks for the store */
+	struct ary_wait_group peer_requests; /* counts the threads that use the store for a peer */
 	_Atomic bool is_closed; /* shutdown has begun: no new peer request may use the store */
 	_Atomic bool is_broken; /* this node has failed and left Raft; no request may wait */
 

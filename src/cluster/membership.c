@@ -23,8 +23,8 @@ enum {
 	VOTER_LAG_MAX = 10000,
 };
 
-struct ary_member_request {
-	STAILQ_ENTRY(ary_member_request) link;
+struct ary_queued_request {
+	STAILQ_ENTRY(ary_queued_request) link;
 	struct ary_write *write;
 	enum ary_member_op op;
 	char address[ARY_MEMBER_ADDRESS_BYTES];	  /* the member's, or the new node's */
@@ -68,7 +68,7 @@ static bool copy_address(struct ary_bytes from, char out[ARY_MEMBER_ADDRESS_BYTE
 
 void ary_membership_begin(struct ary_membership *membership, struct ary_write *write)
 {
-	struct ary_member_request *request = ARY_NEW(struct ary_member_request);
+	struct ary_queued_request *request = ARY_NEW(struct ary_queued_request);
 	const struct ary_membership_request *change = write->membership;
 
 	request->write = write;
@@ -93,19 +93,19 @@ void ary_membership_begin(struct ary_membership *membership, struct ary_write *w
 		ary_membership_abort_all(membership);
 }
 
-static struct ary_member_request *first_of(struct ary_membership *membership)
+static struct ary_queued_request *first_of(struct ary_membership *membership)
 {
 	ary_mutex_lock(&membership->lock);
-	struct ary_member_request *request = STAILQ_FIRST(&membership->requests);
+	struct ary_queued_request *request = STAILQ_FIRST(&membership->requests);
 	ary_mutex_unlock(&membership->lock);
 	return request;
 }
 
 /* Removes the first request from the queue, and returns it owned. NULL: the queue is empty. */
-static struct ary_member_request *take_first(struct ary_membership *membership)
+static struct ary_queued_request *take_first(struct ary_membership *membership)
 {
 	ary_mutex_lock(&membership->lock);
-	struct ary_member_request *request = STAILQ_FIRST(&membership->requests);
+	struct ary_queued_request *request = STAILQ_FIRST(&membership->requests);
 	if (request != NULL)
 		STAILQ_REMOVE_HEAD(&membership->requests, link);
 	ary_mutex_unlock(&membership->lock);
@@ -113,7 +113,7 @@ static struct ary_member_request *take_first(struct ary_membership *membership)
 }
 
 /* Completes REQUEST (taken) with STATUS. The error text of a failure is already in its write. */
-static void finish_request(struct ary_membership *membership, struct ary_member_request *request,
+static void finish_request(struct ary_membership *membership, struct ary_queued_request *request,
 			   enum ary_status status)
 {
 	membership->adding = SIZE_MAX;
@@ -127,7 +127,7 @@ static void finish_first(struct ary_membership *membership, enum ary_status stat
 }
 
 /* Fails REQUEST (taken), which this node cannot finish. */
-static void give_up(struct ary_membership *membership, struct ary_member_request *request)
+static void give_up(struct ary_membership *membership, struct ary_queued_request *request)
 {
 	enum ary_status status = ARY_NOT_LEADER;
 
@@ -141,7 +141,7 @@ static void give_up(struct ary_membership *membership, struct ary_member_request
 
 void ary_membership_abort_all(struct ary_membership *membership)
 {
-	struct ary_member_request *request;
+	struct ary_queued_request *request;
 
 	while ((request = take_first(membership)) != NULL)
 		give_up(membership, request);
@@ -239,7 +239,7 @@ static enum ary_status propose(struct ary_membership *membership, const struct a
 
 struct attempt {
 	struct ary_membership *membership;
-	struct ary_member_request *request;
+	struct ary_queued_request *request;
 	struct ary_members members; /* a copy of the current members, to be edited */
 	uint64_t now_ms;
 	enum ary_status raft_status;
@@ -349,7 +349,7 @@ static enum ary_status remove_at(struct attempt *attempt, const char *address)
 
 static enum ary_status replace(struct attempt *attempt)
 {
-	struct ary_member_request *request = attempt->request;
+	struct ary_queued_request *request = attempt->request;
 	struct ary_error *err = &request->write->error;
 	const struct ary_member *member = find_at(&attempt->members, request->address);
 	bool has_same_address = strcmp(request->address, request->successor) == 0;
@@ -519,7 +519,7 @@ static void replace_lost(struct ary_membership *membership, uint64_t now_ms)
 }
 
 static enum ary_status run_first(struct ary_membership *membership,
-				 struct ary_member_request *request, uint64_t now_ms,
+				 struct ary_queued_request *request, uint64_t now_ms,
 				 struct ary_error *err)
 {
 	struct attempt attempt = {
@@ -541,7 +541,7 @@ static enum ary_status run_first(struct ary_membership *membership,
 /* Answers the first request if its change is committed. */
 static void finish_committed(struct ary_membership *membership)
 {
-	const struct ary_member_request *request = first_of(membership);
+	const struct ary_queued_request *request = first_of(membership);
 	struct ary_raft_view view;
 
 	ary_raft_view(membership->cluster->raft, &view);
@@ -561,7 +561,7 @@ enum ary_status ary_membership_run(struct ary_membership *membership, uint64_t n
 		return ARY_OK;
 	}
 	finish_committed(membership);
-	struct ary_member_request *request = first_of(membership);
+	struct ary_queued_request *request = first_of(membership);
 	if (!ary_raft_may_write(raft)) {
 		if (request != NULL && now_ms >= request->deadline_ms)
 			give_up(membership, take_first(membership));

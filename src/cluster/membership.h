@@ -25,7 +25,7 @@
 #include "store/store.h"
 
 struct ary_cluster;
-STAILQ_HEAD(ary_member_request_list, ary_member_request);
+STAILQ_HEAD(ary_queued_request_list, ary_queued_request);
 
 enum ary_member_op {
 	ARY_MEMBER_ADD,
@@ -47,7 +47,7 @@ struct ary_membership {
 	struct ary_cluster *cluster;
 	struct ary_mutex lock; /* guards `requests` */
 	/* the queued requests, oldest first; handled one at a time */
-	struct ary_member_request_list requests;
+	struct ary_queued_request_list requests;
 	size_t adding;	      /* the peer that is being added; SIZE_MAX: none */
 	uint64_t lost_due_ms; /* when to check again for members that lost entries */
 };

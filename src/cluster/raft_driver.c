@@ -346,11 +346,11 @@ enum ary_status ary_cluster_yield_leadership(struct ary_cluster *cluster, struct
 
 	if (best == SIZE_MAX)
 		best = find_successor(cluster, 0);
-	if (best == SIZE_MAX && atomic_load(&cluster->alone_ms) == 0)
-		atomic_store(&cluster->alone_ms, now_ms(cluster));
+	if (best == SIZE_MAX && atomic_load(&cluster->no_successor_ms) == 0)
+		atomic_store(&cluster->no_successor_ms, now_ms(cluster));
 	if (best == SIZE_MAX)
 		return ARY_OK;
-	atomic_store(&cluster->alone_ms, 0);
+	atomic_store(&cluster->no_successor_ms, 0);
 	return ary_raft_transfer_leadership(cluster->raft, now_ms(cluster), view->ids[best], err);
 }
 

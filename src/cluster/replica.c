@@ -14,7 +14,7 @@
 struct ary_replica {
 	struct ary_store *store;
 	struct ary_cluster *cluster; /* NULL: the store is standalone */
-	struct ary_flight writes;
+	struct ary_wait_group writes;
 	struct ary_mutex lock;
 	_Atomic bool closed; /* new writes are refused (shutdown); set under `lock` */
 };
@@ -23,7 +23,7 @@ struct ary_replica *ary_replica_solo(struct ary_store *store)
 {
 	struct ary_replica *replica = ARY_NEW(struct ary_replica);
 	replica->store = store;
-	ary_flight_init(&replica->writes);
+	ary_wait_group_init(&replica->writes);
 	ary_mutex_init(&replica->lock);
 	return replica;
 }
@@ -49,9 +49,9 @@ void ary_replica_destroy(struct ary_replica *replica)
 {
 	if (replica == NULL)
 		return;
-	ARY_CHECK(ary_flight_wait(&replica->writes, 0));
+	ARY_CHECK(ary_wait_group_wait(&replica->writes, 0));
 	ary_mutex_release(&replica->lock);
-	ary_flight_release(&replica->writes);
+	ary_wait_group_release(&replica->writes);
 	free(replica);
 }
 
@@ -68,19 +68,19 @@ static void write_done(struct ary_write *write)
 	struct ary_replica *replica = write->replica_context;
 	write->done = write->replica_done;
 	write->done(write);
-	ary_flight_leave(&replica->writes);
+	ary_wait_group_leave(&replica->writes);
 }
 
 /* Counts the write as in flight before checking `closed`. So once ary_replica_drain has found no
  * write in flight, none can follow. */
 void ary_replica_propose(struct ary_replica *replica, struct ary_write *write)
 {
-	ary_flight_enter(&replica->writes);
+	ary_wait_group_enter(&replica->writes);
 	if (atomic_load(&replica->closed)) {
 		write->status =
 			ary_fail(&write->error, ARY_SHUTDOWN, "the server is shutting down");
 		write->done(write);
-		ary_flight_leave(&replica->writes);
+		ary_wait_group_leave(&replica->writes);
 		return;
 	}
 	write->replica_done = write->done;
@@ -134,5 +134,5 @@ void ary_replica_leave_cluster(struct ary_replica *replica)
 
 enum ary_status ary_replica_drain(struct ary_replica *replica, uint64_t timeout_ms)
 {
-	return ary_flight_wait(&replica->writes, timeout_ms) ? ARY_OK : ARY_BUSY;
+	return ary_wait_group_wait(&replica->writes, timeout_ms) ? ARY_OK : ARY_BUSY;
 }

@@ -12,7 +12,7 @@
 
 enum { THREAD_NAME_BYTES = 16 }; /* the kernel's limit, with the terminator */
 
-/* The top bit of `count` in struct ary_flight: a thread waits for the count to reach 0. */
+/* The top bit of `count` in struct ary_wait_group: a thread waits for the count to reach 0. */
 static const size_t AWAITED = ~(SIZE_MAX >> 1);
 
 void ary_mutex_init(struct ary_mutex *mutex)
@@ -140,72 +140,72 @@ void ary_rwlock_unlock(struct ary_rwlock *lock)
 	ARY_CHECK(pthread_rwlock_unlock(&lock->lock) == 0);
 }
 
-void ary_flight_init(struct ary_flight *flight)
+void ary_wait_group_init(struct ary_wait_group *group)
 {
-	atomic_init(&flight->count, 0);
-	flight->has_emptied = false;
-	ary_mutex_init(&flight->mutex);
-	ary_cond_init(&flight->empty);
+	atomic_init(&group->count, 0);
+	group->has_emptied = false;
+	ary_mutex_init(&group->mutex);
+	ary_cond_init(&group->empty);
 }
 
-void ary_flight_release(struct ary_flight *flight)
+void ary_wait_group_release(struct ary_wait_group *group)
 {
-	ary_cond_release(&flight->empty);
-	ary_mutex_release(&flight->mutex);
+	ary_cond_release(&group->empty);
+	ary_mutex_release(&group->mutex);
 }
 
-void ary_flight_enter(struct ary_flight *flight)
+void ary_wait_group_enter(struct ary_wait_group *group)
 {
-	atomic_fetch_add(&flight->count, 1);
+	atomic_fetch_add(&group->count, 1);
 }
 
-/* A waiter that finds the count at 0 may free FLIGHT. So after the decrement, only the thread that
- * has cleared AWAITED touches FLIGHT; the waiter waits for that thread's signal. */
-void ary_flight_leave(struct ary_flight *flight)
+/* A waiter that finds the count at 0 may free GROUP. So after the decrement, only the thread that
+ * has cleared AWAITED touches GROUP; the waiter waits for that thread's signal. */
+void ary_wait_group_leave(struct ary_wait_group *group)
 {
-	size_t before = atomic_load(&flight->count);
+	size_t before = atomic_load(&group->count);
 	bool is_last;
 
 	do
 		is_last = before == (AWAITED | 1);
-	while (!atomic_compare_exchange_weak(&flight->count, &before, is_last ? 0 : before - 1));
+	while (!atomic_compare_exchange_weak(&group->count, &before, is_last ? 0 : before - 1));
 	if (!is_last)
 		return;
-	ary_mutex_lock(&flight->mutex);
-	flight->has_emptied = true;
-	ary_cond_signal(&flight->empty);
-	ary_mutex_unlock(&flight->mutex);
+	ary_mutex_lock(&group->mutex);
+	group->has_emptied = true;
+	ary_cond_signal(&group->empty);
+	ary_mutex_unlock(&group->mutex);
 }
 
 /* Sets AWAITED, so that the last thread to leave signals. False: nothing is in flight. */
-static bool set_awaited(struct ary_flight *flight)
+static bool set_awaited(struct ary_wait_group *group)
 {
-	size_t count = atomic_load(&flight->count);
+	size_t count = atomic_load(&group->count);
 
-	flight->has_emptied = false;
-	while (count != 0 && !atomic_compare_exchange_weak(&flight->count, &count, count | AWAITED))
+	group->has_emptied = false;
+	while (count != 0 && !atomic_compare_exchange_weak(&group->count, &count, count | AWAITED))
 		continue;
 	return count != 0;
 }
 
-bool ary_flight_wait(struct ary_flight *flight, uint64_t timeout_ms)
+bool ary_wait_group_wait(struct ary_wait_group *group, uint64_t timeout_ms)
 {
 	struct timespec deadline = deadline_in(timeout_ms, 1000);
 	bool is_empty = true;
 	bool in_time = true;
 
-	ary_mutex_lock(&flight->mutex);
+	ary_mutex_lock(&group->mutex);
 	/* Loops, because another thread may enter as soon as the count is 0. */
-	while (in_time && is_empty && set_awaited(flight)) {
-		while (in_time && !flight->has_emptied)
-			in_time = wait_until(&flight->empty, &flight->mutex, deadline);
+	while (in_time && is_empty && set_awaited(group)) {
+		while (in_time && !group->has_emptied)
+			in_time = wait_until(&group->empty, &group->mutex, deadline);
 		/* If AWAITED is already clear, the last thread to leave is about to signal. */
-		is_empty = flight->has_emptied ||
-			   (atomic_fetch_and(&flight->count, ~AWAITED) & AWAITED) == 0;
-		while (is_empty && !flight->has_emptied)
-			ary_cond_wait(&flight->empty, &flight->mutex);
+		is_empty = group->has_emptied ||
+			   (atomic_fetch_and(&group->count, ~AWAITED) & AWAITED) == 0;
+		while (is_empty && !group->has_emptied)
+			ary_cond_wait(&group->empty, &group->mutex);
 	}
-	ary_mutex_unlock(&flight->mutex);
+	ary_mutex_unlock(&group->mutex);
 	return is_empty;
 }
 

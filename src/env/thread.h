@@ -58,21 +58,21 @@ void ary_rwlock_unlock(struct ary_rwlock *lock);
  * are none. After its wait, that thread may release the group at once, if no thread can enter any
  * more.
  * Threads: any may enter and leave; one at a time may wait. */
-struct ary_flight {
+struct ary_wait_group {
 	atomic_size_t count; /* operations in flight; the top bit is set while a thread waits */
 	struct ary_mutex mutex;
 	struct ary_cond empty;
 	bool has_emptied; /* guarded by `mutex`: the last to leave has signalled */
 };
 
-void ary_flight_init(struct ary_flight *flight);
-void ary_flight_release(struct ary_flight *flight);
+void ary_wait_group_init(struct ary_wait_group *group);
+void ary_wait_group_release(struct ary_wait_group *group);
 
-void ary_flight_enter(struct ary_flight *flight);
-void ary_flight_leave(struct ary_flight *flight);
+void ary_wait_group_enter(struct ary_wait_group *group);
+void ary_wait_group_leave(struct ary_wait_group *group);
 
 /* Waits until no operation is in flight. False: TIMEOUT_MS passed first. */
-bool ary_flight_wait(struct ary_flight *flight, uint64_t timeout_ms);
+bool ary_wait_group_wait(struct ary_wait_group *group, uint64_t timeout_ms);
 
 /* A named thread that runs FUNCTION(CONTEXT) once. All signals except SIGBUS are blocked in it. */
 struct ary_thread {

@@ -11,12 +11,12 @@
 
 /* Returns the new capacity of BODY: double the old one, so that appending n bytes costs O(n). The
  * result is at most BYTES_MAX, and at least NEEDED. */
-static size_t next_capacity(const struct ary_buf *body, size_t needed, uint64_t size_max)
+static size_t next_capacity(const struct ary_buf *body, size_t needed, uint64_t bytes_max)
 {
 	uint64_t capacity = 2 * (uint64_t)body->capacity;
 
-	if (capacity > size_max)
-		capacity = size_max;
+	if (capacity > bytes_max)
+		capacity = bytes_max;
 	return capacity > needed ? (size_t)capacity : needed;
 }
 
@@ -37,15 +37,15 @@ static enum ary_status grow(struct ary_buf *body, size_t capacity, struct ary_bu
 	return ARY_OK;
 }
 
-enum ary_status ary_body_memory_add(struct ary_buf *body, struct ary_bytes data, uint64_t size_max,
+enum ary_status ary_body_memory_add(struct ary_buf *body, struct ary_bytes data, uint64_t bytes_max,
 				    struct ary_budget *flight_bytes)
 {
 	size_t needed = body->size + data.size;
 	enum ary_status status = ARY_OK;
 
-	ARY_CHECK(needed <= size_max);
+	ARY_CHECK(needed <= bytes_max);
 	if (needed > body->capacity)
-		status = grow(body, next_capacity(body, needed, size_max), flight_bytes);
+		status = grow(body, next_capacity(body, needed, bytes_max), flight_bytes);
 	if (status != ARY_OK || data.size == 0)
 		return status;
 	memcpy(body->data + body->size, data.data, data.size);
@@ -82,7 +82,7 @@ void ary_body_track(struct ary_body *body, struct ary_inbound_bodies *inbound)
 {
 	if (!body->call->request.has_body)
 		return;
-	ary_flight_enter(&inbound->bodies);
+	ary_wait_group_enter(&inbound->bodies);
 	body->inbound = inbound;
 }
 
@@ -103,7 +103,7 @@ static enum ary_status reserve_chunk(struct ary_body *body)
 {
 	struct ary_call *call = body->call;
 
-	if (!ary_budget_take(ary_api_chunk_bytes(body->api), call->chunk_bytes))
+	if (!ary_budget_take(ary_api_long_body_bytes(body->api), call->chunk_bytes))
 		return ARY_BUSY;
 	body->reserved_bytes = call->chunk_bytes;
 	return ary_body_memory_reserve(&call->body, (size_t)call->chunk_bytes,
@@ -125,11 +125,11 @@ enum ary_status ary_body_make_room(struct ary_body *body)
 void ary_body_release(struct ary_body *body)
 {
 	ary_body_memory_release(&body->call->body, ary_api_flight_bytes(body->api));
-	ary_budget_give(ary_api_chunk_bytes(body->api), body->reserved_bytes);
+	ary_budget_give(ary_api_long_body_bytes(body->api), body->reserved_bytes);
 	body->reserved_bytes = 0;
 	body->drained_bytes = 0;
 	if (body->inbound != NULL)
-		ary_flight_leave(&body->inbound->bodies);
+		ary_wait_group_leave(&body->inbound->bodies);
 	body->inbound = NULL;
 }
 
@@ -180,20 +180,20 @@ enum ary_status ary_body_buffer(struct ary_body *body, struct ary_bytes *data)
 {
 	struct ary_call *call = body->call;
 	uint64_t bytes_max = body_bytes_max(call);
-	struct ary_bytes tls = *data;
+	struct ary_bytes front = *data;
 	enum ary_status status;
 
 	note_progress(body);
 	/* `received_bytes` may exceed the limit already, because ary_body_stream has no limit. */
 	if (body->received_bytes > bytes_max || data->size > bytes_max - body->received_bytes)
 		return ARY_TOO_LARGE;
-	tls.size = (size_t)ary_min_u64(tls.size, buffer_bytes_max(call) - call->body.size);
-	status = ary_body_memory_add(&call->body, tls, buffer_bytes_max(call),
+	front.size = (size_t)ary_min_u64(front.size, buffer_bytes_max(call) - call->body.size);
+	status = ary_body_memory_add(&call->body, front, buffer_bytes_max(call),
 				     ary_api_flight_bytes(body->api));
 	if (status != ARY_OK)
 		return status;
-	body->received_bytes += tls.size;
-	*data = (struct ary_bytes){data->data + tls.size, data->size - tls.size};
+	body->received_bytes += front.size;
+	*data = (struct ary_bytes){data->data + front.size, data->size - front.size};
 	return ARY_OK;
 }
 

@@ -22,7 +22,7 @@
 /* Tracks the request bodies that one event loop is receiving, so that a shutdown can wait for
  * them. */
 struct ary_inbound_bodies {
-	struct ary_flight bodies;
+	struct ary_wait_group bodies;
 	_Atomic uint64_t last_ms; /* when bytes of any of these bodies last arrived */
 };
 
@@ -32,7 +32,7 @@ struct ary_body {
 	struct ary_call *call;
 	uint64_t received_bytes;	    /* bytes of the body that were accepted */
 	uint64_t drained_bytes;		    /* bytes of the body that were discarded */
-	uint64_t reserved_bytes;	    /* reserved in ary_api_chunk_bytes */
+	uint64_t reserved_bytes;	    /* reserved in ary_api_long_body_bytes */
 	struct ary_inbound_bodies *inbound; /* tracks this body; or NULL */
 };
 
@@ -87,7 +87,7 @@ bool ary_body_is_short(const struct ary_body *body);
 /* Appends DATA to BODY, which must not get longer than BYTES_MAX. Fails with BUSY if the budget
  * FLIGHT_BYTES has no room, or with NO_MEMORY. BODY is unchanged on failure. */
 ARY_MUST_CHECK enum ary_status ary_body_memory_add(struct ary_buf *body, struct ary_bytes data,
-						   uint64_t size_max,
+						   uint64_t bytes_max,
 						   struct ary_budget *flight_bytes);
 
 /* Allocates SIZE bytes in advance for BODY, which must be empty and without memory. Fails with BUSY

@@ -82,7 +82,7 @@ static void reset(struct exchange *exchange)
 	}
 	if (exchange->is_in_flight) {
 		exchange->is_in_flight = false;
-		ary_flight_leave(exchange->shared->flight);
+		ary_wait_group_leave(exchange->shared->flight);
 	}
 	ary_request_pool_put(&exchange->shared->pool, exchange->request);
 	exchange->request = NULL;
@@ -142,7 +142,7 @@ static void enter_flight(struct exchange *exchange)
 		return;
 	exchange->is_in_flight = true;
 	exchange->request->arrived_ns = exchange->shared->now_ns;
-	ary_flight_enter(exchange->shared->flight);
+	ary_wait_group_enter(exchange->shared->flight);
 }
 
 /* Restarts the reply timeout for each part of a response body. */

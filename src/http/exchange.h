@@ -52,7 +52,7 @@ struct ary_library {
 /* State shared by the exchanges of one event loop. */
 struct ary_exchanges {
 	struct ary_api *api;
-	struct ary_flight *flight;
+	struct ary_wait_group *flight;
 	struct ary_budget *slots;
 	struct ary_reply_cache *replies;
 	struct ary_library library;
@@ -69,8 +69,8 @@ struct ary_exchanges {
 	bool has_read_value; /* this iteration has read a small value; see ary_finalize_defer */
 	struct ary_waiters waiters;
 	struct ary_inbound_bodies inbound;
-	struct ary_request_stats *traffic; /* borrowed from `api` */
-	struct ary_access_log *access_log; /* NULL: access logging is off */
+	struct ary_request_stats *request_stats; /* borrowed from `api` */
+	struct ary_access_log *access_log;	 /* NULL: access logging is off */
 };
 
 /* Cleans up the exchange of WAITER, whose reply became ready after its request had ended. This is

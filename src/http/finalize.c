@@ -19,7 +19,7 @@ void ary_finalize_note_client(const struct ary_exchanges *shared, struct ary_htt
 	for (size_t i = 0; i < head->field_count; i++)
 		if (ary_bytes_are_caseless(head->fields[i].name, "X-Forwarded-For"))
 			forwarded = head->fields[i].value;
-	ary_peer_address_get(fd, forwarded, request->client);
+	ary_client_address_get(fd, forwarded, request->client);
 }
 
 static void account(struct ary_exchanges *shared, struct ary_http_request *request,
@@ -30,7 +30,7 @@ static void account(struct ary_exchanges *shared, struct ary_http_request *reque
 	outcome->is_partial = request->arrived_ns == 0;
 	if (!outcome->is_partial)
 		outcome->duration_ns = ary_monotonic_ns(ary_env_posix()) - request->arrived_ns;
-	ary_request_stats_count(shared->traffic, &request->call, outcome);
+	ary_request_stats_count(shared->request_stats, &request->call, outcome);
 	if (shared->access_log != NULL)
 		ary_access_log_add(shared->access_log, &request->call, outcome);
 }

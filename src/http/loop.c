@@ -101,7 +101,7 @@ static void stop_daemon(struct ary_loop *loop)
 	MHD_stop_daemon(loop->daemon);
 	if (loop->exchanges.access_log != NULL)
 		ary_access_log_flush(loop->exchanges.access_log);
-	ary_request_stats_set_connections(loop->exchanges.traffic, 0);
+	ary_request_stats_set_connections(loop->exchanges.request_stats, 0);
 }
 
 /* ---- The thread ---- */
@@ -152,7 +152,7 @@ static void count_connections(struct ary_loop *loop)
 
 	ARY_CHECK(info);
 	ary_listener_count(&loop->listener, info->num_connections);
-	ary_request_stats_set_connections(loop->exchanges.traffic, info->num_connections);
+	ary_request_stats_set_connections(loop->exchanges.request_stats, info->num_connections);
 }
 
 static void take_connections(struct ary_loop *loop)
@@ -210,7 +210,7 @@ static void release(struct ary_loop *loop)
 	ary_cond_release(&loop->changed);
 	ary_mutex_release(&loop->mutex);
 	ary_waiters_release(&loop->exchanges.waiters);
-	ary_flight_release(&loop->exchanges.inbound.bodies);
+	ary_wait_group_release(&loop->exchanges.inbound.bodies);
 	ary_poller_release(&loop->poller);
 	ary_reply_cache_release(&loop->replies);
 	ary_request_pool_release(&loop->exchanges.pool);
@@ -240,11 +240,11 @@ enum ary_status ary_loop_create(const struct ary_loop_options *options, struct a
 	ary_reply_cache_init(&loop->replies, options->server->cache_bytes_max);
 	loop->exchanges.now_ns = ary_monotonic_ns(ary_env_posix());
 	loop->exchanges.now_ms = loop->exchanges.now_ns / 1000000;
-	loop->exchanges.traffic = ary_request_stats_add_thread(options->api);
+	loop->exchanges.request_stats = ary_request_stats_add_thread(options->api);
 	if (options->server->has_access_log)
 		loop->exchanges.access_log = ARY_NEW(struct ary_access_log);
 	ary_deadlines_init(&loop->exchanges.deadlines, options->server);
-	ary_flight_init(&loop->exchanges.inbound.bodies);
+	ary_wait_group_init(&loop->exchanges.inbound.bodies);
 	ary_waiters_init(&loop->exchanges.waiters, &loop->poller.wake, ary_exchange_on_orphan);
 	ary_mutex_init(&loop->mutex);
 	ary_cond_init(&loop->changed);
@@ -309,7 +309,7 @@ void ary_loop_await_bodies(struct ary_loop *loop, uint64_t begin_ms, uint64_t en
 		now_ms = ary_monotonic_ms(ary_env_posix());
 		until_ms = ary_max_u64(atomic_load(&inbound->last_ms), begin_ms) + STALL_MS;
 		until_ms = ary_min_u64(until_ms, end_ms);
-	} while (now_ms < until_ms && !ary_flight_wait(&inbound->bodies, until_ms - now_ms));
+	} while (now_ms < until_ms && !ary_wait_group_wait(&inbound->bodies, until_ms - now_ms));
 }
 
 void ary_loop_stop(struct ary_loop *loop)

@@ -18,7 +18,7 @@ struct ary_loop;
 struct ary_loop_options {
 	const struct ary_server_options *server;
 	struct ary_api *api;	       /* borrowed until stop */
-	struct ary_flight *flight;     /* counts requests; borrowed until stop */
+	struct ary_wait_group *flight; /* counts requests; borrowed until stop */
 	struct ary_budget *slots;      /* connection limit; borrowed until stop */
 	struct ary_watchers *watchers; /* borrowed until stop; NULL: watches are not served */
 	struct ary_acceptor *acceptor; /* borrowed until stop; NULL: the loop does not listen */

@@ -12,7 +12,7 @@ enum { CONNECTIONS_MAX = ARY_PROBE_CONNECTIONS_MAX };
 
 struct ary_probe_port {
 	int listen_fd;
-	struct ary_flight flight;
+	struct ary_wait_group flight;
 	struct ary_budget slots;
 	struct ary_acceptor *acceptor;
 	struct ary_loop *loop;
@@ -57,7 +57,7 @@ enum ary_status ary_probe_port_start(const struct ary_server_options *options, s
 		return status;
 	port = ARY_NEW(struct ary_probe_port);
 	port->listen_fd = listen_fd;
-	ary_flight_init(&port->flight);
+	ary_wait_group_init(&port->flight);
 	ary_budget_init(&port->slots, CONNECTIONS_MAX);
 	port->acceptor = ary_acceptor_create(listen_fd, 1, CONNECTIONS_MAX);
 	status = start_loop(port, options, api, err);
@@ -80,6 +80,6 @@ void ary_probe_port_stop(struct ary_probe_port *port)
 	ary_loop_stop(port->loop);
 	ary_net_close(port->listen_fd);
 	ary_acceptor_destroy(port->acceptor);
-	ary_flight_release(&port->flight);
+	ary_wait_group_release(&port->flight);
 	free(port);
 }

@@ -16,13 +16,13 @@
 #include "api/message/call.h"
 #include "http/body.h"
 #include "http/watch/watchers.h"
-#include "net/peer_address.h"
+#include "net/client_address.h"
 
 struct ary_http_request {
-	struct ary_http_request *next;	     /* private: the pool's free list */
-	char client[ARY_PEER_ADDRESS_BYTES]; /* the client's address, for the access log */
-	struct ary_buf target;		     /* empty after ary_request_pool_get */
-	const char *target_start;	     /* the target in libmicrohttpd's buffer; never read */
+	struct ary_http_request *next;	       /* private: the pool's free list */
+	char client[ARY_CLIENT_ADDRESS_BYTES]; /* the client's address, for the access log */
+	struct ary_buf target;		       /* empty after ary_request_pool_get */
+	const char *target_start; /* the target in libmicrohttpd's buffer; never read */
 	bool has_target;
 	bool has_call;		      /* `call` is initialised */
 	bool is_counted;	      /* counted in the metrics (http/finalize.h) */

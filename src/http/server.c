@@ -15,7 +15,7 @@
 #include "net/tls_terminator.h"
 
 struct ary_server {
-	struct ary_flight flight;
+	struct ary_wait_group flight;
 	struct ary_budget slots; /* one slot for each connection within `connections_max` */
 	int listen_fd;		 /* -1 after it was closed */
 	struct ary_api *api;	 /* borrowed */
@@ -119,7 +119,7 @@ enum ary_status ary_server_start(const struct ary_server_options *options, struc
 	if (status != ARY_OK)
 		return status;
 	server = ary_alloc(sizeof(*server) + options->loops * sizeof(server->loops[0]));
-	ary_flight_init(&server->flight);
+	ary_wait_group_init(&server->flight);
 	server->api = api;
 	server->listen_fd = listen_fd;
 	ary_budget_init(&server->slots, options->connections_max);
@@ -179,7 +179,7 @@ enum ary_status ary_server_drain(struct ary_server *server, uint64_t timeout_ms)
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
 
 	server->drained_ms = end_ms;
-	bool is_empty = ary_flight_wait(&server->flight, now_ms < end_ms ? end_ms - now_ms : 0);
+	bool is_empty = ary_wait_group_wait(&server->flight, now_ms < end_ms ? end_ms - now_ms : 0);
 
 	return is_orderly && is_empty ? ARY_OK : ARY_BUSY;
 }
@@ -202,6 +202,6 @@ void ary_server_stop(struct ary_server *server)
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
 	ary_tls_terminator_stop(server->tls,
 				server->drained_ms > now_ms ? server->drained_ms - now_ms : 0);
-	ary_flight_release(&server->flight);
+	ary_wait_group_release(&server->flight);
 	free(server);
 }

@@ -238,8 +238,8 @@ static void prefetch_node(const struct ary_tree *tree, uint32_t handle)
 
 /* Whether KEY begins with the common prefix of the keys of NODE, which has `skip` bytes. The first
  * SHARED bytes are already known to match. */
-static bool has_skipped(const struct ary_tree *tree, const struct ary_inner *node,
-			struct ary_bytes key, size_t shared)
+static bool has_node_prefix(const struct ary_tree *tree, const struct ary_inner *node,
+			    struct ary_bytes key, size_t shared)
 {
 	if (node->skip <= shared)
 		return true;
@@ -262,7 +262,7 @@ bool ary_inner_child_by_words(const struct ary_tree *tree, const struct ary_inne
 {
 	unsigned less = 0;
 
-	if (!has_skipped(tree, node, key, *shared))
+	if (!has_node_prefix(tree, node, key, *shared))
 		return false;
 	int32_t word = ary_inner_word(key, node->skip);
 

@@ -19,7 +19,7 @@ enum {
 	INNER_CHILDREN = LEAF_KEYS + 1,
 };
 
-static bool grow(struct ary_gather *gather)
+static bool grow(struct ary_bulk_keys *gather)
 {
 	size_t capacity = gather->capacity > 0 ? gather->capacity * 2 : FIRST_CAPACITY;
 	struct ary_sort_item *items = ary_try_realloc(gather->items, capacity * sizeof(*items));
@@ -31,21 +31,21 @@ static bool grow(struct ary_gather *gather)
 	return true;
 }
 
-void ary_gather_add(struct ary_gather *gather, uint32_t handle, struct ary_bytes key)
+void ary_bulk_keys_add(struct ary_bulk_keys *gather, uint32_t handle, struct ary_bytes key)
 {
 	if (!gather->whole)
 		return;
 	if (gather->count == gather->capacity && !grow(gather)) {
-		ary_gather_drop(gather);
+		ary_bulk_keys_drop(gather);
 		return;
 	}
 	ary_sort_fill(&gather->items[gather->count++], handle, key);
 }
 
-void ary_gather_drop(struct ary_gather *gather)
+void ary_bulk_keys_drop(struct ary_bulk_keys *gather)
 {
 	free(gather->items);
-	*gather = (struct ary_gather){0};
+	*gather = (struct ary_bulk_keys){0};
 }
 
 static uint64_t node_count(uint64_t items, bool leaves)
@@ -192,7 +192,7 @@ void ary_index_bulk_begin(struct ary_index *index, uint64_t keys_expected)
 {
 	ARY_CHECK(index->tree.root == 0 && index->reserved_keys == 0 && !index->bulk);
 	index->bulk = true;
-	index->gather = (struct ary_gather){.whole = true};
+	index->gather = (struct ary_bulk_keys){.whole = true};
 	expect_keys(index, keys_expected);
 }
 
@@ -232,7 +232,7 @@ static bool collect(struct ary_index *index, size_t count)
 	for (size_t i = 0; i < count; i++)
 		items[i].handle = next_handle(index, &cursor);
 	ary_sort_fill_all(&index->arena, items, count);
-	index->gather = (struct ary_gather){items, count, count, true};
+	index->gather = (struct ary_bulk_keys){items, count, count, true};
 	return true;
 }
 
@@ -270,7 +270,7 @@ enum ary_status ary_index_bulk_end(struct ary_index *index)
 	ARY_CHECK(index->bulk);
 	bool built = build_tree(index);
 
-	ary_gather_drop(&index->gather);
+	ary_bulk_keys_drop(&index->gather);
 	if (!built && !insert_all(index))
 		return ARY_NO_MEMORY;
 	ary_arena_trim(&index->arena);

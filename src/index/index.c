@@ -40,7 +40,7 @@ void ary_index_destroy(struct ary_index *index)
 		return;
 	ary_expiry_queue_release(&index->expiry_queue);
 	ary_rwlock_release(&index->tree_lock);
-	ary_gather_drop(&index->gather);
+	ary_bulk_keys_drop(&index->gather);
 	for (unsigned i = 0; i < ARY_INDEX_STRIPES; i++) {
 		ary_rwlock_release(&index->stripes[i].lock);
 		free(index->stripes[i].handles);
@@ -324,7 +324,7 @@ static void insert(struct ary_index *index, const struct ary_index_put *put,
 	count_by(index, 1);
 	add_timer(index, handle, &put->entry);
 	if (index->bulk) {
-		ary_gather_add(&index->gather, handle, put->key);
+		ary_bulk_keys_add(&index->gather, handle, put->key);
 		/* No other thread uses the index yet, so a lock would only cost time. */
 		insert_into_stripe(stripe, handle, put->hash);
 		return;
@@ -495,7 +495,7 @@ bool ary_index_remove(struct ary_index *index, struct ary_bytes key, struct ary_
 	remove_from_stripe(index, stripe, slot);
 	ary_rwlock_unlock(&stripe->lock);
 	if (index->bulk)
-		ary_gather_drop(&index->gather);
+		ary_bulk_keys_drop(&index->gather);
 	else
 		ary_tree_remove(&index->tree, handle);
 	ary_rwlock_unlock(&index->tree_lock);

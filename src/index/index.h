@@ -128,14 +128,14 @@ uint64_t ary_index_count(struct ary_index *index);
 /* The memory that INDEX holds, in bytes. Includes the keys, but not the expiry queue. */
 uint64_t ary_index_memory_bytes(struct ary_index *index);
 
-/* The visitor of ary_index_page; KEY is borrowed until it returns. The only index functions that it
+/* The visitor of ary_index_scan; KEY is borrowed until it returns. The only index functions that it
  * may call are ary_index_get and ary_index_expire. Returns false to end the scan. */
 typedef bool (*ary_index_visit)(void *context, struct ary_bytes key, const struct ary_entry *entry);
 
 /* Range scan: visits the keys of RANGE in byte order, or in reverse order. The writer cannot add or
  * remove keys until the scan ends, so VISIT must end it soon. Not allowed between
  * ary_index_bulk_begin and ary_index_bulk_end. */
-void ary_index_page(struct ary_index *index, const struct ary_key_range *range,
+void ary_index_scan(struct ary_index *index, const struct ary_key_range *range,
 		    ary_index_visit visit, void *context);
 
 /* Counts the first keys of RANGE, and adds their number to *COUNT. One call counts at most some ten

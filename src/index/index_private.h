@@ -37,7 +37,7 @@ struct ary_stripe {
 /* The keys of a bulk load, ready to be sorted. Each key is collected when it is put, because
  * reading all keys again later takes as long as sorting them. All zero: keys are not being
  * collected. */
-struct ary_gather {
+struct ary_bulk_keys {
 	struct ary_sort_item *items;
 	size_t count;
 	size_t capacity;
@@ -58,8 +58,8 @@ struct ary_index {
 	uint64_t reserved_units; /* arena units for the entries of the reserved keys */
 	uint64_t unused_keys;	 /* reserved, but not put yet */
 	uint64_t reserved_timers;
-	bool bulk;		  /* a bulk load runs: the tree is empty until ary_index_bulk_end */
-	struct ary_gather gather; /* in use while `bulk` is set */
+	bool bulk; /* a bulk load runs: the tree is empty until ary_index_bulk_end */
+	struct ary_bulk_keys gather; /* in use while `bulk` is set */
 };
 
 /* Copies the entry HANDLE. The caller is the writer, or holds the lock of the entry's stripe. */
@@ -87,10 +87,10 @@ ARY_MUST_CHECK bool ary_index_resize(struct ary_index *index, struct ary_stripe 
 
 /* Collects HANDLE, whose key KEY is new, during a bulk load. If memory runs out, drops all
  * collected keys. */
-void ary_gather_add(struct ary_gather *gather, uint32_t handle, struct ary_bytes key);
+void ary_bulk_keys_add(struct ary_bulk_keys *gather, uint32_t handle, struct ary_bytes key);
 
 /* Frees the collected keys, and stops collecting. Called when a key is removed during a bulk load,
  * and at its end. */
-void ary_gather_drop(struct ary_gather *gather);
+void ary_bulk_keys_drop(struct ary_bulk_keys *gather);
 
 #endif

@@ -102,7 +102,7 @@ static bool is_within(const struct ary_key_range *range, struct ary_bytes key)
 	return order > 0 || (order == 0 && !range->after);
 }
 
-void ary_index_page(struct ary_index *index, const struct ary_key_range *range,
+void ary_index_scan(struct ary_index *index, const struct ary_key_range *range,
 		    ary_index_visit visit, void *context)
 {
 	struct ary_tree *tree = &index->tree;

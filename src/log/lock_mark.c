@@ -5,7 +5,7 @@
 
 #define MARK_NAME "aryavarth-lock"
 
-bool ary_lock_mark_fits(struct ary_bytes key)
+bool ary_lock_mark_has_suffix(struct ary_bytes key)
 {
 	const struct ary_bytes suffix = ary_bytes_of(ARY_LOCK_SUFFIX);
 
@@ -29,7 +29,7 @@ static bool has_mark(struct ary_bytes meta)
 
 bool ary_lock_mark_is_set(struct ary_bytes key, struct ary_bytes meta)
 {
-	return ary_lock_mark_fits(key) && has_mark(meta);
+	return ary_lock_mark_has_suffix(key) && has_mark(meta);
 }
 
 enum ary_status ary_lock_mark_add(struct ary_bytes meta, struct ary_buf *out, struct ary_error *err)

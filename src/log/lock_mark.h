@@ -17,7 +17,7 @@
 #define ARY_LOCK_SUFFIX ".lock"
 
 /* Whether KEY ends with `.lock`, so that it can name a lock. */
-bool ary_lock_mark_fits(struct ary_bytes key);
+bool ary_lock_mark_has_suffix(struct ary_bytes key);
 
 /* Whether the value of KEY with the metadata META (log/meta.h) is marked as a lock. */
 bool ary_lock_mark_is_set(struct ary_bytes key, struct ary_bytes meta);

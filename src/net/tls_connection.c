@@ -44,7 +44,7 @@ struct ary_tls_connection *ary_tls_connection_create(int fd, uint64_t key_bytes_
 	connection->key_bytes_max = key_bytes_max;
 	connection->client = (struct ary_tls_side){.connection = connection, .fd = fd};
 	connection->server = (struct ary_tls_side){.connection = connection, .fd = -1};
-	ary_peer_address_get(fd, (struct ary_bytes){NULL, 0}, connection->address);
+	ary_client_address_get(fd, (struct ary_bytes){NULL, 0}, connection->address);
 	return connection;
 }
 

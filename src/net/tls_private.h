@@ -11,7 +11,7 @@
 
 #include "base/attr.h"
 #include "base/bytes.h"
-#include "net/peer_address.h"
+#include "net/client_address.h"
 #include "net/poller.h"
 #include "net/tls_credentials.h"
 
@@ -45,7 +45,7 @@ struct ary_tls_connection {
 	uint64_t deadline_ms;	    /* when `state` times out, if that state has a timeout */
 	struct ary_tls_side client; /* the encrypted socket */
 	/* the client's address; saved here, because the socket forgets it after a disconnect */
-	char address[ARY_PEER_ADDRESS_BYTES];
+	char address[ARY_CLIENT_ADDRESS_BYTES];
 	/* the plain socket; closed when the server has closed its end */
 	struct ary_tls_side server;
 	/* Owned, like `session`. Both are NULL until the client's first byte arrives. */

@@ -9,7 +9,7 @@
 #include "base/number.h"
 #include "env/env.h"
 #include "env/thread.h"
-#include "net/peer_address.h"
+#include "net/client_address.h"
 #include "net/poller.h"
 #include "net/socket.h"
 #include "net/tls_private.h"
@@ -208,7 +208,7 @@ static bool open_connection(struct ary_tls_terminator *tls, struct ary_tls_conne
 		ary_net_close(ends[1]);
 		return false;
 	}
-	ary_peer_address_attach(ends[0], connection->client.fd);
+	ary_client_address_attach(ends[0], connection->client.fd);
 	connection->server.fd = ends[0];
 	set_state(tls, connection, ARY_TLS_OPEN, false);
 	return true;

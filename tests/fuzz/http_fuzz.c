@@ -99,7 +99,7 @@ static void run_until_idle(struct client *client)
 	ary_loop_turn(client->service->loop, 0);
 	ary_loop_turn(client->service->loop, 0);
 	receive(client);
-	while (!ary_flight_wait(&client->service->flight, 0)) {
+	while (!ary_wait_group_wait(&client->service->flight, 0)) {
 		ARY_CHECK(now_ms() < end_ms);
 		ary_loop_turn(client->service->loop, TURN_MS);
 		receive(client);

@@ -58,7 +58,7 @@ enum ary_step ary_admin_membership(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_member_op kind = find_kind(call);
 	struct ary_write *write = &call->write;
-	bool is_copy;
+	bool is_learner;
 
 	if (api->cluster == NULL)
 		return ary_admin_cluster(api, call);
@@ -70,7 +70,7 @@ enum ary_step ary_admin_membership(struct ary_api *api, struct ary_call *call)
 			call, ARY_PROBLEM_INVALID_PARAMETER,
 			"the request needs one of ?add=HOST:PORT[&copy], ?remove=HOST:PORT, "
 			"?replace=HOST:PORT&by=HOST:PORT and ?lead=HOST:PORT");
-	enum ary_step step = ary_query_flag(call, "copy", &is_copy);
+	enum ary_step step = ary_query_flag(call, "copy", &is_learner);
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	struct change *change = ary_try_alloc_zeroed(sizeof(*change));
@@ -78,7 +78,7 @@ enum ary_step ary_admin_membership(struct ary_api *api, struct ary_call *call)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	call->work = change;
 	call->free_work = free_change;
-	change->request.op = is_copy ? ARY_MEMBER_ADD_LEARNER : kind;
+	change->request.op = is_learner ? ARY_MEMBER_ADD_LEARNER : kind;
 	*write = (struct ary_write){
 		.op = ARY_WRITE_MEMBERS,
 		.membership = &change->request,

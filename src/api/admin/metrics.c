@@ -200,7 +200,7 @@ static void add_requests(void *context, const struct ary_route *route, enum ary_
 
 static void add_request_stats(struct report *report, struct ary_api *api)
 {
-	const struct ary_request_stats *first = atomic_load(&api->traffic);
+	const struct ary_request_stats *first = atomic_load(&api->request_stats);
 	struct ary_histogram durations = {0};
 
 	begin(report, "aryavarth_http_requests_total", "counter",

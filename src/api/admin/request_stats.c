@@ -32,8 +32,8 @@ struct ary_request_stats *ary_request_stats_add_thread(struct ary_api *api)
 	struct ary_request_stats *stats = ary_alloc(size);
 
 	stats->table = api->routes;
-	stats->next = atomic_load(&api->traffic);
-	atomic_store(&api->traffic, stats);
+	stats->next = atomic_load(&api->request_stats);
+	atomic_store(&api->request_stats, stats);
 	return stats;
 }
 

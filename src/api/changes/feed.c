@@ -125,8 +125,8 @@ static enum ary_step check_store(struct ary_call *call)
 	enum ary_status status = ARY_OK;
 
 	if (changes->store_id > 0)
-		status = ary_store_continues(changes->store, changes->store_id, changes->after,
-					     changes->prefix, &err);
+		status = ary_store_check_resume(changes->store, changes->store_id, changes->after,
+						changes->prefix, &err);
 	if (status == ARY_OK)
 		return ARY_STEP_GO_ON;
 	return ary_problem_respond(call,

@@ -142,10 +142,10 @@ static enum ary_step begin_body(struct ary_api *api, struct ary_call *call)
 
 	if (step != ARY_STEP_GO_ON)
 		return step;
-	if (!ary_budget_take(ary_api_chunk_bytes(api), ARY_IMPORTER_BASE_BYTES))
+	if (!ary_budget_take(ary_api_long_body_bytes(api), ARY_IMPORTER_BASE_BYTES))
 		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES,
 					   "long bodies already use their half of the bytes");
-	job->long_bodies = ary_api_chunk_bytes(api);
+	job->long_bodies = ary_api_long_body_bytes(api);
 	return ARY_STEP_GO_ON;
 }
 

@@ -20,11 +20,11 @@ enum {
  * earlier run may have used timestamps up to it. */
 static uint64_t next_stamp(struct ary_api *api, uint64_t last)
 {
-	uint64_t line_ms = last == 0 ? ary_store_latest_ms(ary_api_store(api), 0) : 0;
+	uint64_t latest_ms = last == 0 ? ary_store_latest_ms(ary_api_store(api), 0) : 0;
 	uint64_t now_ms = ary_wall_ms(api->options.env);
 
-	if (line_ms > now_ms)
-		last = (line_ms + 1) << COUNTER_BITS;
+	if (latest_ms > now_ms)
+		last = (latest_ms + 1) << COUNTER_BITS;
 	return now_ms << COUNTER_BITS > last ? now_ms << COUNTER_BITS : last + 1;
 }
 

@@ -74,7 +74,8 @@ enum ary_step ary_pin_mark(struct ary_call *call, struct ary_bytes meta)
  * memory. */
 static struct ary_fence *make_fence(struct ary_bytes key, struct ary_bytes id)
 {
-	struct ary_bytes suffix = ary_bytes_of(ary_lock_mark_fits(key) ? "" : ARY_LOCK_SUFFIX);
+	struct ary_bytes suffix =
+		ary_bytes_of(ary_lock_mark_has_suffix(key) ? "" : ARY_LOCK_SUFFIX);
 	size_t lock_bytes = key.size + suffix.size;
 	struct ary_fence *fence = ary_try_alloc_zeroed(sizeof(*fence) + lock_bytes + id.size);
 
@@ -171,14 +172,14 @@ static bool compares_date(struct ary_api *api, const struct ary_call *call)
 static bool may_replace_lock(const struct ary_call *call)
 {
 	return call->method == ARY_PUT && !call->is_lock && call->route->has_key &&
-	       ary_lock_mark_fits(call->key);
+	       ary_lock_mark_has_suffix(call->key);
 }
 
 /* Whether CALL is a fenced write to a key that ends with `.lock`, and so is its own lock. The lock
  * then gets no separate Check, because a batch cannot have a key twice. */
 static bool fences_itself(const struct ary_call *call)
 {
-	return call->fence != NULL && ary_lock_mark_fits(call->key);
+	return call->fence != NULL && ary_lock_mark_has_suffix(call->key);
 }
 
 /* Evaluates the preconditions of CALL against VALUE, the key's current value (NULL: none).

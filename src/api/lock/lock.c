@@ -262,7 +262,7 @@ static bool use_lock_key(struct ary_call *call)
 	const struct ary_bytes suffix = ary_bytes_of(ARY_LOCK_SUFFIX);
 	struct ary_bytes key = call->key;
 
-	if (ary_lock_mark_fits(key))
+	if (ary_lock_mark_has_suffix(key))
 		return true;
 	/* A key that was sent in base64 is already decoded in the call's buffer. */
 	if ((call->key_storage.size == 0 && !ary_buf_append(&call->key_storage, key)) ||

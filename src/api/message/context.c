@@ -37,9 +37,9 @@ struct ary_budget *ary_api_flight_bytes(struct ary_api *api)
 	return &api->flight_bytes;
 }
 
-struct ary_budget *ary_api_chunk_bytes(struct ary_api *api)
+struct ary_budget *ary_api_long_body_bytes(struct ary_api *api)
 {
-	return &api->chunk_bytes;
+	return &api->long_body_bytes;
 }
 
 struct ary_budget *ary_api_watchers(struct ary_api *api)

@@ -36,15 +36,15 @@ struct ary_api {
 	_Atomic uint64_t replay_total_bytes;
 	atomic_bool is_locked_out; /* another process has locked the data directory */
 	struct ary_budget flight_bytes;
-	struct ary_budget chunk_bytes; /* memory for bodies longer than one chunk */
-	struct ary_budget watchers;    /* slots for change feed connections */
-	struct ary_upstream *upstream; /* HTTP client for other shards; borrowed */
+	struct ary_budget long_body_bytes; /* memory for bodies longer than one chunk */
+	struct ary_budget watchers;	   /* slots for change feed connections */
+	struct ary_upstream *upstream;	   /* HTTP client for other shards; borrowed */
 	_Atomic uint64_t
 		last_stamp; /* timestamp of the last generated key; see api/keys/create.c */
 	struct ary_request_ids request_ids;
 	struct ary_compressor compressor;
 	/* One object per http thread, in a list that grows only at startup. */
-	_Atomic(struct ary_request_stats *) traffic;
+	_Atomic(struct ary_request_stats *) request_stats;
 	uint64_t started_ms;	/* by the wall clock */
 	atomic_bool has_tokens; /* false: authorization is off */
 	struct ary_mutex tokens_lock;

@@ -85,8 +85,8 @@ static enum ary_exit print_directory(const struct ary_config *config)
 	if (after == ARY_CHANGE_NOW)
 		after = ary_visibility_seq(store);
 	if (config->store_id > 0 &&
-	    ary_store_continues(store, config->store_id, after, ary_bytes_of(config->prefix),
-				&err) != ARY_OK)
+	    ary_store_check_resume(store, config->store_id, after, ary_bytes_of(config->prefix),
+				   &err) != ARY_OK)
 		return ary_local_close(store, ary_local_refused(&err));
 	feed = ary_feed_open(store, after, ary_bytes_of(config->prefix), true);
 	if (feed == NULL)

@@ -80,8 +80,8 @@ enum ary_option_kind {
 	ARY_KIND_BOOLEAN,
 	ARY_KIND_DURABILITY,
 	ARY_KIND_LEVEL,
-	ARY_KIND_ADDRESS, /* `host` is empty if it is not set and has no default */
-	ARY_KIND_CHANGE,  /* a revision, or `now` for UINT64_MAX */
+	ARY_KIND_ADDRESS,  /* `host` is empty if it is not set and has no default */
+	ARY_KIND_REVISION, /* a revision, or `now` for UINT64_MAX */
 };
 
 typedef const char *ary_field_STRING;
@@ -97,7 +97,7 @@ typedef bool ary_field_BOOLEAN;
 typedef enum ary_durability ary_field_DURABILITY;
 typedef enum ary_diag_level ary_field_LEVEL;
 typedef struct ary_address ary_field_ADDRESS;
-typedef uint64_t ary_field_CHANGE;
+typedef uint64_t ary_field_REVISION;
 
 /* The index of each row of config.def. */
 enum ary_option_id {

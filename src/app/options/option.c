@@ -113,7 +113,7 @@ const char *ary_option_range(const struct ary_option *option, char out[ARY_OPTIO
 		return put("error, warn, info or debug", out);
 	case ARY_KIND_ADDRESS:
 		return put("HOST:PORT, [HOST]:PORT or PORT", out);
-	case ARY_KIND_CHANGE:
+	case ARY_KIND_REVISION:
 		return put("a number or now", out);
 	}
 	return put("", out);
@@ -209,7 +209,7 @@ bool ary_option_parse(const struct ary_option *option, const char *text, struct 
 		return valid;
 	case ARY_KIND_ADDRESS:
 		return ary_address_parse(text, field, NULL) == ARY_OK;
-	case ARY_KIND_CHANGE:
+	case ARY_KIND_REVISION:
 		return read_revision(text, field);
 	}
 	return false;

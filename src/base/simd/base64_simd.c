@@ -19,7 +19,8 @@ ARY_INLINE ary_lanes digits_of(ary_lanes sextets)
 	/* clang-format on */
 	/* The index into `offsets`: 0 for upper case, 1 for lower case, 2 and up for the other
 	 * digits. A true comparison gives -1, so subtracting it adds 1. */
-	ary_lanes range = lanes_reduce(sextets, 51) - (ary_lanes)((ary_signed_lanes)sextets > 25);
+	ary_lanes range = lanes_saturating_sub(sextets, 51) -
+			  (ary_lanes)((ary_signed_lanes)sextets > 25);
 
 	return sextets + lanes_look_up(lanes_table(offsets), range);
 }
@@ -38,7 +39,7 @@ ARY_INLINE ary_lanes sextets_of(ary_lanes digits)
 }
 
 /* Returns 0xff in the lanes of TEXT that are not base64 digits. */
-ARY_INLINE ary_lanes strangers_in(ary_lanes text)
+ARY_INLINE ary_lanes non_digits_in(ary_lanes text)
 {
 	static const uint8_t alphabet[16] = {0xa8, 0xf8, 0xf8, 0xf8, 0xf8, 0xf8, 0xf8, 0xf8,
 					     0xf8, 0xf8, 0xf0, 0x54, 0x50, 0x50, 0x50, 0x54};
@@ -79,7 +80,7 @@ ARY_INLINE ary_lanes decode_step(const uint8_t *text, uint8_t *out)
 
 	_mm_storeu_si128((void *)out, _mm256_castsi256_si128(halves));
 	_mm_storeu_si128((void *)(out + 12), _mm256_extracti128_si256(halves, 1));
-	return strangers_in(digits);
+	return non_digits_in(digits);
 }
 
 #else

@@ -47,7 +47,8 @@ ARY_INLINE uint64_t mask_controls(const uint8_t *block)
 	ary_lanes flags[ARY_BLOCK_PARTS] = {0};
 
 	ARY_UNROLLED(i, ARY_BLOCK_PARTS)
-		flags[i] = (ary_lanes)(lanes_reduce(lanes_load(block + i * ARY_LANES), 0x1f) == 0);
+		flags[i] = (ary_lanes)(lanes_saturating_sub(lanes_load(block + i * ARY_LANES),
+							    0x1f) == 0);
 	return lanes_mask(flags);
 }
 

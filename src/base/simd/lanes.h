@@ -64,7 +64,7 @@ ARY_INLINE bool lanes_any(ary_lanes lanes)
 }
 
 /* Saturating subtraction: LANES - AMOUNT, but at least 0. */
-ARY_INLINE ary_lanes lanes_reduce(ary_lanes lanes, uint8_t amount)
+ARY_INLINE ary_lanes lanes_saturating_sub(ary_lanes lanes, uint8_t amount)
 {
 	return (ary_lanes)_mm256_subs_epu8((__m256i)lanes, _mm256_set1_epi8((char)amount));
 }

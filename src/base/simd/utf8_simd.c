@@ -54,8 +54,8 @@ ARY_INLINE ary_lanes errors_at(const uint8_t *at)
 			   lanes_look_up(lanes_table(by_first_low), first & 15) &
 			   lanes_look_up(lanes_table(by_second_high), lanes_load(at) >> 4);
 	/* The highest bit is set where the third or fourth byte of a character must be. */
-	ary_lanes late = lanes_reduce(lanes_load(at - 2), 0xe0 - CONTINUED) |
-			 lanes_reduce(lanes_load(at - 3), 0xf0 - CONTINUED);
+	ary_lanes late = lanes_saturating_sub(lanes_load(at - 2), 0xe0 - CONTINUED) |
+			 lanes_saturating_sub(lanes_load(at - 3), 0xf0 - CONTINUED);
 
 	return errors ^ (late & CONTINUED);
 }

@@ -135,7 +135,7 @@ static void give_up_waiting(struct ary_watchers *watchers, struct ary_watcher *w
 	ary_watcher_end(watchers, watcher, false);
 }
 
-void ary_watcher_expire(struct ary_watchers *watchers, struct ary_watcher *watcher)
+void ary_watcher_on_timer(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	switch (watcher->state) {
 	case ARY_WATCHER_SYNCED:
@@ -172,10 +172,10 @@ static bool put_mark(struct ary_watchers *watchers, struct ary_watcher *watcher)
 	return ary_changes_format_mark(are_events(watcher), &mark, &watchers->text);
 }
 
-void ary_watcher_end(struct ary_watchers *watchers, struct ary_watcher *watcher, bool has_mark)
+void ary_watcher_end(struct ary_watchers *watchers, struct ary_watcher *watcher, bool omits_mark)
 {
 	bool is_written = ary_watch_frame_begin(&watchers->text) &&
-			  (has_mark || put_mark(watchers, watcher));
+			  (omits_mark || put_mark(watchers, watcher));
 
 	if (send_text(watchers, watcher, is_written, LAST) == ARY_SENT_ALL)
 		ary_watcher_finish(watchers, watcher);
@@ -305,7 +305,7 @@ static enum fill_result fill_chunk(struct ary_watchers *watchers, struct ary_wat
 		enum ary_status status = ary_feed_next_cached(watcher->feed, &item, err);
 		if (status != ARY_OK)
 			return status == ARY_WOULD_BLOCK ? CHUNK_COLD : CHUNK_FAILED;
-		if (item.kind == ARY_FEED_RESET && watcher->keeps_store && !watcher->may_reset)
+		if (item.kind == ARY_FEED_RESET && watcher->forbids_reset && !watcher->may_reset)
 			return CHUNK_RESET;
 		switch (item.kind) {
 		case ARY_FEED_LINE:

@@ -162,7 +162,7 @@ static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
 	/* The client may have disconnected between two Marks, where changes can be skipped. If the
 	 * live feed is behind, a client at the feed's seq may thus still lack changes. */
 	watcher->is_inexact = watchers->live_fetch != NULL || watchers->stuck_ms != 0;
-	watcher->keeps_store = changes->store_id > 0;
+	watcher->forbids_reset = changes->store_id > 0;
 	watcher->may_reset = changes->wants_all;
 	watcher->on_end = subscription->on_end;
 	watcher->end_context = subscription->end_context;
@@ -369,10 +369,10 @@ static void fire_timers(struct ary_watchers *watchers)
 		timer = ary_timer_wheel_pop_due(&watchers->timers, watchers->now_ms);
 		if (timer == NULL)
 			break;
-		ary_watcher_expire(watchers,
-				   (struct ary_watcher *)(void *)((char *)timer -
-								  offsetof(struct ary_watcher,
-									   timer)));
+		ary_watcher_on_timer(watchers,
+				     (struct ary_watcher *)(void *)((char *)timer -
+								    offsetof(struct ary_watcher,
+									     timer)));
 	}
 	while ((timer = ary_timer_wheel_pop_due(&watchers->key_timers, watchers->now_ms)) != NULL)
 		ary_key_wait_end(watchers,

@@ -73,7 +73,7 @@ struct ary_watcher {
 	 * sent yet. */
 	bool is_inexact;
 	bool has_sent_change; /* the client was sent a change */
-	bool keeps_store;     /* the client named a store ID: abort rather than Reset */
+	bool forbids_reset;   /* the client named a store ID: abort rather than Reset */
 	bool may_reset;	      /* overrides `forbids_reset` until a full sync's first Mark */
 	bool is_warm;	      /* `feed` keeps its read buffers between chunks */
 	bool is_last;	      /* the last chunk contains the end of the reply */
@@ -216,11 +216,11 @@ struct ary_feed_mark ary_watchers_mark(const struct ary_watchers *watchers,
 /* Ends the reply to WATCHER with a Mark at its `seq`, where the client must have the exact state.
  * OMITS_MARK: ends the reply without that Mark, because it was just sent, or the keys have
  * moved. */
-void ary_watcher_end(struct ary_watchers *watchers, struct ary_watcher *watcher, bool has_mark);
+void ary_watcher_end(struct ary_watchers *watchers, struct ary_watcher *watcher, bool omits_mark);
 
 /* Handles the timer of WATCHER, by state: sends a heartbeat, ends a long poll or a pause, or closes
  * a connection that has timed out. */
-void ary_watcher_expire(struct ary_watchers *watchers, struct ary_watcher *watcher);
+void ary_watcher_on_timer(struct ary_watchers *watchers, struct ary_watcher *watcher);
 
 /* Closes the feed of WATCHER. */
 void ary_watcher_close_feed(struct ary_watchers *watchers, struct ary_watcher *watcher);

@@ -173,7 +173,7 @@ struct taken {
 	struct ary_write_list writes; /* a batch is one entry */
 	size_t all;		      /* number of writes, counting each write of a batch */
 	size_t parts;
-	size_t others;	     /* number of writes that belong to no upload */
+	size_t small_writes; /* number of writes that belong to no upload */
 	uint64_t bytes;	     /* sum of `queue_bytes`, without upload parts */
 	uint64_t part_bytes; /* sum of `queue_bytes` of the upload parts */
 };
@@ -199,7 +199,7 @@ static void take_from(struct ary_write_list *list, struct taken *taken, uint64_t
 		*bytes += more;
 		taken->all = all;
 		taken->parts += is_part(list->first);
-		taken->others += list->first->upload == NULL;
+		taken->small_writes += list->first->upload == NULL;
 		push(&taken->writes, pop(list));
 	}
 }
@@ -210,9 +210,9 @@ static bool is_quiet_locked(const struct ary_store *store) ARY_REQUIRES(&store->
 {
 	static const uint64_t QUIET_NS_MIN = 100000000;
 	const struct ary_committer *committer = &store->committer;
-	uint64_t since_ns = between_ns(committer->writes_ns, committer->times.begun_ns);
+	uint64_t since_ns = between_ns(committer->small_write_ns, committer->times.begun_ns);
 	return store->queue.writes.count == 0 &&
-	       (committer->writes_ns == 0 || since_ns > QUIET_NS_MIN);
+	       (committer->small_write_ns == 0 || since_ns > QUIET_NS_MIN);
 }
 
 /* Returns how many bytes of upload parts the next group may have; one part is always allowed. Parts
@@ -242,7 +242,7 @@ static struct taken take_locked(struct ary_store *store) ARY_REQUIRES(&store->qu
 	take_from(&queue->writes, &taken, &taken.bytes, store->options.batch_bytes_max);
 	if (taken.writes.count > 0) {
 		committer->group_parts = taken.parts;
-		committer->group_writes = taken.others;
+		committer->small_writes = taken.small_writes;
 	}
 	return taken;
 }
@@ -255,8 +255,8 @@ static void update_estimates(struct ary_committer *committer)
 	const struct ary_group_times *times = &committer->times;
 	uint64_t before_ns = committer->plain_sync_ns;
 	uint64_t sync_ns = between_ns(times->written_ns, times->synced_ns);
-	if (committer->group_writes > 0)
-		committer->writes_ns = times->begun_ns;
+	if (committer->small_writes > 0)
+		committer->small_write_ns = times->begun_ns;
 	/* Sample the fsync duration only from a group that was written and had no upload parts. */
 	if (committer->group_parts > 0 || times->written_ns == 0)
 		return;
@@ -287,15 +287,15 @@ static void gather_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lo
 	struct ary_queue *queue = &store->queue;
 	uint64_t sync_ns = between_ns(times->written_ns, times->synced_ns);
 	uint64_t due_ns = times->synced_ns +
-			  (committer->group_writes >= LARGE_GROUP_WRITES ? LARGE_GROUP_SYNCS : 1) *
+			  (committer->small_writes >= LARGE_GROUP_WRITES ? LARGE_GROUP_SYNCS : 1) *
 				  sync_ns;
 	uint64_t now_ns = ary_monotonic_ns(store->options.env);
 	uint64_t wait_us =
 		ary_min_u64(between_ns(now_ns, due_ns) / 1000, store->options.gather_us_max);
 	if (wait_us == 0 || is_empty_locked(store))
 		return;
-	queue->wants_parts = committer->group_writes == 0;
-	queue->wanted = queue->wants_parts ? committer->group_parts : committer->group_writes;
+	queue->wants_parts = committer->small_writes == 0;
+	queue->wanted = queue->wants_parts ? committer->group_parts : committer->small_writes;
 	bool in_time = true;
 	while (in_time && !is_enough_locked(store) && queue->jobs == NULL && !queue->parts_due &&
 	       !queue->replicator_due && !queue->stopping)

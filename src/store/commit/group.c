@@ -60,7 +60,7 @@ static void apply_write(struct ary_store *store, struct ary_segment_entry *activ
 		atomic_fetch_add(&active->live_bytes, pending->location.size);
 	/* Update the upload before a reader can find the Set that refers to it. */
 	if (write->upload != NULL)
-		ary_upload_stored(store, write, pending->seq, &pending->location);
+		ary_upload_note_stored(store, write, pending->seq, &pending->location);
 	if (is_set) {
 		add_set(sets, pending);
 	} else if (write->op == ARY_WRITE_REMOVE) {
@@ -111,7 +111,7 @@ static bool roll_back(struct ary_store *store, enum ary_status status)
 		const struct ary_write *write = group->pending[i].write;
 		if (write->upload == NULL)
 			continue;
-		ary_upload_undecided(write);
+		ary_upload_roll_back(write);
 		if (store->is_replicated && status == ARY_UNCERTAIN)
 			ary_raft_log_keep_upload(store, write->upload);
 	}

@@ -254,7 +254,7 @@ static enum ary_status append_record(struct ary_store *store, struct ary_append 
 	if (status == ARY_OK)
 		status = ary_append_line(store, append, record);
 	if (status == ARY_OK)
-		ary_upload_decided(store, write, seq);
+		ary_upload_note_accepted(store, write, seq);
 	return status;
 }
 

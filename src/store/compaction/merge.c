@@ -375,7 +375,7 @@ static void publish_slot(struct ary_store *store, struct ary_job *job)
 {
 	const struct move *move = job->context;
 	ary_visibility_raise_purged(store, move->work->purged_seq);
-	ary_segment_table_announce(&store->segments, move->entry);
+	ary_segment_table_stage(&store->segments, move->entry);
 }
 
 /* Commit thread job: points the index to the new locations of the batch. Skips records that were

@@ -38,7 +38,7 @@ static void pin_locked(const struct ary_segment_table *table, size_t i,
 							       : atomic_load(&entry->bytes),
 		.seq_first = atomic_load(&entry->seq_first),
 		.seq_end = next == 0 ? UINT64_MAX : next - 1,
-		.is_clean = table->announced == NULL && ary_segment_entry_dead_bytes(entry) == 0,
+		.is_clean = table->staged == NULL && ary_segment_entry_dead_bytes(entry) == 0,
 	};
 }
 

@@ -61,7 +61,7 @@ struct ary_upload {
 	struct ary_record_large large; /* as recorded in its Set */
 	struct ary_upload_state stored;
 	/* `stored`, plus the writes accepted into the current group */
-	struct ary_upload_state decided;
+	struct ary_upload_state accepted;
 	/* Only for the code that uploads the value. */
 	uint64_t tag;
 	uint64_t next_part; /* how many parts ary_upload_next has made */
@@ -186,14 +186,15 @@ ARY_MUST_CHECK enum ary_status ary_upload_fill(const struct ary_store *store,
 					       struct ary_record *record);
 
 /* Advances the upload of WRITE, whose record with SEQ was accepted into the current group. */
-void ary_upload_decided(const struct ary_store *store, const struct ary_write *write, uint64_t seq);
+void ary_upload_note_accepted(const struct ary_store *store, const struct ary_write *write,
+			      uint64_t seq);
 
 /* Rolls back the upload of WRITE to its stored state, because the group of WRITE was not stored. */
-void ary_upload_undecided(const struct ary_write *write);
+void ary_upload_roll_back(const struct ary_write *write);
 
 /* Notes that the record of WRITE, with SEQ, is stored at LOCATION. If it is a Part, its segment
  * already counts its bytes as live. */
-void ary_upload_stored(const struct ary_store *store, const struct ary_write *write, uint64_t seq,
-		       const struct ary_location *location);
+void ary_upload_note_stored(const struct ary_store *store, const struct ary_write *write,
+			    uint64_t seq, const struct ary_location *location);
 
 #endif

@@ -27,7 +27,7 @@ static void read_page(struct ary_store *store, const struct ary_key_range *range
 		      ary_index_visit visit, void *context)
 {
 	ary_rwlock_read(&store->batch_lock);
-	ary_index_page(store->index, range, visit, context);
+	ary_index_scan(store->index, range, visit, context);
 	ary_rwlock_unlock(&store->batch_lock);
 }
 

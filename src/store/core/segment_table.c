@@ -102,11 +102,11 @@ struct ary_segment *ary_segment_table_ref(struct ary_segment_table *table, uint3
 	return segment;
 }
 
-void ary_segment_table_announce(struct ary_segment_table *table, struct ary_segment_entry *entry)
+void ary_segment_table_stage(struct ary_segment_table *table, struct ary_segment_entry *entry)
 {
 	ary_rwlock_write(&table->lock);
 	set_slot_locked(table, entry);
-	table->announced = entry;
+	table->staged = entry;
 	ary_rwlock_unlock(&table->lock);
 }
 
@@ -136,7 +136,7 @@ void ary_segment_table_replace(struct ary_segment_table *table,
 	for (size_t i = 0; i < count; i++)
 		clear_slot_locked(table, gone[i]);
 	table->ordered[at] = entry;
-	table->announced = NULL;
+	table->staged = NULL;
 	memmove(table->ordered + at + 1, table->ordered + at + count,
 		(table->count - at - count) * sizeof(*table->ordered));
 	table->count -= count - 1;

@@ -56,7 +56,7 @@ struct ary_segment_table {
 	_Atomic uint32_t slot_next;
 	/* A merged segment that is not in `ordered` yet, or NULL. Records that have moved to it
 	 * still count as live in the segments that it replaces. */
-	const struct ary_segment_entry *announced;
+	const struct ary_segment_entry *staged;
 	/* Only the open and the compaction thread change the next two fields, without the lock. */
 	uint64_t merges; /* how many merges this store has made */
 	bool broken;	 /* relocating the index to a merged segment failed: no more merges */
@@ -99,7 +99,7 @@ struct ary_segment *ary_segment_table_ref(struct ary_segment_table *table, uint3
 
 /* Makes ENTRY (taken), a merged segment, available by its slot while index entries are relocated to
  * it. ENTRY enters `ordered` only with ary_segment_table_replace. */
-void ary_segment_table_announce(struct ary_segment_table *table, struct ary_segment_entry *entry);
+void ary_segment_table_stage(struct ary_segment_table *table, struct ary_segment_entry *entry);
 
 /* Replaces COUNT entries from FIRST on with ENTRY, and releases the replaced entries. ENTRY must
  * have been passed to ary_segment_table_stage. */

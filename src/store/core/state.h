@@ -123,9 +123,10 @@ struct ary_committer {
 	/* Earliest time for a group of only Expire records. 0: no expired value is known. */
 	uint64_t expire_due_ns;
 	struct ary_group_times times;
-	size_t group_writes; /* number of writes in the last group that belong to no upload */
+	size_t small_writes; /* number of writes in the last group that belong to no upload */
 	size_t group_parts;  /* number of upload parts in the last group */
-	uint64_t writes_ns;  /* start of the last group with a write outside an upload; 0: never */
+	/* start of the last group with a write outside an upload; 0: never */
+	uint64_t small_write_ns;
 	uint64_t plain_sync_ns;	 /* estimated fsync time of a group without parts */
 	struct ary_buf lines;	 /* the encoded records of one group */
 	struct ary_group *group; /* the writes accepted into the current group; owned */

@@ -56,7 +56,7 @@ void ary_upload_close(struct ary_upload *upload)
 static enum ary_status check_part(const struct ary_store *store, const struct ary_write *write,
 				  struct ary_error *err)
 {
-	const struct ary_upload_state *state = &write->upload->decided;
+	const struct ary_upload_state *state = &write->upload->accepted;
 	uint64_t size = state->size + write->value.size;
 	if (state->is_complete)
 		return ary_fail(err, ARY_INVALID, "nothing can follow the last part");
@@ -76,7 +76,7 @@ static enum ary_status check_part(const struct ary_store *store, const struct ar
 enum ary_status ary_upload_check(const struct ary_store *store, const struct ary_write *write,
 				 struct ary_error *err)
 {
-	const struct ary_upload_state *state = &write->upload->decided;
+	const struct ary_upload_state *state = &write->upload->accepted;
 	/* A new term has begun since the first part, so all nodes have abandoned the upload. That
 	 * holds even if this node was elected again. */
 	if (state->count > 0 && state->upload < atomic_load(&store->term_seq))
@@ -105,7 +105,7 @@ static struct ary_record_large large_of(const struct ary_store *store,
 enum ary_status ary_upload_fill(const struct ary_store *store, const struct ary_write *write,
 				uint64_t seq, struct ary_record *record)
 {
-	const struct ary_upload_state *state = &write->upload->decided;
+	const struct ary_upload_state *state = &write->upload->accepted;
 	if (write->op == ARY_WRITE_SET) {
 		record->large = large_of(store, state);
 		return ARY_OK;
@@ -132,18 +132,19 @@ static void advance(const struct ary_store *store, const struct ary_write *write
 	state->is_complete = write->value.size < store->options.part_bytes;
 }
 
-void ary_upload_decided(const struct ary_store *store, const struct ary_write *write, uint64_t seq)
+void ary_upload_note_accepted(const struct ary_store *store, const struct ary_write *write,
+			      uint64_t seq)
 {
-	advance(store, write, seq, &write->upload->decided);
+	advance(store, write, seq, &write->upload->accepted);
 }
 
-void ary_upload_undecided(const struct ary_write *write)
+void ary_upload_roll_back(const struct ary_write *write)
 {
-	write->upload->decided = write->upload->stored;
+	write->upload->accepted = write->upload->stored;
 }
 
-void ary_upload_stored(const struct ary_store *store, const struct ary_write *write, uint64_t seq,
-		       const struct ary_location *location)
+void ary_upload_note_stored(const struct ary_store *store, const struct ary_write *write,
+			    uint64_t seq, const struct ary_location *location)
 {
 	struct ary_upload *upload = write->upload;
 	const struct ary_upload_state *state = &upload->stored;

@@ -16,8 +16,8 @@ uint64_t ary_store_id(const struct ary_store *store, struct ary_error *err)
 	return id;
 }
 
-enum ary_status ary_store_continues(struct ary_store *store, uint64_t id, uint64_t after,
-				    struct ary_bytes prefix, struct ary_error *err)
+enum ary_status ary_store_check_resume(struct ary_store *store, uint64_t id, uint64_t after,
+				       struct ary_bytes prefix, struct ary_error *err)
 {
 	struct ary_error why;
 	uint64_t own = ary_store_id(store, &why);

@@ -22,9 +22,9 @@ uint64_t ary_store_id(const struct ary_store *store, struct ary_error *err);
  * consumer wants everything, so only ID is checked. The text of ERR is for users.
  * CONFLICT: STORE has another ID, or none. NOT_FOUND: it is the same store, but does not have all
  * changes after AFTER. Threads: any. */
-ARY_MUST_CHECK enum ary_status ary_store_continues(struct ary_store *store, uint64_t id,
-						   uint64_t after, struct ary_bytes prefix,
-						   struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_store_check_resume(struct ary_store *store, uint64_t id,
+						      uint64_t after, struct ary_bytes prefix,
+						      struct ary_error *err);
 
 /* Reads the file NODE into OUT. INVALID: the directory has an incomplete copy of a store. IO,
  * NO_MEMORY. A damaged NODE does not fail the open: it matters only to clusters, and to callers

@@ -90,7 +90,7 @@ static bool drop_last(struct ary_changed_keys *keys)
 	const struct ary_key_range all = {.reverse = true};
 	struct first last = {.key = &keys->to};
 	struct ary_entry old;
-	ary_index_page(keys->now, &all, copy_first, &last);
+	ary_index_scan(keys->now, &all, copy_first, &last);
 	keys->bytes -= KEY_BYTES + 2 * keys->to.size;
 	return !last.has_failed && ary_index_remove(keys->now, ary_buf_view(&keys->to), &old);
 }
@@ -167,7 +167,7 @@ enum ary_status ary_changed_keys_next(struct ary_changed_keys *keys, struct ary_
 	const struct ary_key_range rest = {.from = ary_buf_view(&before), .after = before.size > 0};
 	struct first next = {.key = key};
 	*key = (struct ary_buf){0};
-	ary_index_page(keys->now, &rest, copy_first, &next);
+	ary_index_scan(keys->now, &rest, copy_first, &next);
 	ary_buf_release(&before);
 	if (next.has_failed)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a key");

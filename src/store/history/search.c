@@ -183,7 +183,7 @@ enum ary_status ary_history_search(struct ary_history_files *files, struct ary_i
 	enum ary_status status = ARY_OK;
 	if (search.hashes == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to search for keys");
-	ary_index_page(keys, &all, add_hash, &search);
+	ary_index_scan(keys, &all, add_hash, &search);
 	ary_key_index_sort(search.hashes, search.count);
 	for (size_t i = files->count; status == ARY_OK && i > 0; i--) {
 		/* Skip an archive file whose lines were all superseded at or before seq LAST. It is

@@ -256,19 +256,19 @@ static void note_input_kind(struct ary_importer *importer, const struct ary_chan
 	if (line->op == ARY_CHANGE_RM || line->seq > 0 || line->has_if_seq)
 		importer->input_kind = ARY_IMPORTER_INPUT_OTHER;
 	else if (importer->input_kind == ARY_IMPORTER_INPUT_EMPTY)
-		importer->input_kind = ARY_IMPORTER_INPUT_DUMP;
+		importer->input_kind = ARY_IMPORTER_INPUT_EXPORT;
 }
 
 /* If MARK ends a point-in-time export of another store, makes the seq jump, as every restore does.
  * The export's Sets have no seqs, so a marker write causes the jump and records its time. */
-static enum ary_status finish_dump(struct ary_importer *importer, const struct ary_change *mark,
-				   struct ary_error *err)
+static enum ary_status finish_export(struct ary_importer *importer, const struct ary_change *mark,
+				     struct ary_error *err)
 {
 	struct ary_store *store = importer->options.store;
-	bool is_dump = importer->input_kind == ARY_IMPORTER_INPUT_DUMP;
+	bool is_export = importer->input_kind == ARY_IMPORTER_INPUT_EXPORT;
 	/* An export has one Mark. A feed without seqs must not cause a jump at every Mark. */
 	importer->input_kind = ARY_IMPORTER_INPUT_OTHER;
-	if (!is_dump || store == NULL || store->is_replicated || store->is_sharded ||
+	if (!is_export || store == NULL || store->is_replicated || store->is_sharded ||
 	    mark->store == 0 || mark->store == ary_store_id(store, NULL) ||
 	    !ary_importer_allows_all(importer))
 		return ARY_OK;
@@ -384,7 +384,7 @@ static enum ary_status apply(struct ary_importer *importer, const struct ary_cha
 		report->skipped++;
 		if (importer->reset_line > 0)
 			importer->pending = ARY_IMPORTER_SWEEP;
-		return finish_dump(importer, line, err);
+		return finish_export(importer, line, err);
 	case ARY_CHANGE_CHECK:
 	case ARY_CHANGE_NONE:
 		break;

@@ -124,7 +124,7 @@ enum ary_importer_pending {
 enum ary_importer_input_kind {
 	ARY_IMPORTER_INPUT_EMPTY,
 	/* only Sets without a seq or a precondition, as an export has them */
-	ARY_IMPORTER_INPUT_DUMP,
+	ARY_IMPORTER_INPUT_EXPORT,
 	ARY_IMPORTER_INPUT_OTHER,
 };
 

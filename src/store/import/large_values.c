@@ -306,6 +306,6 @@ uint64_t ary_importer_incomplete_first(const struct ary_importer *importer)
 	const struct ary_key_range all = {.reverse = false};
 	uint64_t first = 0;
 	if (importer->incomplete != NULL)
-		ary_index_page(importer->incomplete, &all, note_first, &first);
+		ary_index_scan(importer->incomplete, &all, note_first, &first);
 	return first;
 }

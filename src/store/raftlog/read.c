@@ -72,14 +72,14 @@ enum ary_status ary_raft_log_read(struct ary_store *store, struct ary_raft_log_r
 				  uint64_t seq, struct ary_raft_log_chunk *chunk,
 				  struct ary_error *err)
 {
-	uint64_t coming;
+	uint64_t announced_seq;
 	/* If the follower needs other entries than those after the last read, the cursor must
 	 * seek. */
 	if (reader->seq != seq)
 		reader->cursor.has_position = false;
 	reader->seq = seq;
 	enum ary_status status = ary_log_cursor_pin(store, seq, ARY_CURSOR_WITH_UNCOMMITTED,
-						    &reader->cursor, &coming, err);
+						    &reader->cursor, &announced_seq, err);
 	if (status == ARY_OK)
 		status = read_records(reader, seq, chunk, err);
 	if (status != ARY_OK)

@@ -228,7 +228,7 @@ static void write_keys(struct writer *writer)
 			.after = writer->last.size > 0,
 		};
 		writer->page = 0;
-		ary_index_page(writer->store->index, &range, visit_key, writer);
+		ary_index_scan(writer->store->index, &range, visit_key, writer);
 		uint64_t bytes = writer->block.size;
 		if (bytes < BLOCK_BYTES)
 			continue;

@@ -235,7 +235,7 @@ bool ary_losses_add_damage(void *context, uint64_t offset, struct ary_bytes byte
 
 /* Returns how many control lines (without data) may be missing in the damaged REGION: a segment's
  * first line, and its Seal. */
-static uint64_t frames_at(const struct entry *region)
+static uint64_t control_lines_at(const struct entry *region)
 {
 	if (region->loss.kind != ARY_LOSS_BYTES)
 		return 0;
@@ -244,12 +244,12 @@ static uint64_t frames_at(const struct entry *region)
 
 /* Whether no data can be lost in the damaged REGION. BEFORE is the seq of the first intact line
  * after REGION. CONTROL_LINES is how many of the missing seqs may belong to lines without data. */
-static bool is_harmless(const struct entry *region, uint64_t before, uint64_t frames)
+static bool is_harmless(const struct entry *region, uint64_t before, uint64_t control_lines)
 {
 	uint64_t after = region->loss.seq_after;
 	if (before <= after)
 		return region->loss.kind == ARY_LOSS_BYTES && region->is_blank;
-	return before - after <= frames + 1;
+	return before - after <= control_lines + 1;
 }
 
 /* Closes the open damaged regions, by setting their `seq_before` to BEFORE: the seq of the next
@@ -258,16 +258,16 @@ static bool close_regions(struct ary_losses *losses, uint64_t before)
 {
 	struct entry *entries = entries_of(losses);
 	size_t count = count_of(losses);
-	uint64_t frames = 0;
+	uint64_t control_lines = 0;
 	bool is_loss = false;
 	for (size_t i = losses->first_open; i < count && !losses->is_replicated; i++)
-		frames += frames_at(&entries[i]);
+		control_lines += control_lines_at(&entries[i]);
 	for (size_t i = losses->first_open; i < count; i++) {
 		if (entries[i].loss.kind != ARY_LOSS_BYTES &&
 		    entries[i].loss.kind != ARY_LOSS_SEGMENTS)
 			continue;
 		entries[i].loss.seq_before = before;
-		entries[i].is_harmless = is_harmless(&entries[i], before, frames);
+		entries[i].is_harmless = is_harmless(&entries[i], before, control_lines);
 		is_loss = is_loss || !entries[i].is_harmless;
 	}
 	losses->first_open = count;

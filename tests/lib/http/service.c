@@ -104,7 +104,7 @@ void service_start(struct service *service, const struct service_options *option
 	open_store(service, options->part_bytes);
 	open_api(service, options);
 	open_watchers(service, options->watchers_max);
-	ary_flight_init(&service->flight);
+	ary_wait_group_init(&service->flight);
 	ary_budget_init(&service->slots, options->slots);
 	open_loop(service, options);
 }
@@ -115,10 +115,10 @@ void service_stop(struct service *service)
 		(void)ary_watchers_drain(service->watchers, SERVICE_TIMEOUT_MS);
 	ary_loop_stop(service->loop);
 	ary_watchers_stop(service->watchers);
-	ARY_CHECK(ary_flight_wait(&service->flight, 0));
+	ARY_CHECK(ary_wait_group_wait(&service->flight, 0));
 	ARY_CHECK(ary_budget_used(ary_api_flight_bytes(service->api)) == 0);
 	ARY_CHECK(ary_budget_used(&service->slots) == 0);
-	ary_flight_release(&service->flight);
+	ary_wait_group_release(&service->flight);
 	ary_api_destroy(service->api);
 	ary_replica_close_gate(service->replica);
 	ARY_CHECK(ary_replica_drain(service->replica, SERVICE_TIMEOUT_MS) == ARY_OK);

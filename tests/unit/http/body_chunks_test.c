@@ -39,7 +39,7 @@ static int teardown(void **state)
 	ary_body_end(&importer);
 	ary_body_end(&importer);
 	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), 0);
-	assert_int_equal(ary_budget_used(ary_api_chunk_bytes(api)), 0);
+	assert_int_equal(ary_budget_used(ary_api_long_body_bytes(api)), 0);
 	ary_api_release_call(&call);
 	ary_api_destroy(api);
 	return 0;
@@ -84,7 +84,7 @@ TEST(announced_body_comes_in_chunks)
 	announce(LIMIT);
 	assert_int_equal(ary_body_make_room(&importer), ARY_OK);
 	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), CHUNK);
-	assert_int_equal(ary_budget_used(ary_api_chunk_bytes(api)), CHUNK);
+	assert_int_equal(ary_budget_used(ary_api_long_body_bytes(api)), CHUNK);
 	assert_int_equal(take(LIMIT, 301), ARY_OK);
 	assert_int_equal(ary_budget_used(ary_api_flight_bytes(api)), CHUNK);
 }
@@ -112,7 +112,7 @@ TEST(chunk_that_ends_the_body_is_not_delivered)
 /* Half of the room is for what is announced; the other half for what has come. */
 TEST(room_is_looked_for_before_the_body)
 {
-	struct ary_budget *chunks = ary_api_chunk_bytes(api);
+	struct ary_budget *chunks = ary_api_long_body_bytes(api);
 	struct ary_budget *flight = ary_api_flight_bytes(api);
 
 	announce(CHUNK + 1);

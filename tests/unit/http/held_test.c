@@ -270,9 +270,9 @@ TEST_TWICE(a_write_whose_client_has_gone_is_carried_out)
 	close(fd);
 	for (unsigned i = 0; i < STRANGERS; i++)
 		expect_get(fixture, GET_OF("orphan"), "HTTP/1.1 404 ");
-	assert_false(ary_flight_wait(&fixture->service.flight, 0));
+	assert_false(ary_wait_group_wait(&fixture->service.flight, 0));
 	release(fixture);
-	while (!ary_flight_wait(&fixture->service.flight, 0))
+	while (!ary_wait_group_wait(&fixture->service.flight, 0))
 		turn(fixture);
 	expect_get(fixture, GET_OF("orphan"), "Content-Type: text/orphan\r\n");
 	expect_get(fixture, GET_OF("orphan"), "Content-Encoding: gzip\r\n");
@@ -288,7 +288,7 @@ TEST_TWICE(a_removal_whose_client_has_gone_is_carried_out)
 	close(fd);
 	turn(fixture);
 	release(fixture);
-	while (!ary_flight_wait(&fixture->service.flight, 0))
+	while (!ary_wait_group_wait(&fixture->service.flight, 0))
 		turn(fixture);
 	expect_get(fixture, GET_OF("blocker"), "HTTP/1.1 404 ");
 }
@@ -321,7 +321,7 @@ TEST_TWICE(a_removal_of_many_keys_goes_on_without_its_client)
 	close(fd);
 	turn(fixture);
 	release(fixture);
-	while (!ary_flight_wait(&fixture->service.flight, 0))
+	while (!ary_wait_group_wait(&fixture->service.flight, 0))
 		turn(fixture);
 	assert_int_equal(count_keys(fixture), 1);
 }

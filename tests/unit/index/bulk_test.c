@@ -135,7 +135,7 @@ static struct page read_page(struct ary_index *index, struct ary_bytes from, boo
 	assert_non_null(page.keys);
 	assert_non_null(page.entries);
 	if (limit > 0)
-		ary_index_page(index, &range, keep, &page);
+		ary_index_scan(index, &range, keep, &page);
 	return page;
 }
 

@@ -174,7 +174,7 @@ static inline void check_walk(const struct model *model, struct ary_index *index
 	struct walk walk = {model, reverse ? model->size : 0, reverse, 0};
 	const struct ary_key_range all = {.reverse = reverse};
 
-	ary_index_page(index, &all, check_visit, &walk);
+	ary_index_scan(index, &all, check_visit, &walk);
 	assert_int_equal(walk.visits, model->present);
 }
 

@@ -112,7 +112,7 @@ static void page(const struct model *model, size_t from, bool after, size_t limi
 	struct paging paging = {model, from + after, limit, 0};
 	const struct ary_key_range range = {.from = model->keys[from].key, .after = after};
 
-	ary_index_page(model->index, &range, check_paged, &paging);
+	ary_index_scan(model->index, &range, check_paged, &paging);
 	assert_true(paging.visits <= limit);
 	if (paging.visits == limit)
 		return;

@@ -106,7 +106,7 @@ static void read_page(struct reader *reader)
 	char text[32];
 	struct ary_key_range range = {.from = key_of(text, from)};
 
-	ary_index_page(reader->shared->index, &range, check_visit, &page);
+	ary_index_scan(reader->shared->index, &range, check_visit, &page);
 	while (page.visits < PAGE_KEYS && page.next < KEYS)
 		expect(reader->shared, !stays(page.next++));
 }
@@ -133,7 +133,7 @@ static void read_page_back(struct reader *reader)
 	struct ary_key_range range = {.to = to < KEYS ? key_of(text, to) : (struct ary_bytes){0},
 				      .reverse = true};
 
-	ary_index_page(reader->shared->index, &range, check_visit_back, &page);
+	ary_index_scan(reader->shared->index, &range, check_visit_back, &page);
 	while (page.visits < PAGE_KEYS && page.next > 0)
 		expect(reader->shared, !stays(--page.next));
 }

@@ -149,10 +149,10 @@ static void expect_range(const struct model *model, struct ary_key_range range, 
 		expected += model->keys[i].present;
 	assert_int_equal(count_range(model->index, &range, &count), ARY_OK);
 	assert_int_equal(count, expected);
-	ary_index_page(model->index, &range, check_visit, &forward);
+	ary_index_scan(model->index, &range, check_visit, &forward);
 	assert_int_equal(forward.visits, expected < limit ? expected : limit);
 	range.reverse = true;
-	ary_index_page(model->index, &range, check_visit, &back);
+	ary_index_scan(model->index, &range, check_visit, &back);
 	assert_int_equal(back.visits, expected < limit ? expected : limit);
 }
 
@@ -246,7 +246,7 @@ static void expect_nothing(struct ary_index *index, struct ary_bytes from, struc
 		};
 		uint64_t count = 1;
 
-		ary_index_page(index, &range, refuse_visit, NULL);
+		ary_index_scan(index, &range, refuse_visit, NULL);
 		assert_int_equal(count_range(index, &range, &count), ARY_OK);
 		assert_int_equal(count, 0);
 	}

@@ -87,7 +87,7 @@ TEST(merge_replaces_a_prefix)
 	struct ary_segment_entry *merge = ARY_NEW(struct ary_segment_entry);
 	merge->segment = make_segment(100);
 	uint32_t new_slot = ary_segment_slot(merge->segment);
-	ary_segment_table_announce(&logs, merge);
+	ary_segment_table_stage(&logs, merge);
 	assert_int_equal(logs.count, 5);
 	assert_ptr_equal(ary_segment_table_find(&logs, new_slot), merge);
 	ary_segment_table_replace(&logs, logs.ordered[0], 3, merge);
@@ -110,7 +110,7 @@ TEST(reader_keeps_its_segment)
 	struct ary_segment *mine = ary_segment_table_ref(&logs, ary_segment_slot(first->segment));
 	struct ary_segment_entry *merge = ARY_NEW(struct ary_segment_entry);
 	merge->segment = make_segment(100);
-	ary_segment_table_announce(&logs, merge);
+	ary_segment_table_stage(&logs, merge);
 	ary_segment_table_replace(&logs, first, 1, merge);
 	assert_int_equal(ary_dir_unlink(dir, "0.log", NULL), ARY_OK);
 	assert_int_equal(ary_segment_read_line(mine, 0, 5, &line, NULL), ARY_OK);

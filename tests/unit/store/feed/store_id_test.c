@@ -18,7 +18,7 @@ static void expect(struct store_test *test, uint64_t id, uint64_t after, enum ar
 {
 	struct ary_error err = {.text = ""};
 
-	assert_int_equal(ary_store_continues(test->store, id, after, ary_bytes_of(""), &err),
+	assert_int_equal(ary_store_check_resume(test->store, id, after, ary_bytes_of(""), &err),
 			 status);
 	if (strstr(err.text, words) == NULL)
 		fail_msg("no \"%s\" in: %s", words, err.text);

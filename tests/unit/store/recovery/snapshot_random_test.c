@@ -232,7 +232,7 @@ static struct ary_buf draw_store(const char *path, struct found *out)
 	struct ary_store *store = portrait.store;
 
 	*out = (struct found){store->has_snapshot, store->purged_seq};
-	ary_index_page(store->index, &all, draw_key, &portrait);
+	ary_index_scan(store->index, &all, draw_key, &portrait);
 	for (size_t i = 0; i < store->segments.count; i++)
 		draw_log(&portrait, store->segments.ordered[i]);
 	const uint64_t stats[] = {

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "lib/test.h"
-#include "net/peer_address.h"
+#include "net/client_address.h"
 #include "net/socket.h"
 
 /* A connection from LOCAL, an address of this host, to a socket that listens at HOST. */
@@ -48,9 +48,9 @@ static void hang_up(const struct line *line)
 /* The client of FD, which sends FORWARDED, must be WANTED. */
 static void expect(int fd, const char *forwarded, const char *wanted)
 {
-	char client[ARY_PEER_ADDRESS_BYTES];
+	char client[ARY_CLIENT_ADDRESS_BYTES];
 
-	ary_peer_address_get(fd, ary_bytes_of(forwarded), client);
+	ary_client_address_get(fd, ary_bytes_of(forwarded), client);
 	assert_string_equal(client, wanted);
 }
 
@@ -88,8 +88,8 @@ TEST(other_end_of_a_pair_stands_for_the_client)
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, first), 0);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, second), 0);
 	expect(first[1], "192.0.2.7", "");
-	ary_peer_address_attach(first[0], line.server);
-	ary_peer_address_attach(second[0], line.server);
+	ary_client_address_attach(first[0], line.server);
+	ary_client_address_attach(second[0], line.server);
 	expect(first[1], "", "127.0.0.9");
 	expect(second[1], "", "127.0.0.9");
 	expect(second[1], "192.0.2.7", "192.0.2.7");

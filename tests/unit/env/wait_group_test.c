@@ -10,53 +10,54 @@ enum { THREADS = 4, ROUNDS = 20000, HANDOFFS = 2000, LONG_MS = 60000 };
 
 TEST(nothing_under_way_is_no_wait)
 {
-	struct ary_flight flight;
+	struct ary_wait_group flight;
 
-	ary_flight_init(&flight);
-	assert_true(ary_flight_wait(&flight, 0));
-	ary_flight_enter(&flight);
-	assert_false(ary_flight_wait(&flight, 0));
-	assert_false(ary_flight_wait(&flight, 5));
-	ary_flight_leave(&flight);
-	assert_true(ary_flight_wait(&flight, LONG_MS));
-	ary_flight_release(&flight);
+	ary_wait_group_init(&flight);
+	assert_true(ary_wait_group_wait(&flight, 0));
+	ary_wait_group_enter(&flight);
+	assert_false(ary_wait_group_wait(&flight, 0));
+	assert_false(ary_wait_group_wait(&flight, 5));
+	ary_wait_group_leave(&flight);
+	assert_true(ary_wait_group_wait(&flight, LONG_MS));
+	ary_wait_group_release(&flight);
 }
 
 /* Enters once before the threads begin, so that it is not empty until all have ended. */
 static void come_and_go(void *context)
 {
-	struct ary_flight *flight = context;
+	struct ary_wait_group *flight = context;
 
 	for (int i = 0; i < ROUNDS; i++) {
-		ary_flight_enter(flight);
-		ary_flight_leave(flight);
+		ary_wait_group_enter(flight);
+		ary_wait_group_leave(flight);
 	}
-	ary_flight_leave(flight);
+	ary_wait_group_leave(flight);
 }
 
 TEST(last_one_out_ends_the_wait)
 {
 	struct ary_thread threads[THREADS];
-	struct ary_flight flight;
+	struct ary_wait_group flight;
 
-	ary_flight_init(&flight);
+	ary_wait_group_init(&flight);
 	for (int i = 0; i < THREADS; i++)
-		ary_flight_enter(&flight);
+		ary_wait_group_enter(&flight);
 	for (int i = 0; i < THREADS; i++) {
 		enum ary_status status =
 			ary_thread_start(&threads[i], "flight", come_and_go, &flight, NULL);
 
 		assert_int_equal(status, ARY_OK);
 	}
-	assert_true(ary_flight_wait(&flight, LONG_MS));
+	assert_true(ary_wait_group_wait(&flight, LONG_MS));
 	for (int i = 0; i < THREADS; i++)
 		ary_thread_join(&threads[i]);
 	assert_int_equal(atomic_load(&flight.count), 0);
-	ary_flight_release(&flight);
+	ary_wait_group_release(&flight);
 }
 
 struct handoff {
-	struct ary_flight *_Atomic flight; /* the thread is to leave it; NULL: it has taken it */
+	/* the thread is to leave it; NULL: it has taken it */
+	struct ary_wait_group *_Atomic flight;
 	_Atomic bool ends;
 };
 
@@ -65,10 +66,10 @@ static void leave_each(void *context)
 	struct handoff *given = context;
 
 	while (!atomic_load(&given->ends)) {
-		struct ary_flight *flight = atomic_exchange(&given->flight, NULL);
+		struct ary_wait_group *flight = atomic_exchange(&given->flight, NULL);
 
 		if (flight != NULL)
-			ary_flight_leave(flight);
+			ary_wait_group_leave(flight);
 	}
 }
 
@@ -80,16 +81,16 @@ TEST(it_may_go_after_the_wait)
 
 	assert_int_equal(ary_thread_start(&thread, "flight", leave_each, &given, NULL), ARY_OK);
 	for (int i = 0; i < HANDOFFS; i++) {
-		struct ary_flight *flight = malloc(sizeof(*flight));
+		struct ary_wait_group *flight = malloc(sizeof(*flight));
 
 		assert_non_null(flight);
-		ary_flight_init(flight);
-		ary_flight_enter(flight);
+		ary_wait_group_init(flight);
+		ary_wait_group_enter(flight);
 		atomic_store(&given.flight, flight);
 		/* Half of them find it empty at a look, without a signal. */
-		while (!ary_flight_wait(flight, i % 2 == 0 ? LONG_MS : 0))
+		while (!ary_wait_group_wait(flight, i % 2 == 0 ? LONG_MS : 0))
 			continue;
-		ary_flight_release(flight);
+		ary_wait_group_release(flight);
 		free(flight);
 	}
 	atomic_store(&given.ends, true);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "net/peer_address.h"
+#include "net/client_address.h"
 
 #include <arpa/inet.h>
 #include <inttypes.h>
@@ -12,7 +12,7 @@
 
 #include "env/env.h"
 
-/* Terminates the client's address within the abstract socket name that ary_peer_address_attach
+/* Terminates the client's address within the abstract socket name that ary_client_address_attach
  * builds. */
 static const char mark = '#';
 
@@ -24,16 +24,16 @@ union name {
 };
 
 /* Writes V6 to OUT. An IPv4-mapped address, as on a dual-stack socket, is written as IPv4. */
-static void write_v6(const struct in6_addr *v6, char out[ARY_PEER_ADDRESS_BYTES])
+static void write_v6(const struct in6_addr *v6, char out[ARY_CLIENT_ADDRESS_BYTES])
 {
 	if (IN6_IS_ADDR_V4MAPPED(v6))
-		(void)inet_ntop(AF_INET, v6->s6_addr + 12, out, ARY_PEER_ADDRESS_BYTES);
+		(void)inet_ntop(AF_INET, v6->s6_addr + 12, out, ARY_CLIENT_ADDRESS_BYTES);
 	else
-		(void)inet_ntop(AF_INET6, v6, out, ARY_PEER_ADDRESS_BYTES);
+		(void)inet_ntop(AF_INET6, v6, out, ARY_CLIENT_ADDRESS_BYTES);
 }
 
-/* As ary_peer_address_get, but ignores X-Forwarded-For. */
-static void find_peer(int fd, char out[ARY_PEER_ADDRESS_BYTES])
+/* As ary_client_address_get, but ignores X-Forwarded-For. */
+static void find_peer(int fd, char out[ARY_CLIENT_ADDRESS_BYTES])
 {
 	union name name = {.any = {.sa_family = AF_UNSPEC}};
 	socklen_t size = sizeof(name);
@@ -42,15 +42,15 @@ static void find_peer(int fd, char out[ARY_PEER_ADDRESS_BYTES])
 	if (getpeername(fd, &name.any, &size) != 0)
 		return;
 	if (name.any.sa_family == AF_INET) {
-		(void)inet_ntop(AF_INET, &name.v4.sin_addr, out, ARY_PEER_ADDRESS_BYTES);
+		(void)inet_ntop(AF_INET, &name.v4.sin_addr, out, ARY_CLIENT_ADDRESS_BYTES);
 	} else if (name.any.sa_family == AF_INET6) {
 		write_v6(&name.v6.sin6_addr, out);
 	} else if (name.any.sa_family == AF_UNIX && size > offsetof(struct sockaddr_un, sun_path)) {
 		const char *text = name.pair.sun_path + 1;
-		const char *end = memchr(text, mark, ARY_PEER_ADDRESS_BYTES);
+		const char *end = memchr(text, mark, ARY_CLIENT_ADDRESS_BYTES);
 
 		if (end != NULL)
-			snprintf(out, ARY_PEER_ADDRESS_BYTES, "%.*s", (int)(end - text), text);
+			snprintf(out, ARY_CLIENT_ADDRESS_BYTES, "%.*s", (int)(end - text), text);
 	}
 }
 
@@ -60,9 +60,9 @@ static bool is_loopback(const char *address)
 }
 
 /* Replaces OUT by the last address in FIELD, if there is one. */
-static void read_forwarded(struct ary_bytes field, char out[ARY_PEER_ADDRESS_BYTES])
+static void read_forwarded(struct ary_bytes field, char out[ARY_CLIENT_ADDRESS_BYTES])
 {
-	char text[ARY_PEER_ADDRESS_BYTES];
+	char text[ARY_CLIENT_ADDRESS_BYTES];
 	struct in6_addr v6;
 	struct in_addr v4;
 
@@ -75,12 +75,12 @@ static void read_forwarded(struct ary_bytes field, char out[ARY_PEER_ADDRESS_BYT
 	memcpy(text, field.data + start, field.size - start);
 	text[field.size - start] = '\0';
 	if (inet_pton(AF_INET, text, &v4) == 1)
-		(void)inet_ntop(AF_INET, &v4, out, ARY_PEER_ADDRESS_BYTES);
+		(void)inet_ntop(AF_INET, &v4, out, ARY_CLIENT_ADDRESS_BYTES);
 	else if (inet_pton(AF_INET6, text, &v6) == 1)
 		write_v6(&v6, out);
 }
 
-void ary_peer_address_get(int fd, struct ary_bytes forwarded, char out[ARY_PEER_ADDRESS_BYTES])
+void ary_client_address_get(int fd, struct ary_bytes forwarded, char out[ARY_CLIENT_ADDRESS_BYTES])
 {
 	find_peer(fd, out);
 	if (forwarded.size > 0 && is_loopback(out))
@@ -90,11 +90,11 @@ void ary_peer_address_get(int fd, struct ary_bytes forwarded, char out[ARY_PEER_
 /* Binds PAIR_FD, which has no name yet, to an abstract Unix socket name that begins with the
  * client's address. The time is appended, because names must be unique. If bind fails, the client's
  * address stays unknown. */
-void ary_peer_address_attach(int pair_fd, int client_fd)
+void ary_client_address_attach(int pair_fd, int client_fd)
 {
 	union name name = {.pair = {.sun_family = AF_UNIX}};
 	size_t room = sizeof(name.pair.sun_path) - 1;
-	char client[ARY_PEER_ADDRESS_BYTES];
+	char client[ARY_CLIENT_ADDRESS_BYTES];
 	int size;
 
 	find_peer(client_fd, client);
