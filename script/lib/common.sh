@@ -6,12 +6,14 @@
 set +o posix
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+configure_lock=$root/script/lib/common.sh
 jobs=$(nproc 2>/dev/null || echo 2)
 
 # Of the shell tests, those that look at the sources alone: they find the same in each build.
 # shellcheck disable=SC2034 # used by the scripts that begin with this
 source_tests='tests/tools/tidy_test.sh tests/tools/reach_test.sh tests/contract/generated.sh'
 source_tests+=' tests/contract/lint.sh tests/tools/calls_test.sh tests/tools/no_libraft_test.sh'
+source_tests+=' tests/tools/file_lists_test.sh'
 
 say() {
 	printf '==> %s\n' "$*"
@@ -131,7 +133,7 @@ configure_folder() {
 # `set -e` is off wherever somebody looks at the answer.
 configure_tree() {
 	need_folder "$1"
-	in_turn "$root/configure.ac" make_configure && in_turn "$1" configure_folder "$@"
+	in_turn "$configure_lock" make_configure && in_turn "$1" configure_folder "$@"
 }
 
 # build_tree DIR CONFIGURE-ARGUMENT...: builds in DIR, configuring only when something changed.
