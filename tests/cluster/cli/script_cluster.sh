@@ -7,9 +7,10 @@
 . "$(dirname "$0")/../../lib/shell.sh"
 
 # The project without its sources. All that it builds is the program that is tested.
-mkdir -p "$work/a project/script"
+mkdir -p "$work/a project/script/lib"
 cd "$work/a project" || exit 1
-cp "$top/script/cluster" "$top/script/lib/common.sh" script
+cp "$top/script/cluster" script
+cp "$top/script/lib/common.sh" script/lib
 echo 'exit 0' >script/bootstrap
 cat >configure <<'END'
 #!/bin/sh
