@@ -26,11 +26,11 @@ struct ary_api_options {
 	uint64_t value_bytes_max;
 	uint64_t target_bytes_max;  /* longer request targets get 414 */
 	uint64_t header_bytes_max;  /* more bytes of request headers get 431 */
-	uint64_t header_fields_max; /* more request header fields get 431 */
+	uint64_t header_fields_max; /* a request with more headers gets status 431 */
 	uint64_t flight_bytes_max;  /* memory budget of all requests in flight */
 	uint64_t watchers_max;	    /* limit on concurrent clients of GET /changes */
 	uint64_t gzip_bytes_min;    /* smallest body to gzip; 0: gzip is off */
-	const char *cors_origin;    /* NULL: none; "*"; or a comma-separated list of origins */
+	const char *cors_origin;    /* CORS origins: comma-separated, or "*"; NULL: none */
 	const char *host_names;	    /* allowed Host names; see api/message/host.h */
 	const char *version;
 	bool is_encrypted; /* clients use https:// */
@@ -92,14 +92,15 @@ enum ary_step ary_api_admit(struct ary_api *api, struct ary_call *call);
  * borrowed until API is destroyed. */
 struct ary_budget *ary_api_flight_bytes(struct ary_api *api);
 
-/* The memory budget for long request bodies, whose Content-Length exceeds one chunk. Its limit is
- * half of flight_bytes_max, so that clients that only announce long bodies cannot starve other
- * clients. The http layer acquires and releases these bytes. Returns borrowed until API is
- * destroyed. */
+/* The memory budget for long request bodies, whose Content-Length exceeds one chunk. It is limited
+ * to half of flight_bytes_max, so that clients that announce a long body but never send it cannot
+ * starve other clients. The http layer acquires and releases these bytes. Returns borrowed until
+ * API is destroyed. */
 struct ary_budget *ary_api_long_body_bytes(struct ary_api *api);
 
-/* The budget that limits the number of change feed clients, at one slot each. A step that returns
- * HIJACK has acquired one slot. Returns borrowed until API is destroyed. */
+/* Returns the budget that limits the number of change feed clients; each client takes one slot.
+ * When a handler returns HIJACK, it has taken the slot for its client. The result is borrowed until
+ * API is destroyed. */
 struct ary_budget *ary_api_watchers(struct ary_api *api);
 
 /* Replaces the response to CALL with a 503. Call this if hijacking the socket for a change feed
@@ -118,9 +119,10 @@ ARY_COLD void ary_api_refuse_body(struct ary_api *api, struct ary_call *call,
  * shutdown (503). */
 ARY_COLD void ary_api_abort_body(struct ary_api *api, struct ary_call *call);
 
-/* Begins to store one chunk of a long body, but not the last chunk. call->body holds the chunk,
+/* Begins to store one chunk of a long body; not for the last chunk. call->body holds the chunk,
  * which has `chunk_bytes` bytes. Only one chunk of a body is in memory at a time. Returns:
- * - PARK: park, call ary_api_launch, and call ary_api_finish_chunk after `wake`.
+ * - PARK: the caller must park CALL, call ary_api_launch, and call ary_api_finish_chunk after
+ *   `wake`.
  * - RESPOND: the chunk is refused, and so is the rest of the body. */
 enum ary_step ary_api_begin_chunk(struct ary_api *api, struct ary_call *call);
 

@@ -143,7 +143,7 @@ static enum ary_step decode_key(struct ary_call *call, struct ary_bytes path)
 						 call->key);
 		return ARY_STEP_GO_ON;
 	}
-	/* An error response must not name the key while it is still encoded. */
+	/* Clear the key first, so that an error response does not show its base64url form. */
 	call->key = (struct ary_bytes){NULL, 0};
 	status = ary_base64url_decode(text, &call->key_storage);
 	if (status == ARY_INVALID)
@@ -183,8 +183,8 @@ static enum ary_step find_route(struct ary_api *api, struct ary_call *call)
 	return decode_key(call, target.path);
 }
 
-/* Routes CALL and authenticates the caller. A bad token takes precedence over a bad target. Routing
- * still comes first, so that metrics and the access log have the route. */
+/* Routes CALL and authenticates the caller. If both fail, the client gets the error about its
+ * token. Routing still comes first, so that metrics and the access log have the route. */
 static enum ary_step identify(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step found = find_route(api, call);
@@ -193,8 +193,8 @@ static enum ary_step identify(struct ary_api *api, struct ary_call *call)
 	return known != ARY_STEP_GO_ON ? known : found;
 }
 
-/* Refuses CALL on the probe port or above the connection limit. Health probes always pass, or an
- * orchestrator would restart a server that is only busy. */
+/* Refuses CALL if it came on the port for health probes, or exceeds the connection limit. Health
+ * probes always pass, or an orchestrator would restart a server that is only busy. */
 static enum ary_step check_connection(struct ary_call *call)
 {
 	if (call->route != NULL && call->route->is_probe)
@@ -275,8 +275,8 @@ static enum ary_step check_query(struct ary_call *call)
 	return ARY_STEP_GO_ON;
 }
 
-/* CSRF check for POST. The origin `*` does not cover a request with a Basic password, because the
- * browser adds the user's saved password to the requests of any page. */
+/* CSRF check for POST. The CORS setting `*` does not allow a request with a Basic password, because
+ * a browser adds the user's saved password to the requests of any page. */
 static enum ary_step check_origin(struct ary_api *api, struct ary_call *call)
 {
 	const char *origins = api->options.cors_origin;
@@ -295,9 +295,9 @@ static enum ary_step refuse_any_body(struct ary_call *call)
 				   "only writes, and DELETE with lock, accept a body");
 }
 
-/* Sets and checks the size limit of the body. A chunked body always passes here, because gateways
- * also send bodyless requests as chunked. If no body is allowed, ary_api_refuse_body refuses its
- * first bytes. */
+/* Sets the size limit of CALL's body, and checks Content-Length against it. A chunked body is not
+ * refused here even if no body is allowed, because gateways also send bodyless requests as chunked.
+ * ary_api_refuse_body refuses such a body when its first bytes arrive. */
 static enum ary_step check_body(struct ary_api *api, struct ary_call *call)
 {
 	const struct ary_request *request = &call->request;

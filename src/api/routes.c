@@ -239,7 +239,8 @@ static const struct ary_action changes_variants[] = {
 		}, \
 	}
 
-/* A GET action that accepts any query: for pages, probes and reports. */
+/* A GET action for pages, probes and reports, which accepts any query parameters. NEEDED is its
+ * permission, and ANSWER its handler. */
 #define REPORT(needed, answer) \
 	[ARY_GET] = {.permission = (needed), .ignores_query = true, .begin = (answer)}
 

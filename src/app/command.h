@@ -27,7 +27,7 @@ enum ary_exit {
 
 struct ary_command {
 	const char *name;
-	unsigned bit;	       /* the command's ARY_FOR_ bit */
+	unsigned bit;	       /* this command's ARY_FOR_* bit, which selects its options */
 	const char *arguments; /* as shown in the synopsis; empty when there are none */
 	const char *choices;   /* valid first arguments, for completion; NULL: any */
 	size_t arguments_min;
@@ -41,7 +41,7 @@ struct ary_command {
 	enum ary_exit (*run)(const struct ary_config *config);
 };
 
-/* Returns the table, borrowed until the process ends. *COUNT_OUT is its number of rows. */
+/* Returns the table of all commands, which is static. *COUNT_OUT gets its number of rows. */
 const struct ary_command *ary_commands(size_t *count_out);
 
 /* The command called NAME, or NULL. */

@@ -147,7 +147,7 @@ static void put_zsh_options(FILE *out, const struct ary_command *command)
 	for (size_t i = 0; i < count; i++)
 		if (options[i].commands & command->bit)
 			put_zsh_option(out, &options[i]);
-	/* The first argument is the command itself. */
+	/* The choices are argument 2 for zsh, because argument 1 is the command's name. */
 	if (command->choices != NULL)
 		fprintf(out, "\t\t\t'2:argument:(%s)'\n", command->choices);
 	fputs("\t\t) ;;\n", out);

@@ -60,7 +60,7 @@ static void print_exit_rows(FILE *out)
 	}
 }
 
-/* Prints LINES, each with a newline, under a heading. */
+/* Prints the heading "Examples:", and then LINES. Each line in LINES ends with a newline. */
 static void print_examples(FILE *out, const char *lines)
 {
 	fputs("\nExamples:\n", out);
@@ -335,7 +335,7 @@ static void print_markdown(FILE *out)
 		markdown_row(out, &options[i]);
 }
 
-/* ---- The command help ---- */
+/* ---- The command `aryavarth help` ---- */
 
 /* Handles --man, --markdown, --bash and --zsh. Returns false if CONFIG has none of them. */
 static bool print_for_programs(const struct ary_config *config)

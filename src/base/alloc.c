@@ -26,7 +26,7 @@ bool ary_alloc_failed(void)
 	return atomic_load(&failed);
 }
 
-/* Counts one allocation. Returns whether it must fail. */
+/* Fault injection: counts one allocation, and returns whether a test wants it to fail. */
 static bool must_fail(void)
 {
 	unsigned long left = atomic_load_explicit(&fail_countdown, memory_order_relaxed);
@@ -83,7 +83,8 @@ char *ary_strdup(const char *text)
 	return copy;
 }
 
-/* Not inline: a compiler that sees the size would emit the slow x86 string instruction. */
+/* Not inline: with a constant SIZE, the compiler would replace memset by a slow x86 string
+ * instruction. */
 void ary_block_clear(void *block, size_t size)
 {
 	memset(block, 0, size);

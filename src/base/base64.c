@@ -81,8 +81,8 @@ bool ary_base64url_encode(struct ary_bytes bytes, struct ary_buf *out)
 	return true;
 }
 
-/* Decodes four digits to three bytes. False: a character is not a digit. Such a character decodes
- * to -1, which sets the high bits of `group`. */
+/* Decodes four base64 digits to three bytes. Returns false if a character is not a base64 digit.
+ * Such a character decodes to -1, which sets the high bits of `group`. */
 static inline bool decode_group(const struct alphabet *alphabet, const uint8_t *text, uint8_t *out)
 {
 	const uint8_t *values = alphabet->values;

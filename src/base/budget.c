@@ -42,8 +42,8 @@ void ary_budget_charge(struct ary_budget *budget, uint64_t amount)
 	atomic_fetch_add(&budget->used, amount);
 }
 
-/* Most callers give back 0, so that case skips the atomic counter, which all threads contend
- * for. */
+/* AMOUNT is usually 0. The atomic counter is then left alone, because all threads contend for
+ * it. */
 void ary_budget_give(struct ary_budget *budget, uint64_t amount)
 {
 	uint64_t before;

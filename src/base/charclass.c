@@ -104,10 +104,11 @@ static struct ary_utf8 lead_of(uint8_t first)
 		return (struct ary_utf8){3, 0x80, 0xbf};
 	if (first == 0xf4)
 		return (struct ary_utf8){3, 0x80, 0x8f};
-	return (struct ary_utf8){1, 1, 0}; /* invalid lead byte: an empty range */
+	return (struct ary_utf8){1, 1, 0}; /* FIRST is invalid: no next byte is from 1 to 0 */
 }
 
-/* The size of the character at AT, where there are SIZE bytes (at least 1); 0: it is not valid. */
+/* Returns the size of the UTF-8 character at AT, or 0 if it is invalid. SIZE, at least 1, is how
+ * many bytes may be read. */
 static size_t character_size(const uint8_t *at, size_t size)
 {
 	struct ary_utf8 lead = lead_of(at[0]);
@@ -123,8 +124,10 @@ static size_t character_size(const uint8_t *at, size_t size)
 }
 
 struct stops {
-	uint8_t set[16]; /* a bit set: bit H of entry L stands for the byte 16 * H + L */
-	/* A coarser test that needs no table: each stop byte is below `least`, or is one of
+	/* The bytes at which a scan stops, as a bit set: bit H of entry L is the byte 16 * H +
+	 * L. */
+	uint8_t set[16];
+	/* A coarser test that needs no table: each byte in `set` is below `least`, or is one of
 	 * `others`. */
 	int8_t least;
 	uint8_t others[2];
@@ -142,8 +145,9 @@ static bool is_stop(const struct stops *stops, uint8_t byte)
 	return (stops->set[byte & 15] >> (byte >> 4) & 1) != 0;
 }
 
-/* Whether the chunk at AT is certainly ASCII without STOPS. Non-ASCII bytes are negative in the
- * signed comparison, so they are below `least`. */
+/* Whether the ARY_CHUNK_BYTES bytes at AT are certainly ASCII, and none of them is in the set
+ * STOPS. The comparison with `least` is signed, so it also catches non-ASCII bytes, which are
+ * negative. */
 static inline bool is_ascii_chunk(const struct stops *stops, const uint8_t *at)
 {
 	ary_chunk chunk = ary_chunk_load(at);
@@ -218,7 +222,8 @@ bool ary_utf8_update(struct ary_utf8 *utf8, struct ary_bytes bytes, enum ary_sto
 
 	if (span == bytes.size)
 		return true;
-	/* The rest is valid only as the beginning of a character that the next chunk completes. */
+	/* The remaining bytes are valid only if they begin a multi-byte character that the next
+	 * chunk completes. */
 	*utf8 = lead_of(bytes.data[span]);
 	bytes = ary_bytes_skip(bytes, span + 1);
 	return utf8->low <= utf8->high && bytes.size < utf8->more &&

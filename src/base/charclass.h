@@ -64,7 +64,7 @@ enum ary_stops {
 	ARY_STOPS_JSON, /* the bytes that a JSON string escapes: below 0x20, quote, backslash */
 };
 
-/* The size of the longest prefix of BYTES that is valid UTF-8 and has none of STOPS. */
+/* Returns how many leading bytes of BYTES are valid UTF-8 and contain no byte of the set STOPS. */
 size_t ary_utf8_span(struct ary_bytes bytes, enum ary_stops stops);
 
 /* The state of a streaming UTF-8 validator, whose input comes in chunks. All zero at the start. */
@@ -74,8 +74,9 @@ struct ary_utf8 {
 	uint8_t high;
 };
 
-/* Validates BYTES, the next chunk of the text. False: the chunk has one of STOPS, or makes the text
- * invalid UTF-8. UTF8 must then not be used any more. */
+/* Validates BYTES, the next chunk of a text, and updates the state UTF8. Returns false if the text
+ * is not valid UTF-8, or if the chunk has a character of the set STOPS. After that, UTF8 must not
+ * be used any more. */
 bool ary_utf8_update(struct ary_utf8 *utf8, struct ary_bytes bytes, enum ary_stops stops);
 
 #endif

@@ -24,9 +24,10 @@
 	QUARTER(0, __VA_ARGS__), QUARTER(64, __VA_ARGS__), \
 	QUARTER(128, __VA_ARGS__), QUARTER(192, __VA_ARGS__)
 
-/* slices[k][byte] is the effect of BYTE on the checksum if k more bytes follow it. The 64 constants
- * form one sequence. The first is the polynomial (0x1edc6f41, bits reversed). Each next one is the
- * previous one, advanced by one bit of CRC. */
+/* The tables for slicing-by-8: slices[k][byte] is the effect of BYTE on the checksum if k more
+ * bytes follow it. Each table is built from eight constants, one for each bit of BYTE. The very
+ * first constant is the polynomial (0x1edc6f41, bits reversed). Each further one is the constant
+ * before it, advanced by one CRC bit step. */
 static const uint32_t slices[8][256] = {
 	{SLICE(0x82f63b78, 0x417b1dbc, 0x20bd8ede, 0x105ec76f, 0x8ad958cf, 0xc79a971f, 0xe13b70f7,
 	       0xf26b8303)},

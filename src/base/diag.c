@@ -27,8 +27,8 @@ void ary_diag_set_clock(void (*clock)(char out[ARY_DIAG_TIME_BYTES]))
 	format_time = clock;
 }
 
-/* The number of characters that snprintf wrote to a buffer of SIZE bytes. MADE is its return
- * value. */
+/* Returns how many characters snprintf has written to a buffer of SIZE bytes. MADE is the value
+ * that snprintf returned. */
 static size_t written_size(int made, size_t size)
 {
 	if (made < 0)

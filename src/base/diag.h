@@ -53,7 +53,7 @@ const char *ary_diag_quote(const char *text, char out[ARY_DIAG_QUOTED_BYTES]);
  * bytes to OUT, and returns their number. */
 size_t ary_diag_escape(struct ary_bytes text, char *out, size_t size);
 
-/* Writes whole lines that the caller has composed. */
+/* Writes LINES, whole lines that the caller has composed, unchanged to standard error. */
 void ary_diag_write(const char *lines, size_t size);
 
 #endif

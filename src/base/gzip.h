@@ -11,16 +11,16 @@
 /* The compression level: FAST if the result is for one client, BEST if it is cached for all. */
 enum ary_gzip_effort { ARY_GZIP_FAST = 1, ARY_GZIP_BEST = 9 };
 
-/* Appends BYTES, compressed, to OUT. The same BYTES and EFFORT give the same result. Uses
- * about 270 KiB of memory while it runs. False: out of memory, or BYTES are 4 GiB or more;
- * OUT is as it was. */
+/* Appends BYTES, compressed, to OUT. The same BYTES and EFFORT give the same result. Uses about 270
+ * KiB of memory while it runs. Returns false, and leaves OUT unchanged, if memory runs out or BYTES
+ * are 4 GiB or more. */
 ARY_MUST_CHECK bool ary_gzip(struct ary_bytes bytes, enum ary_gzip_effort effort,
 			     struct ary_buf *out);
 
 /* A streaming decompressor, whose input may be split anywhere. Uses about 50 KiB of memory. */
 struct ary_gunzip;
 
-/* Returns owned, or NULL: no memory. */
+/* Creates a decompressor. Returns owned, or NULL if out of memory. */
 ARY_MUST_CHECK struct ary_gunzip *ary_gunzip_open(void);
 
 /* Frees GUNZIP, which may be NULL. */

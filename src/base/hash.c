@@ -4,8 +4,9 @@
 #include <nettle/sha2.h>
 #include <stdlib.h>
 #if defined(HAVE_XXH3_DISPATCH)
-/* Without this, xxh_x86dispatch.h would replace the plain XXH3 functions. The plain ones have no
- * run-time dispatch, and are faster for keys. */
+/* Without this macro, xxh_x86dispatch.h would redirect all XXH3 calls to its versions that choose
+ * the CPU's instructions at run time. For short inputs such as keys, the plain versions are
+ * faster. */
 #define XXH_DISPATCH_DISABLE_REPLACE
 #include <xxh_x86dispatch.h>
 #endif
@@ -26,8 +27,8 @@ uint64_t ary_hash(const struct ary_hash_secret *secret, struct ary_bytes bytes)
 
 #if defined(HAVE_XXH3_DISPATCH)
 
-/* xxhash selects its instructions, without a lock, in its first call with more than 240 bytes. So
- * that call must come before threads start. */
+/* xxhash chooses which SIMD instructions to use in its first call with more than 240 bytes, and
+ * takes no lock for that. So make such a call here, before any thread starts. */
 __attribute__((constructor)) static void choose(void)
 {
 	static const struct ary_hash_secret secret;

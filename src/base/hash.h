@@ -49,7 +49,7 @@ ARY_MUST_CHECK struct ary_sha2 *ary_sha2_create(size_t digest_bytes);
 /* Frees SHA2 (NULL is fine). */
 void ary_sha2_destroy(struct ary_sha2 *sha2);
 
-/* Adds BYTES. */
+/* Feeds BYTES into the hash SHA2. */
 void ary_sha2_add(struct ary_sha2 *sha2, struct ary_bytes bytes);
 
 /* Writes the digest of all bytes added so far to OUT. More may be added afterwards. */

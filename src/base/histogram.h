@@ -19,7 +19,7 @@ struct ary_histogram_bound {
 
 extern const struct ary_histogram_bound ary_histogram_bounds[ARY_HISTOGRAM_BOUNDS];
 
-/* All zero: nothing was counted. */
+/* A histogram of durations. A zeroed struct is an empty histogram. */
 struct ary_histogram {
 	_Atomic uint64_t counts[ARY_HISTOGRAM_BOUNDS + 1]; /* per bucket, not cumulative */
 	_Atomic uint64_t sum_ns;

@@ -41,7 +41,8 @@ static uint8_t lower(uint8_t c)
 	return c >= 'A' && c <= 'Z' ? (uint8_t)(c | 0x20) : c;
 }
 
-/* Removes a size suffix such as "k" or "MiB" from TEXT. Returns its factor as a shift; 0: none. */
+/* Removes a size suffix such as "k" or "MiB" from TEXT. Returns the base-2 logarithm of its factor
+ * (10 for "k"), or 0 if there is no suffix. */
 static unsigned take_suffix(struct ary_bytes *text)
 {
 	static const char letters[] = "kmgtp";

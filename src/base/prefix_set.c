@@ -30,8 +30,8 @@ static size_t count_up_to(const struct ary_prefixes *set, struct ary_bytes bytes
 	return low;
 }
 
-/* Only the last prefix that sorts at or before BYTES can match. Any later prefix between a match
- * and BYTES would begin with that match, and the set stores no such nested prefixes. */
+/* It is enough to check the last prefix that sorts at or before BYTES. If an earlier prefix
+ * matched, this last one would begin with it, and the set stores no such nested prefixes. */
 bool ary_prefixes_contain(const struct ary_prefixes *set, struct ary_bytes bytes)
 {
 	size_t count = count_up_to(set, bytes);

@@ -35,7 +35,7 @@ void ary_prefixes_release(struct ary_prefixes *set);
  * too. */
 bool ary_prefixes_contain(const struct ary_prefixes *set, struct ary_bytes bytes);
 
-/* Whether any string that begins with PREFIX matches SET. */
+/* Whether some string begins with both PREFIX and one of the prefixes in SET. */
 bool ary_prefixes_overlap(const struct ary_prefixes *set, struct ary_bytes prefix);
 
 /* Iterates over the intersection of SET with the strings that begin with PREFIX. That intersection

@@ -78,8 +78,8 @@ ARY_COLD enum ary_status ary_fail_errno(struct ary_error *err, int os_errno, con
  * where the status is UNCERTAIN. */
 bool ary_error_is_transient(const struct ary_error *err);
 
-/* Puts a context made from FORMAT and ": " before the text of ERR (may be NULL). Returns ERR's
- * status, or OTHERWISE if ERR is NULL. */
+/* Prefixes the text of ERR with the printf-style FORMAT and ": ". Returns the status of ERR. If ERR
+ * is NULL, only returns OTHERWISE. */
 ARY_COLD enum ary_status ary_error_wrap(struct ary_error *err, enum ary_status otherwise,
 					const char *format, ...) ARY_PRINTF(3, 4);
 

@@ -7,8 +7,8 @@
 
 #define NAME_OF(name, bytes_max) #name,
 
-/* The JSON members of a change. The first COMMON_COUNT are valid in every command, the rest only in
- * a Set. */
+/* The JSON fields that a change may have. The first COMMON_COUNT are valid for every `cmd`, the
+ * rest only for a Set. */
 static const char *const members[] = {
 	"cmd",
 	"key",

@@ -34,13 +34,14 @@ enum ary_change_op {
 	ARY_CHANGE_CHECK, /* only in a batch: changes nothing, but its precondition must hold */
 	ARY_CHANGE_PART,  /* a chunk of a large value; a later Set refers to it */
 	ARY_CHANGE_RESET, /* a snapshot of all keys with a prefix follows, up to the next Mark */
-	ARY_CHANGE_MARK,  /* the feed had caught up to this seq; or a Mark of the log */
-	ARY_CHANGE_NONE,  /* changes nothing: a Get, another control line, a blank line */
+	/* in a change feed: all changes up to this seq were sent. Also a Mark record of the log */
+	ARY_CHANGE_MARK,
+	ARY_CHANGE_NONE, /* changes nothing: a Get, another control line, a blank line */
 };
 
 struct ary_change {
 	enum ary_change_op op;
-	uint64_t seq;	      /* if the line is a log record or a Mark; otherwise 0 */
+	uint64_t seq;	      /* the line's seq, if it is a log record or a Mark; otherwise 0 */
 	uint64_t time_ms;     /* if the line is a log record or a Mark; otherwise 0 */
 	struct ary_bytes key; /* Set, Rm, Check: at least 1 byte, any bytes. Reset: the prefix,
 				 * which may be empty */
@@ -53,11 +54,11 @@ struct ary_change {
 	struct ary_attributes attributes;
 	struct ary_record_large large; /* replaces `value` if the value is in Part lines */
 	uint64_t upload;	       /* Part: the upload that it belongs to */
-	uint64_t part;		       /* Part: its number in the upload, from 0 on */
-	bool expired;		       /* Rm: the line was an Expire record of our own log */
-	uint64_t store;		       /* Mark: identifies the store of the feed; 0: not stated */
-	bool partial;		       /* Mark: the feed omits keys that its client may not read */
-	bool elsewhere;		       /* Mark: the feed lacks keys that other shards own */
+	uint64_t part;	/* in a Part line: the part's number within its large value, from 0 */
+	bool expired;	/* Rm: the line was an Expire record of our own log */
+	uint64_t store; /* Mark: identifies the store of the feed; 0: not stated */
+	bool partial;	/* Mark: the feed omits keys that its client may not read */
+	bool elsewhere; /* Mark: the feed lacks keys that other shards own */
 };
 
 /* The maximum line length. It fits the largest key and value that any store accepts. */

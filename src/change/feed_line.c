@@ -16,8 +16,9 @@ static bool put_flag(struct ary_buf *out, const char *name, bool is_set)
 	return !is_set || ary_buf_printf(out, ",\"%s\":true", name);
 }
 
-/* Appends the checksum to the line that begins at START. IS_WHOLE: all earlier appends succeeded.
- * If not, or if memory runs out, removes the line from OUT and returns false. */
+/* Ends the line that begins at offset START of OUT with its checksum. IS_WHOLE says whether the
+ * line was written completely so far. If it was not, or if memory runs out, removes the line from
+ * OUT and returns false. */
 static bool end(struct ary_buf *out, size_t start, bool is_whole)
 {
 	if (is_whole && ary_buf_printf(out, ",\"crc\":\"%08" PRIx32 "\"}\n",
@@ -27,9 +28,10 @@ static bool end(struct ary_buf *out, size_t start, bool is_whole)
 	return false;
 }
 
-/* The order of the fields matters. Backup scripts accept a backup if its last line matches
- * `"Mark","store":N,"crc"` (docs/OPERATIONS.md). So any other field after `cmd` makes them reject
- * it, which is right only for a field that means "incomplete". */
+/* The order of the fields matters. Backup scripts accept a backup only if its last line matches
+ * `"Mark","store":N,"crc"` (docs/OPERATIONS.md). Any further field after `cmd` breaks that match.
+ * So put a field there only if it means that the backup is incomplete, and all others before
+ * `cmd`. */
 bool ary_feed_line_mark(const struct ary_feed_mark *mark, struct ary_buf *out)
 {
 	size_t start = out->size;

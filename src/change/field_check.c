@@ -4,9 +4,11 @@
 #include <string.h>
 #include <strings.h>
 
-/* An expiry must be in milliseconds since 1970. A number below EXPIRES_MS_MIN (the year 1973) is
- * most likely in seconds; as seconds, that limit is the year 5138. A number from EXPIRES_US_MIN to
- * EXPIRES_US_MAX is most likely in microseconds (the years 2001 to 2100). */
+/* An expiry must be in milliseconds since 1970. These limits detect a wrong unit:
+ * - A number below EXPIRES_MS_MIN is most likely in seconds. That limit is the year 1973 in
+ *   milliseconds, but the year 5138 in seconds.
+ * - A number from EXPIRES_US_MIN to EXPIRES_US_MAX is most likely in microseconds (the years 2001
+ *   to 2100). */
 #define EXPIRES_MS_MIN UINT64_C(100000000000)
 #define EXPIRES_US_MIN UINT64_C(1000000000000000)
 #define EXPIRES_US_MAX UINT64_C(4102444800000000) /* the year 2100 */

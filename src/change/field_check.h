@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Refuses fields that would be misunderstood: people write `expires` in seconds, or `if-match` for
- * `if_seq`. Records of our own log are not checked. Private to src/change.
+/* Refuses fields of a client's change that are probably mistakes, such as `expires` in seconds, or
+ * `if-match` instead of `if_seq`. Records of our own log are not checked. Private to src/change.
  *
- * Threads: as log/decode_json.h. */
+ * Threads: any; the functions use only the caller's memory. */
 #ifndef ARY_CHANGE_FIELD_CHECK_H
 #define ARY_CHANGE_FIELD_CHECK_H
 
@@ -13,8 +13,9 @@
 ARY_MUST_CHECK enum ary_status ary_field_check_expires(const struct ary_fields *fields,
 						       uint64_t expires_ms);
 
-/* Returns EXPIRES_MS, lowered if it is in the range that ary_field_check_expires refuses as
- * microseconds. A lowered expiry is still about 30,000 years away. */
+/* Returns EXPIRES_MS, changed so that ary_field_check_expires does not refuse it as microseconds. A
+ * value in the refused range is lowered to just below that range, which is still about 30,000 years
+ * away. */
 uint64_t ary_field_check_limit_expires(uint64_t expires_ms);
 
 /* Checks the field names of a Set line or an Rm line. CORRUPT if a field has no meaning in that

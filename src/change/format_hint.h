@@ -8,8 +8,8 @@
 
 #include "base/bytes.h"
 
-/* Returns a hint for LINE, which is not a JSON object: its real format, and how to convert it.
- * NULL: the format is unknown. */
+/* Guesses the format of LINE, an input line that is not a JSON object. Returns advice for the user
+ * on how to convert it, or NULL if the format is unknown. */
 const char *ary_format_hint(struct ary_bytes line);
 
 #endif

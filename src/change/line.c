@@ -125,7 +125,7 @@ static enum ary_status decode_mark(const struct ary_fields *fields, struct ary_c
 	return status;
 }
 
-/* Decodes a Reset or a Mark, whose checksum is right. */
+/* Decodes a Reset or a Mark. The caller has verified the line's checksum. */
 static enum ary_status decode_feed_line(const struct ary_fields *fields, struct ary_change *out)
 {
 	struct ary_bytes name;
@@ -213,8 +213,8 @@ static enum ary_status decode_tagged(struct ary_fields *fields, json_t *root,
 	return decode_command(fields, op, out);
 }
 
-/* Whether the `crc` in FIELDS equals the checksum of OWN, our canonical encoding of the same
- * line. */
+/* Whether the field `crc` in FIELDS, a parsed input line, equals the checksum in OWN. OWN is the
+ * same line, encoded again in the canonical form of the log. */
 static bool checksum_matches(const struct ary_fields *fields, const struct ary_buf *own)
 {
 	static const char before[] = ",\"crc\":\"";
@@ -293,7 +293,7 @@ static enum ary_status decode_rewritten(const struct ary_fields *fields, struct 
 	return status;
 }
 
-/* Whether LINE has seq 0, so that it comes from a feed and not from the log. */
+/* Whether LINE has seq 0. Only a line of a change feed has that seq, never a log record. */
 static bool is_feed_line(struct ary_bytes line)
 {
 	const size_t size = sizeof(feed_start) - 1;
@@ -301,8 +301,8 @@ static bool is_feed_line(struct ary_bytes line)
 	return line.size > size && memcmp(line.data, feed_start, size) == 0;
 }
 
-/* Decodes ROOT, the parsed LINE, in whichever form it has. Intact log records do not come here,
- * except Marks. */
+/* Decodes the change in ROOT, which is LINE parsed as JSON. Handles all forms of a line, except log
+ * records with a valid checksum: the caller decodes those itself, unless they are Marks. */
 static enum ary_status decode_object(struct ary_fields *fields, json_t *root, struct ary_bytes line,
 				     struct ary_change *out)
 {
@@ -363,8 +363,8 @@ static bool append_attributes(struct ary_buf *out, const struct ary_attributes *
 {
 	struct ary_attributes attributes = *stored;
 
-	/* A stored value can have any expiry. Limit it, or an import of this line would refuse the
-	 * number as microseconds. */
+	/* A stored expiry can be so large that an import would refuse it as a time in microseconds.
+	 * Lower it, so that this line can be imported. */
 	attributes.expires_ms = ary_field_check_limit_expires(attributes.expires_ms);
 	if (!ary_buf_reserve(out, (size_t)ary_attributes_bytes_max(&attributes)))
 		return false;

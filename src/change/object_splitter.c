@@ -22,7 +22,8 @@ static size_t scan_string(struct ary_object_scan *scan, struct ary_bytes text)
 	return size + 1;
 }
 
-/* Whether a `{` here belongs to the current object, instead of beginning the next one. */
+/* Whether a `{` at the scan's position belongs to the current JSON object. If not, it begins the
+ * next object. */
 static bool may_begin(const struct ary_object_scan *scan)
 {
 	if (scan->depth == 0)
@@ -30,7 +31,8 @@ static bool may_begin(const struct ary_object_scan *scan)
 	return scan->last == ':' || scan->last == '[' || (scan->last == ',' && scan->depth > 1);
 }
 
-/* Scans BYTE, which is outside strings. False: the scan has ended, and BYTE is not consumed. */
+/* Scans BYTE, which is not inside a JSON string. Returns false if the scan has ended; BYTE is then
+ * not consumed. */
 static bool take_byte(struct ary_object_scan *scan, uint8_t byte)
 {
 	switch (byte) {

@@ -23,7 +23,7 @@ enum ary_transcode_form {
 	ARY_TRANSCODE_UTF16,
 };
 
-/* All zero at the start. All fields are private. */
+/* Converts gzip or UTF-16 input to plain UTF-8. Starts all zero. All fields are private. */
 struct ary_transcoder {
 	enum ary_transcode_form form;
 	struct ary_gunzip *gunzip; /* owned; NULL: the text is not compressed */
@@ -34,7 +34,7 @@ struct ary_transcoder {
 	bool has_half;
 	uint8_t half;	    /* the first byte of an incomplete code unit */
 	uint32_t surrogate; /* a pending high surrogate; 0: none */
-	uint8_t *out;	    /* owned */
+	uint8_t *out;	    /* the UTF-8 output of the UTF-16 decoder; owned */
 };
 
 /* Whether the rest of the input is plain text, which needs no conversion. */

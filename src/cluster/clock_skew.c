@@ -10,11 +10,11 @@
 #include "store/raftlog/raft_log.h"
 
 enum {
-	/* The interval between probes. It is shorter than a typical election, so that a starting
-	 * node knows in time whether its clock is fit for a leader. */
+	/* The interval between clock probes. It is shorter than a typical election, so that a
+	 * starting node learns whether its clock is wrong before it could become the leader. */
 	PROBE_MS = 200,
-	/* Hysteresis: a reported skew counts as gone only at this value or below. So a skew near
-	 * the limit is not logged again and again. */
+	/* Hysteresis: once a clock skew was reported, it counts as gone only when it has fallen to
+	 * this value. So a skew near ARY_CLOCK_OFF_MS is not logged again and again. */
 	AGREE_MS_MAX = ARY_CLOCK_OFF_MS / 2,
 	/* A node whose clock differs by more than this from a majority of the others should not be
 	 * the leader. */
@@ -60,13 +60,14 @@ bool ary_clock_skew_handle_reply(struct ary_cluster *cluster, size_t from, struc
 
 	if (wire.is_bad || peer_ms > ARY_SEQ_MAX || sent_ms > now_ms)
 		return !wire.is_bad;
-	/* The peer's offset lies between these bounds. They are 1 ms wider than measured, because
-	 * both clocks round down to milliseconds. */
+	/* The offset of the peer's wall clock from our monotonic clock lies between these bounds.
+	 * They are 1 ms wider than measured, because both clocks round down to milliseconds. */
 	int64_t min_ms = (int64_t)peer_ms - (int64_t)now_ms - 1;
 	int64_t max_ms = (int64_t)peer_ms - (int64_t)sent_ms + 1;
 	ary_mutex_lock(&cluster->lock);
-	/* Keep the previous offset (at first: our own), clamped to the bounds from this reply. So a
-	 * slow reply does no harm, and no skew is assumed before it is certain. */
+	/* Clamp the previous estimate of the peer's clock offset to the bounds from this reply. The
+	 * first estimate is this node's own offset. So a slow reply, whose bounds are wide, does no
+	 * harm, and no skew is assumed before it is certain. */
 	if ((clocks->known >> from & 1) == 0)
 		*offset_ms = clocks->offsets_ms[cluster->options.peers.self];
 	if (*offset_ms < min_ms)
@@ -141,8 +142,8 @@ static void sample_own_clock(struct ary_cluster *cluster)
 	ary_mutex_unlock(&cluster->lock);
 }
 
-/* Finds out which clocks are wrong, and sets the store's clock: to this node's, or to a good
- * voter's if this node's is wrong. */
+/* Finds out which nodes have a wrong clock, and chooses the clock that the store uses. That is this
+ * node's own clock. If it is wrong, the store follows a voter whose clock is right. */
 static void choose_store_clock(struct ary_cluster *cluster, const struct ary_view *view)
 {
 	struct ary_clock_skew *clocks = &cluster->clocks;

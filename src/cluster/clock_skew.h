@@ -23,14 +23,17 @@ struct ary_cluster;
 
 struct ary_clock_skew {
 	/* Guarded by the cluster's lock: */
-	int64_t offsets_ms[ARY_PEERS_MAX]; /* by peer: its wall clock minus our monotonic clock */
-	uint32_t known;			   /* bit mask of the peers whose offset is known */
+	/* for each peer: the peer's wall clock minus this node's monotonic clock */
+	int64_t offsets_ms[ARY_PEERS_MAX];
+	uint32_t known; /* bit mask of the peers whose offset is known */
 	/* Commit thread only: */
-	uint64_t due_ms;	  /* when to probe again */
-	uint64_t transfer_due_ms; /* earliest next leadership transfer because of a wrong clock */
-	int64_t store_offset_ms;  /* the store's time minus our monotonic clock */
-	uint32_t reported;	  /* bit mask of the peers whose skew was logged */
-	uint32_t wrong;		  /* bit mask of the voters whose clock is wrong */
+	uint64_t due_ms; /* when to probe again */
+	/* this node does not transfer its leadership because of a wrong clock again before this
+	 * time */
+	uint64_t transfer_due_ms;
+	int64_t store_offset_ms; /* the store's time minus our monotonic clock */
+	uint32_t reported;	 /* bit mask of the peers whose skew was logged */
+	uint32_t wrong;		 /* bit mask of the voters whose clock is wrong */
 };
 
 /* Probes the other nodes, finds out which clocks are wrong, and logs any change. Threads: the
@@ -46,11 +49,12 @@ bool ary_clock_skew_handle_reply(struct ary_cluster *cluster, size_t from, struc
  * cluster's lock. */
 int64_t ary_clock_skew_ahead_ms(const struct ary_cluster *cluster, size_t peer);
 
-/* Returns the bit mask of the voters with a wrong clock: one that differs by more than a minute
- * from a majority of the other voters. Returns 0 if every voter's clock is wrong, because none can
- * be trusted then.
- * KNOWN and VOTERS are bit masks by peer index. VOTER_COUNT includes voters that have no peer
- * index. */
+/* Returns the voters whose clock is wrong: it differs by more than a minute from the clocks of a
+ * majority of the other voters. Returns 0 if every voter's clock is wrong, because none can be
+ * trusted then.
+ *
+ * OFFSETS_MS has the clock offset of each peer in KNOWN. KNOWN, VOTERS and the result are bit masks
+ * by peer index. VOTER_COUNT also includes voters that have no peer index. */
 uint32_t ary_clock_skew_find_wrong(const int64_t offsets_ms[ARY_PEERS_MAX], uint32_t known,
 				   uint32_t voters, int voter_count);
 

@@ -233,9 +233,10 @@ static enum ary_status read_files(struct ary_cluster *cluster, struct ary_error 
 	return status == ARY_OK ? ary_vote_read(cluster->root, &cluster->vote, err) : status;
 }
 
-/* Gives a fresh node id to a node that was standalone until now. Its directory, which stores the
- * id, may have been copied to other hosts. If the node has data, the store id stays, so that its
- * backups continue in the cluster that it bootstraps. */
+/* Gives a fresh node id to a node that was standalone until now. The old id may not be unique,
+ * because the directory may have been copied to other hosts. If the node has data, its store ID
+ * stays. So incremental backups of the store can continue with the cluster that the node
+ * bootstraps. */
 static enum ary_status ensure_unique_id(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_node *node = &cluster->node;
@@ -379,8 +380,8 @@ void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeo
 /* ---- Catching up before a shutdown ---- */
 
 enum {
-	/* How long to wait for the leader. It answers at once, unless its disk or the network is
-	 * slow. */
+	/* How long a follower that is shutting down waits to catch up with the leader. The leader
+	 * answers at once, unless its disk or the network is slow. */
 	CATCH_UP_MS = 1000,
 	CATCH_UP_POLL_MS = 50,
 };
@@ -404,7 +405,8 @@ static void end_last_read(struct ary_read *read)
 	ary_mutex_unlock(&cluster->lock);
 }
 
-/* Waits at most CATCH_UP_POLL_MS for the read LAST to complete. Returns whether it has. */
+/* Waits at most CATCH_UP_POLL_MS for LAST, the ReadIndex with which this node catches up before a
+ * shutdown. Returns whether LAST is done. */
 static bool await_last_read(struct last_read *last)
 {
 	struct ary_cluster *cluster = last->cluster;

@@ -50,8 +50,8 @@ struct ary_cluster_options {
 	/* Called on any thread, perhaps often, if a damaged record was read from the store.
 	 * Reopening the store repairs it from a peer. */
 	void (*damaged)(void *context, const struct ary_error *err);
-	/* Called once, on any thread, if ERR keeps this node from taking part in the cluster any
-	 * longer. A restart may help. */
+	/* Called once, on any thread, when this node can no longer take part in the cluster. ERR
+	 * says why. A restart may help. */
 	void (*failed)(void *context, const struct ary_error *err);
 	void *context;
 };
@@ -71,10 +71,12 @@ void ary_cluster_stop(struct ary_cluster *cluster);
  * ary_cluster_cancel. IO or NO_SPACE if the store could not be copied. */
 ARY_MUST_CHECK enum ary_status ary_cluster_join(struct ary_cluster *cluster, struct ary_error *err);
 
-/* Repairs a damaged store by copying another node's. On entry, ERR says where the damage is.
- * Returns as ary_cluster_join does. If the last entries are damaged, this node cannot know what it
- * has acknowledged, and rejoins under a new id. CORRUPT, with ERR unchanged, if the node belongs to
- * no cluster. */
+/* Repairs a damaged store by copying the store of another node. On entry, ERR says where the damage
+ * is. If the last log entries are damaged, this node cannot know what it has acknowledged, so it
+ * rejoins under a new id.
+ *
+ * Returns the same statuses as ary_cluster_join. If the node belongs to no cluster, returns CORRUPT
+ * and leaves ERR unchanged. */
 ARY_MUST_CHECK enum ary_status ary_cluster_heal(struct ary_cluster *cluster, struct ary_error *err);
 
 /* Cancels a running ary_cluster_join or ary_cluster_heal. Threads: any. */
@@ -92,18 +94,20 @@ enum {
 
 struct ary_cluster_member {
 	char address[ARY_MEMBER_ADDRESS_BYTES];
-	uint64_t seq;	 /* its match index, as the leader knows it; 0: unknown */
+	uint64_t seq;	 /* the member's match index, as the leader knows it; 0: unknown */
 	bool is_voter;	 /* false: a learner, or a new member that is still catching up */
 	bool is_learner; /* a read replica, which never votes */
 	bool is_connected;
-	bool is_full;	    /* its disk is full */
-	bool has_lost_data; /* the node at its address now has another id */
-	bool is_lagging;    /* it has not answered the leader, or not caught up, for some time */
-	char version[ARY_VERSION_BYTES]; /* its program version; empty: unknown */
-	/* its program version supports sharding, according to its HELLO frame */
+	bool is_full; /* the member's disk is full */
+	/* the node at this member's address now has another id, as after a lost disk */
+	bool has_lost_data;
+	/* for some time, this member has not answered the leader or has not caught up */
+	bool is_lagging;
+	char version[ARY_VERSION_BYTES]; /* the member's program version; empty: unknown */
+	/* the node's program version supports sharding, according to its HELLO frame */
 	bool knows_placement;
-	bool has_clock;	  /* `ahead_ms` is known */
-	int64_t ahead_ms; /* how far its clock is ahead of this node's */
+	bool has_clock;	  /* whether the member's clock offset, `ahead_ms`, is known */
+	int64_t ahead_ms; /* how far that member's clock is ahead of this node's */
 };
 
 /* Why writes fail although there is a leader. */

@@ -26,12 +26,15 @@ struct ary_hello {
 	uint64_t cluster; /* the id of its cluster; 0: none */
 	bool has_data;
 	uint64_t peers_hash; /* hash of its --peers list */
-	uint64_t known_as;   /* the member id that the peer expects at this node's address */
-	uint64_t lost_id;    /* its former id, if it may have lost acknowledged entries; 0: none */
-	char version[ARY_VERSION_BYTES]; /* its program version; empty: not sent */
-	/* its commit index, which tells how recent `known_as` is; 0: not sent */
+	/* the member id that the peer has on record for the receiving node's address */
+	uint64_t known_as;
+	/* the peer's former member id, if it may have lost acknowledged entries; 0: none */
+	uint64_t lost_id;
+	char version[ARY_VERSION_BYTES]; /* the peer's program version; empty: not sent */
+	/* the peer's commit index, which tells how up to date `known_as` is; 0: not sent */
 	uint64_t committed;
-	uint64_t format; /* the highest on-disk format version that it can read; 0: not sent */
+	/* the highest on-disk format version that the peer can read; 0: not sent */
+	uint64_t format;
 };
 
 /* The Raft state as the commit thread has last published it for the other threads. */
@@ -39,17 +42,19 @@ struct ary_view {
 	uint64_t term;
 	uint64_t leader; /* the leader's member id; 0: no leader is known */
 	bool is_leader;	 /* this node is the leader, and has applied all entries of earlier terms */
-	/* Indexed by peer: */
+	/* The next two arrays are indexed by peer. */
 	uint64_t ids[ARY_PEERS_MAX];	    /* member ids; 0: that peer is no member */
 	uint64_t match_seqs[ARY_PEERS_MAX]; /* match indexes, as far as known */
 	uint64_t committed; /* the commit index; `ids` reflects all membership changes up to it */
 	uint32_t voters;    /* bit mask of the peers that are voters */
 	uint32_t learners;  /* bit mask of the peers that are learners */
-	int voter_count;    /* includes voters that have no peer index */
+	/* The number of all voters. Unlike `voters`, it includes those that have no index in the
+	 * list of peers. */
+	int voter_count;
 	/* Bit mask of the peers with a full disk. A follower knows only its own bit. */
 	uint32_t full;
 	uint32_t lagging;    /* bit mask of the peers that do not keep up; leader only */
-	int writable_voters; /* voters that could store an entry now; leader only */
+	int writable_voters; /* how many voters could store an entry now; set only on the leader */
 };
 
 /* The leader's last progress report on all members, and how long this node has been behind. */
@@ -60,7 +65,9 @@ struct ary_progress {
 	bool are_full[ARY_MEMBERS_MAX]; /* whether each member's disk is full */
 	bool are_lagging[ARY_MEMBERS_MAX];
 	enum ary_cluster_stall stall;
-	/* To measure this node's lag: the leader had applied `goal_seq` at the time `goal_ms`. */
+	/* To measure this node's lag: the leader had applied the seq `goal_seq` at the time
+	 * `goal_ms`. Until this node has applied that seq too, its lag is the time since
+	 * `goal_ms`. */
 	uint64_t goal_seq;
 	uint64_t goal_ms;
 };
@@ -72,10 +79,12 @@ enum { ARY_INFLIGHT_MAX = 32 };
 /* The leader's pipeline of AppendEntries to one follower. */
 struct ary_pipeline {
 	struct ary_raft_message
-		/* the latest AppendEntries with entries that libraft asked for; entries are sent up
-		 * to its end */
+		/* The latest non-empty AppendEntries that libraft wanted to send. The pipeline
+		 * sends the entries up to the last one of this message. */
 		wanted;
-	uint64_t connection; /* the number of the connection in use; 0: the pipeline is idle */
+	/* The connection to the follower on which the entries were sent, as ary_peers_connection
+	 * numbers it. 0: the pipeline is idle. */
+	uint64_t connection;
 	uint64_t begun_ms;
 	uint64_t first;	    /* the seq before the first entry that was sent */
 	uint64_t last;	    /* the seq of the last entry that was sent */
@@ -83,7 +92,7 @@ struct ary_pipeline {
 	bool is_rejected;   /* the follower has rejected an AppendEntries */
 	/* The sends that the follower has not acknowledged yet, oldest first: */
 	struct {
-		uint64_t last; /* the seq of its last entry */
+		uint64_t last; /* seq of the last entry in this send */
 		uint64_t bytes;
 	} inflight[ARY_INFLIGHT_MAX];
 	size_t count;
@@ -124,8 +133,9 @@ struct ary_cluster {
 	bool is_stepping_down;
 	bool has_data;
 
-	/* Only for the thread that opens the store: the last intact entries of this node's damaged
-	 * store, and the peer from which it last copied the store. */
+	/* Only the thread that opens the store uses the next two fields. `surviving_tail` has the
+	 * last intact entries of this node's damaged store. `copied_from` is the peer from which
+	 * this node last copied the store. */
 	struct ary_surviving_tail surviving_tail;
 	size_t copied_from;
 
@@ -135,7 +145,8 @@ struct ary_cluster {
 	_Atomic(struct ary_store *) store; /* NULL: not open */
 	/* since when a write has been waiting for a quorum; 0: none is waiting */
 	_Atomic uint64_t uncommitted_ms;
-	/* since when a leadership transfer has found no successor; 0: it found one */
+	/* When a leadership transfer first failed to find a voter to take over. 0: the last attempt
+	 * has found one, or there was no attempt. */
 	_Atomic uint64_t no_successor_ms;
 	struct ary_replicator replicator;    /* the callbacks for the store */
 	struct ary_wait_group peer_requests; /* counts the threads that use the store for a peer */
@@ -162,23 +173,23 @@ struct ary_cluster {
 	/* `group` as AppendEntries frames; NULL: not encoded yet */
 	struct ary_shared_frames *group_frames;
 	const struct ary_inbound_message *inbound; /* the message that is being handled */
-	/* The log can no longer supply the entries up to this seq, and libraft has not been told
-	 * yet (ary_raft_trim). 0: there is nothing to tell. */
+	/* A pending call of ary_raft_trim: libraft must still be told that the log no longer has
+	 * the entries up to this seq. 0: no call is pending. */
 	uint64_t trim_seq;
 	struct ary_buf frame; /* buffer for the next frame to send */
 };
 
-/* Returns the id that PEER has stated in its HELLO; 0 if it has sent none, or does not belong to
- * this cluster. A node that has lost its disk has another id than the member that was at its
- * address. */
+/* Returns the node id that PEER has stated in its HELLO frame. Returns 0 if PEER has sent none, or
+ * does not belong to this cluster. The id may differ from that of the member with PEER's address,
+ * because a node gets a new id when it loses its disk. */
 uint64_t ary_cluster_id_at(struct ary_cluster *cluster, size_t peer);
 
-/* Whether PEER is connected in both directions, so that its last HELLO still holds. False if PEER
- * is SIZE_MAX. */
+/* Whether PEER is connected in both directions, so that what it said in its last HELLO frame is
+ * still true. Returns false if PEER is SIZE_MAX (no peer). */
 bool ary_cluster_is_reachable(const struct ary_cluster *cluster, size_t peer);
 
-/* Whether PEER is reachable and knows this node as a member, so that it can take part in a quorum.
- * A peer knows no members until its store is open. */
+/* Whether PEER can take part in a quorum: it is reachable, and it knows that this node is a member.
+ * A peer learns who the members are only when its store is open. */
 bool ary_cluster_can_participate(struct ary_cluster *cluster, size_t peer);
 
 /* Returns the peer index of the node with ID; SIZE_MAX if no HELLO has stated that id. */
@@ -197,20 +208,22 @@ void ary_cluster_close_gate(struct ary_cluster *cluster);
  * Gives up after about a second. */
 void ary_cluster_catch_up(struct ary_cluster *cluster);
 
-/* Copies the Raft state that the commit thread last published to OUT. */
+/* Sets OUT to a copy of the Raft state, as the commit thread last published it. */
 void ary_cluster_view(struct ary_cluster *cluster, struct ary_view *out);
 
 /* On the leader, periodically sends the match index of each member to all peers. Threads: the
  * commit thread. */
 void ary_cluster_broadcast_progress(struct ary_cluster *cluster, uint64_t now_ms);
 
-/* Handles the BODY of a progress report from peer FROM. False: BODY is invalid. */
+/* Handles BODY, a PROGRESS frame from peer FROM: the leader's report of each member's match index.
+ * Returns false if BODY is invalid. */
 bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struct ary_bytes body);
 
 /* Returns a text that says why no write can be stored now. The text is static. */
 const char *ary_cluster_unavailable_reason(struct ary_cluster *cluster);
 
-/* On the leader: gives WRITE to the store, or to `membership` if it is a membership change. */
+/* On the leader: submits WRITE to the store. A membership change goes to `cluster->membership`
+ * instead. */
 void ary_cluster_submit(struct ary_cluster *cluster, struct ary_store *store,
 			struct ary_write *write);
 
@@ -233,7 +246,8 @@ void ary_cluster_send_more(struct ary_cluster *cluster, const struct ary_raft_me
 
 uint64_t ary_cluster_hash_peers(const struct ary_peers_options *peers);
 
-/* Appends the body of HELLO; see struct ary_peers_handler. */
+/* Appends the body of this node's HELLO frame for peer TO to OUT. A callback of struct
+ * ary_peers_handler. */
 bool ary_cluster_put_hello(void *context, size_t to, struct ary_buf *out);
 
 /* Whether the unknown sender of a HELLO may become a peer; see struct ary_peers_handler. */
@@ -253,8 +267,8 @@ ARY_MUST_CHECK enum ary_status ary_cluster_yield_leadership(struct ary_cluster *
 							    struct ary_error *err);
 
 /* Snapshot install: replaces this node's store by a copy from peer FROM. After a failure the node
- * may have no store, and must copy again. With WANTS_LEADER, a node that is already a member gets
- * the copy only if FROM is the leader. */
+ * may have no store, and must copy again. If WANTS_LEADER is set and this node is already a member,
+ * the copy fails unless FROM is the leader. */
 ARY_MUST_CHECK enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from,
 						     bool wants_leader, struct ary_error *err);
 
@@ -263,8 +277,9 @@ ARY_MUST_CHECK enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster
 ARY_MUST_CHECK enum ary_status ary_cluster_keep_tail(struct ary_cluster *cluster,
 						     struct ary_error *err);
 
-/* Opens the folder of the segments, and locks the store unless LOCK_OUT is NULL. The caller closes
- * both, also after a failure. */
+/* Opens the folder of the segments into *LOGS_OUT. If LOCK_OUT is not NULL, also locks the store,
+ * and returns the lock file there. The caller closes the folder and the lock file, also after a
+ * failure. */
 ARY_MUST_CHECK enum ary_status ary_cluster_open_logs(struct ary_cluster *cluster,
 						     struct ary_dir **logs_out,
 						     struct ary_file **lock_out,
@@ -287,8 +302,8 @@ ARY_MUST_CHECK enum ary_status ary_cluster_set_node(struct ary_cluster *cluster,
 						    const struct ary_node *node,
 						    struct ary_error *err);
 
-/* Snapshot install, sender's side: sends the segment files on LINK; see struct
- * ary_peers_handler. */
+/* Snapshot install, sender's side: sends the segment files on LINK to the peer whose request is
+ * BODY. This is `serve_copy` of struct ary_peers_handler. */
 void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_bytes body);
 
 /* Sets `has_data`: whether this node's directory already has segments with data. */

@@ -12,8 +12,8 @@
 #include "store/core/upload.h"
 
 enum {
-	/* How many election timeouts a write waits for a leader. An election takes at most two,
-	 * unless many candidates compete. */
+	/* A write waits for a leader for at most this many election timeouts. An election takes at
+	 * most two of them, unless many candidates compete. */
 	TIMEOUT_ELECTIONS = 4,
 	/* A leader that does not answer a write in this time counts as lost, even if it is still
 	 * connected. */
@@ -23,7 +23,7 @@ enum {
 	SENT_BYTES_MAX = 4 << 20,
 };
 
-/* A write of one of this node's clients. */
+/* A write that a client sent to this node, on its way to the leader. */
 struct ary_forward {
 	TAILQ_ENTRY(ary_forward) link;
 	struct ary_forwards *forwards;
@@ -101,10 +101,10 @@ static void fail_lost(struct ary_forward *forward)
 		     "stored");
 }
 
-/* Handles the result of a write. If the write was refused because its node is no longer the leader,
- * it is queued again for the next leader. The writes of an upload, and writes with `is_bounded`
- * (such as an import's), fail with BUSY instead. Their client may have sent later writes, which a
- * retry would reorder. */
+/* Handles the result of the write in FORWARD. If the write was refused because the node that got it
+ * is no longer the leader, it is queued again for the next leader.
+ * The writes of an upload, and writes with `is_bounded` (such as an import's), fail with BUSY
+ * instead. Their client may have sent later writes, which a retry would reorder. */
 static void finalize(struct ary_forward *forward)
 {
 	struct ary_forwards *forwards = forward->forwards;
@@ -138,8 +138,8 @@ static void submit_locally(struct ary_forward *forward)
 }
 
 /* Whether WRITE belongs to an upload (a large value sent in parts) that began in a term other than
- * TERM. A new leader does not have the first parts of such an upload. The first part tags its
- * upload with TERM. */
+ * TERM. Such an upload cannot go on, because a new leader lacks its first parts. If WRITE is the
+ * first part, this also records TERM in the upload. */
 static bool is_of_old_leader(const struct ary_write *write, uint64_t term)
 {
 	if (write->upload == NULL)
@@ -149,9 +149,12 @@ static bool is_of_old_leader(const struct ary_write *write, uint64_t term)
 	return ary_upload_tag(write->upload) != term;
 }
 
-/* Sends the first waiting write to PEER, the leader of TERM. False: the write keeps waiting. A new
- * leader refuses writes until it has committed an entry of its term. So it first gets a single
- * write as a probe, which no later write can overtake. */
+/* Sends the first waiting write to PEER, the leader of TERM. Returns false if the write must keep
+ * waiting.
+ *
+ * A new leader refuses writes until it has committed an entry of its term. So only one write is
+ * sent at first, as a probe. Otherwise the leader could refuse one write and accept the next, out
+ * of order. */
 static bool send_first_locked(struct ary_forwards *forwards, size_t peer, uint64_t term)
 	ARY_REQUIRES(&forwards->lock)
 {
@@ -203,8 +206,9 @@ static bool dispatch_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&f
 		return peer != SIZE_MAX && peer != forwards->cluster->options.peers.self &&
 		       send_first_locked(forwards, peer, view.term);
 	TAILQ_REMOVE(&forwards->waiting, forward, link);
-	/* This write goes to the local store, and may overtake the write that was sent to probe
-	 * another leader. So stop treating that write as the probe, which nothing may overtake. */
+	/* The probe is the first write sent to a new leader, and no write may overtake it. But this
+	 * write goes to the local store, and may overtake a probe that was sent to another leader.
+	 * So stop treating that one as the probe. */
 	if (!is_old)
 		forwards->probe_id = 0;
 	ary_mutex_unlock(&forwards->lock);
@@ -267,7 +271,8 @@ void ary_forwards_end_upload(struct ary_forwards *forwards, const struct ary_upl
 
 	ary_cluster_view(cluster, &view);
 	size_t peer = ary_cluster_peer_of(cluster, view.leader);
-	/* Send nothing unless a remote leader has the upload. A new term has ended it already. */
+	/* Send the frame only if the leader is another node and still has the upload. If the term
+	 * has changed since the upload began, the leader has dropped it already. */
 	if (peer == SIZE_MAX || peer == cluster->options.peers.self ||
 	    ary_upload_tag(upload) != view.term)
 		return;
@@ -347,8 +352,8 @@ void ary_forwards_leader_changed(struct ary_forwards *forwards)
 
 	ary_cluster_view(forwards->cluster, &view);
 	size_t leader = ary_cluster_peer_of(forwards->cluster, view.leader);
-	/* The old leader's replies may still be in flight, so its writes get one more election
-	 * timeout. */
+	/* Writes that were forwarded to the old leader may still get a reply. So they wait for up
+	 * to one more election timeout. */
 	ary_mutex_lock(&forwards->lock);
 	for (struct ary_forward *forward = TAILQ_FIRST(&forwards->sent); forward != NULL;
 	     forward = TAILQ_NEXT(forward, link)) {
@@ -359,8 +364,9 @@ void ary_forwards_leader_changed(struct ary_forwards *forwards)
 	pump(forwards);
 }
 
-/* Whether STATUS means that the peer did not store the write, and another leader may. The peer is
- * not the leader, or is shutting down, or its disk has failed. */
+/* Whether STATUS means that the peer did not store a forwarded write, so that it can be sent to
+ * another leader. That is so if the peer is not the leader, is shutting down, or has a failed
+ * disk. */
 static bool is_refusal(enum ary_status status)
 {
 	return status == ARY_NOT_LEADER || status == ARY_CANCELLED || status == ARY_SHUTDOWN ||
@@ -386,8 +392,9 @@ bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer, stru
 		if (was_probe)
 			forwards->ready_term = forwards->probe_term;
 	}
-	/* The probe is the first write sent to a new leader. If refused, it goes back to the head
-	 * of the queue: no write was sent after it, and none may overtake it. */
+	/* The probe is the first write sent to a new leader. If the leader refuses it, the probe
+	 * goes back to the head of the queue: no write was sent after it, and none may overtake
+	 * it. */
 	bool waits_again = is_refused && was_probe;
 	if (waits_again)
 		TAILQ_INSERT_HEAD(&forwards->waiting, forward, link);
@@ -414,8 +421,8 @@ void ary_forwards_tick(struct ary_forwards *forwards, uint64_t now_ms)
 {
 	fail_sent(forwards, SIZE_MAX, now_ms);
 	expire_waiting(forwards, now_ms);
-	/* Retry, because a new leader refuses writes until it has committed an entry of its
-	 * term. */
+	/* Try again to send the waiting writes. A new leader refuses writes until it has committed
+	 * an entry of its term. */
 	pump(forwards);
 	ary_forwards_close_idle_uploads(forwards, now_ms);
 }

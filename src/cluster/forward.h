@@ -29,25 +29,26 @@ SLIST_HEAD(ary_forwarded_upload_list, ary_forwarded_upload);
 
 struct ary_forwards {
 	struct ary_cluster *cluster;
-	struct ary_mutex lock; /* guards the rest */
+	struct ary_mutex lock; /* guards the fields below */
 	/* writes that wait for a leader, or until fewer bytes are in flight */
 	struct ary_forward_list waiting;
 	struct ary_forward_list sent; /* writes that the leader has not answered yet */
 	uint64_t sent_bytes;
 	uint64_t id;	   /* the id of the last write that was sent */
-	uint64_t start_id; /* the value of `id` before the first write */
+	uint64_t start_id; /* the initial value of `id`, before any write was sent */
 	uint64_t heard_ms; /* when the leader last answered */
-	/* the id of the probe: the only write sent to a new leader until it accepts one; 0: none */
+	/* A new leader gets only one forwarded write, as a probe, until it has accepted one. This
+	 * is the id of that write; 0: none. */
 	uint64_t probe_id;
 	uint64_t probe_term; /* the term in which the write `probe_id` was sent */
-	uint64_t ready_term; /* the leader of this term is known to accept writes */
+	uint64_t ready_term; /* the last term whose leader is known to accept forwarded writes */
 	bool is_pumping;     /* a thread is dispatching the waiting writes */
 	/* on the leader: uploads that peers have forwarded */
 	struct ary_forwarded_upload_list uploads;
 };
 
 void ary_forwards_init(struct ary_forwards *forwards, struct ary_cluster *cluster);
-/* No write may be in progress. */
+/* Releases FORWARDS. The caller must ensure that no write is in progress. */
 void ary_forwards_release(struct ary_forwards *forwards);
 
 /* Returns how many writes were forwarded to other nodes. Threads: any. */

@@ -18,8 +18,9 @@ struct ary_forwarded_upload {
 	size_t from;
 	uint64_t number;
 	uint64_t used_ms;
-	uint64_t writes; /* how many of its writes are in progress */
-	bool is_closed;	 /* look-ups skip it, because the peer may reuse `number` */
+	uint64_t writes; /* how many writes of this upload are in progress */
+	/* Look-ups skip a closed upload, because the peer may reuse `number` for a new one. */
+	bool is_closed;
 };
 
 /* A write that a peer has forwarded. */
@@ -57,8 +58,8 @@ static struct ary_forwarded_upload *find_upload_locked(const struct ary_forwards
 	return upload;
 }
 
-/* Returns the upload to which the write FORWARDED belongs. The first part of a value begins a new
- * upload. NULL if this node did not get the first part, or has no memory. */
+/* Returns the upload to which the write FORWARDED belongs; the first part of a value begins a new
+ * upload. Returns NULL if this node did not get the upload's first part, or has no memory. */
 static struct ary_forwarded_upload *find_upload(const struct forwarded_write *forwarded,
 						struct ary_store *store)
 {
@@ -152,7 +153,8 @@ static void free_forwarded(struct forwarded_write *forwarded)
 	free(forwarded);
 }
 
-/* Sends the result of the finished write to its peer. Takes FORWARDED. */
+/* Sends the result of the finished write to the peer that forwarded it. Takes ownership of
+ * FORWARDED. */
 static void reply(struct forwarded_write *forwarded)
 {
 	struct ary_forwards *forwards = forwarded->forwards;

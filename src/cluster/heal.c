@@ -72,8 +72,8 @@ static enum ary_status find_surviving_tail(struct ary_cluster *cluster, struct a
 	return status;
 }
 
-/* Gives this node a new id, which frees it from the votes and acknowledgements of the old id. The
- * leader then replaces the old member by the new one. */
+/* Gives this node a new id, so that it is no longer bound by the votes and acknowledgements that it
+ * gave under the old id. The leader then replaces the old member by the new one. */
 static enum ary_status rejoin_as_new_node(struct ary_cluster *cluster, struct ary_error *err)
 {
 	struct ary_node node = {.is_copying = true,

@@ -25,12 +25,13 @@ enum {
 	RETRY_MS_MAX = 10000,
 	/* After this many polls, a node logs what it is waiting for. */
 	QUIET_POLLS = 20,
-	/* A member that needs a copy of the store first accepts it only from the leader. That lasts
-	 * for LEADER_ELECTIONS election timeouts, and until it has asked each peer LEADER_ROUNDS
-	 * times. */
+	/* When a member needs a copy of the store, it at first accepts only the leader as the
+	 * source. It accepts other peers once LEADER_ELECTIONS election timeouts have passed, and
+	 * it has asked each peer LEADER_ROUNDS times. */
 	LEADER_ELECTIONS = 4,
 	LEADER_ROUNDS = 2,
-	/* A node that cannot join waits for this many polls before it exits. */
+	/* A node that cannot join stays up for this many times POLL_MS before it exits, so that its
+	 * peers get its HELLO and report the problem too. */
 	LINGER_POLLS = 10,
 };
 
@@ -97,8 +98,8 @@ static bool read_hello(struct ary_bytes body, struct ary_hello *out)
 	return is_good;
 }
 
-/* A joining node admits a member of any cluster as a peer, because the cluster may have gained
- * members since --peers was written. */
+/* A node that is still joining accepts a member of any cluster as a peer, even one that is not in
+ * --peers. The cluster may have gained members since that list was written. */
 bool ary_cluster_admit_peer(void *context, struct ary_bytes body)
 {
 	struct ary_cluster *cluster = context;
@@ -228,16 +229,16 @@ static bool has_own_data_locked(const struct ary_cluster *cluster) ARY_REQUIRES(
 	return cluster->has_data && cluster->node.cluster == 0 && !cluster->node.is_copying;
 }
 
-/* Fails with INVALID if CENSUS shows that this node can neither bootstrap nor join a cluster, and
- * with CANCELLED after ary_cluster_cancel. */
+/* Fails with INVALID if CENSUS, the summary of the peers' HELLO frames, shows that this node can
+ * neither bootstrap nor join a cluster. Fails with CANCELLED after ary_cluster_cancel. */
 static enum ary_status check_census_locked(const struct ary_cluster *cluster,
 					   const struct census *census, struct ary_error *err)
 	ARY_REQUIRES(&cluster->lock)
 {
 	if (cluster->is_cancelled)
 		return ary_fail(err, ARY_CANCELLED, "stopped while waiting for others");
-	/* A member has nothing to check. It only waits for a peer from which it can copy the
-	 * store. */
+	/* If this node already belongs to a cluster, there is nothing to check. It only waits for a
+	 * peer from which it can copy the store. */
 	if (cluster->node.cluster != 0)
 		return ARY_OK;
 	if (census->member != SIZE_MAX && has_own_data_locked(cluster))
@@ -293,7 +294,8 @@ static void report_missing_locked(const struct ary_cluster *cluster) ARY_REQUIRE
 	}
 }
 
-/* Logs that the cluster of peer MEMBER does not know this node, and which command adds it. */
+/* Logs that this node is not a member of the cluster to which peer MEMBER belongs. The log message
+ * names the command that adds this node. */
 static void report_not_member_locked(const struct ary_cluster *cluster, size_t member)
 	ARY_REQUIRES(&cluster->lock)
 {
@@ -423,8 +425,9 @@ enum ary_status ary_cluster_join(struct ary_cluster *cluster, struct ary_error *
 	if (status == ARY_OK && from != self && from == cluster->copied_from)
 		from = next_member(cluster, from);
 	uint64_t begun_ms = ary_monotonic_ms(cluster->options.env);
-	/* Prefer the leader, because a follower may itself be far behind. If no leader appears in
-	 * time, also accept a follower where that is safe (see ary_cluster_serve_copy). */
+	/* Copy the store from the leader if possible, because a follower may itself be far behind.
+	 * If no leader appears in time, also copy from a follower, where that is safe (see
+	 * ary_cluster_serve_copy). */
 	uint64_t leader_only_end_ms = begun_ms + LEADER_ELECTIONS * cluster->options.election_ms;
 	while (status == ARY_OK && from != self &&
 	       ary_cluster_copy_from(cluster, from, wants_leader, err) != ARY_OK) {
@@ -456,7 +459,8 @@ enum ary_status ary_cluster_bootstrap(struct ary_cluster *cluster, struct ary_st
 	enum ary_status status = ary_cluster_check_node(cluster, err);
 	if (status != ARY_OK || node.cluster != 0)
 		return status;
-	/* The cluster inherits the store's id, so that backups of the store continue. */
+	/* The store ID becomes the cluster's id, so that incremental backups of the store can
+	 * resume from the cluster. */
 	node.cluster = ary_store_id(store, NULL);
 	node.store_id = 0;
 	if (node.cluster == 0)

@@ -11,8 +11,8 @@
 #include "cluster/cluster_private.h"
 
 enum {
-	/* A request fails after this time if the new node sends no HELLO, or if leadership cannot
-	 * be transferred. */
+	/* A request to add a node fails if that node sends no HELLO within this time. A request
+	 * that needs a leadership transfer has the same timeout. */
 	HELLO_TIMEOUT_MS = 2000,
 	/* How long a configuration entry may take to reach a quorum. */
 	COMMIT_TIMEOUT_MS = 10000,
@@ -27,7 +27,8 @@ struct ary_queued_request {
 	STAILQ_ENTRY(ary_queued_request) link;
 	struct ary_write *write;
 	enum ary_member_op op;
-	char address[ARY_MEMBER_ADDRESS_BYTES];	  /* the member's, or the new node's */
+	/* the address of the member that `op` applies to; when adding: of the new node */
+	char address[ARY_MEMBER_ADDRESS_BYTES];
 	char successor[ARY_MEMBER_ADDRESS_BYTES]; /* for REPLACE: the new node */
 	uint64_t deadline_ms;
 	uint64_t seq; /* the request is done when this entry is committed; 0: not written yet */
@@ -126,12 +127,13 @@ static void finish_first(struct ary_membership *membership, enum ary_status stat
 	finish_request(membership, take_first(membership), status);
 }
 
-/* Fails REQUEST (taken), which this node cannot finish. */
+/* Fails and frees REQUEST, a membership change that this node cannot finish. */
 static void give_up(struct ary_membership *membership, struct ary_queued_request *request)
 {
 	enum ary_status status = ARY_NOT_LEADER;
 
-	/* The configuration entry is in the log, and the next leader may still commit it. */
+	/* If the request's configuration entry is already in the log, the outcome is unknown: the
+	 * next leader may still commit that entry. */
 	if (request->seq != 0)
 		status = ary_fail(&request->write->error, ARY_UNCERTAIN,
 				  "most machines have not confirmed this in time, or another one "
@@ -232,10 +234,11 @@ static enum ary_status propose(struct ary_membership *membership, const struct a
 	return status;
 }
 
-/* ---- One attempt at a request ----
- * Each function returns OK if the request must wait, or if its change was appended to the log. In
- * the second case the request's `seq` is set. Any other status fails only the request. A failure of
- * Raft or of the log is reported in `raft_status`. */
+/* ---- One attempt at a membership request ----
+ * Each function of this section returns OK if the request must wait, or if its change was appended
+ * to the log. In the second case the request's `seq` is set. Any other status is the answer to the
+ * request, and does not affect this node. A failure of Raft or of the log is reported in
+ * `raft_status`. */
 
 struct attempt {
 	struct ary_membership *membership;
@@ -243,7 +246,7 @@ struct attempt {
 	struct ary_members members; /* a copy of the current members, to be edited */
 	uint64_t now_ms;
 	enum ary_status raft_status;
-	struct ary_error *err; /* describes a failure in `raft_status` */
+	struct ary_error *err; /* describes the error if `raft_status` is not OK */
 };
 
 static enum ary_status write_change(struct attempt *attempt)
@@ -254,8 +257,8 @@ static enum ary_status write_change(struct attempt *attempt)
 	return ARY_OK;
 }
 
-/* Connects to the node at ADDRESS, and checks that it may join. OUT gets its HELLO; `is_known` is
- * false until that has arrived. */
+/* Connects to the node at ADDRESS, and checks that it may join. Copies that node's HELLO frame to
+ * OUT. `out->is_known` is false until the HELLO has arrived. */
 static enum ary_status check_new_node(struct attempt *attempt, const char *address,
 				      struct ary_hello *out)
 {
@@ -273,8 +276,9 @@ static enum ary_status check_new_node(struct attempt *attempt, const char *addre
 	uint64_t own = cluster->node.cluster;
 	ary_mutex_unlock(&cluster->lock);
 	out->is_known = out->is_known && is_reachable;
-	/* Wait for the HELLO until the deadline. A node of another cluster may send one only while
-	 * it starts, so adding such a node can end in this timeout. */
+	/* Wait for the new node's HELLO until the deadline. A node that belongs to another cluster
+	 * may send a HELLO only while it starts, so adding such a node may also fail with this
+	 * timeout. */
 	if (!out->is_known)
 		return attempt->now_ms < attempt->request->deadline_ms
 			       ? ARY_OK
@@ -291,7 +295,8 @@ static enum ary_status check_new_node(struct attempt *attempt, const char *addre
 	return ARY_OK;
 }
 
-/* Adds the node at ADDRESS as a member, once its HELLO has arrived. ROLE is standby or learner. */
+/* Adds the node at ADDRESS as a member, once that node's HELLO frame has arrived. ROLE is standby
+ * or learner. REPLACES is the id of the member to remove once the new one is a voter, or 0. */
 static enum ary_status add(struct attempt *attempt, const char *address, enum ary_member_role role,
 			   uint64_t replaces)
 {
@@ -372,9 +377,9 @@ static enum ary_status replace(struct attempt *attempt)
 		return ary_fail(err, ARY_CONFLICT,
 				"%s is there, with its data; nothing is to be replaced",
 				request->address);
-	/* The member is gone for good, and its successor is running. Remove the member first and
-	 * add the successor in a second change, because libraft tracks progress by position in the
-	 * list. */
+	/* The member is gone for good, and its successor is running. Remove the member now, and add
+	 * the successor in a second membership change. One change cannot do both, because libraft
+	 * tracks each member's progress by its position in the member list. */
 	status = remove_at(attempt, request->address);
 	if (request->seq != 0) {
 		request->op = is_learner ? ARY_MEMBER_ADD_LEARNER : ARY_MEMBER_ADD;
@@ -383,8 +388,8 @@ static enum ary_status replace(struct attempt *attempt)
 	return status;
 }
 
-/* Transfers leadership to the member at ADDRESS. The request is then forwarded to the new leader,
- * which answers OK because it is that member. */
+/* Transfers leadership to the member at ADDRESS. Afterwards the transfer request is forwarded to
+ * the new leader, which finds that it is the requested member and answers OK. */
 static enum ary_status transfer_leadership(struct attempt *attempt, const char *address)
 {
 	struct ary_membership *membership = attempt->membership;
@@ -443,8 +448,9 @@ static enum ary_status try_request(struct attempt *attempt)
 
 /* ---- Changes that the leader makes without a request ---- */
 
-/* Promotes a standby that has caught up to voter, or removes a member whose successor has caught
- * up. Writes at most one change. */
+/* Makes at most one of these membership changes:
+ * - Promotes a standby to voter, once it has caught up.
+ * - Removes a member that is being replaced, once its replacement has caught up. */
 static enum ary_status promote_or_retire(struct ary_membership *membership, uint64_t now_ms,
 					 struct ary_error *err)
 {
@@ -490,8 +496,8 @@ static void replace_lost_done(struct ary_write *write)
 	free(write);
 }
 
-/* If a peer's HELLO says that it has lost entries and taken a new id, queues a request that
- * replaces its old member by the new one. */
+/* A peer that has lost log entries takes a new id, and says so in its HELLO frame. For such a peer,
+ * queues a membership request that replaces the old id by the new one. */
 static void replace_lost(struct ary_membership *membership, uint64_t now_ms)
 {
 	struct ary_cluster *cluster = membership->cluster;
@@ -538,7 +544,7 @@ static enum ary_status run_first(struct ary_membership *membership,
 	return ARY_OK;
 }
 
-/* Answers the first request if its change is committed. */
+/* Answers the oldest queued request if its membership change is committed. */
 static void finish_committed(struct ary_membership *membership)
 {
 	const struct ary_queued_request *request = first_of(membership);

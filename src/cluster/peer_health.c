@@ -10,7 +10,8 @@
 
 enum {
 	POLL_MS = 200,
-	/* A shorter absence is not reported, because healthy peers also reconnect. */
+	/* A peer is logged as lost only after it was unreachable for this long, because healthy
+	 * peers also reconnect. */
 	ABSENCE_MS_MIN = 1000,
 	NAMES_BYTES = ARY_MEMBERS_MAX * ARY_MEMBER_ADDRESS_BYTES,
 };
@@ -67,15 +68,16 @@ static void report_removed(void)
 		 "directory before you use it again\"");
 }
 
-/* Whether this node was removed: a peer with a higher commit index does not know it as a member.
- * Logs the removal once. */
+/* Whether this node was removed from the cluster. That is so if a peer has a higher commit index,
+ * and does not know this node as a member. Logs the removal once. */
 static bool is_removed(struct ary_cluster *cluster)
 {
 	struct ary_replicated_log log;
 	bool is_removed = false;
 
 	ary_raft_log_describe(atomic_load(&cluster->store), &log);
-	/* A joining node may not be a member in its own log yet. */
+	/* A node that is still joining may not be listed as a member in its own log yet. It does
+	 * not count as removed. */
 	if (ary_members_find(log.members, cluster->node.id) == NULL)
 		return false;
 	ary_mutex_lock(&cluster->lock);

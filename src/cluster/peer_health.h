@@ -14,10 +14,11 @@
 struct ary_cluster;
 
 struct ary_peer_health {
-	uint64_t due_ms;		 /* when to check again */
-	uint64_t seen_ms[ARY_PEERS_MAX]; /* by peer: when it was last reachable; 0: no member */
-	bool is_lost[ARY_PEERS_MAX];	 /* by peer: it was logged as lost */
-	bool lacks_quorum;		 /* the loss of the quorum was logged */
+	uint64_t due_ms; /* when to check again */
+	/* For each peer: when it was last reachable; 0: it is not a member of the cluster. */
+	uint64_t seen_ms[ARY_PEERS_MAX];
+	bool is_lost[ARY_PEERS_MAX]; /* by peer: a log message has reported the peer as lost */
+	bool lacks_quorum;	     /* the loss of the quorum was logged */
 };
 
 /* Checks the peers, if that is due, and logs what has changed. */

@@ -20,7 +20,8 @@ enum {
 	 * disk answers heartbeats, but stores nothing. */
 	QUORUM_TIMEOUT_MS = 10000,
 	GROUP_BYTES_PER_MS = 100,
-	/* The pause between attempts to transfer leadership because of a wrong clock. */
+	/* While this leader's clock is wrong, the pause between its attempts to transfer
+	 * leadership. */
 	TRANSFER_RETRY_MS = 10000,
 };
 
@@ -117,7 +118,8 @@ static enum ary_status apply(void *context, uint64_t seq, struct ary_error *err)
 /* ---- Receiving ---- */
 
 /* Begins a snapshot install, because the leader of TERM can no longer send the entries that this
- * node lacks. Records in the file NODE that a copy is needed, and calls `must_copy`. */
+ * node lacks. Records in the file NODE that a copy is needed, and tells the server through the
+ * callback `options.must_copy`. */
 static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term, struct ary_error *err)
 {
 	ary_mutex_lock(&cluster->lock);
@@ -149,8 +151,9 @@ static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term, st
 	return ARY_OK;
 }
 
-/* Returns the leader's time in MESSAGE, an AppendEntries; 0 if that time may be stale. A new leader
- * uses its own clock only after it has committed an entry of its term. */
+/* Returns the leader's clock reading in MESSAGE, an AppendEntries. Returns 0 if the leader may not
+ * have committed an entry of its term yet. Until then a new leader does not use its own clock, so
+ * the reading may be stale. */
 static uint64_t leader_time_ms(const struct ary_raft_message *message)
 {
 	bool is_ready_leader = message->seq_term == message->term &&
@@ -174,15 +177,16 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 	if (message->kind == ARY_RAFT_INSTALL_SNAPSHOT) {
 		if (message->term < cluster->vote.term)
 			return ARY_OK;
-		/* Our uncommitted entry at the snapshot's seq may have another term than the
-		 * leader's entry. */
+		/* A copy is also needed if this node has an uncommitted entry at the snapshot's
+		 * seq, but with another term than the leader's entry. */
 		bool has_conflict = message->seq > log.committed &&
 				    ary_replicator_term_of(log.terms, log.term_count,
 							   message->seq) != message->seq_term;
 		if (log.last < message->seq || has_conflict)
 			return begin_copy(cluster, message->term, err);
-		/* This InstallSnapshot is stale: the node has copied the store since. Treat it as a
-		 * heartbeat, whose result tells the leader that the install is done. */
+		/* This node already has the entries that the InstallSnapshot offers, so it needs no
+		 * copy. Treat the message as a heartbeat, whose result tells the leader that the
+		 * install is done. */
 		message->kind = ARY_RAFT_APPEND_ENTRIES;
 	}
 	/* Entries up to our log's base (libraft's snapshot index) are committed, so they match the
@@ -194,16 +198,17 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 		message->seq_term = ary_replicator_term_of(log.terms, log.term_count, log.base);
 		message->count = 0;
 	}
-	/* A commit hint is a heartbeat that read_index.c made locally. Drop it if its entries have
-	 * not arrived yet: a rejection would make the leader resend them. */
+	/* A commit hint is a heartbeat that read_index.c made on this node. Drop the hint if the
+	 * entries up to its seq have not arrived yet: Raft would reject it, and the leader would
+	 * then resend them. */
 	if (inbound->is_commit_hint && message->seq > log.last)
 		return ARY_OK;
 	/* With a full disk, treat the message as a heartbeat. The node catches up when it has room
 	 * again. */
 	if (message->count > 0 && !ary_raft_log_has_room(store, inbound->lines.size))
 		message->count = 0;
-	/* Commit only up to the last entry of this message: our later entries may be from an
-	 * earlier leader. */
+	/* Cap the commit index at the last entry of this message. Any later entries in this node's
+	 * log may be from an earlier leader. */
 	if (message->kind == ARY_RAFT_APPEND_ENTRIES)
 		message->committed = ary_min_u64(message->committed, message->seq + message->count);
 	message->terms = (const void *)inbound->terms.data;
@@ -220,9 +225,9 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 	return status;
 }
 
-/* Handles the messages in the inbox, until END_MS. IN_GROUP means that a group commit is in
- * progress. Then stops at an AppendEntries of a later term, which could overwrite the group's
- * entries. Sets *HAS_MORE_OUT if messages are left. */
+/* Handles the Raft messages in the inbox, until the time END_MS. IN_GROUP says that a group commit
+ * is in progress. In that case the function stops at an AppendEntries of a later term, which could
+ * overwrite the group's entries. Sets *HAS_MORE_OUT if messages are left. */
 static enum ary_status receive_all(struct ary_cluster *cluster, bool in_group, uint64_t end_ms,
 				   bool *has_more_out, struct ary_error *err)
 {
@@ -255,8 +260,8 @@ static void fail(struct ary_cluster *cluster, const struct ary_error *err)
 	ary_mutex_unlock(&cluster->lock);
 	if (atomic_exchange(&cluster->is_broken, true))
 		return;
-	/* Abort the membership requests first. An aborted request is queued in `forwards` for the
-	 * next leader, and the tick below fails all that is queued there. */
+	/* The order matters. Aborting a membership request queues it in `forwards` for the next
+	 * leader. ary_forwards_tick with UINT64_MAX then fails everything in that queue. */
 	ary_membership_abort_all(&cluster->membership);
 	ary_forwards_tick(&cluster->forwards, UINT64_MAX);
 	ary_read_index_tick(&cluster->read_index, UINT64_MAX);
@@ -284,8 +289,8 @@ static enum ary_status start_raft(struct ary_cluster *cluster, struct ary_error 
 	};
 	struct ary_replicated_log log;
 
-	/* Read the term and the vote again: until we locked the store, another process could have
-	 * voted. */
+	/* Read the term and the vote from disk again. Another process may have run on this
+	 * directory and voted before this process got the store's lock. */
 	enum ary_status status = ary_vote_read(cluster->root, &cluster->vote, err);
 	ary_raft_log_describe(store_of(cluster), &log);
 	if (status == ARY_OK)
@@ -294,8 +299,8 @@ static enum ary_status start_raft(struct ary_cluster *cluster, struct ary_error 
 		status = ary_random(cluster->options.env, &options.seed, sizeof(options.seed), err);
 	if (status != ARY_OK)
 		return status;
-	/* After a snapshot install, the log may have a later term than the one stored. The node has
-	 * not voted in that term. */
+	/* After a snapshot install, the log may have a later term than the file TERM. Adopt that
+	 * later term, in which this node has not voted. */
 	uint64_t term = ary_replicator_term_of(log.terms, log.term_count, log.last);
 	if (cluster->vote.term < term)
 		cluster->vote = (struct ary_vote){.term = term};
@@ -321,8 +326,9 @@ static void start(void *context, struct ary_store *store)
 		fail(cluster, &err);
 }
 
-/* Returns the participating voter with the highest match index, other than this node and the peers
- * in the bit mask EXCEPT. SIZE_MAX: there is none. */
+/* Returns the peer index of the best next leader: the reachable voter with the highest match index.
+ * This node and the peers in the bit mask EXCEPT are not considered. Returns SIZE_MAX if there is
+ * no such voter. */
 static size_t find_successor(struct ary_cluster *cluster, uint32_t except)
 {
 	const struct ary_view *view = &cluster->view;

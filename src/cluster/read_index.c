@@ -67,7 +67,8 @@ static void finish(struct ary_read *list, enum ary_status status)
 
 /* ---- Rounds ---- */
 
-/* Sends a frame of KIND with NUMBERS to PEER. A loss does no harm, because the round is resent. */
+/* Sends a frame of KIND with NUMBERS to PEER. A lost frame does no harm, because an unanswered
+ * ReadIndex request is sent again. */
 static void send_numbers(struct ary_read_index *reads, size_t peer, enum ary_frame_kind kind,
 			 const uint64_t *numbers, size_t count)
 {
@@ -78,8 +79,8 @@ static void send_numbers(struct ary_read_index *reads, size_t peer, enum ary_fra
 	ary_buf_release(&frame);
 }
 
-/* Sends the request of the open round. A follower asks the leader for the read index; the leader
- * asks all other voters to confirm its term. */
+/* Sends the request of the current ReadIndex round. A follower asks the leader for the read index;
+ * the leader asks all other voters to confirm its term. */
 static void send_round_locked(struct ary_read_index *reads, const struct ary_view *view)
 	ARY_REQUIRES(&reads->lock)
 {
@@ -99,7 +100,8 @@ static void send_round_locked(struct ary_read_index *reads, const struct ary_vie
 	}
 }
 
-/* On the leader: whether a quorum has confirmed the term of the open round. */
+/* On the leader: whether a quorum has confirmed the leader's term for the ReadIndex round in
+ * progress. */
 static bool is_confirmed_locked(const struct ary_read_index *reads, const struct ary_view *view)
 	ARY_REQUIRES(&reads->lock)
 {
@@ -111,8 +113,8 @@ static bool is_confirmed_locked(const struct ary_read_index *reads, const struct
 	return 2 * __builtin_popcount(acks & view->voters) > view->voter_count;
 }
 
-/* Starts the next round, if none is open, reads are waiting, and a leader is known. Reads that can
- * proceed at once are moved to *READY. */
+/* Starts the next ReadIndex round, provided that no round is in progress, some reads are waiting,
+ * and a leader is known. Reads that can proceed at once are moved to *READY. */
 static void start_round_locked(struct ary_read_index *reads, struct ary_read **ready)
 	ARY_REQUIRES(&reads->lock)
 {
@@ -154,7 +156,7 @@ void ary_read_index_leader_changed(struct ary_read_index *reads)
 	struct ary_read *ready = NULL;
 
 	ary_mutex_lock(&reads->lock);
-	/* Abandon the open round: its reply could come from a deposed leader. */
+	/* Restart the ReadIndex round in progress: its reply could come from a deposed leader. */
 	move(&reads->round.reads, &reads->waiting);
 	reads->round.is_open = false;
 	start_round_locked(reads, &ready);
@@ -228,8 +230,8 @@ void ary_read_index_abort_all(struct ary_read_index *reads)
 
 /* ---- Confirming the leader's term ---- */
 
-/* PEER believes that it is the leader. Confirms its term if that is still this node's current
- * term. */
+/* PEER asks whether it is still the leader. Confirms that if the term in BODY is still this node's
+ * current term. */
 bool ary_read_index_handle_confirm(struct ary_read_index *reads, size_t peer, struct ary_bytes body)
 {
 	struct ary_wire wire = {.rest = body};
@@ -278,8 +280,8 @@ struct peer_request {
 	uint64_t number;
 };
 
-/* Sends the read index, this leader's last applied seq, to the follower. A quorum has just
- * confirmed the leader, so that seq covers every acknowledged write. */
+/* Answers a follower's ReadIndex request with this leader's last applied seq. A quorum has just
+ * confirmed that this node is still the leader, so that seq covers every acknowledged write. */
 static void answer_request(struct ary_read *read)
 {
 	struct peer_request *request = read->context;

@@ -62,7 +62,7 @@ void ary_read_index_release(struct ary_read_index *reads);
 /* Begins READ (borrowed until its `done`, which may be called before this returns). */
 void ary_read_index_begin(struct ary_read_index *reads, struct ary_read *read);
 
-/* Call this when the leader or the term has changed. Restarts the open round. */
+/* Call this when the leader or the term has changed. Restarts the ReadIndex round in progress. */
 void ary_read_index_leader_changed(struct ary_read_index *reads);
 
 /* This node has applied all entries up to SEQ. Completes the reads that waited for them. */

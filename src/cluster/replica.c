@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A standalone store orders its writes itself. In a cluster, writes go to the leader
- * (cluster/forward.h). */
+/* Routes each write: a single node submits it to its own store, and a node of a cluster sends it to
+ * the leader (cluster/forward.h). */
 #include <stdbool.h>
 #include <stdlib.h>
 
@@ -100,8 +100,8 @@ static void refuse_compaction(struct ary_compaction_request *request)
 	request->done(request);
 }
 
-/* Holds the lock while it calls the store, so that no request begins to wait after
- * ary_replica_close_gate. */
+/* Calls the store under the lock. Otherwise REQUEST could be queued after the shutdown
+ * (ary_replica_close_gate) has refused the waiting requests. */
 void ary_replica_compact(struct ary_replica *replica, struct ary_compaction_request *request)
 {
 	ary_mutex_lock(&replica->lock);
@@ -113,8 +113,8 @@ void ary_replica_compact(struct ary_replica *replica, struct ary_compaction_requ
 		refuse_compaction(request);
 }
 
-/* A compaction or a history query may take long, so the requests that wait for one are refused
- * here. Closing the store cancels the compaction itself. */
+/* Also fails the requests that wait for a compaction or a history query, because these may take
+ * long. The compaction itself runs on until the store is closed. */
 void ary_replica_close_gate(struct ary_replica *replica)
 {
 	ary_mutex_lock(&replica->lock);

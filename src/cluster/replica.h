@@ -31,28 +31,28 @@ struct ary_cluster *ary_replica_cluster(const struct ary_replica *replica);
  * before this call; see cluster/read_index.h. Only for a cluster. */
 void ary_replica_read(struct ary_replica *replica, struct ary_read *read);
 
-/* Takes REPLICA (NULL is fine). No write may be in flight. */
+/* Frees REPLICA (NULL is fine). No write may be in flight. */
 void ary_replica_destroy(struct ary_replica *replica);
 
 /* Proposes WRITE. Borrows it until its `done`. After ary_replica_close_gate, the write fails with
  * SHUTDOWN. Only src/cluster and the store may use the private members of WRITE. */
 void ary_replica_propose(struct ary_replica *replica, struct ary_write *write);
 
-/* As ary_store_compact; `done` must not call the replica. ary_replica_drain does not wait for a
- * compaction. ary_replica_close_gate fails the waiting requests with SHUTDOWN, but the compaction
- * continues until the store closes. */
+/* As ary_store_compact, but REQUEST's `done` must not call the replica. At shutdown,
+ * ary_replica_drain does not wait for a compaction. ary_replica_close_gate fails the waiting
+ * requests with SHUTDOWN, but the compaction continues until the store closes. */
 void ary_replica_compact(struct ary_replica *replica, struct ary_compaction_request *request);
 
-/* The store for reading. Returns borrowed until the store is closed. */
+/* Returns the store of REPLICA, for reads. It is borrowed until the store is closed. */
 struct ary_store *ary_replica_store(struct ary_replica *replica);
 
 /* Begins the shutdown: every write that is proposed from now on fails with SHUTDOWN. The requests
  * that wait for a compaction fail in the same way; their `done` is called on this thread. */
 void ary_replica_close_gate(struct ary_replica *replica);
 
-/* Stops serving the peers and receiving their Raft messages. Reads and writes in progress need
- * those messages, so they must have ended. A follower first catches up with the leader's commit
- * index, so that its directory has every acknowledged write. Call this before the store is
+/* Stops serving the peers and receiving their Raft messages. All reads and writes must have ended,
+ * because they need those messages. On a follower, this first catches up with the leader's commit
+ * index, so that the directory has every acknowledged write. Call this before the store is
  * closed. */
 void ary_replica_leave_cluster(struct ary_replica *replica);
 

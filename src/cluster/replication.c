@@ -29,7 +29,8 @@ static struct ary_store *store_of(const struct ary_cluster *cluster)
 
 /* ---- Entries in flight ---- */
 
-/* Removes the sends from PIPELINE that the follower has acknowledged, by its match index. */
+/* Removes the in-flight messages from PIPELINE whose entries the follower has acknowledged,
+ * according to its match index. */
 static void drop_acked(struct ary_cluster *cluster, struct ary_pipeline *pipeline)
 {
 	uint64_t seq = ary_raft_match_seq(cluster->raft, pipeline->wanted.peer_id);
@@ -50,9 +51,10 @@ static bool has_room(const struct ary_pipeline *pipeline)
 	return pipeline->count < ARY_INFLIGHT_MAX && pipeline->bytes < INFLIGHT_BYTES_MAX;
 }
 
-/* Whether MESSAGE continues PIPELINE on CONNECTION, so that the entries in flight need no resend.
- * If the follower has rejected entries, they are resent only when the pipeline is an election
- * timeout old. That limits the resends to a follower whose disk is full. */
+/* Whether the entries that PIPELINE has in flight need no resend: MESSAGE continues them, in the
+ * same term and on the same CONNECTION. If the follower has rejected entries, this stays true until
+ * the pipeline is one election timeout old. That delay limits the resends to a follower whose disk
+ * is full. */
 static bool is_in_flight(const struct ary_cluster *cluster, const struct ary_pipeline *pipeline,
 			 const struct ary_raft_message *message, uint64_t connection)
 {
@@ -109,8 +111,9 @@ static struct ary_shared_frames *pack_group(struct ary_cluster *cluster,
 	return cluster->group_frames;
 }
 
-/* Reads the entries after SEQ from the log into CHUNK, up to its limits, for peer TO. False: there
- * are none to send. If they are no longer in the log, sets `trim_seq`. */
+/* Reads the entries after SEQ from the log into CHUNK, as many as CHUNK may hold, to send them to
+ * peer TO. Returns false if there are none to send. If the log no longer has these entries, sets
+ * `trim_seq`, so that libraft is told. */
 static bool read_entries(struct ary_cluster *cluster, size_t to, uint64_t seq,
 			 struct ary_raft_log_chunk *chunk)
 {
@@ -130,9 +133,9 @@ static bool read_entries(struct ary_cluster *cluster, size_t to, uint64_t seq,
 	return status == ARY_OK && chunk->count > 0;
 }
 
-/* Reads the entries after the `seq` of MESSAGE from the log, at most up to LAST, and advances that
- * `seq` past them. Returns them as an AppendEntries frame, owned, with MESSAGE as the template.
- * NULL: there is nothing to send. */
+/* Builds an AppendEntries frame for peer TO, with MESSAGE as the template. The frame has the log
+ * entries after `message->seq`, at most up to the seq LAST. Advances `message->seq` to the last of
+ * these entries. Returns the frame, owned, or NULL if there is nothing to send. */
 static struct ary_shared_frames *pack_entries(struct ary_cluster *cluster, size_t to,
 					      struct ary_raft_message *message, uint64_t last)
 {
@@ -231,9 +234,10 @@ static void send_append_entries(struct ary_cluster *cluster, size_t to,
 	if (send_wanted(cluster, to))
 		return;
 	message->count = 0;
-	/* Put the heartbeat after the last entry sent, so that its result tells whether all have
-	 * arrived. But if the log no longer has the next entries, keep libraft's seq: the follower
-	 * must reject the message to get a snapshot install. */
+	/* MESSAGE is now a heartbeat. Set its prevLogIndex (`seq`) to the last entry sent, so that
+	 * the follower's reply tells whether all entries have arrived. The exception is a log that
+	 * no longer has the next entries. Then keep libraft's `seq`, because the follower must
+	 * reject the message to get a snapshot install. */
 	if (pipeline->last == last || !has_room(pipeline)) {
 		message->seq = pipeline->last;
 		message->seq_term = pipeline->last_term;
@@ -293,8 +297,8 @@ void ary_cluster_send(void *context, const struct ary_raft_message *message)
 {
 	struct ary_cluster *cluster = context;
 
-	/* Send the commit index before a leadership transfer. If the new leader is about to stop
-	 * too, the followers would not learn it otherwise. */
+	/* Send the commit index before a leadership transfer. The new leader may be about to stop
+	 * too, and the followers would then never learn that index. */
 	if (message->kind == ARY_RAFT_TIMEOUT_NOW)
 		ary_cluster_broadcast_commit(cluster);
 	send_message(cluster, message);

@@ -41,7 +41,8 @@ static enum ary_status send_numbers(struct ary_link *link, enum ary_frame_kind k
 	return status;
 }
 
-/* Sends a frame of KIND with two numbers, which says what comes next; see struct announcement. */
+/* Sends a frame of KIND whose body is the numbers FIRST and SECOND. For example, a FILE frame has
+ * the number and the size of the segment that follows. */
 static enum ary_status announce(struct ary_link *link, enum ary_frame_kind kind, uint64_t first,
 				uint64_t second, struct ary_error *err)
 {
@@ -94,8 +95,9 @@ static enum ary_status check_cancelled(void *context, const struct ary_scan_line
 		       : ARY_OK;
 }
 
-/* Verifies all segments before they are sent. The receiver deletes its own segments to install
- * these, and may have the only intact version of a record that is damaged here. */
+/* Verifies all segments before they are sent to the node that copies the store. That node deletes
+ * its own segments to install these. If a record were damaged here, it might delete the only intact
+ * version. */
 static enum ary_status verify_segments(struct ary_store *store, const struct ary_link *link,
 				       struct ary_error *err)
 {
@@ -117,10 +119,12 @@ static enum ary_status verify_segments(struct ary_store *store, const struct ary
 struct copy_request {
 	bool was_member; /* the peer already belongs to the cluster */
 	uint64_t term;	 /* the peer's current term */
-	/* the peer has its own entries from this seq on (surviving tail); 0: none */
+	/* the requesting peer keeps its own entries from this seq on (its surviving tail); 0: it
+	 * keeps none */
 	uint64_t kept_from;
 	bool has_data; /* the peer has segments, which it will delete for the copy */
-	/* a member wants the copy only from the leader: a follower may be far behind */
+	/* if the peer is a member, only the leader may send the copy; a follower may be far
+	 * behind */
 	bool wants_leader;
 };
 
@@ -147,10 +151,11 @@ static enum ary_status send_segments(struct ary_cluster *cluster, struct ary_sto
 				: status;
 }
 
-/* A peer that is already a member may have been part of the quorum for entries that some followers
- * lack. So only the leader may send it a copy, and only in the peer's term or a later one.
- * Exception: if the peer has saved its entries from `kept_from` on and has not set `wants_leader`,
- * any node that has all earlier entries may send. */
+/* Any node may send a copy to a new peer. But a peer that was a member already may have
+ * acknowledged entries that some followers lack. So only the leader may send it a copy, and the
+ * leader's term must be at least the peer's.
+ * Exception: the peer has saved its own entries from the seq `kept_from` on, and its request does
+ * not set `wants_leader`. Then any node that has all earlier entries may send the copy. */
 void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_bytes body)
 {
 	struct ary_cluster *cluster = context;
@@ -159,7 +164,8 @@ void ary_cluster_serve_copy(void *context, struct ary_link *link, struct ary_byt
 	struct ary_view view;
 	struct ary_error err;
 
-	/* Assignments, because C does not define the order of evaluation in an initializer. */
+	/* The fields must be read in this order. So they are assigned one by one: C does not define
+	 * the order of evaluation in an initializer. */
 	request.was_member = ary_wire_number(&wire) != 0;
 	request.term = ary_wire_number(&wire);
 	/* Earlier versions do not send the following fields, which then read as 0. */
@@ -235,7 +241,8 @@ static void note_data(struct ary_cluster *cluster, bool has_data)
 	ary_mutex_unlock(&cluster->lock);
 }
 
-/* A frame with two numbers. */
+/* A control frame of a copy (COPY_HEAD, FILE or COPY_DONE). Its body is two numbers, whose meaning
+ * depends on `kind`. */
 struct announcement {
 	enum ary_frame_kind kind;
 	uint64_t first;
@@ -298,15 +305,15 @@ static enum ary_status receive_segment(struct copy *copy, uint64_t number, uint6
 	return status == ARY_OK ? closed : status;
 }
 
-/* Waits until the peer begins to send, and only then removes this node's old segments. NEXT gets
- * the frame that announces the first file. */
+/* Waits until the peer begins to send its store, and only then removes this node's old segments.
+ * Sets *NEXT to the peer's announcement of the first file. */
 static enum ary_status begin_copy(struct copy *copy, struct announcement *next)
 {
 	struct ary_cluster *cluster = copy->cluster;
 	struct ary_node node = cluster->node;
-	/* HEAD is the seq that the copy reaches at least. Earlier program versions send no
-	 * COPY_HEAD frame, but they send a copy only if they have every entry before our surviving
-	 * tail. */
+	/* The copy has all entries up to seq `head`. The peer states that seq in a COPY_HEAD frame.
+	 * Earlier program versions send no such frame, but they send a copy only if they have every
+	 * entry before our surviving tail. */
 	uint64_t head = ary_max_u64(cluster->surviving_tail.first, 1) - 1;
 	enum ary_status status = receive_numbers(copy, next);
 
@@ -316,8 +323,8 @@ static enum ary_status begin_copy(struct copy *copy, struct announcement *next)
 	}
 	if (status != ARY_OK)
 		return status;
-	/* Remove the archive of old history: the copied segments do not refer to its files, and may
-	 * need the space. */
+	/* Remove this node's archive files. The copied segments do not refer to them, and may need
+	 * the disk space. */
 	status = ary_archive_remove(cluster->options.env, cluster->options.path, copy->err);
 	if (status != ARY_OK)
 		return status;
@@ -387,8 +394,8 @@ static void set_copy_link(struct ary_cluster *cluster, struct ary_link *link)
 	ary_mutex_unlock(&cluster->lock);
 }
 
-/* Fails with INVALID if a command has changed this node's directory, or written data to it, while
- * the node waited for its peers. */
+/* Fails with INVALID if this node's data directory was changed while the node waited for its peers:
+ * it has another node id now, or another process has written data that the copy would destroy. */
 static enum ary_status check_unused(struct copy *copy)
 {
 	const struct ary_node *node = &copy->cluster->node;

@@ -14,11 +14,12 @@ enum {
 	COMMIT_MS_MAX = 2000,
 };
 
-/* Marks a pair (LAGGING_TAG, id of a lagging member) in a progress report. No member has this value
- * as its id, so older programs ignore the pair. */
+/* The leader's progress report is a list of number pairs that begin with a member id. A pair that
+ * begins with this tag instead has the id of a lagging member as its second number. No member has
+ * the tag as its id, so older programs ignore the pair. */
 static const uint64_t LAGGING_TAG = UINT64_MAX;
 
-/* On the leader: returns why writes are stalled, if they are. STORE is open. */
+/* On the leader: returns why writes are stalled, or ARY_STALL_NONE. STORE must be open. */
 static enum ary_cluster_stall find_stall(struct ary_cluster *cluster, struct ary_store *store,
 					 uint64_t now_ms)
 {
@@ -33,19 +34,21 @@ static enum ary_cluster_stall find_stall(struct ary_cluster *cluster, struct ary
 									  : ARY_STALL_NONE;
 }
 
-/* Appends the second part of a progress report: why writes are stalled, then the members that have
- * a full disk or lag. Older programs read these pairs as further (id, seq) pairs, and ignore
- * them. */
+/* Appends the second part of a progress report: why writes are stalled, and which members lag or
+ * have a full disk. This part consists of pairs of numbers, like the (id, seq) pairs of the first
+ * part. So earlier versions of the program can read it, and they ignore it. */
 static bool put_stall(struct ary_cluster *cluster, const struct ary_view *view, uint64_t now_ms,
 		      struct ary_buf *frame)
 {
 	struct ary_store *store = atomic_load(&cluster->store);
-	/* The pair (0, stall reason) begins this part. No member has the id 0. */
+	/* The first pair is (0, reason of the stall). It cannot be mistaken for a member's (id,
+	 * seq) pair, because no member has the id 0. */
 	bool fits = ary_wire_put_number(frame, 0) &&
 		    ary_wire_put_number(frame, find_stall(cluster, store, now_ms));
 
 	for (size_t peer = 0; fits && peer < ARY_PEERS_MAX; peer++) {
-		/* The leader's own full disk is already in the stall reason. */
+		/* List the followers with a full disk. The leader is left out, because the stall
+		 * reason above already says whether its disk is full. */
 		if ((view->full >> peer & 1) != 0 && peer != cluster->options.peers.self)
 			fits = ary_wire_put_number(frame, view->ids[peer]) &&
 			       ary_wire_put_number(frame, 0);
@@ -187,8 +190,8 @@ static bool has_lost_data_locked(const struct ary_cluster *cluster, size_t peer)
 
 	if (peer != cluster->options.peers.self)
 		return id != 0 && hello->is_known && id != hello->id;
-	/* Without a store, this node learns only from the peers' HELLOs which id they expect at its
-	 * address. */
+	/* While this node has no store, it does not know the member id for its own address. Take
+	 * that id from the HELLO frames of the peers. */
 	for (size_t other = 0; id == 0 && other < ARY_PEERS_MAX; other++)
 		id = cluster->hellos[other].known_as;
 	return id != 0 && id != cluster->node.id;

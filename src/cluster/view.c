@@ -25,8 +25,8 @@ static void report_leader(const struct ary_cluster *cluster, const struct ary_vi
 
 enum {
 	/* A follower counts as unresponsive, perhaps paused, after this many election timeouts of
-	 * silence. This is more than one, so that a leader reports no stall as long as a quorum
-	 * answers it. */
+	 * silence. It must be more than one, or a leader could report a stall although a quorum
+	 * still answers it. */
 	SILENT_ELECTIONS = 2,
 	SILENT_MS_MIN = 2000,
 };
@@ -130,8 +130,8 @@ static void update_connections(struct ary_cluster *cluster, const struct ary_vie
 			       const struct ary_view *view)
 {
 	for (size_t peer = 0; peer < ary_peers_count(cluster->peers); peer++) {
-		/* Also connect to a peer that knows this node: it may have become a member while
-		 * this node was down. */
+		/* Also connect to a non-member that knows this node as a member of its cluster.
+		 * That peer may have joined while this node was down. */
 		bool is_wanted = view->ids[peer] != 0 || is_known_at(cluster, peer) ||
 				 ary_membership_is_adding(&cluster->membership, peer);
 

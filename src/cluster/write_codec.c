@@ -16,9 +16,9 @@ static bool put_set(struct ary_buf *out, const struct ary_match_set *set)
 	return done;
 }
 
-/* A flag that is added to the op of a write that belongs to a move of keys between shards. The
- * move's number and placement step follow the write. An earlier program version refuses such an op,
- * and so cannot mistake the write for an ordinary one. */
+/* This flag is added to the encoded op of a write that belongs to a shard migration. The
+ * migration's number and its placement step then follow the encoded write. An earlier version of
+ * the program refuses an op with this flag, and so cannot mistake the write for an ordinary one. */
 enum { OF_MOVE = 256 };
 
 static bool put_move(struct ary_buf *out, const struct ary_write *write)
@@ -124,8 +124,8 @@ static void read_set(struct ary_wire *wire, uint64_t **seqs, struct ary_match_se
 		*(*seqs)++ = ary_wire_number(wire);
 }
 
-/* Decodes what put_move has written for WRITE, one write of DECODED. A placement step is never part
- * of a batch. */
+/* Decodes the migration fields of WRITE, one write of DECODED: the migration's number, and its step
+ * if there is one. A migration step inside a batch is invalid. */
 static void read_move(struct ary_wire *wire, struct ary_decoded_write *decoded,
 		      struct ary_write *write)
 {
@@ -165,8 +165,9 @@ static void read_one(struct ary_wire *wire, uint64_t **seqs, struct ary_decoded_
 		read_move(wire, decoded, out);
 }
 
-/* Decodes the author (`by`) of all writes in WRITE. It is the last field, because earlier program
- * versions do not send it, and ignore what follows the writes. */
+/* Decodes `by`, the name of the client's token, and sets it on all writes in WRITE. It is the
+ * frame's last field for compatibility: earlier program versions do not send it, and ignore what
+ * follows the writes. */
 static void read_by(struct ary_wire *wire, struct ary_decoded_write *write)
 {
 	if (wire->is_bad || wire->rest.size == 0)

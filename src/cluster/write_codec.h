@@ -10,8 +10,9 @@
 #include "log/placement_map.h"
 #include "store/store.h"
 
-/* Encodes FIRST, a single write or the first write of a batch, at the end of OUT. UPLOAD identifies
- * its upload; 0: it has none. False: no memory. */
+/* Appends the encoding of FIRST to OUT. FIRST is a single write, or the first write of a batch.
+ * UPLOAD is this node's id for the write's upload, or 0 if it has none. Returns false if out of
+ * memory. */
 ARY_MUST_CHECK bool ary_write_codec_put(struct ary_buf *out, const struct ary_write *first,
 					uint64_t upload);
 
@@ -20,11 +21,11 @@ struct ary_decoded_write {
 	struct ary_write *writes; /* linked as a batch */
 	uint64_t count;
 	uint64_t *seqs;	 /* storage for the seqs of the preconditions */
-	uint64_t upload; /* the sender's number for its upload; 0: it has none */
+	uint64_t upload; /* the id that the forwarding node gave the write's upload; 0: no upload */
 	struct ary_membership_request change; /* the membership change of the first write, if any */
 	/* the first write's step of a move between shards, if any */
 	struct ary_placement_step step;
-	bool is_timed; /* the client has asked for a timing breakdown */
+	bool is_timed; /* the client wants the durations of the write's stages */
 };
 
 /* Decodes a write or batch from WIRE. Its keys and values borrow from WIRE. INVALID if it is
@@ -34,7 +35,8 @@ ARY_MUST_CHECK enum ary_status ary_write_codec_read(struct ary_wire *wire,
 						    struct ary_decoded_write *out);
 void ary_write_codec_release(struct ary_decoded_write *write);
 
-/* Encodes the result of FIRST, a write or batch, at the end of OUT. False: no memory. */
+/* Appends the encoded result of FIRST to OUT. FIRST is a single write, or the first write of a
+ * batch. Returns false if out of memory. */
 ARY_MUST_CHECK bool ary_write_codec_put_result(struct ary_buf *out, const struct ary_write *first);
 
 /* Decodes a result from WIRE into FIRST. False: it is malformed, or does not match FIRST. */

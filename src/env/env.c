@@ -6,7 +6,8 @@
 
 #include "base/check.h"
 
-/* File names come from the program or from a listing, never from the network. */
+/* Aborts on an invalid file name. That can only be a bug, because names come from the program or
+ * from a directory listing, never from the network. */
 static void check_name(const char *name)
 {
 	ARY_CHECK(name[0] != '\0' && strchr(name, '/') == NULL);

@@ -26,9 +26,11 @@ struct ary_dir;
 struct ary_file;
 
 enum ary_open_mode {
-	ARY_OPEN_READ,	     /* must exist; reading only */
-	ARY_OPEN_WRITE,	     /* must exist; reading and writing */
-	ARY_OPEN_CREATE_NEW, /* must not exist (EXISTS); reading and writing; 0600 */
+	ARY_OPEN_READ,	/* must exist; reading only */
+	ARY_OPEN_WRITE, /* must exist; reading and writing */
+	/* creates the file with mode 0600, for reading and writing; fails with EXISTS if it
+	 * exists */
+	ARY_OPEN_CREATE_NEW,
 };
 
 /* Called once per name of a listing. Returning false ends the listing early. */
@@ -145,9 +147,9 @@ ARY_MUST_CHECK enum ary_status ary_dir_lock_shared(struct ary_dir *dir, const ch
 ARY_MUST_CHECK enum ary_status ary_dir_space(struct ary_dir *dir, uint64_t *free_bytes_out,
 					     uint64_t *total_bytes_out, struct ary_error *err);
 
-/* As ary_dir_space, but counts everything that was written until now. btrfs counts writes only when
- * it commits, up to half a minute later. There this call makes it commit, which may take as long as
- * a sync. */
+/* As ary_dir_space, but the result reflects everything that was written until now. This matters on
+ * btrfs, which counts writes only when it commits, up to half a minute later. On btrfs this
+ * function forces a commit, which may take as long as a sync. */
 ARY_MUST_CHECK enum ary_status ary_dir_space_exact(struct ary_dir *dir, uint64_t *free_bytes_out,
 						   uint64_t *total_bytes_out,
 						   struct ary_error *err);
@@ -158,7 +160,7 @@ ARY_MUST_CHECK enum ary_status ary_file_open(struct ary_dir *dir, const char *na
 					     enum ary_open_mode mode, struct ary_file **out,
 					     struct ary_error *err);
 
-/* Takes FILE on success and on failure (it cannot be used again); NULL is OK. */
+/* Closes and frees FILE, even if the result is an error. FILE may be NULL. */
 enum ary_status ary_file_close(struct ary_file *file, struct ary_error *err);
 
 ARY_MUST_CHECK enum ary_status ary_file_size(struct ary_file *file, uint64_t *out,
@@ -169,9 +171,9 @@ ARY_MUST_CHECK enum ary_status ary_file_read_at(struct ary_file *file, uint64_t 
 						size_t size, size_t *read_out,
 						struct ary_error *err);
 
-/* As ary_file_read_at, for event loops: reads only from the page cache. WOULD_BLOCK: some of the
- * bytes are not there, and DATA is undefined. The end of the file and errors may be reported in
- * this way, too. ary_file_read_at then gives the real result. */
+/* As ary_file_read_at, for event loops: reads only from the page cache. Fails with WOULD_BLOCK if
+ * some of the bytes are not cached; DATA is then undefined. WOULD_BLOCK may also stand for the end
+ * of the file or for an error. Call ary_file_read_at to get the real result. */
 ARY_MUST_CHECK enum ary_status ary_file_read_cached(struct ary_file *file, uint64_t offset,
 						    void *data, size_t size, size_t *read_out,
 						    struct ary_error *err);

@@ -27,9 +27,9 @@ bool ary_is_broken_pipe(int fd);
  * shares) report a full disk only on close. Returns the errno; 0: no error, or FD is not open. */
 int ary_output_error(int fd);
 
-/* Opens /dev/null on each of the descriptors 0, 1 and 2 that is closed. Otherwise a file of a store
- * could get that number, and printf would write to it. Reads from such a 0, and writes to such a 1
- * or 2, still fail. */
+/* Makes sure that the descriptors 0, 1 and 2 are in use: opens /dev/null on each one that is
+ * closed. Otherwise a file of a store could get that number, and printf would write to it. Reading
+ * or writing a stream that was closed still fails. */
 void ary_standard_streams_secure(void);
 
 struct ary_input;

@@ -24,7 +24,7 @@ void ary_latch_open(struct ary_latch *latch);
 /* Waits until LATCH is open, for at most LIMIT_MS. Returns whether LATCH is open. */
 bool ary_latch_wait_ms(struct ary_latch *latch, uint64_t limit_ms);
 
-/* Waits until LATCH is open, and releases it. */
+/* Waits until LATCH is open, and then frees its resources. */
 void ary_latch_wait_and_release(struct ary_latch *latch);
 
 #endif

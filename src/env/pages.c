@@ -11,8 +11,8 @@
 #include "base/number.h"
 #include "env/thread.h"
 
-/* munmap cannot split a mapping once the process has reached its limit of mappings. In that case,
- * keeps the addresses and frees only the memory. */
+/* munmap fails if it must split a mapping, and the process is at its limit of mappings. Then this
+ * frees only the memory, and the addresses stay mapped. */
 static void unmap(uint8_t *from, size_t bytes)
 {
 	if (bytes > 0 && munmap(from, bytes) != 0)
@@ -61,8 +61,8 @@ void ary_pages_retain_freed(void)
 {
 #if defined(M_MMAP_THRESHOLD) && defined(M_TRIM_THRESHOLD) && defined(M_ARENA_MAX)
 	enum { HEAP_BLOCK_BYTES_MAX = 4 << 20, RETAINED_BYTES_MAX = 8 << 20 };
-	/* One arena for each event loop that the server has by default, and three for other
-	 * threads. */
+	/* One malloc arena for each event loop that the server has by default (one less than the
+	 * processors, at most 8), and three for other threads. */
 	int arenas = (int)ary_min_u64(ary_thread_cpu_count(), 9) + 2;
 
 	/* NOLINTBEGIN(concurrency-mt-unsafe): there is only one thread yet */

@@ -24,7 +24,8 @@ enum { TRIES_MAX = 100 };
  * inflate. */
 enum { MAPPED_READ_BYTES_MAX = 8 * 1024 };
 
-/* Scans of a segment and the parts of large values are read in chunks of at least this size. */
+/* A read of at least this size counts as sequential. Scans of a segment, and reads of the parts of
+ * large values, are that long. */
 enum { SEQUENTIAL_BYTES_MIN = 128 * 1024 };
 
 _Static_assert(sizeof(off_t) == sizeof(uint64_t), "files grow past 2 GiB");
@@ -82,10 +83,10 @@ static int try_open(int at, const char *name, int flags)
 	return fd;
 }
 
-/* Opens NAME in the directory AT. O_NONBLOCK keeps the call from waiting for the other end of a
- * pipe. But with that flag, a regular file cannot be opened while another process, such as a file
- * server, has a conflicting lease on it. Without the flag the call waits, and the system ends a
- * lease that is not given back (/proc/sys/fs/lease-break-time). */
+/* Opens NAME in the directory AT. The first try has O_NONBLOCK, so that it does not wait for the
+ * other end of a pipe. That try fails for a regular file on which another process, such as a file
+ * server, holds a conflicting lease. A second try without the flag then waits until the lease is
+ * given back, or the system ends it (/proc/sys/fs/lease-break-time). */
 static int open_at(int at, const char *name, int flags)
 {
 	struct stat status;
@@ -158,8 +159,8 @@ static enum ary_status file_close(struct ary_file *file, struct ary_error *err)
 	struct posix_file *self = file_of(file);
 	enum ary_status status = ARY_OK;
 
-	/* After EINTR the descriptor is closed, too. Another try could close one that another
-	 * thread has just opened. */
+	/* close() is not retried after EINTR: the descriptor is closed even then. A retry could
+	 * close a descriptor that another thread has just opened. */
 	if (close(self->fd) != 0 && errno != EINTR)
 		status = ary_fail_errno(err, errno, "cannot close %s", self->path);
 	ary_posix_map_release(self->map);
@@ -185,9 +186,9 @@ static bool read_mapped(struct posix_file *self, uint64_t offset, void *data, si
 {
 	if (self->map == NULL || size > MAPPED_READ_BYTES_MAX)
 		return false;
-	/* `is_random` means that event loops already read this file's cached pages with RWF_NOWAIT.
-	 * So this read is a page cache miss, for which a page fault and the later unmapping cost
-	 * more than a system call. */
+	/* Do not use the map for a read that will miss the page cache: a page fault and the later
+	 * unmapping cost more than a system call. A miss is expected if `is_random` is set, because
+	 * event loops then read this file's cached pages with RWF_NOWAIT. */
 	if (atomic_load_explicit(&self->is_random, memory_order_relaxed) &&
 	    !atomic_load_explicit(&self->lacks_nowait, memory_order_relaxed))
 		return false;
@@ -287,7 +288,7 @@ static enum ary_status file_write_at(struct ary_file *file, uint64_t offset, con
 
 		if (put > 0)
 			done += (size_t)put;
-		else if (put == 0 || !ary_posix_retry(&tries)) /* 0 could repeat forever */
+		else if (put == 0 || !ary_posix_retry(&tries)) /* retrying 0 could loop forever */
 			status = ary_fail_errno(err, put == 0 ? EIO : errno,
 						"cannot write %s at byte %llu", self->path,
 						(unsigned long long)offset + done);

@@ -26,7 +26,8 @@ static struct posix_dir *dir_of(struct ary_dir *dir)
 	return (struct posix_dir *)dir;
 }
 
-/* Returns PATH without trailing slashes; owned. The kernel follows "link/" even with O_NOFOLLOW. */
+/* Returns a copy of PATH without trailing slashes, which the caller owns. With a trailing slash,
+ * the kernel would follow a symbolic link despite O_NOFOLLOW. */
 static char *trim_path(const char *path)
 {
 	char *trimmed = ary_strdup(path);
@@ -37,7 +38,7 @@ static char *trim_path(const char *path)
 	return trimmed;
 }
 
-/* Returns the parent directory of PATH, which has no trailing slashes; owned. */
+/* Returns the parent directory of PATH, as an owned string. PATH must not end with a slash. */
 static char *parent_of(const char *path)
 {
 	const char *slash = strrchr(path, '/');
@@ -63,9 +64,9 @@ static int open_directory(int at, const char *path, int more_flags)
 	return fd;
 }
 
-/* Syncs the directory PATH, which is open as FD. A file system that does not sync directories
- * reports one of several errors. EBADF means that it syncs only descriptors that are open for
- * writing, which a directory never is. */
+/* Syncs the directory PATH, which is open as FD. File systems that cannot sync directories report
+ * that with different errors. One is EBADF, from those that sync only descriptors which are open
+ * for writing; a directory never is. */
 static enum ary_status sync_open(int fd, const char *path, struct ary_error *err)
 {
 	int os_errno;
@@ -78,8 +79,9 @@ static enum ary_status sync_open(int fd, const char *path, struct ary_error *err
 	return ary_fail_errno(err, os_errno, "cannot sync directory %s", path);
 }
 
-/* Opens and fsyncs PATH. UNSUPPORTED counts as OK here: the caller gets that error later, when it
- * syncs its own directory. */
+/* Opens and fsyncs the directory PATH. Returns OK if the file system cannot sync directories
+ * (UNSUPPORTED). The caller still learns that later, when it syncs the directory that it has
+ * opened. */
 static enum ary_status sync_directory(const char *path, struct ary_error *err)
 {
 	enum ary_status status;
@@ -108,12 +110,13 @@ static enum ary_status create_directory(const char *path, struct ary_error *err)
 	parent = parent_of(path);
 	status = sync_directory(parent, result == 0 ? err : NULL);
 	free(parent);
-	/* The directory existed. The parent was synced anyway, because the creator may have crashed
-	 * before its fsync. A failure does not matter: the directory is then most likely old, and
-	 * its parent belongs to another user. */
+	/* If the directory already existed, ignore a failed sync of its parent: most likely the
+	 * directory is old, and the parent belongs to another user. The sync was still worth
+	 * trying, because the creator may have crashed before its own fsync. */
 	if (result != 0)
 		return ARY_OK;
-	/* Undoes the mkdir, or the next start would rely on a directory that may not be durable. */
+	/* If the sync failed, remove the new directory. Otherwise the next start would rely on a
+	 * directory that may not be durable. */
 	if (status != ARY_OK)
 		(void)rmdir(path);
 	return status;
@@ -174,7 +177,7 @@ void ary_posix_dir_close(struct ary_dir *dir)
 	free(self);
 }
 
-/* Visits the names in STREAM. Returns 0, or the errno that ended it. */
+/* Calls VISIT for each name in the directory STREAM. Returns 0, or the errno of a failed read. */
 static int visit_names(DIR *stream, ary_name_visit visit, void *context)
 {
 	unsigned tries = 0;
@@ -258,7 +261,7 @@ enum ary_status ary_posix_dir_unlink(struct ary_dir *dir, const char *name, stru
 	return ARY_OK;
 }
 
-/* Whether the file system of FD counts written bytes only when it commits. */
+/* Whether FD is on btrfs, whose free space reflects written bytes only after a sync. */
 static bool counts_late(int fd)
 {
 	struct statfs system;
@@ -274,7 +277,8 @@ enum ary_status ary_posix_dir_space(struct ary_dir *dir, bool exact, uint64_t *f
 	unsigned tries = 0;
 	int result;
 
-	/* A failure does not matter here: the next sync of a file will report it. */
+	/* Some file systems count written bytes only after a sync. A failure of syncfs is ignored,
+	 * because the next fsync of a file will report it. */
 	if (exact && counts_late(self->fd))
 		(void)syncfs(self->fd);
 	do {

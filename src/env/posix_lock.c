@@ -69,8 +69,8 @@ static bool find_holder(int fd, uint64_t *out)
 	return found;
 }
 
-/* Reads the process id from the file. False: there is none, because the holder is just writing
- * it. */
+/* Reads the process id of the lock's holder from the lock file NAME. Returns false if the file has
+ * no id, as when the holder is just writing it. */
 static bool read_pid(struct posix_dir *dir, const char *name, uint64_t *out)
 {
 	uint8_t line[PID_LINE_BYTES];
@@ -96,8 +96,8 @@ static enum ary_status fail_locked(struct posix_dir *dir, const char *name, int 
 {
 	uint64_t pid;
 
-	/* If a shared lock can be taken, the holders only read. They do not write their process id,
-	 * so the id in the lock file is stale. */
+	/* If a shared lock can be taken, the processes that hold the lock are only readers. Readers
+	 * do not write their process id into the lock file, so the id there is stale. */
 	if (take_lock(fd, LOCK_SH) == ARY_OK) {
 		(void)flock(fd, LOCK_UN);
 		return ary_fail(err, ARY_LOCKED,
@@ -129,7 +129,8 @@ static void write_pid(struct ary_file *file)
 		return;
 }
 
-/* Opens file NAME of DIR with FLAGS and locks it. *OUT is the lock. */
+/* Opens file NAME of DIR with the open(2) FLAGS, and locks it. HOW is LOCK_EX or LOCK_SH. *OUT gets
+ * the open file, which holds the lock. */
 static enum ary_status lock_file(struct posix_dir *dir, const char *name, int flags, int how,
 				 struct ary_file **out, struct ary_error *err)
 {
@@ -151,7 +152,8 @@ static enum ary_status lock_file(struct posix_dir *dir, const char *name, int fl
 	return status;
 }
 
-/* Locks FOLDER itself. If the file system cannot do that, the file is the only lock. */
+/* Locks the directory FOLDER with flock. If the file system cannot lock directories, this returns
+ * OK, and only the lock file NAME protects the store. */
 static enum ary_status lock_folder(struct posix_dir *dir, const char *name,
 				   struct posix_dir *folder, int how, struct ary_error *err)
 {

@@ -36,9 +36,11 @@ static struct ary_budget address_space; /* address space that all maps together 
 static struct sigaction action_before;
 static size_t page_bytes;
 
-/* Marks every map that may contain ADDRESS as broken. While another thread registers or unregisters
- * a map, two maps may seem to contain it; a needless mark only costs system calls. Returns the
- * page; NULL: ADDRESS is in no map. */
+/* Marks every memory map that may contain ADDRESS as broken. Returns the start of the page of
+ * ADDRESS, or NULL if ADDRESS is in no map.
+ *
+ * While another thread registers or unregisters a map, two maps may seem to contain ADDRESS.
+ * Marking the wrong one too is harmless: its file is then read with system calls. */
 static uint8_t *mark_maps(uintptr_t address)
 {
 	uint8_t *page = NULL;
@@ -55,7 +57,8 @@ static uint8_t *mark_maps(uintptr_t address)
 	return page;
 }
 
-/* Sets `is_broken` before replacing the page, so a reader that sees the zero page sees the flag. */
+/* Replaces the unreadable mapped page at ADDRESS by a page of zeros. Sets the map's `is_broken`
+ * first, so that a thread that reads the zeros also sees the flag. */
 static bool replace_page(uintptr_t address)
 {
 	uint8_t *page = mark_maps(address);
@@ -92,10 +95,12 @@ static void install_handler(void)
 	ARY_CHECK(sigaction(SIGBUS, &action, &action_before) == 0);
 }
 
-/* Returns half of the process's address space, as the budget for maps. The other half is left for
- * allocations. The size is derived from an address on the main stack, which is at the top. The
- * budget is needed because a map is as long as its file may become, and some kernels give a process
- * only 256 GiB. */
+/* Returns half the size of the process's address space. Memory maps may use that much, and the
+ * other half is left for allocations. Maps need a limit because each is as long as its file may
+ * become, and some kernels give a process only 256 GiB.
+ *
+ * The size is derived from an address on the main stack (AT_RANDOM), which lies at the top of the
+ * address space. */
 static uint64_t address_space_bytes(void)
 {
 	uint64_t last = getauxval(AT_RANDOM);
@@ -160,7 +165,8 @@ struct posix_map *ary_posix_map_create(int fd, size_t bytes)
 		ary_budget_give(&address_space, bytes);
 		return NULL;
 	}
-	/* Reads are random, so turns readahead off. This is only a hint. */
+	/* Turn readahead off, because reads are random. This is only a hint, so a failure is
+	 * ignored. */
 	(void)madvise(base, bytes, MADV_RANDOM);
 	return register_map(base, bytes);
 }
@@ -189,8 +195,8 @@ bool ary_posix_map_read(struct posix_map *map, uint64_t offset, void *data, size
 {
 	size_t bytes = atomic_load_explicit(&map->bytes, memory_order_relaxed);
 
-	/* Does not read a broken map: each unreadable page would cost a SIGBUS and another
-	 * mapping. */
+	/* Do not read from a map that has already had a SIGBUS (`is_broken`): each unreadable page
+	 * would cost another SIGBUS and another mapping. */
 	if (offset > bytes || size > bytes - offset ||
 	    atomic_load_explicit(&map->is_broken, memory_order_relaxed))
 		return false;
@@ -200,7 +206,8 @@ bool ary_posix_map_read(struct posix_map *map, uint64_t offset, void *data, size
 	return !atomic_load_explicit(&map->is_broken, memory_order_relaxed);
 }
 
-/* Whether all pages of the BYTES at START, which begins a page, are in memory. */
+/* Whether the BYTES bytes at START are all in the page cache. START is page-aligned, and PAGE is
+ * the page size. */
 static bool are_resident(uint8_t *start, size_t bytes, size_t page)
 {
 	unsigned char states[256];

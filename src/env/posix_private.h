@@ -30,9 +30,9 @@ struct posix_file {
 	atomic_bool is_random;	      /* readahead is off */
 };
 
-/* Whether to retry a call that has just failed. Only interrupted calls (EINTR) are retried. The
- * hundredth interruption in one operation is not: so many cannot be chance, and the caller must not
- * wait any longer. *TRIES counts the interruptions, and starts at 0. */
+/* Whether to retry a system call that has just failed: only after EINTR. Gives up at the hundredth
+ * EINTR in one operation, because so many cannot be chance, and the caller must not wait forever.
+ * *TRIES counts the interruptions, and starts at 0. */
 bool ary_posix_retry(unsigned *tries);
 
 /* Opens NAME in DIR with FLAGS of open(2), in addition to O_CLOEXEC, O_NOFOLLOW and O_NOCTTY, and
@@ -56,9 +56,9 @@ void ary_posix_map_release(struct posix_map *map);
  * call reports the cause. Threads: any. */
 bool ary_posix_map_read(struct posix_map *map, uint64_t offset, void *data, size_t size);
 
-/* Whether the page cache has SIZE bytes at OFFSET of the file FD, whose map is MAP (may be NULL).
- * False also if the system cannot tell. Linux always says yes for a file that the process neither
- * owns nor may write. Threads: any. */
+/* Whether the page cache has the SIZE bytes at OFFSET of the file FD. MAP is the file's memory map,
+ * or NULL. Returns false if the system cannot tell. On Linux the result is always true if the
+ * process neither owns the file nor may write it. Threads: any. */
 bool ary_posix_map_is_resident(struct posix_map *map, int fd, uint64_t offset, size_t size);
 
 enum ary_status ary_posix_dir_open(struct ary_env *env, const char *path, bool create,

@@ -50,8 +50,9 @@ static char **make_environment(const char *const *variables, size_t count)
 	return all;
 }
 
-/* The command must inherit neither the ignored signals of this process nor its open files. An
- * inherited connection would stay open as long as any child of the command runs. */
+/* Sets up posix_spawn so that the child inherits neither this process's ignored signals nor its
+ * open files. An inherited connection would stay open as long as any descendant of the child
+ * runs. */
 static int prepare(posix_spawn_file_actions_t *actions, posix_spawnattr_t *attributes, int input)
 {
 	sigset_t defaults;

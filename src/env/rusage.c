@@ -51,7 +51,7 @@ static uint64_t count_files(void)
 	while (readdir(folder) != NULL) /* NOLINT(concurrency-mt-unsafe): not shared */
 		count++;
 	closedir(folder);
-	return count > 3 ? count - 3 : 0; /* without "." and "..", and the folder itself */
+	return count > 3 ? count - 3 : 0; /* without ".", "..", and the descriptor of `folder` */
 }
 
 void ary_rusage_read(struct ary_rusage *out)

@@ -12,7 +12,8 @@
 
 enum { THREAD_NAME_BYTES = 16 }; /* the kernel's limit, with the terminator */
 
-/* The top bit of `count` in struct ary_wait_group: a thread waits for the count to reach 0. */
+/* The top bit of `count` in struct ary_wait_group. It is set while a thread waits for the count to
+ * reach 0. */
 static const size_t AWAITED = ~(SIZE_MAX >> 1);
 
 void ary_mutex_init(struct ary_mutex *mutex)
@@ -159,8 +160,9 @@ void ary_wait_group_enter(struct ary_wait_group *group)
 	atomic_fetch_add(&group->count, 1);
 }
 
-/* A waiter that finds the count at 0 may free GROUP. So after the decrement, only the thread that
- * has cleared AWAITED touches GROUP; the waiter waits for that thread's signal. */
+/* A thread in ary_wait_group_wait may free GROUP as soon as it sees the count at 0. So after its
+ * decrement, a thread touches GROUP only if it has cleared the flag AWAITED. The waiting thread
+ * then waits for its signal. */
 void ary_wait_group_leave(struct ary_wait_group *group)
 {
 	size_t before = atomic_load(&group->count);
@@ -177,7 +179,8 @@ void ary_wait_group_leave(struct ary_wait_group *group)
 	ary_mutex_unlock(&group->mutex);
 }
 
-/* Sets AWAITED, so that the last thread to leave signals. False: nothing is in flight. */
+/* Sets the bit AWAITED in the count of GROUP, so that the last thread to leave signals the waiting
+ * one. Returns false if the group is empty already. */
 static bool set_awaited(struct ary_wait_group *group)
 {
 	size_t count = atomic_load(&group->count);
@@ -195,11 +198,13 @@ bool ary_wait_group_wait(struct ary_wait_group *group, uint64_t timeout_ms)
 	bool in_time = true;
 
 	ary_mutex_lock(&group->mutex);
-	/* Loops, because another thread may enter as soon as the count is 0. */
+	/* Check again after each wake-up: another thread may enter GROUP as soon as its count has
+	 * reached 0. */
 	while (in_time && is_empty && set_awaited(group)) {
 		while (in_time && !group->has_emptied)
 			in_time = wait_until(&group->empty, &group->mutex, deadline);
-		/* If AWAITED is already clear, the last thread to leave is about to signal. */
+		/* After a timeout, clear the AWAITED bit. If it is clear already, the last thread
+		 * to leave the group has cleared it, and is about to signal. */
 		is_empty = group->has_emptied ||
 			   (atomic_fetch_and(&group->count, ~AWAITED) & AWAITED) == 0;
 		while (is_empty && !group->has_emptied)

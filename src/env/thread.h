@@ -55,14 +55,15 @@ void ary_rwlock_write(struct ary_rwlock *lock);
 void ary_rwlock_unlock(struct ary_rwlock *lock);
 
 /* A wait group: counts operations in flight, such as requests, and lets a thread wait until there
- * are none. After its wait, that thread may release the group at once, if no thread can enter any
- * more.
+ * are none. If no new operation can begin, that thread may destroy the group as soon as its wait
+ * returns.
  * Threads: any may enter and leave; one at a time may wait. */
 struct ary_wait_group {
 	atomic_size_t count; /* operations in flight; the top bit is set while a thread waits */
 	struct ary_mutex mutex;
 	struct ary_cond empty;
-	bool has_emptied; /* guarded by `mutex`: the last to leave has signalled */
+	/* the last thread to leave the group has signalled `empty`; guarded by `mutex` */
+	bool has_emptied;
 };
 
 void ary_wait_group_init(struct ary_wait_group *group);

@@ -20,11 +20,12 @@ enum { ACCEPTS_MAX = 16 };
 
 /* The connections that were accepted for one loop. */
 struct inbox {
-	_Atomic unsigned connections; /* of the loop, including the queued ones */
-	_Atomic bool is_filled;	      /* `fds` is not empty; can be read without the lock */
-	struct ary_mutex lock;	      /* guards `fds` and `wake` */
-	struct ary_buf fds;	      /* an array of int */
-	struct ary_wake *wake;	      /* NULL: the loop is not running */
+	/* how many connections the loop has, including those still in `fds` */
+	_Atomic unsigned connections;
+	_Atomic bool is_filled; /* `fds` is not empty; can be read without the lock */
+	struct ary_mutex lock;	/* guards `fds` and `wake` */
+	struct ary_buf fds;	/* the sockets queued for the loop, as an array of int */
+	struct ary_wake *wake;	/* NULL: the loop is not running */
 };
 
 struct ary_acceptor {
@@ -102,8 +103,8 @@ static struct inbox *choose(struct ary_acceptor *acceptor, unsigned loop)
 	return best;
 }
 
-/* Queues FD in INBOX, and wakes its loop unless that is the caller's (IS_OWN). False: out of
- * memory. */
+/* Queues FD in INBOX, and wakes the event loop of INBOX. With IS_OWN, the caller is that loop,
+ * which then needs no wake-up. Returns false if out of memory. */
 static bool put(struct inbox *inbox, int fd, bool is_own)
 {
 	const struct ary_bytes bytes = {(const uint8_t *)&fd, sizeof(fd)};
@@ -184,7 +185,7 @@ void ary_acceptor_leave(struct ary_acceptor *acceptor, unsigned loop, unsigned c
 	ary_budget_give(&acceptor->room, count);
 }
 
-/* ---- One loop ---- */
+/* ---- The listener of one event loop ---- */
 
 /* Pause in listening after the system has run out of descriptors or memory. */
 enum { PAUSE_MS = 100 };
@@ -222,8 +223,8 @@ static void pause_listening(struct ary_listener *listener, uint64_t now_ms)
 	listener->listens_from_ms = now_ms + PAUSE_MS;
 }
 
-/* The loop must not listen while it is at the connection limit: a connection in the backlog would
- * end each wait at once. */
+/* Stops polling the listening socket while the server is at its connection limit. Otherwise a
+ * connection in the backlog would wake the event loop again and again. */
 static void update_listening(struct ary_listener *listener, uint64_t now_ms)
 {
 	if (listener->acceptor == NULL || fd_of(listener->acceptor) < 0)

@@ -24,12 +24,12 @@ struct ary_acceptor;
  * come from ary_acceptor_give. Returns owned. */
 struct ary_acceptor *ary_acceptor_create(int listen_fd, unsigned loops, unsigned connections_max);
 
-/* Takes ACCEPTOR (NULL is fine), and closes the connections that no loop has taken. */
+/* Frees ACCEPTOR (NULL is fine), and closes the connections that no event loop has taken. */
 void ary_acceptor_destroy(struct ary_acceptor *acceptor);
 
-/* Sets WAKE as the way to wake LOOP (borrowed until the next call for LOOP; NULL: none). WAKE is
- * signalled when another loop has accepted a connection for LOOP, and at once if such a connection
- * is queued already. */
+/* Sets WAKE as the way to wake the event loop with the number LOOP. WAKE may be NULL, and is
+ * borrowed until it is replaced. It is signalled when another loop has accepted a connection for
+ * LOOP, and at once if such a connection is queued already. */
 void ary_acceptor_set_wake(struct ary_acceptor *acceptor, unsigned loop, struct ary_wake *wake);
 
 /* Whether there is room for one more connection. */
@@ -43,8 +43,8 @@ ARY_MUST_CHECK enum ary_status ary_acceptor_accept(struct ary_acceptor *acceptor
  * been accepted. False: there is no room, and FD stays the caller's. */
 ARY_MUST_CHECK bool ary_acceptor_give(struct ary_acceptor *acceptor, int fd);
 
-/* Takes a connection that was accepted for LOOP, as a non-blocking socket; -1: there is none.
- * Returns owned. */
+/* Returns a connection that was accepted for the event loop with the number LOOP, or -1 if there is
+ * none. The socket is non-blocking, and the caller owns it. */
 int ary_acceptor_take(struct ary_acceptor *acceptor, unsigned loop);
 
 /* Reports that COUNT of LOOP's connections have ended. */
@@ -56,7 +56,7 @@ struct ary_listener {
 	struct ary_acceptor *acceptor; /* NULL: the loop does not listen, and gets no connections */
 	unsigned loop;		       /* the loop's number in the acceptor */
 	struct ary_poller *poller;
-	unsigned connections; /* taken by the loop, and not known to have ended */
+	unsigned connections; /* number of the loop's connections not known to have ended */
 	bool is_closed;
 	bool is_listening;
 	/* Accepting is paused until this time, after descriptors or memory ran out. */
@@ -64,13 +64,13 @@ struct ary_listener {
 	uint64_t checked_ms;
 };
 
-/* Initializes LISTENER, which listens through POLLER from its first wait on. Borrows ACCEPTOR and
- * POLLER. */
+/* Initializes LISTENER for the event loop with the number LOOP. The first ary_listener_wait adds
+ * the listening socket to POLLER. Borrows ACCEPTOR and POLLER. */
 void ary_listener_init(struct ary_listener *listener, struct ary_acceptor *acceptor, unsigned loop,
 		       struct ary_poller *poller);
 
-/* Unregisters the loop's wake-up from the acceptor. LISTENER must have been closed, or never have
- * waited. */
+/* Removes the event loop's wake-up from the acceptor. If ary_listener_wait was ever called for
+ * LISTENER, call ary_listener_close first. */
 void ary_listener_release(struct ary_listener *listener);
 
 /* Stops using the listening socket for good. */
@@ -84,7 +84,8 @@ int64_t ary_listener_wait_ms(const struct ary_listener *listener, uint64_t now_m
  * millisecond. */
 void ary_listener_wait(struct ary_listener *listener, int timeout_ms, uint64_t now_ms);
 
-/* A new connection for the loop, as a non-blocking socket; -1: there is none. Returns owned. */
+/* Returns a new connection for the event loop, or -1 if there is none. The socket is non-blocking,
+ * and the caller owns it. */
 int ary_listener_take(struct ary_listener *listener);
 
 /* Reports that the loop has CONNECTIONS connections now. All of them came from

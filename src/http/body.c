@@ -66,11 +66,12 @@ void ary_body_memory_release(struct ary_buf *body, struct ary_budget *flight_byt
 	ary_buf_release(body);
 }
 
-/* The server discards up to twice the allowed size of a refused body, clamped to these limits. */
+/* After refusing a request body, the server still reads and discards up to twice the body's size
+ * limit. That amount is clamped to this range. */
 enum { DRAIN_BYTES_MIN = 64 * 1024, DRAIN_BYTES_MAX = 8 * 1024 * 1024 };
 
-/* Lingering close: most bytes to discard after a reply was sent in the middle of a body. This is
- * the largest possible --max-value-bytes. */
+/* Lingering close: if the server replies before the request body is complete, it discards at most
+ * this many more bytes. This is the largest possible --max-value-bytes. */
 enum { LINGER_BYTES_MAX = 1024 * 1024 * 1024 };
 
 void ary_body_begin(struct ary_body *body, struct ary_api *api, struct ary_call *call)
@@ -163,7 +164,7 @@ unsigned ary_body_abort(struct ary_body *body, int fd)
 	return status;
 }
 
-/* The size limit of the whole body. buffer_bytes_max is the limit of the part in memory. */
+/* Returns the size limit of the whole request body, not only of the chunk that is in memory. */
 static uint64_t body_bytes_max(const struct ary_call *call)
 {
 	return call->request.has_length ? call->request.length : call->body_bytes_max;

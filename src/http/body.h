@@ -30,10 +30,13 @@ struct ary_inbound_bodies {
 struct ary_body {
 	struct ary_api *api;
 	struct ary_call *call;
-	uint64_t received_bytes;	    /* bytes of the body that were accepted */
-	uint64_t drained_bytes;		    /* bytes of the body that were discarded */
-	uint64_t reserved_bytes;	    /* reserved in ary_api_long_body_bytes */
-	struct ary_inbound_bodies *inbound; /* tracks this body; or NULL */
+	uint64_t received_bytes; /* bytes of the body that were accepted */
+	uint64_t drained_bytes;	 /* bytes of the body that were discarded */
+	/* Bytes that this body has reserved in the budget for long bodies
+	 * (ary_api_long_body_bytes). */
+	uint64_t reserved_bytes;
+	/* the event loop's counter of arriving bodies, which includes this one; or NULL */
+	struct ary_inbound_bodies *inbound;
 };
 
 /* Begins the body of CALL, which may have been refused already. Borrows CALL until
@@ -46,14 +49,16 @@ void ary_body_begin(struct ary_body *body, struct ary_api *api, struct ary_call 
  * bodies. Fails with BUSY or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_body_make_room(struct ary_body *body);
 
-/* Counts the body in INBOUND (borrowed) until its request has a reply or the body is refused. */
+/* Adds BODY to INBOUND (borrowed), the count of arriving bodies that a shutdown waits for. BODY
+ * stays counted until its request has a reply or the body is refused. */
 void ary_body_track(struct ary_body *body, struct ary_inbound_bodies *inbound);
 
-/* Frees the buffer of the body and returns its reservation. The rest of the body is not buffered;
- * the count of discarded bytes starts again at 0. */
+/* Frees the buffer of the body, and gives its reserved memory back to the budget. The rest of the
+ * body is not buffered. The count of discarded bytes starts again at 0. */
 void ary_body_release(struct ary_body *body);
 
-/* Calls ary_body_release if a body was begun, and resets BODY, which forgets the call. */
+/* Ends the request's body: calls ary_body_release if a body was begun, and zeroes BODY, so that it
+ * no longer refers to the call. */
 void ary_body_end(struct ary_body *body);
 
 /* Moves the front of DATA, the next bytes of the body, into the call's buffer. If DATA is not empty

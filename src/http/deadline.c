@@ -59,7 +59,8 @@ static bool has_waiting(const struct ary_deadlines *deadlines)
 	return false;
 }
 
-/* When to check the sockets for EOF next, if any connection waits for bytes. */
+/* Returns the time of the next check for sockets at EOF. The check is needed only while a
+ * connection waits for bytes. */
 static uint64_t next_check_ms(const struct ary_deadlines *deadlines)
 {
 	return deadlines->checked_ms + CHECK_MS;

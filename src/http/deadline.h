@@ -19,16 +19,16 @@ enum ary_deadline_kind {
 	ARY_DEADLINE_BODY,
 	ARY_DEADLINE_REPLY,
 	ARY_DEADLINE_IDLE,
-	ARY_DEADLINE_KINDS, /* the number of kinds; as a `kind`: no deadline is set */
+	ARY_DEADLINE_KINDS, /* the number of kinds; also the `kind` of a deadline that is not set */
 };
 
 /* The deadline of one connection, embedded in the connection's own struct. A new one is unset: all
  * fields are zero except `kind` and `fd`. */
 struct ary_deadline {
 	TAILQ_ENTRY(ary_deadline) link;
-	enum ary_deadline_kind kind; /* ARY_DEADLINE_KINDS: none is set */
+	enum ary_deadline_kind kind; /* ARY_DEADLINE_KINDS means that no deadline is set */
 	uint64_t at_ms;
-	int fd;		   /* shut down when the deadline expires */
+	int fd;		   /* the socket to shut down when the deadline expires */
 	bool was_at_eof;   /* the last check found that the client had closed */
 	bool keeps_output; /* shut down only reading, so that an error reply can be sent */
 };

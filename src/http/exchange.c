@@ -35,7 +35,7 @@ struct exchange {
 	struct ary_deadline deadline;
 	enum state state;
 	bool has_slot;	   /* counts in the connection limit; false: it is over the limit */
-	bool is_in_flight; /* the request counts in the wait group `flight` */
+	bool is_in_flight; /* a request is counted in `shared->flight` */
 	bool is_gone;	   /* the connection has ended before its reply was ready */
 	struct ary_http_request *request; /* NULL between two requests */
 	struct ary_waiter waiter;
@@ -49,7 +49,7 @@ static void set_deadline(struct exchange *exchange, enum ary_deadline_kind kind)
 
 /* ---- Connections ---- */
 
-/* A surplus (over the limit) connection becomes a normal one as soon as a slot is free. */
+/* Makes a connection that is over the connection limit a normal one, if there is room now. */
 static void take_slot(struct exchange *exchange)
 {
 	if (!exchange->has_slot)
@@ -97,8 +97,8 @@ static void destroy(struct exchange *exchange)
 	free(exchange);
 }
 
-/* Handles the end of the connection. Destroys EXCHANGE (NULL is fine), unless its reply is still
- * pending. Then EXCHANGE keeps its slot, so that there are never more exchanges than slots. */
+/* Call when the connection has ended. Frees EXCHANGE (NULL is fine), unless its reply is still
+ * pending. Such an exchange keeps its connection slot, so the limit bounds exchanges too. */
 static void disconnect(struct exchange *exchange)
 {
 	if (exchange == NULL)
@@ -134,8 +134,8 @@ void ary_exchange_on_connection(void *context, struct MHD_Connection *connection
 
 /* ---- The end of a request ---- */
 
-/* A request counts as in flight once it has arrived completely or is refused. Before that, its body
- * counts in `inbound`. A shutdown waits for both. */
+/* Counts the request as in flight, once it has fully arrived or is refused. Until then, its body
+ * counts in `inbound`. A shutdown waits until both counts are zero. */
 static void enter_flight(struct exchange *exchange)
 {
 	if (exchange->is_in_flight)
@@ -150,7 +150,7 @@ static void begin_part(void *context)
 {
 	struct exchange *exchange = context;
 
-	/* Frees the waiter, in case the connection was suspended for this part. */
+	/* Resets the waiter, in case the connection was suspended until this part was ready. */
 	ARY_CHECK(ary_waiters_poll(&exchange->shared->waiters, &exchange->waiter));
 	set_deadline(exchange, ARY_DEADLINE_REPLY);
 }
@@ -172,7 +172,7 @@ static void end_wait(void *context)
 	ary_waiters_wake(&exchange->shared->waiters, &exchange->waiter);
 }
 
-/* Has MHD free the connection after a streamed reply, unless that was chunked and complete. */
+/* Ends a streamed reply. MHD frees the connection, unless the reply was chunked and complete. */
 static void end_stream(void *context, bool is_whole)
 {
 	struct exchange *exchange = context;
@@ -229,8 +229,8 @@ static void await_key(struct ary_call *call)
 			       exchange->deadline.fd);
 }
 
-/* Parks the request until its result is ready; MHD reads no more of it meanwhile. In the middle of
- * a body the connection must be suspended, or MHD would deliver the rest again and again. */
+/* Makes the request wait for its result; libmicrohttpd (MHD) reads no more of it meanwhile. Within
+ * a body the connection is always suspended, or MHD would redeliver the rest forever. */
 static enum MHD_Result park(struct exchange *exchange, enum state state)
 {
 	struct ary_call *call = &exchange->request->call;
@@ -258,7 +258,7 @@ static enum MHD_Result hijack(struct exchange *exchange)
 		.is_chunked = exchange->request->accepts_chunked,
 	};
 
-	/* The status is not 200 if memory for the response head has run out. */
+	/* The status is 200 unless memory ran out while the response head was built. */
 	if (exchange->request->call.response.status != 200 ||
 	    !ary_hijack(&args, &exchange->request->call)) {
 		ary_budget_give(ary_api_watchers(shared->api), 1);
@@ -337,8 +337,8 @@ static enum MHD_Result reply_directly(struct exchange *exchange)
 	return is_sent && !call->is_over_limit ? MHD_YES : MHD_NO;
 }
 
-/* Sends the refusal of a head. A client that waits for `100 Continue` sends no body. Otherwise a
- * body that is short or of unknown length is discarded first, and the connection stays open. */
+/* Sends the error for a request whose head was refused. A body that is short or of unknown length
+ * is discarded first, to keep the connection, unless the client awaits `100 Continue`. */
 static enum MHD_Result refuse(struct exchange *exchange, const struct ary_request_framing *framing)
 {
 	const struct ary_call *call = &exchange->request->call;
@@ -449,8 +449,8 @@ static enum MHD_Result reply_in_body(struct exchange *exchange)
 	return reply_directly(exchange);
 }
 
-/* Stores a full chunk of the body. Call this only while MHD has bytes of the next chunk: after the
- * suspension, MHD calls back at once only if it has bytes to deliver. */
+/* Stores a full chunk of the body, and suspends the connection meanwhile. libmicrohttpd must hold
+ * bytes of the next chunk already, or it would not call back at once after the resume. */
 static enum MHD_Result store_chunk(struct exchange *exchange)
 {
 	if (exchange->shared->is_closing)
@@ -460,7 +460,7 @@ static enum MHD_Result store_chunk(struct exchange *exchange)
 	return reply_in_body(exchange);
 }
 
-/* Passes DATA of a streamed body to the api layer. Each line restarts the body timeout. */
+/* Passes DATA of a streamed body to the api layer. Each newline restarts the body timeout. */
 static enum MHD_Result stream(struct exchange *exchange, struct ary_bytes *data)
 {
 	struct ary_bytes before = *data;
@@ -494,8 +494,8 @@ static enum MHD_Result buffer_body(struct exchange *exchange, struct ary_bytes *
 	return MHD_YES;
 }
 
-/* Discards DATA. A refused body without Content-Length may turn out too long to discard. The reply
- * is then sent before the body ends. After the reply, each MiB restarts the body timeout. */
+/* Discards DATA, bytes of a refused body. If a body without Content-Length turns out too long to
+ * discard, replies before it ends. After the reply, each MiB restarts the body timeout. */
 static enum MHD_Result drain(struct exchange *exchange, struct ary_bytes *data)
 {
 	struct ary_body *body = &exchange->request->body;
@@ -511,7 +511,7 @@ static enum MHD_Result drain(struct exchange *exchange, struct ary_bytes *data)
 	return has_replied ? MHD_NO : reply_in_body(exchange);
 }
 
-/* Consumes body bytes from DATA. MHD delivers the rest again, perhaps with newer bytes. */
+/* Consumes body bytes from DATA. libmicrohttpd passes the unconsumed rest again next time. */
 static enum MHD_Result handle_body(struct exchange *exchange, struct ary_bytes *data)
 {
 	enum MHD_Result result = MHD_YES;

@@ -43,13 +43,15 @@
  * With any other version, every waiting request is suspended, connections have twice the memory,
  * and no socket is taken away from libmicrohttpd. */
 struct ary_library {
-	bool is_tested; /* this version is known to have the three undocumented behaviours */
+	/* this libmicrohttpd version is known to have the undocumented behaviours listed above */
+	bool is_tested;
 	/* This version's strict mode refuses ambiguous requests (request smuggling) by itself.
 	 * Other versions need ary_request_check_layout. */
 	bool is_strict;
 };
 
-/* State shared by the exchanges of one event loop. */
+/* The state that all connections of one event loop share. An "exchange" is the state machine of one
+ * connection. */
 struct ary_exchanges {
 	struct ary_api *api;
 	struct ary_wait_group *flight;
@@ -57,24 +59,30 @@ struct ary_exchanges {
 	struct ary_reply_cache *replies;
 	struct ary_library library;
 	struct ary_watchers *watchers; /* borrowed; NULL: watches are not served */
-	int dead_fd;		       /* a socket at EOF, which replaces hijacked sockets */
-	struct ary_request_pool pool;  /* free request objects, for reuse */
-	size_t room_bytes; /* memory of each connection for the heads of a request and its reply */
+	/* a socket at EOF; libmicrohttpd is left with a duplicate of it in place of a hijacked
+	 * socket */
+	int dead_fd;
+	struct ary_request_pool pool; /* free request objects, for reuse */
+	/* Bytes that each connection has for a request's head and its reply's head together. */
+	size_t room_bytes;
 	struct ary_deadlines deadlines;
-	uint64_t now_ns;     /* when this iteration of the event loop began */
-	uint64_t now_ms;     /* `now_ns` in milliseconds */
-	bool is_for_probes;  /* this loop answers only health probes */
-	bool is_closing;     /* the loop ends: requests that have not begun are dropped */
-	bool has_changed;    /* connections may have opened or closed in this iteration */
-	bool has_read_value; /* this iteration has read a small value; see ary_finalize_defer */
+	uint64_t now_ns;    /* when this iteration of the event loop began */
+	uint64_t now_ms;    /* `now_ns` in milliseconds */
+	bool is_for_probes; /* this loop answers only health probes */
+	bool is_closing;    /* the loop ends: requests that have not begun are dropped */
+	bool has_changed;   /* connections may have opened or closed in this iteration */
+	/* A small value was read in this iteration of the event loop, so the replies to further
+	 * reads are batched (ary_finalize_defer). */
+	bool has_read_value;
 	struct ary_waiters waiters;
 	struct ary_inbound_bodies inbound;
 	struct ary_request_stats *request_stats; /* borrowed from `api` */
 	struct ary_access_log *access_log;	 /* NULL: access logging is off */
 };
 
-/* Cleans up the exchange of WAITER, whose reply became ready after its request had ended. This is
- * the on_orphan callback of struct ary_waiters (http/suspend.h). */
+/* Frees or resets the exchange (the state of a connection) that WAITER belongs to. It is called if
+ * a reply becomes ready after its request has already ended. This is the on_orphan callback of
+ * struct ary_waiters (http/suspend.h). */
 void ary_exchange_on_orphan(struct ary_waiter *waiter);
 
 /* libmicrohttpd's callbacks; CONTEXT is the struct ary_exchanges. */

@@ -111,9 +111,9 @@ bool ary_finalize_find_cached(const struct ary_exchanges *shared, struct ary_htt
 	return request->cached != NULL;
 }
 
-/* The value of a deferred reply is not charged to the bytes in flight yet, so it must be small
- * compared to the connection's own memory. Deferring needs a tested version of libmicrohttpd: only
- * those are known to call back again. */
+/* Only a reply with a small value is deferred. Its value is not yet charged to the memory budget,
+ * so it must be small compared to the connection's own memory. Deferring also needs a tested
+ * version of libmicrohttpd, because only those are known to call the request's callback again. */
 bool ary_finalize_defer(struct ary_exchanges *shared, const struct ary_http_request *request)
 {
 	enum { DEFERRED_BYTES_MAX = 4096 };

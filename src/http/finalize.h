@@ -12,8 +12,8 @@
 void ary_finalize_note_client(const struct ary_exchanges *shared, struct ary_http_request *request,
 			      int fd);
 
-/* Call when the body of REQUEST has ended. Returns whether its trailers, if any, leave enough room
- * for the head of the reply. */
+/* Call when the body of REQUEST has ended. The request's trailers, if any, share the connection's
+ * memory with the head of the reply. Returns whether enough of it is left for that head. */
 ARY_MUST_CHECK bool ary_finalize_trailers(const struct ary_exchanges *shared,
 					  struct ary_http_request *request,
 					  struct MHD_Connection *connection);

@@ -7,10 +7,11 @@
 enum {
 	/* Size of libmicrohttpd's list entry for a field, a query parameter or a cookie. */
 	ENTRY_BYTES = 64,
-	/* Overhead of a field: ENTRY_BYTES, the separator after the name, the line end, and a
-	 * little white space. */
+	/* Memory that one header takes besides its name and value: ENTRY_BYTES, the separator after
+	 * the name, the line end, and a little white space. */
 	FIELD_BYTES = 72,
-	/* libmicrohttpd rounds its allocations up. */
+	/* An allowance for the bytes that are lost because libmicrohttpd rounds its allocations
+	 * up. */
 	ROUNDING_BYTES = 16,
 	/* Fixed overhead of a head: ROUNDING_BYTES, the request line without its target, and the
 	 * final empty line. */
@@ -31,20 +32,20 @@ static size_t larger(size_t a, size_t b)
 	return a > b ? a : b;
 }
 
-/* The total is just enough for heads at their limits, because memory here costs time. For each
- * request, libmicrohttpd zeroes 1.5 times the total, and it asks the system for pages if the total
- * is above 32 KiB.
+/* The result is only just enough for heads at their limits, because a connection's memory costs
+ * time. For each request, libmicrohttpd zeroes 1.5 times that size. Above 32 KiB it also asks the
+ * system for pages.
  *
- * The total has room for each of these cases:
+ * The result has room for each of these cases:
  * - The longest target, and a reply without a Location header or metadata.
  * - The path of the longest key (three bytes for each key byte), and a reply that has either that
  *   path as its Location, or metadata.
  *
- * A target with a long authority or a long query can leave too little room if everything else is at
- * its limit too. So can white space, and cookies, which libmicrohttpd copies. A write is then
- * refused, and a read is refused if its reply turns out to be too long.
+ * If everything else is at its limit, the room can be used up by a long authority or query in the
+ * target, by white space, or by cookies, which libmicrohttpd copies. A write is then refused. A
+ * read is refused only if its reply turns out to be too long.
  *
- * The limits are options, whose ranges are too small for these sums to overflow. */
+ * These sums cannot overflow, because the options that set the limits have small ranges. */
 size_t ary_header_space_total(const struct ary_server_options *options)
 {
 	size_t key = (size_t)options->key_bytes_max * ENCODED_BYTES + PATH_BYTES;

@@ -24,21 +24,23 @@ enum { ARY_HEADER_SPACE_LIBRARY_BYTES = 256 };
  * has a long authority or query. The ary_header_space_fits* functions detect this. */
 size_t ary_header_space_total(const struct ary_server_options *options);
 
-/* How many of TOTAL bytes remain for the head of the reply after the head of REQUEST, which
- * CONNECTION has just received. ENTRY_COUNT: how many fields, parameters and cookies libmicrohttpd
- * has parsed. */
+/* Of the TOTAL bytes of CONNECTION's memory, returns how many remain for the head of the reply.
+ * CONNECTION has just received the head of REQUEST. ENTRY_COUNT is how many fields, parameters and
+ * cookies libmicrohttpd has parsed from it. */
 size_t ary_header_space_after_head(struct MHD_Connection *connection,
 				   const struct ary_request *request, size_t entry_count,
 				   size_t total);
 
-/* How many of BYTES remain after the trailers of the body that CONNECTION has just received.
- * IS_TESTED: libmicrohttpd keeps trailers where they were received, so the white space between them
- * can be counted. */
+/* BYTES were left for the head of the reply. Returns how many remain now that CONNECTION has
+ * received the request's trailers.
+ * IS_TESTED: this version of libmicrohttpd is known to keep trailers where they were received, so
+ * the white space between them can be counted. */
 size_t ary_header_space_after_trailers(struct MHD_Connection *connection, bool is_tested,
 				       size_t bytes);
 
-/* Whether BYTES are enough for the head of any reply to CALL, which was admitted. Always true if
- * CALL is not a write, because other replies can be checked before they are sent. */
+/* Whether BYTES of connection memory are enough for the head of any possible reply to CALL, an
+ * admitted write. Returns true if CALL is not a write, because its actual reply can be checked just
+ * before it is sent. */
 bool ary_header_space_fits_write(const struct ary_call *call, size_t bytes);
 
 /* Whether BYTES are enough for the head of RESPONSE. */

@@ -5,7 +5,8 @@
 #include "http/reply.h"
 #include "net/socket.h"
 
-/* Context of resume(), which resumes the connection in libmicrohttpd when a watcher ends. */
+/* The argument of resume(). When a watcher ends, that function resumes its hijacked connection, so
+ * that libmicrohttpd can free it. */
 struct resumer {
 	struct ary_waiters *waiters;
 	struct ary_waiter *waiter;

@@ -24,8 +24,9 @@
 struct ary_hijack {
 	struct ary_exchanges *shared;
 	struct MHD_Connection *connection;
-	int fd;			   /* of the connection */
-	struct ary_waiter *waiter; /* must be free, and live until the connection is resumed */
+	int fd; /* of the connection */
+	/* must not be in use, and must stay valid until the connection is resumed */
+	struct ary_waiter *waiter;
 	bool is_chunked;
 };
 

@@ -164,8 +164,8 @@ static void take_connections(struct ary_loop *loop)
 	}
 }
 
-/* One iteration of the event loop. Skips the wait if there is work to do at once: libmicrohttpd
- * polls its sockets itself. */
+/* One iteration of the event loop. If there is work to do at once, it does not wait for events.
+ * None is missed, because MHD_run polls libmicrohttpd's sockets itself. */
 static void turn(struct ary_loop *loop, int wait_ms)
 {
 	struct ary_exchanges *exchanges = &loop->exchanges;

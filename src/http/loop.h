@@ -18,17 +18,18 @@ struct ary_loop;
 struct ary_loop_options {
 	const struct ary_server_options *server;
 	struct ary_api *api;	       /* borrowed until stop */
-	struct ary_wait_group *flight; /* counts requests; borrowed until stop */
+	struct ary_wait_group *flight; /* counts the requests in flight; borrowed until stop */
 	struct ary_budget *slots;      /* connection limit; borrowed until stop */
 	struct ary_watchers *watchers; /* borrowed until stop; NULL: watches are not served */
 	struct ary_acceptor *acceptor; /* borrowed until stop; NULL: the loop does not listen */
 	unsigned index;		       /* this loop's number in the acceptor */
 	unsigned connections_max;      /* of all loops together */
 	bool is_for_probes;	       /* this loop answers only health probes */
-	const char *library_version;   /* of libmicrohttpd; borrowed until create returns */
+	/* the version of libmicrohttpd; borrowed until ary_loop_create returns */
+	const char *library_version;
 };
 
-/* The properties of libmicrohttpd's VERSION, such as "0.9.75". */
+/* Returns which behaviours the server may rely on in VERSION of libmicrohttpd, such as "0.9.75". */
 struct ary_library ary_loop_library_of(const char *version);
 
 /* Creates a loop, which gets its connections from the acceptor. Returns owned. Fails with BUSY, IO
@@ -36,11 +37,12 @@ struct ary_library ary_loop_library_of(const char *version);
 ARY_MUST_CHECK enum ary_status ary_loop_create(const struct ary_loop_options *options,
 					       struct ary_loop **out, struct ary_error *err);
 
-/* Starts a thread that drives LOOP. After BUSY or NO_MEMORY, LOOP has no thread and can be
- * stopped. */
+/* Starts a thread that runs LOOP. Fails with BUSY or NO_MEMORY. LOOP then has no thread, but
+ * ary_loop_stop still works. */
 ARY_MUST_CHECK enum ary_status ary_loop_start(struct ary_loop *loop, struct ary_error *err);
 
-/* Takes connection FD, a non-blocking socket, as if LOOP had accepted it. False: FD was closed. */
+/* Gives LOOP the connection FD, a non-blocking socket, as if LOOP had accepted it. On failure,
+ * closes FD and returns false. */
 bool ary_loop_take(struct ary_loop *loop, int fd);
 
 /* For tests, with a loop that has no thread: waits at most WAIT_MS_MAX for work, and does it. */
@@ -51,14 +53,14 @@ void ary_loop_turn(struct ary_loop *loop, int wait_ms_max);
 void ary_loop_quiesce(struct ary_loop *loop);
 void ary_loop_await_quiesced(struct ary_loop *loop);
 
-/* Waits until no request body is arriving at LOOP any more, and the requests with these bodies have
- * their replies. Gives up at END_MS (monotonic clock). Also gives up if no body makes progress for
- * two seconds after BEGIN_MS or after the last progress. */
+/* For a shutdown: waits until the request bodies that are arriving at LOOP are complete, and their
+ * requests have replies. Gives up at END_MS (monotonic clock). Also gives up after two seconds in
+ * which no body has made progress; these count from BEGIN_MS at the earliest. */
 void ary_loop_await_bodies(struct ary_loop *loop, uint64_t begin_ms, uint64_t end_ms);
 
-/* Takes LOOP (NULL is fine): closes its connections and ends its thread. LOOP must have been
- * quiesced, unless it has no thread or does not listen. Blocks until every parked request has its
- * reply. A loop without a thread must have no parked request. */
+/* Takes LOOP (NULL is fine): closes its connections and ends its thread. If LOOP has a thread and
+ * listens for connections, it must have been quiesced first. Blocks until every parked request has
+ * its reply. A loop without a thread must have no parked request. */
 void ary_loop_stop(struct ary_loop *loop);
 
 #endif

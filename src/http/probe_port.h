@@ -15,8 +15,9 @@ enum { ARY_PROBE_CONNECTIONS_MAX = 64 };
 
 struct ary_probe_port;
 
-/* Answers the probes for API (borrowed until stop), with the address and the request limits in
- * OPTIONS. *BOUND_OUT is the address in use. Returns owned. Fails with IO, BUSY or NO_MEMORY. */
+/* Starts a listener that answers only health probes, through API (borrowed until stop). OPTIONS has
+ * its address and request limits. Sets *BOUND_OUT to the address in use. The caller owns *OUT.
+ * Fails with IO, BUSY or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_probe_port_start(const struct ary_server_options *options,
 						    struct ary_api *api,
 						    struct ary_address *bound_out,

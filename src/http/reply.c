@@ -163,13 +163,14 @@ static bool read_part(struct held *held, bool may_block, struct ary_span target)
 	return true;
 }
 
-/* Reads a part that is not in the page cache. Runs on a reader thread. The memory of the part is
- * already charged to the bytes in flight. */
+/* Reads a part of a large value that is not in the page cache. Runs on a reader thread. The part's
+ * memory is already charged to the budget of the requests in flight. */
 static void read_cold_part(void *context)
 {
 	struct held *held = context;
 
-	/* Gives up during a shutdown: an event loop cannot end while a connection waits. */
+	/* During a shutdown, give up instead of reading. The connection waits for this read, and
+	 * its event loop cannot end before that. */
 	if (ary_api_are_reads_cancelled(held->progress.api))
 		held->is_part_lost = true;
 	else
@@ -178,8 +179,9 @@ static void read_cold_part(void *context)
 	held->progress.wake(held->progress.context);
 }
 
-/* Reads the part of HELD's value that contains the byte at OFFSET, unless that part is loaded
- * already. False: a reader thread reads the part, and the connection is suspended meanwhile. */
+/* Loads the part of HELD's large value that contains the byte at OFFSET, unless it is loaded
+ * already. Returns false if this takes a cold read; the connection is suspended until a reader
+ * thread has done it. */
 static bool load_part(struct held *held, uint64_t offset, struct ary_span target)
 {
 	const struct ary_reply_progress *progress = &held->progress;
@@ -205,8 +207,8 @@ static bool load_part(struct held *held, uint64_t offset, struct ary_span target
 	return false;
 }
 
-/* Reports the end of HELD's body, and returns the matching result for libmicrohttpd's body
- * reader. */
+/* Reports that the reply body in HELD has ended: completely if IS_WHOLE, otherwise with an error.
+ * Returns the matching result for libmicrohttpd's content reader callback. */
 static ssize_t end_body(const struct held *held, bool is_whole)
 {
 	held->progress.end(held->progress.context, is_whole);
@@ -241,8 +243,8 @@ static ssize_t read_large(void *context, uint64_t position, char *data, size_t s
 	return (ssize_t)size;
 }
 
-/* Whether another thread must first prepare the next part of HELD's body. If true, this has started
- * that work, and the connection is suspended until the part is ready. */
+/* Whether another thread must first prepare the next part of the response body in HELD. If so,
+ * starts that work, and suspends the connection until the part is ready. */
 static bool must_prepare(struct held *held)
 {
 	const struct ary_reply_progress *progress = &held->progress;
@@ -284,7 +286,8 @@ static ssize_t read_source(void *context, uint64_t position, char *data, size_t 
 	return (ssize_t)size;
 }
 
-/* Makes a libmicrohttpd response from BODY, whose memory is in HELD. */
+/* Makes a libmicrohttpd response with the body BODY. HELD owns the memory of BODY while it is
+ * sent. */
 static struct MHD_Response *make_held_body(struct held *held, struct ary_bytes body)
 {
 	union {
@@ -305,7 +308,8 @@ static struct MHD_Response *make_held_body(struct held *held, struct ary_bytes b
 								      release_held, held);
 }
 
-/* Moves the body's memory, which must outlive RESPONSE, to *OUT. */
+/* Moves the memory of RESPONSE's body to *OUT, because the body is still being sent after RESPONSE
+ * is released. */
 static void hold(struct ary_response *response, struct held *out)
 {
 	out->owned = response->owned;
@@ -318,8 +322,9 @@ static void hold(struct ary_response *response, struct held *out)
 	response->source = (struct ary_body_source){0};
 }
 
-/* Makes a libmicrohttpd response from RESPONSE's body, and moves the body's memory into it. When
- * that memory is freed, `charged_bytes` of INITIAL go back to the budget. */
+/* Makes a libmicrohttpd response from RESPONSE's body, and moves the body's memory into it.
+ * INITIAL->charged_bytes is what the body was charged to the memory budget. That amount is given
+ * back when the body is freed. */
 static struct MHD_Response *make_body(struct ary_response *response, const struct held *initial)
 {
 	struct MHD_Response *made;
@@ -395,7 +400,8 @@ static struct MHD_Response *make(struct ary_response *response, const struct hel
 
 	if (response->status)
 		made = make_body(response, initial);
-	/* Gives back the charge for memory that has not moved into libmicrohttpd's response. */
+	/* Memory that RESPONSE still holds has not moved into libmicrohttpd's response. Give it
+	 * back to the budget. */
 	if (initial->charged_bytes > 0)
 		ary_budget_give(initial->flight_bytes, held_bytes(response));
 	if (made != NULL && !add_fields(made, response)) {

@@ -38,8 +38,8 @@ ARY_MUST_CHECK bool ary_reply_charge(const struct ary_response *response, bool i
  * is read in parts, with backpressure: the next part is read only after the client has taken the
  * previous one. */
 struct ary_reply_progress {
-	void (*next_part)(void *context); /* before the next part is read */
-	struct ary_waiters *waiters;	  /* borrowed; for ary_waiters_note_work */
+	void (*next_part)(void *context); /* called before the next part is read */
+	struct ary_waiters *waiters;	  /* the loop's waiters; borrowed */
 	void *context;			  /* borrowed until the connection ends */
 	/* Makes the connection wait until `wake` is called. Needed for a body that another thread
 	 * prepares. */
@@ -50,18 +50,20 @@ struct ary_reply_progress {
 	struct ary_api *api; /* borrowed; says whether a shutdown has cancelled reads */
 };
 
-/* Queues RESPONSE, which was charged to FLIGHT_BYTES, on CONNECTION. Takes the memory of RESPONSE,
- * on failure too: it is empty afterwards. The charge is given back when that memory is freed, after
- * the client has taken the reply or has gone. If REPLIES caches the reply, the charge is given back
- * at once. A response that cannot be sent is replaced by a bare 500. MHD_NO: nothing could be
- * queued, and the connection must be closed. */
+/* Queues RESPONSE on CONNECTION. Takes the memory of RESPONSE, on failure too, so RESPONSE is empty
+ * afterwards. A response that cannot be sent is replaced by a bare 500. Returns MHD_NO if nothing
+ * could be queued; the connection must then be closed.
+ *
+ * The caller has charged the memory of RESPONSE to the budget FLIGHT_BYTES. The charge is given
+ * back when that memory is freed, after the client has received the reply or has disconnected. If
+ * the cache REPLIES keeps the reply, the charge is given back at once. */
 enum MHD_Result ary_reply_queue(struct MHD_Connection *connection, struct ary_response *response,
 				struct ary_budget *flight_bytes, struct ary_reply_cache *replies,
 				struct ary_reply_progress progress);
 
 /* Queues CACHED (borrowed), an entry of the reply cache, with the status of RESPONSE. RESPONSE is
- * not changed. MHD_NO: the connection must be closed. CACHED never says `Connection: close`, even
- * if a shutdown has begun meanwhile. */
+ * not changed. Returns MHD_NO if the connection must be closed. The reply never has `Connection:
+ * close`, even if a shutdown has begun meanwhile. */
 enum MHD_Result ary_reply_queue_cached(struct MHD_Connection *connection,
 				       struct ary_response *response, struct MHD_Response *cached);
 

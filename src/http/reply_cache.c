@@ -11,7 +11,8 @@
  * reply, and its struct and name for each header. */
 enum { OVERHEAD_BYTES = 512, FIELD_OVERHEAD_BYTES = 128 };
 
-/* A larger cache would be slower than reading the value again. */
+/* The most entries of the cache. A look-up in a larger cache would be slower than reading the value
+ * again. */
 enum { COUNT_MAX = 1 << 20 };
 
 void ary_reply_cache_init(struct ary_reply_cache *replies, uint64_t bytes_max)

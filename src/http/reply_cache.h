@@ -23,7 +23,7 @@ enum { ARY_REPLY_CACHE_ENTRY_BYTES_MAX = 4096 };
 
 struct ary_reply_cache_entry {
 	uint64_t seq;	      /* of the value; 0: the slot is empty */
-	uint64_t modified_ms; /* as in struct ary_response */
+	uint64_t modified_ms; /* the Last-Modified time of the value, as in struct ary_response */
 	bool has_last_modified;
 	uint64_t body_bytes;
 	struct MHD_Response *made;
@@ -33,7 +33,7 @@ struct ary_reply_cache_entry {
 /* Direct-mapped: a reply is stored at its seq modulo `count`, and evicts the entry in that slot. */
 struct ary_reply_cache {
 	struct ary_reply_cache_entry *entries;
-	size_t count; /* a power of two, or 0 */
+	size_t count; /* number of `entries`: a power of two, or 0 */
 };
 
 /* Sizes the cache for BYTES_MAX, rounded down to a power of two. Caches nothing if BYTES_MAX is
@@ -45,9 +45,11 @@ void ary_reply_cache_init(struct ary_reply_cache *replies, uint64_t bytes_max);
 bool ary_reply_cache_fits(const struct ary_reply_cache *replies, uint64_t bytes,
 			  size_t field_count);
 
-/* The cached reply for the value with SEQ. Returns borrowed until the next ary_reply_cache_put.
- * NULL if there is none. Also NULL if the reply lacks a Last-Modified that is due at NOW_MS, or has
- * one that is not due any more because the clock was set back. */
+/* Returns the cached reply for the value with SEQ, borrowed until the next ary_reply_cache_put.
+ * Returns NULL if there is none.
+ * A reply has a Last-Modified header only once that time has passed. So this also returns NULL if
+ * the cached reply lacks the header, but needs it at NOW_MS. Likewise if the reply has the header,
+ * but the clock was set back to before that time. */
 struct MHD_Response *ary_reply_cache_find(const struct ary_reply_cache *replies, uint64_t seq,
 					  uint64_t now_ms);
 
@@ -55,12 +57,13 @@ struct MHD_Response *ary_reply_cache_find(const struct ary_reply_cache *replies,
  * true, to cache the reply, if the previous miss in the same slot was for the same SEQ. */
 bool ary_reply_cache_admit(struct ary_reply_cache *replies, uint64_t seq);
 
-/* Copies the entry CACHED into the cache, which takes its libmicrohttpd response. The entry's seq
- * must not be 0, and the reply must fit (ary_reply_cache_fits). */
+/* Copies the entry CACHED into the cache. The cache takes ownership of the entry's libmicrohttpd
+ * response. The entry's seq must not be 0, and the reply must fit (ary_reply_cache_fits). */
 void ary_reply_cache_put(struct ary_reply_cache *replies,
 			 const struct ary_reply_cache_entry *cached);
 
-/* The size of the body of the cached reply for the value with SEQ, which must be there. */
+/* Returns the body size of the cached reply for the value with SEQ. That reply must be in the
+ * cache. */
 uint64_t ary_reply_cache_body_bytes(const struct ary_reply_cache *replies, uint64_t seq);
 
 /* Releases all replies. */

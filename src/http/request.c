@@ -7,7 +7,8 @@
 #include "env/env.h"
 #include "http/header_space.h"
 
-/* Size limit of the pool. It is reached only if that many requests were in progress at once. */
+/* The most free request objects that a pool keeps for reuse. A pool gets that large only if so many
+ * requests were in progress at once. */
 enum { FREE_MAX = 128 };
 
 enum { FIELDS_FIRST = 16 };
@@ -65,10 +66,10 @@ void ary_http_request_set_target(struct ary_http_request *request, const char *t
 	request->has_target = ary_buf_append(&request->target, ary_bytes_of(target));
 }
 
-/* A head that is being read. */
+/* The state while the head of a request is read from libmicrohttpd. */
 struct reading {
 	struct ary_http_request *request;
-	size_t entry_count; /* of fields, parameters and cookies */
+	size_t entry_count; /* how many header fields, query parameters and cookies the head has */
 	bool failed;
 };
 

@@ -21,20 +21,23 @@
 struct ary_http_request {
 	struct ary_http_request *next;	       /* private: the pool's free list */
 	char client[ARY_CLIENT_ADDRESS_BYTES]; /* the client's address, for the access log */
-	struct ary_buf target;		       /* empty after ary_request_pool_get */
-	const char *target_start; /* the target in libmicrohttpd's buffer; never read */
+	struct ary_buf target; /* a copy of the request target; empty after ary_request_pool_get */
+	/* Address of the request target in libmicrohttpd's buffer. Only compared, never
+	 * dereferenced. */
+	const char *target_start;
 	bool has_target;
-	bool has_call;		      /* `call` is initialised */
-	bool is_counted;	      /* counted in the metrics (http/finalize.h) */
-	unsigned abort_status;	      /* HTTP status sent by ary_body_abort; or 0 */
-	uint64_t arrived_ns;	      /* when the request was complete or refused; 0: not yet */
-	struct ary_field *fields;     /* private: the header fields of `call` */
-	size_t field_capacity;	      /* private */
-	size_t room_bytes;	      /* left for the head of the reply */
-	bool accepts_chunked;	      /* the client speaks HTTP/1.1 */
-	struct ary_key_wait key_wait; /* while the call waits for a key */
-	struct MHD_Response *cached;  /* borrowed: the reply, after a cache hit */
-	struct ary_body body;	      /* receives the request body */
+	bool has_call;	       /* `call` is initialised */
+	bool is_counted;       /* the request has been counted in the metrics (http/finalize.h) */
+	unsigned abort_status; /* HTTP status sent by ary_body_abort; or 0 */
+	uint64_t arrived_ns;   /* when the request had fully arrived or was refused; 0: not yet */
+	struct ary_field *fields; /* private: the header fields of `call` */
+	size_t field_capacity;	  /* private */
+	size_t room_bytes;	  /* connection memory that is left for the head of the reply */
+	bool accepts_chunked;	  /* the client speaks HTTP/1.1 */
+	/* in use while the call is a long poll that waits for its key to change */
+	struct ary_key_wait key_wait;
+	struct MHD_Response *cached; /* the reply found in the reply cache, if any; borrowed */
+	struct ary_body body;	     /* receives the request body */
 	struct ary_call call;
 };
 
@@ -51,13 +54,14 @@ struct ary_http_request *ary_request_pool_get(struct ary_request_pool *pool);
 /* Takes REQUEST (NULL is fine) back into POOL. Its call must have been released. */
 void ary_request_pool_put(struct ary_request_pool *pool, struct ary_http_request *request);
 
-/* Copies TARGET, which must point into libmicrohttpd's receive buffer. If out of memory, REQUEST
- * has no target. */
+/* Copies TARGET, the request target (path and query), into REQUEST. TARGET must point into
+ * libmicrohttpd's receive buffer. If memory runs out, `has_target` of REQUEST stays false. */
 void ary_http_request_set_target(struct ary_http_request *request, const char *target);
 
-/* Gives REQUEST's call the header fields (borrowed) that CONNECTION has received. ROOM_BYTES is the
- * connection's memory for heads; sets REQUEST's `room_bytes` to what is left for the head of the
- * reply. False: out of memory. */
+/* Gives the call in REQUEST the header fields that CONNECTION has received; the call borrows them.
+ * ROOM_BYTES is the memory that the connection has for the heads of the request and the reply
+ * together. Sets `request->room_bytes` to what is left for the head of the reply. Returns false if
+ * out of memory. */
 ARY_MUST_CHECK bool ary_http_request_set_fields(struct ary_http_request *request,
 						struct MHD_Connection *connection,
 						size_t room_bytes);

@@ -9,7 +9,7 @@
 struct check {
 	const struct ary_request *request;
 	uint64_t seen;	   /* a bit for each enum ary_field_id that is present */
-	uint64_t repeated; /* a bit for each field id that is present more than once */
+	uint64_t repeated; /* a bit for each enum ary_field_id that is present more than once */
 	bool is_http_1_0;
 	struct ary_request_framing *framing;
 	struct ary_request_error *error;
@@ -207,9 +207,10 @@ bool ary_request_check(const struct ary_request *request, struct ary_bytes versi
 
 /* ---- Layout of the head in the receive buffer ---- */
 
-/* Detects a NUL in the request line. libmicrohttpd hands out its words as C strings, so a PUT of
- * /keys/a<NUL>b would change the key a. The strings point into the receive buffer. So in a valid
- * line, each word begins one byte after the end of the word before it. */
+/* Returns false if the request line contains a NUL. libmicrohttpd returns the method, target and
+ * version as C strings, so a PUT of /keys/a<NUL>b would change the key a. The three strings point
+ * into the receive buffer. So in a valid line, each begins one byte after the end of the previous
+ * one. */
 static bool is_line_whole(const struct ary_request_layout *layout)
 {
 	const char *target = layout->target_start;

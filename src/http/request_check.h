@@ -11,7 +11,7 @@
 #include "api/message/call.h"
 #include "base/bytes.h"
 
-/* Why a request is refused; the texts are borrowed for ever. */
+/* Why a request is refused. The strings are static. */
 struct ary_request_error {
 	unsigned status;
 	const char *slug; /* the name of a problem, see api/message/problem.h */
@@ -34,13 +34,16 @@ bool ary_request_check(const struct ary_request *request, struct ary_bytes versi
 /* A request head as parsed by libmicrohttpd; the strings point into its receive buffer. */
 struct ary_request_layout {
 	const struct ary_request *request; /* has the method, target and fields */
-	const char *target_start;	   /* not to be read: it may have been overwritten */
+	/* Where the request target began in the receive buffer. Use only the address: the bytes may
+	 * have been overwritten. */
+	const char *target_start;
 	struct ary_bytes version;
 };
 
-/* Checks LAYOUT, of a head that ary_request_check has accepted. libmicrohttpd hides three faults: a
- * NUL, a folded field, and a field without a name. The addresses of the strings in its receive
- * buffer reveal them. False: *ERROR says what is wrong. */
+/* Finds three faults in a request head that libmicrohttpd hides: a NUL byte, a folded field, and a
+ * field without a name. They show in LAYOUT, the addresses of the head's strings in libmicrohttpd's
+ * receive buffer. Call this after ary_request_check has accepted the head. Returns false and fills
+ * *ERROR if there is a fault. */
 bool ary_request_check_layout(const struct ary_request_layout *layout,
 			      struct ary_request_error *error);
 

@@ -23,7 +23,7 @@ struct ary_server {
 	struct ary_upstream *upstream;
 	struct ary_acceptor *acceptor;
 	struct ary_tls_terminator *tls; /* NULL: no TLS */
-	uint64_t drained_ms;		/* deadline of ary_server_drain; 0: not called */
+	uint64_t drained_ms; /* the deadline that ary_server_drain has set; 0: it was not called */
 	unsigned loop_count;
 	struct ary_loop *loops[];
 };

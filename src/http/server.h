@@ -37,22 +37,25 @@ struct ary_server;
 
 struct ary_server_options {
 	struct ary_address listen;
-	unsigned loops;		    /* threads; at least 1 */
+	unsigned loops;		    /* number of event loop threads; at least 1 */
 	unsigned connections_max;   /* served at once, by all loops together */
-	unsigned surplus_max;	    /* accepted beyond `connections_max`; only for probes */
+	unsigned surplus_max;	    /* accepted beyond `connections_max`, for health probes only */
 	uint64_t cache_bytes_max;   /* size of each loop's reply cache */
 	uint64_t header_timeout_ms; /* from accept, or the request line, to the end of the head */
-	uint64_t body_timeout_ms;   /* for a body, or each MiB of a long one, to arrive */
-	uint64_t reply_timeout_ms;  /* for the client to take a reply, or a part of a large one */
-	uint64_t idle_timeout_ms;   /* between requests of one connection */
-	/* Limits of a request head. They size each connection's memory; the api layer enforces
-	 * them. A head slightly over these limits still reaches the api layer. */
+	uint64_t body_timeout_ms;   /* time limit to receive a body, or each MiB of a long one */
+	/* time for the client to receive a reply, or one part of a large one */
+	uint64_t reply_timeout_ms;
+	uint64_t idle_timeout_ms; /* between requests of one connection */
+	/* Limits of a request head. The http layer uses them only to size each connection's memory,
+	 * with some slack. So a head that is slightly too large still reaches the api layer, which
+	 * enforces the limits. */
 	uint64_t target_bytes_max;
 	uint64_t header_bytes_max;
 	uint64_t header_fields_max;
 	uint64_t key_bytes_max; /* longest key, which a Location header may repeat */
 	bool has_access_log;	/* each request gets a line on standard error */
-	/* Borrowed until the start returns. NULL: HTTP without TLS. */
+	/* The TLS certificate and key; borrowed until ary_server_start returns. NULL: HTTP without
+	 * TLS. */
 	struct ary_tls_credentials *credentials;
 	const char *tls_ca;	      /* CA file to verify other shards; borrowed until stop */
 	unsigned handshakes_max;      /* with TLS: most clients in a handshake at once */
@@ -70,8 +73,8 @@ void ary_server_set_credentials(struct ary_server *server, struct ary_tls_creden
 /* Accepts no further connection; requests on open ones are still answered. */
 void ary_server_quiesce(struct ary_server *server);
 
-/* Waits until no request body is arriving any more, and the requests with these bodies have their
- * replies, for at most TIMEOUT_MS. Does not wait for stalled bodies. */
+/* Waits at most TIMEOUT_MS until the request bodies that are still arriving are complete, and their
+ * requests are answered. Does not wait for stalled bodies. */
 void ary_server_await_bodies(struct ary_server *server, uint64_t timeout_ms);
 
 /* Disconnects the watchers whose grants were revoked. Call after ary_api_set_tokens. */

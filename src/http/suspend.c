@@ -3,14 +3,15 @@
 
 #include "base/check.h"
 
-/* A request is held (polled) for at most this many iterations of the loop, and then suspended. One
- * poll costs about a hundredth of a suspension, so holding is cheaper up to here. Most commits take
- * fewer iterations. */
+/* A waiting request is polled in at most this many iterations of the loop, and then suspended. One
+ * poll costs about a hundredth of a suspension, so polling is cheaper up to this limit. Most
+ * commits take fewer iterations. */
 enum { TURNS_MAX = 64 };
 
-/* Longest sleep while requests are held. libmicrohttpd can have work that this module does not know
- * of, for example while a head arrives in several packets. That work must not wait until the next
- * reply is ready. */
+/* The longest sleep of the event loop while a request is held, that is, polled for its reply
+ * instead of suspended. libmicrohttpd can have work that this module does not know of, for example
+ * while a request head arrives in several packets. That work must not wait until the next reply is
+ * ready. */
 enum { HELD_POLL_MS = 1 };
 
 void ary_waiters_init(struct ary_waiters *waiters, struct ary_wake *wake,
@@ -99,7 +100,8 @@ bool ary_waiters_abandon(struct ary_waiters *waiters, struct ary_waiter *waiter)
 	case ARY_WAITER_ORPHANED:
 		return true;
 	default:
-		/* Keep ary_waiters_poll from resetting the timeout: the connection may be gone. */
+		/* Otherwise ary_waiters_poll would reset the timeout of the connection, which may
+		 * be closed already. */
 		waiter->has_timeout = false;
 		return !ary_waiters_poll(waiters, waiter);
 	}

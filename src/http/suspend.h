@@ -41,26 +41,28 @@ enum ary_waiter_state {
 struct ary_waiter {
 	struct MHD_Connection *connection;
 	STAILQ_ENTRY(ary_waiter) link; /* in `ready` of ary_waiters, under its lock */
-	uint64_t turn;		       /* loop iteration in which holding began */
+	uint64_t turn; /* the event loop iteration in which the waiter entered the state HELD */
 	enum ary_waiter_state state;
-	bool has_timeout; /* suspend() gave the connection a timeout in libmicrohttpd */
+	bool has_timeout; /* a libmicrohttpd timeout was set when the connection was suspended */
 };
 
 struct ary_waiters {
 	struct ary_wake *wake; /* wakes the loop; libmicrohttpd has no thread to do so */
 	void (*on_orphan)(struct ary_waiter *waiter);
-	size_t count;	       /* waiters that are not free */
-	size_t held;	       /* waiters in state HELD */
-	uint64_t turns;	       /* iterations of the event loop so far */
-	unsigned runs_due;     /* calls of MHD_run that may still find work */
-	bool must_reap;	       /* the next MHD_run frees a connection: do not sleep */
+	size_t count;	   /* waiters in any state but ARY_WAITER_FREE */
+	size_t held;	   /* waiters in state HELD */
+	uint64_t turns;	   /* iterations of the event loop so far */
+	unsigned runs_due; /* how many more calls of MHD_run may have work to do */
+	/* The loop must not sleep, because the next MHD_run has a connection to free. */
+	bool must_reap;
 	struct ary_mutex lock; /* guards `ready` and `is_waiting` */
 	/* FIFO of waiters whose replies are ready */
 	STAILQ_HEAD(ary_waiter_list, ary_waiter) ready;
 	bool is_waiting; /* the loop sleeps, and no thread has woken it yet */
-	/* Keeps the loop alive while another thread wakes it. That thread takes `wake_lock` before
-	 * it unlocks `lock`, and holds it during the wake-up. Holding `lock` that long would block
-	 * the woken loop. ary_waiters_quiesce takes both locks to wait for the last such thread. */
+	/* Keeps the event loop from being destroyed while another thread wakes it. That thread
+	 * takes `wake_lock` before it unlocks `lock`, and holds it during the wake-up. It cannot
+	 * keep `lock` instead, which would block the woken loop. ary_waiters_quiesce takes both
+	 * locks to wait for the last such thread. */
 	struct ary_mutex wake_lock;
 };
 
@@ -70,19 +72,21 @@ void ary_waiters_init(struct ary_waiters *waiters, struct ary_wake *wake,
 		      void (*on_orphan)(struct ary_waiter *waiter));
 void ary_waiters_release(struct ary_waiters *waiters);
 
-/* Parks the request of CONNECTION in WAITER. Called in libmicrohttpd's callback for the request.
- * With BRIEFLY, the request is held (polled at each run) instead of suspended. Use BRIEFLY if the
- * reply will be ready soon, and WAITER can outlive the connection. */
+/* Parks the request of CONNECTION in WAITER. Call this in libmicrohttpd's callback for the request.
+ *
+ * If BRIEFLY, the connection is not suspended; instead, each MHD_run polls the request. Set BRIEFLY
+ * only if the reply will be ready soon, and WAITER can outlive the connection. */
 void ary_waiters_add(struct ary_waiters *waiters, struct ary_waiter *waiter,
 		     struct MHD_Connection *connection, bool briefly);
 
-/* Called first in libmicrohttpd's callback for a request. True: the request is not parked, or its
- * reply is ready; WAITER is free. False: the request still waits, and the callback must do
- * nothing. */
+/* Call this first in libmicrohttpd's callback for a request. Returns false if the request still
+ * waits; the callback must then do nothing. Returns true if the request does not wait, or its reply
+ * is ready; WAITER is then free. */
 bool ary_waiters_poll(struct ary_waiters *waiters, struct ary_waiter *waiter);
 
-/* Called when the request of WAITER has ended, parked or not. False: WAITER is free. True: the
- * reply is not ready yet, and WAITER must live until on_orphan. */
+/* Called when the request of WAITER has ended, whether it was waiting or not. Returns true if its
+ * reply is still being prepared: WAITER must then live until the callback `on_orphan`. Returns
+ * false if WAITER is free. */
 bool ary_waiters_abandon(struct ary_waiters *waiters, struct ary_waiter *waiter);
 
 /* Reports that the reply for WAITER is ready, and wakes the loop if it sleeps. Wake-ups are
@@ -90,9 +94,9 @@ bool ary_waiters_abandon(struct ary_waiters *waiters, struct ary_waiter *waiter)
  * call on both sides. WAITER may be freed when this returns. Threads: any. */
 void ary_waiters_wake(struct ary_waiters *waiters, struct ary_waiter *waiter);
 
-/* How many calls of MHD_run libmicrohttpd may need until it waits for an event or calls one of our
- * callbacks. For example, it sends head and body of a reply in one run, and ends the request in the
- * next. */
+/* The most calls of MHD_run that libmicrohttpd needs before it either waits for an event or calls
+ * one of our callbacks. For example, it sends head and body of a reply in one call, and ends the
+ * request in the next. */
 enum { ARY_WAITERS_RUNS = 3 };
 
 /* Notes that libmicrohttpd may have work in its next runs, so that the loop does not sleep before

@@ -34,10 +34,10 @@ void ary_arena_init(struct ary_arena *arena)
 	}
 }
 
-/* Chunks use huge pages. Look-ups read scattered addresses, so small pages would add TLB misses,
- * and a growing index would take a page fault for each page. The first chunk comes from malloc
- * instead, because a small index touches little of it. Otherwise a program that opens many stores
- * would spend most of its time mapping first chunks. */
+/* The arena's chunks use huge pages. Look-ups read scattered addresses, so small pages would add
+ * TLB misses, and a growing index would take a page fault for each page. Only chunk 0 comes from
+ * malloc, because a small index touches little of it. A program that opens many stores would
+ * otherwise spend most of its time mapping that chunk. */
 void *ary_arena_try_alloc_chunk(uint32_t number)
 {
 	if (number == 0)

@@ -35,7 +35,7 @@ enum {
 
 struct ary_arena {
 	uint64_t **chunks;	      /* ARY_ARENA_CHUNKS_MAX pointers; NULL: not allocated */
-	_Atomic uint32_t chunk_count; /* allocated; the first `chunk_used` are in use */
+	_Atomic uint32_t chunk_count; /* chunks allocated; the first `chunk_used` are in use */
 	uint32_t chunk_used;
 	uint32_t next_unit;  /* bump pointer: the first unused unit of the last used chunk */
 	uint32_t units_left; /* from `next_unit` to the end of its chunk */
@@ -68,12 +68,13 @@ void ary_arena_free(struct ary_arena *arena, uint32_t handle, size_t size);
 
 uint64_t ary_arena_memory_bytes(const struct ary_arena *arena);
 
-/* Allocates ARY_ARENA_CHUNK_BYTES, not zeroed, as chunk NUMBER of an arena or an expiry queue.
- * Returns owned: free it with ary_arena_free_chunk and the same NUMBER. NULL: out of memory. */
+/* Allocates ARY_ARENA_CHUNK_BYTES, not zeroed, for the NUMBER-th chunk of an arena or an expiry
+ * queue. Returns NULL if out of memory. The caller owns the chunk, and must free it with
+ * ary_arena_free_chunk and the same NUMBER. */
 ARY_MUST_CHECK void *ary_arena_try_alloc_chunk(uint32_t number);
 void ary_arena_free_chunk(uint32_t number, void *chunk);
 
-/* The address of the block HANDLE; returns borrowed until the block is freed. */
+/* Returns the address of the allocated block HANDLE. It is valid until the block is freed. */
 static inline void *ary_arena_at(const struct ary_arena *arena, uint32_t handle)
 {
 	return arena->chunks[handle >> ARY_ARENA_CHUNK_SHIFT] +
@@ -117,7 +118,7 @@ static inline bool ary_blob_has_timer(const struct ary_blob *blob)
 	return (blob->seq_and_flag & 1) != 0;
 }
 
-/* The key of blob HANDLE; returns borrowed until the blob is freed. */
+/* Returns the key of the index entry (blob) HANDLE, borrowed until that entry is freed. */
 static inline struct ary_bytes ary_blob_key(const struct ary_arena *arena, uint32_t handle)
 {
 	const struct ary_blob *blob = ary_blob_at(arena, handle);
@@ -125,15 +126,16 @@ static inline struct ary_bytes ary_blob_key(const struct ary_arena *arena, uint3
 	return (struct ary_bytes){blob->key, blob->key_size};
 }
 
-/* Allocates a blob in ARENA with ENTRY and a copy of KEY. The caller must have reserved room with
- * ary_arena_ensure. */
+/* Allocates a blob, the block of an index entry, and fills it with ENTRY and a copy of KEY. Returns
+ * its handle. The caller must have reserved room with ary_arena_ensure. */
 uint32_t ary_blob_create(struct ary_arena *arena, struct ary_bytes key,
 			 const struct ary_entry *entry);
 
 void ary_blob_destroy(struct ary_arena *arena, uint32_t handle);
 
-/* Unpack BLOB to an entry, and pack an entry into BLOB. Both copy `size` unchanged. For an entry
- * with a TTL, the caller must convert between the timer number and the record's size. */
+/* ary_blob_read unpacks BLOB into OUT, and ary_blob_write packs ENTRY into BLOB. Both copy `size`
+ * unchanged. With a TTL, a blob's `size` is the number of its expiry timer, not the size of the
+ * record; the caller must convert it. */
 void ary_blob_read(const struct ary_blob *blob, struct ary_entry *out);
 void ary_blob_write(struct ary_blob *blob, const struct ary_entry *entry);
 

@@ -41,8 +41,8 @@ static struct difference compare(struct ary_bytes a, struct ary_bytes b)
 	if (at < size) {
 		unsigned bits = (unsigned)(a.data[at] ^ b.data[at]);
 
-		/* Adds 1 to 8 for the first differing bit, from the highest. clz counts in 32 bits,
-		 * so it gives 24 to 31. */
+		/* Adds the number of the byte's first differing bit: 1 for the highest bit, 8 for
+		 * the lowest. For one byte, the 32-bit clz gives 24 to 31. */
 		position += (size_t)__builtin_clz(bits) - 23;
 		difference.less = a.data[at] < b.data[at];
 	}
@@ -50,9 +50,9 @@ static struct difference compare(struct ary_bytes a, struct ary_bytes b)
 	return difference;
 }
 
-/* Returns the bit of KEY at the bit position POSITION (btree_private.h). KEY must not be empty.
- * INSIDE: the caller knows that POSITION is within KEY. Branchless, because the bits of keys are
- * unpredictable. */
+/* Returns the bit of KEY at the bit position POSITION (btree_private.h). KEY must not be empty. If
+ * INSIDE is true, the caller guarantees that POSITION is within KEY. The code has no branches,
+ * because the bits of keys are unpredictable. */
 static inline unsigned bit_at(struct ary_bytes key, unsigned position, bool inside)
 {
 	size_t at = position / ARY_RUN_POSITIONS_PER_BYTE;
@@ -63,10 +63,11 @@ static inline unsigned bit_at(struct ary_bytes key, unsigned position, bool insi
 	return bits << 7 >> (ARY_RUN_POSITIONS_PER_BYTE - 1 - in_byte) & 1;
 }
 
-/* Blind search, as in a Patricia trie whose branching bits are the `diffs` of RUN. Returns the
- * index of the best match for KEY. If KEY has a 0 at a branching bit, the larger positions that
- * follow belong to the 1 branch; `limit` makes the loop ignore them. The loop uses bit masks,
- * because compilers would turn conditional expressions into branches. */
+/* Returns the index of the key in RUN that has the longest common prefix with KEY, without reading
+ * any key of RUN. This is a blind search, as in a Patricia trie whose branching bits are the
+ * `diffs` of RUN. If KEY has a 0 at a branching bit, the larger positions that follow belong to the
+ * 1 branch; `limit` makes the loop ignore them. The loop uses bit masks, because compilers would
+ * turn conditional expressions into branches. INSIDE: all branching bits are within KEY. */
 static inline unsigned walk(const struct ary_run *run, struct ary_bytes key, bool inside)
 {
 	unsigned best = 0;
@@ -93,10 +94,10 @@ unsigned ary_run_guess(const struct ary_run *run, struct ary_bytes key)
 	return walk(run, key, false);
 }
 
-/* Completes a blind search: compares KEY with its best match, and sets SLOT to where KEY belongs.
- * On entry, SLOT has the index of the best match, the key of RUN with the longest common prefix
- * with KEY. Neighbours that agree with the best match for longer than KEY does sort on the same
- * side of KEY, so they are skipped without a comparison. */
+/* Completes a blind search, as in a Patricia trie: sets SLOT to where KEY belongs in RUN. On entry,
+ * SLOT has the index of the best match: the key with the longest common prefix with KEY. Only that
+ * key is compared with KEY. If a neighbour shares a longer prefix with the best match than KEY
+ * does, both lie on the same side of KEY, so the neighbour is skipped. */
 static void find_from(const struct ary_arena *arena, const struct ary_run *run,
 		      struct ary_bytes key, struct ary_run_slot *slot)
 {
@@ -125,8 +126,8 @@ static uint16_t position_between(const struct ary_arena *arena, struct ary_bytes
 	return compare(key, ary_blob_key(arena, run->handles[index])).position;
 }
 
-/* Sets `before` and `after` of SLOT: the bit positions where KEY differs from its two
- * neighbours. */
+/* Sets `before` and `after` of SLOT: the first bit positions where KEY differs from the keys of RUN
+ * just before and after SLOT. */
 static void compare_neighbours(const struct ary_arena *arena, const struct ary_run *run,
 			       struct ary_bytes key, struct ary_run_slot *slot)
 {
@@ -163,7 +164,8 @@ static void find_by_keys(const struct ary_arena *arena, const struct ary_run *ru
 	compare_neighbours(arena, run, key, slot);
 }
 
-/* Finds KEY in RUN, starting from GUESS, the result of the blind search ary_run_guess. */
+/* Finds KEY among RUN, the sorted keys of one node. Starts at the index GUESS, which ary_run_guess
+ * has estimated without reading any key. */
 static void find_near(const struct ary_arena *arena, const struct ary_run *run,
 		      struct ary_bytes key, unsigned guess, struct ary_run_slot *out)
 {
@@ -215,8 +217,8 @@ void ary_run_insert_at(const struct ary_arena *arena, struct ary_run *run, unsig
 
 /* ---- The children of an inner node ---- */
 
-/* Inverts the highest bit, because SIMD instructions compare signed numbers. Signed order then
- * equals byte order. */
+/* The highest bit of the result is inverted, because SIMD instructions compare signed numbers. With
+ * that, the signed order of the words equals the byte order of the keys. */
 int32_t ary_inner_word(struct ary_bytes key, size_t skip)
 {
 	uint32_t word = 0;
@@ -236,8 +238,8 @@ static void prefetch_node(const struct ary_tree *tree, uint32_t handle)
 		__builtin_prefetch(node + at);
 }
 
-/* Whether KEY begins with the common prefix of the keys of NODE, which has `skip` bytes. The first
- * SHARED bytes are already known to match. */
+/* Whether KEY begins with the prefix that all keys of NODE share, which is `node->skip` bytes long.
+ * The first SHARED bytes are already known to match. */
 static bool has_node_prefix(const struct ary_tree *tree, const struct ary_inner *node,
 			    struct ary_bytes key, size_t shared)
 {
@@ -249,8 +251,9 @@ static bool has_node_prefix(const struct ary_tree *tree, const struct ary_inner 
 	       memcmp(key.data + shared, bytes + shared, node->skip - shared) == 0;
 }
 
-/* Updates *SHARED, the length of the known common prefix, for the descent to CHILD. A key between
- * two separators begins with their common prefix. */
+/* Updates *SHARED for the descent from NODE to CHILD. *SHARED is the number of leading bytes that
+ * the searched key is known to share with all keys of the subtree. A key that sorts between two
+ * separator keys begins with their common prefix. */
 static void note_shared(const struct ary_inner *node, unsigned child, size_t *shared)
 {
 	if (child > 0 && child < node->run.count)
@@ -287,9 +290,10 @@ unsigned ary_inner_child_near(const struct ary_tree *tree, const struct ary_inne
 	return child;
 }
 
-/* If the 4-byte key fragments (`words`) do not decide, a blind search guesses a separator. The
- * child is usually on one side of that separator. Both sides are prefetched before the separator's
- * key is compared, so that the cache misses overlap. */
+/* First compares KEY with the 4-byte fragments of the separator keys (`words`). If that does not
+ * decide, a blind search, as in a Patricia trie, guesses the nearest separator. The wanted child is
+ * usually next to that separator. Both children next to it are prefetched before its key is
+ * compared, so that the cache misses overlap. */
 unsigned ary_inner_child_of(const struct ary_tree *tree, const struct ary_inner *node,
 			    struct ary_bytes key, size_t *shared)
 {
@@ -311,10 +315,11 @@ void ary_tree_init(struct ary_tree *tree, struct ary_arena *arena)
 	*tree = (struct ary_tree){.arena = arena};
 }
 
-/* Each key may split a leaf. For new inner nodes, the lower of two bounds applies:
+/* The result is an upper bound. Each of the KEYS new keys may split a leaf. For the number of new
+ * inner nodes, the lower of two bounds applies:
  * - `singly`: each key may split a node on every level, and add a root.
- * - `jointly`: each existing inner node may split at once. After a split or merge, a node has room
- *   for at least a quarter of its capacity. So each level needs one further node at most for every
+ * - `jointly`: each existing inner node may be full, and so split once. After a split or merge, at
+ *   least a quarter of a node is free. So each level needs at most one further node for every
  *   ARY_RUN_KEYS_MAX / 4 keys. */
 uint64_t ary_tree_insert_units(const struct ary_tree *tree, uint64_t keys)
 {
@@ -357,7 +362,8 @@ uint32_t ary_tree_next(const struct ary_tree *tree, struct ary_cursor *cursor)
 	return cursor->leaf != NULL ? cursor->leaf->run.handles[cursor->index++] : 0;
 }
 
-/* Guesses where KEY belongs in RUN, and prefetches the key to compare it with. */
+/* Returns a guess of the position of KEY in RUN, the sorted keys of one tree node. Prefetches the
+ * key at that position, with which KEY will be compared. */
 static unsigned guess_ahead(const struct ary_tree *tree, const struct ary_run *run,
 			    struct ary_bytes key)
 {
@@ -368,8 +374,9 @@ static unsigned guess_ahead(const struct ary_tree *tree, const struct ary_run *r
 	return guess;
 }
 
-/* One step of the descent for KEY: moves HINT from an inner node to its child, if the node's 4-byte
- * key fragments (`words`) decide. Otherwise prefetches the key that step_by_guess will compare. */
+/* One step of the descent for KEY. Moves HINT from an inner node to its child, if the node's 4-byte
+ * key fragments (`words`) are enough to choose the child. Otherwise HINT stays at the node, and the
+ * full key that step_by_guess will compare is prefetched. */
 static void step_by_words(const struct ary_tree *tree, struct ary_bytes key,
 			  struct ary_tree_hint *hint, size_t *shared)
 {
@@ -439,9 +446,9 @@ static bool insert_at_hint(struct ary_tree *tree, const struct ary_tree_hint *hi
 	return true;
 }
 
-/* Resets the stale hints among the COUNT at HINT, after LEAF has changed. A hint for LEAF loses its
- * guessed index. If WAS_SPLIT, it also loses the leaf, because its key may belong to either
- * half. */
+/* Updates the COUNT insertion hints at HINT after LEAF has changed. A hint that points to LEAF
+ * loses its guessed index. If WAS_SPLIT, it also loses the leaf, because its key may belong to
+ * either half. */
 static void invalidate_hints(struct ary_tree_hint *hint, size_t count, uint32_t leaf,
 			     bool was_split)
 {

@@ -39,25 +39,29 @@ void ary_tree_init(struct ary_tree *tree, struct ary_arena *arena);
 /* An upper bound for the arena units that inserting KEYS keys needs. */
 uint64_t ary_tree_insert_units(const struct ary_tree *tree, uint64_t keys);
 
-/* Inserts HANDLE, whose key must not exist yet. The caller must have reserved ary_tree_insert_units
- * in the arena. Returns the leaf that had to be split, or 0. */
+/* Inserts HANDLE, whose key must not exist yet. The caller must have reserved as many arena units
+ * as ary_tree_insert_units returns. Returns the handle of the leaf that had to be split, or 0 if
+ * none was. */
 uint32_t ary_tree_insert(struct ary_tree *tree, uint32_t handle);
 
 /* An insertion hint: where a new key belongs in the tree. All zero: unknown. */
 struct ary_tree_hint {
-	uint32_t leaf; /* valid until this leaf is split or any key is removed; 0: unknown */
+	/* The leaf for the new key; 0: unknown. Valid until the leaf splits or any key is
+	 * removed. */
+	uint32_t leaf;
 	bool guessed;
 	/* if `guessed`: the likely index in the leaf, valid until the leaf changes */
 	unsigned guess;
 };
 
-/* Finds an insertion hint for each of COUNT KEYS; the hints are unknown while the tree is empty.
- * The searches descend interleaved, so that their cache misses overlap. */
+/* Finds an insertion hint (the place in the tree) for each of COUNT KEYS. If the tree is empty, all
+ * hints are zero. The searches run interleaved, so that their cache misses overlap. */
 void ary_tree_find_leaves(const struct ary_tree *tree, const struct ary_bytes *keys, size_t count,
 			  struct ary_tree_hint *hints_out);
 
-/* Inserts HANDLE as ary_tree_insert does, but starts from the insertion hint HINT[0]. HINT[1] to
- * HINT[MORE] are the hints of later insertions. The call resets those that it makes stale. */
+/* Inserts HANDLE as ary_tree_insert does, but starts at the leaf that ary_tree_find_leaves has
+ * stored in HINT[0]. HINT[1] to HINT[MORE] are the hints for the insertions that follow. If this
+ * insertion makes one of those hints stale, the function resets that hint. */
 void ary_tree_insert_next(struct ary_tree *tree, struct ary_tree_hint *hint, size_t more,
 			  uint32_t handle);
 

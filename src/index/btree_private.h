@@ -37,9 +37,9 @@ enum {
 
 struct ary_run {
 	uint16_t count;
-	uint16_t farthest; /* an upper bound of `diffs` */
-	/* the first bit position where each key differs from the previous key; [0] has no
-	 * meaning */
+	uint16_t farthest; /* no value in `diffs` is higher than this */
+	/* For each key: the first bit position where it differs from the previous key. diffs[0] has
+	 * no meaning. */
 	uint16_t diffs[ARY_RUN_KEYS_MAX];
 	uint32_t handles[ARY_RUN_KEYS_MAX];
 };
@@ -52,8 +52,9 @@ struct ary_leaf {
 /* An inner node. The separator run.handles[i] is the lowest key in the subtree children[i + 1]. */
 struct ary_inner {
 	struct ary_run run;
-	uint32_t skip;			 /* length of the common prefix of the node's keys */
-	int32_t words[ARY_RUN_KEYS_MAX]; /* each key's 4 bytes after `skip`; INT32_MAX: none */
+	uint32_t skip; /* length of the common prefix of the node's keys */
+	/* for each key, its 4 bytes after the common prefix; INT32_MAX: an unused item */
+	int32_t words[ARY_RUN_KEYS_MAX];
 	uint32_t children[ARY_RUN_KEYS_MAX + 1];
 };
 
@@ -62,26 +63,28 @@ uint32_t ary_tree_new_leaf(struct ary_tree *tree);
 
 /* The result of a search among the keys of one node: where the key is, or would be inserted. */
 struct ary_run_slot {
-	unsigned index; /* of the key, or of the first larger one */
+	unsigned index; /* index of the key, or else of the first larger key */
 	bool found;
-	/* unless found: the bit positions where the key differs from its neighbours */
+	/* Only if not `found`: the first bit position at which the searched key differs from the
+	 * previous key of the node, and from the next one. */
 	uint16_t before;
 	uint16_t after;
 };
 
-/* Finds KEY in RUN. */
+/* Searches RUN, a node's sorted keys, for KEY. OUT says where KEY is, or would be inserted. */
 void ary_run_find(const struct ary_arena *arena, const struct ary_run *run, struct ary_bytes key,
 		  struct ary_run_slot *out);
 
-/* Blind search: returns the index of the key in RUN that has the longest common prefix with KEY,
- * without reading any key of RUN. Returns 0 if only comparing keys can decide. */
+/* Blind search, as in a Patricia trie: returns the index of the key in RUN that has the longest
+ * common prefix with KEY. Uses only `diffs`, and reads no key of RUN. Returns 0 if `diffs` are not
+ * enough, so that keys must be compared. */
 unsigned ary_run_guess(const struct ary_run *run, struct ary_bytes key);
 
-/* Inserts HANDLE at SLOT; RUN must not be full. */
+/* Inserts the entry HANDLE into RUN, a node's sorted keys, at SLOT. RUN must not be full. */
 void ary_run_insert(struct ary_run *run, const struct ary_run_slot *slot, uint32_t handle);
 
-/* Inserts HANDLE at INDEX; RUN must not be full. Compares the key with its neighbours to set
- * `diffs`. */
+/* Inserts the entry HANDLE at position INDEX of RUN, a node's sorted array of keys, which must not
+ * be full. Compares the new key with its neighbours to update `run->diffs`. */
 void ary_run_insert_at(const struct ary_arena *arena, struct ary_run *run, unsigned index,
 		       uint32_t handle);
 
@@ -96,7 +99,8 @@ int32_t ary_inner_word(struct ary_bytes key, size_t skip);
  * changing NODE's `run` directly. */
 void ary_inner_update_words(const struct ary_tree *tree, struct ary_inner *node);
 
-/* Inserts the key of HANDLE at INDEX, where it must belong. The caller must update the children. */
+/* Inserts the key of entry HANDLE into NODE at INDEX, which must be the key's sorted position. The
+ * caller must update NODE's `children`. */
 void ary_inner_insert_key(const struct ary_tree *tree, struct ary_inner *node, unsigned index,
 			  uint32_t handle);
 
@@ -107,13 +111,14 @@ void ary_inner_remove_key(struct ary_inner *node, unsigned index);
 unsigned ary_inner_child_of(const struct ary_tree *tree, const struct ary_inner *node,
 			    struct ary_bytes key, size_t *shared);
 
-/* Finds the child of NODE for KEY as ary_inner_child_of does, but only from the 4-byte key
- * fragments in `words`. False: these do not decide, and nothing changed. */
+/* Finds the child of NODE for KEY as ary_inner_child_of does, but compares only the 4-byte key
+ * fragments in NODE's `words`. Returns false, and changes nothing, if the fragments are not enough
+ * to decide. */
 bool ary_inner_child_by_words(const struct ary_tree *tree, const struct ary_inner *node,
 			      struct ary_bytes key, size_t *shared, unsigned *child_out);
 
-/* Finds the child of NODE for KEY as ary_inner_child_of does, but by comparing whole keys. GUESS is
- * the result of ary_run_guess. */
+/* Returns the index of the child of NODE whose subtree would hold KEY, by comparing whole keys. The
+ * search starts at GUESS, the estimate of ary_run_guess. SHARED is as for ary_inner_child_of. */
 unsigned ary_inner_child_near(const struct ary_tree *tree, const struct ary_inner *node,
 			      struct ary_bytes key, unsigned guess, size_t *shared);
 

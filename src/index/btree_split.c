@@ -38,7 +38,8 @@ static void remove_from_run(struct ary_run *run, unsigned index)
 	run->count--;
 }
 
-/* Moves the handles at INDEX and above from RUN to EMPTY, which has none yet. */
+/* Splits the keys of a node: moves the handles at INDEX and above from RUN to EMPTY, which must
+ * have no keys yet. */
 static void split_run(struct ary_run *run, unsigned index, struct ary_run *empty)
 {
 	size_t moved = (size_t)run->count - index;
@@ -120,8 +121,8 @@ uint32_t ary_tree_new_leaf(struct ary_tree *tree)
 
 /* ---- Inserting ---- */
 
-/* The edge by which a descent reached a node: child `index` of `parent`. NULL `parent`: the
- * root. */
+/* The link to a node from its parent: the node is child `index` of `parent`. `parent` is NULL if
+ * the node is the root. */
 struct edge {
 	struct ary_inner *parent;
 	unsigned index;
@@ -416,8 +417,8 @@ static void merge(struct ary_tree *tree, const struct pair *pair)
 	drop_right(tree, pair);
 }
 
-/* If child CHILD of PARENT has too few keys, merges it with a sibling or moves keys over from
- * it. */
+/* If child number CHILD of PARENT has too few keys, merges it with a sibling, or moves keys from a
+ * sibling to it. LEAVES: the children of PARENT are leaves. */
 static void rebalance(struct ary_tree *tree, struct ary_inner *parent, unsigned child, bool leaves)
 {
 	/* Valid for leaves and inner nodes: `run` is the first member of both. */

@@ -89,7 +89,8 @@ static uint32_t make_leaf(struct ary_tree *tree, const struct ary_sort_item *ite
 	return handle;
 }
 
-/* Builds an inner node. The `word` of each of ITEMS is the handle of a child. */
+/* Builds an inner node with COUNT children, and returns its handle. In each of ITEMS, the field
+ * `word` holds the handle of one child. */
 static uint32_t make_inner(struct ary_tree *tree, const struct ary_sort_item *items, size_t count)
 {
 	uint32_t handle = ary_inner_new(tree);
@@ -102,8 +103,8 @@ static uint32_t make_inner(struct ary_tree *tree, const struct ary_sort_item *it
 	return handle;
 }
 
-/* The lowest `diff` of ITEMS. This is the bit position where the last of them first differs from
- * the key before the first of them. */
+/* Returns the lowest `diff` of ITEMS. This is the first bit position where the key of the last item
+ * differs from the key that precedes ITEMS. */
 static uint16_t least_diff(const struct ary_sort_item *items, size_t count)
 {
 	uint16_t least = UINT16_MAX;
@@ -173,8 +174,8 @@ static void expect_keys(struct ary_index *index, uint64_t keys)
 	}
 }
 
-/* Shrinks the stripes that use less than half of their slots. Best effort: stops if there is no
- * memory for the rehash. */
+/* Shrinks each stripe (a separately locked part of the hash table) that uses less than half of its
+ * slots. Best effort: stops if there is no memory for the rehash. */
 static void shrink_stripes(struct ary_index *index)
 {
 	for (unsigned i = 0; i < ARY_INDEX_STRIPES; i++) {
@@ -202,8 +203,8 @@ struct slot_cursor {
 	uint32_t slot;
 };
 
-/* Returns the handle at CURSOR, or the next one after it, and moves CURSOR past it; 0 after the
- * last one. */
+/* Returns the handle in the first occupied hash table slot at or after CURSOR, and moves CURSOR
+ * past that slot. Returns 0 at the end of the table. */
 static uint32_t next_handle(const struct ary_index *index, struct slot_cursor *cursor)
 {
 	for (; cursor->stripe < ARY_INDEX_STRIPES; cursor->stripe++) {

@@ -11,9 +11,10 @@
 
 enum { BLOCK_TIMERS = 32 };
 
-/* A timer is stored as two 64-bit words, one for each clock, and the entry's handle. The high bits
- * of a word hold the expiry. The low bits of both words together hold the record's 32-bit size;
- * these constants say how many bits are in each. */
+/* A timer is stored as two 64-bit words, one for each clock, and the handle of its index entry. The
+ * high bits of each word hold the expiry by that clock. The 32-bit size of the entry's record is
+ * split over the low bits of the two words. These constants are the number of size bits in each
+ * word. */
 enum { STORE_SIZE_BITS = 11, STEADY_SIZE_BITS = 32 - STORE_SIZE_BITS };
 
 struct ary_expiry_block {
@@ -25,8 +26,8 @@ struct ary_expiry_block {
 enum {
 	CHUNK_BLOCKS = ARY_ARENA_CHUNK_BYTES / sizeof(struct ary_expiry_block),
 	CHUNK_TIMERS = CHUNK_BLOCKS * BLOCK_TIMERS,
-	/* A timer is smaller than its index entry, so the arena runs out of chunks before the queue
-	 * does. */
+	/* The limit of the index's arena is enough for the queue too, because a timer is smaller
+	 * than its index entry. */
 	CHUNKS_MAX = ARY_ARENA_CHUNKS_MAX,
 };
 
@@ -120,7 +121,7 @@ static struct ary_instant expiry_of(const struct ary_expiry_queue *queue, uint32
 	return ary_expiry_queue_read(queue, number).expiry;
 }
 
-/* Returns the earlier of A and B, by each clock. */
+/* Returns the minimum of A and B, taken separately for each of the two clocks. */
 static struct ary_instant earlier(struct ary_instant a, struct ary_instant b)
 {
 	return (struct ary_instant){{ary_min_u64(a.ms[ARY_CLOCK_STORE], b.ms[ARY_CLOCK_STORE]),
@@ -167,9 +168,9 @@ static void set_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_
 	}
 }
 
-/* Updates the leaf of BLOCK after the expiry of one of its timers has changed from BEFORE to AFTER.
- * Pass NEVER for a timer that is not queued. Rescans the block only if that timer was its
- * earliest. */
+/* Updates the tree leaf of BLOCK, which holds the earliest expiry of the block's timers. Call after
+ * the expiry of one timer has changed from BEFORE to AFTER. The expiry of a timer that is not
+ * queued is NEVER. Rescans the block only if that timer was its earliest. */
 static void update_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_instant before,
 			struct ary_instant after)
 {

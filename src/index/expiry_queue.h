@@ -23,10 +23,13 @@
 #include "env/thread.h"
 #include "index/instant.h"
 
-/* The contents of a timer. */
+/* The contents of a timer, which tracks the TTL of one index entry. */
 struct ary_expiry_timer {
-	struct ary_instant expiry; /* ms[ARY_CLOCK_STORE] == 0: expired, whatever the clocks say */
-	uint32_t record_size; /* of the log record; the entry's `size` holds the timer's number */
+	/* When the value expires. If ms[ARY_CLOCK_STORE] is 0, it has expired for good. */
+	struct ary_instant expiry;
+	/* The size of the entry's log record. It is stored here because the index entry's own
+	 * `size` field holds the number of its timer. */
+	uint32_t record_size;
 };
 
 struct ary_expiry_block;
@@ -57,7 +60,8 @@ ARY_MUST_CHECK bool ary_expiry_queue_ensure(struct ary_expiry_queue *queue, uint
 uint32_t ary_expiry_queue_add(struct ary_expiry_queue *queue, uint32_t handle,
 			      const struct ary_expiry_timer *timer);
 
-/* Overwrites timer NUMBER. This also clears the expired mark of ary_expiry_queue_expire. */
+/* Overwrites timer NUMBER with TIMER. If ary_expiry_queue_expire had marked the timer as
+ * permanently expired, that mark is cleared. */
 void ary_expiry_queue_set(struct ary_expiry_queue *queue, uint32_t number,
 			  const struct ary_expiry_timer *timer);
 
@@ -69,8 +73,8 @@ void ary_expiry_queue_set_size(struct ary_expiry_queue *queue, uint32_t number,
  * it. */
 void ary_expiry_queue_remove(struct ary_expiry_queue *queue, uint32_t number);
 
-/* Returns the contents of timer NUMBER. Threads: any that holds the lock of the hash table stripe
- * with the timer's entry. */
+/* Returns the contents of timer NUMBER. Threads: any, but the caller must hold the index's stripe
+ * lock for the key that the timer belongs to. */
 struct ary_expiry_timer ary_expiry_queue_read(const struct ary_expiry_queue *queue,
 					      uint32_t number);
 
@@ -93,15 +97,17 @@ void ary_expiry_queue_put_back(struct ary_expiry_queue *queue, uint32_t number);
  * queue's lock. */
 typedef bool (*ary_expiry_queue_filter)(void *context, uint32_t handle);
 
-/* Recomputes the monotonic expiry of each queued timer that FILTER accepts. It becomes the
- * monotonic reading of NOW, plus the time that is left by the store's clock. Visits all timers. */
+/* Recomputes when each queued timer that FILTER accepts expires by the monotonic clock. The new
+ * expiry is NOW's monotonic time, plus the timer's remaining TTL by the store's clock. Visits all
+ * timers. */
 void ary_expiry_queue_rebase(struct ary_expiry_queue *queue, struct ary_instant now,
 			     ary_expiry_queue_filter filter, void *context);
 
 /* ---- Statistics. Threads: any. ---- */
 
-/* Returns the earliest expiry in the queue, separately for each clock. 0 for ARY_CLOCK_STORE: a
- * timer is marked as permanently expired. UINT64_MAX: the queue is empty. */
+/* Returns the earliest expiry in the queue, separately for each of the two clocks. The time by
+ * ARY_CLOCK_STORE is 0 if a timer is marked as permanently expired. The times are UINT64_MAX if the
+ * queue is empty. */
 struct ary_instant ary_expiry_queue_next(struct ary_expiry_queue *queue);
 
 uint64_t ary_expiry_queue_count(struct ary_expiry_queue *queue);
@@ -109,8 +115,8 @@ uint64_t ary_expiry_queue_count(struct ary_expiry_queue *queue);
 /* Whether any timer has expired at NOW, or is dequeued but not yet removed. */
 bool ary_expiry_queue_has_expired(struct ary_expiry_queue *queue, struct ary_instant now);
 
-/* Counts the timers that have expired at NOW, or are dequeued but not yet removed. Visits only
- * blocks with expired timers. */
+/* Counts the timers that have expired at NOW, or are dequeued but not yet removed. Timers are
+ * stored in blocks, and this reads only the blocks that have an expired one. */
 uint64_t ary_expiry_queue_count_expired(struct ary_expiry_queue *queue, struct ary_instant now);
 
 uint64_t ary_expiry_queue_memory_bytes(struct ary_expiry_queue *queue);

@@ -199,8 +199,8 @@ static void rehash(const struct ary_index *index, const struct ary_stripe *from,
 	}
 }
 
-/* Only the writer changes a stripe, so it rehashes into the new slots while readers still use the
- * old ones. It takes the lock only to swap them. */
+/* Only the index's one writer thread changes a stripe of the hash table. So it can rehash into the
+ * new slots while readers still use the old ones, and takes the lock only to swap them. */
 bool ary_index_resize(struct ary_index *index, struct ary_stripe *stripe, uint32_t capacity)
 {
 	struct ary_stripe other = {.capacity = capacity};
@@ -301,7 +301,8 @@ static void insert_into_stripe(struct ary_stripe *stripe, uint32_t handle, uint6
 	stripe->count++;
 }
 
-/* If ENTRY has a TTL, adds a timer for it. HANDLE is the blob that ENTRY was just written to. */
+/* If ENTRY has a TTL, adds an expiry timer for it. HANDLE identifies the memory in the arena where
+ * ENTRY was just stored. */
 static void add_timer(struct ary_index *index, uint32_t handle, const struct ary_entry *entry)
 {
 	if (!entry->has_ttl)
@@ -313,8 +314,8 @@ static void add_timer(struct ary_index *index, uint32_t handle, const struct ary
 }
 
 /* Inserts the key of PUT, which does not exist yet. The caller holds the tree's lock, except in a
- * bulk load. HINT is the key's insertion hint, followed by the hints of the LEFT later puts. Memory
- * has been reserved, so nothing here can fail. */
+ * bulk load. HINT points into an array of B+-tree insertion hints: to the hint for this key, which
+ * LEFT more hints follow for later puts. Memory has been reserved, so nothing here can fail. */
 static void insert(struct ary_index *index, const struct ary_index_put *put,
 		   struct ary_tree_hint *hint, size_t left)
 {
@@ -335,7 +336,8 @@ static void insert(struct ary_index *index, const struct ary_index_put *put,
 	ary_rwlock_unlock(&stripe->lock);
 }
 
-/* Writes ENTRY to BLOB, but keeps the timer number in BLOB's `size`. Returns that number. */
+/* Writes ENTRY to BLOB, an entry that has a TTL. In such an entry, `size` holds the number of its
+ * expiry timer. Leaves that number unchanged, and returns it. */
 static uint32_t write_around_timer(struct ary_blob *blob, const struct ary_entry *entry)
 {
 	uint32_t number = blob->size;
@@ -345,7 +347,8 @@ static uint32_t write_around_timer(struct ary_blob *blob, const struct ary_entry
 	return number;
 }
 
-/* Overwrites the entry HANDLE with that of PUT. The `old` of PUT must be the current entry. */
+/* Overwrites the index entry at HANDLE with `put->entry`. `put->old` must be a copy of the entry
+ * that is overwritten. */
 static void overwrite(struct ary_index *index, uint32_t handle, const struct ary_index_put *put)
 {
 	struct ary_stripe *stripe = stripe_of(index, put->hash);
@@ -366,8 +369,8 @@ static void overwrite(struct ary_index *index, uint32_t handle, const struct ary
 	ary_rwlock_unlock(&stripe->lock);
 }
 
-/* Inserts or overwrites the key of PUT. HINT[0] is its insertion hint in the B+-tree, and the next
- * LEFT hints are those of later puts. */
+/* Inserts or overwrites the key of PUT. HINT[0] says where the key belongs in the B+-tree. HINT[1]
+ * to HINT[LEFT] are the hints for later puts, which this insertion may invalidate. */
 static enum ary_status put_one(struct ary_index *index, struct ary_index_put *put,
 			       struct ary_tree_hint *hint, size_t left)
 {
@@ -390,8 +393,8 @@ static enum ary_status put_one(struct ary_index *index, struct ary_index_put *pu
 	return ARY_OK;
 }
 
-/* Finds an insertion hint in the tree for each new key of PUTS. Returns whether there is a new
- * key. */
+/* For each key of PUTS that is not in the index yet, finds where it belongs in the B+-tree, and
+ * stores that hint in HINTS_OUT. Returns whether any key is new. */
 static bool find_hints(const struct ary_index *index, const struct ary_index_put *puts,
 		       size_t count, struct ary_tree_hint *hints_out)
 {

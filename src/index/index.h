@@ -44,7 +44,8 @@ struct ary_entry {
 	uint64_t seq; /* below 2^63 */
 	struct ary_location location;
 	bool has_ttl;
-	struct ary_instant expiry; /* if `has_ttl`; ms[ARY_CLOCK_STORE] == 0: already expired */
+	/* Valid if `has_ttl`. If its ms[ARY_CLOCK_STORE] is 0, the value has already expired. */
+	struct ary_instant expiry;
 };
 
 /* Creates an empty index, with a copy of SECRET as its hash key. Returns owned. Aborts if memory
@@ -84,7 +85,8 @@ ARY_MUST_CHECK enum ary_status ary_index_bulk_end(struct ary_index *index);
 /* Whether KEY exists. If so, copies its entry to *OUT. */
 bool ary_index_get(struct ary_index *index, struct ary_bytes key, struct ary_entry *out);
 
-/* As ary_index_get, for KEY with HASH, but takes no lock. Only for the writer. */
+/* As ary_index_get, but takes no lock. HASH is the hash of KEY. Only the thread that changes the
+ * index may call this. */
 bool ary_index_get_unlocked(struct ary_index *index, struct ary_bytes key, uint64_t hash,
 			    struct ary_entry *out);
 
@@ -111,8 +113,8 @@ struct ary_index_put {
 ARY_MUST_CHECK enum ary_status ary_index_put_many(struct ary_index *index,
 						  struct ary_index_put *puts, size_t count);
 
-/* Prefetches the hash table slots that a look-up, put or removal of a key with HASH reads first.
- * For the writer, which then does other work during the cache miss. Changes nothing. */
+/* Prefetches the hash table slots for a key with HASH into the CPU cache. The writer can so do
+ * other work before it looks up, puts or removes that key. Changes nothing. */
 void ary_index_prefetch(const struct ary_index *index, uint64_t hash);
 
 /* Removes KEY. Returns whether it existed; if so, its entry is copied to *OLD_OUT. Never fails. */
@@ -173,14 +175,15 @@ struct ary_expired {
 	uint32_t timer;
 };
 
-/* Dequeues the entry with the earliest expiry, if it has expired at NOW. The key stays in the
- * index. Before the writer sets that key again, it must remove the key or call
- * ary_expiry_queue_put_back. False: no entry has expired. */
+/* Takes the entry with the earliest expiry off the expiry queue, if it has expired at NOW. Returns
+ * false if no entry has expired. The key stays in the index. Before that key is set again, the
+ * caller must remove it or call ary_expiry_queue_put_back. */
 bool ary_index_take_expired(struct ary_index *index, struct ary_instant now,
 			    struct ary_expired *out);
 
-/* Recomputes the monotonic expiry of the entries whose seq is at most SEQ, from the two clock
- * readings in NOW (ary_expiry_queue_rebase). Only for the writer. */
+/* Recomputes when the entries with a seq up to SEQ expire by the monotonic clock. NOW has a reading
+ * of that clock and one of the store's clock; see ary_expiry_queue_rebase. Only for the thread that
+ * writes the index. */
 void ary_index_rebase(struct ary_index *index, uint64_t seq, struct ary_instant now);
 
 #endif

@@ -34,9 +34,9 @@ struct ary_stripe {
 	uint32_t reserved; /* slots reserved in addition to `count` */
 };
 
-/* The keys of a bulk load, ready to be sorted. Each key is collected when it is put, because
- * reading all keys again later takes as long as sorting them. All zero: keys are not being
- * collected. */
+/* The keys of a bulk load, collected so that they can be sorted. Each key is collected when it is
+ * put into the index, because reading all keys again later would take as long as sorting them. If
+ * the struct is all zero, keys are not being collected. */
 struct ary_bulk_keys {
 	struct ary_sort_item *items;
 	size_t count;
@@ -56,13 +56,14 @@ struct ary_index {
 	/* Used only by the writer. */
 	uint64_t reserved_keys;
 	uint64_t reserved_units; /* arena units for the entries of the reserved keys */
-	uint64_t unused_keys;	 /* reserved, but not put yet */
+	uint64_t unused_keys; /* how many of `reserved_keys` have not been put into the index yet */
 	uint64_t reserved_timers;
 	bool bulk; /* a bulk load runs: the tree is empty until ary_index_bulk_end */
 	struct ary_bulk_keys gather; /* in use while `bulk` is set */
 };
 
-/* Copies the entry HANDLE. The caller is the writer, or holds the lock of the entry's stripe. */
+/* Copies the index entry with HANDLE to OUT. The caller must be the index's writer thread, or hold
+ * the lock of the entry's hash table stripe. */
 static inline void ary_index_copy(const struct ary_index *index, uint32_t handle,
 				  struct ary_entry *out)
 {
@@ -76,7 +77,8 @@ static inline void ary_index_copy(const struct ary_index *index, uint32_t handle
 	out->expiry = timer.expiry;
 }
 
-/* Copies the entry HANDLE, whose key is KEY, under the read lock of its stripe. */
+/* Copies the index entry with HANDLE, whose key is KEY, to OUT. Takes the read lock of the key's
+ * hash table stripe for the copy. */
 void ary_index_read(struct ary_index *index, uint32_t handle, struct ary_bytes key,
 		    struct ary_entry *out);
 
@@ -85,8 +87,8 @@ void ary_index_read(struct ary_index *index, uint32_t handle, struct ary_bytes k
 ARY_MUST_CHECK bool ary_index_resize(struct ary_index *index, struct ary_stripe *stripe,
 				     uint32_t capacity);
 
-/* Collects HANDLE, whose key KEY is new, during a bulk load. If memory runs out, drops all
- * collected keys. */
+/* During a bulk load, adds the new entry HANDLE, whose key is KEY, to the keys that will be sorted
+ * to build the tree. If memory runs out, drops all collected keys and stops collecting. */
 void ary_bulk_keys_add(struct ary_bulk_keys *gather, uint32_t handle, struct ary_bytes key);
 
 /* Frees the collected keys, and stops collecting. Called when a key is removed during a bulk load,

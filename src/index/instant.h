@@ -14,7 +14,7 @@ enum ary_clock {
 	ARY_CLOCKS,
 };
 
-/* A point in time, in milliseconds by each clock. */
+/* One point in time, as a reading in milliseconds of each of the clocks above. */
 struct ary_instant {
 	uint64_t ms[ARY_CLOCKS];
 };

@@ -18,7 +18,8 @@ enum {
 	/* Up to this many items, insertion sort is faster than a radix pass. */
 	SMALL_ITEMS = 40,
 	PREFETCH_ITEMS = 16,
-	/* Below this many items, the sort ends before a second thread would have started. */
+	/* Fewer items than this are sorted by one thread: the sort would end before a second thread
+	 * had started. */
 	HALVES_ITEMS_MIN = 1 << 16,
 };
 
@@ -26,7 +27,9 @@ struct group {
 	struct ary_sort_item *items;
 	size_t count;
 	size_t depth;
-	uint16_t diff; /* the bit position where its lowest key differs from the key before it */
+	/* the first bit position at which the group's lowest key differs from the preceding key in
+	 * sort order */
+	uint16_t diff;
 };
 
 /* Big-endian load. Not a loop, because gcc would not turn that into a single load. */
@@ -121,9 +124,10 @@ static void distribute(struct ary_sort_item *items, size_t count, unsigned shift
 	}
 }
 
-/* One radix pass on 8 bits of the items' words, from the highest bit in which any words differ. The
- * digit is not aligned to bytes, because keys with a small alphabet use only some bits of each
- * byte. False: all words are equal. *SHIFT_OUT: how many lower bits are left to sort by. */
+/* One radix sort pass over the `word` (8 key bytes) of each of ITEMS. It sorts by 8 bits, starting
+ * at the highest bit in which any two words differ. These bits need not be byte-aligned, because
+ * keys with a small alphabet use only some bits of each byte. Sets *SHIFT_OUT to the number of
+ * lower bits that are left to sort by. Returns false if all words are equal. */
 static bool distribute_highest(struct ary_sort_item *items, size_t count, size_t ends_out[DIGITS],
 			       unsigned *shift_out)
 {
@@ -171,9 +175,9 @@ static uint16_t diff_of(size_t depth, uint64_t a, uint64_t b)
 	return position < ARY_RUN_UNKNOWN ? (uint16_t)position : ARY_RUN_UNKNOWN;
 }
 
-/* All items of TIES have the same `word` (8 key bytes). Moves the keys that have no bytes after
- * that word to the front, the shorter ones first. Returns the longer keys, as the group to sort
- * next. */
+/* All items of TIES have the same `word`, which holds 8 bytes of their keys. Moves the keys that
+ * end within these 8 bytes to the front, the shorter ones first. Returns the remaining keys, as the
+ * group to sort next. */
 static struct group sort_short_keys(struct group ties)
 {
 	struct ary_sort_item *items = ties.items;
@@ -190,8 +194,8 @@ static struct group sort_short_keys(struct group ties)
 	}
 	for (size_t i = 0; i < ended; i++) {
 		items[i].diff = ties.diff;
-		/* A placeholder: fix_diffs computes the next item's `diff` from the size of this
-		 * key. */
+		/* The next item's `diff` depends on the size of this key. Leave it unknown;
+		 * fix_diffs computes it after the sort. */
 		ties.diff = ARY_RUN_UNKNOWN;
 	}
 	return (struct group){items + ended, ties.count - ended, depth, ties.diff};
@@ -199,9 +203,9 @@ static struct group sort_short_keys(struct group ties)
 
 static void sort_group(const struct ary_arena *arena, struct group group);
 
-/* GROUP is already sorted by `word` (8 key bytes). Sorts each subgroup of equal words by the later
- * bytes. The largest subgroup is returned instead, for the caller's loop. So the recursion depth is
- * logarithmic. */
+/* GROUP is already sorted by `word`, 8 bytes of each key. Sorts each subgroup with the same `word`
+ * by the later key bytes, except the largest subgroup. Returns that one for the caller's loop to
+ * sort, so that the recursion depth is logarithmic. */
 /* NOLINTNEXTLINE(misc-no-recursion): no deeper than that */
 static struct group sort_ties(const struct ary_arena *arena, struct group group)
 {
@@ -233,7 +237,7 @@ static struct group sort_ties(const struct ary_arena *arena, struct group group)
 	return largest;
 }
 
-/* Sorts GROUP, whose items already have their 8 key bytes in `word`. */
+/* Sorts GROUP. The `word` of each item must already hold the next 8 bytes of its key. */
 /* NOLINTNEXTLINE(misc-no-recursion): no deeper than sort_ties says */
 static void sort_loaded(const struct ary_arena *arena, struct group group)
 {
@@ -294,8 +298,9 @@ static size_t split_of(const size_t ends[DIGITS], size_t count)
 	return ends[digit] < count || digit == 0 ? ends[digit] : ends[digit - 1];
 }
 
-/* The bit position at which the greatest key of the first LESSER items differs from the least key
- * of the rest. */
+/* ITEMS has two partitions, and the lower one has LESSER items. Returns the position of the first
+ * bit in which the greatest key of the lower partition differs from the least key of the upper
+ * one. */
 static uint16_t diff_between(const struct ary_sort_item *items, size_t lesser, size_t count)
 {
 	uint64_t last = 0;
@@ -326,8 +331,9 @@ static void sort_in_halves(const struct ary_arena *arena, struct ary_sort_item *
 	do_both(halves, sort_half);
 }
 
-/* Corrects `diff` where the previous key is a prefix of an item's key. The two keys differ where
- * the shorter one ends, but its zero padding may have made the sort compute a later position. */
+/* Corrects an item's `diff`, the first bit position where its key differs from the previous key, if
+ * the previous key is a prefix of it. The two differ where the shorter key ends. But the sort pads
+ * keys with zeros, and so may have computed a later position. */
 static void fix_diffs(struct ary_sort_item *items, size_t count)
 {
 	for (size_t i = 1; i < count; i++) {

@@ -21,7 +21,7 @@ struct ary_sort_item {
 	uint16_t diff; /* first bit position where the key differs from the previous one */
 };
 
-/* Prepares ITEM for ary_sort_items: HANDLE, whose key is KEY. */
+/* Fills ITEM for ary_sort_items, so that it stands for the index entry HANDLE with the key KEY. */
 void ary_sort_fill(struct ary_sort_item *item, uint32_t handle, struct ary_bytes key);
 
 /* Prepares COUNT ITEMS for ary_sort_items. Their `handle` must be set; the keys are read from

@@ -10,7 +10,8 @@
  * some 10,000 keys, which take less than 100 us. */
 enum { COUNTED_LEAVES = 512 };
 
-/* The last leaf below node HANDLE, which is LEVELS above the leaves. */
+/* Returns the last leaf in the subtree of node HANDLE. LEVELS is that node's height above the
+ * leaves. */
 static const struct ary_leaf *last_leaf(const struct ary_tree *tree, uint32_t handle,
 					uint32_t levels)
 {
@@ -26,7 +27,7 @@ static const struct ary_leaf *last_leaf(const struct ary_tree *tree, uint32_t ha
 static const struct ary_leaf *leaf_before(const struct ary_tree *tree, struct ary_bytes key)
 {
 	uint32_t handle = tree->root;
-	uint32_t before = 0; /* the lowest subtree to the left of the search path */
+	uint32_t before = 0; /* the subtree directly to the left of the search path */
 	uint32_t levels = 0; /* the height of `before` above the leaves */
 	size_t shared = 0;
 
@@ -54,7 +55,8 @@ static struct ary_cursor seek_back(const struct ary_tree *tree, struct ary_bytes
 	return (struct ary_cursor){leaf, leaf->run.count};
 }
 
-/* Returns the handle before CURSOR, and moves CURSOR back to it; 0 before the first key. */
+/* Moves CURSOR back by one key, and returns the handle of that key. Returns 0 if there is no
+ * earlier key. */
 static uint32_t previous(const struct ary_tree *tree, struct ary_cursor *cursor)
 {
 	const struct ary_leaf *leaf = cursor->leaf;
@@ -91,7 +93,8 @@ static uint64_t count_keys(const struct ary_tree *tree, struct ary_cursor *curso
 	return count;
 }
 
-/* Whether KEY is within the bound at which a scan of RANGE ends: `to`, or `from` in reverse. */
+/* Whether a scan of RANGE has not yet passed its end at KEY. The end is `to`, or `from` for a
+ * reverse scan. */
 static bool is_within(const struct ary_key_range *range, struct ary_bytes key)
 {
 	int order;
@@ -154,7 +157,8 @@ enum ary_status ary_index_count_some(struct ary_index *index, const struct ary_k
 		counted = count_keys(&index->tree, &cursor, &end);
 		handle = ary_tree_next(&index->tree, &cursor);
 	}
-	/* RANGE may borrow from FROM, so it must not be used after this. */
+	/* RANGE must not be used from here on: it may point into the buffer FROM, which is
+	 * overwritten now. */
 	from->size = 0;
 	if (handle != 0)
 		fits = ary_buf_append(from, ary_blob_key(&index->arena, handle));

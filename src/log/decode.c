@@ -23,10 +23,10 @@ struct cursor {
 
 /* How a string is encoded in the line. */
 enum kind {
-	PLAIN, /* without escapes: the bytes are the text */
+	PLAIN, /* a JSON string without escapes, which needs no decoding */
 	ESCAPED,
 	BASE64,
-	HEX, /* a sha256 */
+	HEX, /* hexadecimal digits; used for a SHA-256 digest */
 };
 
 /* A string without its quotes, as it is in the line. */
@@ -128,11 +128,11 @@ static bool close_string(struct cursor *cursor, size_t size, struct text *out)
 	return skip(cursor, size + 1);
 }
 
-/* Parses a string after its opening quote, including its closing quote. For a string without
- * escapes, one pass finds the end and validates the UTF-8.
- * IS_LAST: the string is the last field before the checksum. If it has escapes, it is assumed to
- * end there, which saves a search. If it ends earlier, ary_json_string_unescape fails on the
- * quote. */
+/* Parses a JSON string whose opening quote is already consumed, and consumes its closing quote. For
+ * a string without escapes, one pass finds the end and validates the UTF-8.
+ * IS_LAST says that the string is the last field before the checksum. Such a string with escapes is
+ * assumed to reach up to the checksum, which saves the search for its end. If the assumption is
+ * wrong, ary_json_string_unescape later fails on the unescaped quote. */
 static bool take_text(struct cursor *cursor, bool is_last, struct text *out)
 {
 	struct ary_bytes rest = rest_of(cursor);
@@ -142,8 +142,8 @@ static bool take_text(struct cursor *cursor, bool is_last, struct text *out)
 		return close_string(cursor, plain, out);
 	rest = ary_bytes_skip(rest, plain);
 	rest.size = is_last ? rest.size - 1 : ary_json_string_span(rest);
-	/* A BASE64 or HEX string must have no escapes. It keeps its kind, so that its decoder fails
-	 * on the backslash. */
+	/* The string has a backslash, which is invalid in a BASE64 or HEX string. Such a string
+	 * keeps its `kind`, so that its decoder later rejects the backslash. */
 	if (out->kind == PLAIN)
 		out->kind = ESCAPED;
 	/* Escapes are ASCII, so validating the raw text also validates the decoded text. */
@@ -214,8 +214,8 @@ static bool take_by(struct cursor *cursor, struct parts *out)
 	return true;
 }
 
-/* Whether the string at the front of REST is closed by the last byte of REST, which is a quote. If
- * it is closed earlier, more fields follow the value, and they must be parsed. */
+/* Whether all of REST is the remainder of one JSON string, so that its closing quote is the last
+ * byte of REST. If the string ends earlier, more fields follow it, and they must be parsed. */
 static bool is_one_string(struct ary_bytes rest)
 {
 	return memchr(rest.data, '"', rest.size) == rest.data + rest.size - 1 ||
@@ -239,8 +239,8 @@ static bool take_value(struct cursor *cursor, bool with_value, struct parts *out
 	cursor->at = cursor->end;
 	if (!with_value)
 		return is_one_string(rest);
-	/* Assume that the string ends with the line. Otherwise ary_base64_decode fails on a
-	 * quote. */
+	/* Assume, without checking, that the base64 string is the line's last field. If it is not,
+	 * the text contains a quote, and ary_base64_decode rejects it later. */
 	out->value = (struct text){{rest.data, rest.size - 1}, BASE64};
 	return true;
 }
@@ -268,7 +268,8 @@ static bool take_set(struct cursor *cursor, bool with_value, struct parts *out)
 	out->record.op = ARY_OP_SET;
 	if (!take_key(cursor, out))
 		return false;
-	/* Fast path: most records have no attributes, and one comparison then replaces six. */
+	/* Fast path: in most records the value follows the key directly. One comparison then saves
+	 * the checks for all optional fields. */
 	if (FOLLOWS(cursor, ",\"value"))
 		return take_value(cursor, with_value, out);
 	if (!take_attributes(cursor, out) || !take_prev(cursor, out) || !take_by(cursor, out) ||
@@ -472,8 +473,8 @@ static bool are_plain(const struct parts *parts)
 
 #define KEEP_RAW(name, bytes_max) parts->record.attributes.name = parts->name.raw;
 
-/* Fast path of resolve_parts: no string needs decoding, so the record borrows them from the
- * line. */
+/* Fast path of resolve_parts, for a line whose strings (in PARTS) have no escapes and no base64.
+ * The record then borrows the strings from the line. */
 static enum ary_status resolve_plain(struct parts *parts)
 {
 	parts->record.key = parts->key.raw;
@@ -486,8 +487,9 @@ static enum ary_status resolve_plain(struct parts *parts)
 #define TEXT_OF(name, bytes_max) &parts->name,
 #define VIEW_OF(name, bytes_max) &record->attributes.name,
 
-/* Decodes the strings of PARTS into its record. All memory is reserved first, because SCRATCH must
- * not move while views borrow from it. */
+/* Decodes (unescapes) the strings of a parsed line, PARTS, into `parts->record`. The decoded bytes
+ * go to SCRATCH. All its memory is reserved first, because it must not move once the record points
+ * into it. */
 static enum ary_status resolve_parts(struct parts *parts, struct ary_buf *scratch)
 {
 	struct ary_record *record = &parts->record;

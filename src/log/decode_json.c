@@ -70,7 +70,7 @@ static enum ary_status parse(struct ary_bytes text, size_t flags, struct ary_fie
 
 enum ary_status ary_fields_parse(struct ary_bytes line, struct ary_fields *fields, json_t **out)
 {
-	json_error_t error = {.line = 0}; /* jansson does not set it if memory runs out */
+	json_error_t error = {.line = 0}; /* jansson leaves `error` unset if memory runs out */
 
 	/* A newline always ends a line, even if JSON would allow it as space. */
 	if (memchr(line.data, '\n', line.size - 1) != NULL)
@@ -106,7 +106,7 @@ enum ary_status ary_fields_number(const struct ary_fields *fields, const char *n
 	/* Accept reals, too: some programs write 1763796000000 as 1.763796e12, or add ".0". */
 	if (!json_is_number(field))
 		return ary_fields_refuse(fields, name, "is not a whole number");
-	/* A double is exact up to ARY_SEQ_MAX, and no larger number is rounded down to it. */
+	/* A double suffices: it is exact up to ARY_SEQ_MAX, and larger numbers stay above that. */
 	double number = json_number_value(field);
 	if (number < (double)min || number > (double)ARY_SEQ_MAX)
 		return ary_fields_refuse(fields, name, "is out of range");
@@ -157,7 +157,7 @@ static enum ary_status read_by(const struct ary_fields *fields, struct ary_bytes
 	return status;
 }
 
-/* Reads the string NAME, printable ASCII of at most BYTES_MAX, and copies it to `scratch`. */
+/* Copies the string field NAME to `scratch`. It must be printable ASCII, at most BYTES_MAX long. */
 static enum ary_status read_word(const struct ary_fields *fields, const char *name,
 				 size_t bytes_max, struct ary_bytes *out)
 {
@@ -213,7 +213,7 @@ enum ary_status ary_fields_bytes(const struct ary_fields *fields, struct ary_fie
 	return ARY_OK;
 }
 
-/* Adds one member of `meta` to the object that begins at START. */
+/* Appends the metadata pair NAME, TEXT to the JSON object at offset START of `scratch`. */
 static enum ary_status read_member(const struct ary_fields *fields, size_t start, const char *name,
 				   const json_t *text)
 {
@@ -288,7 +288,7 @@ static enum ary_status read_value(const struct ary_fields *fields, bool with_val
 	return with_value ? ary_fields_bytes(fields, ary_field_value, out) : check_value(fields);
 }
 
-/* Reads the member `parts`, and checks that there is no value as well. */
+/* Reads `parts`, the JSON member that describes a large value. Fails if there is a value too. */
 static enum ary_status read_large(const struct ary_fields *fields, struct ary_record_large *out)
 {
 	struct ary_fields inner = *fields;

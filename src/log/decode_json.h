@@ -36,8 +36,9 @@ struct ary_field_names {
 extern const struct ary_field_names ary_field_key;
 extern const struct ary_field_names ary_field_value;
 
-/* Parses TEXT as jansson's json_loadb does. Returns owned, or NULL. Use this instead of json_loadb:
- * jansson reads out of bounds if an allocation fails within a string and a later one succeeds. */
+/* Parses TEXT as jansson's json_loadb does. Returns the value, which the caller owns, or NULL on
+ * failure. Use this instead of json_loadb, which reads out of bounds if one allocation fails while
+ * it parses a string, and a later allocation succeeds. */
 json_t *ary_fields_load(struct ary_bytes text, size_t flags, json_error_t *error);
 
 /* Parses LINE and makes it the `object` of FIELDS. *OUT is the same object; returns owned
@@ -52,29 +53,31 @@ ARY_MUST_CHECK enum ary_status ary_fields_parse_first(struct ary_bytes text,
 						      struct ary_fields *fields, json_t **out,
 						      size_t *size_out);
 
-/* Fills `err` with the field NAME and the reason WHY, and returns CORRUPT. */
+/* Reports that the field NAME is invalid for the reason WHY: fills `fields->err`, and returns
+ * CORRUPT. */
 enum ary_status ary_fields_refuse(const struct ary_fields *fields, const char *name,
 				  const char *why);
 
 bool ary_fields_has(const struct ary_fields *fields, const char *name);
 
-/* Reads the number NAME, which must be at least MIN and at most ARY_SEQ_MAX. */
+/* Reads the numeric field NAME, which must be at least MIN and at most ARY_SEQ_MAX. */
 ARY_MUST_CHECK enum ary_status ary_fields_number(const struct ary_fields *fields, const char *name,
 						 uint64_t min, uint64_t *out);
 
-/* Reads the string NAME; returns borrowed until the object is released. */
+/* Reads the string field NAME into *OUT, which is valid until the JSON object is released. */
 ARY_MUST_CHECK enum ary_status ary_fields_string(const struct ary_fields *fields, const char *name,
 						 struct ary_bytes *out);
 
-/* Reads a key or a value, decodes it and copies it to `scratch`. The line must have exactly one of
- * the two fields in NAMES. */
+/* Reads a key or a value from the JSON line, and decodes it into the buffer `scratch` of FIELDS.
+ * NAMES has the names of its text field and of its base64 field. The line must have exactly one of
+ * the two. */
 ARY_MUST_CHECK enum ary_status ary_fields_bytes(const struct ary_fields *fields,
 						struct ary_field_names names,
 						struct ary_bytes *out);
 
-/* Reads the attributes of a Set (`type`, `encoding`, `expires`, `meta` and `sha256`, all optional),
- * and then its value, or `parts` instead. Without WITH_VALUE it only checks that there is a value.
- * It does not check that the upload in `parts` began before the Set. */
+/* Reads the attributes of a Set (`type`, `encoding`, `expires`, `meta` and `sha256`, all optional).
+ * Then reads its value, or for a large value the field `parts`. If WITH_VALUE is false, only checks
+ * that there is a value. Does not check that the upload in `parts` began before the Set. */
 ARY_MUST_CHECK enum ary_status ary_fields_content(const struct ary_fields *fields, bool with_value,
 						  struct ary_record *out);
 

@@ -107,7 +107,8 @@ static uint8_t *put_number_field(uint8_t *out, const char *name, uint64_t number
 	return put_number(put_text(out, name), number);
 }
 
-/* Clamps TIME_MS to ARY_SEQ_MAX: the host's clock may be wrong, but the line must stay readable. */
+/* Clamps TIME_MS to ARY_SEQ_MAX, the largest number that a line may have. So the line can be
+ * decoded even if the host's clock is wrong. */
 static uint8_t *put_time_field(uint8_t *out, const char *name, uint64_t time_ms)
 {
 	return put_number_field(out, name, time_ms < ARY_SEQ_MAX ? time_ms : ARY_SEQ_MAX);
@@ -120,7 +121,8 @@ static uint8_t *put_text_field(uint8_t *out, const char *name, struct ary_bytes 
 	return out;
 }
 
-/* Writes NAME, BYTES in base64, and the closing quote. NAME includes the opening quote. */
+/* Writes a JSON field whose value is BYTES in base64. NAME is all text before the value, including
+ * the value's opening quote. */
 static uint8_t *put_base64_field(uint8_t *out, const char *name, struct ary_bytes bytes)
 {
 	out = put_text(out, name);
@@ -130,7 +132,8 @@ static uint8_t *put_base64_field(uint8_t *out, const char *name, struct ary_byte
 	return out;
 }
 
-/* Writes NAME and BYTES as a JSON string. NULL: BYTES are not UTF-8, or contain U+0000. */
+/* Writes the text NAME to OUT, then BYTES as the content of a JSON string, then the closing quote.
+ * Returns the end of the output, or NULL if BYTES are not UTF-8 or contain U+0000. */
 static inline uint8_t *try_text_field(uint8_t *out, const char *name, struct ary_bytes bytes)
 {
 	out = ary_json_string_try_escape(bytes, put_text(out, name));
@@ -391,7 +394,8 @@ static uint8_t *put_line(uint8_t *line, const struct ary_record *record)
 
 static uint64_t value_bytes_max(uint64_t size)
 {
-	/* The worst case for one byte is four bytes in base64, and six as an escape. */
+	/* A longer value is always written in base64. Otherwise each byte takes at most six bytes:
+	 * six as a JSON escape, or up to four in base64. */
 	if (size > ARY_RECORD_TEXT_VALUE_BYTES_MAX)
 		return size / 3 * 4 + 4;
 	return size * ARY_JSON_ESCAPE_BYTES_MAX;

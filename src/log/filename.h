@@ -41,11 +41,12 @@ enum ary_filename_kind {
  * FOREIGN, such as "7", "3.log.log", "07.log", "-1.log", or a number above ARY_SEQ_MAX. */
 enum ary_filename_kind ary_filename_parse(const char *name, uint64_t *number_out);
 
-/* Writes the file name of segment NUMBER, or its temporary name. */
+/* These two functions write the file name of segment NUMBER to OUT: its final name, or its
+ * temporary one. */
 void ary_filename_segment(uint64_t number, char out[ARY_FILENAME_BYTES]);
 void ary_filename_temporary(uint64_t number, char out[ARY_FILENAME_BYTES]);
 
-/* Writes the name of an archive file. */
+/* Writes the name of the archive file with SEQ and ID to OUT: `SEQ-ID.log`. */
 void ary_filename_archive(uint64_t seq, uint32_t id, char out[ARY_FILENAME_BYTES]);
 
 /* Writes the name of the key index (store/history/key_index.h) of FILE, which is a segment or an

@@ -54,8 +54,9 @@ bool ary_json_string_valid(struct ary_bytes bytes)
 	return ary_utf8_span(bytes, ARY_STOPS_NUL) == bytes.size;
 }
 
-/* Copies 16-byte chunks of PASS as long as they have no quote, backslash or control character.
- * Returns the end of the range that the caller must then process byte by byte. */
+/* Copies input of PASS to its output in 16-byte chunks, as long as they have no quote, backslash or
+ * control character. Returns the end of the input range that the caller must then process byte by
+ * byte. */
 static inline const uint8_t *copy_plain(struct ary_simd_pass *pass)
 {
 	struct ary_simd_pass own = *pass;
@@ -67,8 +68,8 @@ static inline const uint8_t *copy_plain(struct ary_simd_pass *pass)
 	}
 	pass->at = own.at;
 	pass->out = own.out;
-	/* With SIMD, the caller processes a whole block, so that the SIMD kernel does not retry the
-	 * block that it could not handle. */
+	/* With SIMD, the caller's byte-by-byte range is a whole SIMD block. Otherwise the SIMD
+	 * kernel would try again on the bytes that it has just failed to handle. */
 	size_t size = ARY_CPU_HAS(ARY_CPU_VECTORS) ? ARY_SIMD_BLOCK_BYTES : ARY_CHUNK_BYTES;
 
 	return (size_t)(pass->end - pass->at) > size ? pass->at + size : pass->end;
@@ -157,7 +158,7 @@ uint8_t *ary_json_string_try_escape(struct ary_bytes bytes, uint8_t *out)
 	return ary_json_string_escape(rest, out + plain);
 }
 
-/* Reads four hexadecimal digits. */
+/* Reads the four hexadecimal digits of a \u escape into *OUT. */
 static bool read_unit(struct ary_simd_pass *reader, uint32_t *out)
 {
 	uint32_t unit = 0;
@@ -175,7 +176,8 @@ static bool read_unit(struct ary_simd_pass *reader, uint32_t *out)
 	return true;
 }
 
-/* Writes CODE as UTF-8, which is never longer than its escape. */
+/* Writes the code point CODE as UTF-8 at OUT, and returns the position after it. The UTF-8 is never
+ * longer than the JSON escape that it replaces. */
 static uint8_t *put_utf8(uint32_t code, uint8_t *out)
 {
 	if (code < 0x80) {

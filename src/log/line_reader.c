@@ -16,7 +16,8 @@ enum { CHUNK_BYTES = 256 * 1024 };
  * usually at the very end of the file. */
 enum { END_BYTES = 4096 };
 
-/* Reads SIZE bytes at OFFSET, which are within the file, to position AT of the window. */
+/* Reads SIZE bytes at file OFFSET to position AT of READER's buffer. The bytes must be within the
+ * file. */
 static enum ary_status read_into_window(struct ary_line_reader *reader, uint64_t offset, size_t at,
 					size_t size, struct ary_error *err)
 {
@@ -37,7 +38,7 @@ static enum ary_status read_into_window(struct ary_line_reader *reader, uint64_t
 static enum ary_status find_end_of_lines(struct ary_line_reader *reader, struct ary_error *err)
 {
 	uint64_t end = reader->file_bytes;
-	size_t length = 0; /* of the last block, without its trailing newlines */
+	size_t length = 0; /* the size of the block read last, without its trailing newlines */
 
 	while (end > reader->data_offset && length == 0) {
 		uint64_t left = end - reader->data_offset;
@@ -111,8 +112,9 @@ void ary_line_reader_close(struct ary_line_reader *reader)
 	free(reader->data);
 }
 
-/* Moves the unread bytes to the front of the window, and doubles the window if they fill more than
- * half of it. LONG lines are discarded, so the window stays within twice the longest valid line. */
+/* Moves the unread bytes to the front of the read buffer, and doubles the buffer if they fill more
+ * than half of it. Lines that are too long (ARY_LINE_LONG) are discarded, so the buffer stays
+ * within twice the longest valid line. */
 static enum ary_status make_room(struct ary_line_reader *reader, struct ary_error *err)
 {
 	size_t rest = reader->size - reader->start;

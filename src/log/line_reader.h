@@ -17,7 +17,7 @@
 #include "env/env.h"
 
 enum ary_line_kind {
-	ARY_LINE_WHOLE, /* with its newline */
+	ARY_LINE_WHOLE, /* a complete line, with its newline */
 	ARY_LINE_LONG,	/* longer than ARY_RECORD_LINE_BYTES_MAX */
 	ARY_LINE_CUT,	/* the file ends before a newline */
 	ARY_LINE_NONE,	/* end of file */
@@ -26,7 +26,8 @@ enum ary_line_kind {
 struct ary_line {
 	enum ary_line_kind kind;
 	uint64_t offset;
-	struct ary_bytes bytes; /* only of a WHOLE line; borrows until the next call */
+	/* set only for ARY_LINE_WHOLE; borrowed until the next line is read */
+	struct ary_bytes bytes;
 };
 
 /* A sliding window over the file. The bytes of `data` from `start` to `size` have not been returned

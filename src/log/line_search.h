@@ -25,10 +25,10 @@ ARY_MUST_CHECK enum ary_status ary_line_file_open(const struct ary_line_file *fi
 						  struct ary_line_reader *out,
 						  struct ary_error *err);
 
-/* Sets *OUT to the offset from which to read the records after SEQ: a line shortly before the first
- * one with a greater seq. FILE need not have such a record. The search skips damaged lines; the
- * caller finds them when it reads on. IO, NO_MEMORY. WOULD_BLOCK on a page cache miss with
- * `is_cached_only`. */
+/* Finds where to start reading FILE to get the records after SEQ. Sets *OUT to the offset of a line
+ * shortly before the first record with a greater seq. FILE need not have such a record. The search
+ * skips damaged lines; the caller finds them when it reads on. Fails with IO or NO_MEMORY. If FILE
+ * has `is_cached_only`, a page cache miss fails with WOULD_BLOCK. */
 ARY_MUST_CHECK enum ary_status ary_line_search(const struct ary_line_file *file, uint64_t seq,
 					       uint64_t *out, struct ary_error *err);
 

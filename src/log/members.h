@@ -22,7 +22,8 @@ enum ary_member_role {
 	ARY_MEMBER_VOTER,   /* counts for the quorum */
 	ARY_MEMBER_STANDBY, /* gets all records, but does not vote */
 	ARY_MEMBER_SPARE,   /* gets no records yet, and does not vote */
-	/* a read replica: a standby that is never promoted. Earlier versions read it as STANDBY */
+	/* a read replica: gets all records, and never votes. Earlier versions of the program read
+	 * this role as STANDBY */
 	ARY_MEMBER_LEARNER,
 };
 

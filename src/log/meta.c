@@ -5,10 +5,11 @@
 
 #include "base/check.h"
 
-/* A member adds four quotes and a colon. The first one also adds the braces, any other a comma. */
+/* The JSON syntax around each member `"name":"value"` of the metadata: four quotes and a colon. The
+ * first member also needs the object's braces, and each later member a comma. */
 enum { MEMBER_FRAME_BYTES = 5, BRACES_BYTES = 2, COMMA_BYTES = 1 };
 
-/* One member, as it is in the text of an object. */
+/* One name and value of the metadata, as they stand in the text of its JSON object. */
 struct member {
 	struct ary_bytes name;
 	struct ary_bytes value; /* with quotes and backslashes still escaped */
@@ -105,7 +106,8 @@ size_t ary_meta_span(struct ary_bytes text)
 	begin(&cursor, text);
 	while (!take_byte(&cursor, '}')) {
 		struct ary_bytes before = member.name;
-		/* Only the first member has a brace before it, and only the others have a comma. */
+		/* In the JSON object, a brace must precede the first name, and a comma each later
+		 * name. */
 		if (count++ == ARY_META_NAMES_MAX ||
 		    (before.size > 0) == (cursor.at < cursor.end && *cursor.at == '{') ||
 		    !take_member(&cursor, &member) || ary_bytes_compare(before, member.name) >= 0)
@@ -147,7 +149,8 @@ bool ary_meta_next(struct ary_meta_cursor *cursor, struct ary_bytes *name_out,
 
 /* ---- Writing ---- */
 
-/* How many bytes MEMBER, whose value is not escaped yet, takes in the text. */
+/* How many bytes MEMBER, one name and value of the metadata, will take in the JSON text. The value
+ * in MEMBER is not escaped yet. */
 static size_t member_bytes(const struct member *member)
 {
 	struct ary_bytes value = member->value;
@@ -158,7 +161,8 @@ static size_t member_bytes(const struct member *member)
 	return size;
 }
 
-/* Writes MEMBER, whose value is not escaped yet. Returns the position after it. */
+/* Writes MEMBER, one name-value pair of the metadata, as JSON at OUT, and escapes its value.
+ * Returns the position after the written text. */
 static uint8_t *put_member(uint8_t *out, const struct member *member)
 {
 	struct ary_bytes name = member->name;
@@ -178,7 +182,8 @@ static uint8_t *put_member(uint8_t *out, const struct member *member)
 	return out;
 }
 
-/* As ary_bytes_compare, with the letters of NAME in lower case. */
+/* Compares the stored name PRESENT with NAME as ary_bytes_compare does, but converts NAME to lower
+ * case first. */
 static int compare_name(struct ary_bytes present, struct ary_bytes name)
 {
 	for (size_t i = 0; i < present.size && i < name.size; i++) {
@@ -189,8 +194,8 @@ static int compare_name(struct ary_bytes present, struct ary_bytes name)
 	return (present.size > name.size) - (present.size < name.size);
 }
 
-/* Finds where the member NAME belongs in OBJECT: the offset of the comma or brace that will follow
- * it. False: OBJECT has NAME already. */
+/* Finds where to insert the metadata name NAME into the sorted JSON OBJECT. Sets *OUT to the offset
+ * of the comma or brace that will follow the new pair. Returns false if OBJECT has NAME already. */
 static bool find_position(struct ary_bytes object, struct ary_bytes name, size_t *out)
 {
 	struct ary_meta_cursor cursor;
@@ -209,7 +214,8 @@ static bool find_position(struct ary_bytes object, struct ary_bytes name, size_t
 	return true;
 }
 
-/* Inserts MEMBER at OFFSET of the JSON object that begins at START of BUF. BUF has room for it. */
+/* Inserts MEMBER into the JSON object that begins at offset START of BUF. OFFSET is the position
+ * within that object. BUF must have room for MEMBER. */
 static void insert(struct ary_buf *buf, size_t start, size_t offset, const struct member *member)
 {
 	uint8_t *at = buf->data + start + offset;

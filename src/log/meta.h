@@ -34,11 +34,11 @@ ARY_MUST_CHECK enum ary_status ary_meta_add(struct ary_buf *buf, size_t start,
 /* The length of the canonical metadata object at the beginning of TEXT; 0: there is none. */
 size_t ary_meta_span(struct ary_bytes text);
 
-/* Whether TEXT is empty, or a canonical object from its first byte to its last. */
+/* Whether TEXT is valid metadata: either empty, or exactly one JSON object in canonical form. */
 bool ary_meta_valid(struct ary_bytes text);
 
-/* An iterator over the pairs of an object. Its fields are private. It must not move in memory
- * during the iteration. */
+/* An iterator over the name-value pairs of a metadata object. Its fields are private. It must not
+ * move in memory during the iteration, because a returned value may point into it. */
 struct ary_meta_cursor {
 	const uint8_t *at;
 	const uint8_t *end;
@@ -49,7 +49,8 @@ struct ary_meta_cursor {
  * ends. */
 void ary_meta_begin(struct ary_meta_cursor *cursor, struct ary_bytes text);
 
-/* The next name and its value; returns borrowed until the next call. False: there are no more. */
+/* Reads the next name and its value, which are valid until the next call. Returns false if there
+ * are no more. */
 bool ary_meta_next(struct ary_meta_cursor *cursor, struct ary_bytes *name_out,
 		   struct ary_bytes *value_out);
 

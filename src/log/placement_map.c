@@ -165,7 +165,8 @@ static int compare(const void *a, const void *b)
 	return ary_bytes_compare(left->prefix, right->prefix);
 }
 
-/* Reads all members of ROOT into MAP, which has room for them. */
+/* Reads the JSON object ROOT, with one placement for each prefix, into MAP, which has room for
+ * them. */
 static enum ary_status read_all(struct ary_fields *fields, json_t *root,
 				struct ary_placement_map *map)
 {
@@ -204,8 +205,8 @@ enum ary_status ary_placement_map_read(struct ary_bytes text, struct ary_placeme
 		return ary_fail(err, ARY_CORRUPT, "places are one object with at most %d members",
 				ARY_PLACEMENT_COUNT_MAX);
 	}
-	/* TEXT's size is enough for copies of all strings: each NUL takes the room of the
-	 * quotes. */
+	/* The size of TEXT is enough for copies of all its strings: a copy gains a NUL, but loses
+	 * its two quotes. */
 	map.all = ary_try_alloc_zeroed((json_object_size(root) + 1) * sizeof(*map.all));
 	if (map.all == NULL || !ary_buf_reserve(&map.text, text.size))
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory for places");
@@ -237,7 +238,7 @@ const struct ary_placement *ary_placement_map_find(const struct ary_placement_ma
 	return i > 0 ? &map->all[i - 1] : NULL;
 }
 
-/* ---- Steps ---- */
+/* ---- Migration steps ---- */
 
 bool ary_placement_is_map(struct ary_bytes key, struct ary_bytes value)
 {

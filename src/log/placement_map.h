@@ -16,8 +16,8 @@
 #include "base/bytes.h"
 #include "base/status.h"
 
-/* The key that holds the placement map. Each shard has its own value of this key, even if a prefix
- * of another shard matches it. */
+/* The key that holds the placement map. Each shard has its own value of this key, even if the key
+ * begins with a prefix that another shard owns. */
 #define ARY_PLACEMENT_KEY "aryavarth:places"
 /* The placement map of a store that is about to get its first placement. */
 #define ARY_PLACEMENT_MAP_EMPTY "{}"
@@ -30,8 +30,8 @@ enum ary_placement_state {
 	ARY_PLACEMENT_HERE,    /* this shard owns the prefix */
 	ARY_PLACEMENT_COPYING, /* the shard `at` owns the prefix, and is migrating it here */
 	ARY_PLACEMENT_AWAY,    /* the shard `at` owns the prefix */
-	/* the store is sharded but has lost its placement map. Key requests get 503
-	 * `place-unknown` */
+	/* the store is sharded but has lost its placement map. Requests for keys get a 503 with the
+	 * problem `place-unknown` */
 	ARY_PLACEMENT_UNKNOWN,
 };
 
@@ -41,8 +41,8 @@ struct ary_placement {
 	/* COPYING, AWAY: the owner's URL, without a trailing slash. A NUL follows it, which `size`
 	 * does not count. Otherwise empty */
 	struct ary_bytes at;
-	/* HERE: the URL of the shard that the prefix is migrating to, in the form of `at`; or
-	 * empty */
+	/* Only in state HERE: the URL of the shard that the prefix is migrating to, stored like
+	 * `at`. Empty if no migration is under way. */
 	struct ary_bytes to;
 	uint64_t move; /* the id of the last migration of the prefix; 0: there was none */
 	/* Progress of a migration, as a seq of the source shard.
@@ -91,22 +91,23 @@ const struct ary_placement *ary_placement_map_find(const struct ary_placement_ma
  * is not sharded, that key may hold user data. */
 bool ary_placement_is_map(struct ary_bytes key, struct ary_bytes value);
 
-/* A request to change the placement map: one step of a migration. ary_store_submit gets it in a Set
- * of ARY_PLACEMENT_KEY, with `durability` ALWAYS. The write fails with CONFLICT if the step is not
- * possible now. If its `seq` is then not 0, the target shard's copy is stale: keys with the prefix
- * have changed up to that seq. */
+/* A request to change the placement map: one step of a migration. It is passed to ary_store_submit
+ * as part of a Set of ARY_PLACEMENT_KEY, with `durability` ALWAYS. That write fails with CONFLICT
+ * if the step is not possible now. If the failed write's `seq` is not 0, the target shard's copy is
+ * behind: keys with the prefix have changed up to that seq. */
 struct ary_placement_step {
 	struct ary_placement placement; /* the requested new state (docs/PLACES.md) */
-	/* The JSON text of a whole map with `count` placements; borrowed. Used only to restore a
-	 * map that the store has lost. Otherwise `count` must be 1, and only `placement` is
-	 * used. */
+	/* The step as JSON text, with `count` placements; borrowed. Normally `count` must be 1, and
+	 * only `placement` is used. A step that restores a lost placement map has the whole map
+	 * here. */
 	struct ary_bytes all;
 	size_t count;
-	struct ary_placement_map map; /* the parsed step; `placement` borrows from it */
+	/* the step's JSON text, parsed as a map; `placement` borrows from it */
+	struct ary_placement_map map;
 };
 
-/* Parses TEXT as a step, which borrows TEXT until it is released. Fails as ary_placement_map_read
- * does, and with CORRUPT if TEXT names no prefix. */
+/* Parses TEXT as a migration step. *OUT borrows TEXT until *OUT is released. Fails as
+ * ary_placement_map_read does, and with CORRUPT if TEXT names no prefix. */
 ARY_MUST_CHECK enum ary_status ary_placement_step_read(struct ary_bytes text,
 						       struct ary_placement_step *out,
 						       struct ary_error *err);

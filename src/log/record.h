@@ -32,8 +32,8 @@ enum {
 	ARY_RECORD_LINE_BYTES_MAX = 8 * 1024 * 1024,
 	/* Values longer than this are written as base64 even if they are text. */
 	ARY_RECORD_TEXT_VALUE_BYTES_MAX = 64 * 1024,
-	/* A large value is split into Part records: the largest size of a part, and the most
-	 * parts. */
+	/* Limits for a large value, which is split into Part records: the size of one part, and the
+	 * number of parts. */
 	ARY_RECORD_PART_BYTES_MAX = 1024 * 1024,
 	ARY_RECORD_PARTS_MAX = 65536,
 	/* Content types and codings longer than this are refused. */
@@ -62,11 +62,13 @@ enum ary_op {
 	 * lower segments are obsolete */
 	ARY_OP_BASE,
 	ARY_OP_SEAL, /* last line of a sealed (complete, immutable) segment */
-	/* no data: records an open or a clean close of the store, a jump of the seq, the Raft
-	 * commit index, or only a time */
+	/* A record without data. It notes one of these: that the store was opened, that it was
+	 * closed cleanly, a seq jump, the Raft commit index, or just a time. */
 	ARY_OP_MARK,
-	ARY_OP_MERGE, /* first line of a merged segment; those below `base` are still needed */
-	ARY_OP_PART,  /* a chunk of a large value; garbage unless a Set refers to it */
+	/* first line of a segment that compaction merged from the segments `base` to `log`. Unlike
+	 * after a Base record, the segments below `base` are still needed */
+	ARY_OP_MERGE,
+	ARY_OP_PART, /* a chunk of a large value; garbage unless a Set refers to it */
 	/* Only in a replicated store: */
 	ARY_OP_TERM,	  /* a new Raft term and leader; aborts unfinished uploads */
 	ARY_OP_MEMBERS,	  /* the Raft configuration from here on */
@@ -124,7 +126,7 @@ void ary_attributes_texts(struct ary_attributes *attributes,
 /* The total size of the byte-string fields of ATTRIBUTES. */
 size_t ary_attributes_size(const struct ary_attributes *attributes);
 
-/* Checks that a record can store ATTRIBUTES. INVALID, TOO_LARGE. */
+/* Checks that a record can store ATTRIBUTES. Fails with INVALID or TOO_LARGE if it cannot. */
 ARY_MUST_CHECK enum ary_status ary_attributes_check(const struct ary_attributes *attributes,
 						    struct ary_error *err);
 
@@ -138,16 +140,16 @@ struct ary_archive_ref {
 /* The fields of a Seal that describe the archive, the files that keep the records dropped by
  * compaction (docs/FORMAT.md, "History"). */
 struct ary_record_archive {
-	/* Seal of a merged segment: whether `since` and `since_ms` are present. The history is
-	 * complete after the seq `since`, whose record has the time `since_ms` */
+	/* Only in the Seal of a merged segment: whether `since` and `since_ms` are present. `since`
+	 * is the history horizon: all later changes are known. `since_ms` is its time. */
 	bool has_since;
 	uint64_t since;
 	uint64_t since_ms;
-	/* Seal of a merged segment: the newest archive file. Seal of an archive file: the previous
-	 * archive file */
+	/* In the Seal of a merged segment: the newest archive file. In the Seal of an archive file:
+	 * the archive file before it. */
 	struct ary_archive_ref newest;
-	/* Seal of an archive file: the size of all segments before the compaction that wrote it; 0:
-	 * absent */
+	/* Only in the Seal of an archive file: the total size of the segments before the compaction
+	 * that wrote the file. 0: the field is absent. */
 	uint64_t log_bytes;
 };
 
@@ -163,8 +165,8 @@ struct ary_record {
 	uint64_t upload; /* Part, Drop: the upload's id, which is the seq of its first part */
 	uint64_t part;	 /* Part: its index in the upload, from 0 */
 	struct ary_attributes attributes; /* of a Set's value */
-	/* Set, Rm: seq of the record that it replaced; 0: none, or absent. Expire: seq of the Set
-	 * whose value expired */
+	/* Set, Rm: seq of the key's record that this one replaces; 0: none, or not recorded.
+	 * Expire: seq of the Set whose value expired */
 	uint64_t prev;
 	struct ary_bytes by; /* Set, Rm: name of the access token that wrote it, or empty */
 	/* Set, Rm: the seq of the last record of its atomic batch, which may be its own; 0: not in
@@ -174,15 +176,17 @@ struct ary_record {
 	uint64_t durable_bytes; /* bytes of this segment that were fsynced before this record */
 	uint64_t log;		/* Log, Base, Merge: the number of the segment */
 	uint64_t version;	/* Log, Base, Merge: one of ARY_FORMAT_VERSION... */
-	/* Term: the new Raft term. Log, in a cluster: the term of the previous record */
+	/* In a Term record: the new Raft term. In a cluster's Log record: the term of the previous
+	 * record */
 	uint64_t term;
-	struct ary_bytes members; /* Members: the JSON array of members.h */
-	uint64_t base;		  /* Base, Merge: the lowest segment that was merged */
-	/* Base, Merge: compaction has dropped from this segment every Set that was overwritten or
-	 * removed up to this seq; 0: absent */
+	/* Members: the Raft configuration as a JSON array; see members.h */
+	struct ary_bytes members;
+	uint64_t base; /* Base, Merge: the lowest segment that was merged */
+	/* Base, Merge: this segment has no Set that was overwritten or removed at this seq or
+	 * before. 0 if the record lacks this field */
 	uint64_t cleaned;
-	/* Base, Merge: how many merged segments the store has ever written, including this one. 0:
-	 * this field and `others` are absent */
+	/* Base, Merge: how many merged segments the store has ever written, including this one. 0
+	 * if the record has neither `merges` nor `others` */
 	uint64_t merges;
 	/* Base, Merge: a fingerprint of all other merged segments that were in use, to detect an
 	 * inconsistent copy of the folder. It is the CRC-32C of the checksum digits of their first
@@ -190,11 +194,11 @@ struct ary_record {
 	uint64_t others;
 	uint64_t lines;	     /* Seal: how many lines come before it in this file */
 	bool has_purged_seq; /* Seal: whether `purged_seq` is present */
-	/* Seal ("forgotten" on disk): the highest seq of a tombstone that compaction has purged. A
-	 * change feed cannot resume from a lower seq. 0: none */
+	/* In a Seal record: the highest seq of a tombstone that compaction has purged; 0: none. A
+	 * change feed cannot resume from a lower seq. On disk, the field is called "forgotten". */
 	uint64_t purged_seq;
-	/* Seal of a merged segment: compaction may have dropped records because later ones, up to
-	 * this seq, superseded them. So the log must reach this seq. 0: absent */
+	/* In the Seal of a merged segment: the seq that the log must reach. The merge may have
+	 * dropped records because later records, up to this seq, superseded them. 0: absent */
 	uint64_t needs;
 	const struct ary_record_archive *archive; /* Seal: borrowed; NULL: no archive fields */
 	bool clean;	    /* Mark: everything before it was synced and the store was closed */
@@ -202,8 +206,8 @@ struct ary_record {
 	/* Mark, in a cluster: the Raft commit index. A quorum has all records up to this seq, and
 	 * they are never truncated */
 	uint64_t committed;
-	/* Log, and the Mark after an open of the store or a jump of the seq: the durability mode,
-	 * "always", "interval" or "never". Other Marks: empty */
+	/* The durability mode: "always", "interval" or "never". It is stated in a Log record, and
+	 * in the Mark that follows an open of the store or a seq jump. Empty in other Marks. */
 	struct ary_bytes durability;
 };
 
@@ -215,11 +219,11 @@ struct ary_record {
 ARY_MUST_CHECK enum ary_status ary_record_encode(const struct ary_record *record,
 						 struct ary_buf *out);
 
-/* An upper bound for the length of the line of RECORD, newline included. It depends only on the
- * sizes of RECORD's byte strings. */
+/* Returns an upper bound for the length of RECORD's encoded line, newline included. The bound
+ * depends only on the sizes of RECORD's byte strings. */
 uint64_t ary_record_line_bytes_max(const struct ary_record *record);
 
-/* Whether WORD is printable ASCII of at most BYTES_MAX. */
+/* Whether WORD is printable ASCII, and at most BYTES_MAX bytes long. */
 bool ary_record_word_valid(struct ary_bytes word, size_t bytes_max);
 
 /* Whether TYPE, a content type, content coding or durability mode, is printable ASCII of at most
@@ -234,8 +238,9 @@ bool ary_record_large_valid(const struct ary_record_large *large, uint64_t seq);
  * records are not replicated; each node writes its own. */
 bool ary_record_is_local(enum ary_op op);
 
-/* Returns the eight checksum digits of the intact LINE, as raw bytes. The digits of a merged
- * segment's first line serve as its fingerprint. */
+/* Returns the eight hexadecimal digits of the checksum in the intact LINE. They are not parsed:
+ * each byte of the result is one character. The digits of a merged segment's first line serve as
+ * the segment's fingerprint. */
 uint64_t ary_record_crc_digits(struct ary_bytes line);
 
 /* The size in bytes of part NUMBER (from 0) of the large value LARGE. */

@@ -20,8 +20,8 @@ enum ary_op ary_record_op_of(struct ary_bytes cmd);
  * another form. */
 bool ary_record_parse_sha256(struct ary_bytes digits, uint8_t *out);
 
-/* Whether `upload` and `part` of RECORD, a Part, are valid and fit its seq. Does not check its
- * value. */
+/* Whether the fields `upload` and `part` of RECORD, a Part, are valid. `upload` must be the seq of
+ * RECORD for part 0, and a lower seq for later parts. Does not check the value. */
 bool ary_record_part_valid(const struct ary_record *record);
 
 /* The slow path: decodes LINE with jansson, without verifying its checksum. Decodes the value only

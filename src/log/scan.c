@@ -20,9 +20,10 @@ struct scan {
 	struct ary_error *err;
 	struct ary_scan_report report;
 	uint64_t seq_floor; /* the next seq must be above this one */
-	/* batches up to this seq are checked. UINT64_MAX: a merged segment; no batch is checked */
+	/* The batches up to this seq have been checked for completeness. UINT64_MAX in a merged
+	 * segment, whose batches need not be complete. */
 	uint64_t batch_seq;
-	bool bad; /* the first pass ended at a line that is not intact */
+	bool bad; /* the scan has met a line that is not intact, at `bad_offset` */
 	uint64_t bad_offset;
 	struct ary_error why;	/* what is wrong with the first bad line */
 	uint64_t seq_after_bad; /* seq of the first intact line after the bad one; 0: none yet */
@@ -54,9 +55,9 @@ static enum ary_status fail_damaged(struct scan *scan)
 			scan->name, scan->bad_offset, before, after, scan->why.text);
 }
 
-/* Checks BYTES, a line after the first bad one. CORRUPT if this line says that the bad one had been
- * fsynced. *INTACT_OUT: whether BYTES are an intact line. Makes no error text if they are not,
- * because there may be very many such lines: each preallocated newline is one. */
+/* Checks BYTES, a line that follows the first bad line. Fails with CORRUPT if this line proves that
+ * the bad line had been fsynced. Sets *INTACT_OUT to whether BYTES are an intact line. If not, no
+ * error text is formatted, for speed: each preallocated newline is such a line. */
 static enum ary_status examine(struct scan *scan, struct ary_bytes bytes, bool *intact_out)
 {
 	struct ary_record record;
@@ -103,8 +104,9 @@ static enum ary_status examine_end(struct scan *scan, struct ary_bytes bytes)
 	return end.size > 0 ? examine(scan, end, &intact) : ARY_OK;
 }
 
-/* Reads the next line. *CONTINUES_OUT: it is intact, belongs to batch SEQ, and has a seq above
- * *FLOOR. If so, sets *FLOOR to that seq. */
+/* Reads the next line, and sets *CONTINUES_OUT to whether it continues the batch that ends with
+ * SEQ. Such a line is intact, belongs to that batch, and has a seq above *FLOOR. *FLOOR then
+ * becomes the line's seq. */
 static enum ary_status continue_batch(struct scan *scan, uint64_t seq, uint64_t *floor,
 				      bool *continues_out)
 {
@@ -149,7 +151,7 @@ static enum ary_status check_batch(struct scan *scan, const struct ary_line *lin
 	return ARY_OK;
 }
 
-/* Checks one line of the first pass, and calls the visitor if it is good. */
+/* Checks LINE, and calls the visitor if it is intact. Used until the first bad line is found. */
 static enum ary_status visit_line(struct scan *scan, const struct ary_line *line)
 {
 	struct ary_record record;

@@ -58,8 +58,8 @@ typedef enum ary_status (*ary_scan_visit)(void *context, const struct ary_scan_l
 struct ary_scan_report {
 	uint64_t lines; /* intact lines visited */
 	uint64_t end;	/* the offset after the last visited line; if none, the start offset */
-	/* where the scanned bytes end: the size of the file without preallocated newlines, or the
-	 * `end` that the caller has set */
+	/* the offset at which the scanned bytes end: the size of the file without its preallocated
+	 * newlines, or the `end` that the caller has set in struct ary_scan_start */
 	uint64_t bytes;
 	/* how many bytes are known to be fsynced: the highest `durable` of any intact line, or the
 	 * start offset if that is higher; at most `end` */

@@ -164,7 +164,8 @@ static enum ary_status check_certain(const struct ary_segment *segment, struct a
 			segment->number);
 }
 
-/* Marks SEGMENT as uncertain, and returns UNCERTAIN with the text of CAUSE. */
+/* Notes that the contents of SEGMENT on disk are unknown, because an fsync or a truncation failed.
+ * Returns UNCERTAIN, with the text of CAUSE in ERR. */
 static enum ary_status mark_uncertain(struct ary_segment *segment, const struct ary_error *cause,
 				      struct ary_error *err)
 {
@@ -268,7 +269,8 @@ static enum ary_status read_exactly(struct ary_segment *segment, bool may_block,
 			segment->number, offset + got, offset);
 }
 
-/* Rewrites [FROM, END) in place, with CHUNK as the buffer. */
+/* Reads the bytes [FROM, END) of SEGMENT and writes them back unchanged, so that the next fsync
+ * stores them again. CHUNK is the buffer. */
 static enum ary_status write_back(struct ary_segment *segment, uint64_t from, uint64_t end,
 				  uint8_t *chunk, struct ary_error *err)
 {

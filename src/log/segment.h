@@ -24,7 +24,8 @@ ARY_MUST_CHECK enum ary_status ary_segment_create(struct ary_dir *dir, uint64_t 
 						  bool temporary, uint32_t slot,
 						  struct ary_segment **out, struct ary_error *err);
 
-/* Opens the file of segment NUMBER for reading. Returns owned: one reference. */
+/* Opens the file of segment NUMBER for reading. SLOT is the caller's id for the open segment, by
+ * which index entries refer to it. Returns owned: one reference. */
 ARY_MUST_CHECK enum ary_status ary_segment_open(struct ary_dir *dir, uint64_t number, uint32_t slot,
 						struct ary_segment **out, struct ary_error *err);
 
@@ -54,9 +55,9 @@ uint64_t ary_segment_bytes(const struct ary_segment *segment);
 uint64_t ary_segment_durable_bytes(const struct ary_segment *segment);
 
 /* Returns the Seal record that ends a segment with LINES lines; the caller adds its seq and time.
- * For an ordinary segment, MERGE is NULL. For the output of a compaction or a salvage, MERGE is
- * that output segment. The Seal then states its durable bytes, so that no damage can look like a
- * torn tail. It also states that tombstones up to PURGED_SEQ were purged. */
+ * MERGE is NULL for an ordinary segment. If a compaction or a salvage has written the segment,
+ * MERGE is that segment. The Seal then states how many bytes of MERGE are durable, so that no
+ * damage can look like a torn tail. It also states that tombstones up to PURGED_SEQ were purged. */
 struct ary_record ary_segment_seal(const struct ary_segment *merge, uint64_t lines,
 				   uint64_t purged_seq);
 

@@ -9,15 +9,16 @@
 #include "log/decode_json.h"
 #include "log/record.h"
 
-/* The text of the field `cmd`. It is not one of enum ary_op, so in a segment this line would decode
- * as ARY_OP_UNKNOWN. */
+/* The field `cmd` of the line in the file WATERMARK. No enum ary_op has this name, so in a segment
+ * the line would decode as ARY_OP_UNKNOWN. */
 static const char watermark_cmd[] = "Watermark";
 
 void ary_watermark_encode(const struct ary_watermark *mark, uint8_t out[ARY_WATERMARK_BYTES])
 {
 	uint8_t line[ARY_WATERMARK_BYTES];
 	const size_t room = sizeof(line) - ARY_RECORD_TRAILER_BYTES;
-	/* Clamp the time: the host's clock may be wrong, but the line must stay readable. */
+	/* Clamp the time: a wrong host clock could give a number that the parser of this line
+	 * refuses. */
 	uint64_t time_ms = mark->time_ms < ARY_SEQ_MAX ? mark->time_ms : ARY_SEQ_MAX;
 
 	int printed = snprintf((char *)line, room,

@@ -18,7 +18,7 @@ enum { ARY_WATERMARK_BYTES = 512 };
  * has `seq`. All zero: nothing is known. */
 struct ary_watermark {
 	uint64_t seq;
-	uint64_t time_ms; /* when the watermark was written; only for people */
+	uint64_t time_ms; /* when the watermark was written; informational only */
 	uint64_t log;
 	uint64_t durable_bytes;
 };

@@ -59,7 +59,8 @@ static bool is_loopback(const char *address)
 	return strncmp(address, "127.", 4) == 0 || strcmp(address, "::1") == 0;
 }
 
-/* Replaces OUT by the last address in FIELD, if there is one. */
+/* Overwrites OUT with the last address in FIELD, the value of X-Forwarded-For. Leaves OUT unchanged
+ * if FIELD does not end with an address. */
 static void read_forwarded(struct ary_bytes field, char out[ARY_CLIENT_ADDRESS_BYTES])
 {
 	char text[ARY_CLIENT_ADDRESS_BYTES];

@@ -10,8 +10,8 @@
 #include "base/check.h"
 #include "net/socket.h"
 
-/* The most events that one ary_poller_wait, or one ary_poller_wait_for, collects. The next wait
- * reports the others. */
+/* ary_poller_wait collects at most EVENTS_MAX events, and ary_poller_wait_for at most FEW_MAX. The
+ * next wait reports the remaining events. */
 enum { EVENTS_MAX = 256, FEW_MAX = 4 };
 
 enum ary_status ary_poller_init(struct ary_poller *poller, struct ary_error *err)

@@ -17,13 +17,14 @@
 #include "env/thread.h"
 
 struct ary_poller {
-	int fd;		      /* the epoll descriptor; private */
-	struct ary_wake wake; /* ends the current wait, or else the next one */
+	int fd; /* the epoll descriptor; private */
+	/* signalling this ends the poller's current wait, or its next wait if it is not waiting */
+	struct ary_wake wake;
 };
 
 struct ary_poller_event {
 	void *context;
-	bool is_readable;    /* data or EOF can be read; only after ary_poller_want */
+	bool is_readable;    /* data or EOF can be read; needs ARY_WANT_READ */
 	bool is_writable;    /* the socket can take more bytes */
 	bool is_half_closed; /* the peer sends no more; it may still receive */
 	bool is_gone;	     /* the connection is broken, or both sides have ended it */

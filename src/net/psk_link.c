@@ -182,8 +182,8 @@ static enum ary_status begin_encryption(struct ary_link *link, const struct ary_
 	while (code < 0 && gnutls_error_is_fatal(code) == 0);
 	if (code == 0)
 		return ARY_OK;
-	/* A timeout or a close does not mean a wrong key. The socket is checked because GnuTLS has
-	 * many error codes for a truncated message. */
+	/* Report a timeout or a closed connection as IO, not as a wrong key. To detect a close, ask
+	 * the socket, because GnuTLS has many different error codes for a truncated message. */
 	if (code == GNUTLS_E_TIMEDOUT || ary_link_is_closed(link))
 		return ary_fail(err, ARY_IO, "the connection broke off before it was encrypted: %s",
 				gnutls_strerror(code));

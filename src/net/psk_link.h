@@ -22,9 +22,9 @@ struct ary_link_key {
 struct ary_link;
 
 /* Connects to ADDRESS. If KEY is NULL, the link is not encrypted. TIMEOUT_MS limits each attempt to
- * connect, and the handshake. Returns owned.
- * IO: the text names the address and the reason. DENIED: the other side has another key, or none.
- * UNSUPPORTED: this program was built without GnuTLS. */
+ * connect, and the handshake. The caller owns *OUT.
+ * After IO, the error text names the address and the reason. Fails with DENIED if the other side
+ * has another key, or none. Fails with UNSUPPORTED if this program was built without GnuTLS. */
 ARY_MUST_CHECK enum ary_status ary_link_connect(const struct ary_address *address,
 						const struct ary_link_key *key, uint64_t timeout_ms,
 						struct ary_link **out, struct ary_error *err);

@@ -39,7 +39,8 @@ static bool is_host_character(uint8_t c)
 	return c > ' ' && c < 0x7f && strchr("/[]@\"\\", c) == NULL;
 }
 
-/* Copies the SIZE characters at HOST. A colon is for IPv6, which needs its brackets. */
+/* Validates the host name HOST, of SIZE characters, and copies it to OUT. A colon (IPv6) is allowed
+ * only if the host was IN_BRACKETS. */
 static enum ary_status parse_host(const char *host, size_t size, bool in_brackets,
 				  struct ary_address *out, struct ary_error *err)
 {
@@ -110,7 +111,7 @@ bool ary_address_is_loopback(const struct ary_address *address)
 	return is_localhost(address->host);
 }
 
-/* Writes ADDRESS to OUT as people write it. Returns OUT. */
+/* Writes ADDRESS to OUT as HOST:PORT, or as [HOST]:PORT for IPv6. Returns OUT. */
 static const char *address_text(const struct ary_address *address, char out[ADDRESS_TEXT_BYTES])
 {
 	bool v6 = strchr(address->host, ':') != NULL;
@@ -145,9 +146,9 @@ fail:
 	return -os_errno;
 }
 
-/* Whether OS_ERRNO means that this host lacks the address, so that the name's next address should
- * be tried. A port in use does not count: otherwise one name could lead to two different servers,
- * for example one on IPv4 and one on IPv6. */
+/* Whether OS_ERRNO, from listening on one address of a host name, means that this host lacks that
+ * address. The name's next address is tried then. "Port in use" does not count: one name could then
+ * lead to two different servers, for example one on IPv4 and one on IPv6. */
 static bool is_absent(int os_errno)
 {
 	return os_errno == EAFNOSUPPORT || os_errno == EADDRNOTAVAIL;
@@ -163,7 +164,7 @@ static int listen_at_any(const struct addrinfo *info)
 	return fd;
 }
 
-/* The addresses of ADDRESS; returns owned (freeaddrinfo). */
+/* Resolves ADDRESS with getaddrinfo. The caller frees *OUT with freeaddrinfo. */
 static enum ary_status resolve(const struct ary_address *address, struct addrinfo **out,
 			       struct ary_error *err)
 {
@@ -332,7 +333,7 @@ bool ary_net_is_at_eof(int fd)
 
 /* ---- Streams and hijacked sockets ---- */
 
-/* How many bytes a stream's socket may hold that were not sent yet. */
+/* For a streamed reply: how many unsent bytes the kernel may buffer in the socket. */
 enum { UNSENT_BYTES_MAX = 256 * 1024 };
 
 enum { DISCARD_BYTES = 16 * 1024, DISCARDS_MAX = 256 };

@@ -20,7 +20,8 @@ struct ary_address {
 	uint16_t port;		      /* 0: the system chooses */
 };
 
-/* Parses TEXT; PORT or :PORT alone means 127.0.0.1. INVALID: the error text says what is wrong. */
+/* Parses TEXT as an address. For PORT or :PORT alone, the host is 127.0.0.1. Fails with INVALID;
+ * ERR then says what is wrong. */
 ARY_MUST_CHECK enum ary_status ary_address_parse(const char *text, struct ary_address *out,
 						 struct ary_error *err);
 
@@ -73,15 +74,16 @@ void ary_net_reset(int fd);
  * TIMEOUT_MS. */
 void ary_net_prepare_stream(int fd, uint64_t timeout_ms);
 
-/* A second descriptor of socket FD. Returns owned. -1: no more descriptors. */
+/* Returns a duplicate of the socket descriptor FD, which the caller owns. Returns -1 if the process
+ * is out of descriptors. */
 int ary_net_duplicate(int fd);
 
 /* Makes descriptor FD refer to the socket of WITH_FD instead of its own (dup3). False on
  * failure. */
 ARY_MUST_CHECK bool ary_net_replace(int fd, int with_fd);
 
-/* Opens a dead socket: reads return EOF, and writes fail. *FD_OUT returns owned. BUSY if out of
- * descriptors. */
+/* Opens a dead socket: reads return EOF, and writes fail. The caller owns the descriptor *FD_OUT.
+ * Fails with BUSY if the process is out of descriptors. */
 ARY_MUST_CHECK enum ary_status ary_net_open_dead(int *fd_out, struct ary_error *err);
 
 /* Whether socket FD is at EOF: its peer has closed its sending direction and all data was read, or

@@ -20,12 +20,13 @@
 enum {
 	/* The largest TLS record. */
 	RECORD_BYTES_MAX = 16 * 1024,
-	/* After a record of at least this size, the next record has probably arrived too. */
+	/* After a TLS record of at least this size, read again at once: the next record has
+	 * probably arrived too. */
 	LONG_RECORD_BYTES = 4 * 1024,
 	/* After this many records, other connections get their turn. */
 	RECORDS_MAX = 8,
-	/* The size of a burst: the bytes of a reply that are read with one system call, and then
-	 * sent with one. */
+	/* A reply is relayed to the client in bursts of this size. One system call reads a burst
+	 * from the server, and one sends it. */
 	BURST_BYTES = 4 * RECORD_BYTES_MAX,
 	/* After this many bursts, other connections get their turn. */
 	BURSTS_MAX = 4,
@@ -48,7 +49,7 @@ struct ary_tls_connection *ary_tls_connection_create(int fd, uint64_t key_bytes_
 	return connection;
 }
 
-/* Closing the socket also removes it from the poller. */
+/* Closes the socket of SIDE. The kernel then also removes it from the poller's epoll set. */
 static void close_side(struct ary_tls_side *side)
 {
 	ary_net_close(side->fd);
@@ -107,8 +108,9 @@ static bool has_unsent(const struct ary_tls_connection *connection)
 	return connection->unsent.size > 0;
 }
 
-/* GnuTLS's push function. Buffers in `unsent` the bytes that the socket does not take. GnuTLS would
- * buffer them too, but loses count of them if the client asks for a key update meanwhile. */
+/* GnuTLS's push function: sends DATA to the client, and keeps in `unsent` the bytes that the socket
+ * does not take. GnuTLS could buffer these bytes itself, but it loses count of them if the client
+ * asks for a key update meanwhile. */
 static ssize_t push(gnutls_transport_ptr_t context, const void *data, size_t size)
 {
 	struct ary_tls_connection *connection = context;
@@ -244,8 +246,8 @@ void ary_tls_connection_reason(const struct ary_tls_connection *connection,
 
 /* ---- From the client to the server ---- */
 
-/* Receives the next TLS record. False: there is none yet, the client has closed, or there was an
- * error, which sets *IS_BROKEN. */
+/* Receives the next TLS record from the client. Returns false if there is none yet, if the client
+ * has closed, or after an error. An error also sets *IS_BROKEN. */
 static bool receive(struct ary_tls_connection *connection, bool *is_broken)
 {
 	ssize_t got;
@@ -328,8 +330,9 @@ static bool send_records(struct ary_tls_connection *connection, struct ary_bytes
 	return true;
 }
 
-/* Sends BYTES. Several records are collected first, because a system call costs more than a copy.
- * False: the connection is broken. */
+/* Encrypts and sends BYTES. If they need several TLS records, collects these and sends them
+ * together, because a system call costs more than a copy. Returns false if the connection is
+ * broken. */
 static bool send_burst(struct ary_tls_connection *connection, struct ary_bytes bytes)
 {
 	connection->is_corked =
@@ -353,8 +356,9 @@ static bool relay_from_server(struct ary_tls_connection *connection)
 
 		if (got < 0 && (errno == EAGAIN || errno == EINTR))
 			break;
-		/* An error counts as EOF: recv fails if the server has closed with unread data. All
-		 * that the server sent was received before that. */
+		/* Treat an error as EOF: recv fails if the HTTP server has closed its socket
+		 * without reading all data. Earlier calls of recv have then returned everything
+		 * that the server sent. */
 		if (got <= 0) {
 			connection->has_server_ended = true;
 			break;
@@ -380,7 +384,7 @@ static bool send_close_notify(struct ary_tls_connection *connection)
 	return true;
 }
 
-/* ---- Both directions ---- */
+/* ---- Relaying in both directions, and closing ---- */
 
 /* Discards the client's bytes without decrypting them, until the client closes. */
 static enum ary_tls_state wait_for_close(struct ary_tls_connection *connection)
@@ -392,13 +396,15 @@ static enum ary_tls_state wait_for_close(struct ary_tls_connection *connection)
 									   : ARY_TLS_GONE;
 }
 
-/* Relays in each direction that EVENT may have unblocked. IS_CLIENT: the event is for the client's
- * socket. False: the connection is broken. */
+/* Relays bytes between client and server, in each direction that EVENT may have unblocked.
+ * IS_CLIENT says whether EVENT is for the client's socket. Returns false if the connection is
+ * broken. */
 static bool relay(struct ary_tls_connection *connection, bool is_client,
 		  const struct ary_poller_event *event)
 {
-	/* Any event of the server's socket retries the record that is pending for the server. A
-	 * hang-up counts as readable, because the server's last bytes may still be unread. */
+	/* If a decrypted record (`packet`) is waiting for the server, any event on the server's
+	 * socket is a reason to try sending it again. A hang-up of the server counts as readable,
+	 * because its last bytes may still be unread. */
 	bool has_client_sent = is_client ? event->is_readable : connection->packet != NULL;
 	bool has_server_sent = is_client ? event->is_writable
 					 : event->is_readable || event->is_gone;

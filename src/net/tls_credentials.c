@@ -58,7 +58,7 @@ static enum ary_status read_key(const struct ary_tls_file *file, gnutls_x509_pri
 	return code < 0 ? refuse(file, "cannot read a private key", code, err) : ARY_OK;
 }
 
-/* Sets the certificates in LIST, of which the first is the server's own. */
+/* Puts the certificate chain LIST into CREDENTIALS. The first certificate is the server's own. */
 static enum ary_status set_certificates(struct ary_tls_credentials *credentials,
 					const struct ary_tls_files *files, gnutls_x509_crt_t *list,
 					unsigned count, struct ary_error *err)
@@ -187,7 +187,8 @@ static int set_up(struct ary_tls_credentials *credentials, gnutls_session_t sess
 
 	if (code == 0)
 		code = gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, credentials->x509);
-	/* ALPN. Clients that do not use ALPN are not affected. */
+	/* Negotiate the application protocol (ALPN). It is mandatory only for clients that use
+	 * ALPN. */
 	if (code == 0)
 		code = gnutls_alpn_set_protocols(session, protocols,
 						 sizeof(protocols) / sizeof(*protocols),

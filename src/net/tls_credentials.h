@@ -14,7 +14,7 @@
 
 /* A file in PEM format. */
 struct ary_tls_file {
-	const char *name; /* for errors */
+	const char *name; /* the file's name, for error messages */
 	struct ary_bytes text;
 };
 
@@ -28,8 +28,8 @@ struct ary_tls_files {
 
 struct ary_tls_credentials;
 
-/* Borrows FILES until it returns. Returns owned. INVALID: the text names the file and the reason.
- * NO_MEMORY. */
+/* Loads TLS credentials from FILES, which is borrowed only during the call. The caller owns *OUT.
+ * Fails with NO_MEMORY, or with INVALID and an error text that names the file and the reason. */
 ARY_MUST_CHECK enum ary_status ary_tls_credentials_create(const struct ary_tls_files *files,
 							  struct ary_tls_credentials **out,
 							  struct ary_error *err);

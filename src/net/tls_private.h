@@ -27,15 +27,16 @@ enum ary_tls_state {
 	ARY_TLS_OPEN,	   /* relays between the client and the server */
 	ARY_TLS_BLOCKED,   /* as OPEN, but the client's socket is full */
 	ARY_TLS_CLOSING,   /* half-closed; waits for the client to close */
-	ARY_TLS_GONE,	   /* nothing is left to do */
+	ARY_TLS_GONE,	   /* the connection has ended, and can be freed */
 	ARY_TLS_STATES,
 };
 
-/* One of the two sockets of a connection. */
+/* One of the two sockets of a TLS connection: the encrypted one to the client, or the plain one to
+ * the HTTP server. */
 struct ary_tls_side {
 	struct ary_tls_connection *connection;
 	int fd;		 /* -1: there is none */
-	unsigned wants;	 /* event mask in the poller */
+	unsigned wants;	 /* the events that the poller waits for on `fd` */
 	bool is_watched; /* the socket is in the poller */
 };
 
@@ -46,9 +47,10 @@ struct ary_tls_connection {
 	struct ary_tls_side client; /* the encrypted socket */
 	/* the client's address; saved here, because the socket forgets it after a disconnect */
 	char address[ARY_CLIENT_ADDRESS_BYTES];
-	/* the plain socket; closed when the server has closed its end */
+	/* the unencrypted socket to our HTTP server; closed when that server has closed its end */
 	struct ary_tls_side server;
-	/* Owned, like `session`. Both are NULL until the client's first byte arrives. */
+	/* `credentials` and `session` are owned. Both are NULL until the client's first byte
+	 * arrives. */
 	struct ary_tls_credentials *credentials;
 	gnutls_session_t session;
 	gnutls_packet_t packet; /* decrypted record for the server; NULL: none is pending */
@@ -56,17 +58,19 @@ struct ary_tls_connection {
 	struct ary_buf unsent;	/* encrypted bytes that the client's socket has not taken yet */
 	size_t unsent_from;	/* offset of the first byte in `unsent` that is not sent */
 	uint64_t key_bytes;	/* bytes sent with the current session key */
-	uint64_t key_bytes_max; /* key update after this many bytes */
-	bool is_corked;		/* records are collected in `unsent`, to be sent together */
-	bool has_client_ended;	/* the client sends nothing more */
-	bool has_server_ended;	/* the server sends nothing more */
-	bool has_close_notify;	/* close_notify was sent or is in `unsent` */
-	bool is_write_shut;	/* the client's socket is half-closed */
-	int refusal;		/* GnuTLS error of the failed handshake; 0: none */
+	/* the session key is replaced (TLS KeyUpdate) after this many bytes */
+	uint64_t key_bytes_max;
+	bool is_corked;	       /* records are collected in `unsent`, to be sent together */
+	bool has_client_ended; /* the client sends nothing more */
+	bool has_server_ended; /* the server sends nothing more */
+	bool has_close_notify; /* close_notify was sent or is in `unsent` */
+	bool is_write_shut;    /* our sending side of the client's socket is shut down */
+	int refusal;	       /* GnuTLS error of the failed handshake; 0: none */
 };
 
-/* Creates a connection for the client's socket FD (taken), with a key update after every
- * KEY_BYTES_MAX. Returns owned. NULL: out of memory, and FD is closed. */
+/* Creates a connection for the client's socket FD, and takes ownership of FD. The TLS keys are
+ * updated each time KEY_BYTES_MAX bytes have been sent. The caller owns the result. If out of
+ * memory, closes FD and returns NULL. */
 ARY_MUST_CHECK struct ary_tls_connection *ary_tls_connection_create(int fd, uint64_t key_bytes_max);
 
 /* Takes CONNECTION, and closes its sockets. */
@@ -84,8 +88,8 @@ enum { ARY_TLS_REASON_BYTES = 256 };
 void ary_tls_connection_reason(const struct ary_tls_connection *connection,
 			       char out[ARY_TLS_REASON_BYTES]);
 
-/* Relays as many bytes as possible after EVENT, whose context is a side of CONNECTION. Returns the
- * next state. */
+/* Relays as many bytes as possible after EVENT. The `context` of EVENT is one of the two sockets of
+ * CONNECTION (a struct ary_tls_side). Returns the connection's next state. */
 ARY_MUST_CHECK enum ary_tls_state ary_tls_connection_relay(struct ary_tls_connection *connection,
 							   const struct ary_poller_event *event);
 

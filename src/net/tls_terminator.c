@@ -28,7 +28,7 @@ enum {
 struct list {
 	TAILQ_HEAD(ary_tls_connection_list, ary_tls_connection) connections;
 	unsigned count;
-	uint64_t timeout_ms; /* 0: none */
+	uint64_t timeout_ms; /* how long a connection may stay in this list; 0: no limit */
 };
 
 /* The default for how many bytes one session key encrypts. It is low enough that a client should
@@ -48,7 +48,8 @@ struct ary_tls_terminator {
 
 	struct ary_mutex mutex; /* protects what follows */
 	struct ary_cond changed;
-	struct ary_tls_credentials *next_credentials; /* NULL: `credentials` is the latest */
+	/* new credentials that the thread has not adopted yet; or NULL */
+	struct ary_tls_credentials *next_credentials;
 	bool wants_quiesce;
 	bool is_quiesced;
 	bool wants_stop;
@@ -74,8 +75,8 @@ static void append_to(struct list *list, struct ary_tls_connection *connection)
 	list->count++;
 }
 
-/* Polls SIDE for WANTS and for a hang-up. If IS_WATCHED is false, stops polling SIDE instead.
- * False: out of memory. */
+/* Registers the socket SIDE with the poller, for the events in WANTS and for a hang-up. If
+ * IS_WATCHED is false, unregisters SIDE instead. Returns false if out of memory. */
 static bool watch(struct ary_tls_terminator *tls, struct ary_tls_side *side, unsigned wants,
 		  bool is_watched)
 {
@@ -196,7 +197,8 @@ static void update_listening(struct ary_tls_terminator *tls)
 		tls->listens_from_ms = tls->now_ms + PAUSE_MS;
 }
 
-/* Gives the server a socket for CONNECTION. False: there is no room. */
+/* Gives the HTTP server one end of a socket pair, for the decrypted traffic of CONNECTION. Returns
+ * false if no pair can be created, or the server has no room for it. */
 static bool open_connection(struct ary_tls_terminator *tls, struct ary_tls_connection *connection)
 {
 	int ends[2];
@@ -286,7 +288,8 @@ static void quiesce(struct ary_tls_terminator *tls)
 	drop_all(tls, ARY_TLS_READY);
 }
 
-/* Handles new credentials, quiesce and stop from other threads. False: the thread must end. */
+/* Handles the requests of other threads: to use new credentials, to stop accepting connections, or
+ * to stop. Returns false if the TLS thread must end. */
 static bool handle_commands(struct ary_tls_terminator *tls)
 {
 	struct ary_tls_credentials *before = NULL;

@@ -22,8 +22,9 @@ struct ary_tls_terminator;
 struct ary_tls_terminator_options {
 	int listen_fd;				 /* borrowed until ary_tls_terminator_quiesce */
 	struct ary_tls_credentials *credentials; /* borrowed until start returns */
-	/* Gives the server a non-blocking socket. False: there is no room now, and FD stays the
-	 * caller's. Called on the TLS thread, until ary_tls_terminator_quiesce. */
+	/* Hands FD, a non-blocking socket, to the server. Returns false if the server has no room
+	 * now; the caller then still owns FD. Called on the TLS thread, until
+	 * ary_tls_terminator_quiesce. */
 	bool (*take)(void *context, int fd);
 	/* Reports why the client with the numeric address CLIENT (empty: unknown) was refused. May
 	 * be NULL. Called on the TLS thread. */
@@ -33,13 +34,13 @@ struct ary_tls_terminator_options {
 	unsigned handshakes_max;       /* most handshakes in progress at once */
 	unsigned connections_max;      /* most connections, not counting handshakes */
 	uint64_t handshake_timeout_ms; /* from accept to the end of the handshake */
-	uint64_t reply_timeout_ms;     /* how long a client may stall before it reads more */
-	/* Bytes sent to a client before a TLS key update; 0: 64 GiB. Java asks for an update after
-	 * 128 GiB. */
+	uint64_t reply_timeout_ms; /* how long a client may go without reading any of its reply */
+	/* How many bytes are sent to a client before a TLS key update. 0 selects 64 GiB, which is
+	 * below the 128 GiB after which Java clients ask for an update themselves. */
 	uint64_t key_bytes_max;
 };
 
-/* Starts the thread. Returns owned. BUSY, NO_MEMORY. */
+/* Starts the TLS terminator and its thread. The caller owns *OUT. Fails with BUSY or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_tls_terminator_start(
 	const struct ary_tls_terminator_options *options, struct ary_tls_terminator **out,
 	struct ary_error *err);
@@ -48,11 +49,13 @@ ARY_MUST_CHECK enum ary_status ary_tls_terminator_start(
 void ary_tls_terminator_set_credentials(struct ary_tls_terminator *tls,
 					struct ary_tls_credentials *credentials);
 
-/* Stops accepting clients, and drops the connections that the server has not taken yet. */
+/* Stops accepting clients, and drops the connections that were not yet handed to the HTTP
+ * server. */
 void ary_tls_terminator_quiesce(struct ary_tls_terminator *tls);
 
-/* Takes TLS (NULL is fine), which must have been quiesced. The server must have closed all its
- * sockets. Waits until the clients have taken the server's last bytes, for at most TIMEOUT_MS. */
+/* Stops and frees TLS (NULL is fine). Call ary_tls_terminator_quiesce first, and let the HTTP
+ * server close all its sockets. Waits at most TIMEOUT_MS for the clients to read the server's last
+ * bytes. */
 void ary_tls_terminator_stop(struct ary_tls_terminator *tls, uint64_t timeout_ms);
 
 #endif

@@ -184,8 +184,8 @@ enum ary_status ary_store_open(const struct ary_store_options *options, struct a
 {
 	struct ary_error own = {.os_errno = 0};
 	enum ary_status status = open_store(options, false, out, err != NULL ? err : &own);
-	/* A read-only command (`no_expiry_writes`) retries with a read-only open if the files
-	 * cannot be written, or the store belongs to a cluster. */
+	/* A command that only reads (it sets `no_expiry_writes`) falls back to a read-only open. It
+	 * does so if the files cannot be written, or if the store belongs to a cluster. */
 	if (options->no_expiry_writes &&
 	    (status == ARY_READ_ONLY || (status != ARY_OK && is_denied(err != NULL ? err : &own))))
 		return open_store(options, true, out, err);
@@ -206,7 +206,8 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err)
 		return ARY_OK;
 	}
 	ary_snapshot_seal_active(store);
-	/* If nothing was written since the open, the log still ends with its clean Mark, if any. */
+	/* The log already ends with the Mark of a clean close if the last close was clean and
+	 * nothing was written since. */
 	bool marked = !store->committer.wrote && store->recovered_clean;
 	/* ary_append_close copies its error to the store's `fault`, so it must get a non-NULL
 	 * error. */

@@ -47,25 +47,28 @@ struct ary_store_options {
 	struct ary_env *env;
 	const char *path; /* the store's directory */
 	bool create;	  /* create the directory if it is missing */
-	/* Verify in the background the segments that the open skipped because the file SNAPSHOT had
-	 * their keys. Set by long-running processes. */
+	/* After the open, verify in the background the segments that recovery skipped because the
+	 * hint file (SNAPSHOT) had their keys. Long-running processes set this. */
 	bool scrub;
-	/* Write no Expire records; expired values are still hidden. Set by read-only commands. With
-	 * this, a store opens even if its files cannot be written. */
+	/* Write no Expire records; expired values are still hidden from reads. Set by commands that
+	 * only read. With this option, a store opens even if its files cannot be written. */
 	bool no_expiry_writes;
-	/* Decides with the other nodes what is committed (store/core/replicator.h); borrowed until
-	 * the close. NULL: a single-node store. */
+	/* Raft, which decides together with the other nodes which records are committed
+	 * (store/core/replicator.h). Borrowed until the store is closed. NULL: a single-node
+	 * store. */
 	const struct ary_replicator *replicator;
-	/* With `replicator`, to bootstrap a cluster: its initial members. Borrowed during the
-	 * open. */
+	/* The initial members, if this open bootstraps a new cluster. Only with `replicator`.
+	 * Borrowed until the open returns. */
 	const struct ary_members *members;
 	enum ary_durability durability;
-	uint64_t sync_interval_ms; /* for ARY_DURABILITY_INTERVAL, of the store or a write */
+	/* The time between syncs for ARY_DURABILITY_INTERVAL, whether the store or a single write
+	 * has that mode. */
+	uint64_t sync_interval_ms;
 	/* ---- Limits ---- */
 	uint64_t key_bytes_max;
 	uint64_t value_bytes_max;
-	/* Size of one part of a large value: 1 byte to 1 MiB. While other writes arrive, a group
-	 * commit has only a few parts, so that those writes do not wait long. */
+	/* Size of one part of a large value: 1 byte to 1 MiB. While other writes arrive, each group
+	 * commit takes only a few parts, so that a large value does not delay those writes long. */
 	uint64_t part_bytes;
 	/* Backpressure: limits the bytes of the writes that are queued or being committed. Further
 	 * writes get BUSY, except those of an upload and those with `is_bounded`. */
@@ -81,33 +84,36 @@ struct ary_store_options {
 	uint64_t compact_stale_bytes;
 	/* Automatic compaction rewrites a segment if at least this percentage of it is stale. */
 	uint64_t compact_percent;
-	/* How long a full compaction waits for deleted values that it cannot drop yet, before it
-	 * fails with BUSY (store/compaction/purge.h). 0: it skips them. */
+	/* A full compaction must drop all deleted values, but some may still be in use
+	 * (store/compaction/purge.h). It waits this long for them, and then fails with BUSY. 0: it
+	 * does not wait, and leaves those values on disk. */
 	uint64_t purge_wait_ms;
-	uint64_t compact_bytes_per_second; /* I/O rate limit of compaction and scrub; 0: none */
+	uint64_t compact_bytes_per_second; /* I/O rate limit of compaction and scrub; 0: no limit */
 	/* How long compactions retain tombstones for change feeds (store/feed/feed.h). 0: not at
 	 * all. A full compaction, and one on a full disk, drops them at once. */
 	uint64_t tombstone_ms;
-	uint64_t merge_bytes_max; /* size limit of a segment merged from several */
+	/* size limit of a segment that a merge makes from several segments */
+	uint64_t merge_bytes_max;
 	/* How long the archive (store/archive/archive.h) keeps the records that a compaction has
 	 * dropped. 0: it keeps none. */
 	uint64_t history_ms;
-	/* Size limit of the archive. 0: automatic, that is the peak size of the log during
-	 * `history_ms` plus a margin. In either case the archive takes at most half of the free
-	 * disk space. */
+	/* Size limit of the archive. If 0, the limit is automatic: the peak size of the log during
+	 * the last `history_ms`, plus a margin. In either case the archive takes at most half of
+	 * the free disk space. */
 	uint64_t history_bytes_max;
-	/* The least margin of the archive's automatic size limit (`history_bytes_max` 0). The
-	 * margin is a tenth of the disk if that is more. */
+	/* Used only if `history_bytes_max` is 0. The archive may then exceed the peak size of the
+	 * log by this many bytes, or by a tenth of the disk if that is more. */
 	uint64_t history_bytes_min;
-	/* How many bytes of a segment or archive file share one key index
-	 * (store/history/key_index.h); at most 16 MiB. */
+	/* The block size of the history's on-disk key indexes (store/history/key_index.h). Each
+	 * block of a segment or archive file gets one hash table. At most 16 MiB. */
 	uint64_t key_index_block_bytes;
-	/* Size limit of one group commit. Parts of large values and other writes count
-	 * separately. */
+	/* Size limit of one group commit. It applies separately to the parts of large values, and
+	 * to all other writes. */
 	uint64_t batch_bytes_max;
 	/* Limit of the commit delay: how long the commit thread may wait for a group to have as
-	 * many writes as the last group had. The wait also ends one fsync duration after the last
-	 * fsync, or five after a large group. 0: no delay. */
+	 * many writes as the last group had. The wait also ends when the time of one fsync has
+	 * passed since the last fsync, or the time of five fsyncs if the last group was large. 0:
+	 * no delay. */
 	uint64_t gather_us_max;
 	/* Preallocation: how many bytes (newlines) are written in advance after a segment's end, so
 	 * that the next fsyncs need not store a new file size. 0: none. */
@@ -120,7 +126,7 @@ struct ary_store_options {
 	 * used. */
 	uint64_t checkpoint_bytes_min;
 	/* While the store runs, SNAPSHOT is written only if the next open would otherwise have to
-	 * read at least this many times the memory size of the index. */
+	 * read at least (`snapshot_ratio` * memory size of the index) bytes of the log. */
 	uint64_t snapshot_ratio;
 	uint64_t watermark_interval_ms; /* least time between writes of WATERMARK while running */
 	/* Called during recovery. May be NULL. */
@@ -148,19 +154,21 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err);
 
 /* ---- Reading ---- */
 
-/* A value as read. Owns its memory; views borrow until it is released. */
+/* A value that was read from the store. The struct owns its buffers, and its byte strings point
+ * into them until ary_value_release. */
 struct ary_value {
 	struct ary_bytes value; /* empty if large: read it with ary_value_read (core/upload.h) */
 	uint64_t size;		/* of the value, large or not */
 	struct ary_attributes attributes; /* as given by the write */
 	uint64_t seq;
 	uint64_t time_ms;
-	struct ary_buf line;		     /* private: the line as read */
-	struct ary_buf scratch;		     /* private: unescaped fields */
-	struct ary_record_large large;	     /* private: of a large value */
-	struct ary_upload *upload;	     /* private: parts of a current large value */
-	struct ary_part_source *part_source; /* private: parts of a large value from the history */
-	struct ary_buf part_line;	     /* private: line and scratch of the part read last */
+	struct ary_buf line;	       /* private: the line as read */
+	struct ary_buf scratch;	       /* private: unescaped fields */
+	struct ary_record_large large; /* private: id and sizes of a large value's parts */
+	/* private: the parts of a large value that was read as the key's current value */
+	struct ary_upload *upload;
+	struct ary_part_source *part_source; /* private: reads the parts of an earlier value */
+	struct ary_buf part_line;	     /* private: the record of the part read last */
 	struct ary_buf part_scratch;
 };
 
@@ -168,10 +176,11 @@ struct ary_value {
  * (store/core/upload.h). */
 #define ARY_VALUE_INLINE_BYTES_MAX (UINT64_C(4) << 20)
 
-/* Reads KEY's value, unless it has expired. Of a large value, this reads everything but its bytes.
- * Those stay readable until OUT is released, even if KEY is overwritten or removed.
+/* Reads KEY's value, unless it has expired. For a large value, this reads only the size and
+ * attributes. Its bytes can be read until OUT is released, even if KEY is overwritten or removed.
  * *OUT need not be initialised. Release it only after OK, and before the store is closed.
- * NOT_FOUND. CORRUPT: the record fails its checksum, or is not this key's. IO, NO_MEMORY. */
+ * Fails with NOT_FOUND, IO or NO_MEMORY. Fails with CORRUPT if the record has a wrong checksum, or
+ * is not this key's. */
 ARY_MUST_CHECK enum ary_status ary_store_get(struct ary_store *store, struct ary_bytes key,
 					     struct ary_value *out, struct ary_error *err);
 
@@ -179,9 +188,10 @@ ARY_MUST_CHECK enum ary_status ary_store_get(struct ary_store *store, struct ary
  * the call. */
 typedef bool (*ary_store_holds)(void *context, uint64_t seq);
 
-/* As ary_store_get, for event loops. WOULD_BLOCK: the record is not in the page cache.
- * Reads nothing if HOLDS (may be NULL) returns true: OUT then has the seq and no value. HOLDS is
- * not called for a value that has an expiry time. */
+/* As ary_store_get, but for event loops: fails with WOULD_BLOCK if the record is not in the page
+ * cache.
+ * HOLDS (may be NULL) says whether the caller has cached the value already. If so, nothing is read,
+ * and OUT gets only the seq. HOLDS is not called for a value that has an expiry time. */
 ARY_MUST_CHECK enum ary_status ary_store_get_cached(struct ary_store *store, struct ary_bytes key,
 						    ary_store_holds holds, void *context,
 						    struct ary_value *out, struct ary_error *err);
@@ -189,22 +199,23 @@ ARY_MUST_CHECK enum ary_status ary_store_get_cached(struct ary_store *store, str
 void ary_value_release(struct ary_value *value);
 
 /* Returns the seq of KEY's last Set, or 0 if KEY is missing or was removed. An expired value keeps
- * its seq until its Expire record is written. If the result changes between two calls, the value
+ * its seq until its Expire record is written. Callers compare two results to detect that the value
  * may have changed. */
 uint64_t ary_store_seq_of(struct ary_store *store, struct ary_bytes key);
 
-/* Called for each key in order; KEY borrows until it returns. It must not call the store. Returning
- * false ends the listing. */
+/* The callback of a listing, called for each key in order. KEY is valid only during the call. The
+ * callback must not call the store. It returns false to end the listing. */
 typedef bool (*ary_store_visit)(void *context, struct ary_bytes key, uint64_t seq);
 
-/* Visits in byte order up to LIMIT keys that begin with PREFIX and are greater than AFTER (empty:
- * from the first). Expired keys are left out. The keys are a snapshot: writes that add or remove
- * keys wait until the whole listing is done. So use this only if no other thread uses the store. */
+/* Calls VISIT, in byte order, for up to LIMIT keys that begin with PREFIX and are greater than
+ * AFTER. An empty AFTER starts at the first key. Expired keys are left out. The keys are a
+ * snapshot: writes that add or remove keys wait until the whole listing is done. So use this only
+ * if no other thread uses the store. */
 void ary_store_list(struct ary_store *store, struct ary_bytes prefix, struct ary_bytes after,
 		    uint64_t limit, ary_store_visit visit, void *context);
 
-/* The most keys that one call of ary_store_scan looks at. That takes about 100 us under the lock of
- * the index, once the index is in memory. */
+/* The most keys that one call of ary_store_scan looks at. Such a call holds the lock of the index
+ * for about 100 us, unless it has page faults. */
 enum { ARY_SCAN_KEYS_MAX = 1024 };
 
 struct ary_entry;
@@ -216,7 +227,8 @@ struct ary_scanned {
 	uint64_t keys;
 	bool is_cut;	     /* the scan stopped at its limit: more keys may follow `last` */
 	struct ary_buf last; /* if `is_cut`: the last key that was looked at */
-	const struct ary_entry *entry; /* during a visit: the key's entry, for core/listed.h */
+	/* While the visitor runs: the index entry of the visited key (see core/listed.h). */
+	const struct ary_entry *entry;
 };
 
 /* Visits the keys of RANGE in its order, and leaves out expired ones. The index may still hold any
@@ -229,7 +241,8 @@ ARY_MUST_CHECK enum ary_status ary_store_scan(struct ary_store *store,
 					      ary_store_visit visit, void *context,
 					      struct ary_scanned *scanned);
 
-/* The progress of a count. All zero before it begins; the caller releases `from`. */
+/* The progress of counting keys, which may take several calls. All zero before the first call; the
+ * caller releases `from`. */
 struct ary_counted {
 	uint64_t keys;
 	bool is_done;
@@ -249,7 +262,8 @@ ARY_MUST_CHECK enum ary_status ary_store_count(struct ary_store *store,
 
 enum ary_match { ARY_MATCH_NONE, ARY_MATCH_ANY, ARY_MATCH_LIST };
 
-/* For compare-and-swap: the seqs to compare a key's current seq with. ANY is "*": any value. */
+/* For compare-and-swap: the set of seqs that a key's current seq is compared with. The kind
+ * ARY_MATCH_ANY matches every existing value, like `If-Match: *`. */
 struct ary_match_set {
 	enum ary_match kind;
 	const uint64_t *seqs; /* borrowed by the write until `done` */
@@ -262,14 +276,15 @@ bool ary_match_set_has(const struct ary_match_set *set, uint64_t seq);
 enum ary_write_op {
 	ARY_WRITE_SET,
 	ARY_WRITE_REMOVE,
-	ARY_WRITE_PART,	   /* `value` is the next part of `upload`; no key, no preconditions */
-	ARY_WRITE_CHECK,   /* in a batch only: changes nothing, but its preconditions must hold */
-	ARY_WRITE_MEMBERS, /* has only `membership`; the cluster handles it, not the store */
+	ARY_WRITE_PART,	 /* `value` is the next part of `upload`; no key, no preconditions */
+	ARY_WRITE_CHECK, /* in a batch only: changes nothing, but its preconditions must hold */
+	/* a membership change: has only `membership`; the cluster handles it, not the store */
+	ARY_WRITE_MEMBERS,
 };
 
-/* The highest `source_seq` that a store's seq jumps beyond. The seqs above it are enough for
- * 250,000 more jumps. Only a shard migration goes so high; a restore has a far lower limit
- * (store/commit/precondition.c). */
+/* The highest `source_seq` (see struct ary_write) that is accepted. The store's seq jumps beyond a
+ * `source_seq`, and this limit leaves room for 250,000 more jumps. Only a shard migration may go so
+ * high; a restore has a far lower limit (store/commit/precondition.c). */
 #define ARY_SOURCE_SEQ_MAX (ARY_SEQ_MAX / 4 * 3)
 
 /* How many writes a batch may have. */
@@ -279,25 +294,29 @@ enum { ARY_BATCH_WRITES_MAX = 10000 };
 struct ary_write_timing {
 	uint64_t queue_ns;     /* from queueing until its group was begun */
 	uint64_t append_ns;    /* from then until the group was written */
-	uint64_t sync_ns;      /* from then until the group was synced */
+	uint64_t sync_ns;      /* from the write of the group until its fsync was done */
 	uint64_t queued_at_ns; /* private to the store */
 };
 
-/* One write, allocated by the caller and borrowed by the store until `done`. */
+/* One write. The caller allocates it, and the store borrows it until it calls the callback
+ * `done`. */
 struct ary_write {
 	/* The request, which the caller fills in. All views are borrowed until `done`. */
 	enum ary_write_op op;
 	struct ary_bytes key;
 	struct ary_bytes value;
-	struct ary_attributes attributes; /* stored unchecked: `sha256` need not match the value */
-	struct ary_bytes by; /* Set, removal: the name of the client's token, or empty */
+	/* The store does not check that their `sha256` matches the value. */
+	struct ary_attributes attributes;
+	/* the author of a Set or a removal: the name of the client's token, or empty */
+	struct ary_bytes by;
 	/* The TTL, counted from the commit; 0: none. If set, `attributes.expires_ms` must be 0. */
 	uint64_t ttl_ms;
-	/* Part: the upload that it belongs to. Set: NULL, or the upload whose parts become the
-	 * value; `value` is empty then. See store/core/upload.h. */
+	/* For ARY_WRITE_PART: the upload that the part belongs to. For ARY_WRITE_SET: NULL, or the
+	 * upload whose parts become the value; `value` is empty then. See store/core/upload.h. */
 	struct ary_upload *upload;
-	uint64_t part;					 /* Part: its number, from 0 on */
-	const struct ary_membership_request *membership; /* see cluster/membership.h */
+	uint64_t part; /* For a Part write: the number of the part in its upload, from 0 on. */
+	/* for ARY_WRITE_MEMBERS: the requested membership change (cluster/membership.h) */
+	const struct ary_membership_request *membership;
 	/* For a Set of ARY_PLACEMENT_KEY: the migration step, from which the store builds `value`.
 	 * Otherwise NULL. */
 	const struct ary_placement_step *step;
@@ -308,23 +327,25 @@ struct ary_write {
 	struct ary_match_set if_match;
 	struct ary_match_set if_none_match;
 	/* For a restore: the seq that this write had in the source store; 0: none. This store's seq
-	 * then jumps far beyond it, unless it is far ahead already. So this store reuses no seq
-	 * that the source may have given out after the backup. A replicated store cannot jump: it
-	 * refuses a `source_seq` that it has not reached. */
+	 * then jumps far beyond `source_seq`, unless it is far ahead already. That avoids reusing a
+	 * seq that the source store may have given out after the backup. A replicated store cannot
+	 * jump: it refuses a `source_seq` that it has not reached. */
 	uint64_t source_seq;
 	/* The caller itself limits how many bytes it queues, so this write gets no BUSY from a full
 	 * queue. */
 	bool is_bounded;
-	/* Pipelining: writes that share `failed_position` must happen in the order of their
-	 * `position`, from 1 on. *failed_position is the lowest position that has failed, or 0. All
-	 * later writes get CANCELLED. A removal of a missing key and an unmet precondition are not
-	 * failures. Borrowed until `done`. NULL: the write depends on no other. */
+	/* Orders a pipeline of writes, so that none is applied after an earlier one has failed. The
+	 * writes share one `failed_position`, and are numbered by `position`, from 1 on.
+	 * *failed_position is the lowest position that has failed, or 0. All later writes get
+	 * CANCELLED. A removal of a missing key and an unmet precondition do not count as failures.
+	 *
+	 * `failed_position` is borrowed until `done`. It is NULL if the write is in no pipeline. */
 	_Atomic uint64_t *failed_position;
 	uint64_t position;
 	/* The least durability that the write needs. The store's own applies if it is stronger. */
 	enum ary_durability durability;
-	/* Gets the durations of the write's stages before `done` is called; borrowed until then.
-	 * NULL: nothing is measured. */
+	/* The store writes the durations of the write's stages here, before it calls `done`.
+	 * Borrowed until then. NULL: nothing is measured. */
 	struct ary_write_timing *timing;
 	/* Atomic batch (transaction): all its writes happen, or none. The first write has
 	 * `is_batch`, and `batch_next` links the others. Only the first one is submitted, and its
@@ -353,30 +374,34 @@ struct ary_write {
 	 * The first write of a batch has the status of the whole batch; the others have none. */
 	enum ary_status status;
 	struct ary_error error;
-	/* In the first write of a failed batch: the write that failed, or NULL if no single one
-	 * did. */
+	/* Only in the first write of a failed batch: points to the write that caused the failure.
+	 * NULL if no single write caused it. */
 	struct ary_write *batch_failed;
-	/* OK: the seq of this write; 0 if it changed nothing (a check, or the removal of a missing
-	 * key in a batch). CONFLICT: the key's current seq; 0 if it has no value. NOT_FOUND: the
-	 * last seq before this write, at which the key was missing. */
+	/* A result that depends on `status`:
+	 * - OK: the seq of this write. 0 if the write changed nothing (a check, or the removal of a
+	 *   missing key in a batch).
+	 * - CONFLICT: the key's current seq; 0 if the key has no value.
+	 * - NOT_FOUND: the store's last seq before this write. The key was missing at that seq. */
 	uint64_t seq;
-	uint64_t time_ms; /* OK, for a Set: the `time_ms` of the new value */
-	bool replaced;	  /* OK: the key had a value before */
+	uint64_t time_ms; /* after an OK Set: the time at which the value was written */
+	bool replaced;	  /* after OK: the key had a value before this write */
 	/* Also a result: after an OK Set, `attributes.expires_ms` is when the value expires, or
 	 * 0. */
 	/* Also a result: after OK, `durability` is the durability that was applied. */
 
-	/* Private to the store and the cluster. */
-	uint64_t key_hash;    /* the index's hash of `key` */
-	uint64_t queue_bytes; /* what the whole batch counts in the queue */
-	uint32_t batch_count; /* writes in the batch; 1 for a single write */
+	/* The fields below are private to the store and the cluster. */
+	uint64_t key_hash; /* the index's hash of `key` */
+	/* the size of the whole batch, as counted against the queue's byte limit */
+	uint64_t queue_bytes;
+	uint32_t batch_count; /* the number of writes in this batch; 1 for a single write */
 	struct ary_write *next;
 	void (*replica_done)(struct ary_write *write);
 	void *replica_context;
 };
 
-/* Returns the write for CHANGE, which is a Set, Rm or Check. Its views borrow the same memory as
- * those of CHANGE, and its preconditions borrow from CHANGE itself. */
+/* Converts CHANGE, which is a Set, Rm or Check, to a write. The write's byte strings point to the
+ * same memory as those of CHANGE. Its preconditions point into CHANGE itself, so CHANGE must
+ * outlive the write. */
 struct ary_write ary_write_of(const struct ary_change *change);
 
 /* Returns the limit on the total bytes of a batch's keys, values and other strings. */
@@ -385,13 +410,13 @@ uint64_t ary_store_batch_bytes_max(const struct ary_store *store);
 /* Queues WRITE. Its `done` is called when it is finished, possibly before this returns. */
 void ary_store_submit(struct ary_store *store, struct ary_write *write);
 
-/* Queues WRITE and waits until it is finished. Returns its status. This call uses the `done` and
- * `context` of WRITE itself. */
+/* Queues WRITE and waits until it is finished. Returns its status. Overwrites the `done` and
+ * `context` of WRITE, so the caller need not set them. */
 enum ary_status ary_store_write(struct ary_store *store, struct ary_write *write);
 
-/* Returns the latest time that the store has seen, after raising it to AT_LEAST_MS. No record has a
- * later time, not even one that a compaction has dropped. The raised time survives a restart once a
- * write submitted after this call is stored. */
+/* Raises the store's high-water mark of time to at least AT_LEAST_MS, and returns the mark. No
+ * record has a later time, not even one that a compaction has dropped. The raised mark survives a
+ * restart once a write submitted after this call is stored. */
 uint64_t ary_store_latest_ms(struct ary_store *store, uint64_t at_least_ms);
 
 /* ---- Compaction ---- */
@@ -410,7 +435,9 @@ struct ary_compaction_report {
 	uint64_t logs_after;
 	uint64_t bytes_before; /* of all segments, including those not rewritten */
 	uint64_t bytes_after;
-	uint64_t selected_logs; /* segments to rewrite: those stale enough, and cheap neighbours */
+	/* the number of segments to rewrite: those with enough stale bytes, and adjacent ones that
+	 * are cheap to copy */
+	uint64_t selected_logs;
 	uint64_t selected_bytes;
 	uint64_t scanned_bytes; /* progress: how much of `selected_bytes` is read */
 	uint64_t written_bytes; /* of the output segments */
@@ -425,29 +452,35 @@ struct ary_compaction_request {
 	bool full; /* rewrite every segment that has any stale bytes */
 	void (*done)(struct ary_compaction_request *request);
 	void *context;
-	/* The result, in `report.status`:
-	 * OK.
-	 * NO_SPACE: some or all of the new segments did not fit on the disk.
-	 * NO_MEMORY, IO, CORRUPT, BUSY (no more files can be opened, too many requests wait, or
-	 * `purge_wait_ms` has passed).
-	 * After all of these, the store's contents are unchanged.
-	 * CANCELLED: by ary_store_compact_cancel.
-	 * READ_ONLY. UNCERTAIN: sealing the active segment failed. SHUTDOWN. */
+	/* The result. `report.status` is one of:
+	 * - OK.
+	 * - NO_SPACE: some or all of the new segments did not fit on the disk.
+	 * - BUSY: no more files can be opened, too many requests wait, or `purge_wait_ms` has
+	 *   passed.
+	 * - NO_MEMORY, IO, CORRUPT. These and the statuses above leave the keys and values
+	 *   unchanged.
+	 * - CANCELLED: by ary_store_compact_cancel.
+	 * - UNCERTAIN: sealing the active segment failed.
+	 * - READ_ONLY, SHUTDOWN. */
 	struct ary_compaction_report report;
 	struct ary_compaction_request *next; /* private: links waiting requests */
 	uint64_t run;			     /* private: the run that answers this request */
 };
 
-/* Starts a compaction of the segments whose stale share is at least a quarter of `compact_percent`.
- * A `full` request rewrites all segments that have stale bytes.
- * If a compaction is running and rewrites at least the segments that REQUEST asks for, REQUEST
- * shares its result. A full request does so only if nothing was written since that compaction
- * began. Otherwise another compaction follows. `done` is called exactly once: on another thread, or
- * on this one if the request is refused at once. */
+/* Starts a compaction. It rewrites each segment whose stale percentage is at least
+ * `compact_percent` / 4. If REQUEST is `full`, it rewrites every segment that has stale bytes.
+ *
+ * If a running compaction covers all segments that REQUEST asks for, REQUEST shares its result. For
+ * a `full` request, this also requires that nothing was written since that compaction began. In all
+ * other cases, another compaction follows the running one.
+ *
+ * `done` is called exactly once: on another thread, or on this one if the request is refused at
+ * once. */
 void ary_store_compact(struct ary_store *store, struct ary_compaction_request *request);
 
-/* As ary_store_compact, but does not wait for the result. When this returns, reports already show a
- * compaction as running. Returns the number of the run that does what was requested. */
+/* As ary_store_compact, but does not wait for the result. When this returns,
+ * ary_store_compaction_report already shows a compaction as running. Returns the number of the
+ * compaction run that will serve this request. */
 uint64_t ary_store_compact_start(struct ary_store *store, bool full);
 
 /* Asks the running compaction to stop soon. Its finished merges stay. A queued compaction is
@@ -461,7 +494,8 @@ void ary_store_compact_refuse(struct ary_store *store);
 /* Reports on the running compaction, or else on the last one. */
 void ary_store_compaction_report(struct ary_store *store, struct ary_compaction_report *out);
 
-/* How many compactions before the latest one ary_store_compaction_find remembers. */
+/* For ary_store_compaction_find, the store keeps the reports of this many compactions, besides the
+ * latest one. */
 enum { ARY_COMPACTION_REPORTS_MAX = 256 };
 
 /* As ary_store_compaction_report, for the compaction with number RUN. A queued compaction is
@@ -473,12 +507,12 @@ bool ary_store_compaction_find(struct ary_store *store, uint64_t run,
 /* ---- Statistics ---- */
 
 struct ary_stats {
-	uint64_t keys; /* this and `keys_with_expiry` exclude expired keys */
+	uint64_t keys; /* number of keys; like `keys_with_expiry`, without expired keys */
 	uint64_t keys_with_expiry;
 	uint64_t logs;
 	uint64_t log_bytes;
-	uint64_t live_bytes;  /* of the records of current values, and of live parts */
-	uint64_t stale_bytes; /* what a compaction could drop now; excludes retained tombstones */
+	uint64_t live_bytes;  /* bytes of the records and parts that are not stale */
+	uint64_t stale_bytes; /* bytes that a compaction could drop now; not retained tombstones */
 	uint64_t seq;	      /* of the last record */
 	uint64_t index_bytes; /* memory of the index, including the expiry queue */
 	uint64_t reads;
@@ -492,10 +526,11 @@ struct ary_stats {
 	uint64_t compactions_done;
 	uint64_t compactions_failed;
 	uint64_t compactions_cancelled;
-	uint64_t history_bytes;	      /* size of the archive */
-	uint64_t history_since;	      /* the history has all changes after this seq */
-	uint64_t history_since_ms;    /* time of that seq, or later; 0: the history is complete */
-	uint64_t history_early_drops; /* times the archive was trimmed before `history_ms` */
+	uint64_t history_bytes; /* size of the archive */
+	uint64_t history_since; /* the history has all changes after this seq */
+	/* time of seq `history_since`, or a later time; 0: the history is complete */
+	uint64_t history_since_ms;
+	uint64_t history_early_drops; /* how often history younger than `history_ms` was dropped */
 	uint64_t queue_bytes;
 	uint64_t disk_free_bytes;
 	uint64_t recovered_records;

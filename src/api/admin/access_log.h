@@ -24,7 +24,7 @@ struct ary_access_log {
 	char text[ARY_ACCESS_LOG_BYTES];
 };
 
-/* Adds the line of CALL, which has ended with OUTCOME. */
+/* Appends to LOG the access log line for CALL, which has ended with OUTCOME. */
 void ary_access_log_add(struct ary_access_log *log, const struct ary_call *call,
 			const struct ary_outcome *outcome);
 

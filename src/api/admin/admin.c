@@ -57,7 +57,8 @@ static enum ary_step compact_async(struct ary_api *api, struct ary_call *call)
 	if (status == ARY_READ_ONLY)
 		return ary_problem_respond_status(call, status, &err);
 	run = ary_store_compact_start(store, call->compaction.full);
-	/* Another client may have cancelled this run already. */
+	/* The run is not found if another client has cancelled it already. Then report the current
+	 * or the last compaction. */
 	if (!ary_store_compaction_find(store, run, &report))
 		ary_store_compaction_report(store, &report);
 	ary_report_write_compaction(&call->response, 202, &report);
@@ -193,7 +194,7 @@ static void check_replay(struct ary_api *api, struct report *report)
 		add_check(report, "replay", "another process has the directory open");
 		return;
 	}
-	/* `done` may be newer than `total`, because they are stored one after the other. */
+	/* `done` can exceed `total`, because the two counters are not updated together. */
 	if (percent > 100.0)
 		percent = 100.0;
 	(void)ary_fail(&reason, ARY_BUSY, "%.1f %% of %llu bytes are read", percent,

@@ -137,12 +137,14 @@ static bool has_full_disk(const struct ary_cluster_state *state)
 /* BUSY if this node cannot accept a write now, or cannot answer a read in time. */
 static enum ary_status check_can_serve(const struct ary_cluster_state *state, struct ary_error *err)
 {
-	/* On the leader, the "disk" check of /readyz already reports the full disk. */
+	/* Only a follower reports the leader's full disk here. The leader itself reports it in the
+	 * "disk" check of /readyz. */
 	if (state->stall == ARY_STALL_LEADER_FULL && state->leader != state->self)
 		return ary_fail(err, ARY_BUSY,
 				"the disk of the leader, %s, is full; deletes are still taken",
 				state->members[state->leader].address);
-	/* This follower cannot store the next write, so its reads would then time out. */
+	/* A follower with a full disk is not ready: it cannot store the next write, and its
+	 * linearizable reads would then time out. */
 	if (has_full_disk(state) && state->leader != state->self)
 		return ary_fail(err, ARY_BUSY,
 				"the disk of this machine is full, so it gets no more writes");
@@ -168,8 +170,8 @@ enum ary_status ary_admin_cluster_ready(struct ary_api *api, struct ary_error *e
 		return ary_fail(err, ARY_BUSY, "the store is being copied from another machine");
 	if (state.is_removed)
 		return ary_fail(err, ARY_BUSY, "this machine was removed from the cluster");
-	/* A node has no leader while it replays its log. The "replay" check of /readyz reports
-	 * that. */
+	/* While a node replays its log, it knows no leader. That is no error here, because the
+	 * "replay" check of /readyz already reports it. */
 	if (atomic_load(&api->replica) == NULL)
 		return ARY_OK;
 	if (state.leader == SIZE_MAX)

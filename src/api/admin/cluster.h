@@ -7,11 +7,11 @@
 
 #include "api/api.h"
 
-/* The handler; see struct ary_action. */
+/* Handles GET /cluster; see struct ary_action. */
 enum ary_step ary_admin_cluster(struct ary_api *api, struct ary_call *call);
 
-/* The cluster's part of the readiness check. BUSY if this node cannot serve requests now; ERR says
- * why. Always OK without a cluster. */
+/* The cluster's part of the readiness check. Returns BUSY if this node cannot serve requests now,
+ * with the reason in ERR. Always returns OK if the node is not in a cluster. */
 enum ary_status ary_admin_cluster_ready(struct ary_api *api, struct ary_error *err);
 
 #endif

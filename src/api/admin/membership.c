@@ -12,7 +12,7 @@
 #include "base/alloc.h"
 #include "cluster/membership.h"
 
-/* The parameters of the request. */
+/* The parameters of a request for a membership change or a leadership transfer. */
 struct change {
 	struct ary_membership_request request;
 	struct ary_buf address;

@@ -8,7 +8,7 @@
 
 #include "api/api.h"
 
-/* The handler; see struct ary_action. */
+/* The handler of GET /metrics; see struct ary_action. */
 enum ary_step ary_metrics_get(struct ary_api *api, struct ary_call *call);
 
 #endif

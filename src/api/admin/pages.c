@@ -157,8 +157,8 @@ static bool respond_conditional(struct ary_call *call, const struct page *page)
 	return true;
 }
 
-/* As respond_conditional, then frees `replacement` of PAGE. FITS is false if building `replacement`
- * ran out of memory. */
+/* Responds with PAGE as respond_conditional does, then frees PAGE's `replacement` text. The caller
+ * passes false for FITS if memory ran out while it built `replacement`. */
 static bool respond_and_release(struct ary_call *call, struct page *page, bool fits)
 {
 	bool served = false;
@@ -171,8 +171,9 @@ static bool respond_and_release(struct ary_call *call, struct page *page, bool f
 	return served;
 }
 
-/* As respond_conditional, for FILE of TYPE. Replaces the placeholder URL in the file's examples by
- * the URL that the client used. */
+/* Responds with FILE, whose Content-Type is TYPE, or with a 304. Replaces the placeholder URL in
+ * the file's examples by the URL that the client used. Returns false if it responded with an
+ * error. */
 static bool serve_with_url(const struct ary_api *api, struct ary_call *call,
 			   const struct ary_embedded *file, const char *type)
 {
@@ -183,9 +184,9 @@ static bool serve_with_url(const struct ary_api *api, struct ary_call *call,
 							    &page.replacement));
 }
 
-/* Responds with FILE, an API description of TYPE. PLACEHOLDER is the text in FILE that gives the
- * server's URL, and ends with the path "/". Behind a reverse proxy, the forwarded prefix replaces
- * that path. */
+/* Responds with FILE, an API description whose Content-Type is TYPE. PLACEHOLDER is the text in
+ * FILE that gives the server's URL; it ends with "/". Behind a reverse proxy, that "/" is replaced
+ * by the prefix from X-Forwarded-Prefix. */
 static enum ary_step serve_description(struct ary_call *call, const struct ary_embedded *file,
 				       const char *type, const char *placeholder)
 {
@@ -254,8 +255,9 @@ enum ary_step ary_pages_style(struct ary_api *api, struct ary_call *call)
 	return ARY_STEP_RESPOND;
 }
 
-/* Stale-while-revalidate: a browser may use its cached copy while it fetches a new one. So a page
- * that imports the module also loads while the server is down. */
+/* Serves the JavaScript client module with stale-while-revalidate: a browser may use its cached
+ * copy while it fetches a new one. So a page that imports the module also loads while the server is
+ * down. */
 enum ary_step ary_pages_module(struct ary_api *api, struct ary_call *call)
 {
 	const struct page page = {.file = &ary_module_js,

@@ -40,7 +40,7 @@ extern const struct ary_embedded ary_root_text;
 extern const struct ary_embedded ary_style_css; /* for all our pages */
 extern const struct ary_embedded ary_module_js; /* the JavaScript client module */
 
-/* Handlers; see struct ary_action. */
+/* The handlers that serve the built-in pages and files; see struct ary_action. */
 enum ary_step ary_pages_root(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_pages_openapi_yaml(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_pages_openapi_json(struct ary_api *api, struct ary_call *call);

@@ -180,7 +180,8 @@ static void read_fields(const json_t *root, const struct stat_field *field, void
 	}
 }
 
-/* Reads seconds with a fraction as milliseconds. */
+/* Reads the field NAME of ROOT, a number of seconds with a fraction, and returns it in
+ * milliseconds. */
 static uint64_t ms_of(const json_t *root, const char *name)
 {
 	double ms = json_number_value(json_object_get(root, name)) * 1000;
@@ -334,7 +335,8 @@ static enum ary_status read_key(const json_t *object, struct ary_buf *key)
 	return ARY_INVALID;
 }
 
-/* Parses one LINE of a page. Sets *ENDED to whether it is the page's last line. */
+/* Parses LINE, one JSON line of a page of a key listing, and calls VISIT for its key. The page's
+ * last line has no key: it sets *ENDED, and its continuation token, if any, goes to NEXT. */
 static enum ary_status read_line(const json_t *line, ary_store_visit visit, void *context,
 				 struct ary_buf *next, bool *ended)
 {

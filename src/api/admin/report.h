@@ -15,12 +15,12 @@
 #include "cluster/cluster.h"
 #include "store/store.h"
 
-/* Makes STATS the body of RESPONSE, with the VERSION of the program. FLIGHT_BYTES is the memory
- * that requests in flight hold; NULL if the caller is not a server. */
+/* Writes STATS and the program's VERSION as the JSON body of RESPONSE. FLIGHT_BYTES points to the
+ * number of bytes that requests in flight hold. It is NULL if the caller is not a server. */
 void ary_report_write_stats(struct ary_response *response, const char *version,
 			    const struct ary_stats *stats, const uint64_t *flight_bytes);
 
-/* Makes REPORT the body of RESPONSE, whose status is STATUS. */
+/* Makes RESPONSE a reply with the HTTP status STATUS, and with REPORT as its body. */
 void ary_report_write_compaction(struct ary_response *response, unsigned status,
 				 const struct ary_compaction_report *report);
 
@@ -34,7 +34,7 @@ int64_t ary_report_lag(const struct ary_cluster_state *state, size_t peer);
 /* Whether MEMBER is connected, and its clock skew is large enough for a warning. */
 bool ary_report_has_clock_skew(const struct ary_cluster_member *member);
 
-/* Makes STATE the body of RESPONSE. */
+/* Writes the cluster's STATE as the JSON body of RESPONSE. */
 void ary_report_write_cluster(struct ary_response *response, const struct ary_cluster_state *state);
 
 /* Parses the error response to a failed request. Fills ERR with the title and the detail of the
@@ -47,8 +47,8 @@ void ary_report_write_cluster(struct ary_response *response, const struct ary_cl
 enum ary_status ary_report_read_failure(unsigned http_status, struct ary_bytes body, bool is_write,
 					struct ary_error *err);
 
-/* Returns the number of the line of an import that failed, from the error response BODY; 0:
- * none. */
+/* BODY is the error response to an import. Returns the number of the input line that failed, or 0
+ * if BODY names no line. */
 uint64_t ary_report_failed_line(struct ary_bytes body);
 
 /* Whether BODY is the summary of an import by POST /changes. Sets *CONFLICTS_OUT to the number of

@@ -37,7 +37,8 @@ struct ary_request_stats *ary_request_stats_add_thread(struct ary_api *api)
 	return stats;
 }
 
-/* The tally of STATUS in the list that begins at AT, or NULL. */
+/* Returns the counter for the HTTP STATUS in the list that begins at AT, or NULL if there is
+ * none. */
 static struct tally *find(const _Atomic(struct tally *) *at, unsigned status)
 {
 	struct tally *tally = atomic_load_explicit(at, memory_order_acquire);
@@ -47,8 +48,8 @@ static struct tally *find(const _Atomic(struct tally *) *at, unsigned status)
 	return tally;
 }
 
-/* Appends a tally at the end of the list, so that the first status seen, usually 200, is found
- * first. */
+/* Appends a counter for the HTTP status STATUS to the list AT. It goes last, so that searches find
+ * the first status seen, usually 200, first. Returns NULL if out of memory. */
 static struct tally *append(_Atomic(struct tally *) *at, unsigned status)
 {
 	struct tally *tally = ary_try_alloc(sizeof(*tally));
@@ -128,8 +129,9 @@ static bool sum(const struct ary_request_stats *first, const struct ary_request_
 	return is_found;
 }
 
-/* Visits each status of METHOD and ROUTE once, with its sum over all threads. A status is visited
- * at the first thread that has a tally for it. */
+/* Calls VISIT once for each HTTP status that was counted for METHOD and ROUTE, with the sum over
+ * all threads. Several threads may have a counter for the same status, so only the first of them
+ * causes the call. */
 static void visit_all(const struct ary_request_stats *first, size_t route, enum ary_method method,
 		      ary_request_stats_visit visit, void *context)
 {

@@ -28,7 +28,8 @@ struct ary_outcome {
 /* The status recorded when the client disconnects before the reply, as in nginx. */
 enum { ARY_STATUS_CLIENT_GONE = 499 };
 
-/* Creates the statistics of one more thread. Returns borrowed until API is destroyed. */
+/* Creates the request statistics for a new HTTP thread. API owns the result, which is valid until
+ * API is destroyed. */
 struct ary_request_stats *ary_request_stats_add_thread(struct ary_api *api);
 
 /* Counts CALL, which has ended with OUTCOME. */
@@ -47,8 +48,8 @@ uint64_t ary_request_stats_connections(const struct ary_request_stats *first);
  * OUT. */
 void ary_request_stats_durations(const struct ary_request_stats *first, struct ary_histogram *out);
 
-/* A callback for each request counter: one per route (NULL: no route matched), method and
- * status. */
+/* Called for each request counter. There is one counter for each combination of ROUTE, METHOD and
+ * STATUS. ROUTE is NULL for the requests that matched no route. */
 typedef void (*ary_request_stats_visit)(void *context, const struct ary_route *route,
 					enum ary_method method, unsigned status, uint64_t count);
 

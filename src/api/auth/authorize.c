@@ -56,8 +56,9 @@ static enum ary_step refuse_caller(struct ary_call *call, const char *detail)
 	return ary_problem_respond(call, ARY_PROBLEM_TOKEN_REQUIRED, "%s", detail);
 }
 
-/* Writes the SHA-256 of the token in the Authorization value FIELD to OUT. The token is a Bearer
- * token or a Basic password; the Basic user is ignored. INVALID if there is no token. */
+/* Writes to OUT the SHA-256 of the token in FIELD, the value of an Authorization header. The token
+ * is a Bearer token, or a Basic password, which sets *IS_PASSWORD. The Basic user name is ignored.
+ * Fails with INVALID if there is no token. */
 static enum ary_status read_token(struct ary_bytes field, bool *is_password,
 				  uint8_t out[ARY_SHA256_BYTES])
 {
@@ -82,8 +83,8 @@ static enum ary_status read_token(struct ary_bytes field, bool *is_password,
 	return status;
 }
 
-/* Finds the grant for DIGEST (NULL: the caller has no token), and stores a reference in CALL.
- * Returns false if the token is unknown. */
+/* Finds the grant of the token whose hash is DIGEST, and stores a reference to it in CALL. DIGEST
+ * is NULL if the caller has no token. Returns false if the token is unknown. */
 static bool attach_grant(struct ary_api *api, struct ary_call *call, const uint8_t *digest)
 {
 	struct ary_grant *grant;

@@ -57,8 +57,8 @@ enum ary_step ary_access_recheck(struct ary_api *api, struct ary_call *call);
  * without a token, otherwise 403. */
 enum ary_problem_kind ary_access_problem(const struct ary_call *call);
 
-/* The key prefixes for which the caller has PERMISSION. NULL: all keys, because the server has no
- * tokens. Returns borrowed until the call ends or ary_access_recheck runs. */
+/* Returns the key prefixes for which the caller has PERMISSION, or NULL (all keys) if the server
+ * has no tokens. The result is borrowed until the call ends or ary_access_recheck runs. */
 static inline const struct ary_prefixes *ary_access_keys(const struct ary_call *call,
 							 enum ary_permission permission)
 {

@@ -15,9 +15,9 @@
 	"If-Match, If-Modified-Since, If-None-Match, If-Range, If-Unmodified-Since, Prefer, "      \
 	"Range, Repr-Digest, Want-Content-Digest, Want-Repr-Digest, X-Request-Id"
 
-/* The limit on the total size of extra header names in the response to a preflight. Besides
- * REQUEST_HEADERS, a preflight allows any header that the page asks for: metadata can have any
- * name, and libraries and proxies need their own headers. */
+/* A CORS preflight allows REQUEST_HEADERS, and also any other header that the page asks for:
+ * metadata can have any name, and libraries and proxies need their own headers. This constant
+ * limits the total size of those other header names in the response. */
 enum { REQUESTED_BYTES_MAX = 512 };
 
 /* The value of Access-Control-Expose-Headers. `*` exposes all headers to a request without
@@ -151,8 +151,8 @@ static bool is_always_allowed(struct ary_bytes name)
 	return false;
 }
 
-/* Appends the header names in LIST to TEXT, each after a comma. Skips names that are invalid,
- * always allowed, or too long for the *LEFT bytes. */
+/* Appends the header names in LIST to TEXT, each after a comma. *LEFT is how many bytes may still
+ * be added. Skips a name that is invalid, is always allowed anyway, or does not fit. */
 static bool allow_requested(struct ary_bytes list, size_t *left, struct ary_buf *text)
 {
 	while (list.size > 0) {

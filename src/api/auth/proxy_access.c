@@ -14,7 +14,8 @@ static bool is_filtered(const struct ary_call *call)
 {
 	const struct ary_action *action = ary_access_action(call);
 
-	/* The change feed shows the author of a change only to callers who may write the key. */
+	/* A change feed is filtered unless the caller may write all keys, because it shows the
+	 * author of a change only to callers who may write that key. */
 	return action->scope == ARY_SCOPE_FILTERED &&
 	       !ary_access_has_all(call, ary_route_is_changes(call) ? ARY_PERMISSION_WRITE
 								    : action->permission);
@@ -43,8 +44,8 @@ bool ary_proxy_access_is_limited(const struct ary_call *call)
 	return is_limited;
 }
 
-/* Appends `permission=prefix` to OUT for each prefix that overlaps ASKED and for which the caller
- * has PERMISSION. */
+/* Tells another shard what the client of CALL may access. Appends `permission=prefix` to OUT for
+ * each prefix on which the client has PERMISSION, if it overlaps the requested prefix ASKED. */
 static bool append_items(const struct ary_call *call, enum ary_permission permission,
 			 struct ary_bytes asked, struct ary_buf *out)
 {
@@ -75,8 +76,8 @@ bool ary_proxy_access_append(const struct ary_call *call, struct ary_buf *out)
 	if (!is_filtered(call))
 		return true;
 	prefix = prefix_of(call, &storage);
-	/* `items` cannot end up empty: the caller was authorized for at least a part of the
-	 * prefix. */
+	/* `items`, the header's list of permissions, cannot end up empty: the caller was authorized
+	 * for at least some keys with the prefix. */
 	fits = append_items(call, ARY_PERMISSION_WRITE, prefix, &items) &&
 	       append_items(call, ARY_PERMISSION_READ, prefix, &items) &&
 	       ary_buf_append(out, ary_bytes_of("Aryavarth-Permissions: ")) &&

@@ -20,17 +20,18 @@
 
 #define ARY_PROXY_LIMITED "limited&"
 
-/* Whether the caller has its permission for only a part of the prefix that CALL asks for. The query
- * of the proxied request must then begin with ARY_PROXY_LIMITED. */
+/* Whether CALL asks for a prefix, but the caller has the needed permission for only some of its
+ * keys. The query of the proxied request must then begin with ARY_PROXY_LIMITED. */
 bool ary_proxy_access_is_limited(const struct ary_call *call);
 
 /* Appends the NUL-terminated Aryavarth-Permissions header for CALL to OUT, if the owning shard must
  * filter the keys. False: out of memory. */
 ARY_MUST_CHECK bool ary_proxy_access_append(const struct ary_call *call, struct ary_buf *out);
 
-/* Runs at the owning shard, if CALL has Aryavarth-Permissions. Narrows call->grant to the
- * permissions in that header, and strips ARY_PROXY_LIMITED from the query. Returns RESPOND if the
- * header is malformed or memory ran out. */
+/* Runs on the shard that receives a proxied CALL with the header Aryavarth-Permissions. Narrows
+ * call->grant to the permissions in that header. Removes the marker ARY_PROXY_LIMITED, which the
+ * proxying shard has added, from the query. Returns RESPOND if the header is malformed or memory
+ * ran out. */
 enum ary_step ary_proxy_access_narrow(struct ary_call *call);
 
 #endif

@@ -73,7 +73,7 @@ struct line {
 	uint64_t number;
 	bool is_for_anyone;
 	uint8_t digest[ARY_SHA256_BYTES];
-	struct ary_bytes name; /* borrows from the text */
+	struct ary_bytes name; /* borrows from the text of the token file */
 	enum ary_permission permission;
 	struct ary_buf prefix; /* percent-decoded */
 };
@@ -123,8 +123,8 @@ static bool read_digest(struct ary_bytes text, uint8_t out[ARY_SHA256_BYTES])
 	return true;
 }
 
-/* Whether DIGEST is the SHA-256 of the empty string. A script whose token variable is unset writes
- * that digest. */
+/* Whether DIGEST is the SHA-256 of the empty string. Such a digest is a mistake: it typically comes
+ * from a script that has hashed an unset variable instead of a token. */
 static bool is_empty_digest(const uint8_t digest[ARY_SHA256_BYTES])
 {
 	uint8_t nothing[ARY_SHA256_BYTES];
@@ -138,7 +138,8 @@ bool ary_tokens_is_name(struct ary_bytes name)
 	return ary_field_is_token(name) && name.data[0] != '#';
 }
 
-/* Parses TEXT, the digest word, into LINE. Returns an error message, or NULL. */
+/* Parses TEXT, the token's SHA-256 in a line of the token file, into LINE. Returns an error
+ * message, or NULL on success. */
 static const char *read_token_digest(struct line *line, struct ary_bytes text)
 {
 	line->is_for_anyone = ary_bytes_equal(line->name, ary_bytes_of(ARY_TOKENS_ANYONE));
@@ -152,7 +153,8 @@ static const char *read_token_digest(struct line *line, struct ary_bytes text)
 					     : NULL;
 }
 
-/* Parses TEXT, the prefix word, into LINE. Returns an error message, or NULL. */
+/* Parses TEXT, the percent-encoded key prefix in a line of the token file, into LINE. Returns a
+ * message if TEXT is invalid, otherwise NULL. Clears *HAS_MEMORY if out of memory. */
 static const char *read_prefix(struct line *line, struct ary_bytes text, bool *has_memory)
 {
 	struct ary_buf storage = {0};
@@ -254,7 +256,8 @@ static enum ary_status read_lines(struct ary_bytes text, struct lines *lines, st
 	return status;
 }
 
-/* Sorts the `anyone` lines first, then by digest, then by line number. */
+/* Orders the lines of the token file: those for `anyone` (callers without a token) first, then by
+ * token digest, then by line number. */
 static int compare_lines(const void *left, const void *right)
 {
 	const struct line *a = left, *b = right;
@@ -269,7 +272,7 @@ static int compare_lines(const void *left, const void *right)
 
 struct ary_tokens {
 	struct ary_grant *anyone;
-	struct ary_grant **grants; /* sorted by digest */
+	struct ary_grant **grants; /* sorted by the SHA-256 of their tokens */
 	size_t count;
 	uint8_t fingerprint[ARY_SHA256_BYTES];
 };
@@ -348,9 +351,9 @@ static bool add_permissions(struct ary_grant *grant, const struct line *lines, s
 	return true;
 }
 
-/* Builds the grant of one token from its COUNT LINES (0: the grant of callers without a token).
- * Adds the `anyone` lines, which are the first ANYONE_COUNT of ALL. Returns owned. NULL: no
- * memory. */
+/* Builds the grant of one token from its COUNT LINES in the token file. With COUNT 0, builds the
+ * grant of callers without a token. Every grant also gets the permissions of the `anyone` lines,
+ * which are the first ANYONE_COUNT lines of ALL. Returns owned, or NULL if out of memory. */
 static struct ary_grant *make_grant(const struct line *lines, size_t count, const struct lines *all,
 				    size_t anyone_count)
 {
@@ -472,8 +475,8 @@ struct ary_grant *ary_tokens_find(const struct ary_tokens *tokens, const uint8_t
 	return position < tokens->count ? tokens->grants[position] : NULL;
 }
 
-/* On a reload, keeps the grant OLD if it equals its replacement in *SLOT, and puts OLD there.
- * Otherwise, or if SLOT is NULL, revokes OLD. */
+/* For a reload of the token file. If the new grant in *SLOT equals the grant OLD, replaces it by
+ * OLD, which so stays valid. If they differ, or SLOT is NULL, revokes OLD. */
 static void reuse_or_revoke(struct ary_grant *old, struct ary_grant **slot)
 {
 	if (slot == NULL || !are_equal(old, *slot)) {
@@ -510,7 +513,8 @@ bool ary_tokens_append_line(struct ary_buf *out, struct ary_bytes name,
 		fits = fits && ary_buf_append(out, ary_bytes_of("-"));
 	if (prefix.size > 0)
 		fits = fits && ary_buf_append(out, ary_bytes_of(" "));
-	/* The parser refuses a lone `-`, because sha256sum prints one after a digest. */
+	/* Escape the prefix `-`. The token file's parser refuses a lone `-` here, because sha256sum
+	 * prints one after a digest. */
 	if (ary_bytes_equal(prefix, ary_bytes_of("-")))
 		fits = fits && ary_buf_append(out, ary_bytes_of("%2D"));
 	else

@@ -30,10 +30,10 @@ ARY_MUST_CHECK bool ary_permission_find(struct ary_bytes name, enum ary_permissi
 /* The permissions of one caller. Reference-counted. Only the atomic fields ever change. */
 struct ary_grant {
 	_Atomic size_t refs;
-	_Atomic uint64_t import_bytes;	  /* memory quota used by the caller's imports */
-	atomic_bool is_revoked;		  /* the token file has changed for this caller */
-	uint8_t digest[ARY_SHA256_BYTES]; /* SHA-256 of the token */
-	struct ary_buf name;		  /* the token's name; empty: no token */
+	_Atomic uint64_t import_bytes; /* memory that the caller's imports use now, for its quota */
+	atomic_bool is_revoked; /* a reload of the token file has changed or removed this grant */
+	uint8_t digest[ARY_SHA256_BYTES];		/* SHA-256 of the token */
+	struct ary_buf name;				/* the token's name; empty: no token */
 	struct ary_prefixes keys[ARY_PERMISSION_COUNT]; /* the key prefixes of each permission */
 	struct ary_grant *parent; /* a reference to the grant that this one narrows, or NULL */
 };
@@ -91,8 +91,9 @@ void ary_tokens_replace(const struct ary_tokens *before, struct ary_tokens *next
 /* Whether NAME is valid as the name of a token. */
 bool ary_tokens_is_name(struct ary_bytes name);
 
-/* Appends a line of a token file to OUT. DIGEST is NULL for ARY_TOKENS_ANYONE. False: out of
- * memory. */
+/* Appends a line of a token file to OUT. The line gives the token NAME the PERMISSION on PREFIX.
+ * DIGEST is the SHA-256 of the token, or NULL if NAME is ARY_TOKENS_ANYONE. Returns false if memory
+ * runs out. */
 ARY_MUST_CHECK bool ary_tokens_append_line(struct ary_buf *out, struct ary_bytes name,
 					   enum ary_permission permission, const uint8_t *digest,
 					   struct ary_bytes prefix);

@@ -32,7 +32,8 @@ enum {
 
 struct member {
 	struct ary_write write;
-	uint64_t if_seq; /* the precondition; `write` points to it */
+	/* the seq that the key must have; the precondition in `write` points here */
+	uint64_t if_seq;
 };
 
 struct block {
@@ -52,7 +53,7 @@ struct batch {
 	struct ary_write *first;
 	struct ary_write *last;
 	size_t count;
-	bool is_parsed;	      /* the whole array is parsed */
+	bool is_parsed;	      /* the whole JSON array in the request body is parsed */
 	struct ary_buf reply; /* reserved for the response body */
 };
 
@@ -120,7 +121,8 @@ static enum ary_step take_bytes(struct ary_call *call, uint64_t bytes)
 	return ARY_STEP_GO_ON;
 }
 
-/* Allocates the next member of the batch, zeroed, as *OUT. Returns GO_ON or RESPOND. */
+/* Adds a zeroed write (struct member) to the batch, and sets *OUT to it. Returns GO_ON or
+ * RESPOND. */
 static enum ary_step add_member(struct ary_call *call, struct member **out)
 {
 	struct batch *batch = call->work;
@@ -170,7 +172,7 @@ static bool is_allowed(const struct ary_call *call, const struct ary_change *cha
 	return ary_access_has(call, permission, change->key);
 }
 
-/* Fills MEMBER from CHANGE, and appends its write to the batch. */
+/* Builds the write for CHANGE in the storage MEMBER, and appends that write to BATCH. */
 static void add_write(struct batch *batch, struct member *member, const struct ary_change *change)
 {
 	struct ary_write *write = &member->write;
@@ -262,7 +264,7 @@ static void respond_done(struct ary_call *call)
 	struct batch *batch = call->work;
 	struct ary_response *response = &call->response;
 
-	/* This cannot fail: `reply` was reserved before the commit. */
+	/* This cannot fail: the memory for `reply` was reserved before the commit. */
 	ARY_CHECK(append_seqs(batch->first, &batch->reply));
 	response->status = 200;
 	response->body = ary_buf_view(&batch->reply);
@@ -273,8 +275,8 @@ static void respond_done(struct ary_call *call)
 	ary_response_constant(response, "Cache-Control", "no-store");
 }
 
-/* Parses about STEP_BYTES more of the array. Leaves the response status 0 if there is more to
- * parse, or a batch to commit. */
+/* Parses about STEP_BYTES more of the batch's JSON array. Sets no response (its status stays 0) if
+ * more text remains, or if the batch is parsed and must now be committed. */
 static void parse_step(struct ary_call *call)
 {
 	struct batch *batch = call->work;

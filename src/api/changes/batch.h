@@ -9,14 +9,15 @@
 
 #include "api/api.h"
 
-/* Whether a body that begins with DATA is an array. */
+/* Whether a request body that begins with DATA is a JSON array, and so an atomic batch. */
 bool ary_batch_is_array(struct ary_bytes data);
 
 /* Makes the http layer buffer the whole body of CALL, a JSON array, instead of streaming it.
  * Returns GO_ON, or RESPOND if the body is too long. */
 enum ary_step ary_batch_collect(struct ary_api *api, struct ary_call *call);
 
-/* Handlers for the buffered body; see struct ary_action. */
+/* The steps of the action (struct ary_action) that applies a batch, once its whole body is in
+ * memory. */
 enum ary_step ary_batch_begin(struct ary_api *api, struct ary_call *call);
 void ary_batch_launch(struct ary_api *api, struct ary_call *call);
 void ary_batch_finish(struct ary_api *api, struct ary_call *call);

@@ -115,9 +115,9 @@ static void compose_head(struct ary_call *call)
 	ary_response_constant(response, "X-Accel-Buffering", "no");
 }
 
-/* Checks the parameter `store`, the id of the store that the client has followed so far. Returns
- * RESPOND if the client cannot resume here: this is another store, or it lacks some of the changes
- * after the client's seq. */
+/* Checks the query parameter `store`, the store ID of the changes that the client has so far.
+ * Returns RESPOND if the client cannot resume its feed: this store has another ID, or no longer has
+ * all changes after the client's seq. */
 static enum ary_step check_store(struct ary_call *call)
 {
 	const struct ary_changes *changes = &call->changes;

@@ -25,7 +25,7 @@
  * A browser's EventSource reconnects after an empty stream, but not after a 503. */
 void ary_changes_replace_503(struct ary_call *call);
 
-/* Handlers; see struct ary_action. */
+/* The handlers of GET /changes; see struct ary_action. */
 enum ary_step ary_changes_check(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call);
 

@@ -18,8 +18,9 @@ static bool put_event(struct ary_buf *out, uint64_t seq, struct ary_bytes line)
 
 /* ---- Lines of the log ---- */
 
-/* Sets *OUT to whether the value of the Set in LINE is too long for an event. Decodes a long LINE,
- * because escapes may make it longer than its value. Returns false if out of memory. */
+/* Sets *OUT to whether the value of the Set in LINE is too long for a Server-Sent Event. A long
+ * LINE is decoded first, because without its escapes the value may fit. Returns false if out of
+ * memory. */
 static bool check_too_long(struct ary_bytes line, const struct ary_record *record, bool *out)
 {
 	struct ary_buf scratch = {0};
@@ -36,8 +37,8 @@ static bool check_too_long(struct ary_bytes line, const struct ary_record *recor
 	return status == ARY_OK;
 }
 
-/* Appends RECORD, a Set, as a JSON line without value and checksum. These are the last two fields,
- * so it encodes RECORD with an empty value, and cuts them off. */
+/* Appends RECORD, a Set, as a JSON line without its value and checksum. To do so, encodes RECORD
+ * with an empty value, and then cuts off these two fields, which come last. */
 static bool put_without_value(const struct ary_record *record, struct ary_buf *out)
 {
 	static const char last_field[] = ",\"value\":\"\"";
@@ -75,7 +76,8 @@ static bool put_line(bool as_event, struct ary_bytes line, const struct ary_reco
 	return is_long ? put_short_event(id, record, out) : put_event(out, id, line);
 }
 
-/* As put_line, but re-encodes LINE without its author (`by`). */
+/* Appends LINE to OUT without its author (the field `by`), for which LINE is decoded and encoded
+ * again. AS_EVENT selects the format of Server-Sent Events. */
 static bool put_anonymous(bool as_event, struct ary_bytes line, struct ary_buf *out)
 {
 	struct ary_buf scratch = {0}, anonymous = {0};

@@ -16,12 +16,12 @@
 #include "change/feed_line.h"
 #include "log/record.h"
 
-/* Events omit values longer than this. The client must GET the key instead. */
+/* Server-Sent Events omit values longer than this. The client must GET the key instead. */
 enum { ARY_CHANGE_EVENT_VALUE_BYTES_MAX = 64 * 1024 };
 
-/* Appends LINE, a record of the log, as a JSON line or an event. RECORD is LINE decoded, without
- * its value. The Part records of a large value get no event. SHOWS_AUTHOR: the client may see who
- * wrote the record. */
+/* Appends LINE, a record of the log, to OUT: as a Server-Sent Event if AS_EVENT, otherwise as a
+ * JSON line. RECORD is LINE decoded, without its value. The Part records of a large value get no
+ * event. SHOWS_AUTHOR says whether the client may see who wrote the record. */
 ARY_MUST_CHECK bool ary_changes_format_line(bool as_event, bool shows_author, struct ary_bytes line,
 					    const struct ary_record *record, struct ary_buf *out);
 

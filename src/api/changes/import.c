@@ -22,12 +22,16 @@
 
 struct import_job {
 	struct ary_api *api;
-	const struct ary_call *call;	/* the call that owns this struct as its `work` */
-	struct ary_error shard_error;	/* set if a change was for a key of another shard */
-	struct ary_importer *importer;	/* owned */
-	struct ary_grant *charged;	/* a reference; holds the memory quota, or NULL */
-	bool has_begun;			/* the body has had a byte other than white space */
-	struct ary_budget *long_bodies; /* charged with ARY_IMPORTER_BASE_BYTES, or NULL */
+	const struct ary_call *call;   /* the call that owns this struct as its `work` */
+	struct ary_error shard_error;  /* set if a change was for a key of another shard */
+	struct ary_importer *importer; /* owned */
+	/* the grant whose memory quota this import uses; holds a reference. NULL: no quota
+	 * applies */
+	struct ary_grant *charged;
+	bool has_begun; /* the body has had a byte other than white space */
+	/* the memory budget for long bodies, if this import has taken ARY_IMPORTER_BASE_BYTES from
+	 * it; else NULL */
+	struct ary_budget *long_bodies;
 };
 
 static void free_job(void *work)
@@ -78,10 +82,10 @@ static bool allows_all(void *context)
 	return ary_access_has_all(job->call, ARY_PERMISSION_WRITE);
 }
 
-/* Sets a memory quota for a caller that may write only some prefixes, because an import may stay
- * open for days. All imports of one such token share 7/16 of the memory budget. Long bodies
- * together may use half of the budget, so one token cannot take it all. By default, the quota fits
- * the longest line. */
+/* Sets a memory quota for a token that may write only some prefixes, because its imports may stay
+ * open for days. All imports of one such token share 7/16 of the memory budget. That is less than
+ * the half of the budget that all long request bodies share, so one token cannot use up that half.
+ * With the default budget, the quota has room for the longest line. */
 static void limit_memory(struct import_job *job, struct ary_importer_options *options)
 {
 	if (options->budget == NULL || allows_all(job))
@@ -133,7 +137,8 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ar
 }
 
 /* Opens an importer for the request body of CALL. Also charges the importer's fixed memory to the
- * budget for long bodies, so that idle imports leave memory for other requests. */
+ * budget for long bodies, which is only half of the whole budget. So many idle imports cannot use
+ * up the memory that other requests need. */
 static enum ary_step begin_body(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step =
@@ -185,8 +190,8 @@ static enum ary_step respond_failed(struct ary_call *call, const struct ary_impo
 					  report->error.text);
 }
 
-/* Responds with the summary ROOT (taken). Adds the `partial` flag and the durability from
- * REPORT. */
+/* Responds with ROOT, the import's JSON summary, and takes ownership of it. Adds the `partial` flag
+ * and the durability from REPORT. */
 static enum ary_step respond_with(struct ary_call *call, json_t *root,
 				  const struct ary_importer_report *report)
 {
@@ -237,8 +242,8 @@ static bool is_batch(const struct ary_call *call)
 	return !call->is_streamed;
 }
 
-/* Whether DATA is the start of a JSON array. If so, closes any importer that was opened for leading
- * white space. */
+/* Whether DATA begins a request body that is a JSON array. If white space came before DATA, an
+ * importer for JSON lines may be open already; for an array, this closes it. */
 static bool begins_array(struct ary_call *call, struct ary_bytes data)
 {
 	const struct import_job *job = call->work;
@@ -363,8 +368,8 @@ static enum ary_importer_state add_resets(const struct ary_call *call, struct ar
 	return state == ARY_IMPORTER_TAKEN ? ary_importer_push_change(job->importer, &mark) : state;
 }
 
-/* Removes the next keys, or responds if none are left. Returns PARK while removals are in
- * flight. */
+/* One step of a prefix delete: removes the next keys. Returns PARK while removals are in flight.
+ * Responds once no keys are left. */
 static enum ary_step remove_next(struct ary_call *call)
 {
 	const struct import_job *job = call->work;
@@ -394,10 +399,12 @@ enum ary_step ary_changes_remove(struct ary_api *api, struct ary_call *call)
 	 * check, because it deletes this shard's old copy of such keys. */
 	if (step == ARY_STEP_GO_ON && !ary_query_has(call, "move"))
 		step = ary_placement_route_prefix(api, call, prefix);
-	/* No limit on key length: an earlier run of the server may have allowed longer keys. */
+	/* UINT64_MAX: delete keys of any length. An earlier run of the server may have allowed
+	 * longer keys than this one does. */
 	if (step == ARY_STEP_GO_ON)
 		step = begin(api, call, NULL, UINT64_MAX);
-	/* If adding the Resets failed, remove_next reports the error. */
+	/* The keys are deleted by importing Reset lines for the prefix. If that has failed already,
+	 * remove_next reports the error. */
 	if (step == ARY_STEP_GO_ON)
 		step = add_resets(call, prefix) == ARY_IMPORTER_FAILED ? remove_next(call)
 								       : ARY_STEP_PARK;

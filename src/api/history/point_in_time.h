@@ -10,9 +10,9 @@
 #include "base/status.h"
 #include "store/history/history.h"
 
-/* Parses TEXT as a point in time. An age counts back from NOW_MS. INVALID if TEXT is malformed, or
- * is in the future. The text of ERR has no subject: the caller puts the parameter's name before
- * it. */
+/* Parses TEXT as a point in time. A relative time such as "2h" counts back from NOW_MS. Fails with
+ * INVALID if TEXT is malformed, or is in the future. The caller must put the parameter's name in
+ * front of the text of ERR, to make it a sentence. */
 ARY_MUST_CHECK enum ary_status ary_point_in_time_parse(struct ary_bytes text, uint64_t now_ms,
 						       struct ary_point_in_time *out,
 						       struct ary_error *err);

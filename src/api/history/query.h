@@ -20,7 +20,7 @@ struct ary_history_request {
 	struct ary_call *call;
 	struct ary_store *store;
 	struct ary_env *env;
-	uint64_t launched_ms; /* when it was submitted; monotonic */
+	uint64_t launched_ms; /* when the query was submitted, by the monotonic clock */
 	/* Runs the query, on the history thread. */
 	enum ary_status (*find)(struct ary_history_request *request, struct ary_history *history,
 				struct ary_error *err);
@@ -28,11 +28,11 @@ struct ary_history_request {
 	struct ary_error err;		/* the result of `find`; its status may be OK */
 };
 
-/* Submits the `work` of CALL, a struct ary_history_request, to the history thread. */
+/* Submits CALL's query to the history thread. call->work must be a struct ary_history_request. */
 void ary_history_request_launch(struct ary_api *api, struct ary_call *call);
 
-/* Whether `find` succeeded, and the caller is still authorized. If not, CALL has an error
- * response. */
+/* Whether the history query of CALL has succeeded, and the client is still authorized. If not, CALL
+ * has an error response. */
 ARY_MUST_CHECK bool ary_history_request_succeeded(struct ary_api *api, struct ary_call *call);
 
 /* Parses the query parameter NAME of CALL as a point in time. */

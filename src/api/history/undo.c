@@ -23,7 +23,8 @@ struct stream {
 	struct ary_history_changes_options options;
 	struct ary_buf prefix;
 	struct ary_buf next;
-	struct ary_grant *grant; /* a reference; NULL: the client may write all keys */
+	/* a reference to the client's grant; NULL: the client may write all keys */
+	struct ary_grant *grant;
 	struct ary_history_changes *changes;
 	struct ary_buf chunk;
 	bool is_end;			  /* `chunk` is the last chunk */
@@ -45,7 +46,7 @@ static void free_stream(void *context)
 
 /* ---- The body ---- */
 
-/* Produces the next chunk, on the history thread. */
+/* Produces the next chunk of the response body. Runs on the history thread. */
 static void make_chunk(struct ary_history_query *query, const atomic_bool *stopped,
 		       const struct ary_error *err)
 {
@@ -106,7 +107,8 @@ enum ary_step ary_undo_check_selectors(struct ary_call *call)
 	return ARY_STEP_GO_ON;
 }
 
-/* Opens the history's files, and produces the first chunk. */
+/* Opens the stream of changes for an undo or a point-in-time export, and produces the first chunk
+ * of the response. */
 static enum ary_status begin_changes(struct ary_history_request *request,
 				     struct ary_history *history, struct ary_error *err)
 {

@@ -7,7 +7,8 @@
 
 #include "api/api.h"
 
-/* Returns RESPOND if CALL, a GET of /changes, has the parameter limit or next without undo. */
+/* Refuses CALL, a GET of /changes, if it has `?limit` or `?next` but no `?undo`. Returns RESPOND
+ * then, and GO_ON otherwise. */
 enum ary_step ary_undo_check_selectors(struct ary_call *call);
 
 /* Handlers of both `?undo=` and `?at=`; see struct ary_action. */

@@ -204,8 +204,8 @@ void ary_versions_finish_get(struct ary_api *api, struct ary_call *call)
 	if (!ary_history_request_succeeded(api, call))
 		return;
 	lookup->has_value = false;
-	/* Suppresses Content-Location: the key's own path serves the current value, not this
-	 * one. */
+	/* Setting `is_canonical` suppresses the Content-Location header. That header would name the
+	 * key's path, which serves the current value and not this old version. */
 	call->is_canonical = true;
 	ary_kv_respond(api, call, &lookup->value);
 }

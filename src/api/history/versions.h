@@ -10,7 +10,8 @@
  * one is invalid. */
 enum ary_step ary_versions_check_selectors(struct ary_call *call);
 
-/* Handlers of `?history` (list) and of `?at=` (get); see struct ary_action. */
+/* The handlers of `?history`, which lists the versions of a key, and of `?at=`, which gets one
+ * version; see struct ary_action. */
 enum ary_step ary_versions_list(struct ary_api *api, struct ary_call *call);
 void ary_versions_finish_list(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_versions_get(struct ary_api *api, struct ary_call *call);

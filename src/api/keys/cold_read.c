@@ -20,16 +20,17 @@ enum ary_step ary_cold_read_defer(struct ary_call *call, enum ary_read_class cla
 {
 	if (!ary_cold_read_is_deferred(call))
 		call->cold.was_brief = call->is_brief;
-	/* Not a brief wait: RESUME reads the request, so the connection must not be freed
-	 * meanwhile. */
+	/* During a wait that `is_brief`, the connection may be freed. RESUME still reads the
+	 * request, so that must not happen here. */
 	call->is_brief = false;
 	call->cold.resume = resume;
 	call->cold.job.class = class;
 	return ARY_STEP_PARK;
 }
 
-/* Whether to skip the disk read because the client has disconnected. The read of a single record is
- * never skipped: it is cheap, and a half-closed client that still waits also looks disconnected. */
+/* Whether to skip the cold read for CALL because its client has disconnected. A half-closed client
+ * that still waits for its reply also looks disconnected. So a cheap read, that of a single record,
+ * is never skipped. */
 static bool is_abandoned(const struct ary_call *call)
 {
 	const struct ary_cold *cold = &call->cold;
@@ -38,7 +39,7 @@ static bool is_abandoned(const struct ary_call *call)
 	return cold->job.class != ARY_READ_RECORD && ary_call_is_abandoned(call, waited_ms);
 }
 
-/* Runs on a reader thread. */
+/* The job that a reader thread runs for the deferred call CONTEXT. */
 static void run(void *context)
 {
 	struct ary_call *call = context;
@@ -79,7 +80,8 @@ void ary_cold_read_finish(struct ary_api *api, struct ary_call *call)
 	if (!ary_grant_is_revoked(call->grant) || ary_access_recheck(api, call) != ARY_STEP_GO_ON ||
 	    call->response.status == 0)
 		return;
-	/* The permissions have changed, so rebuild the response: it may show forbidden keys. */
+	/* The caller's permissions changed during the read. Build the response again, because it
+	 * may show keys that are now forbidden. */
 	ary_response_release(&call->response);
 	(void)cold.resume(api, call);
 }

@@ -19,9 +19,10 @@ ARY_MUST_CHECK enum ary_status ary_cold_read_get(struct ary_store *store,
 						 const struct ary_call *call, struct ary_bytes key,
 						 struct ary_value *out, struct ary_error *err);
 
-/* Schedules RESUME to continue CALL on a reader thread. Returns PARK. RESUME must give CALL a
- * response, or prepare it for the `launch` of its action. If the client's permissions change while
- * RESUME composes a response, RESUME is called again. A second deferral replaces RESUME. */
+/* Defers CALL to a reader thread, which continues it by calling RESUME. Returns PARK. RESUME must
+ * either set the response of CALL, or prepare CALL for the `launch` callback of its action. If the
+ * client's permissions change while RESUME composes a response, RESUME is called again. If CALL is
+ * deferred already, RESUME replaces the earlier function. */
 enum ary_step ary_cold_read_defer(struct ary_call *call, enum ary_read_class class,
 				  enum ary_step (*resume)(struct ary_api *api,
 							  struct ary_call *call));
@@ -33,8 +34,8 @@ static inline bool ary_cold_read_is_deferred(const struct ary_call *call)
 	return call->cold.resume != NULL;
 }
 
-/* The `launch` and `finish` of a call that is deferred to a reader thread. They run instead of
- * those of its action. */
+/* While a call waits for a cold read, these two run instead of the `launch` and `finish` of the
+ * call's action. */
 void ary_cold_read_launch(struct ary_api *api, struct ary_call *call);
 void ary_cold_read_finish(struct ary_api *api, struct ary_call *call);
 

@@ -72,7 +72,8 @@ enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call)
 	call->find_cached = NULL;
 	call->awaits_read_index = reads_first ? !is_stale || is_ahead(api, call)
 					      : ary_pin_is_needed(api, call);
-	/* A ReadIndex round is usually faster than a commit, so park briefly, as for a commit. */
+	/* `is_brief` tells the http layer to expect a short wait, as for a commit. A ReadIndex
+	 * round is usually faster than a commit. */
 	call->is_brief = call->awaits_read_index;
 	return call->awaits_read_index ? ARY_STEP_PARK : ARY_STEP_GO_ON;
 }
@@ -140,7 +141,8 @@ void ary_consistency_add_seq(struct ary_api *api, struct ary_call *call)
 		return;
 	if (call->visible_seq == 0)
 		ary_consistency_note_seq(api, call);
-	/* The leader may have committed the write before this node has applied it. */
+	/* Send at least the seq of the call's own write. The leader may have committed that write,
+	 * although this node has not applied it yet. */
 	ary_response_field(&call->response, "Aryavarth-Seq", "%llu",
 			   (unsigned long long)ary_max_u64(call->visible_seq, call->write.seq));
 	call->response.value_seq = 0;

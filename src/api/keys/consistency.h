@@ -23,9 +23,9 @@ void ary_consistency_launch(struct ary_api *api, struct ary_call *call);
  * or the caller is no longer authorized. */
 enum ary_step ary_consistency_finish(struct ary_api *api, struct ary_call *call);
 
-/* Catches up before a retry. A compare-and-swap has failed at the leader, so this node may lack the
- * newer value. An action's `finish` calls this before it rereads the store. If the result is true,
- * `finish` must return, and is called again after a ReadIndex wait. */
+/* Lets this node catch up before a retry. If a compare-and-swap has failed at the leader, this node
+ * may still lack the newer value. So an action's `finish` calls this before it reads the value
+ * again. If this returns true, `finish` must return; it is called again after a ReadIndex round. */
 bool ary_consistency_wait_again(struct ary_api *api, struct ary_call *call);
 
 /* Records the last seq that this node has applied, for the Aryavarth-Seq header. Call this before

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-/* Whether browsers play TYPE as audio or video, and never render it as a page. A `+xml` type fails,
- * because browsers render it as a page. A comma-separated list fails, because they use its last
- * type. */
+/* Whether browsers play the content type TYPE as audio or video, and never render it as a page.
+ * Returns false for a `+xml` type, which browsers render as a page. Returns false for a
+ * comma-separated list, of which browsers use the last type. */
 static bool is_playable(struct ary_bytes type)
 {
 	struct ary_bytes parameters, subtype;

@@ -5,10 +5,10 @@
 
 #include "base/bytes.h"
 
-/* Returns the Content-Security-Policy, a string literal, for a value with Content-Type TYPE. The
- * value may be a page with scripts, which must not run or act on this origin. Audio and video get
- * allow-same-origin, because a browser's player fetches the URL again, and may only load from its
- * own origin. */
+/* Returns the Content-Security-Policy, a string literal, for a value with Content-Type TYPE. A
+ * stored value may be an HTML page, and the policy keeps its scripts from running or acting on this
+ * origin. For audio and video the policy adds allow-same-origin, because a browser's player fetches
+ * the URL again, and may only load from its own origin. */
 const char *ary_content_policy_of(struct ary_bytes type);
 
 #endif

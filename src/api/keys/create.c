@@ -10,14 +10,14 @@
 
 enum {
 	UUID_BYTES = 36,
-	COUNTER_BITS = 12, /* bits of the counter within a millisecond */
+	COUNTER_BITS = 12, /* bits of the counter that orders the UUIDs of one millisecond */
 	RANDOM_BYTES = 8,
 	TRIES_MAX = 4,
 };
 
-/* Returns the UUID timestamp (milliseconds and counter) that follows LAST. LAST is 0 after a start.
- * If the clock is then behind the time of the latest record, continues after that time, because an
- * earlier run may have used timestamps up to it. */
+/* Returns the UUID timestamp (milliseconds and counter) that follows LAST. LAST is 0 for the first
+ * UUID since the server started. If the clock is then behind the time of the store's latest record,
+ * the result lies after that time: an earlier process may have used timestamps up to it. */
 static uint64_t next_stamp(struct ary_api *api, uint64_t last)
 {
 	uint64_t latest_ms = last == 0 ? ary_store_latest_ms(ary_api_store(api), 0) : 0;
@@ -62,7 +62,8 @@ static enum ary_status append_uuid(struct ary_api *api, struct ary_buf *out, str
 	return ARY_OK;
 }
 
-/* Generates the key of CALL: the parameter prefix, followed by a UUID. Returns GO_ON or RESPOND. */
+/* Generates the key of CALL: the value of the query parameter `prefix`, followed by a UUID. Returns
+ * GO_ON or RESPOND. */
 static enum ary_step choose_key(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_buf storage = {0};
@@ -98,9 +99,9 @@ enum ary_step ary_keys_create_check(struct ary_api *api, struct ary_call *call)
 	return step;
 }
 
-/* Generates the final key, and stores the value. The provisional key from the request's admission
- * is not used, because the body may have taken long to arrive. Its timestamp would be too old: a
- * client that consumes keys as a queue may already have passed it. */
+/* Generates the key, and stores the value. A provisional key was made when the request arrived, but
+ * is not used: after a slow body, its timestamp would be too old. A client that consumes the keys
+ * in order, as a queue, may already be past it. */
 enum ary_step ary_keys_create(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = choose_key(api, call);
@@ -113,8 +114,8 @@ enum ary_step ary_keys_create(struct ary_api *api, struct ary_call *call)
 
 void ary_keys_create_finish(struct ary_api *api, struct ary_call *call)
 {
-	/* The key exists already, so retry with a new key. A collision is very unlikely, but
-	 * possible if the clock was set back. */
+	/* If the generated key exists already, retry with a new one. Such a collision is very
+	 * unlikely, but possible if the clock was set back. */
 	if (call->write.status == ARY_CONFLICT && call->tries++ < TRIES_MAX) {
 		if (choose_key(api, call) == ARY_STEP_GO_ON)
 			call->write.key = call->key;

@@ -7,7 +7,7 @@
 
 #include "api/api.h"
 
-/* Handlers; see struct ary_action. */
+/* The handlers of POST /keys; see struct ary_action. */
 enum ary_step ary_keys_create_check(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_keys_create(struct ary_api *api, struct ary_call *call);
 void ary_keys_create_finish(struct ary_api *api, struct ary_call *call);

@@ -43,7 +43,8 @@ static const struct algorithm *find_algorithm(struct ary_bytes name)
 
 struct member {
 	struct ary_bytes name;
-	struct ary_bytes value; /* without its parameters */
+	/* the value of the structured field member, without the `;` parameters after it */
+	struct ary_bytes value;
 };
 
 static bool is_key(struct ary_bytes name)
@@ -58,8 +59,9 @@ static bool is_key(struct ary_bytes name)
 	return name.size > 0;
 }
 
-/* Takes the first member off *TEXT, which must not be empty. Returns false if TEXT is not a
- * dictionary. The caller validates the member's value. */
+/* *TEXT is the non-empty rest of a digest header, a list of `algorithm=digest` items (a Structured
+ * Fields dictionary). Moves the first item from *TEXT to OUT. Returns false if the syntax is wrong.
+ * The caller validates the digest. */
 static bool take_member(struct ary_bytes *text, struct member *out)
 {
 	bool has_trailing_comma = text->data[text->size - 1] == ',';
@@ -72,14 +74,16 @@ static bool take_member(struct ary_bytes *text, struct member *out)
 
 /* ---- Verifying the digests of a PUT ---- */
 
-/* A visitor for each digest in a request whose algorithm is known. */
+/* A visitor that is called for each digest in a request's headers. Digests with an unknown
+ * algorithm are skipped. */
 struct visit {
 	enum ary_step (*visit)(struct visit *visit, const struct algorithm *algorithm,
 			       const uint8_t *digest);
 	struct ary_call *call;
 	const char *field;
-	struct ary_digests *made;	   /* the hashes that `begin` creates, or NULL */
-	const struct ary_digests *digests; /* the hashes that `compare` uses, or NULL */
+	/* for the visitor begin(): where it puts the hashers that it creates; else NULL */
+	struct ary_digests *made;
+	const struct ary_digests *digests; /* the hashes for the visitor compare(); or NULL */
 };
 
 static enum ary_step refuse(struct ary_call *call, const char *field)
@@ -214,7 +218,7 @@ void ary_digests_add(struct ary_digests *digests, struct ary_bytes bytes)
 		ary_sha2_add(digests->sha512, bytes);
 }
 
-/* Stores the verified digest of the body with the value. */
+/* Adds SHA256, the body's verified digest, to CALL's write, so that it is stored with the value. */
 static void store(struct ary_call *call, const uint8_t sha256[ARY_SHA256_BYTES])
 {
 	memcpy(call->sha256, sha256, ARY_SHA256_BYTES);
@@ -249,14 +253,15 @@ enum ary_step ary_digest_compare(struct ary_call *call, const struct ary_digests
 
 /* ---- Adding digests to a response ---- */
 
-/* Parses the weight of an algorithm in a Want- header: 0 (not wanted) to 10. False: invalid. */
+/* Parses the weight of an algorithm in Want-Content-Digest or Want-Repr-Digest: 0 (not wanted) to
+ * 10. Returns false if VALUE is no such weight. */
 static bool parse_weight(struct ary_bytes value, uint64_t *out)
 {
 	return ary_parse_u64(value, out) && *out <= WEIGHT_MAX;
 }
 
-/* Sets *BEST to the algorithm in TEXT with the highest weight, if that is above *BEST_WEIGHT.
- * False: TEXT is not valid. */
+/* Parses TEXT, a Want- header's list of digest algorithms with weights. Sets *BEST to the algorithm
+ * with the highest weight, if that is above *BEST_WEIGHT. Returns false if TEXT is invalid. */
 static bool read_preference(struct ary_bytes text, const struct algorithm **best,
 			    uint64_t *best_weight)
 {

@@ -26,13 +26,13 @@
 #define ARY_DIGEST_WANT_BITS                                                                       \
 	(ARY_FIELD_BIT(ARY_FIELD_WANT_CONTENT_DIGEST) | ARY_FIELD_BIT(ARY_FIELD_WANT_REPR_DIGEST))
 
-/* Checks the syntax of Content-Digest and Repr-Digest of CALL, an admitted PUT. Returns RESPOND
- * with bad-digest if a field is not a dictionary (RFC 8941), or if its sha-256 or sha-512 is
- * malformed; or with out-of-memory. */
+/* Checks the syntax of the headers Content-Digest and Repr-Digest of CALL, a PUT. Each must be a
+ * dictionary (RFC 8941), and its sha-256 and sha-512, if any, must be well-formed. Otherwise
+ * returns RESPOND with the problem bad-digest. May also respond with the problem out-of-memory. */
 enum ary_step ary_digest_check(struct ary_call *call);
 
-/* The running hashes of a body that comes in chunks. A member is NULL if the request does not state
- * that digest. */
+/* The running hashes of a body that comes in chunks. A field is NULL if the request has no digest
+ * with that algorithm. */
 struct ary_digests {
 	struct ary_sha2 *sha256; /* owned */
 	struct ary_sha2 *sha512; /* owned */

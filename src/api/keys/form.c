@@ -12,8 +12,10 @@
 
 struct ary_form {
 	struct ary_multipart multipart;
-	size_t file_bytes;    /* bytes of the file at the start of call->body */
-	size_t waiting_bytes; /* held back in the buffer, after call->body.size */
+	size_t file_bytes; /* call->body begins with this many bytes of the form's file */
+	/* Bytes that cannot be stored until more of the body arrives. They stay in the buffer of
+	 * call->body, beyond its `size`. */
+	size_t waiting_bytes;
 };
 
 void ary_form_destroy(struct ary_form *form)
@@ -80,7 +82,8 @@ enum ary_step ary_form_take(struct ary_api *api, struct ary_call *call, uint64_t
 	ready = form->file_bytes;
 	if (part_bytes > 0)
 		ready -= ready % part_bytes;
-	/* The held-back bytes must leave room for the next chunk. */
+	/* The bytes after `ready` stay in the buffer until more of the body arrives. If they fill a
+	 * whole chunk, there is no room for more. */
 	if (status == ARY_OK && part_bytes > 0 && body->size - ready >= call->chunk_bytes)
 		status = ary_fail(&err, ARY_INVALID, "a part of the form has a very long head");
 	if (status != ARY_OK)

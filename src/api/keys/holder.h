@@ -18,10 +18,12 @@ bool ary_holder_exists(struct ary_bytes key, const struct ary_value *value);
 /* Whether TEXT and VALUE are JSON objects with the same ID, as Terraform writes them. */
 bool ary_holder_has_same_id(const struct ary_value *value, struct ary_bytes text);
 
-/* Whether TEXT identifies the holder of the lock VALUE: it equals VALUE, or has the same ID. */
+/* Whether TEXT identifies the holder of the lock whose value is VALUE. It does if TEXT equals
+ * VALUE, or if both are JSON objects with the same "ID" member. */
 bool ary_holder_is(const struct ary_value *value, struct ary_bytes text);
 
-/* Whether ID equals the "ID" member of the lock VALUE, or all of VALUE. */
+/* Whether ID names the holder of the lock VALUE: ID equals the JSON member "ID" of VALUE, or the
+ * whole of VALUE. */
 bool ary_holder_is_named(const struct ary_value *value, struct ary_bytes id);
 
 #endif

@@ -110,7 +110,8 @@ void ary_kv_add_durability(struct ary_call *call)
  * yet. */
 static bool is_plain_get(struct ary_api *api, const struct ary_call *call)
 {
-	/* The request id of a proxied request is echoed by the proxying shard, not here. */
+	/* A response that echoes X-Request-Id cannot be cached. But for a proxied request, the
+	 * proxying shard echoes the id, not this one. */
 	bool has_id = ary_call_has(call, ARY_FIELD_X_REQUEST_ID) &&
 		      !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES);
 	const uint64_t variants = ARY_CONDITION_BITS | ARY_FIELD_BIT(ARY_FIELD_ORIGIN) |
@@ -147,8 +148,8 @@ static void hold_value(struct ary_response *response, const struct ary_value *va
 	response->has_value = true;
 }
 
-/* A stored value may be a page with scripts. `nosniff` and `sandbox` prevent it from acting on this
- * origin. */
+/* A stored value may be an HTML page with scripts. The headers `nosniff` and `sandbox` (in the
+ * Content-Security-Policy) keep those scripts from acting with this server's origin. */
 void ary_kv_set_body(struct ary_response *response, const struct ary_value *value)
 {
 	struct ary_bytes type = value->attributes.type;
@@ -338,8 +339,9 @@ enum ary_step ary_kv_get(struct ary_api *api, struct ary_call *call)
  * headers, not counting the origin. */
 enum { FIXED_HEADER_BYTES = 512 };
 
-/* Allows the body to come in chunks. If Content-Length exceeds one chunk, fails early unless the
- * store accepts writes now. */
+/* Sets `chunk_bytes`, so that a long body is stored chunk by chunk. If Content-Length exceeds one
+ * chunk, also checks that the store accepts writes now, to refuse the request before its body is
+ * read. */
 static enum ary_step check_chunks(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_store *store = ary_api_store(api);
@@ -393,8 +395,8 @@ bool ary_kv_reserve_headers(struct ary_call *call)
 			       FIXED_HEADER_BYTES + location_bytes + origin_bytes);
 }
 
-/* Fills the write of CALL, with operation OP, from the request. Returns PARK if the write is ready
- * to launch. */
+/* Fills `call->write` from the request, with operation OP. Returns ARY_STEP_PARK if the write is
+ * ready to be submitted. */
 static enum ary_step prepare(struct ary_api *api, struct ary_call *call, enum ary_write_op op)
 {
 	if (!ary_kv_reserve_headers(call))

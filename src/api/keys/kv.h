@@ -40,8 +40,8 @@ ARY_MUST_CHECK bool ary_kv_reserve_headers(struct ary_call *call);
  * different values. */
 enum ary_step ary_kv_check_durability(struct ary_call *call);
 
-/* Adds the durability of CALL's write to the response, if CALL asked for one. The write must have
- * succeeded. Allocates no memory. */
+/* If the request of CALL named a durability, adds the header Aryavarth-Durability to the response.
+ * Call this only after the write has succeeded. Allocates no memory. */
 void ary_kv_add_durability(struct ary_call *call);
 
 #endif

@@ -7,7 +7,8 @@
 
 #include "api/api.h"
 
-/* Handlers; see struct ary_action. ary_long_poll_get is ary_kv_get with long polling. */
+/* The handlers of a GET of a key; see struct ary_action. ary_long_poll_get is ary_kv_get with long
+ * polling. */
 enum ary_step ary_long_poll_get(struct ary_api *api, struct ary_call *call);
 void ary_long_poll_launch(struct ary_api *api, struct ary_call *call);
 void ary_long_poll_finish(struct ary_api *api, struct ary_call *call);

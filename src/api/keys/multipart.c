@@ -90,7 +90,7 @@ static enum ary_status enter(struct ary_multipart *form, struct ary_bytes text,
 	struct head head = read_head(text);
 	struct ary_bytes rest;
 
-	/* `curl -F file=@a,b` sends two files as one multipart/mixed part. */
+	/* Refuse several files. `curl -F file=@a,b` sends them as one multipart/mixed part. */
 	if (ary_bytes_are_caseless(ary_bytes_trim(ary_bytes_cut(head.type, ';', &rest)),
 				   "multipart/mixed") ||
 	    (head.is_file && form->has_file))
@@ -108,8 +108,9 @@ static enum ary_status enter(struct ary_multipart *form, struct ary_bytes text,
 
 /* The result of one parser step. */
 struct taken {
-	size_t bytes;	 /* bytes consumed from the front of the input */
-	size_t content;	 /* how many of `bytes`, from the front, are content of a part */
+	size_t bytes; /* bytes consumed from the front of the input */
+	/* how many of the consumed bytes, from the first on, are content of a form part */
+	size_t content;
 	bool needs_more; /* the next step needs more input */
 };
 

@@ -26,7 +26,7 @@ struct ary_multipart {
 	struct ary_buf delimiter; /* private: CRLF, two hyphens and the boundary */
 	struct ary_buf type;	  /* Content-Type of the file; empty: it has none */
 	enum ary_multipart_state state;
-	bool has_file;	 /* the headers of the file's part were parsed */
+	bool has_file;	 /* the form has a file field, whose headers have been parsed */
 	bool is_in_file; /* private: the current part is the file */
 };
 

@@ -20,11 +20,12 @@
 enum { PINS_MAX = 16 };
 
 struct ary_fence {
-	struct ary_write check; /* checks the lock's revision; its key is in `texts` */
-	uint64_t seq;		/* the lock's revision when it was read; 0: it was free */
+	/* the write that checks the lock's revision; the lock's key is stored in `texts` */
+	struct ary_write check;
+	uint64_t seq; /* the lock's revision when it was read; 0: it was free */
 	unsigned pins;
-	bool needs_lock;     /* the write also fails if the lock is free */
-	struct ary_bytes id; /* the holder ID that the client sent; in `texts` */
+	bool needs_lock;     /* the client's write also fails if nobody holds the lock */
+	struct ary_bytes id; /* the lock holder's ID that the client sent; points into `texts` */
 	uint8_t texts[];
 };
 
@@ -109,8 +110,9 @@ enum ary_step ary_pin_check(struct ary_call *call)
 	return ary_query_flag(call, "fence", &call->fence->needs_lock);
 }
 
-/* Decides whether LOCK, the lock's current value (NULL: none), allows the fenced write of CALL.
- * Returns PARK if so, otherwise RESPOND. */
+/* Fencing: decides whether the write of CALL may proceed, given LOCK, the current value of the lock
+ * that guards the key. LOCK is NULL if the lock does not exist. Returns PARK if the write may
+ * proceed, otherwise RESPOND. */
 static enum ary_step evaluate_fence(struct ary_call *call, const struct ary_value *lock)
 {
 	const struct ary_fence *fence = call->fence;
@@ -125,8 +127,8 @@ static enum ary_step evaluate_fence(struct ary_call *call, const struct ary_valu
 	return ARY_STEP_PARK;
 }
 
-/* Reads the lock, evaluates the fence, and adds a Check of the lock's revision to the write of
- * CALL. */
+/* Fencing: reads the lock, and checks that its holder allows the write of CALL. Then adds a
+ * precondition (a Check) to that write: the lock must still have the revision that was read. */
 static enum ary_step pin_lock(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_fence *fence = call->fence;
@@ -161,7 +163,7 @@ static enum ary_step pin_lock(struct ary_api *api, struct ary_call *call)
 	return step;
 }
 
-/* ---- The key that is written ---- */
+/* ---- Pinning the revision of the key that is written ---- */
 
 static bool compares_date(struct ary_api *api, const struct ary_call *call)
 {
@@ -210,9 +212,11 @@ static void unpin_key(struct ary_call *call)
 }
 
 /* Reads the key's value, evaluates the preconditions, and makes the write conditional on the
- * value's revision. If the only purpose is to keep a lock mark, that condition must not fail the
- * write. So it is dropped if the value is corrupt, and on the last try: many clients may write an
- * ordinary key such as Gemfile.lock at once. */
+ * value's revision (a pin).
+ *
+ * A pin may serve only to preserve the metadata that marks a value as a lock. Such a pin must not
+ * make the write fail, because the key may be an ordinary one, such as Gemfile.lock, that many
+ * clients write at once. So that pin is left out on the last try, and if the value is corrupt. */
 static enum ary_step pin_key(struct ary_api *api, struct ary_call *call)
 {
 	bool is_for_mark = !compares_date(api, call) && !fences_itself(call);
@@ -240,7 +244,7 @@ static enum ary_step pin_key(struct ary_api *api, struct ary_call *call)
 	return step;
 }
 
-/* ---- The steps ---- */
+/* ---- Beginning and retrying a pinned write ---- */
 
 static bool depends_on_key(struct ary_api *api, const struct ary_call *call)
 {
@@ -258,8 +262,8 @@ enum ary_step ary_pin_begin(struct ary_api *api, struct ary_call *call)
 
 	if (call->fence != NULL && !fences_itself(call))
 		step = pin_lock(api, call);
-	/* The lock must be read on a reader thread. Rerun this whole function there, so that the
-	 * key is checked as well. */
+	/* If pin_lock has missed the page cache, it has deferred itself to a reader thread. Defer
+	 * this whole function instead, so that the key is checked there as well. */
 	if (call->cold.resume == pin_lock)
 		return ary_cold_read_defer(call, ARY_READ_RECORD, ary_pin_begin);
 	return step == ARY_STEP_PARK && depends_on_key(api, call) ? pin_key(api, call) : step;

@@ -16,16 +16,17 @@
 
 #include "api/api.h"
 
-/* Parses the parameters ID and fence of CALL, an admitted PUT. Returns RESPOND if one is invalid,
- * or if out of memory. */
+/* Parses the query parameters `ID` and `fence` of CALL, a PUT that has passed admission. Returns
+ * RESPOND if one is invalid, or if out of memory. */
 enum ary_step ary_pin_check(struct ary_call *call);
 
-/* Whether the write of CALL depends on a value, so that CALL must see all earlier writes. */
+/* Whether the write of CALL needs a pin, because it depends on a stored value (its modification
+ * time, or a lock). CALL must then see all earlier writes before it reads that value. */
 bool ary_pin_is_needed(struct ary_api *api, const struct ary_call *call);
 
-/* Makes the write of CALL a compare-and-swap on each value that it depends on, if any. The write
- * must be filled in. Returns PARK if it is ready to launch, or RESPOND if a precondition fails or
- * the value cannot be read. */
+/* If the write of CALL depends on stored values (a lock, for example), reads them, and makes the
+ * write a compare-and-swap on their revisions. The write must be filled in. Returns PARK if the
+ * write is ready to launch, or RESPOND if a precondition fails or a value cannot be read. */
 enum ary_step ary_pin_begin(struct ary_api *api, struct ary_call *call);
 
 /* Retries the write of CALL if it failed only because a value that it depends on has changed since
@@ -33,8 +34,8 @@ enum ary_step ary_pin_begin(struct ary_api *api, struct ary_call *call);
  * CALL has a response. */
 bool ary_pin_retry(struct ary_api *api, struct ary_call *call);
 
-/* As ary_cold_read_get. Fails with MOVING or UNPLACED if this shard does not own KEY now, because
- * the local result then means nothing. */
+/* Reads the value of KEY, as ary_cold_read_get does. Fails with MOVING or UNPLACED if this shard
+ * does not own KEY now, because its local value may then be out of date. */
 ARY_MUST_CHECK enum ary_status ary_pin_read(struct ary_api *api, const struct ary_call *call,
 					    struct ary_bytes key, struct ary_value *out,
 					    struct ary_error *err);

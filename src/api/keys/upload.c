@@ -19,7 +19,8 @@ struct chunks {
 	struct ary_digests digests;		 /* running hashes of the chunks so far */
 	uint64_t stored_bytes;			 /* size of the chunks that are already stored */
 	struct ary_write parts[ARY_CHUNK_PARTS]; /* the Part writes of the current chunk */
-	unsigned part_count;			 /* may be 0 for a chunk of a multipart form */
+	/* entries of `parts` in use; a chunk of a multipart form may have none */
+	unsigned part_count;
 	bool is_in_flight;   /* the current chunk's result is not collected yet */
 	atomic_uint pending; /* parts that have no result yet */
 };
@@ -107,8 +108,9 @@ enum ary_step ary_keys_begin_last_chunk(struct ary_call *call)
 	return step == ARY_STEP_GO_ON ? make_parts(call) : step;
 }
 
-/* Responds that the write PART failed. Even if its outcome is unknown, the value was certainly not
- * stored, because the final write never follows. So UNCERTAIN is reported as READ_ONLY. */
+/* Responds with the error of PART, a failed write of one part. Even if PART's outcome is unknown,
+ * the value was certainly not stored, because its Set never follows. So the client gets READ_ONLY
+ * instead of UNCERTAIN. */
 static enum ary_step refuse(struct ary_call *call, const struct ary_write *part)
 {
 	enum ary_status status = part->status == ARY_UNCERTAIN ? ARY_READ_ONLY : part->status;

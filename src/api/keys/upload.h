@@ -9,20 +9,21 @@
 
 #include "api/api.h"
 
-/* These prepare the chunk in call->body for storing. ary_keys_begin_last_chunk is for the last of
- * several chunks, and also verifies the digests of the whole body. Both return PARK if the chunk is
- * ready to launch, or RESPOND if it is refused. */
+/* Both prepare the write of the chunk in call->body. ary_keys_begin_last_chunk is for the last of
+ * several chunks, and also verifies the digests of the whole body. Both return PARK if the write is
+ * ready to be submitted, or RESPOND if the chunk is refused. */
 enum ary_step ary_keys_begin_chunk(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_keys_begin_last_chunk(struct ary_call *call);
 
-/* Collects the result of a launched chunk. Returns GO_ON if the chunk is stored, and removes it
- * from `body`. Returns RESPOND if it is not stored. */
+/* Collects the result of writing one chunk of the request body. If the chunk is stored, removes it
+ * from call->body and returns GO_ON. Otherwise returns RESPOND. */
 enum ary_step ary_keys_finish_chunk(struct ary_call *call);
 
 /* Whether CALL has a chunk that was begun but not finished. CALL must have begun an upload. */
 bool ary_keys_has_pending_chunk(const struct ary_call *call);
 
-/* Proposes the Part records of the pending chunk. CALL is woken when all have a result. */
+/* Submits the writes of the Part records for CALL's pending chunk. CALL is woken when all these
+ * writes have a result. */
 void ary_keys_launch_chunk(struct ary_replica *replica, struct ary_call *call);
 
 /* The size of CALL's body, including the chunks that are already stored. */

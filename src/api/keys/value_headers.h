@@ -11,18 +11,20 @@
 
 #include "api/api.h"
 
-/* Checks Content-Type, Content-Encoding, the Aryavarth-Meta- fields and the TTL (parameter ttl, or
- * Aryavarth-TTL) of CALL, an admitted PUT, and notes them in CALL. Returns RESPOND if one cannot be
- * stored (bad-content-type, bad-content-encoding, bad-metadata, metadata-too-large, bad-ttl,
- * invalid-parameter, bad-percent-encoding), or with out-of-memory. */
+/* Checks the attributes that CALL, an admitted PUT, gives for its value, and notes them in CALL.
+ * They are Content-Type, Content-Encoding, the Aryavarth-Meta- headers, and the TTL (the parameter
+ * ttl, or Aryavarth-TTL). If an attribute is invalid, returns RESPOND with one of the problems
+ * bad-content-type, bad-content-encoding, bad-metadata, metadata-too-large, bad-ttl,
+ * invalid-parameter or bad-percent-encoding. May also respond with out-of-memory. */
 enum ary_step ary_value_headers_check(struct ary_call *call);
 
 /* Content sniffing: checks whether the bytes in CALL's body are text, if the value's type is to be
  * guessed. Call this once for each chunk of the value, in order. */
 void ary_value_headers_sniff(struct ary_call *call);
 
-/* Puts the type, encoding and metadata from ary_value_headers_check into the write of CALL. The
- * write borrows from CALL, but not from the request's headers. False: out of memory. */
+/* Sets the type, encoding and metadata of CALL's write to what ary_value_headers_check has parsed.
+ * The write borrows from CALL, but not from the request's headers. Returns false if out of
+ * memory. */
 ARY_MUST_CHECK bool ary_value_headers_fill(struct ary_call *call);
 
 /* Adds the headers for VALUE's encoding, expiry and metadata. Metadata is sorted by name. */

@@ -36,7 +36,8 @@ static void respond_counted(struct ary_call *call)
 	ary_list_writer_release(&writer);
 }
 
-/* Counts the next keys. The last step composes the response. */
+/* Counts the next portion of the keys. Composes the response once all keys are counted; until then
+ * the call gets no response, and this is called again. */
 void ary_list_finish_count(struct ary_api *api, struct ary_call *call)
 {
 	struct counting *counting = call->work;

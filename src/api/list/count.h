@@ -10,8 +10,8 @@
 #include "api/api.h"
 #include "api/list/list_query.h"
 
-/* Responds with the number of keys that QUERY (taken) selects. Returns PARK if counting takes more
- * than one step. */
+/* Responds with the number of keys that QUERY selects. Takes ownership of QUERY. Returns PARK if
+ * there are too many keys to count at once; the count then goes on later. */
 enum ary_step ary_list_count(struct ary_api *api, struct ary_call *call,
 			     struct ary_list_query *query);
 void ary_list_launch_count(struct ary_api *api, struct ary_call *call);

@@ -32,15 +32,15 @@
 
 enum {
 	STEP_KEYS = 128,
-	/* A page ends at this much text, or after this many bytes were read, so that it does not
-	 * block the event loop. The client then follows `next`. Finishing the page on another
-	 * thread would hold memory for clients that may have gone. */
+	/* A page of the listing ends when its text has PAGE_TEXT_BYTES, or PAGE_READ_BYTES were
+	 * read, so that it does not block the event loop. The client then follows `next`. Finishing
+	 * it on another thread would hold memory for clients that may have gone. */
 	PAGE_TEXT_BYTES = 1024 * 1024,
 	PAGE_READ_BYTES = 4 * 1024 * 1024,
 	/* A page also ends after scanning this many index entries. Expired keys are scanned but not
 	 * listed, and there may be very many. */
 	PAGE_KEYS = 8 * ARY_SCAN_KEYS_MAX,
-	/* The size limit of a Link header is this plus three times the key size limit. */
+	/* A Link header may have this many bytes, plus three for each byte of the longest key. */
 	LINK_BYTES = 256,
 };
 
@@ -53,7 +53,7 @@ struct item {
 
 struct page {
 	struct ary_store *store;
-	const struct ary_call *call;	     /* only for reading values; unused for plain text */
+	const struct ary_call *call;	     /* for reading values; a text listing has none */
 	const struct ary_prefixes *readable; /* the keys that the client may read; NULL: all */
 	struct ary_list_query *query;
 	struct ary_list_writer writer;
@@ -104,7 +104,7 @@ static bool take_item(void *context, struct ary_bytes key, uint64_t seq)
 	return ++page->count < page->wanted && !item->is_prefix;
 }
 
-/* Copies the next keys from the index, at most WANTED. */
+/* Copies the next keys of the listing from the index to PAGE, at most WANTED keys. */
 static enum ary_status take_step(struct page *page, size_t wanted)
 {
 	enum ary_status status = ARY_OK;
@@ -121,7 +121,7 @@ static enum ary_status take_step(struct page *page, size_t wanted)
 	return page->failed ? ARY_NO_MEMORY : status;
 }
 
-/* Whether more keys may follow those of the last index scan. */
+/* Whether the index may have more keys for PAGE than its last scan returned. */
 static bool has_more(const struct page *page)
 {
 	return page->count > 0 || page->scanned.is_cut;
@@ -133,7 +133,7 @@ static bool is_full(const struct page *page)
 	       page->writer.text.size + page->writer.prefixes.size >= PAGE_TEXT_BYTES;
 }
 
-/* Reads the value of KEY at ENTRY, and adds the key to the page. Skips a key that is gone. Plain
+/* Adds KEY and its value to the page; ENTRY is its index entry. Skips a key that is gone. Plain
  * text shows only keys, so no value is read for it. */
 static enum ary_status add_key(struct page *page, struct ary_bytes key,
 			       const struct ary_entry *entry, struct ary_error *err)
@@ -159,7 +159,7 @@ static enum ary_status add_key(struct page *page, struct ary_bytes key,
 	return ARY_OK;
 }
 
-/* Advances the cursor past KEY: the next step or page begins after it. */
+/* Resumes the listing after KEY; with IS_PREFIX, after all keys that begin with KEY. */
 static enum ary_status advance(struct page *page, struct ary_bytes key, bool is_prefix)
 {
 	page->last.size = 0;
@@ -199,7 +199,7 @@ static enum ary_status write_step(struct page *page, struct ary_bytes *key_out,
 		offset += item->size;
 		status = write_item(page, *key_out, item, err);
 	}
-	/* The scan stopped at its limit. Advance past the keys that it skipped, too. */
+	/* The scan stopped at its limit of keys. Resume after the last key that it examined. */
 	if (status == ARY_OK && page->scanned.is_cut && !is_full(page))
 		status = advance(page, ary_buf_view(&page->scanned.last), false);
 	return status;
@@ -211,8 +211,8 @@ static bool is_over(const struct page *page)
 	return is_full(page) || page->keys_seen >= PAGE_KEYS;
 }
 
-/* Ends the page. *NEXT_OUT gets the token of the next page, or stays empty if there is none. MOVING
- * if keys may have moved to another shard while the page was built. */
+/* Ends the page. *NEXT_OUT gets the next page's token, or stays empty if there is none. Fails with
+ * MOVING if keys may have moved to another shard while the page was built. */
 static enum ary_status end_page(struct page *page, struct ary_buf *next_out)
 {
 	/* If the page hit a limit, look ahead one key to see whether another page follows. */
@@ -269,9 +269,9 @@ static bool append_parameters(const struct ary_call *call, struct ary_bytes next
 	return fits && ary_buf_append(out, ary_bytes_of("next=")) && ary_buf_append(out, next);
 }
 
-/* Adds a Link header for the next page. A link that does not fit in the response head is omitted,
- * because a JSON body has the token too. Plain text has no token, so there such a link is an error:
- * the page must not seem to be the last one. */
+/* Adds a Link header with NEXT, the token of the next page. If the header does not fit, a JSON
+ * response omits it, because its body has the token too. A plain text response fails instead:
+ * without the header, it would seem to be the last page. */
 static void add_link(struct ary_api *api, struct ary_call *call, enum ary_list_format format,
 		     struct ary_bytes next)
 {
@@ -353,11 +353,11 @@ struct stream {
 	struct ary_grant *grant; /* a reference; NULL: the client may read all keys */
 	struct page page;
 	/* The remaining fields serve a sharded store. */
-	struct ary_upstream *upstream; /* NULL: the store was not sharded */
-	struct ary_buf target;	       /* request target for other shards, without the token */
+	struct ary_upstream *upstream; /* fetches other shards' pages; NULL if not sharded */
+	struct ary_buf target;	       /* URL path and query for other shards, without `token` */
 	struct ary_buf fields;	       /* request headers for other shards */
 	struct ary_buf token;	       /* continuation token of the next page */
-	struct ary_upstream_request *outgoing; /* fetches a remote page; NULL: local */
+	struct ary_upstream_request *outgoing; /* to the page's shard; NULL: the page is local */
 	bool is_end;
 };
 
@@ -376,7 +376,7 @@ static void free_stream(void *context)
 	free(stream);
 }
 
-/* Moves on to the page at `token`. If another shard owns it, prepares the request for it. */
+/* Moves on to the page that `token` names. For another shard's page, prepares a request. */
 static enum ary_status turn_page(struct stream *stream, struct ary_error *err)
 {
 	enum ary_status status =
@@ -399,7 +399,7 @@ static enum ary_status turn_page(struct stream *stream, struct ary_error *err)
 	return fits ? ARY_OK : ary_fail(err, ARY_NO_MEMORY, "no memory for a listing");
 }
 
-/* Lets the upstream client fetch more of another shard's page. Wakes at once for a local page. */
+/* Fetches more of the listing's page if another shard serves it. Otherwise calls WAKE at once. */
 static void prepare_page(void *context, void (*wake)(void *wake_context), void *wake_context)
 {
 	struct stream *stream = context;
@@ -444,8 +444,8 @@ static enum ary_status take_remote_page(struct stream *stream, struct ary_buf *o
 	return ARY_OK;
 }
 
-/* Writes a local page to OUT. If keys may have moved to another shard meanwhile, discards the page,
- * so that it is built again. */
+/* Writes a page of this shard's own keys to OUT. If keys may have moved to another shard meanwhile,
+ * discards the page, so that it is built again. */
 static enum ary_status make_local_page(struct stream *stream, struct ary_buf *out,
 				       struct ary_error *err)
 {
@@ -466,7 +466,7 @@ static enum ary_status make_local_page(struct stream *stream, struct ary_buf *ou
 		out->size = 0;
 		return ARY_OK;
 	}
-	/* A stream that began on an unsharded store cannot reach other shards. */
+	/* A listing that began before the store was sharded cannot follow keys to other shards. */
 	if (status == ARY_MOVING)
 		status = ary_fail(err, status, "keys may have moved to another shard");
 	ary_buf_release(&stream->token);
@@ -549,8 +549,8 @@ static enum ary_step respond_stream(struct ary_api *api, struct ary_call *call,
 	return ARY_STEP_RESPOND;
 }
 
-/* Limits QUERY to the shard that owns its first keys. If that is another shard, proxies CALL and
- * returns PARK. */
+/* Cuts the key range of QUERY to the shard that owns the start of the range. If that is another
+ * shard, proxies CALL to it and returns PARK. */
 static enum ary_step enter_shard(struct ary_api *api, struct ary_call *call,
 				 struct ary_list_query *query)
 {

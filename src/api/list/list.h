@@ -18,7 +18,7 @@
 
 #include "api/api.h"
 
-/* The handler; see struct ary_action. */
+/* The handler of a request that lists keys; see struct ary_action. */
 enum ary_step ary_list_get(struct ary_api *api, struct ary_call *call);
 
 #endif

@@ -244,8 +244,9 @@ bool ary_list_query_token(const struct ary_list_query *query, struct ary_bytes k
 	return append_token(query, key, is_prefix ? 'p' : 'k', out);
 }
 
-/* Resumes at the cursor instead of the shard boundary if the cursor is already beyond the boundary.
- * That happens after a common prefix that spans both shards. */
+/* The token normally makes the next page begin at the shard boundary. But the cursor may be beyond
+ * the boundary already, after a common prefix that has keys in both shards. The next page then
+ * begins at the cursor. */
 bool ary_list_query_boundary_token(const struct ary_list_query *query, struct ary_buf *out)
 {
 	struct ary_bytes from = query->range.from, to = query->range.to;
@@ -263,7 +264,8 @@ bool ary_list_query_boundary_token(const struct ary_list_query *query, struct ar
 			    's', out);
 }
 
-/* Whether PLAIN, a decoded token, was made for a listing with the parameters of QUERY. */
+/* Whether PLAIN, a decoded continuation token, was made for a listing with the same parameters as
+ * QUERY. */
 static bool is_valid_token(const struct ary_list_query *query, struct ary_bytes plain)
 {
 	uint8_t head[TOKEN_HEAD_BYTES];
@@ -279,8 +281,8 @@ static bool is_valid_token(const struct ary_list_query *query, struct ary_bytes 
 	       memchr("kps", head[CHECKSUM_BYTES], 3) != NULL;
 }
 
-/* Whether RANGE, resumed from a token, starts within BEFORE, the query's full range. This keeps a
- * forged token from listing keys out of bounds. */
+/* Whether RANGE, the key range that a continuation token resumes, starts within BEFORE, the full
+ * range of the query. This keeps a forged token from listing keys outside the query's range. */
 static bool is_in_bounds(const struct ary_key_range *before, const struct ary_key_range *range)
 {
 	if (range->reverse)

@@ -30,19 +30,21 @@ struct ary_list_query {
 	/* The keys that are still to be listed: the part of `full_range` beyond the cursor. */
 	struct ary_key_range range;
 	bool is_at_end; /* no key can follow the cursor */
-	/* The key at which the next shard begins; ary_list_query_enter_shard has cut `range` there.
-	 * Empty if the listing ends in this shard. */
+	/* The first key that the next shard owns. ary_list_query_enter_shard has made `range` end
+	 * at this key. Empty if the listing ends in this shard. */
 	struct ary_bytes boundary;
 	struct ary_placements *placements; /* a reference to the placement table, or NULL */
-	/* The remaining fields are private. `texts` and `range` borrow from their buffers. */
-	struct ary_key_range full_range; /* all keys that the parameters select */
+	/* The fields below are private. The fields `texts` and `range` above point into the buffers
+	 * below. */
+	struct ary_key_range full_range; /* all keys that the query parameters select */
 	struct ary_buf storage[ARY_LIST_TEXT_COUNT];
 	struct ary_buf prefix_end;
-	struct ary_buf position; /* the cursor: the bound that ary_list_query_advance set */
+	/* the bound at which the listing resumes; set by ary_list_query_advance */
+	struct ary_buf position;
 };
 
-/* Parses the parameters of CALL into OUT. Release OUT whatever this returns. Returns RESPOND if a
- * parameter is invalid, or two contradict each other. */
+/* Parses the query parameters of CALL into OUT. The caller must release OUT, even after a failure.
+ * Returns RESPOND if a parameter is invalid, or two contradict each other. */
 enum ary_step ary_list_query_parse(struct ary_call *call, uint64_t key_bytes_max,
 				   struct ary_list_query *out);
 void ary_list_query_release(struct ary_list_query *query);
@@ -53,7 +55,7 @@ ARY_MUST_CHECK bool ary_list_query_advance(struct ary_list_query *query, struct 
 					   bool is_prefix);
 
 /* Cuts the range of QUERY at the next shard boundary. Returns the placement of the keys before the
- * boundary, borrowed until the next call or the release of QUERY. */
+ * boundary. It is borrowed until this function is called again, or QUERY is released. */
 const struct ary_placement *ary_list_query_enter_shard(struct ary_list_query *query,
 						       struct ary_store *store);
 
@@ -62,7 +64,8 @@ const struct ary_placement *ary_list_query_enter_shard(struct ary_list_query *qu
 bool ary_list_query_is_current(const struct ary_list_query *query, struct ary_store *store);
 
 /* Appends a continuation token to OUT. A request with the same parameters and this token as `next`
- * resumes after KEY, as ary_list_query_advance would. Returns false if out of memory. */
+ * resumes after KEY. With IS_PREFIX, it resumes after all keys that begin with KEY. Returns false
+ * if out of memory. */
 ARY_MUST_CHECK bool ary_list_query_token(const struct ary_list_query *query, struct ary_bytes key,
 					 bool is_prefix, struct ary_buf *out);
 

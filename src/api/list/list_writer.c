@@ -81,7 +81,8 @@ void ary_list_writer_add_key(struct ary_list_writer *writer, struct ary_bytes ke
 	}
 }
 
-/* Appends PREFIX to the list of prefixes: as a string if it is valid text, or else as an object. */
+/* Appends PREFIX to the JSON array of common prefixes: as a string if PREFIX is valid text, or else
+ * as an object that has PREFIX in base64. */
 static void append_to_prefixes(struct ary_list_writer *writer, struct ary_bytes prefix)
 {
 	struct ary_buf *out = &writer->prefixes;

@@ -8,14 +8,16 @@
 
 enum ary_list_format { ARY_LIST_JSON, ARY_LIST_NDJSON, ARY_LIST_PLAIN };
 
-/* Builds a page or a count. Set the first three fields, and zero the rest. If memory runs out, the
- * functions below set `failed`. */
+/* Builds the reply to a key listing: a page of keys, or their count. Set the first three fields,
+ * and zero the rest. If memory runs out, the functions below set `failed`. */
 struct ary_list_writer {
 	enum ary_list_format format;
 	bool with_meta;
 	bool with_value;
 	struct ary_buf text;
-	struct ary_buf prefixes; /* JSON only: common prefixes, written after the keys */
+	/* only for JSON: the common prefixes (as in S3 listings), which are written after the
+	 * keys */
+	struct ary_buf prefixes;
 	bool failed;
 };
 
@@ -32,7 +34,7 @@ void ary_list_writer_add_prefix(struct ary_list_writer *writer, struct ary_bytes
 /* Ends a page. NEXT is the token of the next page, or empty. */
 void ary_list_writer_end(struct ary_list_writer *writer, struct ary_bytes next);
 
-/* Writes COUNT instead of a page. */
+/* Writes COUNT, the number of matching keys, as the reply in place of a page of keys. */
 void ary_list_writer_count(struct ary_list_writer *writer, uint64_t count);
 
 /* Makes the text of WRITER the response to CALL. */

@@ -23,7 +23,8 @@ static enum ary_step refuse_conditions(struct ary_call *call)
 	return ary_conditional_refuse(call, "a lock has no other condition than who has it");
 }
 
-/* Responds with 423 Locked. The body is VALUE (taken), the text that names the holder. */
+/* Responds with 423 Locked. VALUE is the lock's stored value, which names the holder, and becomes
+ * the body. Takes ownership of VALUE. */
 static enum ary_step respond_locked(struct ary_call *call, const struct ary_value *value)
 {
 	call->response.status = 423;
@@ -67,16 +68,17 @@ enum ary_step ary_lock_acquire(struct ary_api *api, struct ary_call *call)
 	return ary_kv_put(api, call);
 }
 
-/* Whether CALL is a retry by the holder of the lock VALUE, who missed the earlier response. Only an
- * equal "ID" member in both JSON texts proves that: two clients may send the same plain text. */
+/* Whether CALL is a retry by the client that already holds the lock VALUE, but missed the response.
+ * That is so only if the request body and VALUE are JSON objects with the same "ID". Equal plain
+ * texts prove nothing, because two clients may send the same text. */
 static bool is_repeated(const struct ary_call *call, const struct ary_value *value)
 {
 	return call->write.upload == NULL && ary_holder_has_same_id(value, call->write.value);
 }
 
-/* Handles an acquire that found the lock held. Retries if the lock was released since, or if the
- * caller is the holder. Otherwise responds with 423. The holder's retry rewrites the lock, so that
- * it gets the full TTL and the requested durability. */
+/* Handles a request to acquire a lock that turned out to be held. Retries if the lock has been
+ * released since, or if the client itself holds it. Otherwise responds with 423. For the holder,
+ * the retry rewrites the lock, so that the lock gets the full TTL and the requested durability. */
 static enum ary_step retry_or_refuse(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_value value;
@@ -191,7 +193,8 @@ enum ary_step ary_lock_check_release(struct ary_api *api, struct ary_call *call)
 	return step == ARY_STEP_GO_ON ? ary_kv_check_delete(api, call) : step;
 }
 
-/* Responds with 200 and BODY. Allocates no memory, because the removal may be committed already. */
+/* Responds with 200 and BODY. Allocates no memory, so that it cannot fail: the lock's removal may
+ * be committed already. */
 static enum ary_step respond_released(struct ary_call *call, const char *body)
 {
 	struct ary_response *response = &call->response;
@@ -280,8 +283,8 @@ enum ary_step ary_lock_check_selectors(struct ary_call *call)
 	bool is_fenced = false;
 	enum ary_step step;
 
-	/* Only a PUT uses the parameter `fence` (api/keys/pin.h). Terraform sends one URL with all
-	 * methods, so all validate it, and a typo shows at the first read. */
+	/* Only a PUT uses the parameter `fence` (api/keys/pin.h), but every method validates it.
+	 * Terraform uses the same URL for all methods, so a typo then shows at its first GET. */
 	step = ary_query_flag(call, "fence", &is_fenced);
 	if (step != ARY_STEP_GO_ON || (!is_put && call->method != ARY_DELETE))
 		return step;

@@ -18,9 +18,9 @@
 
 #include "api/api.h"
 
-/* Checks the parameters fence, lock and renew of CALL, a request for a key. If CALL is for the lock
- * of that key, replaces the key of CALL by the lock's key. Returns RESPOND if a parameter is
- * invalid, or if out of memory. */
+/* Checks the query parameters `fence`, `lock` and `renew` of CALL, a request for a key. If CALL is
+ * for the lock of that key, sets `call->key` to the key under which the lock is stored. Returns
+ * RESPOND if a parameter is invalid, or if out of memory. */
 enum ary_step ary_lock_check_selectors(struct ary_call *call);
 
 /* Handlers; see struct ary_action. */

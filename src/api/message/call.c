@@ -5,8 +5,9 @@
 #include "base/charclass.h"
 #include "net/socket.h"
 
-/* A call counts as abandoned only after this long. A half-closed connection looks the same as a
- * disconnect, and its client should still get a response that is ready in this time. */
+/* A call whose client seems to have disconnected is given up only after this long. The client may
+ * only have half-closed its connection, which looks the same. It then still gets a response that is
+ * ready within this time. */
 enum { HALF_CLOSED_MS = 250 };
 
 void ary_call_init(struct ary_call *call)

@@ -111,25 +111,28 @@ struct ary_request {
 	uint64_t length; /* Content-Length */
 };
 
-/* How many headers a response holds inline, and how many more it can allocate, as for metadata. */
+/* A response has inline room for ARY_RESPONSE_FIELDS_MAX headers, and can allocate room for
+ * ARY_RESPONSE_MORE_MAX more, for example for user metadata. */
 enum { ARY_RESPONSE_FIELDS_MAX = 24, ARY_RESPONSE_MORE_MAX = 64 };
 
 enum { ARY_GENERATED_ID_BYTES_MAX = 37 }; /* size limit of a generated request id */
 
 /* A response header. Its name and value are literals, or are in the response's `text`. */
 struct ary_response_field {
-	const char *name;     /* NULL: name, then value, are in `text` at `offset` */
+	/* a literal name. If NULL, the name is at `offset` in the response's `text`, and the value
+	 * follows it */
+	const char *name;
 	const char *constant; /* a literal value; NULL: the value is in `text` */
 	size_t offset;
 };
 
-/* As the `body.size` of a struct ary_response: the body is streamed, and its size is not known.
+/* The value of `body.size` in a struct ary_response whose body is streamed and has no known size.
  *
- * A response body is either a constant that outlives all calls, or is held by `owned` or `value`.
- * The http layer takes ownership of both with the response.
+ * Any other response body is a constant that outlives all calls, or is held by the response's
+ * `owned` or `value`. The http layer takes ownership of these two fields with the response.
  *
- * If `value` is large, `body` has its size but no bytes. The http layer reads the bytes, one Part
- * record at a time, while it sends them.
+ * If the response's `value` is large, `body` has its size but no bytes. The http layer reads the
+ * bytes, one Part record at a time, while it sends them.
  *
  * The response to a HEAD holds the body that a GET would get, and a 304 may hold the body of the
  * 200. For both, the http layer sends the size but not the bytes. A 204 has no body. */
@@ -158,15 +161,16 @@ struct ary_response {
 	/* Streams the rest of the body; owned. If it is set, `owned` has only the beginning of the
 	 * body, and the size of `body` may be ARY_BODY_SIZE_UNKNOWN. */
 	struct ary_body_source source;
-	struct ary_value value; /* holds `body` if it is a stored value */
+	struct ary_value value; /* the stored value that `body` points into, if `has_value` */
 	bool has_value;
 	uint64_t body_offset; /* offset of `body` within a large value */
-	/* If not 0, the reply cache may keep this response, and send it for other GETs of the value
-	 * with this seq. */
+	/* The seq of the value in this response. The reply cache may keep the response under this
+	 * seq, and reuse it for other GETs. 0: the response must not be cached. */
 	uint64_t value_seq;
 	uint64_t modified_ms; /* the Last-Modified time of the value */
-	/* Whether the value was old enough to get a Last-Modified (ary_date_may_send). A cached
-	 * response is reused only while that answer is the same. */
+	/* The result of ary_date_may_send: whether `modified_ms` was in the past, so that
+	 * Last-Modified could be sent. The reply cache reuses the response only while that result
+	 * stays the same. */
 	bool has_last_modified;
 	bool is_cached;	 /* the http layer sends its cached copy of this response */
 	bool close;	 /* the connection must be closed after this response */
@@ -194,9 +198,10 @@ struct ary_changes {
 	struct ary_store *store; /* borrowed until the store is closed */
 	uint64_t after;		 /* the client has all changes up to this seq */
 	bool begins_now;	 /* private to api: the client sent `after=now` */
-	bool wants_all;		 /* the client asks for a snapshot, so a Reset is allowed */
-	/* The id of the store that the client's earlier changes came from; 0: not given. If it is
-	 * set, the client gets an error instead of a full resync (Reset). */
+	bool wants_all;		 /* the client asked for all keys, so it may get a Reset */
+	/* The ID of the store that the client's earlier changes came from, or 0 if the client gave
+	 * none. A client that gave an ID gets an error instead of a full resync (Reset) if it
+	 * cannot resume. */
 	uint64_t store_id;
 	struct ary_bytes prefix; /* key prefix filter; borrows from the call */
 	bool follows;		 /* the stream stays open after it has caught up */
@@ -208,7 +213,7 @@ struct ary_changes {
 /* The state of a long poll: a request that waits until a key changes. */
 struct ary_long_poll {
 	struct ary_store *store; /* borrowed until the store is closed */
-	uint64_t seq;		 /* the key's seq before its value was read */
+	uint64_t seq;		 /* the key's seq just before the GET read its value */
 	uint64_t until_ms;	 /* monotonic deadline; 0: the request has not waited yet */
 };
 
@@ -218,11 +223,12 @@ enum ary_step {
 	 * body longer than one chunk to ary_api_begin_chunk. Then call ary_api_begin. */
 	ARY_STEP_GO_ON,
 	ARY_STEP_RESPOND, /* send call->response */
-	ARY_STEP_PARK,	  /* park the request, then call ary_api_launch */
+	ARY_STEP_PARK,	  /* suspend the request, then call ary_api_launch */
 	/* Hijack the socket for a change feed. Send the head of call->response, and then the
-	 * changes that call->changes describes. When the feed ends, release its slot in
-	 * ary_api_watchers. If hijacking fails, release the slot at once, and call
-	 * ary_api_refuse_watcher. Only ary_api_begin and ary_api_finish return this. */
+	 * changes that call->changes describes. The call has taken one slot of the budget
+	 * ary_api_watchers; give it back when the feed ends. If hijacking fails, give the slot back
+	 * at once, and call ary_api_refuse_watcher. Only ary_api_begin and ary_api_finish return
+	 * this. */
 	ARY_STEP_HIJACK,
 };
 
@@ -232,8 +238,8 @@ struct ary_cold {
 	enum ary_step (*resume)(struct ary_api *api, struct ary_call *call);
 	struct ary_api *api;
 	struct ary_read_job job;
-	uint64_t launched_ms; /* by the monotonic clock */
-	bool was_brief;	      /* the call's `is_brief`, saved while it is deferred */
+	uint64_t launched_ms; /* when `job` was submitted, by the monotonic clock */
+	bool was_brief;	      /* the call's `is_brief`, restored after the cold read */
 	bool has_slot;	      /* `job` was started, and still holds its read pool slot */
 };
 
@@ -245,10 +251,11 @@ struct ary_grant;
 
 struct ary_call {
 	struct ary_request request;
-	bool is_over_limit;	 /* above the connection limit: only probes are answered */
-	bool is_for_probes;	 /* arrived on the probe port, which answers only probes */
-	struct ary_buf body;	 /* the request body; the http layer appends to it */
-	uint64_t body_bytes_max; /* set by admission: limit of the whole body; 0: no body */
+	bool is_over_limit;  /* above the connection limit: only health probes are answered */
+	bool is_for_probes;  /* arrived on the probe port, which answers only probes */
+	struct ary_buf body; /* the request body; the http layer appends to it */
+	/* limit of the whole body, set by ary_api_admit; 0: no body is allowed */
+	uint64_t body_bytes_max;
 	/* Set by ary_api_admit: a body longer than this is stored in chunks of this size; see
 	 * ary_api_begin_chunk. 0: the body is never split. */
 	uint64_t chunk_bytes;
@@ -258,26 +265,30 @@ struct ary_call {
 
 	void *http_context; /* private to the http layer */
 	int client_fd;	    /* set by http: the socket of the client; 0: there is none */
-	/* Set by api with PARK: the wait is short, only for a commit or a ReadIndex. The api layer
-	 * does not read `request` before `wake`, so the connection may close meanwhile. */
+	/* Set by the api layer when it returns ARY_STEP_PARK: the wait is short, only for a commit
+	 * or a ReadIndex. The api layer does not read `request` before `wake`, so the connection
+	 * may close meanwhile. */
 	bool is_brief;
 	/* Set by http, or NULL. Returns whether the reply cache has a response for the value with
 	 * SEQ that may be sent at NOW_MS. Only ary_api_begin calls this, for a GET whose response
 	 * depends only on the value. */
 	bool (*find_cached)(struct ary_call *call, uint64_t seq, uint64_t now_ms);
-	/* Set by http before launch. Called exactly once for each launch, on any thread. */
+	/* Resumes the suspended call. The http layer sets this before ary_api_launch. It is called
+	 * exactly once for each launch, on any thread. */
 	void (*wake)(struct ary_call *call);
-	/* Set by http; NULL disables long polls. Calls `wake` when call->key may have changed since
-	 * `long_poll` was filled, or at the poll's deadline. */
+	/* Set by the http layer; NULL disables long polls. Starts a long poll: calls `wake` as soon
+	 * as call->key may have changed since `long_poll` was filled in, or at the poll's
+	 * deadline. */
 	void (*await_key)(struct ary_call *call);
 	struct ary_long_poll long_poll; /* set by api before it calls await_key */
 
-	/* The fields from here on are private to api. The http layer may read call->method and
-	 * call->key after admission. */
+	/* The fields from here on are private to the api layer. Only call->method and call->key may
+	 * be read by the http layer, after ary_api_admit. */
 	struct ary_grant *grant; /* the caller's permissions, a reference; NULL: all */
 	bool has_password;	 /* Basic authentication, which browsers resend unasked */
-	struct ary_request_ids *request_ids;  /* borrowed */
-	uint64_t begun_ns;		      /* time of admission; 0: the call is not timed */
+	struct ary_request_ids *request_ids; /* the server's generator of request ids; borrowed */
+	/* when the call was admitted, for Server-Timing; 0: the client did not ask for timing */
+	uint64_t begun_ns;
 	struct ary_write_timing write_timing; /* how long `write` took, if the call is timed */
 	struct ary_bytes request_id; /* from the client, or generated on demand; else empty */
 	uint8_t generated_id[ARY_GENERATED_ID_BYTES_MAX];
@@ -285,58 +296,72 @@ struct ary_call {
 	const struct ary_action *action;
 	const struct ary_action *proxied_action; /* what `action` was before the call was proxied */
 	enum ary_method method;
-	uint64_t fields_seen;	    /* a bit for each enum ary_field_id; set before any check */
-	struct ary_buf path;	    /* the decoded path, if it had to be decoded */
-	struct ary_buf key_storage; /* backs call->key if that was decoded, generated or extended */
+	/* bit mask of the request's headers, by enum ary_field_id; set before the request is
+	 * checked */
+	uint64_t fields_seen;
+	struct ary_buf path; /* the decoded path, if it had to be decoded */
+	/* Holds the bytes of call->key if the key was decoded or generated, or got the suffix of a
+	 * lock. */
+	struct ary_buf key_storage;
 	/* The key of /keys/{key}. Borrows from `key_storage`, `path` or the request target. */
 	struct ary_bytes key;
-	bool is_canonical; /* the path of /keys/{key} is in canonical encoding */
-	bool is_lock;	   /* call->key names a lock; see api/lock/lock.h */
-	bool is_proxied;   /* the response came from another shard; see api/proxy/proxy.h */
-	struct ary_bytes authority;	  /* host and port in the request; empty: there are none */
-	bool has_forwarded_prefix;	  /* the response depends on X-Forwarded-Prefix */
-	struct ary_bytes query;		  /* still encoded, without the question mark */
-	struct ary_bytes type;		  /* the Content-Type of a PUT */
-	bool sniffs_type;		  /* the type is sniffed; see api/keys/value_headers.h */
-	struct ary_sniff sniff;		  /* sniffs the type from the body */
-	struct ary_form *form;		  /* owned: parses a multipart PUT; see api/keys/form.h */
-	struct ary_bytes encoding;	  /* the Content-Encoding of a PUT */
-	struct ary_buf meta;		  /* the metadata of a PUT; see log/meta.h */
-	struct ary_buf marked_meta;	  /* `meta` plus the entry that marks a lock */
-	struct ary_buf copies;		  /* copies of bytes that `write` borrows, such as `type` */
+	/* the request path is /keys/{key}, percent-encoded exactly as this server would write it */
+	bool is_canonical;
+	bool is_lock;	 /* call->key names a lock; see api/lock/lock.h */
+	bool is_proxied; /* the response came from another shard; see api/proxy/proxy.h */
+	struct ary_bytes authority; /* host and port in the request; empty: there are none */
+	bool has_forwarded_prefix;  /* the response depends on X-Forwarded-Prefix */
+	struct ary_bytes query;	    /* still encoded, without the question mark */
+	struct ary_bytes type;	    /* the Content-Type of a PUT */
+	bool sniffs_type;	    /* `type` is guessed; see api/keys/value_headers.h */
+	struct ary_sniff sniff;	    /* sniffs the type from the body */
+	struct ary_form *form;	    /* owned: parses a multipart PUT; see api/keys/form.h */
+	struct ary_bytes encoding;  /* the Content-Encoding of a PUT */
+	struct ary_buf meta;	    /* the metadata of a PUT; see log/meta.h */
+	struct ary_buf marked_meta; /* `meta` plus the entry that marks a lock */
+	/* storage for copied strings that `write` points to, such as the content type */
+	struct ary_buf copies;
 	uint8_t sha256[ARY_SHA256_BYTES]; /* verified digest of a PUT, if `write` has one */
 	struct ary_match_set if_match;
 	struct ary_match_set if_none_match;
-	uint64_t *match_seqs; /* owned; `if_match` and `if_none_match` borrow from it */
-	unsigned pins;	      /* compare-and-swap tries of `write`; see api/keys/pin.h */
+	/* owned; the lists of seqs in `if_match` and `if_none_match` point into it */
+	uint64_t *match_seqs;
+	unsigned pins; /* how often `write` was tried with a pin; see api/keys/pin.h */
 	uint64_t pinned_seq;
 	struct ary_fence *fence; /* owned: fencing of a PUT with a lock ID; see api/keys/pin.h */
-	unsigned tries;		 /* retries after a lost race: api/keys/create.c, api/lock/lock.c */
+	/* How often the call was retried because another client's write came first; see
+	 * api/keys/create.c and api/lock/lock.c. */
+	unsigned tries;
 	/* The action's own state between steps (NULL: none), and its destructor. */
 	void *work;
 	void (*free_work)(void *work);
-	bool asks_durability; /* the client has named a durability for its write */
+	bool asks_durability; /* the request sets the durability of its write, such as `always` */
 	struct ary_write write;
 	struct ary_compaction_request compaction;
-	struct ary_read read;	   /* the ReadIndex request; see api/keys/consistency.h */
-	bool awaits_read_index;	   /* `read` is in progress */
-	bool is_second_read_index; /* this ReadIndex precedes a retry by `finish` */
-	uint64_t visible_seq;	   /* in a cluster: the applied seq before the read */
+	struct ary_read read;	/* the ReadIndex request; see api/keys/consistency.h */
+	bool awaits_read_index; /* `read` is in progress */
+	/* `read` is a second ReadIndex wait, before a failed compare-and-swap is retried */
+	bool is_second_read_index;
+	uint64_t visible_seq; /* in a cluster: this node's visible seq before the call read data */
 	struct ary_cold cold;
 	struct ary_changes changes; /* the http layer reads this after HIJACK */
 
-	struct ary_response response; /* public; must be last, see ary_call_init */
+	/* The http layer reads this. It must be last, because ary_call_init does not clear the
+	 * header array at its end. */
+	struct ary_response response;
 };
 
 /* Initializes CALL as empty. Free its contents with ary_api_release_call, and initialize it again
  * before reuse. */
 void ary_call_init(struct ary_call *call);
 
-/* Completion callbacks that wake a parked call. The call is CONTEXT, or the `context` of WRITE. */
+/* Completion callbacks that resume a call which is suspended (parked). For ary_call_wake, CONTEXT
+ * is the call. For ary_call_wake_on_write, the `context` of WRITE is the call. */
 void ary_call_wake(void *context);
 void ary_call_wake_on_write(struct ary_write *write);
 
-/* Whether the client of CALL, which has been parked for WAITED_MS, has disconnected. */
+/* Whether the client of the parked CALL has disconnected. Always false while WAITED_MS, the time
+ * parked so far, is short: a client that has only half-closed looks the same. */
 bool ary_call_is_abandoned(const struct ary_call *call, uint64_t waited_ms);
 
 /* The value of the first field with ID, or NULL. */

@@ -34,7 +34,8 @@ static bool is_compressible(const struct ary_compressor *compressor, const struc
 	       response->body.size >= compressor->bytes_min && response->body.data != NULL;
 }
 
-/* Returns the cache entry of the literal at DATA, or else a free entry. NULL: the cache is full. */
+/* Looks up DATA, the address of a constant response body, in the cache of compressed bodies.
+ * Returns its entry, or else a free entry, or NULL if the cache is full. */
 static struct ary_compressed_literal *find_literal_locked(struct ary_compressor *compressor,
 							  const uint8_t *data)
 	ARY_REQUIRES(&compressor->lock)

@@ -2,7 +2,8 @@
 /* Gzip compression of the bodies that this server generates, if the client accepts it (RFC 9110
  * section 12.5.3). Stored values are sent as they were stored.
  *
- * Threads: any. Literal bodies are compressed once, under a lock, and cached. */
+ * Threads: any. A constant body that is compiled into the program is compressed once, under a lock,
+ * and cached. */
 #ifndef ARY_API_MESSAGE_COMPRESS_H
 #define ARY_API_MESSAGE_COMPRESS_H
 
@@ -27,8 +28,8 @@ void ary_compressor_init(struct ary_compressor *compressor, uint64_t bytes_min);
 void ary_compressor_release(struct ary_compressor *compressor);
 
 /* Compresses the response body of CALL, a GET or HEAD, if the body is long enough and CALL accepts
- * gzip. Adds `Vary: Accept-Encoding`. If memory runs out, the body is sent uncompressed. The
- * compressed form of a literal borrows from COMPRESSOR. */
+ * gzip. Adds `Vary: Accept-Encoding`. If memory runs out, the body is sent uncompressed. For a
+ * constant body (a literal), the response borrows a cached compressed copy from COMPRESSOR. */
 void ary_compressor_apply(struct ary_compressor *compressor, struct ary_call *call);
 
 #endif

@@ -15,8 +15,8 @@
 
 /* ---- Preconditions ---- */
 
-/* The parser of one If-Match or If-None-Match header. `seqs` has room for `seqs_max` ETags, an
- * upper bound for the header. */
+/* The parser of one If-Match or If-None-Match header. `seqs` has room for `seqs_max` ETags, and the
+ * header cannot have more than that. */
 struct parser {
 	struct ary_match_set *set;
 	uint64_t *seqs;
@@ -82,7 +82,8 @@ static bool is_star(struct ary_bytes text)
 	       ary_bytes_equal(text, ary_bytes_of("\"*\""));
 }
 
-/* Parses all headers of CALL that have ID as one list. `*` must stand alone. */
+/* Parses the precondition header ID of CALL. If it occurs several times, all occurrences form one
+ * list. A `*` must be the only item. */
 static enum ary_status read_header(const struct ary_call *call, enum ary_field_id id,
 				   struct parser *parser)
 {
@@ -251,7 +252,9 @@ struct spec {
 	bool has_first;
 	bool has_last;
 	uint64_t first;
-	uint64_t last; /* without `first`: the length of the suffix */
+	/* The last byte of the range. For a suffix range such as `-500`, which has no `first`: the
+	 * number of bytes. */
+	uint64_t last;
 };
 
 /* Parses a byte position. Overflow saturates to UINT64_MAX, which is past the end of every
@@ -289,7 +292,8 @@ static bool parse_spec(struct ary_bytes text, struct spec *spec)
 	return !spec->has_last || spec->first <= spec->last;
 }
 
-/* Reads a list with exactly one range. It may have empty elements. */
+/* Parses TEXT, the comma-separated list of a Range header, into SPEC. Skips empty list elements.
+ * Returns false unless the list has exactly one range, and that range is well-formed. */
 static bool parse_set(struct ary_bytes text, struct spec *spec)
 {
 	size_t count = 0;
@@ -337,8 +341,9 @@ enum ary_range_kind ary_range_parse(struct ary_bytes text, uint64_t value_bytes,
 	return ARY_RANGE_PART;
 }
 
-/* Strong comparison for If-Range: whether TEXT is exactly the ETag of SEQ. A proxy that has changed
- * the ETag has also changed the bytes, so a range of our bytes would not fit the client's copy. */
+/* Strong comparison for If-Range: whether TEXT is exactly the ETag of the value with SEQ. An ETag
+ * that a proxy has altered must not match. Such a proxy has also changed the body, so a range of
+ * our bytes would not fit the client's copy. */
 static bool is_tag_of(struct ary_bytes text, uint64_t seq)
 {
 	uint64_t tag;

@@ -19,8 +19,8 @@
 
 #include "api/api.h"
 
-/* Parses If-Match and If-None-Match of CALL into its match sets. INVALID: a field is neither `*`
- * nor a list of entity tags. NO_MEMORY. */
+/* Parses the headers If-Match and If-None-Match into `if_match` and `if_none_match` of CALL. Fails
+ * with INVALID if a header is neither `*` nor a list of entity tags, or with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_conditional_parse(struct ary_call *call);
 
 /* Calls ary_conditional_parse. On failure, composes the error response and returns RESPOND. */
@@ -52,8 +52,8 @@ enum ary_verdict {
 };
 
 /* Evaluates the preconditions of CALL against the current value, in the order of RFC 9110 section
- * 13.2.2. CALL must be admitted, and its match sets parsed. The value has SEQ and was written at
- * TIME_MS (0: unknown). */
+ * 13.2.2. That value has the revision SEQ, and was written at TIME_MS (0: unknown). CALL must have
+ * passed ary_api_admit and ary_conditional_parse. */
 enum ary_verdict ary_conditional_evaluate(const struct ary_call *call, uint64_t seq,
 					  uint64_t time_ms, uint64_t now_ms);
 
@@ -78,9 +78,10 @@ struct ary_range {
 enum ary_range_kind ary_range_parse(struct ary_bytes text, uint64_t value_bytes,
 				    struct ary_range *out);
 
-/* As ary_range_parse, for the Range of CALL, which was admitted and asks for the value with SEQ.
- * The range applies only to a GET. An If-Range must have exactly the ETag of this value. Otherwise
- * the whole value is sent, which is always correct.
+/* As ary_range_parse, for the Range header of CALL. The requested value has the revision SEQ. The
+ * range applies only to a GET, and only if If-Range is absent or has exactly the ETag of this
+ * value. Otherwise the whole value is sent, which is always correct. CALL must have passed
+ * ary_api_admit.
  *
  * A date in If-Range never matches. Clocks can be set back, so a date is not a strong validator
  * (RFC 9110 section 13.1.5). */

@@ -14,9 +14,9 @@
 #include "cluster/cluster.h"
 #include "env/thread.h"
 
-/* How many Part records (store/core/upload.h) one chunk of a request body fills. A value that fits
- * in one chunk is not split, but stored as a single record. Such a value takes one write, can
- * appear in listings, and can get a digest on request. */
+/* The size of one chunk of a request body, counted in Part records (store/core/upload.h). A value
+ * that fits in one chunk is stored as a single record, without parts. Such a value needs only one
+ * write, listings can include it, and the server can compute its digest on request. */
 enum { ARY_CHUNK_PARTS = 4 };
 
 struct ary_route_table;
@@ -43,9 +43,10 @@ struct ary_api {
 		last_stamp; /* timestamp of the last generated key; see api/keys/create.c */
 	struct ary_request_ids request_ids;
 	struct ary_compressor compressor;
-	/* One object per http thread, in a list that grows only at startup. */
+	/* The request statistics: a list with one item for each http thread. The list grows only at
+	 * startup. */
 	_Atomic(struct ary_request_stats *) request_stats;
-	uint64_t started_ms;	/* by the wall clock */
+	uint64_t started_ms;	/* the server's start time, by the wall clock */
 	atomic_bool has_tokens; /* false: authorization is off */
 	struct ary_mutex tokens_lock;
 	struct ary_tokens *tokens; /* owned */
@@ -58,8 +59,8 @@ static inline enum ary_phase ary_api_phase(struct ary_api *api)
 	return atomic_load(&api->replica) != NULL ? ARY_PHASE_SERVING : ARY_PHASE_STARTING;
 }
 
-/* The store. Only routes that need the store may call this. Returns borrowed until the store is
- * closed. */
+/* Returns the store, borrowed until it is closed. Only the handlers of routes with `needs_store`
+ * may call this. */
 static inline struct ary_store *ary_api_store(struct ary_api *api)
 {
 	return ary_replica_store(atomic_load(&api->replica));

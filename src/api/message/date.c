@@ -273,7 +273,7 @@ bool ary_date_parse(struct ary_bytes text, uint64_t now_ms, uint64_t *time_ms_ou
 	return true;
 }
 
-/* Takes one byte, if it is among CHOICES. */
+/* If the first byte of *TEXT is one of CHOICES, skips it and returns true. */
 static bool take_one_of(struct ary_bytes *text, const char *choices)
 {
 	if (text->size == 0 || text->data[0] == '\0' || strchr(choices, text->data[0]) == NULL)

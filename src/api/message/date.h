@@ -11,7 +11,8 @@
 
 enum { ARY_DATE_BYTES = 30, ARY_DATE_RFC3339_BYTES = 25 };
 
-/* The last millisecond that both formats can hold: the end of the year 9999. */
+/* The last millisecond that an HTTP date or an RFC 3339 date can express: the end of the year
+ * 9999. */
 #define ARY_DATE_MS_MAX UINT64_C(253402300799999)
 
 /* Writes TIME_MS (milliseconds since 1970, at most ARY_DATE_MS_MAX) as
@@ -33,9 +34,9 @@ void ary_date_format_rfc3339(uint64_t time_ms, char out[ARY_DATE_RFC3339_BYTES])
  * offset. */
 ARY_MUST_CHECK bool ary_date_parse_rfc3339(struct ary_bytes text, uint64_t *time_ms_out);
 
-/* The Last-Modified of a value written at TIME_MS, rounded up to the end of that second. 0: the
- * time is unknown. If it were rounded down, a client that read the key earlier in the same second
- * would take its stale value for current. */
+/* Returns the Last-Modified of a value written at TIME_MS: the end of that second. Returns 0 if
+ * TIME_MS is 0 (unknown). If the time were rounded down, a client that read the key earlier in the
+ * same second would take its stale value for current. */
 uint64_t ary_date_modified_ms(uint64_t time_ms);
 
 /* Whether a response at NOW_MS may carry the Last-Modified MODIFIED_MS. That time must have passed.

@@ -17,7 +17,7 @@ bool ary_host_is_valid(struct ary_bytes host)
 	bool has_port = false;
 	size_t i = 0;
 
-	/* Fast path: skip the plain name. Usually only a port follows. */
+	/* Fast path: skip the leading characters of a host name. Usually only a port follows. */
 	while (i < host.size && ary_byte_is(host.data[i], ARY_BYTE_HOST))
 		i++;
 	for (; i < host.size; i++) {
@@ -87,14 +87,14 @@ static bool are_caseless(struct ary_bytes a, struct ary_bytes b)
 	       strncasecmp((const char *)a.data, (const char *)b.data, a.size) == 0;
 }
 
-/* BYTES from OFFSET on. */
+/* Returns the rest of BYTES, from OFFSET on. */
 static struct ary_bytes behind(struct ary_bytes bytes, size_t offset)
 {
 	return (struct ary_bytes){bytes.data + offset, bytes.size - offset};
 }
 
-/* Whether HOST is in DOMAIN, which begins with a dot: it is DOMAIN without that dot, or a name
- * below it. */
+/* Whether HOST is in DOMAIN, which begins with a dot. For ".a.org", that is "a.org" and every name
+ * that ends with ".a.org". */
 static bool is_in(struct ary_bytes host, struct ary_bytes domain)
 {
 	if (host.size < domain.size)
@@ -208,8 +208,9 @@ struct ary_bytes ary_forwarded_prefix(struct ary_call *call)
 	return prefix;
 }
 
-/* Whether HOST is a name or an address, with or without a port. Other characters that are valid in
- * a host could mean something to a shell or in HTML. */
+/* Whether HOST has only the characters of a plain host name or IP address, with or without a port.
+ * The URL syntax allows more characters in a host, but those could have a special meaning to a
+ * shell or in HTML. */
 static bool is_plain_host(struct ary_bytes host)
 {
 	for (size_t i = 0; i < host.size; i++) {

@@ -53,7 +53,7 @@ struct ary_bytes ary_forwarded_prefix(struct ary_call *call);
 
 /* Appends the server's base URL as CALL's client sees it, without a trailing slash. The scheme
  * comes from X-Forwarded-Proto, or else is https if IS_ENCRYPTED. Appends nothing if CALL names no
- * host, or if the host has characters that HTML or a shell could interpret. False: out of
+ * host, or if the host has characters that HTML or a shell could interpret. Returns false if out of
  * memory. */
 ARY_MUST_CHECK bool ary_forwarded_append_url(struct ary_call *call, bool is_encrypted,
 					     struct ary_buf *out);

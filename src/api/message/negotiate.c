@@ -48,7 +48,8 @@ bool ary_parameter_find(struct ary_bytes text, const char *name, struct ary_byte
 	return false;
 }
 
-/* Whether LIST has TOKEN. If so, *VALUE_OUT is its value without quotes. */
+/* Whether LIST, a comma-separated header value, has an element TOKEN or TOKEN=value. If so,
+ * *VALUE_OUT is that value without quotes. */
 static bool list_has(struct ary_bytes list, const char *token, struct ary_bytes *value_out)
 {
 	while (list.size > 0) {
@@ -237,6 +238,7 @@ bool ary_accept_gzip(const struct ary_call *call)
 	}
 	if (!gzip.is_named)
 		gzip = others;
-	/* `identity` is always acceptable, but wins only if it is listed with a higher q-value. */
+	/* Prefer gzip, unless the client lists `identity` (no compression) with a higher
+	 * q-value. */
 	return gzip.quality > 0 && gzip.quality >= identity.quality;
 }

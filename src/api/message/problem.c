@@ -74,7 +74,7 @@ static json_t *make(struct ary_call *call, const struct ary_problem *problem, co
 	return root;
 }
 
-/* Makes ROOT (taken), the JSON body of PROBLEM, the response to CALL. */
+/* Responds to CALL with PROBLEM. ROOT is the JSON body; this takes ownership of it. */
 static void respond(struct ary_call *call, const struct ary_problem *problem, json_t *root)
 {
 	ary_respond_json(&call->response, problem->status, "application/problem+json", root);

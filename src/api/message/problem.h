@@ -94,7 +94,7 @@ struct ary_problem {
 	const char *fix;   /* what to do about it, in a sentence or a few */
 };
 
-/* The row of KIND. Returns borrowed until the program ends. */
+/* Returns the description of the problem KIND, from a static table. */
 const struct ary_problem *ary_problem(enum ary_problem_kind kind);
 
 /* Finds the problem with SLUG. False: there is none. */
@@ -118,7 +118,8 @@ ARY_COLD enum ary_step ary_problem_respond(struct ary_call *call, enum ary_probl
 ARY_COLD enum ary_step ary_problem_respond_text(struct ary_call *call, enum ary_problem_kind kind,
 						const char *detail);
 
-/* As ary_problem_respond, for a STATUS of the store and the text of its ERR (may be NULL). */
+/* Makes the problem that matches STATUS, an error of the store, the response to CALL. The problem's
+ * detail comes from ERR, which may be NULL. Otherwise as ary_problem_respond. */
 ARY_COLD enum ary_step ary_problem_respond_status(struct ary_call *call, enum ary_status status,
 						  const struct ary_error *err);
 
@@ -140,12 +141,13 @@ enum ary_step ary_problem_respond_deleted(struct ary_call *call, enum ary_status
 struct ary_problem_change {
 	uint64_t line;	      /* line number in the body, from 1; 0: the body is an array */
 	uint64_t index;	      /* position in an array body, from 0 */
-	struct ary_bytes key; /* borrowed; empty: none */
+	struct ary_bytes key; /* the key of the change; borrowed; empty: none */
 	bool has_seq;	      /* `seq` is known */
 	uint64_t seq;	      /* the key's current revision; 0: the key has no value */
 };
 
-/* As ary_problem_respond, for one CHANGE of several. DETAIL may be empty. */
+/* As ary_problem_respond, for a batch or an import. The response also says which CHANGE caused the
+ * problem. DETAIL may be empty. */
 ARY_COLD enum ary_step ary_problem_respond_change(struct ary_call *call, enum ary_problem_kind kind,
 						  const struct ary_problem_change *change,
 						  const char *detail);

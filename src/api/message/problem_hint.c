@@ -74,8 +74,8 @@ enum ary_step ary_problem_hint_method(struct ary_api *api, struct ary_call *call
 	return ARY_STEP_RESPOND;
 }
 
-/* Suggests the same path below /keys/, because many people leave that out. `curl -T FILE URL/`
- * sends a PUT of /FILE, and `curl -d` sends a POST. */
+/* Suggests PATH with /keys/ in front, because many people leave /keys/ out. Such a request may be a
+ * PUT of /FILE from `curl -T FILE URL/`, or a POST from `curl -d`. */
 enum ary_step ary_problem_hint_path(struct ary_api *api, struct ary_call *call,
 				    struct ary_bytes path)
 {
@@ -86,8 +86,8 @@ enum ary_step ary_problem_hint_path(struct ary_api *api, struct ary_call *call,
 		[ARY_DELETE] = "curl -X DELETE",
 	};
 
-	/* The client has joined a base URL that ends with a slash and a path that begins with
-	 * one. */
+	/* A typical mistake: the client appended a path with a leading slash to a base URL with a
+	 * trailing slash. */
 	if (ary_bytes_start_with(path, ary_bytes_of("//")))
 		return ary_problem_respond(call, ARY_PROBLEM_NO_SUCH_RESOURCE,
 					   "the path begins with two slashes; leave out one");

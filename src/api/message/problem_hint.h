@@ -6,9 +6,9 @@
 #include "api/api.h"
 #include "api/message/problem.h"
 
-/* Makes problem KIND the response to CALL. The detail is CAUSE, then COMMAND, then a URL. The URL
- * is that of CALL's key, or /changes, or else /keys/NAME with NAME as a placeholder. Returns
- * RESPOND. */
+/* Makes problem KIND the response to CALL, with the detail "CAUSE; use: COMMAND URL". COMMAND is
+ * the curl command to suggest. The URL is that of CALL's key if it has one, /changes for a request
+ * to /changes, and otherwise the literal /keys/NAME. Returns RESPOND. */
 ARY_COLD enum ary_step ary_problem_hint(struct ary_api *api, struct ary_call *call,
 					enum ary_problem_kind kind, const char *cause,
 					const char *command);

@@ -86,8 +86,8 @@ void ary_response_named(struct ary_response *response, const char *prefix, struc
 						 ary_buf_append(text, value));
 }
 
-/* Formats directly into TEXT. Measures first, so that a long value, such as a Location, needs no
- * second buffer. */
+/* Appends the printf-style FORMAT and VALUES to TEXT. Measures the length first, so that a long
+ * value, such as a Location, needs no second buffer. */
 static bool append_formatted(struct ary_buf *text, const char *format, va_list values)
 {
 	va_list again;
@@ -148,8 +148,8 @@ void ary_response_prefix(struct ary_response *response, size_t i, const char *pr
 	size_t offset = text->size;
 
 	ARY_CHECK(field->name != NULL);
-	/* Reserve first: the old value is in `text` too, which must not be reallocated during the
-	 * copy. */
+	/* Reserve the room first. The header's old value is copied from `text` to the end of
+	 * `text`, so the buffer must not be reallocated during the copy. */
 	if (!ary_buf_reserve(text, strlen(prefix) + value_size + 1) ||
 	    !ary_buf_append(text, ary_bytes_of(prefix)) ||
 	    !ary_buf_append(text,

@@ -15,7 +15,8 @@
 #define ARY_TYPE_TEXT "text/plain; charset=utf-8"
 #define ARY_TYPE_BYTES "application/octet-stream"
 
-/* Adds a response header without copying VALUE, which must never be freed. */
+/* Adds a response header without copying VALUE. So VALUE must live forever, like a string
+ * literal. */
 void ary_response_constant(struct ary_response *response, const char *name, const char *value);
 
 /* Adds a response header whose value needs no formatting. Copies VALUE. */
@@ -25,8 +26,9 @@ void ary_response_plain(struct ary_response *response, const char *name, struct 
 void ary_response_named(struct ary_response *response, const char *prefix, struct ary_bytes name,
 			struct ary_bytes value);
 
-/* These add a header whose value is built in place. Between the two calls, the caller appends the
- * value to the response's `text`. WRITTEN is false if that ran out of memory. */
+/* These two functions add a header whose value is built in place. Between the two calls, the caller
+ * appends the value to the response's `text`. It passes false for WRITTEN if appending ran out of
+ * memory. */
 void ary_response_begin_field(struct ary_response *response, const char *name);
 void ary_response_end_field(struct ary_response *response, bool written);
 
@@ -39,12 +41,12 @@ void ary_response_prefix(struct ary_response *response, size_t i, const char *pr
 void ary_respond_literal(struct ary_response *response, unsigned status, const char *type,
 			 struct ary_bytes body);
 
-/* As ary_respond_literal, but takes BODY. */
+/* As ary_respond_literal, but takes ownership of the bytes in BODY. */
 void ary_respond_owned(struct ary_response *response, unsigned status, const char *type,
 		       struct ary_buf *body);
 
-/* As ary_respond_literal, with ROOT as one line of JSON. Takes ROOT. A NULL ROOT means that memory
- * ran out. */
+/* Responds with ROOT as one line of JSON; STATUS and TYPE are as in ary_respond_literal. Takes
+ * ownership of ROOT. A NULL ROOT means that memory ran out while it was built. */
 void ary_respond_json(struct ary_response *response, unsigned status, const char *type,
 		      json_t *root);
 
@@ -66,8 +68,9 @@ void ary_response_handle_oom(struct ary_response *response);
 /* Adds the ETag of the value with SEQ. */
 void ary_response_add_etag(struct ary_response *response, uint64_t seq);
 
-/* Adds Last-Modified for a value written at TIME_MS, unless the time is unknown or its second has
- * not ended yet. Records both the time and that decision in RESPONSE, for the reply cache. */
+/* Adds Last-Modified for a value written at TIME_MS. Omits it if the time is unknown, or lies in a
+ * second that has not ended yet, in which the value could change again. Records both the time and
+ * that decision in RESPONSE, for the reply cache. */
 void ary_response_add_last_modified(struct ary_api *api, struct ary_response *response,
 				    uint64_t time_ms);
 

@@ -18,17 +18,20 @@ struct ary_action {
 	/* Required with `variants`. Checks the query before a variant is selected, and so before
 	 * authorization. May change the key of CALL. Returns GO_ON or RESPOND. */
 	enum ary_step (*check_selectors)(struct ary_call *call);
-	const char *selector;  /* of a variant: the query parameter that selects it */
-	bool selector_is_flag; /* `selector` must be true, not only present */
+	/* The query parameter that selects this action, if it is a row in another's `variants`. */
+	const char *selector;
+	bool selector_is_flag; /* the `selector` parameter must be true, not only present */
 
-	enum ary_permission permission; /* what the caller needs, for the keys in `scope` */
+	/* the permission that the caller needs on the keys in `scope` */
+	enum ary_permission permission;
 	enum ary_scope scope;
 	bool takes_body;
 	uint64_t body_bytes_max;       /* body size limit; 0: the limit for values */
 	bool reads_first;	       /* `begin` reads, so a cluster does a ReadIndex first */
 	bool ignores_query;	       /* parameters are not checked; see ary_route_ignores_query */
 	const char *const *parameters; /* accepted query parameters, NULL-terminated; or NULL */
-	/* Optional. Checks the request head at admission. Returns GO_ON or RESPOND. */
+	/* Optional. Checks the request line and headers before the body is read. Returns GO_ON or
+	 * RESPOND. */
 	enum ary_step (*check)(struct ary_api *api, struct ary_call *call);
 	/* Consumes the body of a call that `is_streamed`; see ary_api_take. */
 	enum ary_step (*take)(struct ary_api *api, struct ary_call *call, struct ary_bytes *data);
@@ -38,8 +41,9 @@ struct ary_action {
 	enum ary_step (*finish_chunk)(struct ary_call *call);
 	/* The handler; runs when the body is complete. Returns RESPOND, PARK or HIJACK. */
 	enum ary_step (*begin)(struct ary_api *api, struct ary_call *call);
-	/* `launch` starts the work of a parked call, and `finish` runs after the wake. Both are
-	 * needed only if `begin` may park. If `finish` sets no status, the call parks again. */
+	/* These two are needed only if `begin` may return PARK, which suspends the call. `launch`
+	 * then starts the work that the call waits for, and `finish` runs once the call is woken.
+	 * If `finish` sets no response status, the call is suspended again. */
 	void (*launch)(struct ary_api *api, struct ary_call *call);
 	void (*finish)(struct ary_api *api, struct ary_call *call);
 };
@@ -79,12 +83,13 @@ const struct ary_route *ary_route_at(const struct ary_route_table *table, size_t
 const struct ary_route *ary_route_find(const struct ary_route_table *table, struct ary_bytes path,
 				       struct ary_bytes *suffix_out);
 
-/* The action of METHOD on ROUTE (NULL: the target `*`), or NULL. The action of OPTIONS belongs to
- * the table, so this is NULL for OPTIONS. */
+/* Returns the action for METHOD on ROUTE, or NULL if there is none. A NULL ROUTE stands for the
+ * request target `*`. The result is always NULL for OPTIONS, because the route table has one action
+ * for OPTIONS on all routes. */
 const struct ary_action *ary_route_action(const struct ary_route *route, enum ary_method method);
 
-/* Looks up the query parameter NAME (still encoded) in ACTION. Returns the table's copy of the
- * name, or NULL if ACTION does not accept it. */
+/* Looks up the query parameter NAME (still percent-encoded) in the `parameters` of ACTION. Returns
+ * the matching string of that list, or NULL if ACTION does not accept NAME. */
 const char *ary_action_parameter(const struct ary_action *action, struct ary_bytes name);
 
 /* Looks up the query parameter NAME (still encoded) for METHOD on ROUTE (NULL: the target `*`).
@@ -93,9 +98,9 @@ const char *ary_action_parameter(const struct ary_action *action, struct ary_byt
 const char *ary_route_parameter(const struct ary_route *route, enum ary_method method,
 				struct ary_bytes name);
 
-/* Whether METHOD on ROUTE (NULL: the target `*`) accepts unknown query parameters. Probes, reports
- * and pages do, because monitors add cache busters, and other sites add parameters to links.
- * OPTIONS follows the route's GET. */
+/* Whether METHOD on ROUTE accepts unknown query parameters. ROUTE is NULL for the target `*`.
+ * Health probes, statistics and HTML pages accept them, because monitors add cache busters, and
+ * other sites add parameters to links. For OPTIONS, the answer is that of the route's GET. */
 bool ary_route_ignores_query(const struct ary_route *route, enum ary_method method);
 
 enum { ARY_ALLOW_BYTES = 64, ARY_PARAMETERS_BYTES = 160 };
@@ -103,7 +108,8 @@ enum { ARY_ALLOW_BYTES = 64, ARY_PARAMETERS_BYTES = 160 };
 /* Writes the query parameters that ACTION accepts as a comma-separated list, for error messages. */
 void ary_route_parameters(const struct ary_action *action, char out[ARY_PARAMETERS_BYTES]);
 
-/* Writes the methods of ROUTE (NULL: those of all routes) as `Allow` lists them. */
+/* Writes the value of the Allow header to OUT: the methods of ROUTE, or of all routes if ROUTE is
+ * NULL. */
 void ary_route_allow(const struct ary_route_table *table, const struct ary_route *route,
 		     char out[ARY_ALLOW_BYTES]);
 

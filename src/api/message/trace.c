@@ -96,7 +96,8 @@ void ary_timing_add_field(struct ary_api *api, struct ary_call *call)
 	bool written;
 
 	ary_response_begin_field(response, "Server-Timing");
-	/* A total of 0 is reported as 1 ns, so that the list is never empty. */
+	/* `append` omits a duration of 0. So a total of 0 is reported as 1 ns, or the header could
+	 * be empty. */
 	written = append(text, "queue", write->queue_ns) &&
 		  append(text, "append", write->append_ns) &&
 		  append(text, "sync", write->sync_ns) &&

@@ -11,7 +11,7 @@
 #include "base/charclass.h"
 #include "base/number.h"
 
-/* ---- Targets ---- */
+/* ---- Request targets ---- */
 
 static const char hex_digits[] = "0123456789ABCDEF";
 
@@ -70,7 +70,8 @@ enum ary_status ary_target_split(struct ary_bytes raw, struct ary_target *out)
 	return ARY_OK;
 }
 
-/* Decodes TEXT to OUT. The result is never longer than TEXT. A plus becomes PLUS. */
+/* Percent-decodes TEXT to OUT. The result is never longer than TEXT. Each `+` is replaced by the
+ * character PLUS. */
 static enum ary_status decode_into(struct ary_bytes text, char plus, uint8_t *out, size_t *size_out)
 {
 	size_t size = 0;

@@ -64,20 +64,21 @@ bool ary_query_find(struct ary_bytes query, struct ary_bytes name, struct ary_by
 /* Whether CALL gives parameter NAME, with a value or without one. */
 bool ary_query_has(const struct ary_call *call, const char *name);
 
-/* Reads parameter NAME as a flag. Without a value, or as `1` or `true`, it is true. As `0` or
- * `false`, it is false. */
+/* Reads the query parameter NAME as a flag. Sets *OUT to true for `NAME`, `NAME=1` or `NAME=true`,
+ * and to false for `NAME=0` or `NAME=false`. Leaves *OUT unchanged if NAME is absent. */
 enum ary_step ary_query_flag(struct ary_call *call, const char *name, bool *out);
 
-/* Whether CALL gives parameter NAME as a flag that is true. For routes whose query is not checked:
- * any other value counts as false. */
+/* Whether CALL has the query parameter NAME as a flag that is true. Unlike ary_query_flag, treats
+ * an invalid value as false. This is for the routes that do not validate their query. */
 bool ary_query_is_set(const struct ary_call *call, const char *name);
 
 /* Reads parameter NAME as a decimal number from MIN to MAX. */
 enum ary_step ary_query_number(struct ary_call *call, const char *name, uint64_t min, uint64_t max,
 			       uint64_t *out);
 
-/* Reads parameter NAME as bytes. It may have any bytes, or none. *OUT borrows from the target if
- * there was nothing to decode. Otherwise it borrows from STORAGE, which is emptied first. */
+/* Reads the query parameter NAME, percent-decoded. Its value may be any bytes, or empty. *OUT
+ * borrows from the request target if there was nothing to decode. Otherwise it borrows from
+ * STORAGE, which is emptied first. */
 enum ary_step ary_query_text(struct ary_call *call, const char *name, struct ary_buf *storage,
 			     struct ary_bytes *out);
 

@@ -212,8 +212,8 @@ static bool knows_move(struct ary_store *store, uint64_t move)
 
 enum ary_step ary_placement_check_move(struct ary_call *call)
 {
-	/* The writes of a migration bypass the checks that keep the copied keys equal to their
-	 * source, so they need write permission for all keys. */
+	/* While a prefix is migrated, clients cannot write to the copied keys. A request with
+	 * `move` can, so it needs write permission for all keys. */
 	if (ary_query_has(call, "move") && !ary_access_has_all(call, ARY_PERMISSION_WRITE))
 		return ary_problem_respond(call, ary_access_problem(call),
 					   "move needs the right write without a prefix");
@@ -225,8 +225,8 @@ enum ary_step ary_placement_read_move(struct ary_api *api, struct ary_call *call
 	if (!ary_query_has(call, "move"))
 		return ARY_STEP_GO_ON;
 	enum ary_step step = ary_query_number(call, "move", 1, ARY_SEQ_MAX, out);
-	/* A node that does not know the migration yet is lagging, and would miss keys that the
-	 * import must remove. */
+	/* Refuse the request if this node does not know the migration. The node may be lagging, and
+	 * would then miss keys that the migration's import must remove. */
 	if (step == ARY_STEP_GO_ON && !knows_move(ary_api_store(api), *out))
 		return ary_problem_respond(call, ARY_PROBLEM_KEY_MOVING,
 					   "move %llu is over, or has not come so far",

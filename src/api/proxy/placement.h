@@ -22,8 +22,8 @@ enum ary_step ary_placement_route_key(struct ary_api *api, struct ary_call *call
 enum ary_step ary_placement_route_prefix(struct ary_api *api, struct ary_call *call,
 					 struct ary_bytes prefix);
 
-/* Refuses CALL if it has the parameter `move`, which marks the writes of a migration, and the
- * caller may not write all keys. */
+/* The query parameter `move` marks the writes of a migration. Refuses CALL if it has that
+ * parameter, unless the caller may write all keys. */
 enum ary_step ary_placement_check_move(struct ary_call *call);
 
 /* Reads the parameter `move` into OUT: the number of the migration that CALL's changes belong to.

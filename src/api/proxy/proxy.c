@@ -18,7 +18,8 @@
 #include "store/core/upload.h"
 
 enum {
-	/* The hop limit: two shards may proxy a request to each other while its key moves. */
+	/* How often a request may be proxied. The limit ends loops: while a key migrates, two
+	 * shards may each take the other for its owner. */
 	HOPS_MAX = 4,
 	TIMEOUT_MS = 5000,
 	/* A longer timeout, because the owning shard sends nothing while it deletes a prefix. */
@@ -126,14 +127,15 @@ static struct ary_bytes target_of(const struct ary_call *call)
 	struct ary_bytes raw = call->request.target;
 	struct ary_target target;
 
-	/* Admission has split the same target, so this cannot fail. */
+	/* ary_api_admit has already split the same target, so this cannot fail. */
 	if (raw.data[0] == '/' || ary_target_split(raw, &target) != ARY_OK)
 		return raw;
 	return ary_bytes_skip(raw, (size_t)(target.path.data - raw.data));
 }
 
-/* Points OUTGOING at the target of CALL on the shard of PLACEMENT. Inserts ARY_PROXY_LIMITED into
- * the query if needed. */
+/* Sets the URL of OUTGOING: the request target of CALL, on the shard that PLACEMENT names. If the
+ * caller may access only some of the requested keys, inserts ARY_PROXY_LIMITED into the query
+ * (api/auth/proxy_access.h). */
 static bool address(const struct ary_call *call, const struct ary_placement *placement,
 		    struct ary_upstream_request *outgoing)
 {
@@ -162,9 +164,12 @@ static bool has_dot_segment(const struct ary_call *call)
 						: ary_bytes_cut(target_of(call), '?', &query));
 }
 
-/* Fills the headers of OUTGOING with ary_proxy_request_fields. Also sends the path of the owning
- * shard's URL as X-Forwarded-Prefix. So paths in the reply always begin with that prefix, whether
- * or not a gateway in front of that shard sets the header too. */
+/* Fills the headers of OUTGOING from CALL, without the client's headers in the mask SKIPPED
+ * (ary_proxy_request_fields). Returns false if out of memory.
+ *
+ * If the owning shard's URL has a path, also sends that path as X-Forwarded-Prefix. So the paths in
+ * the reply always begin with it, whether or not a gateway in front of that shard sets the header
+ * too. */
 static bool append_fields(struct ary_call *call, uint64_t skipped,
 			  struct ary_upstream_request *outgoing)
 {
@@ -214,7 +219,8 @@ static enum ary_step compose(struct ary_api *api, struct ary_call *call,
 	if (!address(call, placement, outgoing) || !append_fields(call, 0, outgoing))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	outgoing->method = call->method;
-	/* Do not forward the empty chunked body of a read: libcurl could not retry the request. */
+	/* A read may come with an empty chunked body. Do not forward it, because libcurl could not
+	 * retry a request that has a body. */
 	outgoing->has_body = call->action->takes_body &&
 			     (request->has_body || call->method != ARY_DELETE);
 	outgoing->body_bytes = request->has_length ? request->length : ARY_LENGTH_UNKNOWN;
@@ -282,8 +288,8 @@ bool ary_proxy_is_local(struct ary_api *api, const struct ary_call *call, struct
 		return true;
 	placements = ary_placements_hold(ary_api_store(api));
 	placement = ary_placements_find(placements, key);
-	/* A key whose owner is unknown has no URL, so it passes here. The store then refuses the
-	 * write. */
+	/* If the owner of KEY is unknown, the placement has no URL, and KEY counts as local here.
+	 * The store then refuses the write. */
 	bool is_local = placement->at.size == 0;
 	if (!is_local)
 		(void)ary_fail(err, ARY_MOVING, "%.*s lives at %.*s", (int)name_of(placement).size,
@@ -382,8 +388,9 @@ static bool take_part(void *context, struct ary_buf *out, bool *is_end_out)
 	return true;
 }
 
-/* Moves the reply's body into the response to CALL. If the body is incomplete, the rest is
- * streamed. */
+/* Moves the body of the other shard's reply from OUTGOING into the response to CALL. If only a part
+ * has arrived, the rest is streamed. LENGTH is the reply's Content-Length, or
+ * ARY_LENGTH_UNKNOWN. */
 static void set_body(struct ary_call *call, struct ary_upstream_request *outgoing, uint64_t length)
 {
 	struct ary_response *response = &call->response;
@@ -396,13 +403,15 @@ static void set_body(struct ary_call *call, struct ary_upstream_request *outgoin
 		return;
 	response->body.size = has_length ? (size_t)length : ARY_BODY_SIZE_UNKNOWN;
 	if (outgoing->is_done) {
-		/* Without a length, libmicrohttpd sends a final chunk even for HEAD, so close the
+		/* For a reply without Content-Length, libmicrohttpd sends the last chunk of a
+		 * chunked body, even to a HEAD. The client expects no body, so close the
 		 * connection. */
 		response->close = !has_length;
 		return;
 	}
-	/* Cancel the request when the client stops sending, but only for an endless change feed.
-	 * Other replies end by themselves, and a half-closed client may still read them. */
+	/* Setting `client_fd` cancels the upstream request when the client closes its sending side.
+	 * Do so only for an endless change feed. Other replies end by themselves, and a half-closed
+	 * client may still read them. */
 	if (!ary_route_is_changes(call))
 		outgoing->client_fd = 0;
 	else if (call->changes.follows)
@@ -416,9 +425,9 @@ static void set_body(struct ary_call *call, struct ary_upstream_request *outgoin
 	call->work = NULL;
 }
 
-/* Whether the owning shard has refused the parameter `limited` (ARY_PROXY_LIMITED), and so cannot
- * filter by permissions. No other parameter can be the unknown one: this shard has validated
- * them. */
+/* Whether the owning shard has refused the query parameter `limited` (ARY_PROXY_LIMITED), and so
+ * cannot filter by permissions. Any unknown-parameter error must be about `limited`, because this
+ * shard has validated all other parameters. */
 static bool has_refused_limit(const struct ary_call *call,
 			      const struct ary_upstream_request *outgoing)
 {
@@ -441,8 +450,8 @@ static void respond(struct ary_call *call, struct ary_upstream_request *outgoing
 		(void)ary_fail(&err, ARY_IO,
 			       "%s cannot limit a request to the prefixes of a token; upgrade it",
 			       url);
-	/* The owning shard has replied, so it may have carried out a write: a failure now is
-	 * UNCERTAIN. */
+	/* The owning shard has replied, so it may have carried out the request. If that is a write,
+	 * a failure from here on must be reported as UNCERTAIN. */
 	if (err.status == ARY_OK &&
 	    !ary_proxy_headers_copy(call, outgoing, path_of(ary_bytes_of(url)), &length))
 		(void)ary_fail(&err, is_read(call) ? ARY_IO : ARY_UNCERTAIN,
@@ -487,8 +496,9 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 	struct ary_upstream_request *outgoing = call->work;
 
 	outgoing->is_last = true;
-	/* A body that fits in one chunk now has a known size. For a longer body this has no effect:
-	 * the upstream client has already read `body_bytes`. */
+	/* The request body is complete. If it fits in one chunk, its size can still be announced to
+	 * the other shard. For a longer body this assignment has no effect, because sending has
+	 * already begun. */
 	if (outgoing->body_bytes == ARY_LENGTH_UNKNOWN)
 		outgoing->body_bytes = call->body.size;
 	return begin_chunk(api, call);
@@ -504,9 +514,9 @@ static void launch(struct ary_api *api, struct ary_call *call)
 	outgoing->upstream->submit(outgoing);
 }
 
-/* Prepares to send a proxied long poll again without `Prefer: wait`, because its client has stopped
- * sending. A half-closed client may still read. So it gets the current state at once, as for a
- * local key. */
+/* Prepares to send a proxied long poll again, this time without `Prefer: wait`, because its client
+ * has closed its side of the connection. Such a half-closed client may still read the reply. So it
+ * gets the current state at once, as it would for a key of this shard. */
 static void retry_without_wait(struct ary_call *call)
 {
 	struct ary_upstream_request *before = call->work;
@@ -557,8 +567,8 @@ static void finish(struct ary_api *api, struct ary_call *call)
 		respond(call, outgoing);
 }
 
-/* The action of a proxied call. It names no permission, because authorization uses
- * call->proxied_action. */
+/* The action of a proxied call. It names no permission, because the call is authorized for its
+ * original action, call->proxied_action. */
 static const struct ary_action proxy_action = {
 	.takes_body = true,
 	.begin_chunk = begin_chunk,

@@ -36,7 +36,8 @@ enum ary_step ary_proxy_refuse_cross_shard(struct ary_call *call,
 bool ary_proxy_is_local(struct ary_api *api, const struct ary_call *call, struct ary_bytes key,
 			struct ary_error *err);
 
-/* As ary_proxy_key, for a request whose keys have PLACEMENT. */
+/* Proxies CALL if PLACEMENT, the placement of its keys, names another shard. Returns as
+ * ary_proxy_key does. */
 enum ary_step ary_proxy_to(struct ary_api *api, struct ary_call *call,
 			   const struct ary_placement *placement);
 

@@ -40,7 +40,8 @@ static const char *const own_reply_fields[] = {
 };
 
 /* Header names that are dropped from the Vary of a proxied reply, because the other shard does not
- * see the client's values. This server adds them itself if its response depends on them. */
+ * get the client's values of these headers. This server adds the names to Vary itself if its
+ * response depends on them. */
 static const char *const own_vary_names[] = {"Origin", "X-Forwarded-Prefix", NULL};
 
 static const char *const path_fields[] = {"Location", "Content-Location", "Link", NULL};
@@ -93,7 +94,8 @@ static struct ary_bytes take_field(struct ary_bytes *head, struct ary_bytes *val
 	return name;
 }
 
-/* Collects the lists of all Connection headers in HEAD. False: out of memory. */
+/* Appends the values of all Connection headers in HEAD to OUT. They name the hop-by-hop headers.
+ * Returns false if out of memory. */
 static bool collect_connection(struct ary_bytes head, struct ary_buf *out)
 {
 	struct ary_bytes value;

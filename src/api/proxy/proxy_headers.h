@@ -8,13 +8,15 @@
 
 #include "api/proxy/upstream.h"
 
-/* Whether FIELD of CALL's request is hop-by-hop. A header that this program knows is always
- * forwarded, even if Connection names it: dropping If-Match would make a write unconditional. */
+/* Whether FIELD of CALL's request is a hop-by-hop header, which a proxy does not pass on. A header
+ * that this program knows never counts as hop-by-hop, even if the Connection header lists it.
+ * Otherwise If-Match could be dropped, which would make a write unconditional. */
 bool ary_proxy_headers_is_hop(const struct ary_call *call, const struct ary_field *field);
 
-/* Copies the headers of the reply to OUTGOING into the response to CALL. OWNER_PATH is the path of
- * the owning shard's URL, without a slash at either end. *LENGTH is set to the Content-Length, if
- * there is one. False: there are too many headers, or memory ran out. */
+/* OUTGOING is the request that was proxied for CALL. Copies the headers of its reply into CALL's
+ * response. OWNER_PATH is the path of the owning shard's URL, without a slash at either end. Sets
+ * *LENGTH to the Content-Length, if there is one. Returns false if there are too many headers, or
+ * memory runs out. */
 ARY_MUST_CHECK bool ary_proxy_headers_copy(struct ary_call *call,
 					   const struct ary_upstream_request *outgoing,
 					   struct ary_bytes owner_path, uint64_t *length);

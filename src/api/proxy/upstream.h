@@ -28,7 +28,7 @@ struct ary_upstream_request {
 	 * Their strings are NUL-terminated. */
 	struct ary_buf url; /* base URL of the other shard */
 	struct ary_buf target;
-	struct ary_buf fields; /* `Name: value` of all headers */
+	struct ary_buf fields; /* all request headers, each as `Name: value` */
 	enum ary_method method;
 	bool has_body;
 	uint64_t body_bytes; /* size of the request body, or ARY_LENGTH_UNKNOWN */
@@ -36,9 +36,11 @@ struct ary_upstream_request {
 	bool is_endless;     /* a watch or long poll; it is ended when this server stops */
 
 	/* The api layer sets the following fields before each `submit`. */
-	struct ary_bytes chunk;	     /* the next bytes of the body; borrowed until `wake` */
-	bool is_last;		     /* no chunk follows */
-	void (*wake)(void *context); /* called once, on any thread, perhaps in `submit` */
+	struct ary_bytes chunk; /* the next bytes of the body; borrowed until `wake` */
+	bool is_last;		/* no chunk follows */
+	/* called once when the api layer may go on; on any thread, perhaps before `submit`
+	 * returns */
+	void (*wake)(void *context);
 	void *wake_context;
 	/* The socket of the downstream client, which stays open until `wake`; 0: none. If that
 	 * client stops sending, the request ends with CANCELLED. */
@@ -47,8 +49,9 @@ struct ary_upstream_request {
 	 * the request ends with CANCELLED. */
 	const struct ary_grant *grant;
 
-	/* The following fields are the reply. The api layer may read them after `wake`, if
-	 * `is_last` or `is_done`. */
+	/* The following fields are the reply. The api layer may read them after the callback
+	 * `wake`, once it has submitted the last chunk of the request (`is_last`) or the request
+	 * has ended (`is_done`). */
 	unsigned status;     /* HTTP status; 0: no reply */
 	struct ary_buf head; /* the reply's header lines, each NUL-terminated */
 	struct ary_buf body; /* bytes received; api empties this before the next `submit` */
@@ -62,9 +65,9 @@ struct ary_upstream {
 	/* Creates an empty request. Returns owned. NULL: out of memory. */
 	struct ary_upstream_request *(*create)(struct ary_upstream *upstream);
 	void (*submit)(struct ary_upstream_request *outgoing);
-	/* Takes OUTGOING, which must not be waiting for `wake`. Aborts the request unless it
-	 * `is_done`. The other shard notices the abort, so it never takes a truncated body for a
-	 * whole one. */
+	/* Frees OUTGOING, which must not be waiting for its `wake` call. Aborts the request unless
+	 * `is_done` is set. The other shard notices the abort, so it never mistakes a truncated
+	 * body for a whole one. */
 	void (*destroy)(struct ary_upstream_request *outgoing);
 };
 

@@ -169,7 +169,7 @@ enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
 		return stop_error(changes, err);
 	if (status != ARY_OK)
 		ary_transfer_note_foreign(&changes->transfer, err);
-	/* A server of version 0.1.0 has no change feed. */
+	/* UNSUPPORTED comes from a server of version 0.1.0, which has no change feed. */
 	if (status == ARY_UNSUPPORTED)
 		return ary_fail(err, status, "%s; the server is older than this command",
 				err->text);

@@ -14,7 +14,8 @@
 #include "base/bytes.h"
 #include "base/status.h"
 
-/* A value for `after` in place of a revision: only changes made after the request. */
+/* A special value for `after` in struct ary_change_query: asks only for the changes that are made
+ * after the request. */
 #define ARY_CHANGE_NOW UINT64_MAX
 
 /* Called for each LINE, newline included. Returns false to stop the stream. */
@@ -23,14 +24,15 @@ typedef bool (*ary_change_visit)(void *context, struct ary_bytes line);
 /* Which changes to ask for. */
 struct ary_change_query {
 	struct ary_bytes prefix; /* borrowed */
-	uint64_t after; /* last revision that the caller has; 0: all changes; or ARY_CHANGE_NOW */
+	/* get the changes after this revision; 0: all changes; ARY_CHANGE_NOW: only future ones */
+	uint64_t after;
 	uint64_t store_id; /* ID of the store that `after` belongs to; 0: any */
 	bool follow;	   /* watch: keep streaming new changes */
 	/* Polled about once a second; returns true to cancel the request. May be NULL. */
 	bool (*should_stop)(void);
-	/* The query parameter "undo" or "at" makes this a history query for the point in time
-	 * `when`. Such a query needs only `prefix` of the fields above. NULL: an ordinary change
-	 * feed. */
+	/* NULL for an ordinary change feed. For a history query, the name of its query parameter:
+	 * "undo" or "at", with `when` as the value. A history query uses only `prefix` of the
+	 * fields above. */
 	const char *history_param;
 	struct ary_bytes when; /* borrowed */
 };
@@ -70,9 +72,9 @@ ARY_MUST_CHECK enum ary_status ary_change_stream_get(struct ary_change_stream *c
 
 void ary_change_stream_close(struct ary_change_stream *changes);
 
-/* Opens a stream to CONFIG's server, runs QUERY, and closes the stream. Prints errors, but nothing
- * if VISIT returns false. Warns if the reply left out keys that the token may not read, or that
- * other shards own. */
+/* Opens a stream to CONFIG's server, runs QUERY, and closes the stream. Prints any error. If VISIT
+ * returns false, fails without a message. Warns if the reply left out keys that the token may not
+ * read, or that other shards own. */
 enum ary_exit ary_change_stream_read(const struct ary_config *config,
 				     const struct ary_change_query *query, ary_change_visit visit,
 				     void *context);

@@ -9,31 +9,34 @@
 #include "env/thread.h"
 
 enum {
-	/* Backpressure: the reader thread waits while this many bytes are buffered. This is more
-	 * than one chunk of a reply. */
+	/* Backpressure: the thread that reads the source's change feed waits while this many bytes
+	 * are buffered. The limit is larger than one chunk of a reply. */
 	BUFFER_BYTES_MAX = 4 * 1024 * 1024,
 	/* Interval of the keep-alive lines to the target, which would drop a client that is silent
 	 * for much longer. */
 	KEEP_ALIVE_MS = 5000,
 };
 
-/* The bounded buffer between the reader and the sender. `lock` guards the fields after it. */
+/* The bounded buffer between the thread that reads the changes from the source and the thread that
+ * sends them to the target. `lock` guards the fields after it. */
 struct pipeline {
 	struct ary_copy *copy;
 	struct ary_change_stream changes; /* used only by the reader thread */
 	struct ary_mutex lock;
 	struct ary_cond changed;
 	struct ary_buf lines;
-	size_t sent_bytes;    /* bytes of `lines` already sent */
-	bool is_eof;	      /* the reader has finished */
-	bool is_cancelled;    /* the sender has finished, so the reader must stop */
-	struct ary_error err; /* the reader's result; OK: it got all lines */
+	size_t sent_bytes; /* bytes of `lines` already sent */
+	bool is_eof;	   /* the reader has finished */
+	/* the sending thread has finished, so the thread that reads the changes must stop */
+	bool is_cancelled;
+	/* the result of the thread that reads the changes; OK: it got all lines */
+	struct ary_error err;
 };
 
 /* ---- The reader thread ---- */
 
-/* Updates `upto` and `sets` of COPY from LINE. The last line is a Mark, whose seq says how far the
- * copy goes. */
+/* Updates the progress of COPY from LINE, a line of the change feed: sets `upto` to its seq, and
+ * counts a Set in `sets`. The feed ends with a Mark, so `upto` ends as that Mark's seq. */
 static void track_line(struct ary_copy *copy, struct ary_bytes line)
 {
 	static const char start[] = "{\"seq\":";
@@ -157,8 +160,9 @@ enum ary_status ary_copy_changes(struct ary_copy *copy, struct ary_error *err)
 	if (status == ARY_OK)
 		status = send_changes(&pipeline, err);
 	ary_thread_join(&reader);
-	/* Prefer the reader's error, because it also made the send fail. CANCELLED is the
-	 * exception: the sender failed first and stopped the reader. */
+	/* Prefer the error of the reader thread, which fetches the changes: its failure also makes
+	 * the sending fail. The exception is CANCELLED, which means that the sending failed first
+	 * and stopped the reader thread. */
 	if (pipeline.err.status != ARY_OK && pipeline.err.status != ARY_CANCELLED) {
 		*err = pipeline.err;
 		status = err->status;

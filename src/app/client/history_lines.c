@@ -31,7 +31,7 @@ static enum ary_exit read_server(const struct ary_config *config, bool is_undo,
 	return ary_change_stream_read(config, &query, visit, context);
 }
 
-/* ---- From a directory ---- */
+/* ---- Querying the history of a local store (--dir) ---- */
 
 /* Calls VISIT for each line in TEXT. */
 static bool visit_lines(struct ary_bytes text, ary_change_visit visit, void *context)

@@ -17,8 +17,8 @@ enum ary_exit ary_history_lines_parse_at(const struct ary_config *config,
 
 /* Calls VISIT for each line about a key under CONFIG's --prefix, and then for the final Mark line.
  * With IS_UNDO, the lines undo the changes since --at; otherwise they are the whole state at that
- * time. Reads STORE, or CONFIG's server if STORE is NULL. Prints errors, but nothing if VISIT
- * returns false. */
+ * time. Reads STORE, or CONFIG's server if STORE is NULL. Prints any error. If VISIT returns false,
+ * fails without a message. */
 enum ary_exit ary_history_lines_read(const struct ary_config *config, struct ary_store *store,
 				     bool is_undo, ary_change_visit visit, void *context);
 

@@ -8,8 +8,9 @@
 #include "env/latch.h"
 #include "store/placement/placement.h"
 
-/* How long a full compaction waits for deleted values that it cannot purge yet. This is longer than
- * an election, and than most downloads of a large value. */
+/* How long a full compaction waits until it can purge a deleted value. A Raft election or a running
+ * download of that value can delay the purge. The wait is longer than an election, and than most
+ * downloads. */
 enum { PURGE_WAIT_MS = 5000 };
 
 enum { PROGRESS_MS = 200 };

@@ -26,7 +26,7 @@ void ary_local_options(const struct ary_config *config, struct ary_store_options
 
 enum ary_local_use {
 	ARY_LOCAL_READ,	   /* appends nothing to the log, not even Expire records */
-	ARY_LOCAL_COMPACT, /* compaction starts only on request */
+	ARY_LOCAL_COMPACT, /* for the command `compact`: no compaction starts automatically */
 	ARY_LOCAL_WRITE,
 	ARY_LOCAL_CREATE, /* like ARY_LOCAL_WRITE, but creates a missing store */
 };

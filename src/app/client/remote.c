@@ -90,7 +90,8 @@ static enum ary_exit report_status(const struct remote *remote, struct ary_bytes
 	}
 }
 
-/* Sink that prints BYTES, unless the reply is not from Aryavarth. CONTEXT is the transfer. */
+/* Receives a chunk of the reply body, and prints its BYTES. Returns false without printing if the
+ * reply is not from an Aryavarth server. CONTEXT is the struct ary_transfer. */
 static bool print_chunk(void *context, struct ary_bytes bytes)
 {
 	if (!ary_transfer_is_ours(context))
@@ -245,7 +246,8 @@ static enum ary_status poll_compaction(struct remote *remote, bool full,
 		if (status != ARY_OK)
 			return status;
 	}
-	/* If our compaction was cancelled before it began, another run may have got its number. */
+	/* We asked for a full compaction, but the report is of an ordinary one. So our compaction
+	 * was cancelled before it began, and another run got its run number. */
 	if (full && !report->full && report->status == ARY_OK)
 		return ary_fail(err, ARY_CANCELLED, "the compaction was cancelled");
 	ary_console_progress("compacting", report->selected_bytes, report->selected_bytes);

@@ -13,8 +13,8 @@
 #include "app/options/config.h"
 #include "store/store.h"
 
-/* Streams the value of KEY to standard output; with --at, the value at that point in time. Adds
- * nothing, except a newline if standard output is a terminal. */
+/* Streams the value of KEY to standard output; with --at, the value at that point in time. Appends
+ * a newline only if standard output is a terminal. */
 enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes key);
 
 /* Writes a line to standard output for each change of KEY, the newest first. */

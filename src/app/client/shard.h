@@ -15,9 +15,9 @@ struct ary_shard_client {
 	struct ary_placement_map map; /* the shard's placement map when it was opened */
 	struct ary_buf text;	      /* the reply that `map` was parsed from */
 	bool is_cluster;
-	/* The fingerprint of the shard's tokens, or "none". Empty if the caller is not an admin, or
-	 * if the server is too old to report it. Such an old server cannot probe its routes to
-	 * other shards either. */
+	/* A fingerprint of the shard's access tokens, or "none" if it has no tokens. Empty if our
+	 * own token is not an admin's, or if the server is too old to report a fingerprint. Such an
+	 * old server also cannot test its routes to other shards (ary_move_check_route). */
 	char tokens[2 * ARY_SHA256_BYTES + 1];
 };
 

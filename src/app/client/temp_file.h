@@ -19,7 +19,8 @@ struct ary_temp_file {
 	struct ary_buf pending; /* write buffer: the last bytes, not yet in the file */
 };
 
-/* Opens an empty file. Close OUT only after OK. Fails like ary_file_open. */
+/* Opens an empty temporary file as OUT. The caller must close OUT only if this succeeds. Fails like
+ * ary_file_open. */
 ARY_MUST_CHECK enum ary_status ary_temp_file_open(struct ary_temp_file *out, struct ary_error *err);
 
 /* Appends BYTES. Fails with NO_SPACE, NO_MEMORY or IO. */

@@ -13,8 +13,8 @@
 
 enum {
 	ANSWER_BYTES_MAX = 64 * 1024,
-	/* Bodies from this size on wait for 100 Continue. If the server refused such a body
-	 * halfway, the client could lose the error reply along with the connection. */
+	/* A body of at least this size is sent only after 100 Continue. Otherwise the server might
+	 * refuse it halfway and close the connection, and the client could lose the error reply. */
 	EXPECT_BYTES_MIN = 16 * 1024,
 	/* Up to this body size, the timeout limits the whole request, not the time without
 	 * progress. */
@@ -388,7 +388,8 @@ static enum ary_status finish(struct ary_transfer *transfer, CURLcode code, stru
 	transfer->status = status_so_far(transfer);
 	curl_easy_getinfo(transfer->curl, CURLINFO_RETRY_AFTER, &retry_after);
 	transfer->retry_after_seconds = retry_after > 0 ? (uint64_t)retry_after : 0;
-	/* An error status counts even if its body did not arrive completely. */
+	/* If the HTTP status is an error, report that, even if the body did not arrive
+	 * completely. */
 	if (code == CURLE_OK || transfer->is_truncated || transfer->status >= 400)
 		status = check_status(transfer, err);
 	else

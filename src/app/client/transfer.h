@@ -72,25 +72,32 @@ struct ary_transfer {
 	/* The reply. */
 	unsigned status;	      /* HTTP status; 0: no reply */
 	uint64_t retry_after_seconds; /* from Retry-After; 0: none */
-	struct ary_buf body;	      /* start of the reply body, unless a sink got it */
+	/* the start of the reply body, unless the request's `sink` callback got the body */
+	struct ary_buf body;
 	uint64_t sink_bytes;
-	bool source_failed; /* `source` aborted the request, so a PUT stored nothing */
+	/* the callback that supplies the request body failed, so a PUT stored nothing */
+	bool source_failed;
 	/* Private. */
 	uint64_t progress_bytes; /* sent plus received, at the last progress check */
-	uint64_t progress_ms;	 /* time of the last progress, or last callback return */
+	/* The inactivity timeout counts from this time: when bytes last moved, or when a callback
+	 * last returned. */
+	uint64_t progress_ms;
 	bool has_stalled;
 	struct curl_slist *fields;
 	unsigned times_sent;
-	size_t body_sent;  /* bytes of the request's `body` sent, if it has a source */
+	size_t body_sent; /* bytes of `request.body` sent so far; used only with `request.source` */
 	bool is_truncated; /* the reply was too long for `body` */
 	char reason[CURL_ERROR_SIZE];
 };
 
-/* Sends REQUEST to SERVER (borrowed until release) and waits for the reply. Returns OK for a
- * success reply, and the status of ary_report_read_failure for an error reply. If there is no
- * reply, or one that Aryavarth never sends, returns UNCERTAIN if a write may have been applied, and
- * IO otherwise. NO_MEMORY means that nothing was sent. The text of ERR names the server's address.
- * If no connection could be made, `os_errno` says why. */
+/* Sends REQUEST to SERVER (borrowed until release) and waits for the reply. Returns:
+ * - OK for a success reply.
+ * - For an error reply, the status that ary_report_read_failure derives from it.
+ * - UNCERTAIN or IO if there is no reply, or one that Aryavarth never sends. UNCERTAIN means that a
+ *   write may have been applied.
+ * - NO_MEMORY, which means that nothing was sent.
+ * The text of ERR names the server's address. If no connection could be made, `os_errno` of ERR
+ * says why. */
 ARY_MUST_CHECK enum ary_status ary_transfer_run(struct ary_transfer *transfer,
 						const struct ary_endpoint *server,
 						const struct ary_transfer_request *request,

@@ -150,7 +150,8 @@ static bool report_member(const struct ary_cluster_state *state, size_t peer, bo
 	return problem != NULL;
 }
 
-/* Warns about the problems of the cluster, and returns whether there are any. */
+/* Warns about the problems of the cluster, and returns whether there are any. Unless IS_CHECK
+ * (--check) is set, skips the problems that the printed table of members already shows. */
 static bool report_problems(const struct ary_cluster_state *state, bool is_check)
 {
 	bool has_problem = false;
@@ -300,7 +301,7 @@ enum ary_exit ary_cmd_cluster(const struct ary_config *config)
 	if (word == NULL) {
 		enum ary_exit code = send_request(config, ARY_GET, "/cluster");
 
-		/* A node that does not answer is not healthy. */
+		/* With --check, a node that does not answer counts as unhealthy. */
 		return config->cluster_check && code == ARY_EXIT_STORE ? ARY_EXIT_MISS : code;
 	}
 	if (strcmp(word, "recover") == 0)
@@ -313,7 +314,7 @@ enum ary_exit ary_cmd_cluster(const struct ary_config *config)
 			    "cluster knows add, remove, replace, lead and recover, not '%s'", word);
 }
 
-/* ---- cluster-key ---- */
+/* ---- The command cluster-key ---- */
 
 enum { KEY_BYTES = 32 };
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The other modes of `export`, beside the plain dump of a directory in export.c.
+/* The modes of the command `export` that are not in export.c, which has the plain dump of a
+ * directory.
  *
  * The placement map (which shard owns which prefix) is stored under a key. A store that imports
  * this key serves nothing until it is told which keys it owns. So an export contains the placement

@@ -34,10 +34,11 @@ struct sorter {
 	struct ary_buf keys;
 	struct ary_buf scratch;
 	struct ary_buf line;
-	uint64_t parts_offset; /* file offset of the first part of the next value */
+	/* offset in `lines` of the first Part line of the value being received */
+	uint64_t parts_offset;
 	bool has_parts;
 	struct ary_buf placement; /* the last placement map received; empty: none */
-	bool needs_placement;	  /* export the placement map too; see export.h */
+	bool needs_placement;	  /* the output must include the placement map; see export.h */
 	uint64_t mark_ms;	  /* the server's time in the last Mark line */
 	enum ary_status status;
 	struct ary_error err;
@@ -96,8 +97,8 @@ static enum ary_status add_location(struct sorter *sorter, const struct ary_chan
 	return ARY_OK;
 }
 
-/* Holds back SET, which has the placement map. Only the last Mark line shows whether the export
- * needs the map. */
+/* Saves the placement map, which is the value of SET, instead of exporting it now. Only the last
+ * Mark line will show whether the export needs the map. */
 static enum ary_status save_placement(struct sorter *sorter, const struct ary_change *set)
 {
 	const struct ary_change removal = {.op = ARY_CHANGE_RM, .key = set->key};
@@ -108,8 +109,8 @@ static enum ary_status save_placement(struct sorter *sorter, const struct ary_ch
 	return add_location(sorter, &removal);
 }
 
-/* Adds the placement map to the export. A point-in-time read may not have delivered the map; then
- * the state "unknown" is exported for all keys. */
+/* Adds the placement map to the export. A point-in-time read may not deliver that map. In that
+ * case, exports a map which says that the owner of all keys is unknown. */
 static enum ary_status add_placement(struct sorter *sorter)
 {
 	const struct ary_change set = {
@@ -177,8 +178,9 @@ static int compare(const void *a, const void *b, void *context)
 	return one->key_offset < other->key_offset ? -1 : one->key_offset > other->key_offset;
 }
 
-/* Whether the value at LOCATION existed at the time of the last Mark line. Also compares the
- * value's expiry time, because an Expire line may come up to a second late. */
+/* Whether the value at LOCATION existed at the time of the last Mark line: it was neither removed
+ * nor expired. The expiry time must be checked here, because the Expire line may come up to a
+ * second late. */
 static bool existed(const struct sorter *sorter, const struct location *location)
 {
 	return location->size > 0 &&
@@ -219,7 +221,7 @@ static enum ary_status print_all(struct sorter *sorter)
 		if (existed(sorter, &locations[i]))
 			status = print_lines(sorter, &locations[i]);
 		printed_bytes += locations[i].size;
-		/* If the lines go to a terminal, they show the progress themselves. */
+		/* No progress meter if the exported lines go to a terminal. */
 		if (i % 1024 == 0 && !ary_is_terminal(1))
 			ary_console_progress("exporting", printed_bytes, sorter->lines.size);
 	}

@@ -176,8 +176,8 @@ enum ary_exit ary_import_lines(const struct ary_config *config, struct ary_store
 	return ARY_EXIT_OK;
 }
 
-/* After the import of a shard's export, warns about the effect on which keys STORE owns. If STORE
- * is NULL, asks CONFIG's server. */
+/* After the export of a shard was imported, warns if STORE now does not know which keys it owns, or
+ * is not sharded and so owns all keys. If STORE is NULL, checks CONFIG's server instead. */
 static void warn_shard_import(const struct ary_config *config, struct ary_store *store)
 {
 	bool has_placements = store == NULL || ary_placements_exist(store);

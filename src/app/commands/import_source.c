@@ -10,7 +10,8 @@
 
 enum { SPANS_RETAINED = 1000 };
 
-/* Starts a span, which records the input and line number of the next line. */
+/* Starts a span at the next line of the stream. The span records that line's input file and its
+ * line number there, for error messages. */
 static enum ary_status begin_span(struct ary_import_source *source, struct ary_error *err)
 {
 	if (source->span_count == source->span_capacity) {
@@ -31,7 +32,7 @@ static enum ary_status begin_span(struct ary_import_source *source, struct ary_e
 	return ARY_OK;
 }
 
-/* Opens the next input. If there is none, returns OK and leaves `input` NULL. */
+/* Opens the next input file. If there is none, returns OK and leaves `source->input` NULL. */
 static enum ary_status open_next(struct ary_import_source *source, struct ary_error *err)
 {
 	const struct ary_config *config = source->config;
@@ -91,7 +92,8 @@ static enum ary_status read_next(struct ary_import_source *source, void *out, si
 	return ARY_OK;
 }
 
-/* Reads the next bytes of the temporary file `lines`. The caller updates the counts. */
+/* Reads the next bytes of the temporary file `source->lines`. The caller updates the byte and line
+ * counts of SOURCE. */
 static enum ary_status read_lines(struct ary_import_source *source, void *out, size_t size,
 				  size_t *got_out, struct ary_error *err)
 {
@@ -124,8 +126,9 @@ enum ary_status ary_import_source_read(struct ary_import_source *source, void *o
 	return ARY_OK;
 }
 
-/* Bounds the memory of `spans`: each keep-alive adds a span, and a pipe may stay open for years.
- * The server no longer reports errors for lines as old as the dropped spans. */
+/* Drops the oldest of `spans`, which map the server's line numbers back to the inputs. Each
+ * keep-alive line adds a span, and a pipe may stay open for years. The server no longer reports
+ * errors for lines that old. */
 static void drop_old_spans(struct ary_import_source *source)
 {
 	if (source->span_count / 2 < SPANS_RETAINED)
@@ -148,8 +151,9 @@ enum ary_status ary_import_source_read_live(struct ary_import_source *source, vo
 		status = open_next(source, err);
 	if (status != ARY_OK || source->input == NULL)
 		return status;
-	/* Send no keep-alive in the middle of a line, or if data is ready. The input was opened
-	 * first, because it may also be idle before its first line. */
+	/* If the input stays idle for WAIT_MS, return a blank line as a keep-alive, but never in
+	 * the middle of a line. This also applies before the input's first line, which is why the
+	 * input was opened above. */
 	if (source->is_in_line || ary_import_text_has_more(&source->text) ||
 	    ary_input_has_more(source->input, wait_ms))
 		return ary_import_source_read(source, out, size, got_out, err);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Concatenates the inputs of an import into one stream of lines. If an input does not end with a
- * newline, one is added. An empty line separates two inputs. It tells the importer that the seqs
- * may start lower again (store/import/importer.h).
+ * newline, one is added. An empty line separates two inputs, and tells the importer that the next
+ * input's seqs may be lower than those before (store/import/importer.h).
  *
  * Threads: one. Limits: none; a line may have any length. */
 #ifndef ARY_APP_COMMANDS_IMPORT_SOURCE_H
@@ -23,15 +23,17 @@
 struct ary_import_span {
 	const char *path;     /* borrowed from the config */
 	uint64_t stream_line; /* number of the span's first line in the stream, from 1 */
-	uint64_t line;	      /* number of the same line in the input */
+	uint64_t line;	      /* number of the span's first line in the input `path` */
 };
 
-/* The caller sets `config`, `lines` and `is_for_check`, and zeroes the other fields. */
+/* Reads the inputs of an import as one stream of lines. The caller sets `config`, `lines` and
+ * `is_for_check`, and zeroes the other fields. */
 struct ary_import_source {
 	const struct ary_config *config;
-	struct ary_temp_file *lines; /* replaces the inputs that `config` names; or NULL */
-	bool is_for_check;	     /* validation pass: skip inputs that can be read only once */
-	uint64_t bytes;		     /* read so far */
+	/* if not NULL, this file is read instead of the inputs that `config` names */
+	struct ary_temp_file *lines;
+	bool is_for_check; /* validation pass: skip inputs that can be read only once */
+	uint64_t bytes;	   /* read so far */
 	/* Private. */
 	size_t next; /* index of the next input in the config's `arguments` */
 	const char *path;
@@ -57,8 +59,9 @@ ARY_MUST_CHECK enum ary_status ary_import_source_read_live(struct ary_import_sou
 							   void *out, size_t size, int wait_ms,
 							   size_t *got_out, struct ary_error *err);
 
-/* Prefixes the text of ERR with the input's path and line number for STREAM_LINE, a line that was
- * already read. */
+/* Prefixes the text of ERR with the path of an input file and a line number in that file.
+ * STREAM_LINE says which line: it counts the lines of all inputs together, and must have been read
+ * already. */
 void ary_import_source_locate(const struct ary_import_source *source, uint64_t stream_line,
 			      struct ary_error *err);
 

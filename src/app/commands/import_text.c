@@ -30,7 +30,8 @@ static enum ary_status fill(struct ary_import_text *text, struct ary_input *inpu
 	return status;
 }
 
-/* Recodes the next chunk of INPUT into `text`, which stays empty at the end of INPUT. */
+/* Converts the next chunk of INPUT to plain UTF-8, in `text->text`. At the end of INPUT,
+ * `text->text` stays empty. */
 static enum ary_status recode(struct ary_import_text *text, struct ary_input *input,
 			      struct ary_error *err)
 {
@@ -52,8 +53,9 @@ static enum ary_status recode(struct ary_import_text *text, struct ary_input *in
 	return status;
 }
 
-/* One step of unwrapping a JSON array, at the start of the SIZE bytes at BYTES: skips an object, or
- * replaces a bracket or comma by a space. Returns the number of bytes consumed. */
+/* One step of turning a JSON array of objects into a plain sequence of objects, in place. At the
+ * start of the SIZE bytes at BYTES, skips an object, or replaces a bracket or comma by a space.
+ * Returns the number of bytes consumed. */
 static size_t unwrap_some(struct ary_import_text *text, uint8_t *bytes, size_t size)
 {
 	if (!text->is_in_object && bytes[0] == '{') {

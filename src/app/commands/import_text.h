@@ -20,10 +20,10 @@
 /* Starts zeroed. All fields are private. */
 struct ary_import_text {
 	struct ary_transcoder recode;
-	uint8_t *buffer;       /* owned; the bytes as they were read */
+	uint8_t *buffer;       /* owned; the input bytes as they were read, before transcoding */
 	struct ary_bytes raw;  /* the bytes of `buffer` that are not recoded yet */
-	struct ary_bytes text; /* recoded, and not returned yet */
-	bool has_more;	       /* `recode` may have more output */
+	struct ary_bytes text; /* converted to UTF-8, but not returned yet */
+	bool has_more;	       /* the transcoder `recode` may have more output */
 	bool has_begun;	       /* some of the text was recoded */
 	bool is_known;	       /* a non-space byte was seen, so `is_array` is valid */
 	bool is_array;

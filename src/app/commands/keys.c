@@ -40,8 +40,8 @@ static enum ary_status fail_size(const struct ary_config *config, struct ary_err
 			config->max_value_bytes);
 }
 
-/* Gives IMPORTER the value of SET as parts of equal size. BUF holds the first part, and the others
- * come from standard input. */
+/* Passes a large value to IMPORTER in parts of equal size, and records their number and total size
+ * in SET. BUF holds the first part; the other parts are read from standard input. */
 static enum ary_status add_input(const struct ary_config *config, struct ary_importer *importer,
 				 struct ary_buf *buf, struct ary_change *set, struct ary_error *err)
 {
@@ -158,8 +158,9 @@ static enum ary_status read_input(const struct ary_config *config, struct ary_bu
 	return status;
 }
 
-/* Sets *OUT to the value for `set`: the argument, or for "-" standard input, read into BUF. Sets
- * *IS_STREAMED_OUT if the value is large, and may continue on standard input. */
+/* Sets *OUT to the value for the command `set`. That is its second argument, or, if the argument is
+ * "-", standard input, which is read into BUF. Sets *IS_STREAMED_OUT if the value is large, so that
+ * more of it may follow on standard input. */
 static enum ary_exit get_value(const struct ary_config *config, struct ary_buf *buf,
 			       struct ary_bytes *out, bool *is_streamed_out)
 {
@@ -400,7 +401,7 @@ static bool print_page(void *context)
 	return ary_console_good();
 }
 
-/* A page of the keys of a directory. */
+/* One page of a key listing that is read from a local store directory, not from a server. */
 struct local_page {
 	struct ary_store *store;
 	struct page *page;

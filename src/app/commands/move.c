@@ -15,15 +15,15 @@
 #include "log/json_string.h"
 
 enum {
-	SHARDS_MAX = 8, /* longest proxy chain from --server to the owner */
-	/* Most catch-up passes. Each copies the changes made during the pass before it. */
+	SHARDS_MAX = 8, /* most shards that a request passes from --server to the owner */
+	/* The most rounds of copying. Each round copies the changes made during the last. */
 	COPIES_MAX = 100,
 };
 
 struct move {
 	const struct ary_config *config;
 	struct ary_bytes prefix;
-	struct ary_shard_client shards[SHARDS_MAX]; /* proxy chain, --server to source */
+	struct ary_shard_client shards[SHARDS_MAX]; /* from --server to the prefix's owner */
 	size_t count;
 	struct ary_shard_client target;
 	uint64_t number;
@@ -52,8 +52,8 @@ static enum ary_status send_step(struct move *move, struct ary_shard_client *sha
 	return ary_shard_step(shard, &step, seq_out, &move->err);
 }
 
-/* Sends STEP, then makes a linearizable read as a barrier. A cluster node accepts the change lines
- * that follow only after it has applied STEP itself. */
+/* Sends STEP to SHARD. In a cluster, then makes a linearizable read, so that the node has applied
+ * STEP. Until then, the node would refuse the migration's writes. */
 static enum ary_status send_and_sync(struct move *move, struct ary_shard_client *shard,
 				     struct ary_placement step)
 {
@@ -73,7 +73,7 @@ static enum ary_status begin(struct move *move)
 	const struct ary_placement first = {
 		.state = ARY_PLACEMENT_HERE,
 		.to = ary_bytes_of(move->target.server.url.base),
-		/* The new move number must be above the last one that the target knows. */
+		/* The new migration's number must be above the last one that the target knows. */
 		.move = known != NULL ? known->move : 0,
 	};
 	enum ary_status status = send_step(move, owner_of(move), first, &move->number);
@@ -86,8 +86,8 @@ static enum ary_status begin(struct move *move)
 						    .move = move->number});
 }
 
-/* Probes SHARD's route to the shard that has the prefix in STATE (ary_move_check_route). With
- * --force, DENIED counts as OK: the route works, and only the tokens differ. */
+/* Checks that SHARD can proxy to a shard whose placement of the prefix has STATE. With --force,
+ * DENIED counts as OK: the route works, and only the tokens differ. */
 static enum ary_status probe(struct move *move, struct ary_shard_client *shard,
 			     enum ary_placement_state state)
 {
@@ -99,8 +99,8 @@ static enum ary_status probe(struct move *move, struct ary_shard_client *shard,
 	return status == ARY_DENIED && move->config->force ? ARY_OK : status;
 }
 
-/* The owner must reach the target, or the owner's clients lose access to the moved keys. The other
- * direction matters only to clients of the target, so a failure there is only a warning. */
+/* Checks that the prefix's owner and the target shard reach each other. If the owner cannot, its
+ * clients would lose the moved keys, so this fails. The other direction only warns. */
 static enum ary_status probe_both(struct move *move)
 {
 	enum ary_status status = probe(move, owner_of(move), ARY_PLACEMENT_COPYING);
@@ -118,7 +118,7 @@ static enum ary_status probe_both(struct move *move)
 	return ARY_OK;
 }
 
-/* Copies the changes after seq `copied` to the target, and records the progress there. */
+/* Copies the prefix's changes after seq `copied` to the target shard, which records how far. */
 static enum ary_status copy(struct move *move)
 {
 	struct ary_endpoint *from = &owner_of(move)->server;
@@ -175,7 +175,7 @@ static enum ary_status take_over(struct move *move)
 			 &seq);
 }
 
-/* Deletes SHARD's copy of the prefix, which SHARD does not own, by posting a Reset line. */
+/* Deletes the keys with the prefix from SHARD, which does not own them, by a Reset line. */
 static enum ary_status remove_copy(struct move *move, struct ary_shard_client *shard)
 {
 	struct ary_buf lines = {.size = 0};
@@ -211,7 +211,7 @@ static enum ary_status drop_old_copy(struct move *move)
 	return status == ARY_OK ? remove_copy(move, owner_of(move)) : status;
 }
 
-/* Tells SHARD, the owner, that the move is cancelled. */
+/* Tells SHARD, which owns the prefix, that the migration is cancelled. */
 static enum ary_status cancel(struct move *move, struct ary_shard_client *shard)
 {
 	const struct ary_placement step = {.state = ARY_PLACEMENT_HERE, .move = move->number};
@@ -220,7 +220,7 @@ static enum ary_status cancel(struct move *move, struct ary_shard_client *shard)
 	return send_step(move, shard, step, &seq);
 }
 
-/* Points SHARD's route at the target. Restores the old route if SHARD cannot reach the target. */
+/* Makes SHARD proxy the prefix to the target. Undoes that if SHARD cannot reach the target. */
 static enum ary_status reroute(struct move *move, struct ary_shard_client *shard)
 {
 	struct ary_placement route = {.state = ARY_PLACEMENT_AWAY,
@@ -240,7 +240,7 @@ static enum ary_status reroute(struct move *move, struct ary_shard_client *shard
 	return status;
 }
 
-/* Points the shards of the proxy chain directly at the new owner, to save hops. */
+/* Makes each shard that proxied the prefix to its old owner proxy directly to the new one. */
 static void reroute_all(struct move *move)
 {
 	for (size_t i = 0; i + 1 < move->count; i++)
@@ -269,7 +269,7 @@ static enum ary_exit finish(struct move *move)
 		       (double)(ary_monotonic_ms(ary_env_posix()) - move->held_ms) / 1000);
 	printf("; removing the old copy\n");
 	(void)ary_console_flush();
-	/* Remove the copy first: after rerouting, a retry would no longer find the old owner. */
+	/* Remove the old copy before rerouting, or a retry could not find the old owner. */
 	if (drop_old_copy(move) != ARY_OK)
 		return ary_complain(
 			ARY_EXIT_STORE,
@@ -289,7 +289,7 @@ static enum ary_exit run(struct move *move)
 	if (status != ARY_OK) {
 		enum ary_exit code = fail(move, "");
 
-		/* Nothing was copied. If the cancel fails too, the next move replaces this one. */
+		/* Nothing was copied yet. If cancelling fails, a later move replaces this one. */
 		if (move->number > 0)
 			(void)cancel(move, owner_of(move));
 		return code;
@@ -306,7 +306,7 @@ static enum ary_exit run(struct move *move)
 	return finish(move);
 }
 
-/* Resumes an interrupted move. PLACEMENT is the source's entry, which names the target. */
+/* Resumes an interrupted move. PLACEMENT, from the source shard's map, names the target shard. */
 static enum ary_exit resume(struct move *move, const struct ary_placement *placement)
 {
 	const struct ary_placement *there = ary_shard_lookup(&move->target, move->prefix);
@@ -348,7 +348,7 @@ static enum ary_exit resume(struct move *move, const struct ary_placement *place
 
 /* ---- Finding the owner ---- */
 
-/* Follows the routes from --server to the owner, or to a shard that routes to the target. */
+/* Follows the prefix's placements from --server to its owner, or until one names the target. */
 static enum ary_status find_owner(struct move *move)
 {
 	const char *url = move->config->running_server;
@@ -362,7 +362,7 @@ static enum ary_status find_owner(struct move *move)
 
 		if (status != ARY_OK)
 			return status;
-		/* A shard that a route names has a placement map, unless it lost its data. */
+		/* A shard named in another shard's map must have a map, unless it lost its data. */
 		if (++move->count > 1 && shard->map.count == 0)
 			return ary_fail(&move->err, ARY_UNPLACED,
 					"%s should have these keys, but has no places; was "
@@ -383,8 +383,8 @@ static enum ary_status find_owner(struct move *move)
 			"with the --to of the last move");
 }
 
-/* Refuses a move that would overwrite the last copy of some keys: the target once moved them to the
- * source and kept its old copy, and the source has since lost its data (its map is empty). */
+/* Refuses a move that would overwrite the last copy of some keys. That happens if they once moved
+ * from the target to the source, and the source has since lost its data (an empty map). */
 static enum ary_status check_last_copy(struct move *move)
 {
 	const struct ary_shard_client *source = owner_of(move);
@@ -439,7 +439,7 @@ static enum ary_exit move_prefix(struct move *move)
 
 /* ---- --cancel and --take-back ---- */
 
-/* Cancels a move while --server still owns the prefix. PLACEMENT: --server's entry, or NULL. */
+/* Cancels a move while --server still owns the prefix. PLACEMENT is from its map, or NULL. */
 static enum ary_exit cancel_move(struct move *move, const struct ary_placement *placement)
 {
 	struct ary_shard_client *shard = move->shards;
@@ -489,7 +489,7 @@ static enum ary_status fence(struct move *move, const struct ary_placement *plac
 		return ary_fail(&move->err, ARY_CONFLICT,
 				"%s has these keys; to move them back, use --to %s",
 				target->server.url.base, move->shards->server.url.base);
-	/* The target continues above seq `move`, so a higher `since` means that it took over. */
+	/* A `since` above the move's number means that the target has owned the prefix since. */
 	if (there != NULL &&
 	    (there->since > placement->move ||
 	     (there->state == ARY_PLACEMENT_AWAY && there->move >= placement->move)))
@@ -502,15 +502,15 @@ static enum ary_status fence(struct move *move, const struct ary_placement *plac
 			"%s was restored, and may have later writes; tell it its places, or use "
 			"--force",
 			target->server.url.base);
-	/* A takeover step may still be in flight. A higher move number makes it fail. */
+	/* Fence the target: a higher move number makes a takeover that is still in flight fail. */
 	return there != NULL && there->state == ARY_PLACEMENT_COPYING &&
 			       there->move == placement->move
 		       ? send_step(move, target, later, &seq)
 		       : ARY_OK;
 }
 
-/* Whether the target, which could not be opened, is certainly down: its host refuses the
- * connection, and --server cannot reach it either. After any other failure it may be serving. */
+/* Whether the target shard is certainly down, after connecting to it has failed: it refuses
+ * connections, and the --server shard cannot reach it either. Otherwise it may be serving. */
 static bool is_down(struct move *move)
 {
 	const struct ary_placement expected = {.prefix = move->prefix};
@@ -522,8 +522,8 @@ static bool is_down(struct move *move)
 	return status == ARY_BUSY || status == ARY_UNSUPPORTED;
 }
 
-/* Makes --server the owner of the prefix again. PLACEMENT is --server's entry, or NULL. If the
- * target does not reply, only an operator can know that the target has lost the keys. */
+/* Takes a migrated prefix back to --server, whose placement for it is PLACEMENT (or NULL). If the
+ * target shard neither replies nor is surely down, needs --force: it may still serve the keys. */
 static enum ary_exit take_back(struct move *move, const struct ary_placement *placement)
 {
 	struct ary_shard_client *shard = move->shards;

@@ -90,7 +90,8 @@ enum ary_status ary_move_check_source(const struct ary_shard_client *source,
 
 /* ---- Tokens ---- */
 
-/* Sets *IS_SAME_OUT to whether the credentials for SOURCE get the same /whoami reply at TARGET. */
+/* Sends GET /whoami to TARGET with the credentials that are used for SOURCE. Sets *IS_SAME_OUT to
+ * whether both shards give the same reply. */
 static enum ary_status compare_caller(struct ary_shard_client *source,
 				      const struct ary_shard_client *target, bool *is_same_out,
 				      struct ary_error *err)
@@ -141,7 +142,7 @@ enum ary_status ary_move_check_tokens(struct ary_shard_client *source,
 	return ARY_OK;
 }
 
-/* ---- Routes ---- */
+/* ---- Checking that one shard can proxy to another ---- */
 
 /* Whether TEXT, a placement map in JSON, has the state and move number of EXPECTED for its
  * prefix. */
@@ -185,8 +186,9 @@ enum ary_status ary_move_check_route(struct ary_shard_client *shard,
 	if (status == ARY_OK && !has_placement(ary_buf_view(&shard->transfer.body), expected))
 		return ary_fail(err, ARY_CONFLICT, "for %s, another store has that address",
 				shard->server.url.base);
-	/* Here the shard behind SHARD has sent a 404 or 503. Return IO, because UNSUPPORTED would
-	 * mean that SHARD is too old, and BUSY that the route is down. */
+	/* The shard to which SHARD has proxied the request may itself reply 404 (UNSUPPORTED) or
+	 * 503 (BUSY). Return IO for both. To the caller, UNSUPPORTED means that SHARD is too old,
+	 * and BUSY that SHARD cannot reach the other shard. */
 	if (status == ARY_UNSUPPORTED || (status == ARY_BUSY && !is_unreachable(&shard->transfer)))
 		return ARY_IO;
 	return status;

@@ -50,9 +50,9 @@ static uint64_t fetch_id(struct ary_shard_client *shard)
 	return line.store;
 }
 
-/* Whether SHARD was already visited under another URL: a host may have several names, and a cluster
- * has several nodes. The placement maps must match too, because an old copy of a directory has the
- * same store ID. */
+/* Whether the survey has visited SHARD, whose store ID is ID, under another URL. That can happen
+ * because a host may have several names, and a cluster has several nodes. The placement maps must
+ * match too, because an old copy of a directory has the same store ID. */
 static bool is_known(const struct survey *survey, const struct ary_shard_client *shard, uint64_t id)
 {
 	for (size_t i = 0; id != 0 && i < survey->count; i++)
@@ -199,7 +199,8 @@ static void print_owner(struct ary_shard_client *shard, struct ary_bytes prefix)
 	putchar('\n');
 }
 
-/* Whether shard I is one of several, but has no placement map. Such a shard has lost its data. */
+/* Whether shard I has no placement map, although the survey has found other shards. Such a shard
+ * has lost its data. */
 static bool is_empty(const struct survey *survey, size_t i)
 {
 	return survey->count > 1 && survey->shards[i]->map.count == 0;

@@ -63,7 +63,7 @@ static void print_key_now(const struct ary_loss *loss)
 		puts("; the key now has no value");
 }
 
-/* Prints what is still legible of a lost record. A record without a key held no data of its own. */
+/* Prints what is still legible of a lost record: its command, seq and key. */
 static void print_line(const struct ary_loss *loss)
 {
 	const char *command = loss->command[0] != '\0' ? loss->command : "line";

@@ -18,7 +18,7 @@ struct undo {
 	uint64_t seq;	      /* the store's revision before the undo */
 };
 
-/* Among the undo lines, only the final Mark line begins with a seq. */
+/* The lines of an undo have no seq, except the final Mark line, which begins like this. */
 #define MARK_START "{\"seq\":"
 
 static bool is_mark(struct ary_bytes line)

@@ -30,7 +30,7 @@ struct watch {
 	bool has_mark;		/* a Mark has arrived, so the initial state is complete */
 	bool connected;		/* the current connection has delivered a line */
 	bool ever_connected;	/* some connection has delivered a line */
-	enum ary_status status; /* why a change could not be handled */
+	enum ary_status status; /* not OK if handling a received change has failed */
 	struct ary_error err;
 };
 
@@ -76,14 +76,14 @@ static enum ary_status run_command(struct watch *watch, const struct ary_change 
 /* Whether a reconnect can resume from the seq of CHANGE. */
 static bool is_resume_point(const struct watch *watch, const struct ary_change *change)
 {
-	/* A Part line has a lower seq than the changes before it, so it is no resume point. Seq 0
-	 * is a valid resume point. It occurs in the Mark of an empty store, and in a Reset, after
-	 * which the server sends all keys. */
+	/* A Part line has a lower seq than the changes before it, so a watch cannot resume from it.
+	 * A watch can resume from seq 0: the Mark of an empty store has that seq, and so has a
+	 * Reset, after which the server sends all keys. */
 	if (change->op == ARY_CHANGE_PART || change->op == ARY_CHANGE_NONE)
 		return false;
-	/* A full sync with --store can resume only after its first Mark line. The seqs before that
-	 * may be older than tombstones that the server has purged, and the server would refuse to
-	 * resume from such a seq. */
+	/* A watch that fetches all keys and names a store ID (--store) can resume only after its
+	 * first Mark line. The lines before that Mark may have seqs below the server's purged seq,
+	 * and the server would refuse to resume from those. */
 	return watch->has_mark || watch->config->store_id == 0 ||
 	       watch->config->watch_after != ARY_SEQ_MAX;
 }
@@ -126,8 +126,8 @@ static bool is_output_closed(void)
 	return ary_is_broken_pipe(1);
 }
 
-/* Exponential backoff: waits *PAUSE_MS, or somewhat longer if Retry-After asks for it, and doubles
- * *PAUSE_MS. */
+/* Exponential backoff: sleeps for *PAUSE_MS, and then doubles *PAUSE_MS. Sleeps for the reply's
+ * Retry-After instead if that is longer, but not above BACKOFF_MS_MAX. */
 static void back_off(const struct ary_change_stream *changes, uint64_t *pause_ms)
 {
 	uint64_t asked_ms = changes->transfer.retry_after_seconds * 1000;

@@ -48,8 +48,8 @@ static bool put_key(struct ary_buf *text, struct ary_bytes key)
 	return true;
 }
 
-/* Writes the environment variables for CHANGE to TEXT. Keep the constant VARIABLES equal to their
- * number. */
+/* Writes to TEXT the environment variables that describe CHANGE to the --exec command. If you add
+ * or remove one, adjust the constant VARIABLES, which counts them. */
 static bool describe(const struct ary_config *config, const struct ary_change *change,
 		     struct ary_buf *text)
 {
@@ -66,7 +66,7 @@ static bool describe(const struct ary_config *config, const struct ary_change *c
 	       put(text, "CLIENT_KEY", ary_bytes_of(config->client_key));
 }
 
-/* ---- The value ---- */
+/* ---- Passing a change's value to the command ---- */
 
 enum ary_status ary_watch_exec_add_part(struct ary_watch_exec *runner,
 					const struct ary_change *part, struct ary_error *err)

@@ -24,7 +24,8 @@
 #include "change/change.h"
 
 struct ary_watch_exec {
-	const struct ary_config *config; /* borrowed; has the command, server and TLS files */
+	/* borrowed; names the command to run, the server, and the TLS files */
+	const struct ary_config *config;
 	/* Private. */
 	struct ary_buf text; /* the environment variables, each NUL-terminated */
 	struct ary_temp_file parts;
@@ -34,8 +35,8 @@ struct ary_watch_exec {
 /* Returns the name of CHANGE, a Set, Rm or Reset: "set", "rm", "expire" or "reset". */
 const char *ary_watch_exec_change_name(const struct ary_change *change);
 
-/* Spools PART, a part of the next large value. Fails like ary_temp_file_open and
- * ary_temp_file_append. */
+/* Appends PART to a temporary file, which collects the next large value. Fails like
+ * ary_temp_file_open and ary_temp_file_append. */
 ARY_MUST_CHECK enum ary_status ary_watch_exec_add_part(struct ary_watch_exec *runner,
 						       const struct ary_change *part,
 						       struct ary_error *err);

@@ -87,8 +87,9 @@ static bool flag_matches(const struct ary_option *option, const char *name, size
 	return strlen(option->flag) == size && memcmp(option->flag, name, size) == 0;
 }
 
-/* Fails with "unknown option" for WORD, and suggests a similar option of COMMANDS. The name without
- * dashes is the SIZE bytes at NAME. */
+/* Fails with "unknown option" for WORD, the argument as it was typed. The SIZE bytes at NAME are
+ * the option's name, without dashes. Suggests a similar option that one of COMMANDS (ARY_FOR_ bits)
+ * takes. */
 static enum ary_status refuse_option(unsigned commands, const char *word, const char *name,
 				     size_t size, struct ary_error *err)
 {
@@ -106,8 +107,9 @@ static enum ary_status refuse_option(unsigned commands, const char *word, const 
 				: "");
 }
 
-/* Finds the option called NAME, of SIZE bytes, among those of COMMANDS. Two commands may have
- * different options with the same name. */
+/* Finds the option called NAME, of SIZE bytes, and sets *OUT to its index. Only the options of
+ * COMMANDS, a mask of ARY_FOR_ bits, count, because two commands may have different options with
+ * the same name. */
 static enum ary_status find_option(unsigned commands, const char *name, size_t size, size_t *out,
 				   struct ary_error *err)
 {
@@ -207,8 +209,9 @@ static size_t option_of(const struct parser *parser, const char *flag)
 	return ARY_OPTION_COUNT;
 }
 
-/* Returns the ARY_FOR_ bit of the options that do not apply: ARY_FOR_DIRECTORY with a server,
- * ARY_FOR_SERVER with a directory. Returns 0 for a command that has only one mode. */
+/* Returns the ARY_FOR_ bit that marks the options of the other mode: ARY_FOR_DIRECTORY if the
+ * command runs with --server, ARY_FOR_SERVER if it runs with --dir. Returns 0 for a command that
+ * has only one mode. */
 static unsigned inapplicable_bit(const struct parser *parser)
 {
 	if (!(parser->command & ARY_FOR_DATA))
@@ -229,9 +232,9 @@ static enum ary_status check_flags(const struct parser *parser, struct ary_error
 	return ARY_OK;
 }
 
-/* Decides between directory and server. If the environment names both, the server wins.
- * ARYAVARTH_DIR may be set only for `serve` and `verify`, and a running server keeps its directory
- * locked. */
+/* Decides whether the command works on a directory or on a server. If the environment names both,
+ * the server wins: the user may have set ARYAVARTH_DIR just for `serve` and `verify`, and a running
+ * server keeps its directory locked. */
 static enum ary_status choose_store(struct parser *parser, struct ary_error *err)
 {
 	char name[ARY_OPTION_TEXT_BYTES];

@@ -62,7 +62,7 @@ enum {
 	ARY_FOR_SERVER = 1 << 23,
 	/* Most people never need the option; the help shows it after the others. */
 	ARY_FOR_TUNING = 1 << 24,
-	/* Every command. */
+	/* The option applies to every command. */
 	ARY_FOR_ANY = ARY_FOR_FLAG_ONLY - 1,
 };
 
@@ -113,10 +113,11 @@ struct ary_config {
 #include "app/options/config.def"
 #undef OPTION
 	bool is_set[ARY_OPTION_COUNT]; /* the option was set by a flag or environment variable */
-	/* --help or -h was given. Later words, the environment and the defaults are then
-	 * ignored. */
+	/* --help or -h was given. The rest of the command line is then not parsed, and neither
+	 * environment variables nor defaults are applied. */
 	bool help;
-	bool on_server;		/* a command of ARY_FOR_DATA works on `server`, not on `dir` */
+	/* the command can use a server or a directory, and this time uses `server`, not `dir` */
+	bool on_server;
 	const char **arguments; /* the words that are not options; the array is owned, the
 				   * words are borrowed */
 	size_t argument_count;
@@ -132,7 +133,7 @@ struct ary_option {
 	uint64_t max;
 	unsigned commands;
 	const char *help;
-	size_t offset; /* of its field in struct ary_config */
+	size_t offset; /* of the option's field in struct ary_config */
 };
 
 /* Returns the option table, borrowed until the process ends. *COUNT_OUT is its number of rows. */
@@ -171,8 +172,8 @@ const char *ary_option_range(const struct ary_option *option, char out[ARY_OPTIO
 const char *ary_option_environment(const struct ary_option *option,
 				   char out[ARY_OPTION_TEXT_BYTES]);
 
-/* Parses TEXT into the field of OPTION in OUT, which borrows TEXT. Returns false if TEXT is not a
- * valid value. */
+/* Parses TEXT as the value of OPTION, and stores it in that option's field of OUT. OUT may then
+ * point into TEXT. Returns false if TEXT is not a valid value. */
 ARY_MUST_CHECK bool ary_option_parse(const struct ary_option *option, const char *text,
 				     struct ary_config *out);
 

@@ -18,8 +18,8 @@
  * meter. Returns CODE. */
 enum ary_exit ary_complain(enum ary_exit code, const char *format, ...) ARY_PRINTF(2, 3);
 
-/* Prints `WHAT: KEY` to standard error. Bytes that could control a terminal are shown as \xNN.
- * Returns ARY_EXIT_MISS. */
+/* Reports a miss: prints the message WHAT, a colon and KEY to standard error. Bytes that could
+ * control a terminal are shown as \xNN. Returns ARY_EXIT_MISS. */
 enum ary_exit ary_console_miss(const char *what, struct ary_bytes key);
 
 /* Writes KEY to standard output for people: bytes that could control a terminal become \xNN. */

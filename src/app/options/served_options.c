@@ -38,10 +38,10 @@ static uint64_t number_of(const struct ary_config *config, const struct ary_opti
 	return number;
 }
 
-/* ---- The server ---- */
+/* ---- The server records its options in DIR/OPTIONS ---- */
 
-/* Writes the inherited options that CONFIG sets to OUT as a JSON object, without the closing brace.
- * Returns the size, or 0 if CONFIG sets none. */
+/* Formats the contents of DIR/OPTIONS in OUT: a JSON object, without its closing brace. It has each
+ * option of the table `inherited` that is set in CONFIG. Returns the size, or 0 if none is set. */
 static int print_options(const struct ary_config *config, char out[ARY_SMALL_FILE_BYTES_MAX])
 {
 	int size = 0;
@@ -94,7 +94,7 @@ void ary_served_options_record(const struct ary_config *config)
 			 ary_diag_quote(err.text, quoted));
 }
 
-/* ---- Other commands ---- */
+/* ---- Reading OPTIONS, for commands other than `serve` ---- */
 
 static enum ary_status apply_options(struct ary_bytes line, struct ary_config *config,
 				     struct ary_error *err)

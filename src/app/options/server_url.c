@@ -33,7 +33,8 @@ static bool is_http(CURLU *url)
 	return valid;
 }
 
-/* Moves the credentials from FROM to URL. Returns false if they cannot be decoded. */
+/* Moves the user name and password out of the parsed URL FROM, and into URL. Returns false if they
+ * cannot be decoded. */
 static bool extract_credentials(CURLU *from, struct ary_server_url *url)
 {
 	CURLUcode code;

@@ -12,16 +12,17 @@
 #include "app/serve/file_watcher.h"
 #include "http/server.h"
 
-/* All fields are private, except `identity`. */
+/* The server's TLS certificate, which is reloaded when its files change. All fields are private,
+ * except `identity`. */
 struct ary_certificate {
 	struct ary_file_watcher watcher;
 	struct ary_tls_credentials *identity; /* owned; loaded from the files at the start */
 	struct ary_server *server;
 };
 
-/* Loads the TLS files that CONFIG names. CERTIFICATE stays zeroed if there are none. Close it only
- * after OK. Fails with INVALID for a bad file or option, which the text of ERR names with the
- * reason. Other errors are those of ary_input_read. */
+/* Loads the TLS files that CONFIG names. CERTIFICATE stays zeroed if CONFIG names none. Close
+ * CERTIFICATE only after OK. Fails with INVALID for a bad file or option; ERR says which one, and
+ * why. Other errors are those of ary_input_read. */
 ARY_MUST_CHECK enum ary_status ary_certificate_open(struct ary_certificate *certificate,
 						    const struct ary_config *config,
 						    struct ary_error *err);

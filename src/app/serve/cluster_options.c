@@ -88,8 +88,8 @@ static enum ary_status read_text(const char *path, uint8_t *out, size_t *size_ou
 	return status;
 }
 
-/* Derives the key: the SHA-256 of the file without leading and trailing white space. So it does not
- * matter how an editor or a secret store ends the file. */
+/* Derives the cluster's shared key from the file PATH: the SHA-256 of its content. Leading and
+ * trailing white space is ignored, because an editor or a secret store may add a newline. */
 static enum ary_status read_key(const char *path, struct ary_peers_options *peers,
 				struct ary_error *err)
 {

@@ -16,7 +16,8 @@ struct ary_fd_limits {
 };
 
 /* Raises the file descriptor limit as far as the system allows, and divides the descriptors among
- * the kinds of clients. Logs each limit that ends up lower than CONFIG asks for. */
+ * connections, watchers, TLS handshakes and health probes. Logs each limit that ends up lower than
+ * CONFIG asks for. */
 struct ary_fd_limits ary_fd_limits_compute(const struct ary_config *config);
 
 #endif

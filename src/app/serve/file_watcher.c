@@ -6,13 +6,15 @@
 
 enum {
 	POLL_MS = 1000,
-	/* Poll interval after a change. The docs promise a reload within three seconds. */
+	/* The shorter poll interval once a change of a file was seen. It is short because the docs
+	 * promise a reload within three seconds. */
 	DEBOUNCE_POLL_MS = 250,
 	QUIET_POLLS = 4,
 	DEBOUNCE_POLLS_MAX = 5,
 	LAST_POLLS = 2,
 	BLOCK_BYTES = 16 * 1024,
-	/* Room for some ten thousand tokens. */
+	/* The size limit of a watched file. A token file of this size has some ten thousand
+	 * tokens. */
 	FILE_BYTES_MAX = 4 * 1024 * 1024,
 };
 

@@ -34,7 +34,8 @@ struct ary_file_listener {
 	void *context;
 };
 
-/* All fields are private, except that `known` can be read until the watcher is started. */
+/* All fields are private. The exception is `known`, which the caller may read before the watcher
+ * thread is started. */
 struct ary_file_watcher {
 	const char *paths[ARY_WATCHED_FILES_MAX]; /* unused entries are NULL */
 	struct ary_file_listener listener;
@@ -47,8 +48,9 @@ struct ary_file_watcher {
 	bool is_stopping; /* protected by `lock` */
 };
 
-/* Reads the files at PATHS. Unused entries at the end are NULL; the strings are borrowed until
- * close. An error names the file. Close WATCHER only after OK. */
+/* Initializes WATCHER, and reads the files at PATHS. Unused entries at the end of PATHS are NULL.
+ * The strings are borrowed until WATCHER is closed. An error text names the file. Close WATCHER
+ * only if this returned OK. */
 ARY_MUST_CHECK enum ary_status ary_file_watcher_open(struct ary_file_watcher *watcher,
 						     const char *const paths[ARY_WATCHED_FILES_MAX],
 						     struct ary_error *err);

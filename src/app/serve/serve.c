@@ -56,16 +56,16 @@ struct serve {
 	struct ary_token_file token_file;   /* all zero without --tokens */
 	struct ary_certificate certificate; /* all zero: no TLS */
 	struct ary_thread opener;
-	enum ary_status opened; /* the opener thread's result; valid once it has posted */
+	enum ary_status opened; /* result of the `opener` thread, once that has finished */
 	struct ary_error open_error;
 	struct ary_store *store;
 	struct ary_replica *replica;
 	struct ary_cluster_options cluster_options; /* no peers: not a cluster */
 	struct ary_cluster *cluster;
 	enum ary_exit close_code;   /* the result of closing the store */
-	bool has_joined;	    /* the cluster is joined, or there is none */
-	bool was_open;		    /* this run is an in-process restart */
-	_Atomic bool must_restart;  /* in-process restart: reopen or recopy the store */
+	bool has_joined;	    /* this node has joined its cluster, or has none */
+	bool was_open;		    /* this process has served before, and now restarts */
+	_Atomic bool must_restart;  /* restart in this process, to reopen or recopy the store */
 	_Atomic bool must_back_off; /* pause before the restart: a resource ran out */
 	_Atomic bool has_failed;    /* fatal cluster failure: exit instead of restarting */
 };
@@ -109,8 +109,8 @@ static bool pause_for(struct serve *serve, enum ary_diag_level level, const stru
 	return !ary_signals_wait_signal(&serve->signals, pause_ms);
 }
 
-/* Waits briefly for another process to release the port or directory that ERR is about. Returns
- * false if --wait-lock has run out, or a signal came. Logs ERR only once (*LOGGED). */
+/* ERR says that another process holds the port or directory; waits briefly for its release. Returns
+ * false if --wait-lock has run out, or a signal came. Logs ERR once (*LOGGED). */
 static bool wait_for_release(struct serve *serve, const struct ary_error *err, bool *logged)
 {
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
@@ -121,8 +121,8 @@ static bool wait_for_release(struct serve *serve, const struct ary_error *err, b
 			 ary_min_u64(POLL_MS, serve->deadline_ms - now_ms), logged);
 }
 
-/* Starts the server, or the port for probes. During a rolling update, the old server may still have
- * the port. */
+/* Starts the HTTP server, or with IS_FOR_PROBES the one for health probes. Retries while the port
+ * is in use: during a rolling update, the old process may still have it. */
 static enum ary_status start_when_free(struct serve *serve, bool is_for_probes,
 				       const struct ary_server_options *options,
 				       struct ary_error *err)
@@ -203,8 +203,8 @@ static void request_restart(void *context)
 	ary_signals_post(&serve->signals);
 }
 
-/* Restarts the node in-process, because reopening repairs a replicated store from its peers.
- * Rate-limited: if the cause is bad RAM, a restart for every read would make things worse. */
+/* Called for a damaged record. Restarts the node in-process, as reopening repairs the store from
+ * its peers. At most once in INTERVAL_MS: with bad RAM, every read could cause a restart. */
 static void on_damage(void *context, const struct ary_error *err)
 {
 	static const uint64_t INTERVAL_MS = 600000;
@@ -243,8 +243,8 @@ static enum ary_status join_cluster(struct serve *serve, struct ary_store_option
 	return status;
 }
 
-/* Backoff during a restart: if ERR is transient or LOCKED, logs it once (*LOGGED) and waits, longer
- * after a slow attempt. Returns whether to retry; false also if a signal came. */
+/* Backoff during a restart: if ERR is transient or LOCKED, logs it unless *LOGGED, and waits as
+ * long as the attempt took, within limits. Returns whether to retry; false after a signal. */
 static bool back_off(struct serve *serve, const struct ary_error *err, uint64_t begun_ms,
 		     bool *logged)
 {
@@ -259,7 +259,7 @@ static bool back_off(struct serve *serve, const struct ary_error *err, uint64_t 
 /* After a failed open, repairs the store or waits. Returns whether to retry the open. */
 static bool can_open_again(struct serve *serve, uint64_t begun_ms, bool *logged)
 {
-	/* Repair a corrupt store from the peers. If the join found the damage, give up. */
+	/* Repair a corrupt store from the peers, unless joining the cluster has failed. */
 	if (serve->has_joined && serve->opened == ARY_CORRUPT && serve->cluster != NULL) {
 		serve->opened = ary_cluster_heal(serve->cluster, &serve->open_error);
 		serve->has_joined = serve->opened == ARY_OK;
@@ -355,8 +355,8 @@ static void enable_tokens(struct serve *serve)
 			 "trust the network");
 }
 
-/* Handles a signal that came during recovery. Exiting in the middle is as safe as a crash, but the
- * store is closed properly if that is possible in time. */
+/* Stops the server after a signal that came while the store was being opened. Closes the store if
+ * the open ends within the shutdown timeout. Otherwise just exits, which is as safe as a crash. */
 static enum ary_exit stop_opening(struct serve *serve)
 {
 	struct ary_error err;
@@ -370,7 +370,7 @@ static enum ary_exit stop_opening(struct serve *serve)
 		_Exit((int)log_stopped(serve, false));
 	}
 	ary_thread_join(&serve->opener);
-	/* The opener thread was still waiting (lock, peers, resources): no store to close. */
+	/* No store to close: the opener thread still waited for the lock, peers or resources. */
 	if (serve->opened == ARY_LOCKED || serve->opened == ARY_CANCELLED ||
 	    (serve->opened != ARY_OK && serve->was_open &&
 	     ary_error_is_transient(&serve->open_error)))
@@ -407,15 +407,15 @@ static enum ary_exit stop_serving(struct serve *serve)
 	ary_api_set_draining(serve->api);
 	ary_signals_pause(&serve->signals, serve->config->shutdown_delay_ms);
 	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + timeout_ms;
-	/* From now on, clients can only finish their current request: each reply closes its
-	 * connection. Leadership is transferred only afterwards, because the upload of a large
-	 * value does not survive a leader change. */
+	/* From now on each reply closes its connection, so clients only finish their current
+	 * request. Wait for request bodies before transferring leadership, because the upload of a
+	 * large value does not survive a leader change. */
 	ary_server_quiesce(serve->server);
 	ary_server_await_bodies(serve->server, timeout_ms);
 	if (serve->cluster != NULL)
 		ary_cluster_transfer_leadership(serve->cluster, LEADER_TRANSFER_MS);
 	ary_replica_close_gate(serve->replica);
-	/* Wait for all pending writes, however long: their requests cannot end before. */
+	/* Wait for all pending writes, even past the timeout: their requests need a result. */
 	while (ary_replica_drain(serve->replica, timeout_ms) != ARY_OK)
 		ary_diag(ARY_DIAG_WARN, "drain_slow", "waited_ms=%" PRIu64, timeout_ms);
 	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
@@ -529,7 +529,7 @@ static enum ary_exit run_server(struct serve *serve)
 	return code == ARY_EXIT_OK && !atomic_load(&serve->must_restart) ? serve->close_code : code;
 }
 
-/* Reads what --tls-cert, --tokens and --peer-key name. */
+/* Reads the files that the options --tls-cert, --tokens and --peer-key name. */
 static enum ary_status open_files(struct serve *serve, struct ary_error *err)
 {
 	const struct ary_config *config = serve->config;
@@ -565,7 +565,7 @@ static enum ary_exit serve_once(const struct ary_config *config, bool *again)
 	if (ary_signals_start(&serve.signals, &err) != ARY_OK)
 		return fail("start_failed", &err);
 	while (open_files(&serve, &err) != ARY_OK) {
-		/* In a restart, retry: the files worked before, and may be in mid-replacement. */
+		/* In a restart, retry: the files were valid before, and may be half replaced. */
 		if (serve.was_open && pause_for(&serve, ARY_DIAG_WARN, &err, BACKOFF_MS, &logged))
 			continue;
 		ary_signals_stop(&serve.signals);

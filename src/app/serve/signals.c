@@ -13,8 +13,8 @@
 /* Sent only to the signal thread, to end it. */
 #define SIGNAL_QUIT_THREAD SIGUSR1
 
-/* A signal this soon after the first is a duplicate: tools like `timeout` signal both a process and
- * its group. */
+/* A second signal within this time of the first counts as a duplicate. Tools like `timeout` signal
+ * both a process and its process group. */
 enum { DUPLICATE_MS = 200 };
 
 static void fill_set(sigset_t *set)
@@ -35,8 +35,9 @@ static void fill_set(sigset_t *set)
 		sigaddset(set, SIGHUP);
 }
 
-/* Whether NUMBER, a signal after the first, forces an immediate exit. SIGHUP never does: a closing
- * terminal sends one, and its shell sends another later. */
+/* Whether the signal NUMBER, which came after an earlier stop signal, forces an immediate exit.
+ * SIGHUP never does, because it often comes twice: from a closing terminal, and later from its
+ * shell. */
 static bool forces_exit_locked(const struct ary_signals *signals, int number, uint64_t now_ms)
 	ARY_REQUIRES(&signals->mutex)
 {
@@ -135,8 +136,8 @@ bool ary_signals_wait(struct ary_signals *signals)
 	return received;
 }
 
-/* Waits until *FLAG is set, for at most TIMEOUT_MS; with a NULL FLAG, for the whole time. Other
- * wake-ups do not extend the timeout. */
+/* Waits until *FLAG is set or TIMEOUT_MS have passed. If FLAG is NULL, waits for the whole timeout.
+ * An early wake-up does not restart the timeout. */
 static void wait_locked(struct ary_signals *signals, const bool *flag, uint64_t timeout_ms)
 	ARY_REQUIRES(&signals->mutex)
 {

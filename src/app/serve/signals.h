@@ -21,20 +21,21 @@ struct ary_signals {
 	struct ary_cond cond;
 	bool received; /* a stop signal has come; `mutex` guards this field and those below */
 	uint64_t received_ms; /* when the first signal came */
-	int unlogged;	      /* the first signal's number, until it is logged */
+	int unlogged;	      /* the first signal's number; 0 once it is logged */
 	bool posted;
 	bool is_stopping;
 };
 
-/* Blocks SIGTERM, SIGINT, SIGUSR1 (for ary_signals_stop) and, unless it is ignored, SIGHUP in this
- * thread and in the threads that it starts later. A process without a terminal ignores SIGHUP.
- * Starts the thread that receives the signals. Call this before any other thread starts. Fails with
- * BUSY if no thread can be started. */
+/* Starts the thread that receives signals, and blocks those signals in this thread and in all
+ * threads that it starts later. They are SIGTERM, SIGINT, SIGUSR1 (for ary_signals_stop), and
+ * SIGHUP unless that is ignored. A process without a terminal ignores SIGHUP.
+ *
+ * Call this before any other thread starts. Fails with BUSY if no thread can be started. */
 ARY_MUST_CHECK enum ary_status ary_signals_start(struct ary_signals *signals,
 						 struct ary_error *err);
 
-/* Wakes ary_signals_wait or ary_signals_wait_post without a signal: the current call, or else the
- * next one. */
+/* Wakes the thread in ary_signals_wait or ary_signals_wait_post, although no signal came. If no
+ * thread waits now, the next such call returns at once. */
 void ary_signals_post(struct ary_signals *signals);
 
 /* Waits for a signal (returns true) or for ary_signals_post (returns false). Logs the signal,
@@ -44,11 +45,12 @@ bool ary_signals_wait(struct ary_signals *signals);
 /* Waits at most TIMEOUT_MS for ary_signals_post. Returns false on timeout. */
 bool ary_signals_wait_post(struct ary_signals *signals, uint64_t timeout_ms);
 
-/* Waits at most TIMEOUT_MS for a signal. Returns false on timeout. Logs the signal, unless it was
- * logged before. */
+/* Waits at most TIMEOUT_MS for a signal that stops the server. Returns false on timeout. Writes a
+ * log message about the signal, but only once. */
 bool ary_signals_wait_signal(struct ary_signals *signals, uint64_t timeout_ms);
 
-/* Sleeps for TIMEOUT_MS. Neither a first signal nor a post ends the sleep. */
+/* Sleeps for TIMEOUT_MS, even if a stop signal or ary_signals_post comes. A second stop signal
+ * still ends the process. */
 void ary_signals_pause(struct ary_signals *signals, uint64_t timeout_ms);
 
 /* Stops the signal thread. The signals stay blocked, so they have no effect afterwards. */

@@ -12,8 +12,8 @@ static void log_loaded(const struct ary_token_file *file, const struct ary_token
 		 ary_diag_quote(file->watcher.paths[0], quoted), ary_tokens_count(tokens));
 }
 
-/* Applies a changed token file. If memory runs out, the next poll retries, because the change may
- * revoke a token. */
+/* Applies a changed token file. If memory runs out, the next check of the file tries again, because
+ * the change may revoke a token. */
 static bool reload(void *context, const struct ary_file_contents *contents)
 {
 	struct ary_token_file *file = context;

@@ -12,7 +12,7 @@
 
 struct ary_tokens;
 
-/* All fields are private. */
+/* The file of --tokens, which is reloaded when it changes. All fields are private. */
 struct ary_token_file {
 	struct ary_file_watcher watcher;
 	struct ary_tokens *tokens; /* owned; NULL once the API has taken them */

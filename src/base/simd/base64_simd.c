@@ -55,11 +55,13 @@ enum { STEP_BYTES = 24, STEP_DIGITS = 32, SLACK_BYTES = 4 };
 
 ARY_INLINE void encode_step(const uint8_t *bytes, uint8_t *out)
 {
-	/* Bytes a, b, c become the 16-bit words ab and bc. Each word holds two whole sextets. */
+	/* Bytes a, b, c become the 16-bit words ab and bc. Each word holds the 6 bits of two whole
+	 * base64 digits. */
 	static const uint8_t order[16] = {1, 0, 2, 1, 4, 3, 5, 4, 7, 6, 8, 7, 10, 9, 11, 10};
 	__m256i halves = _mm256_loadu2_m128i((const void *)(bytes + 12), (const void *)bytes);
 	__m256i words = (__m256i)lanes_look_up((ary_lanes)halves, lanes_table(order));
-	/* Multiplication shifts the two words by different distances. */
+	/* Multiplication acts as a shift here: it can shift the two 16-bit words of each pair by
+	 * different distances. */
 	__m256i even = _mm256_mulhi_epu16(words & _mm256_set1_epi32(0x0fc0fc00),
 					  _mm256_set1_epi32(1 << 26 | 1 << 6));
 	__m256i odd = _mm256_mullo_epi16(words & _mm256_set1_epi32(0x003f03f0),
@@ -120,7 +122,8 @@ ARY_INLINE ary_lanes decode_step(const uint8_t *text, uint8_t *out)
 
 #endif
 
-/* How many steps fit into SIZE bytes. */
+/* Returns how many SIMD steps of STEP_BYTES each fit into SIZE bytes, with SLACK_BYTES left
+ * over. */
 static size_t steps_in(size_t size)
 {
 	return size >= STEP_BYTES + SLACK_BYTES ? (size - SLACK_BYTES) / STEP_BYTES : 0;

@@ -113,8 +113,8 @@ WITH_CRC static uint32_t in_one_stream(uint32_t state, const uint8_t *bytes, siz
  * in parallel. */
 struct streams {
 	size_t bytes;
-	uint32_t shift;	    /* multiplier that advances a CRC over one stream */
-	uint32_t shift_two; /* multiplier that advances a CRC over two streams */
+	uint32_t shift;	    /* multiplier that advances a CRC over `bytes` bytes */
+	uint32_t shift_two; /* multiplier that advances a CRC over twice `bytes` zero bytes */
 };
 
 struct sums {
@@ -123,7 +123,8 @@ struct sums {
 	uint64_t third;
 };
 
-/* Adds one word to each of the three checksums. AT is the word of the first stream. */
+/* The data is split into three streams, each with its own checksum in SUMS. Adds the next word of
+ * each stream to its checksum. AT points to the word of the first stream. */
 WITH_CRC static inline void add_words(struct sums *sums, const uint8_t *at, struct streams streams)
 {
 	sums->first = add_word(sums->first, at);
@@ -182,8 +183,9 @@ enum {
 	STRETCH_BYTES = FOLDED_BYTES + 3 * STREAM_BYTES,
 };
 
-/* One folding step: advances each 16-byte half of SUM by n bytes, and adds NEXT. SHIFT_LOW is the
- * shift (see the top of this file) for n + 8 bytes, SHIFT_HIGH for n. */
+/* One folding step: advances each 16-byte half of SUM over n zero bytes, and XORs NEXT into the
+ * result. The caller chooses n by the two multipliers: SHIFT_HIGH advances over n bytes, and
+ * SHIFT_LOW over n + 8. The top of this file defines these "shifts". */
 WITH_VCLMUL static inline __m256i fold(__m256i sum, uint32_t shift_low, uint32_t shift_high,
 				       __m256i next)
 {
@@ -206,8 +208,8 @@ WITH_VCLMUL static inline uint64_t reduce(const __m256i folded[4])
 		     (uint64_t)_mm_extract_epi64(half, 1));
 }
 
-/* Adds the STRETCH_BYTES at BYTES to the checksum STATE. STATE is combined last, so that the
- * processor can begin one call before the previous one has finished. */
+/* Extends the checksum STATE by the STRETCH_BYTES bytes at BYTES. STATE is needed only at the end
+ * of the calculation, so the processor can overlap consecutive calls. */
 WITH_VCLMUL static inline uint32_t add_stretch(uint32_t state, const uint8_t *bytes)
 {
 	const struct streams streams = {STREAM_BYTES, 0xf37c5aee, 0xc7a68855};

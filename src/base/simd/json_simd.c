@@ -41,7 +41,7 @@ ARY_INLINE uint64_t mask_equal(const uint8_t *block, uint8_t byte)
 	return lanes_mask(flags);
 }
 
-/* The mask of the bytes below 0x20. */
+/* Returns a bit mask of the bytes in BLOCK that are control characters (below 0x20). */
 ARY_INLINE uint64_t mask_controls(const uint8_t *block)
 {
 	ary_lanes flags[ARY_BLOCK_PARTS] = {0};
@@ -88,7 +88,8 @@ static const struct translation from_letters = {
 	 ['/' & 15] = '/'},
 };
 
-/* Copies BLOCK to OUT, and translates the bytes in MASK. False: one of them has no translation. */
+/* Copies BLOCK to OUT. Each byte whose bit is set in MASK is replaced according to the table
+ * TRANSLATION. Returns false if such a byte is not in the table. */
 ARY_INLINE bool translate(const uint8_t *block, uint64_t mask,
 			  const struct translation *translation, uint8_t *out)
 {
@@ -121,7 +122,8 @@ ARY_INLINE void pad(const uint8_t *data, size_t size, uint8_t *out)
 	memcpy(out, data, size);
 }
 
-/* Ends PASS: appends OUTPUT, the result for the last, padded block, without the padding. */
+/* Ends PASS after its last input block, which was padded with spaces. OUTPUT to OUTPUT_END is the
+ * result for that block. Appends this result, without the padding, to the output of PASS. */
 ARY_INLINE void finish(struct ary_simd_pass *pass, const uint8_t *output, const uint8_t *output_end)
 {
 	size_t size = (size_t)((output_end - output) + (pass->end - pass->at) - ARY_BLOCK_BYTES);
@@ -189,9 +191,9 @@ static inline uint64_t openers_of(uint64_t backslashes, uint64_t carry)
 	return runs & (odd_runs ^ even);
 }
 
-/* Unescapes BLOCK to OUT, which needs room for one block. Returns the end of the output. *CARRY is
- * 1 if the previous block ended inside an escape, and is updated. NULL: the portable code must
- * handle BLOCK, and *CARRY is unchanged. */
+/* Unescapes BLOCK to OUT, which needs room for one block. *CARRY is 1 if the previous block ended
+ * inside an escape, and is updated for the next block. Returns the end of the output. Returns NULL,
+ * and leaves *CARRY unchanged, if the non-SIMD code must handle BLOCK. */
 ARY_INLINE uint8_t *unescape_block(const uint8_t *block, uint64_t *carry, uint8_t *out)
 {
 	uint8_t translated[ARY_BLOCK_BYTES];
@@ -243,12 +245,13 @@ ARY_KERNEL void ary_simd_unescape(struct ary_simd_pass *pass)
 		if (end != NULL)
 			finish(pass, output, end);
 	}
-	/* If the last consumed byte is a backslash that begins an escape, leave it to the
-	 * caller. */
+	/* If the last consumed byte is a backslash that begins an escape, step back before it, so
+	 * that the caller handles the whole escape. */
 	pass->at -= carry;
 }
 
-/* The mask of the quotes and bytes below 0x20 that are not escaped. */
+/* Returns a bit for each byte of BLOCK that ends a JSON string: a quote or a byte below 0x20, if it
+ * is not escaped. *CARRY is 1 if the first byte is escaped, and is updated for the next block. */
 ARY_INLINE uint64_t string_ends(const uint8_t *block, uint64_t *carry)
 {
 	uint64_t openers = openers_of(mask_equal(block, '\\'), *carry);

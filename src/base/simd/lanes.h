@@ -36,8 +36,8 @@ ARY_INLINE void lanes_store(uint8_t *out, ary_lanes lanes)
 	memcpy(out, &lanes, sizeof(lanes));
 }
 
-/* A block is 64 bytes, in several registers. A mask has one bit for each byte of a block; the first
- * byte has the lowest bit. */
+/* The SIMD code works on blocks of 64 bytes, each held in ARY_BLOCK_PARTS registers. A 64-bit mask
+ * has one bit for each byte of a block; the first byte has the lowest bit. */
 enum { ARY_BLOCK_BYTES = ARY_SIMD_BLOCK_BYTES, ARY_BLOCK_PARTS = ARY_BLOCK_BYTES / ARY_LANES };
 
 /* A loop that is unrolled, so that its arrays stay in registers. */
@@ -89,8 +89,8 @@ ARY_INLINE void lanes_select(const uint8_t *data, const uint8_t *low, const uint
 	memcpy(out + gap, (const uint8_t *)&both + 8, 8);
 }
 
-/* Writes 16 bytes to OUT, by the indexes in ORDER. Indexes below 8 stand for the bytes at DATA, and
- * 8 for FILLER. */
+/* Writes 16 bytes to OUT. Byte I is DATA[ORDER[I]] if ORDER[I] is below 8, and FILLER if it is
+ * 8. */
 ARY_INLINE void lanes_insert(const uint8_t *data, uint8_t filler, const uint8_t *order,
 			     uint8_t *out)
 {
@@ -149,14 +149,14 @@ ARY_INLINE void lanes_insert(const uint8_t *data, uint8_t filler, const uint8_t 
 
 #endif
 
-/* YES where FLAGS are set, and NO elsewhere. */
+/* Returns the bytes of YES in the lanes where FLAGS is set, and those of NO in the other lanes. */
 ARY_INLINE ary_lanes lanes_choose(ary_lanes flags, ary_lanes yes, ary_lanes no)
 {
 	return (flags & yes) | (~flags & no);
 }
 
-/* Nonzero in the lanes whose byte is in SET. Bit H of entry L of SET stands for the byte 16 * H +
- * L. */
+/* Returns nonzero in each lane whose byte is in SET. SET is a bitmap: for the byte 16 * H + L, it
+ * has bit H of its lane L. */
 ARY_INLINE ary_lanes lanes_in_set(ary_lanes lanes, ary_lanes set)
 {
 	static const uint8_t bits[16] = {1, 2, 4, 8, 16, 32, 64, 128};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Chunks of 16 bytes, with which the portable codecs skip plain text. Most processors have
- * registers of this size, and the compiler emulates them for the others. */
+/* Vectors of 16 bytes, with which the portable encoders and decoders skip quickly over plain text.
+ * Most processors have registers of this size, and the compiler emulates them for the others. */
 #ifndef ARY_BASE_SIMD_PORTABLE_H
 #define ARY_BASE_SIMD_PORTABLE_H
 

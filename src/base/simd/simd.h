@@ -16,7 +16,8 @@
 #include "base/bytes.h"
 #include "base/simd/cpu.h"
 
-/* Encodes a prefix of BYTES to OUT. Returns the size of that prefix, a multiple of 3. */
+/* Encodes the leading bytes of BYTES as base64 to OUT. Returns how many bytes it has encoded, a
+ * multiple of 3. */
 size_t ary_simd_base64_encode(struct ary_bytes bytes, uint8_t *out);
 
 /* Decodes a prefix of TEXT that has only digits of the standard alphabet. Returns the size of that
@@ -41,8 +42,9 @@ struct ary_simd_pass {
 	uint8_t *out;
 };
 
-/* Escapes the input of PASS for a JSON string, up to the first block that needs a `\u`. The output
- * needs room for six times the remaining input. */
+/* Escapes the input of PASS for a JSON string, one vector-sized block at a time. Stops before the
+ * first block with a character that needs a `\u` escape. The output needs room for six times the
+ * remaining input. */
 void ary_simd_escape(struct ary_simd_pass *pass);
 
 /* Unescapes the input of PASS, the inside of a JSON string, up to the first block that is invalid

@@ -46,14 +46,16 @@ static const uint8_t by_second_high[16] = {
 };
 /* clang-format on */
 
-/* Nonzero in the lanes at AT whose byte cannot follow the BEHIND_BYTES before it. */
+/* Checks one vector of bytes at AT. A lane of the result is nonzero if its byte is invalid in UTF-8
+ * after the BEHIND_BYTES bytes that precede it. */
 ARY_INLINE ary_lanes errors_at(const uint8_t *at)
 {
 	ary_lanes first = lanes_load(at - 1);
 	ary_lanes errors = lanes_look_up(lanes_table(by_first_high), first >> 4) &
 			   lanes_look_up(lanes_table(by_first_low), first & 15) &
 			   lanes_look_up(lanes_table(by_second_high), lanes_load(at) >> 4);
-	/* The highest bit is set where the third or fourth byte of a character must be. */
+	/* `late` has its highest bit set for each byte that must be the third or fourth byte of a
+	 * character. */
 	ary_lanes late = lanes_saturating_sub(lanes_load(at - 2), 0xe0 - CONTINUED) |
 			 lanes_saturating_sub(lanes_load(at - 3), 0xf0 - CONTINUED);
 

@@ -7,11 +7,12 @@
 
 #include "base/number.h"
 
-/* A node that lets the others stand for election first (`defers`) waits this many election timeouts
- * longer than they do. */
+/* A node can defer to the other nodes, so that they stand for election first. It then waits this
+ * many more election timeouts before it becomes a candidate. */
 enum { DEFERRED_ELECTIONS = 4 };
 
-/* A voter becomes a candidate after at most so many election timeouts. */
+/* A non-voter forgets a silent leader after this many election timeouts. By then, a voter would
+ * have become a candidate. */
 enum { SILENT_ELECTIONS_MAX = 2 };
 
 static bool is_voter(const struct raft *raft)
@@ -23,16 +24,18 @@ static bool is_voter(const struct raft *raft)
 	return false;
 }
 
-/* Returns when this node should forget its silent leader. UINT64_MAX: there is no leader, or
- * libraft forgets it in time. */
+/* Returns the time at which this follower should forget its leader, unless it hears from the leader
+ * again. Returns UINT64_MAX if there is no leader, or if libraft will forget the leader early
+ * enough by itself. */
 static uint64_t forget_ms(const struct raft *raft, const struct ary_leader_timeout *timeout)
 {
 	if (raft->state != RAFT_FOLLOWER || raft->follower_state.current_leader.id == 0)
 		return UINT64_MAX;
 	if (!is_voter(raft))
 		return timeout->heard_ms + (uint64_t)SILENT_ELECTIONS_MAX * raft->election_timeout;
-	/* Forgetting the leader after one election timeout is soon enough, because no other node
-	 * requests a vote earlier. */
+	/* With `defers`, this voter delays its own candidacy, so libraft would keep the silent
+	 * leader and reject other nodes' vote requests. Forget the leader after one election
+	 * timeout: no other node requests a vote earlier. */
 	return timeout->defers ? timeout->heard_ms + raft->election_timeout : UINT64_MAX;
 }
 

@@ -33,7 +33,7 @@ struct ary_raft {
 	struct ary_raft_driver driver_copy;
 	struct ary_members members; /* the latest configuration, which is in effect */
 	struct ary_members committed_members;
-	uint64_t change_seq; /* the seq of the entry that set `members`; 0: it is committed */
+	uint64_t change_seq; /* seq of the uncommitted entry that set `members`; 0: none */
 	uint64_t id;
 	uint64_t now_ms;
 	uint64_t last;	      /* the seq of the last entry in the log */
@@ -41,7 +41,7 @@ struct ary_raft {
 	uint64_t applied;     /* the driver has applied the entries up to this seq */
 	uint64_t leader_term; /* the last term that this node began as the leader */
 	uint64_t barrier_seq; /* the seq of the no-op entry that began `leader_term` */
-	bool has_group;	      /* the driver waits for a group of entries to be committed */
+	bool has_group;	      /* a group commit is waiting for its quorum */
 	uint64_t group_term;
 	struct ary_leader_timeout timeout;
 };
@@ -49,15 +49,15 @@ struct ary_raft {
 /* One event for raft_step, and its context. */
 struct step {
 	struct raft_event event;
-	const struct ary_raft_message *received; /* NULL: no message */
-	const struct ary_members *change;	 /* NULL: the event proposes no membership change */
-	bool is_group; /* a group commit: the driver has appended the entries already */
+	const struct ary_raft_message *received; /* the received message, or NULL */
+	const struct ary_members *change;	 /* the proposed members, or NULL */
+	bool is_group; /* a group commit: its entries are in the log already */
 };
 
 /* ---- Members ---- */
 
-/* Notes that entry SEQ has the configuration MEMBERS. A configuration takes effect as soon as it is
- * in the log, because it may be committed already. */
+/* Notes that entry SEQ has the configuration MEMBERS. As usual in Raft, it takes effect once it is
+ * in the log, because other nodes may already know it as committed. */
 static void note_change(struct ary_raft *raft, uint64_t seq, const struct ary_members *members)
 {
 	raft->members = *members;
@@ -88,10 +88,10 @@ static void send_all(struct ary_raft *raft, const struct raft_update *update,
 		if (message.kind == ARY_RAFT_APPEND_ENTRIES_RESULT && received != NULL &&
 		    received->term < message.term)
 			message.seq = raft->last;
-		/* Send our own commit index, because libraft's is lower after a restart. A follower
-		 * must know that one membership change is committed before it gets the next. During
-		 * a group commit, send only the applied seq. Otherwise a client could read a new
-		 * value on a follower, and then the old value on this leader. */
+		/* Send `raft->committed`, as libraft's commit index is lower after a restart. A
+		 * follower must learn that a membership change is committed before it gets the
+		 * next. During a group commit, send only the applied seq. Otherwise a client could
+		 * read a new value on a follower, and then the old value on this leader. */
 		message.committed = ary_max_u64(message.committed, raft->committed);
 		if (raft->has_group)
 			message.committed = raft->applied;
@@ -149,8 +149,8 @@ static enum ary_status store_entries(struct ary_raft *raft, const struct step *s
 	return status;
 }
 
-/* Gives libraft the event of STEP, then stores and sends what it asks for. Sets *SYNCED_OUT if
- * entries were synced; the caller must report that to libraft. */
+/* Passes the event in STEP to libraft, then stores and sends whatever libraft asks for. Sets
+ * *SYNCED_OUT if entries were synced; the caller must report that to libraft. */
 static enum ary_status do_step(struct ary_raft *raft, struct step *step, bool *synced_out,
 			       struct ary_error *err)
 {
@@ -209,7 +209,7 @@ static enum ary_status apply_committed(struct ary_raft *raft, struct ary_error *
 	return driver->apply(driver->context, raft->committed, err);
 }
 
-/* Runs the step FIRST and its follow-ups: reporting a sync, and a new leader's no-op entry. */
+/* Runs the libraft step FIRST, then any steps that report a sync or add a new leader's no-op. */
 static enum ary_status run_steps(struct ary_raft *raft, const struct step *first,
 				 struct ary_error *err)
 {
@@ -239,8 +239,8 @@ static enum ary_status run_steps(struct ary_raft *raft, const struct step *first
 
 /* ---- Start and stop ---- */
 
-/* Fills EVENT, which starts libraft. The base of LOG serves as libraft's snapshot, and the later
- * entries as its log. */
+/* Fills EVENT, which starts libraft. libraft sees the entries of LOG up to the seq `base` as its
+ * snapshot, described by METADATA, and the later entries as its log. */
 static enum ary_status fill_start(const struct ary_replicated_log *log,
 				  struct raft_snapshot_metadata *metadata, struct raft_event *event,
 				  struct ary_error *err)
@@ -284,8 +284,8 @@ static enum ary_status start(struct ary_raft *raft, uint64_t term, uint64_t vote
 	struct step step = {.event = {.type = RAFT_START}};
 	enum ary_status status = ARY_OK;
 
-	/* A sole voter becomes the leader at once, so give it a new term. In its old term it could
-	 * reuse the seqs of entries that it lost in a power failure, and that a follower has. */
+	/* A sole voter becomes the leader at once, so give it a new term. A power failure may have
+	 * cost it entries that a follower has. In the old term, it could reuse their seqs. */
 	if (is_only_voter(raft)) {
 		term++;
 		vote = raft->id;
@@ -383,8 +383,8 @@ static enum ary_status receive(struct ary_raft *raft, const struct ary_raft_mess
 
 	if (message->peer_id == raft->id || message->kind == ARY_RAFT_INSTALL_SNAPSHOT)
 		return ARY_OK;
-	/* libraft reads candidate state for a vote result, whatever the node's state is. A late
-	 * result could then raise a follower's term, and depose a healthy leader. */
+	/* Only a candidate takes vote results: libraft reads its candidate fields in any state, so
+	 * a late result could raise a follower's term, and depose a healthy leader. */
 	if (message->kind == ARY_RAFT_REQUEST_VOTE_RESULT &&
 	    raft_state(&raft->lib) != RAFT_CANDIDATE)
 		return ARY_OK;
@@ -418,9 +418,9 @@ enum ary_status ary_raft_receive(struct ary_raft *raft, uint64_t now_ms,
 	enum ary_status status = ARY_OK;
 
 	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
-	/* Before a configuration entry, deliver the same message without entries, for its commit
-	 * index. The previous change must be known as committed, because a truncation falls back to
-	 * the last committed members. */
+	/* If MESSAGE has a configuration entry, first deliver it without entries, so that libraft
+	 * learns its commit index. libraft must know that the previous change is committed, because
+	 * a truncation falls back to the last committed configuration. */
 	if (message->members != NULL) {
 		struct ary_raft_message empty = *message;
 		empty.members = NULL;
@@ -430,7 +430,7 @@ enum ary_status ary_raft_receive(struct ary_raft *raft, uint64_t now_ms,
 	return status == ARY_OK ? receive(raft, message, err) : status;
 }
 
-/* ---- Groups ---- */
+/* ---- Group commit ---- */
 
 bool ary_raft_may_write(const struct ary_raft *raft)
 {
@@ -486,7 +486,7 @@ enum ary_group_state ary_raft_group_state(const struct ary_raft *raft)
 
 void ary_raft_close_group(struct ary_raft *raft)
 {
-	/* The driver applies a committed group by itself. */
+	/* The driver applies a committed group itself, so `apply` must not be called for it. */
 	if (ary_raft_group_state(raft) == ARY_GROUP_COMMITTED)
 		raft->applied = raft->committed;
 	raft->has_group = false;
@@ -505,8 +505,8 @@ enum ary_status ary_raft_change_members(struct ary_raft *raft, uint64_t now_ms,
 	struct raft_entry entry = {.term = raft_current_term(&raft->lib), .batch = &ary_raft_batch};
 	struct step step = {.event = {.type = RAFT_SUBMIT}, .change = members};
 
-	/* A leader that changed the members before committing an entry of its term could lose a
-	 * write that an earlier leader has acknowledged. */
+	/* The leader must have committed an entry of its term. Otherwise a membership change could
+	 * lose a write that an earlier leader has acknowledged. */
 	ARY_CHECK(ary_raft_may_write(raft) && raft->change_seq == 0);
 	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
 	if (!ary_raft_fill_change(members, &entry))
@@ -530,7 +530,7 @@ enum ary_status ary_raft_transfer_leadership(struct ary_raft *raft, uint64_t now
 	if (!is_leader(raft) || raft->has_group || to == raft->id || member == NULL ||
 	    member->role != ARY_MEMBER_VOTER || raft_transferee(&raft->lib) != 0)
 		return ARY_OK;
-	/* A voter that lacks entries would refuse, and writes would be blocked in the meantime. */
+	/* A target that lacks entries would refuse to lead, and block writes in the meantime. */
 	if (ary_raft_match_seq(raft, to) < raft->last)
 		return ARY_OK;
 	step.event.transfer.server_id = to;

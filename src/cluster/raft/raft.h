@@ -49,14 +49,18 @@ struct ary_raft_message {
 	enum ary_raft_message_kind kind;
 	uint64_t peer_id; /* the receiver's id; in a received message: the sender's */
 	uint64_t term;	  /* the sender's current term */
-	/* AppendEntries: prevLogIndex. Its result: the last stored entry. RequestVote and
-	 * TimeoutNow: lastLogIndex. InstallSnapshot: lastIncludedIndex. */
+	/* A Raft index, whose meaning depends on `kind`:
+	 * - AppendEntries: prevLogIndex.
+	 * - AppendEntries result: the last stored entry.
+	 * - RequestVote and TimeoutNow: lastLogIndex.
+	 * - InstallSnapshot: lastIncludedIndex. */
 	uint64_t seq;
 	uint64_t seq_term;  /* the term of entry `seq`; not in an AppendEntries result */
 	uint64_t committed; /* AppendEntries: the leader's commit index */
 	uint64_t count;	    /* AppendEntries: how many entries follow `seq` */
 	uint64_t rejected;  /* AppendEntries result: the seq that did not match, or 0 */
-	/* This field, `capacity` and `version` are libraft's, and are passed through unchanged. */
+	/* `features`, `capacity` and `version` belong to libraft, and are passed through
+	 * unchanged. */
 	uint64_t features;
 	uint64_t capacity;
 	uint64_t version;
@@ -66,9 +70,9 @@ struct ary_raft_message {
 	bool is_transfer; /* RequestVote: for a leadership transfer, so it may depose the leader */
 	bool is_full; /* AppendEntries result: the sender's disk is full; not used by this module */
 	const uint64_t *terms; /* received AppendEntries: the term of each entry; borrowed */
-	/* Received AppendEntries: the members in its configuration entry; borrowed. NULL: it has no
-	 * such entry. That entry must be alone in its message, or libraft would note the change at
-	 * a wrong index. */
+	/* In a received AppendEntries with a configuration entry: the members in that entry;
+	 * borrowed. Otherwise NULL. A configuration entry must be the only entry of its message, or
+	 * libraft would record the membership change at a wrong index. */
 	const struct ary_members *members;
 };
 
@@ -84,10 +88,10 @@ struct ary_raft_driver {
 	/* On a follower: appends the entries of the received MESSAGE, from seq FIRST on. */
 	enum ary_status (*append)(void *context, const struct ary_raft_message *message,
 				  uint64_t first, struct ary_error *err);
-	/* On the leader: appends the no-op entry that begins TERM, with SEQ. */
+	/* On the leader: appends the no-op entry that begins TERM. The entry gets the seq SEQ. */
 	enum ary_status (*begin_term)(void *context, uint64_t term, uint64_t seq,
 				      struct ary_error *err);
-	/* On the leader: appends a configuration entry with MEMBERS, with SEQ. */
+	/* On the leader: appends a configuration entry with MEMBERS. The entry gets the seq SEQ. */
 	enum ary_status (*put_members)(void *context, const struct ary_members *members,
 				       uint64_t seq, struct ary_error *err);
 	/* Makes the appended entries durable. */
@@ -116,7 +120,7 @@ ARY_MUST_CHECK enum ary_status ary_raft_start(const struct ary_raft_options *opt
 					      const struct ary_raft_driver *driver,
 					      struct ary_raft **out, struct ary_error *err);
 
-/* Takes RAFT (NULL is fine). */
+/* Stops and frees RAFT (NULL is fine). */
 void ary_raft_stop(struct ary_raft *raft);
 
 /* In the functions below, NOW_MS comes from any monotonic clock. They fail if a callback of the
@@ -141,8 +145,8 @@ ARY_MUST_CHECK enum ary_status ary_raft_receive(struct ary_raft *raft, uint64_t 
  * commit or leadership transfer is in progress. */
 bool ary_raft_may_write(const struct ary_raft *raft);
 
-/* Replicates the entries up to LAST, which the driver has appended. CANCELLED if they were not
- * sent; the driver must then truncate them. */
+/* Replicates the entries up to seq LAST, which the caller has appended to the log. Fails with
+ * CANCELLED if they were not sent; the caller must then truncate them. */
 ARY_MUST_CHECK enum ary_status ary_raft_open_group(struct ary_raft *raft, uint64_t now_ms,
 						   uint64_t last, struct ary_error *err);
 
@@ -165,12 +169,13 @@ void ary_raft_close_group(struct ary_raft *raft);
 
 /* ---- Members ---- */
 
-/* Returns the latest configuration, which is in effect even before it is committed. Borrowed until
- * the next call. */
+/* Returns the latest cluster configuration, which is in effect even before it is committed. The
+ * result is borrowed until the next call on RAFT. */
 const struct ary_members *ary_raft_members(const struct ary_raft *raft);
 
-/* Single-server membership change: MEMBERS adds or removes one member, or changes one role. Only if
- * ary_raft_may_write. The change is done when its entry is committed. */
+/* Starts a single-server membership change. MEMBERS is the new configuration: it adds or removes
+ * one member, or changes one role. Call this only if ary_raft_may_write returns true. The change is
+ * done when its entry is committed. */
 ARY_MUST_CHECK enum ary_status ary_raft_change_members(struct ary_raft *raft, uint64_t now_ms,
 						       const struct ary_members *members,
 						       struct ary_error *err);
@@ -182,8 +187,8 @@ ARY_MUST_CHECK enum ary_status ary_raft_change_members(struct ary_raft *raft, ui
 ARY_MUST_CHECK enum ary_status ary_raft_transfer_leadership(struct ary_raft *raft, uint64_t now_ms,
 							    uint64_t to, struct ary_error *err);
 
-/* With DEFERS, this node lengthens its election timeout, so that other nodes stand for election
- * first. */
+/* If DEFERS is true, this node lengthens its election timeout, so that other nodes stand for
+ * election first. */
 void ary_raft_defer_election(struct ary_raft *raft, bool defers);
 
 /* Raft's log compaction: tells libraft that the entries up to SEQ cannot be sent any more, because

@@ -13,8 +13,8 @@
 
 #ifdef ARY_HAS_CLUSTER
 
-/* libraft wants each entry to point to a block of memory, its batch. All our entries point to this
- * dummy, which is never freed. */
+/* libraft requires the `batch` field of each entry to point to the memory block that holds the
+ * entry. All our entries point to this dummy, which is never freed. */
 extern char ary_raft_batch;
 
 /* Installs the allocator. Call this before libraft is used. */

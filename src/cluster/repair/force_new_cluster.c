@@ -15,8 +15,8 @@ static enum ary_status forget_cluster(struct ary_env *env, const char *path, str
 
 	if (status != ARY_OK)
 		return status;
-	/* Read the file NODE only to check it. If it is damaged, nothing tells whether the segments
-	 * are an incomplete copy. */
+	/* Read the file NODE only to fail if it is damaged. Without that file, nothing tells
+	 * whether the segments are the complete store or an unfinished copy from a peer. */
 	status = ary_node_read(root, &node, err);
 	node = (struct ary_node){.id = 0};
 	if (status == ARY_OK)
@@ -40,7 +40,7 @@ enum ary_status ary_cluster_force_new(const struct ary_store_options *options,
 		return status;
 	ary_raft_log_describe(store, &log);
 	*out = (struct ary_force_new_report){.committed = log.committed, .last = log.last};
-	/* The open store holds the lock, which keeps other processes out. */
+	/* Change the node's files while the store is open: its lock keeps other processes out. */
 	status = log.members->count == 0
 			 ? ary_fail(err, ARY_INVALID, "%s belongs to no cluster", options->path)
 			 : forget_cluster(options->env, options->path, err);

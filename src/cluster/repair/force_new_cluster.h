@@ -15,8 +15,9 @@ struct ary_force_new_report {
 	uint64_t last;
 };
 
-/* Takes the directory of OPTIONS out of its cluster. No process may have it open. INVALID if it
- * belongs to no cluster. After LOCKED, CORRUPT or IO, nothing has changed. */
+/* Removes the node whose directory OPTIONS name from its cluster, so that it can bootstrap a new
+ * one. No process may have the directory open. Fails with INVALID if the node belongs to no
+ * cluster. After LOCKED, CORRUPT or IO, nothing has changed. */
 ARY_MUST_CHECK enum ary_status ary_cluster_force_new(const struct ary_store_options *options,
 						     struct ary_force_new_report *out,
 						     struct ary_error *err);

@@ -16,10 +16,13 @@
 #include "cluster/repair/surviving_tail.h"
 #include "store/datadir/node_file.h"
 
-/* Removes the old segments, to make way for a copy that has at least all entries up to seq HEAD.
- * First saves the entries of TAIL in the file KEPT, unless its `first` is 0 or an earlier copy was
- * interrupted. *NODE and *TAIL are updated as soon as their files are, even if a later step fails.
- * Fails with IO, NO_SPACE or NO_MEMORY. */
+/* Removes the old segments, to make way for a copy of a peer's store. That copy has at least all
+ * entries up to seq HEAD.
+ *
+ * First saves the entries of the surviving TAIL in the file KEPT. This is skipped if TAIL is empty
+ * (`first` is 0), or if an earlier copy was interrupted. Then notes the copy in the file NODE.
+ * *NODE and *TAIL are updated at that point, even if removing the segments fails. Fails with IO,
+ * NO_SPACE or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_install_copy_begin(struct ary_dir *root, struct ary_dir *logs,
 						      uint64_t head, struct ary_node *node,
 						      struct ary_surviving_tail *tail,

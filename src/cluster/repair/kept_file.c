@@ -53,8 +53,9 @@ static void close_kept(struct reader *reader)
 	ary_buf_release(&reader->scratch);
 }
 
-/* Whether the intact line in READER continues the file. It must be the entry with the next seq, or
- * the Seal record that ends the file, with the right count and last seq. */
+/* Whether the intact line that READER has just read may come next in the file KEPT. That holds for
+ * the entry with the next seq. It also holds for the final Seal record, if that states the right
+ * count and last seq. */
 static bool is_next(const struct reader *reader)
 {
 	const struct ary_record *record = &reader->record;
@@ -122,13 +123,14 @@ struct copy_end {
 	uint64_t time_ms;    /* the time of the copy's last line */
 	uint64_t segment;    /* the number of the copy's last segment */
 	bool is_sealed;
-	uint64_t term; /* the term of the last entry, if the last segment is sealed */
-	/* the last term that begins in the copy at `kept_first` or later */
+	uint64_t term; /* the term of the copy's last entry; valid only if `is_sealed` */
+	/* The last Raft term whose Term record is in the copied store and has a seq of at least
+	 * `kept_first`. */
 	struct ary_term_run begun;
 	/* For the segment that is being scanned: */
-	bool is_last;		/* it is the copy's last segment */
-	uint64_t segment_first; /* the seq of its first line */
-	uint64_t segment_term;	/* the last term that it states */
+	bool is_last;		/* this is the last segment of the copied store */
+	uint64_t segment_first; /* the seq of that segment's first line */
+	uint64_t segment_term;	/* the last Raft term that a record in the segment states */
 };
 
 static enum ary_status visit_line(void *context, const struct ary_scan_line *line,
@@ -176,8 +178,9 @@ static enum ary_status read_end(struct ary_dir *logs, uint64_t number, struct co
 		       : status;
 }
 
-/* Fills END by scanning the copy's segments, from the last one backwards. Stops as soon as the last
- * term is known and no earlier segment can overlap the entries of KEPT. */
+/* Finds out where the store that was copied from a peer ends, and fills END. Scans the segments in
+ * LOGS from the last one backwards. Stops once the last term is known, and no earlier segment can
+ * overlap the entries in the file KEPT. */
 static enum ary_status find_end(struct ary_dir *logs, struct copy_end *end, struct ary_error *err)
 {
 	struct ary_inventory inventory;
@@ -212,9 +215,9 @@ static enum ary_status append(struct ary_segment *segment, struct ary_buf *buffe
 	return status;
 }
 
-/* Encodes into BUFFER the record that marks the whole copy as committed: a Mark, or the header of a
- * new segment if the last one is sealed. The node must know that the copy is committed, because a
- * compacted segment lacks the entries that later entries have overwritten. */
+/* Encodes into BUFFER the record that marks all copied segments as committed: a Mark, or, if the
+ * last segment is sealed, the first line of a new segment. The node must not treat the copy as
+ * uncommitted entries, because compaction has dropped overwritten entries from it. */
 static enum ary_status put_local_line(const struct copy_end *end, struct ary_buf *buffer,
 				      struct ary_error *err)
 {
@@ -250,9 +253,9 @@ static enum ary_status open_last(struct ary_dir *logs, const struct copy_end *en
 	return status;
 }
 
-/* Advances READER from the start of KEPT to the first entry that the copy lacks. *BEGUN_OUT is the
- * last term that begins in the skipped entries. CONFLICT if there is a gap between the copy and
- * KEPT. */
+/* Advances READER from the start of the file KEPT to the first entry that the copied store lacks.
+ * END describes where that copy ends. If skipped entries begin a Raft term, *BEGUN_OUT gets the
+ * last such term. Fails with CONFLICT if there is a gap between the copy and KEPT. */
 static enum ary_status skip_copied(struct reader *reader, const struct copy_end *end,
 				   struct ary_term_run *begun_out, struct ary_error *err)
 {
@@ -262,7 +265,8 @@ static enum ary_status skip_copied(struct reader *reader, const struct copy_end 
 			*begun_out = (struct ary_term_run){reader->seq, reader->record.term};
 		status = next_kept(reader, err);
 	}
-	/* At the end of KEPT, `record` is the Seal, which has the seq of the last entry. */
+	/* `next` is the seq of the first entry that was not skipped. At the end of KEPT, `line` is
+	 * empty and `record` is the Seal. The Seal has the seq of the last entry, so add 1. */
 	uint64_t next = reader->record.seq + (reader->line.size == 0);
 	return status == ARY_OK && next > end->seq + 1
 		       ? ary_fail(err, ARY_CONFLICT,
@@ -272,12 +276,14 @@ static enum ary_status skip_copied(struct reader *reader, const struct copy_end 
 		       : status;
 }
 
-/* Positions READER at the entries of KEPT to append after END, or at the end if there are none.
- * Entries before KEPT are committed, and so equal on all nodes. Where the copy and KEPT overlap,
- * their entries are equal if the last Term record is the same in both (Raft's log matching). If it
- * differs, another leader has committed other entries there, and the rest of KEPT is dropped.
- * Appended to the copy, those entries would seem to have the later term, and a leader could mistake
- * them for its own. */
+/* Positions READER at the first entry of the file KEPT that must be appended to the copied
+ * segments, which end at END. Positions it at the end of KEPT if there is no such entry.
+ *
+ * The entries before those of KEPT are committed, and so equal on all nodes. Where the copy and
+ * KEPT overlap, their entries are equal if both have the same last Term record (Raft's log
+ * matching). If the Term records differ, another leader has committed other entries there, and the
+ * rest of KEPT is dropped. If it were appended, its entries would seem to have the later term, and
+ * a leader could mistake them for its own. */
 static enum ary_status find_missing(struct reader *reader, const struct copy_end *end,
 				    struct ary_error *err)
 {

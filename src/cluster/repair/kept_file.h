@@ -8,8 +8,9 @@
 
 #include "cluster/repair/surviving_tail.h"
 
-/* Sets `first` and `last` of OUT to the range of entries in KEPT. `first` is `last` + 1 if the file
- * has no entry. Both are 0 if there is no file. CORRUPT if it is damaged. IO, NO_MEMORY. */
+/* Sets `first` and `last` of OUT to the seqs of the first and last entry in the file KEPT. If the
+ * file has no entry, `first` is `last` + 1. If there is no file, both are 0. Fails with CORRUPT if
+ * the file is damaged, or with IO or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_kept_file_find(struct ary_dir *root,
 						  struct ary_surviving_tail *out,
 						  struct ary_error *err);

@@ -71,8 +71,9 @@ struct survey {
  * last seq. */
 static void survey_local_line(struct survey *survey, const struct ary_record *record)
 {
-	/* A segment is sealed only when all its entries are committed. So only a Mark can follow
-	 * uncommitted entries; any other control record proves that its seq is committed. */
+	/* A segment is sealed only when all its entries are committed. So the only control record
+	 * that can follow uncommitted entries is a Mark. Any other control record proves that its
+	 * own seq is committed. */
 	uint64_t relied = ary_max_u64(record->cleaned, record->needs);
 	uint64_t committed = record->op == ARY_OP_MARK ? record->committed
 						       : ary_max_u64(record->seq, relied);
@@ -127,8 +128,9 @@ enum ary_status ary_surviving_tail_find(struct ary_dir *root, struct ary_dir *lo
 	if (status != ARY_OK)
 		return status;
 	tail->committed = ary_max_u64(tail->committed, mark.seq);
-	/* The tail is complete only if all uncommitted entries are intact. A new leader may have
-	 * overwritten them, and kept_file.c needs all of them to detect that. */
+	/* The tail is complete only if all its uncommitted entries are intact. A new leader may
+	 * have replaced these entries in the cluster's log, and kept_file.c needs all of them to
+	 * detect that. */
 	tail->is_complete = tail->last >= tail->first && tail->last > 0 &&
 			    tail->last >= survey.stated && tail->last >= mark.seq &&
 			    tail->first <= tail->committed + 1 && !ends_early(&survey, &mark) &&
@@ -207,8 +209,8 @@ enum ary_status ary_surviving_tail_keep(struct ary_dir *root, struct ary_dir *lo
 	if (status != ARY_OK)
 		return status;
 	status = read_segments(logs, tail->first_segment, keep_line, &keeper, err);
-	/* A compaction has dropped the last entry, so KEPT gets no entry, only its closing Seal
-	 * record. */
+	/* If only the last entry was to be saved, and a compaction has dropped it, the file KEPT
+	 * gets no entry, only its closing Seal record. */
 	if (keeper.first == keeper.last && keeper.next == keeper.last &&
 	    keeper.last <= ary_min_u64(head, tail->committed))
 		keeper.first = ++keeper.next;

@@ -36,26 +36,26 @@ struct ary_surviving_tail {
 	uint64_t last;		/* the seq of the last intact entry */
 	uint64_t first_segment; /* the number of the segment that has `first` */
 	uint64_t committed;	/* all entries up to this seq are known to be committed */
-	/* True if nothing came after `last`, and no entry after `committed` is missing. The tail
-	 * and a peer's entries before `first` then include every entry that this node has
-	 * acknowledged. */
+	/* True if the node has lost no line after `last`, and no entry after `committed`. Every
+	 * entry that this node has acknowledged is then either in the surviving tail, or is before
+	 * `first` and can be copied from a peer. */
 	bool is_complete;
 };
 
-/* Scans all segments in LOGS, and WATERMARK in ROOT, and describes the surviving tail in OUT. IO,
- * NO_MEMORY. */
+/* Finds the surviving tail, and describes it in OUT. Scans all segments in the directory LOGS, and
+ * reads the file WATERMARK in the directory ROOT. Fails with IO or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_surviving_tail_find(struct ary_dir *root, struct ary_dir *logs,
 						       struct ary_surviving_tail *out,
 						       struct ary_error *err);
 
-/* Durably writes the file KEPT, before the segments are replaced by a copy that has all entries up
- * to seq HEAD. Of TAIL, KEPT gets:
+/* Durably writes the file KEPT, before this node's segments are replaced by a copy that has all
+ * entries up to seq HEAD. KEPT gets these entries of TAIL:
  * - the entries after HEAD;
  * - all entries that are not known to be committed;
  * - at least the last entry, because a peer may have it without knowing that it is committed.
- * *FIRST_OUT is the first seq in KEPT. If a compaction has dropped the last entry, *FIRST_OUT is
- * the seq after it, and KEPT only says how far any copy must reach.
- * IO, also if an entry cannot be read any more. NO_SPACE, NO_MEMORY. */
+ * Sets *FIRST_OUT to the first seq in KEPT. If a compaction has dropped the last entry, *FIRST_OUT
+ * is the seq after that entry, and KEPT only says how far any copy must reach.
+ * Fails with NO_SPACE, NO_MEMORY or IO. An entry that can no longer be read causes IO. */
 ARY_MUST_CHECK enum ary_status ary_surviving_tail_keep(struct ary_dir *root, struct ary_dir *logs,
 						       const struct ary_surviving_tail *tail,
 						       uint64_t head, uint64_t *first_out,

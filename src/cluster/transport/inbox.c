@@ -7,8 +7,8 @@
 
 static const uint64_t INBOX_BYTES_MAX = 64 << 20;
 
-/* The most bytes of entries in a coalesced message. With more, the leader would wait too long for
- * the result. */
+/* Consecutive AppendEntries in the inbox are coalesced into one message, with at most this many
+ * bytes of entries. With more, the leader would wait too long for the result. */
 static const uint64_t COALESCED_BYTES_MAX = 8 << 20;
 
 void ary_inbox_init(struct ary_inbox *inbox)
@@ -49,7 +49,8 @@ bool ary_inbox_put(struct ary_inbox *inbox, struct ary_inbound_message *inbound)
 	return has_room;
 }
 
-/* Only messages of one leader in one term are merged, so NEXT cannot contradict MESSAGE. */
+/* Merges the AppendEntries NEXT into MESSAGE, if possible. Both must come from the same leader in
+ * the same term, so they cannot contradict each other. */
 bool ary_inbox_coalesce(struct ary_raft_message *message, const struct ary_raft_message *next)
 {
 	uint64_t last = message->seq + message->count;
@@ -70,7 +71,8 @@ bool ary_inbox_coalesce(struct ary_raft_message *message, const struct ary_raft_
 	return true;
 }
 
-/* Merges NEXT, with its entries, into INBOUND. False: both are unchanged. */
+/* Merges the message NEXT, with its entries, into INBOUND. Returns false, and changes neither, if
+ * they cannot be merged. */
 static bool coalesce(struct ary_inbound_message *inbound, struct ary_inbound_message *next)
 {
 	struct ary_raft_message message = inbound->message;

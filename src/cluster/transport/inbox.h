@@ -16,10 +16,13 @@
 struct ary_inbound_message {
 	STAILQ_ENTRY(ary_inbound_message) link;
 	struct ary_raft_message message;
-	struct ary_buf lines;	     /* the entries, as lines of the log */
-	struct ary_buf terms;	     /* the term of each entry, as uint64_t */
-	struct ary_members *members; /* the members of its configuration entry; owned; NULL: none */
-	/* a heartbeat that read_index.c made locally, to pass on a commit index */
+	struct ary_buf lines; /* the Raft entries of the message, as lines of the log */
+	struct ary_buf terms; /* the term of each entry, as uint64_t */
+	/* the members in the message's Raft configuration entry; owned. NULL: it has no such
+	 * entry */
+	struct ary_members *members;
+	/* not sent by a peer: read_index.c made this heartbeat, to tell the commit thread a new
+	 * commit index */
 	bool is_commit_hint;
 };
 
@@ -35,8 +38,8 @@ void ary_inbox_release(struct ary_inbox *inbox);
 /* Queues INBOUND, and takes it. False: the inbox is full, and the caller still owns INBOUND. */
 ARY_MUST_CHECK bool ary_inbox_put(struct ary_inbox *inbox, struct ary_inbound_message *inbound);
 
-/* Returns owned: the first message, coalesced with as many following messages as possible. NULL:
- * the inbox is empty. */
+/* Removes and returns the first message, coalesced with as many following messages as possible. The
+ * caller owns the result. Returns NULL if the inbox is empty. */
 struct ary_inbound_message *ary_inbox_take(struct ary_inbox *inbox);
 
 /* Puts INBOUND (taken) back at the head of the queue. */

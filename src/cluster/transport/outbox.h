@@ -19,7 +19,8 @@ struct ary_shared_frames {
 	struct ary_buf frames;
 };
 
-/* Returns owned: shared frames with the contents of FRAMES (taken). FRAMES is empty afterwards. */
+/* Moves the bytes of FRAMES into a new reference-counted buffer, which the outboxes of several
+ * peers can share. FRAMES is empty afterwards. Returns owned. */
 struct ary_shared_frames *ary_shared_frames_create(struct ary_buf *frames);
 /* Drops one reference to SHARED (NULL is fine). */
 void ary_shared_frames_unref(struct ary_shared_frames *shared);
@@ -29,15 +30,17 @@ enum { ARY_OUTBOX_SHARED_MAX = 64 };
 /* An all-zero outbox is valid and empty. */
 struct ary_outbox {
 	size_t size;	      /* all queued bytes, shared frames included */
-	struct ary_buf bytes; /* the queued frames that are not shared */
+	struct ary_buf bytes; /* the queued frames that are for this peer only, or were copied in */
 	struct {
-		struct ary_shared_frames *ref; /* an owned reference */
-		size_t at;		       /* the offset in `bytes` at which it is sent */
+		/* a reference to frames that several peers get; owned */
+		struct ary_shared_frames *ref;
+		size_t at; /* `ref` is sent after this many of `bytes` */
 	} shared[ARY_OUTBOX_SHARED_MAX];
 	size_t shared_count;
 };
 
-/* Each appends frames to OUTBOX. False: no memory; nothing has changed. */
+/* These two functions append frames to OUTBOX. They return false, and change nothing, if out of
+ * memory. */
 ARY_MUST_CHECK bool ary_outbox_put(struct ary_outbox *outbox, struct ary_bytes frames);
 ARY_MUST_CHECK bool ary_outbox_put_shared(struct ary_outbox *outbox,
 					  struct ary_shared_frames *shared);

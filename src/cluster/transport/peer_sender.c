@@ -6,8 +6,8 @@
 #include "base/number.h"
 
 enum {
-	/* The limit of the send queue. It is more than a healthy peer can have in flight: the
-	 * largest frame, and the frames that may follow it. */
+	/* The size limit of the send queue. It is more than can be in flight to a healthy peer: the
+	 * largest frame, plus the frames that may follow it. */
 	PENDING_BYTES_MAX = ARY_FRAME_BYTES_MAX + (32 << 20),
 	OPEN_TIMEOUT_MS = 2000,
 	/* Exponential backoff: the first pause after a failed connect. Each further failure doubles
@@ -20,15 +20,17 @@ enum {
 	LINGER_MS = 500,
 };
 
-/* Appends HELLO, the first frame of a connection: this node's name, and what the handler adds. If
- * frames were lost before, also appends ARY_FRAME_LOST and sets *TELLS_LOSS_OUT. */
+/* Appends to FRAME the HELLO, the first frame of a connection. It has this node's name, and the
+ * fields that the callback `put_hello` adds. If earlier frames for this peer were lost, also
+ * appends ARY_FRAME_LOST and sets *TELLS_LOSS_OUT. */
 static bool put_hello(struct ary_peer_sender *sender, struct ary_buf *frame, bool *tells_loss_out)
 {
 	const struct ary_peers_options *options = sender->options;
 	const struct ary_peers_handler *handler = &options->handler;
 	size_t start;
 
-	/* Clear the flag before HELLO is built, so that any later change causes another HELLO. */
+	/* Clear `must_reconnect` before the HELLO frame is built. If the contents of HELLO change
+	 * after this point, the flag is set again, and a new HELLO is sent. */
 	ary_mutex_lock(&sender->lock);
 	sender->must_reconnect = false;
 	*tells_loss_out = sender->has_lost_frames;
@@ -81,8 +83,9 @@ static void open_link(struct ary_peer_sender *sender)
 	ary_mutex_unlock(&sender->lock);
 }
 
-/* Closes the connection. IS_BROKEN: frames may have been lost, and the queue is dropped. In a
- * planned reconnect, queued frames wait for the next connection. */
+/* Closes the connection. If IS_BROKEN, frames may have been lost, and the queued frames are dropped
+ * too. If the close is a planned reconnect instead, the queued frames wait for the next
+ * connection. */
 static void close_link(struct ary_peer_sender *sender, bool is_broken)
 {
 	const struct ary_peers_handler *handler = &sender->options->handler;
@@ -100,8 +103,8 @@ static void close_link(struct ary_peer_sender *sender, bool is_broken)
 	handler->on_lost(handler->context, sender->to);
 }
 
-/* Waits for queued frames, and moves them to FRAMES, which must be empty. False: close the
- * connection after sending them. */
+/* Waits for queued frames, and moves them to FRAMES, which must be empty. Returns false if the
+ * caller must close the connection after it has sent FRAMES. */
 static bool take_pending(struct ary_peer_sender *sender, struct ary_outbox *frames)
 {
 	ary_mutex_lock(&sender->lock);

@@ -16,16 +16,19 @@ struct ary_peer_sender {
 	char name[ARY_MEMBER_ADDRESS_BYTES];
 	struct ary_address address;
 	struct ary_thread thread;
-	struct ary_mutex lock; /* guards the rest */
+	struct ary_mutex lock; /* guards the fields below */
 	struct ary_cond changed;
 	struct ary_outbox pending;
 	struct ary_link *link; /* NULL: not connected */
 	uint64_t connection;   /* counts the attempts to connect, and so identifies `link` */
-	uint64_t retry_ms;     /* the backoff after the next failure; 0: the shortest */
-	bool must_reconnect;   /* the thread is to close `link` and connect again */
-	bool is_reconnecting;  /* a planned reconnect is under way; `pending` waits for it */
-	bool has_lost_frames;  /* frames were lost, and the peer has not been told yet */
-	bool is_paused;	       /* do not connect to the peer for now */
+	/* How long to pause after the next failed connect; 0: the shortest pause. */
+	uint64_t retry_ms;
+	bool must_reconnect; /* the thread is to close `link` and connect again */
+	/* the connection was closed on purpose and is being reopened; the frames in `pending` are
+	 * kept */
+	bool is_reconnecting;
+	bool has_lost_frames; /* frames were lost, and the peer has not been told yet */
+	bool is_paused;	      /* do not connect to the peer for now */
 	bool stopping;
 	bool has_ended; /* the thread has finished */
 };
@@ -39,7 +42,7 @@ ARY_MUST_CHECK enum ary_status ary_peer_sender_start(struct ary_peer_sender *sen
 						     struct ary_error *err);
 void ary_peer_sender_stop(struct ary_peer_sender *sender);
 
-/* Queues SHARED, or FRAMES if SHARED is NULL; see ary_peers_send. */
+/* Queues frames for the peer: SHARED, or the bytes FRAMES if SHARED is NULL. See ary_peers_send. */
 bool ary_peer_sender_send(struct ary_peer_sender *sender, struct ary_bytes frames,
 			  struct ary_shared_frames *shared);
 

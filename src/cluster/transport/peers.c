@@ -26,14 +26,14 @@ enum {
 /* An incoming connection, with its receiving thread. */
 struct incoming {
 	struct ary_peers *peers;
-	int fd; /* used only by `thread`; the link takes it */
+	int fd; /* the socket, used only by `thread`; `link` takes it over */
 	struct ary_thread thread;
 	struct incoming *next;
 	uint64_t number; /* later connections have higher numbers */
 	/* Guarded by the `lock` of `peers`: */
 	struct ary_link *link;
-	size_t from;	    /* the sender's peer index; SIZE_MAX: not known yet */
-	bool has_hello;	    /* the handler has accepted its HELLO */
+	size_t from;	/* the sender's peer index; SIZE_MAX: not known yet */
+	bool has_hello; /* the `handler` of `peers` has accepted this connection's HELLO frame */
 	bool is_superseded; /* the same peer has a newer connection */
 	bool has_ended;
 };
@@ -41,12 +41,14 @@ struct incoming {
 struct ary_peers {
 	struct ary_peers_options options;
 	struct ary_peer_sender outgoing[ARY_PEERS_MAX];
-	_Atomic size_t count; /* peer indexes in use; a peer's name and address never change */
+	_Atomic size_t count; /* number of known peers; their names and addresses never change */
 	int listen_fd;
 	struct ary_poller sockets;
 	struct ary_thread acceptor;
-	struct ary_mutex hello_lock; /* serializes HELLOs, so that the newest one wins */
-	struct ary_mutex lock;	     /* guards the rest */
+	/* Serializes the handling of HELLO frames, so that the HELLO of a peer's newest connection
+	 * wins. */
+	struct ary_mutex hello_lock;
+	struct ary_mutex lock; /* guards the rest */
 	struct incoming *incoming;
 	size_t incoming_count;
 	uint64_t incoming_number;
@@ -129,8 +131,8 @@ static bool is_current(struct incoming *incoming)
 	return is_current;
 }
 
-/* Handles BODY, a HELLO: identifies the peer, and marks its older connections as superseded. They
- * stay open, because their last replies may still be in flight. */
+/* Handles BODY, the body of a HELLO frame: identifies the peer, and marks the peer's older
+ * connections as superseded. Those stay open, because their last replies may still be in flight. */
 static bool handle_hello(struct incoming *incoming, struct ary_bytes body)
 {
 	struct ary_peers *peers = incoming->peers;
@@ -144,7 +146,8 @@ static bool handle_hello(struct incoming *incoming, struct ary_bytes body)
 	for (struct incoming *other = peers->incoming; other != NULL; other = other->next) {
 		if (other->from != from)
 			continue;
-		/* The thread of a newer connection may have handled its HELLO first. */
+		/* Of two connections from one peer, the newer one wins. That may be the other one,
+		 * whose thread was faster to handle its HELLO. */
 		if (other->number < incoming->number)
 			other->is_superseded = true;
 		else
@@ -177,13 +180,13 @@ static void serve_link(struct incoming *incoming, struct ary_link *link)
 	goes_on = goes_on && head.kind == ARY_FRAME_HELLO &&
 		  handle_hello(incoming, ary_buf_view(&body));
 	while (goes_on && read_frame(link, ARY_FRAME_BYTES_MAX, &head, &body)) {
-		/* The peer is reachable again after a network failure, and waits for replies.
-		 * Reconnect at once. */
+		/* The peer sends frames, so it is reachable, and waits for replies. If our outgoing
+		 * connection to it is down, reconnect at once. */
 		if (!ary_peers_is_connected(incoming->peers, incoming->from))
 			ary_peer_sender_check(&incoming->peers->outgoing[incoming->from]);
-		/* If the peer has a newer connection, handle only the results of forwarded writes
-		 * on this one. The peer may have reconnected right after sending such a result.
-		 * This connection ends soon. */
+		/* If the peer has a newer connection, this old one ends soon. Ignore its frames,
+		 * except the results of forwarded writes: the peer may have reconnected right after
+		 * sending such a result. */
 		goes_on = (head.kind != ARY_FRAME_WRITE_DONE && !is_current(incoming)) ||
 			  handler->on_frame(handler->context, incoming->from,
 					    (enum ary_frame_kind)head.kind, ary_buf_view(&body));
@@ -205,8 +208,8 @@ static void run_receiver(void *context)
 	struct ary_error err;
 
 	if (ary_link_accept(incoming->fd, key_of(peers), OPEN_TIMEOUT_MS, &link, &err) != ARY_OK) {
-		/* I/O errors are only debug messages: a lost node is reported once elsewhere, not
-		 * for each attempt. */
+		/* Log an I/O error only at debug level. An unreachable node is reported once
+		 * elsewhere, and should not cause a warning for each failed connection. */
 		ary_diag_failure(err.status == ARY_IO ? ARY_DIAG_DEBUG : ARY_DIAG_WARN,
 				 "peer_refused", &err);
 		link = NULL;
@@ -396,8 +399,9 @@ size_t ary_peers_add(struct ary_peers *peers, const char *name)
 
 /* ---- Start and stop ---- */
 
-/* Listens at this node's port on all interfaces: locally, the node's own name often resolves to
- * 127.0.1.1, or to another address in a container. Only a loopback address is bound as given. */
+/* Listens at this node's port on all interfaces. Binding the node's own host name would not do,
+ * because on the node itself that name often resolves to 127.0.1.1, or to another address in a
+ * container. Only a loopback address is bound as given. */
 static enum ary_status listen_to_all(struct ary_peers *peers, struct ary_error *err)
 {
 	const struct ary_address *self = &peers->options.addresses[peers->options.self];
@@ -465,8 +469,9 @@ bool ary_peers_has_incoming(struct ary_peers *peers, size_t peer)
 void ary_peers_abort_copies(struct ary_peers *peers)
 {
 	ary_mutex_lock(&peers->lock);
-	/* A connection that copies the store sends no HELLO, so its `from` is unset. This also
-	 * breaks a connection whose HELLO has not arrived yet, but that peer will reconnect. */
+	/* Break each connection whose peer index `from` is unset: a connection that copies the
+	 * store sends no HELLO. This also breaks a connection whose HELLO has not arrived yet, but
+	 * that peer will reconnect. */
 	for (struct incoming *incoming = peers->incoming; incoming != NULL;
 	     incoming = incoming->next) {
 		if (incoming->link != NULL && incoming->from == SIZE_MAX)

@@ -34,7 +34,8 @@ struct ary_peers_handler {
 	/* Appends the body of HELLO, the first frame of each connection to peer TO. False: no
 	 * memory. */
 	bool (*put_hello)(void *context, size_t to, struct ary_buf *out);
-	/* An unknown node has sent a HELLO with BODY. Returns whether it gets a peer index. */
+	/* Called when an unknown node has sent a HELLO frame with BODY. Returns whether to accept
+	 * that node as a peer, which gives it a peer index. */
 	bool (*admit)(void *context, struct ary_bytes body);
 	/* Handles a frame from peer FROM. BODY is borrowed until the return. False: the frame is
 	 * invalid, and the connection is closed. */

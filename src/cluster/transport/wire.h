@@ -33,8 +33,10 @@ enum ary_frame_kind {
 	ARY_FRAME_PROGRESS,   /* the leader's report of each member's match index */
 	ARY_FRAME_UPLOAD_END, /* a forwarded upload is finished or abandoned */
 	ARY_FRAME_COPY_HEAD,  /* before the first file of a copy: the sender's last applied seq */
-	ARY_FRAME_LOST,	      /* after HELLO: replies on the previous connection may be lost */
-	ARY_FRAME_CLOCK,      /* a clock probe: asks for the receiver's wall clock */
+	/* Follows HELLO if the sender may have lost frames, such as replies, before this
+	 * connection. */
+	ARY_FRAME_LOST,
+	ARY_FRAME_CLOCK, /* a clock probe: asks for the receiver's wall clock */
 	ARY_FRAME_CLOCK_DONE,
 };
 

@@ -19,7 +19,7 @@ enum {
 	EVENTS_MAX = 64,
 };
 
-/* ---- Turns: the api layer and this thread own a request alternately ---- */
+/* ---- Turns: the api layer and the upstream thread take turns owning a request ---- */
 
 /* Polls the client's socket for a disconnect, because libmicrohttpd ignores a suspended connection.
  * If epoll cannot add the socket, the transfer lasts as long as the other shard lets it. */
@@ -39,7 +39,8 @@ static void begin_turn(struct ary_upstream_transfer *transfer)
 	transfer->chunk = transfer->request.chunk;
 	transfer->is_last = transfer->request.is_last;
 	watch_client(transfer);
-	/* The transfer may have made progress while the api layer owned the request. */
+	/* Restart the timeout, and have the loop check this transfer: it may have made progress
+	 * while the api layer owned the request. */
 	ary_upstream_transfer_touch(transfer);
 	if (transfer->is_paused && transfer->curl != NULL) {
 		transfer->is_paused = false;
@@ -105,7 +106,7 @@ static void handle_touched(struct ary_upstream_loop *loop)
 	}
 }
 
-/* ---- The thread ---- */
+/* ---- The upstream thread's event loop ---- */
 
 static void handle_event(struct ary_upstream_loop *loop, const struct ary_poller_event *event)
 {
@@ -212,7 +213,7 @@ static void run(void *context)
 	ary_upstream_close_curl(loop);
 }
 
-/* ---- Other threads ---- */
+/* ---- Functions that other threads call ---- */
 
 static struct ary_upstream_loop *loop_of(struct ary_upstream *ops)
 {

@@ -6,8 +6,8 @@
  * such thread. A reply of at most 64 KiB is buffered whole. Longer replies and request bodies are
  * streamed, with at most 256 KiB in memory.
  *
- * libcurl retries a request if a reused keep-alive connection turns out to be dead. The other shard
- * may have received the first attempt, so this client never sends a write twice.
+ * By itself, libcurl retries a request if a reused keep-alive connection turns out to be dead. This
+ * client prevents that for writes, because the other shard may have received the first attempt.
  * Threads: any may submit requests; the functions below belong to one thread. */
 #ifndef ARY_HTTP_UPSTREAM_CLIENT_H
 #define ARY_HTTP_UPSTREAM_CLIENT_H

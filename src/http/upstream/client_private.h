@@ -16,7 +16,8 @@
 enum ary_upstream_turn {
 	ARY_TURN_API,
 	ARY_TURN_UPSTREAM,
-	ARY_TURN_NOBODY, /* the api layer has destroyed the request; the thread must free it */
+	/* the api layer has destroyed the request; the upstream thread must free it */
+	ARY_TURN_NOBODY,
 };
 
 /* A polled socket: either libcurl's, or the socket of the client whose request is proxied. */
@@ -27,10 +28,11 @@ struct ary_upstream_socket {
 };
 
 struct ary_upstream_transfer {
-	struct ary_upstream_request request; /* must be first */
+	/* must be first: its address is cast to the transfer's */
+	struct ary_upstream_request request;
 	struct ary_upstream_loop *loop;
-	/* Link in the loop's `queued`. Guarded by the loop's `lock`, which also makes
-	 * `is_destroyed` visible to the upstream thread. */
+	/* The next transfer in the list `loop->queued`. Guarded by `loop->lock`. Taking that lock
+	 * also makes `is_destroyed` visible to the upstream thread. */
 	struct ary_upstream_transfer *next_queued;
 	bool is_destroyed;
 	bool is_submitted; /* was queued for the thread at least once; api layer only */
@@ -39,16 +41,20 @@ struct ary_upstream_transfer {
 	struct ary_upstream_transfer *next_touched;
 	bool is_listed;
 	bool is_touched;
-	struct ary_upstream_socket client; /* polled while `client.transfer` is set */
-	CURL *curl;			   /* NULL: the transfer has ended */
-	struct curl_slist *headers;	   /* an array; points into `request.fields` */
-	struct ary_bytes chunk;		   /* request body bytes that libcurl has not read yet */
+	/* The socket of the client whose request is proxied. Polled while `client.transfer` is
+	 * set. */
+	struct ary_upstream_socket client;
+	CURL *curl; /* NULL: the transfer has ended */
+	/* the request headers for libcurl, allocated as one array; the texts are in
+	 * `request.fields` */
+	struct curl_slist *headers;
+	struct ary_bytes chunk; /* request body bytes that libcurl has not read yet */
 	bool is_last;
 	unsigned times_sent;
 	uint64_t active_ms; /* when the other shard last received or sent something */
-	bool is_paused;	    /* libcurl is paused until the next submit */
+	bool is_paused;	    /* libcurl is paused until the api layer calls `submit` again */
 	bool is_short;	    /* the reply is small enough to be buffered whole */
-	bool has_begun;	    /* the api layer knows that the reply has begun */
+	bool has_begun;	    /* the api layer was told that the reply has begun to arrive */
 	bool has_ended;
 	bool has_succeeded;
 	struct ary_error error; /* valid if `has_ended` */
@@ -72,11 +78,12 @@ struct ary_upstream_loop {
 	struct ary_upstream_transfer *queued;
 
 	CURLM *multi;
-	/* Idle handles for reuse, because they are expensive to create. */
+	/* Idle libcurl handles. They are reused, because they are expensive to create. */
 	CURL *spare[ARY_UPSTREAM_SPARE_MAX];
 	size_t spare_count;
 	LIST_HEAD(ary_transfer_list, ary_upstream_transfer) transfers;
-	struct ary_upstream_socket *gone;      /* closed; freed after their pending events */
+	/* closed sockets; freed once their pending events are handled */
+	struct ary_upstream_socket *gone;
 	struct ary_upstream_transfer *touched; /* transfers with activity in this iteration */
 	uint64_t now_ms;
 	uint64_t curl_ms; /* when libcurl wants to be called */

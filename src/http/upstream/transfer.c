@@ -110,7 +110,8 @@ static bool is_write(const struct ary_upstream_transfer *transfer)
 	return transfer->request.method != ARY_GET && transfer->request.method != ARY_HEAD;
 }
 
-/* libcurl calls this before each attempt to send the request. Refuses to resend a write. */
+/* libcurl calls this before each attempt to send the request. Aborts a second attempt to send a
+ * write, because the first may have been applied. */
 static int count_sending(void *context, char *their_address, char *our_address, int their_port,
 			 int our_port)
 {
@@ -164,8 +165,9 @@ static int set_timer(CURLM *multi, long delay_ms, void *context)
 
 /* ---- Starting and ending transfers ---- */
 
-/* Makes a handle with the options common to all transfers. Proxy environment variables are ignored:
- * they are for the command-line client. NULL: out of memory. */
+/* Creates a libcurl handle with the options common to all transfers. It ignores environment
+ * variables such as http_proxy, which are meant for the command-line client. Returns NULL if out of
+ * memory. */
 static CURL *make_handle(const struct ary_upstream_loop *loop)
 {
 	CURL *curl = curl_easy_init();
@@ -176,8 +178,9 @@ static CURL *make_handle(const struct ary_upstream_loop *loop)
 	curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(curl, CURLOPT_PROXY, "");
 	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-	/* Each name lookup has a thread. Without this option, libcurl joins that thread when the
-	 * request ends, and all other requests stall until the name server has answered. */
+	/* libcurl does each DNS lookup in a separate thread. Without QUICK_EXIT, it joins that
+	 * thread when the request ends, and all other requests stall until the name server has
+	 * answered. */
 	curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);
 	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
 	curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, (long)IDLE_SECONDS_MAX);
@@ -331,8 +334,8 @@ static void free_gone(struct ary_upstream_loop *loop)
 	}
 }
 
-/* Runs the timer in a loop, because libcurl may ask for an immediate timeout several times in a
- * row. */
+/* Lets libcurl handle its due timeouts, and ends the transfers that it has completed. The timeouts
+ * are handled in a loop, because libcurl may ask for an immediate one several times in a row. */
 void ary_upstream_run_curl(struct ary_upstream_loop *loop)
 {
 	enum { RUNS_MAX = 8 };

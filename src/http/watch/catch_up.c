@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Catch-up of unsynced watchers: each reads the log through its own feed, at its own pace. */
+/* Catch-up of unsynced watchers, which are behind the shared live feed: each reads the log through
+ * its own feed, at its own pace. */
 #include <stddef.h>
 
 #include "api/changes/feed_format.h"
@@ -19,7 +20,7 @@ enum {
 	LINES_PER_CLOCK_CHECK = 16,
 	/* A text buffer that has grown beyond this size is freed after use. */
 	RETAINED_BYTES_MAX = 512 * 1024,
-	/* At most this many feeds keep their read buffers between chunks. */
+	/* At most this many watchers keep their feed's read buffers from one send to the next. */
 	WARM_MAX = 32,
 	/* How long a watcher pauses if the budget of bytes in flight has no room for a line, or if
 	 * the watcher is ahead of the live feed. */
@@ -62,13 +63,13 @@ static void expect_heartbeat(struct ary_watchers *watchers, struct ary_watcher *
 }
 
 enum importance {
-	OPTIONAL, /* dropped if the socket is full before the first byte */
+	OPTIONAL, /* the text is dropped if the socket takes none of it */
 	NEEDED,
 	LAST, /* needed, and the reply ends with this text */
 };
 
-/* Sends `watchers->text` to WATCHER. IS_WRITTEN says whether the caller could fill that buffer; if
- * not, this destroys WATCHER. */
+/* Sends `watchers->text` to WATCHER. IS_WRITTEN is false if the caller failed to fill that buffer;
+ * WATCHER is then destroyed instead. */
 static enum ary_sent send_text(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			       bool is_written, enum importance importance)
 {
@@ -123,8 +124,9 @@ static void heartbeat(struct ary_watchers *watchers, struct ary_watcher *watcher
 		expect_heartbeat(watchers, watcher, watchers->now_ms);
 }
 
-/* Ends a long poll that timed out without a change. The final Mark would tell the client that it is
- * up to date. So if the topic has changes that are not sent yet, this retries shortly. */
+/* Ends a long poll that timed out without a change, with a Mark that tells the client that it is up
+ * to date. If changes for WATCHER are collected but not sent yet, that Mark would be wrong, so this
+ * tries again shortly instead. */
 static void give_up_waiting(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	if (watcher->topic->has_changed) {
@@ -160,9 +162,9 @@ void ary_watcher_on_timer(struct ary_watchers *watchers, struct ary_watcher *wat
 	}
 }
 
-/* ---- Syncing and ending ---- */
+/* ---- Joining the live feed, and ending the reply ---- */
 
-/* Writes a Mark at `seq` of WATCHER. */
+/* Appends a Mark line with the `seq` of WATCHER to the text that is sent next. */
 static bool put_mark(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	struct ary_feed_mark mark = ary_watchers_mark(watchers, watcher->topic, watcher->seq);
@@ -198,7 +200,8 @@ static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
 		if (sent != ARY_SENT_ALL)
 			return;
 	}
-	/* If `owes_mark` is still set, the watcher gets its Mark with the next changes. */
+	/* The watcher may still be due a Mark (`owes_mark`). It then gets that Mark with the next
+	 * changes. */
 	watcher->may_reset = false;
 	ary_live_admit(watchers, watcher->topic);
 	ary_watcher_move(watchers, watcher, ARY_WATCHER_SYNCED);
@@ -223,10 +226,14 @@ void ary_watcher_resume(struct ary_watchers *watchers, struct ary_watcher *watch
 
 /* Why fill_chunk has stopped. */
 enum fill_result {
-	CHUNK_FULL,  /* there is more to read */
-	CHUNK_MARK,  /* after this chunk, the client has exactly the state at `seq` */
-	CHUNK_LIMIT, /* reached `live_seq`; the Mark comes once the watcher is synced */
-	CHUNK_RESET, /* a Reset comes next, but the watcher has `forbids_reset` */
+	CHUNK_FULL, /* there is more to read */
+	/* after this chunk, the client has exactly the store's state at the watcher's `seq` */
+	CHUNK_MARK,
+	/* The watcher has reached the seq of the shared live feed. It gets its Mark only after it
+	 * has joined that feed. */
+	CHUNK_LIMIT,
+	/* the feed's next item is a Reset, which this watcher does not accept (`forbids_reset`) */
+	CHUNK_RESET,
 	CHUNK_MOVED, /* another shard owns the keys now, so the chunk is not sent */
 	CHUNK_COLD,  /* the next line is not in the page cache */
 	CHUNK_FAILED,
@@ -242,8 +249,9 @@ static bool has_room(const struct ary_watchers *watchers)
 			       ary_min_u64(ARY_RECORD_LINE_BYTES_MAX, flight_bytes->max / 4));
 }
 
-/* The last seq that WATCHER may read. A watcher that will become synced must not overtake the live
- * feed. A watcher that is ahead already has a seq from another store, and gets no limit. */
+/* Returns the last seq that WATCHER may read from the log. A watcher that will switch to the shared
+ * live feed must not get ahead of that feed (`live_seq`). If it is ahead already, its client's seq
+ * is from another store, and there is no limit. */
 static uint64_t limit_of(const struct ary_watchers *watchers, const struct ary_watcher *watcher)
 {
 	if (watchers->is_draining || !ary_watcher_is_live(watcher) ||
@@ -271,7 +279,8 @@ static bool put_resets(struct ary_watchers *watchers, const struct ary_watcher *
 	return is_written;
 }
 
-/* Appends the change or Reset in ITEM to `text`. False: out of memory. */
+/* Appends the change or Reset in ITEM to `watchers->text`, the next chunk for WATCHER. Returns
+ * false if out of memory. */
 static bool put_item(struct ary_watchers *watchers, struct ary_watcher *watcher,
 		     const struct ary_feed_item *item)
 {
@@ -348,9 +357,11 @@ static void read_later(struct ary_watchers *watchers, struct ary_watcher *watche
 	ary_timer_set(&watchers->timers, &watcher->timer, watchers->now_ms + PAUSE_MS);
 }
 
-/* Called when WATCHER has caught up. INEXACT: it has stopped at the seq of the live feed, not at a
- * Mark of its own feed (see `is_inexact`). Ends the reply, unless WATCHER goes on to follow the
- * live feed. */
+/* Called when WATCHER has caught up by reading the log. Ends the reply, unless WATCHER goes on with
+ * the live feed, which all up-to-date watchers share.
+ *
+ * INEXACT means that WATCHER has stopped at the seq of the live feed, not at a Mark of its own
+ * feed. Its client may then still lack some changes (see `is_inexact`). */
 static void finish_catch_up(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			    bool inexact)
 {
@@ -381,7 +392,8 @@ static void cut_off(struct ary_watchers *watchers, struct ary_watcher *watcher,
 	ary_watcher_destroy(watchers, watcher, true);
 }
 
-/* Sends the chunk so far, while a reader thread reads the next line. */
+/* After a page cache miss: starts a cold read of WATCHER's next line, and meanwhile sends the lines
+ * that are collected so far. */
 static void fetch_next(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
 	struct ary_error err;
@@ -421,8 +433,9 @@ static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher
 		result = CHUNK_MOVED;
 	switch (result) {
 	case CHUNK_MOVED:
-		/* A watch just ends, and its client reconnects. Other replies must end with a Mark,
-		 * which cannot be given now, so abort them. */
+		/* Another shard owns the keys now. An endless watch simply ends, and its client
+		 * reconnects. A finite reply would have to end with a Mark, which this shard can no
+		 * longer give, so it is aborted. */
 		if (watcher->follows)
 			ary_watcher_end(watchers, watcher, true);
 		else
@@ -434,7 +447,8 @@ static void read_next(struct ary_watchers *watchers, struct ary_watcher *watcher
 	case CHUNK_FAILED:
 		cut_off(watchers, watcher, &err);
 		break;
-	case CHUNK_RESET: /* abort; the client learns why when it reconnects */
+	/* the client forbids a Reset: abort, and it gets the error when it reconnects */
+	case CHUNK_RESET:
 		ary_watcher_destroy(watchers, watcher, true);
 		break;
 	case CHUNK_MARK:
@@ -461,7 +475,8 @@ void ary_watchers_catch_up(struct ary_watchers *watchers)
 	trim_text(watchers);
 }
 
-/* Consumes the fetched line at once, so that few feeds hold a line in memory. */
+/* Called when a cold read for WATCHER has ended with RESULT. Consumes the line that was read at
+ * once, so that few feeds hold a line in memory. */
 void ary_watcher_on_fetched(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			    const struct ary_error *result)
 {

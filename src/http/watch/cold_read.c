@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Cold reads: lends a feed to a reader thread when its next line is not in the page cache. So one
- * client that reads old changes does not delay the other watchers. */
+/* Cold reads: when the next line of a watcher's change feed is not in the page cache, a reader
+ * thread reads it. So a client that reads old changes does not delay the other watchers. */
 #include <stdlib.h>
 
 #include "base/alloc.h"
@@ -10,15 +10,16 @@
 struct ary_fetch {
 	struct ary_read_job job;
 	struct ary_watchers *watchers;
-	struct ary_watcher *watcher; /* NULL: `feed` is the live feed */
-	struct ary_feed *feed;	     /* borrowed; owned once the fetch is abandoned */
+	struct ary_watcher *watcher; /* the owner of `feed`; NULL: it is the shared live feed */
+	/* borrowed from its owner. Once `is_abandoned` is set, the fetch owns the feed */
+	struct ary_feed *feed;
 	atomic_bool is_abandoned;
 	struct ary_error result;
 	struct ary_fetch *next; /* in the list `watchers->fetched` */
 };
 
-/* Runs on a reader thread. Signals the wake-up under the lock, because the watchers thread may stop
- * as soon as it has its last fetch back. */
+/* Runs on a reader thread: does the cold read, and hands the fetch back to the watchers thread.
+ * Wakes that thread before unlocking, because it may stop as soon as it has its last fetch back. */
 static void run(void *context)
 {
 	struct ary_fetch *fetch = context;

@@ -24,15 +24,15 @@ enum {
 	POLL_MS_MAX = 20,
 	/* Pause before a retry, after a failure to read the log. */
 	RETRY_MS = 1000,
-	/* If reading fails for this long, all watchers are unsynced and read the log themselves.
-	 * The watchers that need the unreadable line are then disconnected, so their clients
-	 * notice. */
+	/* If reads of the shared live feed fail for this long, each watcher goes back to reading
+	 * the log by itself. The watchers that need the unreadable line are then disconnected, so
+	 * their clients notice. */
 	STUCK_MS_MAX = 3000,
-	/* Most text that one topic collects between two Marks. Beyond this, its members become
-	 * unsynced, and read the log themselves. */
+	/* The most bytes of changes that one topic (the watchers of the same keys) collects between
+	 * two Marks. Beyond this, its watchers leave the live feed, and read the log themselves. */
 	TEXT_BYTES_MAX = 256 * 1024,
-	/* Most text of all topics together. This needs its own limit, because a change is copied
-	 * once for each watched prefix of its key. */
+	/* Limit on the unsent change text of all topics together. The limit per topic is not
+	 * enough, because a change is copied once for each watched prefix of its key. */
 	TEXTS_BYTES_MAX = 4 * 1024 * 1024,
 };
 
@@ -74,9 +74,10 @@ void ary_live_unref(struct ary_watchers *watchers)
 	}
 }
 
-/* A prefix has moved as soon as another shard owns all of it. A single key counts as moved only
- * when the old copy is about to be deleted. The request that waits for the key is then proxied, and
- * before that point the other shard may not have taken the key over. */
+/* A watched prefix counts as moved as soon as another shard owns all of it. A single watched key
+ * counts as moved later, when this shard's old copy is about to be deleted. The reason is that a
+ * long poll for a moved key is proxied to the other shard, which may not have taken the key over
+ * before that point. */
 bool ary_topic_has_moved(const struct ary_watchers *watchers, const struct ary_topic *topic)
 {
 	struct ary_placements *placements = ary_placements_hold(watchers->store);
@@ -107,12 +108,13 @@ void ary_key_wait_end(struct ary_watchers *watchers, struct ary_key_wait *wait)
 
 void ary_key_wait_abandon(struct ary_watchers *watchers, struct ary_key_wait *wait)
 {
-	wait->call->long_poll.until_ms = 1; /* in the past; 0 would restart the wait */
+	/* a deadline in the past; not 0, which means "has not waited yet" */
+	wait->call->long_poll.until_ms = 1;
 	ary_key_wait_end(watchers, wait);
 }
 
-/* References the live feed before looking the key up, so that the feed reports every change that
- * the look-up misses. */
+/* Starts WAIT, a long poll for a key. Takes a reference to the shared change feed before looking
+ * the key up, so that the feed reports every change that the look-up misses. */
 void ary_key_wait_begin(struct ary_watchers *watchers, struct ary_key_wait *wait)
 {
 	const struct ary_long_poll *condition = &wait->call->long_poll;
@@ -134,7 +136,7 @@ void ary_key_wait_begin(struct ary_watchers *watchers, struct ary_key_wait *wait
 		ary_key_wait_end(watchers, wait);
 }
 
-/* ---- Collecting ---- */
+/* ---- Collecting changes for the watchers ---- */
 
 static void drop_text(struct ary_topic *topic)
 {
@@ -155,12 +157,13 @@ void ary_live_touch(struct ary_watchers *watchers, struct ary_topic *topic)
 		drop_text(topic);
 }
 
-/* While the live feed waits for the disk between two Marks, the text collected so far is of no use
- * to a new member, for two reasons:
- * - Nothing was collected for a topic without members.
- * - The new member may have skipped a change that a later one overwrites, and the next Mark may
+/* Called before a caught-up watcher joins TOPIC. The shared live feed may be waiting for the disk
+ * between two Marks. The change text that it has collected for TOPIC is then of no use to the new
+ * watcher, for two reasons:
+ * - Nothing was collected while the topic had no watchers.
+ * - The new watcher may have skipped a change that a later one overwrites, and the next Mark may
  *   come before that later change.
- * So this drops the text, and the members of TOPIC read those changes from the log. */
+ * So this function drops the text, and the watchers of TOPIC read those changes from the log. */
 void ary_live_admit(struct ary_watchers *watchers, struct ary_topic *topic)
 {
 	if (watchers->live_fetch == NULL)
@@ -174,9 +177,9 @@ struct found {
 	const struct ary_feed_item *item;
 };
 
-/* Appends the found change to TOPIC's text. If the value is large and the format is JSON lines,
- * drops the text instead, so that the members read the log: they need the value's parts, which the
- * live feed leaves out. */
+/* Appends the change in CONTEXT to the text that TOPIC's watchers will be sent. For a large value
+ * in the JSON lines format, drops that text instead, so that the watchers read the log themselves.
+ * They need the value's parts, which the live feed leaves out. */
 static void add_change(void *context, struct ary_topic *topic)
 {
 	const struct found *found = context;
@@ -206,7 +209,8 @@ static void add_change(void *context, struct ary_topic *topic)
 
 /* ---- Fan-out ---- */
 
-/* Sends FRAME to WATCHER, a synced watcher that has all changes up to seq FROM. */
+/* Sends the text FRAME to WATCHER, which follows the live feed and has all changes up to seq
+ * FROM. */
 static void deliver(struct ary_watchers *watchers, struct ary_watcher *watcher,
 		    struct ary_watch_frame *frame, uint64_t from)
 {
@@ -253,8 +257,8 @@ static bool finish_text(struct ary_watchers *watchers, struct ary_topic *topic,
 				   out);
 }
 
-/* Ends the replies to the members of TOPIC, whose keys have moved to another shard. The members
- * have all changes up to seq FROM. When they reconnect, the new owner answers. */
+/* Ends the replies to the watchers of TOPIC, because its keys have moved to another shard. These
+ * watchers have all changes up to seq FROM. When they reconnect, the new owner answers. */
 static void end_replies(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from)
 {
 	while (!TAILQ_EMPTY(&topic->members)) {
@@ -295,7 +299,8 @@ static void deliver_topic(struct ary_watchers *watchers, struct ary_topic *topic
 	ary_watch_frame_release(&frame);
 }
 
-/* The live feed has reached a Mark at seq TO: sends the texts collected since the previous Mark. */
+/* Sends each topic's watchers the changes that were collected since the previous Mark. Called when
+ * the shared change feed reaches a Mark, at seq TO. */
 static void publish(struct ary_watchers *watchers, uint64_t to)
 {
 	uint64_t from = watchers->live_seq;
@@ -325,8 +330,9 @@ static void unsync_topic(void *context, struct ary_topic *topic)
 	drop_text(topic);
 }
 
-/* Called for each TOPIC when the placement map has changed. Schedules a Mark, which tells the
- * clients whether another shard owns some of their keys. */
+/* Called for each TOPIC (a watched key or prefix) when the placement map has changed. Schedules a
+ * Mark line for the topic's clients. The Mark tells them whether another shard owns some of their
+ * keys. */
 static void touch_for_placement(void *context, struct ary_topic *topic)
 {
 	if (!topic->kind.is_key || ary_topic_has_moved(context, topic))
@@ -342,9 +348,10 @@ static void restart(struct ary_watchers *watchers)
 	publish(watchers, ary_visibility_seq(watchers->store));
 }
 
-/* Handles a read error of the live feed: drops the texts collected since the last Mark, and retries
- * from that Mark later. The topics of these texts stay in `changed`, so their members become
- * unsynced at the next Mark. Restarts the live feed if it has failed for too long. */
+/* Handles a read error of the live feed: drops the changes that the topics have collected since the
+ * last Mark, and retries from that Mark later. These topics stay in the list `changed`, so at the
+ * next Mark their watchers go back to reading the log themselves. Restarts the live feed if it has
+ * failed for too long. */
 static void retry_later(struct ary_watchers *watchers, const struct ary_error *err)
 {
 	ary_diag_failure(ARY_DIAG_WARN, "changes_delayed", err);
@@ -397,14 +404,15 @@ static bool handle_item(struct ary_watchers *watchers)
 	case ARY_FEED_RESET:
 		restart(watchers);
 		return false;
-	case ARY_FEED_END: /* the records since the last Mark changed no key */
+	case ARY_FEED_END: /* no key has changed since the last Mark */
 		publish(watchers, last_seq);
 		return false;
 	}
 	return false;
 }
 
-/* Handles the items up to the next Mark, or until a read misses the page cache. */
+/* Handles the items of the live feed (the log reader that all caught-up watchers share). Stops at
+ * the next Mark, or when a read misses the page cache. */
 static void handle_items(struct ary_watchers *watchers)
 {
 	watchers->poll_ms = 0;
@@ -464,8 +472,8 @@ void ary_live_drain(struct ary_watchers *watchers)
 {
 	if (watchers->live_refs == 0)
 		return;
-	/* While the live feed waits for the disk, the collected texts are incomplete. Then each
-	 * watcher reads the rest from the log by itself. */
+	/* If the live feed is waiting for a cold read, the changes that it has collected for the
+	 * watchers are incomplete. Each watcher must then read the rest from the log by itself. */
 	if (watchers->live_fetch != NULL) {
 		close_live(watchers);
 		ary_topics_each(&watchers->topics, unsync_topic, watchers);

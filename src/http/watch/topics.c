@@ -29,9 +29,10 @@ struct ary_bytes ary_topic_name(const struct ary_topic *topic)
 	return (struct ary_bytes){topic->name, topic->size};
 }
 
-/* ---- Lengths ---- */
+/* ---- The lengths of the topic names that are in use ---- */
 
-/* The index of SIZE in `lengths`, or the index at which to insert it. */
+/* `lengths` is the sorted array of the lengths that topic names have. Returns the index of the
+ * length SIZE in it, or the index at which to insert SIZE. */
 static size_t position_of(const struct ary_topics *topics, size_t size)
 {
 	size_t position = 0;
@@ -87,14 +88,15 @@ static void uncount_length(struct ary_topics *topics, size_t size)
 	memmove(length, length + 1, (topics->length_count - position) * sizeof(*length));
 }
 
-/* ---- The table ---- */
+/* ---- The hash table of topics ---- */
 
 static struct ary_topic **slot_of(const struct ary_topics *topics, uint64_t hash)
 {
 	return &topics->table[hash & (topics->capacity - 1)];
 }
 
-/* Doubles the table if it is full. False: there is no table, and no memory for one. */
+/* Doubles the hash table if it is full. Returns false only if the first table cannot be allocated.
+ * If a later allocation fails, the old table stays in use. */
 static bool grow(struct ary_topics *topics)
 {
 	struct ary_topic **old = topics->table;

@@ -28,10 +28,11 @@ TAILQ_HEAD(ary_watcher_list, ary_watcher);
 LIST_HEAD(ary_key_wait_list, ary_key_wait);
 
 struct ary_topic_kind {
-	bool is_key;	 /* the name is a whole key, for requests that wait for its change */
-	bool are_events; /* Server-Sent Events, or else JSON lines; see api/changes/feed_format.h */
+	bool is_key; /* the topic is one key, for long polls, and not a prefix */
+	/* true: Server-Sent Events; false: JSON lines (api/changes/feed_format.h) */
+	bool are_events;
 	bool is_chunked;
-	struct ary_grant *grant; /* the members' permissions (api/auth/tokens.h); or NULL */
+	struct ary_grant *grant; /* the permissions of the topic's clients; or NULL */
 };
 
 struct ary_topic {
@@ -39,20 +40,22 @@ struct ary_topic {
 	uint64_t hash;		/* private */
 	size_t refs;		/* private: reference count */
 	struct ary_topic_kind kind;
-	struct ary_watcher_list members; /* the synced watchers */
-	struct ary_key_wait_list waits;	 /* if `is_key`: the requests that wait for the key */
-	/* State of the changes that the live feed has collected for this topic since its last
-	 * Mark. */
+	struct ary_watcher_list members; /* the topic's watchers that have caught up */
+	/* for a topic that is a single key: the long polls that wait for it */
+	struct ary_key_wait_list waits;
+	/* The fields below, up to `text`, describe the changes for this topic that were read from
+	 * the log since the last Mark. */
 	struct ary_topic *next_changed;
 	bool has_changed; /* the topic is in `changed` of struct ary_watchers */
-	bool has_line;	  /* a change has matched the topic */
-	bool is_too_long; /* the text was dropped; the members must read the log */
+	bool has_line;	  /* a key of this topic has changed since the last Mark */
+	/* `text` was dropped, so the topic's watchers must read these changes from the log */
+	bool is_too_long;
 	struct ary_buf text;
 	size_t size; /* of the name */
 	uint8_t name[];
 };
 
-/* A name length that is in use, and how many topics have it. */
+/* A length of topic names (keys or prefixes), and how many topics have a name of that length. */
 struct ary_topic_length {
 	size_t size;
 	size_t topics;
@@ -63,13 +66,13 @@ struct ary_topics {
 	struct ary_topic **table;
 	size_t capacity; /* a power of two, or 0 */
 	size_t count;
-	struct ary_topic_length *lengths; /* name lengths in use, ascending */
+	struct ary_topic_length *lengths; /* the distinct lengths of the topics' names, ascending */
 	size_t length_count;
 	size_t length_capacity;
 };
 
-/* Initializes TOPICS with a random hash secret, because clients choose the names (hash flooding).
- * IO if there are no random bytes. */
+/* Initializes TOPICS with a random hash secret. That prevents hash flooding by clients, who choose
+ * the topic names. Fails with IO if the system gives no random bytes. */
 ARY_MUST_CHECK enum ary_status ary_topics_init(struct ary_topics *topics, struct ary_error *err);
 
 /* Frees the table. No topic may be in use. */
@@ -84,8 +87,8 @@ ARY_MUST_CHECK struct ary_topic *ary_topics_acquire(struct ary_topics *topics,
 /* Takes another reference to TOPIC. */
 void ary_topic_ref(struct ary_topic *topic);
 
-/* Drops a reference. Dropping the last one frees TOPIC, which must then have no members and no
- * waits, and must not be in the list of changed topics. */
+/* Drops a reference to TOPIC. Dropping the last one frees TOPIC. By then it must have no watchers
+ * (`members`) and no waiting requests (`waits`), and must not be in the list of changed topics. */
 void ary_topics_unref(struct ary_topics *topics, struct ary_topic *topic);
 
 struct ary_bytes ary_topic_name(const struct ary_topic *topic);

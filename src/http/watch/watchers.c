@@ -15,13 +15,14 @@
 
 enum {
 	EVENTS_MAX = 64,
-	/* Most chunks read for unsynced watchers in one iteration of the loop. */
+	/* The most chunks of the log that one iteration of the loop reads for watchers that are
+	 * catching up. */
 	READS_MAX = 8,
 	/* Most watcher timers fired in one iteration of the loop. */
 	TIMERS_MAX = 256,
 };
 
-/* ---- Other threads ---- */
+/* ---- Functions for threads other than the watchers thread ---- */
 
 struct ary_subscription *ary_subscription_create(const struct ary_changes *changes)
 {
@@ -159,8 +160,9 @@ static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
 	watcher->follows = changes->follows;
 	watcher->until_ms = changes->wait_ms > 0 ? watchers->now_ms + changes->wait_ms : 0;
 	watcher->owes_mark = true;
-	/* The client may have disconnected between two Marks, where changes can be skipped. If the
-	 * live feed is behind, a client at the feed's seq may thus still lack changes. */
+	/* Between two Marks, a feed may skip changes that later ones overwrite, and the client may
+	 * have disconnected there. So while the shared live feed lags behind the store, a client
+	 * that resumes at that feed's seq may still lack changes. */
 	watcher->is_inexact = watchers->live_fetch != NULL || watchers->stuck_ms != 0;
 	watcher->forbids_reset = changes->store_id > 0;
 	watcher->may_reset = changes->wants_all;
@@ -180,7 +182,8 @@ static void refuse(struct ary_watchers *watchers, struct ary_subscription *subsc
 	ary_watchers_free_slot(watchers);
 }
 
-/* Appends the `retry` field to the head of the reply, if the stream has Server-Sent Events. */
+/* For a stream of Server-Sent Events, appends their `retry` field (the reconnect delay) after the
+ * head of the reply. Returns false if out of memory. */
 static bool write_beginning(struct ary_subscription *subscription)
 {
 	if (!subscription->changes.is_sse)
@@ -246,9 +249,10 @@ static struct inbox take_inbox(struct ary_watchers *watchers)
 	return inbox;
 }
 
-/* Starts the subscriptions and key waits in INBOX. The caller has just polled the live feed. So a
- * client that begins at "now" (the store's last seq) is not ahead of the live feed, unless the feed
- * waits for the disk. */
+/* Starts the subscriptions and the long polls of single keys in INBOX. The caller has just polled
+ * the live feed, the one reader of the log that all caught-up watchers share. So a client that
+ * begins at "now" (the store's last seq) is not ahead of that feed, unless the feed waits for the
+ * disk. */
 static void receive(struct ary_watchers *watchers, const struct inbox *inbox)
 {
 	struct ary_subscription *subscription = inbox->subscriptions;
@@ -279,9 +283,9 @@ static void unsync_revoked(void *context, struct ary_topic *topic)
 		ary_live_unsync(watchers, topic, watchers->live_seq);
 }
 
-/* Disconnects the watchers whose grants were revoked. Watchers in the list `others` are
- * disconnected now; synced and unsynced watchers at their next read. A later subscription with such
- * a grant is refused. */
+/* Disconnects the watchers whose grants were revoked. SYNCED and UNSYNCED watchers are disconnected
+ * when they next read the log, and all others now. A later subscription with a revoked grant is
+ * refused. */
 static void check_grants(struct ary_watchers *watchers)
 {
 	struct ary_watcher *next;
@@ -333,7 +337,7 @@ static void handle_shutdown(struct ary_watchers *watchers, const struct inbox *i
 	}
 }
 
-/* ---- The thread ---- */
+/* ---- The watchers thread's event loop ---- */
 
 static void handle_event(struct ary_watchers *watchers, const struct ary_poller_event *event)
 {
@@ -344,8 +348,8 @@ static void handle_event(struct ary_watchers *watchers, const struct ary_poller_
 			ary_key_wait_abandon(watchers, event->context);
 		return;
 	}
-	/* A half-close counts as a disconnect if the watcher waits for changes. Other clients may
-	 * half-close after their request, and still read the reply. */
+	/* If the watcher waits for changes, a half-close counts as a disconnect. A client that only
+	 * catches up may half-close after its request, and still reads the reply. */
 	if (event->is_gone || (event->is_half_closed && (watcher->state == ARY_WATCHER_CLOSING ||
 							 ary_watcher_is_live(watcher)))) {
 		ary_watcher_destroy(watchers, watcher, false);

@@ -30,7 +30,9 @@ struct ary_watchers;
 struct ary_topic;
 
 struct ary_watchers_options {
-	struct ary_budget *slots; /* borrowed until stop; a watcher returns a slot when it ends */
+	/* limits the number of watchers, each of which returns 1 when it ends; borrowed until
+	 * stop */
+	struct ary_budget *slots;
 	struct ary_budget *flight_bytes; /* borrowed until stop; charged for buffered chunks */
 	uint64_t reply_timeout_ms;
 };
@@ -42,12 +44,13 @@ ARY_MUST_CHECK enum ary_status ary_watchers_start(const struct ary_watchers_opti
 /* A request for changes, with its hijacked connection, on its way to the watchers thread. */
 struct ary_subscription {
 	struct ary_subscription *next; /* private */
-	int fd;			       /* taken: the socket; nothing of the reply was sent */
-	bool is_chunked;	       /* otherwise closing the connection ends the reply */
+	int fd; /* the client's socket (taken); no byte of the reply was sent yet */
+	/* the reply uses chunked encoding; if false, closing the connection ends it */
+	bool is_chunked;
 	/* The requested changes. `changes.store` is borrowed until stop. The subscription holds a
 	 * reference to `changes.grant`. */
 	struct ary_changes changes;
-	struct ary_buf head; /* taken: the head of the reply */
+	struct ary_buf head; /* the reply's status line and headers; the watcher takes ownership */
 	/* Called when the watcher has ended, after `fd` was closed. May be NULL. */
 	void (*on_end)(void *context);
 	void *end_context;
@@ -57,7 +60,8 @@ struct ary_subscription {
 /* Makes a subscription to CHANGES, without a socket. Returns owned. NULL: no memory. */
 ARY_MUST_CHECK struct ary_subscription *ary_subscription_create(const struct ary_changes *changes);
 
-/* Takes SUBSCRIPTION (NULL is fine), which was not subscribed. Does not close its socket. */
+/* Frees SUBSCRIPTION (NULL is fine), which must not have been passed to ary_watchers_subscribe.
+ * Does not close its socket. */
 void ary_subscription_destroy(struct ary_subscription *subscription);
 
 /* Takes SUBSCRIPTION. The watchers thread then sends the requested changes on its socket. */
@@ -66,10 +70,11 @@ void ary_watchers_subscribe(struct ary_watchers *watchers, struct ary_subscripti
 /* A long poll: a request that waits until a key changes. Its memory belongs to the caller; all
  * fields are private. */
 struct ary_key_wait {
-	bool is_key_wait; /* always true; type tag, see struct ary_watcher */
+	bool is_key_wait; /* always true; tells this struct from a struct ary_watcher */
 	bool has_events;  /* `fd` is polled for a disconnect */
 	int fd;
-	LIST_ENTRY(ary_key_wait) link; /* in watchers->waits, later in topic->waits */
+	/* in watchers->waits until the watchers thread takes it, then in topic->waits */
+	LIST_ENTRY(ary_key_wait) link;
 	struct ary_timer timer;
 	struct ary_topic *topic;
 	struct ary_call *call;
@@ -86,11 +91,12 @@ void ary_watchers_check_grants(struct ary_watchers *watchers);
 
 /* Ends all streams gracefully: each watcher gets all changes up to the last write, and then the end
  * of the reply. Waits for at most TIMEOUT_MS, and disconnects the remaining watchers. Later
- * subscriptions are treated the same way. Requests that wait for a key are woken, now and later.
- * False: some watchers were disconnected. */
+ * subscriptions are treated the same way. Long polls for a key are woken, now and later. Returns
+ * false if any watcher had to be disconnected. */
 bool ary_watchers_drain(struct ary_watchers *watchers, uint64_t timeout_ms);
 
-/* Takes WATCHERS (NULL is fine), which must have been drained. No other call may follow. */
+/* Stops the watchers thread and frees WATCHERS (NULL is fine). Call ary_watchers_drain first. No
+ * other call may follow. */
 void ary_watchers_stop(struct ary_watchers *watchers);
 
 #endif

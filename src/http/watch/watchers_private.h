@@ -26,9 +26,10 @@
 #include "store/feed/feed.h"
 
 enum ary_watcher_state {
-	ARY_WATCHER_UNSYNCED, /* reads the log at its own pace; in the list `unsynced` */
+	ARY_WATCHER_UNSYNCED, /* catches up by reading the log itself; in the list `unsynced` */
 	ARY_WATCHER_SYNCED,   /* up to date; in `members` of its topic */
-	ARY_WATCHER_BLOCKED,  /* this and the following states are in the list `others` */
+	/* its socket is full. Watchers in this state or a later one are in the list `others` */
+	ARY_WATCHER_BLOCKED,
 	ARY_WATCHER_PAUSED,
 	ARY_WATCHER_FETCHING,
 	ARY_WATCHER_CLOSING,
@@ -48,18 +49,22 @@ struct ary_watcher {
 	/* Always false. Type tag: the context of a poller event is a watcher or an ary_key_wait,
 	 * and both begin with this field. */
 	bool is_key_wait;
-	TAILQ_ENTRY(ary_watcher) link; /* in `unsynced`, `others` or the topic's `members` */
-	/* Its meaning depends on `state`: the next heartbeat, the send or close timeout, or the end
-	 * of a pause or long poll. */
+	/* In one list, by `state`: `unsynced` or `others` of ary_watchers, or `topic->members`. */
+	TAILQ_ENTRY(ary_watcher) link;
+	/* Depending on `state`, the timer is for the next heartbeat, the send or close timeout, or
+	 * the end of a pause or long poll. */
 	struct ary_timer timer;
 	struct ary_topic *topic;
-	struct ary_feed *feed; /* NULL: the client has all changes up to `seq` */
-	/* The cold read in which a reader thread uses `feed`; or NULL. The watchers thread must not
-	 * touch `feed` meanwhile. */
+	struct ary_feed *feed; /* for catching up; NULL: the client is up to date at `seq` */
+	/* The cold read that is using `feed` on a reader thread, or NULL. The watchers thread must
+	 * not touch `feed` meanwhile. */
 	struct ary_fetch *fetch;
-	uint64_t seq;		       /* last seq sent; while synced, `live_seq` counts */
-	struct ary_watch_chunk *chunk; /* NULL: the socket has taken everything */
-	struct ary_bytes rest;	       /* unsent bytes of `chunk` */
+	/* the last seq sent to the client; while the watcher is synced, the shared `live_seq`
+	 * applies instead */
+	uint64_t seq;
+	/* buffered text that the socket has not accepted yet; NULL: all is sent */
+	struct ary_watch_chunk *chunk;
+	struct ary_bytes rest; /* unsent bytes of `chunk` */
 	uint64_t sent_ms;
 	uint64_t until_ms; /* deadline of a long poll; 0: not a long poll */
 	void (*on_end)(void *context);
@@ -68,16 +73,19 @@ struct ary_watcher {
 	enum ary_watcher_state state;
 	bool follows;
 	bool owes_mark; /* the client has had no Mark since its last change */
-	/* The client is at `seq`, but lacks the exact state there, so it must get no Mark yet. Some
-	 * changes up to `seq` were skipped, because later changes overwrite them, and those are not
-	 * sent yet. */
+	/* The client must get no Mark yet, because it lacks the exact state at `seq`. Some changes
+	 * up to `seq` were skipped since later changes overwrite them, and the later changes are
+	 * not sent yet. */
 	bool is_inexact;
 	bool has_sent_change; /* the client was sent a change */
-	bool forbids_reset;   /* the client named a store ID: abort rather than Reset */
-	bool may_reset;	      /* overrides `forbids_reset` until a full sync's first Mark */
-	bool is_warm;	      /* `feed` keeps its read buffers between chunks */
-	bool is_last;	      /* the last chunk contains the end of the reply */
-	bool is_half_closed;  /* the client sends no more */
+	/* The client named a store ID. If its feed needs a Reset, the reply is aborted instead. */
+	bool forbids_reset;
+	/* The client has asked for all keys, so it may get a Reset despite `forbids_reset`. Cleared
+	 * at its first Mark. */
+	bool may_reset;
+	bool is_warm;	     /* `feed` keeps its read buffers between chunks */
+	bool is_last;	     /* the chunk made last contains the end of the reply */
+	bool is_half_closed; /* the client has shut down its sending side */
 };
 
 struct ary_watchers {
@@ -94,7 +102,7 @@ struct ary_watchers {
 	bool wants_abort; /* disconnect all watchers without waiting */
 	bool wants_stop;
 	bool wants_grant_check; /* some grants were revoked */
-	size_t count;		/* of watchers, including subscriptions */
+	size_t count; /* the number of watchers, plus the subscriptions that are not watchers yet */
 
 	/* The fields from here on are used only by the watchers thread, except `is_notified`. */
 	uint64_t now_ms;
@@ -109,24 +117,30 @@ struct ary_watchers {
 	bool is_draining;
 	bool is_aborting;
 
-	/* The live feed, shared by all synced watchers; see synced.c. */
-	struct ary_store *store;      /* NULL until the first subscription or key wait */
-	struct ary_feed *live;	      /* NULL: not open */
-	struct ary_fetch *live_fetch; /* cold read that borrows `live` between two Marks; or NULL */
-	size_t live_refs;	      /* number of watchers and key waits that use `live` */
-	uint64_t live_seq;	      /* synced watchers have all changes up to this seq */
-	uint64_t poll_ms;	      /* when to poll for changes, unless `is_awaiting` */
-	uint64_t stuck_ms;	      /* when reads of `live` began to fail; 0: they work */
-	uint64_t found;		      /* changes found by the last poll */
-	uint64_t text_bytes;	      /* text collected for all topics since the last Mark */
-	bool is_awaiting;	      /* the store will notify us of the next change */
-	atomic_bool is_notified;      /* set by the commit thread: there are new changes */
-	/* The list of topics whose members get their text and a Mark when the live feed reaches its
-	 * next Mark. While a topic is in this list, its members must get no other Mark. */
+	/* The live feed: one feed of new changes, shared by all watchers that have caught up
+	 * ("synced"); see synced.c. */
+	struct ary_store *store; /* NULL until the first watcher or long poll arrives */
+	struct ary_feed *live;	 /* the live feed itself; NULL: it is not open */
+	/* The cold read in which a reader thread uses `live`, between two Marks; or NULL. */
+	struct ary_fetch *live_fetch;
+	size_t live_refs;  /* number of watchers and key waits that use `live` */
+	uint64_t live_seq; /* synced watchers have all changes up to this seq */
+	/* when to poll the live feed for changes next; not used while `is_awaiting` */
+	uint64_t poll_ms;
+	uint64_t stuck_ms; /* when reads of the change feed `live` began to fail; 0: they succeed */
+	uint64_t found;	   /* how many changes the last poll of the live feed found */
+	/* size of the change lines collected for all watchers' topics since the last Mark */
+	uint64_t text_bytes;
+	bool is_awaiting;	 /* the store will notify us of the next change */
+	atomic_bool is_notified; /* set by the commit thread: there are new changes */
+	/* The list of the topics (watched prefixes or keys) that have something to deliver. When
+	 * the live feed reaches its next Mark, the watchers of these topics get the collected
+	 * changes and that Mark. Until then, they must get no other Mark. */
 	struct ary_topic *changed;
 };
 
-/* Counts one watcher less, and frees its slot. */
+/* Call this when a watcher has ended. Decrements the number of watchers, and returns one slot to
+ * the budget that limits their number. */
 void ary_watchers_free_slot(struct ary_watchers *watchers);
 
 /* ---- send.c ---- */
@@ -134,20 +148,23 @@ void ary_watchers_free_slot(struct ary_watchers *watchers);
 /* A frame: the text of one send to one or many watchers, as Server-Sent Events or JSON lines. It is
  * one HTTP chunk if their replies are chunked. */
 struct ary_watch_frame {
-	struct ary_buf *text;	/* moved into `chunk` if a socket does not take all of it */
+	/* The buffer with the text. If a socket does not take all of it, its memory is moved into
+	 * `chunk`, to be sent later. */
+	struct ary_buf *text;
 	struct ary_bytes bytes; /* the part of `text` to send */
 	struct ary_watch_chunk *chunk;
-	bool is_optional; /* may be dropped if a socket is already full */
+	bool is_optional; /* the frame may be left out for a watcher whose socket is already full */
 };
 
 enum ary_sent {
 	ARY_SENT_ALL,
-	ARY_SENT_LATER, /* the watcher is BLOCKED, and the rest is buffered */
-	ARY_SENT_NONE,	/* the watcher is BLOCKED, and the optional frame is dropped */
+	ARY_SENT_LATER, /* the socket is full; the rest of the frame is buffered */
+	ARY_SENT_NONE,	/* the socket is full (BLOCKED), so an optional frame was dropped */
 	ARY_SENT_GONE,	/* the connection was broken: the watcher is destroyed */
 };
 
-/* Begins a frame: empties OUT, and reserves room for an HTTP chunk header. False: out of memory. */
+/* Prepares OUT for the text of one send to watchers (a frame): empties OUT, and reserves room for
+ * an HTTP chunk header. Returns false if out of memory. */
 ARY_MUST_CHECK bool ary_watch_frame_begin(struct ary_buf *out);
 
 /* Ends the frame that was begun in TEXT, and describes it in OUT. Adds the HTTP chunk framing if
@@ -168,8 +185,8 @@ ARY_MUST_CHECK bool ary_watcher_send_rest(struct ary_watchers *watchers,
  * close first. Otherwise the client could lose bytes that it has not read yet. */
 void ary_watcher_finish(struct ary_watchers *watchers, struct ary_watcher *watcher);
 
-/* Appends WATCHER, which is in no list, to the list for its state: `unsynced`, `others`, or its
- * topic's `members`. */
+/* Appends WATCHER, which must be in no list, to the list for its state: `unsynced` or `others` of
+ * WATCHERS, or the `members` of its topic. */
 void ary_watcher_add(struct ary_watchers *watchers, struct ary_watcher *watcher);
 
 /* Sets the state of WATCHER to STATE, and moves WATCHER to the end of the list for that state. */
@@ -184,8 +201,8 @@ void ary_watcher_destroy(struct ary_watchers *watchers, struct ary_watcher *watc
 /* ---- cold_read.c ---- */
 
 /* Starts a cold read (a fetch): lends WATCHER's feed, which has returned WOULD_BLOCK, to a reader
- * thread. If WATCHER is NULL, lends the live feed. Returns borrowed until the fetch ends. NULL: no
- * memory. */
+ * thread. If WATCHER is NULL, lends the shared live feed. Returns the fetch, which is valid until
+ * it ends, or NULL if memory runs out. */
 struct ary_fetch *ary_fetch_start(struct ary_watchers *watchers, struct ary_watcher *watcher,
 				  struct ary_error *err);
 
@@ -193,7 +210,8 @@ struct ary_fetch *ary_fetch_start(struct ary_watchers *watchers, struct ary_watc
  * is one, it is abandoned, and FEED is closed when that read ends. */
 void ary_fetch_close_feed(struct ary_fetch *fetch, struct ary_feed *feed);
 
-/* Completes the list of finished fetches that begins at FIRST, and gives their feeds back. */
+/* Handles the results of finished cold reads; FIRST is the head of their list. Each feed goes back
+ * to its owner, or is closed if its read was abandoned. */
 void ary_fetch_end_all(struct ary_watchers *watchers, struct ary_fetch *first);
 
 /* ---- catch_up.c ---- */
@@ -202,20 +220,21 @@ void ary_fetch_end_all(struct ary_watchers *watchers, struct ary_fetch *first);
 void ary_watcher_on_fetched(struct ary_watchers *watchers, struct ary_watcher *watcher,
 			    const struct ary_error *result);
 
-/* Resumes WATCHER, which has no unsent text: as synced if it has caught up, otherwise as
- * unsynced. */
+/* Resumes WATCHER, whose output is all sent. It becomes SYNCED if it has caught up with the latest
+ * changes, and otherwise UNSYNCED. */
 void ary_watcher_resume(struct ary_watchers *watchers, struct ary_watcher *watcher);
 
-/* Sends the next chunk of the log to the first unsynced watcher. */
+/* Takes the first watcher that is still catching up (in the list `unsynced`), and sends it the next
+ * chunk of the log. */
 void ary_watchers_catch_up(struct ary_watchers *watchers);
 
-/* Builds the Mark at SEQ for the clients of TOPIC. */
+/* Returns the Mark line that tells the watchers of TOPIC that they have all changes up to SEQ. */
 struct ary_feed_mark ary_watchers_mark(const struct ary_watchers *watchers,
 				       const struct ary_topic *topic, uint64_t seq);
 
-/* Ends the reply to WATCHER with a Mark at its `seq`, where the client must have the exact state.
- * OMITS_MARK: ends the reply without that Mark, because it was just sent, or the keys have
- * moved. */
+/* Ends the reply to WATCHER with a Mark at `watcher->seq`. The client must already have exactly the
+ * store's state at that seq. With OMITS_MARK, no Mark is sent. Use that if the Mark was just sent,
+ * or if the keys have moved to another shard. */
 void ary_watcher_end(struct ary_watchers *watchers, struct ary_watcher *watcher, bool omits_mark);
 
 /* Handles the timer of WATCHER, by state: sends a heartbeat, ends a long poll or a pause, or closes
@@ -240,42 +259,50 @@ static inline bool ary_topic_shows_author(const struct ary_topic *topic, struct 
 
 /* ---- synced.c ---- */
 
-/* Whether the keys of TOPIC have moved to another shard. This shard then deletes its old copy, and
- * watchers must not see those deletions as changes. Call this after reading the log, not before:
- * the keys move before the old copy is deleted. */
+/* Whether the keys of TOPIC have migrated to another shard. This shard then deletes its old copy,
+ * and watchers must not see those deletions as changes. Call this after reading the log, not
+ * before. The owner changes before the first deletion, so the result is then true if any such
+ * deletion was read. */
 bool ary_topic_has_moved(const struct ary_watchers *watchers, const struct ary_topic *topic);
 
-/* Makes all members of TOPIC unsynced: each reads the log after seq FROM by itself. */
+/* Takes all watchers of TOPIC off the shared live feed. Each then catches up by reading the log
+ * after seq FROM by itself. */
 void ary_live_unsync(struct ary_watchers *watchers, struct ary_topic *topic, uint64_t from);
 
-/* Adds TOPIC to the list `changed`, so that its members get a Mark when the live feed reaches its
- * next Mark. */
+/* Adds TOPIC to the list `watchers->changed`, so that the topic's watchers get a Mark when the live
+ * feed reaches its next Mark. */
 void ary_live_touch(struct ary_watchers *watchers, struct ary_topic *topic);
 
-/* Call before a watcher becomes a synced member of TOPIC. If the live feed is between two Marks,
- * this makes the members read those changes from the log. */
+/* Call before a watcher of TOPIC joins the shared live feed. If that feed is in the middle of a
+ * cold read, it may already have passed changes that the new watcher needs. All watchers of TOPIC
+ * then read the changes since the last Mark from the log. */
 void ary_live_admit(struct ary_watchers *watchers, struct ary_topic *topic);
 
-/* Called when the cold read of the live feed has ended with RESULT. */
+/* Called when a reader thread has finished a cold read for the change feed that the up-to-date
+ * watchers share. RESULT is the outcome. */
 void ary_live_on_fetched(struct ary_watchers *watchers, const struct ary_error *result);
 
-/* Whether WATCHER is to follow the live feed once it has caught up. */
+/* Whether WATCHER will wait for new changes, on the shared live feed, once it has caught up. */
 bool ary_watcher_is_live(const struct ary_watcher *watcher);
 
-/* Takes or drops a reference to the live feed, which runs only while it has references. */
+/* Take and drop a reference to the live feed: the one change feed that all up-to-date watchers
+ * share. It runs only while it has references. */
 void ary_live_ref(struct ary_watchers *watchers);
 void ary_live_unref(struct ary_watchers *watchers);
 
-/* Reads and delivers new changes if the poll interval has passed, or if IS_URGENT. */
+/* Reads new changes from the log and delivers them to the caught-up watchers, if the poll interval
+ * has passed or IS_URGENT is true. */
 void ary_live_poll(struct ary_watchers *watchers, bool is_urgent);
 
-/* Milliseconds until ary_live_poll has something to do; -1: another thread will wake this one. */
+/* Returns the milliseconds until ary_live_poll has something to do, or -1 if no timeout is needed
+ * because another thread will wake the watchers thread. */
 int64_t ary_live_wait_ms(const struct ary_watchers *watchers);
 
 /* Ends the replies to all synced watchers, and wakes all requests that wait for a key. */
 void ary_live_drain(struct ary_watchers *watchers);
 
-/* Adds WAIT to the requests that wait for a key, or wakes it at once. */
+/* Registers WAIT, a long poll for a key. Wakes its request at once if the key has changed or
+ * migrated already, or if WAIT cannot be registered. */
 void ary_key_wait_begin(struct ary_watchers *watchers, struct ary_key_wait *wait);
 
 /* Wakes the request of WAIT as timed out, so that it does not wait again. Used if the client has

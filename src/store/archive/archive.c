@@ -29,8 +29,9 @@ static void list_files(struct ary_store *store, uint64_t after, struct ary_archi
 	ary_mutex_unlock(&store->archive->lock);
 }
 
-/* Reports an early drop only if the history horizon rises. So a file that the retention policy
- * removed causes no warning: the horizon was raised before that removal. */
+/* Warns of history that was dropped too early only if this call raises the history horizon. A file
+ * that has simply aged out causes no warning, because the horizon was raised before it was
+ * removed. */
 void ary_archive_mark_missing(struct ary_store *store, struct ary_archive *archive, size_t index,
 			      enum ary_early_drop_reason reason)
 {
@@ -83,7 +84,8 @@ static enum ary_status find_missing(struct ary_store *store, struct ary_archive 
 	enum ary_status status = ary_dir_list(store->archive->dir, mark_present, &listing, err);
 	if (status == ARY_NOT_FOUND)
 		status = ARY_OK;
-	/* Newest file first, so that one warning covers all missing files. */
+	/* Go from the newest file to the oldest. A missing file raises the history horizon above
+	 * all older files, so only one warning is logged. */
 	for (size_t i = archive->count; status == ARY_OK && i > 0; i--) {
 		if (!listing.is_present[i - 1])
 			ary_archive_mark_missing(store, archive, i - 1,
@@ -93,7 +95,8 @@ static enum ary_status find_missing(struct ary_store *store, struct ary_archive 
 	return status;
 }
 
-/* Removes from the listing ARCHIVE the files whose seq is at or below the history horizon. */
+/* Removes from ARCHIVE, a list of archive files in memory, those whose seq is at or below the
+ * history horizon. The files stay on disk. */
 static void drop_old(struct ary_archive *archive)
 {
 	size_t count = 0;
@@ -114,7 +117,8 @@ enum ary_status ary_archive_open(struct ary_store *store, uint64_t after, struct
 		ary_archive_close(&archive);
 		return status;
 	}
-	/* Read the horizon last, so that files removed meanwhile count as missing. */
+	/* Read the history horizon after listing the files, so that it reflects any file that was
+	 * removed meanwhile. */
 	ary_archive_table_lock(store);
 	archive.since = store->archive->since;
 	archive.since_ms = store->archive->since_ms;

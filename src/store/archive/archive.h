@@ -25,10 +25,11 @@
 /* A complete archive file. It has Set, Part, Rm and Expire lines with rising seqs from offset 0 to
  * `end`, followed by its Seal. */
 struct ary_archive_file {
-	/* The file's key index, if any, has the same name with another extension than `log`. Both
-	 * files are removed together. */
+	/* The file's name. If the file has a key index, that has the same name with a different
+	 * extension, and is removed together with the file. */
 	char name[ARY_FILENAME_BYTES];
-	uint64_t seq;	  /* a read at this seq or later needs no line of this file */
+	/* a point-in-time read at this seq or later needs no line of this archive file */
+	uint64_t seq;
 	uint64_t time_ms; /* time of the record with `seq` */
 	uint64_t end;
 	uint64_t bytes;
@@ -36,12 +37,12 @@ struct ary_archive_file {
 	bool has_all_lines; /* verified: no line is missing; see check.h */
 };
 
-/* A listing of the archive files, and the history horizon `since`. */
+/* A listing of the archive files. `since` is the history horizon. */
 struct ary_archive {
 	struct ary_archive_file *files; /* oldest first; their seq ranges overlap; owned */
 	size_t count;
 	uint64_t since;	   /* all changes after this seq are known; 0: nothing is lost */
-	uint64_t since_ms; /* the time of record `since`, or a later one; 0 if `since` is 0 */
+	uint64_t since_ms; /* the time of record `since`, or a later time; 0 if `since` is 0 */
 };
 
 /* Lists the archive files that a read at revision AFTER may need: those whose `seq` is above AFTER.

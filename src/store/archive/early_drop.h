@@ -18,11 +18,13 @@ enum ary_early_drop_reason {
 	ARY_EARLY_DROP_DAMAGED,
 };
 
-/* Logs a warning that the history up to SEQ was dropped early, and counts the drop. */
+/* Logs a warning that the history up to SEQ was dropped before its retention time was over, and
+ * counts the drop. */
 void ary_archive_report_early_drop(struct ary_store *store, uint64_t seq,
 				   enum ary_early_drop_reason reason);
 
-/* Raises the history horizon to LAST, and reports an early drop. Uses only the seq and the time of
+/* Call this when the history up to the seq of LAST is dropped before its retention time is over.
+ * Raises the history horizon to that seq, and reports the drop. Uses only the seq and the time of
  * LAST. Reports nothing if the horizon is already that high. */
 void ary_archive_early_drop(struct ary_store *store, struct ary_archive_ref last,
 			    enum ary_early_drop_reason reason);

@@ -8,7 +8,7 @@
 #include "log/filename.h"
 #include "store/archive/table_private.h"
 
-/* The archive may take at most the free disk space divided by this. */
+/* The archive may take at most 1/FREE_DIVISOR of the free disk space. */
 enum { FREE_DIVISOR = 2 };
 
 /* The default size limit of the archive is the peak size of the segments plus a margin. The margin
@@ -19,8 +19,10 @@ enum { MARGIN_DIVISOR = 10 };
 
 struct sweep {
 	struct ary_dir *dir;
-	struct ary_store *store; /* files in this store's archive table stay; NULL: none stay */
-	enum ary_status status;	 /* the last failure, or OK */
+	/* the files that this store's archive table lists are kept; if NULL, all archive files are
+	 * removed */
+	struct ary_store *store;
+	enum ary_status status; /* the last failure, or OK */
 	struct ary_error *err;
 };
 
@@ -100,9 +102,9 @@ struct room {
 };
 
 /* Returns the size limit of the archive if `history_bytes_max` is not set: the peak size of the
- * segments, plus a margin. The current size would be wrong, because all values may just have been
- * deleted by accident. The margin is for the writes that follow until the accident is noticed.
- * TOTAL_BYTES is the size of the file system. */
+ * segments, plus a margin. Their current size could be too small, because all values may just have
+ * been deleted by accident, and an undo needs them. The margin is for the writes that follow until
+ * the accident is noticed. TOTAL_BYTES is the size of the file system. */
 static uint64_t default_bytes_max(struct ary_store *store, uint64_t total_bytes)
 {
 	const struct ary_archive_table *table = store->archive;
@@ -135,7 +137,8 @@ static struct room find_room(struct ary_store *store)
 	return room;
 }
 
-/* Whether the archive may have the size BYTES, and PENDING_BYTES more fit on the disk. */
+/* Whether an archive of BYTES is within the limits in ROOM, and the disk also has room for
+ * PENDING_BYTES that are about to be written. */
 static bool has_room(const struct room *room, uint64_t bytes, uint64_t pending_bytes)
 {
 	uint64_t usable = room->free_bytes - ary_min_u64(room->free_bytes, room->reserve_bytes);
@@ -143,7 +146,8 @@ static bool has_room(const struct room *room, uint64_t bytes, uint64_t pending_b
 	       (pending_bytes == 0 || pending_bytes <= usable);
 }
 
-/* Returns the limit of ROOM that an archive of size BYTES exceeds. */
+/* Returns why an archive of size BYTES does not fit into ROOM: because of the size limit, or else
+ * because of the free disk space. */
 static enum ary_early_drop_reason find_reason(const struct room *room, uint64_t bytes)
 {
 	return room->bytes_max > 0 && bytes > room->bytes_max ? ARY_EARLY_DROP_SIZE_LIMIT

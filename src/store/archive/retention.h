@@ -19,15 +19,15 @@ void ary_archive_trim(struct ary_store *store);
 bool ary_archive_trim_for_merge(struct ary_store *store, uint64_t archive_bytes,
 				uint64_t segment_bytes, enum ary_early_drop_reason *reason_out);
 
-/* Removes all archive files, durably. IO. A caller that only needs the space may ignore the
- * result. */
+/* Removes all archive files, durably. Fails with IO. A caller that only wants to free disk space
+ * may ignore the result. */
 enum ary_status ary_archive_clear(struct ary_store *store, struct ary_error *err);
 
 /* Returns the milliseconds until the oldest archive file expires. UINT64_MAX: there is no file. */
 uint64_t ary_archive_next_expiry_ms(struct ary_store *store);
 
-/* Removes all archive files of the closed store in PATH, before its segments are replaced by those
- * of another node. IO, NO_MEMORY. */
+/* Removes all archive files of the closed store in PATH. Call this before the store's segments are
+ * replaced by those of another node. Fails with IO or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_archive_remove(struct ary_env *env, const char *path,
 						  struct ary_error *err);
 

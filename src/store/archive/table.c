@@ -34,7 +34,7 @@ static enum ary_status open_dir_locked(struct ary_store *store, bool create, str
 	return ary_archive_dir_open(store->options.env, store->options.path, create, dir, err);
 }
 
-/* ---- Entries ---- */
+/* ---- The entries of the table ---- */
 
 static void add_locked(struct ary_store *store, const struct ary_archive_entry *entry)
 	ARY_REQUIRES(&store->archive->lock)
@@ -51,8 +51,8 @@ static void add_locked(struct ary_store *store, const struct ary_archive_entry *
 	table->entries[table->count++] = *entry;
 }
 
-/* Raises the history horizon `since` to SEQ, and drops the entries that are not above the
- * horizon. */
+/* Raises the history horizon `since` to SEQ, whose record has TIME_MS. Removes the archive files
+ * with a seq up to the horizon from the table. */
 static void raise_since_locked(struct ary_store *store, uint64_t seq, uint64_t time_ms)
 	ARY_REQUIRES(&store->archive->lock)
 {
@@ -62,8 +62,8 @@ static void raise_since_locked(struct ary_store *store, uint64_t seq, uint64_t t
 		table->since = seq;
 		table->since_ms = time_ms;
 	}
-	/* Also drop entries if `since` did not rise: two merges without a write in between have the
-	 * same seq, so an entry may have been added at the horizon. */
+	/* Drop the entries up to the horizon, even if the horizon did not rise. Two merges without
+	 * a write in between have the same seq, so a new entry may lie exactly at the horizon. */
 	while (gone < table->count && table->entries[gone].ref.seq <= table->since)
 		gone++;
 	table->has_leftovers = table->has_leftovers || gone > 0;
@@ -88,7 +88,9 @@ struct seal {
 	uint64_t start;
 	uint64_t time_ms;
 	uint64_t needs;
-	bool is_at_stated_offset; /* the Seal is at the offset that it states in `durable` */
+	/* The Seal's file offset equals the size that its field `durable` states, so no line before
+	 * it is missing. */
+	bool is_at_stated_offset;
 	struct ary_record_archive archive; /* all zero: the Seal has no archive fields */
 };
 
@@ -155,9 +157,9 @@ static struct ary_archive_ref read_last_merge(struct ary_store *store)
 	return seal.archive.newest;
 }
 
-/* Fills ENTRY, which has only its `ref`, from the Seal of its file. Sets *PREVIOUS_OUT to the
- * previous file in the chain. NOT_FOUND if the file is gone. Any other error means that the file is
- * damaged or unreadable. */
+/* Fills ENTRY from the Seal of the archive file that `entry->ref` names. Sets *PREVIOUS_OUT to the
+ * previous archive file, which that Seal names. Fails with NOT_FOUND if the file is gone. Any other
+ * error means that the file is damaged or unreadable. */
 static enum ary_status read_entry(struct ary_dir *dir, struct ary_archive_entry *entry,
 				  struct ary_archive_ref *previous_out)
 {
@@ -174,8 +176,8 @@ static enum ary_status read_entry(struct ary_dir *dir, struct ary_archive_entry 
 	(void)ary_file_close(file, NULL);
 	if (status != ARY_OK)
 		return status;
-	/* An archive file always has lines before its Seal. Check that here, because no reader
-	 * would open an empty file and notice the damage. */
+	/* An archive file always has lines before its Seal, so a file without any is damaged. Check
+	 * that here: history queries do not open an empty file, so they would not notice. */
 	if (seal.start == 0)
 		return ARY_CORRUPT;
 	entry->has_all_lines = seal.is_at_stated_offset;
@@ -186,7 +188,8 @@ static enum ary_status read_entry(struct ary_dir *dir, struct ary_archive_entry 
 	return ARY_OK;
 }
 
-/* Loads the table: follows the chain of Seals from the newest archive file to the oldest. */
+/* Loads the list of archive files, from the newest to the oldest. The Seal record of each file
+ * names the next older file. */
 static void load_locked(struct ary_store *store) ARY_REQUIRES(&store->archive->lock)
 {
 	struct ary_archive_table *table = store->archive;
@@ -207,7 +210,8 @@ static void load_locked(struct ary_store *store) ARY_REQUIRES(&store->archive->l
 		}
 		add_locked(store, &entry);
 	}
-	/* A compaction that a crash interrupted may have left an unreachable file. */
+	/* A compaction that a crash interrupted may have left an archive file that no Seal refers
+	 * to. So the folder must be searched for such leftovers. */
 	table->has_leftovers = true;
 	reverse(table->entries, table->count);
 	raise_since_locked(store, missing.seq, missing.time_ms);

@@ -25,23 +25,28 @@
 
 struct ary_inventory;
 
-/* One file in the archive table: a file that the linked list on disk reaches. */
+/* One archive file. On disk, each archive file names the previous one; the table has the files that
+ * this chain reaches. */
 struct ary_archive_entry {
 	struct ary_archive_ref ref;
 	uint64_t created_ms; /* creation time, by the host's wall clock */
 	uint64_t end;	     /* offset where the lines end and the Seal begins */
 	uint64_t bytes;
-	uint64_t log_bytes; /* size of all segments before the merge that wrote this file */
-	/* verified: no line is missing while the size is `bytes`; see check.h */
+	/* total size of all segments, just before the merge that wrote this file */
+	uint64_t log_bytes;
+	/* the file was verified to have all its lines, which holds while its size is `bytes`; see
+	 * check.h */
 	bool has_all_lines;
 };
 
-/* Creates a table that is not loaded yet. Returns owned. */
+/* Creates an archive table, which reads its list of files on first use. The caller owns the
+ * result. */
 struct ary_archive_table *ary_archive_table_create(void);
 void ary_archive_table_destroy(struct ary_archive_table *table);
 
-/* Finds the last merge, whose Seal is the root of the chain of archive files. Called while the
- * store opens, after the segments were read. */
+/* Finds the segment that the last merge wrote. Its Seal names the newest archive file, whose Seal
+ * names the next older one, and so on. Called while the store opens, after the segments were
+ * read. */
 void ary_archive_table_find_root(struct ary_store *store, const struct ary_inventory *inventory);
 
 /* Opens the archive folder of the store in PATH. NOT_FOUND if the folder is missing and CREATE is

@@ -8,17 +8,19 @@
 /* The list of archive files, and the history horizon; see table.h. */
 struct ary_archive_table {
 	/* Constant after open: */
-	bool is_never_merged; /* no compaction has dropped any line */
-	/* The segment in `seal_slot` is the output of the last merge, and its checksum of all other
-	 * merged segments matches. If false, an earlier version of the program may have dropped any
-	 * line up to `opened_seq`. */
+	bool is_never_merged; /* no compaction has ever dropped a line of this store */
+	/* Whether the Seal of the last merge can be trusted to describe the archive. `seal_slot`
+	 * then identifies the segment that this merge wrote, whose checksum of all other merged
+	 * segments matches. If false, an earlier version of the program may have dropped any line
+	 * up to `opened_seq`. */
 	bool has_seal;
 	uint32_t seal_slot;
 	uint64_t opened_seq;
 	uint64_t opened_ms;
-	/* Mutable: */
-	_Atomic uint64_t early_drops; /* a counter; see early_drop.h */
-	struct ary_mutex lock;	      /* guards all fields below */
+	/* The following fields change while the store runs. */
+	/* how often history was dropped before its retention time was over */
+	_Atomic uint64_t early_drops;
+	struct ary_mutex lock; /* guards all fields below */
 	bool is_loaded;
 	bool has_leftovers;		   /* the folder may have files that are not in `entries` */
 	struct ary_dir *dir;		   /* NULL: the folder is missing, or not opened yet */

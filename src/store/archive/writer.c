@@ -44,8 +44,8 @@ static enum ary_status abandon_file(struct ary_archive_writer *writer, enum ary_
 						: ARY_EARLY_DROP_WRITE_FAILED;
 	if (status != ARY_NO_SPACE)
 		return ARY_OK;
-	/* The gap that this failure leaves in the history makes the older archive files useless,
-	 * and the merge needs their space. */
+	/* The disk is full, so remove the whole archive: the merge needs the space, and the gap
+	 * that this failure leaves in the history makes the older files useless. */
 	ary_archive_early_drop(writer->store, ary_archive_table_newest(writer->store),
 			       writer->reason);
 	(void)ary_archive_clear(writer->store, NULL);

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes the archive file of one merge, which gets the lines that the merge drops.
+/* Writes the archive file of one merge. That file gets the lines that the merge drops.
  *
  * Archiving is best effort. If a write fails or there is no room, the merge continues without
  * archiving, because without compaction the disk would fill up. The history horizon then rises to
- * the last seq that the merge has taken into account, and the store reports an early drop.
+ * the last seq that the merge has taken into account. The store reports this loss of history as an
+ * early drop (early_drop.h).
  *
- * Threads: the compaction thread's. Memory: 1 MiB, or one line that is longer. */
+ * Threads: the compaction thread's. Memory: 1 MiB, or the size of one line if that is more. */
 #ifndef ARY_STORE_ARCHIVE_WRITER_H
 #define ARY_STORE_ARCHIVE_WRITER_H
 
@@ -20,8 +21,8 @@ enum { ARY_MERGE_UNBUFFERED_BYTES_MIN = 128 * 1024 };
 
 /* How many bytes a merge expects to write. */
 struct ary_archive_estimate {
-	uint64_t dropped_bytes; /* to the archive */
-	uint64_t kept_bytes;	/* to the new segment */
+	uint64_t dropped_bytes; /* bytes of dropped records, which go to the archive */
+	uint64_t kept_bytes;	/* of the lines that go to the new segment */
 };
 
 struct ary_archive_writer {
@@ -29,33 +30,38 @@ struct ary_archive_writer {
 	struct ary_pacer *pacer; /* borrowed */
 	bool is_wanted;		 /* archiving was requested; if it fails, `reason` says why */
 	enum ary_early_drop_reason reason;
-	bool is_archiving; /* false: the lines that the merge drops are lost */
-	bool has_lost;	   /* a line was dropped without being archived */
+	/* the lines that the merge drops go to the archive; if false, they are lost */
+	bool is_archiving;
+	bool has_lost; /* a line was dropped without being archived */
 	bool is_committed;
 	struct ary_dir *dir; /* NULL until the file is created; borrowed */
 	struct ary_file *file;
 	struct ary_buf buffer; /* lines that are not yet in the file */
 	uint64_t lines;
-	struct ary_archive_entry entry; /* `ref.seq` is 0 until the file has its final name */
-	uint64_t seq;			/* the last seq that the merge has taken into account */
-	uint64_t time_ms;		/* time of the record with `seq` */
+	/* Describes the archive file that is being written. `entry.ref.seq` is 0 until the file has
+	 * its final name. */
+	struct ary_archive_entry entry;
+	uint64_t seq;	  /* the merge has taken all writes up to this seq into account */
+	uint64_t time_ms; /* time of the record with `seq` */
 };
 
-/* Initialises WRITER. If IS_WANTED, trims the archive to make room for the dropped lines. PACER
- * limits the write rate. The caller must always release WRITER. */
+/* Initialises WRITER for one merge. IS_WANTED says whether to archive the lines that the merge
+ * drops. If so, removes old archive files to make room for the bytes in ESTIMATE. PACER limits the
+ * write rate. The caller must always release WRITER. */
 void ary_archive_writer_begin(struct ary_archive_writer *writer, struct ary_store *store,
 			      struct ary_pacer *pacer, bool is_wanted,
 			      struct ary_archive_estimate estimate);
 
-/* Archives LINE, which the merge drops. After NO_MEMORY or BUSY the merge must fail, and can be
- * retried. */
+/* Archives LINE, a record that the merge drops. If this fails with NO_MEMORY or BUSY, the caller
+ * must fail the merge, which can be retried later. */
 ARY_MUST_CHECK enum ary_status ary_archive_writer_add(struct ary_archive_writer *writer,
 						      const struct ary_scan_line *line,
 						      struct ary_error *err);
 
-/* Finishes the archive file, and makes it durable under its final name. The merge has taken writes
- * up to SEQ into account; TIME_MS is the time of that record. Fills OUT with the archive fields for
- * the Seal of the merge. Fails as ary_archive_writer_add. */
+/* Finishes the archive file, and makes it durable under its final name. SEQ is the last write that
+ * the merge knew of when it chose which lines to drop, and TIME_MS is the time of that write. Fills
+ * OUT with the archive fields for the Seal of the merged segment. Fails as
+ * ary_archive_writer_add. */
 ARY_MUST_CHECK enum ary_status ary_archive_writer_seal(struct ary_archive_writer *writer,
 						       uint64_t seq, uint64_t time_ms,
 						       struct ary_record_archive *out,

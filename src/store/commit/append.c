@@ -14,8 +14,8 @@
  * The next segment's file is created, and the directory synced, before the active segment is
  * sealed. So if the next segment cannot be created, writing continues in the active one. */
 
-/* A segment may use at most a quarter of the free disk space, because a compaction needs room to
- * copy it, even on a full disk. This limit is never below SEGMENT_BYTES_MIN. */
+/* A segment may grow to at most a quarter of the free disk space, so that a compaction has room to
+ * copy it even when the disk fills up. But a segment may always reach SEGMENT_BYTES_MIN. */
 enum { SEGMENT_SPACE_DIVISOR = 4 };
 static const uint64_t SEGMENT_BYTES_MIN = 1 << 20;
 
@@ -120,8 +120,8 @@ enum ary_status ary_append_seal(struct ary_store *store, struct ary_error *err)
 		return ary_fail(err, status, "cannot seal the log");
 	}
 	status = ary_append_commit(store, &append, err);
-	/* The group may contain a seq jump. Publish it, because a merge of this segment must record
-	 * the jump. */
+	/* The group with the Seal may contain a seq jump. Advance the visible seq, because a merge
+	 * of this segment must see the jump in order to record it. */
 	if (status == ARY_OK)
 		ary_visibility_publish(store);
 	return status;
@@ -145,8 +145,9 @@ void ary_append_seal_if_full(struct ary_store *store)
 
 /* ---- The group ---- */
 
-/* Adds a record that stores the current durability mode. OP is ARY_OP_LOG for the first record of a
- * segment, or ARY_OP_MARK after an open or a seq jump. The group is then synced in any mode. */
+/* Adds a record to the group that stores the current durability mode. OP is ARY_OP_LOG for the
+ * first record of a segment, or ARY_OP_MARK after an open or a seq jump. The group is then fsynced,
+ * whatever the mode is. */
 static enum ary_status put_mode(struct ary_store *store, struct ary_append *append, enum ary_op op)
 {
 	struct ary_record record = {
@@ -176,7 +177,8 @@ enum ary_status ary_append_jump_beyond(struct ary_store *store, struct ary_appen
 	enum ary_status status = ary_random(store->options.env, &jitter, sizeof(jitter), NULL);
 	if (status != ARY_OK)
 		return status;
-	/* The gap must not look like the gap after a crash; see ARY_SEQ_JUMP_SLACK. */
+	/* History queries tell a restore from a crash by the size of the seq gap. So avoid the
+	 * sizes that a crash leaves; see ARY_SEQ_JUMP_SLACK. */
 	if ((source_seq + jitter - before + ARY_SEQ_JUMP_SLACK) % ARY_SEQ_JUMP <
 	    2 * ARY_SEQ_JUMP_SLACK)
 		jitter ^= (uint32_t)ARY_SEQ_JUMP_MIN;
@@ -187,9 +189,9 @@ enum ary_status ary_append_jump_beyond(struct ary_store *store, struct ary_appen
 	return status;
 }
 
-/* Adds a Mark record that persists `latest_ms` across a restart. The Mark is needed if the server
- * generated a time-ordered key and the clock was then set back, because no record has that key's
- * time. */
+/* Adds a Mark record with `latest_ms`, the latest time that the store has used, so that this time
+ * survives a restart. Usually another record has that time. None has it if the server generated a
+ * time-ordered key and the clock was then set back. */
 static enum ary_status put_latest_time(struct ary_store *store, struct ary_append *append)
 {
 	struct ary_record record = {
@@ -217,8 +219,8 @@ enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *app
 		.offset = ary_segment_bytes(committer->active->segment),
 		.time_ms = ary_clock_next_record_ms(store),
 		.seq_before = committer->seq,
-		/* `seq` also counts the records that recovery truncated, which change feeds never
-		 * saw. So a jump is measured from the last seq that is stored or visible. */
+		/* The base from which a seq jump is measured. Not `committer->seq`: that also
+		 * counts records that recovery truncated, which change feeds never saw. */
 		.seq_last = ary_max_u64(committer->seq_stored, atomic_load(&store->visibility.seq)),
 		.durability = store->options.durability,
 	};
@@ -364,14 +366,16 @@ enum ary_status ary_append_make_durable(struct ary_store *store, struct ary_erro
 		status = ary_append_sync(store, err);
 	if (status == ARY_OK && store->is_replicated)
 		status = ary_raft_log_persist_commit(store, err);
-	/* Flush WATERMARK, so that damage to these records cannot look like a torn tail. */
+	/* Write and sync the file WATERMARK, so that later damage to the records just synced cannot
+	 * be mistaken for a torn tail. */
 	if (status == ARY_OK)
 		ary_watermark_file_flush(store);
 	return status;
 }
 
-/* Preallocate only after groups up to this size. Preallocation writes each byte of the file twice,
- * which for such small groups costs less than syncing a new file size. */
+/* The file is preallocated only after a group of at most this size. Preallocation means that each
+ * byte of the file is written twice. Only for small groups does that cost less than syncing a new
+ * file size. */
 enum { PREALLOCATE_GROUP_BYTES_MAX = 64 * 1024 };
 
 /* Preallocation uses at most a sixteenth of the usable free space. */
@@ -391,8 +395,9 @@ static uint64_t bytes_to_preallocate(const struct ary_store *store)
 }
 
 /* After a group is written, preallocates file space for the next groups, because an fsync is slower
- * if the file size has changed. Skips the first group after the open, which may stay the only one.
- * After the segment's last group, trims the preallocated space. */
+ * if the file size has changed. Preallocates nothing for the first group after the store is opened,
+ * since that may be the only group. After the segment's last group, trims the preallocated
+ * space. */
 static void set_file_end(struct ary_store *store, const struct ary_append *append)
 {
 	struct ary_segment *segment = append->active->segment;
@@ -432,8 +437,8 @@ enum ary_status ary_append_commit(struct ary_store *store, struct ary_append *ap
 	    prepare_next(store, &ignored) == ARY_OK)
 		(void)put_seal(store, append);
 	enum ary_status status = ary_append_write(store, append, err);
-	/* Nothing was written. Roll the seq back, so that the next group repeats any seq jump that
-	 * this group had. */
+	/* After NO_SPACE, nothing was written. Roll the store's seq back, so that a seq jump in
+	 * this group is made again by the next group. */
 	if (status == ARY_NO_SPACE)
 		ary_append_discard(store, append);
 	if (status != ARY_OK)
@@ -472,10 +477,12 @@ enum ary_status ary_append_close(struct ary_store *store, bool *marked_out, stru
 	append.is_last = true;
 	status = ary_append_commit(store, &append, err);
 	if (status == ARY_OK) {
-		/* The group may contain a seq jump. Publish it, so that SNAPSHOT records it. */
+		/* The group may contain a seq jump. Advance the visible seq, so that the hint file
+		 * SNAPSHOT records the jump. */
 		ary_visibility_publish(store);
 		*marked_out = true;
 	}
-	/* On a full disk the clean Mark is left out. That is no error. */
+	/* On a full disk, the Mark record that states a clean shutdown is left out. That is no
+	 * error. */
 	return status == ARY_NO_SPACE ? ARY_OK : status;
 }

@@ -8,7 +8,8 @@
  *
  * Use: ary_append_begin, ary_append_line (any number), ary_append_commit. Until the commit nothing
  * is on disk, and another begin discards the group.
- * Threads: the commit thread's; also open before that thread runs, and close after it. */
+ * Threads: the commit thread's. Opening and closing the store also use these functions, while that
+ * thread does not run. */
 #ifndef ARY_STORE_COMMIT_APPEND_H
 #define ARY_STORE_COMMIT_APPEND_H
 
@@ -31,12 +32,12 @@
  *   from using the same seqs. */
 #define ARY_SEQ_JUMP (UINT64_C(1) << 32)
 
-/* A gap of at least this many seqs between two records counts as a jump. A restored store jumps
- * again only if its seq is not more than this far above the source store's. */
+/* A gap of at least this many seqs between two records counts as a seq jump. A restore needs no
+ * jump if the store's seq is already more than this far above the source store's. */
 #define ARY_SEQ_JUMP_MIN (ARY_SEQ_JUMP / 2)
 
-/* The seq gap that crashes leave between two changes is a multiple of ARY_SEQ_JUMP, plus less than
- * this. The gap of a restore never is, so history queries can tell a crash from a restore
+/* Crashes leave a seq gap of a multiple of ARY_SEQ_JUMP, plus a remainder below ARY_SEQ_JUMP_SLACK.
+ * A restore never leaves a gap of such a size, so history queries can tell a crash from a restore
  * (store/history/jumps.h). */
 #define ARY_SEQ_JUMP_SLACK (UINT64_C(1) << 20)
 
@@ -45,21 +46,24 @@ struct ary_append {
 	struct ary_segment_entry *active; /* the segment to append to; borrowed */
 	uint64_t offset;		  /* where the group begins in the segment file */
 	uint64_t time_ms;		  /* default timestamp of the group's records */
-	/* `latest_ms` of the store, if the group has a Mark to persist it; or 0 */
+	/* if the group has a Mark that persists the store's `latest_ms`, that time; otherwise 0 */
 	uint64_t latest_ms;
 	uint64_t seq_before; /* the store's seq before the group, for a rollback */
-	uint64_t seq_last;   /* of the last record, in the group or before it */
-	uint64_t seq_jumped; /* of the group's last record that follows a seq jump; or 0 */
+	/* seq of the group's last record; while the group is empty, of the last record before it */
+	uint64_t seq_last;
+	uint64_t seq_jumped; /* seq at which the group's last seq jump ends; or 0 */
 	uint64_t lines;
-	uint64_t data_bytes; /* size of the records to replicate, which come last in the group */
+	/* size of the group's data records, which come last in it; a cluster replicates only
+	 * these */
+	uint64_t data_bytes;
 	uint64_t tombstone_bytes;	/* of Rm and Expire records */
-	uint64_t mark_bytes;		/* of Mark records */
-	uint64_t overhead_bytes;	/* of Log and Seal records */
+	uint64_t mark_bytes;		/* bytes of the Mark records */
+	uint64_t overhead_bytes;	/* bytes of the Log and Seal records */
 	enum ary_durability durability; /* the store's, or a stronger one that a write asks for */
 	bool sync;			/* fsync the group, whatever the durability mode */
 	bool has_batch;			/* has a batch, which must become visible atomically */
 	bool has_seal;			/* ends with a Seal: rotate after this group */
-	bool is_last;			/* the segment gets no more groups until a restart */
+	bool is_last; /* the segment's last group, before a rotation or a shutdown */
 };
 
 /* Begins a group for the active segment, and creates that segment if there is none. In an empty
@@ -75,9 +79,10 @@ ARY_MUST_CHECK enum ary_status ary_append_begin(struct ary_store *store, struct 
 ARY_MUST_CHECK enum ary_status ary_append_line(struct ary_store *store, struct ary_append *append,
 					       struct ary_record *record);
 
-/* Call before restoring a record that had SOURCE_SEQ (at most ARY_SOURCE_SEQ_MAX) in another store.
- * Unless the store's seq is already far beyond SOURCE_SEQ, it jumps (see ARY_SEQ_JUMP), and a Mark
- * record with the new seq is added to the group. After NO_MEMORY nothing has changed. */
+/* Call this before restoring a record that had SOURCE_SEQ (at most ARY_SOURCE_SEQ_MAX) in another
+ * store. Makes a seq jump far beyond SOURCE_SEQ (see ARY_SEQ_JUMP), and adds a Mark record with the
+ * new seq to the group. Does nothing if the store's seq is that far ahead already. After NO_MEMORY
+ * nothing has changed. */
 ARY_MUST_CHECK enum ary_status ary_append_jump_beyond(struct ary_store *store,
 						      struct ary_append *append,
 						      uint64_t source_seq);
@@ -95,7 +100,8 @@ ARY_MUST_CHECK enum ary_status ary_append_write(struct ary_store *store,
 						const struct ary_append *append,
 						struct ary_error *err);
 
-/* Adds a group that has been written to the statistics of its segment and of the store. */
+/* Updates the statistics of the segment and of the store for the group APPEND, which has just been
+ * written. */
 void ary_append_account(struct ary_store *store, const struct ary_append *append);
 
 /* Makes the prepared next segment the active one. The active segment must already end with a
@@ -107,7 +113,8 @@ void ary_append_rotate(struct ary_store *store);
 bool ary_append_needs_rotation(const struct ary_store *store);
 
 /* For a replicated store: seals the active segment if it is full and has no uncommitted entries.
- * After a failure, the segment keeps growing or the store is read-only. */
+ * Returns no error. If sealing fails, either the segment stays active and keeps growing, or the
+ * store has become read-only. */
 void ary_append_seal_if_full(struct ary_store *store);
 
 /* Discards a group that was begun and not committed. Its seqs are free again. */
@@ -117,8 +124,8 @@ void ary_append_discard(struct ary_store *store, const struct ary_append *append
 ARY_MUST_CHECK enum ary_status ary_append_sync(struct ary_store *store, struct ary_error *err);
 
 /* Makes every record that is in the index durable, so that recovery will find it. Call this before
- * installing a file, such as a merged segment, that omits the records which the indexed ones have
- * superseded. Fails as ary_append_sync does, or with READ_ONLY. */
+ * installing a file that omits stale records, such as a merged segment: the records that replace
+ * them must not get lost. Fails as ary_append_sync does, or with READ_ONLY. */
 ARY_MUST_CHECK enum ary_status ary_append_make_durable(struct ary_store *store,
 						       struct ary_error *err);
 
@@ -136,13 +143,14 @@ ARY_MUST_CHECK enum ary_status ary_append_close(struct ary_store *store, bool *m
  * Writes leave `disk_reserve_bytes` free, so that deletes and compaction still work on a full
  * disk. */
 
-/* How long after a write was refused for lack of space the disk is checked again. */
+/* After a write was refused for lack of space, the free space is checked again after this long. */
 enum { ARY_SPACE_PROBE_MS = 1000 };
 
 /* Refreshes the cached free disk space, unless it is still fresh at NOW_NS. */
 void ary_append_refresh_space(struct ary_store *store, uint64_t now_ns);
 
-/* Returns how many bytes writes may still use: the cached free space less the reserve. */
+/* Returns how many bytes writes may still use: the cached free disk space minus the option
+ * `disk_reserve_bytes`, which is kept free for deletes. */
 uint64_t ary_append_usable_bytes(const struct ary_store *store);
 
 /* Checks that the group may grow by MORE bytes without using the disk reserve. Otherwise marks the

@@ -88,8 +88,9 @@ static bool is_empty_locked(const struct ary_store *store) ARY_REQUIRES(&store->
 	return store->queue.writes.count + store->queue.parts.count == 0;
 }
 
-/* Whether the queue has enough to wake the commit thread: any write or, while the thread gathers a
- * group, `wanted` writes or a full group's bytes. */
+/* Whether enough is queued to wake the commit thread. Normally one write is enough. While the
+ * thread delays a commit to get a larger group, it needs `queue->wanted` writes, or the bytes of a
+ * full group. */
 static bool is_enough_locked(const struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
 {
 	const struct ary_queue *queue = &store->queue;
@@ -170,12 +171,12 @@ enum ary_status ary_store_write(struct ary_store *store, struct ary_write *write
 
 /* The writes that were taken off the queue for one group. */
 struct taken {
-	struct ary_write_list writes; /* a batch is one entry */
+	struct ary_write_list writes; /* a whole batch is one entry of this list */
 	size_t all;		      /* number of writes, counting each write of a batch */
 	size_t parts;
 	size_t small_writes; /* number of writes that belong to no upload */
-	uint64_t bytes;	     /* sum of `queue_bytes`, without upload parts */
-	uint64_t part_bytes; /* sum of `queue_bytes` of the upload parts */
+	uint64_t bytes; /* sum of the writes' `queue_bytes`, except for parts of large values */
+	uint64_t part_bytes; /* bytes of the writes that are parts of large values */
 };
 
 /* Returns TO_NS less FROM_NS; 0 if either time is unset (0), or TO_NS is not later. */
@@ -204,8 +205,8 @@ static void take_from(struct ary_write_list *list, struct taken *taken, uint64_t
 	}
 }
 
-/* Whether small writes (those outside uploads) are rare: none is queued, and the last one came long
- * before the last group. */
+/* Whether small writes, which are not part of a large value's upload, are rare now. That is so if
+ * none is queued, and none came in the QUIET_NS_MIN before the last group began. */
 static bool is_quiet_locked(const struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
 {
 	static const uint64_t QUIET_NS_MIN = 100000000;
@@ -215,10 +216,11 @@ static bool is_quiet_locked(const struct ary_store *store) ARY_REQUIRES(&store->
 	       (committer->small_write_ns == 0 || since_ns > QUIET_NS_MIN);
 }
 
-/* Returns how many bytes of upload parts the next group may have; one part is always allowed. Parts
- * delay the small writes (those outside uploads) of their own group and of the next. So while small
- * writes arrive, the limit is what a disk of 100 MB/s writes in the time of one fsync without
- * parts. */
+/* Returns how many bytes of upload parts the next group may have; one part is always allowed.
+ *
+ * Parts delay the small writes (those outside uploads) in their own group and in the next. So while
+ * small writes keep arriving, the parts may take only about as long as an fsync without parts
+ * takes. The limit assumes a disk that writes 100 MB/s. */
 static uint64_t part_bytes_max_locked(const struct ary_store *store)
 	ARY_REQUIRES(&store->queue.lock)
 {
@@ -229,9 +231,9 @@ static uint64_t part_bytes_max_locked(const struct ary_store *store)
 	return ary_min_u64(store->committer.plain_sync_ns / NS_PER_BYTE, bytes_max);
 }
 
-/* Takes the writes of the next group off the queue. While small writes (those outside uploads) are
- * queued, at most every second group has upload parts. So a small write waits for the parts of only
- * one group: the running group, or its own. Uploads still make progress. */
+/* Takes the writes of the next group off the queue. While ordinary writes are queued, at most every
+ * second group has parts of large values. So an ordinary write waits for the parts of only one
+ * group: the running group, or its own. Uploads of large values still make progress. */
 static struct taken take_locked(struct ary_store *store) ARY_REQUIRES(&store->queue.lock)
 {
 	struct ary_queue *queue = &store->queue;
@@ -247,8 +249,9 @@ static struct taken take_locked(struct ary_store *store) ARY_REQUIRES(&store->qu
 	return taken;
 }
 
-/* After a group, updates the two inputs of part_bytes_max_locked: the time of the last write
- * outside an upload, and the estimated fsync duration. */
+/* After a group commit, updates the two values from which part_bytes_max_locked limits the upload
+ * parts of a group: the time of the last write outside an upload, and the estimated fsync
+ * duration. */
 static void update_estimates(struct ary_committer *committer)
 {
 	enum { SMOOTHING = 16 };
@@ -257,18 +260,19 @@ static void update_estimates(struct ary_committer *committer)
 	uint64_t sync_ns = between_ns(times->written_ns, times->synced_ns);
 	if (committer->small_writes > 0)
 		committer->small_write_ns = times->begun_ns;
-	/* Sample the fsync duration only from a group that was written and had no upload parts. */
+	/* Update the estimate of the fsync duration only after a group that reached the file and
+	 * had no parts of large values. */
 	if (committer->group_parts > 0 || times->written_ns == 0)
 		return;
-	/* The estimate falls at once but rises slowly, because the fsync that follows a group with
-	 * upload parts is slowed down by them. */
+	/* The estimated fsync time falls at once but rises slowly. A slow sample may be an outlier:
+	 * upload parts in one group also slow down the fsync of the next group. */
 	if (sync_ns > before_ns)
 		sync_ns = before_ns + (sync_ns - before_ns) / SMOOTHING;
 	committer->plain_sync_ns = sync_ns;
 }
 
-/* A group of at least LARGE_GROUP_WRITES writes is large. After a large group, the next group may
- * wait for more writes for the duration of LARGE_GROUP_SYNCS fsyncs. */
+/* A group of at least LARGE_GROUP_WRITES writes counts as large. After a large group, the commit
+ * thread may wait for more writes for as long as LARGE_GROUP_SYNCS fsyncs take. */
 enum { LARGE_GROUP_WRITES = 16, LARGE_GROUP_SYNCS = 5 };
 
 /* The commit delay of the group commit: waits until as many writes are queued as the last group
@@ -368,7 +372,8 @@ static void answer(const struct ary_group_times *times, struct ary_write *writes
 	}
 }
 
-/* Commits and answers the writes of TAKEN. If there are none, the group has Expire records only. */
+/* Commits the writes in TAKEN as one group, and reports each result to its submitter. TAKEN may be
+ * empty; the group then has only Expire records. */
 static void commit_group(struct ary_store *store, const struct taken *taken)
 {
 	struct ary_committer *committer = &store->committer;

@@ -9,8 +9,8 @@
 /* After a failure, Expire records are tried again this much later. */
 static const uint64_t RETRY_NS = 1000000000;
 
-/* Without client writes, Expire records are delayed this long so that several share a group,
- * because each group costs an fsync. */
+/* If there are no client writes to share a group with, Expire records wait this long. So several of
+ * them share one group, and its fsync. */
 static const uint64_t GATHER_NS = 100000000;
 
 /* The commit thread polls the wall clock at least this often, because the clock may be set. */
@@ -47,7 +47,8 @@ void ary_expire_append(struct ary_store *store, struct ary_append *append)
 	while (committer->expired_count < ARY_GROUP_EXPIRED_MAX) {
 		struct ary_expired expired;
 		if (!ary_index_take_expired(store->index, now, &expired)) {
-			/* No expired value is left. The next one starts a new GATHER_NS delay. */
+			/* No expired value is left. The next value that expires starts a new delay
+			 * of GATHER_NS, in which more Expire records can join its group. */
 			committer->expire_due_ns = 0;
 			return;
 		}
@@ -92,9 +93,9 @@ void ary_expire_back_off(struct ary_store *store)
 		set_retry(store);
 }
 
-/* Returns how many more milliseconds the due Expire records are delayed, so that several share a
- * group. Call this only while a value is expired. Uses the monotonic clock, because the store's
- * time may stand still. */
+/* Expire records are delayed, so that several share one group commit. Returns how many milliseconds
+ * of that delay are left. Call this only while a value is expired. Uses the monotonic clock,
+ * because the store's time may stand still. */
 static uint64_t gather_ms(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
@@ -119,8 +120,8 @@ uint64_t ary_expire_wait_ms(struct ary_store *store)
 	if (ary_instant_is_reached(next, now))
 		return gather_ms(store);
 	store->committer.expire_due_ns = 0;
-	/* The host's clock may be far behind the store's time, or may have just passed the next
-	 * expiry. */
+	/* Measure the wait by the host's wall clock, which may be far behind the store's time. That
+	 * clock may also have passed the next expiry since `now` was read; then do not wait. */
 	uint64_t own_ms = ary_clock_local_ms(store);
 	uint64_t wait_ms = next.ms[ARY_CLOCK_STEADY] - now.ms[ARY_CLOCK_STEADY];
 	if (next.ms[ARY_CLOCK_STORE] <= own_ms)

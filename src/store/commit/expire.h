@@ -22,8 +22,8 @@ void ary_expire_apply(struct ary_store *store);
  * whether the group had any Expire records. */
 bool ary_expire_roll_back(struct ary_store *store);
 
-/* Call if a group wrote no Expire record, for any reason. If some are due, delays the next attempt
- * by one second. */
+/* Call this after a group that wrote no Expire record, for whatever reason. If Expire records are
+ * due, delays the next attempt to write them by one second. */
 void ary_expire_back_off(struct ary_store *store);
 
 /* Returns how long the commit thread may wait before it commits a group only for Expire records. 0:

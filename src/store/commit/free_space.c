@@ -9,8 +9,8 @@
 /* How long the measured free space is cached. */
 static const uint64_t SPACE_AGE_NS_MAX = 50000000;
 
-/* At the first measurement, assume that the file system has not counted this many written bytes
- * yet. */
+/* Some file systems count written bytes late. So the first measurement of the free space is taken
+ * to be too high by this many bytes. */
 static const uint64_t UNCOUNTED_BYTES_MAX = UINT64_C(1) << 30;
 
 /* Returns how much of FREE_BYTES writes may use. The rest is reserved for deletes and
@@ -20,13 +20,14 @@ static uint64_t usable(const struct ary_store *store, uint64_t free_bytes)
 	return free_bytes - ary_min_u64(free_bytes, store->options.disk_reserve_bytes);
 }
 
-/* Returns the free space, corrected from FREE_BYTES, which the file system reports. Some file
- * systems (btrfs) count written bytes late. Writes that trusted the report would fill the reserve,
- * and on a completely full disk neither deletes nor compaction work.
+/* Returns the real free disk space, given the FREE_BYTES that the file system reports. Some file
+ * systems (btrfs) count written bytes late, and so report too much. Writes would then fill the disk
+ * reserve, and on a completely full disk neither deletes nor compaction work.
  *
- * So the space is estimated: the last exact count less the bytes appended since. A new exact count
- * is requested if the usable space by the estimate is less than half of that by FREE_BYTES, or is
- * too little for one group. */
+ * An exact count (ary_dir_space_exact) is slow. So the space is estimated: the last exact count,
+ * less the bytes appended since. A new exact count is taken if the estimate leaves less than half
+ * as much usable space as FREE_BYTES does. It is also taken if FREE_BYTES has room for one group,
+ * but the estimate has not. */
 static uint64_t correct_space(struct ary_store *store, uint64_t free_bytes)
 {
 	struct ary_committer *committer = &store->committer;
@@ -90,12 +91,12 @@ enum ary_status ary_append_check_space(struct ary_store *store, uint64_t more,
 void ary_append_set_disk_full(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
-	/* A write may be refused for an exhausted quota, which the free space does not show. So
-	 * wait a while before checking the free space again. */
+	/* Delay the next check of the free space. If the cause is an exhausted disk quota, the free
+	 * space does not show it, and a check would declare the disk usable at once. */
 	committer->space_probe_ns = ary_monotonic_ns(store->options.env) +
 				    ARY_SPACE_PROBE_MS * UINT64_C(1000000);
-	/* Wake the compactor, which deletes the archive to free space. Do so each time `disk_full`
-	 * gets set, even if no log message follows. */
+	/* Wake the compactor, which deletes the archive to free space. Do so whenever `disk_full`
+	 * changes to true, even if the full disk has been logged before. */
 	if (!atomic_exchange(&store->disk_full, true))
 		store->callbacks.wake_compactor(store);
 	if (committer->full_logged)
@@ -120,8 +121,9 @@ bool ary_append_has_room(struct ary_store *store)
 	return !atomic_load(&store->disk_full);
 }
 
-/* A nearly full disk accepts short values and refuses long ones. To keep the log messages from
- * flapping, `disk_has_room` is logged only after no write was refused for a while. */
+/* A nearly full disk accepts short values and refuses long ones, so the state "disk full" could
+ * flap. Therefore the log message `disk_has_room` is written only when no write has been refused
+ * for a while. */
 void ary_append_probe_space(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;

@@ -12,7 +12,7 @@
 
 /* ---- Applying the group to the index ---- */
 
-/* Set writes that are buffered, to be put into the index with one call. */
+/* Collects the index updates of Set writes, so that one ary_index_put_many applies them. */
 struct sets {
 	struct ary_index_put puts[ARY_INDEX_PUTS_MAX];
 	size_t count;
@@ -23,8 +23,8 @@ static void flush(struct ary_store *store, struct ary_segment_entry *active, str
 	uint64_t bytes = 0;
 	for (size_t i = 0; i < sets->count; i++)
 		bytes += sets->puts[i].entry.location.size;
-	/* Count all Sets as live before the put, which subtracts replaced values: one of these Sets
-	 * may replace another. */
+	/* Add all Sets to `live_bytes` before they go into the index. Updating the index subtracts
+	 * the values that are replaced, and one of these Sets may replace another. */
 	atomic_fetch_add(&active->live_bytes, bytes);
 	atomic_fetch_add(&store->counters.sets, sets->count);
 	/* This cannot fail: the index memory was reserved when the writes were accepted. */
@@ -44,8 +44,8 @@ static void add_set(struct sets *sets, const struct ary_pending *pending)
 	};
 }
 
-/* Applies the write PENDING, whose record is in the segment ACTIVE, to the index. A Set is only
- * buffered in SETS. */
+/* Applies the write PENDING, whose record is in the segment ACTIVE, to the index. A Set is first
+ * buffered in SETS, so that `flush` can put several Sets into the index at once. */
 static void apply_write(struct ary_store *store, struct ary_segment_entry *active,
 			struct sets *sets, const struct ary_pending *pending)
 {
@@ -118,9 +118,9 @@ static bool roll_back(struct ary_store *store, enum ary_status status)
 	return ary_expire_roll_back(store);
 }
 
-/* Publishes the applied group to change feeds. With durability `always`, no seq may leave the
- * process before its record is on disk. So an unsynced group is published by the next fsync, which
- * this makes due at once. */
+/* Makes the applied group visible to change feeds. With durability `always`, no client may see a
+ * seq before its record is on disk. So in that mode an unsynced group is not published here.
+ * Instead this schedules an immediate fsync, which publishes the group. */
 static void publish(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
@@ -141,9 +141,9 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 	enum ary_status status = ary_append_begin(store, &append, err);
 	if (status != ARY_OK)
 		return status;
-	/* The clock was set back, so millions of Expire records may be due. Do not sync each group
-	 * of them: if the records are lost, the values are still expired. The first group that has
-	 * the clock's earlier time syncs these records too. */
+	/* After the clock was set back, millions of Expire records may be due. Do not sync each
+	 * group of them: if the records are lost, the values still count as expired. The records
+	 * are synced at the latest with the first group that has the new, earlier time. */
 	if (writes == NULL && ary_clock_is_held(store))
 		append.durability = ARY_DURABILITY_NEVER;
 	ary_group_clear(committer->group);
@@ -179,9 +179,10 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 	return status;
 }
 
-/* If the clock was set back, writes the Expire records of all values that had expired before. Only
- * then may writes get an earlier time than the last record, without reviving those values. If the
- * disk has no room for the Expire records, the store's time stands still. */
+/* After the wall clock was set back, the store's time stands still, or expired values would come
+ * back. This writes the Expire records of those values, so that the store's time can follow the
+ * wall clock again. If the disk has no room for the records, the store's time keeps standing
+ * still. */
 static enum ary_status release_clock(struct ary_store *store, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
@@ -221,7 +222,8 @@ static void commit(struct ary_store *store, struct ary_write *writes)
 		status = ary_placements_bootstrap_for(store, writes, &err);
 	if (status == ARY_OK)
 		status = ary_group_try(store, writes, &had_expires, &err);
-	/* On a full disk the writes may fit without the Expire records. */
+	/* If the group had Expire records and did not fit on the disk, try again without them: the
+	 * clients' writes alone may fit. */
 	if (status == ARY_NO_SPACE && had_expires && writes != NULL)
 		status = ary_group_try(store, writes, &had_expires, &err);
 	if (writes == NULL && atomic_load(&store->counters.expired) == expired)
@@ -230,8 +232,9 @@ static void commit(struct ary_store *store, struct ary_write *writes)
 		return;
 	if (status == ARY_NO_SPACE)
 		ary_append_set_disk_full(store);
-	/* STATUS overrides the status in ERR. For example, ERR says that this node ran out of
-	 * space, but the group was sent to other nodes and may still be committed (UNCERTAIN). */
+	/* STATUS may differ from the status in ERR, and takes precedence. For example, ERR says
+	 * that this node ran out of space, but STATUS is UNCERTAIN: other nodes got the group, and
+	 * may still commit it. */
 	err.status = status;
 	fail_all(writes, &err);
 }

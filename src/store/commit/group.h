@@ -14,14 +14,15 @@
 
 enum { ARY_GROUP_WRITES_MAX = 1024 };
 
-/* Commits WRITES, an ordered list that may be empty. It has at most ARY_GROUP_WRITES_MAX writes,
- * counting each write of a batch, or one larger batch alone. Fills in the result of each write; the
- * caller then calls each `done`. The group also gets the Expire records that are due. */
+/* Commits WRITES, an ordered list that may be empty. The list has at most ARY_GROUP_WRITES_MAX
+ * writes, where each write of a batch counts. A larger batch must be alone in the list. Fills in
+ * the result of each write; the caller then calls each write's `done`. The group also gets the
+ * Expire records that are due. */
 void ary_group_commit(struct ary_store *store, struct ary_write *writes);
 
-/* One attempt of ary_group_commit: accepts or refuses each of WRITES, and stores the group. If the
- * group fails, the results in WRITES are meaningless. *HAD_EXPIRES_OUT says whether the group
- * failed and had Expire records. */
+/* Makes one attempt for ary_group_commit: accepts or refuses each of WRITES, and stores the
+ * accepted ones as a group. On failure, the results in WRITES are meaningless. Sets
+ * *HAD_EXPIRES_OUT to whether the attempt failed with Expire records in the group. */
 ARY_MUST_CHECK enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 					     bool *had_expires_out, struct ary_error *err);
 

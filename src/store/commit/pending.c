@@ -45,8 +45,8 @@ bool ary_group_is_empty(const struct ary_group *group)
 	return group->count == 0;
 }
 
-/* Empties all slots in O(1) by starting a new generation. Zeroes them only when the counter
- * wraps. */
+/* Empties the hash table of GROUP in O(1): increments `generation`, and a slot with an older
+ * generation counts as empty. The slots are zeroed only when `generation` wraps. */
 static void clear_slots(struct ary_group *group)
 {
 	if (++group->generation != 0)

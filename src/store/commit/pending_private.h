@@ -6,8 +6,11 @@
 #include "store/commit/pending.h"
 
 struct ary_group_slot {
-	uint32_t generation; /* the slot is empty unless this equals the group's `generation` */
-	uint32_t pending;    /* index of the latest write of the slot's key */
+	/* The slot of the hash table is in use only if this equals `generation` of struct
+	 * ary_group. */
+	uint32_t generation;
+	/* the latest write of this slot's key, as an index into the group's array `pending` */
+	uint32_t pending;
 };
 
 /* The writes accepted so far, and a hash table that finds the latest write of a key. The
@@ -15,8 +18,10 @@ struct ary_group_slot {
  * yet. */
 struct ary_group {
 	struct ary_group_slot *slots;
-	uint32_t slot_mask;  /* the number of slots, a power of two, less 1 */
-	uint32_t generation; /* incremented for each commit, which empties all slots at once */
+	uint32_t slot_mask; /* the number of slots, a power of two, less 1 */
+	/* a slot is in use only if it has this generation; each commit increments it, and so
+	 * empties all slots */
+	uint32_t generation;
 	size_t writes_max;
 	size_t count;
 	struct ary_pending pending[];

@@ -317,8 +317,8 @@ static enum ary_status put_write(struct ary_store *store, struct ary_append *app
 	return ARY_OK;
 }
 
-/* Checks the preconditions of WRITE against its key's state after the group's writes so far. Stores
- * that state in `replaced` and `seq`. NOT_FOUND if WRITE removes a missing key. */
+/* Checks WRITE's preconditions, counting the group's earlier writes. Sets `replaced` (the key
+ * exists) and `seq` (the key's seq) in WRITE. NOT_FOUND if WRITE removes a missing key. */
 static enum ary_status check_key(struct ary_store *store, const struct ary_append *append,
 				 struct ary_write *write, struct ary_error *err)
 {
@@ -330,8 +330,8 @@ static enum ary_status check_key(struct ary_store *store, const struct ary_appen
 				      : status;
 }
 
-/* Returns the most disk space that WRITE's record needs. 0 for a removal: it may use the
- * reserve. */
+/* Returns an upper bound of the disk space that WRITE's record needs. Returns 0 for a removal,
+ * because removals may use the disk space that is reserved for them. */
 static uint64_t space_of(const struct ary_append *append, const struct ary_write *write)
 {
 	if (write->op != ARY_WRITE_SET && write->op != ARY_WRITE_PART)
@@ -357,9 +357,9 @@ static uint64_t jump_base(const struct ary_write *write)
 	return RESTORED_MAX / 2;
 }
 
-/* Makes the seq jump before a WRITE that is restored from another store, so that WRITE gets a seq
- * which that store has not used. A replicated store cannot jump, so it fails with CONFLICT unless
- * its seq has already reached `source_seq`. */
+/* If WRITE is restored from another store (it has a `source_seq`), makes a seq jump first, so that
+ * WRITE gets a seq which that store has not used. A replicated store cannot jump, so it fails with
+ * CONFLICT unless its own seq has already reached `source_seq`. */
 static enum ary_status skip_source_seqs(struct ary_store *store, struct ary_append *append,
 					const struct ary_write *write, struct ary_error *err)
 {
@@ -466,8 +466,8 @@ bool ary_precondition_has_failed(const struct ary_write *write, enum ary_status 
 	return status == ARY_CONFLICT && has_condition;
 }
 
-/* Calls try_write, but fails with CANCELLED if an earlier write of WRITE's pipeline has failed
- * (`failed_position`). */
+/* Calls try_write, unless WRITE is one of an ordered series (as in an import) in which an earlier
+ * write has failed (`failed_position`). Then fails with CANCELLED. */
 static enum ary_status try_in_order(struct ary_store *store, struct ary_append *append,
 				    struct ary_write *write)
 {
@@ -481,8 +481,8 @@ static enum ary_status try_in_order(struct ary_store *store, struct ary_append *
 	    !ary_precondition_has_failed(write, status))
 		ary_commit_note_failure(write->failed_position, write->position);
 	else if (failed == write->position)
-		/* WRITE failed in the group's first attempt, on a full disk, but not in this retry.
-		 * Clear that failure. */
+		/* The group is being retried after a full disk. WRITE failed in the first attempt
+		 * but not now, so clear its recorded failure. */
 		(void)atomic_compare_exchange_strong(write->failed_position, &failed, 0);
 	return status;
 }
@@ -504,7 +504,7 @@ static bool has_record(const struct ary_write *write)
 	return write->op == ARY_WRITE_SET || (write->op == ARY_WRITE_REMOVE && write->replaced);
 }
 
-/* Checks all writes of the batch FIRST. *RECORDS_OUT is the number of records that they need. */
+/* Checks the batch that begins with write FIRST. *RECORDS_OUT is how many records it needs. */
 static enum ary_status check_batch(struct ary_store *store, const struct ary_append *append,
 				   struct ary_write *first, uint64_t *records_out)
 {
@@ -534,9 +534,9 @@ static enum ary_status check_batch(struct ary_store *store, const struct ary_app
 	return space == 0 ? ARY_OK : ary_append_check_space(store, space, &first->error);
 }
 
-/* Removes from the group the records of a batch that cannot be stored as a whole. The other
- * parameters describe the group before the batch: a copy BEFORE of APPEND, the encoded BYTES, and
- * the COUNT of pending writes. */
+/* Removes a batch that cannot be stored as a whole from the group. Restores the state from before
+ * the batch: BEFORE is a copy of APPEND from then, BYTES was the size of the encoded records, and
+ * COUNT was the number of pending writes. */
 static void roll_back_batch(struct ary_store *store, struct ary_append *append,
 			    const struct ary_append *before, size_t bytes, size_t count)
 {

@@ -13,9 +13,9 @@
 #include "store/commit/append.h"
 #include "store/core/state.h"
 
-/* Validates all of WRITE that does not depend on the state of keys. Fills in the private fields
- * that the queue and the commit thread use. Fails with INVALID, TOO_LARGE or NO_MEMORY, and then
- * sets `error` and `batch_failed` of WRITE. */
+/* Runs the checks of WRITE that do not depend on the stored keys. Fills in the private fields that
+ * the queue and the commit thread use. Fails with INVALID, TOO_LARGE or NO_MEMORY, and then sets
+ * `error` and `batch_failed` of WRITE. */
 ARY_MUST_CHECK enum ary_status ary_commit_validate(struct ary_store *store,
 						   struct ary_write *write);
 
@@ -53,10 +53,11 @@ struct ary_key_state ary_precondition_key_state(struct ary_store *store,
  * if they hold, but WRITE removes a missing key. */
 enum ary_status ary_precondition_check(const struct ary_write *write, struct ary_key_state state);
 
-/* Returns the marker write that ends a restore whose lines have no seqs. The marker makes the
- * store's seq jump beyond SOURCE_SEQ, which must not be 0. It changes no value: it removes
- * ARY_PLACEMENT_KEY on the condition that this key is missing. It is still stored, because history
- * queries find a jump by the change that follows the jump. */
+/* Returns the marker write, which ends the restore of a backup whose lines have no seqs. The marker
+ * makes the store's seq jump beyond SOURCE_SEQ, which must not be 0. It changes no value: it is a
+ * removal of ARY_PLACEMENT_KEY, with the precondition that this key is missing. Its record is
+ * stored all the same, because history queries find a seq jump only by the change that follows
+ * it. */
 struct ary_write ary_commit_restore_marker(uint64_t source_seq);
 bool ary_commit_is_restore_marker(const struct ary_write *write);
 

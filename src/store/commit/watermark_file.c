@@ -27,8 +27,9 @@ void ary_watermark_file_note(struct ary_store *store, uint64_t number, uint64_t 
 		(struct ary_watermark){.seq = seq, .log = number, .durable_bytes = bytes};
 }
 
-/* Only a higher watermark needs a write. Without replication an older watermark stays true:
- * confirmed bytes are never truncated, and segment numbers are never reused. */
+/* WATERMARK must be rewritten only if the watermark has risen. Without replication an older
+ * watermark stays true: bytes that it confirms are never truncated, and segment numbers are never
+ * reused. */
 bool ary_watermark_file_pending(const struct ary_store *store)
 {
 	const struct ary_watermark *known = &store->committer.watermark.known;
@@ -61,7 +62,8 @@ static enum ary_status write_known(struct ary_store *store, struct ary_error *er
 	uint8_t bytes[ARY_WATERMARK_BYTES];
 	size_t written;
 
-	/* Set `stated` first, so that a failed write is retried only after the log's next fsync. */
+	/* Record the new watermark as written (`stated`) before the write is tried. So a failed
+	 * write is not retried until the next fsync of the log advances `known`. */
 	watermark->stated = watermark->known;
 	enum ary_status status = open_file(store, err);
 	if (status != ARY_OK)
@@ -90,9 +92,9 @@ enum ary_status ary_watermark_file_lower(struct ary_store *store, uint64_t numbe
 	return status;
 }
 
-/* Logs the first failure only. The store goes on, even after a failed fsync, because no reply
- * depends on WATERMARK. The disk then has an older watermark, which is still true, or none, or a
- * torn one, which counts as none. */
+/* Reports that the file WATERMARK could not be written; only the first failure is logged. The store
+ * goes on, even after a failed fsync, because no reply depends on WATERMARK. The file is then old,
+ * missing or torn. An old watermark is still true, and a torn file counts as missing. */
 static void report_failure(struct ary_watermark_file *watermark, const struct ary_error *err)
 {
 	if (!watermark->failed)
@@ -122,7 +124,8 @@ void ary_watermark_file_flush(struct ary_store *store)
 		return;
 	if (ary_watermark_file_pending(store))
 		status = write_known(store, &err);
-	/* A failed fsync must not be retried, so each flag is cleared before its fsync. */
+	/* A failed fsync must not be retried. So `dirty` and `created` are cleared before the fsync
+	 * that they ask for, not after it. */
 	if (status == ARY_OK && watermark->dirty) {
 		watermark->dirty = false;
 		status = ary_file_sync(watermark->file, &err);

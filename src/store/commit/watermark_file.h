@@ -27,16 +27,19 @@
 #include "log/watermark.h"
 #include "store/core/state.h"
 
-/* Initialises the writer with MARK, the watermark that the open found in the file. */
+/* Sets up the writing of the file WATERMARK. MARK is the watermark that the file had when the store
+ * was opened. */
 void ary_watermark_file_start(struct ary_store *store, const struct ary_watermark *mark);
 
-/* Notes in memory that the first BYTES of segment NUMBER are now durable. SEQ is that of the last
- * record in them or, in a replicated store, of the last committed record. Cheap. */
+/* Notes that the first BYTES of segment NUMBER are now durable. SEQ is the seq of the last record
+ * in these bytes. In a replicated store, it is the seq of the last committed record. This is cheap:
+ * it only updates memory. */
 void ary_watermark_file_note(struct ary_store *store, uint64_t number, uint64_t bytes,
 			     uint64_t seq);
 
-/* Durably lowers the watermark to the first BYTES of segment NUMBER, which are durable. Call this
- * before truncating durable records after that offset. */
+/* Lowers the watermark to offset BYTES of segment NUMBER, and syncs the file WATERMARK. The segment
+ * must be durable up to that offset. Call this before truncating durable records after that
+ * offset. */
 ARY_MUST_CHECK enum ary_status ary_watermark_file_lower(struct ary_store *store, uint64_t number,
 							uint64_t bytes, struct ary_error *err);
 
@@ -47,9 +50,9 @@ bool ary_watermark_file_pending(const struct ary_store *store);
 /* Writes the file if an update is pending and due. Failures are logged and otherwise ignored. */
 void ary_watermark_file_write_if_due(struct ary_store *store);
 
-/* Writes the file if an update is pending, and syncs it. Called at a close, and before a merged
- * segment replaces its inputs, because the merge depends on the watermark. Failures are logged and
- * otherwise ignored. */
+/* Writes the file WATERMARK if an update is pending, and syncs it. Called when the store closes,
+ * and before a merged segment replaces its inputs: damage to the records that the merge relies on
+ * must not look like a torn tail. Failures are logged and otherwise ignored. */
 void ary_watermark_file_flush(struct ary_store *store);
 
 #endif

@@ -63,7 +63,6 @@ static bool is_due(struct ary_store *store, uint64_t *stale_bytes_out)
 	return sum.stale_bytes >= HALF_STALE_BYTES_MIN && sum.stale_bytes >= sum.bytes / 2;
 }
 
-/* Returns the effort of a requested compaction. */
 static enum ary_compaction_effort effort_of(bool full)
 {
 	return full ? ARY_EFFORT_FULL : ARY_EFFORT_REQUESTED;
@@ -114,7 +113,8 @@ static uint64_t request_run_locked(struct ary_store *store, enum ary_compaction_
 	uint64_t seq = atomic_load(&store->counters.seq);
 	if (compactor->report.state != ARY_COMPACTION_RUNNING)
 		begin_run_locked(store, effort, sum);
-	/* The current run may have copied a value that was deleted after the run began. */
+	/* A full compaction must drop every value that was deleted before the request. If there
+	 * were writes since the current run began, that run may have kept such a value. */
 	bool is_outdated = effort == ARY_EFFORT_FULL && compactor->started_seq < seq;
 	if (!compactor->cancelled && compactor->effort >= effort && !is_outdated)
 		return compactor->report.run;
@@ -245,8 +245,8 @@ void ary_store_compact_refuse(struct ary_store *store)
 	answer_shutdown(requests);
 }
 
-/* The requests that are waiting now are answered when the cancelled run ends. Later requests wait
- * for the next run. */
+/* The compaction requests that are waiting now get their answer when the cancelled run ends.
+ * Requests that arrive later wait for the next run. */
 bool ary_store_compact_cancel(struct ary_store *store)
 {
 	struct ary_compactor *compactor = store->compactor;
@@ -426,8 +426,8 @@ static uint64_t archive_wait_ms(struct ary_store *store)
 	return wait_ms == UINT64_MAX ? wait_ms : ary_min_u64(wait_ms + 1, ARCHIVE_CHECK_MS);
 }
 
-/* Waits until a run begins, a segment is sealed, or an archive file expires. Returns false if the
- * thread must end. */
+/* Waits until a compaction run begins, a segment is sealed, or an archive file expires. Sets
+ * *IS_RUN_OUT to whether a run has begun. Returns false if the compaction thread must end. */
 static bool wait_for_work(struct ary_store *store, bool *is_run_out)
 {
 	struct ary_compactor *compactor = store->compactor;
@@ -444,8 +444,8 @@ static bool wait_for_work(struct ary_store *store, bool *is_run_out)
 	}
 	bool should_continue = !compactor->stopping;
 	*is_run_out = compactor->report.state == ARY_COMPACTION_RUNNING;
-	/* Writing SNAPSHOT needs the rate limiter (`pacer`). A compaction run has started it
-	 * already. */
+	/* Start the rate limiter (`pacer`), which writing SNAPSHOT needs. If a compaction is
+	 * running, the rate limiter is started already. */
 	if (should_continue && !*is_run_out)
 		ary_pacer_start(&compactor->pacer);
 	ary_mutex_unlock(&compactor->lock);
@@ -460,9 +460,9 @@ void ary_compactor_wake(struct ary_store *store)
 	ary_mutex_unlock(&store->compactor->lock);
 }
 
-/* Commit thread job: considers another compaction, for the bytes that became stale during the run.
- * If the run picked no segment, the next run waits until more bytes are stale. Otherwise it would
- * start at once, and pick nothing again. */
+/* Runs as a job of the commit thread after a compaction run. Checks whether the bytes that became
+ * stale during the run justify another one. If the run picked no segment, the next run waits until
+ * more bytes are stale. Otherwise it would start at once, and pick nothing again. */
 static void consider_again(struct ary_store *store, struct ary_job *job)
 {
 	struct ary_segment_table_sum sum;
@@ -496,7 +496,7 @@ static void run_compaction(struct ary_store *store)
 		err.status = ary_compaction_run(store, store->compactor->effort, &selected, &err);
 	if (!atomic_load(&store->read_only))
 		ary_archive_trim(store);
-	/* Drop SNAPSHOT, because it may still have the names of deleted keys. */
+	/* After a full compaction, remove SNAPSHOT: it may still have the names of deleted keys. */
 	if (err.status == ARY_OK && store->compactor->effort == ARY_EFFORT_FULL)
 		err.status = ary_snapshot_remove(store, &err);
 	finish_run(store, &err);
@@ -527,8 +527,8 @@ static void run(void *context)
 		if (is_run)
 			run_compaction(store);
 		atomic_store(&store->snapshot_due, false);
-		/* Trim after a run too, because the disk may have become full at the end of the
-		 * run. */
+		/* Trim the archive even right after a compaction, because the disk may have become
+		 * full at its end. */
 		if (archive_wait_ms(store) != UINT64_MAX)
 			ary_archive_trim(store);
 		if (!atomic_load(&store->disk_full))

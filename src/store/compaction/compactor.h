@@ -28,7 +28,7 @@ enum ary_compaction_effort {
 /* Creates a compactor whose thread does not run yet. Returns owned. */
 struct ary_compactor *ary_compactor_create(void);
 
-/* Takes COMPACTOR, whose thread must have ended. */
+/* Frees COMPACTOR. Its thread must have ended. */
 void ary_compactor_destroy(struct ary_compactor *compactor);
 
 ARY_MUST_CHECK enum ary_status ary_compactor_start(struct ary_store *store, struct ary_error *err);
@@ -46,9 +46,9 @@ void ary_compactor_consider(struct ary_store *store);
  * any. */
 uint64_t ary_compactor_retain_ms(struct ary_store *store, enum ary_compaction_effort effort);
 
-/* Wakes the compaction thread to consider a new SNAPSHOT and to build key indexes
- * (store/history/key_index.h). Called when a segment was sealed, or has grown by a block that can
- * be indexed. */
+/* Wakes the compaction thread, which then checks whether a new hint file (SNAPSHOT) is due, and
+ * builds the history's on-disk key indexes (store/history/key_index.h). Called when a segment was
+ * sealed, or has grown by a block that can be indexed. */
 void ary_compactor_wake(struct ary_store *store);
 
 #endif

@@ -12,24 +12,25 @@ enum { ARY_UNREADABLE_MAX = 16 };
 /* The compaction thread, and the requests that wait for it. */
 struct ary_compactor {
 	struct ary_thread thread;
-	struct ary_pacer pacer; /* rate limiter; stopping it cancels the run */
+	struct ary_pacer pacer; /* limits the I/O rate; stopping the pacer cancels the compaction */
 	/* The segments that a merge could not read, by their slots in the segment table. Compaction
 	 * thread only. */
 	uint32_t unreadable[ARY_UNREADABLE_MAX];
 	size_t unreadable_count;
-	/* High 32 bits: the number of the active segment. Low 32 bits: how many complete key index
-	 * blocks that segment has. Commit thread only. */
+	/* High 32 bits: the number of the active segment. Low 32 bits: how many full blocks that
+	 * segment has, each of which needs a table in the history's key index. Commit thread
+	 * only. */
 	uint64_t active_block;
 	struct ary_mutex lock; /* guards all fields below, except the atomic counters */
 	struct ary_cond work;  /* signalled when a run begins, and to end the thread */
 	struct ary_compaction_request *waiting; /* requests for the current or the next run */
 	/* requests that were waiting when the current run was cancelled */
 	struct ary_compaction_request *cancelled_waiting;
-	size_t waiting_count;			/* requests in both lists */
+	size_t waiting_count; /* requests in `waiting` and `cancelled_waiting` together */
 	enum ary_compaction_effort effort;	/* of the current run, if the report is RUNNING */
 	enum ary_compaction_effort next_effort; /* of the run that is scheduled next, or NONE */
 	bool cancelled;				/* the current run was cancelled by a request */
-	_Atomic bool stopping; /* the SNAPSHOT writer reads this without the lock */
+	_Atomic bool stopping; /* atomic, since the SNAPSHOT writer reads it without the lock */
 	struct ary_compaction_report report;
 	/* Reports of earlier runs: a ring buffer, indexed by run number. NULL: no earlier run, or
 	 * no memory. */

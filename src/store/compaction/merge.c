@@ -19,8 +19,8 @@
 
 enum { COPY_BUFFER_BYTES = 1 << 20 };
 
-/* How many records one job relocates in the index. The commit thread does nothing else during a
- * job. */
+/* After a merge, jobs on the commit thread point the index to the new locations. One job handles
+ * this many records, and the commit thread does nothing else meanwhile. */
 enum { MOVE_LINES = 512 };
 
 /* The state of a running merge. */
@@ -36,15 +36,16 @@ struct work {
 	uint64_t purged_seq;
 	uint64_t overhead_bytes; /* bytes of control lines, such as the Seal */
 	uint64_t seal_seq;	 /* seq of the last input line read; the output's Seal gets it */
-	/* The merge may have dropped lines because of writes up to this seq. */
+	/* The merge may have dropped a line because a later write superseded it. All such writes
+	 * have a seq up to this one. */
 	uint64_t needed_seq;
 	uint64_t needed_ms;		   /* time of the record with `needed_seq` */
 	struct ary_archive_writer archive; /* archives the dropped lines */
-	uint64_t digits;		   /* checksum digits of the first line */
+	uint64_t digits;		   /* the checksum of the output's first line */
 	bool write_failed;		   /* the last write to the output failed */
 	/* the input segment that could not be read, or NULL */
 	struct ary_segment_entry *unreadable;
-	enum ary_status status; /* result of the commit thread job */
+	enum ary_status status; /* result of the job that this merge has run on the commit thread */
 	struct ary_error *err;
 };
 
@@ -146,9 +147,10 @@ static enum ary_status put_first_line(struct work *work, struct ary_error *err)
 	return status;
 }
 
-/* Finishes the archive file, and writes the output's last line, the Seal. The Seal gets the time of
- * the log's last line, because the Seal may become the last line itself. The Seal also repeats the
- * purged seq of the whole store, because this merge may drop the Seal that stated it. */
+/* Finishes the archive file, and writes the Seal, the last line of the merged segment. The Seal
+ * gets the time of the log's newest record, because the Seal may end up as the last line of the
+ * whole log. The Seal also repeats the store's purged seq, because this merge may drop the older
+ * Seal that stated it. */
 static enum ary_status put_seal_line(struct work *work, struct ary_error *err)
 {
 	struct ary_record_archive archive;
@@ -268,8 +270,9 @@ static enum ary_status write_seal(struct work *work, struct ary_error *err)
 	return status == ARY_OK ? flush_and_sync(work, err) : status;
 }
 
-/* Commit thread job: syncs the active segment, whose writes may have made the merge drop lines. If
- * a power failure lost those writes, their keys would have neither the old nor the new value. */
+/* Commit thread job: syncs the active segment. The merge may have dropped old values because writes
+ * in that segment superseded them. If a power failure lost those writes, their keys would have
+ * neither the old nor the new value. */
 static void sync_active(struct ary_store *store, struct ary_job *job)
 {
 	struct work *work = job->context;
@@ -297,8 +300,8 @@ static enum ary_status commit_output(struct work *work, struct ary_error *err)
 	ary_filename_segment(newest_number(work), to);
 	struct ary_dir *dir = work->store->dir;
 	enum ary_status status = ary_dir_rename(dir, from, to, err);
-	/* With these errors the rename has changed nothing. The store must stay writable, because a
-	 * full disk needs deletes and compactions. */
+	/* After these two errors the rename has changed nothing. So do not make the store
+	 * read-only: a full disk needs deletes and compactions. */
 	if (status == ARY_NO_SPACE || status == ARY_NO_MEMORY) {
 		drop_output(work);
 		return status;
@@ -328,7 +331,7 @@ static void remove_files(struct ary_store *store, struct ary_segment *const *mer
 		ary_store_set_read_only(store, &err);
 }
 
-/* ---- Moving the index to the new segment ---- */
+/* ---- Pointing the index entries at the new segment ---- */
 
 /* The new location of one record. The key of a Set is in `keys` of struct move. */
 struct moved {
@@ -340,16 +343,17 @@ struct moved {
 	struct ary_location location;
 };
 
-/* A batch of records that one commit thread job relocates in the index. */
+/* Up to MOVE_LINES records whose index entries must be pointed at the merged segment. One job on
+ * the commit thread updates all of them. */
 struct move {
 	struct work *work;
-	struct ary_segment_entry *entry; /* the new segment */
+	struct ary_segment_entry *entry; /* the merged segment that the records have moved to */
 	struct moved moved[MOVE_LINES];
 	size_t count;
 	struct ary_buf keys;
 };
 
-/* Returns a segment table entry for the output. */
+/* Returns a new segment table entry for the merged segment that WORK has written. */
 static struct ary_segment_entry *make_entry(const struct work *work)
 {
 	struct ary_segment_entry *entry = ARY_NEW(struct ary_segment_entry);
@@ -378,8 +382,8 @@ static void publish_slot(struct ary_store *store, struct ary_job *job)
 	ary_segment_table_stage(&store->segments, move->entry);
 }
 
-/* Commit thread job: points the index to the new locations of the batch. Skips records that were
- * overwritten or deleted meanwhile. */
+/* Commit thread job: points the index to the new locations of the records in `move->moved`. Skips
+ * records that were overwritten or deleted meanwhile. */
 static void relocate(struct ary_store *store, struct ary_job *job)
 {
 	struct move *move = job->context;
@@ -397,8 +401,8 @@ static void relocate(struct ary_store *store, struct ary_job *job)
 	move->keys.size = 0;
 }
 
-/* Commit thread job: replaces the input segments by the new one in the segment table. The index no
- * longer points to the inputs. */
+/* Runs on the commit thread: replaces the merge's input segments by the new segment in the segment
+ * table. By now no index entry points to an input segment. */
 static void replace(struct ary_store *store, struct ary_job *job)
 {
 	const struct move *move = job->context;
@@ -438,9 +442,9 @@ static enum ary_status move_line(void *context, const struct ary_scan_line *line
 	return ARY_OK;
 }
 
-/* Reads the committed output again to point the index to it, and then replaces the input segments
- * by it. If this fails, the inputs and the output stay open. Index entries may then point to
- * either, and both have the right records. */
+/* Points the index to the records in the merged segment, which is read again for that. Then
+ * replaces the input segments by the merged one. If this fails, all these segments stay open. Index
+ * entries may then point to an input or to the merged segment, and both have the right records. */
 static enum ary_status move_index(struct work *work, struct ary_error *err)
 {
 	struct move move = {.work = work, .entry = make_entry(work)};
@@ -456,7 +460,8 @@ static enum ary_status move_index(struct work *work, struct ary_error *err)
 	return status;
 }
 
-/* Makes the committed output part of the store, and removes the input segments. */
+/* Puts the merge's new segment, whose file already has its final name, into the running store, and
+ * removes the input segments. */
 static enum ary_status install_output(struct work *work, struct ary_error *err)
 {
 	size_t count = work->merge->count;
@@ -466,7 +471,8 @@ static enum ary_status install_output(struct work *work, struct ary_error *err)
 	for (size_t i = 0; i < count; i++)
 		merged[i] = ary_segment_ref(work->merge->inputs[i]->segment);
 	enum ary_status status = move_index(work, err);
-	/* Skip the newest input: its file name now belongs to the output. */
+	/* Remove the files of all inputs except the newest, whose file name the output has
+	 * taken. */
 	if (status == ARY_OK)
 		remove_files(work->store, merged, count - 1);
 	else
@@ -514,8 +520,9 @@ static enum ary_status merge_segments(struct work *work, struct ary_error *err)
 		return status;
 	}
 	status = commit_output(work, err);
-	/* Publish the archive file before the new segment, so that a history reader finds every
-	 * dropped line. Do so also after READ_ONLY, because the rename may be durable. */
+	/* Publish the archive file before the new segment, so that a history query finds every
+	 * dropped line. Publish it even if commit_output failed with READ_ONLY, because the new
+	 * segment's rename may be durable then. */
 	if (status == ARY_OK || status == ARY_READ_ONLY)
 		ary_archive_writer_commit(&work->archive);
 	if (status != ARY_OK)

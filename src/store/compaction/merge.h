@@ -39,7 +39,8 @@ struct ary_merge {
 	/* No older segment has a value that was overwritten or deleted up to this seq. */
 	uint64_t clean_seq;
 	uint64_t seq; /* the index has all writes up to this seq */
-	/* tombstones since this time are retained for change feeds; UINT64_MAX: none are */
+	/* The merge keeps the tombstones written at this time or later, for change feeds.
+	 * UINT64_MAX: it keeps none for them. */
 	uint64_t retain_ms;
 	uint64_t kept_bytes; /* the expected size of the new segment */
 	bool wants_archive;  /* archive the dropped lines, if there is room */

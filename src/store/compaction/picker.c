@@ -7,11 +7,13 @@
 #include "base/number.h"
 
 enum {
-	/* If all segments together have at most `bytes_max` / SMALL_DIVISOR bytes, any gain is
-	 * worth a merge. */
+	/* The log counts as small if it has at most 1/SMALL_DIVISOR of `bytes_max`, the size limit
+	 * of a merged segment. In a small log, a merge is worthwhile if it frees any bytes at
+	 * all. */
 	SMALL_DIVISOR = 256,
-	/* A merge may include neighbours that are not worth a merge themselves. It copies from them
-	 * about 1/EXTRA_DIVISOR of the bytes that it frees, at most. */
+	/* A merge may include neighbouring segments that are not worth a merge themselves. The
+	 * bytes that it copies from them are limited to about 1/EXTRA_DIVISOR of the bytes that it
+	 * frees. */
 	EXTRA_DIVISOR = 4,
 };
 
@@ -19,8 +21,8 @@ struct score {
 	uint64_t gain; /* bytes that a merge drops */
 	uint64_t kept; /* bytes that a merge copies */
 	bool is_worthwhile;
-	/* Newer segments must keep tombstones because of this segment's dead values, and those
-	 * tombstones outweigh this segment. So any gain is worth a merge. */
+	/* This segment's dead values force newer segments to keep tombstones, which take more space
+	 * than this segment. So it is worth a merge, however small its own gain. */
 	bool blocks;
 };
 
@@ -30,7 +32,7 @@ struct group {
 	size_t end;
 	uint64_t gain;
 	uint64_t kept;
-	uint64_t extra; /* the part of `kept` from segments that are not worth a merge */
+	uint64_t extra; /* bytes of `kept` in segments that alone are not worth a merge */
 };
 
 struct picker {
@@ -78,15 +80,16 @@ static bool is_enough(const struct picker *picker, const struct ary_picker_segme
 	return bytes > 0 && bytes >= segment->bytes / 100 * picker->limits->percent;
 }
 
-/* Whether SEGMENT can be merged: it is readable, and its KEPT_BYTES fit on the disk. */
+/* Whether SEGMENT can be merged: it is readable, and the disk has room for the KEPT_BYTES that the
+ * merge would copy from it. */
 static bool can_merge(const struct picker *picker, const struct ary_picker_segment *segment,
 		      uint64_t kept_bytes)
 {
 	return !segment->unreadable && kept_bytes <= picker->limits->room_bytes;
 }
 
-/* Estimates the gain of merging each segment. The gain includes the segment's tombstones only if no
- * older segment will have dead values after this pass. */
+/* Estimates how many bytes a merge of each segment would free. A segment's tombstones count only if
+ * no older segment will still have overwritten or deleted values after the planned merges. */
 static void estimate(struct picker *picker)
 {
 	bool clean = true;
@@ -102,8 +105,8 @@ static void estimate(struct picker *picker)
 	}
 }
 
-/* Returns the bytes of tombstones that a merge of SEGMENT would drop if no older segment needed
- * them. Returns 0 if SEGMENT would not be merged even then. */
+/* Returns how many bytes of tombstones a merge of SEGMENT could drop, assuming that they hide no
+ * values in older segments. Returns 0 if SEGMENT would not be merged even under that assumption. */
 static uint64_t blocked_bytes(const struct picker *picker, const struct ary_picker_segment *segment)
 {
 	uint64_t gain = segment->dead + segment->marks + segment->tombstones;
@@ -118,7 +121,8 @@ static uint64_t blocked_bytes(const struct picker *picker, const struct ary_pick
 static void find_blocking(struct picker *picker)
 {
 	uint64_t blocked = 0;
-	/* bytes of the older segments that keep the `blocked` tombstones alive */
+	/* size of the older segments whose dead values keep newer tombstones from being dropped;
+	 * `blocked` is the size of those tombstones */
 	uint64_t blocking = 0;
 	for (size_t i = 0; i < picker->count; i++) {
 		const struct ary_picker_segment *segment = &picker->segments[i];
@@ -128,8 +132,8 @@ static void find_blocking(struct picker *picker)
 			picker->scores[below].blocks = picker->segments[below].dead > 0;
 		if (blocked > blocking)
 			blocked = blocking = 0;
-		/* If this segment cannot be merged, the tombstones in newer ones must stay
-		 * anyway. */
+		/* If this segment has dead values and cannot be merged, the tombstones in newer
+		 * segments must stay whatever else is merged. So stop searching. */
 		if (segment->dead > 0 && !can_merge(picker, segment, score->kept))
 			return;
 		blocking += segment->dead > 0 && !score->is_worthwhile ? segment->bytes : 0;
@@ -181,8 +185,8 @@ static bool extend(const struct picker *picker, struct group *group, size_t i)
 	return true;
 }
 
-/* Grows a group in both directions from segment I, which is worth a merge. Takes no segment below
- * LOW. */
+/* Builds one merge around segment I, which is worth merging, by adding neighbouring segments on
+ * both sides. Adds no segment below index LOW. */
 static struct group gather(const struct picker *picker, size_t i, size_t low)
 {
 	struct group group = {

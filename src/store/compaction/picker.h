@@ -32,19 +32,22 @@
 
 /* The space usage of one segment, in bytes. */
 struct ary_picker_segment {
-	uint64_t bytes;	     /* total size */
-	uint64_t live;	     /* current values */
-	uint64_t tombstones; /* tombstones that can go once no older segment needs them */
-	uint64_t retained;   /* tombstones that are retained for change feeds */
-	uint64_t dead;	     /* overwritten or deleted values */
+	uint64_t bytes; /* total size */
+	uint64_t live;	/* current values */
+	/* tombstones that can be dropped once no older segment has the deleted values */
+	uint64_t tombstones;
+	uint64_t retained; /* bytes of the tombstones that are retained for change feeds */
+	uint64_t dead;	   /* bytes of overwritten or deleted values */
 	uint64_t marks;
-	bool active;	 /* not sealed yet, so merged only if it is worth a merge itself */
+	/* the active segment: merged only for its own stale bytes, never as a cheap neighbour */
+	bool active;
 	bool unreadable; /* a merge could not read the segment; never picked */
-	bool merged;	 /* the output of a merge, so some records are gone */
+	bool merged;	 /* a merge has made this segment, so it lacks some records */
 };
 
 struct ary_picker_limits {
-	/* a segment is worth a merge if this share of it can be dropped; 0: any gain is enough */
+	/* A segment is worth a merge if at least this percentage of its bytes can be dropped. 0:
+	 * any gain is enough. */
 	uint64_t percent;
 	uint64_t bytes_max;  /* size limit for the output of merging several segments */
 	uint64_t room_bytes; /* usable disk space; a merge that needs more must wait */
@@ -69,11 +72,12 @@ struct ary_picker_segment ary_picker_segment_of(const struct ary_segment_entry *
 						uint64_t retain_ms);
 
 /* Excludes the newest segments from compaction, because other nodes may need their records to catch
- * up. SEGMENTS has COUNT items, oldest first. Returns how many segments remain.
+ * up. SEGMENTS has COUNT items, oldest first. Returns how many of them may still be compacted.
  *
- * Excludes whole segments until they reach a target size, and stops at a merged segment. The target
- * is the size of the live data, but at most FREE_BYTES and at least BYTES_MIN. A node that copies
- * the store can then catch up, if the cluster writes less than half as fast as the node copies. */
+ * Goes from the newest segment backwards, until the excluded segments reach a target size or a
+ * merged segment comes. The target is the size of the live data, but at most FREE_BYTES and at
+ * least BYTES_MIN. That is enough for a node that copies the store, if the cluster writes less than
+ * half as fast as the node copies. */
 size_t ary_picker_skip_recent(const struct ary_picker_segment *segments, size_t count,
 			      uint64_t free_bytes, uint64_t bytes_min);
 

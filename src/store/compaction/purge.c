@@ -12,17 +12,17 @@ enum { POLL_MS = 10 };
 struct purge {
 	uint64_t seq;
 	uint64_t deadline_ms;
-	/* the segment that was active when the wait began, or NULL */
+	/* the segment that was active when the full compaction began to wait; or NULL */
 	const struct ary_segment_entry *active;
 	bool is_done;
 	enum ary_status status;
 	struct ary_error *err;
 };
 
-/* Seals the segment that was active when the wait began, so that it can be merged. BUSY if it ends
- * with uncommitted Raft entries. Under load, a follower's segment nearly always does. The exception
- * is the instant before the follower appends the next entries, so `wants_seal` asks for a seal
- * then. */
+/* Seals the segment that was active when the purge began to wait, so that it can be merged. Fails
+ * with BUSY if the segment ends with uncommitted Raft entries. On a busy follower that is nearly
+ * always so, except just before it appends the next entries. So this sets `wants_seal`, which asks
+ * for a seal at that moment. */
 static enum ary_status seal(struct ary_store *store, struct purge *purge)
 {
 	struct ary_committer *committer = &store->committer;

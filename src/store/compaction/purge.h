@@ -10,9 +10,9 @@
 
 #include "store/core/state.h"
 
-/* Waits, for at most `purge_wait_ms`, until merges can drop all values that were replaced or
- * removed up to SEQ. BUSY on timeout; ERR then says what blocks the purge. CANCELLED. Also fails as
- * ary_append_seal does. */
+/* Waits until merges can drop all values that were replaced or removed up to SEQ. After
+ * `purge_wait_ms`, fails with BUSY, and ERR says what blocks the merges. May also fail with
+ * CANCELLED, or with an error of ary_append_seal. */
 ARY_MUST_CHECK enum ary_status ary_purge_prepare(struct ary_store *store, uint64_t seq,
 						 struct ary_error *err);
 

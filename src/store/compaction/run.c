@@ -14,8 +14,8 @@
 #include "store/core/hooks.h"
 #include "store/core/rate_limit.h"
 
-/* A requested compaction also rewrites segments with less gain: its threshold is `compact_percent`
- * divided by this. */
+/* An automatic compaction rewrites a segment if `compact_percent` of it is stale. For a compaction
+ * that a client requests, that threshold is divided by this number. */
 enum { REQUESTED_DIVISOR = 4 };
 
 /* A compaction leaves some disk space free for deletes: the disk reserve divided by
@@ -32,9 +32,10 @@ struct run {
 	struct ary_segment_entry **candidates;
 	struct ary_picker_segment *usage;
 	size_t count;
-	uint64_t seq; /* seq of the last record; all writes up to it are in the index */
+	uint64_t seq; /* the store's last seq; all writes up to it are in the index */
 	struct ary_pick pick;
-	enum ary_status status; /* result of the commit thread job */
+	/* result of choose(), which picks the segments on the commit thread */
+	enum ary_status status;
 	struct ary_error *err;
 };
 
@@ -62,8 +63,8 @@ static bool was_unreadable(const struct ary_compactor *compactor,
 	return false;
 }
 
-/* Remembers that the segment ENTRY cannot be read. If the list is full, that segment and its
- * neighbours are tried again in every run. */
+/* Adds the segment ENTRY to the compactor's list of unreadable segments, which later runs can skip.
+ * If the list is full, every run tries to merge that segment and its neighbours again. */
 static void note_unreadable(struct ary_compactor *compactor, const struct ary_segment_entry *entry)
 {
 	if (!was_unreadable(compactor, entry) && compactor->unreadable_count < ARY_UNREADABLE_MAX)
@@ -71,19 +72,20 @@ static void note_unreadable(struct ary_compactor *compactor, const struct ary_se
 			ary_segment_slot(entry->segment);
 }
 
-/* Compaction leaves at least this many of the newest bytes for other nodes to catch up; see
- * ary_picker_skip_recent. */
+/* In a cluster, compaction skips at least this many bytes at the end of the log, so that other
+ * nodes can catch up from them; see ary_picker_skip_recent. */
 static const uint64_t SKIPPED_BYTES_MIN = UINT64_C(256) << 20;
 
-/* Excludes a segment that ends with uncommitted entries, and recent segments that other nodes may
- * need to catch up. */
+/* Removes the newest segments from the candidates of RUN: a segment that ends with uncommitted
+ * entries, and recent segments that other nodes may need to catch up. */
 static void skip_recent(struct run *run)
 {
 	struct ary_store *store = run->store;
 	const struct ary_committer *committer = &store->committer;
 	if (run->count > 0 && !ary_raft_log_is_committed(store))
 		run->count--;
-	/* On a full disk, and in a requested compaction, freeing space takes priority. */
+	/* Do not spare the recent segments on a full disk, or if the compaction was requested:
+	 * freeing space then matters more than letting other nodes catch up. */
 	if (run->effort != ARY_EFFORT_AUTOMATIC || committer->full_logged)
 		return;
 	ary_append_refresh_space(store, ary_monotonic_ns(store->options.env));
@@ -156,9 +158,9 @@ static void choose(struct ary_store *store, struct ary_job *job)
 	pick_segments(run);
 	if (picks_active(run))
 		run->status = ary_append_seal(store, run->err);
-	/* Use the seq of the last stored record. The store's seq counter may be higher, and after a
-	 * crash new writes could get seqs below that counter. The merged segments would then
-	 * wrongly claim to have taken those writes into account. */
+	/* The merged segments will state that they reflect all writes up to `run->seq`. So use the
+	 * seq of the last stored record, not the store's seq counter. The counter may be higher,
+	 * and after a crash new writes could get seqs below it. */
 	run->seq = store->committer.seq_stored;
 }
 
@@ -193,15 +195,15 @@ static void report_selection(const struct run *run)
 	ary_mutex_unlock(&compactor->lock);
 }
 
-/* Returns the seq up to which no write has overwritten or deleted a value in segment I (see "clean"
- * in picker.h). For a segment that this pass does not rewrite. */
+/* Returns a seq such that segment I has no value that was overwritten or deleted at or before it
+ * (see "clean" in picker.h). Only for a segment that is not picked for a merge. */
 static uint64_t clean_seq(const struct run *run, size_t i)
 {
 	return run->usage[i].dead == 0 ? run->seq : run->candidates[i]->cleaned;
 }
 
-/* Lowers *CLEAN to the lowest clean_seq of the segments FIRST to END - 1, which this pass does not
- * rewrite. */
+/* Lowers *CLEAN to the minimum of clean_seq() over the segments FIRST to END - 1. These are
+ * segments that the picker has not chosen for a merge. */
 static void lower_clean(const struct run *run, size_t first, size_t end, uint64_t *clean)
 {
 	for (size_t i = first; i < end; i++) {
@@ -218,9 +220,9 @@ static bool is_local_failure(const struct run *run, enum ary_status status)
 }
 
 /* Runs the picked merges, oldest segments first: once the older segments have no dead values, later
- * merges can drop tombstones. If one merge does not fit on the disk, the others are still tried. An
- * unreadable segment ends the pass, because the picker chose the other merges assuming that this
- * segment would be merged. */
+ * merges can drop tombstones. If one merge does not fit on the disk, the others are still tried.
+ * After an unreadable segment the remaining merges are skipped, because the picker chose them
+ * assuming that this segment would be merged. */
 static enum ary_status run_merges(struct run *run, struct ary_error *err)
 {
 	uint64_t clean = run->seq;
@@ -264,12 +266,13 @@ static enum ary_status run_merges(struct run *run, struct ary_error *err)
 	return failure.status;
 }
 
-/* One pass: picks segments once, and merges them. */
+/* Picks the segments that are worth a merge now, and merges them. A run may repeat this. */
 static enum ary_status run_pass(struct run *run, struct ary_error *err)
 {
 	if (ary_pacer_is_stopped(&run->store->compactor->pacer))
 		return ary_fail(err, ARY_CANCELLED, "the compaction was cancelled");
-	/* Check this first, so that the active segment is not sealed in vain. */
+	/* If compaction is disabled by an earlier failure, fail now, before the active segment is
+	 * sealed in vain. */
 	if (run->store->segments.broken)
 		return ary_fail(
 			err, ARY_IO,
@@ -283,7 +286,8 @@ static enum ary_status run_pass(struct run *run, struct ary_error *err)
 	return run_merges(run, err);
 }
 
-/* Repeats passes as long as they make progress. */
+/* Picks segments and merges them (one pass). Repeats that while the passes make room for segments
+ * that were too large for the disk. */
 static enum ary_status run_passes(struct run *run, bool *selected_out, struct ary_error *err)
 {
 	size_t too_large = SIZE_MAX;
@@ -317,15 +321,16 @@ enum ary_status ary_compaction_run(struct ary_store *store, enum ary_compaction_
 		effort == ARY_EFFORT_FULL
 			? ary_purge_prepare(store, store->compactor->started_seq, &purge_error)
 			: ARY_OK;
-	/* If the purge is blocked, merge anyway to free space, and report the error at the end. */
+	/* Even if some deleted values cannot be dropped yet, merge to free space. The error is
+	 * reported at the end. */
 	enum ary_status status = prepared == ARY_BUSY || prepared == ARY_NO_SPACE ? ARY_OK
 										  : prepared;
 	if (status != ARY_OK) {
 		*err = purge_error;
 		return status;
 	}
-	/* First merge without the unreadable segments. Otherwise they would block all merges of
-	 * their neighbours for ever. */
+	/* First compact without the segments that earlier merges could not read; then with them.
+	 * Otherwise they would block all merges of their neighbours for ever. */
 	run.skips_unreadable = *unreadable_count > 0;
 	if (run.skips_unreadable)
 		status = run_passes(&run, selected_out, err);

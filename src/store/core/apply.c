@@ -3,7 +3,8 @@
 
 #include "store/core/state.h"
 
-/* Counts OLD, which is no longer its key's value, as stale. Releases its parts if it is large. */
+/* OLD is an index entry that was overwritten or removed. Counts its record as stale, and releases
+ * its parts if it is a large value. */
 static void retire(struct ary_store *store, const struct ary_entry *old)
 {
 	ary_segment_table_count_stale(&store->segments, old->location.slot, old->location.size);

@@ -15,8 +15,9 @@
 
 struct ary_store;
 
-/* Applies COUNT PUTS in order. The caller counts the new records as live.
- * NO_MEMORY: not all puts were applied, and nothing was counted as stale. */
+/* Applies the COUNT items of PUTS to the index, in order, and counts the records that they replace
+ * as stale. The caller must count the new records as live. After NO_MEMORY, not all puts were
+ * applied, and nothing was counted as stale. */
 ARY_MUST_CHECK enum ary_status ary_apply_put_keys(struct ary_store *store,
 						  struct ary_index_put *puts, size_t count);
 

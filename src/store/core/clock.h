@@ -20,11 +20,11 @@
 
 struct ary_store;
 
-/* Returns the time of this node's own clock. For a replicated store, see ary_raft_log_set_clock.
- * Threads: any. */
+/* Returns the time of this node's own clock. That is the wall clock, unless ary_raft_log_set_clock
+ * has set an offset from the monotonic clock. Threads: any. */
 uint64_t ary_clock_local_ms(struct ary_store *store);
 
-/* Returns the store's time. Threads: any. */
+/* Returns the store's time, by which values expire, in milliseconds since 1970. Threads: any. */
 uint64_t ary_clock_now_ms(struct ary_store *store);
 
 /* Whether the store's time is only a guess: this node is a follower, and no leader has sent its
@@ -43,21 +43,23 @@ struct ary_instant ary_clock_now(struct ary_store *store);
  * Threads: any. */
 struct ary_instant ary_clock_expiry(struct ary_store *store, uint64_t expires_ms, uint64_t now_ms);
 
-/* Whether the store's time is held at the last record's: the wall clock was set back, and values
- * that had expired before have no Expire records yet.
- * Threads: the commit thread's, like all functions below. */
+/* Whether the store's time stands still at the time of the last record. It does so if the wall
+ * clock was set back, as long as values that had expired by that time still lack their Expire
+ * records.
+ * Threads: only the commit thread, as for all functions below. */
 bool ary_clock_is_held(struct ary_store *store);
 
-/* Returns the timestamp for the next records: the local clock's time, or the last record's on a
- * follower and while ary_clock_is_held. */
+/* Returns the timestamp for the next records, which is normally the local clock's time. On a
+ * follower, and while ary_clock_is_held is true, it is the time of the last record. */
 uint64_t ary_clock_next_record_ms(struct ary_store *store);
 
-/* Notes that the log now ends with records of time TIME_MS. The store's time is never earlier than
- * that. */
+/* Notes that the log now ends with records of time TIME_MS. The store's time, by which values
+ * expire, is never earlier than the time of its last record. */
 void ary_clock_note_last(struct ary_store *store, uint64_t time_ms);
 
-/* Notes that some record in the log has TIME_MS, which may raise `latest_ms`. Later records may
- * have earlier times, so this does not change the store's time. */
+/* Notes that some record in the log has the time TIME_MS. This may raise `latest_ms`, the highest
+ * time of any record. It does not change the store's current time, because later records may have
+ * earlier times. */
 void ary_clock_note_record(struct ary_store *store, uint64_t time_ms);
 
 #endif

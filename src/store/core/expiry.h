@@ -26,14 +26,17 @@
 
 struct ary_store;
 
-/* Checks whether the value of KEY, whose index entry was ENTRY, has expired. An expired value stays
- * expired, even if the clock is set back before any record is written. The exception is a value
- * that expired while ary_clock_is_guessed. ARY_TTL_SUPERSEDED: the expiry time has passed, and KEY
- * has been overwritten or removed meanwhile. Threads: any. */
+/* Checks whether the value of KEY has expired. ENTRY is the index entry that the caller has read
+ * for KEY. Returns ARY_TTL_SUPERSEDED if the expiry time has passed, but KEY has been overwritten
+ * or removed meanwhile.
+ *
+ * An expired value stays expired, even if the clock is set back before any record is written. The
+ * exception is a value that expired while the store's time was only a guess (ary_clock_is_guessed).
+ * Threads: any. */
 enum ary_ttl_state ary_expiry_check_entry(struct ary_store *store, struct ary_bytes key,
 					  const struct ary_entry *entry);
 
-/* Returns when the next value expires, as ary_expiry_queue_next. Threads: any. */
+/* Returns the earliest expiry time of any value; see ary_expiry_queue_next. Threads: any. */
 struct ary_instant ary_expiry_next(struct ary_store *store);
 
 /* Whether the index may still have a value that has expired by now. Threads: any. */

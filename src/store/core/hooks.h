@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* The upcalls of the store: the only functions that a lower folder calls in a higher one. They all
- * run on the write path, between steps whose order matters for durability. They are plain calls,
- * not function pointers, because each has one implementation. A feature that only needs a
+/* The upcalls of the store: the only functions that a lower layer (folder) calls in a higher one.
+ * They all run on the write path, between steps whose order matters for durability. They are plain
+ * calls, not function pointers, because each has one implementation. A feature that only needs a
  * notification belongs in struct ary_store_callbacks instead.
  *
- * Threads: the commit thread's; also open before that thread runs, and close after it. */
+ * Threads: the commit thread. While it does not run: the thread that opens or closes the store. */
 #ifndef ARY_STORE_CORE_HOOKS_H
 #define ARY_STORE_CORE_HOOKS_H
 
@@ -32,19 +32,20 @@ ARY_MUST_CHECK enum ary_status ary_raft_log_put_first_line(struct ary_store *sto
 							   struct ary_append *append,
 							   struct ary_record *record);
 
-/* Adds to APPEND the Mark record that precedes the data records of each group, and stores the
- * commit index. Fails with NO_MEMORY. */
+/* Adds a Mark record with the Raft commit index to APPEND. Such a Mark precedes the data records of
+ * each group. Fails with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_put_mark(struct ary_store *store,
 						     struct ary_append *append);
 
-/* Persists the Raft commit index in a Mark record, so that the next open treats all records that
- * are now in the key index as committed. A full disk is no error: the node may then have to learn
- * the commit index again. */
+/* Persists the Raft commit index in a Mark record. The next open then treats all records that are
+ * now applied to the in-memory index as committed. A full disk is no error: the node may then have
+ * to learn the commit index again. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_persist_commit(struct ary_store *store,
 							   struct ary_error *err);
 
-/* The replicated form of ary_append_commit: stores a group that this node has built as the leader,
- * and waits until it is committed. UNCERTAIN: leadership was lost, and the outcome is unknown. */
+/* Replaces ary_append_commit in a replicated store: stores a group that this node has built as the
+ * leader, and waits until Raft has committed it. Fails with UNCERTAIN if leadership was lost, so
+ * that the outcome is unknown. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_commit_group(struct ary_store *store,
 							 struct ary_append *append,
 							 struct ary_error *err);
@@ -66,18 +67,20 @@ void ary_raft_log_clear_drops(struct ary_store *store);
  * Whether this shard owns a key is a precondition of a write, and an earlier write of the same
  * group may change the answer. A new placement table must become visible with its group. */
 
-/* Turns on sharding, if the first migration step among WRITES allows that. It is fine if WRITES
- * have no step. NOT_LEADER: this node may no longer write. */
+/* If sharding is off and WRITES contain a migration step, turns sharding on, provided that the
+ * first such step is valid for an unsharded store. Fails with NOT_LEADER if this node may no longer
+ * write. */
 ARY_MUST_CHECK enum ary_status ary_placements_bootstrap_for(struct ary_store *store,
 							    const struct ary_write *writes,
 							    struct ary_error *err);
 
-/* Checks that this shard may accept WRITE, given the earlier writes of the group.
- * MOVING: another shard owns the key or is about to, or WRITE belongs to an earlier migration.
- * UNPLACED: the owner of the key is unknown.
- * DENIED: WRITE would change the placement map, but is no migration step.
- * CONFLICT: WRITE is a migration step that is not possible now. If `seq` of WRITE is not 0, the
- * target shard's copy still lacks changes up to that seq. */
+/* Checks that this shard may accept WRITE, given the earlier writes of the group. Fails with:
+ * - MOVING if another shard owns the key or is about to, or if WRITE belongs to an earlier
+ *   migration.
+ * - UNPLACED if the owner of the key is unknown.
+ * - DENIED if WRITE would change the placement map, but is not a migration step.
+ * - CONFLICT if WRITE is a migration step that is not possible now. If `write->seq` is not 0 then,
+ *   the target shard's copy still lacks changes up to that seq. */
 ARY_MUST_CHECK enum ary_status ary_placements_check_write(struct ary_store *store,
 							  struct ary_write *write,
 							  struct ary_error *err);

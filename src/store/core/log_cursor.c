@@ -8,10 +8,11 @@
 #include "log/line_search.h"
 #include "store/core/state.h"
 
-/* ---- Pinning segments ---- */
+/* ---- Taking references to the segments to read ---- */
 
-/* Returns the index of the last segment that begins at SEQ + 1 or before. All earlier segments end
- * before that seq. A segment without lines has no seq yet, and is the last one. */
+/* Returns the index of the segment in which a read after SEQ begins: the last one whose first seq
+ * is at most SEQ + 1. A segment without lines, which can only be the last one, has no first seq
+ * yet. */
 static size_t find_locked(const struct ary_segment_table *table, uint64_t seq)
 {
 	for (size_t i = table->count; i > 0; i--) {
@@ -22,10 +23,10 @@ static size_t find_locked(const struct ary_segment_table *table, uint64_t seq)
 	return 0;
 }
 
-/* Pins segment I into OUT. The segment is clean if it has no dead bytes, that is, no superseded
- * Sets or parts. Its counters are safe to use for that: a Set counts as live before the index has
- * it, and as dead before the seq that replaced it is visible. While a merge relocates records, the
- * counters are unreliable, so no segment counts as clean. */
+/* Takes a reference to segment I, and describes it in OUT. The segment is clean if it has no dead
+ * bytes, that is, no superseded Sets or parts. Its byte counters show this safely: a Set counts as
+ * live before it enters the index, and as dead before the write that replaces it becomes visible.
+ * While a merge relocates records, the counters are unreliable, so no segment counts as clean. */
 static void pin_locked(const struct ary_segment_table *table, size_t i,
 		       enum ary_log_cursor_extent extent, struct ary_pinned_segment *out)
 {
@@ -67,9 +68,11 @@ enum ary_status ary_log_cursor_pin(struct ary_store *store, uint64_t seq,
 	struct ary_segment_table *table = &store->segments;
 	for (;;) {
 		ary_rwlock_read(&table->lock);
-		/* Read the announced seq first, and under the lock. Then the segments and sizes
-		 * read below cover all lines up to this seq. Also, no merged segment in the table
-		 * lacks a line because of a write after this seq. */
+		/* `announced_seq` is an upper bound of the seqs in the index. Read it first, and
+		 * under the lock, for two guarantees:
+		 * - The segments and sizes that are read below cover all lines up to this seq.
+		 * - No merged segment in the table has dropped a line because of a write after this
+		 *   seq. */
 		*announced_out = atomic_load(&store->visibility.announced_seq);
 		size_t first = find_locked(table, seq);
 		size_t count = table->count - first;

@@ -22,10 +22,10 @@ struct ary_store;
 
 struct ary_pinned_segment {
 	struct ary_segment *segment; /* holds one reference */
-	uint64_t bytes;		     /* size of its lines when it was pinned */
-	uint64_t seq_first;	     /* of its first line */
-	uint64_t seq_end;	     /* upper bound of its seqs; UINT64_MAX for the last segment */
-	bool is_clean; /* every Set in it was its key's current value when it was pinned */
+	uint64_t bytes;	    /* size of the segment's lines when the cursor took its reference */
+	uint64_t seq_first; /* seq of the segment's first line */
+	uint64_t seq_end;   /* no seq in the segment is higher; last segment: UINT64_MAX */
+	bool is_clean;	    /* when the segment was pinned, all its Sets were current values */
 };
 
 /* A cursor that is all zero is valid, and pins nothing. */
@@ -36,31 +36,33 @@ struct ary_log_cursor {
 	size_t current;	     /* index of the segment being read */
 	uint64_t seq_end;    /* `seq_end` of the last pinned segment */
 	bool is_reading;     /* `lines` is open */
-	bool is_cached_only; /* set by the owner: read only from the page cache */
+	bool is_cached_only; /* read only from the page cache; the cursor's user sets this */
 	struct ary_line_reader lines;
 	char name[ARY_FILENAME_BYTES]; /* file name of the current segment */
 	struct ary_buf scratch;
 	struct ary_record record; /* the line read last, decoded */
 	uint64_t line_offset;	  /* offset of the line read last */
-	/* Where reading last stopped, so that it can resume without a search. */
+	/* The position where the cursor last stopped, so that the next read can resume without a
+	 * search. */
 	bool has_position;
-	uint32_t position_slot;	  /* slot of the segment */
+	/* the segment where reading stopped, as its slot in the segment table */
+	uint32_t position_slot;
 	uint64_t position_offset; /* of the first unread line */
 };
 
 enum ary_log_cursor_extent {
-	/* only the first segment that may have a line after the starting seq */
+	/* the cursor reads one segment: the first that may have a line after the starting seq */
 	ARY_CURSOR_FIRST_SEGMENT,
 	ARY_CURSOR_ALL_SEGMENTS,
 	ARY_CURSOR_WITH_UNCOMMITTED, /* all segments, with Raft's uncommitted entries */
 };
 
-/* Pins the segments that have the lines after SEQ. CURSOR must have none pinned. Fails with
- * NO_MEMORY.
+/* Pins the segments that have the lines after SEQ: CURSOR holds references to them, so they stay
+ * readable after a compaction. CURSOR must have none pinned yet. Fails with NO_MEMORY.
  *
- * *ANNOUNCED_OUT gets the announced seq (visibility.h), which readers may see only a moment later.
- * If EXTENT pins all segments, they have every line that the store's state at that seq needs: no
- * compaction has dropped a line because of a later write. */
+ * *ANNOUNCED_OUT gets the announced seq (visibility.h): the last seq that is visible, or is just
+ * becoming so. If EXTENT asks for all segments, these have every line of the store's state at that
+ * seq. No compaction has dropped such a line because of a later write. */
 ARY_MUST_CHECK enum ary_status ary_log_cursor_pin(struct ary_store *store, uint64_t seq,
 						  enum ary_log_cursor_extent extent,
 						  struct ary_log_cursor *cursor,
@@ -72,15 +74,17 @@ ARY_MUST_CHECK enum ary_status ary_pinned_segment_verify(const struct ary_pinned
 							 ary_scan_visit visit, void *context,
 							 struct ary_error *err);
 
-/* Reads the next line with a seq above SEQ. SEQ is the seq read last, or the starting point.
- * `record` gets the decoded line. *OUT borrows until the next call; it is empty if the pinned
- * segments have no such line. CORRUPT, IO, NO_MEMORY.
- * WOULD_BLOCK: only with `is_cached_only`. The call can be repeated. */
+/* Reads the next line with a seq above SEQ. SEQ is the seq read last, or the starting point. *OUT
+ * gets the line, borrowed until the next call, and `cursor->record` gets it decoded. *OUT is empty
+ * if the cursor's segments have no such line.
+ *
+ * Fails with CORRUPT, IO or NO_MEMORY. If the cursor has `is_cached_only`, fails with WOULD_BLOCK
+ * on a page cache miss; the call can then be repeated. */
 ARY_MUST_CHECK enum ary_status ary_log_cursor_next(struct ary_log_cursor *cursor, uint64_t seq,
 						   struct ary_bytes *out, struct ary_error *err);
 
-/* Prefetches the line that the next ary_log_cursor_next with SEQ will return, so that it then needs
- * no I/O. CORRUPT, IO, NO_MEMORY. */
+/* Reads ahead the line that the next ary_log_cursor_next with SEQ will return, so that this next
+ * call needs no I/O. Fails with CORRUPT, IO or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_log_cursor_peek(struct ary_log_cursor *cursor, uint64_t seq,
 						   struct ary_error *err);
 

@@ -447,8 +447,9 @@ void ary_parts_abort_held(struct ary_upload **held, uint64_t first, uint64_t las
 	}
 }
 
-/* Fails with CORRUPT if UPLOAD is a key's current value and lacks a part. Loading SNAPSHOT attaches
- * an upload to its Set before all parts are found, so this is checked afterwards. */
+/* Fails with CORRUPT if UPLOAD is a key's current value and lacks a part. This needs a separate
+ * check, because loading the hint file SNAPSHOT attaches an upload to its Set before all parts are
+ * found. */
 static enum ary_status check_complete(const struct ary_upload *upload, struct ary_error *err)
 {
 	uint64_t part = 0;

@@ -38,11 +38,11 @@ struct ary_parts_link {
 
 /* The progress of an upload. */
 struct ary_upload_state {
-	uint64_t upload;  /* the seq of its first part; 0: it has none */
+	uint64_t upload;  /* the seq of the upload's first part; 0: no part yet */
 	uint64_t count;	  /* of parts */
-	uint64_t size;	  /* of all parts, in bytes */
-	bool is_complete; /* it has a Set, or a short last part: no part may follow */
-	bool has_set;	  /* a Set refers to it */
+	uint64_t size;	  /* the total size of the parts so far, in bytes */
+	bool is_complete; /* no part may follow: the upload has its Set, or a short last part */
+	bool has_set;	  /* a Set record refers to the upload */
 };
 
 struct ary_upload {
@@ -50,21 +50,27 @@ struct ary_upload {
 	/* Guarded by the lock of struct ary_parts. */
 	struct ary_parts_link by_upload;
 	struct ary_parts_link by_set;
-	struct ary_location *locations; /* by part number; size 0: no such part. Owned */
+	/* the location of each part, by part number; a size of 0 means that the part is missing.
+	 * Owned */
+	struct ary_location *locations;
 	uint64_t location_count;
 	uint64_t location_capacity;
 	uint64_t refs;
-	bool is_current;      /* its Set is the key's current value */
-	uint64_t retired_seq; /* the store's seq when its Set was replaced or removed; or 0 */
-	struct ary_upload *due_next; /* next in `due` of struct ary_parts, or in a replay's list */
-	/* Only for the thread that changes the parts. */
-	struct ary_record_large large; /* as recorded in its Set */
+	bool is_current; /* the Set that refers to this upload is its key's current value */
+	/* the store's seq when the upload's Set was replaced or removed; 0: it was not */
+	uint64_t retired_seq;
+	/* Link in the list `due` of struct ary_parts, or in a list of uploads held during
+	 * replay. */
+	struct ary_upload *due_next;
+	/* Only the commit thread, or recovery before it starts, uses the next three fields. */
+	struct ary_record_large large; /* copied from the Set record of the upload */
 	struct ary_upload_state stored;
-	/* `stored`, plus the writes accepted into the current group */
+	/* the upload's progress as in `stored`, plus its writes in the current group commit */
 	struct ary_upload_state accepted;
-	/* Only for the code that uploads the value. */
+	/* Only the code that uploads the value uses the following fields. */
 	uint64_t tag;
-	uint64_t next_part; /* how many parts ary_upload_next has made */
+	/* The number of the next part that ary_upload_next splits off the value. */
+	uint64_t next_part;
 };
 
 struct ary_parts {
@@ -95,32 +101,35 @@ ARY_MUST_CHECK enum ary_status ary_parts_reserve(struct ary_upload *upload, uint
 bool ary_parts_put(struct ary_upload *upload, uint64_t seq, uint64_t number,
 		   const struct ary_location *location);
 
-/* Attaches UPLOAD to the Set with SEQ, which holds a reference until ary_parts_retire. */
+/* Attaches UPLOAD, the parts of a large value, to the Set record with SEQ. That Set holds a
+ * reference to UPLOAD until ary_parts_retire is called. */
 void ary_parts_attach(struct ary_upload *upload, uint64_t seq,
 		      const struct ary_record_large *large);
 
 /* Notes that the Set with SEQ is no longer its key's value. Releases its upload, if it has one. */
 void ary_parts_retire(struct ary_store *store, uint64_t seq);
 
-/* Whether a value that was replaced or removed at SEQ or before still has live parts. */
+/* Whether any large value that was replaced or removed at or before SEQ still has live parts. The
+ * parts stay live as long as their upload is referenced. */
 bool ary_parts_has_retired(struct ary_parts *parts, uint64_t seq);
 
-/* Notes that a merge has moved part NUMBER of the upload with SEQ to LOCATION. Returns whether the
- * part is still live. */
+/* Notes that a merge has moved part NUMBER of a large value to LOCATION. SEQ, the seq of the
+ * value's first part, identifies the upload. Returns whether the part is still live. */
 bool ary_parts_relocate(struct ary_parts *parts, uint64_t seq, uint64_t number,
 			const struct ary_location *location);
 
-/* Takes another reference to UPLOAD, which must still be referenced. */
+/* Adds a reference to UPLOAD. At least one reference must exist already. */
 void ary_parts_ref(struct ary_upload *upload);
 
 /* Releases a reference to UPLOAD. Drops UPLOAD at once if that was the last one. */
 void ary_parts_unref_now(struct ary_upload *upload);
 
-/* Drops the uploads that ary_parts_unref has queued in `due`. Returns whether there were any. */
+/* Frees the unreferenced uploads that ary_parts_unref has queued; their parts become stale. Returns
+ * whether there were any. */
 bool ary_parts_drop_due(struct ary_store *store);
 
-/* Returns the upload whose first part has SEQ, or NULL. It is borrowed, and valid while it is
- * referenced. */
+/* Returns the upload whose first part has SEQ, or NULL. Takes no reference, so the result is valid
+ * only while another reference to the upload exists. */
 struct ary_upload *ary_parts_find(struct ary_parts *parts, uint64_t seq);
 
 /* Called for each upload. Returning false stops the iteration. */
@@ -132,15 +141,16 @@ bool ary_parts_visit(struct ary_parts *parts, ary_parts_visitor visit, void *con
 
 /* ---- For any thread ---- */
 
-/* Whether part NUMBER of the upload with SEQ is live. */
+/* Whether part NUMBER of the upload whose first part has SEQ is live, so that a merge must keep
+ * it. */
 bool ary_parts_is_live(struct ary_parts *parts, uint64_t seq, uint64_t number);
 
 /* Returns a new reference to the upload of the Set with SEQ. NULL: that Set is no longer its key's
  * value. */
 struct ary_upload *ary_parts_acquire(struct ary_parts *parts, uint64_t seq);
 
-/* Finds part NUMBER of UPLOAD, to which the caller holds a reference. Returns its location, and its
- * segment (owned). False: no such part. */
+/* Finds part NUMBER of UPLOAD, to which the caller holds a reference. Sets *LOCATION_OUT, and
+ * *SEGMENT_OUT to the part's segment (owned). Returns false if there is no such part. */
 bool ary_parts_open(struct ary_upload *upload, uint64_t number, struct ary_location *location_out,
 		    struct ary_segment **segment_out);
 
@@ -157,8 +167,8 @@ void ary_parts_unref(struct ary_upload *upload);
 struct ary_upload *ary_parts_hold_new(struct ary_store *store, struct ary_upload **held,
 				      uint64_t seq);
 
-/* Releases the uploads in recovery's list HELD whose first parts have seqs from FIRST to LAST. They
- * will never get a Set. */
+/* Recovery holds a reference to each upload in the list HELD. This releases the uploads whose first
+ * parts have seqs from FIRST to LAST, because they will never get a Set. */
 void ary_parts_abort_held(struct ary_upload **held, uint64_t first, uint64_t last);
 
 /* Releases the uploads in recovery's list HELD, so that only the parts of current values stay live.
@@ -171,16 +181,19 @@ ARY_MUST_CHECK enum ary_status ary_parts_finalize_held(struct ary_store *store,
 /* ---- The writes of an upload in a group; see upload.c ----
  * Threads: the commit thread's. */
 
-/* Checks that WRITE, which has an upload, may follow that upload's earlier writes, including those
- * in the current group. INVALID: the upload is complete, or parts are missing (there are none, or
- * an earlier one failed). TOO_LARGE. BUSY: in a cluster, a new term has begun since the first
- * part. */
+/* Checks that WRITE, a Part or the final Set of an upload, may follow the earlier writes of that
+ * upload, including those in the current group. Fails with:
+ * - INVALID if the upload is already complete, or if parts are missing (there are none, or an
+ *   earlier one failed).
+ * - BUSY if, in a cluster, a new term has begun since the first part.
+ * - TOO_LARGE. */
 ARY_MUST_CHECK enum ary_status ary_upload_check(const struct ary_store *store,
 						const struct ary_write *write,
 						struct ary_error *err);
 
-/* Fills the fields of RECORD that describe the upload of WRITE, and reserves memory for the part.
- * SEQ is the seq that RECORD will have. NO_MEMORY. */
+/* WRITE stores a part of a large value, or the Set that completes the value. Fills the fields of
+ * RECORD that refer to that upload, and reserves memory to track the part. SEQ is the seq that
+ * RECORD will have. Fails with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_upload_fill(const struct ary_store *store,
 					       const struct ary_write *write, uint64_t seq,
 					       struct ary_record *record);
@@ -192,8 +205,8 @@ void ary_upload_note_accepted(const struct ary_store *store, const struct ary_wr
 /* Rolls back the upload of WRITE to its stored state, because the group of WRITE was not stored. */
 void ary_upload_roll_back(const struct ary_write *write);
 
-/* Notes that the record of WRITE, with SEQ, is stored at LOCATION. If it is a Part, its segment
- * already counts its bytes as live. */
+/* Notes that the record of WRITE, with SEQ, is stored at LOCATION. If the record is a Part, the
+ * caller must already have counted it in the live bytes of its segment. */
 void ary_upload_note_stored(const struct ary_store *store, const struct ary_write *write,
 			    uint64_t seq, const struct ary_location *location);
 

@@ -3,8 +3,8 @@
 
 #include "store/core/state.h"
 
-/* The burst allowance: idle time earns at most this much credit, and a wait shorter than this is
- * put off. */
+/* The burst allowance of the rate limiter. Idle time earns at most this much credit. A thread
+ * sleeps only when it is more than this far ahead of its rate. */
 static const uint64_t SLACK_NS = 20000000;
 
 void ary_pacer_init(struct ary_pacer *pacer)

@@ -15,7 +15,7 @@
 struct ary_store;
 
 struct ary_pacer {
-	uint64_t due_ns; /* when more I/O is allowed; only for the throttled thread */
+	uint64_t due_ns; /* when more I/O is allowed; used only by the thread that is throttled */
 	_Atomic bool stopped;
 	struct ary_mutex lock; /* held while `stopped` is set to true */
 	struct ary_cond changed;

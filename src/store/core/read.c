@@ -13,8 +13,9 @@
 #include "store/core/upload.h"
 #include "store/store.h"
 
-/* Finds the segment (owned) of ENTRY, the index entry of KEY. If that segment is gone, ENTRY is
- * updated from the index. False: KEY has been removed. */
+/* Sets *SEGMENT to a new reference to the segment that ENTRY, the index entry of KEY, points to. If
+ * a compaction has replaced that segment, reloads ENTRY from the index first. Returns false if KEY
+ * has been removed. */
 static bool ref_segment(struct ary_store *store, struct ary_bytes key, struct ary_entry *entry,
 			struct ary_segment **segment)
 {
@@ -79,17 +80,18 @@ uint64_t ary_store_seq_of(struct ary_store *store, struct ary_bytes key)
 	return ary_index_get(store->index, key, &entry) ? entry.seq : 0;
 }
 
-/* How to read, and which value the caller already has; see ary_store_get_cached. */
+/* The options of one read. `holds` tells whether the caller has already cached the value, so that
+ * it need not be read; see ary_store_get_cached. */
 struct read_options {
 	bool may_block;
-	/* a scan's entry, for the first try; NULL: look the key up */
+	/* the key's index entry from a scan, used for the first try; NULL: look the key up */
 	const struct ary_entry *listed;
 	ary_store_holds holds;
 	void *context;
 };
 
-/* Reads the value of KEY. Sets *GONE_OUT if the value has a TTL or is large, and KEY was
- * overwritten or removed meanwhile. The caller then retries. */
+/* Reads the value of KEY. Sets *GONE_OUT if the caller must retry: the value is large or has a TTL,
+ * and KEY was overwritten or removed during the read. */
 static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 			       const struct read_options *options, struct ary_value *out,
 			       bool *gone_out, struct ary_error *err)
@@ -138,7 +140,8 @@ static enum ary_status get(struct ary_store *store, struct ary_bytes key,
 	enum ary_status status;
 	bool gone;
 	ary_apply_await_batch(store);
-	/* The loop terminates: `gone` is set only after the index has the key's next state. */
+	/* Retry while `gone`: the value was replaced or removed during the read. The index already
+	 * has the key's new state then, so each retry makes progress. */
 	do {
 		status = try_get(store, key, options, out, &gone, err);
 		options->listed = NULL;
@@ -197,14 +200,16 @@ static bool is_part(const struct ary_value *value, const struct ary_record *reco
 	       record->value.size == ary_record_part_bytes(&value->large, number);
 }
 
-/* Reads part NUMBER of VALUE, which was its key's current value when it was looked up. */
+/* Reads part NUMBER of VALUE, a large value that was found through the index, not through the
+ * history. */
 static enum ary_status read_current_part(struct ary_value *value, uint64_t number, bool may_block,
 					 struct ary_span target, struct ary_record *out,
 					 struct ary_error *err)
 {
 	struct ary_location location;
 	struct ary_segment *segment;
-	/* The open has checked that all parts exist, and they stay as long as VALUE is held. */
+	/* This cannot fail: opening the store has checked that all parts exist, and they stay as
+	 * long as VALUE is held. */
 	ARY_CHECK(ary_parts_open(value->upload, number, &location, &segment));
 	enum ary_status status =
 		ary_store_read_line(segment, &location, may_block, &value->part_line, err);

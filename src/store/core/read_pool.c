@@ -38,7 +38,8 @@ static size_t slots_max(size_t class)
 	return class == ARY_READ_RECORD ? ARY_READ_SLOTS : ARY_READ_BULK_SLOTS;
 }
 
-/* The queue whose first job may start now. NULL: there is none. */
+/* Returns a queue whose first job may start now, within the limits on running jobs. Returns NULL if
+ * there is none. */
 static struct ary_read_queue *find_ready_locked(struct ary_read_pool *pool)
 	ARY_REQUIRES(&pool->lock)
 {
@@ -48,7 +49,8 @@ static struct ary_read_queue *find_ready_locked(struct ary_read_pool *pool)
 	return NULL;
 }
 
-/* Gives the first job of QUEUE a slot, and returns that job. */
+/* Removes the first job from QUEUE, and returns it. The job now occupies one of the pool's slots,
+ * which limit the number of jobs in progress. */
 static struct ary_read_job *take_locked(struct ary_read_pool *pool, struct ary_read_queue *queue)
 	ARY_REQUIRES(&pool->lock)
 {
@@ -60,7 +62,8 @@ static struct ary_read_job *take_locked(struct ary_read_pool *pool, struct ary_r
 	return job;
 }
 
-/* Waits for a job that may start. NULL: the thread must end. */
+/* Waits for a job that may start, and returns it. Returns NULL if the pool is stopping; the calling
+ * thread must then end. */
 static struct ary_read_job *next_job(struct ary_read_pool *pool)
 {
 	struct ary_read_queue *queue;

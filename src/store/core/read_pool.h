@@ -17,9 +17,9 @@
 
 struct ary_store;
 
-/* The kinds of read jobs; each has its own queue. List pages and feeds may use only a few of the
- * pool's slots, so they cannot starve reads of one record. Within that limit they have priority, so
- * they do not starve either. */
+/* The kinds of read jobs; each has its own queue. Jobs for listings and feeds may use only a few of
+ * the pool's slots, so they cannot starve reads of one record. Within that limit they have
+ * priority, so that they do not starve either. */
 enum ary_read_class {
 	ARY_READ_PAGE,	 /* reads the records of a page of a listing */
 	ARY_READ_FEED,	 /* reads the log for a watcher that is behind */
@@ -28,11 +28,12 @@ enum ary_read_class {
 };
 
 enum {
-	ARY_READ_SLOTS = 32,	 /* of all classes together; as many threads may start */
-	ARY_READ_BULK_SLOTS = 8, /* the most slots for list pages, and as many for feeds */
+	ARY_READ_SLOTS = 32, /* the most read jobs at once, and so the most reader threads */
+	/* the most jobs at once of class PAGE, and as many of class FEED */
+	ARY_READ_BULK_SLOTS = 8,
 };
 
-/* Allocated by the caller, and borrowed until ary_read_job_finish. */
+/* One cold read. The caller allocates it, and the pool borrows it until ary_read_job_finish. */
 struct ary_read_job {
 	void (*run)(void *context); /* called once, on a reader thread */
 	void *context;
@@ -45,7 +46,7 @@ struct ary_read_job {
 struct ary_read_queue {
 	STAILQ_HEAD(, ary_read_job) jobs;
 	size_t waiting;
-	size_t slots; /* in use */
+	size_t slots; /* jobs of this queue that are started and not finished */
 };
 
 /* The pool, embedded in struct ary_store. */
@@ -53,7 +54,7 @@ struct ary_read_pool {
 	struct ary_mutex lock; /* guards all that follows */
 	struct ary_cond work;
 	struct ary_read_queue queues[ARY_READ_CLASSES];
-	size_t slots; /* in use */
+	size_t slots; /* number of jobs that are started and not finished */
 	uint64_t submitted;
 	bool is_stopping;
 	size_t thread_count;
@@ -71,7 +72,8 @@ uint64_t ary_read_pool_submitted(struct ary_read_pool *pool);
 /* Queues JOB. If the system cannot start even one thread, JOB runs before this returns. */
 void ary_read_job_submit(struct ary_store *store, struct ary_read_job *job);
 
-/* Frees the slot of JOB. Call this once: during `run` or after it. */
+/* Ends JOB, so that it no longer counts against the pool's limit of concurrent jobs
+ * (ARY_READ_SLOTS). Call this once: during the job's `run` or after it. */
 void ary_read_job_finish(struct ary_read_job *job);
 
 #endif

@@ -35,15 +35,19 @@ struct ary_term_run {
 
 /* The state of a replicated store's log, as Raft needs it. */
 struct ary_replicated_log {
-	uint64_t base;	    /* a committed seq; no later record has been compacted away */
+	/* a committed seq, after which the log has every record: compaction has dropped none */
+	uint64_t base;
 	uint64_t committed; /* the commit index: the highest seq known to be committed */
 	uint64_t last;
-	const struct ary_members *members; /* as of `committed`; borrowed */
-	/* The uncommitted membership that the open found in the Members record at `next_seq`. Valid
-	 * only right after the open. `next_seq` is 0 if there is no such record. */
+	/* the cluster's members as of the seq `committed`; borrowed */
+	const struct ary_members *members;
+	/* The members of a configuration change that was not yet committed when the store was
+	 * opened. `next_seq` is the seq of its Members record, or 0 if there is no such change.
+	 * Both fields are valid only right after the store was opened. */
 	const struct ary_members *next;
 	uint64_t next_seq;
-	const struct ary_term_run *terms; /* the first run begins at or before `base`; borrowed */
+	/* The seqs at which Raft terms begin, in order; borrowed. The first is at most `base`. */
+	const struct ary_term_run *terms;
 	size_t term_count;
 };
 
@@ -52,9 +56,9 @@ uint64_t ary_replicator_term_of(const struct ary_term_run *terms, size_t count, 
 
 /* A group of records that this node appends as the leader. */
 struct ary_replicator_group {
-	uint64_t last;		/* the seq of the last record */
+	uint64_t last;		/* the seq of the group's last record */
 	struct ary_bytes lines; /* borrowed until `wait_for_quorum` returns */
-	bool has_batch;		/* has an atomic batch, so `lines` may not be split at every line */
+	bool has_batch; /* `lines` has an atomic batch, which must not be split across messages */
 };
 
 struct ary_replicator {
@@ -68,18 +72,20 @@ struct ary_replicator {
 	/* Whether this node may write a group now. If so, every record in the log is committed and
 	 * applied to the index. */
 	bool (*may_write)(void *context);
-	/* Starts to replicate GROUP, whose records are appended and about to be synced. CANCELLED:
-	 * this node is no longer the leader, and no peer has received the records. The caller must
-	 * truncate them. */
+	/* Starts to replicate GROUP, whose records are appended and about to be synced. Fails with
+	 * CANCELLED if this node is no longer the leader. No peer has received the records then,
+	 * and the caller must truncate them from the log. */
 	enum ary_status (*submit)(void *context, const struct ary_replicator_group *group,
 				  struct ary_error *err);
 	/* Waits until the submitted group, which is now synced locally, is committed. UNCERTAIN:
 	 * leadership was lost, and the outcome is unknown. */
 	enum ary_status (*wait_for_quorum)(void *context, struct ary_error *err);
-	/* Called when an UPLOAD that has a tag is dropped, because another node may hold its parts.
-	 * NULL if no other node can. */
+	/* Called when UPLOAD is dropped, if its parts were forwarded to a leader (it then has a
+	 * tag, see ary_upload_set_tag). That node may still hold the parts. This callback may be
+	 * NULL if uploads are never forwarded. */
 	void (*upload_closed)(void *context, const struct ary_upload *upload);
-	/* Reports damage to the log, which ERR describes. May be NULL. Threads: any. */
+	/* Called when the store finds a damaged record; ERR describes it. May be NULL. Threads:
+	 * any. */
 	void (*damaged)(void *context, const struct ary_error *err);
 	/* Called once, after all other callbacks. */
 	void (*stop)(void *context);
@@ -88,11 +94,11 @@ struct ary_replicator {
 /* Whether this node may write: the store is not replicated, or this node is the leader. */
 bool ary_replicator_may_write(const struct ary_store *store);
 
-/* As ary_replicator_may_write. NOT_LEADER: this node may not write. */
+/* Fails with NOT_LEADER if the store is replicated and this node is not the leader. */
 ARY_MUST_CHECK enum ary_status ary_replicator_check_leader(const struct ary_store *store,
 							   struct ary_error *err);
 
-/* Makes the commit thread call `run` soon. Threads: any. */
+/* Makes the commit thread call the replicator's `run` callback soon. Threads: any. */
 void ary_replicator_wake(struct ary_store *store);
 
 /* Reports that a damaged line was read; ERR (may be NULL) describes it. Tells the replicator,
@@ -105,7 +111,8 @@ void ary_replicator_report_damage(struct ary_store *store, const struct ary_erro
  * cluster. */
 void ary_replicator_fail(struct ary_store *store, const struct ary_error *err);
 
-/* Waits for ary_replicator_wake, for at most TIMEOUT_MS. For use in `wait_for_quorum`. */
+/* Blocks until ary_replicator_wake is called, for at most TIMEOUT_MS. For use inside the
+ * replicator's callback `wait_for_quorum`. */
 void ary_replicator_wait(struct ary_store *store, uint64_t timeout_ms);
 
 #endif

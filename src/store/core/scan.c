@@ -16,7 +16,8 @@ struct scan {
 static bool visit_entry(void *context, struct ary_bytes key, const struct ary_entry *entry)
 {
 	struct scan *scan = context;
-	/* An ARY_TTL_SUPERSEDED entry is still visited: its key has another value by now. */
+	/* Skip only ARY_TTL_EXPIRED. After ARY_TTL_SUPERSEDED the key has a newer value, so it is
+	 * still visited. */
 	if (ary_expiry_check_entry(scan->store, key, entry) == ARY_TTL_EXPIRED)
 		return true;
 	return scan->visit(scan->context, key, entry->seq);
@@ -104,7 +105,7 @@ static bool count_key(void *context, struct ary_bytes key, uint64_t seq)
 	return true;
 }
 
-/* Counts the next keys of RANGE one by one, because some may have expired. */
+/* Counts the next keys of RANGE by visiting each one, so that expired keys are left out. */
 static enum ary_status count_unexpired(struct ary_store *store, const struct ary_key_range *range,
 				       struct ary_counted *counted)
 {

@@ -45,7 +45,8 @@ static bool visit_one(void *context, struct ary_bytes key, uint64_t seq)
 	return !visitor->has_stopped;
 }
 
-/* Ends a scan that has reached its limit in a subrange without keys, which begins at FROM. */
+/* Ends a scan that has reached its work limit at a prefix that has no keys. Records FROM, the start
+ * of that prefix, as the position where the next call continues. */
 static enum ary_status stop_at(struct ary_bytes from, struct ary_scanned *scanned)
 {
 	scanned->is_cut = true;
@@ -71,7 +72,8 @@ enum ary_status ary_store_scan_prefixes(struct ary_store *store, const struct ar
 
 		if (!intersect(range, &filter->items[index], &part))
 			continue;
-		/* The seek counts as a key: it takes time even if the subrange is empty. */
+		/* Count the seek to this prefix as one scanned key, because it takes time even if
+		 * the prefix has no keys. */
 		scanned->keys++;
 		status = ary_store_scan(store, &part, visit_one, &visitor, scanned);
 		if (status == ARY_OK && !visitor.has_stopped && !scanned->is_cut &&
@@ -88,8 +90,8 @@ static bool note_placement_key(void *context, struct ary_bytes key, uint64_t seq
 	return false;
 }
 
-/* Whether a count of RANGE, which lies inside one prefix of FILTER, includes ARY_PLACEMENT_KEY
- * although FILTER does not cover that key. */
+/* Whether a count of the keys in RANGE wrongly includes ARY_PLACEMENT_KEY: that key exists in
+ * RANGE, but the prefixes of FILTER do not cover it. RANGE lies inside one prefix of FILTER. */
 static bool counts_placement_key(struct ary_store *store, const struct ary_prefixes *filter,
 				 const struct ary_key_range *range)
 {
@@ -101,8 +103,9 @@ static bool counts_placement_key(struct ary_store *store, const struct ary_prefi
 	    (range->to.size > 0 && ary_bytes_compare(range->to, key) <= 0) ||
 	    ary_store_key_in_prefixes(filter, key))
 		return false;
-	/* Uses only the index, so that no event loop reads the log. `key` with its NUL terminator
-	 * is the successor of `key`. */
+	/* Check whether `key` exists with a scan, which uses only the index, so that the event loop
+	 * does not read the log. The range has only `key`: it ends at `key` plus a NUL byte, the
+	 * next possible key. */
 	const struct ary_key_range alone = {.from = key, .to = {key.data, key.size + 1}};
 	struct ary_scanned scanned = {.keys = 0};
 	enum ary_status status =

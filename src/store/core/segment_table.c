@@ -146,8 +146,9 @@ void ary_segment_table_replace(struct ary_segment_table *table,
 	free(gone);
 }
 
-/* Returns the size of ENTRY minus PART. Another thread may change the counters one by one while
- * this thread reads them, so PART may seem larger than the size. Then this returns 0. */
+/* Returns the size of the segment ENTRY minus PART, a sum of its byte counters. Another thread may
+ * change the counters one by one meanwhile, so PART may seem larger than the size. Then this
+ * returns 0. */
 static uint64_t bytes_without(const struct ary_segment_entry *entry, uint64_t part)
 {
 	uint64_t bytes = atomic_load(&entry->bytes);

@@ -23,25 +23,35 @@
 #include "env/thread.h"
 #include "log/segment.h"
 
-/* One segment in the table. All bytes of its file are stale, except live bytes, overhead, and
- * tombstones that are retained for change feeds. */
+/* One segment in the segment table. A byte of its file counts as stale unless it is in
+ * `live_bytes`, in `overhead_bytes`, or in a tombstone that is retained for change feeds. */
 struct ary_segment_entry {
 	struct ary_segment *segment; /* holds one reference */
 	bool sealed;
-	bool merged;		    /* made by a compaction: begins with a Base or Merge record */
-	bool is_replicated;	    /* has a format version for replicated stores */
-	bool in_snapshot;	    /* SNAPSHOT has its keys, so the open need not read it */
-	_Atomic uint64_t seq_first; /* of its first record; 0 while it has none */
-	uint64_t base;	     /* the lowest segment number it replaces; its own if not merged */
-	uint64_t cleaned;    /* if merged: has no Set that was superseded by this seq or before */
-	uint64_t crc_digits; /* ary_record_crc_digits of its first record; 0 if not merged */
+	/* the segment is the output of a merge, and begins with a Base or Merge record */
+	bool merged;
+	bool is_replicated; /* has a format version for replicated stores */
+	/* The hint file SNAPSHOT has the keys of this segment, so opening the store need not read
+	 * the segment. */
+	bool in_snapshot;
+	_Atomic uint64_t seq_first; /* the seq of the segment's first record; 0 while it has none */
+	/* For a merged segment: the lowest number among the segments that it replaces. For any
+	 * other segment: its own number. */
+	uint64_t base;
+	/* If merged: the merge dropped every Set that writes up to this seq had superseded. */
+	uint64_t cleaned;
+	/* fingerprint of a merged segment: the checksum digits of its first record; 0 if not
+	 * merged */
+	uint64_t crc_digits;
 	uint64_t lines;
-	_Atomic uint64_t live_bytes;	  /* of records that hold a current value, or a live part */
-	_Atomic uint64_t tombstone_bytes; /* of Rm and Expire records */
+	/* size of the records that hold a current value, or a live part of a large one */
+	_Atomic uint64_t live_bytes;
+	_Atomic uint64_t tombstone_bytes; /* bytes of the Rm and Expire records */
 	_Atomic uint64_t removed_ms;	  /* time of the latest tombstone; 0: there is none */
-	_Atomic uint64_t mark_bytes;	  /* of Mark records */
-	_Atomic uint64_t overhead_bytes;  /* of first records and Seals: no compaction drops them */
-	_Atomic uint64_t bytes;		  /* size of the committed part of the file */
+	_Atomic uint64_t mark_bytes;	  /* bytes of the Mark records */
+	/* Bytes of the segment's first record and its Seal, which no compaction can save. */
+	_Atomic uint64_t overhead_bytes;
+	_Atomic uint64_t bytes; /* size of the committed part of the file */
 };
 
 struct ary_segment_table {
@@ -49,15 +59,17 @@ struct ary_segment_table {
 	struct ary_segment_entry **ordered; /* by segment number; the last may be active */
 	size_t count;
 	size_t ordered_capacity;
-	/* indexed by slot; NULL if the segment is gone. Slots are never reused */
+	/* Indexed by slot, the id by which index entries refer to a segment. An item is NULL if its
+	 * segment is gone. Slots are never reused. */
 	struct ary_segment_entry **by_slot;
 	size_t slot_count;
 	size_t slot_capacity;
 	_Atomic uint32_t slot_next;
-	/* A merged segment that is not in `ordered` yet, or NULL. Records that have moved to it
-	 * still count as live in the segments that it replaces. */
+	/* A new merged segment that is not in `ordered` yet, or NULL. Records that have moved to it
+	 * still count as live in the merge's input segments. */
 	const struct ary_segment_entry *staged;
-	/* Only the open and the compaction thread change the next two fields, without the lock. */
+	/* The next two fields are changed without the lock, and only while the store opens or by
+	 * the compaction thread. */
 	uint64_t merges; /* how many merges this store has made */
 	bool broken;	 /* relocating the index to a merged segment failed: no more merges */
 };
@@ -74,7 +86,7 @@ void ary_segment_table_init(struct ary_segment_table *table);
 /* Releases the reference to every segment. */
 void ary_segment_table_release(struct ary_segment_table *table);
 
-/* Returns a slot that no segment has had. Threads: any. */
+/* Returns a new slot: an ID in memory that no segment has had before. Threads: any. */
 uint32_t ary_segment_table_new_slot(struct ary_segment_table *table);
 
 /* Adds SEGMENT (takes the reference) at the end. Returns its entry, borrowed until it is
@@ -86,19 +98,20 @@ struct ary_segment_entry *ary_segment_table_append(struct ary_segment_table *tab
  * the table. */
 struct ary_segment_entry *ary_segment_table_find(struct ary_segment_table *table, uint32_t slot);
 
-/* Counts SIZE live bytes as stale in the segment with SLOT, which must exist. Only for the thread
- * that changes the table. */
+/* Moves SIZE bytes from the live to the stale bytes of the segment with the id SLOT, which must
+ * exist. Only for the thread that changes the table. */
 void ary_segment_table_count_stale(struct ary_segment_table *table, uint32_t slot, uint32_t size);
 
 /* Returns the last entry, borrowed, or NULL. Only for the thread that changes the table. */
 struct ary_segment_entry *ary_segment_table_last(struct ary_segment_table *table);
 
-/* Returns a reference to the segment with SLOT, owned. NULL: a compaction has replaced the segment,
- * and the index has newer locations for its records. Threads: any. */
+/* Returns an owned reference to the segment in SLOT. Returns NULL if a compaction has replaced the
+ * segment; the index then has newer locations for its records. Threads: any. */
 struct ary_segment *ary_segment_table_ref(struct ary_segment_table *table, uint32_t slot);
 
-/* Makes ENTRY (taken), a merged segment, available by its slot while index entries are relocated to
- * it. ENTRY enters `ordered` only with ary_segment_table_replace. */
+/* Takes ENTRY, a newly merged segment, and lets readers find it by its slot (its ID in memory).
+ * They need that while the index entries are being pointed at the new segment. ENTRY enters the
+ * list `ordered` only later, with ary_segment_table_replace. */
 void ary_segment_table_stage(struct ary_segment_table *table, struct ary_segment_entry *entry);
 
 /* Replaces COUNT entries from FIRST on with ENTRY, and releases the replaced entries. ENTRY must
@@ -107,16 +120,18 @@ void ary_segment_table_replace(struct ary_segment_table *table,
 			       const struct ary_segment_entry *first, size_t count,
 			       struct ary_segment_entry *entry);
 
-/* Sums up the counters of all segments into OUT. Here and below, tombstones written at RETAIN_MS or
- * later are retained for change feeds, and so are not stale. UINT64_MAX: none are retained.
- * Threads: any. */
+/* Sums up the counters of all segments into OUT. Threads: any.
+ * RETAIN_MS, here and in the next functions, is a time. Tombstones written at that time or later
+ * are retained for change feeds, and so do not count as stale. If it is UINT64_MAX, none are
+ * retained. */
 void ary_segment_table_sum(struct ary_segment_table *table, uint64_t retain_ms,
 			   struct ary_segment_table_sum *out);
 
 uint64_t ary_segment_entry_stale_bytes(const struct ary_segment_entry *entry, uint64_t retain_ms);
 
-/* Returns the bytes of retained tombstones (Rm and Expire records). All tombstones of ENTRY count
- * as long as the latest one is retained, because their individual times are not tracked. */
+/* Returns the bytes of the tombstones in ENTRY that must stay for change feeds: those written at
+ * the time RETAIN_MS or later. Only the time of the latest tombstone is known, so the result counts
+ * all tombstones of ENTRY or none. */
 uint64_t ary_segment_entry_retained_bytes(const struct ary_segment_entry *entry,
 					  uint64_t retain_ms);
 

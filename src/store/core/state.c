@@ -13,8 +13,8 @@ uint64_t ary_store_version(const struct ary_store *store)
 	return store->is_sharded ? ARY_FORMAT_VERSION_SHARDED : ARY_FORMAT_VERSION;
 }
 
-/* The mapping covers the size to which a segment may grow, not more, to save address space. Only a
- * single long value can make a segment grow beyond that size. */
+/* The memory map is as long as the segment may become, and no longer, to save address space. Only a
+ * single long value can make a segment outgrow its map. */
 void ary_store_map(struct ary_store *store, struct ary_segment *segment)
 {
 	const struct ary_store_options *options = &store->options;
@@ -24,8 +24,9 @@ void ary_store_map(struct ary_store *store, struct ary_segment *segment)
 	ary_segment_map(segment, wanted < options->map_bytes_max ? wanted : options->map_bytes_max);
 }
 
-/* Whether FAULT keeps the store from being opened again: its data is damaged, and it is a single
- * node. A cluster node can start, because its peers have intact copies. */
+/* Whether FAULT keeps the store from being opened again. That is so if the data is damaged and the
+ * store is not replicated. A cluster node can start despite damage, because its peers have intact
+ * copies. */
 static bool cannot_start(const struct ary_store *store, const struct ary_error *fault)
 {
 	return fault->status == ARY_CORRUPT && store->options.replicator == NULL;
@@ -85,7 +86,8 @@ enum ary_status ary_store_ready(struct ary_store *store, struct ary_error *err)
 	return ARY_OK;
 }
 
-/* Locks the folder of the segments, because scripts may lock the store's root with flock(1). */
+/* Locks the store by its lock file and by the folder of the segments. The store's root folder is
+ * not locked, because users' scripts may lock that with flock(1). */
 static enum ary_status lock_dirs(struct ary_store *store, struct ary_error *err)
 {
 	if (!store->opened_read_only)
@@ -93,7 +95,7 @@ static enum ary_status lock_dirs(struct ary_store *store, struct ary_error *err)
 				    err);
 	enum ary_status status = ary_dir_lock_shared(store->root, ARY_FILENAME_LOCK, store->dir,
 						     &store->lock_file, err);
-	/* A copy of a store may lack the lock file. */
+	/* A read-only open needs no lock file: a store whose files were copied may lack it. */
 	return status == ARY_NOT_FOUND ? ARY_OK : status;
 }
 
@@ -106,8 +108,8 @@ enum ary_status ary_store_open_dirs(struct ary_store *store, struct ary_error *e
 	const char *logs_path = (const char *)path.data;
 	enum ary_status status =
 		ary_dir_open(options->env, options->path, options->create, &store->root, err);
-	/* A directory without the segments' folder is no store. Then nothing is created in it, not
-	 * even the lock file. */
+	/* Open the folder of the segments before locking. A directory without that folder is not a
+	 * store, and must not get a lock file. */
 	if (status == ARY_OK)
 		status = ary_dir_open(options->env, logs_path, options->create, &store->dir, err);
 	if (status == ARY_OK)

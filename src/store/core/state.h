@@ -41,7 +41,8 @@ struct ary_write_list {
 	size_t count;
 };
 
-/* The bytes that each write counts in the queue in addition to its key, value and other strings. */
+/* A fixed overhead that is added to each write's size (its key, value and other strings) when the
+ * write is counted against the queue's byte limit. */
 enum { ARY_QUEUE_OVERHEAD_BYTES = 512 };
 
 /* The commit thread's input queue. Parts of large values have their own list and byte count, so
@@ -54,23 +55,27 @@ struct ary_queue {
 	struct ary_cond job_done;
 	struct ary_write_list writes;
 	struct ary_write_list parts; /* the Part writes of uploads */
-	size_t wanted;	     /* during the commit delay: how many writes to wait for; or 0 */
-	bool wants_parts;    /* `wanted` counts parts; any other write ends the wait */
+	/* how many queued writes the commit thread waits for before it commits a group; 0: it is
+	 * not waiting for a number */
+	size_t wanted;
+	bool wants_parts;    /* `wanted` counts only Part writes; any other write ends the delay */
 	uint64_t bytes;	     /* size of the queued and committing writes, without parts */
-	uint64_t part_bytes; /* of queued parts, and parts being committed */
+	uint64_t part_bytes; /* size of the upload parts that are queued or being committed */
 	struct ary_job *jobs;
-	bool parts_due;	     /* there may be uploads to drop */
+	/* Some uploads may have lost their last reference, so the commit thread must drop them. */
+	bool parts_due;
 	bool replicator_due; /* the replicator has work to do */
 	bool stopping;
 };
 
-/* The state of the file WATERMARK: what it records, and what it could record by now. */
+/* The state of the file WATERMARK: the watermark that was last written to it, and a later one that
+ * may be waiting to be written. */
 struct ary_watermark_file {
-	struct ary_file *file; /* NULL: not opened yet */
-	bool created;	       /* created since the open: its directory entry may not be durable */
-	bool dirty;	       /* written since the open, and not synced */
-	bool failed;	       /* a write or sync of it failed, and that was logged */
-	uint64_t due_ns;       /* earliest time of its next write */
+	struct ary_file *file;	     /* NULL: not opened yet */
+	bool created;		     /* the file is new: its directory entry may not be durable */
+	bool dirty;		     /* WATERMARK was written since the open, and is not synced */
+	bool failed;		     /* a write or sync of WATERMARK failed, and that was logged */
+	uint64_t due_ns;	     /* WATERMARK is not written again before this time */
 	struct ary_watermark stated; /* the watermark in the file */
 	struct ary_watermark known;  /* the watermark as of the last sync of the log */
 };
@@ -78,7 +83,8 @@ struct ary_watermark_file {
 /* How many Expire records one group may have. */
 enum { ARY_GROUP_EXPIRED_MAX = 256 };
 
-/* When the current group, or else the last one, was begun, written and synced. 0: not reached. */
+/* The times at which the latest group commit began, was written, and was synced. A time is 0 if the
+ * group has not reached that stage. */
 struct ary_group_times {
 	uint64_t begun_ns;
 	uint64_t written_ns;
@@ -88,35 +94,47 @@ struct ary_group_times {
 /* The commit thread's own state: no other thread reads or writes it while that thread runs. */
 struct ary_committer {
 	struct ary_thread thread;
-	uint64_t seq; /* the last seq assigned, or skipped after a crash */
-	/* of the last record in the log; if replicated, of the last applied one */
+	uint64_t seq; /* the last seq that was assigned to a record, or skipped by a seq jump */
+	/* the seq of the last record in the log; in a cluster, of the last applied record */
 	uint64_t seq_stored;
-	uint64_t seq_jumped;	/* the first seq after the latest jump since the open; or 0 */
+	/* seq of the first record after the latest seq jump; 0: no jump since the store was
+	 * opened */
+	uint64_t seq_jumped;
 	uint64_t max_record_ms; /* the latest time of any record in the log */
-	struct ary_segment_entry *active; /* NULL: the next group starts a segment */
-	struct ary_segment *next;	  /* created for the coming rotation, still empty; owned */
-	uint32_t slot;			  /* of the next segment, if `has_slot` */
+	/* the active segment. NULL: there is none, and the next group starts one */
+	struct ary_segment_entry *active;
+	struct ary_segment *next; /* created for the coming rotation, still empty; owned */
+	uint32_t slot; /* the slot (ID in memory) for the next segment; valid if `has_slot` */
 	bool has_slot;
 	bool rotation_postponed; /* creating the next segment failed; that was logged */
-	bool wants_seal;	 /* treat the active segment as full, for a full compaction */
-	bool mark_due;	      /* the first group after the open starts with a Mark, and is synced */
-	bool wrote;	      /* something was appended since the open */
-	bool dirty;	      /* some appended data is not synced */
-	bool sync_promised;   /* some unsynced data has a sync deadline */
-	uint64_t sync_due_ns; /* the deadline, if `sync_promised` */
-	uint64_t space_checked_ns;  /* when free space was last checked */
-	uint64_t space_free_bytes;  /* free space at that check, minus bytes appended since */
-	uint64_t space_exact_bytes; /* free space at the file system's last exact count */
-	uint64_t space_exact_at;    /* counters.appended_bytes at that exact count */
-	bool full_logged;	    /* `disk_full` was logged, and `disk_has_room` not yet */
-	uint64_t space_probe_ns;    /* a full disk is not checked again before this */
-	/* the stale bytes when the compactor last found no segment worth compacting; 0: check
-	 * again */
+	/* Seal the active segment even if it is not full, because a full compaction needs that. */
+	bool wants_seal;
+	/* The next group is the first since the store was opened. It must start with a Mark, and be
+	 * synced. */
+	bool mark_due;
+	bool wrote;	    /* something was appended since the open */
+	bool dirty;	    /* some appended data is not synced */
+	bool sync_promised; /* an fsync is scheduled for some unsynced data */
+	/* when the unsynced data must be synced; valid only if `sync_promised` */
+	uint64_t sync_due_ns;
+	uint64_t space_checked_ns; /* when free space was last checked */
+	/* free disk space at `space_checked_ns`, minus the bytes appended since */
+	uint64_t space_free_bytes;
+	uint64_t space_exact_bytes; /* the last result of ary_dir_space_exact */
+	/* `counters.appended_bytes` when `space_exact_bytes` was measured */
+	uint64_t space_exact_at;
+	/* the log message `disk_full` was written, and no `disk_has_room` has followed yet */
+	bool full_logged;
+	/* if the disk is full, its free space is not checked again before this time */
+	uint64_t space_probe_ns;
+	/* How many bytes were stale when the compactor last found no segment worth compacting. It
+	 * searches again only when that number has grown enough. 0: it searches at the next
+	 * chance. */
 	uint64_t quiet_stale_bytes;
 	struct ary_watermark_file watermark;
 	struct ary_raft_log *raft_log; /* owned; see store/raftlog/raft_log.h */
 	uint64_t replicator_due_ns;    /* when the replicator's `run` must be called */
-	/* the values whose Expire records are in the group */
+	/* the expired values for which the current group commit has Expire records */
 	struct ary_expired expired[ARY_GROUP_EXPIRED_MAX];
 	size_t expired_count;
 	uint64_t expire_retry_ns; /* after a failure: earliest time for more Expire records */
@@ -125,7 +143,7 @@ struct ary_committer {
 	struct ary_group_times times;
 	size_t small_writes; /* number of writes in the last group that belong to no upload */
 	size_t group_parts;  /* number of upload parts in the last group */
-	/* start of the last group with a write outside an upload; 0: never */
+	/* When the last group began that had an ordinary write (not of an upload); 0: never. */
 	uint64_t small_write_ns;
 	uint64_t plain_sync_ns;	 /* estimated fsync time of a group without parts */
 	struct ary_buf lines;	 /* the encoded records of one group */
@@ -135,18 +153,19 @@ struct ary_committer {
 /* The visible seq, and the listener that waits for it to advance; see visibility.h. */
 struct ary_visibility {
 	_Atomic uint64_t seq; /* of the last record whose change is in the index */
-	/* The announced seq, an upper bound of the seqs in the index: the last seq of the group
-	 * that is being applied, or else `seq`. */
+	/* The announced seq: no entry in the index has a higher seq. While a group is being applied
+	 * to the index, this is the group's last seq. At other times it equals `seq`. */
 	_Atomic uint64_t announced_seq;
-	_Atomic bool is_awaited; /* call the listener at the next publish */
-	struct ary_mutex lock;	 /* guards `listener`, also while it is called */
+	_Atomic bool is_awaited; /* call `listener` when the visible seq next advances */
+	struct ary_mutex lock;	 /* guards `listener`; also held while the listener is called */
 	struct ary_visibility_listener listener;
 };
 
-/* How the lower folders notify the background features above them. open.c sets the functions. */
+/* Callbacks through which the store's lower layers call the compaction and SNAPSHOT code, which
+ * they may not include. open.c sets the functions. */
 struct ary_store_callbacks {
-	void (*consider_compaction)(struct ary_store *store); /* ary_compactor_consider */
-	void (*wake_compactor)(struct ary_store *store);      /* ary_compactor_wake */
+	void (*consider_compaction)(struct ary_store *store); /* set to ary_compactor_consider */
+	void (*wake_compactor)(struct ary_store *store);      /* set to ary_compactor_wake */
 	void (*give_up_snapshot)(struct ary_store *store);    /* ary_snapshot_disable */
 };
 
@@ -177,26 +196,29 @@ struct ary_store {
 	uint64_t recovered_torn_bytes;
 	uint64_t recovered_uncommitted;
 	uint64_t recovery_ms;
-	bool recovered_clean;	   /* the last record that the open found is a clean Mark */
+	/* When the store was opened, its log ended with the Mark of a clean shutdown. */
+	bool recovered_clean;
 	bool recovered_strict;	   /* the previous process used durability `always` */
 	bool is_replicated;	   /* replicated by a cluster: format version 2 or 4 */
-	_Atomic uint64_t id;	   /* see ary_store_id */
+	_Atomic uint64_t id;	   /* the store ID; 0: the store has none */
 	struct ary_error id_error; /* why `id` is 0 */
 
 	/* The structs below have locks of their own. */
 	struct ary_index *index;
-	_Atomic bool batch_applying;  /* a batch is being applied to the index */
-	struct ary_rwlock batch_lock; /* held for writing while `batch_applying` is true */
+	_Atomic bool batch_applying; /* a batch is being applied to the index */
+	/* Write-locked while a batch is being applied to the index (`batch_applying`). */
+	struct ary_rwlock batch_lock;
 	struct ary_segment_table segments;
 	struct ary_parts parts;
 	struct ary_queue queue;
 	struct ary_read_pool read_pool;
 
-	/* The features. Each struct is private to its folder; open.c creates and destroys them. */
-	struct ary_placements_state *placements; /* store/placement */
-	struct ary_archive_table *archive;	 /* store/archive */
-	struct ary_history_worker *history;	 /* store/history */
-	struct ary_scrubber *scrubber;		 /* store/recovery */
+	/* The state of the optional and background features. Each struct is private to the folder
+	 * named beside it; open.c creates and destroys them. */
+	struct ary_placements_state *placements; /* the sharding state; see store/placement */
+	struct ary_archive_table *archive;	 /* defined in store/archive */
+	struct ary_history_worker *history;	 /* defined in store/history */
+	struct ary_scrubber *scrubber;		 /* defined in store/recovery */
 	struct ary_compactor *compactor;	 /* store/compaction */
 
 	struct ary_committer committer;
@@ -207,16 +229,20 @@ struct ary_store {
 	 * of two seqs: that of the last tombstone that a compaction has dropped although a feed may
 	 * need it, and that of the first record after the last seq jump. */
 	_Atomic uint64_t purged_seq;
-	_Atomic uint64_t last_ms;   /* the time of the last record; see clock.h */
-	_Atomic uint64_t latest_ms; /* the latest time of any record or generated key */
+	_Atomic uint64_t last_ms; /* the time of the last record; see clock.h */
+	/* the latest time of any record, or in any time-ordered key that the server generated */
+	_Atomic uint64_t latest_ms;
 	/* Only for a replicated store. */
-	_Atomic bool is_follower;	   /* this node is not the leader */
-	_Atomic uint64_t leader_ms;	   /* the leader's time; values expire by it */
-	_Atomic uint64_t leader_offset_ms; /* leader's time minus monotonic clock; 0: unknown */
-	uint64_t opened_offset_ms;	   /* wall clock minus monotonic clock, at the open */
-	/* the leader's clock minus monotonic clock (ary_raft_log_set_clock); or 0 */
+	_Atomic bool is_follower; /* this node is not the leader */
+	/* the latest time known from the leader; TTLs are checked against it */
+	_Atomic uint64_t leader_ms;
+	/* the leader's time minus this node's monotonic clock; 0: unknown */
+	_Atomic uint64_t leader_offset_ms;
+	uint64_t opened_offset_ms; /* wall clock minus monotonic clock, when the store was opened */
+	/* When this node is the leader, its clock is the monotonic clock plus this offset
+	 * (ary_raft_log_set_clock). 0: not set. */
 	_Atomic uint64_t offset_ms;
-	_Atomic uint64_t term_seq;    /* of the last Term record, which merges must keep */
+	_Atomic uint64_t term_seq; /* Seq of the last Term record. Merges must keep that record. */
 	_Atomic uint64_t members_seq; /* of the last Members record, which merges must keep */
 
 	_Atomic bool is_sharded;     /* sharding was turned on: format version 3 or 4 */
@@ -253,7 +279,8 @@ uint64_t ary_store_version(const struct ary_store *store);
  * fields of VALUE borrow from the same memory. */
 void ary_value_from_record(struct ary_value *value, const struct ary_record *record);
 
-/* Reads the line at LOCATION in SEGMENT into OUT. WOULD_BLOCK: only without MAY_BLOCK. */
+/* Reads the line at LOCATION in SEGMENT into OUT. If MAY_BLOCK is false, fails with WOULD_BLOCK
+ * instead of waiting for the disk. */
 ARY_MUST_CHECK enum ary_status ary_store_read_line(struct ary_segment *segment,
 						   const struct ary_location *location,
 						   bool may_block, struct ary_buf *out,

@@ -116,7 +116,8 @@ enum ary_status ary_upload_fill(const struct ary_store *store, const struct ary_
 	return ary_parts_reserve(write->upload, state->count);
 }
 
-/* Advances STATE by WRITE, whose record has SEQ. */
+/* Updates STATE, the progress of an upload, for WRITE: a part or the final Set. SEQ is the seq of
+ * WRITE's record. */
 static void advance(const struct ary_store *store, const struct ary_write *write, uint64_t seq,
 		    struct ary_upload_state *state)
 {

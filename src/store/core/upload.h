@@ -26,21 +26,22 @@
 
 #include "store/store.h"
 
-/* Returns how many bytes each part has. The last part may have fewer, but at least 1. */
+/* Returns the size of the parts into which STORE splits a large value. The last part may be
+ * shorter, but has at least 1 byte. */
 uint64_t ary_upload_part_bytes(const struct ary_store *store);
 
-/* Begins an upload, which at first takes only memory. Returns owned; close it before the store.
- * NO_MEMORY. */
+/* Begins the upload of a large value. Nothing is written until its first part. The caller owns
+ * *OUT, and must close it before closing the store. Fails with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_upload_begin(struct ary_store *store, struct ary_upload **out,
 						struct ary_error *err);
 
-/* The tag is an opaque number that the caller can attach to UPLOAD; 0 at first. */
+/* Sets and gets the tag of UPLOAD: an opaque number for the caller's own use, initially 0. */
 void ary_upload_set_tag(struct ary_upload *upload, uint64_t tag);
 uint64_t ary_upload_tag(const struct ary_upload *upload);
 
-/* Splits the next part of UPLOAD off the front of BYTES, which must not be empty. The part is all
- * of BYTES if they are shorter than a full part. Returns its write, which borrows from BYTES, for
- * the caller to submit. */
+/* Cuts the next part of UPLOAD off the front of BYTES, which must not be empty. If BYTES are
+ * shorter than a full part, the part takes all of them. Returns the write that stores the part,
+ * which the caller must submit. The write borrows from BYTES. */
 struct ary_write ary_upload_next(struct ary_upload *upload, struct ary_bytes *bytes);
 
 /* Closes UPLOAD (taken; NULL is fine). All of its writes must be finished. */
@@ -81,7 +82,7 @@ ARY_MUST_CHECK enum ary_status ary_value_read_cached(struct ary_value *value, ui
 /* Frees the bytes that the last read of VALUE returned. */
 void ary_value_release_part(struct ary_value *value);
 
-/* Returns the store of VALUE, which must be large. Borrowed until that store is closed. */
+/* Returns the store from which the large VALUE was read. Borrowed until that store is closed. */
 struct ary_store *ary_value_store(const struct ary_value *value);
 
 #endif

@@ -19,7 +19,7 @@ struct listing {
 	struct ary_buf temporary;
 	size_t foreign_count;
 	bool out_of_memory;
-	bool skip_unreadable; /* an I/O error on a segment's first line is no failure */
+	bool skip_unreadable; /* an I/O error on a segment's first line does not fail the listing */
 };
 
 static bool note_name(void *context, const char *name)
@@ -51,7 +51,9 @@ struct first_line {
 	bool is_base;
 	uint64_t version; /* the segment's format version */
 	bool is_damaged;
-	uint64_t base; /* the lowest number that the segment replaces; its own if not merged */
+	/* for a merged segment: the lowest segment number that it replaces; otherwise its own
+	 * number */
+	uint64_t base;
 	struct ary_inventory_merge merge;
 };
 
@@ -98,8 +100,8 @@ static enum ary_status inspect_segment(struct ary_dir *dir, uint64_t number, str
 	if (status == ARY_OK)
 		status = ary_file_read_at(file, 0, bytes, sizeof(bytes), &size, err);
 	ary_file_close(file, NULL);
-	/* A short read must fail. If it hid a Base record, the obsolete segments below this one
-	 * would count as in use. */
+	/* A short read must fail. It could hide a Base record, which declares all lower segments
+	 * obsolete. Those segments would then be treated as in use. */
 	if (status == ARY_OK && size < sizeof(bytes) && size < *bytes_out)
 		status = ary_fail(err, ARY_IO, "%s: became shorter while it was read", name);
 	if (status != ARY_OK)
@@ -143,7 +145,8 @@ static enum ary_status walk_down(struct ary_dir *dir, const struct listing *list
 	return ARY_OK;
 }
 
-/* Reverses the lists of segments in use, which walk_down filled in descending order. */
+/* Puts the segments in use into ascending order, by reversing their arrays in INVENTORY. walk_down
+ * has filled these in descending order. */
 static void reverse(struct ary_inventory *inventory)
 {
 	for (size_t i = 0; i < inventory->segment_count / 2; i++) {
@@ -273,12 +276,13 @@ enum ary_status ary_inventory_check_merges(const struct ary_inventory *inventory
 	bool is_known = !inventory->has_damaged;
 	for (size_t j = 0; j < inventory->segment_count; j++) {
 		const struct ary_inventory_merge *merge = &inventory->merges[j];
-		/* A missing segment may have been a merged one. So after a gap, the checksum over
-		 * all merged segments cannot be compared. */
+		/* `last` has a checksum over the other merged segments. That checksum cannot be
+		 * verified if a segment is missing, since it may have been a merged one. */
 		is_known = is_known && ary_inventory_check_gap(inventory, j, NULL) == ARY_OK;
 		if (merge->crc_digits == 0 || j == i)
 			continue;
-		/* An earlier version of the program may have made this merge after `last`. */
+		/* Earlier program versions do not number their merges (`merges` is 0). Such a merge
+		 * may be newer than `last`, whose checksum then does not cover it. */
 		if (merge->merges == 0 && (merge->cleaned == 0 || merge->cleaned >= last->cleaned))
 			is_known = false;
 	}
@@ -327,7 +331,8 @@ enum ary_status ary_inventory_remove_unused(struct ary_dir *dir,
 		ary_filename_temporary(inventory->temporary[i], name);
 		status = ary_dir_unlink(dir, name, err);
 	}
-	/* Unlinks in ascending order, so that a crash in between leaves no gap. */
+	/* Unlink the obsolete segments in ascending order, so that a crash in between leaves no gap
+	 * in the segment numbers. */
 	for (size_t i = 0; status == ARY_OK && i < inventory->obsolete_count; i++) {
 		ary_filename_segment(inventory->obsolete[i], name);
 		status = ary_dir_unlink(dir, name, err);

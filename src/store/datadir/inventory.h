@@ -26,15 +26,17 @@
 /* The fields of the first record of a merged segment. All zero: the segment is not merged. */
 struct ary_inventory_merge {
 	uint64_t crc_digits; /* checksum of the segment's first record; identifies the merge */
-	uint64_t cleaned;    /* `cleaned`, `merges`, `others`: see docs/FORMAT.md, "Compaction" */
+	/* `cleaned`, `merges` and `others` are the record's fields of the same names; see
+	 * log/record.h */
+	uint64_t cleaned;
 	uint64_t merges;
 	uint64_t others;
 };
 
 struct ary_inventory {
 	uint64_t *segments; /* the numbers of the segments in use, ascending; owned */
-	/* Per segment: the lowest segment number that it replaces, or its own number if it is not
-	 * merged. Owned. */
+	/* One number for each segment. For a merged segment it is the lowest segment number that it
+	 * replaces, otherwise the segment's own number. Owned. */
 	uint64_t *bases;
 	struct ary_inventory_merge *merges; /* one per segment; owned */
 	size_t segment_count;
@@ -61,8 +63,8 @@ ARY_MUST_CHECK enum ary_status ary_inventory_load_unchecked(struct ary_dir *dir,
 							    struct ary_inventory *out,
 							    struct ary_error *err);
 
-/* Like ary_inventory_load_unchecked, but an I/O error on the first line of a segment is no error
- * either. Such a segment counts as not merged. */
+/* Like ary_inventory_load_unchecked, but also tolerates an I/O error while reading the first line
+ * of a segment. Such a segment is treated as an ordinary one, not as the output of a merge. */
 ARY_MUST_CHECK enum ary_status ary_inventory_load_lenient(struct ary_dir *dir,
 							  struct ary_inventory *out,
 							  struct ary_error *err);
@@ -72,29 +74,31 @@ ARY_MUST_CHECK enum ary_status ary_inventory_load_lenient(struct ary_dir *dir,
 ARY_MUST_CHECK enum ary_status ary_inventory_check_gap(const struct ary_inventory *inventory,
 						       size_t i, struct ary_error *err);
 
-/* Returns the index in `merges` of the most recent merge, or `segment_count` if none is known. */
+/* Returns the index in `merges` of the most recently merged segment, or `segment_count` if none is
+ * known. */
 size_t ary_inventory_last_merge(const struct ary_inventory *inventory);
 
-/* Returns the CRC-32C over the `crc_digits` of all merged segments except the I-th. If the I-th
- * segment is the most recent merge, the result should equal its field `others`. It differs if an
- * earlier version of the program has compacted the store since. */
+/* Returns a fingerprint of all merged segments except the I-th: the CRC-32C over the checksums of
+ * their first records. If the I-th is the most recently merged segment, its first record has the
+ * same fingerprint in the field `others`. The two differ if an earlier version of the program has
+ * compacted the store since. */
 uint32_t ary_inventory_crc_others(const struct ary_inventory *inventory, size_t i);
 
-/* Fails with CORRUPT if the segments are from different points in time, as if they were copied one
- * by one during compactions. Deleted keys could then come back: a merge drops a tombstone once no
- * lower segment has the value, but an older copy of that segment still has it. The I-th segment is
- * the most recent merge.
+/* Fails with CORRUPT if the segments are from different points in time, as when someone copied the
+ * files one by one while compactions ran. Deleted keys could then come back: a merge drops a
+ * tombstone once no lower segment has the value, but an older copy of that segment still has it. I
+ * is the index of the most recently merged segment.
  *
- * Checks nothing if an earlier version of the program may have compacted the store since. The sign
- * of that is another merged segment without the field `merges`, whose `cleaned` is missing or at
- * least that of the I-th. */
+ * The check is skipped if an earlier version of the program may have compacted the store after that
+ * merge. This is assumed if the first record of another merged segment lacks the field `merges`,
+ * and its `cleaned` is missing or at least that of segment I. */
 ARY_MUST_CHECK enum ary_status ary_inventory_check_merges(const struct ary_inventory *inventory,
 							  size_t i, struct ary_error *err);
 
 void ary_inventory_release(struct ary_inventory *inventory);
 
-/* Removes the obsolete and the temporary files. The caller must have synced DIR, so that the names
- * of the segments in use are durable. */
+/* Removes the segments that a merge has replaced, and the temporary files of unfinished merges. The
+ * caller must have synced DIR, so that the names of the segments in use are durable. */
 ARY_MUST_CHECK enum ary_status ary_inventory_remove_unused(struct ary_dir *dir,
 							   const struct ary_inventory *inventory,
 							   struct ary_error *err);

@@ -31,7 +31,7 @@ static uint64_t end_of(const struct ary_lenient_scan *scan)
 	return scan->end > 0 ? scan->end : ary_segment_bytes(scan->segment);
 }
 
-/* Returns the unread bytes of the window, from `at` on. */
+/* Returns the bytes in SCAN's read buffer from the file offset `scan->at` on. */
 static struct ary_bytes rest_of(const struct ary_lenient_scan *scan)
 {
 	size_t used = (size_t)(scan->at - scan->data_offset);
@@ -97,7 +97,8 @@ static enum ary_status decode(struct ary_lenient_scan *scan, struct ary_bytes li
 	return ARY_OK;
 }
 
-/* Looks for a line at the start of BYTES that is intact except for its newline. */
+/* Decodes a line at the start of BYTES whose final newline is missing or damaged. Fails with
+ * CORRUPT if no otherwise intact line begins there. */
 static enum ary_status decode_unterminated(struct ary_lenient_scan *scan, struct ary_bytes bytes,
 					   struct ary_lenient_line *out)
 {
@@ -146,7 +147,8 @@ static enum ary_status next_line(struct ary_lenient_scan *scan, struct ary_bytes
 	if (status != ARY_OK)
 		return status;
 	size_t size = out->size - 1;
-	/* Skips the byte that replaced the newline, unless the next line begins with that byte. */
+	/* The line is intact but lacks its newline. Skip the damaged byte in the newline's place,
+	 * unless it is a `{`, which begins the next line. */
 	scan->at += size < rest.size && rest.data[size] != '{' ? size + 1 : size;
 	return ARY_OK;
 }
@@ -167,7 +169,8 @@ static size_t damage_size(struct ary_bytes rest, bool is_at_eof)
 	const uint8_t *start = memmem(rest.data + 1, end - 1, start_text, START_BYTES);
 	if (start != NULL)
 		return (size_t)(start - rest.data);
-	/* The last bytes of the window may be the start of a line, so they are left for later. */
+	/* If more bytes follow REST, its last START_BYTES may be the start of an intact line. Leave
+	 * them for the next call. */
 	return newline != NULL || is_at_eof ? end : end - START_BYTES;
 }
 
@@ -211,7 +214,7 @@ void ary_lenient_scan_ahead(const struct ary_lenient_scan *scan, struct ary_leni
 
 void ary_lenient_scan_release(struct ary_lenient_scan *scan)
 {
-	/* Only a lookahead scan has `end` set, and it borrows `data`. */
+	/* A scan with `end` set comes from ary_lenient_scan_ahead, and only borrows `data`. */
 	if (scan->end == 0)
 		free(scan->data);
 	ary_buf_release(&scan->line);

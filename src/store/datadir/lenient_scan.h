@@ -22,8 +22,8 @@ typedef bool (*ary_lenient_scan_on_damage)(void *context, uint64_t offset, struc
 
 struct ary_lenient_line {
 	uint64_t offset;
-	uint32_t size;		  /* newline included, even if the file has none there */
-	struct ary_bytes line;	  /* the whole line, with a newline; borrowed until the next call */
+	uint32_t size;	       /* the line's size, counting its newline even if the file lacks it */
+	struct ary_bytes line; /* the whole line, with a newline; borrowed until the next call */
 	struct ary_record record; /* decoded with its value; borrowed until the next call */
 };
 

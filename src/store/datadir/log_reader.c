@@ -85,8 +85,7 @@ static enum ary_status read_segment(struct ary_log_reader *reader, uint64_t numb
 	report->end = scan.end;
 	report->seq_last = scan.seq_last;
 	report->durable_bytes = scan.durable_bytes;
-	/* Intact records after the damage have used up their seqs too, so these must not be
-	 * assigned again. */
+	/* Intact records after damage have seqs too, which must not be assigned again. */
 	if (scan.seq_seen > reader->seq)
 		reader->seq = scan.seq_seen;
 	if (status != ARY_OK)
@@ -105,7 +104,8 @@ static enum ary_status emit_report(struct ary_log_reader *reader, struct ary_err
 	return reader->on_report(reader->context, &reader->report, err);
 }
 
-/* If STATUS is not OK, reports damage in segment NUMBER. The report already has the error text. */
+/* If STATUS is not OK, reports damage in segment NUMBER. The caller has already put the error text
+ * into READER's `report`. */
 static enum ary_status emit_damage(struct ary_log_reader *reader, enum ary_status status,
 				   uint64_t number, struct ary_error *err)
 {
@@ -124,7 +124,7 @@ static struct ary_error *begin_report(struct ary_log_reader *reader)
 	return &reader->report.error;
 }
 
-/* Reports a segment that is missing right before the I-th segment in use. */
+/* Reports damage if a segment is missing right before segment I of the inventory. */
 static enum ary_status check_gap(struct ary_log_reader *reader, size_t i, struct ary_error *err)
 {
 	const struct ary_inventory *inventory = reader->inventory;
@@ -186,7 +186,8 @@ static enum ary_status check_parts(struct ary_log_reader *reader, struct ary_err
 	return status;
 }
 
-/* Reports merged segments that are from different points in time. */
+/* Reports damage if the merged segments do not fit together, as when the files were copied one by
+ * one during compactions. */
 static enum ary_status check_merges(struct ary_log_reader *reader, struct ary_error *err)
 {
 	const struct ary_inventory *inventory = reader->inventory;
@@ -197,9 +198,10 @@ static enum ary_status check_merges(struct ary_log_reader *reader, struct ary_er
 	return emit_damage(reader, status, inventory->segments[last], err);
 }
 
-/* Reports damage that shows only across all segments. Skipped if a segment is damaged, because its
- * unreadable records may explain such findings. Checks for missing records before missing parts: a
- * missing record may have overwritten the value that lacks parts. */
+/* Reports the damage that shows only after all segments are read: missing records, and missing
+ * parts of large values. Missing records are checked first, because one may have overwritten the
+ * value that lacks parts. Does nothing if a segment is already known to be damaged, because its
+ * unreadable records may explain both. */
 static enum ary_status check_all(struct ary_log_reader *reader, struct ary_error *err)
 {
 	if (reader->damaged)

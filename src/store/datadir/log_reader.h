@@ -40,11 +40,12 @@ struct ary_segment_report {
 	uint64_t seq_last;	/* seq of the last valid record */
 	uint64_t durable_bytes; /* bytes that the records confirm as synced; at most `end` */
 	uint64_t torn_bytes;	/* size of the torn tail after `end`; recovery truncates it */
-	bool unused; /* an empty file for a rotation that did not happen; recovery removes it */
-	/* OK; CORRUPT if damaged or missing; UNSUPPORTED, IO, NO_MEMORY; or an error of
-	 * `on_record` */
+	/* an empty file, created as the next segment but never used; recovery removes it */
+	bool unused;
+	/* The result of reading the segment: OK; CORRUPT if it is damaged or missing; UNSUPPORTED,
+	 * IO or NO_MEMORY; or an error that `on_record` returned. */
 	enum ary_status status;
-	struct ary_error error; /* the reason if `status` is not OK */
+	struct ary_error error; /* describes the failure if `status` is not OK */
 };
 
 struct ary_log_reader {
@@ -94,9 +95,10 @@ void ary_log_reader_add_progress(struct ary_log_reader *reader, size_t bytes);
 
 void ary_log_reader_release(struct ary_log_reader *reader);
 
-/* Reads RANGE of SEGMENT, and passes its records to ON_RECORD. SEGMENT was verified before or has
- * just been written. CORRUPT if it is damaged, or no longer has LINES records. IO, NO_MEMORY, or an
- * error of ON_RECORD. */
+/* Reads RANGE of SEGMENT, and passes its records to ON_RECORD. SEGMENT must have been verified
+ * before, or just been written. LINES is the expected number of records. Fails with CORRUPT if
+ * SEGMENT is damaged or that number differs. Also fails with IO, NO_MEMORY, or an error of
+ * ON_RECORD. */
 ARY_MUST_CHECK enum ary_status ary_log_reader_read_segment(struct ary_segment *segment,
 							   struct ary_scan_start range,
 							   uint64_t lines, ary_scan_visit on_record,

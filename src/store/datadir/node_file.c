@@ -67,8 +67,8 @@ static enum ary_status read_node(struct ary_bytes line, struct ary_node *out, st
 	enum ary_status status = read_number(line, "node", 1, &node.id, err);
 	if (status == ARY_OK)
 		status = read_number(line, "cluster", 0, &node.cluster, err);
-	/* Earlier versions of the program do not write the JSON members `own`, `lost` and
-	 * `store`. */
+	/* The JSON members `own`, `lost` and `store` are optional, because earlier versions of the
+	 * program do not write them. */
 	if (status == ARY_OK && ary_small_file_find(line, "lost", &value))
 		status = read_number(line, "lost", 0, &node.lost_id, err);
 	if (status == ARY_OK && ary_small_file_find(line, "store", &value))

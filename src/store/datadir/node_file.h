@@ -18,10 +18,12 @@ struct ary_node {
 	/* The node's id. A node that starts with an empty data directory gets a new id. Equals
 	 * `store_id` if the node was never started in a cluster. */
 	uint64_t id;
-	uint64_t cluster;  /* the cluster's id; 0: the node has not joined one yet */
-	bool is_copying;   /* the node must copy the store of another node */
-	bool has_own_log;  /* `is_copying`, but the segments are still the node's own */
-	uint64_t lost_id;  /* the node's id before it lost acknowledged records; 0: none */
+	uint64_t cluster; /* the cluster's id; 0: the node has not joined one yet */
+	bool is_copying;  /* the node must copy the store of another node */
+	/* with `is_copying`: the copy has not yet replaced the node's own segments */
+	bool has_own_log;
+	/* the node's previous id, if it lost acknowledged records and took a new id; else 0 */
+	uint64_t lost_id;
 	uint64_t store_id; /* the store's id while it belongs to no cluster; 0: none */
 };
 
@@ -50,8 +52,8 @@ ARY_MUST_CHECK enum ary_status ary_vote_read(struct ary_dir *root, struct ary_vo
 ARY_MUST_CHECK enum ary_status ary_node_random_id(struct ary_env *env, uint64_t *out,
 						  struct ary_error *err);
 
-/* These two functions replace NODE and TERM. After a failure, the file may have the old or the new
- * contents. */
+/* These two functions replace the files NODE (the node's identity) and TERM (the Raft term and
+ * vote). After a failure, the file may have the old or the new contents. */
 ARY_MUST_CHECK enum ary_status ary_node_write(struct ary_dir *root, const struct ary_node *node,
 					      struct ary_error *err);
 ARY_MUST_CHECK enum ary_status ary_vote_write(struct ary_dir *root, const struct ary_vote *vote,

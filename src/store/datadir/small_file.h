@@ -15,9 +15,9 @@
 
 enum { ARY_SMALL_FILE_BYTES_MAX = 512 };
 
-/* Replaces file NAME by LINE. The first PRINTED bytes of LINE are a JSON object without its closing
- * brace; this adds the checksum trailer. After a failure, the file may be the old or the new
- * one. */
+/* Replaces the contents of file NAME by LINE. On entry, LINE has PRINTED bytes: a JSON object
+ * without its closing brace. This function appends the checksum trailer. After a failure, the file
+ * has either the old or the new contents. */
 ARY_MUST_CHECK enum ary_status ary_small_file_replace(struct ary_dir *root, const char *name,
 						      char line[ARY_SMALL_FILE_BYTES_MAX],
 						      int printed, struct ary_error *err);

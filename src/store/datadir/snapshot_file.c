@@ -7,7 +7,7 @@
 /* The magic includes the version of the program, because another version may use another layout. */
 static const char magic[ARY_SNAPSHOT_MAGIC_BYTES] = "aryavarth " PACKAGE_VERSION " snapshot 1\n";
 
-/* So many bytes at the end of a segment distinguish it from any other segment. */
+/* SNAPSHOT recognizes a segment by a hash of this many bytes at the segment's end. */
 enum { TAIL_BYTES = 4096 };
 
 static uint64_t head_hash(const struct ary_snapshot_head *head)

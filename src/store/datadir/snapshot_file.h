@@ -38,13 +38,13 @@ struct ary_snapshot_head {
 	uint64_t footer_hash;
 	/* number of struct ary_snapshot_segment entries, with which the footer begins */
 	uint64_t segment_count;
-	/* how many of the footer's segments, from the first on, have their keys in this file */
+	/* This file has the keys of the first `listed_count` segments in the footer. */
 	uint64_t listed_count;
-	/* number of struct ary_term_run entries, which follow the segments in the footer. The
-	 * uploads of large values come last. */
+	/* number of struct ary_term_run entries. In the footer they follow the segments, and
+	 * precede the uploads of large values. */
 	uint64_t term_count;
 	uint64_t seq;	     /* seq of the last record when the file was completed */
-	uint64_t purged_seq; /* this field and the next ones are copied from the store */
+	uint64_t purged_seq; /* from here to `members`: copied from the store's state */
 	uint64_t last_ms;
 	uint64_t latest_ms;
 	uint64_t is_sharded;
@@ -65,7 +65,8 @@ struct ary_snapshot_segment {
 	uint64_t number;
 	uint64_t base;
 	uint64_t bytes;
-	uint64_t tail_hash; /* ary_snapshot_tail_hash of the first `bytes` bytes */
+	/* identifies the segment: a hash of its last 4,096 bytes before offset `bytes` */
+	uint64_t tail_hash;
 	/* Valid only if SNAPSHOT lists the keys of this segment: */
 	uint64_t seq_first;
 	uint64_t seq_last; /* no record of the segment has a higher seq */
@@ -80,7 +81,7 @@ struct ary_snapshot_segment {
 };
 
 /* Hashes the last 4,096 bytes before offset BYTES in SEGMENT. The hash distinguishes this segment
- * from others. IO. */
+ * from others. Fails with IO. */
 ARY_MUST_CHECK enum ary_status ary_snapshot_tail_hash(struct ary_segment *segment, uint64_t bytes,
 						      const struct ary_hash_secret *secret,
 						      uint64_t *out, struct ary_error *err);
@@ -95,19 +96,22 @@ struct ary_snapshot_block {
 /* The location of a key's value. An expiry time of 8 bytes follows if the value has a TTL; then the
  * key follows. */
 struct ary_snapshot_key {
-	uint64_t seq_and_flag;	   /* seq << 1, plus 1 if the value has a TTL */
-	uint64_t offset_key_bytes; /* offset << 16, plus the size of the key */
+	uint64_t seq_and_flag; /* seq << 1, plus 1 if the value has a TTL */
+	/* the record's offset in its segment << 16, plus the size of the key */
+	uint64_t offset_key_bytes;
 	uint32_t size;
-	uint32_t segment_index; /* index into the segments of the footer */
+	/* the record's segment, as an index into the footer's list of segments */
+	uint32_t segment_index;
 };
 
 /* A large value, or an unfinished upload of one, with parts in the segments that SNAPSHOT lists.
  * `part_count` entries of struct ary_snapshot_part follow. */
 struct ary_snapshot_upload {
-	uint64_t upload; /* the seq of its first part */
-	/* seq of the Set that refers to the upload, if that Set is in a listed segment; else 0 */
+	uint64_t upload; /* the upload's ID: the seq of its first part */
+	/* seq of the Set that refers to the upload; 0 unless SNAPSHOT lists the keys of that Set's
+	 * segment */
 	uint64_t set_seq;
-	struct ary_record_large large; /* copied from the Set with `set_seq` */
+	struct ary_record_large large; /* the parts' description, from the Set `set_seq` */
 	uint64_t part_count;
 };
 

@@ -53,7 +53,8 @@ static void note_mode(struct ary_validator *validator, struct ary_bytes durabili
 				ary_bytes_of(ary_durability_name(ARY_DURABILITY_ALWAYS)));
 }
 
-/* Records that the merge which made this segment relied on all records up to SEQ. */
+/* Notes that the log must reach at least SEQ: the merge that made the current segment has dropped
+ * values because of records up to that seq. */
 static void require_seq(struct ary_validator *validator, uint64_t seq)
 {
 	if (seq <= validator->required_seq)
@@ -83,8 +84,8 @@ static enum ary_status check_first_line(struct ary_validator *validator,
 	if (record->op == ARY_OP_LOG)
 		note_mode(validator, record->durability);
 	else
-		/* A merged segment is renamed only after all its lines are synced, whatever the
-		 * durability mode. */
+		/* No crash can have lost lines of a merged segment: it gets its final name only
+		 * after all its lines are synced, whatever the durability mode. */
 		validator->strict = true;
 	if (merged && record->base > record->log)
 		return ary_validator_fail(validator, line, "a merge of logs that come after it",
@@ -252,7 +253,8 @@ static size_t find_position(const struct ary_validator_parts *parts, uint64_t se
 	return low;
 }
 
-/* Returns the upload with SEQ, and creates it if there is none. NULL if out of memory. */
+/* Returns the upload whose first part has SEQ, and creates it if there is none. Returns NULL if out
+ * of memory. */
 static struct ary_validator_upload *upload_of(struct ary_validator_parts *parts, uint64_t seq)
 {
 	size_t position = find_position(parts, seq);
@@ -307,8 +309,9 @@ static enum ary_status note_part(struct ary_validator_parts *parts,
 	return ARY_OK;
 }
 
-/* Returns the number of the first part of LARGE that UPLOAD lacks or has in another size. Returns
- * the `count` of LARGE if UPLOAD has all parts. */
+/* Compares the parts that were read for UPLOAD with LARGE, their description in the Set. Returns
+ * the number of the first part that is missing or has the wrong size, or `large->count` if all
+ * parts are right. */
 static uint64_t first_missing(const struct ary_validator_parts *parts,
 			      const struct ary_validator_upload *upload,
 			      const struct ary_record_large *large)
@@ -348,7 +351,7 @@ static enum ary_status add_suspect(struct ary_validator_parts *parts,
 	return ARY_OK;
 }
 
-/* A Set refers to UPLOAD, so the upload is complete and gets no more parts. */
+/* Marks UPLOAD as complete, so that no more parts may follow. Call when a Set refers to UPLOAD. */
 static void complete_upload(struct ary_validator_upload *upload)
 {
 	upload->is_complete = true;
@@ -375,7 +378,8 @@ static enum ary_status note_large(struct ary_validator_parts *parts,
 	return part == large->count ? ARY_OK : add_suspect(parts, validator, line, part, err);
 }
 
-/* KEY was overwritten or removed, so the parts of its old value may be missing. */
+/* Call when KEY is overwritten or removed. If the old value of KEY lacks parts (a "suspect"), that
+ * no longer counts as damage. */
 static void clear_suspect(struct ary_validator_parts *parts, struct ary_bytes key)
 {
 	struct ary_entry entry;

@@ -19,27 +19,32 @@
 struct ary_validator {
 	uint64_t number; /* number of the current segment */
 	uint64_t lines;
-	uint64_t version;   /* the segment's format version, from its first record */
-	uint64_t seq_first; /* see ary_validator_seq_first; 0 while the segment has no record */
+	uint64_t version; /* the segment's format version, from its first record */
+	/* the lowest seq that a data record of the segment can have; 0 until its first record is
+	 * read */
+	uint64_t seq_first;
 	bool sealed;
-	bool merged;	  /* the segment begins with a Base or Merge record */
-	uint64_t base;	  /* the lowest number that the segment replaces; its own if not merged */
-	uint64_t cleaned; /* from the segment's first record; 0: not stated */
+	bool merged; /* the segment begins with a Base or Merge record */
+	/* the lowest segment number that this segment replaces; its own number if it is not
+	 * merged */
+	uint64_t base;
+	uint64_t cleaned; /* the field `cleaned` of the segment's first record; or 0 */
 	/* These fields carry over from segment to segment. */
 	bool clean; /* the last record so far is a Mark of a clean shutdown */
-	/* No crash has lost a record that a client has seen: the last process ran with durability
-	 * `always`, or the last segment is a merged one. */
+	/* True if no crash can have lost a record that a client has seen. That is so if the last
+	 * process ran with durability `always`, or if the last segment is a merged one. */
 	bool strict;
 	uint64_t seq_last; /* seq of the last record */
-	/* The log must reach this seq, because a merge relied on the writes up to it. It is the
-	 * highest value of the record fields `cleaned` and `needs` in any merged segment. */
+	/* The log must reach at least this seq, because a merge may have dropped records that the
+	 * writes up to it superseded. It is the highest `cleaned` or `needs` (struct ary_record) in
+	 * any merged segment. */
 	uint64_t required_seq;
 	uint64_t required_by; /* the number of the merged segment that set `required_seq` */
 };
 
-/* Returns the lowest seq that data can have in the segment that begins with RECORD. On a single
- * node that is the seq of RECORD itself. In a replicated store it is one more, because a segment's
- * first record repeats the previous seq there. */
+/* Returns the lowest seq that a data record can have in the segment whose first record is RECORD.
+ * On a single node that is the seq of RECORD. In a replicated store it is one more, because there
+ * RECORD repeats the seq of the record before it. */
 uint64_t ary_validator_seq_first(const struct ary_record *record);
 
 /* Begins segment NUMBER, to which the next records belong. */
@@ -57,15 +62,16 @@ ARY_MUST_CHECK enum ary_status ary_validator_check_line(struct ary_validator *va
 							const struct ary_scan_line *line,
 							struct ary_error *err);
 
-/* Checks the end of the segment; SCAN is the result of scanning it. MAY_TEAR: it was the active
- * segment, so a torn tail is allowed. Otherwise CORRUPT if it is torn or lacks its Seal. */
+/* Checks how the segment ends. SCAN is the result of scanning the segment. MAY_TEAR says that it
+ * was the active segment, which may have a torn tail. Any other segment fails with CORRUPT if it
+ * has a torn tail or lacks its Seal. */
 ARY_MUST_CHECK enum ary_status ary_validator_check_end(const struct ary_validator *validator,
 						       const struct ary_scan_report *scan,
 						       bool may_tear, struct ary_error *err);
 
-/* Checks the end of the whole log. CORRUPT if the log ends before `required_seq`. A merge has
- * dropped older values because the missing records replaced them, so some keys would have neither
- * their old nor their new value. */
+/* Checks the end of the whole log. Fails with CORRUPT if the log ends before `required_seq`. A
+ * merge has dropped old values because records up to that seq replaced them. Without those records,
+ * some keys would have neither their old nor their new value. */
 ARY_MUST_CHECK enum ary_status ary_validator_finish(const struct ary_validator *validator,
 						    struct ary_error *err);
 
@@ -81,36 +87,40 @@ ARY_MUST_CHECK enum ary_status ary_validator_finish(const struct ary_validator *
 /* The parts of one upload that have been read so far. */
 struct ary_validator_upload {
 	uint64_t upload; /* the seq of its first part */
-	uint64_t count;	 /* the highest part number, plus 1 */
-	/* The size of each part, indexed by part number; 1 if values are not read; 0: the part was
-	 * not seen. Owned. */
+	uint64_t count;	 /* the highest part number read so far, plus 1 */
+	/* The size of each part, indexed by part number; owned. An entry is 0 if its part was not
+	 * seen. If the scan does not read values, the entry of a seen part is 1. */
 	uint32_t *sizes;
 	uint64_t capacity;
-	bool is_complete; /* a Set refers to the upload */
+	bool is_complete; /* the Set record that completes the upload has been read */
 };
 
-/* A Set that lacks parts. */
+/* A Set of a large value whose Part records are not all there. This is damage, unless the key is
+ * overwritten or removed later. */
 struct ary_suspect {
-	bool cleared;	  /* no damage: its key was overwritten or removed later */
-	uint64_t segment; /* the number of its segment */
+	bool cleared; /* the missing parts are harmless: the key was overwritten or removed later */
+	uint64_t segment; /* the number of the segment that has the Set */
 	uint64_t offset;
 	uint64_t seq;
 	uint64_t part; /* the first part that is missing or has the wrong size */
 };
 
-/* All zero at the start, except the first two fields, which the caller sets. */
+/* The state of the check that large values have all their parts. The caller sets `secret` and
+ * `with_values`, and zeroes the other fields. */
 struct ary_validator_parts {
 	struct ary_hash_secret secret;
-	bool with_values; /* the records have their values, so part sizes are checked */
+	/* the records are decoded with their values, so the sizes of parts can be checked */
+	bool with_values;
 	struct ary_validator_upload *uploads; /* sorted by `upload`; owned */
 	size_t upload_count;
 	size_t upload_capacity;
-	struct ary_suspect *suspects; /* in log order; owned */
+	struct ary_suspect *suspects; /* the Sets that lack parts, in log order; owned */
 	size_t suspect_count;
 	size_t suspect_capacity;
-	size_t cleared_count; /* how many suspects are cleared */
-	/* The keys of the suspects that are not cleared. An entry's `seq` holds no seq, but the
-	 * position in `suspects`. Owned. */
+	/* how many `suspects` are harmless, because their key was overwritten or removed later */
+	size_t cleared_count;
+	/* The keys of the `suspects` (Sets that lack parts) that are not cleared yet. Each entry of
+	 * this index uses its field `seq` for the position in `suspects`. Owned. */
 	struct ary_index *keys;
 };
 
@@ -121,17 +131,19 @@ ARY_MUST_CHECK enum ary_status ary_validator_parts_check(struct ary_validator_pa
 							 const struct ary_scan_line *line,
 							 struct ary_error *err);
 
-/* Registers part NUMBER of UPLOAD. The part is in a segment that is skipped thanks to SNAPSHOT.
- * NO_MEMORY. */
+/* Registers part NUMBER of UPLOAD as present, without reading it. This is for parts in segments
+ * that recovery skips because the hint file covers them. May fail with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_validator_parts_add(struct ary_validator_parts *parts,
 						       uint64_t upload, uint64_t number,
 						       struct ary_error *err);
 
-/* Marks UPLOAD as complete: it has all its parts, and a Set in a skipped segment refers to it. */
+/* Marks UPLOAD as complete: it has all its parts, and a Set refers to it. That Set is in a segment
+ * that is not read, because the hint file SNAPSHOT covers it. */
 void ary_validator_parts_complete(struct ary_validator_parts *parts, uint64_t upload);
 
-/* Call this after all segments are read. Fails with CORRUPT if suspect NUMBER, a Set that lacks
- * parts, is still the last write of its key. ERR then says which part is missing. */
+/* Call this after all segments are read. A suspect is a Set of a large value that lacks parts.
+ * Fails with CORRUPT if the suspect with index NUMBER is still the last write of its key. ERR then
+ * says which part is missing. */
 enum ary_status ary_validator_check_suspect(const struct ary_validator_parts *parts, size_t number,
 					    struct ary_error *err);
 

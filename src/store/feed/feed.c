@@ -36,7 +36,8 @@ enum feed_pass {
 	PASS_NONE,
 	PASS_COALESCING,
 	PASS_FULL,
-	PASS_FULL_DUE, /* between passes, like NONE, but the next pass must be FULL */
+	/* as PASS_NONE, but the next read of the log must emit every change (PASS_FULL) */
+	PASS_FULL_DUE,
 };
 
 /* A large value whose parts are being emitted, before its Set. */
@@ -46,7 +47,7 @@ struct feed_large {
 	bool is_fetched;	   /* `line` and `record` already have the next part */
 	struct ary_record_large large;
 	struct ary_buf set;  /* the line of the Set */
-	struct ary_buf line; /* the line of the part emitted last */
+	struct ary_buf line; /* the log line of the part that the feed emitted last */
 	struct ary_buf scratch;
 	struct ary_record record; /* the line emitted last, decoded */
 };
@@ -57,14 +58,19 @@ struct ary_feed {
 	const struct ary_prefixes *filter; /* NULL: all keys */
 	uint64_t limit;
 	uint64_t seq; /* the consumer has all changes that it needs up to this seq */
-	/* the consumer needs no tombstones up to this seq, nor up to `seq` */
+	/* The consumer's initial full copy has no key that was removed up to this seq. So it needs
+	 * only the tombstones that are after both this seq and `seq`. */
 	uint64_t baseline_seq;
-	/* migrations to this shard were checked up to this seq (check_takeovers) */
+	/* up to this seq, the feed has checked whether this shard took over keys that the feed had
+	 * skipped (check_takeovers) */
 	uint64_t takeover_seq;
 	enum feed_pass pass;
-	uint64_t end_seq; /* the last seq of the current pass */
-	bool is_initial;  /* COALESCING: the consumer had nothing when the pass began */
-	bool is_exact;	  /* FULL: nothing was skipped because of a change after `end_seq` */
+	uint64_t end_seq; /* the feed reads the log in passes; the current one ends at this seq */
+	/* In PASS_COALESCING: the consumer had no data when that pass over the log began. */
+	bool is_initial;
+	/* In a PASS_FULL: the consumer will have exactly the store's state at `end_seq`. False if a
+	 * change may have been skipped because a change after `end_seq` overwrote it. */
+	bool is_exact;
 	bool has_emitted; /* the consumer has data that a RESET would discard */
 	bool with_parts;
 	bool is_marked; /* nothing was emitted since a MARK at `seq` */
@@ -98,8 +104,9 @@ void ary_feed_set_limit(struct ary_feed *feed, uint64_t seq)
 	feed->limit = seq;
 }
 
-/* Unpins the segments; the next call pins them again. A full pass ends here, and its remaining
- * changes come in another pass. */
+/* Unpins the segments of FEED; the next read pins them again. PASS_FULL (every change is sent)
+ * needs its segments pinned throughout, so it ends here. The next pass sends the remaining
+ * changes. */
 static void unpin(struct ary_feed *feed)
 {
 	ary_log_cursor_release(&feed->cursor);
@@ -139,9 +146,10 @@ void ary_feed_close(struct ary_feed *feed)
 	free(feed);
 }
 
-/* ---- Passes ---- */
+/* ---- Passes over the log; see enum feed_pass ---- */
 
-/* Restarts FEED from the first change. Emits RESET if the consumer has any data. */
+/* Restarts FEED from the store's first change. Emits a Reset into OUT if the feed's client already
+ * has data, which it must drop. */
 static void reset(struct ary_feed *feed, struct ary_feed_item *out)
 {
 	if (feed->has_emitted)
@@ -156,15 +164,16 @@ static void reset(struct ary_feed *feed, struct ary_feed_item *out)
 	feed->is_marked = false;
 }
 
-/* Whether a tombstone that the consumer needs may be missing from the segments pinned last. */
+/* Whether compaction may have purged a tombstone that FEED's client still needs from the segments
+ * that FEED has just pinned. */
 static bool is_purged(const struct ary_feed *feed)
 {
 	return atomic_load(&feed->store->purged_seq) > ary_max_u64(feed->seq, feed->baseline_seq);
 }
 
-/* Restarts FEED if this shard has taken over keys that the feed skipped while a migration hid them.
- * The placement table changes before the visible seq does, so a takeover is noticed before any
- * later change is emitted. */
+/* While keys migrate to this shard, feeds skip them. Restarts FEED if this shard has since become
+ * the owner of keys that FEED skipped. The placement table changes before the visible seq does, so
+ * the new ownership is noticed before any later change is emitted. */
 static void check_takeovers(struct ary_feed *feed, struct ary_feed_item *out)
 {
 	uint64_t last = ary_visibility_seq(feed->store);
@@ -187,7 +196,9 @@ bool ary_feed_has_all_after(struct ary_store *store, uint64_t after, struct ary_
 			      !ary_placements_were_missed(store, prefix, after, after, last));
 }
 
-/* Begins a full pass, and pins its segments. */
+/* Begins a full pass: a reading of the log that emits every change, not only the latest of each
+ * key. Holds references to all segments that the pass needs, so that no compaction can remove
+ * them. */
 static enum ary_status begin_full_pass(struct ary_feed *feed, struct ary_feed_item *out,
 				       struct ary_error *err)
 {
@@ -204,14 +215,15 @@ static enum ary_status begin_full_pass(struct ary_feed *feed, struct ary_feed_it
 	return ARY_OK;
 }
 
-/* Puts KIND, with the seq that FEED has reached, into OUT. */
+/* Fills OUT with an item of KIND, such as a MARK, that carries the seq which FEED has reached. */
 static void emit_position(const struct ary_feed *feed, enum ary_feed_kind kind,
 			  struct ary_feed_item *out)
 {
 	*out = (struct ary_feed_item){.kind = kind, .seq = feed->seq};
 }
 
-/* Begins the next pass, unless there is nothing to read. */
+/* Begins the next pass of FEED, unless there is nothing to read. A pass reads the changes from the
+ * feed's seq up to an end seq that is fixed now (enum feed_pass). */
 static enum ary_status begin_pass(struct ary_feed *feed, struct ary_feed_item *out,
 				  struct ary_error *err)
 {
@@ -221,7 +233,8 @@ static enum ary_status begin_pass(struct ary_feed *feed, struct ary_feed_item *o
 	 * them. */
 	uint64_t purged_seq = atomic_load(&feed->store->purged_seq);
 	uint64_t seq = atomic_load(&visibility->seq);
-	/* ary_visibility_publish has raised the purged seq, but not yet the visible seq. */
+	/* This means that ary_visibility_publish is in progress: it raises the purged seq before
+	 * the visible seq. Begin no pass yet. */
 	if (purged_seq > seq)
 		return ARY_OK;
 	if (feed->seq > seq) {
@@ -250,8 +263,8 @@ static enum ary_status begin_pass(struct ary_feed *feed, struct ary_feed_item *o
 	return ARY_OK;
 }
 
-/* Ends a pass that has no more lines. Emits MARK if it was a full pass that skipped nothing
- * (`is_exact`). */
+/* Ends the current pass, which is one read of the log up to `end_seq`. Emits MARK if the pass has
+ * delivered every change: it was a PASS_FULL, and skipped nothing (`is_exact`). */
 static void end_pass(struct ary_feed *feed, struct ary_feed_item *out)
 {
 	feed->is_marked = feed->pass == PASS_FULL && feed->is_exact;
@@ -262,7 +275,8 @@ static void end_pass(struct ary_feed *feed, struct ary_feed_item *out)
 		emit_position(feed, ARY_FEED_MARK, out);
 }
 
-/* Pins the next segment of a coalescing pass. */
+/* Takes a reference to the next segment to read, while FEED is far behind and emits only the latest
+ * value of each key (PASS_COALESCING). */
 static enum ary_status pin_next_segment(struct ary_feed *feed, struct ary_feed_item *out,
 					struct ary_error *err)
 {
@@ -279,8 +293,9 @@ static enum ary_status pin_next_segment(struct ary_feed *feed, struct ary_feed_i
 	return ARY_OK;
 }
 
-/* Called when all lines of the pinned segments are read. Ends the pass, or moves past these
- * segments. */
+/* Called when all lines of the segments that the cursor holds are read. Ends the current pass (the
+ * reading of the log up to `end_seq`) if it is complete. Otherwise releases these segments, so that
+ * the pass continues with the next one. */
 static void finish_segments(struct ary_feed *feed, struct ary_feed_item *out)
 {
 	uint64_t seq = feed->cursor.seq_end;
@@ -294,10 +309,10 @@ static void finish_segments(struct ary_feed *feed, struct ary_feed_item *out)
 
 /* ---- Lines ---- */
 
-/* Whether this node is a Raft follower, and the value of RECORD, a Set, has expired. Only the
- * leader writes the Expire record, which never arrives while this node is partitioned. Returns
- * false while the time is only a guess (ary_clock_is_guessed): after a wrong guess, a backup would
- * lack the value for good. */
+/* Whether the value of RECORD, a Set, has expired, but this node is a Raft follower and must wait
+ * for the Expire record. Only the leader writes that record, so it never arrives while this node is
+ * partitioned. Returns false while the store's time is only a guess (ary_clock_is_guessed): after a
+ * wrong guess, a backup would lack the value for good. */
 static bool awaits_expire(struct ary_store *store, const struct ary_record *record)
 {
 	return record->attributes.expires_ms != 0 && atomic_load(&store->is_follower) &&
@@ -306,8 +321,8 @@ static bool awaits_expire(struct ary_store *store, const struct ary_record *reco
 		       ARY_TTL_EXPIRED;
 }
 
-/* Whether the current pass emits RECORD. Even so, begin_large may skip a large value whose parts
- * are gone. */
+/* Whether FEED should emit RECORD to its consumer. Even after true, begin_large skips a large value
+ * whose parts are gone. */
 static bool is_wanted(const struct ary_feed *feed, const struct ary_record *record)
 {
 	struct ary_entry entry;
@@ -322,18 +337,20 @@ static bool is_wanted(const struct ary_feed *feed, const struct ary_record *reco
 		return true;
 	if (is_removal)
 		return !feed->is_initial;
-	/* Only a new consumer may skip an expired Set. Any other may have an older value, which
-	 * this Set must replace. */
+	/* The Set of an expired value may be skipped only for a consumer that had no data. Any
+	 * other consumer may have an older value of the key, which this Set must replace. */
 	if (feed->is_initial && awaits_expire(feed->store, record))
 		return false;
 	return feed->cursor.segments[feed->cursor.current].is_clean ||
 	       (ary_index_get(feed->store->index, record->key, &entry) && entry.seq == record->seq);
 }
 
-/* Takes a reference to the parts of the large value whose Set is LINE, which was just read. If the
- * Set is no longer its key's value, the parts may be gone, and LINE is skipped. The change that
- * replaced the Set may come after this pass, so the pass must then not end with MARK
- * (`is_exact`). */
+/* Begins to emit a large value: takes a reference to its parts. LINE is its Set, which was just
+ * read.
+ *
+ * If a later change has replaced the Set, the parts may be gone, and LINE is skipped. That change
+ * may lie beyond `end_seq`. The consumer's state at `end_seq` is then not exact (`is_exact`), so no
+ * MARK may be emitted there. */
 static enum ary_status begin_large(struct ary_feed *feed, struct ary_bytes line,
 				   struct ary_error *err)
 {
@@ -356,7 +373,8 @@ static enum ary_status read_part(struct feed_large *large, bool may_block, struc
 	struct ary_location location;
 	struct ary_segment *segment;
 	struct ary_record *record = &large->record;
-	/* All parts exist, and stay as long as the upload is referenced. */
+	/* This cannot normally fail: all parts of the value exist as long as the feed holds a
+	 * reference to its upload. */
 	if (!ary_parts_open(large->upload, large->part, &location, &segment))
 		return ary_fail(err, ARY_CORRUPT, "part %" PRIu64 " of a value is missing",
 				large->part);
@@ -415,7 +433,8 @@ static enum ary_status next_of_large(struct ary_feed *feed, struct ary_feed_item
 	return ARY_OK;
 }
 
-/* Advances FEED past LINE, which was just read, and emits LINE if the pass wants it. */
+/* Advances FEED past LINE, which was just read. Emits LINE into OUT if is_wanted accepts its
+ * record. If FEED sends parts, the parts of a large value are emitted before its Set. */
 static enum ary_status handle_line(struct ary_feed *feed, struct ary_bytes line,
 				   struct ary_feed_item *out, struct ary_error *err)
 {
@@ -433,7 +452,7 @@ static enum ary_status handle_line(struct ary_feed *feed, struct ary_bytes line,
 	return ARY_OK;
 }
 
-/* Reads the next line of the pass, and adds its size to *BYTES. */
+/* Reads the next line of the log for FEED, and adds its size to *BYTES. */
 static enum ary_status read_line(struct ary_feed *feed, struct ary_feed_item *out, size_t *bytes,
 				 struct ary_error *err)
 {
@@ -463,7 +482,8 @@ static enum ary_status read_line(struct ary_feed *feed, struct ary_feed_item *ou
 	return ARY_OK;
 }
 
-/* Does one step of reading. OUT is changed only if the step emits an item. */
+/* Does one step of reading FEED, and adds the size of any log line that it has read to *BYTES. OUT
+ * is changed only if the step emits an item. */
 static enum ary_status step(struct ary_feed *feed, struct ary_feed_item *out, size_t *bytes,
 			    struct ary_error *err)
 {

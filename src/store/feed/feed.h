@@ -45,7 +45,8 @@ enum ary_feed_kind {
 	ARY_FEED_RESET, /* discard all keys with the feed's prefix; all existing keys follow */
 	ARY_FEED_MARK,	/* the consumer now has the state of the store at `seq` */
 	ARY_FEED_PAUSE, /* nothing was found in this call, and there is more to read */
-	ARY_FEED_END,	/* there is nothing new since the last MARK, or the limit is reached */
+	/* nothing is new since the last MARK, or the seq of ary_feed_set_limit is reached */
+	ARY_FEED_END,
 };
 
 struct ary_feed_item {
@@ -55,14 +56,14 @@ struct ary_feed_item {
 	uint64_t seq;
 	struct ary_bytes line; /* LINE: as in the log, newline included. Borrows until the
 					  * next call for the feed */
-	/* LINE: the decoded record, without its value; borrowed like `line`. */
+	/* For an item of kind LINE: the decoded record, without its value; borrowed like `line`. */
 	const struct ary_record *record;
 };
 
-/* Opens a feed of the changes of STORE (borrowed until close) after seq AFTER, for the keys that
- * begin with PREFIX (borrowed until close). AFTER 0: from the beginning. Without WITH_PARTS the
- * feed emits no Parts, for consumers that do not need the bytes of large values. Returns owned.
- * NULL: no memory. */
+/* Opens a feed of the changes of STORE after seq AFTER, for the keys that begin with PREFIX. If
+ * AFTER is 0, the feed starts at the beginning. STORE and PREFIX are borrowed until the feed is
+ * closed. Without WITH_PARTS the feed emits no Part records, which hold the bytes of large values.
+ * Returns the feed, which the caller owns, or NULL if memory runs out. */
 ARY_MUST_CHECK struct ary_feed *ary_feed_open(struct ary_store *store, uint64_t after,
 					      struct ary_bytes prefix, bool with_parts);
 
@@ -82,20 +83,24 @@ void ary_feed_close(struct ary_feed *feed);
 ARY_MUST_CHECK enum ary_status ary_feed_next(struct ary_feed *feed, struct ary_feed_item *out,
 					     struct ary_error *err);
 
-/* As ary_feed_next, for event loops. WOULD_BLOCK: the next line is not in the page cache. FEED has
- * freed its buffers then, and ary_feed_fetch must be the next call, unless FEED is closed. */
+/* As ary_feed_next, but never waits for the disk, so event loops can call it. Fails with
+ * WOULD_BLOCK if the next line is not in the page cache. FEED has then freed its buffers, and the
+ * caller must next call ary_feed_fetch, or close FEED. */
 ARY_MUST_CHECK enum ary_status ary_feed_next_cached(struct ary_feed *feed,
 						    struct ary_feed_item *out,
 						    struct ary_error *err);
 
-/* Does the blocking read after ary_feed_next_cached has returned WOULD_BLOCK. The line stays in the
- * buffers of FEED until ary_feed_suspend. Does not use the prefixes that FEED borrows. Fails as
+/* Reads the next line from the disk, and may block. Call this after ary_feed_next_cached has
+ * returned WOULD_BLOCK. The line stays in the buffers of FEED until ary_feed_suspend. This call
+ * does not access the key prefixes that FEED borrows, so they need not be valid during it. Fails as
  * ary_feed_next does. */
 ARY_MUST_CHECK enum ary_status ary_feed_fetch(struct ary_feed *feed, struct ary_error *err);
 
-/* Makes FEED stop with END at SEQ, which the store must have reached. UINT64_MAX: no limit.
- * END may come without a MARK, because the feed may have skipped a change that was overwritten
- * after SEQ. The consumer is then consistent only once it has resumed from SEQ and got a MARK. */
+/* Makes FEED stop at SEQ, where it returns ARY_FEED_END. The store must have reached SEQ. A SEQ of
+ * UINT64_MAX means no limit.
+ * END may come without a MARK before it, because the feed may have skipped a change that was
+ * overwritten after SEQ. The consumer's copy is then inconsistent until it has resumed from SEQ and
+ * received a MARK. */
 void ary_feed_set_limit(struct ary_feed *feed, uint64_t seq);
 
 /* Frees the buffers of FEED and unpins its segments, but keeps its position. Call this if FEED may

@@ -53,8 +53,9 @@ enum ary_status ary_store_id_read(struct ary_store *store, struct ary_node *out,
 	enum ary_status status = ary_node_read(store->root, out, why);
 	if (status == ARY_CORRUPT)
 		return ARY_OK;
-	/* Sync the directory: a killed process may have left the entry of NODE unsynced. Feed
-	 * consumers are about to get the ID, so NODE must survive a power failure. */
+	/* Sync the directory, because a killed process may have created the file NODE without doing
+	 * so. Clients of the change feed are about to get the store ID in NODE, so the file must
+	 * survive a power failure. */
 	if (status == ARY_OK && out->id != 0 && !store->opened_read_only)
 		status = ary_dir_sync_if_able(store->root, why);
 	if (status != ARY_OK && err != NULL)
@@ -83,8 +84,8 @@ static enum ary_status generate_id(struct ary_store *store, struct ary_node *nod
 		node->id = node->store_id;
 	if (status == ARY_OK)
 		status = ary_node_write(store->root, node, err);
-	/* A failed attempt inside these calls may have left an error in ERR, even if they
-	 * succeeded. */
+	/* Overwrite the status in ERR: the calls above may have left the error of a failed attempt
+	 * there, even if they succeeded in the end. */
 	err->status = status;
 	return status;
 }
@@ -97,7 +98,8 @@ void ary_store_id_ensure(struct ary_store *store, struct ary_node *node)
 	if (why->status == ARY_CORRUPT && is_standalone)
 		why->status = ARY_OK;
 	bool is_missing = why->status == ARY_OK && ary_node_store_id(node) == 0;
-	/* Read-only commands change no file unless they must, so they generate no ID. */
+	/* Only a standalone store that is opened for writing generates a missing ID. Read-only
+	 * commands change no file unless they must. */
 	if (is_missing &&
 	    (!is_standalone || store->opened_read_only || store->options.no_expiry_writes))
 		(void)ary_fail(why, ARY_READ_ONLY,

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* The store ID: a random number that distinguishes a store from all others. Change feeds send it
- * with each MARK, so that a backup or a copy never resumes from another store: an emptied disk gets
- * a new ID. The ID is kept in the file NODE.
+/* The store ID: a random number that distinguishes a store from all others. An emptied disk gets a
+ * new ID. Change feeds send the ID with each Mark, so that a client that backs up or copies one
+ * store never resumes from another. The ID is kept in the file NODE.
  *
- * Threads: any for the first two functions; the others belong to the open, and to the start of a
- * cluster. */
+ * Threads: any for the first two functions. The others are called only while the store is opened,
+ * or a cluster starts. */
 #ifndef ARY_STORE_FEED_STORE_ID_H
 #define ARY_STORE_FEED_STORE_ID_H
 
@@ -17,18 +17,19 @@
 /* Returns the ID of STORE. 0: it has none, and ERR (may be NULL) gets the reason. */
 uint64_t ary_store_id(const struct ary_store *store, struct ary_error *err);
 
-/* Checks that a feed consumer can resume from STORE without a RESET. The consumer has the changes
- * of the store with ID up to seq AFTER, for the keys with PREFIX. If AFTER is 0 or ARY_SEQ_MAX, the
- * consumer wants everything, so only ID is checked. The text of ERR is for users.
- * CONFLICT: STORE has another ID, or none. NOT_FOUND: it is the same store, but does not have all
- * changes after AFTER. Threads: any. */
+/* Checks that a change feed consumer can resume from STORE without a RESET. The consumer has read
+ * the keys with PREFIX up to seq AFTER, from the store whose store ID is ID. If AFTER is 0 or
+ * ARY_SEQ_MAX, the consumer wants everything, so only ID is checked.
+ *
+ * Fails with CONFLICT if STORE has another ID, or none. Fails with NOT_FOUND if it is the same
+ * store, but does not have all changes after AFTER. The text of ERR is for users. Threads: any. */
 ARY_MUST_CHECK enum ary_status ary_store_check_resume(struct ary_store *store, uint64_t id,
 						      uint64_t after, struct ary_bytes prefix,
 						      struct ary_error *err);
 
-/* Reads the file NODE into OUT. INVALID: the directory has an incomplete copy of a store. IO,
- * NO_MEMORY. A damaged NODE does not fail the open: it matters only to clusters, and to callers
- * that need the ID. */
+/* Reads the file NODE, which holds the store ID, into OUT. Fails with INVALID if the directory has
+ * an incomplete copy of a store, or with IO or NO_MEMORY. Returns OK if NODE is damaged: that
+ * matters only to clusters, and to callers that need the ID. */
 ARY_MUST_CHECK enum ary_status ary_store_id_read(struct ary_store *store, struct ary_node *out,
 						 struct ary_error *err);
 

@@ -66,12 +66,12 @@ static bool copy_first(void *context, struct ary_bytes key, const struct ary_ent
 	return false;
 }
 
-/* KEY_BYTES: the memory of one key, besides twice its length. STEP_BYTES: how much of the memory
- * budget is taken at once. */
+/* One collected key needs KEY_BYTES of memory, plus twice its length. Memory is taken from the
+ * budget in steps of STEP_BYTES. */
 enum { KEY_BYTES = 85, STEP_BYTES = 256 * 1024 };
 
-/* Takes enough of the memory budget for the keys. Returns false if that would leave less than half
- * of the budget for other requests. */
+/* Charges the memory that KEYS uses to the memory budget, in steps of STEP_BYTES. Returns false if
+ * that would leave less than half of the budget for other requests. */
 static bool reserve_budget(struct ary_changed_keys *keys)
 {
 	struct ary_budget *budget = keys->budget;
@@ -84,7 +84,8 @@ static bool reserve_budget(struct ary_changed_keys *keys)
 	return true;
 }
 
-/* Drops the highest key because there are too many, and ends the range before that key. */
+/* Removes the highest key from KEYS, which has too many. That key becomes `to`, the exclusive end
+ * of the key range that KEYS covers. */
 static bool drop_last(struct ary_changed_keys *keys)
 {
 	const struct ary_key_range all = {.reverse = true};
@@ -126,8 +127,9 @@ static enum ary_status visit_now(void *context, const struct ary_history_line *l
 		return status;
 	keys->bytes += KEY_BYTES + 2 * line->record->key.size;
 	while (ary_index_count(keys->now) > keys->max || !reserve_budget(keys)) {
-		/* Fail if this query got less than an eighth of the memory budget. It would need
-		 * too many key ranges, and each range reads all changes again. */
+		/* With less than an eighth of the memory budget, fail. The query would have to
+		 * collect the keys in too many ranges, and would read all changes again for each
+		 * range. */
 		if (ary_index_count(keys->now) <= keys->max &&
 		    keys->taken_bytes < keys->budget->max / 8)
 			return ary_fail(err, ARY_BUSY,

@@ -34,8 +34,8 @@ struct ary_changed_keys {
 	struct ary_buf to;
 };
 
-/* Empties KEYS, and starts the next range of keys where the previous one ended (`to`). Fails as
- * ary_random. */
+/* Empties KEYS, to collect the next range of changed keys. That range begins at `to`, where the
+ * previous range ended. Fails only if ary_random fails. */
 ARY_MUST_CHECK enum ary_status ary_changed_keys_begin(struct ary_changed_keys *keys,
 						      struct ary_env *env, struct ary_error *err);
 
@@ -45,14 +45,14 @@ ARY_MUST_CHECK enum ary_status ary_changed_keys_add(struct ary_changed_keys *key
 						    struct ary_history_files *files, uint64_t first,
 						    uint64_t last, struct ary_error *err);
 
-/* Fills `then` with the version that each collected key had at revision SEQ. CORRUPT, IO,
- * NO_MEMORY, SHUTDOWN. */
+/* Finds the version that each key in KEYS had at revision SEQ, and stores it in `keys->then`. Fails
+ * with CORRUPT, IO, NO_MEMORY or SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_changed_keys_find_old(struct ary_changed_keys *keys,
 							 struct ary_history_files *files,
 							 uint64_t seq, struct ary_error *err);
 
-/* Iterates: replaces KEY by the next collected key, or by the first one if KEY is empty. NOT_FOUND
- * at the end. NO_MEMORY. */
+/* Replaces KEY by the next key in KEYS, or by the first key if KEY is empty. Sets *NOW_OUT to that
+ * key's last change. Returns NOT_FOUND after the last key. May fail with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_changed_keys_next(struct ary_changed_keys *keys,
 						     struct ary_buf *key, struct ary_entry *now_out,
 						     struct ary_error *err);

@@ -100,8 +100,9 @@ static enum ary_status begin_at_restore(struct ary_history *history, uint64_t *s
 	return ARY_OK;
 }
 
-/* Fails a query for a time before the last restore, because a backup has no history. SEQ is the
- * revision that this store had at that time; 0: unknown. */
+/* Fails a history query whose point in time is before the last restore of a backup, because a
+ * backup has no history. SEQ is the revision that this store had at the queried time; 0:
+ * unknown. */
 static enum ary_status refuse_before_restore(uint64_t seq, struct ary_error *err)
 {
 	if (seq == 0)
@@ -116,11 +117,12 @@ static enum ary_status refuse_before_restore(uint64_t seq, struct ary_error *err
 /* The tolerated clock skew between nodes: a change may be this far in the future. */
 enum { CLOCK_SKEW_MS = 60 * 1000 };
 
-/* Detects a clock that was set back. Changes up to the seq of AT whose time is later than AT are
- * ambiguous; sets `ambiguous_seq` of AT to the first of them.
+/* Checks whether the clock was set back around the point AT. A change is ambiguous if its seq is at
+ * most `at->seq`, but its time is after `at->time_ms`. Sets `at->ambiguous_seq` to the seq of the
+ * first such change.
  *
- * A change with a time in the future is not ambiguous: either its time or the current clock is
- * wrong. Fails with FORGOTTEN if such a change directly follows AT. */
+ * A change whose time is in the future does not count as ambiguous: either its time or the current
+ * clock is wrong. Fails with FORGOTTEN if such a change directly follows AT. */
 static enum ary_status check_clock(struct ary_history *history, struct ary_history_point *at,
 				   struct ary_error *err)
 {
@@ -171,7 +173,8 @@ static enum ary_status find_time(struct ary_history *history, uint64_t time_ms,
 	if (status != ARY_OK)
 		return status;
 	uint64_t seq = ary_max_u64(change.seq, change.batch);
-	/* The last change before TIME_MS may be gone, if it is at or below the history horizon. */
+	/* The search may have missed the last change before TIME_MS, because changes up to the
+	 * history horizon `since` may be gone. So the result is at least the horizon. */
 	if (time_ms >= archive->since_ms)
 		seq = ary_max_u64(seq, archive->since);
 	if (seq < restored)
@@ -251,7 +254,7 @@ static enum ary_status add_version(void *context, const struct ary_history_line 
 	return ARY_OK;
 }
 
-/* Finds the newest versions of KEY, up to seq LAST. The caller frees `items`. */
+/* Finds the newest versions of KEY, up to seq LAST. The caller frees `versions->items`. */
 static enum ary_status find_versions(struct ary_history_files *files, struct ary_bytes key,
 				     uint64_t last, struct versions *versions,
 				     struct ary_error *err)
@@ -295,7 +298,8 @@ enum ary_status ary_history_versions(struct ary_history *history, struct ary_byt
 						&scratch, &record, err);
 		if (status == ARY_OK && !visit(context, &record))
 			status = ary_fail(err, ARY_NO_MEMORY, "no memory for a version");
-		/* Skip a version whose archive file is gone. The history horizon shows the loss. */
+		/* Skip a version whose archive file is gone. The caller can tell that from the
+		 * history horizon, which has risen. */
 		if (status == ARY_FORGOTTEN)
 			status = ARY_OK;
 	}
@@ -308,8 +312,8 @@ enum ary_status ary_history_versions(struct ary_history *history, struct ary_byt
 
 /* ---- One value ---- */
 
-/* Fast path: reads the current value of KEY if KEY has not changed since AT. Otherwise fails with
- * NOT_FOUND. */
+/* Fast path of a point-in-time read: if KEY has not changed since AT, reads its current value.
+ * Otherwise fails with NOT_FOUND. */
 static enum ary_status get_current(struct ary_history *history, struct ary_bytes key,
 				   const struct ary_history_point *at, struct ary_value *out,
 				   struct ary_error *err)
@@ -361,8 +365,8 @@ enum ary_status ary_history_read(struct ary_history_files *files, struct ary_byt
 	return status;
 }
 
-/* Fails with FORGOTTEN if KEY may have a change that is ambiguous at AT, because the clock was set
- * back. */
+/* If the clock was set back, the time of AT has occurred more than once. Fails with FORGOTTEN if
+ * KEY may have changed in between, so that its value at that time is ambiguous. */
 static enum ary_status check_ambiguity(struct ary_history *history, struct ary_bytes key,
 				       const struct ary_history_point *at, struct ary_error *err)
 {

@@ -41,7 +41,8 @@ struct ary_history_point {
 	 * from this seq up to `seq` are then ambiguous: they may have come before or after that
 	 * time. */
 	uint64_t ambiguous_seq;
-	uint64_t unambiguous_ms; /* queries for this time or later avoid the ambiguity */
+	/* if `ambiguous_seq` is set: queries for this time or later are not ambiguous */
+	uint64_t unambiguous_ms;
 };
 
 /* Opens a history reader on STORE (borrowed until close). Once *STOPPED is true, all functions
@@ -49,36 +50,40 @@ struct ary_history_point {
 ARY_MUST_CHECK enum ary_status ary_history_open(struct ary_store *store, const atomic_bool *stopped,
 						struct ary_history **out, struct ary_error *err);
 
-/* Makes long searches of HISTORY fail with BUSY once IS_ABANDONED returns true. NULL removes the
- * callback, also for change streams and values that outlive HISTORY. */
+/* Makes long searches of HISTORY fail with BUSY once IS_ABANDONED returns true. A NULL IS_ABANDONED
+ * removes the callback. It is then also removed from the change streams and values that came from
+ * HISTORY, which may outlive HISTORY. */
 void ary_history_set_abandon_check(struct ary_history *history, bool (*is_abandoned)(void *context),
 				   void *context);
 
-/* Takes HISTORY (NULL is fine). Values that were read from it stay valid. */
+/* Closes and frees HISTORY (NULL is fine). Values that were read from it stay valid. */
 void ary_history_close(struct ary_history *history);
 
 /* Returns the history horizon for the keys queried so far: all their changes after this point are
- * known. Its seq is 0 if the history is complete. Two things can raise it above the archive's
- * horizon:
+ * known. Its seq is 0 if the history is complete. The result can be later than the archive's own
+ * horizon, for two reasons:
  * - The history of migrated keys begins when this shard took them over.
  * - For queries by timestamp and for version lists, the history begins with the last restore of a
  *   backup. */
 struct ary_history_point ary_history_since(const struct ary_history *history);
 
-/* Resolves WHEN to the state after the last change that is not later than WHEN. A seq inside a
- * batch means the whole batch.
- * INVALID if the store has not reached that seq, or has jumped over it.
- * FORGOTTEN if a backup was restored after that time, or if the first change after WHEN has a
+/* Sets *OUT to the point just after the last change that is not later than WHEN, a seq or a time.
+ * If WHEN is a seq inside a batch, the point includes the whole batch.
+ * INVALID if the store has not reached the seq WHEN, or has jumped over it.
+ * FORGOTTEN if a backup was restored after the time WHEN, or if the first change after WHEN has a
  * timestamp in the future.
- * CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+ * Other errors: CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_resolve(struct ary_history *history,
 						   const struct ary_point_in_time *when,
 						   struct ary_history_point *out,
 						   struct ary_error *err);
 
 /* Point-in-time read: reads the value that KEY had at the point AT, as ary_store_get reads the
- * current one. NOT_FOUND if KEY had no value. FORGOTTEN if the history is gone or ambiguous. MOVING
- * or UNPLACED if this shard does not own KEY. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+ * current one. Fails with:
+ * - NOT_FOUND if KEY had no value.
+ * - FORGOTTEN if the history for AT is gone, or is ambiguous because the clock was set back.
+ * - MOVING or UNPLACED if this shard does not own KEY.
+ * - CORRUPT, IO, NO_MEMORY or SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_get(struct ary_history *history, struct ary_bytes key,
 					       const struct ary_history_point *at,
 					       struct ary_value *out, struct ary_error *err);
@@ -91,11 +96,12 @@ typedef bool (*ary_history_version_visit)(void *context, const struct ary_record
 struct ary_history_page {
 	uint64_t before; /* only versions with a lower seq */
 	size_t limit;	 /* at most this many, the newest ones */
-	bool has_more;	 /* result: there are older versions */
+	bool has_more;	 /* result: older versions exist beyond this page */
 };
 
-/* Calls VISIT for the versions of KEY that PAGE selects, newest first. MOVING, UNPLACED, NO_MEMORY,
- * CORRUPT, IO, SHUTDOWN. */
+/* Calls VISIT for the versions of KEY that PAGE selects, newest first. Fails with MOVING if another
+ * shard owns KEY, and with UNPLACED if the owner is unknown. Also fails with NO_MEMORY, CORRUPT, IO
+ * or SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_versions(struct ary_history *history,
 						    struct ary_bytes key,
 						    struct ary_history_page *page,

@@ -8,31 +8,34 @@
 
 struct ary_history {
 	struct ary_store *store;
-	struct ary_history_files *files; /* one reference */
-	/* this reader's own history horizon; applies if it is above the archive's */
+	struct ary_history_files *files; /* the segments and archive files; holds a reference */
+	/* a history horizon only for the queries on this struct; it counts if it is later than the
+	 * archive's horizon */
 	struct ary_history_point since;
 };
 
-/* Raises the horizon of HISTORY to SEQ, the change with which the queried keys migrated from
- * another shard. Their earlier history is not known here. SEQ is 0 if they did not migrate.
- * CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+/* Raises the horizon of HISTORY to SEQ, the seq at which the queried keys migrated here from
+ * another shard. This shard does not have their earlier history. Pass 0 if they did not migrate.
+ * May fail with CORRUPT, IO, NO_MEMORY or SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_begin_at(struct ary_history *history, uint64_t seq,
 						    struct ary_error *err);
 
-/* Returns the last seq that certainly belongs to the state at AT, even if the clock was set
- * back. */
+/* Returns the last seq that was certainly written at or before the point in time AT. It is below
+ * `at->seq` if the clock was set back, so that the last changes may have come after AT. */
 static inline uint64_t ary_history_unambiguous_seq(const struct ary_history_point *at)
 {
 	return at->ambiguous_seq > 0 ? at->ambiguous_seq - 1 : at->seq;
 }
 
-/* Returns FORGOTTEN, for a query whose result depends on changes that are ambiguous at AT. */
+/* Fails a query with FORGOTTEN because the clock was set back, so that the time of AT occurred more
+ * than once. Call this if the result depends on changes that may have come before or after AT. */
 ARY_MUST_CHECK enum ary_status ary_history_refuse_ambiguous(struct ary_history *history,
 							    const struct ary_history_point *at,
 							    struct ary_error *err);
 
-/* Reads from FILES the value that KEY had at the point AT, whichever shard owns KEY now. NOT_FOUND
- * if KEY had no value. FORGOTTEN, CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+/* Reads from FILES the value that KEY had at the point in time AT. Does not check which shard owns
+ * KEY now. Fails with NOT_FOUND if KEY had no value. May also fail with FORGOTTEN, CORRUPT, IO,
+ * NO_MEMORY or SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_read(struct ary_history_files *files,
 						struct ary_bytes key,
 						const struct ary_history_point *at,

@@ -10,12 +10,13 @@
 #include "store/history/worker_private.h"
 #include "store/placement/placement.h"
 
-/* How many control lines (without data) may follow the last change before a seq jump. A close, an
- * open and a compaction each write one or two. Their seqs are valid revisions, because change feeds
- * send them to clients. */
+/* The most control records that may lie between the last change and a seq jump. Closing, opening
+ * and compacting the store each write one or two. A history query may name their seqs, because
+ * change feeds send these seqs to clients. */
 enum { TRAILING_LINES_MAX = 16 };
 
-/* Whether crashes alone explain a gap of DISTANCE seqs without a change. */
+/* Each crash makes the seq jump by ARY_SEQ_JUMP. Returns whether such jumps alone explain that two
+ * consecutive changes are DISTANCE seqs apart. */
 static bool is_crash_gap(uint64_t distance)
 {
 	return distance >= ARY_SEQ_JUMP && distance % ARY_SEQ_JUMP < ARY_SEQ_JUMP_SLACK;
@@ -42,7 +43,7 @@ enum ary_status ary_history_jumps_check(struct ary_history_files *files, uint64_
 			seq, before, after);
 }
 
-/* Sets *OUT to whether a shard migration caused the jump before the change SEQ. */
+/* Sets *OUT to whether a shard migration caused the seq jump before the change with SEQ. */
 static enum ary_status is_migration_gap(struct ary_history_files *files, uint64_t seq, bool *out,
 					struct ary_error *err)
 {
@@ -62,14 +63,14 @@ static enum ary_status is_migration_gap(struct ary_history_files *files, uint64_
 		       (value.seq == seq && list.all[i].state != ARY_PLACEMENT_UNKNOWN);
 	ary_placement_map_free(&list);
 	ary_value_release(&value);
-	/* CORRUPT is no error here: in a restored store, this key's value need not be a placement
-	 * map. */
+	/* A value that does not parse as a placement map (CORRUPT) is no error. In a restored
+	 * store, the key ARY_PLACEMENT_KEY may hold other data. */
 	return status == ARY_CORRUPT ? ARY_OK : status;
 }
 
-/* One step of the search for the last restore: advances KNOWN past the next seq jump, or by about
- * ARY_SEQ_JUMP_MIN seqs. Records the jump in KNOWN if a restore caused it. NOT_FOUND if no change
- * follows. */
+/* One step of the search for the last restore of a backup. Advances `known->searched` past the next
+ * seq jump, or else by about ARY_SEQ_JUMP_MIN seqs. If a restore caused that jump, stores its seq
+ * and time in KNOWN. Returns NOT_FOUND if there are no later changes to search. */
 static enum ary_status step(struct ary_history_files *files, struct ary_history_restore *known,
 			    struct ary_error *err)
 {

@@ -21,8 +21,9 @@ ARY_MUST_CHECK enum ary_status ary_history_jumps_find_restore(struct ary_history
 							      struct ary_history_stamp *out,
 							      struct ary_error *err);
 
-/* Checks that the store may have had the revision SEQ. BEFORE is the seq of the last change up to
- * SEQ, or 0. INVALID if a jump skipped SEQ. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+/* Checks that the store may have had the revision SEQ: fails with INVALID if a seq jump skipped it.
+ * BEFORE is the seq of the last change at or before SEQ, or 0. Also fails with CORRUPT, IO,
+ * NO_MEMORY or SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_jumps_check(struct ary_history_files *files,
 						       uint64_t seq, uint64_t before,
 						       struct ary_error *err);

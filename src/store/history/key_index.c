@@ -14,10 +14,12 @@
 /* The ASCII text "ary-keys", read as a big-endian number. */
 static const uint64_t MAGIC = 0x6172792d6b657973;
 
-/* The fingerprint hashes at most this many bytes of a line, which include the seq and the time. */
+/* The fingerprint that identifies an indexed file is a hash of at most this many bytes of a line.
+ * These bytes include the line's seq and time. */
 enum { FINGERPRINT_BYTES = 512 };
 
-/* Radix sort: six digits cover 64 bits. Below RADIX_COUNT_MIN numbers, qsort is faster. */
+/* Radix sort of 64-bit numbers, in six passes of DIGIT_BITS bits each. For fewer than
+ * RADIX_COUNT_MIN numbers, qsort is faster. */
 enum { DIGIT_BITS = 11, DIGITS = 1 << DIGIT_BITS, RADIX_COUNT_MIN = 512 };
 
 static const struct ary_hash_secret secret;
@@ -50,8 +52,8 @@ static void sort_by_digit(const uint64_t *from, uint64_t *to, size_t count, unsi
 		to[positions[(from[i] >> shift) % DIGITS]++] = from[i];
 }
 
-/* LSD radix sort: its time does not depend on how many lines have the same key. With qsort alone,
- * sorting is half of the work for a table. */
+/* LSD radix sort, whose time does not depend on how many lines have the same key. qsort is only the
+ * fallback: with it, sorting takes half of the time to index a block. */
 void ary_key_index_sort(uint64_t *numbers, size_t count)
 {
 	uint64_t *copy = count >= RADIX_COUNT_MIN ? ary_try_alloc(count * sizeof(*copy)) : NULL;
@@ -109,7 +111,8 @@ enum ary_status ary_key_index_fingerprint(const struct ary_line_file *file, uint
 	return status;
 }
 
-/* Reads the table header at OFFSET. Returns false if there is no valid one. */
+/* Reads the header of one block's table, at OFFSET of the key index FILE. Returns false if there is
+ * no valid header. */
 static bool read_header(struct ary_file *file, uint64_t offset, struct ary_key_index_header *out)
 {
 	size_t size;
@@ -125,7 +128,8 @@ uint64_t ary_key_index_block_end(const struct ary_store *store, const struct ary
 	return ary_min_u64((number + 1) * store->options.key_index_block_bytes, file->end);
 }
 
-/* Adds the block that HEADER describes. */
+/* Appends the block that HEADER describes to the blocks of KEY_INDEX. Returns false if out of
+ * memory. */
 static bool add_block(struct ary_key_index *key_index, const struct ary_key_index_header *header)
 {
 	struct ary_key_index_block *blocks =
@@ -142,9 +146,9 @@ static bool add_block(struct ary_key_index *key_index, const struct ary_key_inde
 	return true;
 }
 
-/* Reads the table headers of FILE's key index. Ignores tables beyond the end of FILE: the segment
- * may have grown since FILE was opened, or FILE is an older copy. Returns false if the key index
- * belongs to another file. */
+/* Reads the table headers of FILE's key index into KEY_INDEX. Ignores the tables for blocks beyond
+ * the end of FILE. These exist if the segment has grown since FILE was opened, or if FILE is an
+ * older copy. Returns false if the key index belongs to another file. */
 static bool read_blocks(const struct ary_store *store, const struct ary_line_file *file,
 			struct ary_key_index *key_index)
 {

@@ -24,13 +24,13 @@
 struct ary_store;
 
 enum {
-	ARY_KEY_INDEX_OFFSET_BITS = 24, /* low bits of an entry: the line's offset in its block */
+	ARY_KEY_INDEX_OFFSET_BITS = 24, /* a table entry's low bits: a line's offset in its block */
 	ARY_KEY_INDEX_BUCKET_BITS = 9,	/* high bits of a hash: its bucket */
 	ARY_KEY_INDEX_BUCKETS = 1 << ARY_KEY_INDEX_BUCKET_BITS,
 };
 
-/* Returns a table entry: the high bits of a key's HASH, and the OFFSET of one of its lines in the
- * block. */
+/* Builds one entry of a key index. Its high bits are those of a key's HASH. Its low bits are the
+ * OFFSET of a line with that key, counted from the start of the indexed block of the file. */
 static inline uint64_t ary_key_index_entry(uint64_t hash, uint64_t offset)
 {
 	return (hash >> ARY_KEY_INDEX_OFFSET_BITS << ARY_KEY_INDEX_OFFSET_BITS) | offset;
@@ -38,20 +38,22 @@ static inline uint64_t ary_key_index_entry(uint64_t hash, uint64_t offset)
 
 uint64_t ary_key_index_hash(struct ary_bytes key);
 
-/* Sorts hashes or entries. */
+/* Sorts NUMBERS, which are key hashes or entries of a key index table, in ascending order. */
 void ary_key_index_sort(uint64_t *numbers, size_t count);
 
-/* The header of one block's table, in host byte order. The entries follow, 8 bytes each and in
- * rising order. */
+/* A key index has one table for each block of the indexed file. This is a table's header, in host
+ * byte order. The table's entries follow, 8 bytes each and in ascending order. */
 struct ary_key_index_header {
 	uint64_t magic;
-	uint64_t end;	      /* the block's lines begin before this file offset */
-	uint64_t last;	      /* file offset of the block's last data line */
+	/* all lines of the indexed block begin before this offset in the indexed file */
+	uint64_t end;
+	uint64_t last; /* file offset of the block's last line that is not a control record */
 	uint64_t fingerprint; /* identifies the indexed file; see ary_key_index_fingerprint */
 	uint64_t time_min;    /* the earliest time of a change in the block */
 	uint64_t is_ordered;  /* 1: the times of the block's changes never decrease */
 	struct {
-		uint32_t end; /* index after the bucket's last entry */
+		/* position after the bucket's last entry, among the table's entries */
+		uint32_t end;
 		uint32_t crc; /* CRC-32C of the bucket's entries */
 	} buckets[ARY_KEY_INDEX_BUCKETS];
 	uint64_t hash; /* checksum of the fields above */
@@ -60,26 +62,33 @@ struct ary_key_index_header {
 /* Sets `magic`, and sets `hash` to the checksum of the other fields. */
 void ary_key_index_header_sign(struct ary_key_index_header *header);
 
-/* Computes a fingerprint of FILE from its first line and its line at offset LAST. Both lines have a
- * time and a seq, so a file with other lines between them has another fingerprint. IO. */
+/* Computes a fingerprint that identifies FILE, from its first line and its line at offset LAST.
+ * These two lines are enough: each has a time and a seq, so they differ in a file with other
+ * contents. Fails with IO. */
 ARY_MUST_CHECK enum ary_status ary_key_index_fingerprint(const struct ary_line_file *file,
 							 uint64_t last, uint64_t *out,
 							 struct ary_error *err);
 
 struct ary_key_index_block {
-	uint64_t offset;   /* of the block's table in the key index file */
-	uint64_t time_min; /* `time_min`, `last`, `is_ordered`: as in the table's header */
+	uint64_t offset; /* where the hash table for this block begins in the key index file */
+	/* `time_min`, `last` and `is_ordered` are copies from the block's struct
+	 * ary_key_index_header. */
+	uint64_t time_min;
 	uint64_t last;
 	bool is_ordered;
 };
 
 struct ary_key_index {
-	struct ary_file *file; /* NULL: no block has a table */
-	/* the blocks that have a table: the first `count` of the indexed file; owned */
+	/* the key index file; NULL if no block of the indexed file has a hash table yet */
+	struct ary_file *file;
+	/* Describes the first `count` blocks of the indexed file. Only these blocks have a table.
+	 * Owned. */
 	struct ary_key_index_block *blocks;
 	size_t count;
-	uint64_t bytes; /* total size of the valid tables, and offset of the next one */
-	uint64_t last;	/* file offset of the last indexed line */
+	/* total size of the valid tables in the key index file; the next table is written at this
+	 * offset */
+	uint64_t bytes;
+	uint64_t last; /* file offset of the last indexed line */
 };
 
 /* Returns the offset at which block NUMBER of FILE ends. */
@@ -92,20 +101,22 @@ void ary_key_index_open(struct ary_store *store, const struct ary_line_file *fil
 
 void ary_key_index_close(struct ary_key_index *key_index);
 
-/* Removes the key index of FILE, because a table is damaged. The compaction thread rebuilds it. */
+/* Removes the key index of FILE. Call this if it is damaged. The compaction thread rebuilds it. */
 void ary_key_index_drop(struct ary_store *store, const struct ary_line_file *file);
 
-/* The bucket that was last read from a table, as a cache for the next lookup. All zero: empty. */
+/* Caches the hash bucket that was last read from a key index, for the next lookup. All zero: the
+ * cache is empty. */
 struct ary_key_index_bucket {
 	const struct ary_key_index_block *block;
 	struct ary_key_index_header header;
 	uint64_t number;
-	struct ary_buf entries; /* of bucket `number`; owned */
-	size_t first;		/* index of the first entry that matches the hash */
-	size_t end;		/* index after the last matching entry */
+	struct ary_buf entries; /* the entries of the hash bucket with this `number`; owned */
+	size_t first; /* index of the first entry that matches the hash of the last lookup */
+	size_t end;   /* index after the last matching entry */
 };
 
-/* Returns the offset in its block of the line that entry NUMBER of BUCKET points to. */
+/* Entry NUMBER of BUCKET points to a line. Returns the offset of that line, from the start of the
+ * indexed block. */
 static inline uint64_t ary_key_index_bucket_offset(const struct ary_key_index_bucket *bucket,
 						   size_t number)
 {
@@ -114,8 +125,9 @@ static inline uint64_t ary_key_index_bucket_offset(const struct ary_key_index_bu
 	return entry & ((UINT64_C(1) << ARY_KEY_INDEX_OFFSET_BITS) - 1);
 }
 
-/* Looks up HASH in the table of BLOCK: loads BUCKET, and sets its `first` and `end` to the matching
- * entries. CORRUPT or IO if the table is unusable. NO_MEMORY. */
+/* Looks up HASH, the hash of a key, in the hash table that indexes block number BLOCK of the file.
+ * Loads the bucket of HASH into BUCKET, and sets its `first` and `end` to the range of matching
+ * entries. Fails with CORRUPT or IO if the table is unusable, or with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_key_index_find(const struct ary_key_index *key_index,
 						  size_t block, uint64_t hash,
 						  struct ary_key_index_bucket *bucket,

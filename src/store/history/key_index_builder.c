@@ -14,22 +14,23 @@
 #include "store/history/key_index.h"
 #include "store/history/sources.h"
 
-/* The incomplete last block of a file is indexed only if it has at least 1/PARTIAL_BLOCK_DIVISOR of
- * the block size. */
+/* A key index covers its file in blocks of a fixed size. A shorter last block is indexed only if it
+ * has at least 1/PARTIAL_BLOCK_DIVISOR of that size. */
 enum { PARTIAL_BLOCK_DIVISOR = 16 };
 
-/* Key indexes are built only if the free disk space is at least 1/FREE_DIVISOR of the indexed
- * bytes. They take at most an eighth of the indexed bytes. */
+/* Key indexes are built only if the free disk space is at least 1/FREE_DIVISOR of the size of the
+ * files to index. That is enough, because the key indexes take at most an eighth of that size. */
 enum { FREE_DIVISOR = 4 };
 
-/* How much of a file is indexed. The fields are those of struct ary_key_index. */
+/* How much of a segment or archive file already has a key index: the number of its indexed blocks,
+ * the total size of their tables, and the offset of the last indexed line. */
 struct progress {
 	size_t count;
 	uint64_t bytes;
 	uint64_t last;
 };
 
-/* ---- One table ---- */
+/* ---- Building the table for one block of a file ---- */
 
 struct build {
 	struct ary_store *store;
@@ -81,7 +82,7 @@ static void sort_entries(struct build *build)
 	}
 }
 
-/* Opens the key index file for writing. Creates it for the first table. */
+/* Opens the key index file for writing. Creates the file if no block has been indexed yet. */
 static enum ary_status open_file(struct build *build, struct ary_file **out, struct ary_error *err)
 {
 	struct ary_dir *dir;
@@ -95,7 +96,8 @@ static enum ary_status open_file(struct build *build, struct ary_file **out, str
 	return status;
 }
 
-/* Appends the table. The header is written last, so that no reader finds it without its entries. */
+/* Appends one block's table to the key index file. The table's header is written last, so that no
+ * reader finds a header without its entries. */
 static enum ary_status write_table(struct build *build, struct ary_error *err)
 {
 	uint64_t offset = build->done->bytes;
@@ -112,7 +114,8 @@ static enum ary_status write_table(struct build *build, struct ary_error *err)
 	return status;
 }
 
-/* Builds the table for the first unindexed block of file NUMBER, which must be pinned. */
+/* Extends the key index of file NUMBER: builds the table for the file's first block that has none
+ * yet. The caller must have pinned the file, so that it stays open. */
 static enum ary_status build_next(struct ary_history_files *files, struct ary_pacer *pacer,
 				  size_t number, const struct progress *done, struct ary_error *err)
 {
@@ -134,7 +137,8 @@ static enum ary_status build_next(struct ary_history_files *files, struct ary_pa
 						 .to = build.header.end,
 						 .last = UINT64_MAX};
 	enum ary_status status = ary_history_files_scan(files, &block, add_entry, &build, err);
-	/* Do not index a damaged file: a partial table would hide the damage after a restart. */
+	/* The scan sets `lines.end` to 0 if the file is damaged. Do not index such a file: an
+	 * incomplete key index would hide the damage after a restart. */
 	if (status == ARY_OK && file->lines.end == 0)
 		status = ary_fail(err, ARY_CORRUPT, "%s is damaged", file->name);
 	if (status == ARY_OK)
@@ -149,25 +153,26 @@ static enum ary_status build_next(struct ary_history_files *files, struct ary_pa
 	return status;
 }
 
-/* ---- All tables ---- */
+/* ---- The key indexes of all files ---- */
 
-/* Whether FILE has an unindexed block that can be indexed now, because the block no longer
- * grows. */
+/* Whether FILE has a block that is not in its key index yet, and that no longer grows, so that it
+ * can be indexed now. DONE says how far FILE is indexed. */
 static bool lacks_table(const struct ary_store *store, const struct ary_history_source *file,
 			const struct progress *done)
 {
 	uint64_t bytes = store->options.key_index_block_bytes;
 	uint64_t start = done->count * bytes;
 	uint64_t rest = file->lines.end - ary_min_u64(file->lines.end, start);
-	/* Only the last segment still grows. In other files a partial block is final. */
+	/* A full block is final. A partial block is final unless FILE is the last segment, which
+	 * still grows and has no `seq_end` yet. */
 	return rest >= bytes ||
 	       (file->seq_end != UINT64_MAX && rest >= bytes / PARTIAL_BLOCK_DIVISOR);
 }
 
 struct sweep {
 	struct ary_dir *dir;
-	const struct ary_history_files *files; /* NULL: remove all key indexes */
-	const struct progress *done;	       /* one item for each of `files` */
+	const struct ary_history_files *files; /* files whose key indexes stay; NULL: none */
+	const struct progress *done;	       /* for each of `files`, how much of it is indexed */
 };
 
 static bool sweep_file(void *context, const char *name)
@@ -187,8 +192,8 @@ static bool sweep_file(void *context, const char *name)
 	return true;
 }
 
-/* Removes the key indexes that belong to none of FILES, such as those of segments that a merge has
- * replaced. */
+/* Removes the key index files whose segment or archive file is not among FILES, such as those of
+ * segments that a merge has replaced. */
 static void sweep_tables(struct ary_store *store, const struct ary_history_files *files,
 			 const struct progress *done)
 {
@@ -242,8 +247,8 @@ static bool find_progress(struct ary_history_files *files, struct progress *done
 	return true;
 }
 
-/* Builds one missing table for the first of FILES that needs it. Returns whether a table was
- * built. */
+/* Builds the key index table of one block, in the first of FILES that lacks a table. DONE says for
+ * each file how far its key index reaches. Returns whether a table was built. */
 static bool build_table(struct ary_history_files *files, struct ary_pacer *pacer,
 			const struct progress *done)
 {
@@ -252,14 +257,16 @@ static bool build_table(struct ary_history_files *files, struct ary_pacer *pacer
 		if (!lacks_table(files->store, &files->files[i], &done[i]) ||
 		    ary_history_files_pin(files, i, NULL) != ARY_OK)
 			continue;
-		/* The file may be gone by now. */
+		/* If the file was removed meanwhile, `lines.end` is 0, and there is nothing to
+		 * build. */
 		enum ary_status status = files->files[i].lines.end > 0
 						 ? build_next(files, pacer, i, &done[i], &err)
 						 : ARY_OK;
 		ary_history_files_unpin(files, i);
 		if (status == ARY_OK || status == ARY_SHUTDOWN)
 			return status == ARY_OK;
-		/* This file may be damaged. Continue, so that the other files get their tables. */
+		/* This file may be damaged. Continue, so that the other files get their key
+		 * indexes. */
 		ary_diag_failure(ARY_DIAG_WARN, "table_not_made", &err);
 	}
 	return false;
@@ -276,7 +283,8 @@ bool ary_key_index_builder_step(struct ary_store *store, struct ary_pacer *pacer
 	if (atomic_load(&store->disk_full) || !may_build(store) ||
 	    ary_history_files_open(store, &pacer->stopped, &files, NULL) != ARY_OK)
 		return false;
-	/* All lines of a complete block are committed, so no seq limit is needed. */
+	/* Lift the limit on the seqs to read. It is not needed, because a block of a file is
+	 * indexed only once it no longer grows, and all its lines are committed then. */
 	files->last = UINT64_MAX;
 	struct progress *done = ary_try_alloc_zeroed((files->count + 1) * sizeof(*done));
 	bool is_built = false;

@@ -8,7 +8,7 @@
 #include "store/core/state.h"
 #include "store/history/key_index.h"
 
-/* Pins file NUMBER, and opens its key index. */
+/* Makes file NUMBER of FILES readable until `unpin`, and opens its key index. */
 static enum ary_status pin(struct ary_history_files *files, size_t number,
 			   struct ary_key_index *key_index, struct ary_error *err)
 {
@@ -24,7 +24,7 @@ static void unpin(struct ary_history_files *files, size_t number, struct ary_key
 	ary_history_files_unpin(files, number);
 }
 
-/* ---- Keys ---- */
+/* ---- Finding the lines of given keys ---- */
 
 struct search {
 	struct ary_history_files *files;
@@ -55,7 +55,8 @@ static enum ary_status visit_line(void *context, const struct ary_history_line *
 	return search->visit(search->context, line, err);
 }
 
-/* Reads the line that entry NUMBER of the current bucket points to. The line is in BLOCK. */
+/* Reads the line that entry NUMBER of `search->bucket`, a hash bucket of the key index, points to.
+ * BLOCK is the range of the file that contains the line. */
 static enum ary_status read_entry(struct search *search, const struct ary_history_extent *block,
 				  size_t number, struct ary_error *err)
 {
@@ -71,8 +72,8 @@ static enum ary_status read_entry(struct search *search, const struct ary_histor
 	return status;
 }
 
-/* Visits the newest WANTED lines, up to seq `last`, among the matching entries of the current
- * bucket. */
+/* Calls the search's visitor for the newest WANTED lines with a seq up to `search->last`. The lines
+ * come from `search->bucket`, the result of a look-up in the key index of BLOCK. */
 static enum ary_status visit_entries(struct search *search, const struct ary_history_extent *block,
 				     size_t wanted, struct ary_error *err)
 {
@@ -99,7 +100,8 @@ static enum ary_status visit_entries(struct search *search, const struct ary_his
 	return status;
 }
 
-/* Searches BLOCK, which is block NUMBER of its file, by its key index table. */
+/* Searches BLOCK, which is block NUMBER of its file, for the wanted keys. Uses the block's hash
+ * table in the key index. */
 static enum ary_status search_table(struct search *search, const struct ary_history_extent *block,
 				    size_t number, struct ary_error *err)
 {
@@ -116,7 +118,8 @@ static enum ary_status search_table(struct search *search, const struct ary_hist
 		if (stopped != NULL && atomic_load(stopped))
 			return ary_fail(err, ARY_SHUTDOWN, "the server is shutting down");
 		status = ary_key_index_find(key_index, number, hash, &search->bucket, err);
-		/* If searched keys share a hash, their lines are mixed, so visit all of them. */
+		/* If several searched keys share this hash, their entries are mixed. Then visit all
+		 * entries, not only the newest `wanted`. */
 		if (status == ARY_OK)
 			status = visit_entries(search, block,
 					       next == i + 1 ? search->wanted : SIZE_MAX, err);
@@ -124,12 +127,13 @@ static enum ary_status search_table(struct search *search, const struct ary_hist
 	return status;
 }
 
-/* The size of a short line. A scan of a block is faster than key index look-ups if the search has
- * at least one key per SHORT_BYTES of the block. */
+/* The assumed size of a short line. If a query looks for at least one key per SHORT_BYTES of a
+ * block, scanning the block is faster than looking each key up in the key index. */
 enum { SHORT_BYTES = 128 };
 
-/* Searches the file with the number FILE. Scans a block if its key index table is missing, damaged
- * or slower. */
+/* Searches the file with index FILE in `search->files`, block by block. Uses the block's table in
+ * the key index. Scans the block instead if that table is missing or damaged, or if a scan is
+ * faster. */
 static enum ary_status search_file(struct search *search, size_t file, struct ary_error *err)
 {
 	const struct ary_history_source *source = &search->files->files[file];
@@ -154,7 +158,8 @@ static enum ary_status search_file(struct search *search, size_t file, struct ar
 							err);
 	}
 	unpin(search->files, file, &search->key_index);
-	/* A damaged archive file is no error here: the history horizon has risen past it. */
+	/* FORGOTTEN means a damaged archive file. That is no error here, because the history
+	 * horizon has been raised past that file. */
 	return status == ARY_FORGOTTEN ? ARY_OK : status;
 }
 
@@ -186,9 +191,9 @@ enum ary_status ary_history_search(struct ary_history_files *files, struct ary_i
 	ary_index_scan(keys, &all, add_hash, &search);
 	ary_key_index_sort(search.hashes, search.count);
 	for (size_t i = files->count; status == ARY_OK && i > 0; i--) {
-		/* Skip an archive file whose lines were all superseded at or before seq LAST. It is
-		 * not needed, and if it is damaged, reading half of it could yield a value without
-		 * its tombstone. */
+		/* If only the newest version up to seq LAST is wanted, skip an archive file whose
+		 * lines were all superseded by then. The file is not needed. And if it is damaged,
+		 * reading half of it could yield a value without its tombstone. */
 		bool is_replaced = wanted == 1 && i <= files->archive.count &&
 				   files->files[i - 1].seq_end <= last;
 		if (files->files[i - 1].seq_first <= last && !is_replaced)
@@ -209,8 +214,8 @@ struct latest {
 	struct ary_history_stamp change;
 };
 
-/* Tracks the last change up to `time_max`. Ends the scan with NOT_FOUND if no later line of the
- * block can match. */
+/* Scan callback: keeps the last change whose time is at most `time_max`. Returns NOT_FOUND to end
+ * the scan early, once all remaining lines must have later times. */
 static enum ary_status visit_latest(void *context, const struct ary_history_line *line,
 				    struct ary_error *err)
 {
@@ -224,8 +229,8 @@ static enum ary_status visit_latest(void *context, const struct ary_history_line
 	return ARY_OK;
 }
 
-/* Searches file NUMBER, from its last block backwards, for the last change up to `time_max` of
- * LATEST. Updates LATEST if that change is newer than the best one so far. */
+/* Searches file NUMBER, from its last block backwards, for the last change whose time is at most
+ * `latest->time_max`. Stores that change in LATEST if it is newer than the one there. */
 static enum ary_status search_latest(struct ary_history_files *files, size_t number,
 				     struct latest *latest, struct ary_error *err)
 {
@@ -259,8 +264,8 @@ static enum ary_status search_latest(struct ary_history_files *files, size_t num
 	return status;
 }
 
-/* Searches the newest file first. In older files, only lines after the best match so far are
- * read. */
+/* Searches the files from the newest to the oldest. In each file, reads only the lines whose seq is
+ * higher than that of the best match so far. */
 enum ary_status ary_history_search_time(struct ary_history_files *files, uint64_t time_ms,
 					struct ary_history_stamp *out, struct ary_error *err)
 {
@@ -274,12 +279,13 @@ enum ary_status ary_history_search_time(struct ary_history_files *files, uint64_
 	return status;
 }
 
-/* The state of the search for out-of-order changes in one file. */
+/* The state of the scan of one file for changes that are out of time order, because the clock was
+ * set back. */
 struct disorder_scan {
 	struct ary_history_disorder *disorder;
-	/* time of the block's last line, if its times never decrease; otherwise 0 */
+	/* time of the current block's last line; 0 if the times in that block may decrease */
 	uint64_t block_ms;
-	bool is_over; /* the remaining lines of the file are after seq `last` */
+	bool is_over; /* the rest of the file is after the last seq to search, `disorder->last` */
 	struct ary_buf text;
 	struct ary_buf scratch;
 };
@@ -305,8 +311,8 @@ static enum ary_status visit_disorder(void *context, const struct ary_history_li
 	return scan->block_ms > 0 ? ary_fail(err, ARY_NOT_FOUND, "later lines") : ARY_OK;
 }
 
-/* Searches the block with the extent LINES for out-of-order changes. BLOCK is the key index's
- * summary of that block, or NULL if the block is not indexed. */
+/* Searches LINES, one block of a file, for changes that are out of time order. BLOCK is the key
+ * index's summary of that block, or NULL if the block is not indexed. */
 static enum ary_status search_block_disorder(struct ary_history_files *files,
 					     const struct ary_history_extent *lines,
 					     const struct ary_key_index_block *block,
@@ -402,7 +408,8 @@ enum ary_status ary_history_search_seq(struct ary_history_files *files, uint64_t
 	return status;
 }
 
-/* Stores the first change, and ends the scan with NOT_FOUND. */
+/* A scan visitor that copies the seq and time of the first change to CONTEXT. It then returns
+ * NOT_FOUND, only to stop the scan. */
 static enum ary_status visit_first(void *context, const struct ary_history_line *line,
 				   struct ary_error *err)
 {

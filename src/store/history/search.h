@@ -9,10 +9,12 @@
 #include "index/index.h"
 #include "store/history/sources.h"
 
-/* Visits the Set, Rm and Expire lines of KEYS, up to seq LAST. For each key it visits at least the
- * newest WANTED lines. With WANTED 1 the caller asks only for the state at LAST, so a key that had
- * no value then may get no visit. Lines come in any order, and may come twice. CORRUPT, IO,
- * NO_MEMORY, SHUTDOWN, or the error of VISIT, which must not be CORRUPT or IO. */
+/* Calls VISIT for the Set, Rm and Expire lines of KEYS in FILES, up to seq LAST. For each key, at
+ * least the newest WANTED lines are visited. If WANTED is 1, the caller needs only the state at
+ * LAST, so a key that had no value then may get no visit. Lines come in any order, and may come
+ * twice.
+ * Fails with CORRUPT, IO, NO_MEMORY, SHUTDOWN, or the error of VISIT. VISIT must not return CORRUPT
+ * or IO. */
 ARY_MUST_CHECK enum ary_status ary_history_search(struct ary_history_files *files,
 						  struct ary_index *keys, uint64_t last,
 						  size_t wanted, ary_history_visit visit,
@@ -25,8 +27,9 @@ struct ary_history_stamp {
 	uint64_t batch;
 };
 
-/* Finds the last change that is not later than TIME_MS. The clock may have been set back, so
- * earlier changes may have a later time. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+/* Finds the change with the highest seq among those with a time up to TIME_MS. If the clock was set
+ * back, changes with a lower seq may still have a time after TIME_MS. Fails with CORRUPT, IO,
+ * NO_MEMORY or SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_search_time(struct ary_history_files *files,
 						       uint64_t time_ms,
 						       struct ary_history_stamp *out,
@@ -34,18 +37,19 @@ ARY_MUST_CHECK enum ary_status ary_history_search_time(struct ary_history_files 
 
 /* A search for changes that are out of time order, because the clock was set back after them. */
 struct ary_history_disorder {
-	/* Input: find changes with a seq up to `last`, and a time after `after_ms` and up to
-	 * `until_ms`. */
+	/* The input. The search covers the changes whose seq is at most `last`, and whose time is
+	 * in the interval (`after_ms`, `until_ms`]. */
 	uint64_t last;
 	uint64_t after_ms;
 	uint64_t until_ms;
-	/* The result; 0: no such change was found. */
+	/* The results. They are 0 if no out-of-order change was found. */
 	uint64_t first;	    /* the lowest seq of the out-of-order changes */
 	uint64_t latest_ms; /* upper bound for the times of the out-of-order changes */
 };
 
-/* Finds the out-of-order changes that DISORDER describes, and fills in its result. CORRUPT, IO,
- * NO_MEMORY, SHUTDOWN. */
+/* Finds changes that are out of time order because the clock was set back, within the bounds in
+ * DISORDER. Sets `first` and `latest_ms` of DISORDER. May fail with CORRUPT, IO, NO_MEMORY or
+ * SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_search_disorder(struct ary_history_files *files,
 							   struct ary_history_disorder *disorder,
 							   struct ary_error *err);

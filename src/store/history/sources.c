@@ -12,7 +12,7 @@
 #include "store/core/state.h"
 #include "store/core/visibility.h"
 
-/* ---- Holding files ---- */
+/* ---- The list of archive files and segments that a query reads ---- */
 
 static void add_archive_files(struct ary_history_files *files)
 {
@@ -61,8 +61,8 @@ static enum ary_status take_files(struct ary_store *store, struct ary_history_fi
 	if (status != ARY_OK)
 		return status;
 	await_last(store, files);
-	/* List the archive after taking the segments, because lines move from segments to the
-	 * archive. */
+	/* List the archive after pinning the segments. In the other order, lines that a compaction
+	 * archives in between would be in neither. */
 	status = ary_archive_open(store, 0, &files->archive, err);
 	if (status != ARY_OK)
 		return status;
@@ -126,8 +126,9 @@ static enum ary_status open_archive_file(struct ary_history_files *files, size_t
 	return status;
 }
 
-/* Called after a read of the pinned file NUMBER has ended with STATUS. Returns whether the cause is
- * a damaged archive file. Such a file counts as empty from then on, like a removed one. */
+/* Call this after a read of the pinned file NUMBER has ended with STATUS. Returns true if the read
+ * failed because the file is a damaged archive file. Such a file counts as empty from then on, like
+ * a removed one. */
 static bool drop_if_damaged(struct ary_history_files *files, size_t number, enum ary_status status)
 {
 	struct ary_line_file *lines = &files->files[number].lines;
@@ -248,7 +249,7 @@ static enum ary_status scan_pinned(struct ary_history_files *files,
 		ary_line_reader_open(&lines, file->file, file->name, from, file->end, err);
 	if (status != ARY_OK)
 		return status;
-	/* Skip the rest of the line that begins before the extent. */
+	/* The offset `extent->from` may be inside a line. Skip to the next line start. */
 	if (extent->from > 0)
 		status = ary_line_reader_next(&lines, &line, err);
 	while (status == ARY_OK && !scan.is_over) {

@@ -27,11 +27,12 @@
 struct ary_store;
 
 struct ary_history_source {
-	struct ary_line_file lines; /* `lines.file` is valid only while `pins` is above 0 */
+	/* the file's lines; `lines.file` is open only while `pins` is above 0 */
+	struct ary_line_file lines;
 	char name[ARY_FILENAME_BYTES];
-	unsigned pins;	    /* pin count */
-	uint64_t seq_first; /* no line has a lower seq */
-	uint64_t seq_end;   /* no line has a higher seq; UINT64_MAX: not known */
+	unsigned pins;	    /* how many users need the file to stay open */
+	uint64_t seq_first; /* no line of the file has a lower seq */
+	uint64_t seq_end;   /* no line of the file has a higher seq; UINT64_MAX: not known */
 };
 
 struct ary_history_files {
@@ -50,8 +51,10 @@ struct ary_history_files {
 	unsigned lines_read;
 };
 
-/* Takes references to the segments of STORE, and lists its archive files. STORE is borrowed until
- * the last unref. STOPPED may be NULL. Returns owned: one reference. IO, CORRUPT, NO_MEMORY. */
+/* Opens the files that history queries read: takes references to the segments of STORE, and lists
+ * its archive files. STORE is borrowed until the last unref. Once *STOPPED is true, reads fail with
+ * SHUTDOWN; STOPPED may be NULL. Returns owned: one reference. Fails with IO, CORRUPT or
+ * NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_history_files_open(struct ary_store *store,
 						      const atomic_bool *stopped,
 						      struct ary_history_files **out,
@@ -60,20 +63,21 @@ ARY_MUST_CHECK enum ary_status ary_history_files_open(struct ary_store *store,
 struct ary_history_files *ary_history_files_ref(struct ary_history_files *files);
 void ary_history_files_unref(struct ary_history_files *files);
 
-/* Pins file NUMBER: its `lines` are readable until the matching unpin. Calls may nest. The
- * functions below pin by themselves. After IO, BUSY or NO_MEMORY the file is not pinned. */
+/* Keeps file NUMBER of FILES readable through its `lines` until the matching
+ * ary_history_files_unpin. Calls may nest. The functions below that read a file call this
+ * themselves. After IO, BUSY or NO_MEMORY, do not unpin. */
 ARY_MUST_CHECK enum ary_status ary_history_files_pin(struct ary_history_files *files, size_t number,
 						     struct ary_error *err);
 void ary_history_files_unpin(struct ary_history_files *files, size_t number);
 
-/* Sets *OUT to the offset of a line in file NUMBER shortly before the first line with a seq above
- * SEQ. See ary_line_search. */
+/* Finds where to start reading file NUMBER for the changes after SEQ. Sets *OUT to the offset of a
+ * line shortly before the first such change. See ary_line_search. */
 ARY_MUST_CHECK enum ary_status ary_history_files_seek(struct ary_history_files *files,
 						      size_t number, uint64_t seq, uint64_t *out,
 						      struct ary_error *err);
 
-/* A line that changes a key, or a Part. The `slot` of its location is the number of the file.
- * Borrowed until the visitor returns. */
+/* A line that a history scan has found: a change of a key, or a Part. Here `location.slot` is the
+ * number of the line's file. The struct is valid only until the visitor returns. */
 struct ary_history_line {
 	const struct ary_record *record; /* without its value */
 	struct ary_location location;

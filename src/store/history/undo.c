@@ -31,28 +31,31 @@ enum {
 
 struct ary_history_changes {
 	struct ary_store *store;
-	struct ary_history_files *files; /* the files when the reading began; one reference */
-	/* the placement map when the reading began; held, or NULL */
+	/* the segments and archive files that existed when this query began; holds a reference */
+	struct ary_history_files *files;
+	/* a reference to the placement map as it was when the query began; or NULL */
 	struct ary_placements *placements;
 	struct ary_history_changes_options options;
 	struct ary_history_point at;
-	/* yields the unchanged values of an export; NULL: done, or this is an undo */
+	/* For an export: reads the values that have not changed since the point in time. NULL once
+	 * all are read, and for an undo. */
 	struct ary_feed *feed;
-	/* the files with the changes made since the reading began; one reference, or NULL */
+	/* the log and archive files with the changes made since this undo or export began; one
+	 * reference, or NULL */
 	struct ary_history_files *later;
 	struct ary_changed_keys keys; /* the keys that have changed since `at` */
-	bool has_keys;		      /* `keys` has been collected */
+	bool has_keys;		      /* `keys` is filled */
 	struct ary_buf key;	      /* the key that was output last */
-	/* A large value whose parts are being written. */
+	/* A large value whose parts are being written to the output. */
 	struct ary_value value;
 	bool has_value;
-	uint64_t value_at; /* bytes of `value` that were written */
+	uint64_t value_at; /* how many bytes of `value` are written so far */
 	uint64_t part;
 	struct ary_change set; /* the Set that follows the parts; borrows from `value` and `key` */
 	struct ary_buf scratch;
 };
 
-/* ---- Pages ---- */
+/* ---- Pagination of an undo ---- */
 
 /* Writes the cursor for the next page, if there is one: the resolved point in time, and the first
  * key that was left out. The point is needed because a relative time such as `2h` changes with each
@@ -83,7 +86,8 @@ static enum ary_status parse_cursor(struct ary_bytes next, struct ary_history_po
 
 /* ---- Shared by undo and export ---- */
 
-/* Ends the scan with CONFLICT if LINE changes a key that the options select. */
+/* Visits LINE, a change that may be before or after the point in time, because the clock was set
+ * back. Ends the scan with CONFLICT if the undo or export in CONTEXT covers the key of LINE. */
 static enum ary_status visit_ambiguous(void *context, const struct ary_history_line *line,
 				       struct ary_error *err)
 {
@@ -95,8 +99,8 @@ static enum ary_status visit_ambiguous(void *context, const struct ary_history_l
 	return ary_fail(err, ARY_CONFLICT, "a change is in doubt");
 }
 
-/* Fails with FORGOTTEN if a key that OPTIONS select may have a change that is ambiguous at AT,
- * because the clock was set back. */
+/* Fails with FORGOTTEN if the state at AT is in doubt because the clock was set back: a key that
+ * OPTIONS select may have a change that could be before or after AT. */
 static enum ary_status check_ambiguity(struct ary_history *history,
 				       struct ary_history_changes_options options,
 				       const struct ary_history_point *at, struct ary_error *err)
@@ -121,9 +125,9 @@ enum ary_status ary_history_changes_open(struct ary_history *history,
 	enum ary_status status = options->next.size > 0
 					 ? parse_cursor(options->next, &at, &first, err)
 					 : ary_history_resolve(history, &options->when, &at, err);
-	/* Take the placement map after the files were opened. The files may have the deletes that
-	 * clean up after a shard migration. With this order, the map then shows that migration, so
-	 * the deletes are not undone. */
+	/* Get the placement map only after the history files were opened. Those files may have the
+	 * deletes that clean up after a prefix has migrated to another shard. A map that is read
+	 * afterwards shows that migration, so these deletes are not undone. */
 	struct ary_placements *placements = ary_placements_hold(history->store);
 	if (status == ARY_OK)
 		status = ary_history_begin_at(history,
@@ -195,8 +199,9 @@ static bool exists(uint64_t expires_ms, uint64_t time_ms)
 	return expires_ms == 0 || expires_ms > time_ms;
 }
 
-/* Whether KEY is left out: another shard owns it, or it is the placement map. A migration is not
- * undone, and neither are its changes to the migrated keys. */
+/* Whether an undo or export leaves KEY out: another shard owns KEY, or KEY holds the placement map.
+ * An undo does not reverse a migration, nor the changes that the migration made to the migrated
+ * keys. */
 static bool is_foreign(const struct ary_history_changes *changes, struct ary_bytes key)
 {
 	return changes->placements != NULL &&
@@ -204,9 +209,10 @@ static bool is_foreign(const struct ary_history_changes *changes, struct ary_byt
 		ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)));
 }
 
-/* ---- Values that have not changed ---- */
+/* ---- Exporting the values that have not changed since the point in time ---- */
 
-/* Writes the log line LINE without its seq and time. */
+/* Appends LINE, a Set or Part from the log, to OUT without its seq and time. Skips the line if its
+ * key is not this shard's, or if its value had expired at the requested point in time. */
 static enum ary_status put_unchanged(struct ary_history_changes *changes, struct ary_bytes line,
 				     struct ary_buf *out, struct ary_error *err)
 {
@@ -219,7 +225,8 @@ static enum ary_status put_unchanged(struct ary_history_changes *changes, struct
 	return put_line(&change, out, err);
 }
 
-/* Processes the next item of the feed. The feed may start over, and then repeats values. */
+/* Processes the next item of the change feed that yields an export's unchanged values. The feed may
+ * start over, and then repeats values. */
 static enum ary_status step_feed(struct ary_history_changes *changes, struct ary_buf *out,
 				 struct ary_error *err)
 {
@@ -236,7 +243,8 @@ static enum ary_status step_feed(struct ary_history_changes *changes, struct ary
 
 /* ---- Keys that have changed ---- */
 
-/* For an export, opens the files that have the changes made since the reading began. */
+/* For a point-in-time export, opens `later`: the files that have the changes made since this query
+ * began. Does nothing for an undo, or if they are open already. */
 static enum ary_status open_later(struct ary_history_changes *changes, struct ary_error *err)
 {
 	if (changes->options.is_undo || changes->later != NULL)
@@ -315,8 +323,8 @@ static enum ary_status read_value(struct ary_history_files *files, const struct 
 	return ary_fail(err, ARY_NOT_FOUND, "the value had expired");
 }
 
-/* Reads into `changes->value` the value that the current key had at the point in time. For an undo,
- * a value that would have expired by now counts as missing. */
+/* Reads into `changes->value` the value that `changes->key` had at the queried point in time. For
+ * an undo, a value that would have expired by now counts as missing. */
 static enum ary_status read_then(struct ary_history_changes *changes, struct ary_error *err)
 {
 	struct ary_entry then;
@@ -330,7 +338,8 @@ static enum ary_status read_then(struct ary_history_changes *changes, struct ary
 	return status;
 }
 
-/* Whether `key` is a lock, or was one at the point in time. NOW is its current value, or NULL. */
+/* Whether the key of CHANGES holds a lock now, or held one at the queried point in time. NOW is the
+ * key's current value, or NULL. */
 static bool is_lock(const struct ary_history_changes *changes, const struct ary_value *now)
 {
 	struct ary_bytes key = ary_buf_view(&changes->key);
@@ -338,13 +347,14 @@ static bool is_lock(const struct ary_history_changes *changes, const struct ary_
 	       (changes->has_value && ary_lock_mark_is_set(key, changes->value.attributes.meta));
 }
 
-/* Compares the current value of `key` with its old value. Sets *SEQ_OUT to the current revision, or
- * to 0 if the key has no value. A lock always counts as unchanged, because it names its current
+/* Sets *SAME_OUT to whether the current value of `key`, whose index entry is NOW, equals its value
+ * at the queried point in time. Sets *SEQ_OUT to the current revision, or to 0 if the key has no
+ * value. A lock always counts as unchanged, because its value must go on naming its current
  * holder. */
 static enum ary_status compare_now(struct ary_history_changes *changes, const struct ary_entry *now,
 				   uint64_t *seq_out, bool *same_out, struct ary_error *err)
 {
-	/* clang-tidy does not know that ary_fail returns its status. */
+	/* Initialized only for clang-tidy, which does not know that ary_fail returns its status. */
 	struct ary_value value = {.seq = 0};
 	enum ary_status status =
 		read_value(changes->files, now, ary_clock_now_ms(changes->store), &value, err);
@@ -362,8 +372,8 @@ static enum ary_status compare_now(struct ary_history_changes *changes, const st
 	return status;
 }
 
-/* Begins the output for the current key. An undo writes nothing for a key whose present value
- * equals its old one. */
+/* Begins the output for `changes->key`, whose last change is NOW. An undo writes nothing for a key
+ * whose present value equals its old one. */
 static enum ary_status begin_key(struct ary_history_changes *changes, const struct ary_entry *now,
 				 struct ary_buf *out, struct ary_error *err)
 {

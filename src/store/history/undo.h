@@ -30,19 +30,20 @@ struct ary_history_changes;
 
 struct ary_history_changes_options {
 	struct ary_point_in_time when;
-	bool is_undo;		 /* true: an undo; false: export the whole state */
-	struct ary_bytes prefix; /* only keys with this prefix; borrowed until the close */
+	bool is_undo; /* true: an undo; false: export the whole state */
+	/* only keys with this prefix; borrowed until ary_history_changes_close */
+	struct ary_bytes prefix;
 	/* prefix filter: the keys that the client may read; borrowed until the close. NULL: all */
 	const struct ary_prefixes *only;
-	uint64_t keys_max; /* changed keys in memory at once; 0: a million */
-	/* memory for the changed keys; borrowed until the close. NULL: no limit */
+	uint64_t keys_max; /* the most changed keys to hold in memory at once; 0 means a million */
+	/* limits the memory that the changed keys take; borrowed until the close. NULL: no limit */
 	struct ary_budget *budget;
 	/* Only for an undo: */
 	/* Pagination: end after `keys_max` keys. If there are more, the final Mark line has a
 	 * cursor, to pass as `next`. */
 	bool is_page;
-	/* cursor from the previous page, used instead of `when`; borrowed until the open returns.
-	 * Empty: the first page */
+	/* The cursor from the previous page; empty for the first page. It replaces the option
+	 * `when`. Borrowed until ary_history_changes_open returns. */
 	struct ary_bytes next;
 };
 

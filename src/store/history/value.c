@@ -10,7 +10,7 @@
 
 struct ary_history_parts {
 	struct ary_part_source source;	 /* must be first: its pointer is cast to this struct */
-	struct ary_history_files *files; /* one reference */
+	struct ary_history_files *files; /* this struct holds one reference */
 	uint64_t upload;
 	uint64_t count;
 	uint64_t found;
@@ -46,8 +46,8 @@ static enum ary_status visit_part(void *context, const struct ary_history_line *
 	return ARY_OK;
 }
 
-/* Locates the parts of the large value that SET refers to. If a part is missing, fails with
- * FORGOTTEN if SET is at or below the history horizon, and otherwise with CORRUPT. */
+/* Locates the parts of the large value that SET refers to. A missing part is CORRUPT, unless SET is
+ * at or below the history horizon; then it is FORGOTTEN. */
 static enum ary_status find_parts(struct ary_history_files *files, const struct ary_record *set,
 				  struct ary_part_source **out, struct ary_error *err)
 {

@@ -12,9 +12,9 @@
 #include "store/history/sources.h"
 #include "store/store.h"
 
-/* Reads the value of the Set at LOCATION, as ary_store_get reads a current value. OUT holds FILES
- * until it is released. NOT_FOUND if the line is not a Set. FORGOTTEN if its archive file is gone.
- * CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+/* Reads the value of the Set at LOCATION, as ary_store_get reads a current value. OUT keeps a
+ * reference to FILES until OUT is released. Fails with NOT_FOUND if the line is not a Set, and with
+ * FORGOTTEN if its archive file is gone. Also fails with CORRUPT, IO, NO_MEMORY or SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_value_read(struct ary_history_files *files,
 						      const struct ary_location *location,
 						      struct ary_value *out, struct ary_error *err);

@@ -8,12 +8,13 @@
 #include "env/thread.h"
 #include "store/history/worker.h"
 
-/* Caches the search for the last restore of a backup (jumps.h), so that the next history reader
- * need not repeat it. */
+/* When a backup was last restored into this store. Finding that out takes a search of the seq jumps
+ * (jumps.h), so the result is cached for later history queries. */
 struct ary_history_restore {
-	uint64_t searched; /* the seq jumps up to here were examined */
-	uint64_t seq;	   /* first change of the last restore found; 0: none */
-	uint64_t time_ms;  /* time of the change `seq` */
+	uint64_t searched; /* the search has examined all seq jumps up to this seq */
+	/* the seq of the first change that the last restore wrote; 0: no restore was found */
+	uint64_t seq;
+	uint64_t time_ms; /* time of the change `seq` */
 };
 
 STAILQ_HEAD(ary_history_queue, ary_history_query);

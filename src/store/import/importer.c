@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Turns each line into writes. Most are submitted at once. An action that must wait for the writes
- * in flight is `pending`, and no further line is read before it has run. */
+/* Turns each input line into writes, and submits most of them at once. An action that must wait for
+ * the writes in flight is kept in `pending`. No line is read until it has run. */
 #include "store/import/importer.h"
 
 #include <inttypes.h>
@@ -18,7 +18,7 @@
 #include "store/placement/placement.h"
 
 enum {
-	/* Memory for the sorted prefixes of consecutive Resets; also limits the insertion time. */
+	/* Limits the memory for consecutive Resets, and so the time to sort their prefixes. */
 	RESET_BYTES_MAX = 256 * 1024,
 };
 
@@ -152,8 +152,8 @@ static enum ary_status check_sizes(const struct ary_importer *importer,
 	return ARY_OK;
 }
 
-/* Verifies the SHA-256 of SET, since servers send the stored digest with the value. People who edit
- * a line often forget to update it. */
+/* Verifies the SHA-256 of SET, because the server will send that digest with the value. People who
+ * edit the value in a line often forget to update its digest. */
 static enum ary_status check_value(const struct ary_change *set, struct ary_error *err)
 {
 	uint8_t digest[ARY_SHA256_BYTES];
@@ -216,7 +216,7 @@ static bool is_unsharded(const struct ary_placement_map *map)
 	       placement->state == ARY_PLACEMENT_HERE && placement->move == 0;
 }
 
-/* Whether LINE sets a non-empty placement map. Sets *IS_UNSHARDED_OUT to is_unsharded of it. */
+/* Whether LINE sets a non-empty placement map. *IS_UNSHARDED_OUT: the map keeps all keys here. */
 static bool is_placement_map(const struct ary_change *line, bool *is_unsharded_out)
 {
 	struct ary_placement_map map = {.count = 0};
@@ -243,7 +243,7 @@ static enum ary_status apply_map(struct ary_importer *importer, const struct ary
 				"it on one machine, and make that a cluster");
 	write.value.size = 0;
 	write.step = &unknown;
-	/* An export's lines have no seq, so this write must trigger the restore's seq jump. */
+	/* A restore must begin with a seq jump. An export has no seqs to cause one, so force it. */
 	if (write.source_seq == 0 && importer->options.store != NULL)
 		write.source_seq = ary_visibility_seq(importer->options.store) + 1;
 	importer->input_kind = ARY_IMPORTER_INPUT_OTHER;
@@ -259,14 +259,14 @@ static void note_input_kind(struct ary_importer *importer, const struct ary_chan
 		importer->input_kind = ARY_IMPORTER_INPUT_EXPORT;
 }
 
-/* If MARK ends a point-in-time export of another store, makes the seq jump, as every restore does.
- * The export's Sets have no seqs, so a marker write causes the jump and records its time. */
+/* If MARK ends a point-in-time export of another store, causes a seq jump, as every restore does.
+ * The export's Sets have no seqs, so an extra no-op write causes the jump and records its time. */
 static enum ary_status finish_export(struct ary_importer *importer, const struct ary_change *mark,
 				     struct ary_error *err)
 {
 	struct ary_store *store = importer->options.store;
 	bool is_export = importer->input_kind == ARY_IMPORTER_INPUT_EXPORT;
-	/* An export has one Mark. A feed without seqs must not cause a jump at every Mark. */
+	/* Only the first Mark may cause a seq jump: an export has one Mark, but a feed has many. */
 	importer->input_kind = ARY_IMPORTER_INPUT_OTHER;
 	if (!is_export || store == NULL || store->is_replicated || store->is_sharded ||
 	    mark->store == 0 || mark->store == ary_store_id(store, NULL) ||
@@ -277,8 +277,8 @@ static enum ary_status finish_export(struct ary_importer *importer, const struct
 	return submit(importer, &write, err);
 }
 
-/* Whether LINE, another store's placement map, makes this import the restore of a shard. Only the
- * first such line does. An export (no seq, no Reset) into a non-empty store does not. */
+/* LINE sets the placement map. Returns whether the import thereby restores a shard. It does not for
+ * a second such line, or if an export (no seqs, no Reset) goes into a store that has keys. */
 static bool restores_shard(struct ary_importer *importer, const struct ary_change *line)
 {
 	bool is_merged = line->seq == 0 && importer->reset_line == 0 && importer->had_keys;
@@ -305,7 +305,7 @@ static enum ary_status apply_write(struct ary_importer *importer, const struct a
 		return has_no_shards || !restores_shard(importer, line)
 			       ? ARY_OK
 			       : apply_map(importer, line, err);
-	/* Checked here: the store lets imports pass, so that a shard's restore can finish. */
+	/* With an unknown placement, the store accepts any import, for a restore. So check here. */
 	if (!ary_importer_allows_all(importer) &&
 	    ary_placements_check(importer->options.store, line->key) == ARY_UNPLACED)
 		return ary_fail(err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
@@ -320,7 +320,7 @@ static enum ary_status apply_write(struct ary_importer *importer, const struct a
 	return submit(importer, &write, err);
 }
 
-/* Begins a run of consecutive Resets. */
+/* Handles the first of one or more consecutive Reset lines in the input. */
 static void begin_reset_run(struct ary_importer *importer)
 {
 	if (importer->is_first_run) {
@@ -343,7 +343,7 @@ static enum ary_status apply_reset(struct ary_importer *importer, const struct a
 		status = check_access(importer, line->key, err);
 	if (status != ARY_OK)
 		return status;
-	/* The sweep spares keys that were written after the first of consecutive Resets. */
+	/* Consecutive Resets form one run. Keys written after its first Reset are not removed. */
 	if (!importer->is_after_reset)
 		begin_reset_run(importer);
 	importer->reset_bytes += sizeof(struct ary_prefix) + 2 * line->key.size;
@@ -426,7 +426,7 @@ enum ary_status ary_importer_scan(struct ary_importer *importer,
 	return status;
 }
 
-/* A key that a Reset may remove. Its bytes follow in the same buffer. */
+/* A key that a Reset may remove. In the buffer of such keys, the key's bytes follow this struct. */
 struct stale_key {
 	uint64_t seq;
 	size_t size;
@@ -452,7 +452,7 @@ static bool note_stale_key(void *context, struct ary_bytes key, uint64_t seq)
 	return !stale->has_failed;
 }
 
-/* Submits a compare-and-swap removal for each of KEYS, so a key that was written since stays. */
+/* Submits a compare-and-swap removal for each of KEYS. A key written since the scan stays. */
 static enum ary_status remove_stale_keys(struct ary_importer *importer, struct ary_bytes keys)
 {
 	while (keys.size > 0) {
@@ -488,7 +488,7 @@ static enum ary_status sweep(struct ary_importer *importer)
 	return status;
 }
 
-/* Checks access to the prefixes of the Resets again: it may have been revoked since. */
+/* Checks again that the client may write the Resets' prefixes: access may have been revoked. */
 static enum ary_status check_resets(const struct ary_importer *importer, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
@@ -497,7 +497,7 @@ static enum ary_status check_resets(const struct ary_importer *importer, struct 
 	return status;
 }
 
-/* Fails the import and returns false if a Set lacks parts, and no later line wrote its key. */
+/* Fails the import (returns false) if a key's last Set refers to parts that never arrived. */
 static bool check_incomplete(struct ary_importer *importer)
 {
 	uint64_t line = ary_importer_incomplete_first(importer);
@@ -509,11 +509,11 @@ static bool check_incomplete(struct ary_importer *importer)
 	return false;
 }
 
-/* Runs one step of the sweep, which removes stale keys at a Mark. */
+/* Runs one step of the sweep: a Mark removes the keys that were not written since the Reset. */
 static enum ary_importer_state step_sweep(struct ary_importer *importer)
 {
 	struct ary_error err;
-	/* If a value lacks parts, the sweep must not remove the old value of its key. */
+	/* Fail before the sweep if a Set lacks parts, or the sweep would remove its key. */
 	if (!check_incomplete(importer))
 		return ARY_IMPORTER_FULL;
 	enum ary_status status = check_resets(importer, &err);
@@ -533,7 +533,7 @@ static enum ary_importer_state step_sweep(struct ary_importer *importer)
 	return ARY_IMPORTER_TAKEN;
 }
 
-/* Runs one step of the search for keys that a Reset must not remove. */
+/* Checks the next page of keys: the import fails if a Reset would remove another client's key. */
 static enum ary_importer_state step_reset(struct ary_importer *importer)
 {
 	struct ary_error err;
@@ -551,7 +551,7 @@ static enum ary_importer_state step_reset(struct ary_importer *importer)
 	return ARY_IMPORTER_TAKEN;
 }
 
-/* Runs the pending action. No write is in flight. */
+/* Runs the action that had to wait for the writes in flight, which have all completed now. */
 static enum ary_importer_state run_pending(struct ary_importer *importer)
 {
 	enum ary_importer_pending pending = importer->pending;

@@ -52,9 +52,9 @@ struct ary_importer_options {
 	/* Queues a write, like ary_store_submit. NULL: ary_store_submit is used. */
 	void (*submit)(void *context, struct ary_write *write);
 	void *submit_context;
-	/* Whether the lines may change KEY and all keys that begin with it. If not, the importer
-	 * fails with DENIED. NULL: every key is allowed. The result may change during the
-	 * import. */
+	/* Returns whether the imported lines may change KEY and all keys that begin with it. If
+	 * not, the importer fails with DENIED. The answer may change during the import. If this
+	 * callback is NULL, every key is allowed. */
 	bool (*allows)(void *context, struct ary_bytes key);
 	/* Whether the caller may write all keys. NULL means true. The result may change during the
 	 * import. Without that permission, the lines cannot restore store-wide state:
@@ -73,10 +73,11 @@ struct ary_importer_options {
 	uint64_t caller_bytes_max;
 	uint64_t key_bytes_max;
 	uint64_t value_bytes_max;
-	enum ary_durability durability; /* set on every write */
-	/* the token name that every write records, whatever the lines say; copied */
+	enum ary_durability durability; /* the durability that every imported write asks for */
+	/* The token name that is stored as the author of every write. An author in the input lines
+	 * is ignored. The importer copies the name. */
 	struct ary_bytes by;
-	uint64_t move; /* the shard migration of the writes; 0: none */
+	uint64_t move; /* the number of the shard migration that the writes belong to; 0: none */
 };
 
 enum ary_importer_state {
@@ -91,8 +92,8 @@ struct ary_importer_report {
 	uint64_t sets; /* how many of `lines` are Sets */
 	uint64_t removes;
 	uint64_t skipped; /* lines that change nothing, such as blank ones */
-	uint64_t swept;	  /* keys that were removed at a Mark, because of a Reset */
-	/* a Mark said that the source feed omits keys that its reader may not read */
+	uint64_t swept; /* keys that a Reset line has removed; they are removed at the next Mark */
+	/* a Mark in the input said that the feed omits keys, for lack of read permission */
 	bool is_partial;
 	bool is_of_shard;    /* a line had the placement map of a sharded store */
 	uint64_t applied;    /* completed Sets and removals */
@@ -100,21 +101,23 @@ struct ary_importer_report {
 	/* lines with an `if_seq` that changed nothing, because the key had another seq */
 	uint64_t conflicts;
 	uint64_t seq; /* the highest seq of the completed writes; 0: there was none */
-	enum ary_durability durability; /* the durability that all writes got, if there was any */
-	/* After FAILED: the reason, and the number of the line, counted from 1. INVALID, TOO_LARGE,
-	 * CORRUPT, UNSUPPORTED: the line is invalid. DENIED: see `allows`. Other errors as in
-	 * struct ary_write. */
+	/* the durability that all completed writes got; valid only if there was a write */
+	enum ary_durability durability;
+	/* After ARY_IMPORTER_FAILED: the error, and the number of the failed line, counted from 1.
+	 * - INVALID, TOO_LARGE, CORRUPT, UNSUPPORTED: the line is invalid.
+	 * - DENIED: the callback `allows` of the options has refused the line.
+	 * - Other errors are those of the write; see struct ary_write. */
 	struct ary_error error;
 	uint64_t line;
 };
 
-/* Creates an importer, and copies OPTIONS. Returns owned. BUSY if the budget is used up.
- * NO_MEMORY. */
+/* Creates an importer, and copies OPTIONS. The caller owns *OUT. Fails with BUSY if the memory
+ * budget is used up, or with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_importer_open(const struct ary_importer_options *options,
 						 struct ary_importer **out, struct ary_error *err);
 
-/* Takes IMPORTER (NULL is fine). Writes in flight still complete, and the last one frees
- * IMPORTER. */
+/* Closes IMPORTER (NULL is fine). Writes in flight still complete. IMPORTER is freed once no write
+ * is in flight. */
 void ary_importer_close(struct ary_importer *importer);
 
 /* Parses and applies bytes from the front of DATA, and advances DATA past them. After FULL at least
@@ -122,14 +125,17 @@ void ary_importer_close(struct ary_importer *importer);
 ARY_MUST_CHECK enum ary_importer_state ary_importer_push(struct ary_importer *importer,
 							 struct ary_bytes *data);
 
-/* Applies CHANGE as if it were a line. Do not mix this with ary_importer_push. FULL: CHANGE was not
- * consumed. If CHANGE is invalid, this returns TAKEN and the next call fails. */
+/* Applies CHANGE as if it were an input line. Do not mix this with ary_importer_push. Returns FULL
+ * if CHANGE was not consumed. If CHANGE is invalid, this call still returns TAKEN, and the next
+ * call fails. */
 ARY_MUST_CHECK enum ary_importer_state ary_importer_push_change(struct ary_importer *importer,
 								const struct ary_change *change);
 
-/* Ends the input; the last line may lack its newline. Returns TAKEN once all changes are applied.
- * After FULL, wait and call this again. Returns FAILED also for an incomplete input: if no Mark
- * follows a Reset, or if parts of a value are missing. */
+/* Ends the input; the last line may lack its newline. Returns:
+ * - TAKEN once all changes are applied.
+ * - FULL if the caller must wait (ary_importer_await) and call this again.
+ * - FAILED on an error, or if the input is incomplete: no Mark follows a Reset, or parts of a value
+ *   are missing. */
 ARY_MUST_CHECK enum ary_importer_state ary_importer_finish(struct ary_importer *importer);
 
 /* Call this after ARY_IMPORTER_FULL. It calls WAKE once, as soon as IMPORTER can continue: on

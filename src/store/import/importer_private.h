@@ -2,7 +2,8 @@
 /* The importer's state, and the functions that its files share: parsing (parse.c), the writes in
  * flight (pipeline.c), and values that come in parts (large_values.c). Private to this folder.
  *
- * Threads: the importer's, except for `results`, which the commit thread fills. */
+ * Threads: only the thread that feeds the importer. The exception is the field `results`, which the
+ * commit thread fills. */
 #ifndef ARY_STORE_IMPORT_IMPORTER_PRIVATE_H
 #define ARY_STORE_IMPORT_IMPORTER_PRIVATE_H
 
@@ -27,11 +28,14 @@ enum {
 struct ary_importer_slot {
 	struct ary_write write;
 	struct ary_importer *importer;
-	struct ary_buf bytes;		/* the memory that the views of `write` borrow */
-	struct ary_upload *upload;	/* owned; closed when the write is done. NULL: none */
-	uint64_t line;			/* the number of the input line that caused the write */
-	uint64_t if_seq;		/* the seq in the write's precondition, if it has one */
-	bool is_swept;			/* a removal after a Reset, if the key still has `if_seq` */
+	struct ary_buf bytes; /* the memory that the views of `write` borrow */
+	/* the upload to close when the write is done; owned. NULL: none */
+	struct ary_upload *upload;
+	uint64_t line;	 /* the number of the input line that caused the write */
+	uint64_t if_seq; /* the seq in the write's precondition, if it has one */
+	/* The write removes a key that was not set again after a Reset. It happens only if the key
+	 * still has the seq `if_seq`. */
+	bool is_swept;
 	struct ary_importer_slot *next; /* in a list of free slots */
 };
 
@@ -41,8 +45,9 @@ struct ary_importer_range {
 	uint64_t last;
 };
 
-/* The importer remembers its own seqs as ranges; each write of another client ends a range. At this
- * many ranges it drops the older half, whose values then count as written by other clients. */
+/* The importer remembers the seqs of its own writes as ranges of consecutive seqs. A write by
+ * another client ends a range. With this many ranges, the importer forgets the older half. The
+ * values with those seqs then count as written by other clients. */
 enum { ARY_IMPORTER_RANGES_MAX = 4096 };
 
 /* The seqs of the records that this importer has written. */
@@ -54,9 +59,9 @@ struct ary_importer_own_seqs {
 /* A store that the input comes from, known by the id in its Mark lines. */
 struct ary_importer_source {
 	uint64_t id;
-	uint64_t seq;	  /* seq of its last Mark in the current input; 0: there is none */
-	uint64_t line;	  /* line number of the Mark with `seq` */
-	uint64_t reached; /* the highest seq of its Marks in earlier inputs */
+	uint64_t seq;	  /* seq of this store's last Mark in the current input; 0: there is none */
+	uint64_t line;	  /* line number of this store's last Mark in the current input */
+	uint64_t reached; /* the highest seq in this store's Mark lines in earlier inputs */
 };
 
 enum { ARY_IMPORTER_SOURCES_MAX = 8 };
@@ -65,11 +70,12 @@ enum { ARY_IMPORTER_SOURCES_MAX = 8 };
 struct ary_importer_seq_check {
 	uint64_t seq;  /* seq of the last change; 0: the next change may have any seq */
 	uint64_t line; /* line number of the change with `seq` */
-	uint64_t mark; /* seq of a Mark right before the next change, or 0 */
-	/* The number of a line whose seq is lower than that of the Mark before it; 0: none. The
-	 * import fails, unless a later Mark shows that this line began another feed. */
+	uint64_t mark; /* seq of the last Mark, if no change has followed it yet; otherwise 0 */
+	/* The number of an input line whose seq is lower than that of the Mark before it, or 0 if
+	 * there is none. Such a line makes the import fail, unless a later Mark shows that it was
+	 * the start of another change feed. */
 	uint64_t unmarked;
-	/* the most recently seen source stores; a ring buffer */
+	/* a ring buffer of the stores that the input has come from most recently */
 	struct ary_importer_source sources[ARY_IMPORTER_SOURCES_MAX];
 	size_t next; /* how many were ever added to `sources` */
 };
@@ -84,12 +90,13 @@ struct ary_importer_results {
 	uint64_t swept;
 	uint64_t seq;
 	enum ary_durability durability;
-	/* the error of the earliest failed line; its status is OK until then */
+	/* the error of the earliest failed line; its status is OK if no line has failed */
 	struct ary_error error;
 	uint64_t error_line;
 	struct ary_importer_own_seqs own;
 	struct ary_importer_slot *free;
-	/* Called once `count` and `bytes` reach `wake_count` and `wake_bytes`. NULL: no waiter. */
+	/* Called once, when `count` has reached `wake_count` and `bytes` has reached `wake_bytes`.
+	 * NULL if no thread waits for results. */
 	void (*wake)(void *context);
 	void *wake_context;
 	uint64_t wake_count;
@@ -102,67 +109,78 @@ struct ary_importer_value {
 	uint64_t number;     /* the upload's number in the input; 0: the value was discarded */
 	uint64_t parts;	     /* how many parts have arrived */
 	uint64_t part_bytes; /* size of the first part */
-	bool has_last_part;  /* a shorter part has arrived, so no more may follow */
+	bool has_last_part;  /* a part shorter than the first has arrived; no more may follow */
 	uint64_t size;
 	struct ary_sha2 *sha2; /* owned; SHA-256 of the parts so far, to compare with the Set's */
-	/* The value is split again, because this store's part size may differ from that of the
-	 * input. Unused in a dry run. */
+	/* `upload` and `rest` split the value into new parts, because this store's part size may
+	 * differ from that of the input. They are unused in a dry run. */
 	struct ary_upload *upload; /* owned */
-	struct ary_buf rest;	   /* bytes that do not fill a part yet */
+	struct ary_buf rest;	   /* received bytes that are too few for a whole part */
 };
 
 /* The action that must run before the next line, once no write is in flight. */
 enum ary_importer_pending {
 	ARY_IMPORTER_NOTHING,
-	ARY_IMPORTER_SUBMIT_SET, /* close discarded values, and submit `pending_set`, if any */
-	ARY_IMPORTER_RESET,	 /* note the store's seq, and check what the Reset would remove */
-	ARY_IMPORTER_SWEEP,	 /* remove the keys that were not written since the Reset */
+	/* close the uploads of discarded values, then submit `pending_set`, if any */
+	ARY_IMPORTER_SUBMIT_SET,
+	/* note the store's seq at a Reset line, and check which keys the Reset would remove */
+	ARY_IMPORTER_RESET,
+	ARY_IMPORTER_SWEEP, /* remove the keys that were not written since the Reset */
 	ARY_IMPORTER_FAIL,
 };
 
 /* Whether the changes before the first Mark are a point-in-time export of a store. */
 enum ary_importer_input_kind {
 	ARY_IMPORTER_INPUT_EMPTY,
-	/* only Sets without a seq or a precondition, as an export has them */
+	/* So far the input looks like an export: it has only Sets, without seqs or
+	 * preconditions. */
 	ARY_IMPORTER_INPUT_EXPORT,
 	ARY_IMPORTER_INPUT_OTHER,
 };
 
 struct ary_importer {
 	struct ary_importer_options options;
-	struct ary_buf by;		   /* the copy that `options.by` points to */
-	struct ary_importer_report report; /* without the fields that `results` has */
+	struct ary_buf by;		   /* the writes' author; `options.by` points to it */
+	struct ary_importer_report report; /* the statistics, except those in `results` */
 	struct ary_buf scratch;
 	uint64_t charged_bytes; /* total bytes charged to the budget */
-	uint64_t line_bytes;	/* the share of `charged_bytes` for a long line */
+	/* how much of `charged_bytes` is for buffering the current line, if that line is long */
+	uint64_t line_bytes;
 	enum ary_importer_pending pending;
 	bool has_ended;
 	/* owned; a Set that waits until its parts are stored */
 	struct ary_importer_slot *pending_set;
-	/* The latest run of consecutive Resets. */
-	uint64_t reset_line; /* line of the last Reset; 0: there was none, or its sweep is done */
-	uint64_t reset_seq;  /* the store's seq at the first Reset; UINT64_MAX: not known yet */
+	/* These fields describe the latest sequence of consecutive Reset lines in the input. */
+	uint64_t reset_line; /* line of the last Reset; 0: none, or its old keys are removed */
+	uint64_t reset_seq;  /* the store's seq when the run began; UINT64_MAX: not known yet */
 	struct ary_prefixes resets;
-	size_t reset_bytes;	    /* estimated memory of `resets` */
-	bool is_after_reset;	    /* only blank lines have come since the last Reset */
-	struct ary_scanned scanned; /* cursor of the key scan that checks a Reset, or sweeps */
-	bool has_restored_shard; /* the write that marks the placement as unknown was submitted */
-	bool had_keys;		 /* the store had keys when the importer was opened */
-	bool has_begun;		 /* a line other than a Reset has been applied */
-	bool is_first_run;	 /* `resets` came at the very start of the input */
-	/* The prefixes of the Resets at the very start of the input; filled once a later Reset
-	 * comes. The keys with these prefixes mirror the input, so later Resets may remove them. */
+	size_t reset_bytes;  /* estimated bytes of memory that the prefixes in `resets` take */
+	bool is_after_reset; /* only blank lines have come since the last Reset */
+	/* cursor of the key scan that finds or removes the keys that a Reset drops */
+	struct ary_scanned scanned;
+	/* the input had a shard's placement map, and the importer has marked this store's placement
+	 * as unknown */
+	bool has_restored_shard;
+	bool had_keys;	   /* the store had keys when the importer was opened */
+	bool has_begun;	   /* a line other than a Reset has been applied */
+	bool is_first_run; /* the Resets in `resets` were the first lines of the input */
+	/* The prefixes of the Reset lines at the very start of the input. The keys with these
+	 * prefixes are a mirror of the input, so later Resets may remove them without a check. This
+	 * field is filled only when the first of those later Resets comes. */
 	struct ary_prefixes mirrored;
-	/* the prefix of the last Reset, until it is checked that the Reset removes no keys of other
-	 * clients */
+	/* The prefix of the last Reset line. It stays here until the importer has checked that the
+	 * Reset would remove no keys that other clients wrote. */
 	struct ary_prefixes unchecked;
 	struct ary_importer_seq_check seq_check;
 	enum ary_importer_input_kind input_kind;
 	/* Used by parse.c. */
 	struct ary_transcoder transcoder;
-	struct ary_bytes text; /* transcoded, but not parsed yet; borrowed from `transcoder` */
-	bool has_text;	       /* `transcoder` may have more output */
-	bool is_rewound; /* the caller's next byte was consumed already, and must be skipped */
+	/* input that is converted to UTF-8, but not parsed yet; borrowed from `transcoder` */
+	struct ary_bytes text;
+	bool has_text; /* `transcoder` may have more output */
+	/* the first byte of the next push was already parsed, and must be skipped; see
+	 * rewind_if_full */
+	bool is_rewound;
 	bool is_in_line; /* the last JSON object did not end its line, so more may follow */
 	struct ary_object_scan scan; /* how far the object in `line` is scanned */
 	struct ary_buf line;	     /* the start of an object whose rest has not arrived */
@@ -171,8 +189,8 @@ struct ary_importer {
 	size_t value_count;
 	size_t value_capacity;
 	size_t discarded_count; /* how many of `values` are discarded */
-	/* The keys whose last line is a Set that lacks parts. An entry's `seq` is the number of
-	 * that line. NULL until there is such a key. */
+	/* The keys whose latest input line is a Set with missing parts. Each entry's `seq` holds
+	 * that line's number instead of a seq. NULL until there is such a key. */
 	struct ary_index *incomplete;
 	/* Used by pipeline.c. */
 	uint64_t sent_count;
@@ -180,8 +198,8 @@ struct ary_importer {
 	uint64_t seen_count; /* `results.count` and `results.bytes` when they were last polled */
 	uint64_t seen_bytes;
 	struct ary_importer_slot *free;
-	/* The position of the first failed write, which cancels the later ones (see struct
-	 * ary_write). If not 0, `results` has an error, or will have one when the writes in flight
+	/* The `position` (see struct ary_write) of the first write that failed; 0: none. All later
+	 * writes are cancelled. `results` has the error, at the latest when the writes in flight
 	 * are done. */
 	_Atomic uint64_t failed_position;
 	struct ary_importer_results results;
@@ -194,11 +212,12 @@ static inline bool ary_importer_allows_all(const struct ary_importer *importer)
 	return options->allows_all == NULL || options->allows_all(options->allows_context);
 }
 
-/* Whether lines and Resets must leave KEY unchanged. That is so for the key of the placement map,
- * if the store is sharded or the caller may not write all keys. */
+/* Whether the import must leave KEY unchanged, both by its lines and by its Resets. Only the key of
+ * the placement map is protected, and only if the store is sharded or the caller may not write all
+ * keys. */
 bool ary_importer_is_protected(const struct ary_importer *importer, struct ary_bytes key);
 
-/* Frees IMPORTER, which has no write in flight. Threads: also the commit thread. */
+/* Frees IMPORTER, which must have no write in flight. The commit thread may call this too. */
 void ary_importer_free(struct ary_importer *importer);
 
 /* Charges BYTES to the budget, until ary_importer_refund or until IMPORTER is freed. BUSY if the
@@ -211,12 +230,12 @@ void ary_importer_refund(struct ary_importer *importer, uint64_t bytes);
 void ary_importer_fail(struct ary_importer *importer, uint64_t line, enum ary_status status,
 		       const struct ary_error *err);
 
-/* Runs the pending action, if any, and checks for room for another write. TAKEN: the next line may
- * be read. */
+/* Runs the action in `importer->pending`, if any, and checks whether there is room for another
+ * write. Returns TAKEN if the next input line may be read. */
 enum ary_importer_state ary_importer_advance(struct ary_importer *importer);
 
-/* Visits the next page of keys with these PREFIXES. Sets `scanned.is_cut` if more follow.
- * NO_MEMORY. */
+/* Calls VISIT for the next page of the store's keys that have one of PREFIXES. Sets
+ * `scanned.is_cut` of IMPORTER if more keys follow. May fail with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_importer_scan(struct ary_importer *importer,
 						 const struct ary_prefixes *prefixes,
 						 ary_store_visit visit, void *context);
@@ -238,8 +257,9 @@ bool ary_importer_has_room(struct ary_importer *importer);
 /* Whether no write is in flight. */
 bool ary_importer_is_idle(struct ary_importer *importer);
 
-/* Copies WRITE and the bytes of its views into a slot, for ary_importer_submit. Returns owned, or
- * NULL if out of memory. */
+/* Copies WRITE, and the bytes that it points to, into a new slot (the importer's storage for one
+ * write), to be passed to ary_importer_submit. The caller owns the result. Returns NULL if out of
+ * memory. */
 ARY_MUST_CHECK struct ary_importer_slot *ary_importer_slot_new(struct ary_importer *importer,
 							       const struct ary_write *write);
 
@@ -248,10 +268,10 @@ ARY_MUST_CHECK struct ary_importer_slot *ary_importer_slot_new_value(struct ary_
 								     const struct ary_write *write,
 								     struct ary_buf *bytes);
 
-/* Takes and frees SLOT, which is not in flight. */
+/* Frees SLOT. Its write must not be in flight. */
 void ary_importer_slot_free(struct ary_importer_slot *slot);
 
-/* Takes SLOT and submits its write. */
+/* Submits the write in SLOT to the store. Takes ownership of SLOT. */
 void ary_importer_submit(struct ary_importer *importer, struct ary_importer_slot *slot);
 
 /* ---- seq_check.c ---- */
@@ -260,22 +280,25 @@ void ary_importer_submit(struct ary_importer *importer, struct ary_importer_slot
  * import has then failed. */
 bool ary_importer_check_seq(struct ary_importer *importer, const struct ary_change *line);
 
-/* Ends one input, such as a file. Returns false if its last Mark has a lower seq than a Mark of the
- * same store in an earlier input; the import has then failed. */
+/* Ends one input, such as a file. Fails the import and returns false if the inputs are out of
+ * order: this input's last Mark has a lower seq than a Mark of the same store in an earlier
+ * input. */
 bool ary_importer_end_input(struct ary_importer *importer);
 
 /* ---- reset_guard.c ---- */
 
-/* Whether STORE has any key besides the placement map. Also true if the scan stops early, after
- * very many expired keys. */
+/* Whether STORE has any key besides the placement map. To be safe, also returns true if the scan
+ * fails, or gives up after very many expired keys. */
 bool ary_importer_has_keys(struct ary_store *store);
 
-/* Records that the importer wrote SEQ. The seqs mostly come in ascending order. */
+/* Adds SEQ to OWN, the set of seqs that this importer wrote. They mostly come in ascending
+ * order. */
 void ary_importer_own_seqs_add(struct ary_importer_own_seqs *own, uint64_t seq);
 
-/* Checks the next page of keys with the prefixes `unchecked`. Sets `scanned.is_cut` if more follow.
- * INVALID if the Reset would remove a key that the importer did not write. NO_MEMORY. No write may
- * be in flight. */
+/* Checks that the last Reset line would remove only keys that the importer itself has written. Each
+ * call checks the next page of the keys with the prefixes in `importer->unchecked`, and sets
+ * `scanned.is_cut` if more pages follow. Fails with INVALID if the Reset would remove another key,
+ * or with NO_MEMORY. No write may be in flight. */
 ARY_MUST_CHECK enum ary_status ary_importer_check_reset(struct ary_importer *importer,
 							struct ary_error *err);
 
@@ -301,22 +324,26 @@ ARY_MUST_CHECK enum ary_status ary_importer_check_sha256(const struct ary_change
 							 const uint8_t digest[ARY_SHA256_BYTES],
 							 struct ary_error *err);
 
-/* Closes the uploads of discarded values, and removes these from `values`. No write may be in
- * flight. */
+/* Closes the uploads of the large values that the importer has discarded, and removes those values
+ * from `importer->values`. No write may be in flight. */
 void ary_importer_close_discarded(struct ary_importer *importer);
 
-/* Frees the values whose Sets have not arrived. No write may be in flight. */
+/* Frees the large values of which only parts have arrived, but no Set line. No write may be in
+ * flight. */
 void ary_importer_release_values(struct ary_importer *importer);
 
-/* Adds KEY to `incomplete`: its latest Set, in input line LINE, lacks parts. NO_MEMORY. */
+/* Adds KEY to the importer's set of keys whose latest Set lacks parts (`incomplete`). LINE is the
+ * input line of that Set. Fails with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_importer_incomplete_add(struct ary_importer *importer,
 							   struct ary_bytes key, uint64_t line,
 							   struct ary_error *err);
 
-/* Removes KEY from `incomplete`, because a later line sets or removes KEY. */
+/* Forgets that the last Set of KEY lacked parts (`importer->incomplete`). Call when a later line
+ * sets or removes KEY. */
 void ary_importer_incomplete_clear(struct ary_importer *importer, struct ary_bytes key);
 
-/* Returns the lowest line number in `incomplete`, or 0 if it is empty. */
+/* Returns the number of the first input line that is a Set with missing parts, and whose key no
+ * later line has written. Returns 0 if there is no such line. */
 uint64_t ary_importer_incomplete_first(const struct ary_importer *importer);
 
 #endif

@@ -9,11 +9,13 @@
 #include "store/core/state.h"
 #include "store/import/importer_private.h"
 
-/* The memory that each unfinished value charges to the budget, besides the bytes of one part. */
+/* Each large value that is being imported is charged this much to the memory budget, plus the size
+ * of one part. */
 enum { VALUE_BYTES = 1024 };
 
-/* A discarded value stays open while writes are in flight, and is charged to no budget. At this
- * many, the importer waits for its writes, and then closes the discarded values. */
+/* The upload of a discarded large value stays open while writes are in flight, and is charged to no
+ * budget. Once there are this many such uploads, the importer waits for its writes, and then closes
+ * them. */
 enum { DISCARDED_MAX = 256 };
 
 static uint64_t value_bytes(const struct ary_importer *importer)
@@ -44,8 +46,8 @@ static bool grow_values(struct ary_importer *importer)
 	return true;
 }
 
-/* Begins a value whose first part has PART_BYTES. Returns NULL on failure, with the reason in
- * ERR. */
+/* Begins to collect the parts of the large value whose upload number in the input is NUMBER.
+ * PART_BYTES is the size of its first part. Returns NULL on failure, with the reason in ERR. */
 static struct ary_importer_value *begin(struct ary_importer *importer, uint64_t number,
 					uint64_t part_bytes, struct ary_error *err)
 {
@@ -170,7 +172,7 @@ static enum ary_status finish(struct ary_importer *importer, struct ary_importer
 	return ARY_OK;
 }
 
-/* ---- Lines ---- */
+/* ---- Applying Part and Set lines ---- */
 
 static bool is_next_part(const struct ary_importer_value *value, const struct ary_change *part)
 {
@@ -178,8 +180,9 @@ static bool is_next_part(const struct ary_importer_value *value, const struct ar
 	       part->value.size <= value->part_bytes;
 }
 
-/* Applies a Part. A Part that does not continue its upload is ignored: it belongs to an overwritten
- * value, or else the Set that refers to it will be refused. */
+/* Applies PART, a chunk of a large value. Ignores PART if it is not the next part of its upload.
+ * That is safe: either the value was overwritten later, or its Set will be refused for the missing
+ * parts. */
 static enum ary_status apply_part(struct ary_importer *importer, const struct ary_change *part,
 				  struct ary_error *err)
 {
@@ -215,7 +218,7 @@ static enum ary_status apply_parts_set(struct ary_importer *importer, const stru
 	return status;
 }
 
-/* Applies a Set that has a long value in its own line, and splits the value into parts. */
+/* Applies SET, whose whole large value is in this one input line. Splits the value into parts. */
 static enum ary_status apply_long_set(struct ary_importer *importer, const struct ary_change *set,
 				      struct ary_importer_slot **set_out, struct ary_error *err)
 {
@@ -259,7 +262,8 @@ enum ary_status ary_importer_check_sha256(const struct ary_change *set,
 
 /* ---- Sets whose parts are missing ---- */
 
-/* The memory that a key in `incomplete` charges to the budget, besides the key's own bytes. */
+/* The bytes that are charged to the budget for each key whose Set lacks parts
+ * (`importer->incomplete`), in addition to the key's own size. */
 enum { INCOMPLETE_KEY_BYTES = 128 };
 
 enum ary_status ary_importer_incomplete_add(struct ary_importer *importer, struct ary_bytes key,

@@ -8,7 +8,8 @@
 #include "store/import/importer_private.h"
 
 enum {
-	/* A longer line is charged to the budget, and its memory is freed after use. */
+	/* A line longer than this is charged to the memory budget, and its memory is freed after
+	 * use. */
 	SHORT_LINE_BYTES = 256 * 1024,
 	/* A long line is in memory three times: as it arrived, decoded, and in its write. */
 	LINE_COPIES = 3,
@@ -16,14 +17,14 @@ enum {
 	STEP_BYTES = 1024 * 1024,
 };
 
-/* The number of the line in which the next object begins. */
+/* Returns the number of the input line in which the next JSON object begins. */
 static uint64_t next_line(const struct ary_importer *importer)
 {
 	return importer->report.lines + !importer->is_in_line;
 }
 
-/* Makes room for MORE bytes in `line`. Only long lines are charged to the budget, for all their
- * copies at once. */
+/* Makes room for MORE bytes in `importer->line`. Only a long line is charged to the budget. It is
+ * charged LINE_COPIES times, because it will be in memory that often. */
 static enum ary_status reserve_line(struct ary_importer *importer, size_t more,
 				    struct ary_error *err)
 {
@@ -62,7 +63,8 @@ static bool buffer(struct ary_importer *importer, struct ary_bytes bytes)
 	return status == ARY_OK;
 }
 
-/* Empties `line`. After a long line, also frees and refunds its memory. */
+/* Empties the importer's `line` buffer. After a long line, also frees the buffers, and gives their
+ * bytes back to the memory budget. */
 static void clear_line(struct ary_importer *importer)
 {
 	importer->line.size = 0;
@@ -82,7 +84,7 @@ static struct ary_bytes normalize_line(struct ary_importer *importer)
 	struct ary_buf *line = &importer->line;
 	while (line->size > 0 && memchr(" \t\r\n", line->data[line->size - 1], 4) != NULL)
 		line->size--;
-	/* A newline outside a JSON string is white space, and no string contains a raw one. */
+	/* Replace newlines by spaces. This is safe: a JSON string cannot contain a raw newline. */
 	for (size_t i = 0; i < line->size && importer->scan.newlines > 0; i++)
 		if (line->data[i] == '\n')
 			line->data[i] = ' ';
@@ -91,7 +93,7 @@ static struct ary_bytes normalize_line(struct ary_importer *importer)
 	return text.size > 0 ? text : ary_bytes_of("\n");
 }
 
-/* Decodes and applies the object in `line`, which is now complete. */
+/* Decodes and applies the JSON object in the importer's `line` buffer, which is now complete. */
 static void parse_object(struct ary_importer *importer)
 {
 	const uint64_t number = next_line(importer);

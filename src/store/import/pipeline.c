@@ -11,11 +11,12 @@
 #include "store/commit/precondition.h"
 #include "store/import/importer_private.h"
 
-/* A slot keeps its buffer for reuse only up to this size. So all free slots together keep at most 1
- * MiB. */
+/* A slot holds one write in flight. A free slot keeps its buffer for reuse only up to this size, so
+ * all free slots together keep at most 1 MiB. */
 enum { RETAINED_BYTES_MAX = 512 };
 
-/* Reads how many writes have completed by now, and collects their slots for reuse. */
+/* Updates the importer's count of completed writes. If the importer has no free slot (the struct of
+ * one write in flight), takes over the slots of the completed writes. */
 static void poll_results(struct ary_importer *importer)
 {
 	struct ary_importer_results *results = &importer->results;
@@ -49,7 +50,7 @@ bool ary_importer_is_idle(struct ary_importer *importer)
 	return importer->sent_count == importer->seen_count;
 }
 
-/* ---- Slots ---- */
+/* ---- Slots: each holds one write in flight ---- */
 
 static struct ary_importer_slot *get_slot(struct ary_importer *importer)
 {
@@ -138,8 +139,8 @@ void ary_importer_slot_free(struct ary_importer_slot *slot)
 
 /* ---- Results ---- */
 
-/* Whether the write of SLOT counts as a success. A failed precondition counts as one, and so does
- * the removal of a missing key. */
+/* Whether the import can go on after the write of SLOT. It can if the write succeeded, if only its
+ * precondition failed, or if it tried to remove a missing key. */
 static bool has_succeeded(const struct ary_importer_slot *slot)
 {
 	enum ary_status status = slot->write.status;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Tracks the seqs that the importer has written, so that a Reset in the middle of the input removes
- * no values of other clients. */
+/* Tracks the seqs that the importer has written. With them it checks that a Reset line in the
+ * middle of the input would not remove values that other clients have written. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -38,8 +38,8 @@ static bool check_key(void *context, struct ary_bytes key, uint64_t seq)
 	struct search *search = context;
 	const struct ary_importer_own_seqs *own = search->own;
 	const struct ary_importer *importer = search->importer;
-	/* A Reset does not remove keys that were written after it, so these keys are no reason to
-	 * refuse it. */
+	/* Look for a key of another client that the Reset would remove. A key that was written
+	 * after the Reset (above `reset_seq`) is not removed, so it does not count. */
 	search->has_found =
 		seq <= importer->reset_seq && !ary_importer_is_protected(importer, key) &&
 		!ary_prefixes_contain(&importer->mirrored, key) &&

@@ -84,7 +84,7 @@ bool ary_importer_check_seq(struct ary_importer *importer, const struct ary_chan
 	/* Parts come right before their Set, and may have lower seqs than the lines before them. */
 	if (line->op == ARY_CHANGE_PART)
 		return true;
-	/* Lines written by hand have no seq. */
+	/* A line without a seq, such as one written by hand, is not checked. */
 	if (line->op == ARY_CHANGE_SET || line->op == ARY_CHANGE_RM)
 		return line->seq == 0 || check_change(importer, line->seq, number);
 	check->seq = check->mark = check->unmarked = 0;

@@ -25,7 +25,8 @@ static enum ary_status replicate_enable(struct ary_store *store, struct ary_erro
 	if (status != ARY_OK)
 		return status;
 	ary_visibility_publish(store);
-	/* The other nodes have turned on sharding, so this node must not go on without it. */
+	/* The committed record turns on sharding on the other nodes. If this node cannot turn it on
+	 * too, it must stop writing. */
 	status = ary_placements_enable(store, err);
 	if (status != ARY_OK)
 		ary_store_set_read_only(store, err);

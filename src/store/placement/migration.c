@@ -11,8 +11,8 @@
 #include "store/commit/pending.h"
 #include "store/placement/placement_private.h"
 
-/* How long the source shard refuses writes to a prefix after a handoff failed because the target's
- * copy was behind. The copy can catch up meanwhile. */
+/* If the handoff of a prefix fails because the target shard's copy is behind, the source shard
+ * refuses writes to that prefix for this long. The copy can catch up meanwhile. */
 static const uint64_t WRITE_BLOCK_NS = 2000000000;
 
 #define NOT_EMPTY "cannot come here: a store must be empty when it gets its first prefix"
@@ -21,8 +21,8 @@ static const uint64_t WRITE_BLOCK_NS = 2000000000;
 /* The two printf arguments for "%.*s" that show TEXT, a prefix or URL, cut to 80 bytes. */
 #define SHOW(text) (int)ary_min_u64((text).size, 80), (const char *)(text).data
 
-/* Returns the placement table as it is after the migration steps accepted into the current group so
- * far. */
+/* Returns the newest placement table. It includes the migration steps of the current group, which
+ * are not committed yet. */
 static struct ary_placements *latest_table(const struct ary_store *store)
 {
 	return store->placements->next != NULL ? store->placements->next : store->placements->table;
@@ -53,7 +53,8 @@ struct step {
 	struct ary_store *store;
 	struct ary_write *write;
 	const struct ary_placement *wanted;
-	const struct ary_placement *match; /* the longest match for the step's prefix */
+	/* The current placement with the longest prefix that covers the prefix of `wanted`. */
+	const struct ary_placement *match;
 	const struct ary_placement *exact; /* the placement of exactly that prefix, or NULL */
 	struct ary_error *err;
 };
@@ -63,15 +64,17 @@ static enum ary_status refuse(const struct step *step, const char *why)
 	return ary_fail(step->err, ARY_CONFLICT, "'%.*s' %s", SHOW(step->wanted->prefix), why);
 }
 
-/* Whether the step's prefix is in STATE, and in the same migration as the step. */
+/* Whether the prefix of STEP has its own placement, which is in STATE and belongs to the same
+ * migration as STEP. */
 static bool is_at(const struct step *step, enum ary_placement_state state)
 {
 	return step->exact != NULL && step->exact->state == state &&
 	       step->exact->move == step->wanted->move;
 }
 
-/* On the source shard: begins a migration to the shard `to`. The step's seq becomes the migration's
- * number. It must be above the requested `move`, so the seq jumps if needed. */
+/* On the source shard: begins a migration to the shard `wanted->to`. The seq of this step's write
+ * becomes the migration's number. That number must be above `wanted->move`, so the store's seq
+ * jumps if needed. */
 static enum ary_status step_begin(const struct step *step)
 {
 	if (step->match->state != ARY_PLACEMENT_HERE)
@@ -82,7 +85,8 @@ static enum ary_status step_begin(const struct step *step)
 	return ARY_OK;
 }
 
-/* On the source: cancels the migration, which can then no longer give the prefix away. */
+/* On the source shard: cancels the migration. A later step of that migration can then no longer
+ * hand the prefix to the target shard. */
 static enum ary_status step_cancel(const struct step *step)
 {
 	return is_at(step, ARY_PLACEMENT_HERE) ? ARY_OK : refuse(step, "has another move");
@@ -90,9 +94,9 @@ static enum ary_status step_cancel(const struct step *step)
 
 #define OLD_COPY "is a part of a prefix whose old copy is still here; complete that move first"
 
-/* Whether the step would add a placement inside a prefix that has migrated away, but whose keys
- * (the old copy) are still on this shard. That placement would keep these keys from being
- * removed. */
+/* Whether STEP would add a placement inside a prefix whose old copy is still here. An old copy is
+ * the keys that remain on this shard after their prefix has migrated away. The new placement would
+ * keep these keys from being removed. */
 static bool is_in_old_copy(const struct step *step)
 {
 	return step->exact == NULL && step->match->state == ARY_PLACEMENT_AWAY &&
@@ -105,7 +109,8 @@ static enum ary_status step_claim(const struct step *step)
 	const struct ary_store *store = step->store;
 	bool is_new = ary_placements_at(latest_table(store), 0) == NULL;
 
-	/* An empty store already has one key: ARY_PLACEMENT_KEY. */
+	/* The store counts as empty if it has only one key: the placement map
+	 * (ARY_PLACEMENT_KEY). */
 	if (is_new &&
 	    (!ary_group_is_empty(store->committer.group) || ary_index_count(store->index) > 1))
 		return refuse(step, NOT_EMPTY);
@@ -115,15 +120,16 @@ static enum ary_status step_claim(const struct step *step)
 		return refuse(step, OLD_COPY);
 	if (step->wanted->move <= step->match->move)
 		return refuse(step, "has a later move");
-	/* A cluster cannot jump to higher seqs as a single node would. So its seq must be far ahead
-	 * already, or it would reuse the source's seqs. */
+	/* The target must not reuse the source shard's seqs. A single node avoids that by a seq
+	 * jump. A cluster cannot jump, so its seq must be far enough ahead already. */
 	if (store->is_replicated && store->committer.seq <= step->wanted->move + ARY_SEQ_JUMP_MIN)
 		return refuse(step, NO_JUMP);
 	return ARY_OK;
 }
 
-/* On the target shard: records that its copy has all changes up to the source's seq `copied`. As
- * after a restore, the seq jumps beyond `copied`, so that no ETag of the source is reused. */
+/* On the target shard of a migration: records that it has all changes up to `copied`, a seq of the
+ * source shard. The target's own seq then jumps beyond `copied`, as after a restore, so that it
+ * reuses no ETag of the source. */
 static enum ary_status step_copied(const struct step *step)
 {
 	if (!is_at(step, ARY_PLACEMENT_COPYING) || step->wanted->copied < step->exact->copied)
@@ -132,8 +138,9 @@ static enum ary_status step_copied(const struct step *step)
 	return ARY_OK;
 }
 
-/* On the source shard: gives the prefix away (the handoff). If the target's copy is behind, fails
- * with CONFLICT and blocks writes to the prefix for WRITE_BLOCK_NS. */
+/* On the source shard: gives up the ownership of the prefix (the handoff). Fails with CONFLICT if
+ * the target shard has not copied all changes of the prefix yet. Writes to the prefix are then
+ * blocked for WRITE_BLOCK_NS, so that the target can catch up. */
 static enum ary_status step_give_away(const struct step *step)
 {
 	if (!is_at(step, ARY_PLACEMENT_HERE) || !ary_bytes_equal(step->exact->to, step->wanted->at))
@@ -151,8 +158,8 @@ static enum ary_status step_give_away(const struct step *step)
 			SHOW(step->wanted->prefix), note->changed_seq, step->wanted->copied);
 }
 
-/* On the target: takes ownership of the prefix. On the source: takes the prefix back, because an
- * operator knows that the target has lost it. */
+/* On the target shard: takes ownership of the prefix. On the source shard: takes the prefix back,
+ * which an operator requests if the target has lost the keys. */
 static enum ary_status step_take_over(const struct step *step)
 {
 	if ((!is_at(step, ARY_PLACEMENT_COPYING) && !is_at(step, ARY_PLACEMENT_AWAY)) ||
@@ -161,8 +168,8 @@ static enum ary_status step_take_over(const struct step *step)
 	return ARY_OK;
 }
 
-/* On the source shard, after the handoff: clears `copied`, which allows the migrated keys to be
- * removed here. */
+/* Checks a step on the source shard, after the target has taken over. The step clears the
+ * placement's `copied`, so that the source may remove its old copy of the keys. */
 static enum ary_status step_drop_copy(const struct step *step)
 {
 	return is_at(step, ARY_PLACEMENT_AWAY) ? ARY_OK : refuse(step, "has another move");
@@ -176,16 +183,17 @@ static enum ary_status step_set_route(const struct step *step)
 	return step->match->state == ARY_PLACEMENT_HERE ? refuse(step, "lives here") : ARY_OK;
 }
 
-/* Marks ownership as unknown, because the store was restored from the backup of a shard. */
+/* Checks the step that marks the owners of the keys as unknown, after the store was restored from
+ * the backup of a shard. Refuses the step if the store has a placement already. */
 static enum ary_status step_forget_map(const struct step *step)
 {
 	return ary_placements_at(latest_table(step->store), 0) != NULL ? refuse(step, "has a place")
 								       : ARY_OK;
 }
 
-/* Gives a restored shard its whole placement map. The map may name seqs of the lost shard that the
- * restored shard has not reached. The seq jumps beyond them. Otherwise new changes would look like
- * changes that a migration had copied. */
+/* Gives a shard that was restored from a backup its whole placement map. The map may name seqs that
+ * the shard had reached before it was lost, but that the backup lacks. The store's seq then jumps
+ * beyond them. Otherwise new changes would look like changes that a migration had copied. */
 static enum ary_status step_load_map(const struct step *step)
 {
 	const struct ary_placement_step *request = step->write->step;
@@ -202,9 +210,10 @@ static enum ary_status step_load_map(const struct step *step)
 	return ARY_OK;
 }
 
-/* Whether another placement is nested inside the prefix of WANTED. A migration of the prefix would
- * leave that placement behind. The step that begins a migration ignores nested placements that are
- * owned here and not migrating, because it removes them. */
+/* Whether TABLE has a placement for a longer prefix that begins with the prefix of WANTED. A
+ * migration of WANTED would leave that nested placement behind. Exception: the step that begins a
+ * migration removes the nested placements that this shard owns and is not migrating, so for that
+ * step they do not count. */
 static bool has_nested(const struct ary_placements *table, const struct ary_placement *wanted)
 {
 	const struct ary_placement *placement;
@@ -309,8 +318,8 @@ enum ary_status ary_placements_check_write(struct ary_store *store, struct ary_w
 			return ARY_OK;
 		break;
 	case ARY_PLACEMENT_UNKNOWN:
-		/* Ownership is unknown during a restore. Let the restore's own writes pass, which
-		 * are those with `failed_position`. */
+		/* Ownership is unknown during a restore. Accept only the restore's own writes,
+		 * which are recognized by their `failed_position`. */
 		if (write->failed_position != NULL)
 			return ARY_OK;
 		return ary_fail(err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
@@ -321,8 +330,8 @@ enum ary_status ary_placements_check_write(struct ary_store *store, struct ary_w
 
 /* ---- The placement map after a step ---- */
 
-/* Returns the placement that results from applying the accepted step WANTED to TABLE. SEQ is the
- * seq of the step. */
+/* Returns the placement of a prefix after the migration step WANTED, which has been accepted. TABLE
+ * has the placements before the step. SEQ is the seq of the step. */
 static struct ary_placement placement_after(const struct ary_placements *table,
 					    const struct ary_placement *wanted, uint64_t seq)
 {
@@ -332,8 +341,8 @@ static struct ary_placement placement_after(const struct ary_placements *table,
 
 	after.since = wanted->to.size > 0 ? ary_placements_since(table, wanted->prefix)
 					  : match->since;
-	/* If `since` is later than that of MATCH, it comes from a nested placement. When the copy
-	 * of that placement began is unknown, so `claimed` is 0. */
+	/* `claimed` is the seq at which the migration to this shard began. It is unknown (0) if
+	 * `since` comes from a placement nested under the prefix, and not from MATCH. */
 	after.claimed = after.since == match->since ? match->claimed : 0;
 	if (wanted->state == ARY_PLACEMENT_COPYING && match->state != ARY_PLACEMENT_COPYING)
 		after.claimed = seq;
@@ -344,7 +353,7 @@ static struct ary_placement placement_after(const struct ary_placements *table,
 		if (wanted->to.size > 0)
 			after.move = seq;
 	} else if (wanted->move == 0 && exact != NULL) {
-		/* Only the URL is corrected. */
+		/* Not a migration: the step only corrects the URL of an existing placement. */
 		after = *exact;
 		after.at = wanted->at;
 	}
@@ -364,7 +373,8 @@ static bool encode_map(const struct ary_store *store, const struct ary_placement
 
 	if (all == NULL)
 		return false;
-	/* A new shard routes all other keys to the source of its first prefix. */
+	/* A new shard receives its first prefix. It then needs an owner for all other keys, and
+	 * takes the shard that this prefix comes from. */
 	if (count == 0 && wanted->state == ARY_PLACEMENT_COPYING && wanted->prefix.size > 0)
 		all[i++] = (struct ary_placement){.state = ARY_PLACEMENT_AWAY, .at = wanted->at};
 	for (size_t j = 0; j < count; j++)
@@ -395,9 +405,9 @@ enum ary_status ary_placements_fill_step(struct ary_store *store, struct ary_wri
 	return ary_placements_parse(write->value, &state->candidate, err);
 }
 
-/* Copies `changed_seq` and `blocked_ns` from each placement of OLD to the placement of TABLE with
- * the same prefix. The last change under a new prefix is unknown, so its upper bound SEQ is
- * used. */
+/* Copies `changed_seq` (the prefix's last change) and `blocked_ns` from each placement of OLD to
+ * the placement of TABLE with the same prefix. For a prefix that OLD lacks, the last change is
+ * unknown, so `changed_seq` becomes SEQ, an upper bound. */
 static void copy_notes(const struct ary_placements *old, struct ary_placements *table, uint64_t seq)
 {
 	for (size_t i = 0; i < table->map.count; i++) {
@@ -417,8 +427,9 @@ void ary_placements_note_write(struct ary_store *store, const struct ary_write *
 
 	if (write->step == NULL) {
 		placement = ary_placements_find(latest_table(store), write->key);
-		/* Track the prefix's last change only after a migration has begun: only the handoff
-		 * needs it, to check that the target's copy is complete. */
+		/* Track the seq of the prefix's last change only once a migration has begun. It is
+		 * needed only when the owner changes, to check that the target shard's copy is
+		 * complete. */
 		if (placement->move > 0)
 			note_of(latest_table(store), placement)->changed_seq = seq;
 		return;
@@ -427,8 +438,8 @@ void ary_placements_note_write(struct ary_store *store, const struct ary_write *
 	ary_placements_release(state->next);
 	state->next = state->candidate;
 	state->candidate = NULL;
-	/* A step restarts the tracking of its prefix's changes: the target's copy has all changes
-	 * from before the migration began. */
+	/* A migration step resets the last change of its prefix to SEQ. Changes from before the
+	 * migration began need no tracking, because the target's copy has them all. */
 	placement = find_exact(state->next, write->step->placement.prefix);
 	if (placement != NULL) {
 		note_of(state->next, placement)->changed_seq = seq;
@@ -456,9 +467,9 @@ void ary_placements_apply(struct ary_store *store)
 
 /* ---- Turning on sharding ---- */
 
-/* Sets *IS_THERE_OUT if the empty placement map exists already, because a crash interrupted an
- * attempt to turn on sharding. CONFLICT if a client has stored another value under
- * ARY_PLACEMENT_KEY. */
+/* Sets *IS_THERE_OUT to whether the store already has an empty placement map. A crash while
+ * sharding is turned on leaves such a map. Fails with CONFLICT if a client has stored another value
+ * under ARY_PLACEMENT_KEY. */
 static enum ary_status find_attempt(struct ary_store *store, bool *is_there_out,
 				    struct ary_error *err)
 {

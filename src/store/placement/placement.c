@@ -111,7 +111,8 @@ void ary_placements_install(struct ary_store *store, struct ary_placements *tabl
 	ary_mutex_lock(&state->lock);
 	struct ary_placements *before = state->table;
 	state->table = table;
-	/* A table with placements is never replaced by an empty one. */
+	/* `exist` never goes back to false, because a table with placements is never replaced by an
+	 * empty one. */
 	atomic_store(&state->exist, table->map.count > 0);
 	ary_mutex_unlock(&state->lock);
 	if (has_unknown(table) && !has_unknown(before))
@@ -190,8 +191,9 @@ bool ary_placements_is_hidden(struct ary_store *store, struct ary_bytes key)
 {
 	struct ary_placements *table = ary_placements_hold(store);
 	const struct ary_placement *placement = ary_placements_find(table, key);
-	/* A placement that an operator has added by hand has neither `move` nor `claimed`, and
-	 * hides nothing. If its URL is wrong, a backup is the only way to reach the keys. */
+	/* A placement that an operator has added by hand has neither `move` nor `claimed`. It must
+	 * not hide the local keys: if the owner's URL in it is wrong, a backup of this shard is the
+	 * only way to reach them. */
 	bool is_left_over = placement->state == ARY_PLACEMENT_AWAY && placement->copied == 0 &&
 			    (placement->move > 0 || placement->claimed > placement->since);
 	bool is_hidden = placement->state == ARY_PLACEMENT_COPYING || is_left_over;
@@ -249,8 +251,8 @@ void ary_placements_range(const struct ary_placements *table, struct ary_bytes k
 		       have_same_owner(range.placement, find(table, range.end)));
 		int order = ary_bytes_compare(key, range.end);
 		is_found = range.end.size == 0 || order < 0 || (is_before && order == 0);
-		/* With IS_BEFORE, an empty KEY stands for the end of all keys, so only the last
-		 * range matches. */
+		/* IS_BEFORE asks for the range of the keys just before KEY. An empty KEY then
+		 * stands for the end of all keys, so only the last range matches. */
 		if (is_before && key.size == 0)
 			is_found = range.end.size == 0;
 	} while (!is_found);

@@ -44,8 +44,8 @@ struct ary_placements;
  * atomic load. */
 bool ary_placements_exist(const struct ary_store *store);
 
-/* Returns a reference to the current table of STORE; release it with ary_placements_release. NULL
- * if the store has no placements. All functions below accept NULL as an empty table. */
+/* Returns a reference to the current placement table of STORE, or NULL if STORE has no placements.
+ * Release it with ary_placements_release. All functions below accept NULL as an empty table. */
 struct ary_placements *ary_placements_hold(struct ary_store *store);
 void ary_placements_release(struct ary_placements *table);
 
@@ -53,8 +53,9 @@ void ary_placements_release(struct ary_placements *table);
 const struct ary_placement *ary_placements_find(const struct ary_placements *table,
 						struct ary_bytes key);
 
-/* Checks that STORE owns KEY now. MOVING if another shard does, UNPLACED if the owner is unknown. A
- * read calls this after it has looked up the value. */
+/* Checks that STORE owns KEY now. Returns MOVING if another shard does, and UNPLACED if the owner
+ * is unknown. A read calls this after it has looked up the value, because KEY may have migrated
+ * meanwhile. */
 enum ary_status ary_placements_check(struct ary_store *store, struct ary_bytes key);
 
 /* Whether STORE knows the owner of every key. */
@@ -67,33 +68,35 @@ bool ary_placements_have_one_owner(const struct ary_placements *table, struct ar
 /* Whether this shard owns all keys that begin with PREFIX. */
 bool ary_placements_are_local(const struct ary_placements *table, struct ary_bytes prefix);
 
-/* Returns the latest seq at which this shard took over keys that begin with PREFIX (`since`). Only
- * keys that it still owns count. 0 if it always had them. */
+/* Returns the latest seq at which a migration gave this shard keys that begin with PREFIX. Only
+ * keys that the shard still owns count. Returns 0 if the shard has always owned them. */
 uint64_t ary_placements_since(const struct ary_placements *table, struct ary_bytes prefix);
 
-/* Whether feeds, backups and lists must skip KEY, because it is only a by-product of a migration.
- * Hidden are an incomplete or cancelled copy on the target shard, and the migrated keys that the
- * source shard is removing. Keys that the source can still take back are not hidden, because a
+/* Whether change feeds, backups and listings must skip KEY, because it is only a by-product of a
+ * migration. The target shard hides its incomplete or cancelled copy. The source shard hides the
+ * migrated keys that it is removing. It does not hide keys that it can still take back, because a
  * backup must have them while no shard owns them. */
 bool ary_placements_is_hidden(struct ary_store *store, struct ary_bytes key);
 
-/* Whether a change feed of PREFIX that has read up to the seq READ may have skipped keys while a
- * migration hid them (ary_placements_is_hidden). Considers only the keys that STORE took over at a
- * seq above AFTER and at most UPTO. */
+/* A shard hides incoming keys from change feeds until their migration is complete
+ * (ary_placements_is_hidden). Returns whether a feed of PREFIX that has read up to the seq READ may
+ * have missed such keys. Only the migrations to STORE that were completed at a seq above AFTER and
+ * at most UPTO count. */
 bool ary_placements_were_missed(struct ary_store *store, struct ary_bytes prefix, uint64_t read,
 				uint64_t after, uint64_t upto);
 
 /* A contiguous range of keys that one shard owns. */
 struct ary_placement_range {
-	const struct ary_placement *placement; /* of the range's first key */
-	struct ary_bytes first;		       /* inclusive start; empty: unbounded */
-	struct ary_bytes end;		       /* exclusive end; empty: unbounded */
+	/* the placement that applies to the range's first key */
+	const struct ary_placement *placement;
+	struct ary_bytes first; /* inclusive start; empty: unbounded */
+	struct ary_bytes end;	/* exclusive end; empty: unbounded */
 };
 
-/* Finds the range that contains KEY. With IS_BEFORE, finds the range of the keys right before KEY
- * instead; an empty KEY then stands for the end of all keys. A forward list stops at `end`, and
- * continues in the next range. A reverse list stops at `first`, and continues in the previous
- * range. OUT borrows from TABLE until TABLE is released. */
+/* Finds the range of keys around KEY that has no shard boundary inside. With IS_BEFORE, finds the
+ * range of the keys right before KEY instead; an empty KEY then stands for the end of all keys. A
+ * forward listing stops at `end`, and continues in the next range. A reverse listing stops at
+ * `first`, and continues in the previous range. OUT borrows from TABLE until TABLE is released. */
 void ary_placements_range(const struct ary_placements *table, struct ary_bytes key, bool is_before,
 			  struct ary_placement_range *out);
 

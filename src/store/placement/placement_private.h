@@ -8,8 +8,9 @@
 /* The state of one placement that is only in memory, mostly for the commit thread. */
 struct ary_placement_note {
 	struct ary_buf range_end; /* exclusive end of the prefix's key range; constant */
-	uint64_t changed_seq;	  /* if owned here: no change under the prefix has a higher seq */
-	uint64_t blocked_ns;	  /* if owned here: writes are refused until this time; or 0 */
+	/* if this shard owns the prefix: an upper bound of the seq of its last change */
+	uint64_t changed_seq;
+	uint64_t blocked_ns; /* if owned here: writes are refused until this time; or 0 */
 };
 
 struct ary_placements {
@@ -20,15 +21,20 @@ struct ary_placements {
 
 /* The sharding state of a store; see write_guard.h. */
 struct ary_placements_state {
-	_Atomic bool exist;	      /* `table` has at least one placement */
-	struct ary_mutex lock;	      /* guards changes of `table`, and reads by other threads */
-	struct ary_placements *table; /* current; holds a reference. NULL: sharding is off */
-	/* Only the commit thread uses the fields below. Each table holds a reference. */
-	/* the table after the group's migration steps; NULL: no step */
+	_Atomic bool exist; /* `table` has at least one placement */
+	/* guards `table`; only the commit thread may read it without the lock */
+	struct ary_mutex lock;
+	/* the current placement map; holds a reference. NULL: sharding is off */
+	struct ary_placements *table;
+	/* Only the commit thread uses the fields below. `next` and `candidate` each hold a
+	 * reference. */
+	/* the table as it will be after the current group commit; NULL if the group has no
+	 * migration step */
 	struct ary_placements *next;
-	struct ary_placements *candidate; /* the table for the step that is being accepted */
-	struct ary_buf text;		  /* the encoded placement map of `candidate` */
-	struct ary_error error;		  /* why sharding could not be turned on */
+	/* the placement map as it would be after the migration step that is being checked */
+	struct ary_placements *candidate;
+	struct ary_buf text;	/* the encoded placement map of `candidate` */
+	struct ary_error error; /* why sharding could not be turned on */
 };
 
 /* Makes TABLE the current placement table of STORE. Takes the caller's reference. */

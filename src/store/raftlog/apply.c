@@ -16,8 +16,8 @@
 
 /* ---- Measuring the newly committed entries ---- */
 
-/* The unapplied records up to the commit index `seq`, and what they add to the statistics of their
- * segment. */
+/* The range of records that are committed but not yet applied, up to the commit index `seq`. Also
+ * sums up what these records add to the statistics of their segment. */
 struct extent {
 	uint64_t seq;
 	uint64_t end; /* the offset after the last record */
@@ -61,7 +61,8 @@ static enum ary_status measure_line(void *context, const struct ary_scan_line *l
 	return ARY_OK;
 }
 
-/* Calls VISIT for the unapplied records, which follow seq BEFORE, up to the offset END. */
+/* Calls VISIT for each record of the active segment that is not yet applied, up to the file offset
+ * END. BEFORE is the seq of the last applied record. */
 static enum ary_status scan_unapplied(struct ary_store *store, uint64_t before, uint64_t end,
 				      ary_scan_visit visit, void *context, struct ary_error *err)
 {
@@ -89,8 +90,8 @@ static void account(struct ary_store *store, const struct extent *extent)
 	struct ary_segment_entry *active = committer->active;
 	if (extent->seq_first > 0) {
 		active->seq_first = extent->seq_first;
-		/* This is the segment's first line, so the previous segment is sealed and may be
-		 * compacted. */
+		/* These records begin the active segment. So the previous segment is sealed now,
+		 * and may be compacted. */
 		store->callbacks.wake_compactor(store);
 	}
 	active->is_replicated = true;
@@ -133,8 +134,8 @@ void ary_raft_log_keep_upload(struct ary_store *store, struct ary_upload *upload
 	const struct ary_upload *held = raft_log->uploads;
 	while (held != NULL && held != upload)
 		held = held->due_next;
-	/* Nothing to do if UPLOAD is held already. Nor if it has no stored part yet: applying its
-	 * first Part record will create a new upload. */
+	/* There is nothing to do if UPLOAD is already in the list, or has no stored part yet. In
+	 * the second case, applying its first Part record will create a new upload. */
 	if (held != NULL || upload->by_upload.number == 0)
 		return;
 	ary_parts_ref(upload);
@@ -179,7 +180,7 @@ static enum ary_status apply_part(struct ary_store *store, const struct ary_reco
 	return ary_parts_put(upload, record->upload, record->part, location) ? ARY_OK : ARY_CORRUPT;
 }
 
-/* ---- Records ---- */
+/* ---- Applying each kind of record ---- */
 
 static enum ary_status apply_set(struct ary_store *store, const struct ary_record *record,
 				 const struct ary_location *location)

@@ -17,7 +17,9 @@ static const uint64_t WINDOW_BYTES = UINT64_C(256) << 10;
 
 /* What the last records of a segment say about the commit index. */
 struct segment_end {
-	bool is_known; /* a Mark was found, or the whole segment was read */
+	/* `committed` is final: a Mark with the commit index was found, or the whole segment was
+	 * read */
+	bool is_known;
 	bool is_sealed;
 	uint64_t committed;
 };
@@ -91,8 +93,8 @@ enum ary_status ary_raft_log_load_members(struct ary_store *store, const struct 
 					  bool is_committed, struct ary_error *err)
 {
 	struct ary_raft_log *raft_log = store->committer.raft_log;
-	/* The cluster's first node may merge its segments before any election, so the log may have
-	 * no Term record. Assume term 1. */
+	/* The log may have no Term record: the cluster's first node may have compacted it before
+	 * any election. Assume term 1 in that case. */
 	if (raft_log->terms.size == 0)
 		ary_raft_log_note_term(store, record->seq, 1);
 	if (!is_committed) {
@@ -132,19 +134,19 @@ static enum ary_status commit_locally(struct ary_store *store, struct ary_append
 	return ARY_OK;
 }
 
-/* Turns the store into a replicated one, in which all records are committed. */
+/* Turns the store into a replicated one. All its existing records count as committed. */
 static enum ary_status begin_bootstrap(struct ary_store *store, struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
 	enum ary_status status = ARY_OK;
-	/* A crash interrupted an earlier bootstrap. No other node has its records, so truncate
-	 * them. */
+	/* A replicated store without members means that a crash has interrupted an earlier
+	 * bootstrap. No other node has the records of that bootstrap, so truncate them. */
 	if (store->is_replicated && committer->raft_log->members.count == 0)
 		return committer->seq > committer->seq_stored
 			       ? ary_raft_log_truncate(store, committer->seq_stored + 1, err)
 			       : ARY_OK;
-	/* Commit the uncommitted entries from the store's previous cluster: one of them may have
-	 * been acknowledged. */
+	/* Commit the uncommitted entries from the store's previous cluster: a client may have been
+	 * told that one of them is stored. */
 	if (store->is_replicated)
 		status = ary_raft_log_commit(store, UINT64_MAX, err);
 	if (status == ARY_OK)

@@ -83,8 +83,9 @@ void ary_raft_log_describe(const struct ary_store *store, struct ary_replicated_
 		.terms = terms_of(store),
 		.term_count = term_count(store),
 	};
-	/* Find `base`, after which the log has every entry. Merged segments, and segments from
-	 * before the store was replicated, lack entries. So skip past the last such segment. */
+	/* Find `base`, the seq after which the log still has every Raft entry. Merged segments lack
+	 * entries, and so do segments from before the store was replicated. So `base` lies just
+	 * before the first segment that follows all of those. */
 	size_t i = table->count;
 	while (i > 0 && !table->ordered[i - 1]->merged && table->ordered[i - 1]->is_replicated)
 		i--;
@@ -128,8 +129,9 @@ enum ary_status ary_raft_log_append(struct ary_store *store, struct ary_bytes li
 {
 	struct ary_append append;
 	enum ary_status status = ARY_OK;
-	/* Under constant load, this is the only point at which a follower can have no uncommitted
-	 * entries. Apply them now, so that the full segment can be sealed. */
+	/* A full segment can be sealed only while all its entries are committed. On a follower
+	 * under constant load, that can be so only here, before the next append. So apply the
+	 * entries up to COMMITTED now. */
 	if (ary_append_needs_rotation(store))
 		status = ary_raft_log_commit(store, committed, err);
 	if (status != ARY_OK)
@@ -193,7 +195,8 @@ enum ary_status ary_raft_log_sync(struct ary_store *store, struct ary_error *err
 	return store->committer.dirty ? ary_append_sync(store, err) : ARY_OK;
 }
 
-/* Sends the written group in APPEND to the followers, syncs it, and waits until a quorum has it. */
+/* Replicates the group APPEND, which is already in the local log: sends it to the followers, syncs
+ * it, and waits until a quorum has it. */
 static enum ary_status replicate(struct ary_store *store, const struct ary_append *append,
 				 struct ary_error *err)
 {
@@ -220,8 +223,8 @@ enum ary_status ary_raft_log_commit_group(struct ary_store *store, struct ary_ap
 					  struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
-	/* A group follows uncommitted entries only at a close, when it has just the closing Mark
-	 * record. */
+	/* The log can have uncommitted entries here only while the store is being closed. The group
+	 * then has only the closing Mark record. */
 	bool had_uncommitted = !ary_raft_log_is_committed(store);
 	enum ary_status status = write_uncommitted(store, append, err);
 	if (status != ARY_OK)
@@ -275,11 +278,14 @@ void ary_raft_log_clear_drops(struct ary_store *store)
 
 /* ---- Truncating ---- */
 
-/* The search for the truncation point: the first data record with `seq` or a higher one. */
+/* The state of the search for the truncation point, which is the first data record whose seq is at
+ * least `seq`. */
 struct search {
 	uint64_t seq;
 	uint64_t offset;
-	uint64_t watermark_line; /* offset of the last later line with `durable_bytes`; 0: none */
+	/* Offset of the last line after the truncation point that has a `durable_bytes` field; 0:
+	 * there is none. */
+	uint64_t watermark_line;
 	bool is_found;
 };
 
@@ -298,7 +304,8 @@ static enum ary_status search_line(void *context, const struct ary_scan_line *li
 	return ARY_OK;
 }
 
-/* Scans the uncommitted entries for the truncation point of SEARCH. CORRUPT if it is missing. */
+/* Scans the uncommitted entries for the place to truncate the log: the first entry with
+ * `search->seq` or a higher seq. Fails with CORRUPT if there is none. */
 static enum ary_status find_truncation_point(struct ary_store *store, struct search *search,
 					     struct ary_error *err)
 {
@@ -320,11 +327,13 @@ static enum ary_status find_truncation_point(struct ary_store *store, struct sea
 				  search->seq);
 }
 
-/* Truncates the active segment before the record SEQ. A power failure during the truncation may
- * leave a hole at that point, followed by the old end of the file. If a line after the hole says
- * that the hole was durable (`durable_bytes`, the line's watermark), recovery would report damage.
- * So such lines are truncated first, from last to first, each durably. They are few, because a
- * leader sends no further group until the last one is committed. */
+/* Removes the records from SEQ on from the active segment.
+ *
+ * A power failure during the truncation may leave a hole at that point, followed by old lines. Each
+ * line may state how many bytes were durable before it (`durable_bytes`). If an old line claims
+ * that the hole was durable, recovery would report damage. So such lines are truncated first, from
+ * last to first, each durably. They are few, because a leader sends no further group until the last
+ * one is committed. */
 static enum ary_status truncate_file(struct ary_store *store, uint64_t seq, struct ary_error *err)
 {
 	struct ary_segment *segment = store->committer.active->segment;
@@ -332,9 +341,9 @@ static enum ary_status truncate_file(struct ary_store *store, uint64_t seq, stru
 	enum ary_status status = ary_raft_log_sync(store, err);
 	if (status == ARY_OK)
 		status = find_truncation_point(store, &search, err);
-	/* Lower the file WATERMARK first: it must never cover truncated bytes, even after a power
-	 * failure. The file also preserves the commit index, whose Mark record may be truncated
-	 * too. */
+	/* Lower the watermark in the file WATERMARK before truncating: it must never cover
+	 * truncated bytes, even after a power failure. That file also keeps the commit index, in
+	 * case the truncation removes the Mark record that states it. */
 	if (status == ARY_OK)
 		status = ary_watermark_file_lower(store, ary_segment_number(segment), search.offset,
 						  err);
@@ -367,9 +376,9 @@ enum ary_status ary_raft_log_truncate(struct ary_store *store, uint64_t seq, str
 	committer->dirty = false;
 	committer->seq = seq - 1;
 	truncate_terms(store, seq);
-	/* Node-local records, such as a Mark, may be left at the end of the segment. Apply them.
-	 * Otherwise they would count as uncommitted entries, and keep this node from writing as the
-	 * leader. */
+	/* The segment may now end with records that are not Raft entries, such as a Mark. Apply
+	 * them. Otherwise they would count as uncommitted entries, and keep this node from writing
+	 * as the leader. */
 	return ary_raft_log_commit(store, committer->seq_stored, err);
 }
 
@@ -378,10 +387,11 @@ enum ary_status ary_raft_log_truncate(struct ary_store *store, uint64_t seq, str
 void ary_raft_log_note_time(struct ary_store *store, uint64_t time_ms)
 {
 	uint64_t told_ms = atomic_load(&store->leader_ms);
-	/* Both clocks are rounded down to milliseconds. Subtract 1, so that this node is never
-	 * ahead of the leader. */
+	/* Both clocks are rounded down to milliseconds. Subtract 1, so that this node's estimate of
+	 * the leader's time is never too late. */
 	uint64_t offset_ms = time_ms - ary_monotonic_ms(store->options.env) - 1;
-	/* Keep the offset of the latest message, not the highest, so that drift cannot add up. */
+	/* Store the clock offset from the leader's latest message, even if an earlier offset was
+	 * higher. Keeping the highest one would let clock drift add up. */
 	atomic_store(&store->leader_offset_ms, offset_ms != 0 ? offset_ms : UINT64_MAX);
 	while (time_ms > told_ms &&
 	       !atomic_compare_exchange_weak(&store->leader_ms, &told_ms, time_ms))
@@ -390,9 +400,9 @@ void ary_raft_log_note_time(struct ary_store *store, uint64_t time_ms)
 
 void ary_raft_log_become_follower(struct ary_store *store, uint64_t time_ms)
 {
-	/* No message is delayed this long. So if TIME_MS is this far behind `leader_ms`, the
-	 * leader's clock was ahead and has been corrected. Set `leader_ms` back too, or later
-	 * values would expire too early. */
+	/* If the leader's TIME_MS is more than LATE_MS_MAX behind `leader_ms`, a delayed message
+	 * cannot explain it: the leader's clock was ahead and has been corrected. Then set
+	 * `leader_ms` back too, or later values would expire too early. */
 	static const uint64_t LATE_MS_MAX = 10000;
 	if (time_ms != 0 && time_ms + LATE_MS_MAX < atomic_load(&store->leader_ms))
 		atomic_store(&store->leader_ms, time_ms);
@@ -413,7 +423,8 @@ void ary_raft_log_set_clock(struct ary_store *store, uint64_t offset_ms)
 
 bool ary_raft_log_has_room(struct ary_store *store, uint64_t bytes)
 {
-	/* A margin for node-local records, and for a new segment if one is needed. */
+	/* Room for the control records that this node writes for itself (Mark, Seal), and for a new
+	 * segment if one is needed. */
 	static const uint64_t MARGIN_BYTES = 1 << 20;
 	const struct ary_committer *committer = &store->committer;
 	ary_append_refresh_space(store, ary_monotonic_ns(store->options.env));
@@ -434,12 +445,13 @@ void ary_raft_log_become_leader(struct ary_store *store)
 	struct ary_raft_log *raft_log = store->committer.raft_log;
 	if (!atomic_load(&store->is_follower))
 		return;
-	/* Treat the old leader's time as the time of the last record. If this node's clock is
-	 * behind that time, it is handled like a clock that was set back (store/core/clock.h). */
+	/* The store's time must not fall behind the last time received from the old leader. So note
+	 * that time as if it were the time of the last record. If this node's clock is behind it,
+	 * the clock is treated as one that was set back (store/core/clock.h). */
 	ary_clock_note_last(store, ary_max_u64(atomic_load(&store->last_ms),
 					       atomic_load(&store->leader_ms)));
-	/* Recompute the monotonic expiry times of the values that the open loaded. The open derived
-	 * them from a wall clock that may have been wrong. */
+	/* Recompute the monotonic expiry times of the values that were loaded when the store was
+	 * opened. Those times were derived from a wall clock that may have been wrong. */
 	uint64_t now_ms = ary_clock_is_guessed(store) ? ary_clock_local_ms(store)
 						      : ary_clock_now_ms(store);
 	if (raft_log->loaded_seq > 0)

@@ -32,10 +32,10 @@ void ary_raft_log_destroy(struct ary_raft_log *raft_log);
  * log changes. */
 void ary_raft_log_describe(const struct ary_store *store, struct ary_replicated_log *out);
 
-/* AppendEntries on a follower: appends LINES, data records from the leader, without an fsync. LINES
- * must be intact, follow the last record of the log, and have only whole batches. LAST is the seq
- * of their last record. COMMITTED is the commit index; the records up to it are in the log already.
- * After NO_SPACE nothing has changed. */
+/* AppendEntries on a follower: appends LINES, the data records from the leader, without an fsync.
+ * LINES must be intact, follow the last record of the log, and have only whole batches. LAST is the
+ * seq of their last record. COMMITTED is the commit index; all records up to COMMITTED must already
+ * be in the log. After NO_SPACE nothing has changed. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_append(struct ary_store *store, struct ary_bytes lines,
 						   uint64_t last, uint64_t committed,
 						   struct ary_error *err);
@@ -49,8 +49,8 @@ ARY_MUST_CHECK enum ary_status ary_raft_log_put_members(struct ary_store *store,
 							const struct ary_members *members,
 							struct ary_error *err);
 
-/* Notes that the entries from SEQ on belong to TERM. For entries that were received from a leader,
- * or found by recovery. */
+/* Notes that the entries from SEQ on belong to TERM. Call this for entries that were received from
+ * a leader, or found by recovery. */
 void ary_raft_log_note_term(struct ary_store *store, uint64_t seq, uint64_t term);
 
 /* Makes everything appended durable. */
@@ -94,14 +94,15 @@ void ary_raft_log_become_leader(struct ary_store *store);
 
 /* ---- For opening a store ---- */
 
-/* Finds the highest commit index that a Mark record of SEGMENT stores. If no Mark has one, *OUT is
- * the seq before the first data record. *OUT is UINT64_MAX if all of SEGMENT is committed: it is
- * sealed, or was written before the store was replicated. */
+/* Sets *OUT to the highest Raft commit index that a Mark record in SEGMENT states. If no Mark
+ * states one, *OUT is the seq before the first data record. *OUT is UINT64_MAX if all of SEGMENT is
+ * committed, because it is sealed or was written before the store was replicated. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_find_committed(struct ary_segment *segment,
 							   uint64_t *out, struct ary_error *err);
 
-/* Loads the membership from RECORD, a Members record that the replay has found. Fails with CORRUPT
- * or NO_MEMORY. */
+/* Loads the membership from RECORD, a Members record that the log replay has found. If
+ * IS_COMMITTED, it becomes the current membership, otherwise the pending one. Fails with CORRUPT or
+ * NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_load_members(struct ary_store *store,
 							 const struct ary_record *record,
 							 bool is_committed, struct ary_error *err);
@@ -109,13 +110,14 @@ ARY_MUST_CHECK enum ary_status ary_raft_log_load_members(struct ary_store *store
 /* Sets the committed membership to MEMBERS (copied), as read from SNAPSHOT. */
 void ary_raft_log_set_members(struct ary_store *store, const struct ary_members *members);
 
-/* Call this when recovery has replayed the committed records. Everything in the active segment
- * beyond its `bytes` counts as uncommitted. Takes UPLOADS, the list of unfinished uploads to which
- * later records may refer. */
+/* Call this when recovery has replayed the committed records. The records after offset `bytes` of
+ * the active segment then count as uncommitted. Takes ownership of UPLOADS, the list of unfinished
+ * uploads, because later records may refer to them. */
 void ary_raft_log_resume(struct ary_store *store, struct ary_upload *uploads);
 
-/* Starts the store as a follower in its cluster. If the options name other members than the log
- * does, bootstraps a new cluster first. INVALID if neither names any members. */
+/* Starts the store as a follower in its cluster. If the store's options have `members` that differ
+ * from the members in the log, bootstraps a new cluster first. Fails with INVALID if neither the
+ * options nor the log have members. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_join(struct ary_store *store, struct ary_error *err);
 
 #endif

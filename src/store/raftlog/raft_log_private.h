@@ -7,16 +7,23 @@
 
 /* The in-memory state of a replicated store's Raft log; see raft_log.h. */
 struct ary_raft_log {
-	uint64_t offset;      /* in the active segment: the first record not yet applied */
+	/* offset in the active segment of the first record that is not yet applied */
+	uint64_t offset;
 	struct ary_buf terms; /* array of struct ary_term_run, in order */
 	struct ary_members members;
-	struct ary_members next; /* uncommitted membership that the open found at `next_seq` */
+	/* the uncommitted Members record with `next_seq`, found when the store was opened */
+	struct ary_members next;
 	uint64_t next_seq;
-	/* unfinished uploads, to which later records may refer; held, and linked by `due_next` */
+	/* The unfinished uploads, to which later records may refer. The list is linked by
+	 * `due_next`, and holds a reference to each upload. */
 	struct ary_upload *uploads;
-	struct ary_buf dropped;	 /* seqs of uploads whose Drop records are still to be written */
-	size_t dropped_in_group; /* bytes of `dropped` whose records are in the current group */
-	/* the last seq that the open applied; 0 once this node has been leader */
+	/* the seqs of abandoned uploads whose Drop records are still to be written */
+	struct ary_buf dropped;
+	/* how many bytes of `dropped` have their Drop records in the current group */
+	size_t dropped_in_group;
+	/* The last seq that was applied when the store was opened. When this node first becomes the
+	 * leader, it recomputes the monotonic expiry times of the values up to this seq, and sets
+	 * this to 0. */
 	uint64_t loaded_seq;
 };
 

@@ -5,14 +5,15 @@
 
 #include "store/core/state.h"
 
-/* Whether CHUNK, which ends with a whole batch, may get more records. */
+/* Whether CHUNK is below its limits, so that more records may be added. Call this only between
+ * batches. */
 static bool has_room(const struct ary_raft_log_chunk *chunk)
 {
 	return chunk->count < chunk->count_max && chunk->lines.size < chunk->bytes_max;
 }
 
-/* Reads the next data record after SEQ, and skips node-local records. *OUT is empty if there is
- * none. */
+/* Reads the line of the next Raft entry after SEQ. Skips the records that are not replicated, such
+ * as a Mark or a Seal. *OUT is empty if there is no such entry. */
 static enum ary_status next_record(struct ary_log_cursor *cursor, uint64_t seq,
 				   struct ary_bytes *out, struct ary_error *err)
 {
@@ -73,8 +74,8 @@ enum ary_status ary_raft_log_read(struct ary_store *store, struct ary_raft_log_r
 				  struct ary_error *err)
 {
 	uint64_t announced_seq;
-	/* If the follower needs other entries than those after the last read, the cursor must
-	 * seek. */
+	/* If this read does not continue where the last read for this follower ended, the cursor
+	 * must seek. */
 	if (reader->seq != seq)
 		reader->cursor.has_position = false;
 	reader->seq = seq;

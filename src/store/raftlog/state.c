@@ -22,8 +22,9 @@ void ary_raft_log_destroy(struct ary_raft_log *raft_log)
 void ary_raft_log_queue_drop(struct ary_store *store, uint64_t seq)
 {
 	struct ary_buf *dropped = &store->committer.raft_log->dropped;
-	/* Queue no Drop record on a follower, or if memory is out. The parts then stay until the
-	 * next term, which drops all unfinished uploads. */
+	/* A Drop record tells all nodes to release the parts of an abandoned upload. A follower
+	 * queues none, and neither does a leader that is out of memory. The parts then stay until
+	 * the next term, which drops all unfinished uploads. */
 	if (!atomic_load(&store->is_follower) && ary_buf_reserve(dropped, sizeof(seq)))
 		ARY_CHECK(ary_buf_append(dropped,
 					 (struct ary_bytes){(const uint8_t *)&seq, sizeof(seq)}));

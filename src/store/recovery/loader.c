@@ -6,20 +6,24 @@
 #include "base/alloc.h"
 #include "store/core/apply.h"
 
-/* Waking a thread takes as long as applying a hundred changes. So each thread wakes the other only
- * if there are WAKE_CHUNKS chunks to fill or to apply. */
+/* The replaying thread fills chunks with changes, and the loader thread applies them to the index.
+ * Waking a thread takes as long as applying a hundred changes. So each thread wakes the other only
+ * if that one has WAKE_CHUNKS chunks to work on. */
 enum { CHANGES_MAX = 1024, CHUNKS = 16, WAKE_CHUNKS = CHUNKS / 4 };
 
-/* A chunk is also full once its keys have this many bytes. So all chunks take a few MiB. */
+/* A chunk of queued index changes is full at CHANGES_MAX changes, or once its keys have this many
+ * bytes. So all chunks together take a few MiB. */
 enum { KEY_BYTES = 256 * 1024 };
 
-/* One queued change of the index. It is smaller than an index entry, because it travels from one
- * CPU's cache to another's. */
+/* One queued change of the index. The struct is kept smaller than an index entry, because another
+ * thread applies it, so it must move between CPU caches. */
 struct change {
 	uint64_t seq;
 	struct ary_location location;
 	uint64_t expires_ms; /* 0: no TTL */
-	uint32_t key_offset; /* offset in the chunk's `keys`, which may be reallocated */
+	/* where the key is in `keys` of its ary_load_chunk; no pointer, because that buffer may be
+	 * reallocated */
+	uint32_t key_offset;
 	uint16_t key_size;
 	bool remove;
 };
@@ -120,8 +124,8 @@ void ary_loader_start(struct ary_loader *loader, struct ary_store *store, bool t
 	ary_mutex_release(&loader->lock);
 }
 
-/* Hands the filled chunks to the loader thread. Backpressure: if more than LEFT_MAX chunks are then
- * unapplied, waits until only LEFT are. */
+/* Hands the filled chunks to the loader thread. Backpressure: if that thread then has more than
+ * LEFT_MAX chunks to apply, waits until it has only LEFT. */
 static enum ary_status publish(struct ary_loader *loader, uint64_t left_max, uint64_t left)
 {
 	ary_mutex_lock(&loader->lock);
@@ -145,8 +149,8 @@ static enum ary_status submit_chunk(struct ary_loader *loader, struct ary_load_c
 	loader->filled++;
 	if (loader->filled % WAKE_CHUNKS != 0)
 		return ARY_OK;
-	/* This wait leaves at least WAKE_CHUNKS chunks free, so the next ones can be filled without
-	 * a check. */
+	/* Hand the filled chunks to the loader thread. The call waits until at least WAKE_CHUNKS
+	 * chunks are free, so that many can be filled without another check. */
 	return publish(loader, CHUNKS - WAKE_CHUNKS, CHUNKS / 2);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Applies the records that log replay reads to the index, in chunks. For a large log this is a
- * producer-consumer pipeline: a loader thread applies while the caller reads on. The two overlap
- * well, so together they take little more time than either alone.
+/* Updates the index with the records that are read during log replay, in chunks. For a large log
+ * this is a producer-consumer pipeline: the caller keeps reading records while a loader thread
+ * applies them. The two overlap well, so together they take little more time than either alone.
  *
  * Threads: the thread that opens the store calls the functions. Between ary_loader_start and
  * ary_loader_drain, only the loader may use the index and the counters of stale bytes, and the
@@ -18,14 +18,17 @@ struct ary_loader {
 	struct ary_store *store;
 	bool threaded;
 	struct ary_load_chunk *chunks; /* a ring buffer; may be NULL until the first change */
-	uint64_t filled; /* number of chunks filled so far; the next one is being filled */
+	/* how many chunks have been filled so far; also the number of the chunk being filled */
+	uint64_t filled;
 	struct ary_thread thread;
 	/* Used only if `threaded`: */
 	struct ary_mutex lock;
 	struct ary_cond changed; /* signals a change of the fields below, which `lock` guards */
-	uint64_t published;	 /* number of chunks handed to the thread so far */
+	uint64_t published;	 /* number of `chunks` handed to the loader thread so far */
 	uint64_t applied;
-	uint64_t awaited; /* the thread wakes the caller when this many chunks are left to apply */
+	/* The loader thread wakes the thread that fills the chunks when only this many chunks are
+	 * left to apply. */
+	uint64_t awaited;
 	bool stopping;
 	enum ary_status status; /* the first failure; nothing is applied after it */
 };

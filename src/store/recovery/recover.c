@@ -15,8 +15,8 @@
 #include "store/recovery/loader.h"
 #include "store/recovery/snapshot.h"
 
-/* The index is presized for one key per LINE_BYTES_EXPECTED of log, the line size of a short value,
- * but for at most KEYS_EXPECTED_MAX keys. It shrinks again if there are fewer keys. */
+/* The index is presized for one key per LINE_BYTES_EXPECTED bytes of log (the line of a short
+ * value), up to KEYS_EXPECTED_MAX keys. It shrinks after the replay if there are fewer keys. */
 enum { LINE_BYTES_EXPECTED = 160, KEYS_EXPECTED_MAX = 16 << 20 };
 
 /* With this many bytes to read, a loader thread saves more time than it takes to start. */
@@ -28,9 +28,9 @@ struct recovery {
 	struct ary_log_reader reader;
 	struct ary_snapshot snapshot;
 	struct ary_loader loader;   /* applies Set, Rm and Expire records to the index */
-	struct ary_upload *uploads; /* referenced until replay ends; linked by `due_next` */
-	bool unused;		    /* the last segment is empty and unused, so not in the table */
-	uint64_t last_ms; /* `last_ms`, `latest_ms`: copied to the store after each segment */
+	struct ary_upload *uploads; /* list of uploads (by `due_next`), held until replay ends */
+	bool unused;		    /* the last segment is empty and is left out of the table */
+	uint64_t last_ms; /* this and `latest_ms` go to the store's fields after each segment */
 	uint64_t latest_ms;
 	uint64_t seq_last; /* seq of the last record read */
 	/* Only for a replicated store: */
@@ -38,14 +38,14 @@ struct recovery {
 	bool uncommitted;   /* replay has reached the uncommitted entries */
 	uint64_t commit_offset;
 	uint64_t commit_seq;   /* seq of the last committed record */
-	uint64_t commit_lines; /* number of committed records in its segment */
-	/* The segment being read, and its byte totals, which go into its table entry at its end. */
+	uint64_t commit_lines; /* committed records in the segment that has `commit_seq` */
+	/* The segment being read. The totals below go into this entry once the segment is read. */
 	struct ary_segment_entry *current;
 	uint64_t live_bytes;
 	uint64_t tombstone_bytes;
 	uint64_t removed_ms;		    /* the latest time of a tombstone in `current` */
 	struct ary_segment_report report;   /* the report of the last segment that was read */
-	struct ary_segment_report previous; /* the report of the segment before */
+	struct ary_segment_report previous; /* the report of the segment before that of `report` */
 };
 
 static enum ary_status fail_memory(struct ary_error *err)
@@ -55,13 +55,13 @@ static enum ary_status fail_memory(struct ary_error *err)
 
 /* ---- Callbacks of the log reader ---- */
 
-/* Finds the seq up to which SEGMENT is committed. Releases SEGMENT on failure. */
+/* Finds the Raft commit index from SEGMENT's Mark records. Releases SEGMENT on failure. */
 static enum ary_status find_committed(struct recovery *recovery, struct ary_segment *segment,
 				      struct ary_error *err)
 {
 	enum ary_status status = ary_raft_log_find_committed(segment, &recovery->committed, err);
-	/* Every record that a merge or SNAPSHOT relied on was committed. WATERMARK also proves a
-	 * commit seq, in case the Mark records that stated it were truncated. */
+	/* Raise the commit index to what is known to be committed: every record that a merge or the
+	 * hint file relied on, and WATERMARK's seq, in case Mark records were truncated. */
 	recovery->committed =
 		ary_max_u64(recovery->committed, recovery->reader.validator.required_seq);
 	recovery->committed = ary_max_u64(recovery->committed, recovery->snapshot.head.seq);
@@ -88,7 +88,7 @@ static enum ary_status open_segment(void *context, uint64_t number, struct ary_s
 {
 	struct recovery *recovery = context;
 	struct ary_store *store = recovery->store;
-	/* Segments before this one may have been skipped thanks to SNAPSHOT. */
+	/* Include earlier segments that were not read because SNAPSHOT has their keys. */
 	recovery->seq_last = ary_max_u64(recovery->seq_last, recovery->reader.validator.seq_last);
 	recovery->current = find_segment(&store->segments, number);
 	if (recovery->current == NULL) {
@@ -117,7 +117,7 @@ static struct ary_location location_of(const struct recovery *recovery,
 	};
 }
 
-/* Queues the index change of LINE, a Set, Rm or Expire record, in the loader. */
+/* Passes LINE, a Set, Rm or Expire record, to the loader, which applies it to the index. */
 static enum ary_status load_change(struct recovery *recovery, const struct ary_scan_line *line,
 				   struct ary_error *err)
 {
@@ -140,8 +140,8 @@ static enum ary_status load_change(struct recovery *recovery, const struct ary_s
 	return ARY_OK;
 }
 
-/* Registers LINE, a Part or a Set that refers to parts; the log reader has validated it. Call this
- * before the loader gets the Set, because the loader may overwrite that value at once. */
+/* Registers LINE, a validated Part or a Set that refers to parts, with its upload. Call this before
+ * the Set is queued for the index, where a later record may replace it at once. */
 static enum ary_status load_parts(struct recovery *recovery, const struct ary_scan_line *line,
 				  struct ary_error *err)
 {
@@ -151,7 +151,7 @@ static enum ary_status load_parts(struct recovery *recovery, const struct ary_sc
 	struct ary_upload *upload =
 		ary_parts_hold_new(recovery->store, &recovery->uploads,
 				   is_part ? record->upload : record->large.upload);
-	/* A Set from SNAPSHOT owns this upload already, which the log reader cannot know. */
+	/* A Set from SNAPSHOT may own this upload. The log reader did not see that Set. */
 	if (upload != NULL && !is_part && upload->large.count > 0)
 		return ary_validator_fail(&recovery->reader.validator, line,
 					  "its parts are another value's", err);
@@ -176,10 +176,10 @@ static void note_time(struct recovery *recovery, const struct ary_record *record
 		recovery->latest_ms = record->time_ms;
 }
 
-/* Raises the purged seq, below which watchers may have missed tombstones. It is the highest of:
- * - The purged seq in the Seal of each merged segment. Earlier versions wrote none, and retained no
- *   tombstones for watchers, so the seq of their Seal counts.
- * - The seq of each line after a seq jump. A merged segment's Seal covers the jumps inside it. */
+/* Raises the store's purged seq (watchers below it may have missed tombstones) if RECORD is:
+ * - A merged segment's Seal: to the purged seq that it states. Old versions stated none and kept no
+ *   tombstones for watchers, so the Seal's own seq is used then.
+ * - The line after a seq jump: to its seq. A merged segment's Seal covers the jumps inside it. */
 static void note_purged_seq(struct recovery *recovery, const struct ary_record *record)
 {
 	const struct ary_validator *validator = &recovery->reader.validator;
@@ -198,7 +198,7 @@ static void note_purged_seq(struct recovery *recovery, const struct ary_record *
 static enum ary_status abort_uploads(struct recovery *recovery, uint64_t first, uint64_t last,
 				     struct ary_error *err)
 {
-	/* Dropping uploads updates the counters of stale bytes, so the loader must be idle. */
+	/* Wait for the loader thread: it updates the same byte counters as the drop does. */
 	if (ary_loader_drain(&recovery->loader) != ARY_OK)
 		return fail_memory(err);
 	ary_parts_abort_held(&recovery->uploads, first, last);
@@ -220,7 +220,7 @@ static enum ary_status load_raft_record(struct recovery *recovery, const struct 
 		if (recovery->uncommitted)
 			return ARY_OK;
 		atomic_store(&store->term_seq, record->seq);
-		/* A new Raft term ends all earlier uploads, but not later ones from SNAPSHOT. */
+		/* A new term aborts the uploads before it. SNAPSHOT may have later ones. */
 		return abort_uploads(recovery, 0, record->seq, err);
 	case ARY_OP_DROP:
 		if (recovery->uncommitted)
@@ -289,7 +289,7 @@ static enum ary_status load_line(void *context, const struct ary_scan_line *line
 		break;
 	case ARY_OP_TERM:
 	case ARY_OP_MEMBERS:
-		/* A merge counts the Raft records that it keeps as overhead. Do the same. */
+		/* In a merged segment, count Raft records as overhead, as the merge did. */
 		if (recovery->reader.validator.merged)
 			atomic_fetch_add(&recovery->current->overhead_bytes, line->line.size);
 		break;
@@ -319,7 +319,7 @@ static enum ary_status end_segment(void *context, const struct ary_segment_repor
 	recovery->unused = report->unused;
 	if (report->unused)
 		return ARY_OK;
-	/* The segment table may change only while the loader is idle. */
+	/* Wait for the loader thread: the segment table must not change while that thread works. */
 	if (ary_loader_drain(&recovery->loader) != ARY_OK)
 		return fail_memory(err);
 	ary_clock_note_last(recovery->store, recovery->last_ms);
@@ -372,9 +372,9 @@ static enum ary_status replay(struct recovery *recovery, struct ary_error *err)
 
 /* ---- After the replay ---- */
 
-/* Durably truncates the segment of ENTRY after the records in REPORT, and rewrites in place all
- * bytes that are not confirmed as durable. An unknown outcome counts as a plain IO error: nothing
- * was served from the segment, and the next open reads it again. */
+/* Truncates the torn tail of ENTRY's segment, rewrites in place the bytes that REPORT does not
+ * confirm as durable, and syncs. Returns IO instead of UNCERTAIN, because nothing was served from
+ * the segment yet, and the next open reads it again. */
 static enum ary_status repair(const struct recovery *recovery,
 			      const struct ary_segment_entry *entry,
 			      const struct ary_segment_report *report, struct ary_error *err)
@@ -397,8 +397,8 @@ static enum ary_status repair(const struct recovery *recovery,
 	return status;
 }
 
-/* Whether the second last segment may be unsynced. It was sealed just before a crash, and only a
- * first record in its successor would confirm the sync. A merged segment is always synced. */
+/* Whether the second last segment may be unsynced: the last one is empty, so a crash may have come
+ * between sealing and syncing. A merged segment is always synced. */
 static bool is_previous_unsynced(const struct ary_segment_table *table)
 {
 	return table->count > 1 && table->ordered[table->count - 1]->lines == 0 &&
@@ -447,7 +447,7 @@ static void resume_replicated(struct recovery *recovery)
 	ary_visibility_publish(store);
 }
 
-/* Decides which seq comes next, and whether this process must first write a Mark. */
+/* Decides the store's next seq, and whether the first group must begin with a Mark record. */
 static void resume_seq(struct recovery *recovery)
 {
 	struct ary_store *store = recovery->store;
@@ -460,9 +460,9 @@ static void resume_seq(struct recovery *recovery)
 	bool fresh = store->segments.count == 0;
 	bool strict = store->options.durability == ARY_DURABILITY_ALWAYS;
 	bool has_lost = !fresh && !validator->clean && !validator->strict;
-	/* The seq that watchers are told. It ignores truncated lines, so that the next start
-	 * announces the same seq if nothing is written until then. The purged seq counts too,
-	 * because a merge may state a seq jump that no line has. */
+	/* The last seq, as change feeds report it. The lines of a torn tail do not count, so the
+	 * next start reports the same seq if nothing is written until then. The purged seq counts,
+	 * because a merged segment may record a seq jump that no line shows. */
 	uint64_t announced = ary_max_u64(validator->seq_last + (has_lost ? ARY_SEQ_JUMP : 0),
 					 atomic_load(&store->purged_seq));
 	bool jump = announced > validator->seq_last;
@@ -477,7 +477,7 @@ static void resume_seq(struct recovery *recovery)
 		ary_visibility_jump(store, announced);
 }
 
-/* Copies each merged segment's identity to the segment table, for the next merge's checksum. */
+/* Copies the merged segments' fingerprints to the segment table; the next merge hashes them. */
 static void note_merges(struct recovery *recovery)
 {
 	struct ary_store *store = recovery->store;
@@ -495,13 +495,13 @@ static enum ary_status remove_files(struct recovery *recovery, struct ary_error 
 	struct ary_store *store = recovery->store;
 	struct ary_inventory *inventory = &recovery->inventory;
 	enum ary_status status = ARY_OK;
-	/* Remove an unusable SNAPSHOT now, before the segments can grow and seem to match it. */
+	/* Remove an unusable SNAPSHOT now: after more appends it might wrongly match the log. */
 	if (recovery->snapshot.file == NULL)
 		status = ary_snapshot_remove(store, err);
 	(void)ary_dir_unlink_if_there(store->dir, ARY_FILENAME_SNAPSHOT_TEMPORARY, NULL);
 	(void)ary_dir_unlink_if_there(store->root, ARY_FILENAME_CHECKPOINT, NULL);
-	/* A killed process may have left a file name unsynced. Until it is durable, no new segment
-	 * may be written to, and no segment that a merge replaced may be removed. */
+	/* A killed process may have left a directory entry unsynced. Sync the directory before
+	 * writing to a new segment, and before removing segments that a merge replaced. */
 	if (status == ARY_OK && inventory->segment_count > 0)
 		status = ary_store_sync_dir(store, store->dir, err);
 	if (recovery->unused)
@@ -530,8 +530,8 @@ static enum ary_status recover(struct recovery *recovery, struct ary_error *err)
 	if (reader->watermark.durable_bytes == 0 && inventory->segment_count > 0)
 		ary_diag(ARY_DIAG_INFO, "no_watermark", "log=%" PRIu64,
 			 inventory->segments[inventory->segment_count - 1]);
-	/* The log is truncated only after it was checked against WATERMARK, so that WATERMARK never
-	 * confirms truncated bytes. */
+	/* replay() has checked the log against WATERMARK. Only now may the log be truncated, so
+	 * that WATERMARK never claims that truncated bytes are durable. */
 	ary_watermark_file_start(store, &reader->watermark);
 	if (!store->opened_read_only)
 		status = remove_files(recovery, err);

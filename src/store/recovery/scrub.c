@@ -39,7 +39,8 @@ void ary_scrubber_destroy(struct ary_scrubber *scrubber)
 	free(scrubber);
 }
 
-/* Only counts LINE and applies the rate limit: the log reader has already verified it. */
+/* Counts the bytes of LINE, and applies the scrub's rate limit. Does not verify LINE, because the
+ * caller, the log reader, already has. */
 static enum ary_status pace_line(void *context, const struct ary_scan_line *line,
 				 struct ary_error *err)
 {
@@ -59,7 +60,8 @@ static void report_failure(struct ary_store *store, const struct ary_error *err)
 	if (!is_damage)
 		return;
 	ary_replicator_report_damage(store, err);
-	/* A replicated store stays writable until it is reopened, and is repaired then. */
+	/* Only a single-node store becomes read-only. A replicated store stays writable until it is
+	 * reopened, and is then repaired from its peers. */
 	if (store->options.replicator == NULL)
 		ary_store_set_read_only(store, err);
 }
@@ -76,7 +78,8 @@ static enum ary_status verify_segment(struct ary_store *store,
 	const struct ary_scan_start range = {.seq = unread->seq_first - 1, .end = unread->bytes};
 	enum ary_status status =
 		ary_log_reader_read_segment(segment, range, unread->lines, pace_line, store, &err);
-	/* A file that a merge has replaced uses disk space until its last reference is released. */
+	/* Release the segment at once. If a merge has replaced it, its file uses disk space until
+	 * the last reference is released. */
 	ary_segment_unref(segment);
 	if (status != ARY_OK && status != ARY_CANCELLED)
 		report_failure(store, &err);

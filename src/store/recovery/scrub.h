@@ -16,12 +16,12 @@
 /* Creates a scrubber whose thread does not run yet. Returns owned. */
 struct ary_scrubber *ary_scrubber_create(void);
 
-/* Takes and frees SCRUBBER. Call ary_scrub_stop first. */
+/* Frees SCRUBBER. Call ary_scrub_stop first. */
 void ary_scrubber_destroy(struct ary_scrubber *scrubber);
 
-/* Starts the scrub thread if the options ask for it and a segment was skipped. If the thread cannot
- * start, this writes a log message, and nothing is verified. Call this before any other thread
- * runs. */
+/* Starts the scrub thread, if the option `scrub` is set and the start skipped a segment thanks to
+ * the hint file. If the thread cannot start, this writes a log message, and nothing is verified.
+ * Call this before any other thread runs. */
 void ary_scrub_start(struct ary_store *store);
 
 /* Stops the scrub thread, even if it has not finished, and frees its list of segments. */

@@ -17,8 +17,8 @@
  * page is read, so pages are short. */
 enum { PAGE_KEYS = 256, BLOCK_BYTES = 1 << 16 };
 
-/* When the store closes, SNAPSHOT is already worth writing at the usual threshold divided by
- * this. */
+/* SNAPSHOT is written once the log has grown by a certain multiple of the index's size. When the
+ * store closes, that threshold is divided by this number. */
 enum { CLOSING_DIVISOR = 8 };
 
 struct writer {
@@ -36,10 +36,10 @@ struct writer {
 	 * SNAPSHOT does not list the segment. */
 	uint32_t *positions;
 	uint32_t slot_count;
-	uint64_t seq_last; /* the last seq of the last listed segment */
+	uint64_t seq_last; /* the last seq of the segments whose keys go into SNAPSHOT */
 	struct ary_buf block;
 	struct ary_buf last; /* the key that was visited last */
-	size_t page;	     /* how many keys were visited in this page */
+	size_t page;	     /* keys visited in the current scan of the index; at most PAGE_KEYS */
 	uint64_t offset;     /* the file offset of the next write */
 	enum ary_status status;
 	struct ary_error err;
@@ -63,7 +63,8 @@ static void run_job(struct writer *writer, void (*run)(struct ary_store *, struc
 
 /* ---- Choosing the segments ---- */
 
-/* Whether a new SNAPSHOT is worth writing if it saves the next start from reading BYTES. */
+/* Whether a new SNAPSHOT is worth writing, given that the next start could then skip BYTES bytes of
+ * the log. The threshold is lower if the store IS_CLOSING. */
 static bool is_worth_writing(const struct ary_store *store, uint64_t bytes, bool is_closing)
 {
 	uint64_t bytes_min = store->options.checkpoint_bytes_min;
@@ -117,15 +118,15 @@ static void add_segment(struct writer *writer, const struct ary_segment_entry *e
 	writer->head.segment_count++;
 }
 
-/* Chooses the segments to list, if a new SNAPSHOT is worth writing. Runs as a job of the commit
- * thread. */
+/* Chooses the segments whose keys go into a new hint file, if one is worth writing. Runs as a job
+ * of the commit thread. */
 static void choose_segments(struct ary_store *store, struct ary_job *job)
 {
 	struct writer *writer = job->context;
 	const struct ary_segment_table *table = &store->segments;
 	size_t count = count_sealed(store);
-	/* `broken` means that a merge failed to update the index, so the segment table does not
-	 * match the files. */
+	/* Write no hint file if the segment table is `broken`: a merge failed to update the index,
+	 * so the table does not match the files. */
 	if (count == 0 || store->segments.broken || atomic_load(&store->read_only) ||
 	    atomic_load(&store->is_damaged) ||
 	    !is_worth_writing(store, unlisted_bytes(store, count), writer->is_closing))
@@ -140,7 +141,8 @@ static void choose_segments(struct ary_store *store, struct ary_job *job)
 	writer->head.listed_count = count;
 }
 
-/* Returns the index in the file of the segment with SLOT, plus 1. Returns 0 if it is not listed. */
+/* Returns the position of the segment with SLOT in the segment list of SNAPSHOT, counted from 1.
+ * Returns 0 if the segment is not listed. */
 static uint32_t position_of(const struct writer *writer, uint32_t slot)
 {
 	return slot < writer->slot_count ? writer->positions[slot] : 0;
@@ -206,8 +208,9 @@ static bool visit_key(void *context, struct ary_bytes key, const struct ary_entr
 	return false;
 }
 
-/* Syncs the file and applies the compaction's rate limit, after BYTES were written. Unsynced data
- * would delay the fsync of a client's write, so there is never more than a block of it. */
+/* Called after BYTES were written to the new SNAPSHOT file. Syncs the file, and applies the
+ * compaction's rate limit. The file is synced after every block, because much unsynced data would
+ * delay the fsync of a client's write. */
 static void throttle(struct writer *writer, uint64_t bytes)
 {
 	if (writer->is_closing)
@@ -242,7 +245,8 @@ static void write_keys(struct writer *writer)
 
 /* ---- Footer ---- */
 
-/* Whether the next start needs UPLOAD if it skips the listed segments. */
+/* Whether SNAPSHOT must describe UPLOAD, because the next start needs the upload but will not read
+ * the segments that SNAPSHOT covers. */
 static bool is_upload_needed(const struct ary_store *store, const struct ary_upload *upload)
 {
 	if (upload->large.count > 0)
@@ -288,7 +292,7 @@ static bool add_upload(void *context, const struct ary_upload *upload)
 	return true;
 }
 
-/* Adds the Raft terms that began in listed segments. */
+/* Adds the Raft terms that began in the segments whose keys SNAPSHOT lists. */
 static void add_terms(struct writer *writer, const struct ary_term_run *runs, size_t count)
 {
 	while (count > 0 && runs[count - 1].first > writer->seq_last)
@@ -297,11 +301,11 @@ static void add_terms(struct writer *writer, const struct ary_term_run *runs, si
 	writer->head.term_count = count;
 }
 
-/* Collects the data for the head and the footer. Runs as a job of the commit thread.
+/* Collects the data for the head and the footer of SNAPSHOT. Runs as a job of the commit thread.
  *
- * Syncs the log first, and records its last seq. A key may be missing from SNAPSHOT because a
- * record in a later segment has changed it. So that record must be durable, and the next start must
- * not take it for uncommitted. */
+ * First syncs the log, and stores the log's last seq in the head. The reason: SNAPSHOT may omit a
+ * key because a record in a later segment has changed it. That record must then be durable, and the
+ * next start must treat it as committed. */
 static void collect_footer(struct ary_store *store, struct ary_job *job)
 {
 	struct writer *writer = job->context;
@@ -328,8 +332,8 @@ static void collect_footer(struct ary_store *store, struct ary_job *job)
 	head->members = *raft_log.members;
 }
 
-/* Hashes the end of each segment. No merge runs meanwhile, and appends only add bytes after the
- * hashed ones. */
+/* Hashes the last bytes of each segment, by which the next start recognizes it. These bytes cannot
+ * change meanwhile: no merge runs, and appends only add bytes after them. */
 static void hash_segments(struct writer *writer)
 {
 	struct ary_snapshot_segment *segments = (void *)writer->segments.data;
@@ -401,7 +405,8 @@ static void write_file(struct writer *writer)
 		(void)ary_dir_unlink_if_there(dir, ARY_FILENAME_SNAPSHOT_TEMPORARY, NULL);
 }
 
-/* Marks the segments that the next start can skip as listed. Runs as a job of the commit thread. */
+/* Sets `in_snapshot` for each segment whose keys the new SNAPSHOT lists. The next start can skip
+ * these segments. Runs as a job of the commit thread. */
 static void note_listed(struct ary_store *store, struct ary_job *job)
 {
 	const struct writer *writer = job->context;
@@ -413,8 +418,8 @@ static void note_listed(struct ary_store *store, struct ary_job *job)
 static enum ary_status sync_name(struct ary_store *store, struct ary_error *err)
 {
 	enum ary_status status = ary_store_sync_dir(store, store->dir, err);
-	/* The kernel reports an fsync error only once, and this one may concern the name of a new
-	 * segment. So the store must stop writing. */
+	/* After a failed sync the store must stop writing. The error may concern the directory
+	 * entry of a new segment, and the kernel reports an fsync error only once. */
 	if (status != ARY_OK)
 		ary_store_set_read_only(store, err);
 	return status;
@@ -436,7 +441,8 @@ static void commit_file(struct writer *writer)
 	if (writer->status != ARY_OK)
 		return;
 	run_job(writer, note_listed);
-	/* If damage was found meanwhile, the new file must not hide it from the next start. */
+	/* If damage was found meanwhile, remove the new hint file. With it, the next start would
+	 * skip the damaged segment and miss the damage. */
 	if (atomic_load(&store->is_damaged))
 		writer->status = ary_snapshot_remove(store, &writer->err);
 }
@@ -478,7 +484,8 @@ void ary_snapshot_seal_active(struct ary_store *store)
 {
 	const struct ary_segment_entry *active = store->committer.active;
 	struct ary_error err;
-	/* A replicated store writes no SNAPSHOT when it closes, so it need not seal. */
+	/* A replicated store writes no SNAPSHOT when it closes, so its active segment need not be
+	 * sealed. */
 	if (active == NULL || store->is_replicated || atomic_load(&store->read_only) ||
 	    atomic_load(&active->bytes) < store->options.checkpoint_bytes_min ||
 	    !is_worth_writing(store, unlisted_bytes(store, store->segments.count), true))

@@ -41,9 +41,9 @@
 
 /* ---- Writing SNAPSHOT ---- */
 
-/* Writes a new SNAPSHOT if the next start would otherwise read much more than the file's size.
- * PACER limits the speed, and writing stops early once *CANCELLED is true. Both are NULL only when
- * the store closes. Failures are logged and otherwise ignored. */
+/* Writes a new hint file SNAPSHOT, if that would save the next start much more reading than the
+ * file itself costs. PACER limits the speed, and writing stops early once *CANCELLED is true. PACER
+ * and CANCELLED are NULL only while the store closes. Failures are logged and otherwise ignored. */
 void ary_snapshot_write_if_due(struct ary_store *store, struct ary_pacer *pacer,
 			       const atomic_bool *cancelled);
 
@@ -66,24 +66,26 @@ void ary_snapshot_disable(struct ary_store *store);
 struct ary_snapshot {
 	struct ary_file *file; /* NULL: there is no usable SNAPSHOT */
 	struct ary_snapshot_head head;
-	uint8_t *footer; /* owned */
-	/* For each segment whose keys SNAPSHOT has: its entry in the segment table. NULL if a merge
-	 * has replaced the segment since, so that replay reads its keys instead. Owned. */
+	uint8_t *footer; /* the bytes of the file's footer; owned */
+	/* An array with the segment table entry of each segment whose keys SNAPSHOT has. An item is
+	 * NULL if a merge has replaced that segment since; recovery then reads the keys from the
+	 * merged segment. Owned. */
 	struct ary_segment_entry **entries;
-	/* One per segment of the inventory: its last seq if it is skipped, 0 if it is replayed.
-	 * Owned. */
+	/* An array with one item for each segment on disk. The item is the segment's last seq if
+	 * SNAPSHOT lets recovery skip the segment, or 0 if the segment must be replayed. Owned. */
 	uint64_t *seqs;
-	uint64_t bytes; /* total size of the skipped segments */
+	uint64_t bytes; /* total size of the segments that recovery need not replay */
 };
 
-/* Opens and validates SNAPSHOT. If it is usable, adds all segments up to the last skipped one to
- * the segment table of STORE. */
+/* Opens and validates the hint file SNAPSHOT. If the file is usable, recovery can skip the segments
+ * whose keys it has. All segments up to the last such one are then added to the segment table of
+ * STORE. */
 void ary_snapshot_open(struct ary_store *store, const struct ary_inventory *inventory,
 		       struct ary_snapshot *out);
 
-/* Passes the keys of SNAPSHOT to LOADER, and the parts of large values to READER. Adds the uploads
- * to the list HELD (store/core/parts.h). CORRUPT if the file has changed since it was opened. IO,
- * NO_MEMORY. */
+/* Loads the hint file SNAPSHOT. Passes its keys to LOADER, and the parts of its large values to
+ * READER. Adds the uploads of these large values to the list HELD (store/core/parts.h). Fails with
+ * CORRUPT if the file has changed since it was opened, or with IO or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_snapshot_load(struct ary_store *store,
 						 struct ary_snapshot *snapshot,
 						 struct ary_log_reader *reader,

@@ -118,8 +118,9 @@ static enum ary_status read_footer(struct validation *work)
 	return ARY_OK;
 }
 
-/* Opens the segment at POSITION of the inventory if it still begins with the bytes that INFO
- * describes. A listed segment must not have grown either. Returns NULL if the segment differs. */
+/* Opens the segment at POSITION of the inventory, if it still begins with the bytes that INFO from
+ * SNAPSHOT describes. If IS_LISTED, SNAPSHOT has the segment's keys, and the segment must also have
+ * the same size as then. Returns NULL if the segment differs. */
 static struct ary_segment *open_same(const struct validation *work, size_t position,
 				     const struct ary_snapshot_segment *info, bool is_listed)
 {
@@ -141,9 +142,9 @@ static struct ary_segment *open_same(const struct validation *work, size_t posit
 	return NULL;
 }
 
-/* Checks the I-th segment that SNAPSHOT describes. It must be unchanged, or replaced by a merge
- * that knew all records up to the last seq of SNAPSHOT. Anything else, such as an older copy, makes
- * SNAPSHOT unusable. */
+/* Checks the I-th segment that SNAPSHOT describes against the files on disk. The segment must be
+ * unchanged, or replaced by a merge that took all records up to SNAPSHOT's last seq into account.
+ * Anything else, such as an older copy of the file, makes SNAPSHOT unusable. */
 static enum ary_status match_segment(struct validation *work, size_t i)
 {
 	const struct ary_inventory *inventory = work->inventory;
@@ -170,8 +171,9 @@ static enum ary_status match_segment(struct validation *work, size_t i)
 	return ARY_OK;
 }
 
-/* Checks all segments that SNAPSHOT describes. Also opens the other segments up to the last one
- * that replay skips, because the segment table must be filled in order. */
+/* Checks that the segments on disk match those that SNAPSHOT describes. This opens the segments
+ * that replay can skip. All segments before the last of these are opened too, because the segment
+ * table must be filled in order. */
 static enum ary_status match_segments(struct validation *work)
 {
 	struct ary_store *store = work->store;
@@ -206,7 +208,8 @@ static void restore_segment(const struct ary_snapshot_segment *info,
 	atomic_store(&entry->bytes, info->bytes);
 }
 
-/* Adds the opened segments to the segment table. */
+/* Adds the segments that replay will skip, which are already open, to the segment table. Restores
+ * their statistics from SNAPSHOT. */
 static void add_segments(struct validation *work)
 {
 	struct ary_snapshot *snapshot = work->snapshot;
@@ -263,7 +266,8 @@ void ary_snapshot_open(struct ary_store *store, const struct ary_inventory *inve
 	enum ary_status status =
 		ary_file_open(store->dir, ARY_FILENAME_SNAPSHOT, ARY_OPEN_READ, &out->file, &err);
 	if (status != ARY_OK) {
-		/* A SNAPSHOT that exists but cannot be opened must be removed later, too. */
+		/* If the file SNAPSHOT exists but cannot be opened, still note that it exists, so
+		 * that ary_snapshot_remove deletes it later. */
 		atomic_store(&store->has_snapshot, status != ARY_NOT_FOUND);
 		out->file = NULL;
 		return;
@@ -338,7 +342,8 @@ static enum ary_status load_keys(const struct ary_snapshot *snapshot, struct ary
 	return status;
 }
 
-/* Registers the parts of UPLOAD that are in segments which replay skips, and sets *FOUND_OUT to
+/* Reads the part locations of UPLOAD, a large value, from REST, the unread bytes of SNAPSHOT.
+ * Registers only the parts in the segments that recovery does not replay, and sets *FOUND_OUT to
  * their count. */
 static enum ary_status load_parts(const struct ary_snapshot *snapshot,
 				  struct ary_log_reader *reader, struct ary_upload *upload,
@@ -368,7 +373,8 @@ static enum ary_status load_parts(const struct ary_snapshot *snapshot,
 	return ARY_OK;
 }
 
-/* Whether the Set with SEQ, which SNAPSHOT lists, is in a segment that replay skips. */
+/* Whether the Set with SEQ, which the hint file lists, is in a segment that recovery need not read
+ * because of that file. */
 static bool is_set_skipped(const struct ary_snapshot *snapshot, uint64_t seq)
 {
 	const struct ary_snapshot_segment *segments = segments_of(snapshot);
@@ -421,8 +427,8 @@ enum ary_status ary_snapshot_load(struct ary_store *store, struct ary_snapshot *
 	ary_visibility_raise_purged(store, head->purged_seq);
 	for (size_t i = 0; i < head->term_count; i++)
 		ary_raft_log_note_term(store, terms[i].first, terms[i].term);
-	/* In a cluster, the only record that marks the store as sharded may be in a segment that
-	 * replay skips. */
+	/* Take `is_sharded` from the hint file. In a cluster, only one record says that the store
+	 * is sharded, and recovery may skip its segment. */
 	if (head->is_sharded != 0)
 		atomic_store(&store->is_sharded, true);
 	atomic_store(&store->term_seq, head->term_seq);

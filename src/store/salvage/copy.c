@@ -7,15 +7,16 @@
 #include "log/placement_map.h"
 #include "store/commit/append.h"
 
-/* ---- Misplaced lines ---- */
+/* ---- Misplaced lines: intact, but out of seq order ---- */
 
 static bool has_data(const struct ary_record *record)
 {
 	return record->op == ARY_OP_PART || record->key.size > 0;
 }
 
-/* Searches the next *LEFT bytes of SCAN for a data line that belongs before the line with SEQ. If
- * there is one, sets `misplaced_seq`. */
+/* Searches the next *LEFT bytes of SCAN for a data line whose seq is below SEQ, but above that of
+ * the last copied line. If there is one, the line with SEQ is misplaced: sets `copy->misplaced_seq`
+ * to SEQ. */
 static enum ary_status find_lower_seq(struct ary_salvage_copy *copy, struct ary_lenient_scan *scan,
 				      uint64_t seq, uint64_t *left, struct ary_error *err)
 {
@@ -35,9 +36,9 @@ static enum ary_status find_lower_seq(struct ary_salvage_copy *copy, struct ary_
 	return ARY_OK;
 }
 
-/* Detects a misdirected write. The line with SEQ is the first data line after damage. If a line
- * with a lower seq follows soon, the disk has written the line with SEQ too early in the log. If
- * the line with SEQ were copied, the lower line could not be, because seqs must rise. */
+/* Detects a misdirected write, which the disk has put at the wrong place. SEQ belongs to the first
+ * data line after damage. If a line with a lower seq follows soon, the line with SEQ is too early
+ * in the log. Copying it would lose the lower line, because seqs must rise. */
 static enum ary_status look_ahead(struct ary_salvage_copy *copy, uint64_t seq,
 				  struct ary_error *err)
 {
@@ -60,7 +61,8 @@ static enum ary_status look_ahead(struct ary_salvage_copy *copy, uint64_t seq,
 	return status;
 }
 
-/* Sets *FITS_OUT to whether the seq of LINE, a data line, fits its position in the log. */
+/* Sets *FITS_OUT to whether LINE, a data line, is in the right place in the log, judging by its
+ * seq. */
 static enum ary_status check_fit(struct ary_salvage_copy *copy, const struct ary_lenient_line *line,
 				 bool *fits_out, struct ary_error *err)
 {
@@ -84,12 +86,12 @@ static enum ary_status copy_line(struct ary_salvage_copy *copy, const struct ary
 {
 	const struct ary_record *record = &line->record;
 	const struct ary_scan_line plain = {line->offset, line->line, record};
-	/* A dummy: the parts check needs a validator only for its error text, which is discarded
-	 * here. */
+	/* A dummy: ary_validator_parts_check needs a validator only for its error text, which is
+	 * discarded here. */
 	const struct ary_validator validator = {.number = 0};
 	size_t suspects = copy->parts.suspect_count;
-	/* Drops the placement map, because its latest version may be lost. Without a map, the new
-	 * store does not assume that it owns all keys. */
+	/* Do not copy the placement map, because its latest version may be lost. The new store is
+	 * still marked as sharded, so without a map it does not assume that it owns all keys. */
 	if (copy->inventory.is_sharded &&
 	    ary_bytes_equal(record->key, ary_bytes_of(ARY_PLACEMENT_KEY)))
 		return ARY_OK;
@@ -130,8 +132,9 @@ static enum ary_status visit_data(struct ary_salvage_copy *copy,
 	return ARY_OK;
 }
 
-/* Handles a Placement record with SEQ, which made a cluster sharded. The format version of the
- * segments may not show the sharding yet, so this marks the new store as a shard. */
+/* Handles a Placement record with SEQ. Such a record says that a cluster is sharded from there on,
+ * even if the format version of its segments does not say so yet. So this marks the new store as a
+ * shard. */
 static enum ary_status note_sharded(struct ary_salvage_copy *copy, uint64_t seq,
 				    struct ary_error *err)
 {
@@ -165,7 +168,8 @@ static enum ary_status visit_record(struct ary_salvage_copy *copy,
 	case ARY_OP_BASE:
 	case ARY_OP_MERGE:
 		copy->seq_seen = ary_max_u64(copy->seq_seen, record->cleaned);
-		/* The first line of another segment is misplaced here, which counts as damage. */
+		/* If this is the first line of another segment, it does not belong in this file,
+		 * and counts as damage. */
 		if (record->log != copy->losses.segment)
 			copy->is_after_damage = true;
 		return record->version > ARY_FORMAT_VERSION_MAX ? fail_unsupported(copy, line, err)
@@ -197,7 +201,8 @@ static enum ary_status visit_line(struct ary_salvage_copy *copy,
 	copy->lines++;
 	copy->seq_seen = ary_max_u64(copy->seq_seen, record->seq);
 	copy->output.latest_ms = ary_max_u64(copy->output.latest_ms, record->time_ms);
-	/* A Mark that only persists the store's latest time does not update `last_ms`. */
+	/* A Mark that has only a time does not count for `last_ms`. It stores the latest time that
+	 * the store has ever seen, not the time when it was written. */
 	if (record->op != ARY_OP_MARK || record->clean || record->durability.size > 0)
 		copy->output.last_ms = record->time_ms;
 	return visit_record(copy, line, err);
@@ -213,7 +218,8 @@ static void report_progress(struct ary_salvage_copy *copy, uint64_t segment_byte
 				  copy->inventory.bytes);
 }
 
-/* Copies the segment at `position`. IS_LAST: it is the last one, so it need not have a Seal. */
+/* Copies the segment with index `copy->position` in the inventory. IS_LAST says that it is the last
+ * segment of the log, which need not have a Seal. */
 static enum ary_status copy_segment(struct ary_salvage_copy *copy, bool is_last,
 				    struct ary_error *err)
 {
@@ -251,7 +257,8 @@ static enum ary_status copy_segment(struct ary_salvage_copy *copy, bool is_last,
 	return status;
 }
 
-/* Records the segments that are missing right before the one at `position`. */
+/* Records a loss if segment files are missing right before the segment with index `copy->position`
+ * in the inventory. */
 static void check_gap(struct ary_salvage_copy *copy)
 {
 	const struct ary_inventory *inventory = &copy->inventory;
@@ -261,7 +268,8 @@ static void check_gap(struct ary_salvage_copy *copy)
 		ary_losses_add_segments(&copy->losses, wanted, inventory->bases[i] - 1);
 }
 
-/* Records the losses that show only across all segments. */
+/* Records the losses that no single segment reveals, such as missing segments at the end of the
+ * log. */
 static void check_all(struct ary_salvage_copy *copy)
 {
 	const struct ary_inventory *inventory = &copy->inventory;

@@ -23,23 +23,27 @@ struct ary_salvage_copy {
 	struct ary_dir *dir;		/* the damaged store's directory of segments */
 	struct ary_inventory inventory; /* the segments in `dir`; owned */
 	struct ary_watermark watermark;
-	struct ary_salvage_output output; /* the caller sets its first fields; owned */
+	/* Writes the new store; owned. The caller sets `output.dir` and `output.rotate_bytes`. */
+	struct ary_salvage_output output;
 	/* The results. */
 	struct ary_losses losses;
 	uint64_t lines; /* number of intact lines */
 	/* Private state. */
 	struct ary_validator_parts parts;
 	uint64_t seq_seen; /* the highest seq that any intact line has or refers to */
-	size_t position;   /* index in the inventory of the segment being read */
+	size_t position;   /* the segment being read, as an index into the inventory's list */
 	const struct ary_lenient_scan *scan; /* the scan of that segment */
 	bool is_sealed;
-	bool is_after_damage;	/* no data line has been read since the last damage */
-	uint64_t misplaced_seq; /* lines from this seq on are too early in the log; 0: none are */
+	bool is_after_damage; /* damage was found, and no data line after it yet */
+	/* Lines with this seq or a higher one are not copied for now, because a line with a lower
+	 * seq is still to come. 0: no such line is known. */
+	uint64_t misplaced_seq;
 	uint64_t done_bytes;
 };
 
-/* Copies all segments. Syncs the new segments, but not their directory.
- * UNSUPPORTED: see ary_salvage_store. IO, NO_SPACE, NO_MEMORY. */
+/* Copies the intact records of all segments to the new store. Syncs the new segments, but not their
+ * directory. UNSUPPORTED if a later version wrote the store. Other errors: IO, NO_SPACE,
+ * NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_salvage_copy_all(struct ary_salvage_copy *copy,
 						    struct ary_error *err);
 

@@ -10,11 +10,16 @@
 
 struct entry {
 	struct ary_loss loss;
-	size_t key_offset; /* offset of the loss's key in `keys` */
-	bool is_blank;	   /* all bytes so far were newlines, which may have been preallocated */
-	bool lacks_seal;   /* the segment ends in this region, without its Seal */
-	bool is_harmless;  /* no record with data can have been in this region */
-	bool is_unproved;  /* a mere seq gap: no loss without proof that lines are missing */
+	size_t key_offset; /* where the loss's key begins in `keys` of struct ary_losses */
+	/* The damaged region has only newlines so far. They may be preallocated space. */
+	bool is_blank;
+	bool lacks_seal; /* the segment ends in this region, without its Seal */
+	/* The damaged region cannot have held a record with data, so it is not reported as a
+	 * loss. */
+	bool is_harmless;
+	/* Only a gap in the seqs suggests this loss. It is not reported, unless something else
+	 * proves that lines are missing. */
+	bool is_unproved;
 };
 
 static struct entry *entries_of(const struct ary_losses *losses)
@@ -27,7 +32,8 @@ static size_t count_of(const struct ary_losses *losses)
 	return losses->entries.size / sizeof(struct entry);
 }
 
-/* Starts tracking whether KEY is written again later. Returns false if out of memory. */
+/* Starts tracking whether a later line writes KEY, the key of a lost line. If one does, the loss
+ * does not affect KEY's value. Returns false if out of memory. */
 static bool track_key(struct ary_losses *losses, struct ary_bytes key)
 {
 	const struct ary_entry entry = {.seq = 0};
@@ -129,8 +135,8 @@ static struct ary_bytes text_after(struct ary_bytes bytes, const char *name)
 	return (struct ary_bytes){at, size};
 }
 
-/* Decodes the key in BYTES to OUT, which stays empty if there is none. Returns false if out of
- * memory. */
+/* Looks for a key field in BYTES, a damaged line, and decodes the key to OUT. OUT stays empty if no
+ * key is found. Returns false if out of memory. */
 static bool read_key(struct ary_bytes bytes, struct ary_buf *out)
 {
 	struct ary_bytes text = text_after(bytes, ",\"key\":\"");
@@ -178,8 +184,8 @@ static void add_line(struct ary_losses *losses, uint64_t offset, struct ary_byte
 
 /* ---- Damaged regions ---- */
 
-/* Marks the loss of the missing segments before the current one as unsure. The current segment's
- * first line is damaged, so this segment may be a merge that replaced them. */
+/* Called when the current segment's first line is damaged. The segment may then be a merged one
+ * that replaced the missing segments before it. So marks the loss of those segments as unsure. */
 static void doubt_missing_segments(struct ary_losses *losses)
 {
 	for (size_t i = losses->first_open; i < count_of(losses); i++)
@@ -233,7 +239,7 @@ bool ary_losses_add_damage(void *context, uint64_t offset, struct ary_bytes byte
 	return !losses->lacks_memory;
 }
 
-/* Returns how many control lines (without data) may be missing in the damaged REGION: a segment's
+/* Returns how many control records may be missing in the damaged REGION, from 0 to 2: a segment's
  * first line, and its Seal. */
 static uint64_t control_lines_at(const struct entry *region)
 {
@@ -242,8 +248,9 @@ static uint64_t control_lines_at(const struct entry *region)
 	return (uint64_t)(region->loss.offset == 0) + region->lacks_seal;
 }
 
-/* Whether no data can be lost in the damaged REGION. BEFORE is the seq of the first intact line
- * after REGION. CONTROL_LINES is how many of the missing seqs may belong to lines without data. */
+/* Whether the damaged REGION certainly contained no data. BEFORE is the seq of the first intact
+ * line after REGION. CONTROL_LINES is how many of the missing seqs may belong to control
+ * records. */
 static bool is_harmless(const struct entry *region, uint64_t before, uint64_t control_lines)
 {
 	uint64_t after = region->loss.seq_after;
@@ -275,7 +282,8 @@ static bool close_regions(struct ary_losses *losses, uint64_t before)
 	return is_loss;
 }
 
-/* Records once that the batch that ends with SEQ may lack lines. */
+/* Records a loss: the batch that ends with SEQ may lack lines. Does nothing if that batch was just
+ * recorded. */
 static void add_batch(struct ary_losses *losses, uint64_t seq)
 {
 	if (losses->batch_reported == seq)
@@ -290,8 +298,8 @@ static void add_batch(struct ary_losses *losses, uint64_t seq)
 
 /* ---- Whole lines that are missing ---- */
 
-/* Whether a line is missing: DURABLE_BYTES were synced, but only BYTES are there, and a lost
- * newline cannot explain the difference. */
+/* Whether a whole line is missing from a segment. DURABLE_BYTES were synced, but only BYTES are
+ * there. A difference too small for a line, such as a lost newline, does not count. */
 static bool lacks_line(uint64_t bytes, uint64_t durable_bytes)
 {
 	return durable_bytes > bytes + ARY_RECORD_TRAILER_BYTES;
@@ -308,7 +316,8 @@ static void note_proof(struct ary_losses *losses, const struct ary_lenient_line 
 }
 
 /* Records a loss if whole lines may be missing right before LINE, although no byte is damaged
- * there. The missing lines have seqs below BEFORE. Returns whether that loss still needs proof. */
+ * there. The missing lines have seqs below BEFORE. Returns true if the recorded loss is only a
+ * suspicion, which other evidence must confirm. */
 static bool note_gap(struct ary_losses *losses, const struct ary_lenient_line *line,
 		     uint64_t before)
 {
@@ -357,8 +366,8 @@ void ary_losses_end_segment(struct ary_losses *losses, uint64_t durable_bytes, u
 void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_line *line)
 {
 	const struct ary_record *record = &line->record;
-	/* The flag is never cleared, because all segments from before the store was replicated come
-	 * first. */
+	/* `is_replicated` stays set for the rest of the log, because a replicated store never has
+	 * unreplicated segments after replicated ones. */
 	losses->is_replicated = losses->is_replicated || record->term > 0 ||
 				record->has_committed ||
 				ary_record_version_is_replicated(record->version);
@@ -408,7 +417,8 @@ uint64_t ary_losses_report(const struct ary_losses *losses, struct ary_store *st
 			   ary_salvage_lost lost, void *context)
 {
 	uint64_t reported = 0;
-	bool is_left_out = false; /* whether the last loss was harmless or unproved */
+	/* the current loss is not reported: it is harmless, or only suspected */
+	bool is_left_out = false;
 	for (size_t i = 0; i < count_of(losses); i++) {
 		const struct entry *entry = &entries_of(losses)[i];
 		struct ary_loss loss = entry->loss;
@@ -416,7 +426,8 @@ uint64_t ary_losses_report(const struct ary_losses *losses, struct ary_store *st
 			is_left_out = entry->is_harmless || entry->is_unproved;
 		loss.key.data = losses->keys.data + entry->key_offset;
 		look_up(losses, store, &loss);
-		/* Missing parts of an overwritten value are no loss: compactions drop them. */
+		/* Missing parts of a value that was overwritten later are not a loss, because a
+		 * compaction may have dropped them. */
 		if (is_left_out || (loss.kind == ARY_LOSS_VALUE && loss.has_later))
 			continue;
 		lost(context, &loss);

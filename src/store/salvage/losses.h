@@ -19,47 +19,57 @@
 #include "store/datadir/lenient_scan.h"
 #include "store/salvage/salvage.h"
 
-/* All zero at the start, except the first field, which the caller sets. */
+/* What a salvage has found to be lost so far. All zero at the start, except `secret`, which the
+ * caller sets. */
 struct ary_losses {
 	struct ary_hash_secret secret;
 	struct ary_buf entries; /* the losses, in log order */
 	struct ary_buf keys;	/* the bytes of the keys of `entries` */
-	/* The keys of the losses. An entry's `seq` is that of the key's last line that was copied
-	 * after its first loss, or 0. NULL while no loss has a key. */
+	/* Has an entry for each key with a loss. The entry's `seq` is that of the key's latest line
+	 * that was copied after the key's first loss; 0 if there is no such line. `later` is NULL
+	 * until a loss has a key. */
 	struct ary_index *later;
-	size_t first_open;    /* index of the first loss whose `seq_before` is still unknown */
-	uint64_t segment;     /* the number of the segment being read */
-	bool is_merged;	      /* the segment is merged, so its batches need not be complete */
-	bool is_plain;	      /* the segment's first line says that it is not merged */
-	size_t segment_first; /* index of the current segment's first loss in `entries` */
+	/* index in `entries` of the first loss that still waits for the next intact line to give
+	 * its `seq_before` */
+	size_t first_open;
+	uint64_t segment; /* the number of the segment being read */
+	bool is_merged;	  /* a compaction made this segment, so its batches may be incomplete */
+	/* the segment is known to be an ordinary one, not the output of a merge: its first line
+	 * says so */
+	bool is_plain;
+	size_t segment_first; /* index in `entries` of the current segment's first loss */
 	uint64_t lines;	      /* intact lines of the segment so far */
-	/* whole lines are proved to be missing before this offset; 0: no proof */
+	/* the offset at which it became certain that the segment lacks whole lines; 0: there is no
+	 * such proof */
 	uint64_t proof_offset;
-	bool has_jump;	    /* the segment has a seq jump, which may hide lost lines */
-	bool is_replicated; /* in a replicated store, lines without data repeat the previous seq */
-	bool is_in_damage;  /* the last bytes read belong to no intact line */
-	uint64_t seq;	    /* seq of the last intact line */
-	uint64_t end;	    /* the offset after the last intact line */
-	uint64_t batch;	    /* last seq of the batch that is still unfinished; 0: none */
+	bool has_jump; /* the segment has a seq jump, which may hide lost lines */
+	/* the store was replicated, so its lines without data (such as Mark and Seal) repeat the
+	 * previous seq */
+	bool is_replicated;
+	bool is_in_damage;	 /* the last bytes read belong to no intact line */
+	uint64_t seq;		 /* seq of the last intact line */
+	uint64_t end;		 /* the offset after the last intact line */
+	uint64_t batch;		 /* last seq of the batch that is still unfinished; 0: none */
 	uint64_t batch_reported; /* the last batch that was recorded as incomplete */
 	bool lacks_memory;	 /* a loss could not be recorded for lack of memory */
 };
 
-/* Begins the segment with number SEGMENT. */
+/* Notes that the salvage begins to read the segment with the number SEGMENT. */
 void ary_losses_begin_segment(struct ary_losses *losses, uint64_t segment);
 
 /* Records that the segments FIRST to LAST are missing before the next segment. */
 void ary_losses_add_segments(struct ary_losses *losses, uint64_t first, uint64_t last);
 
-/* Records damaged BYTES. An ary_lenient_scan_on_damage callback; CONTEXT is the struct
- * ary_losses. */
+/* Records that BYTES, at OFFSET of the current segment, are damaged. This is an
+ * ary_lenient_scan_on_damage callback, whose CONTEXT is the struct ary_losses. */
 bool ary_losses_add_damage(void *context, uint64_t offset, struct ary_bytes bytes);
 
-/* Notes LINE, the next intact line, which closes the damaged regions before it. */
+/* Records that LINE is the next intact line. Any damaged region before LINE ends here. */
 void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_line *line);
 
-/* Ends the current segment. WATERMARK says that DURABLE_BYTES of the segment were synced, up to the
- * line with SEQ. DURABLE_BYTES is 0 if WATERMARK is about another segment. */
+/* Ends the current segment. DURABLE_BYTES and SEQ come from the file WATERMARK: that many bytes of
+ * the segment were synced, up to the line with SEQ. DURABLE_BYTES is 0 if WATERMARK is about
+ * another segment. */
 void ary_losses_end_segment(struct ary_losses *losses, uint64_t durable_bytes, uint64_t seq);
 
 /* Records that the current segment ends at offset END without the Seal that it should have. */
@@ -72,7 +82,8 @@ void ary_losses_finish(struct ary_losses *losses, uint64_t seq);
  * damaged regions before that line are closed. */
 void ary_losses_add(struct ary_losses *losses, const struct ary_loss *loss);
 
-/* Adds LINE, which is intact but cannot belong at its position, and so was not copied. */
+/* Records the loss of LINE, which was not copied: it is intact, but cannot belong at this position
+ * in the log. */
 void ary_losses_add_misplaced(struct ary_losses *losses, const struct ary_lenient_line *line);
 
 /* Notes that RECORD was copied to the new store. */

@@ -133,7 +133,8 @@ enum ary_status ary_salvage_output_finish(struct ary_salvage_output *output, uin
 	enum ary_status status = output->needs_rotation ? rotate(output, err) : ARY_OK;
 	if (status == ARY_OK)
 		status = put_record(output, &mark, err);
-	/* Watchers of the damaged store may have seen lost changes, so all seqs count as purged. */
+	/* Set the purged seq to SEQ, so that every change feed is reset. Watchers of the damaged
+	 * store may have seen changes that are now lost. */
 	if (status == ARY_OK)
 		status = seal_segment(output, seq, seq, err);
 	if (status != ARY_OK || output->first == NULL)

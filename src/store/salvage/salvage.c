@@ -5,14 +5,15 @@
 #include "store/datadir/watermark_check.h"
 #include "store/salvage/copy.h"
 
-/* Neither store is fully opened: only their directories are opened and locked. */
+/* The state of a salvage. Of the stores `from` and `to`, only the directories are opened and
+ * locked. */
 struct salvage {
 	struct ary_store from; /* the damaged store, with a shared lock */
 	struct ary_store to;
 	struct ary_salvage_copy copy;
 };
 
-/* ---- The two directories ---- */
+/* ---- The directories of the damaged and the new store ---- */
 
 /* An ary_name_visit that notes that the directory is not empty. */
 static bool note_any(void *context, const char *name)
@@ -30,7 +31,8 @@ static enum ary_status check_new(const struct ary_salvage_options *options, stru
 	struct ary_dir *dir;
 	bool has_any = false;
 	enum ary_status status = ary_dir_open(options->env, options->new_path, true, &dir, err);
-	/* To the caller, NOT_FOUND would mean that the damaged store is missing. */
+	/* The new directory cannot be created. Do not return NOT_FOUND for that: the caller would
+	 * think that the damaged store is missing. */
 	if (status == ARY_NOT_FOUND)
 		status = ARY_IO;
 	if (status != ARY_OK)
@@ -104,7 +106,7 @@ static enum ary_status copy_store(struct salvage *salvage, bool *is_begun_out,
 	return status == ARY_OK ? ary_store_sync_dir(to, to->root, err) : status;
 }
 
-/* Opens the new store like any other, which replays all of it and finds the value of each key. Then
+/* Opens the new store, which replays its whole log and so finds the current value of each key. Then
  * reports the losses. */
 static enum ary_status read_back(const struct ary_salvage_copy *copy,
 				 struct ary_salvage_report *out, struct ary_error *err)
@@ -143,8 +145,8 @@ enum ary_status ary_salvage_store(const struct ary_salvage_options *options,
 	if (status == ARY_OK)
 		status = read_back(&salvage.copy, out, err);
 	ary_salvage_copy_release(&salvage.copy);
-	/* UNCERTAIN concerns only the new store. The damaged one is unchanged, so this is a plain
-	 * IO error. */
+	/* Report UNCERTAIN as a plain IO error: only a write to the new store can be in doubt, and
+	 * the damaged store is unchanged. */
 	if (status == ARY_UNCERTAIN)
 		return ary_fail(err, ARY_IO, "%s", err->text);
 	return status;

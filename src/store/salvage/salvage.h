@@ -36,11 +36,12 @@ enum ary_loss_kind {
 	 * lines are missing there, although all bytes around are intact. */
 	ARY_LOSS_BYTES,
 	ARY_LOSS_SEGMENTS, /* the segments `segment` to `segment_last` are missing */
-	/* What can still be read of a damaged line; it may be wrong. Follows the BYTES loss that
-	 * contains the line. */
+	/* The loss has what is still readable of a damaged line, which may be wrong. It is reported
+	 * after the ARY_LOSS_BYTES whose range contains the line. */
 	ARY_LOSS_LINE,
 	ARY_LOSS_BATCH, /* some lines of the batch that ends with `seq` may be missing */
-	ARY_LOSS_VALUE, /* the large value that the Set `seq` wrote to `key` lacks part `part` */
+	/* the large value of `key`, written by the Set with `seq`, lacks its part number `part` */
+	ARY_LOSS_VALUE,
 	/* `size` bytes of `segment` from `offset` on are intact lines that cannot belong there, and
 	 * were not copied. */
 	ARY_LOSS_MISPLACED,
@@ -55,18 +56,22 @@ struct ary_loss {
 	enum ary_loss_kind kind;
 	uint64_t segment;
 	uint64_t segment_last;
-	bool is_unsure; /* for SEGMENTS: the next segment may be a merge of the missing ones */
-	bool is_gap;	/* for BYTES: whole lines are missing before `offset`; `size` is 0 */
+	/* for ARY_LOSS_SEGMENTS: maybe no loss, as the next segment may be a merge of the missing
+	 * ones */
+	bool is_unsure;
+	bool is_gap; /* ARY_LOSS_BYTES: whole lines are missing before `offset`; `size` is 0 */
 	uint64_t offset;
 	uint64_t size;
-	/* For BYTES and SEGMENTS: the lost records have seqs between `seq_after` and `seq_before`,
-	 * both exclusive. 0: no intact line is on that side. */
+	/* For ARY_LOSS_BYTES and ARY_LOSS_SEGMENTS: the lost records have seqs between `seq_after`
+	 * and `seq_before`, both exclusive. A bound is 0 if there is no intact line on that
+	 * side. */
 	uint64_t seq_after;
 	uint64_t seq_before;
-	uint64_t seq; /* the record's seq; for LINE, 0 if it cannot be read */
+	uint64_t seq; /* the lost record's seq; for ARY_LOSS_LINE, 0 if the seq is unreadable */
 	uint64_t part;
 	char command[ARY_LOSS_COMMAND_BYTES]; /* for LINE: its `cmd` field; empty if unreadable */
-	struct ary_bytes key;		      /* the record's key; for LINE, empty if unreadable */
+	/* the lost record's key; for ARY_LOSS_LINE, empty if it cannot be read */
+	struct ary_bytes key;
 	uint64_t seq_now; /* seq of the value that `key` has in the new store; 0: it has none */
 	bool has_later;	  /* a later line wrote `key`, so this loss does not affect its value */
 };
@@ -85,17 +90,20 @@ struct ary_salvage_options {
 };
 
 struct ary_salvage_report {
-	uint64_t lines;	 /* number of intact lines */
-	uint64_t keys;	 /* number of keys in the new store, without expired ones */
-	uint64_t losses; /* calls of `lost`, except for ARY_LOSS_LINE and ARY_LOSS_BATCH */
-	bool is_begun;	 /* there may be files in the new directory; valid also after a failure */
+	uint64_t lines; /* number of intact lines */
+	uint64_t keys;	/* number of keys in the new store, without expired ones */
+	/* How many losses were passed to the callback `lost`, not counting the kinds ARY_LOSS_LINE
+	 * and ARY_LOSS_BATCH. */
+	uint64_t losses;
+	bool is_begun; /* there may be files in the new directory; valid also after a failure */
 };
 
-/* Salvages the store. OK: the new store is complete and was read back.
+/* Salvages the store. Returns OK if the new store is complete and was read back.
  * NOT_FOUND if there is no store. LOCKED if a process has it open.
  * EXISTS if the new directory is not empty; nothing was changed there.
  * UNSUPPORTED if a later version wrote the store.
- * IO, NO_SPACE, NO_MEMORY: any files left in the new directory are refused as damaged. */
+ * After IO, NO_SPACE or NO_MEMORY, files may be left in the new directory. An attempt to open them
+ * as a store fails, because they count as damaged. */
 ARY_MUST_CHECK enum ary_status ary_salvage_store(const struct ary_salvage_options *options,
 						 struct ary_salvage_report *out,
 						 struct ary_error *err);

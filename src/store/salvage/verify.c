@@ -25,7 +25,8 @@ static enum ary_status add_segment(void *context, const struct ary_segment_repor
 {
 	struct verify *verify = context;
 	struct ary_verify_report *report = &verify->report;
-	/* These errors say nothing about the segment, so they end the verification. */
+	/* NO_MEMORY and BUSY do not mean that the segment is damaged. So abort the verification
+	 * instead of reporting them as damage. */
 	if (segment->status == ARY_NO_MEMORY || segment->status == ARY_BUSY)
 		return ary_fail(err, segment->status, "%s", segment->error.text);
 	report->bytes += segment->bytes;
@@ -111,8 +112,9 @@ static enum ary_status read_archive(struct verify *verify, struct ary_error *err
 	return status;
 }
 
-/* Fails with LOCKED if a process has opened the store during the verification. That is possible
- * only if there was no lock file at the start, and shows by a lock file that exists now. */
+/* Fails with LOCKED if another process has opened the store during the verification. That can
+ * happen only if there was no lock file to lock at the start. Such a process has created the lock
+ * file, so this looks for it. */
 static enum ary_status check_alone(struct verify *verify, struct ary_error *err)
 {
 	const struct ary_store *store = &verify->store;

@@ -24,7 +24,8 @@ struct ary_verify_report {
 	uint64_t sets;
 	uint64_t removes;
 	uint64_t torn_bytes;
-	/* number of reports of a damaged or missing segment; the store opens only if this is 0 */
+	/* how often a segment was reported as damaged or missing; the store opens only if this is
+	 * 0 */
 	uint64_t bad_segments;
 	uint64_t leftover_files;    /* left by a compaction; an open removes them */
 	uint64_t foreign_files;	    /* files with unknown names among the segments */
