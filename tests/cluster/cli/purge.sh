@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # Promise: after a DELETE and a successful full compaction on a node, the value is in none of its
-# files. A node that cannot learn of the latest deletes refuses a full compaction.
+# files. A node that cannot learn of the latest deletes refuses a full compaction. A follower that
+# lacks a purged delete copies the store.
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh
@@ -35,6 +36,22 @@ for node in "$follower" "$other" "$leader"; do
 	expect 0 compact --full --server "$(url_of "$node")"
 	check "node $node has dropped all" lacks "$node" 'hunter-\|"cmd":"Part"'
 done
+
+# The compaction drops the last entry of the log, which a follower lacks. No write follows.
+check "a last value" ask 201 -X PUT -d last "$lead_url/keys/last"
+check "the follower has it" ask 200 "$follow_url/keys/last"
+stop TERM "$follower"
+check "it is deleted" ask 204 -X DELETE "$lead_url/keys/last"
+check "the leader compacts" ask 200 -X POST "$lead_url/compact?full"
+start "$follower"
+check "the follower copies the store" wait_for grep -q event=too_far_behind "$work/log$follower"
+has_caught_up() {
+	find_url "$follower"
+	follow_url=$(url_of "$follower")
+	curl -s "$follow_url/keys/last?consistency=stale" | grep -q '"status":404'
+}
+check "and has the delete" wait_for has_caught_up
+check "and serves" wait_for "$aryavarth" health --server "$follow_url"
 
 # A request waits some election timeouts for a leader. The follower gets a short one while the
 # others still run, so that it loses a leader that it has known.
