@@ -44,7 +44,7 @@ struct ary_read_job {
 
 /* Private to read_pool.c. */
 struct ary_read_queue {
-	STAILQ_HEAD(, ary_read_job) jobs;
+	STAILQ_HEAD(ary_read_job_list, ary_read_job) jobs;
 	size_t waiting;
 	size_t slots; /* jobs of this queue that are started and not finished */
 };
