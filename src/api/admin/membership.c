@@ -58,7 +58,7 @@ enum ary_step ary_admin_membership(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_member_op kind = find_kind(call);
 	struct ary_write *write = &call->write;
-	bool is_learner;
+	bool is_learner = false;
 
 	if (api->cluster == NULL)
 		return ary_admin_cluster(api, call);
