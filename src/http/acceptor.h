@@ -69,8 +69,8 @@ struct ary_listener {
 void ary_listener_init(struct ary_listener *listener, struct ary_acceptor *acceptor, unsigned loop,
 		       struct ary_poller *poller);
 
-/* Removes the event loop's wake-up from the acceptor. If ary_listener_wait was ever called for
- * LISTENER, call ary_listener_close first. */
+/* Unregisters LISTENER, so that the acceptor no longer wakes its event loop. If ary_listener_wait
+ * was ever called for LISTENER, call ary_listener_close first. */
 void ary_listener_release(struct ary_listener *listener);
 
 /* Stops using the listening socket for good. */

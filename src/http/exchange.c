@@ -229,8 +229,8 @@ static void await_key(struct ary_call *call)
 			       exchange->deadline.fd);
 }
 
-/* Makes the request wait for its result; libmicrohttpd (MHD) reads no more of it meanwhile. Within
- * a body the connection is always suspended, or MHD would redeliver the rest forever. */
+/* Parks the request until its result is ready. In the middle of a request body, this suspends the
+ * connection, or libmicrohttpd would keep calling us with the unconsumed bytes. */
 static enum MHD_Result park(struct exchange *exchange, enum state state)
 {
 	struct ary_call *call = &exchange->request->call;

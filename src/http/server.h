@@ -52,8 +52,9 @@ struct ary_server_options {
 	uint64_t target_bytes_max;
 	uint64_t header_bytes_max;
 	uint64_t header_fields_max;
-	uint64_t key_bytes_max; /* longest key, which a Location header may repeat */
-	bool has_access_log;	/* each request gets a line on standard error */
+	/* the longest key; a reply's head needs room for one in its Location header */
+	uint64_t key_bytes_max;
+	bool has_access_log; /* each request gets a line on standard error */
 	/* The TLS certificate and key; borrowed until ary_server_start returns. NULL: HTTP without
 	 * TLS. */
 	struct ary_tls_credentials *credentials;

@@ -113,8 +113,8 @@ struct ary_index_put {
 ARY_MUST_CHECK enum ary_status ary_index_put_many(struct ary_index *index,
 						  struct ary_index_put *puts, size_t count);
 
-/* Prefetches the hash table slots for a key with HASH into the CPU cache. The writer can so do
- * other work before it looks up, puts or removes that key. Changes nothing. */
+/* Prefetches the hash table slots for HASH into the CPU cache, to hide the cache miss of a later
+ * lookup, put or remove. Changes nothing. */
 void ary_index_prefetch(const struct ary_index *index, uint64_t hash);
 
 /* Removes KEY. Returns whether it existed; if so, its entry is copied to *OLD_OUT. Never fails. */

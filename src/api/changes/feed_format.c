@@ -76,8 +76,8 @@ static bool put_line(bool as_event, struct ary_bytes line, const struct ary_reco
 	return is_long ? put_short_event(id, record, out) : put_event(out, id, line);
 }
 
-/* Appends LINE to OUT without its author (the field `by`), for which LINE is decoded and encoded
- * again. AS_EVENT selects the format of Server-Sent Events. */
+/* Appends LINE to OUT, encoded again without its author (the field `by`). If AS_EVENT, formats it
+ * as a Server-Sent Event. */
 static bool put_anonymous(bool as_event, struct ary_bytes line, struct ary_buf *out)
 {
 	struct ary_buf scratch = {0}, anonymous = {0};

@@ -107,9 +107,9 @@ static enum ary_status refuse_option(unsigned commands, const char *word, const 
 				: "");
 }
 
-/* Finds the option called NAME, of SIZE bytes, and sets *OUT to its index. Only the options of
- * COMMANDS, a mask of ARY_FOR_ bits, count, because two commands may have different options with
- * the same name. */
+/* Looks up the option NAME, which has SIZE bytes, and sets *OUT to its index. Matches only the
+ * options of the commands in the mask COMMANDS (ARY_FOR_ bits): two commands may use one name for
+ * different options. */
 static enum ary_status find_option(unsigned commands, const char *name, size_t size, size_t *out,
 				   struct ary_error *err)
 {

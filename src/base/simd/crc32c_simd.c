@@ -114,7 +114,7 @@ WITH_CRC static uint32_t in_one_stream(uint32_t state, const uint8_t *bytes, siz
 struct streams {
 	size_t bytes;
 	uint32_t shift;	    /* multiplier that advances a CRC over `bytes` bytes */
-	uint32_t shift_two; /* multiplier that advances a CRC over twice `bytes` zero bytes */
+	uint32_t shift_two; /* multiplier that advances a CRC over 2 * `bytes` bytes */
 };
 
 struct sums {

@@ -42,7 +42,7 @@ ARY_MUST_CHECK bool ary_inbox_put(struct ary_inbox *inbox, struct ary_inbound_me
  * caller owns the result. Returns NULL if the inbox is empty. */
 struct ary_inbound_message *ary_inbox_take(struct ary_inbox *inbox);
 
-/* Puts INBOUND (taken) back at the head of the queue. */
+/* Puts INBOUND back at the head of the queue, and takes ownership of it. */
 void ary_inbox_put_back(struct ary_inbox *inbox, struct ary_inbound_message *inbound);
 
 void ary_inbound_message_free(struct ary_inbound_message *inbound);

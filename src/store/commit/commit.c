@@ -186,8 +186,8 @@ static uint64_t between_ns(uint64_t from_ns, uint64_t to_ns)
 }
 
 /* Moves writes from LIST to TAKEN, as many as BYTES_MAX and ARY_GROUP_WRITES_MAX allow, but at
- * least one if TAKEN is empty. So an oversized batch gets a group of its own. BYTES points to the
- * field of TAKEN that counts the bytes from LIST. */
+ * least one if TAKEN is empty. So an oversized batch gets a group of its own. *BYTES is the running
+ * total that BYTES_MAX limits, a field of TAKEN. */
 static void take_from(struct ary_write_list *list, struct taken *taken, uint64_t *bytes,
 		      uint64_t bytes_max)
 {

@@ -9,8 +9,9 @@
  * - A write is visible and acknowledged only after it is as durable as promised.
  * - A failed write changes nothing. Only after UNCERTAIN is the outcome unknown.
  *
- * Threads: open and close call start and stop. Any thread may call the other functions, except that
- * the commit thread must not call ary_commit_run_job: it would deadlock. */
+ * Threads: the thread that opens or closes the store starts or stops the commit thread. Any thread
+ * may call the other functions, except that the commit thread must not call ary_commit_run_job: it
+ * would deadlock. */
 #ifndef ARY_STORE_COMMIT_COMMIT_H
 #define ARY_STORE_COMMIT_COMMIT_H
 

@@ -9,8 +9,8 @@
 /* How long the measured free space is cached. */
 static const uint64_t SPACE_AGE_NS_MAX = 50000000;
 
-/* Some file systems count written bytes late. So the first measurement of the free space is taken
- * to be too high by this many bytes. */
+/* A safety margin that is subtracted from the first reading of the free space, because some file
+ * systems count written bytes late. */
 static const uint64_t UNCOUNTED_BYTES_MAX = UINT64_C(1) << 30;
 
 /* Returns how much of FREE_BYTES writes may use. The rest is reserved for deletes and

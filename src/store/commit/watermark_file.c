@@ -62,8 +62,8 @@ static enum ary_status write_known(struct ary_store *store, struct ary_error *er
 	uint8_t bytes[ARY_WATERMARK_BYTES];
 	size_t written;
 
-	/* Record the new watermark as written (`stated`) before the write is tried. So a failed
-	 * write is not retried until the next fsync of the log advances `known`. */
+	/* Update `stated` first, so that a failed write of WATERMARK is not retried until the next
+	 * fsync of the log advances `known`. */
 	watermark->stated = watermark->known;
 	enum ary_status status = open_file(store, err);
 	if (status != ARY_OK)

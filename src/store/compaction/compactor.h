@@ -11,7 +11,7 @@
  * are stale. All requests that a run satisfies get the same report. Between runs the thread writes
  * SNAPSHOT, builds key indexes and trims the archive.
  *
- * Threads: the store's open and close call start and stop. */
+ * Threads: the thread that opens or closes the store starts or stops the compactor. */
 #ifndef ARY_STORE_COMPACTION_COMPACTOR_H
 #define ARY_STORE_COMPACTION_COMPACTOR_H
 

@@ -42,7 +42,7 @@ struct ary_losses {
 	/* the offset at which it became certain that the segment lacks whole lines; 0: there is no
 	 * such proof */
 	uint64_t proof_offset;
-	bool has_jump; /* the segment has a seq jump, which may hide lost lines */
+	bool has_jump; /* the seqs of the segment have a large gap: a seq jump, or lost records */
 	/* the store was replicated, so its lines without data (such as Mark and Seal) repeat the
 	 * previous seq */
 	bool is_replicated;
