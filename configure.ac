@@ -21,19 +21,6 @@ AC_PROG_RANLIB
 AC_PROG_AWK
 AC_PROG_SED
 
-# A build from git makes two files of openapi/aryavarth.yaml. A release archive has them.
-AC_ARG_VAR([PYTHON], [a Python 3 that has the module yaml])
-AC_CACHE_CHECK([for python3 with yaml], [ac_cv_path_PYTHON],
-	[AC_PATH_PROGS_FEATURE_CHECK([PYTHON], [python3],
-		["$ac_path_PYTHON" -c 'import yaml' 2>/dev/null &&
-			ac_cv_path_PYTHON=$ac_path_PYTHON ac_path_PYTHON_found=:],
-		[ac_cv_path_PYTHON=no])])
-PYTHON=$ac_cv_path_PYTHON
-AS_IF([test "$PYTHON" = no],
-	[PYTHON=python3
-	test -f "$srcdir/openapi/docs.html" ||
-		AC_MSG_ERROR([install python3-yaml, or build from a release archive])])
-
 # "cr" and not "cru": archives are rebuilt whole, and "u" only makes ar complain.
 : ${ARFLAGS=cr}
 AC_SUBST([ARFLAGS])

@@ -18,7 +18,8 @@ PATIENCE_SECONDS = 120
 ADMIN, LIMITED, PREFIX = "admin", "limited", "a"
 PLACES_KEY = "aryavarth:places"
 
-DESCRIPTION = Description.load(os.path.join(TOP, "openapi", "aryavarth.yaml"))
+with open(os.path.join(TOP, "openapi", "aryavarth.json"), encoding="utf-8") as described:
+    DESCRIPTION = Description(json.load(described))
 
 
 def json_lines(changes):
