@@ -116,8 +116,8 @@ ARY_INLINE ary_lanes decode_step(const uint8_t *text, uint8_t *out)
 	}};
 
 	vst3q_u8(out, bytes);
-	return strangers_in(in.val[0]) | strangers_in(in.val[1]) | strangers_in(in.val[2]) |
-	       strangers_in(in.val[3]);
+	return non_digits_in(in.val[0]) | non_digits_in(in.val[1]) | non_digits_in(in.val[2]) |
+	       non_digits_in(in.val[3]);
 }
 
 #endif
@@ -141,11 +141,11 @@ ARY_KERNEL size_t ary_simd_base64_encode(struct ary_bytes bytes, uint8_t *out)
 ARY_KERNEL size_t ary_simd_base64_decode(struct ary_bytes text, uint8_t *out)
 {
 	size_t steps = steps_in(text.size / 4 * 3);
-	ary_lanes strangers = {0};
+	ary_lanes non_digits = {0};
 
 	for (size_t i = 0; i < steps; i++)
-		strangers |= decode_step(text.data + i * STEP_DIGITS, out + i * STEP_BYTES);
-	return lanes_any(strangers) ? 0 : steps * STEP_DIGITS;
+		non_digits |= decode_step(text.data + i * STEP_DIGITS, out + i * STEP_BYTES);
+	return lanes_any(non_digits) ? 0 : steps * STEP_DIGITS;
 }
 
 #endif

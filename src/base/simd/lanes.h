@@ -116,7 +116,7 @@ ARY_INLINE bool lanes_any(ary_lanes lanes)
 	return vmaxvq_u32((uint32x4_t)lanes) != 0;
 }
 
-ARY_INLINE ary_lanes lanes_reduce(ary_lanes lanes, uint8_t amount)
+ARY_INLINE ary_lanes lanes_saturating_sub(ary_lanes lanes, uint8_t amount)
 {
 	return (ary_lanes)vqsubq_u8((uint8x16_t)lanes, vdupq_n_u8(amount));
 }
