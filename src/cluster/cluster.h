@@ -136,8 +136,8 @@ struct ary_cluster_state {
 /* Fills OUT with the state of the cluster, as this node sees it. Threads: any. */
 void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state *out);
 
-/* Leadership transfer: if this node is the leader, makes another voter the leader. Waits at most
- * TIMEOUT_MS for the new leader. */
+/* Leadership transfer for a shutdown: if this node is the leader, lets its followers catch up, and
+ * then makes another voter the leader. Waits at most TIMEOUT_MS for the new leader. */
 void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeout_ms);
 
 #endif

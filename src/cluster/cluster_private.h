@@ -102,7 +102,8 @@ struct ary_pipeline {
 /* A follower's last AppendEntries result, as the leader remembers it. */
 struct ary_follower_reply {
 	uint64_t heard_ms;
-	bool is_full; /* the follower's disk is full */
+	uint64_t committed; /* the follower's commit index */
+	bool is_full;	    /* the follower's disk is full */
 };
 
 /* Lag detection on the leader: a goal is a seq that one follower must reach in time. A follower
@@ -148,6 +149,8 @@ struct ary_cluster {
 	/* When a leadership transfer first failed to find a voter to take over. 0: the last attempt
 	 * has found one, or there was no attempt. */
 	_Atomic uint64_t no_successor_ms;
+	/* The seq that the followers are to apply before this leader stops. 0: no wait is on. */
+	_Atomic uint64_t catch_up_seq;
 	struct ary_replicator replicator;    /* the callbacks for the store */
 	struct ary_wait_group peer_requests; /* counts the threads that use the store for a peer */
 	_Atomic bool is_closed; /* shutdown has begun: no new peer request may use the store */
@@ -205,8 +208,13 @@ void ary_cluster_leave(struct ary_cluster *cluster);
 void ary_cluster_close_gate(struct ary_cluster *cluster);
 
 /* On a follower, waits until it has applied every write that was acknowledged before this call.
- * Gives up after about a second. */
+ * Gives up after one election timeout, or one second if that is longer. */
 void ary_cluster_catch_up(struct ary_cluster *cluster);
+
+/* On a leader that is stopping, sends the commit index to the followers that have not applied
+ * `catch_up_seq` yet. Sets `catch_up_seq` to 0 if there are none. Followers that are unreachable,
+ * lagging or out of disk space do not count. Threads: the commit thread. */
+void ary_cluster_advance_catch_up(struct ary_cluster *cluster);
 
 /* Sets OUT to a copy of the Raft state, as the commit thread last published it. */
 void ary_cluster_view(struct ary_cluster *cluster, struct ary_view *out);
@@ -234,8 +242,10 @@ void ary_cluster_enqueue(struct ary_cluster *cluster, struct ary_inbound_message
 /* Sends the Raft MESSAGE; this is `send` of struct ary_raft_driver. Threads: the commit thread. */
 void ary_cluster_send(void *context, const struct ary_raft_message *message);
 
-/* On the leader, sends the commit index to the followers at once. Otherwise they would learn it
- * only from the next AppendEntries, which may never come. Threads: the commit thread. */
+/* On the leader, these send the commit index at once: to the follower PEER, or to all followers.
+ * Otherwise a follower would learn it only from the next AppendEntries, which may never come.
+ * Threads: the commit thread. */
+void ary_cluster_send_commit(struct ary_cluster *cluster, size_t peer);
 void ary_cluster_broadcast_commit(struct ary_cluster *cluster);
 
 /* Both handle RESULT, a follower's AppendEntries result. Call ary_cluster_note_result before Raft

@@ -429,6 +429,7 @@ static uint64_t run(void *context)
 	ary_forwards_tick(&cluster->forwards, now);
 	ary_read_index_tick(&cluster->read_index, now);
 	ary_cluster_broadcast_progress(cluster, now);
+	ary_cluster_advance_catch_up(cluster);
 	ary_peer_health_check(cluster, now);
 	ary_clock_skew_tick(cluster, now);
 	uint64_t due = ary_min_u64(ary_raft_due_ms(cluster->raft), cluster->clocks.due_ms);

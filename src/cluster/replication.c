@@ -269,30 +269,32 @@ static void send_message(struct ary_cluster *cluster, const struct ary_raft_mess
 	send_without_entries(cluster, to, &copy);
 }
 
-void ary_cluster_broadcast_commit(struct ary_cluster *cluster)
+void ary_cluster_send_commit(struct ary_cluster *cluster, size_t peer)
 {
+	uint64_t id = cluster->view.ids[peer];
+	uint64_t seq = id != cluster->node.id ? ary_raft_match_seq(cluster->raft, id) : 0;
 	struct ary_raft_view view;
 	struct ary_replicated_log log;
 
 	ary_raft_view(cluster->raft, &view);
-	if (!view.is_ready_leader)
+	if (!view.is_ready_leader || seq == 0)
 		return;
 	ary_raft_log_describe(store_of(cluster), &log);
-	for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++) {
-		uint64_t id = cluster->view.ids[peer];
-		uint64_t seq = id != cluster->node.id ? ary_raft_match_seq(cluster->raft, id) : 0;
-		const struct ary_raft_message message = {
-			.kind = ARY_RAFT_APPEND_ENTRIES,
-			.peer_id = id,
-			.term = view.term,
-			.seq = seq,
-			.seq_term = ary_replicator_term_of(log.terms, log.term_count, seq),
-			.committed = log.committed,
-		};
+	const struct ary_raft_message message = {
+		.kind = ARY_RAFT_APPEND_ENTRIES,
+		.peer_id = id,
+		.term = view.term,
+		.seq = seq,
+		.seq_term = ary_replicator_term_of(log.terms, log.term_count, seq),
+		.committed = log.committed,
+	};
+	send_message(cluster, &message);
+}
 
-		if (seq > 0)
-			send_message(cluster, &message);
-	}
+void ary_cluster_broadcast_commit(struct ary_cluster *cluster)
+{
+	for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++)
+		ary_cluster_send_commit(cluster, peer);
 }
 
 void ary_cluster_send(void *context, const struct ary_raft_message *message)
@@ -324,9 +326,11 @@ void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_raft_
 	struct ary_pipeline *pipeline = pipeline_of(cluster, result, &to);
 
 	if (to != SIZE_MAX)
-		cluster->replies[to] = (struct ary_follower_reply){.heard_ms = ary_monotonic_ms(
-									   cluster->options.env),
-								   .is_full = result->is_full};
+		cluster->replies[to] = (struct ary_follower_reply){
+			.heard_ms = ary_monotonic_ms(cluster->options.env),
+			.committed = result->committed,
+			.is_full = result->is_full,
+		};
 	if (pipeline != NULL && result->rejected > 0)
 		pipeline->is_rejected = true;
 }

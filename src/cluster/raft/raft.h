@@ -56,7 +56,7 @@ struct ary_raft_message {
 	 * - InstallSnapshot: lastIncludedIndex. */
 	uint64_t seq;
 	uint64_t seq_term;  /* the term of entry `seq`; not in an AppendEntries result */
-	uint64_t committed; /* AppendEntries: the leader's commit index */
+	uint64_t committed; /* AppendEntries and its result: the sender's commit index */
 	uint64_t count;	    /* AppendEntries: how many entries follow `seq` */
 	uint64_t rejected;  /* AppendEntries result: the seq that did not match, or 0 */
 	/* `features`, `capacity` and `version` belong to libraft, and are passed through

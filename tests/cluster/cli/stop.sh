@@ -12,13 +12,8 @@
 # The others mostly hear what is committed with the next sign of the leader, which comes late here.
 start_slowly() {
 	start_all --peer-election-ms 2000 --peer-heartbeat-ms 1000
+	await_health
 	know_roles
-	check "all are ready" wait_for all_ready
-}
-all_ready() {
-	for url in "$url1" "$url2" "$url3"; do
-		"$aryavarth" health --server "$url" || return 1
-	done
 }
 
 # put VALUE: the machine that leads stores it.

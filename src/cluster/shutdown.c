@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: MIT */
+/* Graceful shutdown of a node. Offline commands read a node's directory only up to its commit
+ * index. So the nodes catch up before they stop, in whichever order they get their signals:
+ * - A follower waits for the leader's commit index, by ReadIndex.
+ * - The leader waits until its followers have its commit index, and only then transfers leadership.
+ *   The next leader may be stopping too, and then sends them nothing. */
+#include "base/number.h"
+#include "cluster/cluster_private.h"
+#include "env/thread.h"
+#include "store/core/visibility.h"
+
+enum {
+	/* Catching up may take one election timeout, but at least this long. */
+	CATCH_UP_MS_MIN = 1000,
+	CATCH_UP_POLL_MS = 10,
+	/* A leadership transfer gives up when no successor has been reachable for this long. The
+	 * delay leaves time for a reconnect. */
+	NO_SUCCESSOR_MS = 500,
+};
+
+/* Returns when to give up a catch-up that begins now. */
+static uint64_t catch_up_deadline_ms(const struct ary_cluster *cluster)
+{
+	return ary_monotonic_ms(cluster->options.env) +
+	       ary_max_u64(cluster->options.election_ms, CATCH_UP_MS_MIN);
+}
+
+/* ---- The leader ---- */
+
+void ary_cluster_advance_catch_up(struct ary_cluster *cluster)
+{
+	const struct ary_view *view = &cluster->view;
+	uint64_t seq = atomic_load(&cluster->catch_up_seq);
+	bool is_done = true;
+
+	if (seq == 0)
+		return;
+	for (size_t peer = 0; view->is_leader && peer < ary_peers_count(cluster->peers); peer++) {
+		bool is_stuck = ((view->full | view->lagging) >> peer & 1) != 0;
+
+		if (peer == cluster->options.peers.self || view->ids[peer] == 0 || is_stuck ||
+		    cluster->replies[peer].committed >= seq ||
+		    !ary_cluster_can_participate(cluster, peer))
+			continue;
+		is_done = false;
+		/* Log replication is still under way for a follower that lacks entries. */
+		if (ary_raft_match_seq(cluster->raft, view->ids[peer]) >= seq)
+			ary_cluster_send_commit(cluster, peer);
+	}
+	if (is_done)
+		atomic_store(&cluster->catch_up_seq, 0);
+}
+
+/* Waits until the followers have applied every write that is acknowledged now. Forwarded writes go
+ * on meanwhile. This polls, because a follower that disconnects does not wake the commit thread. */
+static void await_followers(struct ary_cluster *cluster, struct ary_store *store)
+{
+	uint64_t end_ms = catch_up_deadline_ms(cluster);
+
+	atomic_store(&cluster->catch_up_seq, ary_visibility_seq(store));
+	while (atomic_load(&cluster->catch_up_seq) != 0 && !atomic_load(&cluster->is_broken) &&
+	       ary_monotonic_ms(cluster->options.env) < end_ms) {
+		ary_replicator_wake(store);
+		ary_thread_sleep(CATCH_UP_POLL_MS);
+	}
+	atomic_store(&cluster->catch_up_seq, 0);
+}
+
+/* Returns when to stop waiting for a leadership transfer: at END_MS, or earlier if no successor is
+ * reachable. */
+static uint64_t transfer_deadline_ms(const struct ary_cluster *cluster, uint64_t end_ms)
+{
+	uint64_t no_successor_ms = atomic_load(&cluster->no_successor_ms);
+
+	return no_successor_ms != 0 ? ary_min_u64(end_ms, no_successor_ms + NO_SUCCESSOR_MS)
+				    : end_ms;
+}
+
+void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeout_ms)
+{
+	struct ary_store *store = ary_cluster_enter(cluster);
+	struct ary_view view;
+
+	if (store == NULL)
+		return;
+	ary_cluster_view(cluster, &view);
+	if (view.is_leader)
+		await_followers(cluster, store);
+	uint64_t now_ms = ary_monotonic_ms(cluster->options.env);
+	uint64_t end_ms = now_ms + timeout_ms;
+	atomic_store(&cluster->no_successor_ms, 0);
+	ary_mutex_lock(&cluster->lock);
+	bool is_leader = cluster->view.is_leader;
+	cluster->is_stepping_down = is_leader;
+	ary_mutex_unlock(&cluster->lock);
+	ary_replicator_wake(store);
+	ary_mutex_lock(&cluster->lock);
+	/* The transfer is complete when this node has heard from the new leader. */
+	uint64_t due_ms = end_ms;
+	while (is_leader && (cluster->view.is_leader || cluster->view.leader == 0) &&
+	       now_ms < due_ms) {
+		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, due_ms - now_ms);
+		due_ms = transfer_deadline_ms(cluster, end_ms);
+		now_ms = ary_monotonic_ms(cluster->options.env);
+	}
+	ary_mutex_unlock(&cluster->lock);
+	ary_cluster_leave(cluster);
+}
+
+/* ---- A follower ---- */
+
+/* A ReadIndex read that a follower makes for itself before it stops. It completes when the follower
+ * has applied every acknowledged write. */
+struct last_read {
+	struct ary_read read;
+	struct ary_cluster *cluster;
+	bool is_done; /* guarded by the cluster's lock */
+};
+
+static void end_last_read(struct ary_read *read)
+{
+	struct last_read *last = read->context;
+	struct ary_cluster *cluster = last->cluster;
+
+	ary_mutex_lock(&cluster->lock);
+	last->is_done = true;
+	ary_cond_broadcast(&cluster->changed);
+	ary_mutex_unlock(&cluster->lock);
+}
+
+/* Waits at most CATCH_UP_POLL_MS for LAST, the ReadIndex with which this node catches up before a
+ * shutdown. Returns whether LAST is done. */
+static bool await_last_read(struct last_read *last)
+{
+	struct ary_cluster *cluster = last->cluster;
+
+	ary_mutex_lock(&cluster->lock);
+	if (!last->is_done)
+		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, CATCH_UP_POLL_MS);
+	bool is_done = last->is_done;
+	ary_mutex_unlock(&cluster->lock);
+	return is_done;
+}
+
+/* Whether this node follows a reachable leader, and accepts entries from it. */
+static bool is_following(struct ary_cluster *cluster)
+{
+	ary_mutex_lock(&cluster->lock);
+	uint64_t leader =
+		cluster->view.is_leader || cluster->node.is_copying ? 0 : cluster->view.leader;
+	ary_mutex_unlock(&cluster->lock);
+	return ary_cluster_is_reachable(cluster, ary_cluster_peer_of(cluster, leader));
+}
+
+void ary_cluster_catch_up(struct ary_cluster *cluster)
+{
+	struct last_read last = {.read.done = end_last_read, .cluster = cluster};
+	uint64_t end_ms = catch_up_deadline_ms(cluster);
+	bool is_done = false;
+
+	if (!is_following(cluster))
+		return;
+	last.read.context = &last;
+	ary_read_index_begin(&cluster->read_index, &last.read);
+	while (!is_done && is_following(cluster) && ary_monotonic_ms(cluster->options.env) < end_ms)
+		is_done = await_last_read(&last);
+	/* Aborting all reads is safe, because no client waits for a read any more. */
+	if (!is_done)
+		ary_read_index_abort_all(&cluster->read_index);
+	while (!is_done)
+		is_done = await_last_read(&last);
+}

@@ -1,0 +1,45 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: a leader that stops lets a lagging follower catch up before it transfers leadership. So
+# the follower's directory has every acknowledged write, even if the next leader stops at once.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck disable=SC2154 # set by shell.sh and cluster.sh
+
+# The leader waits one election timeout for its followers. Here that outlasts the test.
+start_steady
+
+signal() {
+	eval "kill -s $1 \"\$pid$2\""
+}
+
+ends() {
+	await_end "$1"
+	check "node $1 exits with 0, not with $status" [ "$status" -eq 0 ]
+}
+
+# The value is larger than what the leader may have in flight. So the paused follower cannot find
+# the last write in its socket, and needs a leader that still runs.
+signal STOP "$follower"
+head -c 12000000 /dev/zero | tr '\0' v >"$work/large"
+check "a large write" ask 201 -T "$work/large" "$lead_url/keys/large"
+check "the last write" ask 201 -X PUT -d acknowledged "$lead_url/keys/last"
+
+signal TERM "$leader"
+check "the leader stops" wait_for grep -q event=stopping "$work/log$leader"
+check "the other voter still reads" ask 200 "$other_url/keys/last"
+signal TERM "$other"
+ends "$other"
+signal TERM "$follower"
+signal CONT "$follower"
+ends "$follower"
+ends "$leader"
+
+for number in 1 2 3; do
+	expect 0 get last --dir "$work/store$number"
+	printed acknowledged
+	check "node $number leaves out no write" [ ! -s "$work/err" ]
+done
+finish
