@@ -182,7 +182,10 @@ class Store {
       if (name !== this.user) location.reload() // Another page has signed in or out.
     })
     this.#lead()
-    while (this.copy && this.#mark.seq === undefined) await pause(20)
+    if (!this.copy || this.#mark.seq !== undefined) return this
+    while (this.#mark.seq === undefined) await pause(20)
+    // Save the first copy at once: the page needs one to open while the server is down.
+    await resultOf(this.#saveCopy().transaction).catch(() => null)
     return this
   }
 
@@ -219,6 +222,7 @@ class Store {
   }
 
   #rows = (table, mode) => this.#database.transaction(table, mode).objectStore(table)
+  #saveCopy = () => this.#rows('copy', 'readwrite').put(this.#all(), 'all')
 
   #all() {
     const changes = [{cmd: 'Reset'}, ...this.#copy.values(), this.#mark]
@@ -238,8 +242,7 @@ class Store {
     this.#soon('draw', 0, () => this.#draws.forEach(draw => draw()))
     if (!this.#leads()) return
     if (this.#scope !== this.#is.scope) this.#lead(true)
-    const save = () => this.#rows('copy', 'readwrite').put(this.#all(), 'all')
-    if (this.copy) this.#soon('save', 1000 + this.#copy.size / 10, save)
+    if (this.copy) this.#soon('save', 1000 + this.#copy.size / 10, this.#saveCopy)
   }
 
   // The stream and the replies to writes tell of the same changes, and either may be first.

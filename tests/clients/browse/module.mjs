@@ -131,6 +131,25 @@ await check('writes wait for a killed server, also if the page is loaded again',
   await Promise.all([anna, ben].map(page => page.context().close()))
 })
 
+await check('a page opens without the server, even right after its first visit', async () => {
+  const own = await new Server(await freePort(), '--cors-origin', origin).start()
+  await fetch(`${own.url}/keys/list/1`, {method: 'PUT', body: 'stored'})
+  const context = await browser.newContext()
+  // The visit is shorter than a second, so no longer timer fires.
+  await context.addInitScript(() => {
+    const {setTimeout} = window
+    window.setTimeout = (work, ms) => (ms >= 1000 ? 0 : setTimeout(work, ms))
+  })
+  const page = await open(context, own)
+  await isReady(page)
+  await own.kill()
+  await write(page, 'list/2', 'waiting')
+  await page.reload()
+  await isReady(page)
+  assert.deepEqual(await valuesOf(page), ['stored', 'waiting'])
+  await context.close()
+})
+
 await check('of two changes at once, none is lost', async () => {
   const pages = [await join(server), await join(server)]
   for (const [base, changes, wanted] of [
