@@ -43,6 +43,7 @@ struct ary_cluster_options {
 	struct ary_peers_options peers; /* `handler` is set by ary_cluster_start */
 	uint64_t election_ms;		/* Raft's election timeout */
 	uint64_t heartbeat_ms;
+	uint64_t catch_up_ms; /* how long a shutdown waits for followers to catch up */
 	/* Called once, on any thread, if this node has fallen so far behind that it needs a
 	 * snapshot install (a new copy of the store). The caller stops everything and starts
 	 * again. */

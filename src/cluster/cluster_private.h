@@ -208,7 +208,7 @@ void ary_cluster_leave(struct ary_cluster *cluster);
 void ary_cluster_close_gate(struct ary_cluster *cluster);
 
 /* On a follower, waits until it has applied every write that was acknowledged before this call.
- * Gives up after one election timeout, or one second if that is longer. */
+ * Gives up after `options.catch_up_ms`. */
 void ary_cluster_catch_up(struct ary_cluster *cluster);
 
 /* On a leader that is stopping, sends the commit index to the followers that have not applied

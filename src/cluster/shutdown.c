@@ -4,26 +4,20 @@
  * - A follower waits for the leader's commit index, by ReadIndex.
  * - The leader waits until its followers have its commit index, and only then transfers leadership.
  *   The next leader may be stopping too, and then sends them nothing. */
+#include <inttypes.h>
+
+#include "base/diag.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "env/thread.h"
 #include "store/core/visibility.h"
 
 enum {
-	/* Catching up may take one election timeout, but at least this long. */
-	CATCH_UP_MS_MIN = 1000,
 	CATCH_UP_POLL_MS = 10,
 	/* A leadership transfer gives up when no successor has been reachable for this long. The
 	 * delay leaves time for a reconnect. */
 	NO_SUCCESSOR_MS = 500,
 };
-
-/* Returns when to give up a catch-up that begins now. */
-static uint64_t catch_up_deadline_ms(const struct ary_cluster *cluster)
-{
-	return ary_monotonic_ms(cluster->options.env) +
-	       ary_max_u64(cluster->options.election_ms, CATCH_UP_MS_MIN);
-}
 
 /* ---- The leader ---- */
 
@@ -33,9 +27,9 @@ void ary_cluster_advance_catch_up(struct ary_cluster *cluster)
 	uint64_t seq = atomic_load(&cluster->catch_up_seq);
 	bool is_done = true;
 
-	if (seq == 0)
+	if (seq == 0 || !view->is_leader)
 		return;
-	for (size_t peer = 0; view->is_leader && peer < ary_peers_count(cluster->peers); peer++) {
+	for (size_t peer = 0; peer < ary_peers_count(cluster->peers); peer++) {
 		bool is_stuck = ((view->full | view->lagging) >> peer & 1) != 0;
 
 		if (peer == cluster->options.peers.self || view->ids[peer] == 0 || is_stuck ||
@@ -51,19 +45,32 @@ void ary_cluster_advance_catch_up(struct ary_cluster *cluster)
 		atomic_store(&cluster->catch_up_seq, 0);
 }
 
+static bool is_leading(struct ary_cluster *cluster)
+{
+	struct ary_view view;
+
+	ary_cluster_view(cluster, &view);
+	return view.is_leader;
+}
+
 /* Waits until the followers have applied every write that is acknowledged now. Forwarded writes go
  * on meanwhile. This polls, because a follower that disconnects does not wake the commit thread. */
 static void await_followers(struct ary_cluster *cluster, struct ary_store *store)
 {
-	uint64_t end_ms = catch_up_deadline_ms(cluster);
+	uint64_t timeout_ms = cluster->options.catch_up_ms;
+	uint64_t end_ms = ary_monotonic_ms(cluster->options.env) + timeout_ms;
 
 	atomic_store(&cluster->catch_up_seq, ary_visibility_seq(store));
-	while (atomic_load(&cluster->catch_up_seq) != 0 && !atomic_load(&cluster->is_broken) &&
+	while (atomic_load(&cluster->catch_up_seq) != 0 && is_leading(cluster) &&
 	       ary_monotonic_ms(cluster->options.env) < end_ms) {
 		ary_replicator_wake(store);
 		ary_thread_sleep(CATCH_UP_POLL_MS);
 	}
-	atomic_store(&cluster->catch_up_seq, 0);
+	if (atomic_exchange(&cluster->catch_up_seq, 0) != 0)
+		ary_diag(ARY_DIAG_WARN, "follower_behind",
+			 "timeout_ms=%" PRIu64 " hint=\"a follower has not caught up; its "
+			 "directory may lack the last writes until it has a leader again\"",
+			 timeout_ms);
 }
 
 /* Returns when to stop waiting for a leadership transfer: at END_MS, or earlier if no successor is
@@ -79,12 +86,10 @@ static uint64_t transfer_deadline_ms(const struct ary_cluster *cluster, uint64_t
 void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeout_ms)
 {
 	struct ary_store *store = ary_cluster_enter(cluster);
-	struct ary_view view;
 
 	if (store == NULL)
 		return;
-	ary_cluster_view(cluster, &view);
-	if (view.is_leader)
+	if (is_leading(cluster))
 		await_followers(cluster, store);
 	uint64_t now_ms = ary_monotonic_ms(cluster->options.env);
 	uint64_t end_ms = now_ms + timeout_ms;
@@ -155,7 +160,7 @@ static bool is_following(struct ary_cluster *cluster)
 void ary_cluster_catch_up(struct ary_cluster *cluster)
 {
 	struct last_read last = {.read.done = end_last_read, .cluster = cluster};
-	uint64_t end_ms = catch_up_deadline_ms(cluster);
+	uint64_t end_ms = ary_monotonic_ms(cluster->options.env) + cluster->options.catch_up_ms;
 	bool is_done = false;
 
 	if (!is_following(cluster))

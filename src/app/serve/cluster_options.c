@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/number.h"
 #include "env/input.h"
 
 /* Bounds for the length of the --peer-key text. `aryavarth cluster-key` makes 64 bytes. */
@@ -12,6 +13,9 @@ enum { KEY_TEXT_BYTES_MIN = 32, KEY_TEXT_BYTES_MAX = 4096 };
 /* Limit of --batch-bytes-max in a cluster. Nodes send a batch in one frame. JSON escaping can make
  * a batch six times as long, and the frame must stay below ARY_FRAME_BYTES_MAX. */
 enum { BATCH_BYTES_MAX = 10 << 20 };
+
+/* At a shutdown, followers get one election timeout to catch up, but at least this long. */
+enum { CATCH_UP_MS_MIN = 1000 };
 
 /* ---- The peers ---- */
 
@@ -143,6 +147,8 @@ enum ary_status ary_cluster_options_read(const struct ary_config *config,
 		.path = config->dir,
 		.election_ms = config->peer_election_ms,
 		.heartbeat_ms = config->peer_heartbeat_ms,
+		.catch_up_ms = ary_min_u64(ary_max_u64(config->peer_election_ms, CATCH_UP_MS_MIN),
+					   config->shutdown_timeout_ms),
 	};
 	struct ary_peers_options *peers = &options.peers;
 

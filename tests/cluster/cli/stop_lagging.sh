@@ -2,13 +2,15 @@
 # SPDX-License-Identifier: MIT
 # Promise: a leader that stops lets a lagging follower catch up before it transfers leadership. So
 # the follower's directory has every acknowledged write, even if the next leader stops at once.
+# The leader waits no longer than --shutdown-timeout-ms, and warns if it gives up.
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-# The leader waits one election timeout for its followers. Here that outlasts the test.
+# With these timeouts, the leader's wait for its followers outlasts the test.
+export ARYAVARTH_SHUTDOWN_TIMEOUT_MS=60000
 start_steady
 
 signal() {
@@ -42,4 +44,15 @@ for number in 1 2 3; do
 	printed acknowledged
 	check "node $number leaves out no write" [ ! -s "$work/err" ]
 done
+check "the leader does not warn" [ "$(grep -c follower_behind "$work/log$leader")" -eq 0 ]
+
+# The follower stays paused.
+rm -r "$work"/store?
+export ARYAVARTH_SHUTDOWN_TIMEOUT_MS=300
+start_steady
+signal STOP "$follower"
+check "a write" ask 201 -X PUT -d acknowledged "$lead_url/keys/last"
+signal TERM "$leader"
+ends "$leader"
+check "the leader warns" has "log$leader" 'level=warn event=follower_behind timeout_ms=300 '
 finish
