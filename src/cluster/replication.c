@@ -122,10 +122,8 @@ static bool read_entries(struct ary_cluster *cluster, size_t to, uint64_t seq,
 	struct ary_error err;
 	enum ary_status status = ary_raft_log_read(store, &cluster->readers[to], seq, chunk, &err);
 
-	ary_raft_log_describe(store, &log);
-	/* If a compaction has dropped the last entries of the log, the read finds no gap, only the
-	 * end. */
-	if (status == ARY_NOT_FOUND || (status == ARY_OK && chunk->count == 0 && seq < log.base)) {
+	if (status == ARY_NOT_FOUND) {
+		ary_raft_log_describe(store, &log);
 		cluster->trim_seq = ary_max_u64(log.base, seq + 1);
 	} else if (status != ARY_OK) {
 		ary_diag_failure(ARY_DIAG_ERROR, "records_not_sent", &err);

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "store/core/state.h"
+#include "store/raftlog/raft_log.h"
 
 /* Whether CHUNK is below its limits, so that more records may be added. Call this only between
  * batches. */
@@ -22,6 +23,11 @@ static enum ary_status next_record(struct ary_log_cursor *cursor, uint64_t seq,
 		status = ary_log_cursor_next(cursor, seq, out, err);
 	while (status == ARY_OK && out->size > 0 && ary_record_is_local(cursor->record.op));
 	return status;
+}
+
+static enum ary_status fail_gone(uint64_t seq, struct ary_error *err)
+{
+	return ary_fail(err, ARY_NOT_FOUND, "seq %" PRIu64 " is gone", seq);
 }
 
 /* Fills CHUNK with the entries after SEQ. If a compaction has dropped one, CHUNK ends with the last
@@ -43,10 +49,7 @@ static enum ary_status read_records(struct ary_raft_log_reader *reader, uint64_t
 			chunk->lines.size = whole_bytes;
 			/* The cursor may be beyond the next wanted entry. Force a seek. */
 			reader->seq = UINT64_MAX;
-			return whole_count > 0 || line.size == 0
-				       ? ARY_OK
-				       : ary_fail(err, ARY_NOT_FOUND, "seq %" PRIu64 " is gone",
-						  seq + 1);
+			return whole_count > 0 || line.size == 0 ? ARY_OK : fail_gone(seq + 1, err);
 		}
 		/* A membership change is sent in a message of its own: see cluster/raft/raft.h. */
 		bool is_alone = cursor->record.op == ARY_OP_MEMBERS;
@@ -83,6 +86,15 @@ enum ary_status ary_raft_log_read(struct ary_store *store, struct ary_raft_log_r
 						    &reader->cursor, &announced_seq, err);
 	if (status == ARY_OK)
 		status = read_records(reader, seq, chunk, err);
+	/* If a compaction has dropped the last entries of the log, the read finds no gap, only the
+	 * end. */
+	if (status == ARY_OK && chunk->count == 0) {
+		struct ary_replicated_log log;
+
+		ary_raft_log_describe(store, &log);
+		if (seq < log.base)
+			status = fail_gone(seq + 1, err);
+	}
 	if (status != ARY_OK)
 		reader->cursor.has_position = false;
 	ary_log_cursor_release(&reader->cursor);
