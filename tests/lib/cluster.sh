@@ -84,9 +84,14 @@ await_health() {
 	done
 }
 
+# signal SIGNAL N: sends it to node N.
+signal() {
+	eval "kill -s $1 \$pid$2"
+}
+
 # stop SIGNAL N: ends machine N; $status is its exit status.
 stop() {
-	eval "kill -s $1 \$pid$2"
+	signal "$1" "$2"
 	await_end "$2"
 }
 
@@ -95,6 +100,12 @@ await_end() {
 	eval "pid=\$pid$1"
 	status=0
 	wait "$pid" || status=$?
+}
+
+# ends_cleanly N: node N, which has been told to stop, exits with 0.
+ends_cleanly() {
+	await_end "$1"
+	check "node $1 exits with 0, not with $status" [ "$status" -eq 0 ]
 }
 
 # How often a machine has heard of a new leader, or has lost one.

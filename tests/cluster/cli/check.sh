@@ -29,11 +29,11 @@ complained 'takes no change'
 failing=$host:707$other
 
 # Its connections stay open, and nothing is written that it could lack.
-eval "kill -s STOP \$pid$other"
+signal STOP "$other"
 for url in "$lead_url" "$follow_url"; do
 	check "$url names the paused node" wait_for reports "$url" "$failing does not keep up"
 done
-eval "kill -s CONT \$pid$other"
+signal CONT "$other"
 check "it has caught up" wait_for is_healthy "$follow_url"
 
 stop KILL "$other"

@@ -175,7 +175,7 @@ expect 0 cluster recover "$work/store$follower"
 start "$leader"
 start "$other"
 check "it says why" wait_for grep -q "given to a new cluster" "$work/log$follower"
-grep -q "given to a new cluster" "$work/log$follower" || eval "kill -s KILL \$pid$follower"
+grep -q "given to a new cluster" "$work/log$follower" || signal KILL "$follower"
 await_end "$follower"
 check "and gives up, not with $status" [ "$status" -eq 3 ]
 expect 0 get --dir "$work/store$follower" d

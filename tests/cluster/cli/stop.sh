@@ -28,18 +28,12 @@ has_last() {
 	[ ! -s "$work/err" ] || { fail "machine $1 has more:"; sed 's/^/  | /' "$work/err"; }
 }
 
-# ends N: machine N has been told to stop.
-ends() {
-	await_end "$1"
-	check "machine $1 ends in order" [ "$status" -eq 0 ]
-}
-
 start_slowly
 put together
 # shellcheck disable=SC2154 # tests/lib/cluster.sh sets them, by their numbers
 kill -s TERM "$pid1" "$pid2" "$pid3"
 for number in 1 2 3; do
-	ends $number
+	ends_cleanly $number
 done
 for number in 1 2 3; do
 	has_last $number together
@@ -50,8 +44,8 @@ for order in 'leader follower other' 'follower other leader' 'follower leader ot
 	put "$order"
 	for role in $order; do
 		eval "number=\$$role"
-		eval "kill -s TERM \"\$pid$number\""
-		ends "$number"
+		signal TERM "$number"
+		ends_cleanly "$number"
 		has_last "$number" "$order"
 	done
 done

@@ -13,15 +13,6 @@
 export ARYAVARTH_SHUTDOWN_TIMEOUT_MS=60000
 start_steady
 
-signal() {
-	eval "kill -s $1 \"\$pid$2\""
-}
-
-ends() {
-	await_end "$1"
-	check "node $1 exits with 0, not with $status" [ "$status" -eq 0 ]
-}
-
 # The value is larger than what the leader may have in flight. So the paused follower cannot find
 # the last write in its socket, and needs a leader that still runs.
 signal STOP "$follower"
@@ -33,11 +24,11 @@ signal TERM "$leader"
 check "the leader stops" wait_for grep -q event=stopping "$work/log$leader"
 check "the other voter still reads" ask 200 "$other_url/keys/last"
 signal TERM "$other"
-ends "$other"
+ends_cleanly "$other"
 signal TERM "$follower"
 signal CONT "$follower"
-ends "$follower"
-ends "$leader"
+ends_cleanly "$follower"
+ends_cleanly "$leader"
 
 for number in 1 2 3; do
 	expect 0 get last --dir "$work/store$number"
@@ -53,6 +44,6 @@ start_steady
 signal STOP "$follower"
 check "a write" ask 201 -X PUT -d acknowledged "$lead_url/keys/last"
 signal TERM "$leader"
-ends "$leader"
+ends_cleanly "$leader"
 check "the leader warns" has "log$leader" 'level=warn event=follower_behind timeout_ms=300 '
 finish
