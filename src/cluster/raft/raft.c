@@ -339,11 +339,12 @@ enum ary_status ary_raft_start(const struct ary_raft_options *options, uint64_t 
 	raft_set_max_inflight_entries(&raft->lib, INFLIGHT_ENTRIES_MAX);
 	raft_set_election_timeout(&raft->lib, (unsigned)options->election_ms);
 	raft_set_heartbeat_timeout(&raft->lib, (unsigned)options->heartbeat_ms);
+	*out = raft;
 	enum ary_status status = start(raft, term, vote, log, err);
-	if (status == ARY_OK)
-		*out = raft;
-	else
+	if (status != ARY_OK) {
+		*out = NULL;
 		ary_raft_stop(raft);
+	}
 	return status;
 }
 

@@ -60,6 +60,22 @@ check "it is ready again" wait_for "$aryavarth" health --server "$url2"
 check "the store goes on" ask 204 -X PUT -d 3 "$url1/keys/a"
 check "and so does the copy" wait_for sh -c "curl -s '$url2/keys/a' | grep -qx 3"
 
+# The only voter leads as soon as its store is open. The lock delays that until the read replica is
+# connected, as it may be if both start together.
+is_connected() {
+	"$aryavarth" cluster --server "$url2" 2>/dev/null | grep -q "^$host:7071 .* $1\b"
+}
+stop TERM 1
+check "the voter is gone" wait_for is_connected no
+exec 9<"$work/store1/LOCK"
+flock 9
+start 1 --wait-lock 60 9<&-
+check "the replica is connected first" wait_for is_connected yes
+exec 9<&-
+check "the voter starts" wait_for "$aryavarth" health --server "$url1"
+check "with its last write" ask 200 "$url2/keys/a"
+check "which the replica reads" has body '^3$'
+
 # The other one does without the copy, and removes it at once.
 stop KILL 2
 check "writes need no copy" ask 204 -X PUT -d 4 "$url1/keys/a"
