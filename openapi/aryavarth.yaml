@@ -2,7 +2,7 @@
 openapi: 3.1.0
 info:
   title: Aryavarth
-  version: 0.2.0
+  version: 0.3.0
   summary: A key-value store over an append-only log.
   license:
     name: MIT
@@ -4806,7 +4806,7 @@ components:
           examples:
             small:
               value:
-                version: 0.2.0
+                version: 0.3.0
                 durability: always
                 keys: 2
                 keys_with_expiry: 0
@@ -4917,7 +4917,7 @@ components:
                     disk_full: false
                     data_lost: false
                     lagging: false
-                    version: 0.2.0
+                    version: 0.3.0
                     clock_ahead_ms: 0
                   - address: 'b.example:7070'
                     role: follower
@@ -4927,7 +4927,7 @@ components:
                     disk_full: false
                     data_lost: false
                     lagging: false
-                    version: 0.2.0
+                    version: 0.3.0
                     clock_ahead_ms: 0
                   - address: 'c.example:7070'
                     role: follower
@@ -5007,7 +5007,7 @@ components:
               value: |
                 # HELP aryavarth_build_info The version that runs.
                 # TYPE aryavarth_build_info gauge
-                aryavarth_build_info{version="0.2.0"} 1
+                aryavarth_build_info{version="0.3.0"} 1
     ProbeOk:
       description: All checks passed.
       headers:

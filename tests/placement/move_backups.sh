@@ -14,14 +14,14 @@ unset http_proxy https_proxy
 # begin_backup URL FOLDER: runs the lines of the manual that begin a backup.
 begin_backup() {
 	mkdir "$2"
-	sed -n '/^new=.backup/,/^tail /p' "$top/docs/OPERATIONS.md" |
+	sed -n '/^new=.backup/,/^tail /p' "$top/docs/BACKUP.md" |
 		sed "s|/backup|$work/$2|" | KV=$1 sh
 	check "the backup in $2 has the number of its store" grep -q '^[0-9][0-9]*$' "$2/store"
 }
 
 # cron URL FOLDER PATTERN: runs the crontab lines of the manual that match PATTERN.
 cron() {
-	grep -e "$3" "$top/docs/OPERATIONS.md" | grep 'cd /backup' | cut -d ' ' -f 6- |
+	grep -e "$3" "$top/docs/BACKUP.md" | grep 'cd /backup' | cut -d ' ' -f 6- |
 		sed "s|/backup|$work/$2|; s/\\\\%/%/" >job
 	check "the manual has the job" test -s job
 	KV=$1 sh job >said 2>&1

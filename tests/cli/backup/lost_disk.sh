@@ -42,14 +42,14 @@ block() {
 
 # page_lines N: runs the lines of block N of the backup page.
 page_lines() {
-	block OPERATIONS.md 'Backup and restore' sh "$1" >lines
+	block BACKUP.md 'Backup and restore' sh "$1" >lines
 	check "the page has block $1" [ -s lines ]
 	check "the lines of block $1" env KV="$url" sh -e lines >said 2>&1
 }
 
 # cron N: prints the N-th command of the crontab, as cron gives it to the shell.
 cron() {
-	block OPERATIONS.md 'Backup and restore' crontab 1 | sed '/^[A-Z]*=/d' | sed -n "$1p" |
+	block BACKUP.md 'Backup and restore' crontab 1 | sed '/^[A-Z]*=/d' | sed -n "$1p" |
 		sed -e 's/^\([^ ]* \)\{5\}//' -e 's/\([^\\]\)%.*/\1 ; unescaped/' -e 's/\\%/%/g'
 }
 
