@@ -20,6 +20,7 @@
 #include "app/serve/api_options.h"
 #include "app/serve/certificate.h"
 #include "app/serve/cluster_options.h"
+#include "app/serve/exposure.h"
 #include "app/serve/fd_limits.h"
 #include "app/serve/signals.h"
 #include "app/serve/token_file.h"
@@ -345,16 +346,6 @@ static void stop_server(struct serve *serve, uint64_t timeout_ms)
 	serve->probe_port = NULL;
 }
 
-/* Enforces --tokens, and warns if tokens would cross a network without TLS. */
-static void enable_tokens(struct serve *serve)
-{
-	ary_token_file_apply(&serve->token_file, serve->api);
-	if (!ary_address_is_loopback(&serve->config->listen) && serve->certificate.identity == NULL)
-		ary_diag(ARY_DIAG_WARN, "tokens_unencrypted", "hint=\"%s\"",
-			 "use HTTPS with --tls-cert and --tls-key, or a proxy with TLS, unless you "
-			 "trust the network");
-}
-
 /* Stops the server after a signal that came while the store was being opened. Closes the store if
  * the open ends within the shutdown timeout. Otherwise just exits, which is as safe as a crash. */
 static enum ary_exit stop_opening(struct serve *serve)
@@ -506,7 +497,8 @@ static enum ary_exit run_server(struct serve *serve)
 
 	serve->api = ary_serve_create_api(serve->config, &limits);
 	if (*serve->config->tokens != '\0')
-		enable_tokens(serve);
+		ary_token_file_apply(&serve->token_file, serve->api);
+	ary_exposure_warn(serve->config);
 	bool is_connected = start_cluster(serve, &err) == ARY_OK;
 	if (is_connected && start_server(serve, &limits, &err) == ARY_OK)
 		code = run_store(serve);
@@ -579,15 +571,11 @@ static enum ary_exit serve_once(const struct ary_config *config, bool *again)
 
 enum ary_exit ary_cmd_serve(const struct ary_config *config)
 {
+	struct ary_error err;
 	bool again = false;
 
-	if (!ary_address_is_loopback(&config->listen) && !config->insecure &&
-	    *config->tokens == '\0' && *config->tls_client_ca == '\0')
-		return ary_complain(ARY_EXIT_USAGE,
-				    "--listen %s: anyone who can reach this address could read and "
-				    "change everything; add --tokens FILE, --tls-client-ca FILE, "
-				    "or --insecure if you want that",
-				    config->listen.host);
+	if (ary_exposure_check(config, &err) != ARY_OK)
+		return ary_complain(ARY_EXIT_USAGE, "%s", err.text);
 	ary_diag_set_clock(format_time);
 	enum ary_exit code = serve_once(config, &again);
 	while (again)
