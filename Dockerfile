@@ -1,22 +1,28 @@
 # SPDX-License-Identifier: MIT
-# The first stage builds and tests, the second holds what runs: no compiler, no root.
+#   docker build -t aryavarth .        the image: no compiler, no root
+#   docker build --target test .       runs the tests with the image's libraries
 FROM debian:trixie-slim AS build
 WORKDIR /src
 COPY script/bootstrap script/bootstrap
-RUN script/bootstrap
+RUN script/bootstrap server
 COPY . .
+RUN autoreconf -i && mkdir /build
+WORKDIR /build
+RUN /src/configure --disable-tests --with-cluster \
+	&& make -j"$(nproc)" && make install-strip DESTDIR=/image
+
+FROM build AS test
 # The tests that enumerate cases try one in so many. TESTS names the tests that run; empty: all.
 ARG ARYAVARTH_ONE_IN=1
 ARG TESTS=
-RUN BUILD_DIR=/build script/test --prefix=/usr/local \
-	&& make -C /build install-strip DESTDIR=/image
+RUN BUILD_DIR=/build /src/script/test --with-cluster
 
 FROM debian:trixie-slim
 RUN apt-get update \
 	&& apt-get install -y --no-install-recommends \
 		ca-certificates libcurl4t64 libgnutls30t64 libjansson4 libmicrohttpd12t64 \
 		libnettle8t64 libxxhash0 zlib1g \
-	&& rm -rf /var/lib/apt/lists/* \
+	&& rm -rf /var/lib/apt/lists/* /var/cache/apt/* \
 	&& install -d -m 700 -o 65532 -g 65532 /data
 COPY --from=build /image/usr/local/ /usr/local/
 USER 65532:65532
@@ -25,4 +31,5 @@ EXPOSE 8080
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=10s --timeout=5s --start-period=60s CMD ["aryavarth", "health"]
 ENTRYPOINT ["aryavarth"]
+# Arguments after the image's name replace all of these. To add an option, set its variable.
 CMD ["serve", "--dir", "/data", "--listen", "0.0.0.0:8080", "--insecure"]

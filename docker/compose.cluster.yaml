@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: MIT
-# One store on three containers of this machine, reachable from this machine only, at the ports 8081
-# to 8083:
+# A cluster of three containers, reachable from this host only, at the ports 8081 to 8083:
 #   docker compose -f docker/compose.cluster.yaml up --build
-# For containers on several machines, docs/CLUSTER.md says what each of them needs.
+# For containers on several hosts, docs/CLUSTER.md says what each of them needs.
 x-store: &store
   build: ..
   image: aryavarth
@@ -27,7 +26,7 @@ x-store: &store
   restart: unless-stopped
 
 services:
-  # Makes the secret with which the others encrypt what they say to each other, and ends.
+  # Makes the peer key, with which the nodes authenticate each other, and exits.
   key:
     build: ..
     image: aryavarth

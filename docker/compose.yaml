@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# One store on one machine, reachable from this machine only:
+# A single node, reachable from this host only:
 #   docker compose -f docker/compose.yaml up --build
 services:
   aryavarth:

@@ -21,26 +21,22 @@ enum ary_status ary_exposure_check(const struct ary_config *config, struct ary_e
 	return ARY_OK;
 }
 
-static void warn(const char *event, const char *hint)
-{
-	ary_diag(ARY_DIAG_WARN, event, "hint=\"%s\"", hint);
-}
-
 void ary_exposure_warn(const struct ary_config *config)
 {
 	if (ary_address_is_loopback(&config->listen)) {
 		if (ary_is_in_container())
-			warn("loopback_in_container",
-			     "the server listens on loopback, so a published port of this "
-			     "container cannot reach it; for that, add --listen 0.0.0.0:8080, and "
-			     "--tokens FILE or --insecure");
+			ary_diag(ARY_DIAG_WARN, "loopback_in_container", "hint=\"%s\"",
+				 "the server listens on loopback, so a published port of this "
+				 "container cannot reach it; for that, add --listen 0.0.0.0:8080, "
+				 "and "
+				 "--tokens FILE or --insecure");
 	} else if (is_open(config)) {
-		warn("no_authentication",
-		     "anyone who can reach this server can read and change everything; add "
-		     "--tokens FILE, unless you trust the network");
+		ary_diag(ARY_DIAG_WARN, "no_authentication", "hint=\"%s\"",
+			 "anyone who can reach this server can read and change everything; add "
+			 "--tokens FILE, unless you trust the network");
 	} else if (*config->tls_cert == '\0') {
-		warn("tokens_unencrypted",
-		     "use HTTPS with --tls-cert and --tls-key, or a proxy with TLS, unless you "
-		     "trust the network");
+		ary_diag(ARY_DIAG_WARN, "tokens_unencrypted", "hint=\"%s\"",
+			 "use HTTPS with --tls-cert and --tls-key, or a proxy with TLS, unless you "
+			 "trust the network");
 	}
 }
