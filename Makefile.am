@@ -29,7 +29,18 @@ include build-aux/dist.mk
 include src/local.mk
 if ENABLE_TESTS
 include tests/local.mk
+else
+check-local:
+	@echo "The tests are $(tests_state)."
 endif
 
+# All docs are installed into one folder, so the links between them lose their folders.
 dist_doc_DATA = $(doc_files)
+install-data-hook:
+	@for page in $(doc_files); do \
+		case $$page in *.md) ;; *) continue ;; esac; \
+		$(SED) 's|](\([.a-z]*/\)*|](|g' "$(srcdir)/$$page" \
+			>"$(DESTDIR)$(docdir)/$${page##*/}" || exit; \
+	done
+
 EXTRA_DIST += $(plain_files) $(test_files)

@@ -36,9 +36,8 @@ AS_IF([test "$enable_asan" = yes && test "$enable_tsan" = yes],
       [AC_MSG_ERROR([--enable-asan and --enable-tsan exclude each other])])
 
 AC_ARG_ENABLE([tests],
-	[AS_HELP_STRING([--disable-tests], [do without the tests, and without cmocka])],
-	[], [enable_tests=yes])
-AM_CONDITIONAL([ENABLE_TESTS], [test "$enable_tests" != no])
+	[AS_HELP_STRING([--disable-tests], [do not build the tests (default: if there is no cmocka)])],
+	[], [enable_tests=check])
 AC_ARG_VAR([ARY_EMULATOR], [runs a program for another machine, which then writes its manual page])
 AM_CONDITIONAL([CAN_RUN], [test "$cross_compiling" != yes || test -n "$ARY_EMULATOR"])
 
@@ -52,7 +51,13 @@ PKG_CHECK_MODULES([GNUTLS], [gnutls >= 3.7])
 PKG_CHECK_MODULES([CURL], [libcurl >= 7.88])
 ARY_XXHASH_DISPATCH
 ARY_CLUSTER
-AM_COND_IF([ENABLE_TESTS], [PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5])])
+AS_IF([test "$enable_tests" = no], [tests_state='off (--disable-tests)'],
+	[PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [tests_state=on],
+		[tests_state='off (they need cmocka 1.1.5 or later)'
+		AS_IF([test "$enable_tests" = yes],
+			[AC_MSG_ERROR([--enable-tests needs cmocka 1.1.5 or later])])])])
+AM_CONDITIONAL([ENABLE_TESTS], [test "$tests_state" = on])
+AC_SUBST([tests_state])
 
 # ARY_CFLAGS and ARY_LDFLAGS are ours; CFLAGS and LDFLAGS stay the user's.
 ARY_CFLAGS=
@@ -75,6 +80,6 @@ AC_MSG_NOTICE([
     sanitizers      asan=$enable_asan ubsan=$enable_ubsan tsan=$enable_tsan
     coverage        $enable_coverage
     warnings fatal  $enable_werror
-    cluster         $with_cluster
-    tests           $enable_tests
+    cluster         $cluster_state
+    tests           $tests_state
     prefix          $prefix])

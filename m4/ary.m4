@@ -96,15 +96,16 @@ AC_LINK_IFELSE([AC_LANG_PROGRAM([[#include <xxh_x86dispatch.h>]],
 CFLAGS=$ary_save_cflags
 LIBS=$ary_save_libs])
 
-# Several machines share a store through libraft, of exactly the version that was tested: Debian's
-# package libraft-dev 0.22.1. Later sources also call themselves 0.22.1, but change who frees what.
+# Clusters replicate through libraft, of exactly the version that was tested: Debian's package
+# libraft-dev 0.22.1. Later sources also call themselves 0.22.1, but change who frees what.
 # --with-cluster fails without it; otherwise the program is built without. libraft is linked
 # statically, as its shared object keeps its name when its interface changes.
 AC_DEFUN([ARY_CLUSTER],
 [AC_ARG_WITH([cluster],
-	[AS_HELP_STRING([--without-cluster], [do without stores on several machines])],
+	[AS_HELP_STRING([--without-cluster], [build without Raft replication and libraft])],
 	[], [with_cluster=check])
 RAFT_LIBS=
+cluster_state='off (--without-cluster)'
 AS_IF([test "$with_cluster" != no],
 	[AC_MSG_CHECKING([for libraft 0.22.1])
 	ary_save_libs=$LIBS
@@ -119,11 +120,13 @@ AS_IF([test "$with_cluster" != no],
 	AC_MSG_RESULT([$ary_raft])
 	AS_IF([test "$ary_raft" = yes],
 		[with_cluster=yes
+		cluster_state=on
 		RAFT_LIBS=-l:libraft.a],
 		[test "$with_cluster" = yes],
 		[AC_MSG_ERROR([--with-cluster needs Debian's package libraft-dev 0.22.1, \
 which is in Debian 13 and in bookworm-backports])],
-		[with_cluster=no])])
+		[with_cluster=no
+		cluster_state='off (it needs libraft 0.22.1)'])])
 AS_IF([test "$with_cluster" = yes], [ARY_CLUSTER_CPPFLAGS=-DARY_HAS_CLUSTER=1])
 AC_SUBST([RAFT_LIBS])
 AC_SUBST([ARY_CLUSTER_CPPFLAGS])])

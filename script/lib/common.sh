@@ -12,8 +12,7 @@ jobs=$(nproc 2>/dev/null || echo 2)
 # Of the shell tests, those that look at the sources alone: they find the same in each build.
 # shellcheck disable=SC2034 # used by the scripts that begin with this
 source_tests='tests/tools/tidy_test.sh tests/tools/reach_test.sh tests/contract/generated.sh'
-source_tests+=' tests/contract/lint.sh tests/tools/calls_test.sh tests/tools/no_libraft_test.sh'
-source_tests+=' tests/tools/file_lists_test.sh'
+source_tests+=' tests/contract/lint.sh tests/tools/calls_test.sh tests/tools/file_lists_test.sh'
 
 say() {
 	printf '==> %s\n' "$*"

@@ -1,0 +1,76 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: the files and headings that the docs name are there, README.md leads to each page and has
+# the figures of docs/BENCHMARKS.md, INSTALL.md has the libraries of configure.ac, a search finds
+# the field's words, and the docs stay short.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+# shellcheck source=tests/lib/links.sh
+. "$(dirname "$0")/../lib/links.sh"
+
+cd "$work" || exit 1
+set -- "$top"/README.md "$top"/CONTRIBUTING.md "$top"/docs/*.md
+
+# Files that they name, also without .c; not those that a test leaves, nor NAME for any name. Files
+# of src/ are named by their folder there.
+grep -oh '`\(tests\|docs\|src\|script\|docker\)/[A-Za-z0-9_/.-]*`' "$@" | tr -d '`' |
+	grep -v -e '\.log$' -e '^tests/exchanges$' -e NAME -e TARGET | sort -u >named
+grep -oh '`[a-z]*/[a-z0-9_/]*\.[ch]`' "$@" | tr -d '`' |
+	grep -v '^\(src\|tests\)/' | sed 's|^|src/|' | sort -u >sources
+check "docs/ARCHITECTURE.md names the files of src/" [ "$(wc -l <sources)" -ge 40 ]
+cat sources >>named
+while IFS= read -r name; do
+	[ -e "$top/$name.c" ] || check "the docs name $name, which is not there" [ -e "$top/$name" ]
+done <named
+
+printf '## Here\n[a](#here) [b](#gone) [c](gone.sh) [d](links.md) [e](http://a/b)\n' >links.md
+check "broken links are found" [ "$(broken_links links.md | grep -c gone)" -eq 2 ]
+broken_links "$@" "$top"/CHANGELOG.md | grep . && fail "links are broken"
+for page in "$top"/docs/*.md; do
+	check "README.md does not lead to ${page##*/}" \
+		grep -q "^|.*](docs/${page##*/})" "$top/README.md"
+done
+
+# Figures are those of the report, row by row.
+sed -n '/<!-- figures: begin -->/,/<!-- figures: end -->/p' "$top/README.md" | grep '^|' >figures
+while IFS= read -r line; do
+	check "README.md has a figure that the report has not: $line" \
+		grep -qxF -e "$line" "$top/docs/BENCHMARKS.md"
+done <figures
+check "README.md has figures" [ "$(wc -l <figures)" -ge 5 ]
+
+sed -n 's/.*PKG_CHECK_MODULES(.*\[\([a-z]*\) >= \([0-9.]*\)\].*/| \1 | \2 |/p' \
+	"$top/configure.ac" >libraries
+check "configure.ac asks for libraries" [ "$(wc -l <libraries)" -ge 8 ]
+while IFS= read -r row; do
+	check "docs/INSTALL.md lacks $row" grep -qF -e "$row" "$top/docs/INSTALL.md"
+done <libraries
+
+version=$("$aryavarth" --version | sed -n '1s/.* //p')
+check "CHANGELOG.md has no section for $version" grep -q "^## $version" "$top/CHANGELOG.md"
+
+# Each word is in README.md, and in the page that explains it.
+while read -r page word; do
+	for file in README.md "docs/$page.md"; do
+		check "$file lacks the word '$word'" grep -qi -e "$word" "$top/$file"
+	done
+done <<'END'
+CLUSTER Raft
+CLUSTER quorum
+CLUSTER failover
+CLUSTER read replica
+GUARANTEES linearizable
+GUARANTEES fsync
+SHARDING sharding
+HTTP compare-and-swap
+HTTP transaction
+HTTP TTL
+HTTP watch
+HTTP point-in-time
+BACKUP backup
+END
+
+check "README.md is short" [ "$(wc -l <"$top/README.md")" -le 120 ]
+lines=$(cat "$top"/CONTRIBUTING.md "$top"/docs/*.md | wc -l)
+check "the manual has $lines lines, more than 2,700" [ "$lines" -le 2700 ]
+finish
