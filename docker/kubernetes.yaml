@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: MIT
-# One store on three pods:
+# A cluster of three pods:
 #   umask 077
 #   aryavarth cluster-key >peer.key
 #   aryavarth token admin admin >tokens 2>admin.token
 #   kubectl create secret generic aryavarth --from-file=peer.key --from-file=tokens
 #   kubectl apply -f docker/kubernetes.yaml
 # Push the image of the Dockerfile to your registry first, and name it below. Clients in the same
-# namespace use http://aryavarth:8080.
+# namespace use http://aryavarth:8080. docs/INSTALL.md says how to add a node or replace a volume.
 apiVersion: v1
 kind: Service
 metadata:
@@ -55,7 +55,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: aryavarth-peers
-  # A new store waits for all three.
+  # A new cluster waits for all three.
   podManagementPolicy: Parallel
   selector:
     matchLabels: *labels
