@@ -1,15 +1,15 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# Sends what has changed since the last time to a bucket of S3, as one compressed file; docs/RECIPES.md
-# says how to begin. It writes the number of the last change to `seq` only after the upload, so a
-# failed upload is sent again.
+# Incremental backup: uploads the changes since the last run to an S3 bucket, as one compressed
+# file. docs/RECIPES.md says how to begin. The script saves the last revision in `seq` only after
+# the upload, so the next run repeats a failed upload.
 set -eu
 server=http://127.0.0.1:8080
 bucket=https://archive.s3.eu-west-1.amazonaws.com
 
 after=$(cat seq)
 curl -fsSo part "$server/changes?store=$(cat store)&after=$after"
-tail -n 1 part | grep -q '"cmd":"Mark"' # otherwise it is not complete
+tail -n 1 part | grep -q '"cmd":"Mark"' # a feed without a final Mark is truncated
 gzip -c part >part.gz
 curl -fsS --aws-sigv4 aws:amz:eu-west-1:s3 -u "$S3_USER" -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' \
 	-T part.gz "$bucket/$(printf %016d "$after")-$(date -u +%FT%H%M).gz"
