@@ -1,7 +1,7 @@
 -- SPDX-License-Identifier: MIT
--- Makes a line for `aryavarth import` of each string, with its time of expiry.
--- With the arguments `, --cursor N` it takes one page of SCAN, and its first line has the next
--- cursor and the number of keys that are no strings. Otherwise it takes the keys that it is given.
+-- Returns a JSON line for `aryavarth import` for each string, with its expiry.
+-- With the arguments `, --cursor N` it exports one page of SCAN. The first line then has the next
+-- cursor and the number of skipped keys of other types. Otherwise it exports the given keys.
 local letters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
 
 local function base64(bytes)
