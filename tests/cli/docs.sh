@@ -13,6 +13,7 @@
 # and the page says how to make the certificate.
 #
 # With ARYAVARTH_PAGE=docs/NAME.md, only the lines of that page are run.
+only_page=${ARYAVARTH_PAGE-}
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 
@@ -164,7 +165,7 @@ serve_cluster() {
 run_page() {
 	mkdir backup
 	localize "$top/docs/archive.sh" >archive.sh
-	cp "$top/docs/worker.sh" "$top/docs/redis-export.sh" .
+	cp "$top/docs/worker.sh" "$top/docs/redis-export.sh" "$top/docs/backup.sh" .
 	commands_of "$1" >block
 	command=
 	compared=0
@@ -221,7 +222,7 @@ all=0
 for file in "$top"/README.md "$top"/docs/*.md; do
 	grep -q '^```sh$' "$file" || continue
 	page=${file#"$top/"}
-	[ "$page" = "${ARYAVARTH_PAGE:-$page}" ] || continue
+	[ "$page" = "${only_page:-$page}" ] || continue
 	[ "$page" != docs/CLUSTER.md ] || can_share || continue
 	mkdir "$work/page"
 	cd "$work/page" || exit 1
@@ -260,7 +261,7 @@ for file in "$top"/README.md "$top"/docs/*.md; do
 	[ -z "$copy_pid" ] || wait $copy_pid
 	rm -r "$work/page"
 done
-[ -z "${ARYAVARTH_PAGE-}" ] || finish
+[ -z "$only_page" ] || finish
 check "the pages show the program at work ($all commands)" [ "$all" -ge 110 ]
 
 # Files that they name, also without .c; not those that a test leaves, nor NAME for any name. Files

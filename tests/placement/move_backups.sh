@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# Promise: the documented backup lines work on every shard. A backup or an export of one shard says
-# that it lacks the other shards' keys, and a store that is restored from it does not claim them.
+# Promise: backup.sh and the backup lines work on every shard. A backup or an export of one shard
+# says that it lacks the other shards' keys, and a store restored from it does not claim them.
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh
@@ -10,22 +10,32 @@
 
 cd "$work" || exit 1
 unset http_proxy https_proxy
+cp "$top/docs/backup.sh" .
 
-# begin_backup URL FOLDER: runs the lines of the manual that begin a backup.
+# The first page calls backup.sh. The second has the lines that users' crontabs have without it.
+pages='docs/BACKUP.md tests/data/backup-lines.md'
+
+# begin_backup URL NAME: begins a backup as each page says, in a folder of its own.
 begin_backup() {
-	mkdir "$2"
-	sed -n '/^new=.backup/,/^tail /p' "$top/docs/BACKUP.md" |
-		sed "s|/backup|$work/$2|" | KV=$1 sh
-	check "the backup in $2 has the number of its store" grep -q '^[0-9][0-9]*$' "$2/store"
+	for page in $pages; do
+		folder=$work/$2-${page##*/}
+		mkdir "$folder"
+		sed -n '/^KV=/,/^```/p' "$top/$page" | sed '1d; /^```/,$d' |
+			sed "s|/backup|$folder|" | KV=$1 sh >/dev/null
+		check "the backup in $folder has a store ID" grep -q '^[0-9][0-9]*$' "$folder/store"
+	done
 }
 
-# cron URL FOLDER PATTERN: runs the crontab lines of the manual that match PATTERN.
+# cron URL NAME PATTERN: runs the crontab line of each page that matches PATTERN.
 cron() {
-	grep -e "$3" "$top/docs/BACKUP.md" | grep 'cd /backup' | cut -d ' ' -f 6- |
-		sed "s|/backup|$work/$2|; s/\\\\%/%/" >job
-	check "the manual has the job" test -s job
-	KV=$1 sh job >said 2>&1
-	[ ! -s said ] || fail "cron in $2 says: $(cat said)"
+	for page in $pages; do
+		folder=$work/$2-${page##*/}
+		grep -e "$3" "$top/$page" | grep ' /backup ' | cut -d ' ' -f 6- |
+			sed "s|/backup|$folder|; s/\\\\%/%/" >job
+		check "$page has the job" test -s job
+		check "the job of $page succeeds" env KV="$1" sh job >said 2>&1
+		[ ! -s said ] || fail "cron in $folder says: $(cat said)"
+	done
 }
 
 start a
@@ -41,6 +51,9 @@ begin_backup "$url_b" backup_b
 for hour in '^30 ' '^0 3 ' '^30 '; do
 	cron "$url_a" backup_a "$hour"
 	cron "$url_b" backup_b "$hour"
+done
+for file in backup_b-*/[1-7].jsonl; do
+	check "$file has the moved keys" grep -q '"key":"cars/2"' "$file"
 done
 ask 200 "$url_b/changes"
 check "the Mark says that keys are missing" grep -q '"elsewhere":true,"cmd":"Mark"' body

@@ -8,6 +8,7 @@
 
 cd "$work" || exit 1
 PATH=$(dirname "$aryavarth"):$PATH
+cp "$top/docs/backup.sh" .
 
 # A server that begins anew has the same address. No other test has its ports.
 host=$(own_host)
@@ -17,8 +18,8 @@ copy_url=http://$host:7081
 
 start() {
 	: >serve
-	"$aryavarth" serve --listen "$address" --threads 1 --dir source 2>serve >/dev/null \
-		</dev/null &
+	"$aryavarth" serve --listen "$address" --threads 1 --dir source "$@" 2>serve \
+		>/dev/null </dev/null &
 	server_pid=$!
 	wait_for grep -q 'event=serving' serve || fail "the server does not serve"
 }
@@ -35,21 +36,29 @@ block() {
 	awk -v section="## $2" -v kind="\`\`\`$3" -v n="$4" '
 		/^## / { is_here = $0 == section }
 		/^```/ { is_wanted = is_here && $0 == kind && ++count == n; next }
-		is_wanted' "$top/docs/$1" |
+		is_wanted' "$top/$1" |
 		sed -e "s|127.0.0.1:8080|$address|g" -e "s|/backup|$work/backup|g" \
 			-e "s|http://127.0.0.1:8081|$copy_url|g"
 }
 
-# page_lines N: runs the lines of block N of the backup page.
+# page_lines SECTION: runs the first shell block of that section of $page.
 page_lines() {
-	block BACKUP.md 'Backup and restore' sh "$1" >lines
-	check "the page has block $1" [ -s lines ]
-	check "the lines of block $1" env KV="$url" sh -e lines >said 2>&1
+	block "$page" "$1" sh 1 >lines
+	check "$page has lines in $1" [ -s lines ]
+	check "$page: the lines in $1" env KV="$url" sh -e lines >said 2>&1
 }
 
-# cron N: prints the N-th command of the crontab, as cron gives it to the shell.
+begin() {
+	page_lines 'Online backup'
+}
+
+restore() {
+	page_lines Restore
+}
+
+# cron N: prints the N-th command of the crontab of $page, as cron gives it to the shell.
 cron() {
-	block BACKUP.md 'Backup and restore' crontab 1 | sed '/^[A-Z]*=/d' | sed -n "$1p" |
+	block "$page" 'Online backup' crontab 1 | sed '/^[A-Z]*=/d' | sed -n "$1p" |
 		sed -e 's/^\([^ ]* \)\{5\}//' -e 's/\([^\\]\)%.*/\1 ; unescaped/' -e 's/\\%/%/g'
 }
 
@@ -79,22 +88,25 @@ newest_is_complete() {
 	tail -n 1 "$(ls -t backup/*.jsonl | head -n 1)" | grep -q '"Mark","store":[0-9]*,"crc"'
 }
 
-night=$(cron 1)
-hour=$(cron 2)
-check "the page has a line for the night" [ -n "$night" ]
-check "and one for each hour" [ -n "$hour" ]
+# use PAGE: the backup is made as PAGE says.
+use() {
+	page=$1
+	night=$(cron 1)
+	hour=$(cron 2)
+	check "$page has a line for the night" [ -n "$night" ]
+	check "and one for each hour" [ -n "$hour" ]
+}
 
-# The disk is lost after each of these steps. What was saved by then comes back.
-for steps in begin 'begin hour' 'begin hour night hour'; do
+# lose_disk_after STEPS: what was saved by then comes back.
+lose_disk_after() {
+	steps="$page: $1"
 	rm -rf source backup
 	mkdir backup
 	start
-	night=$(cron 1)
-	hour=$(cron 2)
-	for step in $steps; do
+	for step in $1; do
 		write
 		case $step in
-		begin) page_lines 1 ;;
+		begin) begin ;;
 		night) as_cron "$night" ;;
 		hour) as_cron "$hour" ;;
 		esac
@@ -110,28 +122,39 @@ for steps in begin 'begin hour' 'begin hour night hour'; do
 	done
 	check "$steps: the backup is untouched" [ "$(saved)" = "$before" ]
 	lose_disk
-	page_lines 2
+	restore
 	contents "$url" >got
 	check "$steps: all is back" cmp wanted got
 	as_cron "$hour"
 	check "$steps: the old backup does not go on" grep -q 409 mail
-	sleep 1 # a name has its second
-	page_lines 1
+	[ "$page" = "$script_page" ] || sleep 1 # the lines overwrite a file of the same second
+	begin
 	write
 	as_cron "$hour"
 	check "$steps: the new one does" [ ! -s mail ]
 	contents "$url" >wanted
 	lose_disk
-	page_lines 2
+	restore
 	contents "$url" >got
 	check "$steps: and brings back the rest" cmp wanted got
 	stop_server TERM
+}
+
+# The first page calls backup.sh. The second has the lines that users' crontabs have without it.
+script_page=docs/BACKUP.md
+lines_page=tests/data/backup-lines.md
+for each in $script_page $lines_page; do
+	use "$each"
+	lose_disk_after begin
+	lose_disk_after 'begin hour'
+	lose_disk_after 'begin hour night hour'
 done
 
-# The commands are interrupted after each of their steps, and the server is away now and then.
+# The lines are interrupted after each of their steps, and the server is away now and then.
+use $lines_page
 start
 sleep 1
-page_lines 1
+begin
 for command in "$night" "$hour"; do
 	rest=$command
 	begun=
@@ -152,9 +175,179 @@ for command in "$night" "$hour"; do
 done
 contents "$url" >wanted
 lose_disk
-page_lines 2
+restore
 contents "$url" >got
 check "all is back after interruptions" cmp wanted got
+
+# newest: prints the keys and values that the newest file restores.
+newest() {
+	rm -rf restored
+	# shellcheck disable=SC2012 # as the page does
+	aryavarth import --dir restored "$(ls -t backup/*.jsonl | head -n 1)" >/dev/null &&
+		aryavarth export --dir restored
+}
+is_current() {
+	contents "$url" >wanted && newest >got && cmp -s wanted got
+}
+
+# The script and the lines continue each other's files.
+for first in $script_page $lines_page; do
+	rm -r backup
+	mkdir backup
+	use "$first"
+	begin
+	for job in 2 1 2; do
+		for each in $script_page $lines_page; do
+			use "$each"
+			write
+			as_cron "$(cron $job)"
+			check "$each continues $first: $(cat mail)" [ ! -s mail ]
+			check "$each saves all after $first" is_current
+		done
+	done
+done
+
+# The script has an accident before each of its steps. These stand-ins for its tools count the
+# steps. At step $PAUSE_AT they wait for a word: "go" runs the tool, and any other word fails.
+mkdir tools
+mkfifo word
+for tool in mktemp cp curl cat sync mv; do
+	cat >tools/$tool <<-END
+		#!/bin/sh
+		read -r count <"$work/count"
+		echo \$((count + 1)) >"$work/count"
+		if [ "\$count" -eq "\$PAUSE_AT" ]; then
+			: >"$work/paused"
+			read -r word <"$work/word"
+			[ "\$word" = go ] || exit 1
+		fi
+		exec "$(env sh -c "command -v $tool")" "\$@"
+	END
+	chmod +x tools/$tool
+done
+
+# script ACTION [CURL-OPTION...]: runs backup.sh; what it prints goes to `mail`.
+script() {
+	script_action=$1
+	shift
+	sh backup.sh "$script_action" backup "$url" "$@" >mail 2>&1
+}
+
+# pause ACTION N: starts backup.sh, and waits until it is at step N. Sets $script_pid.
+pause() {
+	echo 0 >count
+	rm -f paused
+	PAUSE_AT=$2 PATH=$work/tools:$PATH sh backup.sh "$1" backup "$url" >told 2>&1 &
+	script_pid=$!
+	wait_for test -e paused || { fail "$1 does not reach step $2"; exit 1; }
+}
+
+# resume WORD: ends the pause; $status is the exit status of the script.
+resume() {
+	echo "$1" >word
+	status=0
+	wait "$script_pid" 2>/dev/null || status=$?
+}
+
+# accident KIND ACTION N: afterwards the newest file has the keys from before or from after the run.
+accident() {
+	what="$2 with '$1' at step $3"
+	cp wanted before # is_current has left it
+	write
+	contents "$url" >after
+	pause "$2" "$3"
+	case $1 in
+	kill)
+		kill -9 "$script_pid"
+		resume no
+		;;
+	error)
+		resume no
+		check "$what fails" [ "$status" -eq 1 ]
+		check "$what says so" grep -q '^backup.sh: ' told
+		;;
+	overlap)
+		check "$what: another 'full' works" script full
+		check "$what: another 'add' works" script add
+		resume go
+		check "$what works" [ "$status" -eq 0 ]
+		cp after before
+		;;
+	lost_disk)
+		lose_disk
+		resume go
+		[ "$status" -eq 0 ] || check "$what tells the loss" grep -q 409 told
+		;;
+	esac
+	check "$what leaves a complete file" newest_is_complete
+	newest >got
+	cmp -s before got || check "$what keeps all keys" cmp after got
+	if [ "$1" = lost_disk ]; then
+		restore
+		begin
+	fi
+	write
+	check "$what: the next run works" script add
+	check "$what: and saves all" is_current
+}
+
+use $script_page
+for action in begin full add; do
+	echo 0 >count
+	PAUSE_AT=-1 PATH=$work/tools:$PATH sh backup.sh $action backup "$url"
+	step_count=$(cat count)
+	check "$action has steps" [ "$step_count" -ge 6 ]
+	for step in $(seq 0 $((step_count - 1))); do
+		for kind in kill error overlap lost_disk; do
+			# `begin` takes whichever store it finds.
+			[ $action:$kind = begin:lost_disk ] || accident $kind $action "$step"
+		done
+	done
+done
+check "killed runs leave folders" ls -d backup/.part.* >/dev/null
+touch -t 200001010000 backup/.part.*
+script add
+check "a later run removes them" [ -z "$(find backup -name '.part.*')" ]
+
+# refused ACTION PATTERN [CURL-OPTION...]: the script fails, says why, and changes no file.
+refused() {
+	refused_action=$1
+	refused_why=$2
+	shift 2
+	before=$(saved)
+	script "$refused_action" "$@" && fail "$refused_action succeeds despite '$refused_why'"
+	check "$refused_action says '$refused_why', not $(cat mail)" grep -q "$refused_why" mail
+	check "$refused_action changes nothing after '$refused_why'" [ "$(saved)" = "$before" ]
+}
+refused restore usage
+mv backup/store id
+: >backup/store
+refused full "run 'begin'"
+echo 1 >backup/store
+refused add 'is from store'
+mv id backup/store
+echo '{"seq":1,' >backup/torn.jsonl
+refused add 'is incomplete'
+rm backup/torn.jsonl
+stop_server KILL
+for action in begin full add; do
+	refused $action 'download failed'
+done
+
+# With tokens. A token for one prefix gets no complete backup.
+aryavarth token all read >tokens 2>all.token
+aryavarth token some read 1 >>tokens 2>some.token
+for name in all some; do
+	echo "user = \"$name:$(cat $name.token)\"" >$name.curl
+done
+start --tokens tokens
+for action in begin full add; do
+	refused $action 'status 401'
+	refused $action 'may not read all keys' -K some.curl
+	check "$action works with a token" script $action -K all.curl
+done
+stop_server TERM
+start
 
 # The copy.
 "$aryavarth" serve --listen "${copy_url#http://}" --threads 1 --dir copy 2>copied >/dev/null \
@@ -164,7 +357,7 @@ trap 'kill "$copy_pid" 2>/dev/null; stop_all' EXIT
 wait_for grep -q 'event=serving' copied || fail "the copy does not serve"
 
 recipe() {
-	block RECIPES.md 'A copy on another machine' sh "$1"
+	block docs/RECIPES.md 'A copy on another machine' sh "$1"
 }
 command=$(recipe 2 | sed -n 's/ &$//p')
 check "the recipe has a command" [ -n "$command" ]
