@@ -1,8 +1,9 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# Promise: in whichever order the machines of a cluster are stopped, the directory of each has every
-# write that was acknowledged before its end. If one was killed, commands that read its directory
-# say that the last writes are left out.
+# Promise: in whichever order the nodes of a cluster are stopped, the directory of each has every
+# write that was acknowledged before the node got its signal. It may lack writes that were
+# acknowledged during its shutdown. If a node was killed, commands that read its directory say that
+# the last writes are left out.
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh
