@@ -357,7 +357,7 @@ trap 'kill "$copy_pid" 2>/dev/null; stop_all' EXIT
 wait_for grep -q 'event=serving' copied || fail "the copy does not serve"
 
 recipe() {
-	block docs/RECIPES.md 'A copy on another machine' sh "$1"
+	block docs/RECIPES.md 'A mirror' sh "$1"
 }
 command=$(recipe 2 | sed -n 's/ &$//p')
 check "the recipe has a command" [ -n "$command" ]
