@@ -88,7 +88,7 @@ serve_cluster() {
 run_page() {
 	mkdir backup
 	localize "$top/docs/archive.sh" >archive.sh
-	cp "$top/docs/worker.sh" "$top/docs/redis-export.sh" .
+	cp "$top/docs/worker.sh" "$top/docs/redis-export.sh" "$top/docs/backup.sh" .
 	localize "$1" >page.md
 	run_blocks page.md
 }
