@@ -51,10 +51,16 @@ if command -v groff >/dev/null; then
 	done
 fi
 
+# docs/OPTIONS.md has exactly the options of serve, each with its default and range.
 expect 0 help --markdown
-cut -d '|' -f 1-3 "$work/out" >"$work/defaults"
-grep '^| `--' "$top/docs/OPTIONS.md" | cut -d '|' -f 1-3 >"$work/documented"
-check "docs/OPTIONS.md has options" [ "$(wc -l <"$work/documented")" -ge 15 ]
-check "docs/OPTIONS.md has another option or default than the program" \
-	[ -z "$(grep -vxF -f "$work/defaults" "$work/documented")" ]
+awk -F '|' '$5 ~ / serve[, ]/ {
+	range = ""
+	if (match($4, /from [0-9][0-9A-Za-z]* to [0-9A-Za-z]*/))
+		range = substr($4, RSTART + 5, RLENGTH - 5)
+	print "|" $2 "|" $3 "| " range " "
+}' "$work/out" | sort >"$work/options"
+grep '^| `--' "$top/docs/OPTIONS.md" | cut -d '|' -f 1-4 | sort >"$work/documented"
+check "serve has options" [ "$(wc -l <"$work/options")" -ge 50 ]
+check "docs/OPTIONS.md (>) has other options, defaults or ranges than serve (<)" \
+	diff "$work/options" "$work/documented"
 finish
