@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-# Alerts for Prometheus; docs/MONITORING.md says how to use them. Each condition compares a figure on the
-# left with a number, so that the figure can be looked at by itself.
+# Alerts for Prometheus; docs/MONITORING.md says how to use them. Each rule compares an expression
+# with a threshold, so that the expression can be graphed by itself.
 groups:
   - name: aryavarth
     rules:
@@ -11,7 +11,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          description: Look at the last lines that the server wrote, and start it again.
+          description: Read the server's last log messages, and start it again.
       - alert: AryavarthNotReady
         expr: aryavarth_ready < 1
         for: 5m
@@ -20,9 +20,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses requests"
           description: >-
-            GET /readyz has the reason: a full disk, a failed write or sync, or a long start.
+            GET /readyz has the reason: a full disk, a failed write or fsync, or a long start.
       - alert: AryavarthDiskFillsUp
-        # After a short window and a long time, one import is over.
+        # A short window and a long "for" keep a single import from firing the alert.
         expr: predict_linear(aryavarth_disk_free_bytes[30m], 24 * 3600) < 0
         for: 3h
         labels:
@@ -30,7 +30,7 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} will be full within a day
           description: >-
-            Free some space, or remove keys. aryavarth_log_stale_bytes says what a compaction frees.
+            Free some space, or delete keys. aryavarth_log_stale_bytes says what a compaction frees.
       - alert: AryavarthHistoryDroppedEarly
         expr: increase(aryavarth_history_early_drops_total[1h]) > 0
         labels:
@@ -50,7 +50,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its requests"
-          description: The server writes a line for each internal error. A 503 says what to wait for.
+          description: The server logs request_failed for each 500. A 503 says what to wait for.
       - alert: AryavarthSlowSyncs
         expr: >-
           histogram_quantile(0.99,
@@ -59,18 +59,18 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Syncs of {{ $labels.instance }} take {{ $value | humanizeDuration }}
-          description: Each durable write waits for a sync. Look for other users of the disk.
+          summary: An fsync on {{ $labels.instance }} takes {{ $value | humanizeDuration }}
+          description: Each durable write waits for an fsync. Look for other users of the disk.
       - alert: AryavarthNoLeader
         expr: aryavarth_cluster_has_leader < 1
         for: 30s
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} knows no machine that leads"
+          summary: "{{ $labels.instance }} has no leader"
           description: >-
-            Most machines of the cluster must be there and reach each other. Until then nothing can
-            be written. GET /cluster shows who is missing.
+            Writes fail until a quorum of nodes runs and is connected. GET /cluster shows which
+            nodes are missing.
       - alert: AryavarthMemberFailing
         expr: aryavarth_cluster_members_failing > 0
         for: 10m
@@ -86,7 +86,7 @@ groups:
         annotations:
           summary: The leader changes often, as {{ $labels.instance }} sees it
           description: >-
-            Look for slow disks and a slow network, or raise --peer-election-ms on all machines.
+            Look for slow disks and a slow network, or raise --peer-election-ms on all nodes.
       - alert: AryavarthClock
         expr: abs(aryavarth_cluster_clock_ahead_seconds) >= 1
         for: 5m
@@ -95,6 +95,5 @@ groups:
         annotations:
           summary: The clocks of {{ $labels.instance }} and {{ $labels.member }} differ
           description: >-
-            The second one is ahead by {{ $value | humanizeDuration }}. Values expire by the clock of
-            the machine that leads. Set the wrong one, for example with NTP. It is that of the
-            machine that differs from all others.
+            They are {{ $value | humanizeDuration }} apart. TTLs expire by the leader's clock. The
+            node that differs from all others has the wrong clock. Set it, for example with NTP.

@@ -1,0 +1,60 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: the tables of docs/MONITORING.md have exactly the metrics and log events of the sources,
+# and the alerts of docs/monitoring-rules.yaml.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+
+# Prints the names in the first column of the table under heading $1, without their labels.
+documented() {
+	sed -n "/^## $1\$/,/^## /p" "$top/docs/MONITORING.md" | grep '^| `' | cut -d '|' -f 2 |
+		tr -d ' `' | sed 's/{[^}]*}//g' | tr ',' '\n' | sort
+}
+
+# compare HEADING LEAST: that table has each name in $work/names once, and no other. There are at
+# least LEAST names, or else this test fails to find them in the sources.
+compare() {
+	sort -u "$work/names" >"$work/existing"
+	documented "$1" >"$work/documented"
+	check "$1: too few were found" [ "$(wc -l <"$work/existing")" -ge "$2" ]
+	for name in $(comm -23 "$work/existing" "$work/documented"); do
+		fail "$1: docs/MONITORING.md lacks $name"
+	done
+	for name in $(comm -13 "$work/existing" "$work/documented"); do
+		fail "$1: docs/MONITORING.md has $name twice, or it does not exist"
+	done
+}
+
+# Prints the C files below folder $1 as one line, because a call may have several.
+sources_in() {
+	find "$top/$1" -name '*.c' ! -path '*/base/diag.c' -exec cat {} + | tr '\t\n' '  '
+}
+
+# Prints the string literals in its input that are one word.
+literals() {
+	grep -o '"[a-z0-9_]*"' | tr -d '"'
+}
+
+sources_in src >"$work/sources"
+sources_in src/app/serve >"$work/serve_sources"
+
+grep -oE '"(aryavarth|process)_[a-z0-9_]+"' "$work/sources" | literals >"$work/names"
+compare Metrics 30
+
+sed -n 's/^ *- alert: //p' "$top/docs/monitoring-rules.yaml" >"$work/names"
+compare Alerts 10
+
+# The event is the second argument of ary_diag and ary_diag_failure. Two callers pass on a name that
+# they were given: fail() of serve, and the file watcher. The access log writes its own lines.
+grep -oE 'ary_diag(_failure)?\([^,]*,[^,]*,' "$work/sources" >"$work/calls"
+check "a new caller logs an event that is no literal; teach this test to find its names" \
+	[ "$(grep -vc '"' "$work/calls")" -eq 2 ]
+{
+	literals <"$work/calls"
+	grep -oE '[^_a-z]fail\([^,]*,' "$work/serve_sources" | literals
+	grep -oE 'ary_file_listener [a-z_]+ = \{[^,]*,[^,]*,' "$work/serve_sources" |
+		cut -d , -f 2 | literals
+	grep -oE '"level=[a-z]+ event=[a-z_]+' "$work/sources" | sed 's/.*=//'
+} >"$work/names"
+compare 'Log events' 90
+finish
