@@ -81,25 +81,25 @@ print_page() {
 	paragraph <<-'END'
 		# Benchmarks
 
-		`script/bench --report` writes this page; [Performance](PERFORMANCE.md) says how to
-		run it. Compare figures only within a table, because rates differ between runs and
-		machines.
+		[`script/bench --report`](PERFORMANCE.md) writes this page. Rates vary between runs
+		and hosts, so compare only within a table.
 	END
 	print_headlines
 	paragraph <<-'END'
 		## Method
 
-		The servers of a case take turns on loopback, with the same client, keys and values
-		(`tests/bench/load`). The client is one thread, and checks every reply. Each
-		connection waits for a reply before its next request, so a p99 is that of a
-		saturated server. Figures are medians of the rounds, and a ratio is the median of
-		the ratios within each round. KB and MB are powers of 1024.
+		The servers take turns on loopback, with the same keys, values and single-threaded
+		client (`tests/bench/load`), which checks every reply. The load is closed-loop: each
+		connection waits for its reply, so a p99 is that of a saturated server. Figures are
+		medians of the rounds. A ratio is the median of each round's ratio. KB and MB are
+		powers of 1024.
 
-		Processor time, in microseconds (us), is the steadiest figure. It includes all
-		threads and processes of a server, and their system calls, until the server is idle
-		again. The client shares the processors, and so limits the rates. Redis is asked in
-		its own protocol, without pipelining. etcd is asked through its JSON gateway, which
-		costs it more than gRPC. Options are the defaults unless a section names others.
+		Processor time (CPU time), in microseconds (us), is the steadiest figure. It counts
+		user and system time of all threads and processes of a server, until the server is
+		idle again. The client shares the processors, and so limits the rates. Redis gets
+		its own protocol, without pipelining. etcd gets requests through its JSON gateway,
+		which costs it more than gRPC. Options are the defaults unless a section names
+		others.
 	END
 	print_results
 }

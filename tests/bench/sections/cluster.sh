@@ -133,11 +133,11 @@ print_cluster() {
 	paragraph <<-END
 		## Clusters and shards (\`cluster\`)
 
-		All nodes share this machine's processors and disk, and the processor time of all
-		counts. 64 connections ask the leader, or a shard that does not own the key. Reads
-		are linearizable. Aryavarth has 100,000 keys, with compaction off, and etcd has
-		5,000. After a \`kill -9\` of our leader, a follower acknowledges the next write in
-		$(figure failover aryavarth wait) ms.
+		All nodes share one host and one disk, and the processor time is their sum. 64
+		connections ask the leader, or a shard that does not own the key. Reads are
+		linearizable. Aryavarth has 100,000 keys, with compaction off, and etcd has 5,000.
+		Failover: after a \`kill -9\` of our leader, a follower acknowledges the next write
+		in $(figure failover aryavarth wait) ms.
 	END
 	print_costs cluster etcd
 }

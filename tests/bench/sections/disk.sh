@@ -66,12 +66,13 @@ print_disk() {
 	paragraph <<-'END'
 		## Disk space (`disk`)
 
-		Bytes per byte of keys and values, taken once. 64 connections write 128 MiB of 16 KB
-		values three times, durably. Compaction is as each server has it by default.
+		Space and write amplification, in bytes per byte of keys and values, measured once.
+		64 connections write 128 MiB of 16 KB values three times, durably. The 250,000
+		values of 100 B are loaded in bulk. Each server compacts as it does by default.
 		Aryavarth keeps replaced values as history, which `--history 0` turns off. etcd
 		keeps all revisions, and preallocates its log. Redis keeps no history, and
-		compresses when it rewrites its log. Bytes written are `write_bytes` of
-		`/proc/PID/io`. The values of 100 B are 250,000, loaded in bulk.
+		compresses when it rewrites its AOF. Bytes written are `write_bytes` of
+		`/proc/PID/io`.
 	END
 	begin_table '' "${shown[@]}" Redis etcd
 	figure_row '100 B JSON: on disk' '100 B JSON, written once' space

@@ -38,12 +38,12 @@ print_durable() {
 	paragraph <<-'END'
 		## Durable writes (`durable`)
 
-		Every server syncs a write before it replies; Redis has `appendfsync always`. The
+		Every server calls fsync before it replies; Redis has `appendfsync always`. The
 		stores begin empty, and keys and connections are as for reads. Our compaction and
-		the log rewriting of Redis are both off, and etcd does not compact by default:
-		[`disk`](#disk-space-disk) shows what they cost. `webdis` is an HTTP proxy, counted
-		together with its Redis. `inline-sync` is libmicrohttpd with one write and one
-		`fdatasync` for each request, so it shows what group commit gains.
+		the AOF rewrite of Redis are off, and etcd does not compact by default:
+		[`disk`](#disk-space-disk) shows what compaction costs. `webdis` is an HTTP proxy,
+		counted together with its Redis. `inline-sync` is libmicrohttpd with one write and
+		one `fdatasync` for each request, so it shows what group commit gains.
 	END
 	print_costs durable Redis etcd webdis inline-sync
 }

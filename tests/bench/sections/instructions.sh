@@ -71,9 +71,9 @@ print_instructions() {
 		## Instructions per request (\`instructions\`)
 
 		Callgrind counts $counted_requests requests for one key of 100 B on one connection,
-		without the kernel. The count hardly depends on other load, so it shows small
-		changes of the code. \`memset\` counts once for each byte that it fills.
-		\`build/bench/functions\` gets the count of each function.
+		without the kernel; \`memset\` counts once per byte. Other load hardly matters, so
+		small changes of the code show. \`build/bench/functions\` gets the count of each
+		function.
 	END
 	begin_table '' "${shown[@]}" libmicrohttpd inline-sync
 	for method in GET PUT; do

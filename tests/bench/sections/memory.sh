@@ -101,9 +101,9 @@ print_memory() {
 
 		A running server gets a million keys of $name_bytes bytes, with values of 100 B.
 		Memory per key is the growth of its anonymous resident memory, less the key's name.
-		That includes the values in Redis. Ours are in the page cache, which the kernel can
-		reclaim. The start follows a \`kill -9\`, with the files in the page cache. These
-		figures are taken once.
+		For Redis that includes the values. Aryavarth leaves values in the page cache, which
+		the kernel can reclaim. The start follows a \`kill -9\`, with the files in the page
+		cache. Each figure is measured once.
 	END
 	begin_table '' "${shown[@]}" Redis
 	figure_row 'bytes per key' 'keys without TTL' memory

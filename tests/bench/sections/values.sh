@@ -79,15 +79,14 @@ print_values() {
 	paragraph <<-'END'
 		## Reads by size and kind of value (`values`)
 
-		Keys are chosen uniformly: from a million for 100 B and 1 KB, from 50,000 for 1 KB
-		over HTTPS, and otherwise from as many as make 256 MiB. All data is locked in the
-		page cache. There are 64 connections, or 16 for HTTPS and from 256 KB on. About a
-		fifth of the JSON is quotes. nginx serves a file for each key, with `sendfile`
-		and `tcp_nopush`, without `open_file_cache` or an access log, and with as many
-		workers as we have event loops. Its files of up to 16 KB are on tmpfs.
-		`libmicrohttpd` is our HTTP library alone, which repeats one of our replies. HTTPS
-		is TLS 1.3 with AES-128-GCM on open connections. Aryavarth checks a token there, and
-		nginx does not.
+		Reads are uniform over a million keys for 100 B and 1 KB, over 50,000 for 1 KB with
+		HTTPS, and otherwise over 256 MiB of values. All data is locked in the page cache.
+		There are 64 connections, or 16 for HTTPS and from 256 KB on. About a fifth of the
+		JSON is quotes. nginx serves a file per key (on tmpfs up to 16 KB), with `sendfile`,
+		`tcp_nopush` and a worker per event loop of ours, without `open_file_cache` or an
+		access log. `libmicrohttpd` is our HTTP library alone, repeating one of our replies.
+		HTTPS is TLS 1.3 with AES-128-GCM on open connections, and only Aryavarth checks a
+		token there.
 	END
 	print_costs values nginx Redis libmicrohttpd
 }
