@@ -3,7 +3,8 @@
 # src/sources.mk, tests/sources.mk and build-aux/dist.mk.
 ACLOCAL_AMFLAGS = -I m4
 
-AM_CPPFLAGS = -I$(top_srcdir)/src $(ARY_CLUSTER_CPPFLAGS)
+# Every object depends on config.h, so that a new version or option of configure rebuilds it.
+AM_CPPFLAGS = -include config.h -I$(top_srcdir)/src
 AM_CFLAGS = $(ARY_CFLAGS) $(MICROHTTPD_CFLAGS) $(JANSSON_CFLAGS) $(NETTLE_CFLAGS) \
 	$(XXHASH_CFLAGS) $(ZLIB_CFLAGS) $(CURL_CFLAGS) $(GNUTLS_CFLAGS)
 AM_LDFLAGS = $(ARY_LDFLAGS)

@@ -7,6 +7,7 @@ AC_INIT([Aryavarth], [0.3.0], [], [aryavarth])
 AC_CONFIG_SRCDIR([build-aux/LAYERS])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([m4])
+AC_CONFIG_HEADERS([config.h])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects no-define -Wall -Wno-portability])
 AM_SILENT_RULES([yes])
 

@@ -127,6 +127,5 @@ AS_IF([test "$with_cluster" != no],
 which is in Debian 13 and in bookworm-backports])],
 		[with_cluster=no
 		cluster_state='off (it needs libraft 0.22.1)'])])
-AS_IF([test "$with_cluster" = yes], [ARY_CLUSTER_CPPFLAGS=-DARY_HAS_CLUSTER=1])
-AC_SUBST([RAFT_LIBS])
-AC_SUBST([ARY_CLUSTER_CPPFLAGS])])
+AS_IF([test "$with_cluster" = yes], [AC_DEFINE([ARY_HAS_CLUSTER], [1], [libraft is linked])])
+AC_SUBST([RAFT_LIBS])])
