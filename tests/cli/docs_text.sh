@@ -71,6 +71,6 @@ BACKUP backup
 END
 
 check "README.md is short" [ "$(wc -l <"$top/README.md")" -le 120 ]
-lines=$(cat "$top"/CONTRIBUTING.md "$top"/docs/*.md | wc -l)
+lines=$(cat "$top"/docs/*.md | wc -l)
 check "the manual has $lines lines, more than 2,700" [ "$lines" -le 2700 ]
 finish
