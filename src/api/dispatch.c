@@ -245,7 +245,7 @@ static enum ary_step refuse_parameter(struct ary_call *call)
 
 	if (call->method == ARY_OPTIONS)
 		return ary_problem_respond(call, ARY_PROBLEM_UNKNOWN_PARAMETER,
-					   "no method of this resource takes it");
+					   "no method of this resource accepts this parameter");
 	ary_route_parameters(call->action, known);
 	return ary_problem_respond(call, ARY_PROBLEM_UNKNOWN_PARAMETER, "%s%s",
 				   known[0] != '\0' ? "this resource accepts "
@@ -327,8 +327,9 @@ static enum ary_step check_phase(struct ary_api *api, struct ary_call *call)
 	    atomic_load(&api->replica) != NULL)
 		return ARY_STEP_GO_ON;
 	if (ary_api_phase(api) == ARY_PHASE_DRAINING)
-		return ary_problem_respond(call, ARY_PROBLEM_SHUTTING_DOWN,
-					   "the server stops before it has read its log");
+		return ary_problem_respond(
+			call, ARY_PROBLEM_SHUTTING_DOWN,
+			"the server is shutting down before it has read its log");
 	return ary_problem_respond(call, ARY_PROBLEM_STARTING, "the log is being read");
 }
 
@@ -488,11 +489,11 @@ void ary_api_abort_body(struct ary_api *api, struct ary_call *call)
 {
 	if (ary_api_phase(api) == ARY_PHASE_DRAINING)
 		(void)ary_problem_respond(call, ARY_PROBLEM_SHUTTING_DOWN,
-					  "the lines that came before are carried out");
+					  "the lines received so far are applied");
 	else
 		(void)ary_problem_respond(call, ARY_PROBLEM_BAD_REQUEST,
-					  "the body broke off, or no line came in time; those that "
-					  "came before are carried out");
+					  "the body broke off, or no line came in time; the lines "
+					  "received so far are applied");
 	call->response.close = true;
 	complete(api, call);
 }

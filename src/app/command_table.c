@@ -11,10 +11,10 @@ static const struct ary_command commands[] = {
 	{ .name = "serve", .bit = ARY_FOR_SERVE, .arguments = "", .run = ary_cmd_serve,
 	  .help = "serve the store over HTTP",
 	  .more = "The server answers /livez as soon as it runs, and /readyz with 200 once it has "
-	    "read its logs and serves requests. SIGTERM or SIGINT (Ctrl-C) stops it in order: "
-	    "it answers the requests that it has, writes everything to disk, and exits with "
-	    "0. A second signal stops it at once. For a rolling update, start the new server "
-	    "with --wait-lock, then stop the old one.",
+	    "read its log and serves requests. SIGTERM or SIGINT (Ctrl-C) starts a graceful "
+	    "shutdown: the server finishes its requests, fsyncs all writes, and exits with 0. A "
+	    "second signal stops it at once. For a rolling update, start the new server with "
+	    "--wait-lock, then stop the old one.",
 	  .examples = "aryavarth serve --dir /srv/store --listen 8081\n"
 		      "aryavarth serve --dir /srv/store --wait-lock 60s\n"
 		      "curl -T picture.png http://127.0.0.1:8080/keys/picture\n",
@@ -23,10 +23,10 @@ static const struct ary_command commands[] = {
 	  .arguments_min = 2, .arguments_max = 2,
 	  .help = "store VALUE under KEY",
 	  .more = "If VALUE is -, the value is read from standard input. The command creates the "
-	    "directory if there is none, and prints nothing. When it exits with 0, the value "
-	    "is on disk, unless --durability says otherwise. If the reply of a server gets "
-	    "lost, the command says that it is unknown whether the value was stored, and does "
-	    "not send it again.",
+	    "directory if there is none, and prints nothing. When it exits with 0, the value is on "
+	    "disk, unless --durability says otherwise. If the response of a server gets lost, the "
+	    "command says that it is unknown whether the value was stored, and does not send it "
+	    "again.",
 	  .examples = "aryavarth set greeting 'hello, world'\n"
 		      "aryavarth set picture - <picture.png\n"
 		      "aryavarth set --ttl 12h --if-absent lock me\n",
@@ -42,56 +42,54 @@ static const struct ary_command commands[] = {
 		      "aryavarth get --at 2h greeting\n"
 		      "aryavarth get --versions greeting\n"
 		      "aryavarth get --server 127.0.0.1:8080 greeting\n",
-	  .if_missing = "'aryavarth list' prints the keys that there are",
+	  .if_missing = "'aryavarth list' prints the existing keys",
 	  .if_too_many = "get prints one value. A key with spaces needs quotes: "
 			 "aryavarth get 'two words'" },
 	{ .name = "rm", .bit = ARY_FOR_RM, .arguments = "KEY", .run = ary_cmd_rm,
 	  .arguments_min = 1, .arguments_max = 1,
-	  .help = "remove KEY and its value", .more = "Prints nothing.",
+	  .help = "delete KEY and its value", .more = "Prints nothing.",
 	  .examples = "aryavarth rm greeting\n",
-	  .if_too_many = "rm removes one key. A key with spaces needs quotes: "
-			 "aryavarth rm 'two words'" },
+	  .if_too_many = "rm deletes one key. A key with spaces needs quotes: aryavarth rm 'two "
+			 "words'" },
 	{ .name = "list", .bit = ARY_FOR_LIST, .arguments = "", .run = ary_cmd_list,
-	  .help = "print the keys, in the order of their bytes",
+	  .help = "print the keys, in byte order",
 	  .more = "Prints one key a line, byte for byte. A key may contain a newline itself; "
-	    "--json shows such keys without doubt.",
+	    "--json shows such keys unambiguously.",
 	  .examples = "aryavarth list --prefix user/ --limit 10\n",
 	  .if_too_many = "To list the keys that begin with a text: aryavarth list --prefix TEXT" },
 	{ .name = "compact", .bit = ARY_FOR_COMPACT, .arguments = "", .run = ary_cmd_compact,
 	  .help = "free the disk space of old values",
-	  .more = "Rewrites the logs that contain much that is no longer needed: values that were "
-	    "replaced, removed or have expired. Prints a summary, with one name and its number "
-	    "per line. If the server is compacting already, the command waits for that. The "
-	    "server goes on even if you stop the command.",
+	  .more = "Rewrites the segments (the files in DIR/logs) that have much stale data: values "
+	    "that were overwritten or deleted, or have expired. Prints a summary, with one name "
+	    "and its number per line. If the server is compacting already, the command waits for "
+	    "that. The server continues even if you stop the command.",
 	  .examples = "aryavarth compact --full\n", .if_too_many = DIR_IS_AN_OPTION },
 	{ .name = "verify", .bit = ARY_FOR_VERIFY, .arguments = "", .run = ary_cmd_verify,
-	  .help = "check every line of the store, and change nothing",
-	  .more = "Prints a line for each log: its name, bytes, lines, values set, keys removed, "
-	    "and ok or what is wrong with it. Then come totals, and the verdict: ok or "
-	    "damaged. An incomplete last line (a torn tail) is normal after a crash: it was "
-	    "never confirmed, and is cut off when the store is opened. Exits with 3 if a log "
-	    "is damaged or missing.",
+	  .help = "check every record of the store, and change nothing",
+	  .more = "Prints a line for each segment: its name, bytes, lines, values set, keys "
+	    "deleted, and ok or what is wrong with it. Then come totals, and the verdict: ok or "
+	    "damaged. An incomplete last line (a torn tail) is normal after a crash: it was never "
+	    "acknowledged, and is cut off when the store is opened. Exits with 3 if a segment is "
+	    "damaged or missing.",
 	  .examples = "aryavarth verify --dir /srv/store\n", .if_too_many = DIR_IS_AN_OPTION },
 	{ .name = "salvage", .bit = ARY_FOR_SALVAGE, .arguments = "DIR NEW-DIR",
 	  .run = ary_cmd_salvage, .arguments_min = 2, .arguments_max = 2,
 	  .help = "copy what is intact in a damaged store to a new one",
 	  .more = "Never changes DIR. Creates NEW-DIR, which must be empty or missing, as a store "
-	    "with the newest intact value of each key. Prints a list of what is lost: the "
-	    "damaged places, and what can still be read there. Then comes a summary, with one "
-	    "name and its number per line. If the last write of a key is lost, the key may "
-	    "have an older value in NEW-DIR, or be back although it was removed. Exits with 0 "
-	    "if nothing is lost, and with 1 if something is. If you have a good backup, "
-	    "restore that instead.",
+	    "with the newest intact value of each key. Prints a list of what is lost: the damaged "
+	    "ranges, and what can still be read there. Then comes a summary, with one name and its "
+	    "number per line. If the last write of a key is lost, the key may have an older value "
+	    "in NEW-DIR, or be back although it was deleted. Exits with 0 if nothing is lost, and "
+	    "with 1 if something is. If you have a good backup, restore that instead.",
 	  .examples = "aryavarth salvage /srv/store /srv/new-store >lost.txt\n",
 	  .if_missing = "Give the damaged directory and a new one: aryavarth salvage DIR NEW-DIR" },
 	{ .name = "export", .bit = ARY_FOR_EXPORT, .arguments = "", .run = ary_cmd_export,
 	  .help = "print every key and its value as JSON lines",
-	  .more = "Prints one line a key, in the order of their bytes: "
-	    "{\"cmd\":\"Set\",\"key\":K,\"value\":V}, with \"type\" if the value has one. Keys "
-	    "and values that are not valid UTF-8 are in base64, as key_b64 and value_b64. "
-	    "'aryavarth import' reads these lines, and so does jq. With --server, "
-	    "the command keeps the values in a temporary file in TMPDIR until all have arrived. "
-	    "With --changes it needs no such file.",
+	  .more = "Prints one line a key, in byte order: {\"cmd\":\"Set\",\"key\":K,\"value\":V}, "
+	    "with \"type\" if the value has one. Keys and values that are not valid UTF-8 are in "
+	    "base64, as key_b64 and value_b64. 'aryavarth import' reads these lines, and so does "
+	    "jq. With --server, the command keeps the values in a temporary file in TMPDIR until "
+	    "all have arrived. With --changes it needs no such file.",
 	  .examples = "aryavarth export --prefix user/ >users.jsonl\n"
 		      "aryavarth export --at 2026-12-15 >then.jsonl\n"
 		      "aryavarth export --server 127.0.0.1:8080 --changes >backup.jsonl\n",
@@ -99,46 +97,46 @@ static const struct ary_command commands[] = {
 	{ .name = "import", .bit = ARY_FOR_IMPORT, .arguments = "FILE...", .run = ary_cmd_import,
 	  .arguments_min = 1, .arguments_max = SIZE_MAX,
 	  .help = "apply JSON lines, in their order",
-	  .more = "Reads what 'aryavarth export' prints, the logs of a store, and lines such as "
-	    "{\"Set\":{\"key\":K,\"value\":V}} and {\"Rm\":{\"key\":K}}. Give logs in the order "
-	    "of their numbers, as ls -v lists them. FILE - is standard input. The command "
-	    "creates the directory if there is none. It checks all files first: if a line is "
-	    "bad, it names the file and the line, and applies nothing. Standard input and "
-	    "pipes cannot be checked first; they are applied up to the bad line. If a write "
-	    "fails, the import ends, and the lines before it stay. Prints a summary, with one "
-	    "name and its number per line.",
+	  .more = "Reads what 'aryavarth export' prints, the segments of a store, and lines such "
+	    "as {\"Set\":{\"key\":K,\"value\":V}} and {\"Rm\":{\"key\":K}}. Give segments in the "
+	    "order of their numbers, as ls -v lists them. FILE - is standard input. The command "
+	    "creates the directory if there is none. It checks all files first: if a line is bad, "
+	    "it names the file and the line, and applies nothing. Standard input and pipes cannot "
+	    "be checked first; they are applied up to the bad line. If a write fails, the import "
+	    "ends, and the lines before it stay. Prints a summary, with one name and its number "
+	    "per line.",
 	  .examples = "aryavarth import users.jsonl\n"
 		      "aryavarth import --server 127.0.0.1:8080 users.jsonl\n",
 	  .if_missing = "To read standard input, type - as the file: aryavarth import -" },
 	{ .name = "undo", .bit = ARY_FOR_UNDO, .arguments = "", .run = ary_cmd_undo,
-	  .help = "make keys as they were at an earlier time",
-	  .more = "Gives each key below --prefix the value that it had at the time --at, and "
-	    "removes those that did not exist. Keys that are as they were stay untouched. If "
-	    "somebody writes a key while the command runs, that write stays, and counts in "
-	    "'conflicts'. These are new changes, so you can undo them, too. Prints a summary, "
-	    "with one name and its number per line. This can go back as far as --history says.",
+	  .help = "restore keys to an earlier point in time",
+	  .more = "Gives each key below --prefix the value that it had at --at, and deletes the "
+	    "keys that did not exist then. Unchanged keys stay untouched. If somebody writes a key "
+	    "while the command runs, that write stays, and counts in 'conflicts'. An undo makes "
+	    "new changes, so you can undo it, too. Prints a summary, with one name and its number "
+	    "per line. --history limits how far back --at can go.",
 	  .examples = "aryavarth undo --at 2h --prefix notes/ --dry-run\n"
 		      "aryavarth undo --at 2h --prefix notes/\n",
-	  .if_too_many = "Type --prefix before the beginning of the keys: aryavarth undo --at 2h "
-			 "--prefix PREFIX" },
+	  .if_too_many = "Type --prefix before the prefix: aryavarth undo --at 2h --prefix "
+			 "PREFIX" },
 	{ .name = "watch", .bit = ARY_FOR_WATCH, .arguments = "[PREFIX]", .run = ary_cmd_watch,
 	  .arguments_max = 1,
-	  .help = "print the changes of a server as they happen",
+	  .help = "print a server's change feed as changes happen",
 	  .more = "Prints a line for each change of a key that begins with PREFIX: 'set KEY', 'rm "
-	    "KEY' or 'expire KEY'. 'reset PREFIX' means: discard every key that you have with "
-	    "this prefix. Then comes a 'set' line for each key that still exists. If the "
-	    "connection is lost, the command goes on as soon as it can, and misses nothing. "
-	    "Several quick changes of one key may be one line. COMMAND of --exec gets the "
-	    "value as its standard input, and the variables ARYAVARTH_CHANGE (set, rm, expire "
-	    "or reset), ARYAVARTH_KEY, ARYAVARTH_KEY_B64, ARYAVARTH_SEQ, ARYAVARTH_TYPE, "
-	    "ARYAVARTH_ENCODING, ARYAVARTH_EXPIRES and ARYAVARTH_META. If COMMAND fails, "
-	    "watch ends with 3 and says where to go on.",
+	    "KEY' or 'expire KEY'. 'reset PREFIX' means: discard every key that you have with this "
+	    "prefix. Then comes a 'set' line for each key that still exists. If the connection is "
+	    "lost, the command resumes as soon as it can, and misses nothing. Several quick "
+	    "changes of one key may be one line. COMMAND of --exec gets the value as its standard "
+	    "input, and the variables ARYAVARTH_CHANGE (set, rm, expire or reset), ARYAVARTH_KEY, "
+	    "ARYAVARTH_KEY_B64, ARYAVARTH_SEQ, ARYAVARTH_TYPE, ARYAVARTH_ENCODING, "
+	    "ARYAVARTH_EXPIRES and ARYAVARTH_META. If COMMAND fails, watch exits with 3 and says "
+	    "where to resume.",
 	  .examples = "aryavarth watch user/\n"
 		      "aryavarth watch --exec 'echo \"$ARYAVARTH_KEY: $(cat)\"' user/\n",
 	  .if_too_many = "watch takes one prefix. One with spaces needs quotes: "
 			 "aryavarth watch 'two words'" },
 	{ .name = "stats", .bit = ARY_FOR_STATS, .arguments = "", .run = ary_cmd_stats,
-	  .help = "print how many keys there are, the size of the logs, and more",
+	  .help = "print the number of keys, the size of the log, and more",
 	  .more = "Prints one name and its value per line.",
 	  .examples = "aryavarth stats --json | jq .keys\n", .if_too_many = DIR_IS_AN_OPTION },
 	{ .name = "health", .bit = ARY_FOR_HEALTH, .arguments = "", .run = ary_cmd_health,
@@ -150,58 +148,59 @@ static const struct ary_command commands[] = {
 	{ .name = "cluster", .bit = ARY_FOR_CLUSTER, .arguments = "[CHANGE ADDRESS...]",
 	  .run = ary_cmd_cluster, .arguments_max = 3,
 	  .choices = "add remove replace lead recover",
-	  .help = "print or change which machines share a store",
-	  .more = "Any of the machines can be asked. seq is the number of the last record that a "
-	    "machine has, and lag how many it lacks. 'self' is the machine that has answered. "
-	    "To add a machine, start it with an empty directory, the same --peer-key, and the "
-	    "cluster's addresses and its own in --peers. Then run 'add ADDRESS', with --copy "
-	    "if it is for reading only. 'remove ADDRESS' removes a machine. 'replace ADDRESS "
-	    "NEW-ADDRESS' adds the new one, and then removes the old one. If a machine has lost "
-	    "its disk, give its address twice. "
-	    "'lead ADDRESS' lets that machine lead, for example before maintenance of another. "
-	    "If most machines are lost for good, 'recover DIR' prepares the directory of a "
-	    "remaining one to start a new cluster.",
+	  .help = "print or change the members of a cluster",
+	  .more = "A cluster replicates one store with Raft. You can ask any node. seq is the "
+	    "revision of the last record that a node has, and lag is how many records it lacks. "
+	    "'self' marks the node that has responded. To add a node, start it with an empty "
+	    "directory, the same --peer-key, and the cluster's addresses and its own in --peers. "
+	    "Then run 'add ADDRESS', with --copy for a read replica. 'remove ADDRESS' removes a "
+	    "node. 'replace ADDRESS NEW-ADDRESS' adds the new node, and then removes the old one. "
+	    "If a node has lost its disk, give its address twice. 'lead ADDRESS' transfers "
+	    "leadership to that node, for example before maintenance of the leader. If the quorum "
+	    "is lost for good, 'recover DIR' prepares the directory of a surviving node to start a "
+	    "new cluster. See docs/CLUSTER.md.",
 	  .examples = "aryavarth cluster --server 127.0.0.1:8080\n"
 		      "aryavarth cluster --check >/dev/null || echo 'not healthy'\n"
 		      "aryavarth cluster --json | jq -r .leader\n",
 	  .if_too_many = "Type --server before the address of a server" },
 	{ .name = "cluster-key", .bit = ARY_FOR_CLUSTER_KEY, .arguments = "",
 	  .run = ary_cmd_cluster_key,
-	  .help = "make a secret for machines that share a store",
-	  .more = "Prints a new one for 'serve --peer-key'. All machines need the same, and nobody "
-	    "else may read it.",
+	  .help = "make the shared secret of a cluster",
+	  .more = "Prints a new secret for 'serve --peer-key'. All nodes need the same secret, and "
+	    "nobody else may read it.",
 	  .examples = "(umask 077; aryavarth cluster-key >peer.key)\n",
 	  .if_too_many = "Type > before the name of a file: aryavarth cluster-key >FILE" },
 	{ .name = "move", .bit = ARY_FOR_MOVE, .arguments = "PREFIX", .run = ary_cmd_move,
 	  .arguments_min = 1, .arguments_max = 1,
-	  .help = "move the keys that begin with PREFIX to another server",
-	  .more = "Both servers go on serving meanwhile, and each passes requests on to the one "
-	    "that has the key. Run the command on the new machine, because it copies the values. "
-	    "If anything interrupts it, run it again. A server must be empty when it gets its "
-	    "first prefix.",
+	  .help = "move the keys that begin with PREFIX to another shard",
+	  .more = "Sharding by prefix: both shards keep serving during the move, and each proxies "
+	    "requests to the owner of the key. Run the command on the target's host, because the "
+	    "command copies the values. If anything interrupts it, run it again. A store must be "
+	    "empty when it gets its first prefix. See docs/SHARDING.md.",
 	  .examples = "aryavarth move photos/ --server http://a.example:8080 "
 		      "--to http://b.example:8080\n",
-	  .if_missing = "Give the beginning of the keys: aryavarth move PREFIX --to URL",
+	  .if_missing = "Give the prefix: aryavarth move PREFIX --to URL",
 	  .if_too_many = "move takes one prefix. One with spaces needs quotes: "
 			 "aryavarth move 'two words' --to URL" },
 	{ .name = "places", .bit = ARY_FOR_PLACEMENT, .arguments = "", .run = ary_cmd_placement,
-	  .help = "print which server has which keys",
-	  .more = "Asks every server that another one names. Exits with 1 if two of them own the "
-	    "same prefix, if none does, or if one does not reply. Run it after you have restored "
-	    "a backup.",
+	  .help = "print which shard owns which prefix",
+	  .more = "Reads the placement map of --server, and of every shard that a map names. Exits "
+	    "with 1 if two shards own the same prefix, if no shard owns a prefix, or if a shard "
+	    "does not respond. Run it after you have restored a backup.",
 	  .examples = "aryavarth places --server http://a.example:8080\n",
 	  .if_too_many = "Type --server before the address of a server" },
-	{ .name = "token", .bit = ARY_FOR_TOKEN, .arguments = "NAME RIGHT [PREFIX]",
+	{ .name = "token", .bit = ARY_FOR_TOKEN, .arguments = "NAME PERMISSION [PREFIX]",
 	  .run = ary_cmd_token, .arguments_min = 2, .arguments_max = 3,
 	  .help = "make a token for clients of a server",
 	  .more = "Prints a line for the file of 'serve --tokens' to standard output, and the "
-	    "token to standard error. The line has only a digest, from which nobody can find "
-	    "out the token. RIGHT is stats, get, read, write or admin; each includes those "
-	    "before it. With a PREFIX, it is only for keys that begin with PREFIX. The NAME "
+	    "token to standard error. The line has only a digest, from which nobody can find out "
+	    "the token. PERMISSION is stats, get, read, write or admin; each includes those before "
+	    "it. With a PREFIX, the permission covers only keys that begin with PREFIX. The NAME "
 	    "'anyone' makes a line for all clients, also without a token.",
 	  .examples = "aryavarth token web write shop/ >>tokens 2>web.token\n"
 		      "aryavarth token anyone read public/ >>tokens\n",
-	  .if_missing = "Give the token a name and a right, such as: aryavarth token web write",
+	  .if_missing = "Give the token a name and a permission, such as: aryavarth token web "
+			"write",
 	  .if_too_many = "token takes one prefix. One with spaces needs quotes: "
 			 "aryavarth token web write 'two words'" },
 	{ .name = "version", .bit = ARY_FOR_VERSION, .arguments = "", .run = ary_cmd_version,

@@ -17,9 +17,11 @@ static const struct {
 	const char *text;
 } exit_rows[] = {
 	{ARY_EXIT_OK, "done"},
-	{ARY_EXIT_MISS, "get, rm: there is no such key; set --if-absent: there is one already; "
-			"health: not ready; serve: stopped by a second signal; salvage: something "
-			"is lost, and the rest is in NEW-DIR"},
+	{ARY_EXIT_MISS, "get, rm: the key does not exist; set --if-absent: the key exists; health: "
+			"not ready; cluster --check: the cluster is unhealthy, or the server does "
+			"not respond; places: a prefix has no owner or several, or a shard does "
+			"not respond or has no placement map; serve: stopped by a second signal; "
+			"salvage: something is lost, and the rest is in NEW-DIR"},
 	{ARY_EXIT_USAGE, "the command line or the environment is wrong; nothing was done"},
 	{ARY_EXIT_STORE,
 	 "the store is missing, locked, damaged or unreadable, the server refuses or does not "
@@ -78,7 +80,7 @@ void ary_help_overview(FILE *out)
 	const struct ary_command *rows = ary_commands(&count);
 
 	fputs("Usage: aryavarth COMMAND [ARGUMENT...] [OPTION...]\n\n"
-	      "A key-value store that anyone can talk to with curl.\n\nCommands:\n",
+	      "A key-value store with an HTTP API, Raft replication and sharding.\n\nCommands:\n",
 	      out);
 	for (size_t i = 0; i < count; i++) {
 		int width = fprintf(out, "  %s %s", rows[i].name, rows[i].arguments);
@@ -89,8 +91,8 @@ void ary_help_overview(FILE *out)
 	      "(--dir DIR) or on a server (--server URL). Without either option they use the\n"
 	      "server that ARYAVARTH_SERVER names, or else the directory ./data.\n",
 	      out);
-	fputs("\n'aryavarth help COMMAND' explains a command and its options. Options may stand\n"
-	      "anywhere, as --option=value or --option value; words after -- are no options.\n"
+	fputs("\n'aryavarth help COMMAND' explains a command and its options. Options may appear\n"
+	      "anywhere, as --option=value or --option value; words after -- are not options.\n"
 	      "Most options can also be set by a variable: --dir by ARYAVARTH_DIR.\n",
 	      out);
 	print_examples(out, "aryavarth set greeting hello\n"
@@ -140,7 +142,7 @@ void ary_help_command(const struct ary_command *command, FILE *out)
 	fprintf(out, "%s\n\n", command->help);
 	wrap(out, 0, 0, command->more);
 	print_options(out, command, false, "\nOptions:\n");
-	print_options(out, command, true, "\nTuning, which few people need:\n");
+	print_options(out, command, true, "\nTuning options, rarely needed:\n");
 	if (command->examples != NULL)
 		print_examples(out, command->examples);
 	print_exit_rows(out);
@@ -175,7 +177,7 @@ static void man_head(FILE *out)
 	roff(out, PACKAGE_VERSION);
 	fputs("\" \"User Commands\"\n"
 	      ".SH NAME\n"
-	      "aryavarth \\- a key\\-value store that anyone can talk to with curl\n"
+	      "aryavarth \\- a key\\-value store with an HTTP API, Raft replication and sharding\n"
 	      ".SH SYNOPSIS\n"
 	      ".B aryavarth\n"
 	      ".I COMMAND\n"
@@ -183,10 +185,13 @@ static void man_head(FILE *out)
 	      ".RI [ OPTION... ]\n"
 	      ".SH DESCRIPTION\n",
 	      out);
-	roff_line(out, "Aryavarth stores values under keys. Both may contain any bytes. All data "
-		       "is in an append-only log of JSON lines, each with a checksum, in DIR/logs. "
-		       "It serves them over HTTP, and works on a directory from the command line, "
-		       "or on a server. One process at a time has a directory open.");
+	roff_line(
+		out,
+		"Aryavarth is a key-value store with an HTTP API. Keys and values may contain any "
+		"bytes. It has compare-and-swap, transactions, TTLs, watches and point-in-time "
+		"reads, replicates with Raft, and shards by prefix. All data is in an append-only "
+		"log of JSON lines, each with a checksum, in DIR/logs. The commands work on a "
+		"directory or on a server. One process at a time has a directory open.");
 }
 
 static void man_commands(FILE *out)
@@ -249,10 +254,10 @@ static void man_options(FILE *out)
 	const struct ary_option *options = ary_options(&count);
 
 	fputs(".SH OPTIONS\n", out);
-	roff_line(out, "Options may stand anywhere, as --option=value or --option value; words "
-		       "after -- are no options. A size is a number of bytes, or one with k, M, G, "
-		       "T or P after it for powers of 1024 (KiB, MiB and so on mean the same). A "
-		       "length of time may have ms, s, m, h, d or w after it.");
+	roff_line(out, "Options may appear anywhere, as --option=value or --option value; words "
+		       "after -- are not options. A size is a number of bytes, or one with k, M, "
+		       "G, T or P after it for powers of 1024 (KiB, MiB and so on mean the same). "
+		       "A duration may have ms, s, m, h, d or w after it.");
 	for (size_t i = 0; i < count; i++)
 		man_option(out, &options[i]);
 }
@@ -271,15 +276,15 @@ static void man_tail(FILE *out)
 		       "of ARYAVARTH_SERVER; else the directory. http_proxy, https_proxy and "
 		       "no_proxy mean what they mean to curl (not to health).");
 	fputs(".SH FILES\n.TP\n.I DIR/logs/N.log\n", out);
-	roff_line(out, "the data, oldest first; every line is a JSON object");
+	roff_line(out, "the segments of the log, oldest first; every line is a JSON object");
 	fputs(".TP\n.I DIR/LOCK\n", out);
 	roff_line(out, "locked by the process that has the store open; holds its process id");
 	fputs(".TP\n.I DIR/WATERMARK\n", out);
 	roff_line(out, "how much of the log was known to be on disk, which helps to detect damage. "
-		       "It may be missing. Remove it if you replace the logs by an older copy");
+		       "It may be missing. Remove it if you replace the segments by an older copy");
 	fputs(".TP\n.I DIR/logs/SNAPSHOT\n", out);
-	roff_line(out, "where the values are: a cache, which spares a start the reading of all "
-		       "logs. It may be removed");
+	roff_line(out, "the hint file: a cache of the index, so that a start need not read all "
+		       "segments. It may be removed");
 	fputs(".SH EXAMPLES\n.nf\n", out);
 	roff_line(out, "aryavarth set --dir /srv/store greeting hello");
 	roff_line(out, "aryavarth get --dir /srv/store greeting");

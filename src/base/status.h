@@ -34,10 +34,10 @@
 	row(SHUTDOWN, "shutting down") \
 	row(UNSUPPORTED, "unsupported") \
 	row(DENIED, "not allowed") \
-	row(NOT_LEADER, "another machine decides on writes") \
-	row(FORGOTTEN, "not kept any more") \
-	row(MOVING, "the key is moving to another store") \
-	row(UNPLACED, "it is unknown where the keys of this store live") \
+	row(NOT_LEADER, "this node is not the leader") \
+	row(FORGOTTEN, "no longer in the history") \
+	row(MOVING, "the key is moving to another shard") \
+	row(UNPLACED, "this shard does not know which keys it owns") \
 	row(WOULD_BLOCK, "the read would wait for the disk")
 
 enum ary_status {

@@ -30,7 +30,7 @@ static enum ary_status read_set(const struct ary_fields *fields, struct ary_chan
 	if (status == ARY_OK && out->ttl_s > ARY_TTL_SECONDS_MAX)
 		return ary_fields_refuse(fields, "ttl", "is longer than 100 years");
 	if (status == ARY_OK && out->ttl_s > 0 && record.attributes.expires_ms > 0)
-		return ary_fields_refuse(fields, "ttl", "stands beside expires");
+		return ary_fields_refuse(fields, "ttl", "cannot be combined with expires");
 	if (status == ARY_OK)
 		status = ary_field_check_expires(fields, record.attributes.expires_ms);
 	out->value = record.value;

@@ -177,9 +177,9 @@ static void report(struct ary_cluster *cluster, size_t peer)
 	ary_mutex_unlock(&cluster->lock);
 	if ((clocks->reported & bit) == 0 && llabs(ahead_ms) >= ARY_CLOCK_OFF_MS) {
 		ary_diag(ARY_DIAG_WARN, "clock_differs",
-			 "address=%s ahead_ms=%" PRId64 " hint=\""
-			 "compared with this machine's clock; set the wrong one, for example with "
-			 "NTP, because values expire by the clock of the machine that leads\"",
+			 "address=%s ahead_ms=%" PRId64
+			 " hint=\"compared with this node's clock; correct the wrong one, for "
+			 "example with NTP, because TTLs expire by the leader's clock\"",
 			 name, ahead_ms);
 		clocks->reported |= bit;
 	} else if ((clocks->reported & bit) != 0 && llabs(ahead_ms) <= AGREE_MS_MAX) {
@@ -194,9 +194,9 @@ static void report_own(const struct ary_cluster *cluster, uint32_t before)
 {
 	if ((cluster->clocks.wrong & ~before) >> cluster->options.peers.self & 1)
 		ary_diag(ARY_DIAG_WARN, "clock_wrong",
-			 "hint=\"the clock of this machine differs by more than a minute from "
-			 "those of most others, so one of those is to lead; set it, for example "
-			 "with NTP\"");
+			 "hint=\"this node's clock differs by more than a minute from those of "
+			 "most other nodes, so one of them should be the leader; correct it, for "
+			 "example with NTP\"");
 }
 
 void ary_clock_skew_tick(struct ary_cluster *cluster, uint64_t now_ms)

@@ -320,10 +320,10 @@ enum ary_status ary_cluster_check_members(const struct ary_cluster *cluster,
 	const struct ary_member *self = ary_members_find(members, cluster->node.id);
 
 	if (self != NULL && strcmp(self->address, peers->names[peers->self]) != 0)
-		return ary_fail(err, ARY_INVALID,
-				"this is the directory of the machine %s; start it with that "
-				"--peer-address",
-				self->address);
+		return ary_fail(
+			err, ARY_INVALID,
+			"this is the directory of the node %s; start it with that --peer-address",
+			self->address);
 	return ARY_OK;
 }
 

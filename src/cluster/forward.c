@@ -115,7 +115,7 @@ static void finalize(struct ary_forward *forward)
 	} else if (write->status != ARY_NOT_LEADER && write->status != ARY_CANCELLED) {
 		finish(forward);
 	} else if (write->upload != NULL || write->is_bounded) {
-		fail(forward, ARY_BUSY, "another machine leads now; nothing was stored");
+		fail(forward, ARY_BUSY, "the leader has changed; nothing was stored");
 	} else {
 		ary_mutex_lock(&forwards->lock);
 		TAILQ_INSERT_HEAD(&forwards->waiting, forward, link);
@@ -213,7 +213,7 @@ static bool dispatch_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&f
 		forwards->probe_id = 0;
 	ary_mutex_unlock(&forwards->lock);
 	if (is_old)
-		fail(forward, ARY_BUSY, "another machine leads now; send the value again");
+		fail(forward, ARY_BUSY, "the leader has changed; send the value again");
 	else
 		submit_locally(forward);
 	ary_mutex_lock(&forwards->lock);

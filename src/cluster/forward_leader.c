@@ -198,7 +198,7 @@ static void submit(struct forwarded_write *forwarded, struct ary_store *store)
 		forwarded->upload = find_upload(forwarded, store);
 	if (forwarded->decoded.upload != 0 && forwarded->upload == NULL) {
 		first->status = ary_fail(&first->error, ARY_BUSY,
-					 "another machine leads now; send the value again");
+					 "the leader has changed; send the value again");
 		reply(forwarded);
 		return;
 	}
@@ -230,7 +230,7 @@ bool ary_forwards_handle_write(struct ary_forwards *forwards, size_t peer, struc
 	}
 	forwarded->decoded.writes[0].status = ary_fail(&forwarded->decoded.writes[0].error,
 						       ARY_NOT_LEADER,
-						       "this machine is starting or stopping");
+						       "this node is starting or stopping");
 	reply(forwarded);
 	return true;
 }

@@ -50,7 +50,7 @@ enum ary_status ary_cluster_keep_tail(struct ary_cluster *cluster, struct ary_er
 	/* The last entries could not be saved, typically because the disk is full. Now only a copy
 	 * from the leader is sure to have all that this node has acknowledged. */
 	ary_diag(ARY_DIAG_INFO, "needs_leader",
-		 "hint=\"only the machine that leads can send its store\"");
+		 "hint=\"this node can copy the store only from the leader\"");
 	/* Remove any older KEPT file, or its entries would be appended to the coming copy. */
 	return ary_kept_file_remove(cluster->root, err);
 }
@@ -81,8 +81,8 @@ static enum ary_status rejoin_as_new_node(struct ary_cluster *cluster, struct ar
 				.lost_id = cluster->node.id};
 
 	ary_diag(ARY_DIAG_WARN, "end_damaged",
-		 "hint=\"this machine may have lost records that it has confirmed, so it joins the "
-		 "cluster as a new one\"");
+		 "hint=\"this node may have lost records that it has acknowledged, so it joins the "
+		 "cluster as a new node\"");
 	cluster->surviving_tail = (struct ary_surviving_tail){.first = 0};
 	/* An earlier attempt may have saved entries in the file KEPT. They belong to the old id, so
 	 * drop them. */
@@ -111,7 +111,7 @@ enum ary_status ary_cluster_heal(struct ary_cluster *cluster, struct ary_error *
 	else if (status == ARY_OK)
 		ary_diag(ARY_DIAG_INFO, "healing",
 			 "kept_first=%" PRIu64 " kept_last=%" PRIu64
-			 " hint=\"this machine copies the store of another one\"",
+			 " hint=\"this node copies the store from another node\"",
 			 cluster->surviving_tail.first, cluster->surviving_tail.last);
 	return status == ARY_OK ? ary_cluster_join(cluster, err) : status;
 }

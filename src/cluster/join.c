@@ -128,8 +128,8 @@ bool ary_cluster_handle_hello(struct ary_cluster *cluster, size_t from, struct a
 	if (own == 0 || hello.cluster == 0 || own == hello.cluster)
 		return true;
 	ary_diag(ARY_DIAG_ERROR, "other_cluster",
-		 "address=%s hint=\"that machine belongs to another cluster; empty its directory "
-		 "if it is to join this one\"",
+		 "address=%s hint=\"that node belongs to another cluster; empty its directory if "
+		 "it is to join this one\"",
 		 ary_peers_name(cluster->peers, from));
 	return false;
 }
@@ -236,7 +236,7 @@ static enum ary_status check_census_locked(const struct ary_cluster *cluster,
 	ARY_REQUIRES(&cluster->lock)
 {
 	if (cluster->is_cancelled)
-		return ary_fail(err, ARY_CANCELLED, "stopped while waiting for others");
+		return ary_fail(err, ARY_CANCELLED, "stopped while waiting for the other nodes");
 	/* If this node already belongs to a cluster, there is nothing to check. It only waits for a
 	 * peer from which it can copy the store. */
 	if (cluster->node.cluster != 0)
@@ -244,8 +244,8 @@ static enum ary_status check_census_locked(const struct ary_cluster *cluster,
 	if (census->member != SIZE_MAX && has_own_data_locked(cluster))
 		return ary_fail(
 			err, ARY_INVALID,
-			"this machine has data of its own, and %s belongs to a cluster already; "
-			"empty the directory of this one, so that it can copy the cluster's data",
+			"this node has data of its own, and %s belongs to a cluster already; empty "
+			"this node's directory, so that it can copy the cluster's data",
 			ary_peers_name(cluster->peers, census->member));
 	if (census->member != SIZE_MAX)
 		return ARY_OK;
@@ -289,7 +289,7 @@ static void report_missing_locked(const struct ary_cluster *cluster) ARY_REQUIRE
 	for (size_t peer = 0; peer < peers->count; peer++) {
 		if (peer != peers->self && !has_hello_locked(cluster, peer))
 			ary_diag(ARY_DIAG_INFO, "waiting_for_machine",
-				 "address=%s hint=\"a new cluster needs all machines of --peers\"",
+				 "address=%s hint=\"a new cluster needs all nodes of --peers\"",
 				 peers->names[peer]);
 	}
 }
@@ -326,8 +326,8 @@ static enum ary_status await_cluster(struct ary_cluster *cluster, size_t *from_o
 			 cluster->surviving_tail.first == 0;
 	if (is_member && !cluster->has_data)
 		status = ary_fail(err, ARY_CORRUPT,
-				  "%s/%s is empty, but this machine is a member of a cluster, and "
-				  "has had data; put the logs back",
+				  "%s/%s is empty, but this node is a member of a cluster, and has "
+				  "had data; put the segments back",
 				  cluster->options.path, ARY_FILENAME_LOGS);
 	*from_out = is_member ? self : SIZE_MAX;
 	while (status == ARY_OK && *from_out == SIZE_MAX) {

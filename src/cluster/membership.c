@@ -136,8 +136,8 @@ static void give_up(struct ary_membership *membership, struct ary_queued_request
 	 * next leader may still commit that entry. */
 	if (request->seq != 0)
 		status = ary_fail(&request->write->error, ARY_UNCERTAIN,
-				  "most machines have not confirmed this in time, or another one "
-				  "leads now; the members may or may not change");
+				  "no quorum acknowledged the membership change in time, or the "
+				  "leader has changed; the change may or may not take effect");
 	finish_request(membership, request, status);
 }
 
@@ -307,7 +307,7 @@ static enum ary_status add(struct attempt *attempt, const char *address, enum ar
 	if (find_at(members, address) != NULL)
 		return ary_fail(err, ARY_CONFLICT, "%s is a member already", address);
 	if (members->count == ARY_MEMBERS_MAX)
-		return ary_fail(err, ARY_CONFLICT, "a cluster has at most %d machines",
+		return ary_fail(err, ARY_CONFLICT, "a cluster has at most %d nodes",
 				ARY_MEMBERS_MAX);
 	enum ary_status status = check_new_node(attempt, address, &hello);
 	if (status != ARY_OK || !hello.is_known)
@@ -330,7 +330,7 @@ static enum ary_status remove_at(struct attempt *attempt, const char *address)
 	const struct ary_member *member = find_at(members, address);
 
 	if (member == NULL)
-		return ary_fail(err, ARY_NOT_FOUND, "%s is no member", address);
+		return ary_fail(err, ARY_NOT_FOUND, "%s is not a member", address);
 	if (members->count == 1)
 		return ary_fail(err, ARY_CONFLICT, "%s is the only member", address);
 	if (member->id == membership->cluster->node.id) {
@@ -340,15 +340,14 @@ static enum ary_status remove_at(struct attempt *attempt, const char *address)
 			ary_cluster_yield_leadership(membership->cluster, attempt->err);
 		return attempt->now_ms < attempt->request->deadline_ms
 			       ? ARY_OK
-			       : ary_fail(err, ARY_CONFLICT, "%s leads, and no other member can",
+			       : ary_fail(err, ARY_CONFLICT,
+					  "%s is the leader, and no other member can take over",
 					  address);
 	}
 	remove_member(members, member);
 	if (!has_quorum(membership, members))
-		return ary_fail(
-			err, ARY_CONFLICT,
-			"without %s, too few of the voters would be there to decide anything",
-			address);
+		return ary_fail(err, ARY_CONFLICT,
+				"without %s, too few voters are connected for a quorum", address);
 	return write_change(attempt);
 }
 
@@ -363,7 +362,7 @@ static enum ary_status replace(struct attempt *attempt)
 	if (member == NULL && has_same_address)
 		return add(attempt, request->successor, ARY_MEMBER_STANDBY, 0);
 	if (member == NULL)
-		return ary_fail(err, ARY_NOT_FOUND, "%s is no member", request->address);
+		return ary_fail(err, ARY_NOT_FOUND, "%s is not a member", request->address);
 	bool is_learner = member->role == ARY_MEMBER_LEARNER;
 	if (!has_same_address)
 		return add(attempt, request->successor,
@@ -375,7 +374,7 @@ static enum ary_status replace(struct attempt *attempt)
 		return status;
 	if (is_back || hello.id == member->id)
 		return ary_fail(err, ARY_CONFLICT,
-				"%s is there, with its data; nothing is to be replaced",
+				"%s is running and has its data; there is nothing to replace",
 				request->address);
 	/* The member is gone for good, and its successor is running. Remove the member now, and add
 	 * the successor in a second membership change. One change cannot do both, because libraft
@@ -399,7 +398,7 @@ static enum ary_status transfer_leadership(struct attempt *attempt, const char *
 	struct ary_raft_view view;
 
 	if (member == NULL)
-		return ary_fail(err, ARY_NOT_FOUND, "%s is no member", address);
+		return ary_fail(err, ARY_NOT_FOUND, "%s is not a member", address);
 	if (member->id == membership->cluster->node.id) {
 		ary_raft_view(raft, &view);
 		attempt->request->seq = view.committed;
@@ -408,23 +407,23 @@ static enum ary_status transfer_leadership(struct attempt *attempt, const char *
 	if (member->role != ARY_MEMBER_VOTER)
 		return ary_fail(err, ARY_CONFLICT,
 				member->role == ARY_MEMBER_LEARNER
-					? "%s is a copy, which never leads"
-					: "%s is still joining, and cannot lead yet",
+					? "%s is a read replica, which cannot be the leader"
+					: "%s is still joining, and cannot be the leader yet",
 				address);
 	if (has_wrong_clock(membership, member))
 		return ary_fail(err, ARY_CONFLICT,
 				"the clock of %s differs by more than a minute from those of most "
-				"others; set it first",
+				"other nodes; correct it first",
 				address);
 	if (can_participate(membership, member))
 		attempt->raft_status = ary_raft_transfer_leadership(raft, attempt->now_ms,
 								    member->id, attempt->err);
 	return attempt->now_ms < attempt->request->deadline_ms
 		       ? ARY_OK
-		       : ary_fail(
-				 err, ARY_BUSY,
-				 "%s is not there, or lacks the last writes, so it cannot lead now",
-				 address);
+		       : ary_fail(err, ARY_BUSY,
+				  "%s is not connected, or lacks the last writes, so it cannot be "
+				  "the leader now",
+				  address);
 }
 
 static enum ary_status try_request(struct attempt *attempt)

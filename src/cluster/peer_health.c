@@ -28,8 +28,7 @@ static void check_peer(struct ary_cluster *cluster, size_t peer, uint64_t now_ms
 	bool is_lost = now_ms - health->seen_ms[peer] >= absence_ms;
 	if (is_lost && !health->is_lost[peer])
 		ary_diag(ARY_DIAG_WARN, "machine_lost",
-			 "address=%s hint=\"it does not run, or the network between it and this "
-			 "machine is cut\"",
+			 "address=%s hint=\"that node is down, or the network to it is cut\"",
 			 name);
 	else if (!is_lost && health->is_lost[peer])
 		ary_diag(ARY_DIAG_INFO, "machine_back", "address=%s", name);
@@ -55,8 +54,8 @@ static void check_quorum(struct ary_cluster *cluster, const struct ary_view *vie
 	bool lacks_quorum = view->voter_count - missing <= view->voter_count / 2;
 	if (lacks_quorum && !health->lacks_quorum)
 		ary_diag(ARY_DIAG_WARN, "waiting_for_majority",
-			 "missing=%s hint=\"requests get 503 until more than half of the machines "
-			 "are there\"",
+			 "missing=%s hint=\"requests get 503 until a quorum of the nodes is "
+			 "connected\"",
 			 names);
 	health->lacks_quorum = lacks_quorum;
 }
@@ -64,8 +63,8 @@ static void check_quorum(struct ary_cluster *cluster, const struct ary_view *vie
 static void report_removed(void)
 {
 	ary_diag(ARY_DIAG_WARN, "removed",
-		 "hint=\"this machine was removed from the cluster; stop it, and empty its "
-		 "directory before you use it again\"");
+		 "hint=\"this node was removed from the cluster; stop it, and empty its directory "
+		 "before you use it again\"");
 }
 
 /* Whether this node was removed from the cluster. That is so if a peer has a higher commit index,

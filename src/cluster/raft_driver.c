@@ -146,7 +146,7 @@ static enum ary_status begin_copy(struct ary_cluster *cluster, uint64_t term, st
 		status = ary_node_write(cluster->root, &node, err);
 	if (status != ARY_OK)
 		return status;
-	ary_diag(ARY_DIAG_WARN, "too_far_behind", "hint=\"this machine copies the store again\"");
+	ary_diag(ARY_DIAG_WARN, "too_far_behind", "hint=\"this node copies the store again\"");
 	cluster->options.must_copy(cluster->options.context);
 	return ARY_OK;
 }
@@ -516,8 +516,8 @@ static enum ary_status wait_for_quorum(void *context, struct ary_error *err)
 	ary_cluster_publish(cluster);
 	ary_replicator_wake(store_of(cluster));
 	return ary_fail(err, ARY_UNCERTAIN,
-			"most machines have not confirmed the write in time, or another one leads "
-			"now; the write may or may not be stored");
+			"no quorum acknowledged the write in time, or the leader has changed; the "
+			"write may or may not be stored");
 }
 
 static void end_upload(void *context, const struct ary_upload *upload)

@@ -67,7 +67,7 @@ static enum ary_status send_segment(struct ary_link *link, const struct ary_pinn
 		status = ary_file_read_at(ary_segment_file(segment->segment), offset, chunk, size,
 					  &got, err);
 		if (status == ARY_OK && got < size)
-			status = ary_fail(err, ARY_IO, "a log has become shorter");
+			status = ary_fail(err, ARY_IO, "a segment has become shorter");
 		if (status == ARY_OK)
 			status = ary_link_send(link, chunk, size, err);
 		offset += size;
@@ -91,7 +91,7 @@ static enum ary_status check_cancelled(void *context, const struct ary_scan_line
 	if (before / SYNC_BYTES == work->bytes / SYNC_BYTES)
 		return ARY_OK;
 	return ary_link_is_closed(work->link)
-		       ? ary_fail(err, ARY_CANCELLED, "one of the two machines has ended")
+		       ? ary_fail(err, ARY_CANCELLED, "one of the two nodes has stopped")
 		       : ARY_OK;
 }
 
@@ -228,7 +228,7 @@ enum ary_status ary_cluster_check_node(struct ary_cluster *cluster, struct ary_e
 
 	return status == ARY_OK && !is_same
 		       ? ary_fail(err, ARY_INVALID,
-				  "%s was emptied or given to a new cluster since this machine was "
+				  "%s was emptied or given to a new cluster since this node was "
 				  "started; start it again",
 				  cluster->options.path)
 		       : status;
@@ -262,7 +262,7 @@ static enum ary_status receive_numbers(struct copy *copy, struct announcement *o
 	if (head.size != BODY_BYTES ||
 	    (head.kind != ARY_FRAME_FILE && head.kind != ARY_FRAME_COPY_DONE &&
 	     head.kind != ARY_FRAME_COPY_HEAD))
-		return ary_fail(copy->err, ARY_CORRUPT, "the other machine sends no files");
+		return ary_fail(copy->err, ARY_CORRUPT, "the other node sends no files");
 	out->kind = (enum ary_frame_kind)head.kind;
 	out->first = ary_wire_number(&wire);
 	out->second = ary_wire_number(&wire);
@@ -410,7 +410,7 @@ static enum ary_status check_unused(struct copy *copy)
 	bool has_data = inventory.bytes > 0;
 	ary_inventory_release(&inventory);
 	return has_data ? ary_fail(copy->err, ARY_INVALID,
-				   "%s has got data since this machine was started, and would lose "
+				   "%s has got data since this node was started, and would lose "
 				   "it; empty it, so that it can copy the cluster's data",
 				   copy->cluster->options.path)
 			: ARY_OK;

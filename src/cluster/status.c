@@ -280,9 +280,9 @@ const char *ary_cluster_unavailable_reason(struct ary_cluster *cluster)
 
 	ary_cluster_describe(cluster, &state);
 	if (state.is_removed)
-		return "this machine was removed from the cluster; nothing was stored";
+		return "this node was removed from the cluster; nothing was stored";
 	if (state.leader != SIZE_MAX && state.stall == ARY_STALL_NO_QUORUM)
-		return "most machines do not confirm writes; see whether their disks are full; "
-		       "nothing was stored";
-	return "no machine leads, or too few are there; nothing was stored";
+		return "no quorum acknowledges writes; check the nodes for full disks; nothing was "
+		       "stored";
+	return "no leader, or no quorum is connected; nothing was stored";
 }

@@ -16,7 +16,7 @@ static void report_leader(const struct ary_cluster *cluster, const struct ary_vi
 	if (leader == NULL)
 		ary_diag(ARY_DIAG_WARN, "no_leader",
 			 "term=%" PRIu64 " hint=\"requests wait, then get 503; if this lasts, "
-			 "start the missing machines\"",
+			 "start the missing nodes\"",
 			 view->term);
 	else
 		ary_diag(ARY_DIAG_INFO, "leader", "address=%s term=%" PRIu64 " this=%s",

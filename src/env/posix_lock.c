@@ -111,7 +111,7 @@ static enum ary_status fail_locked(struct posix_dir *dir, const char *name, int 
 				dir->path, name);
 	return ary_fail(err, ARY_LOCKED,
 			"locked by another process, whose id is not known here; `fuser -v %s` "
-			"lists those of this machine",
+			"lists those of this host",
 			dir->path);
 }
 

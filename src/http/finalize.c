@@ -70,7 +70,8 @@ void ary_finalize_end(struct ary_exchanges *shared, struct ary_http_request *req
 void ary_finalize_refuse_head(struct ary_exchanges *shared, struct ary_http_request *request)
 {
 	ary_api_refuse(shared->api, &request->call, 431, "headers-too-large",
-		       "the head leaves no room for the head of the reply; a cookie counts twice");
+		       "the request headers leave no room for the response headers; a cookie "
+		       "counts twice");
 }
 
 bool ary_finalize_trailers(const struct ary_exchanges *shared, struct ary_http_request *request,

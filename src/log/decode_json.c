@@ -201,7 +201,7 @@ enum ary_status ary_fields_bytes(const struct ary_fields *fields, struct ary_fie
 	if (ary_fields_has(fields, names.base64)) {
 		if (ary_fields_has(fields, names.text))
 			return ary_fields_refuse(fields, names.base64,
-						 "stands beside its text form");
+						 "cannot be combined with its text form");
 		return read_base64(fields, names.base64, out);
 	}
 	enum ary_status status = ary_fields_string(fields, names.text, &text);
@@ -277,7 +277,7 @@ static enum ary_status check_value(const struct ary_fields *fields)
 		return ary_fields_string(fields, ary_field_value.text, &text);
 	if (ary_fields_has(fields, ary_field_value.text))
 		return ary_fields_refuse(fields, ary_field_value.base64,
-					 "stands beside its text form");
+					 "cannot be combined with its text form");
 	return ary_fields_string(fields, ary_field_value.base64, &text);
 }
 
@@ -296,7 +296,7 @@ static enum ary_status read_large(const struct ary_fields *fields, struct ary_re
 
 	if (ary_fields_has(fields, ary_field_value.text) ||
 	    ary_fields_has(fields, ary_field_value.base64))
-		return ary_fields_refuse(fields, "parts", "stands beside a value");
+		return ary_fields_refuse(fields, "parts", "cannot be combined with a value");
 	inner.object = json_object_get(fields->object, "parts");
 	if (!json_is_object(inner.object))
 		return ary_fields_refuse(fields, "parts", "is not an object");
@@ -308,7 +308,7 @@ static enum ary_status read_large(const struct ary_fields *fields, struct ary_re
 	if (status == ARY_OK)
 		status = ary_fields_number(&inner, "size", 1, &large.size);
 	if (status == ARY_OK && !ary_record_large_valid(&large, UINT64_MAX))
-		return ary_fields_refuse(fields, "parts", "has numbers that no value has");
+		return ary_fields_refuse(fields, "parts", "has an invalid count or size");
 	if (status == ARY_OK)
 		*out = large;
 	return status;
@@ -377,7 +377,8 @@ static enum ary_status read_command(const struct ary_fields *fields, bool with_v
 		return status;
 	status = ary_fields_content(fields, with_value, record);
 	if (status == ARY_OK && record->large.count > 0 && record->large.upload >= record->seq)
-		return ary_fields_refuse(fields, "parts", "comes before what it names");
+		return ary_fields_refuse(fields, "parts",
+					 "names an upload that is not before this record");
 	return status;
 }
 
@@ -389,7 +390,7 @@ static enum ary_status read_part(const struct ary_fields *fields, bool with_valu
 	if (status == ARY_OK)
 		status = ary_fields_number(fields, "part", 0, &record->part);
 	if (status == ARY_OK && !ary_record_part_valid(record))
-		return ary_fields_refuse(fields, "part", "has no place in its upload");
+		return ary_fields_refuse(fields, "part", "is out of range for its upload");
 	if (status == ARY_OK)
 		status = read_value(fields, with_value, &record->value);
 	if (status == ARY_OK && record->value.size > ARY_RECORD_PART_BYTES_MAX)
@@ -458,7 +459,7 @@ static enum ary_status read_archive_ref(const struct ary_fields *fields,
 	/* jansson's strings are NUL-terminated. */
 	if (status == ARY_OK &&
 	    !ary_filename_parse_archive((const char *)name.data, &out->seq, &out->id))
-		return ary_fields_refuse(fields, "history", "is not the name of a file there");
+		return ary_fields_refuse(fields, "history", "is not the name of a history file");
 	return status == ARY_OK ? ary_fields_number(fields, "history_time", 0, &out->time_ms)
 				: status;
 }

@@ -267,7 +267,7 @@ enum ary_status ary_meta_add(struct ary_buf *buf, size_t start, struct ary_bytes
 		return ary_fail(err, ARY_TOO_LARGE, "the metadata has more than %d bytes as JSON",
 				ARY_META_BYTES_MAX);
 	if (object.size > 0 && !find_position(object, name, &offset))
-		return ary_fail(err, ARY_INVALID, "metadata \"%.*s\" stands twice", (int)name.size,
+		return ary_fail(err, ARY_INVALID, "metadata \"%.*s\" appears twice", (int)name.size,
 				(const char *)name.data);
 	if (object.size > 0 && count_members(object) == ARY_META_NAMES_MAX)
 		return ary_fail(err, ARY_TOO_LARGE, "the metadata has more than %d names",

@@ -105,8 +105,8 @@ static enum ary_status read_url(const struct ary_fields *fields, const char *nam
 		return status;
 	if (!is_url(url))
 		return ary_fields_refuse(fields, name,
-					 "is no URL such as http://b.example:8080, without a slash "
-					 "at its end and without a password");
+					 "is not a URL such as http://b.example:8080, without a "
+					 "slash at its end and without a password");
 	copy(fields->scratch, url, out);
 	return ARY_OK;
 }
@@ -135,7 +135,7 @@ static enum ary_status read_number(const struct ary_fields *fields, const char *
 static enum ary_status read_placement(const struct ary_fields *fields, struct ary_placement *out)
 {
 	if (!json_is_object(fields->object))
-		return ary_fail(fields->err, ARY_CORRUPT, "a place is not an object");
+		return ary_fail(fields->err, ARY_CORRUPT, "a placement is not an object");
 	enum ary_status status = read_state(fields, &out->state);
 	if (status == ARY_OK)
 		status = read_url(fields, "at", &out->at);
@@ -202,14 +202,15 @@ enum ary_status ary_placement_map_read(struct ary_bytes text, struct ary_placeme
 	if (!json_is_object(root) || json_object_size(root) > ARY_PLACEMENT_COUNT_MAX ||
 	    ary_bytes_skip_space(ary_bytes_skip(text, size)).size > 0) {
 		json_decref(root);
-		return ary_fail(err, ARY_CORRUPT, "places are one object with at most %d members",
+		return ary_fail(err, ARY_CORRUPT,
+				"a placement map is one object with at most %d members",
 				ARY_PLACEMENT_COUNT_MAX);
 	}
 	/* The size of TEXT is enough for copies of all its strings: a copy gains a NUL, but loses
 	 * its two quotes. */
 	map.all = ary_try_alloc_zeroed((json_object_size(root) + 1) * sizeof(*map.all));
 	if (map.all == NULL || !ary_buf_reserve(&map.text, text.size))
-		status = ary_fail(err, ARY_NO_MEMORY, "no memory for places");
+		status = ary_fail(err, ARY_NO_MEMORY, "no memory for the placement map");
 	else
 		status = read_all(&fields, root, &map);
 	json_decref(root);

@@ -160,7 +160,7 @@ static enum ary_status check_certain(const struct ary_segment *segment, struct a
 	if (!segment->uncertain)
 		return ARY_OK;
 	return ary_fail(err, ARY_UNCERTAIN,
-			"log %" PRIu64 " takes no more writes: the outcome of one is unknown",
+			"segment %" PRIu64 " takes no more writes: the outcome of one is unknown",
 			segment->number);
 }
 
@@ -265,7 +265,7 @@ static enum ary_status read_exactly(struct ary_segment *segment, bool may_block,
 	if (status != ARY_OK || got == size)
 		return status;
 	return ary_fail(err, ARY_CORRUPT,
-			"log %" PRIu64 " ends at %" PRIu64 ", inside a line at %" PRIu64,
+			"segment %" PRIu64 " ends at %" PRIu64 ", inside a line at %" PRIu64,
 			segment->number, offset + got, offset);
 }
 
@@ -299,7 +299,7 @@ enum ary_status ary_segment_repair(struct ary_segment *segment, uint64_t from, u
 	if (from < end) {
 		uint8_t *chunk = ary_try_alloc(REPAIR_CHUNK_BYTES);
 		if (chunk == NULL)
-			return ary_fail(err, ARY_NO_MEMORY, "no memory to repair a log");
+			return ary_fail(err, ARY_NO_MEMORY, "no memory to repair a segment");
 		status = write_back(segment, from, end, chunk, err);
 		free(chunk);
 	}
@@ -316,7 +316,7 @@ static enum ary_status read_line(struct ary_segment *segment, bool may_block, ui
 	enum ary_status status = read_exactly(segment, may_block, offset, out->data, size, err);
 	/* ENOSPC from a read means a broken disk, not a full one, so report IO. */
 	if (status == ARY_NO_SPACE)
-		return ary_fail(err, ARY_IO, "cannot read log %" PRIu64 ", offset %" PRIu64,
+		return ary_fail(err, ARY_IO, "cannot read segment %" PRIu64 ", offset %" PRIu64,
 				segment->number, offset);
 	if (status == ARY_OK)
 		out->size = size;

@@ -39,7 +39,7 @@ static enum ary_status read_fields(const struct ary_fields *fields, struct ary_w
 
 	enum ary_status status = ary_fields_string(fields, "cmd", &cmd);
 	if (status == ARY_OK && !ary_bytes_equal(cmd, ary_bytes_of(watermark_cmd)))
-		status = ary_fields_refuse(fields, "cmd", "is another");
+		status = ary_fields_refuse(fields, "cmd", "is not that of a watermark");
 	if (status == ARY_OK)
 		status = ary_fields_number(fields, "seq", 1, &mark.seq);
 	if (status == ARY_OK)

@@ -319,7 +319,7 @@ enum ary_status ary_link_send(struct ary_link *link, const void *data, size_t si
 		if (sent < 0 && errno == EINTR)
 			continue;
 		if (sent <= 0)
-			return ary_fail(err, ARY_IO, "the connection to another machine broke off");
+			return ary_fail(err, ARY_IO, "the connection to another node broke off");
 		rest += sent;
 		size -= (size_t)sent;
 	}
@@ -337,7 +337,7 @@ enum ary_status ary_link_receive(struct ary_link *link, void *data, size_t size,
 		if (got < 0 && errno == EINTR)
 			continue;
 		if (got <= 0)
-			return ary_fail(err, ARY_IO, "the connection to another machine broke off");
+			return ary_fail(err, ARY_IO, "the connection to another node broke off");
 		rest += got;
 		size -= (size_t)got;
 	}

@@ -84,7 +84,7 @@ TEST(a_lost_connection_costs_no_change)
 	START(&play, SET_B "{\"seq\":6,\"time\":1,\"cm", RM_C, "503", EXPIRE_D MARK_7, "\n" SET_A,
 	      RM_B);
 	RUN(&play.script, &program, NULL, "watch", "pre/", "--limit=5", play.script.url);
-	assert_non_null(strstr(program.err, "the reply broke off; trying again\n"));
+	assert_non_null(strstr(program.err, "the response broke off; trying again\n"));
 	expect_output(&program, "set b\nrm c\nexpire d\nset a\nrm b\n");
 	stub_sync(play.script.stub);
 	assert_string_equal(play.targets[0], "/changes?after=now&prefix=pre/&follow");
@@ -150,7 +150,7 @@ TEST(a_command_that_fails_ends_the_watch)
 	RUN(&play.script, &program, NULL, "watch", "--exec", "test $ARYAVARTH_CHANGE = set",
 	    play.script.url);
 	script_expect(&program, 3, "",
-		      "the command ended with status 1; to go on with the same "
+		      "the command ended with status 1; to resume with the same "
 		      "change: --after 5");
 	RUN(&play.script, &program, NULL, "watch", "--exec", "true", "--json", play.script.url);
 	script_expect(&program, 2, "", "--json and --exec exclude each other");
@@ -195,9 +195,9 @@ TEST(half_an_export_is_an_error)
 
 	START(&play, SET_A SET_B);
 	RUN(&play.script, &program, NULL, "export", play.script.url);
-	script_expect(&program, 3, "", "the reply broke off");
+	script_expect(&program, 3, "", "the response broke off");
 	RUN(&play.script, &program, NULL, "export", "--changes", "--after=1", play.script.url);
-	script_expect(&program, 3, SET_A SET_B, "the reply broke off");
+	script_expect(&program, 3, SET_A SET_B, "the response broke off");
 	assert_string_equal(play.targets[1], "/changes?after=1");
 	RUN(&play.script, &program, NULL, "export", "--after=1", play.script.url);
 	script_expect(&program, 2, "", "--after needs --changes");

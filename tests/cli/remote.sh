@@ -174,10 +174,10 @@ complained '--dir and --server'
 for option in --durability=never --rotate-bytes=512 --disk-reserve-bytes=1 --max-key-bytes=1 \
 	--max-value-bytes=1 --compact-stale-bytes=0; do
 	at 2 set k v $option
-	complained "^aryavarth: set: ${option%%=*} means nothing to a server"
+	complained "^aryavarth: set: ${option%%=*} does not apply to a server"
 done
 expect 2 get k --dir data --timeout-ms 1
-complained 'means nothing to a directory'
+complained 'does not apply to a directory'
 at 0 get empty --timeout-ms 20000
 # A value may take longer than that, as long as it gets on.
 head -c 4000000 /dev/zero | "$aryavarth" set long - --server "$server_url"

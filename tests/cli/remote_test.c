@@ -30,7 +30,7 @@ TEST(a_path_before_the_keys_and_credentials_are_sent_and_not_shown)
 	RUN(&script, &program, NULL, "get", "k/\xc3\xa4+ ?", "--server", url);
 	assert_null(strstr(program.err, "crEt"));
 	assert_null(strstr(program.err, "me:"));
-	script_expect(&program, 3, "", "the answer is 404, without a reason");
+	script_expect(&program, 3, "", "the response has status 404, and no reason");
 	assert_string_equal(script.target, "/a%20b/keys/k/%C3%A4%2B%20%3F");
 	/* me:s@crEt */
 	assert_non_null(strstr(script.head, "Authorization: Basic bWU6c0BjckV0\r\n"));
@@ -132,7 +132,7 @@ TEST(nothing_but_a_200_is_printed)
 		script.status = statuses[i];
 		script.body = strncmp(statuses[i], "204", 3) == 0 ? "" : "a page";
 		RUN(&script, &program, NULL, "get", "k", script.url);
-		script_expect(&program, 3, "", "the answer is ");
+		script_expect(&program, 3, "", "the response has status ");
 	}
 	script_end(&script);
 }
@@ -267,12 +267,12 @@ TEST(an_endless_refusal_is_not_read_to_its_end)
 		 "HTTP/1.1 500 Oh\r\nContent-Length: 1073741824\r\n\r\n");
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, NULL, "stats", script.url);
-	script_expect(&program, 3, "", "the answer is 500");
+	script_expect(&program, 3, "", "the response has status 500");
 	assert_true(stub_filled_bytes(script.stub) < 64 * (size_t)MIB);
 	snprintf(script.reply.text, sizeof(script.reply.text),
 		 "HTTP/1.1 200 OK\r\nContent-Length: 1073741824\r\n\r\n");
 	RUN(&script, &program, NULL, "stats", script.url);
-	script_expect(&program, 3, "", "the answer is not a JSON object");
+	script_expect(&program, 3, "", "the response is not a JSON object");
 	script_end(&script);
 }
 
@@ -361,7 +361,7 @@ TEST(an_answer_that_no_write_has_leaves_it_open)
 	script.status = "301 Moved Permanently";
 	RUN(&script, &program, NULL, "set", "k", "v", script.url);
 	assert_null(strstr(program.err, "unknown"));
-	script_expect(&program, 3, "", "somewhere else");
+	script_expect(&program, 3, "", "a redirect");
 	script_end(&script);
 }
 

@@ -109,7 +109,7 @@ TEST(a_compaction_that_fails_or_gets_lost_is_told)
 	script = (struct script){.status = "200 OK", .body = "[]"};
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, NULL, "compact", script.url);
-	script_expect(&program, 3, "", "the answer is not a JSON object");
+	script_expect(&program, 3, "", "the response is not a JSON object");
 	/* One that waits for the end although it was asked not to. */
 	script.body = "{\"state\":\"idle\",\"runs\":1,\"result\":\"ok\"," ENDED "}";
 	RUN(&script, &program, NULL, "compact", script.url);

@@ -156,8 +156,8 @@ know_roles() {
 # answer may come too late, or get lost with the leader.
 change_members() {
 	"$aryavarth" cluster "$@" --timeout-ms 20000 >"$work/said" 2>&1 ||
-		grep -q -e 'is a member already' -e 'is no member' -e 'is there, with its data' \
-			"$work/said"
+		grep -q -e 'is a member already' -e 'is not a member' \
+			-e 'is running and has its data' "$work/said"
 }
 
 # Prints the beginning of $work/$1, which may be a large value.

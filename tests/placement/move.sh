@@ -55,7 +55,7 @@ start 2
 # ---- A prefix without keys moves at once ----
 put "$a" other 1
 expect 0 move photos/2027/ --server "$a" --to "$b"
-check "it says where the prefix lives" grep -q "^photos/2027/ now lives at $b" out
+check "it says where the prefix lives" grep -q "^photos/2027/ is now owned by $b" out
 put "$b" photos/2027/1 new
 expect 0 places --server "$a"
 check "places names the owner" grep -q "^ *1  $b  *photos/2027/$" out
@@ -65,7 +65,7 @@ has "$b" photos/2027/1 new
 
 # ---- What is refused leaves everything as it was ----
 expect 3 move photos/ --server "$a" --to "$b"
-complained 'has another place inside'
+complained 'has a longer prefix inside'
 expect 0 move photos/2027/ --server "$a" --to "$a"
 has "$a" photos/2027/1 new
 expect 3 move photos/ --server "$a" --to "http://$host:1"
@@ -89,11 +89,11 @@ check "the old copy is gone" sh -c "curl -qsS '$a/stats' | grep -q '\"keys\":3[,
 kill "$pid1"
 wait "$pid1"
 expect 3 get docs/1 --dir store1
-complained "lives at $b"
+complained "is owned by $b"
 expect 3 get docs/1 --versions --dir store1
-complained "lives at $b"
+complained "is owned by $b"
 expect 3 set docs/1 x --dir store1
-complained "lives at $b"
+complained "is owned by $b"
 expect 0 get other --dir store1
 printed 1
 start 1
@@ -188,7 +188,7 @@ check "a restored store does not take all keys for its own" \
 	[ "$(curl -qs -o body -w '%{http_code}' "$to/keys/x/1")" = 503 ]
 check "it says why" grep -q '/problems/place-unknown' body
 expect 1 places --server "$to"
-complained 'does not know where its keys live'
+complained 'does not know which keys it owns'
 curl -qsSf -X PUT "$to/places" -d "{\"\":{\"state\":\"away\",\"at\":\"$from\"}}"
 has "$to" x/1 again
 finish

@@ -57,7 +57,7 @@ for file in stream events poll; do
 done
 check "a stream of more keys says that it lacks some" wait_for grep -q '"elsewhere":true' wider
 ask 409 "$url_b/keys?count&prefix=p"
-check "a count names the other store" grep -q "every other key lives at $url_a" body
+check "a count names the other store" grep -q "every other key is owned by $url_a" body
 ask 201 -X PUT -d come "$url_b/keys/p/new"
 check "the request for a key goes on waiting at the new store" wait $waiter
 check "and gets the value" [ "$(cat waited)" = come ]

@@ -49,11 +49,11 @@ complained 'was its disk lost'
 expect 3 move p/ --server "$url_a" --to "$url_c" --force
 expect 3 move p/ --server "$url_a" --to "$url_a"
 expect 3 move p/ --server "$url_b" --to "$url_a"
-complained 'has no places.*--force'
+complained 'has no placement map.*--force'
 expect 3 move p/ --server "$url_a" --to "$url_b"
 complained 'has no copy; mount its disk'
 expect 1 places --server "$url_a"
-complained 'no store owns.*restore that'
+complained 'no shard owns.*restore it'
 check "the source is as it was" diff -r storea/logs logs_before
 for url in "$url_b" "$url_c"; do
 	ask 200 "$url/places"
@@ -105,7 +105,7 @@ stays "$url_a"
 renew_secure
 move q/ "$url_a" "$url_c"
 expect 0 move p/ --server "$url_c" --to "$secure" --tls-ca cert.pem
-complained 'take a longer way'
+complained 'take an extra proxy hop'
 has "$url_c" second
 
 # ---- The target cannot reach the source ----

@@ -57,7 +57,7 @@ state "$url_a" | cmp - state_a || fail "a has changed"
 start c
 move p/inner/ "$url_b" "$url_c"
 state "$url_c" >state_c
-refused "$url_c" 'has another place inside'
+refused "$url_c" 'has a longer prefix inside'
 state "$url_c" | cmp - state_c || fail "the target with a place inside has changed"
 state "$url_a" | cmp - state_a || fail "a has changed for a target with a place inside"
 

@@ -118,9 +118,9 @@ refused
 ask 200 -u x:all "$url_b/keys/m/new"
 # The empty prefix has a name, too.
 ask 409 -u x:all "$url_b/keys?count"
-check "a count names the first store" grep -q "\"every other key lives at $url_a" body
+check "a count names the first store" grep -q "\"every other key is owned by $url_a" body
 ask 409 -u x:all -X POST -d '[{"cmd":"Rm","key":"a/001"}]' "$url_b/changes"
-check "a batch names the first store" grep -q "every other key lives at $url_a" body
+check "a batch names the first store" grep -q "every other key is owned by $url_a" body
 ask 200 -u x:all -X DELETE "$url_a/keys?prefix=m/5/"
 is_body '{"deleted":7}'
 

@@ -27,8 +27,8 @@ enum ary_step ary_admin_compact_progress(struct ary_api *api, struct ary_call *c
 		ary_store_compaction_report(ary_api_store(api), &report);
 	else if (!ary_store_compaction_find(ary_api_store(api), run, &report))
 		return ary_problem_respond(call, ARY_PROBLEM_NO_SUCH_RESOURCE,
-					   "compaction %llu was cancelled before it began, or was "
-					   "long ago, or the server has restarted since",
+					   "compaction %llu is unknown: it was cancelled before it "
+					   "began, is too old, or the server has restarted since",
 					   (unsigned long long)run);
 	ary_report_write_compaction(&call->response, 200, &report);
 	return ARY_STEP_RESPOND;
@@ -242,7 +242,7 @@ static void add_clock_skew(struct ary_api *api, struct report *report)
 		if (!ary_report_has_clock_skew(member))
 			continue;
 		if (!ary_buf_printf(&report->text,
-				    "[!]clock of %s is %.3f s %s that of this machine\n",
+				    "[!]clock of %s is %.3f s %s that of this node\n",
 				    member->address, (double)llabs(member->ahead_ms) / 1000,
 				    member->ahead_ms > 0 ? "ahead of" : "behind"))
 			report->incomplete = true;

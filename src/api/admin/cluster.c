@@ -96,9 +96,9 @@ enum ary_step ary_admin_cluster(struct ary_api *api, struct ary_call *call)
 	struct ary_cluster_state state;
 
 	if (api->cluster == NULL)
-		return ary_problem_respond(
-			call, ARY_PROBLEM_NO_SUCH_RESOURCE,
-			"the store is on this machine only; with --peers, several share it");
+		return ary_problem_respond(call, ARY_PROBLEM_NO_SUCH_RESOURCE,
+					   "this server is not part of a cluster; start it with "
+					   "--peers for replication");
 	ary_cluster_describe(api->cluster, &state);
 	ary_report_write_cluster(&call->response, &state);
 	return ARY_STEP_RESPOND;
@@ -141,18 +141,18 @@ static enum ary_status check_can_serve(const struct ary_cluster_state *state, st
 	 * "disk" check of /readyz. */
 	if (state->stall == ARY_STALL_LEADER_FULL && state->leader != state->self)
 		return ary_fail(err, ARY_BUSY,
-				"the disk of the leader, %s, is full; deletes are still taken",
+				"the disk of the leader, %s, is full; deletes are still accepted",
 				state->members[state->leader].address);
 	/* A follower with a full disk is not ready: it cannot store the next write, and its
 	 * linearizable reads would then time out. */
 	if (has_full_disk(state) && state->leader != state->self)
 		return ary_fail(err, ARY_BUSY,
-				"the disk of this machine is full, so it gets no more writes");
+				"this node's disk is full, so it replicates no more writes");
 	if (state->lag_ms > LAG_MS_MAX)
-		return ary_fail(err, ARY_BUSY, "this machine lacks writes of %llu seconds ago",
+		return ary_fail(err, ARY_BUSY, "this node lags %llu seconds behind the leader",
 				(unsigned long long)state->lag_ms / 1000);
 	return state->stall == ARY_STALL_NO_QUORUM
-		       ? fail_with_nodes(state, "most machines do not confirm writes", true, err)
+		       ? fail_with_nodes(state, "no quorum acknowledges writes", true, err)
 		       : ARY_OK;
 }
 
@@ -164,23 +164,23 @@ enum ary_status ary_admin_cluster_ready(struct ary_api *api, struct ary_error *e
 		return ARY_OK;
 	ary_cluster_describe(api->cluster, &state);
 	if (state.is_forming)
-		return fail_with_nodes(&state, "a new cluster begins when all machines are there",
-				       false, err);
+		return fail_with_nodes(&state, "a new cluster waits for all of its nodes", false,
+				       err);
 	if (state.is_copying)
-		return ary_fail(err, ARY_BUSY, "the store is being copied from another machine");
+		return ary_fail(err, ARY_BUSY, "this node is copying the store from another node");
 	if (state.is_removed)
-		return ary_fail(err, ARY_BUSY, "this machine was removed from the cluster");
+		return ary_fail(err, ARY_BUSY, "this node was removed from the cluster");
 	/* While a node replays its log, it knows no leader. That is no error here, because the
 	 * "replay" check of /readyz already reports it. */
 	if (atomic_load(&api->replica) == NULL)
 		return ARY_OK;
 	if (state.leader == SIZE_MAX)
-		return fail_with_nodes(&state,
-				       has_full_disk(&state)
-					       ? "no machine leads, and this one cannot "
-						 "vote, because its disk is full"
-					       : "no machine leads",
-				       false, err);
+		return fail_with_nodes(
+			&state,
+			has_full_disk(&state)
+				? "no leader, and this node cannot vote, because its disk is full"
+				: "no leader",
+			false, err);
 	return check_can_serve(&state, err);
 }
 
@@ -258,5 +258,6 @@ enum ary_status ary_report_read_cluster(struct ary_bytes body, struct ary_cluste
 		*out = state;
 	}
 	json_decref(root);
-	return is_good ? ARY_OK : ary_fail(err, ARY_CORRUPT, "the answer names no machines");
+	return is_good ? ARY_OK
+		       : ary_fail(err, ARY_CORRUPT, "the response lists no cluster members");
 }

@@ -65,14 +65,14 @@ static const struct {
 	size_t offset;
 } store_metrics[] = {
 	{"aryavarth_keys", "gauge", "Keys that have a value.", offsetof(struct ary_stats, keys)},
-	{"aryavarth_seq", "gauge", "Number of the last write.", offsetof(struct ary_stats, seq)},
-	{"aryavarth_log_bytes", "gauge", "Size of all logs.",
+	{"aryavarth_seq", "gauge", "Revision of the last write.", offsetof(struct ary_stats, seq)},
+	{"aryavarth_log_bytes", "gauge", "Size of all segments.",
 	 offsetof(struct ary_stats, log_bytes)},
-	{"aryavarth_log_stale_bytes", "gauge", "Bytes of the logs that a compaction could free.",
+	{"aryavarth_log_stale_bytes", "gauge", "Bytes in segments that a compaction could free.",
 	 offsetof(struct ary_stats, stale_bytes)},
-	{"aryavarth_disk_free_bytes", "gauge", "Space that is left for the logs.",
+	{"aryavarth_disk_free_bytes", "gauge", "Free disk space for the log.",
 	 offsetof(struct ary_stats, disk_free_bytes)},
-	{"aryavarth_history_bytes", "gauge", "Size of earlier values and removals that are kept.",
+	{"aryavarth_history_bytes", "gauge", "Size of the history: earlier values and tombstones.",
 	 offsetof(struct ary_stats, history_bytes)},
 	{"aryavarth_history_early_drops_total", "counter",
 	 "Times that history was dropped before --history was over.",
@@ -80,7 +80,8 @@ static const struct {
 	{"aryavarth_cold_reads_total", "counter",
 	 "Reads that missed the page cache and waited for the disk.",
 	 offsetof(struct ary_stats, cold_reads)},
-	{"aryavarth_syncs_total", "counter", "Syncs of logs.", offsetof(struct ary_stats, syncs)},
+	{"aryavarth_syncs_total", "counter", "Fsyncs of the log.",
+	 offsetof(struct ary_stats, syncs)},
 };
 
 static void add_store(struct report *report, struct ary_store *store)
@@ -96,9 +97,9 @@ static void add_store(struct report *report, struct ary_store *store)
 		    number);
 	}
 	add(report, "aryavarth_read_only", "gauge",
-	    "1: the store takes no more writes until it is started again.", stats.read_only);
+	    "1: the store is read-only until it is restarted.", stats.read_only);
 	add(report, "aryavarth_history_since_timestamp_seconds", "gauge",
-	    "Since then all changes are known. 0: since the store began.",
+	    "Time since which the history is complete. 0: since the store was created.",
 	    stats.history_since_ms / 1000);
 	begin(report, "aryavarth_writes_total", "counter", "Writes that changed a key.");
 	PUT(report, "aryavarth_writes_total{op=\"set\"} %" PRIu64 "\n", stats.sets);
@@ -111,7 +112,7 @@ static void add_store(struct report *report, struct ary_store *store)
 	    stats.compactions_failed);
 	PUT(report, "aryavarth_compactions_total{result=\"cancelled\"} %" PRIu64 "\n",
 	    stats.compactions_cancelled);
-	add_histogram(report, "aryavarth_sync_duration_seconds", "How long syncs of logs took.",
+	add_histogram(report, "aryavarth_sync_duration_seconds", "Duration of fsyncs of the log.",
 		      ary_store_sync_durations(store));
 }
 
@@ -121,7 +122,7 @@ static void add_store(struct report *report, struct ary_store *store)
 static void add_lags(struct report *report, const struct ary_cluster_state *state)
 {
 	begin(report, "aryavarth_cluster_lag_records", "gauge",
-	      "Records that a member lacks. Only the leader has this figure.");
+	      "Replication lag of a member, in records. Only the leader exports it.");
 	for (size_t peer = 0; peer < state->count; peer++) {
 		int64_t lag = ary_report_lag(state, peer);
 
@@ -134,7 +135,7 @@ static void add_lags(struct report *report, const struct ary_cluster_state *stat
 static void add_clocks(struct report *report, const struct ary_cluster_state *state)
 {
 	begin(report, "aryavarth_cluster_clock_ahead_seconds", "gauge",
-	      "By how much the clock of a member is ahead of this machine's.");
+	      "How far the clock of a member is ahead of this node's.");
 	for (size_t peer = 0; peer < state->count; peer++) {
 		const struct ary_cluster_member *member = &state->members[peer];
 
@@ -157,22 +158,23 @@ static void add_cluster(struct report *report, struct ary_cluster *cluster)
 		connected += peer != state.self && member->is_connected;
 		failing += !member->is_connected || member->has_lost_data || member->is_lagging;
 	}
-	add(report, "aryavarth_cluster_has_leader", "gauge", "1: a machine leads.",
+	add(report, "aryavarth_cluster_has_leader", "gauge", "1: the cluster has a leader.",
 	    state.leader != SIZE_MAX);
-	add(report, "aryavarth_cluster_is_leader", "gauge", "1: this machine leads.",
+	add(report, "aryavarth_cluster_is_leader", "gauge", "1: this node is the leader.",
 	    state.leader == state.self);
-	add(report, "aryavarth_cluster_term", "gauge", "Number of the last election.", state.term);
+	add(report, "aryavarth_cluster_term", "gauge", "The current Raft term.", state.term);
 	add(report, "aryavarth_cluster_leader_changes_total", "counter",
-	    "How often a machine began to lead.", state.elections);
-	add(report, "aryavarth_cluster_peers", "gauge", "The other machines.", state.count - 1);
+	    "Leader changes that this node has seen.", state.elections);
+	add(report, "aryavarth_cluster_peers", "gauge", "Other nodes of the cluster.",
+	    state.count - 1);
 	add(report, "aryavarth_cluster_peers_connected", "gauge",
-	    "Other machines that this one is connected to.", connected);
+	    "Other nodes that this node is connected to.", connected);
 	add(report, "aryavarth_cluster_members_failing", "gauge",
 	    "Members that are not connected, have lost their data, or lag.", failing);
 	add(report, "aryavarth_cluster_forwarded_writes_total", "counter",
-	    "Writes that this machine has sent to the leader.", state.forwarded);
+	    "Writes that this node has forwarded to the leader.", state.forwarded);
 	begin(report, "aryavarth_cluster_lag_seconds", "gauge",
-	      "How long this machine has been behind the leader.");
+	      "How long this node has been behind the leader.");
 	PUT(report, "aryavarth_cluster_lag_seconds %" PRIu64 ".%03" PRIu64 "\n",
 	    state.lag_ms / 1000, state.lag_ms % 1000);
 	add_clocks(report, &state);
@@ -204,14 +206,14 @@ static void add_request_stats(struct report *report, struct ary_api *api)
 	struct ary_histogram durations = {0};
 
 	begin(report, "aryavarth_http_requests_total", "counter",
-	      "Requests that were answered. 499: the client went before that.");
+	      "Completed requests. 499: the client disconnected before the response.");
 	ary_request_stats_each(first, add_requests, report);
 	ary_request_stats_durations(first, &durations);
 	add_histogram(report, "aryavarth_http_request_duration_seconds",
-		      "From the end of a request to the beginning of its reply.", &durations);
+		      "Time from the end of a request to the start of its response.", &durations);
 	add(report, "aryavarth_connections", "gauge", "Open connections, without watchers.",
 	    ary_request_stats_connections(first));
-	add(report, "aryavarth_watchers", "gauge", "Clients that read changes.",
+	add(report, "aryavarth_watchers", "gauge", "Clients that read the change feed.",
 	    ary_budget_used(&api->watchers));
 }
 

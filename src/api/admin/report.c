@@ -159,7 +159,7 @@ static enum ary_status load_report(struct ary_bytes body, json_t **out, struct a
 	json_t *root = load(body);
 
 	if (root == NULL)
-		return ary_fail(err, ARY_CORRUPT, "the answer is not a JSON object");
+		return ary_fail(err, ARY_CORRUPT, "the response is not a JSON object");
 	*out = root;
 	return ARY_OK;
 }
@@ -225,7 +225,8 @@ enum ary_status ary_report_read_failure(unsigned http_status, struct ary_bytes b
 	if (find_problem(text_of(root, "type"), &kind))
 		status = ary_problem_status(kind);
 	if (*title == '\0')
-		(void)ary_fail(err, status, "the answer is %u, without a reason", http_status);
+		(void)ary_fail(err, status, "the response has status %u, and no reason",
+			       http_status);
 	else
 		(void)ary_fail(err, status, "%s%s%s", title, *detail ? ": " : "", detail);
 	json_decref(root);
@@ -277,7 +278,7 @@ enum ary_status ary_report_read_compaction(struct ary_bytes body, struct ary_com
 		return status;
 	if (*text_of(root, "state") == '\0') {
 		json_decref(root);
-		return ary_fail(err, ARY_CORRUPT, "the answer has no state");
+		return ary_fail(err, ARY_CORRUPT, "the response has no state");
 	}
 	bool running = strcmp(text_of(root, "state"), "running") == 0;
 	*out = (struct ary_compaction_report){
@@ -303,7 +304,7 @@ enum ary_status ary_report_read_stats(struct ary_bytes body, struct ary_stats *o
 		return status;
 	if (json_object_get(root, "keys") == NULL) {
 		json_decref(root);
-		return ary_fail(err, ARY_CORRUPT, "the answer has no figures");
+		return ary_fail(err, ARY_CORRUPT, "the response has no statistics");
 	}
 	*out = (struct ary_stats){
 		.recovery_ms = ms_of(root, "recovery_seconds"),
@@ -378,7 +379,7 @@ enum ary_status ary_report_read_page(struct ary_bytes body, ary_store_visit visi
 	if (status == ARY_CANCELLED)
 		return ary_fail(err, status, "no more keys are wanted");
 	if (status != ARY_OK || !ended || body.size > 0)
-		return ary_fail(err, ARY_CORRUPT, "the answer is not a whole page of keys");
+		return ary_fail(err, ARY_CORRUPT, "the response is not a complete page of keys");
 	return ARY_OK;
 }
 
@@ -410,5 +411,5 @@ enum ary_status ary_report_read_versions(struct ary_bytes body, struct ary_buf *
 	if (!fits)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the versions of a key");
 	return is_page ? ARY_OK
-		       : ary_fail(err, ARY_CORRUPT, "the answer is not a page of versions");
+		       : ary_fail(err, ARY_CORRUPT, "the response is not a page of versions");
 }

@@ -165,15 +165,16 @@ static enum ary_step refuse(struct ary_call *call, const struct ary_need *need,
 	if (call->grant->name.size == 0)
 		return refuse_caller(call, "this needs a token");
 	if (access == ARY_ACCESS_NO_PERMISSION)
-		return ary_problem_respond(call, ARY_PROBLEM_NOT_ALLOWED,
-					   "this needs the right %s, which the token does not have",
-					   permission);
-	return ary_problem_respond(call, ARY_PROBLEM_NOT_ALLOWED,
-				   need->scope == ARY_SCOPE_ALL
-					   ? "this is about all keys, and the token has the right "
-					     "%s only below a prefix"
-					   : "the token has the right %s only below other prefixes",
-				   permission);
+		return ary_problem_respond(
+			call, ARY_PROBLEM_NOT_ALLOWED,
+			"this needs the permission %s, which the token does not have", permission);
+	return ary_problem_respond(
+		call, ARY_PROBLEM_NOT_ALLOWED,
+		need->scope == ARY_SCOPE_ALL
+			? "this request covers all keys, but the token has the permission %s only "
+			  "below a prefix"
+			: "the token has the permission %s only below other prefixes",
+		permission);
 }
 
 enum ary_problem_kind ary_access_problem(const struct ary_call *call)

@@ -153,7 +153,7 @@ enum ary_step ary_proxy_access_narrow(struct ary_call *call)
 	if (status == ARY_INVALID)
 		return ary_problem_respond(
 			call, ARY_PROBLEM_BAD_REQUEST,
-			"Aryavarth-Permissions must be one list of RIGHT=PREFIX");
+			"Aryavarth-Permissions must be one list of PERMISSION=PREFIX");
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, NULL);
 	if (ary_bytes_start_with(call->query, limited))

@@ -213,7 +213,7 @@ static enum ary_step parse_change(struct ary_call *call)
 		return refuse(call, ARY_PROBLEM_BAD_CHANGE, index, change.key, fault);
 	if (!is_allowed(call, &change))
 		return refuse(call, ary_access_problem(call), index, change.key,
-			      "the caller has no right to this key");
+			      "the caller has no permission for this key");
 	if (!ary_proxy_is_local(batch->api, call, change.key, &err))
 		return refuse(call, ARY_PROBLEM_CROSS_SHARD, index, change.key, err.text);
 	step = add_member(call, &member);

@@ -35,7 +35,7 @@ static enum ary_step read_after(struct ary_call *call)
 		if (!changes->begins_now &&
 		    (!ary_parse_u64(text, &changes->after) || changes->after > ARY_SEQ_MAX))
 			step = ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
-						   "after must be the seq of a change, or now");
+						   "after must be a revision, or now");
 	}
 	ary_buf_release(&storage);
 	return step;
@@ -157,10 +157,10 @@ enum ary_step ary_changes_get(struct ary_api *api, struct ary_call *call)
 	}
 	if (changes->follows && ary_api_phase(api) == ARY_PHASE_DRAINING)
 		return ary_problem_respond(call, ARY_PROBLEM_SHUTTING_DOWN,
-					   "the server follows no more changes");
+					   "the server accepts no new watchers");
 	if (!ary_budget_take(&api->watchers, 1))
 		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_WATCHERS,
-					   "%llu clients read changes, which is the limit",
+					   "%llu clients read the change feed, which is the limit",
 					   (unsigned long long)api->watchers.max);
 	changes->grant = call->grant;
 	changes->wait_ms = changes->follows ? 0 : ary_prefer_wait_ms(call);

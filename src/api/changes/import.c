@@ -47,9 +47,8 @@ static void free_job(void *work)
 
 enum ary_step ary_changes_check_post(struct ary_api *api, struct ary_call *call)
 {
-	enum ary_step step =
-		ary_conditional_refuse(call,
-				       "only a change in a batch has a condition: its if_seq");
+	enum ary_step step = ary_conditional_refuse(
+		call, "an import takes no precondition; use if_seq on a change in a batch");
 
 	call->is_streamed = true;
 	if (step == ARY_STEP_GO_ON)
@@ -148,8 +147,9 @@ static enum ary_step begin_body(struct ary_api *api, struct ary_call *call)
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	if (!ary_budget_take(ary_api_long_body_bytes(api), ARY_IMPORTER_BASE_BYTES))
-		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_BYTES,
-					   "long bodies already use their half of the bytes");
+		return ary_problem_respond(
+			call, ARY_PROBLEM_TOO_MANY_BYTES,
+			"large request bodies already use their half of --flight-bytes-max");
 	job->long_bodies = ary_api_long_body_bytes(api);
 	return ARY_STEP_GO_ON;
 }
@@ -330,18 +330,18 @@ enum ary_step ary_changes_check_remove(struct ary_api *api, struct ary_call *cal
 	if (step == ARY_STEP_GO_ON)
 		step = ary_kv_check_durability(call);
 	if (step == ARY_STEP_GO_ON)
-		step = ary_conditional_refuse(call, "a removal of many keys takes no condition");
+		step = ary_conditional_refuse(call, "a delete by prefix takes no precondition");
 	if (step == ARY_STEP_GO_ON)
 		step = ary_placement_check_move(call);
 	if (step == ARY_STEP_GO_ON)
 		step = ary_query_text(call, "prefix", &storage, &prefix);
 	if (step == ARY_STEP_GO_ON && !ary_query_has(call, "prefix"))
 		step = ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
-					   "prefix is missing; it selects the keys to remove");
+					   "prefix is missing; it selects the keys to delete");
 	else if (step == ARY_STEP_GO_ON && prefix.size == 0 && !confirmed)
 		step = ary_problem_respond(
 			call, ARY_PROBLEM_INVALID_PARAMETER,
-			"an empty prefix removes all keys; to do that, add the parameter confirm");
+			"an empty prefix deletes all keys; to do that, add the parameter confirm");
 	ary_buf_release(&storage);
 	return step;
 }

@@ -26,7 +26,7 @@ static void run_query(struct ary_history_query *query, const atomic_bool *stoppe
 
 	request->err = *err;
 	if (status == ARY_OK && is_abandoned(request))
-		status = ary_fail(&request->err, ARY_BUSY, "the client has left");
+		status = ary_fail(&request->err, ARY_BUSY, "the client has disconnected");
 	if (status == ARY_OK)
 		status = ary_history_open(request->store, stopped, &history, &request->err);
 	if (status == ARY_OK) {

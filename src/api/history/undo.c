@@ -181,7 +181,7 @@ void ary_undo_finish(struct ary_api *api, struct ary_call *call)
 	if (!ary_history_request_succeeded(api, call))
 		return;
 	if (ary_grant_is_revoked(stream->grant)) {
-		(void)ary_fail(&err, ARY_BUSY, "the rights of the caller have just changed");
+		(void)ary_fail(&err, ARY_BUSY, "the permissions of the caller have just changed");
 		(void)ary_problem_respond_status(call, ARY_BUSY, &err);
 		return;
 	}

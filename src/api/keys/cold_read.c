@@ -52,9 +52,8 @@ static void run(void *context)
 	if (ary_api_are_reads_cancelled(api))
 		(void)ary_problem_respond_status(call, ARY_SHUTDOWN, NULL);
 	else if (is_abandoned(call))
-		(void)ary_problem_respond_status(call,
-						 ary_fail(&err, ARY_BUSY, "the client has left"),
-						 &err);
+		(void)ary_problem_respond_status(
+			call, ary_fail(&err, ARY_BUSY, "the client has disconnected"), &err);
 	else
 		(void)cold->resume(api, call);
 	call->wake(call);

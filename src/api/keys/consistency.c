@@ -109,8 +109,8 @@ enum ary_step ary_consistency_finish(struct ary_api *api, struct ary_call *call)
 	if (step != ARY_STEP_GO_ON || call->read.status == ARY_OK)
 		return step;
 	(void)ary_fail(&err, call->read.status,
-		       "this machine cannot find out whether it has the latest writes; "
-		       "?consistency=stale %s what it has",
+		       "this node cannot confirm that it has the latest writes; ?consistency=stale "
+		       "%s what it has",
 		       call->compaction.full ? "compacts" : "reads");
 	return ary_problem_respond_status(call, call->read.status, &err);
 }

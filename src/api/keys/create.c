@@ -88,7 +88,8 @@ static enum ary_step choose_key(struct ary_api *api, struct ary_call *call)
  * key. */
 enum ary_step ary_keys_create_check(struct ary_api *api, struct ary_call *call)
 {
-	enum ary_step step = ary_conditional_refuse(call, "a new key has no value for a condition");
+	enum ary_step step =
+		ary_conditional_refuse(call, "a POST that creates a key takes no precondition");
 
 	if (step == ARY_STEP_GO_ON)
 		step = choose_key(api, call);

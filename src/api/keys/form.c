@@ -85,7 +85,8 @@ enum ary_step ary_form_take(struct ary_api *api, struct ary_call *call, uint64_t
 	/* The bytes after `ready` stay in the buffer until more of the body arrives. If they fill a
 	 * whole chunk, there is no room for more. */
 	if (status == ARY_OK && part_bytes > 0 && body->size - ready >= call->chunk_bytes)
-		status = ary_fail(&err, ARY_INVALID, "a part of the form has a very long head");
+		status = ary_fail(&err, ARY_INVALID,
+				  "the headers of a part of the form are too long");
 	if (status != ARY_OK)
 		return refuse(api, call, status, &err);
 	form->waiting_bytes = body->size - ready;

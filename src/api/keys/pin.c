@@ -139,7 +139,7 @@ static enum ary_step pin_lock(struct ary_api *api, struct ary_call *call)
 	if (fence->check.key.size > api->options.key_bytes_max)
 		return evaluate_fence(call, NULL);
 	if (fence->pins == PINS_MAX) {
-		(void)ary_fail(&err, ARY_BUSY, "the lock changes all the time");
+		(void)ary_fail(&err, ARY_BUSY, "the lock keeps changing; try again");
 		return ary_problem_respond_status(call, ARY_BUSY, &err);
 	}
 	enum ary_status status = ary_pin_read(api, call, fence->check.key, &lock, &err);

@@ -424,7 +424,8 @@ static enum ary_status take_remote_page(struct stream *stream, struct ary_buf *o
 	struct ary_bytes link, rest;
 
 	if (outgoing->error.status == ARY_OK && outgoing->status != 200)
-		return ary_fail(err, ARY_IO, "the next store answers with %u", outgoing->status);
+		return ary_fail(err, ARY_IO, "the next shard responded with status %u",
+				outgoing->status);
 	*err = outgoing->error;
 	if (err->status != ARY_OK)
 		return err->status;

@@ -20,7 +20,9 @@ enum { TRIES_MAX = 16 };
 
 static enum ary_step refuse_conditions(struct ary_call *call)
 {
-	return ary_conditional_refuse(call, "a lock has no other condition than who has it");
+	return ary_conditional_refuse(
+		call,
+		"a lock request takes no precondition; the holder's ID is its only condition");
 }
 
 /* Responds with 423 Locked. VALUE is the lock's stored value, which names the holder, and becomes
@@ -49,7 +51,8 @@ static enum ary_step count_try(struct ary_call *call)
 
 	if (call->tries++ < TRIES_MAX)
 		return ARY_STEP_GO_ON;
-	(void)ary_fail(&err, ARY_BUSY, "others take and give back the lock all the time");
+	(void)ary_fail(&err, ARY_BUSY,
+		       "other clients keep acquiring and releasing the lock; try again");
 	return ary_problem_respond_status(call, ARY_BUSY, &err);
 }
 
@@ -227,7 +230,7 @@ static enum ary_step pin_release(struct ary_api *api, struct ary_call *call)
 	if (!is_holder && !ary_holder_exists(call->key, &value)) {
 		ary_value_release(&value);
 		return ary_problem_respond(call, ARY_PROBLEM_NOT_A_LOCK,
-					   "this is an ordinary value; to remove it, send a plain "
+					   "this is an ordinary value; to delete it, send a plain "
 					   "DELETE of its key, without lock");
 	}
 	if (!is_holder && text.size > 0)

@@ -151,7 +151,7 @@ enum ary_step ary_conditional_check(struct ary_call *call)
 		return ARY_STEP_GO_ON;
 	if (status == ARY_INVALID)
 		return ary_problem_respond(call, ARY_PROBLEM_BAD_CONDITION,
-					   "entity tags are quoted, as in \"17\"");
+					   "an ETag must be quoted, as in \"17\"");
 	return ary_problem_respond_status(call, status, NULL);
 }
 

@@ -52,8 +52,9 @@ static enum ary_step probe_peer(struct ary_api *api, struct ary_call *call)
 	enum ary_step step =
 		peer.at.size > 0
 			? ary_proxy_to(api, call, &peer)
-			: ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER, "%s",
-					      "peer is a prefix whose place names no other store");
+			: ary_problem_respond(
+				  call, ARY_PROBLEM_INVALID_PARAMETER, "%s",
+				  "peer must be a prefix whose placement names another shard");
 
 	ary_placements_release(placements);
 	return ary_proxy_is_active(call) ? call->action->begin(api, call) : step;
@@ -109,8 +110,8 @@ static enum ary_step check_members(struct ary_api *api, struct ary_call *call)
 	for (size_t i = 0; i < state.count; i++)
 		if (!state.members[i].knows_placement)
 			return ary_problem_respond(call, ARY_PROBLEM_PLACEMENT_UNCHANGED,
-						   "%s is missing, or its program knows no places; "
-						   "start it with this version",
+						   "%s is missing, or its version does not support "
+						   "sharding; start it with this version",
 						   state.members[i].address);
 	return ARY_STEP_GO_ON;
 }
@@ -216,7 +217,7 @@ enum ary_step ary_placement_check_move(struct ary_call *call)
 	 * `move` can, so it needs write permission for all keys. */
 	if (ary_query_has(call, "move") && !ary_access_has_all(call, ARY_PERMISSION_WRITE))
 		return ary_problem_respond(call, ary_access_problem(call),
-					   "move needs the right write without a prefix");
+					   "move needs the permission write without a prefix");
 	return ARY_STEP_GO_ON;
 }
 
@@ -229,7 +230,7 @@ enum ary_step ary_placement_read_move(struct ary_api *api, struct ary_call *call
 	 * would then miss keys that the migration's import must remove. */
 	if (step == ARY_STEP_GO_ON && !knows_move(ary_api_store(api), *out))
 		return ary_problem_respond(call, ARY_PROBLEM_KEY_MOVING,
-					   "move %llu is over, or has not come so far",
+					   "move %llu is over, or has not reached this step",
 					   (unsigned long long)*out);
 	return step;
 }

@@ -207,7 +207,7 @@ static enum ary_step compose(struct ary_api *api, struct ary_call *call,
 
 	if (hops_of(call) >= HOPS_MAX)
 		return ary_problem_respond(call, ARY_PROBLEM_KEY_MOVING,
-					   "the request was passed on %d times", HOPS_MAX);
+					   "the request was proxied %d times", HOPS_MAX);
 	if (has_dot_segment(call))
 		return ary_problem_respond(call, ARY_PROBLEM_DOT_SEGMENT,
 					   "the key has a part that is '.' or '..'");
@@ -261,9 +261,10 @@ enum ary_step ary_proxy_key(struct ary_api *api, struct ary_call *call)
 	if (!ary_placements_exist(ary_api_store(api)))
 		return !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES)
 			       ? ARY_STEP_GO_ON
-			       : ary_problem_respond(call, ARY_PROBLEM_PLACEMENT_UNKNOWN,
-						     "another store has passed this on, but this "
-						     "one has no places; was its disk lost?");
+			       : ary_problem_respond(
+					 call, ARY_PROBLEM_PLACEMENT_UNKNOWN,
+					 "another shard proxied this request, but this store has "
+					 "no placement map; was its disk lost?");
 	if (call->key.size == 0)
 		return ARY_STEP_GO_ON;
 	placements = ary_placements_hold(ary_api_store(api));
@@ -292,9 +293,9 @@ bool ary_proxy_is_local(struct ary_api *api, const struct ary_call *call, struct
 	 * The store then refuses the write. */
 	bool is_local = placement->at.size == 0;
 	if (!is_local)
-		(void)ary_fail(err, ARY_MOVING, "%.*s lives at %.*s", (int)name_of(placement).size,
-			       (const char *)name_of(placement).data, (int)placement->at.size,
-			       (const char *)placement->at.data);
+		(void)ary_fail(err, ARY_MOVING, "%.*s is owned by %.*s",
+			       (int)name_of(placement).size, (const char *)name_of(placement).data,
+			       (int)placement->at.size, (const char *)placement->at.data);
 	ary_placements_release(placements);
 	return is_local;
 }
@@ -313,7 +314,7 @@ enum ary_step ary_proxy_refuse_cross_shard(struct ary_call *call,
 		    (ary_bytes_start_with(placement->prefix, prefix) ||
 		     placement == ary_placements_find(placements, prefix)))
 			fits = ary_buf_printf(
-				&text, "%s%.*s lives at %.*s", text.size > 0 ? ", " : "",
+				&text, "%s%.*s is owned by %.*s", text.size > 0 ? ", " : "",
 				(int)name_of(placement).size, (const char *)name_of(placement).data,
 				(int)placement->at.size, (const char *)placement->at.data);
 	fits = fits && ary_buf_append_nul(&text);
@@ -455,7 +456,7 @@ static void respond(struct ary_call *call, struct ary_upstream_request *outgoing
 	if (err.status == ARY_OK &&
 	    !ary_proxy_headers_copy(call, outgoing, path_of(ary_bytes_of(url)), &length))
 		(void)ary_fail(&err, is_read(call) ? ARY_IO : ARY_UNCERTAIN,
-			       "%s: the reply has status %u, but too many headers", url,
+			       "%s: the response has status %u, but too many headers", url,
 			       outgoing->status);
 	if (err.status == ARY_IO) {
 		(void)ary_problem_respond(call, ARY_PROBLEM_SHARD_UNREACHABLE, "%s", err.text);

@@ -176,7 +176,7 @@ enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
 	/* A proxy may hide that the server aborted its reply, so check for the final Mark. */
 	if (status == ARY_OK && (!changes->complete || changes->pending.size > 0))
 		return ary_fail(err, changes->lines > 0 ? ARY_IO : ARY_CORRUPT,
-				"%.100s: the reply broke off", changes->server.url.base);
+				"%.100s: the response broke off", changes->server.url.base);
 	return status;
 }
 
@@ -195,7 +195,7 @@ enum ary_exit ary_change_stream_read(const struct ary_config *config,
 	if (status == ARY_OK && changes.is_partial)
 		(void)ary_complain(
 			ARY_EXIT_OK,
-			"this is not everything: the token may not read all of these keys");
+			"the output is incomplete: the token may not read all of these keys");
 	if (status == ARY_OK && changes.has_elsewhere)
 		(void)ary_complain(ARY_EXIT_OK, ARY_SHARD_WARNING);
 	ary_change_stream_close(&changes);

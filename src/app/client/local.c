@@ -57,7 +57,7 @@ static void warn_uncommitted(const struct ary_config *config, struct ary_store *
 	if (stats.recovered_uncommitted > 0)
 		ary_complain(ARY_EXIT_OK,
 			     "the last writes in %s are left out (%" PRIu64
-			     "): this machine does not know whether its cluster has stored them; "
+			     "): this node does not know whether its cluster has committed them; "
 			     "start the cluster, and use --server",
 			     config->dir, stats.recovered_uncommitted);
 }

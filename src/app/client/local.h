@@ -18,7 +18,7 @@
 
 /* The warning for output that has only the keys of one shard. */
 #define ARY_SHARD_WARNING \
-	"this is not everything: other shards may own some of these keys; 'aryavarth places' " \
+	"the output is incomplete: other shards may own some of these keys; 'aryavarth places' " \
 	"lists the shards"
 
 /* Fills OUT from CONFIG, whose strings it borrows. `create` is false and `progress` is NULL. */

@@ -271,7 +271,8 @@ static enum ary_status compact(struct remote *remote, bool full, struct ary_comp
 		return status;
 	status = poll_compaction(remote, full, out, err);
 	if (status != ARY_OK) {
-		ary_error_wrap(err, status, "the compaction was started, its end was not seen");
+		ary_error_wrap(err, status,
+			       "the compaction was started, but its result is unknown");
 		return status;
 	}
 	if (out->status != ARY_OK)
@@ -438,7 +439,7 @@ enum ary_exit ary_remote_stats(const struct ary_config *config, struct ary_stats
 	if (status == ARY_OK)
 		status = ary_report_read_stats(ary_buf_view(&remote.transfer.body), out, &err);
 	if (status == ARY_OK && !ary_buf_append(text_out, ary_buf_view(&remote.transfer.body)))
-		status = ary_fail(&err, ARY_NO_MEMORY, "no memory for the answer");
+		status = ary_fail(&err, ARY_NO_MEMORY, "no memory for the response");
 	if (status != ARY_OK)
 		code = report_error(&remote, &err);
 	disconnect(&remote);

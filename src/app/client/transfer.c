@@ -354,10 +354,11 @@ static enum ary_status check_status(const struct ary_transfer *transfer, struct 
 		return ary_report_read_failure(status, ary_buf_view(&transfer->body),
 					       is_write(transfer), err);
 	if (status >= 300)
-		return ary_fail(err, ARY_IO, "the answer is %u: the server is somewhere else",
+		return ary_fail(err, ARY_IO,
+				"the response has status %u, a redirect; check the server's URL",
 				status);
 	return ary_fail(err, is_write(transfer) ? ARY_UNCERTAIN : ARY_IO,
-			"the answer is %u, which Aryavarth never sends", status);
+			"the response has status %u, which Aryavarth never sends", status);
 }
 
 static enum ary_status map_curl_error(const struct ary_transfer *transfer, CURLcode code,
@@ -374,7 +375,7 @@ static enum ary_status map_curl_error(const struct ary_transfer *transfer, CURLc
 		reason = "the connection was closed";
 	if (transfer->has_stalled ||
 	    (code == CURLE_OPERATION_TIMEDOUT && may_take_long(&transfer->request)))
-		reason = "it timed out, because there was no progress for so long";
+		reason = "the transfer timed out, because it made no progress";
 	return ary_fail(err, may_be_done ? ARY_UNCERTAIN : ARY_IO, "%s", reason);
 }
 

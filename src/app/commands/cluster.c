@@ -115,10 +115,11 @@ static bool report_full_disks(const struct ary_cluster_state *state)
 			ary_complain(ARY_EXIT_OK, "the disk of %s is full%s", member->address,
 				     peer != state->leader
 					     ? ""
-					     : "; it leads, so only deletes are taken");
+					     : "; it is the leader, so only deletes are accepted");
 	}
 	if (full > 0 && 2 * full >= voters)
-		ary_complain(ARY_EXIT_OK, "too few disks have room, so nothing can be written");
+		ary_complain(ARY_EXIT_OK,
+			     "no quorum has free disk space, so nothing can be written");
 	return is_any;
 }
 
@@ -132,8 +133,8 @@ static bool report_member(const struct ary_cluster_state *state, size_t peer, bo
 
 	if (member->has_lost_data) {
 		ary_complain(ARY_EXIT_OK,
-			     "%s has lost its data and does not count; run 'aryavarth cluster "
-			     "replace %s %s'",
+			     "%s has lost its data and does not count toward the quorum; run "
+			     "'aryavarth cluster replace %s %s'",
 			     address, address, address);
 		return true;
 	}
@@ -157,7 +158,7 @@ static bool report_problems(const struct ary_cluster_state *state, bool is_check
 	bool has_problem = false;
 
 	if (state->is_removed) {
-		ary_complain(ARY_EXIT_OK, "%s was removed from the cluster; ask another machine",
+		ary_complain(ARY_EXIT_OK, "%s was removed from the cluster; ask another node",
 			     state->members[state->self].address);
 		return true;
 	}
@@ -165,7 +166,7 @@ static bool report_problems(const struct ary_cluster_state *state, bool is_check
 		has_problem = report_member(state, peer, is_check) || has_problem;
 	if (state->leader != SIZE_MAX)
 		return report_full_disks(state) || has_problem;
-	ary_complain(ARY_EXIT_OK, "no machine leads, so nothing can be written");
+	ary_complain(ARY_EXIT_OK, "no leader, so nothing can be written");
 	return true;
 }
 
@@ -283,9 +284,9 @@ static enum ary_exit recover(const struct ary_config *config)
 		printf("It is unknown whether those after seq %" PRIu64
 		       " were acknowledged. They are kept.\n",
 		       report.committed);
-	printf("Later writes may have been acknowledged, and are lost then.\n"
-	       "Start it with 'aryavarth serve --peers ...'. The other machines of --peers need "
-	       "empty directories.\n");
+	printf("Later writes may have been acknowledged, and are lost then.\nStart it with "
+	       "'aryavarth serve --peers ...'. The other nodes of --peers need empty "
+	       "directories.\n");
 	return ARY_EXIT_OK;
 }
 

@@ -65,7 +65,7 @@ static enum ary_exit check_order(const struct ary_config *config)
 		if (last != NULL && segment < last_segment && are_in_same_folder(path, last))
 			return ary_complain(ARY_EXIT_USAGE,
 					    "%s is older than %s, and must come before it: give "
-					    "logs in the order of their numbers, as ls -v does",
+					    "segments in the order of their numbers, as ls -v does",
 					    path, last);
 		last = path;
 		last_segment = segment;
@@ -228,8 +228,8 @@ enum ary_exit ary_cmd_import(const struct ary_config *config)
 	if (code != ARY_EXIT_OK)
 		return code;
 	if (report.is_partial)
-		(void)ary_complain(code, "this backup is not complete: whoever made it may not "
-					 "read all keys, and the others are missing");
+		(void)ary_complain(code, "this backup is not complete: it was made without "
+					 "permission to read all keys, so some keys are missing");
 	/* Do not count the empty lines that the import source puts between files. */
 	report.lines -= config->argument_count - 1;
 	report.skipped -= config->argument_count - 1;

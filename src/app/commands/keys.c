@@ -264,7 +264,7 @@ static enum ary_exit refuse_moved(struct ary_store *store, struct ary_bytes key)
 	enum ary_exit code = ARY_EXIT_OK;
 
 	if (placement->at.size > 0)
-		code = ary_complain(ARY_EXIT_STORE, "the key lives at %s; use --server",
+		code = ary_complain(ARY_EXIT_STORE, "the key is owned by %s; use --server",
 				    (const char *)placement->at.data);
 	ary_placements_release(placements);
 	return code;

@@ -246,7 +246,7 @@ static void reroute_all(struct move *move)
 	for (size_t i = 0; i + 1 < move->count; i++)
 		if (strcmp(move->shards[i].server.url.base, move->target.server.url.base) != 0 &&
 		    reroute(move, &move->shards[i]) != ARY_OK)
-			ary_complain(ARY_EXIT_OK, "%s; requests to it take a longer way",
+			ary_complain(ARY_EXIT_OK, "%s; requests to it take an extra proxy hop",
 				     move->err.text);
 }
 
@@ -263,7 +263,7 @@ static enum ary_exit finish(struct move *move)
 	const char *base = move->target.server.url.base;
 
 	ary_console_show(move->prefix);
-	printf(" now lives at %s", base);
+	printf(" is now owned by %s", base);
 	if (move->held_ms > 0)
 		printf("; writes waited for %.1f s",
 		       (double)(ary_monotonic_ms(ary_env_posix()) - move->held_ms) / 1000);
@@ -299,10 +299,10 @@ static enum ary_exit run(struct move *move)
 		is_late = status == ARY_OK && (status = give_away(move)) == ARY_MOVING;
 	}
 	if (status != ARY_OK)
-		return fail(move, "; run the command again, or give the move up with --cancel");
-	printf("copied %" PRIu64 " values, up to %" PRIu64 "\n", move->sets, move->copied);
+		return fail(move, "; run the command again, or abort the move with --cancel");
+	printf("copied %" PRIu64 " values, up to revision %" PRIu64 "\n", move->sets, move->copied);
 	if (take_over(move) != ARY_OK)
-		return fail(move, "; nobody owns the prefix until you run the command again");
+		return fail(move, "; no shard owns the prefix until you run the command again");
 	return finish(move);
 }
 
@@ -318,7 +318,7 @@ static enum ary_exit resume(struct move *move, const struct ary_placement *place
 	move->copied = placement->copied;
 	if (is_same && there->state == ARY_PLACEMENT_COPYING &&
 	    there->copied == placement->copied && take_over(move) != ARY_OK)
-		return fail(move, "; nobody owns the prefix until you run the command again");
+		return fail(move, "; no shard owns the prefix until you run the command again");
 	if (is_same && (there->state == ARY_PLACEMENT_HERE || there->copied == placement->copied))
 		return finish(move);
 	bool is_owner = move->target.map.count > 0 && ary_shard_owns(&move->target, move->prefix);
@@ -339,10 +339,10 @@ static enum ary_exit resume(struct move *move, const struct ary_placement *place
 		return ary_complain(
 			ARY_EXIT_STORE,
 			"%s has given the prefix to %s, which does not have that copy any more; "
-			"was its disk lost, or set back? If so, use --take-back",
+			"was its disk lost, or restored from a backup? If so, use --take-back",
 			owner_of(move)->server.url.base, move->target.server.url.base);
 	ary_console_show(move->prefix);
-	printf(" lives at %s already\n", move->target.server.url.base);
+	printf(" is already owned by %s\n", move->target.server.url.base);
 	return ARY_EXIT_OK;
 }
 
@@ -365,7 +365,7 @@ static enum ary_status find_owner(struct move *move)
 		/* A shard named in another shard's map must have a map, unless it lost its data. */
 		if (++move->count > 1 && shard->map.count == 0)
 			return ary_fail(&move->err, ARY_UNPLACED,
-					"%s should have these keys, but has no places; was "
+					"%s should have these keys, but has no placement map; was "
 					"its disk lost, or is it not mounted? Restore it first",
 					shard->server.url.base);
 		placement = ary_shard_lookup(shard, move->prefix);
@@ -374,12 +374,12 @@ static enum ary_status find_owner(struct move *move)
 			return ARY_OK;
 		if (placement->state == ARY_PLACEMENT_UNKNOWN)
 			return ary_fail(&move->err, ARY_UNPLACED,
-					"%s does not know where its keys live",
+					"%s does not know which keys it owns",
 					shard->server.url.base);
 		url = (const char *)placement->at.data;
 	} while (move->count < SHARDS_MAX);
 	return ary_fail(&move->err, ARY_CONFLICT,
-			"the servers name each other, and none owns the prefix; run the command "
+			"the shards name each other as the owner of the prefix; run the command "
 			"with the --to of the last move");
 }
 
@@ -396,12 +396,12 @@ static enum ary_status check_last_copy(struct move *move)
 
 		if (placement->state == ARY_PLACEMENT_AWAY && placement->copied > 0 &&
 		    (placement == route || is_at(placement, source)))
-			return ary_fail(
-				&move->err, ARY_CONFLICT,
-				"the source has no places, and the target has the last copy "
-				"of '%s'; if the source's disk is lost, use --take-back "
-				"--server %s",
-				(const char *)placement->prefix.data, move->target.server.url.base);
+			return ary_fail(&move->err, ARY_CONFLICT,
+					"the source has no placement map, and the target has the "
+					"last copy of '%s'; if the source's disk is lost, use "
+					"--take-back --server %s",
+					(const char *)placement->prefix.data,
+					move->target.server.url.base);
 	}
 	return ARY_OK;
 }
@@ -431,7 +431,7 @@ static enum ary_exit move_prefix(struct move *move)
 		return resume(move, placement);
 	if (strcmp(owner_of(move)->server.url.base, move->target.server.url.base) == 0) {
 		ary_console_show(move->prefix);
-		printf(" lives at %s already\n", move->target.server.url.base);
+		printf(" is already owned by %s\n", move->target.server.url.base);
 		return ARY_EXIT_OK;
 	}
 	return check(move) == ARY_OK ? run(move) : fail(move, "");
@@ -446,7 +446,7 @@ static enum ary_exit cancel_move(struct move *move, const struct ary_placement *
 
 	if (placement != NULL && placement->state == ARY_PLACEMENT_AWAY && placement->copied > 0)
 		return ary_complain(ARY_EXIT_STORE,
-				    "it is too late to give the move up; complete it with --to %s",
+				    "it is too late to cancel the move; complete it with --to %s",
 				    (const char *)placement->at.data);
 	if (placement == NULL || placement->to.size == 0)
 		return ary_complain(ARY_EXIT_STORE, "no move of this prefix has begun at %s",
@@ -497,11 +497,10 @@ static enum ary_status fence(struct move *move, const struct ary_placement *plac
 				"%s had these keys, and has given them to %s",
 				target->server.url.base, (const char *)there->at.data);
 	if (there != NULL && there->state == ARY_PLACEMENT_UNKNOWN && !move->config->force)
-		return ary_fail(
-			&move->err, ARY_UNPLACED,
-			"%s was restored, and may have later writes; tell it its places, or use "
-			"--force",
-			target->server.url.base);
+		return ary_fail(&move->err, ARY_UNPLACED,
+				"%s was restored, and may have later writes; send it PUT /places, "
+				"or use --force",
+				target->server.url.base);
 	/* Fence the target: a higher move number makes a takeover that is still in flight fail. */
 	return there != NULL && there->state == ARY_PLACEMENT_COPYING &&
 			       there->move == placement->move
@@ -556,7 +555,7 @@ static enum ary_exit take_back(struct move *move, const struct ary_placement *pl
 		      &seq) != ARY_OK)
 		return fail(move, "");
 	ary_console_show(move->prefix);
-	printf(" lives at %s again\n", base);
+	printf(" is owned by %s again\n", base);
 	return ARY_EXIT_OK;
 }
 

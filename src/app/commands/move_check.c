@@ -35,8 +35,8 @@ static enum ary_status check_empty(struct ary_shard_client *target, struct ary_e
 		return ARY_OK;
 	if (target->is_cluster)
 		return ary_fail(err, ARY_CONFLICT,
-				"%s is a cluster, which cannot jump to higher numbers; move the "
-				"prefix to one machine, and then make that a cluster",
+				"%s is a cluster, which cannot jump to higher revisions; move the "
+				"prefix to a single server, and then make that a cluster",
 				target->server.url.base);
 	enum ary_status status =
 		ary_transfer_run(&target->transfer, &target->server, &request, err);
@@ -59,8 +59,10 @@ enum ary_status ary_move_check_target(struct ary_shard_client *target, struct ar
 
 	for (size_t i = 0; i < target->map.count; i++)
 		if (ary_placement_is_inside(&target->map.all[i], prefix))
-			return ary_fail(err, ARY_CONFLICT,
-					"at %s, the prefix has another place inside", base);
+			return ary_fail(
+				err, ARY_CONFLICT,
+				"at %s, the placement map has a longer prefix inside this one",
+				base);
 	if (target->map.count > 0 && ary_shard_owns(target, prefix))
 		return ary_fail(err, ARY_CONFLICT, "%s owns these keys, too", base);
 	enum ary_status status =
@@ -83,8 +85,8 @@ enum ary_status ary_move_check_source(const struct ary_shard_client *source,
 	if (source->map.count > 0 || route == NULL || route->at.size == 0)
 		return ARY_OK;
 	return ary_fail(err, ARY_CONFLICT,
-			"%s has no places, and the target says that %s owns these keys; was a disk "
-			"lost? If the source has the right keys, use --force",
+			"%s has no placement map, and the target says that %s owns these keys; was "
+			"a disk lost? If the source has the right keys, use --force",
 			source->server.url.base, (const char *)route->at.data);
 }
 
@@ -133,12 +135,11 @@ enum ary_status ary_move_check_tokens(struct ary_shard_client *source,
 				"use --force",
 				source->server.url.base, target->server.url.base);
 	if (!are_known && source->server.url.password != NULL)
-		(void)ary_complain(
-			ARY_EXIT_OK,
-			"only this token was compared, because %s is older than this command, or "
-			"the "
-			"token is no admin's; check that both servers have the same --tokens",
-			(*source->tokens == '\0' ? source : target)->server.url.base);
+		(void)ary_complain(ARY_EXIT_OK,
+				   "only this token was compared, because %s is older than this "
+				   "command, or the token lacks the permission admin; check that "
+				   "both servers have the same --tokens",
+				   (*source->tokens == '\0' ? source : target)->server.url.base);
 	return ARY_OK;
 }
 
@@ -184,7 +185,7 @@ enum ary_status ary_move_check_route(struct ary_shard_client *shard,
 	}
 	ary_buf_release(&path);
 	if (status == ARY_OK && !has_placement(ary_buf_view(&shard->transfer.body), expected))
-		return ary_fail(err, ARY_CONFLICT, "for %s, another store has that address",
+		return ary_fail(err, ARY_CONFLICT, "%s reaches a different store at that address",
 				shard->server.url.base);
 	/* The shard to which SHARD has proxied the request may itself reply 404 (UNSUPPORTED) or
 	 * 503 (BUSY). Return IO for both. To the caller, UNSUPPORTED means that SHARD is too old,

@@ -89,7 +89,7 @@ static void visit(struct survey *survey, const char *url)
 	free(shard);
 	survey->is_bad = true;
 	ary_complain(ARY_EXIT_MISS, "%s",
-		     survey->count < SHARDS_MAX ? err.text : "there are too many stores");
+		     survey->count < SHARDS_MAX ? err.text : "there are too many shards");
 }
 
 /* Visits the shards that SHARD's placement map names, and warns about unfinished moves and
@@ -112,7 +112,7 @@ static void visit_named(struct survey *survey, const struct ary_shard_client *sh
 			continue;
 		survey->is_bad = true;
 		ary_complain(ARY_EXIT_MISS,
-			     "%s was restored, and does not know where its keys live; tell it with "
+			     "%s was restored, and does not know which keys it owns; tell it with "
 			     "PUT /places",
 			     shard->server.url.base);
 	}
@@ -223,9 +223,9 @@ static void print_owners(struct survey *survey, struct ary_bytes prefix)
 	(void)ary_console_flush();
 	ary_complain(ARY_EXIT_MISS,
 		     owners == 0
-			     ? "no store owns '%.*s'; if its shard has lost its disk, restore "
-			       "that; if a move was interrupted, run it again"
-			     : "several stores own '%.*s'; was one of them restored from a backup?",
+			     ? "no shard owns '%.*s'; if its shard has lost its disk, restore it; "
+			       "if a move was interrupted, run it again"
+			     : "several shards own '%.*s'; was one of them restored from a backup?",
 		     (int)prefix.size, (const char *)prefix.data);
 }
 
@@ -254,7 +254,8 @@ enum ary_exit ary_cmd_placement(const struct ary_config *config)
 			continue;
 		survey.is_bad = true;
 		ary_complain(ARY_EXIT_MISS,
-			     "%s has no places, though another store names it; was its disk lost?",
+			     "%s has no placement map, though another shard names it; was its disk "
+			     "lost?",
 			     survey.shards[i]->server.url.base);
 	}
 	if (survey.count > 0) {

@@ -65,11 +65,11 @@ enum ary_exit ary_cmd_token(const struct ary_config *config)
 						    "!#$%%&'*+-.^_`|~, and must not begin with #");
 	if (!ary_permission_find(ary_bytes_of(config->arguments[1]), &permission))
 		return ary_complain(ARY_EXIT_USAGE,
-				    "RIGHT must be stats, get, read, write or admin");
+				    "PERMISSION must be stats, get, read, write or admin");
 	if (permission == ARY_PERMISSION_STATS && prefix.size > 0)
 		return ary_complain(
 			ARY_EXIT_USAGE,
-			"statistics are about all keys, so the right stats takes no PREFIX");
+			"statistics cover all keys, so the permission stats takes no PREFIX");
 	if (!ary_bytes_equal(name, ary_bytes_of(ARY_TOKENS_ANYONE)) &&
 	    make_token(&token, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);

@@ -68,7 +68,7 @@ static enum ary_status run_command(struct watch *watch, const struct ary_change 
 		status = ary_watch_exec_run(&watch->runner, change, &watch->err);
 	if (status == ARY_CANCELLED && watch->after != ARY_CHANGE_NOW)
 		return ary_fail(&watch->err, status,
-				"%s; to go on with the same change: --after %" PRIu64,
+				"%s; to resume with the same change: --after %" PRIu64,
 				watch->err.text, watch->after);
 	return status;
 }

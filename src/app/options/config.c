@@ -226,7 +226,7 @@ static enum ary_status check_flags(const struct parser *parser, struct ary_error
 
 	for (size_t i = 0; i < ARY_OPTION_COUNT; i++) {
 		if (parser->given[i] && options[i].commands & inapplicable_bit(parser))
-			return ary_fail(err, ARY_INVALID, "--%s means nothing to a %s",
+			return ary_fail(err, ARY_INVALID, "--%s does not apply to a %s",
 					options[i].flag, what);
 	}
 	return ARY_OK;

@@ -114,7 +114,7 @@ const char *ary_option_range(const struct ary_option *option, char out[ARY_OPTIO
 	case ARY_KIND_ADDRESS:
 		return put("HOST:PORT, [HOST]:PORT or PORT", out);
 	case ARY_KIND_REVISION:
-		return put("a number or now", out);
+		return put("a revision or now", out);
 	}
 	return put("", out);
 }

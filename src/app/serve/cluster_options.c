@@ -23,7 +23,7 @@ static enum ary_status add_name(struct ary_peers_options *peers, const char *nam
 				struct ary_error *err)
 {
 	if (peers->count >= ARY_MEMBERS_MAX)
-		return ary_fail(err, ARY_INVALID, "--peers: a cluster has at most %d machines",
+		return ary_fail(err, ARY_INVALID, "--peers: a cluster has at most %d nodes",
 				ARY_MEMBERS_MAX);
 	char *own = peers->names[peers->count];
 	if (size == 0 || size >= ARY_MEMBER_ADDRESS_BYTES)
@@ -65,8 +65,8 @@ static enum ary_status find_self(const char *name, struct ary_peers_options *pee
 		peers->self++;
 	if (peers->self == peers->count)
 		return ary_fail(err, ARY_INVALID,
-				"--peer-address must be the one of --peers that is this machine's; "
-				"'%s' is not among them",
+				"--peer-address must be this node's address in --peers; '%s' is "
+				"not among them",
 				name);
 	return ARY_OK;
 }
@@ -127,8 +127,8 @@ static enum ary_status check_loopback(const struct ary_peers_options *peers, str
 		if (!ary_address_is_loopback(&peers->addresses[i]))
 			return ary_fail(
 				err, ARY_INVALID,
-				"--peers: other machines can reach %s, so add --peer-key FILE, the "
-				"same on all machines; 'aryavarth cluster-key >FILE' makes one",
+				"--peers: other hosts can reach %s, so add --peer-key FILE, the "
+				"same on all nodes; 'aryavarth cluster-key >FILE' makes one",
 				peers->names[i]);
 	}
 	return ARY_OK;
@@ -158,8 +158,8 @@ enum ary_status ary_cluster_options_read(const struct ary_config *config,
 				"libraft 0.22.1 and GnuTLS when it is built");
 	if (config->durability != ARY_DURABILITY_ALWAYS)
 		return ary_fail(err, ARY_INVALID,
-				"--peers needs --durability always: the machines rely on what each "
-				"of them has stored");
+				"--peers needs --durability always: Raft relies on each node to "
+				"fsync what it acknowledges");
 	if (config->batch_bytes_max > BATCH_BYTES_MAX)
 		return ary_fail(err, ARY_INVALID,
 				"with --peers, --batch-bytes-max can be at most %d MiB",

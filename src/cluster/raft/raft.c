@@ -448,7 +448,7 @@ enum ary_status ary_raft_open_group(struct ary_raft *raft, uint64_t now_ms, uint
 
 	ARY_CHECK(last > raft->last);
 	if (!ary_raft_may_write(raft))
-		return ary_fail(err, ARY_CANCELLED, "this machine does not lead any more");
+		return ary_fail(err, ARY_CANCELLED, "this node is not the leader any more");
 	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
 	struct raft_entry *entries = ary_try_alloc_zeroed(count * sizeof(*entries));
 	if (entries == NULL)

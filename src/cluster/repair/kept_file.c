@@ -82,8 +82,8 @@ static enum ary_status next_kept(struct reader *reader, struct ary_error *err)
 	if (status != ARY_OK || !is_next(reader))
 		return ary_fail(err, ARY_CORRUPT,
 				ARY_FILENAME_KEPT
-				" is damaged, so this machine cannot know what it has promised to "
-				"the others; empty its directory, so that it joins as a new one");
+				" is damaged, so this node cannot know what it has acknowledged; "
+				"empty its directory, so that it joins as a new node");
 	if (reader->record.op == ARY_OP_SEAL)
 		return ARY_OK;
 	reader->seq = reader->record.seq;
@@ -235,7 +235,7 @@ static enum ary_status put_local_line(const struct copy_end *end, struct ary_buf
 	}
 	return ary_record_encode(&record, buffer) == ARY_OK
 		       ? ARY_OK
-		       : ary_fail(err, ARY_NO_MEMORY, "no memory for a log");
+		       : ary_fail(err, ARY_NO_MEMORY, "no memory for a segment");
 }
 
 /* Opens the copy's last segment for appending. If that is sealed, creates the next segment. */
@@ -271,7 +271,7 @@ static enum ary_status skip_copied(struct reader *reader, const struct copy_end 
 	return status == ARY_OK && next > end->seq + 1
 		       ? ary_fail(err, ARY_CONFLICT,
 				  "the copied store ends at seq %" PRIu64
-				  ", and this machine has only the records from %" PRIu64 " on",
+				  ", and this node has only the records from %" PRIu64 " on",
 				  end->seq, next)
 		       : status;
 }
@@ -293,8 +293,7 @@ static enum ary_status find_missing(struct reader *reader, const struct copy_end
 	    (begun.first == end->begun.first && begun.term == end->begun.term))
 		return status;
 	ary_diag(ARY_DIAG_INFO, "records_replaced",
-		 "seq_first=%" PRIu64
-		 " hint=\"another machine has led since, and did not have them\"",
+		 "seq_first=%" PRIu64 " hint=\"a later leader did not have these records\"",
 		 reader->seq);
 	reader->line.size = 0;
 	return ARY_OK;

@@ -94,7 +94,7 @@ static void report_stranger(struct ary_peers *peers, const char *name)
 	ary_mutex_unlock(&peers->lock);
 	if (!is_reported)
 		ary_diag(ARY_DIAG_WARN, "stranger",
-			 "name=%s hint=\"it is no member; see 'aryavarth help cluster'\"",
+			 "name=%s hint=\"that node is not a member; see 'aryavarth help cluster'\"",
 			 ary_diag_quote(name, quoted));
 }
 
@@ -441,7 +441,7 @@ enum ary_status ary_peers_start(const struct ary_peers_options *options, struct 
 	}
 	if (status == ARY_OK &&
 	    !ary_poller_want(&peers->sockets, peers->listen_fd, peers, ARY_WANT_READ, false))
-		status = ary_fail(err, ARY_BUSY, "no room to wait for other machines");
+		status = ary_fail(err, ARY_BUSY, "cannot poll the socket for other nodes");
 	/* Set *OUT before the threads start: their handlers may use it at once. */
 	*out = peers;
 	if (status == ARY_OK)

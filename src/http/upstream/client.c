@@ -115,7 +115,8 @@ static void handle_event(struct ary_upstream_loop *loop, const struct ary_poller
 	if (socket->transfer == NULL)
 		ary_upstream_handle_event(loop, event);
 	else if ((event->is_half_closed || event->is_gone) && !socket->transfer->has_ended)
-		ary_upstream_transfer_end(socket->transfer, ARY_CANCELLED, "the client has left");
+		ary_upstream_transfer_end(socket->transfer, ARY_CANCELLED,
+					  "the client has disconnected");
 }
 
 static void handle_queued(struct ary_upstream_transfer *transfer)
@@ -151,14 +152,15 @@ static void expire(struct ary_upstream_loop *loop, bool wants_drain, bool wants_
 	     transfer != NULL; transfer = next) {
 		next = LIST_NEXT(transfer, link);
 		if (wants_abort || (wants_drain && transfer->request.is_endless))
-			ary_upstream_transfer_end(transfer, ARY_SHUTDOWN, "this server stops");
+			ary_upstream_transfer_end(transfer, ARY_SHUTDOWN,
+						  "this server is shutting down");
 		else if (transfer->turn == ARY_TURN_UPSTREAM &&
 			 ary_grant_is_revoked(transfer->request.grant))
 			ary_upstream_transfer_end(transfer, ARY_CANCELLED,
 						  "the client's permissions have changed");
 		else if (transfer->turn == ARY_TURN_UPSTREAM &&
 			 transfer->active_ms + timeout_ms(transfer) <= loop->now_ms)
-			ary_upstream_transfer_end(transfer, ARY_IO, "the store does not answer");
+			ary_upstream_transfer_end(transfer, ARY_IO, "the shard does not respond");
 	}
 	loop->check_ms = loop->now_ms + CHECK_MS;
 }

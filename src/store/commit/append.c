@@ -109,7 +109,7 @@ enum ary_status ary_append_seal(struct ary_store *store, struct ary_error *err)
 	enum ary_status status = prepare_next(store, err);
 	if (status != ARY_OK)
 		return ary_error_wrap(err, status,
-				      "cannot begin a new log to compact the present one");
+				      "cannot begin a new segment to compact the active one");
 	struct ary_append append;
 	status = ary_append_begin(store, &append, err);
 	if (status != ARY_OK)
@@ -117,7 +117,7 @@ enum ary_status ary_append_seal(struct ary_store *store, struct ary_error *err)
 	status = put_seal(store, &append);
 	if (status != ARY_OK) {
 		ary_append_discard(store, &append);
-		return ary_fail(err, status, "cannot seal the log");
+		return ary_fail(err, status, "cannot seal the segment");
 	}
 	status = ary_append_commit(store, &append, err);
 	/* The group with the Seal may contain a seq jump. Advance the visible seq, because a merge

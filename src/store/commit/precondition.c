@@ -28,9 +28,9 @@ static enum ary_status validate_attributes(const struct ary_write *write, struct
 	if (status != ARY_OK)
 		return status;
 	if (write->attributes.expires_ms > 0 && write->ttl_ms > 0)
-		return ary_fail(err, ARY_INVALID, "a value has an end or a lifetime, not both");
+		return ary_fail(err, ARY_INVALID, "a value has an expiry time or a TTL, not both");
 	if (write->attributes.expires_ms > ARY_SEQ_MAX || write->ttl_ms > ARY_SEQ_MAX)
-		return ary_fail(err, ARY_INVALID, "the end of a value is out of range");
+		return ary_fail(err, ARY_INVALID, "the expiry time of a value is out of range");
 	return ARY_OK;
 }
 
@@ -145,7 +145,8 @@ enum ary_status ary_commit_validate(struct ary_store *store, struct ary_write *w
 		return validate_batch(store, write);
 	enum ary_status status = validate_write(&store->options, write, &write->error);
 	if (status == ARY_OK && (write->op == ARY_WRITE_CHECK || write->batch_next != NULL))
-		status = ary_fail(&write->error, ARY_INVALID, "only a batch has such a write");
+		status = ary_fail(&write->error, ARY_INVALID,
+				  "this kind of write is allowed only in a batch");
 	if (status != ARY_OK)
 		return status;
 	if (write->step != NULL && !atomic_load(&store->is_sharded))
@@ -368,8 +369,8 @@ static enum ary_status skip_source_seqs(struct ary_store *store, struct ary_appe
 		return ARY_OK;
 	if (store->is_replicated && write->source_seq > seq)
 		return ary_fail(err, ARY_CONFLICT,
-				"the line has the number %" PRIu64
-				", and the cluster has come to %" PRIu64
+				"the line has revision %" PRIu64
+				", but the cluster is only at %" PRIu64
 				", so this is the backup of another store",
 				write->source_seq, seq);
 	if (ary_append_jump_beyond(store, append, jump_base(write)) != ARY_OK)

@@ -214,7 +214,7 @@ void ary_store_compact(struct ary_store *store, struct ary_compaction_request *r
 	if (stopping)
 		answer(request, ARY_SHUTDOWN, "the store is closing");
 	else if (has_too_many)
-		answer(request, ARY_BUSY, "too many wait for a compaction");
+		answer(request, ARY_BUSY, "too many requests wait for a compaction");
 }
 
 uint64_t ary_store_compact_start(struct ary_store *store, bool full)

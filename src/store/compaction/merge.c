@@ -436,7 +436,7 @@ static enum ary_status move_line(void *context, const struct ary_scan_line *line
 			     .slot = ary_segment_slot(move->entry->segment)},
 	};
 	if (!ary_buf_append(&move->keys, record->key))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to take a compaction over");
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to apply a compaction to the index");
 	if (++move->count == MOVE_LINES)
 		run_job(move, relocate);
 	return ARY_OK;

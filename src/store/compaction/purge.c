@@ -35,8 +35,8 @@ static enum ary_status seal(struct ary_store *store, struct purge *purge)
 		return ary_append_seal(store, purge->err);
 	committer->wants_seal = true;
 	return ary_fail(purge->err, ARY_BUSY,
-			"deleted values may remain in the active log, because its last records are "
-			"not committed; compact again when the cluster has a leader");
+			"deleted values may remain in the active segment, because its last records "
+			"are not committed; compact again when the cluster has a leader");
 }
 
 /* Commit thread job: checks once whether anything still blocks the purge. */
@@ -50,9 +50,8 @@ static void check_blockers(struct ary_store *store, struct ary_job *job)
 	else if (ary_parts_has_retired(&store->parts, purge->seq))
 		purge->status =
 			ary_fail(purge->err, ARY_BUSY,
-				 "a large value that was deleted or replaced remains in the "
-				 "logs, because a client is still reading it; compact again "
-				 "later");
+				 "a large value that was deleted or replaced remains in the log, "
+				 "because a client is still reading it; compact again later");
 	else
 		purge->status = seal(store, purge);
 	purge->is_done = purge->status != ARY_BUSY ||

@@ -276,7 +276,7 @@ static enum ary_status run_pass(struct run *run, struct ary_error *err)
 	if (run->store->segments.broken)
 		return ary_fail(
 			err, ARY_IO,
-			"an earlier compaction could not be taken over; restart to compact again");
+			"an earlier compaction could not be applied; restart to compact again");
 	run->room_bytes = find_room(run->store);
 	struct ary_job job = {.run = choose, .context = run};
 	ary_commit_run_job(run->store, &job);
@@ -306,7 +306,8 @@ static enum ary_status run_passes(struct run *run, bool *selected_out, struct ar
 	} while (should_continue);
 	if (status == ARY_OK && too_large > 0)
 		return ary_fail(err, ARY_NO_SPACE,
-				"%zu logs could be smaller, but there is no room for the new ones",
+				"%zu segments could be compacted, but the disk has no room for the "
+				"new ones",
 				too_large);
 	return status;
 }

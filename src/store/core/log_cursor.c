@@ -91,7 +91,7 @@ enum ary_status ary_log_cursor_pin(struct ary_store *store, uint64_t seq,
 		struct ary_pinned_segment *bigger =
 			ary_try_realloc(cursor->segments, count * sizeof(*bigger));
 		if (bigger == NULL)
-			return ary_fail(err, ARY_NO_MEMORY, "no memory to read the logs");
+			return ary_fail(err, ARY_NO_MEMORY, "no memory to read the log");
 		cursor->segments = bigger;
 		cursor->capacity = count;
 	}

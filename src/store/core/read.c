@@ -63,7 +63,7 @@ static enum ary_status read_value(struct ary_segment *segment, struct ary_bytes 
 	status = ary_record_decode(ary_buf_view(&value->line), &value->scratch, &record, err);
 	if (status == ARY_OK && (record.op != ARY_OP_SET || record.seq != entry->seq ||
 				 !ary_bytes_equal(record.key, key)))
-		status = ary_fail(err, ARY_CORRUPT, "the line is another write's");
+		status = ary_fail(err, ARY_CORRUPT, "the line belongs to another write");
 	if (status != ARY_OK)
 		return ary_error_wrap(err, status,
 				      "%" PRIu64 ".log, offset %" PRIu64 ", seq %" PRIu64,

@@ -61,7 +61,7 @@ enum ary_status ary_store_sync_dir(struct ary_store *store, struct ary_dir *dir,
 	if (!atomic_exchange(&store->dir_sync_unsupported, true)) {
 		char quoted[ARY_DIAG_QUOTED_BYTES];
 		ary_diag(ARY_DIAG_WARN, "directory_not_synced",
-			 "error=%s hint=\"a power failure may remove a new log file; for data that "
+			 "error=%s hint=\"a power failure may remove a new segment; for data that "
 			 "must last, use another file system\"",
 			 ary_diag_quote(err != NULL ? err->text : own.text, quoted));
 	}
@@ -82,7 +82,7 @@ enum ary_status ary_store_ready(struct ary_store *store, struct ary_error *err)
 	}
 	/* A follower forwards writes to the leader, so its own full disk does not refuse them. */
 	if (atomic_load(&store->disk_full) && !atomic_load(&store->is_follower))
-		return ary_fail(err, ARY_NO_SPACE, "the disk is full; deletes are still taken");
+		return ary_fail(err, ARY_NO_SPACE, "the disk is full; deletes are still accepted");
 	return ARY_OK;
 }
 

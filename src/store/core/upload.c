@@ -80,11 +80,11 @@ enum ary_status ary_upload_check(const struct ary_store *store, const struct ary
 	/* A new term has begun since the first part, so all nodes have abandoned the upload. That
 	 * holds even if this node was elected again. */
 	if (state->count > 0 && state->upload < atomic_load(&store->term_seq))
-		return ary_fail(err, ARY_BUSY, "another machine leads now; send the value again");
+		return ary_fail(err, ARY_BUSY, "the leader has changed; send the value again");
 	if (write->op == ARY_WRITE_PART)
 		return check_part(store, write, err);
 	if (state->has_set)
-		return ary_fail(err, ARY_INVALID, "what was uploaded is a value already");
+		return ary_fail(err, ARY_INVALID, "the upload is complete already");
 	if (state->count == 0)
 		return ary_fail(err, ARY_INVALID, "nothing was uploaded");
 	return ARY_OK;

@@ -186,7 +186,7 @@ static enum ary_status classify(struct ary_dir *dir, struct listing *listing,
 	sort(all, count);
 	if (inventory.segments == NULL || inventory.bases == NULL || inventory.merges == NULL ||
 	    inventory.obsolete == NULL)
-		status = ary_fail(err, ARY_NO_MEMORY, "no memory to list the logs");
+		status = ary_fail(err, ARY_NO_MEMORY, "no memory to list the segments");
 	else
 		status = walk_down(dir, listing, &inventory, err);
 	if (status != ARY_OK) {
@@ -208,7 +208,7 @@ static enum ary_status load(struct ary_dir *dir, bool skip_unreadable, struct ar
 	struct listing listing = {.skip_unreadable = skip_unreadable};
 	enum ary_status status = ary_dir_list(dir, note_name, &listing, err);
 	if (status == ARY_OK && listing.out_of_memory)
-		status = ary_fail(err, ARY_NO_MEMORY, "no memory to list the logs");
+		status = ary_fail(err, ARY_NO_MEMORY, "no memory to list the segments");
 	if (status == ARY_OK)
 		status = classify(dir, &listing, out, err);
 	ary_buf_release(&listing.segments);
@@ -235,13 +235,13 @@ enum ary_status ary_inventory_check_gap(const struct ary_inventory *inventory, s
 	uint64_t base = inventory->bases[i];
 	if (i == 0 && !inventory->has_base && base != 0)
 		return ary_fail(err, ARY_CORRUPT,
-				"0.log is missing: the logs begin with %" PRIu64
+				"0.log is missing: the segments begin with %" PRIu64
 				".log, which is not a merge of all those before it",
 				segments[0]);
 	if (i > 0 && base != segments[i - 1] + 1)
 		return ary_fail(err, ARY_CORRUPT,
 				"%" PRIu64 ".log is missing: %" PRIu64
-				".log does not say that it stands for it",
+				".log is not a merge that replaces it",
 				segments[i - 1] + 1, segments[i]);
 	return ARY_OK;
 }
@@ -290,8 +290,8 @@ enum ary_status ary_inventory_check_merges(const struct ary_inventory *inventory
 		return ARY_OK;
 	return ary_fail(err, ARY_CORRUPT,
 			"%" PRIu64
-			".log: the other logs are older or newer, as if a server had compacted "
-			"them during a copy, so removed keys could be back; copy them again from a "
+			".log: the other segments are older or newer, as if a compaction ran "
+			"during a copy, so deleted keys could be back; copy them again from a "
 			"stopped server or a file system snapshot, or save /changes",
 			inventory->segments[i]);
 }

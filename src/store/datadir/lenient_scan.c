@@ -46,7 +46,7 @@ static enum ary_status read_bytes(struct ary_file *file, uint64_t offset, uint8_
 	size_t got = 0;
 	enum ary_status status = ary_file_read_at(file, offset, out, size, &got, err);
 	if (status == ARY_OK && got < size)
-		return ary_fail(err, ARY_IO, "a log became shorter while it was read");
+		return ary_fail(err, ARY_IO, "a segment became shorter while it was read");
 	for (size_t at = 0; status == ARY_IO && at < size; at += got) {
 		size_t block = BLOCK_BYTES - (size_t)((offset + at) % BLOCK_BYTES);
 		block = block < size - at ? block : size - at;
@@ -69,7 +69,7 @@ static enum ary_status fill(struct ary_lenient_scan *scan, struct ary_error *err
 	if (scan->data == NULL)
 		scan->data = ary_try_alloc(WINDOW_BYTES);
 	if (scan->data == NULL)
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to read a log");
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to read a segment");
 	struct ary_bytes rest = rest_of(scan);
 	uint64_t left = file_bytes - scan->at - rest.size;
 	if (rest.size >= ARY_RECORD_LINE_BYTES_MAX || left == 0)
@@ -194,7 +194,7 @@ enum ary_status ary_lenient_scan_next(struct ary_lenient_scan *scan, bool *found
 			status == ARY_CORRUPT &&
 			(scan->on_damage == NULL || scan->on_damage(scan->context, scan->at, rest));
 		if (!continues)
-			return ary_fail(err, ARY_NO_MEMORY, "no memory to read a log");
+			return ary_fail(err, ARY_NO_MEMORY, "no memory to read a segment");
 		scan->at += rest.size;
 	}
 	return ARY_OK;

@@ -15,9 +15,9 @@ static enum ary_status add_hint(enum ary_status status, const char *name, struct
 	if (status != ARY_CORRUPT)
 		return status;
 	return ary_error_wrap(err, status,
-			      "%s is damaged, so this machine cannot know what it has promised to "
-			      "others; if it belongs to a cluster, empty its directory, so that it "
-			      "joins as a new one; otherwise remove this file",
+			      "%s is damaged, so this node cannot know its Raft term and vote; if "
+			      "it belongs to a cluster, empty its directory, so that it joins as a "
+			      "new node; otherwise remove this file",
 			      name);
 }
 

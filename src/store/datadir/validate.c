@@ -73,14 +73,15 @@ static enum ary_status check_first_line(struct ary_validator *validator,
 		return fail_unknown(validator, line, err);
 	bool merged = record->op == ARY_OP_BASE || record->op == ARY_OP_MERGE;
 	if (record->op != ARY_OP_LOG && !merged)
-		return ary_validator_fail(validator, line, "not the first line of a log", err);
+		return ary_validator_fail(validator, line, "not the first line of a segment", err);
 	if (record->version > ARY_FORMAT_VERSION_MAX)
 		return ary_fail(err, ARY_UNSUPPORTED,
 				"%" PRIu64 ".log: format version %" PRIu64
 				" is later than this program's, %d",
 				validator->number, record->version, ARY_FORMAT_VERSION_MAX);
 	if (record->log != validator->number)
-		return ary_validator_fail(validator, line, "this is another log's first line", err);
+		return ary_validator_fail(validator, line, "this is another segment's first line",
+					  err);
 	if (record->op == ARY_OP_LOG)
 		note_mode(validator, record->durability);
 	else
@@ -88,7 +89,7 @@ static enum ary_status check_first_line(struct ary_validator *validator,
 		 * after all its lines are synced, whatever the durability mode. */
 		validator->strict = true;
 	if (merged && record->base > record->log)
-		return ary_validator_fail(validator, line, "a merge of logs that come after it",
+		return ary_validator_fail(validator, line, "a merge of segments that come after it",
 					  err);
 	validator->merged = merged;
 	validator->base = merged ? record->base : record->log;
@@ -197,7 +198,7 @@ enum ary_status ary_validator_check_end(const struct ary_validator *validator,
 	if (may_tear && !validator->merged)
 		return ARY_OK;
 	if (scan->torn)
-		what = "a sealed log may not end here";
+		what = "a sealed segment may not end here";
 	else if (!validator->sealed)
 		what = "the Seal line is missing";
 	else
@@ -212,7 +213,7 @@ enum ary_status ary_validator_finish(const struct ary_validator *validator, stru
 	if (validator->required_seq <= validator->seq_last)
 		return ARY_OK;
 	return ary_fail(err, ARY_CORRUPT,
-			"the last line of the logs is seq %" PRIu64
+			"the last line of the log is seq %" PRIu64
 			", and lines after it are gone: %" PRIu64
 			".log took those up to seq %" PRIu64 " into account",
 			validator->seq_last, validator->required_by, validator->required_seq);
@@ -297,7 +298,7 @@ static enum ary_status note_part(struct ary_validator_parts *parts,
 	if (upload == NULL || !reserve(upload, record->part))
 		return fail_memory(err);
 	if (upload->is_complete)
-		return ary_validator_fail(validator, line, "a part behind the Set that names it",
+		return ary_validator_fail(validator, line, "a part after the Set that names it",
 					  err);
 	if (upload->sizes[record->part] > 0)
 		return ary_validator_fail(validator, line, "the same part twice", err);

@@ -23,7 +23,8 @@ enum ary_status ary_store_check_resume(struct ary_store *store, uint64_t id, uin
 	uint64_t own = ary_store_id(store, &why);
 	if (own == 0)
 		return ary_fail(err, ARY_CONFLICT,
-				"this store has no number, so it may not be store %" PRIu64 ": %s",
+				"this store has no store ID, so it may not be store %" PRIu64
+				": %s",
 				id, why.text);
 	if (own != id)
 		return ary_fail(err, ARY_CONFLICT,
@@ -35,15 +36,17 @@ enum ary_status ary_store_check_resume(struct ary_store *store, uint64_t id, uin
 	uint64_t last = ary_visibility_seq(store);
 	if (after > last)
 		return ary_fail(err, ARY_NOT_FOUND,
-				"the last change of the store is %" PRIu64
-				", so it has lost change %" PRIu64,
+				"the store is at revision %" PRIu64
+				", so it has lost revision %" PRIu64,
 				last, after);
 	if (ary_placements_were_missed(store, prefix, after, after, last))
 		return ary_fail(err, ARY_NOT_FOUND,
-				"change %" PRIu64 " is from before the end of a move to this store",
+				"revision %" PRIu64
+				" is from before the end of a move to this store",
 				after);
 	return ary_fail(err, ARY_NOT_FOUND,
-			"the store has forgotten removals that came after change %" PRIu64, after);
+			"the store has dropped tombstones that came after revision %" PRIu64,
+			after);
 }
 
 enum ary_status ary_store_id_read(struct ary_store *store, struct ary_node *out,
@@ -66,11 +69,11 @@ enum ary_status ary_store_id_read(struct ary_store *store, struct ary_node *out,
 	/* An interrupted copy from another node has only some of the segments, but they may look
 	 * like a complete store. */
 	if (out->is_copying && !out->has_own_log)
-		return ary_fail(err, ARY_INVALID,
-				"%s has only a part of a store, because a copy from another "
-				"machine was not finished; start it with --peers, so that it is "
-				"copied again, or empty it",
-				store->options.path);
+		return ary_fail(
+			err, ARY_INVALID,
+			"%s has only a part of a store, because a copy from another node was not "
+			"finished; start it with --peers, so that it is copied again, or empty it",
+			store->options.path);
 	return ARY_OK;
 }
 

@@ -19,7 +19,7 @@ enum ary_status ary_history_open(struct ary_store *store, const atomic_bool *sto
 {
 	struct ary_history *history = ary_try_alloc_zeroed(sizeof(*history));
 	if (history == NULL)
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to read the past");
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to read the history");
 	history->store = store;
 	enum ary_status status = ary_history_files_open(store, stopped, &history->files, err);
 	if (status != ARY_OK) {
@@ -195,8 +195,7 @@ enum ary_status ary_history_resolve(struct ary_history *history,
 	if (!when->is_seq)
 		return find_time(history, when->number, out, err);
 	if (when->number > files->last)
-		return ary_fail(err, ARY_INVALID, "the last change has the number %" PRIu64,
-				files->last);
+		return ary_fail(err, ARY_INVALID, "the latest revision is %" PRIu64, files->last);
 	enum ary_status status = ary_history_search_seq(files, when->number, &change, err);
 	if (status == ARY_OK)
 		status = ary_history_jumps_check(files, when->number, change.seq, err);
@@ -389,7 +388,7 @@ enum ary_status ary_history_get(struct ary_history *history, struct ary_bytes ke
 	uint64_t migrated_seq = 0;
 	enum ary_status status = check_placement(history, key, &migrated_seq, err);
 	if (status == ARY_OK && at->seq < migrated_seq)
-		return ary_fail(err, ARY_FORGOTTEN, "the key lived in another store at that time");
+		return ary_fail(err, ARY_FORGOTTEN, "another shard owned the key at that time");
 	if (status == ARY_OK)
 		status = get_current(history, key, at, out, err);
 	if (status != ARY_NOT_FOUND)

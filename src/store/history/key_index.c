@@ -212,13 +212,13 @@ static enum ary_status read_bucket(struct ary_file *file, const struct ary_key_i
 	size_t got = 0;
 	bucket->entries.size = 0;
 	if (!ary_buf_reserve(&bucket->entries, size + 1))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for the places of a key");
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the locations of a key");
 	enum ary_status status =
 		ary_file_read_at(file, offset, bucket->entries.data, size, &got, err);
 	if (status != ARY_OK)
 		return status;
 	if (got < size || ary_crc32c(bucket->entries.data, size) != header->buckets[number].crc)
-		return ary_fail(err, ARY_CORRUPT, "a table of keys is damaged");
+		return ary_fail(err, ARY_CORRUPT, "a key index is damaged");
 	bucket->entries.size = size;
 	return ARY_OK;
 }
@@ -233,7 +233,7 @@ enum ary_status ary_key_index_find(const struct ary_key_index *key_index, size_t
 		bool has_header = bucket->block == wanted;
 		bucket->block = NULL;
 		if (!has_header && !read_header(key_index->file, wanted->offset, &bucket->header))
-			return ary_fail(err, ARY_CORRUPT, "a table of keys is damaged");
+			return ary_fail(err, ARY_CORRUPT, "a key index is damaged");
 		enum ary_status status = read_bucket(key_index->file, wanted, number, bucket, err);
 		if (status != ARY_OK)
 			return status;

@@ -61,7 +61,7 @@ static enum ary_status add_entry(void *context, const struct ary_history_line *l
 	if (ary_buf_append(&build->entries,
 			   (struct ary_bytes){(const uint8_t *)&entry, sizeof(entry)}))
 		return ARY_OK;
-	return ary_fail(err, ARY_NO_MEMORY, "no memory for a table of keys");
+	return ary_fail(err, ARY_NO_MEMORY, "no memory for a key index");
 }
 
 /* Sorts the entries, and stores the end and the checksum of each bucket in the header. */

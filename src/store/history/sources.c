@@ -69,7 +69,7 @@ static enum ary_status take_files(struct ary_store *store, struct ary_history_fi
 	size_t count = files->archive.count + files->cursor.count;
 	files->files = ary_try_alloc_zeroed((count + 1) * sizeof(*files->files));
 	if (files->files == NULL)
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to read the past");
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to read the history");
 	add_archive_files(files);
 	add_segments(files);
 	return ARY_OK;
@@ -80,7 +80,7 @@ enum ary_status ary_history_files_open(struct ary_store *store, const atomic_boo
 {
 	struct ary_history_files *files = ary_try_alloc_zeroed(sizeof(*files));
 	if (files == NULL)
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to read the past");
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to read the history");
 	files->store = store;
 	atomic_init(&files->refs, 1);
 	files->stopped = stopped;
@@ -210,7 +210,7 @@ static enum ary_status visit_line(struct scan *scan, const struct ary_line *line
 	if (scan->files->is_abandoned != NULL &&
 	    ++scan->files->lines_read % ABANDON_CHECK_LINES == 0 &&
 	    scan->files->is_abandoned(scan->files->abandoned_context))
-		return ary_fail(err, ARY_BUSY, "the client has left");
+		return ary_fail(err, ARY_BUSY, "the client has disconnected");
 	if (line->kind != ARY_LINE_WHOLE)
 		return ary_fail(err, ARY_CORRUPT, "%s: damaged at offset %" PRIu64, name,
 				line->offset);

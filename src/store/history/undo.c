@@ -134,7 +134,7 @@ enum ary_status ary_history_changes_open(struct ary_history *history,
 					      ary_placements_since(placements, options->prefix),
 					      err);
 	if (status == ARY_OK && at.seq < ary_history_since(history).seq)
-		status = ary_fail(err, ARY_FORGOTTEN, "not everything is known about that time");
+		status = ary_fail(err, ARY_FORGOTTEN, "the history of that time is incomplete");
 	if (status == ARY_OK)
 		status = check_ambiguity(history, *options, &at, err);
 	struct ary_history_changes *changes = NULL;

@@ -51,7 +51,7 @@ static enum ary_status add_locked(struct ary_history_worker *worker,
 	if (atomic_load(&worker->stopped))
 		return ary_fail(err, ARY_SHUTDOWN, "the server is shutting down");
 	if (worker->count >= ARY_HISTORY_QUERIES_MAX && !query->is_continuation)
-		return ary_fail(err, ARY_BUSY, "%d requests about the past wait already",
+		return ary_fail(err, ARY_BUSY, "%d history requests are waiting already",
 				ARY_HISTORY_QUERIES_MAX);
 	if (!worker->has_started)
 		status = ary_thread_start(&worker->thread, "past", run, worker, err);

@@ -198,7 +198,7 @@ static enum ary_status check_access(const struct ary_importer *importer, struct 
 	const struct ary_importer_options *options = &importer->options;
 	if (options->allows == NULL || options->allows(options->allows_context, key))
 		return ARY_OK;
-	return ary_fail(err, ARY_DENIED, "the caller has no right to change this key");
+	return ary_fail(err, ARY_DENIED, "the caller has no permission to change this key");
 }
 
 bool ary_importer_is_protected(const struct ary_importer *importer, struct ary_bytes key)
@@ -239,8 +239,8 @@ static enum ary_status apply_map(struct ary_importer *importer, const struct ary
 	struct ary_write write = ary_write_of(line);
 	if (importer->options.store != NULL && importer->options.store->is_replicated)
 		return ary_fail(err, ARY_CONFLICT,
-				"some keys of the store that this is from live elsewhere; restore "
-				"it on one machine, and make that a cluster");
+				"this is the backup of a shard; restore it on a single server, and "
+				"then make that a cluster");
 	write.value.size = 0;
 	write.step = &unknown;
 	/* A restore must begin with a seq jump. An export has no seqs to cause one, so force it. */
@@ -520,7 +520,7 @@ static enum ary_importer_state step_sweep(struct ary_importer *importer)
 	if (status == ARY_OK && importer->options.store != NULL) {
 		status = sweep(importer);
 		if (status != ARY_OK)
-			(void)ary_fail(&err, status, "no memory to remove what a Reset replaces");
+			(void)ary_fail(&err, status, "no memory to delete what a Reset replaces");
 	}
 	if (status != ARY_OK) {
 		ary_importer_fail(importer, importer->report.lines, status, &err);
@@ -591,6 +591,6 @@ void ary_importer_check_end(struct ary_importer *importer)
 		return;
 	(void)ary_fail(&err, ARY_CORRUPT,
 		       "no Mark follows this Reset, so the changes are not complete; keys that it "
-		       "should remove are still there");
+		       "should delete are still there");
 	ary_importer_fail(importer, importer->reset_line, err.status, &err);
 }

@@ -57,7 +57,7 @@ enum ary_status ary_importer_check_reset(struct ary_importer *importer, struct a
 	if (!search.has_found)
 		return ARY_OK;
 	return ary_fail(err, ARY_INVALID,
-			"this Reset comes after other changes, and would remove keys that are not "
+			"this Reset comes after other changes, and would delete keys that are not "
 			"from them; restore to a new, empty server, or send the lines from here on "
 			"by themselves");
 }

@@ -19,7 +19,7 @@ static enum ary_status replicate_enable(struct ary_store *store, struct ary_erro
 		return status;
 	if (ary_append_line(store, &append, &record) != ARY_OK) {
 		ary_append_discard(store, &append);
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for places");
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the placement map");
 	}
 	status = ary_append_commit(store, &append, err);
 	if (status != ARY_OK)

@@ -15,8 +15,9 @@
  * refuses writes to that prefix for this long. The copy can catch up meanwhile. */
 static const uint64_t WRITE_BLOCK_NS = 2000000000;
 
-#define NOT_EMPTY "cannot come here: a store must be empty when it gets its first prefix"
-#define NO_JUMP "cannot come here: a cluster cannot jump to higher numbers; move it to one machine"
+#define NOT_EMPTY "cannot move here: a store must be empty when it gets its first prefix"
+#define NO_JUMP \
+	"cannot move here: a cluster cannot jump to higher revisions; move it to a single server"
 
 /* The two printf arguments for "%.*s" that show TEXT, a prefix or URL, cut to 80 bytes. */
 #define SHOW(text) (int)ary_min_u64((text).size, 80), (const char *)(text).data
@@ -78,7 +79,7 @@ static bool is_at(const struct step *step, enum ary_placement_state state)
 static enum ary_status step_begin(const struct step *step)
 {
 	if (step->match->state != ARY_PLACEMENT_HERE)
-		return ary_fail(step->err, ARY_CONFLICT, "'%.*s' lives at %.*s",
+		return ary_fail(step->err, ARY_CONFLICT, "'%.*s' is owned by %.*s",
 				SHOW(step->wanted->prefix), SHOW(step->match->at));
 	if (step->store->committer.seq < step->wanted->move)
 		step->write->source_seq = step->wanted->move;
@@ -115,7 +116,7 @@ static enum ary_status step_claim(const struct step *step)
 	    (!ary_group_is_empty(store->committer.group) || ary_index_count(store->index) > 1))
 		return refuse(step, NOT_EMPTY);
 	if (!is_new && step->match->state == ARY_PLACEMENT_HERE)
-		return refuse(step, "lives here already");
+		return refuse(step, "is already owned by this shard");
 	if (is_in_old_copy(step))
 		return refuse(step, OLD_COPY);
 	if (step->wanted->move <= step->match->move)
@@ -180,15 +181,17 @@ static enum ary_status step_set_route(const struct step *step)
 {
 	if (is_in_old_copy(step))
 		return refuse(step, OLD_COPY);
-	return step->match->state == ARY_PLACEMENT_HERE ? refuse(step, "lives here") : ARY_OK;
+	return step->match->state == ARY_PLACEMENT_HERE ? refuse(step, "is owned by this shard")
+							: ARY_OK;
 }
 
 /* Checks the step that marks the owners of the keys as unknown, after the store was restored from
  * the backup of a shard. Refuses the step if the store has a placement already. */
 static enum ary_status step_forget_map(const struct step *step)
 {
-	return ary_placements_at(latest_table(step->store), 0) != NULL ? refuse(step, "has a place")
-								       : ARY_OK;
+	return ary_placements_at(latest_table(step->store), 0) != NULL
+		       ? refuse(step, "already has a placement")
+		       : ARY_OK;
 }
 
 /* Gives a shard that was restored from a backup its whole placement map. The map may name seqs that
@@ -204,7 +207,7 @@ static enum ary_status step_load_map(const struct step *step)
 	for (size_t i = 0; i < request->map.count; i++)
 		since = ary_max_u64(since, request->map.all[i].since);
 	if (since > ARY_SOURCE_SEQ_MAX)
-		return ary_fail(step->err, ARY_INVALID, "the number of a change is out of range");
+		return ary_fail(step->err, ARY_INVALID, "the revision is out of range");
 	if (!step->store->is_replicated && since > step->store->committer.seq)
 		step->write->source_seq = since;
 	return ARY_OK;
@@ -243,7 +246,7 @@ static enum ary_status dispatch_step(const struct step *step)
 	if (wanted->state == ARY_PLACEMENT_AWAY && wanted->move > 0 && !has_copy)
 		return step_drop_copy(step);
 	if (has_nested(latest_table(step->store), wanted))
-		return refuse(step, "has another place inside");
+		return refuse(step, "has a longer prefix inside it in the placement map");
 	if (wanted->state == ARY_PLACEMENT_HERE && wanted->to.size > 0)
 		return step_begin(step);
 	if (wanted->state == ARY_PLACEMENT_HERE && wanted->move > 0)
@@ -252,7 +255,7 @@ static enum ary_status dispatch_step(const struct step *step)
 		return has_copy ? step_copied(step) : step_claim(step);
 	if (wanted->state == ARY_PLACEMENT_AWAY && wanted->move > 0)
 		return step_give_away(step);
-	return ary_fail(step->err, ARY_INVALID, "this is no step of a move");
+	return ary_fail(step->err, ARY_INVALID, "this is not a step of a move");
 }
 
 static enum ary_status allow_step(struct ary_store *store, struct ary_write *write,
@@ -271,15 +274,16 @@ static enum ary_status allow_step(struct ary_store *store, struct ary_write *wri
 
 	write->seq = 0;
 	if (wanted->move > ARY_SOURCE_SEQ_MAX || wanted->copied > ARY_SOURCE_SEQ_MAX)
-		return ary_fail(err, ARY_INVALID, "the number of a change is out of range");
+		return ary_fail(err, ARY_INVALID, "the revision is out of range");
 	if (table == NULL)
 		return ary_fail(err, store->placements->error.status, "%s",
 				store->placements->error.text);
 	if (step.match->state == ARY_PLACEMENT_UNKNOWN)
 		return step_load_map(&step);
 	if (write->step->count != 1)
-		return ary_fail(err, ARY_CONFLICT,
-				"the places are known, so one at a time can change");
+		return ary_fail(
+			err, ARY_CONFLICT,
+			"this shard has a placement map, so a request can change only one prefix");
 	return dispatch_step(&step);
 }
 
@@ -307,7 +311,7 @@ enum ary_status ary_placements_check_write(struct ary_store *store, struct ary_w
 	case ARY_PLACEMENT_COPYING:
 	case ARY_PLACEMENT_AWAY:
 		if (write->move == 0)
-			return ary_fail(err, ARY_MOVING, "'%.*s' lives at %.*s",
+			return ary_fail(err, ARY_MOVING, "'%.*s' is owned by %.*s",
 					SHOW(placement->prefix), SHOW(placement->at));
 		/* A migration may write freely while it copies to this shard. After this shard has
 		 * given the prefix away, the migration may only remove keys, and only once they are
@@ -398,7 +402,7 @@ enum ary_status ary_placements_fill_step(struct ary_store *store, struct ary_wri
 	state->text.size = 0;
 	if (are_unknown ? !ary_buf_append(&state->text, write->step->all)
 			: !encode_map(store, &write->step->placement, &state->text))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for places");
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the placement map");
 	ary_placements_release(state->candidate);
 	state->candidate = NULL;
 	write->value = ary_buf_view(&state->text);
@@ -482,8 +486,8 @@ static enum ary_status find_attempt(struct ary_store *store, bool *is_there_out,
 	ary_value_release(&value);
 	return *is_there_out ? ARY_OK
 			     : ary_fail(err, ARY_CONFLICT,
-					"places need the key " ARY_PLACEMENT_KEY
-					", which has another value; remove that first");
+					"the placement map needs the key " ARY_PLACEMENT_KEY
+					", which has another value; delete that first");
 }
 
 bool ary_placements_may_enable(struct ary_store *store, const struct ary_placement *first,
@@ -500,6 +504,6 @@ bool ary_placements_may_enable(struct ary_store *store, const struct ary_placeme
 	else if (is_claim && ary_index_count(store->index) > (has_attempt ? 1 : 0))
 		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NOT_EMPTY, SHOW(first->prefix));
 	else if (!is_claim && first->to.size == 0 && first->state != ARY_PLACEMENT_UNKNOWN)
-		status = ary_fail(err, ARY_CONFLICT, "the store has no places");
+		status = ary_fail(err, ARY_CONFLICT, "the store has no placement map");
 	return status == ARY_OK;
 }

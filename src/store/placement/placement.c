@@ -26,7 +26,7 @@ enum ary_status ary_placements_parse(struct ary_bytes text, struct ary_placement
 	struct ary_placements *table = ary_try_alloc_zeroed(sizeof(*table));
 
 	if (table == NULL)
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for places");
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the placement map");
 	enum ary_status status = ary_placement_map_read(text, &table->map, err);
 	size_t count = table->map.count;
 	if (status == ARY_OK)
@@ -35,7 +35,7 @@ enum ary_status ary_placements_parse(struct ary_bytes text, struct ary_placement
 	for (size_t i = 0; done && i < count; i++)
 		done = ary_bytes_prefix_end(table->map.all[i].prefix, &table->notes[i].range_end);
 	if (status == ARY_OK && !done)
-		status = ary_fail(err, ARY_NO_MEMORY, "no memory for places");
+		status = ary_fail(err, ARY_NO_MEMORY, "no memory for the placement map");
 	if (status != ARY_OK) {
 		free_table(table);
 		return status;

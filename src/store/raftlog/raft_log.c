@@ -142,7 +142,7 @@ enum ary_status ary_raft_log_append(struct ary_store *store, struct ary_bytes li
 		return status;
 	if (!ary_buf_append(&store->committer.lines, lines)) {
 		ary_append_discard(store, &append);
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for the records of another machine");
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the records of another node");
 	}
 	status = write_uncommitted(store, &append, err);
 	if (status == ARY_OK)
@@ -161,7 +161,7 @@ static enum ary_status append_raft_record(struct ary_store *store, struct ary_re
 		return status;
 	if (ary_append_line(store, &append, record) != ARY_OK) {
 		ary_append_discard(store, &append);
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to lead");
+		return ary_fail(err, ARY_NO_MEMORY, "no memory to become the leader");
 	}
 	return write_uncommitted(store, &append, err);
 }
@@ -371,7 +371,7 @@ enum ary_status ary_raft_log_truncate(struct ary_store *store, uint64_t seq, str
 	}
 	ary_diag(ARY_DIAG_INFO, "records_cut",
 		 "seq_first=%" PRIu64 " seq_last=%" PRIu64
-		 " hint=\"another machine leads and does not have them\"",
+		 " hint=\"the new leader does not have these records\"",
 		 seq, committer->seq);
 	committer->dirty = false;
 	committer->seq = seq - 1;

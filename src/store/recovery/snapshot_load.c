@@ -114,7 +114,7 @@ static enum ary_status read_footer(struct validation *work)
 	if (read_all(snapshot->file, sizeof(*head) + head->keys_bytes, snapshot->footer,
 		     footer.size, work->err) != ARY_OK ||
 	    ary_hash_long(&head->secret, footer) != head->footer_hash)
-		return fail(work, "its facts are damaged");
+		return fail(work, "its footer is damaged");
 	return ARY_OK;
 }
 
@@ -154,12 +154,12 @@ static enum ary_status match_segment(struct validation *work, size_t i)
 	while (position < inventory->segment_count && inventory->segments[position] < info->number)
 		position++;
 	if (position == inventory->segment_count)
-		return fail(work, "one of its logs is missing");
+		return fail(work, "one of its segments is missing");
 	struct ary_segment *segment = open_same(work, position, info, is_listed);
 	if (segment == NULL)
 		return inventory->merges[position].cleaned >= work->snapshot->head.seq
 			       ? ARY_OK
-			       : fail(work, "the logs are not those it was made of");
+			       : fail(work, "it was made from other segments");
 	if (!is_listed) {
 		ary_segment_unref(segment);
 		return ARY_OK;
@@ -273,8 +273,9 @@ void ary_snapshot_open(struct ary_store *store, const struct ary_inventory *inve
 		return;
 	}
 	atomic_store(&store->has_snapshot, true);
-	status = store->options.checkpoint_bytes_min == 0 ? fail(&work, "the options want none")
-							  : validate(&work);
+	status = store->options.checkpoint_bytes_min == 0
+			 ? fail(&work, "--checkpoint-bytes-min is 0")
+			 : validate(&work);
 	free(work.segments);
 	if (status == ARY_OK)
 		return;

@@ -18,7 +18,7 @@ static enum ary_status put_record(struct ary_salvage_output *output,
 				  const struct ary_record *record, struct ary_error *err)
 {
 	if (ary_record_encode(record, &output->buffer) != ARY_OK)
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for a log");
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a segment");
 	output->lines++;
 	output->seq = record->seq;
 	return ARY_OK;
@@ -100,7 +100,7 @@ enum ary_status ary_salvage_output_add(struct ary_salvage_output *output, struct
 	if (status != ARY_OK)
 		return status;
 	if (!ary_buf_append(&output->buffer, line))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for a log");
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a segment");
 	output->lines++;
 	output->seq = seq;
 	return output->buffer.size >= BUFFER_BYTES ? flush(output, err) : ARY_OK;

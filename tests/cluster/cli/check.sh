@@ -58,7 +58,7 @@ check "all are healthy again" wait_for is_healthy "$lead_url"
 
 stop KILL "$other"
 stop KILL "$follower"
-check "there is no quorum" wait_for reports "$lead_url" 'no machine leads'
+check "there is no quorum" wait_for reports "$lead_url" 'no leader'
 
 # A cluster that was restored from a shard serves no key.
 stop KILL "$leader"

@@ -102,7 +102,7 @@ for number in "$leader" $((6 - wrong - leader)); do
 	check "node $number reports it" wait_for sees "$number" "$wrong" 'ahead_ms=1[78]'
 done
 check "it is ready" ask 200 "$wrong_url/readyz"
-check "and warns" has body '^\[!\]clock of .* is 1[78][0-9.]* s behind that of this machine' '^ok$'
+check "and warns" has body '^\[!\]clock of .* is 1[78][0-9.]* s behind that of this node' '^ok$'
 check "the metrics" ask 200 "$lead_url/metrics"
 check "have the difference" \
 	has body "^aryavarth_cluster_clock_ahead_seconds{member=\"$host:707$wrong\"} 1[78]"

@@ -32,7 +32,7 @@ not_ready() {
 		grep -q "$2" "$work/body"
 }
 check "none is ready, although nobody has written yet" \
-	wait_for not_ready "$lead_url" "do not confirm writes; full disks: .*707$follower"
+	wait_for not_ready "$lead_url" "no quorum acknowledges writes; full disks: .*707$follower"
 expect 0 cluster --server "$lead_url"
 complained "the disk of .*707$follower is full"
 complained 'nothing can be written'
@@ -40,10 +40,10 @@ expect 1 cluster --check --server "$lead_url"
 check "a write gets an answer" ask 500 -m 30 -X PUT --data-binary 2 "$lead_url/keys/two"
 check "it says that the outcome is unknown" grep -q outcome-unknown "$work/body"
 check "a machine says that its disk is full" grep -q event=disk_full "$work/log$follower"
-check "it is not ready" wait_for not_ready "$lead_url" 'do not confirm writes'
-check "nor is one with a full disk" wait_for not_ready "$follow_url" 'disk of this machine is full'
+check "it is not ready" wait_for not_ready "$lead_url" 'no quorum acknowledges writes'
+check "nor is one with a full disk" wait_for not_ready "$follow_url" "this node's disk is full"
 curl -s -m 30 -o "$work/body" -X PUT --data-binary 3 "$follow_url/keys/two"
-check "a refused write names the same reason" has body 'no-leader' 'do not confirm writes'
+check "a refused write names the same reason" has body 'no-leader' 'no quorum acknowledges writes'
 check "reads still work" ask 200 "$lead_url/keys/one?consistency=stale"
 
 rm "$work/store$follower/filler" "$work/store$other/filler"

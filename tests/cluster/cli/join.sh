@@ -59,7 +59,7 @@ cp "$work/store2/NODE" "$work/node"
 start 2
 await_end 2
 check "it ends with 3 without its logs, not $status" [ "$status" -eq 3 ]
-check "it says that they are missing" grep -q 'put the logs back' "$work/log2"
+check "it says that they are missing" grep -q 'put the segments back' "$work/log2"
 check "and does not begin anew" cmp "$work/node" "$work/store2/NODE"
 rm -r "$work/store2/logs"
 mv "$work/logs" "$work/store2/logs"

@@ -34,7 +34,7 @@ check "it takes writes" ask 204 -X PUT -d 2 "$url2/keys/a"
 check "which the other has" [ "$(curl -s "$url1/keys/a")" = 2 ]
 check "with the same tag" [ "$(tag_of "$url1/keys/a")" = "$(tag_of "$url2/keys/a")" ]
 expect 3 cluster lead "$host:7072" --server "$url1" --timeout-ms 20000
-complained 'is a copy, which never leads'
+complained 'is a read replica, which cannot be the leader'
 
 # Alone, it answers what it has, and nothing else.
 check "a value with a TTL" ask 201 -X PUT -d 1 "$url2/keys/session?ttl=2"
@@ -43,7 +43,7 @@ stop KILL 1
 check "a stale read" ask 200 "$url2/keys/a?consistency=stale"
 check "has the value" has body '^2$'
 is_cut_off() {
-	curl -s "$url2/readyz" | grep -q "no machine leads; missing: $host:7071"
+	curl -s "$url2/readyz" | grep -q "no leader; missing: $host:7071"
 }
 check "it is not ready" wait_for is_cut_off
 check "it takes no writes" ask 503 -X PUT -d 3 "$url2/keys/a"

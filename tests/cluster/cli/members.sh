@@ -51,7 +51,7 @@ check "no keys yet" answers 503 "$url1/keys/a"
 check "nobody leads yet" answers 200 "$url1/cluster"
 check "which it says" has body '"leader":null' "\"self\":\"$host:7071\""
 expect 0 cluster --server "$url1"
-complained 'no machine leads'
+complained 'no leader'
 check "who is missing" has out "^$host:7073 .* no\$"
 
 one_leads() {
@@ -138,7 +138,7 @@ no_leader() {
 	answers 503 "$url3/readyz"
 }
 check "not ready any more" wait_for no_leader
-check "for this reason" has body 'cluster failed: no machine leads'
+check "for this reason" has body 'cluster failed: no leader'
 check "still alive" answers 200 "$url3/livez"
 check "no certain read" answers 503 "$url3/keys/$url3"
 check "for this reason" has body '/problems/no-leader' 'consistency=stale'
@@ -158,7 +158,7 @@ check "nothing was stored" wait_for answers 404 "$url3/keys/lost"
 # A store on one machine has no cluster.
 serve --dir "$work/alone"
 expect 3 cluster --server "$server_url"
-complained 'on this machine only'
+complained 'is not part of a cluster'
 check "consistency is no matter" answers 404 "$server_url/keys/a?consistency=stale"
 check "but checked" answers 400 "$server_url/keys/a?consistency=no"
 check "no place" [ "$(grep -c -i '^aryavarth-seq' "$work/head")" -eq 0 ]

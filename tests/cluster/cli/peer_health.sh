@@ -35,7 +35,7 @@ start 1
 check "it says for which others it waits" \
 	says 1 "waiting_for_majority missing=$host:7072,$host:7073 "
 expect 1 health --server "$url1"
-complained "no machine leads; missing: $host:7072 $host:7073"
+complained "no leader; missing: $host:7072 $host:7073"
 start 2
 check "two are enough" wait_for "$aryavarth" health --server "$url1"
 start 3
@@ -48,10 +48,10 @@ expect 0 cluster --server "$url3"
 complained "$host:7073 was removed from the cluster"
 check "also in the table" has out "^$host:7073 *removed "
 expect 1 health --server "$url3"
-complained 'this machine was removed'
+complained 'this node was removed'
 curl -s -o "$work/body" -X PUT -d 1 "$url3/keys/a"
 check "no write" has body '"status":503'
-check "for this reason" has body 'this machine was removed'
+check "for this reason" has body 'this node was removed'
 stop TERM 3
 check "it ends in order" [ "$status" -eq 0 ]
 check "and says it again" [ "$(grep -c 'event=removed .*was removed from' "$work/log3")" -eq 2 ]

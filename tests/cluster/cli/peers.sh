@@ -75,7 +75,7 @@ start b "$a,$b" "$b"
 says a 'event=leader'
 stop
 start a "$a,$b" "$b"
-says a "directory of the machine $a"
+says a "directory of the node $a"
 stop
 
 # A directory that is gone.

@@ -51,7 +51,7 @@ stop TERM 2
 hold 2
 start 2 --wait-lock 60s
 expect 3 cluster remove "$host:7073" --server "$url1" --timeout-ms 20000
-complained "too few of the voters"
+complained "too few voters"
 kill "$holder"
 check "it goes on" wait_for ask 200 "$url2/keys/old"
 
@@ -88,7 +88,7 @@ peers=$members
 expect 3 cluster add "$host:7077" --server "$url1" --timeout-ms 20000
 complained "$host:7077 .*\(another cluster\|an empty directory\)"
 expect 3 cluster replace "$host:7073" "$host:7073" --server "$url1" --timeout-ms 20000
-complained "nothing is to be replaced"
+complained "nothing to replace"
 stop KILL 7
 
 # One goes when another has its data. It is the leader, so it first transfers the leadership.
@@ -100,7 +100,7 @@ check "the new one votes" wait_for votes 5
 check "the old one is gone" wait_for is_gone 3
 expect 0 cluster lead "$host:7071" --server "$url1" --timeout-ms 20000
 expect 3 cluster remove "$host:7073" --server "$url1" --timeout-ms 20000
-complained "$host:7073 is no member"
+complained "$host:7073 is not a member"
 expect 0 cluster remove "$host:7074" --server "$url4" --timeout-ms 20000
 check "three are left" wait_for is_gone 4
 stop KILL 3
@@ -108,7 +108,7 @@ stop KILL 4
 
 # One loses its disk.
 expect 3 cluster replace "$host:7075" "$host:7075" --server "$url1" --timeout-ms 20000
-complained "is there, with its data"
+complained "is running and has its data"
 stop KILL 5
 is_silent() {
 	"$aryavarth" cluster replace "$host:7075" "$host:7075" --server "$url1" \

@@ -71,7 +71,7 @@ start_script places
 check "the clock starts" wait_for has_ticked
 for to in $((port + 1)) $((port + 2)) "$port"; do
 	paste_line "move .* --to http://127.0.0.1:$to"
-	check "the key moves to $to" grep -q "now lives at .*:$to" "$work/out" "$work/err"
+	check "the key moves to $to" grep -q "is now owned by .*:$to" "$work/out" "$work/err"
 	has_ticked
 	check "the clock goes on at $to" wait_for has_ticked
 	paste_line 'places --server'

@@ -60,7 +60,7 @@ static const char *const rows[][2] = {
 	{SET_WITH("\"ifSeq\":0"), "\"if_seq\" may be meant"},
 	{SET_WITH("\"ttl\":0"), "ttl"},
 	{SET_WITH("\"ttl\":3155760001"), "100 years"},
-	{SET_WITH("\"ttl\":1,\"expires\":1763796000123"), "stands beside"},
+	{SET_WITH("\"ttl\":1,\"expires\":1763796000123"), "cannot be combined with"},
 	{SET_WITH("\"TTL\":\"1\""), "\"ttl\" may be meant"},
 	{SET_WITH("\"expire\":1763796000123"), "\"expires\" may be meant"},
 	{SET_WITH("\"content-type\":\"a/b\""), "\"type\" may be meant"},

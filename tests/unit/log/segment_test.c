@@ -109,7 +109,7 @@ TEST(read_beyond_the_end_is_corrupt)
 	append(fixture, BYTES("first\n"));
 	assert_int_equal(ary_segment_read_line(fixture->segment, 2, 5, &line, &error), ARY_CORRUPT);
 	assert_int_equal(line.size, 0);
-	assert_non_null(strstr(error.text, "log 3"));
+	assert_non_null(strstr(error.text, "segment 3"));
 	assert_int_equal(ary_segment_read_line(fixture->segment, 600, 5, &line, NULL), ARY_CORRUPT);
 	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_READ, .nth = 1});
 	assert_int_equal(ary_segment_read_line(fixture->segment, 0, 6, &line, NULL), ARY_IO);

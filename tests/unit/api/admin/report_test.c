@@ -59,7 +59,7 @@ TEST(what_is_no_problem_of_ours_goes_by_its_number)
 
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
 		assert_int_equal(failure(404, bodies[i], false, &err), ARY_IO);
-		assert_string_equal(err.text, "the answer is 404, without a reason");
+		assert_string_equal(err.text, "the response has status 404, and no reason");
 		assert_int_equal(failure(404, bodies[i], true, &err), ARY_IO);
 		assert_int_equal(failure(502, bodies[i], false, &err), ARY_IO);
 		assert_int_equal(failure(502, bodies[i], true, &err), ARY_UNCERTAIN);

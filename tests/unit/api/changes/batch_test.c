@@ -162,7 +162,7 @@ TEST(bad_changes_are_named)
 		{"[{\"cmd\":\"Set\",\"key\":\"a\"}]", "field \\\"value\\\" is missing"},
 		{"[{\"cmd\":\"Set\",\"key\":\"\",\"value\":\"\"}]", "is empty"},
 		{"[{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"\",\"ttl\":1,\"expires\":9}]",
-		 "stands beside expires"},
+		 "cannot be combined with expires"},
 		{"[{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"\",\"ttl\":\"1y\"}]",
 		 "is not a time"},
 		{"[{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"\",\"ttl\":9007199254740991}]",

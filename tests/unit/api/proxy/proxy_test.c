@@ -334,7 +334,7 @@ TEST(keys_in_several_stores)
 	assert_int_equal(api_request_send(*state, &request), 409);
 	api_request_expect_problem(&request, "lives-elsewhere");
 	assert_non_null(memmem(request.call.response.body.data, request.call.response.body.size,
-			       "photos/ lives at http://b:1/kv", 30));
+			       "photos/ is owned by http://b:1/kv", 30));
 	api_request_release(&request);
 	assert_int_equal(network.requests, 0);
 	assert_int_equal(api_send(*state, "GET", "/keys?count&prefix=photo"), 409);

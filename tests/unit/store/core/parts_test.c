@@ -115,7 +115,7 @@ TEST(a_line_for_parts_of_a_listed_value_is_refused)
 	} rows[] = {
 		{"\"Part\",",
 		 ",\"part\":1,\"value_b64\":\"dg==\"",
-		 {"1.log", "seq 99: a part behind the Set that names it", NULL}},
+		 {"1.log", "seq 99: a part after the Set that names it", NULL}},
 		{"\"Set\",\"key\":\"b\",\"parts\":{",
 		 ",\"count\":5,\"part_bytes\":100,\"size\":500}",
 		 {"1.log", "seq 99: its parts are another value's", NULL}},

@@ -30,13 +30,13 @@ struct row {
 
 static const struct row rows[] = {
 	{{"{\"seq\":1,\"time\":1,\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"b\""},
-	 "offset 0, seq 1: not the first line of a log"},
-	{{"{\"seq\":1,\"time\":1,\"cmd\":\"Mark\""}, "not the first line of a log"},
+	 "offset 0, seq 1: not the first line of a segment"},
+	{{"{\"seq\":1,\"time\":1,\"cmd\":\"Mark\""}, "not the first line of a segment"},
 	{{"{\"seq\":1,\"time\":1,\"cmd\":\"Log\",\"version\":1,\"log\":3,"
 	  "\"durability\":\"always\""},
-	 "another log's first line"},
+	 "another segment's first line"},
 	{{"{\"seq\":1,\"time\":1,\"cmd\":\"Base\",\"version\":1,\"log\":0,\"base\":1"},
-	 "a merge of logs that come after it"},
+	 "a merge of segments that come after it"},
 	{{FIRST, "{\"seq\":2,\"time\":1,\"cmd\":\"Log\",\"version\":1,\"log\":0,"
 		 "\"durability\":\"always\""},
 	 "seq 2: a first line in the middle"},
@@ -57,7 +57,7 @@ static const struct row rows[] = {
 	{{FIRST, PART("2", "2", "0"), PART("3", "2", "1"), LARGE("4", "1", "1")},
 	 "seq 4: there are more parts than it names"},
 	{{FIRST, PART("2", "2", "0"), LARGE("4", "1", "1"), PART("5", "2", "1")},
-	 "seq 5: a part behind the Set that names it"},
+	 "seq 5: a part after the Set that names it"},
 	{{FIRST, PART("2", "2", "0"), LARGE("4", "1", "1"), LARGE("5", "1", "1")},
 	 "seq 5: its parts are another value's"},
 	{{FIRST, "{\"seq\":2,\"time\":1,\"cmd\":\"Term\",\"term\":2"},

@@ -158,9 +158,9 @@ TEST(changes_that_are_missing_are_told)
 	uint64_t last = store_test_remove(test, "k");
 	expect(test, id, first, ARY_OK, "");
 	expect(test, id, last, ARY_OK, "");
-	expect(test, id, last + 1, ARY_NOT_FOUND, "has lost change");
+	expect(test, id, last + 1, ARY_NOT_FOUND, "has lost revision");
 	store_test_compact_full(test);
-	expect(test, id, first, ARY_NOT_FOUND, "forgotten removals");
+	expect(test, id, first, ARY_NOT_FOUND, "dropped tombstones");
 	expect(test, id, last, ARY_OK, "");
 	/* With these, a reader asks for everything. */
 	expect(test, id, 0, ARY_OK, "");

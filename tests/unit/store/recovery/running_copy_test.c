@@ -345,7 +345,7 @@ TEST(old_low_log_below_new_merges_is_refused)
 	assert_int_equal(store_test_compact_full(&store).status, ARY_OK);
 	assert_int_equal(logs_count_text(&store, "\"cmd\":\"Rm\""), 0);
 	logs_expect(&store, 'b', 0, b, logs_value);
-	expect_mixture_refused("0.log", (const char *const[3]){"copy", "removed keys"});
+	expect_mixture_refused("0.log", (const char *const[3]){"copy", "deleted keys"});
 	assert_true(salvage_finds_mixture());
 }
 
