@@ -2,30 +2,37 @@
 openapi: 3.1.0
 info:
   title: Aryavarth
-  version: 0.3.0
-  summary: A key-value store over an append-only log.
+  # build-aux/describe copies the version from configure.ac. Do not edit it here.
+  version: '0.3.0'
+  summary: A replicated key-value store with an HTTP API.
   license:
     name: MIT
     identifier: MIT
   description: |
-    A key is everything after `/keys/` in the path, percent-decoded once. It can have any bytes, even `%00`. A plus in
-    the path is a plus, and a slash is the same as `%2F`. Bytes from 0x80 on may be sent without encoding. A value is
-    any bytes.
+    Aryavarth is a key-value store over an append-only log. It has compare-and-swap, transactions, a TTL per key, locks,
+    and watches over Server-Sent Events. Its history gives point-in-time reads and undo. It runs as a single node, or as
+    a Raft cluster with linearizable reads, automatic failover and read replicas. Sharding by key prefix spreads keys
+    over several nodes or clusters.
+
+    **Keys and values**: a key is everything after `/keys/` in the path, percent-decoded once. It can have any bytes,
+    even `%00`. A plus in the path is a plus, and a slash is the same as `%2F`. Bytes from 0x80 on may be sent without
+    encoding. A value is any bytes. Each change gets a revision (`seq`), which only grows. The ETag of a value is its
+    revision.
 
     **Errors** are `application/problem+json` (RFC 9457). Their `type` is a page of this server that explains cause and
-    remedy. There are two exceptions: readiness probes reply with text, and the HTTP library refuses some malformed
+    remedy. There are two exceptions: readiness probes respond with text, and the HTTP library refuses some malformed
     requests itself.
 
-    **Tokens**: a server that was started with `--tokens` lets callers do only what the file says. Send a token as
-    `Authorization: Bearer TOKEN`, or as the password of Basic. Rights are `stats`, `get`, `read`, `write` and `admin`;
-    each includes those before it, and may hold only for keys with a prefix. `get` is for GET of a key, but not for lists.
-    Without a token the reply is 401, except for probes, help, OPTIONS, and what the file allows anyone. A wrong token is
-    always 401. A right that is missing, or that is for other keys, is 403. Lists, changes and removals by prefix leave out
-    the keys that are not allowed.
+    **Authentication**: a server that runs with `--tokens` allows only what the token file grants. Send a token as
+    `Authorization: Bearer TOKEN`, or as the password of HTTP Basic. The permissions are `stats`, `get`, `read`, `write`
+    and `admin`. Each includes those before it, and can be limited to a key prefix. `get` allows GET of a key, but no
+    listing. Without a token the response is 401, except for probes, help, OPTIONS, and what the file grants to
+    anonymous clients. A wrong token is always 401. A token that lacks the permission for the key gets 403. Listings,
+    change feeds and deletes by prefix skip the keys for which the token has no permission.
 
-    **Methods**: every path supports OPTIONS. HEAD gets the same reply as GET without the body, also for errors. If the
-    path does not support a method, the reply is 405 with `Allow`. An unknown method, or one in small letters, gets 501.
-    An unknown path gets 404 `no-such-resource`.
+    **Methods**: every path supports OPTIONS. HEAD gets the same response as GET without the body, also for errors. If
+    the path does not support a method, the response is 405 with `Allow`. An unknown method, or one in lower case, gets
+    501. An unknown path gets 404 `no-such-resource`.
 
     **Query parameters** are encoded as in forms: a plus is a space, and `%2B` is a plus. An unknown parameter gets 400
     `unknown-parameter`, a repeated one 400 `repeated-parameter`. The parameter `_` is ignored, because some clients add
@@ -42,38 +49,41 @@ info:
     without `Content-Encoding` and without control characters except tabs, line ends, form feeds and escapes.
 
     **Forms**: if the body is `multipart/form-data`, as `curl -F` and browsers send it, the server stores its file, with
-    the type of the file. Digests in the request are those of the file. Other fields are ignored. A form with no file, or
-    with several, gets 415 `unusable-form`.
+    the type of the file. Digests in the request are those of the file. Other fields are ignored. A form with no file,
+    or with several, gets 415 `unusable-form`.
 
-    **Behind a proxy** that serves this server below a path, the proxy can name that path in `X-Forwarded-Prefix`.
-    `Location`, `Content-Location` and `Link` then begin with it. The path must begin with a slash, have at most 128
-    letters, digits and `-._~/`, and have no empty or dot segments. Otherwise it is ignored. The `type` of a problem
-    never has this path.
+    **Reverse proxy**: a proxy that serves this API under a path can name that path in `X-Forwarded-Prefix`. `Location`,
+    `Content-Location` and `Link` then begin with it. The path must begin with a slash, have at most 128 letters, digits
+    and `-._~/`, and have no empty or dot segments. Otherwise it is ignored. The `type` of a problem never has this
+    path.
 
     **Limits** (defaults): 8 KiB for the request target (414 `target-too-long`), 16 KiB and 80 fields for all headers
     (431), 1024 bytes for a key (414 `key-too-long`), 64 MiB for a value (413). The server checks them before it sends
-    `100 Continue`. If the length of a body is not announced, the server checks it while it reads. The reply may then
+    `100 Continue`. If the length of a body is not announced, the server checks it while it reads. The response may then
     arrive before the whole body was sent, and the connection is closed.
 
-    **Request ids**: send `X-Request-Id` with 1 to 128 letters, digits and `-._~:@+=`, and the reply has the same id. If
-    the id has other characters, or there are several, the server makes a new one. Every error has an id: the problem
-    names it in `instance` as `urn:request:ID`, and so do the server's own messages about a failure.
+    **Request IDs**: send `X-Request-Id` with 1 to 128 letters, digits and `-._~:@+=`, and the response has the same ID.
+    If the ID has other characters, or there are several, the server makes a new one. Every error has an ID: the problem
+    names it in `instance` as `urn:request:ID`, and so do the server's log messages about a failure.
 
-    **Timing**: with `Prefer: server-timing` the reply has `Server-Timing`, in milliseconds. `total` is the time from
-    the request's headers to the reply. A write also has `queue` (waiting for its group of writes), `append` (writing
-    the log) and `sync` (until it is on disk). Steps that were not reached are missing.
+    **Timing**: with `Prefer: server-timing` the response has `Server-Timing`, in milliseconds. `total` is the time from
+    the request's headers to the response. A write also has `queue` (waiting for its group commit), `append` (writing
+    the log) and `sync` (the fsync). Steps that were not reached are missing.
 
-    **In a cluster** (`--peers`) every machine takes every request, and sends writes to the one that leads. A read sees
-    all writes that were acknowledged before it, on whichever machine. With `consistency=stale` it does not wait for
-    that, and works without a leader, too. `Aryavarth-Seq` says up to which number the machine had all changes before it
-    replied. If that is at least the number in the reply to a write, the machine had this write. If too few machines are
-    there, or they are still agreeing on a leader, the reply is 503 `no-leader`.
+    **Replication**: in a Raft cluster (`--peers`), every node accepts every request, and followers forward writes to
+    the leader. Reads are linearizable on every node: they see every write that was acknowledged before they began. A
+    stale read (`consistency=stale`) returns the node's own data at once, and needs no leader. `Aryavarth-Seq` is the
+    revision up to which the node had all changes before it responded. If that is at least the `Aryavarth-Seq` of a
+    write, the read has seen that write. Without a quorum, or during an election, the response is 503 `no-leader`.
+
+    **Sharding**: a shard owns some key prefixes, and proxies a request for other keys to their owner. `/places` is its
+    placement map. A transaction cannot span shards (409 `lives-elsewhere`).
 
     **Compression**: listings, pages and statistics of 1 KiB or more (`--gzip-bytes-min`) are compressed for clients
-    that accept gzip. Their entity tag is then weak. Values are always sent as they were stored.
+    that accept gzip. Their ETag is then weak. Values are always sent as they were stored.
 
-    **Every reply** may also have `Date`, `Content-Length` and `Connection: close`, and the CORS headers for the origins
-    in `--cors-origin`.
+    **Every response** may also have `Date`, `Content-Length` and `Connection: close`, and the CORS headers for the
+    origins in `--cors-origin`.
 servers:
   - url: /
     description: This server.
@@ -83,15 +93,15 @@ security:
   - basic: []
 tags:
   - name: keys
-    description: Store, read, list and remove values.
+    description: 'Keys: get, put, list and delete, with compare-and-swap, TTL and locks.'
   - name: changes
-    description: Follow changes, back up and restore, change several keys at once.
+    description: 'Changes: watch, transactions, backup, restore and undo.'
   - name: store
-    description: Compaction and statistics.
+    description: 'Administration: compaction, metrics, cluster membership and sharding.'
   - name: probes
-    description: Health checks for container platforms and load balancers.
+    description: Health probes for Kubernetes and load balancers.
   - name: help
-    description: Help, errors and this description.
+    description: Help, errors and this API description.
 x-transport-headers:
   - Connection
   - Content-Length
@@ -109,7 +119,7 @@ x-problems:
     title: Bad percent-encoding
   bad-key-encoding:
     status: 400
-    title: Bad encoding of a key
+    title: Bad key encoding
   dot-segment:
     status: 400
     title: Dot segment in key
@@ -127,7 +137,7 @@ x-problems:
     title: Unexpected body
   bad-condition:
     status: 400
-    title: Malformed condition
+    title: Malformed precondition
   bad-content-type:
     status: 400
     title: Bad Content-Type
@@ -139,7 +149,7 @@ x-problems:
     title: Bad metadata
   bad-ttl:
     status: 400
-    title: Bad time to live
+    title: Bad TTL
   bad-durability:
     status: 400
     title: Bad durability
@@ -166,7 +176,7 @@ x-problems:
     title: Not allowed
   foreign-origin:
     status: 403
-    title: Page of another origin
+    title: Cross-origin request refused
   key-not-found:
     status: 404
     title: Key not found
@@ -184,22 +194,22 @@ x-problems:
     title: Backup of another store
   other-store:
     status: 409
-    title: Another store
+    title: Store ID mismatch
   changes-forgotten:
     status: 409
-    title: Changes forgotten
+    title: Changes no longer available
   members-unchanged:
     status: 409
-    title: Members unchanged
+    title: Membership change refused
   place-unchanged:
     status: 409
-    title: Place unchanged
+    title: Placement change refused
   not-copied:
     status: 409
-    title: Not copied
+    title: Destination shard is behind
   lives-elsewhere:
     status: 409
-    title: Lives elsewhere
+    title: Cross-shard request
   not-a-lock:
     status: 409
     title: Not a lock
@@ -208,7 +218,7 @@ x-problems:
     title: Lock lost
   past-not-kept:
     status: 410
-    title: Past not kept
+    title: History not retained
   precondition-failed:
     status: 412
     title: Precondition failed
@@ -217,7 +227,7 @@ x-problems:
     title: Value too large
   batch-too-large:
     status: 413
-    title: Batch too large
+    title: Transaction too large
   target-too-long:
     status: 414
     title: Request target too long
@@ -238,7 +248,7 @@ x-problems:
     title: Host not served
   port-for-probes:
     status: 421
-    title: Port for probes
+    title: Probe-only port
   headers-too-large:
     status: 431
     title: Request headers too large
@@ -274,13 +284,13 @@ x-problems:
     title: No leader
   place-moves:
     status: 503
-    title: Place moves
+    title: Key is moving
   place-unknown:
     status: 503
-    title: Place unknown
+    title: Placement map lost
   place-unreachable:
     status: 503
-    title: Place unreachable
+    title: Shard unreachable
   overloaded:
     status: 503
     title: Overloaded
@@ -303,7 +313,7 @@ x-problems:
     status: 507
     title: No space left
 x-undescribed:
-  description: Replies to requests that match no operation.
+  description: Responses to requests that match no operation.
   path:
     description: The path is unknown, or the target is not a path.
     responses:
@@ -367,8 +377,8 @@ x-undescribed:
         $ref: '#/components/responses/Unavailable'
 x-library-answers:
   description: |
-    Replies that the HTTP library sends itself, before the server sees the request. docs/HTTP.md has examples. `body` is a
-    regular expression.
+    Responses that the HTTP library sends itself, before the server sees the request. docs/HTTP.md has examples. `body`
+    is a regular expression.
   answers:
     - statuses: [400, 413, 414, 431, 505]
       body: '(HTTP/1\.1 [45][0-9][0-9] |<html><head><title>(Request|Malformed request|Unsupported Transfer-Encoding|&quot;Host:&quot; header required)).*'
@@ -378,27 +388,28 @@ paths:
     get:
       operationId: listKeys
       tags: [keys]
-      summary: List keys, in byte order.
+      summary: List keys in byte order, by prefix or range.
       description: |
         `/keys/` is the same. `prefix`, `start`, `after` and `end` select keys; a key must match all of them. An empty
-        one counts as not given. If they contradict each other, the reply is 400 `invalid-parameter`.
+        parameter counts as absent. If they contradict each other, the response is 400 `invalid-parameter`.
 
         `start`, `after` and `end` always refer to ascending byte order. `reverse` changes only the order of the result.
 
-        A page has up to `limit` keys and prefixes. It can have fewer, or none, although more pages follow: a page ends
-        when it has 1 MiB, when 4 MiB of the log were read for it, when 8,192 keys were examined, expired ones
-        included, or where the keys of another store begin. Only `next` tells whether more follows. It is null on the last page. To get the next page, pass it as
-        the parameter `next` with the same other parameters (only `limit` and `include` may change), or follow `Link`,
-        which has all of them. A `Link` longer than about three times `--max-key-bytes` is left out.
+        **Pagination**: a page has up to `limit` keys and prefixes. It can have fewer, or none, although more pages
+        follow. A page ends when it has 1 MiB, when 4 MiB of the log were read for it, when 8,192 keys were examined,
+        expired ones included, or where the keys of another shard begin. Only `next` tells whether more follows. It is
+        null on the last page. To get the next page, pass it as the parameter `next` with the same other parameters
+        (only `limit` and `include` may change), or follow `Link`, which has all of them. A `Link` longer than about
+        three times `--max-key-bytes` is left out.
 
-        Pages are not a snapshot, because writes continue while you read them. A key that exists all the time is listed
-        exactly once. A key that is removed meanwhile may be missing, and one that is replaced shows its old or its
-        new value. If a line of the log cannot be read, the reply is 500 and names the key. Use `after` with that key to
+        Pages are not a snapshot, because writes continue while you read them. A key that exists throughout is listed
+        exactly once. A key that is deleted meanwhile may be missing, and a key that is overwritten shows its old or its
+        new value. If a record cannot be read, the response is 500 and names the key. Use `after` with that key to
         continue.
 
         `Accept` selects the format: `application/json`, `application/x-ndjson`, or `text/plain` with one key per line.
-        The default is JSON. Without `limit`, a text has all keys, and no pages. A long one has no Content-Length, is not
-        compressed, and breaks off if it cannot be completed.
+        The default is JSON. Without `limit`, `text/plain` lists all keys without pagination. A long list of that kind
+        is streamed, without Content-Length or compression. The server aborts the stream if it cannot complete the list.
       parameters:
         - $ref: '#/components/parameters/Prefix'
         - $ref: '#/components/parameters/Start'
@@ -480,13 +491,13 @@ paths:
     post:
       operationId: addKey
       tags: [keys]
-      summary: Store a value under a new key.
+      summary: Store a value under a generated, time-ordered key.
       description: |
-        The server chooses the key: `prefix` followed by a UUID of version 7 (RFC 9562), which begins with the time.
-        `Location` names it. Keys with the same prefix are in the order in which the server received their values. If
-        values arrive at the same time, one may become visible shortly before another with a lower key.
+        The server chooses the key: `prefix` followed by a UUIDv7 (RFC 9562), which begins with a timestamp. `Location`
+        names the key. Keys with the same prefix are in the order in which the server received their values. If values
+        arrive at the same time, one may become visible shortly before another with a lower key.
 
-        Everything else is the same as for PUT, except that conditions get 400 `bad-condition`.
+        Everything else is the same as for PUT, except that preconditions get 400 `bad-condition`.
       parameters:
         - $ref: '#/components/parameters/Prefix'
         - $ref: '#/components/parameters/Ttl'
@@ -501,10 +512,10 @@ paths:
       requestBody:
         required: false
         description: |
-          The value, with a Content-Length or chunked. A value longer than 1 MiB is stored while it arrives, one MiB at
-          a time. Readers see it only when all of it has arrived, and its conditions are checked then. If an error
-          occurs before that (413, 503, 507), the server replies immediately and changes nothing. It closes the
-          connection if much of the body is still to come.
+          The value, with a Content-Length or chunked. A value longer than 1 MiB is streamed to disk, one MiB at a time.
+          Readers see it only when all of it has arrived, and its preconditions are checked then. If an error occurs
+          before that (413, 503, 507), the server responds immediately and changes nothing. It closes the connection if
+          much of the body is still to come.
         content:
           application/octet-stream:
             schema:
@@ -561,16 +572,16 @@ paths:
     delete:
       operationId: removeKeys
       tags: [keys]
-      summary: Remove all keys with a prefix.
+      summary: Delete all keys with a prefix.
       description: |
         `prefix` is required. An empty prefix means all keys and also needs `confirm`.
 
-        The server removes up to 1,024 keys at a time. Each step is durable before the next one begins, and other writes
-        continue between them. So readers may see some keys removed and others not. A value that is written after the
-        removal has begun remains.
+        The delete is not atomic. The server deletes up to 1,024 keys in each step. Each step is durable before the next
+        one begins, and other writes continue between them. So readers may see some keys deleted and others not. A value
+        that is written after the delete has begun remains.
 
-        If the removal fails midway (500, 503, 507), `deleted` in the problem says how many keys were removed. It also
-        ends midway if the client disconnects. Send the same request again to remove the rest.
+        If the delete fails midway (500, 503, 507), `deleted` in the problem says how many keys were deleted. It also
+        ends midway if the client disconnects. Send the same request again to delete the rest.
       parameters:
         - $ref: '#/components/parameters/PrefixRemoved'
         - $ref: '#/components/parameters/Confirm'
@@ -648,22 +659,23 @@ paths:
     get:
       operationId: getKey
       tags: [keys]
-      summary: Get the value of a key.
+      summary: Get the value of a key, now or at a point in time.
       description: |
         Returns the bytes that were stored, with their Content-Type (`application/octet-stream` if there was none).
 
-        If the key does not exist, the reply is 404, whatever the conditions are. Otherwise conditions are checked in
-        the order of RFC 9110, section 13.2.2.
+        If the key does not exist, the response is 404, whatever the preconditions are. Otherwise preconditions are
+        checked in the order of RFC 9110, section 13.2.2.
 
-        With `Prefer: wait=N`, a reply that would say "nothing new" waits up to N seconds for news: a 304 until the value
-        changes or the key is removed, and a 404 until there is a value. A 404 does not wait if the request has an
-        `If-None-Match`, because then the client knows a value that is gone.
+        **Long polling**: with `Prefer: wait=N`, the server delays a 304 or a 404 by up to N seconds. A 304 waits until
+        the value changes or the key is deleted. A 404 waits until the key exists. A 404 does not wait if the request
+        has an `If-None-Match`, because then the client knows a value that is gone.
 
         A single range of bytes gets 206. Several ranges, other units and malformed ranges are ignored, as the RFC
         allows.
 
-        With `at` the reply has the value that the key had then, and with `history` a list of its changes. Both need the
-        right `write` for the key, because a client that may only read must not find what somebody has taken back.
+        **Point-in-time read**: `at` returns the value that the key had at that time or revision. `history` lists the
+        changes of the key. Both need the permission `write` for the key, because a read-only client must not see a
+        value that somebody has overwritten or deleted.
       parameters:
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
@@ -767,26 +779,28 @@ paths:
     put:
       operationId: putKey
       tags: [keys]
-      summary: Store a value under a key.
+      summary: Store a value, optionally with compare-and-swap or a TTL; or acquire a lock.
       description: |
-        The reply is sent when the value is as durable as the server's `--durability`, or as this request asks.
+        The server responds when the value is as durable as `--durability` demands, or as the request asks.
 
-        Conditions are checked when the server orders the writes. So if many clients create the same key with
+        **Compare-and-swap**: with `If-Match`, the write succeeds only if the key still has that ETag. The server checks
+        preconditions atomically, when it orders the writes. So if many clients create the same key with
         `If-None-Match: *`, exactly one succeeds.
 
-        With `ttl` the value expires that long after it was written. Without it the value never expires, even if
-        the value that it replaces did. An empty body stores an empty value.
+        **TTL**: with `ttl` the value expires that long after it was written. Without `ttl` the value never expires,
+        even if the value that it replaces had a TTL.
 
-        500 `outcome-unknown` means that the value may or may not be there later.
+        An empty body stores an empty value. 500 `outcome-unknown` means that the write may or may not take effect.
 
-        With `lock` this takes the lock of the key: 200 with its description, or 423 with the text of the one who has it.
-        The text that you send says who you are. It is the value of the key with `.lock` at its end, and `ttl` makes it
-        expire. A key that ends so is itself the lock. Conditions get 400 `bad-condition`.
-        The metadata `aryavarth-lock` marks the value as a lock. A PUT without `lock` over a lock keeps that mark.
+        **Locks**: with `lock` the request acquires the lock of the key. The body is a text that identifies the holder.
+        The response is 200 with a description of the lock, or 423 with the text of the current holder. The text is
+        stored under the key with the suffix `.lock`, and `ttl` makes the lock expire. A key that already ends with
+        `.lock` is itself the lock. Preconditions get 400 `bad-condition`. The metadata `aryavarth-lock` marks the value
+        as a lock. A PUT without `lock` that overwrites a lock keeps that mark.
 
-        A JSON object with the `ID` of the holder gets 200, so the request can be repeated after a lost reply. An equal plain
-        text gets 423, because two clients may send the same. With `renew`, the holder's text or `ID` gets 200, another text
-        423, and the reply is 409 `lock-lost` if the lock is gone.
+        A JSON object with the `ID` of the holder gets 200, so a client can retry after a lost response. An equal plain
+        text gets 423, because two clients may send the same text. With `renew`, the holder's text or `ID` gets 200, and
+        another text gets 423. Renewing a lock that is gone gets 409 `lock-lost`.
       parameters:
         - $ref: '#/components/parameters/Ttl'
         - $ref: '#/components/parameters/TtlField'
@@ -807,10 +821,10 @@ paths:
       requestBody:
         required: false
         description: |
-          The value, with a Content-Length or chunked. A value longer than 1 MiB is stored while it arrives, one MiB at
-          a time. Readers see it only when all of it has arrived, and its conditions are checked then. If an error
-          occurs before that (413, 503, 507), the server replies immediately and changes nothing. It closes the
-          connection if much of the body is still to come.
+          The value, with a Content-Length or chunked. A value longer than 1 MiB is streamed to disk, one MiB at a time.
+          Readers see it only when all of it has arrived, and its preconditions are checked then. If an error occurs
+          before that (413, 503, 507), the server responds immediately and changes nothing. It closes the connection if
+          much of the body is still to come.
         content:
           application/octet-stream:
             schema:
@@ -877,16 +891,17 @@ paths:
     delete:
       operationId: deleteKey
       tags: [keys]
-      summary: Remove a key.
+      summary: Delete a key, or release a lock.
       description: |
-        If the key does not exist, the reply is 404, or 412 with `If-Match`.
+        If the key does not exist, the response is 404, or 412 with `If-Match`.
 
-        With `lock` this gives back the lock of the key: 200, also if there is none any more. The body must be the text
-        with which it was taken, or a JSON object with the same `ID`; otherwise the reply is 423 with the text of the one
-        who has it. Without a body the lock is removed whoever has it.
+        **Locks**: with `lock` the request releases the lock of the key. The response is 200, even if the lock is
+        already gone. The body must be the text with which the lock was acquired, or a JSON object with the same `ID`.
+        Otherwise the response is 423 with the text of the current holder. A request without a body forces the release,
+        whoever holds the lock.
 
-        A value without the metadata `aryavarth-lock` counts as a lock only if its text is the one sent, it has a TTL, or
-        it is a JSON object with an `ID`. Any other value stays, and the reply is 409 `not-a-lock`.
+        A value without the metadata `aryavarth-lock` counts as a lock only if it equals the body, has a TTL, or is a
+        JSON object with an `ID`. Any other value stays, and the response is 409 `not-a-lock`.
       parameters:
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
@@ -907,14 +922,14 @@ paths:
               format: binary
             examples:
               text:
-                summary: The text with which the lock was taken
+                summary: The text with which the lock was acquired
                 value: me
           text/plain:
             schema:
               type: string
             examples:
               text:
-                summary: The text with which the lock was taken
+                summary: The text with which the lock was acquired
                 value: me
           '*/*':
             schema:
@@ -922,7 +937,7 @@ paths:
               format: binary
             examples:
               text:
-                summary: The text with which the lock was taken
+                summary: The text with which the lock was acquired
                 value: me
       responses:
         '200':
@@ -1126,10 +1141,10 @@ paths:
       requestBody:
         required: false
         description: |
-          The value, with a Content-Length or chunked. A value longer than 1 MiB is stored while it arrives, one MiB at
-          a time. Readers see it only when all of it has arrived, and its conditions are checked then. If an error
-          occurs before that (413, 503, 507), the server replies immediately and changes nothing. It closes the
-          connection if much of the body is still to come.
+          The value, with a Content-Length or chunked. A value longer than 1 MiB is streamed to disk, one MiB at a time.
+          Readers see it only when all of it has arrived, and its preconditions are checked then. If an error occurs
+          before that (413, 503, 507), the server responds immediately and changes nothing. It closes the connection if
+          much of the body is still to come.
         content:
           application/octet-stream:
             schema:
@@ -1196,7 +1211,7 @@ paths:
     delete:
       operationId: deleteKey64
       tags: [keys]
-      summary: Remove a key given in base64url.
+      summary: Delete a key given in base64url.
       parameters:
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
@@ -1217,14 +1232,14 @@ paths:
               format: binary
             examples:
               text:
-                summary: The text with which the lock was taken
+                summary: The text with which the lock was acquired
                 value: me
           text/plain:
             schema:
               type: string
             examples:
               text:
-                summary: The text with which the lock was taken
+                summary: The text with which the lock was acquired
                 value: me
           '*/*':
             schema:
@@ -1232,7 +1247,7 @@ paths:
               format: binary
             examples:
               text:
-                summary: The text with which the lock was taken
+                summary: The text with which the lock was acquired
                 value: me
       responses:
         '200':
@@ -1306,42 +1321,51 @@ paths:
     get:
       operationId: getChanges
       tags: [changes]
-      summary: Get the changes of keys, and follow them.
+      summary: Watch keys, or get a backup, a point-in-time read or an undo plan.
       description: |
-        A change is one line of JSON: `Set`, `Rm` (removed) or `Expire`. The changes come in the order of `seq`, which is
-        also the number in the ETag of a value. The last change of each key always comes. Earlier ones may be left out.
+        **Change feed**: each change is one line of JSON: `Set`, `Rm` (delete) or `Expire`. Changes are ordered by their
+        revision, `seq`, which is also the ETag of the value. The feed always has the last change of each key. It may
+        omit earlier changes.
 
-        Without `after` the reply begins with every key that exists, so it is a backup. It ends when it is up to date,
-        with a `Mark`. If that is missing, the reply broke off. At a `Mark` you have exactly the keys and values that the
-        server had at its `seq`. Later, ask with `after` and that number for what has changed since. Any other number that
-        you have received works too.
+        **Backup**: without `after`, the feed begins with every key that exists. It ends with a `Mark` when it has
+        caught up. A response without that `Mark` is truncated. At a `Mark`, the client has exactly the keys and values
+        that the server had at the revision of the `Mark`. To resume, or for an incremental backup, pass that revision
+        as `after`. Any other revision that you have received works too.
 
-        With `follow` the reply does not end: each change is sent as soon as it is made, and a `Mark` comes each time
-        everything was sent. After 15 seconds without a change there is another `Mark`, or an empty line.
+        **Watch**: with `follow` the response does not end. The server sends each change as soon as it is committed, and
+        a `Mark` whenever the feed has caught up. After 15 seconds without a change it sends a heartbeat: another
+        `Mark`, or an empty line.
 
-        `Reset` means: forget all keys that begin with `prefix`; those that exist follow. It comes if the server has
-        already forgotten a removal that you have not received (`--tombstone-seconds`), or if `after` belongs to another
-        store. In a cluster the numbers are the same on all machines, so you can go on with any of them.
+        A `Reset` tells the client to discard all keys that begin with `prefix`. The keys that exist follow it. The
+        server sends a `Reset` if it has purged a tombstone that the client has not received (`--tombstone-seconds`), or
+        if `after` is a revision of another store. All nodes of a cluster have the same revisions, so a client can
+        resume on any node.
 
-        **A backup or a copy must not follow a server that has lost its disk.** So send the number in `store` of your last
-        `Mark` as `store`. Where a `Reset` would come, you then get 409, and an endless reply breaks off.
+        **A backup or a mirror must not follow a server that has lost its disk.** So pass the store ID of your last
+        `Mark` as `store`. The server then responds with 409 instead of a `Reset`, and aborts a running watch.
 
         A value longer than 1 MiB comes in several `Part` lines, directly before the `Set` that names them in `parts`.
 
-        **In a browser** use `EventSource`. It sends `Accept: text/event-stream`, which implies `follow`, and after a lost
-        connection it goes on where it was. Each event has a line as its data. Values longer than 64 KiB are left out: GET
-        the key. Browsers open at most six connections to a server, so use one `EventSource` for a page.
+        **Server-Sent Events**: in a browser, use `EventSource`. It sends `Accept: text/event-stream`, which implies
+        `follow`, and it resumes after a lost connection. The data of each event is one line of the feed. Events omit
+        values longer than 64 KiB, so GET those keys. Browsers open at most six connections to a server, so use one
+        `EventSource` per page.
 
-        With `Prefer: wait=N`, and without `follow`, a reply that would have only a `Mark` waits for the first change.
+        **Long polling**: with `Prefer: wait=N` and without `follow`, a response that would have only a `Mark` waits for
+        the first change.
 
-        **To undo an accident,** get the lines of `undo`, and POST them to `/changes`. There is a line for each key that is
-        not as it was. `if_seq` in it says what the key has now, so a key that somebody writes meanwhile stays as it is.
-        A key that is a lock, or was one at that time, has no line.
-        With `at` the reply has a `Set` for each key of that time, which restores them on a new server. Both need the right
-        `write`. `at` takes no other parameter than `prefix` and `consistency`; `undo` also takes `limit` and `next`.
+        **Undo**: `undo` returns an undo plan. POST the plan to `/changes` to apply it. The plan has a line for each key
+        that has changed since that time. Each line is a compare-and-swap: its `if_seq` is the current revision of the
+        key, so a key that somebody writes meanwhile stays as it is. The plan omits a key that is a lock, or was a lock
+        at that time.
 
-        `--watchers-max` limits the number of clients that read changes. Beyond it, and while the server starts or stops,
-        the reply is 503. `EventSource` gives up after any error, so it gets an empty stream and tries again.
+        **Point-in-time read**: `at` returns a `Set` for each key that existed at that time. These lines restore the
+        keys on a new server. `at` and `undo` need the permission `write`. `at` accepts no other parameters than
+        `prefix` and `consistency`. `undo` also accepts `limit` and `next`.
+
+        `--watchers-max` limits the number of clients that read the feed. Beyond that limit, and while the server starts
+        or stops, the response is 503. `EventSource` gives up after any error status, so it gets an empty stream
+        instead, and reconnects.
       parameters:
         - $ref: '#/components/parameters/AfterChange'
         - $ref: '#/components/parameters/Prefix'
@@ -1428,30 +1452,31 @@ paths:
     post:
       operationId: postChanges
       tags: [changes]
-      summary: Change several keys at once, or restore a backup.
+      summary: Run a transaction, or restore a backup.
       description: |
-        **A JSON array** is a batch: either all of its changes are made or none, and no reader sees a part of them.
-        `Set` stores a value, `Rm` removes a key (which may be missing), and `Check` changes nothing. Each can have
-        `if_seq`: the number in the ETag that the key must have now, or 0 if it must not exist. If one of them does not
-        hold, nothing is changed, and the reply is 412 with the `index` of the change, its `key` and the present `seq`.
-        A key can occur once. There can be up to 10,000 changes of `--batch-bytes-max` together (otherwise 413
-        `batch-too-large`).
+        **Transaction**: a JSON array is an atomic batch. Either all of its changes are committed or none, and no reader
+        sees a part of them. `Set` stores a value, `Rm` deletes a key (which may be missing), and `Check` only tests a
+        precondition. Each change can be a compare-and-swap: `if_seq` is the revision that the key must have, or 0 if
+        the key must not exist. If a precondition fails, nothing is changed. The response is then 412 with the `index`
+        of the change, its `key` and the current `seq`. Each key can occur once. A transaction has at most 10,000
+        changes and `--batch-bytes-max` bytes (otherwise 413 `batch-too-large`).
 
-        **Lines** are what GET `/changes` sends, or what `aryavarth export` prints. They are applied one after the other
-        while they arrive, and the body may have any length. It may be compressed with gzip, and an object in it may
-        have several lines. If a line is bad, the reply is 400 `bad-change` with its number in `line`. Everything before
-        it stays, and sending it all again does no harm. Keys that the lines do not mention stay, except after a
-        `Reset`: at the next `Mark`, those below its `prefix` that did not come are removed. Some thousand `Reset`s can
-        follow one another. If a `Reset` comes after other lines, and would remove keys that are not from them, it is
-        refused. The values get new entity tags. A line can have `if_seq`, too. If it does not hold, the line changes
-        nothing, and counts in `conflicts`.
+        **Restore and import**: the body is JSON lines, as GET `/changes` or `aryavarth export` produce them. The server
+        applies the lines in order while they arrive, not atomically. The body may have any length and may be compressed
+        with gzip. An object may span several lines. A bad line gets 400 `bad-change`, with the line number in `line`.
+        The lines before it stay applied, and it is safe to send the whole body again. The values get new ETags. A line
+        can have `if_seq`, too. If that precondition fails, the line changes nothing and is counted in `conflicts`.
 
-        A line is also refused if a newer change of the same store came before it, because an old value could replace a
-        newer one. So send backups in the order in which they were made. After a `Mark`, the changes of another store can
-        follow. An empty line says that another file begins, which may repeat older changes.
+        Keys that the lines do not mention stay, except after a `Reset`. At the next `Mark`, the server deletes the keys
+        under the `prefix` of the `Reset` that the body did not have. Several thousand `Reset`s can follow one another.
+        The server refuses a `Reset` that follows other lines and would delete keys that did not come from those lines.
 
-        The store's revisions jump past the `seq` of a line only if the caller may write all keys. Other callers get
-        403 for the key `aryavarth:places`, which holds the shard map.
+        The server also refuses a line that follows a newer change of the same store, because an old value could
+        overwrite a newer one. So send backups in the order in which they were made. After a `Mark`, the changes of
+        another store can follow. An empty line begins another file, which may repeat older changes.
+
+        The store's revisions jump past the `seq` of a line only if the caller may write all keys. Other callers get 403
+        for the key `aryavarth:places`, which holds the placement map.
 
         `--body-timeout-ms` limits the pause between two lines.
       parameters:
@@ -1460,7 +1485,8 @@ paths:
         - $ref: '#/components/parameters/AryavarthDurability'
       requestBody:
         required: true
-        description: An array, or lines. The first byte tells which; the Content-Type does not matter.
+        description: |
+          A JSON array (a transaction), or JSON lines. The first byte tells which; the Content-Type does not matter.
         content:
           application/json:
             schema:
@@ -1469,7 +1495,7 @@ paths:
                 $ref: '#/components/schemas/BatchChange'
             examples:
               transfer:
-                summary: Write two keys together
+                summary: Write two keys atomically
                 value:
                   - cmd: Set
                     key: account/1
@@ -1478,7 +1504,7 @@ paths:
                     key: account/2
                     value: '110'
               move:
-                summary: Store a key that must not exist, and remove another one
+                summary: Create a key that must not exist, and delete another key
                 value:
                   - cmd: Set
                     key: job/1/taken
@@ -1627,17 +1653,19 @@ paths:
       tags: [store]
       summary: Compact the log.
       description: |
-        Frees disk space by rewriting logs without the lines that are no longer needed. It rewrites the logs of which at
-        least a quarter of `--compact-percent` can be dropped, or with `full` every log of which anything can be. Reads
-        and writes continue meanwhile.
+        Frees disk space by rewriting segments of the log without their stale records. It rewrites each segment whose
+        stale share is at least a quarter of `--compact-percent`. With `full` it rewrites every segment that has a stale
+        record. Reads and writes continue meanwhile.
 
-        The reply is sent when the compaction is finished. If one is already running, the request waits for it; if that
-        one rewrites less than this request asks for, it waits for the next one. With `Prefer: respond-async` the reply
-        is sent at once, and `Location` names the page with progress and result.
+        The server responds when the compaction has finished. If a compaction is already running, the request waits for
+        it. If that compaction rewrites less than the request asks for, the request waits for the next one. With
+        `Prefer: respond-async` the server responds at once, and `Location` names the page with the progress and the
+        result.
 
-        After a successful `full` compaction, no value that was deleted or replaced before the request is in a file of
-        this node. If that cannot be achieved, it fails with 503: the node has no leader, or a client is still reading
-        such a large value. With `consistency=stale` a node needs no leader, and may miss the latest deletes.
+        After a successful `full` compaction, no file of this node has a value that was deleted or overwritten before
+        the request. If the node cannot ensure that, the request fails with 503: the node has no leader, or a client is
+        still reading such a value that is large. With `consistency=stale` a node needs no leader, but may miss the
+        latest deletes.
 
         A compaction that fails loses no data.
       parameters:
@@ -1676,10 +1704,11 @@ paths:
     delete:
       operationId: cancelCompaction
       tags: [store]
-      summary: Stop the running compaction.
+      summary: Cancel the running compaction.
       description: |
-        Does not wait until it has stopped: the reply is 202 if one is running, and 200 if not. Logs that it has already
-        rewritten stay. Requests that wait for it get 409 `compaction-cancelled`.
+        The request does not wait for the compaction to stop. The response is 202 if a compaction is running, and 200 if
+        not. Segments that are already rewritten stay. Requests that wait for the compaction get 409
+        `compaction-cancelled`.
       responses:
         '200':
           $ref: '#/components/responses/Compaction'
@@ -1808,10 +1837,10 @@ paths:
     get:
       operationId: getCluster
       tags: [store]
-      summary: Get the machines that share the store.
+      summary: Get the members of the Raft cluster.
       description: |
-        Who leads, and how far each machine is. Any of them can be asked, also while a new cluster waits for the last one.
-        A store on one machine has no cluster, so the reply is 404.
+        Shows the leader and the replication progress of each node. Any node responds, even while a new cluster waits
+        for its last node. A server that is not in a cluster responds with 404.
       responses:
         '200':
           $ref: '#/components/responses/Cluster'
@@ -1865,51 +1894,51 @@ paths:
     post:
       operationId: changeCluster
       tags: [store]
-      summary: Change which machines share the store.
+      summary: Change the cluster's membership, or transfer leadership.
       description: |
-        Exactly one of `add`, `remove`, `replace` and `lead` says what is to be done. The machine that leads decides on
-        it, whichever machine gets the request. The reply comes when the change has begun and cannot be lost. A new
-        machine then copies the store, and counts for the majority when it has caught up; until then its role is
-        `joining`.
+        Give exactly one of `add`, `remove`, `replace` and `lead`. Any node accepts the request, and the leader decides
+        on it. The response comes when the change has begun and cannot be lost. A new node then fetches the store's
+        data. Its role is `joining` until it has caught up; then it counts toward the quorum.
 
-        A machine that is added must run, with this cluster's addresses and its own in `--peers` and with an empty
-        directory. A machine is not removed if too few of the others would be there to decide anything.
+        A node must be running before it is added. It needs an empty directory, and `--peers` must list this cluster's
+        addresses and its own. The leader refuses to remove a node if too few of the other nodes are up to form a
+        quorum.
       parameters:
         - name: add
           in: query
-          description: the address of a machine that is to share the store
+          description: The address of the node to add.
           schema:
             type: string
           example: d.example:7070
         - name: copy
           in: query
           description: |
-            with `add`: the machine only keeps a copy for reading. It never counts for the majority or leads.
+            With `add`: the node becomes a read replica. It never counts toward the quorum or becomes the leader.
           allowEmptyValue: true
           schema:
             type: boolean
         - name: remove
           in: query
-          description: the address of a machine that is to leave
+          description: The address of the node to remove.
           schema:
             type: string
           example: c.example:7070
         - name: replace
           in: query
-          description: the address of a machine that is to leave when the one in `by` has caught up
+          description: The address of the node to remove once the node in `by` has caught up.
           schema:
             type: string
           example: c.example:7070
         - name: by
           in: query
           description: |
-            with `replace`: the address of the new machine. It is the same address if a machine has lost its disk.
+            With `replace`: the address of the new node. For a node that has lost its disk, both addresses are the same.
           schema:
             type: string
           example: d.example:7070
         - name: lead
           in: query
-          description: the address of a machine that is to lead; the reply comes when it does
+          description: The address of the node that is to become the leader. The response comes when it is the leader.
           schema:
             type: string
           example: b.example:7070
@@ -1967,9 +1996,10 @@ paths:
     get:
       operationId: getPlaces
       tags: [store]
-      summary: Get the prefixes whose keys live in other stores, and those that move.
+      summary: 'Get the placement map: which shard owns which prefix.'
       description: |
-        A place says where the keys live that begin with a prefix. The longest prefix counts. All other keys live here.
+        Sharding is by key prefix. Each entry names the owner of a prefix, and any move in progress. The longest
+        matching prefix wins. This shard owns all other keys.
       parameters:
         - $ref: '#/components/parameters/Peer'
         - $ref: '#/components/parameters/Consistency'
@@ -2025,13 +2055,14 @@ paths:
     put:
       operationId: putPlace
       tags: [store]
-      summary: Take a step of a move.
+      summary: Run one step of moving a prefix to another shard.
       description: |
-        The command `aryavarth move` takes all steps in their order. A store refuses a step that is not its turn: 409
-        `place-unchanged`, or `not-copied` if the copy of the prefix lacks a change. The number in the ETag of the reply
-        is that of this change, and of the move if one begins with it.
+        The command `aryavarth move` runs all steps in order. A shard refuses a step that is out of order with 409
+        `place-unchanged`. It responds with 409 `not-copied` if the destination lacks a change under the prefix. The
+        ETag of the response is the revision of this step. If the step begins a move, that revision also identifies the
+        move.
 
-        If the places are unknown (503 `place-unknown`), the body has all of them.
+        If the shard has lost its placement map (503 `place-unknown`), send the whole map as the body.
       requestBody:
         required: true
         content:
@@ -2040,7 +2071,7 @@ paths:
               $ref: '#/components/schemas/Places'
             examples:
               away:
-                summary: Give the keys to another store, which has a copy of them
+                summary: Hand the prefix over to the shard that has copied its keys
                 value:
                   photos/:
                     state: away
@@ -2103,10 +2134,10 @@ paths:
     get:
       operationId: getMetrics
       tags: [store]
-      summary: Get the figures that Prometheus reads.
+      summary: Get Prometheus metrics.
       description: |
-        The text format of Prometheus, version 0.0.4. It also replies while the store is being opened: `aryavarth_ready`
-        is then 0, and the figures of the store are missing.
+        The Prometheus text format, version 0.0.4. The server also responds while it opens the store. `aryavarth_ready`
+        is then 0, and the metrics of the store are missing.
       responses:
         '200':
           $ref: '#/components/responses/Metrics'
@@ -2180,10 +2211,10 @@ paths:
     get:
       operationId: getWhoami
       tags: [help]
-      summary: Get the name of the token, and what it allows.
+      summary: Get the name and the permissions of the token.
       description: |
-        For each right, the reply has the prefixes of the keys that it is for, encoded as in a URL. An empty one stands
-        for all keys. Without a token, `name` is null and the rights are those of anyone.
+        For each permission, the response lists the key prefixes that it covers, percent-encoded. An empty prefix means
+        all keys. Without a token, `name` is null and the permissions are those of anonymous clients.
       parameters:
         - $ref: '#/components/parameters/TokenIsRequired'
       responses:
@@ -2259,9 +2290,8 @@ paths:
     get:
       operationId: getLive
       tags: [probes]
-      summary: Is the process alive?
-      description: |
-        Checks only that the process replies. If it does not, restart it.
+      summary: 'Liveness probe: is the process alive?'
+      description: Checks only that the process responds. If it does not, restart it.
       responses:
         '200':
           $ref: '#/components/responses/ProbeOk'
@@ -2333,12 +2363,12 @@ paths:
     get:
       operationId: getReady
       tags: [probes]
-      summary: Can the server handle requests now?
+      summary: 'Readiness probe: can the server handle requests?'
       description: |
         Checks `replay` (the log has been read), `log` (writes are accepted), `disk` (there is space) and `drain` (the
-        server is not stopping). A shard also checks `places` (it knows which keys it owns).
-        Failed checks are always listed. In a cluster, a line that begins with `[!]`
-        names each machine whose clock differs by a second or more. That does not make the check fail.
+        server is not stopping). A shard also checks `places` (it has its placement map). Failed checks are always
+        listed. In a cluster, a line that begins with `[!]` names each node whose clock differs by a second or more.
+        Clock skew does not fail the probe.
       responses:
         '200':
           $ref: '#/components/responses/ProbeOk'
@@ -2413,8 +2443,9 @@ paths:
       summary: The same as /readyz.
       description: |
         Checks `replay` (the log has been read), `log` (writes are accepted), `disk` (there is space) and `drain` (the
-        server is not stopping). Failed checks are always listed. In a cluster, a line that begins with `[!]`
-        names each machine whose clock differs by a second or more. That does not make the check fail.
+        server is not stopping). A shard also checks `places` (it has its placement map). Failed checks are always
+        listed. In a cluster, a line that begins with `[!]` names each node whose clock differs by a second or more.
+        Clock skew does not fail the probe.
       responses:
         '200':
           $ref: '#/components/responses/ProbeOk'
@@ -2820,10 +2851,10 @@ paths:
     get:
       operationId: getBrowse
       tags: [help]
-      summary: Get a page that shows and changes the keys.
+      summary: Get the web UI that shows and edits keys.
       description: |
-        For browsers. After its `#` the address can have a prefix or a key, encoded as in a path:
-        `/browse#prefix=notes/` or `/browse#key=notes/readme`.
+        For browsers. The URL fragment can name a prefix or a key, encoded as in a path: `/browse#prefix=notes/` or
+        `/browse#key=notes/readme`.
       parameters:
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
@@ -2991,7 +3022,7 @@ paths:
     get:
       operationId: getModule
       tags: [help]
-      summary: Get the JavaScript module with which web pages use the keys.
+      summary: Get the JavaScript client module for web pages.
       parameters:
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
@@ -3224,11 +3255,11 @@ components:
     bearer:
       type: http
       scheme: bearer
-      description: A token, for servers that have a file of tokens.
+      description: A token, for servers that run with `--tokens`.
     basic:
       type: http
       scheme: basic
-      description: The token is the password. The name does not matter.
+      description: The token is the password. The user name is ignored.
   parameters:
     Key:
       name: key
@@ -3262,8 +3293,7 @@ components:
       in: query
       required: true
       allowEmptyValue: true
-      description: |
-        Remove the keys that begin with these bytes.
+      description: Delete the keys that begin with these bytes.
       schema:
         type: string
       example: queue/
@@ -3272,8 +3302,7 @@ components:
       in: query
       required: false
       allowEmptyValue: true
-      description: |
-        Required to remove all keys with an empty prefix.
+      description: Required to delete all keys, with an empty prefix.
       schema:
         type: boolean
     Start:
@@ -3307,8 +3336,7 @@ components:
       name: limit
       in: query
       required: false
-      description: |
-        The maximum number of keys and prefixes on a page. A `text/plain` list without it has all.
+      description: The maximum number of keys and prefixes on a page. A `text/plain` list without it has all keys.
       schema:
         type: integer
         minimum: 1
@@ -3319,8 +3347,7 @@ components:
       in: query
       required: false
       allowEmptyValue: true
-      description: |
-        Last key first.
+      description: List in descending order.
       schema:
         type: boolean
     Delimiter:
@@ -3329,8 +3356,8 @@ components:
       required: false
       description: |
         Group keys like files in directories. Keys with these bytes somewhere after `prefix` are not listed. Instead,
-        `prefixes` has their common beginning once, up to and including the first delimiter. The number of keys in a
-        group does not make the request slower.
+        `prefixes` has their common prefix once, up to and including the first delimiter. The number of keys in a group
+        does not make the request slower.
       schema:
         type: string
         minLength: 1
@@ -3355,30 +3382,29 @@ components:
       required: false
       allowEmptyValue: true
       description: |
-        Return the number of keys instead of a page. Works with `prefix`, `start`, `after` and `end` only. Counting a
-        million keys takes less than 10 ms, and writes continue meanwhile.
+        Return the number of keys instead of a page. Works with `prefix`, `start`, `after` and `end` only. Writes
+        continue while the server counts.
       schema:
         type: boolean
     Next:
       name: next
       in: query
       required: false
-      description: |
-        The value of `next` on the previous page.
+      description: 'The pagination cursor: the value of `next` on the previous page.'
       schema:
         type: string
-      x-depends-on: the page before
+      x-depends-on: the previous page
     At:
       name: at
       in: query
       required: false
       description: |
-        The state after the last change that was made by then: a time ago (`7d`, `1h30m`), a date in UTC, a time of
-        RFC 3339, or a revision, also as a quoted ETag. A time needs `Z` or its offset. The seconds may be missing, and a
-        blank may stand for the `T` or the `+`.
+        Point-in-time read: the state after the last change up to this point. Give a time ago (`7d`, `1h30m`), a date in
+        UTC, an RFC 3339 time, or a revision, also as a quoted ETag. A time needs `Z` or its offset. The seconds are
+        optional, and a space may stand for the `T` or the `+`.
 
-        A time before a backup was restored into the store is 410, and so is one that a wrong clock has made ambiguous. A
-        number inside a jump of the revisions is 400.
+        A time before a backup was restored into the store gets 410. So does a time that a wrong clock has made
+        ambiguous. A revision inside a gap that the store has skipped gets 400.
       schema:
         type: string
       examples:
@@ -3388,23 +3414,22 @@ components:
           value: '2026-12-15T14:30Z'
         number:
           value: '9'
-      x-depends-on: the time, and what is kept of the past
+      x-depends-on: the time, and how far the history reaches
     Undo:
       name: undo
       in: query
       required: false
       description: |
-        Send the changes that lead back to the state of that time. The forms are those of `at`.
+        Return an undo plan: the changes that restore the state at this time or revision. The formats are those of `at`.
       schema:
         type: string
       example: 2h
-      x-depends-on: the time, and what is kept of the past
+      x-depends-on: the time, and how far the history reaches
     UndoLimit:
       name: limit
       in: query
       required: false
-      description: |
-        With `undo`: the maximum number of keys on a page. Without it, the reply has all keys.
+      description: 'With `undo`: the maximum number of keys on a page. Without it, the response has all keys.'
       schema:
         type: integer
         minimum: 1
@@ -3418,14 +3443,13 @@ components:
         With `undo`: the value of `next` in the `Mark` of the previous page.
       schema:
         type: string
-      x-depends-on: the page before
+      x-depends-on: the previous page
     History:
       name: history
       in: query
       required: false
       allowEmptyValue: true
-      description: |
-        List the changes of the key as JSON, the newest first.
+      description: List the history of the key as JSON, newest change first.
       schema:
         type: boolean
       x-depends-on: whether `at` is there
@@ -3449,14 +3473,12 @@ components:
         With `history`: the value of `next` on the previous page.
       schema:
         type: string
-      x-depends-on: the page before
+      x-depends-on: the previous page
     AfterChange:
       name: after
       in: query
       required: false
-      description: |
-        Only changes after the one with this number. 0, the default, means everything. `now` means only what is changed
-        from now on.
+      description: Only changes after this revision. 0, the default, means everything. `now` means only future changes.
       schema:
         type: [integer, string]
         pattern: '^(now|[0-9]+)$'
@@ -3471,7 +3493,7 @@ components:
       required: false
       allowEmptyValue: true
       x-endless: true
-      description: Do not end the reply; send each change when it is made.
+      description: 'Watch: keep the response open, and send each change when it is committed.'
       schema:
         type: boolean
     LastEventIdInUrl:
@@ -3479,7 +3501,7 @@ components:
       in: query
       required: false
       allowEmptyValue: true
-      description: The same as the header `Last-Event-ID`, for substitutes of `EventSource` that cannot send it.
+      description: The same as the header `Last-Event-ID`, for `EventSource` polyfills that cannot send it.
       schema:
         type: string
       example: '9'
@@ -3488,9 +3510,9 @@ components:
       in: query
       required: false
       description: |
-        The number of the store that you have changes of, as in `store` of each `Mark`. If the server has another store,
-        or has not all changes after `after` any more, the reply is 409. With `after=9007199254740991` the right store
-        sends a `Reset` and everything.
+        The expected store ID, from `store` in a `Mark`. The response is 409 if the server has another store, or no
+        longer has all changes after `after`. With `after=9007199254740991`, the expected store sends a `Reset` and all
+        keys.
       schema:
         type: integer
         minimum: 1
@@ -3507,8 +3529,7 @@ components:
     PreferWait:
       name: Prefer
       in: header
-      description: |
-        `wait=N`: if there is nothing new, wait up to N seconds for it, at most 50.
+      description: 'Long polling: with `wait=N`, wait up to N seconds for a change. N is at most 50.'
       schema:
         type: string
       example: wait=30
@@ -3545,17 +3566,18 @@ components:
       in: query
       required: false
       allowEmptyValue: true
-      description: 'Without a token the reply is 401, so that a browser asks for one. A server without `--tokens` ignores this.'
+      description: |
+        Without a token the response is 401, so that a browser asks for one. A server without `--tokens` ignores this.
       schema:
         type: boolean
     Move:
       name: move
       in: query
       required: false
-      x-depends-on: the store has such a move
+      x-depends-on: whether the shard has such a move
       description: |
-        The changes belong to the move with this number (PUT `/places`). If that is over, they are refused with 503
-        `place-moves`. It needs the right `write` without a prefix.
+        The changes belong to this move (PUT `/places`). If the move has ended, they get 503 `place-moves`. Needs the
+        permission `write` for all keys.
       schema:
         type: integer
         minimum: 1
@@ -3565,8 +3587,8 @@ components:
       in: query
       required: false
       description: |
-        The number of a compaction, instead of the last one. The reply is 404 if it was cancelled before it began, or if
-        more than 256 followed it.
+        The number of the compaction to report, instead of the last one. The response is 404 if that compaction was
+        cancelled before it began, or if more than 256 followed it.
       schema:
         type: integer
         minimum: 1
@@ -3575,7 +3597,7 @@ components:
       in: query
       required: false
       allowEmptyValue: true
-      description: Rewrite every log of which anything can be dropped, even if that frees little space.
+      description: Rewrite every segment that has a stale record, even if that frees little space.
       schema:
         type: boolean
     Peer:
@@ -3584,19 +3606,19 @@ components:
       required: false
       allowEmptyValue: true
       description: |
-        A prefix whose place names another store, in `to` or `at`; otherwise 400. The request is proxied to that store, so
-        the reply shows whether this one reaches it.
+        A prefix whose entry in the placement map names another shard, in `to` or `at`; otherwise 400. The request is
+        proxied to that shard, so the response shows whether this shard can reach it.
       schema:
         type: string
       example: photos/
-      x-depends-on: the places
+      x-depends-on: the placement map
     Consistency:
       name: consistency
       in: query
       required: false
       description: |
-        In a cluster: `linearizable`, the default, waits until the reply has every write that was acknowledged before the
-        request. `stale` replies at once with what this machine has. On one machine both are the same.
+        Read consistency in a cluster. A `linearizable` read, the default, sees every write that was acknowledged before
+        the request. A `stale` read returns this node's data at once. Without a cluster both are the same.
       schema:
         type: string
         enum: [linearizable, stale]
@@ -3605,8 +3627,8 @@ components:
       in: query
       required: false
       description: |
-        The minimum durability of this write. With `always` it is on disk before the reply is sent. With `interval` it
-        will be on disk soon after that (`--sync-interval-ms`). With `never` the operating system decides when. If the
+        The minimum durability of this write. `always`: fsync before the response. `interval`: fsync soon after the
+        response (`--sync-interval-ms`). `never`: the operating system decides when the write reaches the disk. If the
         server's `--durability` is stronger, that applies. Other values get 400 `bad-durability`.
       schema:
         type: string
@@ -3616,17 +3638,19 @@ components:
       in: query
       required: false
       allowEmptyValue: true
-      description: Take or give back the lock of the key, instead of writing the key.
+      description: Acquire or release the lock of the key, instead of writing the key.
       schema:
         type: string
         enum: ['', '1', 'true', '0', 'false']
-      x-depends-on: who has the lock
+      x-depends-on: who holds the lock
     Renew:
       name: renew
       in: query
       required: false
       allowEmptyValue: true
-      description: With `lock` and a TTL, give the holder's lock that TTL from now on. Its text and metadata stay.
+      description: |
+        With `lock` and a TTL: renew the holder's lock, so that it expires that long from now. Its text and metadata
+        stay.
       schema:
         type: string
         enum: ['', '1', 'true', '0', 'false']
@@ -3636,8 +3660,9 @@ components:
       in: query
       required: false
       description: |
-        Fencing: the `ID` in the lock that the client has taken, or its whole text. If somebody else holds the lock of the
-        key at the commit, the reply is 409 `lock-lost`. Terraform sends this with a state. Ignored with `lock`.
+        Fencing: the `ID` in the lock that the client has acquired, or the lock's whole text. If another client holds
+        the lock of the key when the write commits, the response is 409 `lock-lost`. Terraform sends this parameter with
+        its state. Ignored with `lock`.
       schema:
         type: string
       example: 4f3c1f52-7a0e-0d5c-9a4e-0c1f4b1f9d10
@@ -3647,8 +3672,8 @@ components:
       required: false
       allowEmptyValue: true
       description: |
-        A PUT with `ID` also gets 409 `lock-lost` if nobody holds the lock. It has no effect on other requests. They accept
-        it because Terraform has one address for all methods.
+        A PUT with `ID` also gets 409 `lock-lost` if nobody holds the lock. Other requests accept and ignore this
+        parameter, because Terraform uses one URL for all methods.
       schema:
         type: string
         enum: ['', '1', 'true', '0', 'false']
@@ -3665,9 +3690,9 @@ components:
       name: If-Match
       in: header
       description: |
-        `*` if the key must exist, or a list of entity tags of which the current value must have one. The forms that
-        proxies make of a tag match too: `W/"17"`, `"17-gzip"`. Tags from elsewhere never match. Malformed lists get 400
-        `bad-condition`.
+        Compare-and-swap: a list of ETags, of which the current value must have one. `*` means that the key must exist.
+        An ETag that a proxy has rewritten matches too: `W/"17"`, `"17-gzip"`. ETags from elsewhere never match. A
+        malformed list gets 400 `bad-condition`.
       schema:
         type: string
       example: '"17"'
@@ -3675,8 +3700,8 @@ components:
       name: If-None-Match
       in: header
       description: |
-        `*` if the key must not exist, or a list of entity tags of which the current value must have none. Tags that a
-        proxy has changed match as in `If-Match`.
+        A list of ETags, of which the current value must have none. `*` means that the key must not exist. An ETag that
+        a proxy has rewritten matches as in `If-Match`.
       schema:
         type: string
       examples:
@@ -3693,8 +3718,8 @@ components:
         The current value must not have been written after this date. This header is ignored if there is an `If-Match`,
         if the key does not exist, or if it is not a date in one of the three formats of HTTP.
 
-        A write with a date is also safe during other writes: if another one comes first, the server compares the date
-        again. A value that was written in the same second as the date counts as later.
+        The check is safe against concurrent writes: if another write commits first, the server compares the date again.
+        A value that was written in the same second as the date counts as later.
       schema:
         type: string
       example: Sat, 22 Nov 2025 07:20:00 GMT
@@ -3720,8 +3745,8 @@ components:
       name: If-Range
       in: header
       description: |
-        Use `Range` only if the current value has exactly this entity tag; otherwise return the whole value. A tag that a
-        proxy has changed never matches, because it may be that of compressed bytes. A date never matches, because
+        Use `Range` only if the current value has exactly this ETag; otherwise return the whole value. An ETag that a
+        proxy has rewritten never matches, because it may belong to compressed bytes. A date never matches, because
         clocks can be set back.
       schema:
         type: string
@@ -3753,7 +3778,7 @@ components:
       name: ttl
       in: query
       required: false
-      description: The value expires after this time. Others get 400 `invalid-parameter`.
+      description: 'The TTL: the value expires after this time. An invalid TTL gets 400 `invalid-parameter`.'
       schema:
         $ref: '#/components/schemas/Lifetime'
       examples:
@@ -3773,7 +3798,7 @@ components:
       name: Prefer
       in: header
       description: |
-        With `return=representation` the reply describes the stored value, and its status is 200 instead of 204.
+        With `return=representation` the response describes the stored value, and its status is 200 instead of 204.
         `return=minimal` is the default.
       schema:
         type: string
@@ -3783,7 +3808,7 @@ components:
       in: header
       description: |
         Digests of the body (RFC 9530). If the body does not match a `sha-256` or `sha-512`, nothing is stored and the
-        reply is 400 `digest-mismatch`. Other algorithms are ignored. A malformed header gets 400 `bad-digest`.
+        response is 400 `digest-mismatch`. Other algorithms are ignored. A malformed header gets 400 `bad-digest`.
       schema:
         type: string
       example: 'sha-256=:LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ=:'
@@ -3810,8 +3835,8 @@ components:
       name: Want-Content-Digest
       in: header
       description: |
-        The same as Want-Repr-Digest, for `Content-Digest`: the digest of the bytes in the reply, which for a range is
-        the digest of that part.
+        The same as Want-Repr-Digest, for `Content-Digest`: the digest of the bytes in the response, which for a range
+        is the digest of that part.
       schema:
         type: string
       example: sha-256=1
@@ -3825,22 +3850,22 @@ components:
   headers:
     AryavarthSeq:
       description: |
-        In a cluster: the machine had all changes up to this number before it replied. In the reply to a write, a machine
-        that has all changes up to this number has the write.
+        In a cluster: the revision up to which the node had all changes before it responded. In the response to a write:
+        any node that has reached this revision has the write.
       schema:
         type: integer
         minimum: 0
       example: 120
     WWWAuthenticate:
       description: |
-        `Basic` makes browsers ask for a name and a password. The password is the token; the name does not matter. `Bearer` does
-        not. It is for requests with a Bearer token, and for those of scripts and images in web pages (`Sec-Fetch-Mode`), except
-        for `/whoami?required`.
+        `Basic` makes browsers prompt for a user name and a password. The password is the token; the user name is
+        ignored. `Bearer` causes no prompt. The server sends `Bearer` to requests with a Bearer token, and to requests
+        of scripts and images in web pages (`Sec-Fetch-Mode`), except for `/whoami?required`.
       schema:
         type: string
       example: Basic realm="aryavarth", charset="UTF-8"
     AccelBuffering:
-      description: Tells nginx to pass each change on at once.
+      description: Tells nginx not to buffer the change feed.
       required: true
       schema:
         type: string
@@ -3852,7 +3877,7 @@ components:
         type: string
       example: /keys/a/b
     ETag:
-      description: The sequence number of the write, in quotes. It is strong and never used twice.
+      description: The revision of the write, in quotes. It is a strong ETag and is never reused.
       required: true
       x-absent-with: history
       schema:
@@ -3862,7 +3887,7 @@ components:
     LastModified:
       description: |
         The end of the second in which the value was written, by the server's clock. It is missing until that second is
-        over. So two values of a key never have the same one, unless the clock is set back.
+        over. So two values of a key never have the same date, unless the clock is set back.
       schema:
         type: string
         pattern: '^(Mon|Tue|Wed|Thu|Fri|Sat|Sun), [0-3][0-9] (Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) [0-9]{4} [0-2][0-9]:[0-5][0-9]:[0-6][0-9] GMT$'
@@ -3892,7 +3917,7 @@ components:
         type: string
       example: John
     Expires:
-      description: When the value expires. Missing if it never does.
+      description: The expiry time of the value. Missing if the value has no TTL.
       schema:
         type: string
         format: date-time
@@ -3904,7 +3929,7 @@ components:
         pattern: '^sha-(256=:[A-Za-z0-9+/]{43}=|512=:[A-Za-z0-9+/]{86}==):$'
       example: 'sha-256=:LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ=:'
     ContentDigest:
-      description: The digest of the bytes in this reply, if the request asks for it.
+      description: The digest of the bytes in this response, if the request asks for it.
       schema:
         type: string
         pattern: '^sha-(256=:[A-Za-z0-9+/]{43}=|512=:[A-Za-z0-9+/]{86}==):$'
@@ -3917,7 +3942,8 @@ components:
         enum: [no-cache, no-store]
       example: no-cache
     ModuleCaching:
-      description: A browser may use its copy while it asks for a new one, so pages also load while the server is away.
+      description: |
+        A browser may use its cached module while it revalidates, so pages also load while the server is down.
       required: true
       schema:
         type: string
@@ -3938,7 +3964,7 @@ components:
       example: nosniff
     ContentSecurityPolicy:
       description: |
-        `sandbox` for values, so that a stored page cannot act on this origin. Films and sounds also have
+        `sandbox` for values, so that a stored page cannot act on this origin. Video and audio also have
         `allow-same-origin`, without which browsers do not play them.
       required: true
       x-absent-with: history
@@ -3974,14 +4000,15 @@ components:
       example: respond-async
     PageTag:
       required: true
-      description: A checksum of the page, in quotes. It changes only with the program. It is weak if the reply is compressed.
+      description: |
+        A checksum of the page, in quotes. It changes only with the program. It is weak if the response is compressed.
       schema:
         type: string
         pattern: '^(W/)?"[1-9][0-9]*"$'
       example: '"13456789012"'
     ScriptPolicy:
       required: true
-      description: The page may run the script that it has, and send requests to this server only.
+      description: The page may run its own script, and send requests to this server only.
       schema:
         type: string
         pattern: "^default-src 'none'; connect-src 'self'; "
@@ -3993,16 +4020,16 @@ components:
         pattern: "^default-src 'none'; style-src 'self'; "
       example: "default-src 'none'; style-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
     Link:
-      description: This description, for programs and for people. On a page of a listing, the next page.
+      description: Links to this API description, as OpenAPI and as HTML. In a listing, the link to the next page.
       schema:
         type: string
       example: '</openapi.json>; rel="service-desc", </docs>; rel="service-doc"'
     Vary:
       x-list: true
       description: |
-        The request headers that this reply depends on. `Origin`: there is a list of allowed origins. `Accept`: at `/`,
-        `/keys` and below `/problems`. `Accept-Encoding`: the reply can be compressed. `X-Forwarded-Prefix`: the request
-        has one. OPTIONS also has the headers of a CORS preflight, if any origins are allowed.
+        The request headers that this response depends on. `Origin`: there is a list of allowed origins. `Accept`: at
+        `/`, `/keys` and below `/problems`. `Accept-Encoding`: the response can be compressed. `X-Forwarded-Prefix`: the
+        request has one. OPTIONS also has the headers of a CORS preflight, if any origins are allowed.
       schema:
         type: string
       example: Origin
@@ -4013,13 +4040,13 @@ components:
         enum: [always, interval, never]
       example: always
     GzipEncoding:
-      description: '`gzip`, if the client accepts it and the reply is not short. Otherwise this header is missing.'
+      description: '`gzip`, if the client accepts it and the response is not short. Otherwise this header is missing.'
       schema:
         type: string
         const: gzip
       example: gzip
     RequestId:
-      description: The id of the request, from the client or from the server. See the introduction.
+      description: The ID of the request, from the client or from the server. See the introduction.
       schema:
         type: string
         minLength: 1
@@ -4027,7 +4054,7 @@ components:
         pattern: '^[A-Za-z0-9._~:@+=-]+$'
       example: 9f1c03aa5b7d2e11-17
     ServerTiming:
-      description: How long the steps of the request took, if it prefers `server-timing`.
+      description: 'How long the steps of the request took, if it has `Prefer: server-timing`.'
       schema:
         type: string
       example: queue;dur=0.041, append;dur=0.022, sync;dur=1.307, total;dur=1.459
@@ -4037,7 +4064,7 @@ components:
         type: string
       example: https://app.example
     AllowOrigin:
-      description: The origin that may read the reply.
+      description: The origin that may read the response.
       schema:
         type: string
       example: https://app.example
@@ -4047,20 +4074,20 @@ components:
         type: string
       example: '*, Accept-Ranges, Aryavarth-Durability, Aryavarth-Expires, Aryavarth-Seq, Content-Digest, Content-Location, Content-Range, ETag, Link, Location, Preference-Applied, Repr-Digest, Retry-After, Server-Timing, X-Request-Id'
     AllowMethods:
-      description: 'In replies to a preflight: the methods that this path supports.'
+      description: 'In responses to a preflight: the methods that this path supports.'
       schema:
         type: string
         pattern: '^(GET|HEAD|PUT|POST|DELETE|OPTIONS)(, (GET|HEAD|PUT|POST|DELETE|OPTIONS))*$'
       example: 'GET, HEAD, PUT, DELETE, OPTIONS'
     AllowHeaders:
       description: |
-        In replies to a preflight: the headers that may be sent. They include those that the preflight asks for, up to
+        In responses to a preflight: the headers that may be sent. They include those that the preflight asks for, up to
         512 bytes of names.
       schema:
         type: string
       example: 'Aryavarth-Durability, Aryavarth-TTL, Content-Digest, Content-Encoding, Content-Type, If-Match, If-Modified-Since, If-None-Match, If-Range, If-Unmodified-Since, Prefer, Range, Repr-Digest, Want-Content-Digest, Want-Repr-Digest, X-Request-Id, aryavarth-meta-color'
     MaxAge:
-      description: 'In replies to a preflight: how many seconds the browser may cache them.'
+      description: 'In responses to a preflight: how many seconds the browser may cache them.'
       schema:
         type: integer
         minimum: 0
@@ -4068,9 +4095,10 @@ components:
   responses:
     Value:
       description: |
-        The value. With `history`: an object with `key`, `since`, `versions` and `next`. `versions` has for each change
-        `seq`, `cmd` (`Set`, `Rm` or `Expire`) and `modified`, `by` if a token made it, and for a `Set` its `size`, `type`
-        and other metadata. All changes after `since` are there; null means all that there ever were.
+        The value. With `history`: an object with `key`, `since`, `versions` and `next`. Each change in `versions` has
+        `seq` (its revision), `cmd` (`Set`, `Rm` or `Expire`) and `modified`. It has `by` if a token made it. A `Set`
+        also has `size`, `type` and other metadata. The history is complete after `since`; null means that it is
+        complete from the beginning.
       headers:
         Content-Location:
           $ref: '#/components/headers/ContentLocation'
@@ -4184,7 +4212,7 @@ components:
             text:
               value: he
     Locked:
-      description: Somebody else has the lock. The body is their text.
+      description: Another client holds the lock. The body is the holder's text.
       headers:
         Content-Location:
           $ref: '#/components/headers/ContentLocation'
@@ -4232,7 +4260,7 @@ components:
             text:
               value: hello
     Removed:
-      description: The keys, or the lock, were removed.
+      description: The keys were deleted, or the lock was released.
       headers:
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
@@ -4266,8 +4294,8 @@ components:
               partial:
                 type: boolean
                 description: |
-                  True if the token has the right `write` for only some of these keys. The others were left out. Otherwise
-                  absent.
+                  True if the token has the permission `write` for only some of these keys. The other keys were not
+                  deleted. Otherwise absent.
           examples:
             three:
               value:
@@ -4442,7 +4470,8 @@ components:
         Timing-Allow-Origin:
           $ref: '#/components/headers/TimingAllowOrigin'
     Described:
-      description: The value was replaced, and the body describes the new one, as the request prefers. Or the lock was taken.
+      description: |
+        The value was replaced, and the body describes the new one, as the request prefers. Or the lock was acquired.
       headers:
         ETag:
           $ref: '#/components/headers/ETag'
@@ -4481,7 +4510,7 @@ components:
                 type: text/plain
                 modified: '2025-11-22T07:20:00.123Z'
     Deleted:
-      description: The key was removed.
+      description: The key was deleted.
       headers:
         Aryavarth-Durability:
           $ref: '#/components/headers/AryavarthDurability'
@@ -4526,8 +4555,9 @@ components:
           $ref: '#/components/headers/MaxAge'
     Changes:
       description: |
-        The changes. `application/x-ndjson` has one per line, `text/event-stream` one in the data of each event. The
-        `id` of an event is its `seq`. In a batch only the last event has one.
+        The change feed. `application/x-ndjson` has one change per line. `text/event-stream` (Server-Sent Events) has
+        one in the data of each event. The `id` of an event is its revision. Of a transaction, only the last event has
+        an `id`.
       headers:
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
@@ -4583,9 +4613,9 @@ components:
 
     Changed:
       description: |
-        All changes were made. For an array, `seqs` has the new number of each key, and null for a `Check` and for the
-        `Rm` of a missing key. For lines, `sets` and `removes` say how many there were, and `seq` is the store's last
-        number.
+        All changes were applied. For a transaction, `seqs` has the new revision of each key, and null for a `Check` and
+        for the `Rm` of a missing key. For JSON lines, `sets` and `removes` count the lines of each kind, and `seq` is
+        the store's latest revision.
       headers:
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
@@ -4734,7 +4764,7 @@ components:
                 records_dropped: 1000
                 duration_seconds: 0.006
     CompactionStopping:
-      description: The compaction was told to stop and will end soon.
+      description: The compaction was cancelled and will stop soon.
       headers:
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
@@ -4806,7 +4836,7 @@ components:
           examples:
             small:
               value:
-                version: 0.3.0
+                version: X.Y.Z
                 durability: always
                 keys: 2
                 keys_with_expiry: 0
@@ -4834,7 +4864,7 @@ components:
                 read_only: false
                 disk_full: false
     Places:
-      description: Each prefix that has a place.
+      description: The placement map.
       headers:
         Aryavarth-Tokens:
           description: |
@@ -4876,7 +4906,7 @@ components:
                   move: 900
                   copied: 350233
     Cluster:
-      description: The machines of the cluster.
+      description: The members of the cluster.
       headers:
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
@@ -4917,7 +4947,7 @@ components:
                     disk_full: false
                     data_lost: false
                     lagging: false
-                    version: 0.3.0
+                    version: X.Y.Z
                     clock_ahead_ms: 0
                   - address: 'b.example:7070'
                     role: follower
@@ -4927,7 +4957,7 @@ components:
                     disk_full: false
                     data_lost: false
                     lagging: false
-                    version: 0.3.0
+                    version: X.Y.Z
                     clock_ahead_ms: 0
                   - address: 'c.example:7070'
                     role: follower
@@ -4940,7 +4970,7 @@ components:
                     version: 0.1.0
                     clock_ahead_ms: null
     Whoami:
-      description: The name and the rights.
+      description: The name and the permissions of the token.
       headers:
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
@@ -4976,7 +5006,7 @@ components:
                 write: ['shop/']
                 admin: []
     Metrics:
-      description: The figures.
+      description: The metrics.
       headers:
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
@@ -5007,7 +5037,7 @@ components:
               value: |
                 # HELP aryavarth_build_info The version that runs.
                 # TYPE aryavarth_build_info gauge
-                aryavarth_build_info{version="0.3.0"} 1
+                aryavarth_build_info{version="X.Y.Z"} 1
     ProbeOk:
       description: All checks passed.
       headers:
@@ -5123,7 +5153,7 @@ components:
           examples:
             text:
               value: |
-                Aryavarth, a key-value store.
+                Aryavarth, a key-value store with an HTTP API.
         text/html; charset=utf-8:
           schema:
             type: string
@@ -5260,7 +5290,7 @@ components:
               value: |
                 <!doctype html>
     Browse:
-      description: A page that shows and changes the keys. Its style and its script are in it.
+      description: 'The web UI: one page, with its style and its script inline.'
       headers:
         ETag:
           $ref: '#/components/headers/PageTag'
@@ -5418,7 +5448,7 @@ components:
                 Key not found (key-not-found, status 404)
 
                 Cause: There is no value under this key.
-                Remedy: Check the key and its percent-encoding, or PUT a value first.
+                Remedy: Check the key and its percent-encoding, or store a value first.
         text/html; charset=utf-8:
           schema:
             type: string
@@ -5438,7 +5468,7 @@ components:
                 title: Key not found
                 status: 404
                 cause: There is no value under this key.
-                remedy: 'Check the key and its percent-encoding, or PUT a value first.'
+                remedy: 'Check the key and its percent-encoding, or store a value first.'
             all:
               value:
                 problems:
@@ -5446,7 +5476,7 @@ components:
                     title: Key not found
                     status: 404
                     cause: There is no value under this key.
-                    remedy: 'Check the key and its percent-encoding, or PUT a value first.'
+                    remedy: 'Check the key and its percent-encoding, or store a value first.'
     BadRequest:
       description: |
         The request is malformed: `bad-request`, `bad-target`, `bad-percent-encoding`, `bad-key-encoding`,
@@ -5511,8 +5541,7 @@ components:
                 status: 400
                 detail: this resource accepts no parameters
     TokenRequired:
-      description: |
-        The server has a file of tokens (`--tokens`), and the request has no token, or one that is not in the file.
+      description: The server runs with `--tokens`, and the request has no token, or an unknown one.
       x-problems:
         - token-required
       headers:
@@ -5549,8 +5578,8 @@ components:
                 detail: this needs a token
     NotAllowed:
       description: |
-        The token does not have the right that the request needs, or has it only for other keys. Whether these keys exist
-        does not matter.
+        The token lacks the permission that the request needs, or has it only for other keys. Whether the requested keys
+        exist does not matter.
       x-problems:
         - not-allowed
       headers:
@@ -5582,12 +5611,12 @@ components:
                 type: /problems/not-allowed
                 title: Not allowed
                 status: 403
-                detail: this needs the right write, which the token does not have
+                detail: this needs the permission write, which the token does not have
     Forbidden:
       description: |
-        The token does not have the right that the request needs, or has it only for other keys. Or a browser sent the
-        request for a web page of another origin that is not in `--cors-origin`. Requests with neither `Origin` nor
-        `Sec-Fetch-Site` never get that.
+        The token lacks the permission that the request needs, or has it only for other keys. Or a browser sent a
+        cross-origin request from an origin that is not in `--cors-origin`. A request with neither `Origin` nor
+        `Sec-Fetch-Site` never counts as cross-origin.
       x-problems:
         - not-allowed
         - foreign-origin
@@ -5620,11 +5649,11 @@ components:
                 type: /problems/not-allowed
                 title: Not allowed
                 status: 403
-                detail: this needs the right write, which the token does not have
+                detail: this needs the permission write, which the token does not have
             foreign-origin:
               value:
                 type: /problems/foreign-origin
-                title: Page of another origin
+                title: Cross-origin request refused
                 status: 403
                 detail: web pages of its origin may not send a POST
     KeyNotFound:
@@ -5730,9 +5759,9 @@ components:
                 type: /problems/no-such-resource
                 title: No such resource
                 status: 404
-                detail: no problem has this name
+                detail: there is no error with this name
     PreconditionFailed:
-      description: A condition was not met. Nothing was changed.
+      description: A precondition, such as a compare-and-swap, failed. Nothing was changed.
       x-problems:
         - precondition-failed
       headers:
@@ -5767,7 +5796,8 @@ components:
                 detail: 'the current value has ETag "18"'
                 key: greeting
     ValueTooLarge:
-      description: The body is longer than the maximum for values (`value-too-large`) or for batches (`batch-too-large`).
+      description: |
+        The body is longer than the maximum for values (`value-too-large`) or for transactions (`batch-too-large`).
       x-problems:
         - value-too-large
         - batch-too-large
@@ -5945,14 +5975,14 @@ components:
                 type: /problems/expectation-failed
                 title: Expectation failed
                 status: 417
-                detail: the only expectation met is 100-continue
+                detail: only 100-continue can be expected
     HostNotServed:
       description: |
-        The server does not know the name in `Host` as its own. It accepts IP addresses, `localhost`, names below
-        `.localhost` and the names in `--host-names`. If it listens on an address other than loopback and `--host-names`
-        is empty, it accepts every name. This is checked before everything else.
+        Protection against DNS rebinding: the name in `Host` is not one of the server's names. The server accepts IP
+        addresses, `localhost`, subdomains of `.localhost` and the names in `--host-names`. If it listens on an address
+        other than loopback and `--host-names` is empty, it accepts every name. This is checked before everything else.
 
-        `port-for-probes`: the request came to the port of `--probe-listen`, which has only the health probes.
+        `port-for-probes`: the request came to the port of `--probe-listen`, which serves only the health probes.
       x-problems:
         - host-not-served
         - port-for-probes
@@ -5989,7 +6019,7 @@ components:
             port-for-probes:
               value:
                 type: /problems/port-for-probes
-                title: Port for probes
+                title: Probe-only port
                 status: 421
     HeadersTooLarge:
       description: All headers together are too large (`headers-too-large`), or the metadata is (`metadata-too-large`).
@@ -6072,8 +6102,8 @@ components:
     WriteFailed:
       description: |
         `io-error`: nothing was stored. `outcome-unknown`: the write may or may not have been stored. The server then
-        accepts no further writes, unless it belongs to a cluster that has lost its leader, or has lost the connection
-        to the store where the key lives. Also `record-corrupt` and `internal-error`.
+        accepts no further writes, unless the cause was that its cluster lost the leader, or that it lost the connection
+        to the shard that owns the key. Also `record-corrupt` and `internal-error`.
       x-problems:
         - io-error
         - outcome-unknown
@@ -6110,7 +6140,7 @@ components:
                 status: 500
                 key: greeting
     CompactionCancelled:
-      description: A DELETE request stopped the compaction. Logs that it had already rewritten stay.
+      description: A DELETE request cancelled the compaction. Segments that were already rewritten stay.
       x-problems:
         - compaction-cancelled
       headers:
@@ -6145,9 +6175,9 @@ components:
                 detail: the compaction was cancelled
     ForeignBackup:
       description: |
-        `foreign-backup`, only in a cluster: a line has a `seq` that the cluster has not reached, so it comes from another
-        store. `lives-elsewhere`: the key of a change lives in another store, which `detail` names. The lines before it
-        stay. Of an array, nothing was done.
+        `foreign-backup`, only in a cluster: a line has a revision that the cluster has not reached, so it comes from
+        another store. `lives-elsewhere`: another shard, which `detail` names, owns the key of a change. The lines
+        before the refused line stay applied. A transaction has changed nothing.
       x-problems:
         - foreign-backup
         - lives-elsewhere
@@ -6180,12 +6210,12 @@ components:
                 type: /problems/foreign-backup
                 title: Backup of another store
                 status: 409
-                detail: 'the line has the number 90, and the cluster has come to 7, so this is the backup of another store'
+                detail: 'the line has revision 90, but the cluster is only at 7, so this is the backup of another store'
                 line: 1
     StoreNotContinued:
       description: |
-        The server has another store than the one that `store` names, or has not all of its changes after `after` any
-        more. Keep your backup. The problem says what to do.
+        The server's store ID differs from `store`, or the server no longer has all changes after `after`. Keep your
+        backup. The problem says what to do.
       x-problems:
         - other-store
         - changes-forgotten
@@ -6216,19 +6246,19 @@ components:
             other-store:
               value:
                 type: /problems/other-store
-                title: Another store
+                title: Store ID mismatch
                 status: 409
                 detail: 'this is store 5161852333811861, and not store 2617428344422096; was its disk lost, or emptied?'
             changes-forgotten:
               value:
                 type: /problems/changes-forgotten
-                title: Changes forgotten
+                title: Changes no longer available
                 status: 409
-                detail: the store has forgotten removals that came after change 9
+                detail: the store has dropped tombstones that came after revision 9
     PastNotKept:
       description: |
-        Something that the reply would need is no longer kept (`--history`). `since` in the problem is the earliest time of
-        which everything is known.
+        The history does not reach back far enough (`--history`). `since` in the problem is the time from which it is
+        complete.
       x-problems:
         - past-not-kept
       headers:
@@ -6258,12 +6288,12 @@ components:
             past-not-kept:
               value:
                 type: /problems/past-not-kept
-                title: Past not kept
+                title: History not retained
                 status: 410
-                detail: not everything is known about that time
+                detail: the history of that time is incomplete
                 since: '2026-12-14T08:00:00.000Z'
     MembersUnchanged:
-      description: The machines of the cluster stay as they are, for the reason in `detail`.
+      description: The membership change was refused, for the reason in `detail`.
       x-problems:
         - members-unchanged
       headers:
@@ -6293,11 +6323,11 @@ components:
             members-unchanged:
               value:
                 type: /problems/members-unchanged
-                title: Members unchanged
+                title: Membership change refused
                 status: 409
-                detail: c.example:7070 is no member
+                detail: c.example:7070 is not a member
     PlaceUnchanged:
-      description: The prefix stays where it is, for the reason in `detail`.
+      description: The step of the move was refused, for the reason in `detail`. The prefix keeps its owner.
       x-problems:
         - place-unchanged
         - not-copied
@@ -6328,7 +6358,7 @@ components:
             not-copied:
               value:
                 type: /problems/not-copied
-                title: Not copied
+                title: Destination shard is behind
                 status: 409
                 detail: "'photos/' has changed up to 350240, and the copy has changes up to 350233"
     LockLost:
@@ -6369,7 +6399,7 @@ components:
                 status: 409
                 detail: the lock has expired, or was released
     NotALock:
-      description: With `lock`, the key with `.lock` at its end has an ordinary value. Nothing was removed.
+      description: 'With `lock`: the key with the suffix `.lock` has an ordinary value. Nothing was deleted.'
       x-problems:
         - not-a-lock
       headers:
@@ -6403,7 +6433,7 @@ components:
                 status: 409
                 key: Gemfile.lock
     LivesElsewhere:
-      description: The keys live in several stores, which `detail` names. Nothing was done.
+      description: The request spans several shards, which `detail` names. Nothing was changed.
       x-problems:
         - lives-elsewhere
       headers:
@@ -6433,9 +6463,9 @@ components:
             lives-elsewhere:
               value:
                 type: /problems/lives-elsewhere
-                title: Lives elsewhere
+                title: Cross-shard request
                 status: 409
-                detail: 'photos/ lives at http://b.example:8080'
+                detail: 'photos/ is owned by http://b.example:8080'
     CompactionFailed:
       description: |
         The compaction failed (`io-error`, `record-corrupt`, `internal-error`). No data was lost. After
@@ -6514,13 +6544,12 @@ components:
       description: |
         The server cannot handle the request now: `starting`, `shutting-down`, `no-leader`, `place-moves`,
         `place-unknown`, `place-unreachable`, `overloaded`, `too-many-bytes`, `too-many-connections`,
-        `too-many-watchers`, `read-only`, `out-of-memory`. Nothing was changed.
-        There is one exception: after POST `/compact`, `out-of-memory` can mean that the compaction is finished and only
-        its report is missing.
+        `too-many-watchers`, `read-only`, `out-of-memory`. Nothing was changed. There is one exception: after POST
+        `/compact`, `out-of-memory` can mean that the compaction is finished and only its report is missing.
 
-        `too-many-bytes` concerns bodies and values only. If the announced length does not fit, the reply comes before
-        `100 Continue`. A body longer than 1 MiB needs room for one MiB, and all such bodies together can use half of
-        `--flight-bytes-max`.
+        `too-many-bytes` concerns bodies and values only. If the announced length does not fit, the response comes
+        before `100 Continue`. A body longer than 1 MiB needs room for one MiB, and all such bodies together can use
+        half of `--flight-bytes-max`.
 
         `too-many-connections` closes the connection. Health probes are answered on such a connection before it is
         closed.
@@ -6633,7 +6662,7 @@ components:
           description: What exactly was wrong with this request.
         instance:
           type: string
-          description: The id of the request. Missing only if the server has no memory for it.
+          description: The ID of the request. Missing only if the server has no memory for it.
           pattern: '^urn:request:[A-Za-z0-9._~:@+=-]+$'
           examples: ['urn:request:9f1c03aa5b7d2e11-17']
         key:
@@ -6646,7 +6675,7 @@ components:
         deleted:
           type: integer
           minimum: 0
-          description: How many keys were removed before the removal failed.
+          description: How many keys were deleted before the request failed.
         line:
           type: integer
           minimum: 1
@@ -6654,55 +6683,55 @@ components:
         index:
           type: integer
           minimum: 0
-          description: The change in the array that the problem is about. The first one is 0.
+          description: The position in the transaction of the change that the problem is about. The first one is 0.
         seq:
           type: integer
           minimum: 0
-          description: The number of the key's current value, which its ETag has in quotes. 0 if the key has no value.
+          description: The current revision of the key, which is its ETag without quotes. 0 if the key does not exist.
         since:
           type: string
           format: date-time
-          description: The earliest time of which the server knows everything.
+          description: The time from which the history is complete.
     Change:
       type: object
-      description: A line of the log. docs/FORMAT.md explains every field.
+      description: A line of the change feed, in the format of a log record. docs/FORMAT.md explains every field.
       required: [seq, time, cmd]
       additionalProperties: false
       properties:
         seq:
           $ref: '#/components/schemas/Count'
-          description: The number of the change. In quotes it is the ETag of the value. 0 for a `Reset`.
+          description: The revision of the change. In quotes it is the ETag of the value. 0 for a `Reset`.
         time:
           $ref: '#/components/schemas/Count'
-          description: When it was made, in milliseconds since 1970.
+          description: The time of the change, in Unix milliseconds.
         cmd:
           type: string
           enum: [Set, Part, Rm, Expire, Mark, Reset]
         store:
           $ref: '#/components/schemas/Count'
           description: |
-            `Mark`: the number of the store, for the parameter `store`. A new or emptied server has another one. Absent if
-            the file `NODE` could not be written.
+            `Mark`: the store ID, for the parameter `store`. A new or emptied server has another store ID. Absent if the
+            file `NODE` could not be written.
         partial:
           type: boolean
           description: |
-            `Mark`: true if the token may read only some of the keys that were asked for. The others were left out.
-            Otherwise absent.
+            `Mark`: true if the token may read only some of the requested keys. The feed omits the others. Otherwise
+            absent.
         elsewhere:
           type: boolean
           description: |
-            `Mark`: true if some of the keys that were asked for live in another store (`/places`). They are missing here,
-            and their move looks like a removal. Otherwise absent.
+            `Mark`: true if another shard owns some of the requested keys (`/places`). The feed omits those keys, and
+            shows their move as a delete. Otherwise absent.
         next:
           type: string
           description: |
-            `Mark` of an undo with `limit`: the parameter `next` of the next page. Absent on the last one.
+            `Mark` of an undo plan with `limit`: the parameter `next` of the next page. Absent on the last page.
         durable:
           $ref: '#/components/schemas/Count'
-          description: About the log; means nothing to clients.
+          description: Internal to the log. Clients can ignore it.
         batch:
           $ref: '#/components/schemas/Count'
-          description: The number of the last change of the same batch.
+          description: The revision of the last change of the same transaction.
         key:
           type: string
           description: The key, if it is valid UTF-8 without U+0000.
@@ -6718,7 +6747,7 @@ components:
           description: The Content-Encoding of the value, if it has one.
         expires:
           $ref: '#/components/schemas/Count'
-          description: When the value expires, in milliseconds since 1970.
+          description: The expiry time of the value, in Unix milliseconds.
         meta:
           type: object
           description: The metadata of the value, if it has any.
@@ -6730,17 +6759,17 @@ components:
           description: The SHA-256 of the value, if it is known.
         prev:
           $ref: '#/components/schemas/Count'
-          description: The number of the value that this change has replaced, if it is known.
+          description: The revision of the value that this change replaced, if it is known.
         by:
           type: string
           description: |
             `Set`, `Rm`: the name of the token that made the change. Only clients that may write the key get it.
         upload:
           $ref: '#/components/schemas/Count'
-          description: 'Part: which value it belongs to.'
+          description: '`Part`: identifies the value to which the part belongs.'
         part:
           $ref: '#/components/schemas/Count'
-          description: 'Part: its place in the value, from 0.'
+          description: '`Part`: its position in the value, from 0.'
         value:
           type: string
           description: The value, or a part of one, if it is valid UTF-8 without U+0000.
@@ -6764,18 +6793,18 @@ components:
               $ref: '#/components/schemas/Count'
         prefix:
           type: string
-          description: 'Reset: forget the keys that begin with this.'
+          description: '`Reset`: discard the keys with this prefix.'
         prefix_b64:
           type: string
           contentEncoding: base64
-          description: 'Reset: the same in base64, if it has other bytes.'
+          description: '`Reset`: the prefix in base64, if it has other bytes.'
         crc:
           type: string
           pattern: '^[0-9a-f]{8}$'
           description: CRC-32C of the line up to this field. Missing if the value was left out.
     ExportedKey:
       type: object
-      description: A line of `aryavarth export`, or one about the past.
+      description: A line of `aryavarth export`, of a point-in-time read or of an undo plan.
       required: [cmd]
       additionalProperties: false
       properties:
@@ -6789,7 +6818,8 @@ components:
           contentEncoding: base64
         if_seq:
           $ref: '#/components/schemas/Count'
-          description: The line changes nothing if the number in the key's ETag is not this. 0 means that it has no value.
+          description: |
+            Compare-and-swap: the line applies only if the key has this revision. 0 means that the key must not exist.
         type:
           type: string
         encoding:
@@ -6815,7 +6845,7 @@ components:
           type: object
     BatchChange:
       type: object
-      description: Has `key` or `key_b64`. A `Set` also has `value` or `value_b64`.
+      description: One change of a transaction. Has `key` or `key_b64`. A `Set` also has `value` or `value_b64`.
       required: [cmd]
       additionalProperties: false
       properties:
@@ -6831,8 +6861,8 @@ components:
           type: [integer, string]
           minimum: 0
           description: |
-            The number in the key's ETag must be this. 0 means that the key must not exist. The ETag itself, as a text, is
-            the same as its number.
+            Compare-and-swap: the revision that the key must have. 0 means that the key must not exist. The ETag, as a
+            string, is accepted too.
         value:
           type: string
         value_b64:
@@ -6849,7 +6879,7 @@ components:
         expires:
           type: integer
           minimum: 1
-          description: Or at this time, in milliseconds since 1970.
+          description: The expiry time in Unix milliseconds, instead of `ttl`.
         meta:
           type: object
           description: Metadata, as `Aryavarth-Meta-NAME` headers have it.
@@ -6859,7 +6889,9 @@ components:
           type: string
           description: The SHA-256 of the value in hexadecimal digits. If it does not match, nothing is changed.
     Lifetime:
-      description: After this time a value expires. Seconds, or a number with `s`, `m`, `h`, `d` or `w`; at most 100 years.
+      description: |
+        A TTL: the value expires after this time. Seconds, or a number with `s`, `m`, `h`, `d` or `w`; at most 100
+        years.
       oneOf:
         - type: integer
           minimum: 1
@@ -6888,14 +6920,16 @@ components:
           type: integer
           minimum: 0
           description: |
-            So many of these lines changed nothing, because their key did not have the number in their `if_seq`. Absent if
-            no line had an `if_seq`.
+            Number of lines that changed nothing, because their key did not have the revision in `if_seq`. Absent if no
+            line had an `if_seq`.
         seq:
           $ref: '#/components/schemas/Count'
         partial:
           type: boolean
           enum: [true]
-          description: A `Mark` said that its feed lacks the keys that its reader may not read. So they were not restored.
+          description: |
+            A `Mark` in the body said that its feed omits keys that its reader was not allowed to read. Those keys were
+            not restored.
     ProblemType:
       type: object
       required: [type, title, status, cause, remedy]
@@ -6962,43 +6996,43 @@ components:
           description: How many compactions have finished since the store was opened.
         full:
           type: boolean
-          description: Whether it rewrites every log of which anything can be dropped.
+          description: Whether it rewrites every segment that has a stale record.
         logs_before:
           $ref: '#/components/schemas/Count'
-          description: Number of logs at the beginning.
+          description: Number of segments at the beginning.
         logs_after:
           $ref: '#/components/schemas/Count'
-          description: Number of logs at the end, including the current one; 0 while it runs.
+          description: Number of segments at the end, including the current one; 0 while it runs.
         bytes_before:
           $ref: '#/components/schemas/Count'
-          description: Size of all logs at the beginning.
+          description: Size of all segments at the beginning.
         bytes_after:
           $ref: '#/components/schemas/Count'
-          description: Size of all logs at the end, including new writes; 0 while it runs.
+          description: Size of all segments at the end, including new writes; 0 while it runs.
         selected_logs:
           $ref: '#/components/schemas/Count'
-          description: Number of logs to rewrite; 0 until they are selected.
+          description: Number of segments to rewrite; 0 until they are selected.
         selected_bytes:
           $ref: '#/components/schemas/Count'
-          description: Size of the logs to rewrite.
+          description: Size of the segments to rewrite.
         scanned_bytes:
           $ref: '#/components/schemas/Count'
-          description: How much of these logs has been read.
+          description: How much of these segments has been read.
         written_bytes:
           $ref: '#/components/schemas/Count'
           description: How much has been written to their replacements.
         records_kept:
           $ref: '#/components/schemas/Count'
-          description: Number of lines kept.
+          description: Number of records kept.
         records_dropped:
           $ref: '#/components/schemas/Count'
-          description: Number of lines dropped.
+          description: Number of records dropped.
         duration_seconds:
           type: number
           minimum: 0
         reclaimed_bytes:
           $ref: '#/components/schemas/Count'
-          description: How much smaller the logs became, if it succeeded.
+          description: How much smaller the log became, if the compaction succeeded.
         result:
           type: string
           description: '`ok` or the name of a problem, for the last compaction that finished.'
@@ -7018,7 +7052,8 @@ components:
         prefixes:
           type: array
           items:
-            description: The common beginning of a group of keys, including the delimiter. An object if it is not valid UTF-8.
+            description: |
+              The common prefix of a group of keys, including the delimiter. An object if it is not valid UTF-8.
             oneOf:
               - type: string
               - type: object
@@ -7029,7 +7064,7 @@ components:
                     contentEncoding: base64
         next:
           type: [string, 'null']
-          description: Pass this to get the next page. Null on the last one.
+          description: 'The pagination cursor: pass it to get the next page. Null on the last page.'
     ListedKey:
       type: object
       description: Has either `key` or `key_b64`.
@@ -7048,7 +7083,7 @@ components:
         seq:
           type: integer
           minimum: 1
-          description: The sequence number of the write. In quotes it is the ETag.
+          description: The revision of the value. In quotes it is the ETag.
         size:
           type: integer
           minimum: 0
@@ -7066,7 +7101,7 @@ components:
         expires:
           type: string
           format: date-time
-          description: 'With `include=meta`: when the value expires, if it does.'
+          description: 'With `include=meta`: the expiry time, if the value has a TTL.'
         meta:
           type: object
           description: 'With `include=meta`: the stored metadata, if there is any.'
@@ -7082,7 +7117,7 @@ components:
           description: The value in base64, if it has other bytes.
     ListedPrefix:
       type: object
-      description: Has either of the two.
+      description: Has either `prefix` or `prefix_b64`.
       oneOf:
         - required: [prefix]
         - required: [prefix_b64]
@@ -7115,7 +7150,7 @@ components:
       properties:
         name:
           type: [string, 'null']
-          description: The name in the file of tokens.
+          description: The name of the token in the token file.
         stats:
           $ref: '#/components/schemas/AllowedPrefixes'
         get:
@@ -7132,7 +7167,7 @@ components:
         type: string
     Places:
       type: object
-      description: By prefix.
+      description: The placement map, by prefix.
       additionalProperties:
         $ref: '#/components/schemas/Place'
     Place:
@@ -7144,26 +7179,26 @@ components:
           type: string
           enum: [here, copying, away, unknown]
           description: |
-            `here`: this store owns the keys. `away`: the store `at` owns them. `copying`: the same, and this one gets a
-            copy. `unknown`: the store has lost this record.
+            `here`: this shard owns the prefix. `away`: the shard in `at` owns it. `copying`: the shard in `at` owns it,
+            and this shard is receiving its keys. `unknown`: this shard has lost its placement map.
         at:
           type: string
-          description: The URL of the store that owns the keys.
+          description: The URL of the shard that owns the prefix.
         to:
           type: string
-          description: The URL of the store to which a move has begun.
+          description: The URL of the destination shard of a move that has begun.
         move:
           $ref: '#/components/schemas/Count'
-          description: The number of the last move.
+          description: The revision that identifies the last move.
         copied:
           $ref: '#/components/schemas/Count'
-          description: The copy has all changes of the old owner up to this number.
+          description: The destination has all changes of the source shard up to this revision.
         since:
           $ref: '#/components/schemas/Count'
-          description: The number of the change with which this store took the keys over. Their past begins there.
+          description: The revision at which this shard took over the prefix. The history of its keys begins there.
         claimed:
           $ref: '#/components/schemas/Count'
-          description: The revision with which this store began its last copy of the keys.
+          description: The revision at which this shard last began to copy the keys.
     Cluster:
       type: object
       required: [leader, self, term, members]
@@ -7171,13 +7206,13 @@ components:
       properties:
         leader:
           type: [string, 'null']
-          description: The address of the machine that leads, as in `--peers`. `null` if none is known.
+          description: The address of the leader, as in `--peers`. `null` if no leader is known.
         self:
           type: string
-          description: The machine that has answered.
+          description: The node that responded.
         term:
           $ref: '#/components/schemas/Count'
-          description: Number of the last election.
+          description: 'The Raft term: the number of the last election.'
         members:
           type: array
           minItems: 1
@@ -7190,45 +7225,47 @@ components:
       properties:
         address:
           type: string
-          description: Where the other machines reach it, as in `--peers`.
+          description: The address at which the other nodes reach this node, as in `--peers`.
         role:
           type: string
           enum: [leader, follower, joining, copy, removed]
           description: |
-            A `copy` never counts for the majority. Only a machine that was removed itself says `removed`, until it is
-            stopped.
+            `copy` is a read replica, which never counts toward the quorum. Only a removed node reports `removed`, about
+            itself, until it is stopped.
         connected:
           type: boolean
-          description: Whether the machine that has answered has a connection to it.
+          description: Whether the responding node is connected to this node.
         seq:
           type: [integer, 'null']
           minimum: 1
           description: |
-            Number of the last record that it has, as the leader knows it. Records are changes, and some that the machines
-            need for themselves. `null`: not known yet.
+            The Raft index of the node's last record, as the leader knows it. Records are changes and Raft's own
+            entries. `null` if it is not known yet.
         lag:
           type: [integer, 'null']
           minimum: 0
-          description: How many records it lacks. `null` if that is not known.
+          description: 'Replication lag: how many records the node lacks. `null` if that is not known.'
         disk_full:
           type: boolean
-          description: Whether its disk has no room for records, as the leader knows it.
+          description: Whether the node's disk has no room for records, as the leader knows it.
         data_lost:
           type: boolean
-          description: Whether the node at this address has lost the member's data. It does not count until it is replaced.
+          description: |
+            Whether the node at this address has lost the member's data. It does not count toward the quorum until it is
+            replaced.
         lagging:
           type: boolean
           description: |
-            Whether it has not answered the leader, or has lacked committed records, for two election timeouts and at least
-            two seconds.
+            Whether the node has not answered the leader, or has lacked committed records, for two election timeouts and
+            at least two seconds.
         version:
           type: [string, 'null']
-          description: The version of its program. `null` if the machine has not said it.
+          description: The version of the node's program. `null` if the node has not reported it.
         clock_ahead_ms:
           type: [integer, 'null']
           description: |
-            By how many milliseconds its clock is ahead of that of the machine that has answered. Negative if it is behind,
-            `null` if that is not known.
+            Clock skew: how many milliseconds the node's clock is ahead of the responding node's. Negative if it is
+            behind, `null` if that is not known.
     Stats:
       type: object
       required:
@@ -7271,22 +7308,22 @@ components:
           description: Number of keys. Expired ones do not count.
         keys_with_expiry:
           $ref: '#/components/schemas/Count'
-          description: How many of these keys expire.
+          description: How many of these keys have a TTL.
         logs:
           $ref: '#/components/schemas/Count'
-          description: Number of log files.
+          description: Number of segments.
         log_bytes:
           $ref: '#/components/schemas/Count'
-          description: Size of all logs.
+          description: Size of all segments.
         live_bytes:
           $ref: '#/components/schemas/Count'
-          description: Size of the lines that hold current values.
+          description: Size of the records that hold current values.
         stale_bytes:
           $ref: '#/components/schemas/Count'
-          description: Size of the lines that a compaction could drop.
+          description: Size of the records that a compaction could drop.
         seq:
           $ref: '#/components/schemas/Count'
-          description: Sequence number of the last write.
+          description: The revision of the last write.
         index_bytes:
           $ref: '#/components/schemas/Count'
           description: Memory used by the index.
@@ -7296,11 +7333,12 @@ components:
         history_bytes:
           $ref: '#/components/schemas/Count'
           description: |
-            Size of the folder `history`, which has the earlier values and removals that compactions dropped (`--history`).
+            Size of the directory `history`, which has the old values and tombstones that compactions dropped
+            (`--history`).
         history_since:
           type: [string, 'null']
           format: date-time
-          description: All changes after this time are known. `null` if all are that were ever made.
+          description: The history is complete after this time. `null` if it is complete from the beginning.
         reads:
           $ref: '#/components/schemas/Count'
           description: Since the start.
@@ -7315,7 +7353,7 @@ components:
           description: Number of values that have expired since the start.
         groups:
           $ref: '#/components/schemas/Count'
-          description: Number of commits. Writes divided by commits tells how many writes share a sync.
+          description: Number of group commits. Writes divided by group commits tells how many writes share an fsync.
         syncs:
           $ref: '#/components/schemas/Count'
           description: Since the start.
@@ -7328,20 +7366,21 @@ components:
         flight_bytes:
           $ref: '#/components/schemas/Count'
           description: |
-            Memory used by request bodies and by replies that clients have not received yet. At `--flight-bytes-max`,
+            Memory used by request bodies and by responses that clients have not received yet. At `--flight-bytes-max`,
             further bodies and values get 503 `too-many-bytes`.
         recovered_records:
           $ref: '#/components/schemas/Count'
-          description: Number of lines read at the start.
+          description: Number of records replayed at the start.
         recovered_torn_bytes:
           $ref: '#/components/schemas/Count'
-          description: How much was cut off the end of the log at the start, because a crash had left it incomplete.
+          description: |
+            Size of the torn tail: the incomplete end of the log that a crash left, and that the start truncated.
         recovery_seconds:
           type: number
           minimum: 0
         read_only:
           type: boolean
-          description: Whether the store refuses writes until a restart, for example after a failed sync.
+          description: Whether the store refuses writes until a restart, for example after a failed fsync.
         disk_full:
           type: boolean
           description: Whether the last write was refused because the disk was full.

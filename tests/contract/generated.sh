@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: openapi/aryavarth.json and openapi/docs.html, which the server sends, say what
-# openapi/aryavarth.yaml says; and a difference would be found.
+# openapi/aryavarth.yaml says; all three have the version of configure.ac; and a difference would
+# be found.
 set -euo pipefail
 
 # shellcheck source=tests/lib/python.sh
@@ -20,6 +21,7 @@ END
 # A word more in the description, and both are out of date.
 mkdir "$work/build-aux"
 cp "$top/build-aux/describe" "$work/build-aux/describe"
+cp "$top/configure.ac" "$work/configure.ac"
 cp -R "$top/openapi" "$work/openapi"
 chmod -R u+w "$work"
 sed -i 's/^  summary: /&A different one, /' "$work/openapi/aryavarth.yaml"
@@ -27,4 +29,14 @@ found=$("$python" "$work/build-aux/describe" --check) && { echo "it sees no diff
 [[ $(wc -l <<<"$found") = 2 ]] || { echo "it sees not both: $found"; exit 1; }
 "$python" "$work/build-aux/describe"
 "$python" "$work/build-aux/describe" --check
+
+# A release changes only configure.ac. Then all three are out of date, and no example has a version
+# that must follow.
+old=$(sed -n 's/^AC_INIT(\[Aryavarth\], \[\([^]]*\)\].*/\1/p' "$work/configure.ac")
+sed -i "/^AC_INIT/s/\[$old\]/[99.10]/" "$work/configure.ac"
+found=$("$python" "$work/build-aux/describe" --check) && { echo "it misses the version"; exit 1; }
+[[ $(wc -l <<<"$found") = 3 ]] || { echo "it sees not all three: $found"; exit 1; }
+"$python" "$work/build-aux/describe"
+grep -qF '"version":"99.10"' "$work/openapi/aryavarth.json" || { echo "no new version"; exit 1; }
+! grep -lwF "$old" "$work"/openapi/* || { echo "these still have version $old"; exit 1; }
 echo "ok"

@@ -10,7 +10,7 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 	[ARY_PROBLEM_BAD_REQUEST] = {
 		"bad-request", 400, 0, "Bad request",
 		"The request breaks a rule of HTTP.",
-		"Correct what the detail names. A client or proxy on the way may have caused it."},
+		"Correct what the detail names. A client library or a proxy may have caused it."},
 	[ARY_PROBLEM_BAD_TARGET] = {
 		"bad-target", 400, 0, "Bad request target",
 		"The request target contains a space, a control character or a '#', or does not "
@@ -21,7 +21,7 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"A '%' in the request target is not followed by two hexadecimal digits.",
 		"Write a percent sign in a key as %25."},
 	[ARY_PROBLEM_BAD_KEY_ENCODING] = {
-		"bad-key-encoding", 400, 0, "Bad encoding of a key",
+		"bad-key-encoding", 400, 0, "Bad key encoding",
 		"The key after /keys-b64/ is not valid base64url (RFC 4648, section 5).",
 		"Use - instead of + and _ instead of /, and all of the padding or none."},
 	[ARY_PROBLEM_DOT_SEGMENT] = {
@@ -47,12 +47,11 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"/changes accept one.",
 		"Send the request without a body."},
 	[ARY_PROBLEM_BAD_CONDITION] = {
-		"bad-condition", 400, 0, "Malformed condition",
-		"If-Match or If-None-Match is neither '*' nor a list of entity tags in quotes; "
-		"or the request is for a lock, or a POST or DELETE of /keys, which cannot have "
-		"conditions.",
+		"bad-condition", 400, 0, "Malformed precondition",
+		"If-Match or If-None-Match is neither '*' nor a list of quoted ETags. Or the "
+		"request accepts no precondition: it is for a lock, or a POST or DELETE of /keys.",
 		"Send the ETag exactly as you received it, with its quotes. For a lock, and for "
-		"POST and DELETE of /keys, leave the condition out."},
+		"POST and DELETE of /keys, omit the precondition."},
 	[ARY_PROBLEM_BAD_CONTENT_TYPE] = {
 		"bad-content-type", 400, 0, "Bad Content-Type",
 		"The Content-Type is longer than 255 bytes, occurs twice, or is not printable "
@@ -68,10 +67,10 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"An Aryavarth-Meta-NAME header occurs twice, is empty, or is not printable ASCII.",
 		"Send each name once, and encode values that are not ASCII."},
 	[ARY_PROBLEM_BAD_TTL] = {
-		"bad-ttl", 400, 0, "Bad time to live",
-		"Aryavarth-TTL is not an allowed time, occurs twice, or differs from the parameter "
+		"bad-ttl", 400, 0, "Bad TTL",
+		"Aryavarth-TTL is not a valid TTL, occurs twice, or differs from the parameter "
 		"ttl.",
-		"Send the time to live once: in whole seconds, or with a unit, such as 15m."},
+		"Send the TTL once: in whole seconds, or with a unit, such as 15m."},
 	[ARY_PROBLEM_BAD_DURABILITY] = {
 		"bad-durability", 400, 0, "Bad durability",
 		"The parameter durability or the header Aryavarth-Durability is not always, "
@@ -92,8 +91,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"Send the value again. If the error remains, the digest belongs to another value."},
 	[ARY_PROBLEM_BAD_CHANGE] = {
 		"bad-change", 400, 0, "Bad change",
-		"A change in the body is malformed, or has a member that is unknown or does not "
-		"belong there. The problem names its place: line counts from 1, index from 0.",
+		"A change in the body is malformed, or has a field that is unknown or does not "
+		"belong there. The problem gives its position: line counts from 1, index from 0.",
 		"Correct that change and send the body again."},
 	[ARY_PROBLEM_BAD_FORM] = {
 		"bad-form", 400, 0, "Bad form",
@@ -103,17 +102,16 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"form, let it also set the Content-Type."},
 	[ARY_PROBLEM_TOKEN_REQUIRED] = {
 		"token-required", 401, 0, "Token required",
-		"The server has a file of tokens (--tokens), and the request has no token that is "
-		"in it.",
-		"Send a token, as 'Authorization: Bearer TOKEN' or as the password of Basic."},
+		"The server runs with --tokens, and the request has no token, or an unknown one.",
+		"Send a token, as 'Authorization: Bearer TOKEN' or as the password of HTTP Basic."},
 	[ARY_PROBLEM_NOT_ALLOWED] = {
 		"not-allowed", 403, 0, "Not allowed",
-		"The token does not have the right that the request needs, or has it only for "
-		"other keys.",
-		"Use another token, or ask the operator of the server to change the file of "
-		"tokens."},
+		"The token lacks the permission that the request needs, or has it only for other "
+		"keys.",
+		"Use another token, or ask the operator to grant the permission in the token "
+		"file."},
 	[ARY_PROBLEM_FOREIGN_ORIGIN] = {
-		"foreign-origin", 403, 0, "Page of another origin",
+		"foreign-origin", 403, 0, "Cross-origin request refused",
 		"A browser sent this POST for a web page of another origin. Browsers can "
 		"send such a POST without a CORS preflight, so the server refuses it.",
 		"If the page may use this server, add its origin to --cors-origin."},
@@ -131,79 +129,82 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"Use one of the methods in Allow."},
 	[ARY_PROBLEM_COMPACTION_CANCELLED] = {
 		"compaction-cancelled", 409, 0, "Compaction cancelled",
-		"A DELETE /compact request stopped this compaction. Logs that it had already "
+		"A DELETE /compact request cancelled this compaction. Segments that were already "
 		"rewritten stay.",
 		"Send POST /compact to start another one."},
 	[ARY_PROBLEM_FOREIGN_BACKUP] = {
 		"foreign-backup", 409, 0, "Backup of another store",
-		"A line has a higher number than this cluster has reached, so the backup is from "
-		"another store. Clients that followed that store could miss later changes here. "
-		"The lines before it were applied.",
-		"Restore the backup to a server without --peers, and begin a new cluster with its "
-		"directory. Lines without numbers, as 'aryavarth export' prints them, can be "
+		"A line has a higher revision than this cluster has reached, so the backup is from "
+		"another store. Clients that watched that store could miss later changes here. The "
+		"earlier lines were applied.",
+		"Restore the backup to a server without --peers, and start a new cluster from its "
+		"directory. Lines without revisions, as 'aryavarth export' prints them, can be "
 		"imported here."},
 	[ARY_PROBLEM_OTHER_STORE] = {
-		"other-store", 409, 0, "Another store",
-		"The request names with store= the store that your backup or copy is from, and "
-		"this server has another one. Perhaps its disk was lost and it began with an empty "
-		"one, or an older copy was put in its place.",
-		"Keep your backup. If keys are missing here, restore it. Then begin a new backup, "
-		"with the number of the present store."},
+		"other-store", 409, 0, "Store ID mismatch",
+		"The store ID in store= is not this server's, so your backup or mirror is from "
+		"another store. Perhaps the server lost its disk and started empty, or its "
+		"directory was replaced by an older copy.",
+		"Keep your backup. If keys are missing here, restore it. Then start a new backup "
+		"with the current store ID."},
 	[ARY_PROBLEM_CHANGES_PURGED] = {
-		"changes-forgotten", 409, 0, "Changes forgotten",
-		"This is the store that the request names with store=, but it does not have all "
-		"changes after that number any more. A compaction has dropped removals that were "
-		"older than --tombstone-seconds, or a power failure took the last changes.",
-		"Keep your backup, and begin a new one: without after, everything is sent."},
+		"changes-forgotten", 409, 0, "Changes no longer available",
+		"The store ID in store= matches, but the store no longer has all changes after "
+		"that revision. A compaction has purged tombstones older than --tombstone-seconds, "
+		"or a power failure lost the last changes.",
+		"Keep your backup, and start a new full backup: omit the parameter after."},
 	[ARY_PROBLEM_MEMBERS_UNCHANGED] = {
-		"members-unchanged", 409, 0, "Members unchanged",
-		"The machines of the cluster stay as they are. The detail says why.",
-		"See GET /cluster for the machines that belong to it."},
+		"members-unchanged", 409, 0, "Membership change refused",
+		"The cluster's membership was not changed. The detail says why.",
+		"GET /cluster lists the current members."},
 	[ARY_PROBLEM_PLACEMENT_UNCHANGED] = {
-		"place-unchanged", 409, 0, "Place unchanged",
-		"The prefix stays where it is, for the reason in the detail.",
-		"See GET /places. 'aryavarth move' takes all steps of a move in their order."},
+		"place-unchanged", 409, 0, "Placement change refused",
+		"The shard refused this step of a move, so the prefix keeps its owner. The detail "
+		"says why.",
+		"GET /places shows the placement map. 'aryavarth move' runs all steps of a move in "
+		"order."},
 	[ARY_PROBLEM_NOT_COPIED] = {
-		"not-copied", 409, 0, "Not copied",
-		"A key below the prefix has changed after the copy was made, so the prefix stays "
-		"here. Writes below it are refused for two seconds.",
-		"Copy the changes since then, and send the request again."},
+		"not-copied", 409, 0, "Destination shard is behind",
+		"A key under the prefix has changed since the destination shard copied it, so this "
+		"shard keeps the prefix. It refuses writes under the prefix for two seconds.",
+		"Copy the newer changes to the destination, and send the request again."},
 	[ARY_PROBLEM_CROSS_SHARD] = {
-		"lives-elsewhere", 409, 0, "Lives elsewhere",
-		"The request is about keys that live in several stores, and can be carried out "
-		"in one only. In a body of lines, those before the one that it names were stored.",
-		"Send a request for each prefix, or to the store that the detail names."},
+		"lives-elsewhere", 409, 0, "Cross-shard request",
+		"The request has keys that another shard owns, but it can run on one shard only. "
+		"In a body of JSON lines, the lines before the one that the problem names were "
+		"stored.",
+		"Send one request per prefix, or send it to the shard that the detail names."},
 	[ARY_PROBLEM_NOT_A_LOCK] = {
 		"not-a-lock", 409, 0, "Not a lock",
-		"DELETE with lock has found an ordinary value whose key ends with .lock, such as "
-		"Gemfile.lock. Nothing was removed.",
-		"To remove that value, send a plain DELETE of KEY.lock, without lock."},
+		"DELETE with lock found an ordinary value whose key ends with .lock, such as "
+		"Gemfile.lock. Nothing was deleted.",
+		"To delete that value, send a plain DELETE of KEY.lock, without lock."},
 	[ARY_PROBLEM_LOCK_LOST] = {
 		"lock-lost", 409, 0, "Lock lost",
-		"The request is for the holder of a lock, and the client does not hold that lock. "
-		"The lock has expired, or somebody has removed it. Nothing was stored.",
-		"Stop the work that the lock protects. Take the lock again, and read what others "
-		"have changed meanwhile."},
+		"The request requires a lock that the client does not hold. The lock has expired, "
+		"or somebody has released it. Nothing was stored.",
+		"Stop the work that the lock protects. Acquire the lock again, and read what "
+		"others have changed meanwhile."},
 	[ARY_PROBLEM_HISTORY_NOT_RETAINED] = {
-		"past-not-kept", 410, 0, "Past not kept",
-		"The request is about a time of which the server does not know everything any "
-		"more. `since` is the earliest time that it knows completely.",
+		"past-not-kept", 410, 0, "History not retained",
+		"The history does not reach back to the requested time or revision. `since` is the "
+		"time from which it is complete.",
 		"Ask for a later time, or take the value from a backup. After a restore or a wrong "
-		"clock, ask for a revision. To keep more from now on, start the server with a "
+		"clock, ask for a revision. To retain more from now on, start the server with a "
 		"longer --history."},
 	[ARY_PROBLEM_PRECONDITION_FAILED] = {
 		"precondition-failed", 412, 0, "Precondition failed",
-		"The current value does not meet a condition of the request (If-Match, "
-		"If-Unmodified-Since, If-None-Match, or if_seq in a batch). Nothing was changed.",
-		"GET the current value and its ETag, then decide again."},
+		"A compare-and-swap or another precondition failed: If-Match, If-Unmodified-Since, "
+		"If-None-Match, or if_seq in a transaction. Nothing was changed.",
+		"GET the current value and its ETag, then decide whether to retry."},
 	[ARY_PROBLEM_VALUE_TOO_LARGE] = {
 		"value-too-large", 413, 0, "Value too large",
 		"The body is longer than the maximum for values.",
 		"Send a shorter value, or start the server with a larger --max-value-bytes."},
 	[ARY_PROBLEM_BATCH_TOO_LARGE] = {
-		"batch-too-large", 413, 0, "Batch too large",
-		"The array has more than 10,000 changes, or is longer than --batch-bytes-max. "
-		"Nothing was changed.",
+		"batch-too-large", 413, 0, "Transaction too large",
+		"The transaction has more than 10,000 changes, or is longer than "
+		"--batch-bytes-max. Nothing was changed.",
 		"Send fewer changes at once, or start the server with a larger --batch-bytes-max."},
 	[ARY_PROBLEM_TARGET_TOO_LONG] = {
 		"target-too-long", 414, 0, "Request target too long",
@@ -215,9 +216,9 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"Use a shorter key, or start the server with a larger --max-key-bytes."},
 	[ARY_PROBLEM_UNUSABLE_FORM] = {
 		"unusable-form", 415, 0, "Unusable form",
-		"The body is a form (multipart/form-data). Of a form with exactly one file, the "
-		"server stores that file. This form has no file, or several, or an encoded one, or "
-		"it was sent to /changes. Nothing was changed.",
+		"The server accepts a form (multipart/form-data) only if it has exactly one file. "
+		"This form has no file, several files or an encoded file, or it was sent to "
+		"/changes. Nothing was changed.",
 		"Send the file itself, with the command in the detail."},
 	[ARY_PROBLEM_RANGE_NOT_SATISFIABLE] = {
 		"range-not-satisfiable", 416, 0, "Range not satisfiable",
@@ -230,13 +231,13 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"Send the request without Expect."},
 	[ARY_PROBLEM_HOST_NOT_SERVED] = {
 		"host-not-served", 421, 0, "Host not served",
-		"The server does not know the name in the request's Host as its own. This "
-		"protects it from DNS rebinding: a web page can make its own host name lead to "
-		"this machine.",
+		"The name in the request's Host is not one of the server's names. This check "
+		"prevents DNS rebinding, in which a web page makes its own host name resolve to "
+		"this server.",
 		"Use the server's IP address or localhost, or add the name to --host-names."},
 	[ARY_PROBLEM_PORT_FOR_PROBES] = {
-		"port-for-probes", 421, 0, "Port for probes",
-		"This port has only /livez, /readyz and /healthz (--probe-listen).",
+		"port-for-probes", 421, 0, "Probe-only port",
+		"This port serves only /livez, /readyz and /healthz (--probe-listen).",
 		"Send the request to the port of --listen."},
 	[ARY_PROBLEM_HEADERS_TOO_LARGE] = {
 		"headers-too-large", 431, 0, "Request headers too large",
@@ -250,8 +251,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 	[ARY_PROBLEM_OUTCOME_UNKNOWN] = {
 		"outcome-unknown", 500, 0, "Outcome unknown",
 		"The server does not know whether the write was stored. The disk reported an "
-		"error, or the cluster or the store where the key lives did not confirm the write "
-		"in time.",
+		"error, or a quorum or the shard that owns the key did not confirm the write in "
+		"time.",
 		"GET the key to see which value it has. If /readyz says that the log failed, check "
 		"the disk and restart the server first."},
 	[ARY_PROBLEM_RECORD_CORRUPT] = {
@@ -261,14 +262,14 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 	[ARY_PROBLEM_IO_ERROR] = {
 		"io-error", 500, 0, "Input/output error",
 		"The disk or the file system reported an error.",
-		"Check the disk and the messages of the server."},
+		"Check the disk and the server's log messages."},
 	[ARY_PROBLEM_INTERNAL_ERROR] = {
 		"internal-error", 500, 0, "Internal error",
 		"The server reached a state that should be impossible.",
-		"Report this with the detail and the messages of the server."},
+		"Report this with the detail and the server's log messages."},
 	[ARY_PROBLEM_UNKNOWN_METHOD] = {
 		"unknown-method", 501, 0, "Unknown method",
-		"The server does not know this method. Methods are written in capital letters.",
+		"The server does not know this method. Methods are written in upper case.",
 		"Use GET, HEAD, PUT, POST, DELETE or OPTIONS."},
 	[ARY_PROBLEM_TRANSFER_CODING] = {
 		"transfer-coding", 501, 0, "Unknown transfer coding",
@@ -276,40 +277,41 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"Send the body chunked or with a Content-Length."},
 	[ARY_PROBLEM_STARTING] = {
 		"starting", 503, 1, "Starting",
-		"The server is still reading its log. /readyz shows the progress.",
+		"The server is still replaying its log. /readyz shows the progress.",
 		RETRY},
 	[ARY_PROBLEM_SHUTTING_DOWN] = {
 		"shutting-down", 503, 5, "Shutting down",
-		"The server is stopping and accepts no further writes. This one was not made.",
+		"The server is shutting down and accepts no further writes. This write was not "
+		"stored.",
 		RETRY},
 	[ARY_PROBLEM_NO_LEADER] = {
 		"no-leader", 503, 1, "No leader",
-		"The cluster has no leader now: too few machines are running and connected, or "
-		"they are electing one. This request was not carried out.",
-		RETRY " If it goes on, GET /cluster shows which machines are missing. Reads with "
-		"?consistency=stale need no leader."},
+		"The cluster has no leader: too few nodes are up and connected for a quorum, or an "
+		"election is in progress. The request had no effect.",
+		RETRY " If the error persists, GET /cluster shows which nodes are missing. Stale "
+		"reads (?consistency=stale) need no leader."},
 	[ARY_PROBLEM_KEY_MOVING] = {
-		"place-moves", 503, 1, "Place moves",
-		"The key is moving to another store. This request was not carried out.",
+		"place-moves", 503, 1, "Key is moving",
+		"The key is moving to another shard. The request had no effect.",
 		RETRY},
 	[ARY_PROBLEM_PLACEMENT_UNKNOWN] = {
-		"place-unknown", 503, 60, "Place unknown",
-		"Some keys of this store live in other stores, and it does not know which. It was "
-		"restored or salvaged, and has lost this record.",
-		"The operator must find out which prefixes live where, and store that with PUT "
-		"/places."},
+		"place-unknown", 503, 60, "Placement map lost",
+		"This shard lost its placement map when it was restored or salvaged. It does not "
+		"know which prefixes other shards own.",
+		"The operator must find out which shard owns which prefix, and store that map with "
+		"PUT /places."},
 	[ARY_PROBLEM_SHARD_UNREACHABLE] = {
-		"place-unreachable", 503, 1, "Place unreachable",
-		"The key lives in another store, which cannot be reached or does not answer. "
-		"Nothing was stored.",
-		RETRY " If it goes on, check the store that the detail names."},
+		"place-unreachable", 503, 1, "Shard unreachable",
+		"The shard that owns the key cannot be reached or does not respond. Nothing was "
+		"stored.",
+		RETRY " If the error persists, check the shard that the detail names."},
 	[ARY_PROBLEM_OVERLOADED] = {
 		"overloaded", 503, 1, "Overloaded",
-		"Too many writes are waiting. This request was not carried out.",
+		"Too many writes are queued. The request had no effect.",
 		RETRY},
 	[ARY_PROBLEM_TOO_MANY_BYTES] = {
 		"too-many-bytes", 503, 1, "Too many bytes in flight",
-		"Requests and replies in progress use all of --flight-bytes-max. Bodies longer "
+		"Requests and responses in progress use all of --flight-bytes-max. Bodies longer "
 		"than 1 MiB can use half of it.",
 		RETRY},
 	[ARY_PROBLEM_TOO_MANY_CONNECTIONS] = {
@@ -319,23 +321,23 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		RETRY},
 	[ARY_PROBLEM_TOO_MANY_WATCHERS] = {
 		"too-many-watchers", 503, 5, "Too many watchers",
-		"The number of clients that wait for changes has reached its limit.",
+		"The number of clients that watch or wait for changes has reached its limit.",
 		RETRY},
 	[ARY_PROBLEM_READ_ONLY] = {
 		"read-only", 503, 60, "Read-only",
 		"The server accepts no further writes, because a write to the disk failed or "
 		"stored data is damaged. Reads still work.",
-		"Check the disk and the messages of the server. Restart it after a failed write. "
-		"If data is damaged, the next start would refuse the store, so save it first: "
-		"'aryavarth help salvage' says how."},
+		"Check the disk and the server's log messages. Restart the server after a failed "
+		"write. If data is damaged, the next start would refuse the store, so save the "
+		"data first: 'aryavarth help salvage' says how."},
 	[ARY_PROBLEM_OUT_OF_MEMORY] = {
 		"out-of-memory", 503, 1, "Out of memory",
-		"The server has not enough memory for this request.",
+		"The server does not have enough memory for this request.",
 		RETRY},
 	[ARY_PROBLEM_NO_SPACE] = {
 		"no-space", 507, 0, "No space left",
 		"The disk is full or nearly full. Nothing was stored.",
-		"Remove keys and send POST /compact, or free space on the disk."},
+		"Delete keys and send POST /compact, or free space on the disk."},
 };
 /* clang-format on */
 
