@@ -4,12 +4,12 @@ export interface Item<T = any> {
   key: string
   /** Undefined for files and for texts longer than 64 KiB: use link() and get(). */
   value: T | undefined
-  /** The number in the ETag. */
+  /** The revision: the number in the ETag. */
   seq?: number
   type?: string
-  /** When it was written, in milliseconds. */
+  /** When it was written, in Unix milliseconds. */
   time?: number
-  /** The server does not have this change yet. */
+  /** The change is queued in this browser, and not on the server yet. */
   isWaiting?: boolean
   /** Why the server refuses this change. */
   refused?: string
@@ -17,31 +17,31 @@ export interface Item<T = any> {
 
 export interface Conflict<T = any> {
   key: string
-  /** What both have changed. */
+  /** The common ancestor of `mine` and `theirs`. */
   base: T | undefined
   mine: T
   theirs: T
 }
 
 export interface Options {
-  /** The server. Default: where the module comes from. */
+  /** The server. Default: the server that the module was loaded from. */
   url?: string | URL
-  /** The page works with the keys that begin with this. */
+  /** The page works with the keys that have this prefix. */
   prefix?: string
   /**
-   * False: the store has no copy of the keys, so there may be millions. Then list() has only changes
-   * that the server does not have yet, and live() tells of each change below look().
+   * False: the browser does not cache the keys, so there may be millions. Then list() has only the
+   * queued changes, and live() reports each change under the prefix of look().
    */
   copy?: boolean
   /** How a key is written in a URL. Default: as encodeURIComponent does it, except for slashes. */
   encodeKey?: (key: string) => string
-  /** Without a copy: how a value is sent. Default: text as it is, everything else as JSON. */
+  /** With `copy: false`: encodes a value. Default: text as it is, everything else as JSON. */
   encode?: (value: any) => {body: BodyInit; headers?: Record<string, string>}
-  /** Without a copy: the value in a reply. */
+  /** With `copy: false`: decodes the value in a response. */
   decode?: (reply: Response) => unknown
   /** Asks for a token. Default: a dialog. */
   signIn?: (reason: string, url: string) => string | Promise<string>
-  /** Returns the value to store. Undefined: both stay. */
+  /** Resolves a write conflict. Returns the value to store, or undefined to keep both. */
   conflict?: (conflict: Conflict) => unknown
 }
 
@@ -50,7 +50,7 @@ export interface Store {
   readonly prefix: string
   /** The name of the token. */
   readonly user: string | null
-  /** The page hears of each change at once. */
+  /** The watch is connected, so the page sees each change at once. */
   readonly isOnline: boolean
   /** Such as "Live", "Offline, 2 not saved yet" or "Not saved: ..." */
   readonly status: string
@@ -58,20 +58,20 @@ export interface Store {
   /** Calls DRAW now and after each change, until the function that it returns is called. */
   live(draw: () => void): () => void
   get<T = any>(key: string): Promise<T | undefined>
-  /** An address of a file for <img>, <video> and <a download>. */
+  /** A URL of a file for <img>, <video> and <a download>. */
   link(key: string): Promise<string>
-  /** Resolves when this browser keeps the change. Give the item that the user saw. */
+  /** Resolves once the change is queued. Pass the item that the user saw, to detect conflicts. */
   set<T>(target: string | Item<T>, value: T): Promise<void>
   remove(target: string | Item): Promise<void>
   /** Stores a value or a file under a new key, and resolves to that key. */
   add(folder: string, value: unknown): Promise<string>
-  /** Gives up a change that the server does not have yet. */
+  /** Discards a queued change that the server does not have yet. */
   undo(target: string | Item): Promise<void>
-  /** Keeps the key while this page is open and visible. */
+  /** Presence: keeps the key alive with a TTL while this page is open and visible. */
   present(key: string, value?: unknown): Promise<void>
-  /** Without a copy: the page shows the keys below PREFIX now, or none of them. */
+  /** With `copy: false`: watches the keys under PREFIX, or no keys without it. */
   look(prefix?: string): void
-  /** Asks for another token after a reply with this status, 401 or 403. */
+  /** Asks for another token after a response with this status, 401 or 403. */
   renewToken(error: {status: number; message: string}): Promise<void>
   /** Sends any other request, with the token. */
   fetch(path: string, options?: RequestInit): Promise<Response>

@@ -41,7 +41,7 @@ function formOf({method, path, body}) {
     ['Headers', headers],
     ...(body === undefined ? [] : [['Body', text]])
   ]
-  const output = make('pre', {hidden: true, tabIndex: 0, role: 'region', 'aria-label': 'Reply'})
+  const output = make('pre', {hidden: true, tabIndex: 0, role: 'region', 'aria-label': 'Response'})
   const button = make('button', {className: 'main'}, `Send this ${method}`)
   const labels = fields.map(([name, field]) => make('label', {}, name, field))
   const form = make('form', {}, ...labels, button, output)

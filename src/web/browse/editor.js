@@ -35,7 +35,7 @@ const typeOf = ({type, text}) =>
 
 function headerOf(text) {
   if (/^[ -~]*$/.test(text)) return text.trim()
-  throw new Refusal(0, `"${text}" cannot be stored.`, 'Types and metadata have only ASCII.')
+  throw new Refusal(0, `"${text}" cannot be stored.`, 'Types and metadata must be ASCII.')
 }
 
 function metaOf(text) {
@@ -60,7 +60,7 @@ function valueOfDraft(draft) {
   const {fields, isOneLine, lineEnd} = draft
   const type = typeOf(fields)
   const fault = isJsonType(type) && faultOf(fields.text)
-  if (fault) throw new Refusal(0, `The value is not saved, because it is no JSON: ${fault}.`)
+  if (fault) throw new Refusal(0, `The value is not saved, because it is not valid JSON: ${fault}.`)
   const text = isOneLine ? squeeze(fields.text) : fields.text.replaceAll('\n', lineEnd)
   return {text, type, meta: metaOf(fields.meta), expires: expiryOfDraft(draft)}
 }
@@ -106,10 +106,10 @@ async function compare(draft) {
 
 // Both versions: that of the user stays in the form, and can replace the other one now.
 function showOther({theirs, isChange}) {
-  const title = isChange ? 'Somebody else has changed it' : 'This key exists already'
+  const title = isChange ? 'Somebody else has changed it' : 'This key already exists'
   const heading = make('h3', {tabIndex: -1}, theirs ? title : 'It was deleted')
   const content = theirs ? [...contentOf(theirs), figuresOf(theirs.entry)] : []
-  part('save').textContent = theirs ? 'Replace it with mine' : 'Create it again'
+  part('save').textContent = theirs ? 'Overwrite with mine' : 'Create it again'
   part('theirs').hidden = false
   part('theirs').replaceChildren(heading, note('Yours is not saved yet.'), ...content)
 }
@@ -126,8 +126,8 @@ function hideOther(draft) {
 function showHint({text, type}) {
   const isJson = type.trim() ? isJsonType(type) : looksLikeJson(text)
   const fault = isJson && faultOf(text)
-  const turns = text.search(TURNING) >= 0 ? 'Some characters turn the text after them.' : ''
-  part('hint').textContent = fault ? `This is no JSON: ${fault}.` : turns
+  const turns = text.search(TURNING) >= 0 ? 'It has bidirectional control characters.' : ''
+  part('hint').textContent = fault ? `Invalid JSON: ${fault}.` : turns
 }
 
 // What the user begins with: what waits in this browser, or what the server has. Null: the page

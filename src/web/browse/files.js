@@ -6,7 +6,7 @@ async function upload(folder, files) {
   const names = []
   for (const file of files) {
     const name = folder + nameOfText(file.name)
-    notify(`Sending ${show(name)}, ${sizeText(file.size)}...`)
+    notify(`Uploading ${show(name)}, ${sizeText(file.size)}...`)
     if (await send(name, file, {'If-None-Match': '*'})) names.push(name)
   }
   const [first, ...others] = names
@@ -22,7 +22,7 @@ async function send(name, body, headers) {
   } catch (error) {
     if (error.status !== 412) throw error
   }
-  if (!(await confirmThat(`${show(name)} exists already.`, 'Replace it'))) return false
+  if (!(await confirmThat(`${show(name)} already exists.`, 'Overwrite'))) return false
   const {meta, expires} = (await inform(name)) ?? {}
   return send(name, body, encodeStored({type: body.type || BYTES_TYPE, meta, expires}).headers)
 }

@@ -51,7 +51,7 @@ async function describe(folder, places) {
     const {count} = await read(`keys?count&prefix=${folder}`)
     return countText(count, 'key') + (at ? ` at ${new URL(at).host}` : '')
   } catch (error) {
-    if (error.status === 409) return 'keys in several stores'
+    if (error.status === 409) return 'keys on several shards'
     throw error
   }
 }
@@ -109,7 +109,7 @@ function limitsOf(prefix) {
   )
   if (me.read.length === 0) return [note(`${me.name ?? 'Without a token you'} may not list keys.`)]
   if (may('read', prefix)) return []
-  return [note('You see only keys that begin with:'), make('ul', {}, ...own)]
+  return [note('You may read only these prefixes:'), make('ul', {}, ...own)]
 }
 
 // What depends only on the place.
@@ -139,7 +139,7 @@ async function renderList() {
   if (place !== asked) return
   showItems(found, where, prefix)
   showPages(asked, next)
-  const nothing = prefix ? 'No key begins with this.' : 'There are no keys yet.'
+  const nothing = prefix ? 'No key has this prefix.' : 'There are no keys yet.'
   const reason = may('read', prefix) ? nothing : 'There are none yet.'
   part('none').textContent = found.length > 0 || !isReadable ? '' : reason
   if (!fault) return

@@ -17,7 +17,7 @@ async function explain() {
   isCutOff = reply?.status === 503
   const [, reason] = (isCutOff && (await reply.text()).match(/^\[-\](.*)/m)) || []
   if (reason)
-    notify(`Not ready: ${reason}.`, 'You see what this machine has. It may be old.', 'away')
+    notify(`Not ready: ${reason}.`, 'This is a stale read from this node.', 'away')
 }
 
 const refreshOrSay = isAgain =>
@@ -118,7 +118,7 @@ async function start() {
     store ??= await open({url: '.', copy: false, ...coding, conflict: resolveConflict})
     await identify()
   } catch (error) {
-    notify(error.message, error.remedy ?? 'The page tries again by itself.', 'away')
+    notify(error.message, error.remedy ?? 'The page keeps retrying.', 'away')
     return setTimeout(start, 2000)
   }
   showUser()

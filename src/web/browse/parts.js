@@ -33,7 +33,7 @@ async function attempt(work) {
   } catch (error) {
     if (!(error instanceof Refusal)) throw error
     const isSilent = error instanceof Outage && error.status !== 503
-    const remedy = isSilent ? 'This may not be done. Look again when the server is back.' : null
+    const remedy = isSilent ? 'The outcome is unknown. Check when the server is back.' : null
     notify(error.message, remedy ?? error.remedy, 'error')
   }
 }

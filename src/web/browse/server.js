@@ -16,7 +16,7 @@ class Refusal extends Error {
 class Outage extends Refusal {}
 
 const unreachable = () => {
-  throw new Outage(0, 'The server cannot be reached.', 'The page tries again by itself.')
+  throw new Outage(0, 'The server cannot be reached.', 'The page keeps retrying.')
 }
 
 // How far the server's clock is ahead of this one. Lifetimes go by the server's.
@@ -42,15 +42,15 @@ async function refusalOf(reply) {
   if (!isFromStore)
     return new Kind(
       reply.status,
-      `The reply has the status ${reply.status}.`,
-      'It is not from the store. Look at the messages of the proxy in front of it.'
+      `The response has the status ${reply.status}.`,
+      'It is not from Aryavarth. Check the log of the reverse proxy in front of it.'
     )
   const help = await fetch(problem.type.slice(1), {headers: {Accept: 'application/json'}})
     .then(page => page.json())
     .catch(() => ({}))
   if (problem.since) {
     const since = dates.format(new Date(problem.since))
-    const message = `The server keeps old values for a while, and knows everything since ${since}.`
+    const message = `The history is complete only since ${since}.`
     return new Refusal(reply.status, message, help.remedy)
   }
   const detail = problem.detail ? `: ${problem.detail}` : ''
@@ -89,7 +89,7 @@ function showUser() {
 
 async function signOut() {
   const waiting = store.list().length
-  const question = `${countText(waiting, 'change')} would be lost: not saved yet.`
+  const question = `${countText(waiting, 'unsaved change')} would be lost.`
   if (waiting && !(await confirmThat(question, 'Sign out'))) return
   await store.signOut({loseWrites: true})
 }

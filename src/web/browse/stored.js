@@ -47,5 +47,5 @@ function isSameStored(a, b) {
 // waits as one that the server refuses.
 function resolveConflict({base, mine, theirs}) {
   if (isSameStored(mine, theirs)) return theirs // The reply to an earlier attempt got lost.
-  throw new Refusal(412, base ? 'Somebody else has changed it.' : 'The key exists already.')
+  throw new Refusal(412, base ? 'Somebody else has changed it.' : 'The key already exists.')
 }

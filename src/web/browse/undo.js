@@ -9,8 +9,8 @@ const TOO_LARGE = 'If the folder is large, use the command aryavarth undo.'
 async function countTogether(prefix) {
   const {count} = await read(`keys?count&prefix=${prefix}`).catch(error => {
     if (error.status !== 409) throw error
-    const remedy = 'This works only for keys of one store. Choose a folder inside, or a single key.'
-    throw new Refusal(409, 'These keys live in several stores.', remedy)
+    const remedy = 'This works only for keys of one shard. Choose a subfolder, or a single key.'
+    throw new Refusal(409, 'These keys span several shards.', remedy)
   })
   return count
 }
@@ -20,8 +20,8 @@ async function checkOwner(prefix) {
   await countTogether(prefix)
   const own = await read('changes?after=now')
   const owner = await read(`changes?after=now&prefix=${prefix}`)
-  const remedy = 'To put them back, use "As it was ..." on the page /browse of that store.'
-  if (own.store !== owner.store) throw new Refusal(409, 'These keys live in another store.', remedy)
+  const remedy = 'To restore them, use "Folder history" in /browse on that shard.'
+  if (own.store !== owner.store) throw new Refusal(409, 'Another shard owns these keys.', remedy)
 }
 
 // What makes the keys below PREFIX as they were at WHEN: for each key the lines that do it. A long
@@ -41,7 +41,7 @@ async function readWayBack(prefix, when) {
     lines = []
   }
   if (last?.cmd === 'Mark') return found
-  throw new Refusal(reply.status, 'The old values did not all arrive.', TOO_LARGE)
+  throw new Refusal(reply.status, 'The undo plan is incomplete.', TOO_LARGE)
 }
 
 // The server changes no key that somebody has written since it made these lines. The caller has
@@ -52,8 +52,8 @@ async function sendBack(found, left = 0) {
   const {sets, removes, conflicts = 0} = reply // Conflicts are also counted in the other two.
   await renderAgain()
   left += conflicts
-  const done = `${countText(sets + removes - conflicts, 'key')} put back.`
-  const others = `Not changed, because somebody has just written there: ${countText(left, 'key')}.`
+  const done = `${countText(sets + removes - conflicts, 'key')} restored.`
+  const others = `Skipped because of a concurrent write: ${countText(left, 'key')}.`
   notify(done, left ? others : '', left ? 'error' : '')
 }
 
@@ -91,8 +91,8 @@ function rowOf(found, name, text) {
 }
 
 function rowOfKey(key) {
-  const back = key.isGone ? 'deleted since, comes back' : 'changed since, gets its old value'
-  return rowOf([key], show(key.name), key.isSet ? back : 'new since, will be deleted')
+  const back = key.isGone ? 'deleted since, will be restored' : 'changed since, will be reverted'
+  return rowOf([key], show(key.name), key.isSet ? back : 'created since, will be deleted')
 }
 
 function choiceOf(found) {
@@ -102,18 +102,18 @@ function choiceOf(found) {
   const all = rowOf(found, 'All', countText(found.length, 'key'))
   all.box.onchange = () => rows.forEach(({box}) => (box.checked = all.box.checked))
   const chosen = () => rows.filter(({box}) => box.checked).flatMap(row => row.found)
-  const back = button('Put back', () => sendBack(chosen()), {className: 'main'})
+  const back = button('Restore', () => sendBack(chosen()), {className: 'main'})
   const labels = [all, ...rows].map(({label}) => label)
   return [make('p', {className: 'buttons'}, back), make('div', {className: 'choice'}, ...labels)]
 }
 
 async function contentOfFolder(asked) {
   const times = timesOf(asked)
-  if (!asked.past) return [times, note('Choose a time to see what has changed since then.')]
+  if (!asked.past) return [times, note('Choose a point in time to see what has changed since.')]
   try {
     const found = await readWayBack(asked.prefix, asked.past)
     if (found.length > 0) return [times, ...choiceOf(found)]
-    return [times, note('All keys are as they were then. Try another time.')]
+    return [times, note('All keys match that point in time. Try another one.')]
   } catch (error) {
     if (!error.status || error instanceof Outage) throw error
     return [times, make('p', {className: 'bad'}, error.message), note(error.remedy)]

@@ -72,7 +72,7 @@ function figuresOf({type, size, modified, expires, encoding, meta}) {
   const figures = {
     Type: type ?? BYTES_TYPE,
     Size: sizeText(size),
-    Written: modified && timeElement(modified),
+    Modified: modified && timeElement(modified),
     Expires: expires && expiryOf(expires),
     Encoding: encoding
   }
@@ -110,8 +110,8 @@ function textElement(entry, text) {
 function contentOf({entry, text, file}) {
   const {size, encoding, name} = entry
   if (file) return [mediaElement(entry, file, name)]
-  if (encoding) return [note('This value is compressed. Download it to look at it.')]
-  if (text === null) return [note('This value is not text. Download it to look at it.')]
+  if (encoding) return [note('This value is compressed. Download it to view it.')]
+  if (text === null) return [note('This value is not text. Download it to view it.')]
   if (size === 0) return [note('The value is empty.')]
   if (size <= TEXT_BYTES) return [textElement(entry, text)]
   const extent = `These are the first ${sizeText(TEXT_BYTES)} of ${sizeText(size)}.`
@@ -148,7 +148,7 @@ async function changeIf(seq, name, {headers, ...options}, done) {
   }
   await renderAgain()
   const message = `Nothing was ${done}, because the value has just changed.`
-  notify(message, 'Look at it again first.', 'error')
+  notify(message, 'Check it, then try again.', 'error')
 }
 
 // Unlike a change, this never waits for the server: nobody wants it to happen hours later.
@@ -174,7 +174,7 @@ const editLink = (name, text) =>
 
 function versionsLink(name) {
   const href = linkTo({...place, key: name, past: ''})
-  return make('a', {href, className: 'button'}, 'Earlier versions')
+  return make('a', {href, className: 'button'}, 'History')
 }
 
 // What the user has saved, and the server does not have.
@@ -199,7 +199,7 @@ function contentOfPlace(name, waiting, value) {
   if (waiting) return waitingContent(name, waiting)
   if (value) return [buttonsOf(value), figuresOf(value.entry), ...contentOf(value)]
   const create = may('write', name) ? [editLink(name, 'Create it'), ' ', versionsLink(name)] : []
-  return [make('p', {}, 'There is no such key, or not any more.'), ...create]
+  return [make('p', {}, 'This key does not exist.'), ...create]
 }
 
 // Draws the value of the place, unless it is there already.

@@ -7,7 +7,7 @@ async function packAgain(blob, encoding) {
     return await new Response(blob.stream().pipeThrough(new CompressionStream(encoding))).blob()
   } catch {
     const message = `This browser cannot compress values with ${encoding}.`
-    throw new Refusal(0, message, 'In the list of its folder, use "As it was ...".')
+    throw new Refusal(0, message, 'Restore it with "Folder history".')
   }
 }
 
@@ -19,9 +19,9 @@ async function putBack({name, seq, type = BYTES_TYPE, meta, expires, encoding}, 
   const isExpired = Date.parse(expires) <= serverNow()
   const {body, headers} = encodeStored({text, type, meta, expires: isExpired ? undefined : expires})
   if (encoding) headers['Content-Encoding'] = encoding
-  if (!(await changeIf(now, name, {method: 'PUT', body, headers}, 'put back'))) return
+  if (!(await changeIf(now, name, {method: 'PUT', body, headers}, 'restored'))) return
   await replacePlace(linkTo({prefix: place.prefix, key: name}))
-  notify(`${show(name)} is put back.`)
+  notify(`${show(name)} is restored.`)
 }
 
 // Type and metadata are lines, too, so that the user sees their differences. A value that is no
@@ -38,7 +38,7 @@ function differencesOf(now, then) {
   )
   const isCut = Math.max(now.entry.size, then.entry.size) > TEXT_BYTES && then.text !== null
   return [
-    note('"Put back" removes the lines with -, and adds those with +.'),
+    note('"Restore" removes the lines with -, and adds those with +.'),
     ...(isCut ? [note(`Only the first ${sizeText(TEXT_BYTES)} are compared.`)] : []),
     make('pre', {tabIndex: 0, role: 'region', 'aria-label': 'Differences'}, ...lines)
   ]
@@ -46,7 +46,7 @@ function differencesOf(now, then) {
 
 async function contentOfVersion(entry, now) {
   const then = await loadEntry(entry)
-  const back = button('Put back', () => putBack(entry, now?.entry.seq), {className: 'main'})
+  const back = button('Restore', () => putBack(entry, now?.entry.seq), {className: 'main'})
   return [
     make('p', {className: 'buttons'}, back),
     ...(now ? differencesOf(now, then) : [figuresOf(entry)]),
@@ -59,7 +59,7 @@ function itemOfVersion(entry, now) {
   const {cmd, seq, size, modified, by} = entry
   const isNow = seq === now?.entry.seq
   const what = {Set: sizeText(size ?? 0), Rm: 'deleted', Expire: 'expired'}[cmd]
-  const figures = [what, by && `by ${show(nameOfText(by))}`, isNow && 'the present value']
+  const figures = [what, by && `by ${show(nameOfText(by))}`, isNow && 'current version']
   const faint = make('span', {className: 'faint'}, figures.filter(Boolean).join(', '))
   const title = [timeElement(modified), ' ', faint]
   if (cmd !== 'Set' || isNow) return make('p', {}, ...title)
@@ -75,13 +75,13 @@ async function listVersions(name, now, next) {
   const query = 'history&limit=20' + (next ? `&next=${next}` : '')
   const found = await read(`${pathOf(name)}?${query}`)
   const items = found.versions.map(entry => itemOfVersion({...entry, name, at: entry.seq}, now))
-  const older = button('Show older ones', async () =>
+  const older = button('Show older versions', async () =>
     older.replaceWith(...(await listVersions(name, now, found.next)))
   )
   if (found.next) return [...items, older]
   if (!found.since) return [...items, note('There are no earlier changes.')]
   const since = timeElement(found.since)
-  return [...items, note('The server does not know all changes before ', since, '.')]
+  return [...items, note('The history is incomplete before ', since, '.')]
 }
 
 // Draws the past once: a change of somebody else must not close what the user reads.
@@ -89,8 +89,8 @@ async function renderPast() {
   const {key, prefix, past} = place
   const state = `past ${prefix} ${past}`
   if (shown?.key === key && shown.state === state) return
-  const folder = prefix ? `${show(prefix)} as it was` : 'All keys as they were'
-  const title = key ? `Earlier versions of ${show(key)}` : folder
+  const folder = prefix ? `History of keys under ${show(prefix)}` : 'History of all keys'
+  const title = key ? `History of ${show(key)}` : folder
   showValue(title, note('Loading...'))
   const drawn = (shown = {key, state})
   try {

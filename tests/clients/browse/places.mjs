@@ -118,7 +118,7 @@ await check('a folder in three stores is one live list, at each of them', async 
   await move('d/m/', b)
   await row(pages[0], `2 keys ${at(b)}`)
   await move('d/m/x/', c)
-  await row(pages[0], 'keys in several stores')
+  await row(pages[0], 'keys on several shards')
   pages.push(await browse(c, '#prefix=d/'))
   for (const page of pages) await lists(page, 'a,m/,z')
   await put('d/b')
@@ -136,14 +136,14 @@ await check('a folder in three stores is one live list, at each of them', async 
 })
 
 await check('a folder of one store is deleted, and put back at that store', async () => {
-  const why = 'These keys live in several stores.'
+  const why = 'These keys span several shards.'
   const page = await browse(a, '#prefix=d/&past=1m')
   await page.locator('#view').getByText(why).waitFor()
   await button(page, 'Delete all').click()
   await page.getByRole('alert').getByText(why).waitFor()
   const atOwner = await browse(c, '#prefix=d/m/x/')
   await page.goto(`${a.url}/browse#prefix=d/m/x/`)
-  for (const [one, result] of [[page, 'live in another store.'], [atOwner, '1 key put back.']]) {
+  for (const [one, result] of [[page, 'Another shard owns'], [atOwner, '1 key restored.']]) {
     await put('d/m/x/1')
     await lists(one, '1')
     await button(one, 'Delete all').click()
