@@ -260,7 +260,8 @@ static bool check_copy(void)
 TEST(copy_of_a_running_store_is_the_store_at_one_point_in_time_or_refused)
 {
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
-	unsigned rounds = ROUNDS / one_in();
+	/* About two copies in five are whole. With fewer rounds, chance could make none whole. */
+	unsigned rounds = ROUNDS / (one_in() < 5 ? one_in() : 5);
 	unsigned opened = 0;
 
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
