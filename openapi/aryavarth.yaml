@@ -206,7 +206,7 @@ x-problems:
     title: Placement change refused
   not-copied:
     status: 409
-    title: Destination shard is behind
+    title: Target shard is behind
   lives-elsewhere:
     status: 409
     title: Cross-shard request
@@ -2058,7 +2058,7 @@ paths:
       summary: Run one step of moving a prefix to another shard.
       description: |
         The command `aryavarth move` runs all steps in order. A shard refuses a step that is out of order with 409
-        `place-unchanged`. It responds with 409 `not-copied` if the destination lacks a change under the prefix. The
+        `place-unchanged`. It responds with 409 `not-copied` if the target lacks a change under the prefix. The
         ETag of the response is the revision of this step. If the step begins a move, that revision also identifies the
         move.
 
@@ -6358,7 +6358,7 @@ components:
             not-copied:
               value:
                 type: /problems/not-copied
-                title: Destination shard is behind
+                title: Target shard is behind
                 status: 409
                 detail: "'photos/' has changed up to 350240, and the copy has changes up to 350233"
     LockLost:
@@ -7186,13 +7186,13 @@ components:
           description: The URL of the shard that owns the prefix.
         to:
           type: string
-          description: The URL of the destination shard of a move that has begun.
+          description: The URL of the target shard of a move that has begun.
         move:
           $ref: '#/components/schemas/Count'
           description: The revision that identifies the last move.
         copied:
           $ref: '#/components/schemas/Count'
-          description: The destination has all changes of the source shard up to this revision.
+          description: The target has all changes of the source shard up to this revision.
         since:
           $ref: '#/components/schemas/Count'
           description: The revision at which this shard took over the prefix. The history of its keys begins there.

@@ -164,10 +164,10 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"GET /places shows the placement map. 'aryavarth move' runs all steps of a move in "
 		"order."},
 	[ARY_PROBLEM_NOT_COPIED] = {
-		"not-copied", 409, 0, "Destination shard is behind",
-		"A key under the prefix has changed since the destination shard copied it, so this "
+		"not-copied", 409, 0, "Target shard is behind",
+		"A key under the prefix has changed since the target shard copied it, so this "
 		"shard keeps the prefix. It refuses writes under the prefix for two seconds.",
-		"Copy the newer changes to the destination, and send the request again."},
+		"Copy the newer changes to the target, and send the request again."},
 	[ARY_PROBLEM_CROSS_SHARD] = {
 		"lives-elsewhere", 409, 0, "Cross-shard request",
 		"The request has keys that another shard owns, but it can run on one shard only. "
