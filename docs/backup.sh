@@ -1,45 +1,67 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# Backs up a running server (docs/BACKUP.md).
+# Backs up and restores a running server (docs/BACKUP.md).
 #
-#   sh backup.sh begin|full|add FOLDER URL [CURL-OPTION...]
+#   sh backup.sh begin|full|add|restore FOLDER URL [CURL-OPTION...]
 #
-# begin  saves all keys as FOLDER/DATE-TIME.jsonl, and the store ID as FOLDER/store.
-# full   saves all keys of that store as FOLDER/WEEKDAY.jsonl: 1.jsonl on Monday.
-# add    appends the changes of that store to the newest file.
+# begin    saves all keys as FOLDER/DATE-TIME.jsonl, and the store ID as FOLDER/store.
+# full     saves all keys of that store as FOLDER/WEEKDAY.jsonl: 1.jsonl on Monday.
+# add      appends the changes of that store to the newest file.
+# restore  sends the newest file to the server. FOLDER may also be one file.
 #
 # For a token, write the line user = "NAME:TOKEN" into a private file, and add -K FILE.
 #
 # Each run builds its file in a folder of its own, checks it, fsyncs it, and then renames it. So
 # every FOLDER/*.jsonl is a complete backup, even if a run is killed or two runs overlap.
 set -eu
+# A backup has every value in clear text.
+umask 077
 
 fail() {
 	printf 'backup.sh: %s\n' "$*" >&2
 	exit 1
 }
 
-# Sets $seq and $id from the Mark that ends file $1. Fails if the file ends with another line, or
-# with the Mark of a token that may not read all keys.
+# Sets $seq, $time and $id from the Mark that ends file $1. Fails if the file ends with another
+# line, or with the Mark of a token that may not read all keys.
 read_mark() {
-	mark=$(tail -n 1 "$1" | sed -n \
-		's/^{"seq":\([0-9]*\),.*"Mark","store":\([0-9]*\),"crc":"[0-9a-f]*"}$/\1 \2/p')
-	seq=${mark% *}
-	id=${mark#* }
-	[ -n "$mark" ]
+	n='\([0-9]*\)'
+	mark='^{"seq":'$n',"time":'$n',.*"Mark","store":'$n',"crc":"[0-9a-f]*"}$'
+	# shellcheck disable=SC2046 # three numbers
+	set -- $(tail -n 1 "$1" | sed -n "s/$mark/\1 \2 \3/p")
+	[ $# -eq 3 ] && seq=$1 time=$2 id=$3
+}
+
+# Sets $file to the newest of these files. That is decided by their Marks, because a copied file
+# may have lost its date. Fails at an incomplete file, which could be the newest.
+find_newest() {
+	newest=-1
+	for each; do
+		[ -f "$each" ] || fail "there is no backup $each"
+		read_mark "$each" || fail "$each is incomplete; name another file, or move it away"
+		[ "$time" -le "$newest" ] || file=$each newest=$time
+	done
 }
 
 usage() {
-	echo 'usage: sh backup.sh begin|full|add FOLDER URL [CURL-OPTION...]' >&2
+	echo 'usage: sh backup.sh begin|full|add|restore FOLDER URL [CURL-OPTION...]' >&2
 	exit 2
 }
 
 [ $# -ge 3 ] || usage
-case $1 in begin | full | add) ;; *) usage ;; esac
+case $1 in begin | full | add | restore) ;; *) usage ;; esac
 action=$1
 folder=$2
 url=${3%/}/changes
 shift 3
+
+if [ "$action" = restore ]; then
+	if [ -d "$folder" ]; then find_newest "$folder"/*.jsonl; else find_newest "$folder"; fi
+	echo "restoring $file"
+	curl -sS --fail-with-body --globoff -X POST -T "$file" "$@" "$url" ||
+		fail "the restore failed; a part of $file may have been applied"
+	exit
+fi
 
 # The folder is not created: it may be missing because its disk is not mounted.
 [ -d "$folder" ] || fail "there is no folder $folder"

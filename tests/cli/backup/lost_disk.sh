@@ -319,7 +319,7 @@ refused() {
 	check "$refused_action says '$refused_why', not $(cat mail)" grep -q "$refused_why" mail
 	check "$refused_action changes nothing after '$refused_why'" [ "$(saved)" = "$before" ]
 }
-refused restore usage
+refused all usage
 mv backup/store id
 : >backup/store
 refused full "run 'begin'"
@@ -329,7 +329,36 @@ mv id backup/store
 echo '{"seq":1,' >backup/torn.jsonl
 refused add 'is incomplete'
 rm backup/torn.jsonl
+
+# A restore finds the newest file in a copy without dates, and refuses one that was cut off.
+write
+check "a last full backup" script full
+contents "$url" >wanted
+lose_disk
+mkdir 'my [copy]'
+cp backup/*.jsonl 'my [copy]'
+# shellcheck disable=SC2012 # plain names
+last="my [copy]/$(cd backup && ls -t -- *.jsonl | head -n 1)"
+touch -t 200001010000 "$last"
+sed '$d' "$last" >'my [copy]/cut.jsonl'
+sh backup.sh restore 'my [copy]' "$url" >mail 2>&1 && fail "a restore takes a cut file"
+check "it names the file" grep -q 'cut.jsonl is incomplete' mail
+check "and sends nothing" [ -z "$(contents "$url")" ]
+rm 'my [copy]/cut.jsonl'
+for source in 'my [copy]' "$last"; do
+	lose_disk
+	check "a restore from $source" sh backup.sh restore "$source" "$url" >mail
+	contents "$url" >got
+	check "brings back the newest keys" cmp wanted got
+done
+rm backup/*
+umask 022
+for action in begin full add; do
+	check "$action works in a new folder" script $action
+	check "$action lets nobody else read" [ -z "$(find backup -type f -perm /044)" ]
+done
 stop_server KILL
+refused restore 'restore failed'
 for action in begin full add; do
 	refused $action 'download failed'
 done
