@@ -158,7 +158,7 @@ static const struct ary_command commands[] = {
 	    "If a node has lost its disk, give its address twice. 'lead ADDRESS' transfers "
 	    "leadership to that node, for example before maintenance of the leader. If the quorum "
 	    "is lost for good, 'recover DIR' prepares the directory of a surviving node to start a "
-	    "new cluster. See docs/CLUSTER.md.",
+	    "new cluster. See CLUSTER.md in the docs.",
 	  .examples = "aryavarth cluster --server 127.0.0.1:8080\n"
 		      "aryavarth cluster --check >/dev/null || echo 'not healthy'\n"
 		      "aryavarth cluster --json | jq -r .leader\n",
@@ -176,7 +176,7 @@ static const struct ary_command commands[] = {
 	  .more = "Sharding by prefix: both shards keep serving during the move, and each proxies "
 	    "requests to the owner of the key. Run the command on the target's host, because the "
 	    "command copies the values. If anything interrupts it, run it again. A store must be "
-	    "empty when it gets its first prefix. See docs/SHARDING.md.",
+	    "empty when it gets its first prefix. See SHARDING.md in the docs.",
 	  .examples = "aryavarth move photos/ --server http://a.example:8080 "
 		      "--to http://b.example:8080\n",
 	  .if_missing = "Give the prefix: aryavarth move PREFIX --to URL",

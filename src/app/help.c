@@ -285,6 +285,10 @@ static void man_tail(FILE *out)
 	fputs(".TP\n.I DIR/logs/SNAPSHOT\n", out);
 	roff_line(out, "the hint file: a cache of the index, so that a start need not read all "
 		       "segments. It may be removed");
+	fputs(".TP\n.I DIR/NODE\n", out);
+	roff_line(out, "the store ID, and in a cluster the node's identity");
+	fputs(".TP\n.I DIR/history\n", out);
+	roff_line(out, "the earlier values that compactions have dropped, for undo");
 	fputs(".SH EXAMPLES\n.nf\n", out);
 	roff_line(out, "aryavarth set --dir /srv/store greeting hello");
 	roff_line(out, "aryavarth get --dir /srv/store greeting");

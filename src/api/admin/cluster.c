@@ -164,8 +164,10 @@ enum ary_status ary_admin_cluster_ready(struct ary_api *api, struct ary_error *e
 		return ARY_OK;
 	ary_cluster_describe(api->cluster, &state);
 	if (state.is_forming)
-		return fail_with_nodes(&state, "a new cluster waits for all of its nodes", false,
-				       err);
+		return fail_with_nodes(&state,
+				       "this node waits for all nodes of a new cluster, or for "
+				       "'cluster add' or 'replace'",
+				       false, err);
 	if (state.is_copying)
 		return ary_fail(err, ARY_BUSY, "this node is copying the store from another node");
 	if (state.is_removed)

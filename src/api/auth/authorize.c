@@ -171,9 +171,9 @@ static enum ary_step refuse(struct ary_call *call, const struct ary_need *need,
 	return ary_problem_respond(
 		call, ARY_PROBLEM_NOT_ALLOWED,
 		need->scope == ARY_SCOPE_ALL
-			? "this request covers all keys, but the token has the permission %s only "
-			  "below a prefix"
-			: "the token has the permission %s only below other prefixes",
+			? "this request covers all keys, but the token has the permission '%s' "
+			  "only below a prefix"
+			: "the token has the permission '%s' only below other prefixes",
 		permission);
 }
 

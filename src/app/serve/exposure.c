@@ -27,9 +27,8 @@ void ary_exposure_warn(const struct ary_config *config)
 		if (ary_is_in_container())
 			ary_diag(ARY_DIAG_WARN, "loopback_in_container", "hint=\"%s\"",
 				 "the server listens on loopback, so a published port of this "
-				 "container cannot reach it; for that, add --listen 0.0.0.0:8080, "
-				 "and "
-				 "--tokens FILE or --insecure");
+				 "container cannot reach it; if you need one, use --listen "
+				 "0.0.0.0:PORT, which needs --tokens FILE or --insecure");
 	} else if (is_open(config)) {
 		ary_diag(ARY_DIAG_WARN, "no_authentication", "hint=\"%s\"",
 			 "anyone who can reach this server can read and change everything; add "
