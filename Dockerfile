@@ -9,7 +9,8 @@ COPY . .
 RUN autoreconf -i && mkdir /build
 WORKDIR /build
 RUN /src/configure --disable-tests --with-cluster \
-	&& make -j"$(nproc)" && make install-strip DESTDIR=/image
+	&& make -j"$(nproc)" && make install-strip DESTDIR=/image \
+	&& cp /src/debian/copyright /image/usr/local/share/doc/aryavarth
 
 FROM build AS test
 # The tests that enumerate cases try one in so many. TESTS names the tests that run; empty: all.

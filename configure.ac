@@ -37,7 +37,7 @@ AS_IF([test "$enable_asan" = yes && test "$enable_tsan" = yes],
       [AC_MSG_ERROR([--enable-asan and --enable-tsan exclude each other])])
 
 AC_ARG_ENABLE([tests],
-	[AS_HELP_STRING([--disable-tests], [do not build the tests (default: if there is no cmocka)])],
+	[AS_HELP_STRING([--disable-tests], [no tests (the default without cmocka)])],
 	[], [enable_tests=check])
 AC_ARG_VAR([ARY_EMULATOR], [runs a program for another machine, which then writes its manual page])
 AM_CONDITIONAL([CAN_RUN], [test "$cross_compiling" != yes || test -n "$ARY_EMULATOR"])

@@ -31,9 +31,10 @@ add_libraries() {
 		packages+=("$package")
 	done
 	cat >"$tree/licenses/SOURCES" <<-END
-		The files in lib are those of Debian $(cat /etc/debian_version), unchanged, and you may replace them.
-		libraft is linked into the program. Each package has its terms in a file of its name here; those
-		that name /usr/share/common-licenses mean the folder common-licenses.
+		The files in lib are those of Debian $(cat /etc/debian_version), unchanged.
+		You may replace them. libraft is linked into the program.
+		Each package has its terms in a file of its name here. Where they name
+		/usr/share/common-licenses, see the folder common-licenses.
 		On Debian, \`apt-get source NAME=VERSION\` fetches a package's source:
 
 	END

@@ -16,7 +16,7 @@ broken_links() {
 				[ -z "$name" ] || to=$(dirname "$from")/$name
 				[ -e "$to" ] && { [ -z "$heading" ] ||
 					anchors_of "$to" | grep -qxF -e "$heading"; } ||
-					echo "${from##*/} links to $name#$heading, which is not there"
+					echo "${from##*/} links to $name#$heading in vain"
 			done
 	done
 }

@@ -33,11 +33,16 @@ print(*env, "aryavarth", *container["args"], file=open("template", "w"))
 END
 }
 
+# Prints the variables and the command of pod $1.
+command_of() {
+	sed "s/\$(POD_NAME)/aryavarth-$1/" template | as_pod "$1"
+}
+
 # Nothing here waits for the delay at a stop, and a busy host must not cause elections.
 start_pod() {
 	# shellcheck disable=SC2046 # these are words
-	env $(sed "s/\$(POD_NAME)/aryavarth-$1/" template | as_pod "$1") --shutdown-delay-ms 0 \
-		--peer-election-ms 2000 --threads 1 2>"log$1" >/dev/null </dev/null &
+	env $(command_of "$1") --shutdown-delay-ms 0 --peer-election-ms 2000 --threads 1 \
+		2>"log$1" >/dev/null </dev/null &
 	eval "pid$1=$!"
 	pids="$pids $!"
 	cp template "template$1"
@@ -56,7 +61,19 @@ roll_out() {
 	done
 }
 
-# A command in a pod has the pod's variables. It is repeated until it succeeds, as the page says.
+# in_pod NAME -- COMMAND...: runs it with the variables of that pod, and the file `input`.
+in_pod() {
+	pod=${1##*-}
+	shift 2
+	for word; do
+		shift
+		set -- "$@" "$(printf '%s\n' "$word" | as_pod "$pod")"
+	done
+	# shellcheck disable=SC2046 # these are words
+	env $(command_of "$pod" | sed 's/ aryavarth serve .*//') "$@" <input
+}
+
+# A command in a pod is repeated until it succeeds, as the page says.
 kubectl() {
 	case "$1 $2" in
 	'create secret')
@@ -71,10 +88,10 @@ kubectl() {
 			[ -e "template$pod" ] || start_pod "$pod"
 		done
 		;;
-	'exec '*)
-		# shellcheck disable=SC2046 # these are words
-		wait_for env $(sed "s/\$(POD_NAME)/$2/; s/ aryavarth serve .*//" template |
-			as_pod "${2##*-}") $(echo "$*" | sed 's/.* -- //' | as_pod "${2##*-}")
+	'exec -i')
+		cat >input
+		shift 2
+		wait_for in_pod "$@"
 		;;
 	'delete pvc') deleted=$3 ;;
 	'delete pod')
@@ -123,4 +140,8 @@ check "four nodes vote" [ "$(grep -c -e ' leader ' -e ' follower ' out)" -eq 4 ]
 run_block 2
 check "the pod gets ready on its new volume" wait_for is_ready 2
 check "and has the value" has_value 2
+
+check "the last pod can be removed" cluster remove aryavarth-3.aryavarth-peers:7070
+stop TERM 3
+check "the others are healthy without it" has_value 0
 finish
