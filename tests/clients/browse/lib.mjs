@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
 // What the tests of pages share: a browser, servers that can be killed, and waiting for conditions.
-// @ts-nocheck: script/lint has no types of Node.js, and reaches this file from screenshot.mjs.
 import assert from 'node:assert/strict'
 import {spawn} from 'node:child_process'
 import {once} from 'node:events'
@@ -82,7 +81,6 @@ export const browser = await (isFirefox ? launchFirefox() : launchChromium())
 
 // A new page at PATH of the server at URL. The browser itself notes each reply that is an error.
 // Those that the test expects match MAY_FAIL.
-/** @type {(url: string, path: string, options?: object) => Promise<any>} */
 export async function openPage(url, path, {mayFail = /^$/, context, ...options} = {}) {
   context ??= await browser.newContext({viewport: {width: 1200, height: 800}, ...options})
   const page = await context.newPage()
