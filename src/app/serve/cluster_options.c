@@ -155,7 +155,7 @@ enum ary_status ary_cluster_options_read(const struct ary_config *config,
 	if (!HAS_CLUSTER)
 		return ary_fail(err, ARY_INVALID,
 				"--peers: this program was built without clusters; they need "
-				"libraft 0.22.1 and GnuTLS when it is built");
+				"libraft 0.22.1 when it is built");
 	if (config->durability != ARY_DURABILITY_ALWAYS)
 		return ary_fail(err, ARY_INVALID,
 				"--peers needs --durability always: Raft relies on each node to "
