@@ -6,11 +6,13 @@
 roots=${ROOTS:-$root/build/roots}
 
 # in_root SYSTEM COMMAND...: runs it in system $roots/SYSTEM, without systemd, and with the network
-# of this machine. The project is in /src there.
+# of this host. The project is in /src there. It has terminals, and its root is a mount point, so
+# that tests can make mount namespaces.
 in_root() {
 	mkdir -p "$roots/$1/src" &&
-		unshare --mount --pid --fork sh -c 'mount -t proc proc "$0/proc" &&
-			mount --bind /dev "$0/dev" && mount --bind "$1" "$0/src" && shift &&
+		unshare --mount --pid --fork sh -c 'mount --bind "$0" "$0" &&
+			mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" &&
+			mount --bind "$1" "$0/src" && shift &&
 			exec chroot "$0" "$@"' "$roots/$1" "$root" \
 			env DEBIAN_FRONTEND=noninteractive LC_ALL=C "${@:2}"
 }
