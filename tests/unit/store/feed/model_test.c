@@ -233,10 +233,12 @@ static void reopen(bool kills)
 	for (int i = 0; i < READERS; i++)
 		stop_reading(&readers[i]);
 	is_quiet = true;
-	sim.frozen = sim.frozen || kills;
-	bool is_killed = sim.frozen;
+	if (kills)
+		sim.frozen = true;
 	ary_commit_run_job(store, &job);
 	enum ary_status status = ary_store_close(store, &err);
+	/* Known only now: a compaction that was already in the hook may have killed the process. */
+	bool is_killed = sim.frozen;
 	if (status != ARY_OK && !is_killed)
 		fail_msg("%s", err.text);
 	sim.frozen = false;
