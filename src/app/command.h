@@ -27,7 +27,7 @@ enum ary_exit {
 
 struct ary_command {
 	const char *name;
-	unsigned bit;	       /* this command's ARY_FOR_* bit, which selects its options */
+	uint64_t bit;	       /* this command's ARY_FOR_* bit, which selects its options */
 	const char *arguments; /* as shown in the synopsis; empty when there are none */
 	const char *choices;   /* valid first arguments, for completion; NULL: any */
 	size_t arguments_min;

@@ -36,7 +36,7 @@ static const struct ary_option options[] = {
 
 /* The state of parsing one command line. */
 struct parser {
-	unsigned command;
+	uint64_t command;
 	int count;
 	char *const *words;
 	int next;
@@ -90,7 +90,7 @@ static bool flag_matches(const struct ary_option *option, const char *name, size
 /* Fails with "unknown option" for WORD, the argument as it was typed. The SIZE bytes at NAME are
  * the option's name, without dashes. Suggests a similar option that one of COMMANDS (ARY_FOR_ bits)
  * takes. */
-static enum ary_status refuse_option(unsigned commands, const char *word, const char *name,
+static enum ary_status refuse_option(uint64_t commands, const char *word, const char *name,
 				     size_t size, struct ary_error *err)
 {
 	const struct ary_bytes bytes = {(const uint8_t *)name, size};
@@ -110,7 +110,7 @@ static enum ary_status refuse_option(unsigned commands, const char *word, const 
 /* Looks up the option NAME, which has SIZE bytes, and sets *OUT to its index. Matches only the
  * options of the commands in the mask COMMANDS (ARY_FOR_ bits): two commands may use one name for
  * different options. */
-static enum ary_status find_option(unsigned commands, const char *name, size_t size, size_t *out,
+static enum ary_status find_option(uint64_t commands, const char *name, size_t size, size_t *out,
 				   struct ary_error *err)
 {
 	const struct ary_option *of_others = NULL;
@@ -212,7 +212,7 @@ static size_t option_of(const struct parser *parser, const char *flag)
 /* Returns the ARY_FOR_ bit that marks the options of the other mode: ARY_FOR_DIRECTORY if the
  * command runs with --server, ARY_FOR_SERVER if it runs with --dir. Returns 0 for a command that
  * has only one mode. */
-static unsigned inapplicable_bit(const struct parser *parser)
+static uint64_t inapplicable_bit(const struct parser *parser)
 {
 	if (!(parser->command & ARY_FOR_DATA))
 		return 0;
@@ -295,7 +295,7 @@ enum ary_status ary_option_skip(char *const *words, int count, int *at, struct a
 	return ARY_OK;
 }
 
-enum ary_status ary_config_load(unsigned command, int count, char *const *words,
+enum ary_status ary_config_load(uint64_t command, int count, char *const *words,
 				struct ary_config *out, struct ary_error *err)
 {
 	struct ary_config config = {.help = false};

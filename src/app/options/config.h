@@ -47,24 +47,36 @@ enum {
 	ARY_FOR_UNDO = 1 << 18,
 	ARY_FOR_MOVE = 1 << 19,
 	ARY_FOR_PLACEMENT = 1 << 20,
-	ARY_FOR_WRITE = ARY_FOR_SERVE | ARY_FOR_SET | ARY_FOR_RM | ARY_FOR_IMPORT | ARY_FOR_UNDO,
+	ARY_FOR_INCR = 1 << 21,
+	ARY_FOR_EXPIRE = 1 << 22,
+	ARY_FOR_PATCH = 1 << 23,
+	ARY_FOR_STAT = 1 << 24,
+	ARY_FOR_LOCK = 1 << 25,
+	ARY_FOR_BACKUP = 1 << 26,
+	ARY_FOR_RESTORE = 1 << 27,
+	/* These commands change a value without replacing it. */
+	ARY_FOR_UPDATE = ARY_FOR_INCR | ARY_FOR_EXPIRE | ARY_FOR_PATCH,
+	ARY_FOR_WRITE = ARY_FOR_SERVE | ARY_FOR_SET | ARY_FOR_RM | ARY_FOR_IMPORT | ARY_FOR_UNDO |
+			ARY_FOR_UPDATE | ARY_FOR_RESTORE,
 	ARY_FOR_STORE = ARY_FOR_WRITE | ARY_FOR_GET | ARY_FOR_LIST | ARY_FOR_COMPACT |
-			ARY_FOR_STATS | ARY_FOR_EXPORT,
+			ARY_FOR_STATS | ARY_FOR_EXPORT | ARY_FOR_STAT | ARY_FOR_BACKUP,
 	/* These commands work on a directory or on a server. */
-	ARY_FOR_DATA = ARY_FOR_SET | ARY_FOR_GET | ARY_FOR_RM | ARY_FOR_COMPACT | ARY_FOR_IMPORT |
-		       ARY_FOR_STATS | ARY_FOR_LIST | ARY_FOR_EXPORT | ARY_FOR_UNDO,
-	/* The option applies to a single invocation, so it has no environment variable. */
-	ARY_FOR_FLAG_ONLY = 1 << 21,
-	/* The option applies only with --dir. A server uses the setting that it was started
-	 * with. */
-	ARY_FOR_DIRECTORY = 1 << 22,
-	/* The option applies only with --server. */
-	ARY_FOR_SERVER = 1 << 23,
-	/* Most people never need the option; the help shows it after the others. */
-	ARY_FOR_TUNING = 1 << 24,
-	/* The option applies to every command. */
-	ARY_FOR_ANY = ARY_FOR_FLAG_ONLY - 1,
+	ARY_FOR_DATA = ARY_FOR_STORE & ~ARY_FOR_SERVE,
+	/* These commands send requests to a server. */
+	ARY_FOR_CLIENT = ARY_FOR_DATA | ARY_FOR_HEALTH | ARY_FOR_WATCH | ARY_FOR_CLUSTER |
+			 ARY_FOR_MOVE | ARY_FOR_PLACEMENT | ARY_FOR_LOCK,
 };
+
+/* The option applies to a single invocation, so it has no environment variable. */
+#define ARY_FOR_FLAG_ONLY (UINT64_C(1) << 32)
+/* The option applies only with --dir. A server uses the setting that it was started with. */
+#define ARY_FOR_DIRECTORY (UINT64_C(1) << 33)
+/* The option applies only with --server. */
+#define ARY_FOR_SERVER (UINT64_C(1) << 34)
+/* Most people never need the option; the help shows it after the others. */
+#define ARY_FOR_TUNING (UINT64_C(1) << 35)
+/* The option applies to every command. */
+#define ARY_FOR_ANY (ARY_FOR_FLAG_ONLY - 1)
 
 /* How the value of an option is parsed, and the type of its field. */
 enum ary_option_kind {
@@ -131,7 +143,7 @@ struct ary_option {
 	const char *fallback; /* the default, as it would be typed */
 	uint64_t min;
 	uint64_t max;
-	unsigned commands;
+	uint64_t commands;
 	const char *help;
 	size_t offset; /* of the option's field in struct ary_config */
 };
@@ -150,7 +162,7 @@ const struct ary_option *ary_options(size_t *count_out);
  * missing, malformed or out of range. The text of ERR names the option and its valid values. Also
  * fails with INVALID if a flag does not apply to the mode, or if both --dir and --server are
  * given. */
-ARY_MUST_CHECK enum ary_status ary_config_load(unsigned command, int count, char *const *words,
+ARY_MUST_CHECK enum ary_status ary_config_load(uint64_t command, int count, char *const *words,
 					       struct ary_config *out, struct ary_error *err);
 
 void ary_config_release(struct ary_config *config);

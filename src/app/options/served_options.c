@@ -133,7 +133,7 @@ static enum ary_status read_options(struct ary_dir *root, struct ary_config *con
 		ARY_FILENAME_OPTIONS);
 }
 
-enum ary_exit ary_served_options_inherit(unsigned command, struct ary_config *config)
+enum ary_exit ary_served_options_inherit(uint64_t command, struct ary_config *config)
 {
 	struct ary_error err;
 	struct ary_dir *root;

@@ -18,6 +18,6 @@ void ary_served_options_record(const struct ary_config *config);
 /* If COMMAND (one ARY_FOR_ bit) works on a directory, replaces the defaults in CONFIG by the
  * options that the last server recorded in DIR/OPTIONS. If that file cannot be read and COMMAND
  * changes the store, prints the reason and returns an error: the command must not run. */
-enum ary_exit ary_served_options_inherit(unsigned command, struct ary_config *config);
+enum ary_exit ary_served_options_inherit(uint64_t command, struct ary_config *config);
 
 #endif

@@ -122,7 +122,7 @@ const char *ary_suggest_command(const char *word, const struct ary_command *comm
 	return search.found;
 }
 
-static bool has_option(unsigned commands, const char *flag)
+static bool has_option(uint64_t commands, const char *flag)
 {
 	size_t count;
 	const struct ary_option *options = ary_options(&count);
@@ -133,7 +133,7 @@ static bool has_option(unsigned commands, const char *flag)
 	return false;
 }
 
-const char *ary_suggest_option(unsigned commands, struct ary_bytes name)
+const char *ary_suggest_option(uint64_t commands, struct ary_bytes name)
 {
 	struct search search = begin(name);
 	size_t count;

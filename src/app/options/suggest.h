@@ -16,6 +16,6 @@ const char *ary_suggest_command(const char *word, const struct ary_command *comm
 
 /* Returns the flag, without dashes, that NAME probably means, among the options that one of
  * COMMANDS (ARY_FOR_ bits) takes. It is borrowed until the process ends. NULL: nothing is close. */
-const char *ary_suggest_option(unsigned commands, struct ary_bytes name);
+const char *ary_suggest_option(uint64_t commands, struct ary_bytes name);
 
 #endif

@@ -13,7 +13,7 @@
 enum { WORDS_MAX = 8, TEXT_BYTES = 128 };
 
 /* Loads the words, given as one text with single spaces, for COMMAND. */
-static enum ary_status load(unsigned command, const char *text, struct ary_config *out,
+static enum ary_status load(uint64_t command, const char *text, struct ary_config *out,
 			    struct ary_error *err)
 {
 	/* The words must outlive the configuration, which borrows them. */
@@ -28,7 +28,7 @@ static enum ary_status load(unsigned command, const char *text, struct ary_confi
 	return ary_config_load(command, *text ? count : 0, words, out, err);
 }
 
-static void expect_refused(unsigned command, const char *text, const char *named)
+static void expect_refused(uint64_t command, const char *text, const char *named)
 {
 	struct ary_config config;
 	struct ary_error err = {.status = ARY_OK};
@@ -60,7 +60,7 @@ static enum ary_status load_one(const struct ary_option *option, char *word, str
 {
 	char server[] = "--server=http://host";
 	char *words[] = {word, server};
-	unsigned command = option->commands & (0u - option->commands);
+	uint64_t command = option->commands & (0u - option->commands);
 
 	return ary_config_load(command, option->commands & ARY_FOR_SERVER ? 2 : 1, words, out,
 			       NULL);
@@ -369,7 +369,7 @@ TEST(every_option_is_for_some_command)
 	size_t command_count;
 	const struct ary_option *options = ary_options(&option_count);
 	const struct ary_command *commands = ary_commands(&command_count);
-	unsigned bits = 0;
+	uint64_t bits = 0;
 
 	for (size_t i = 0; i < command_count; i++) {
 		assert_int_equal(bits & commands[i].bit, 0);
