@@ -33,7 +33,9 @@ struct ary_api_options {
 	const char *cors_origin;    /* CORS origins: comma-separated, or "*"; NULL: none */
 	const char *host_names;	    /* allowed Host names; see api/message/host.h */
 	const char *version;
-	bool is_encrypted; /* clients use https:// */
+	uint64_t default_ttl_ms; /* of a new value whose request names no TTL; 0: none */
+	uint64_t cache_bytes;	 /* the store is a cache of this size; 0: it evicts nothing */
+	bool is_encrypted;	 /* clients use https:// */
 };
 
 /* The server's lifecycle phase. */

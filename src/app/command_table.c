@@ -108,6 +108,26 @@ static const struct ary_command commands[] = {
 	  .examples = "aryavarth import users.jsonl\n"
 		      "aryavarth import --server 127.0.0.1:8080 users.jsonl\n",
 	  .if_missing = "To read standard input, type - as the file: aryavarth import -" },
+	{ .name = "backup", .bit = ARY_FOR_BACKUP, .arguments = "FOLDER", .run = ary_cmd_backup,
+	  .arguments_min = 1, .arguments_max = 1,
+	  .help = "back the store up into FOLDER, fully or incrementally",
+	  .more = "The first call makes a full backup, and later calls add what has changed. A new "
+	    "full backup begins daily. The files are the JSON lines of 'aryavarth export "
+	    "--changes'. A call that is killed damages no backup, and neither does a second call "
+	    "at the same time. Exits with 3 and keeps all files if the server has another store, "
+	    "or if the token may read only some keys. After a restore into a new store, use a new "
+	    "FOLDER.",
+	  .examples = "aryavarth backup --server 127.0.0.1:8080 /srv/backups\n",
+	  .if_missing = "Give the folder for the backups: aryavarth backup FOLDER" },
+	{ .name = "restore", .bit = ARY_FOR_RESTORE, .arguments = "FOLDER", .run = ary_cmd_restore,
+	  .arguments_min = 1, .arguments_max = 1,
+	  .help = "restore the newest backup in FOLDER",
+	  .more = "Verifies the whole backup before it changes anything. Refuses a store that has "
+	    "keys, unless --merge is given. Prints a summary, with one name and its number per "
+	    "line.",
+	  .examples = "aryavarth restore --server 127.0.0.1:8080 /srv/backups\n"
+		      "aryavarth restore --dir /srv/store --at 2h /srv/backups\n",
+	  .if_missing = "Give the folder of 'aryavarth backup': aryavarth restore FOLDER" },
 	{ .name = "undo", .bit = ARY_FOR_UNDO, .arguments = "", .run = ary_cmd_undo,
 	  .help = "restore keys to an earlier point in time",
 	  .more = "Gives each key below --prefix the value that it had at --at, and deletes the "
@@ -135,6 +155,15 @@ static const struct ary_command commands[] = {
 		      "aryavarth watch --exec 'echo \"$ARYAVARTH_KEY: $(cat)\"' user/\n",
 	  .if_too_many = "watch takes one prefix. One with spaces needs quotes: "
 			 "aryavarth watch 'two words'" },
+	{ .name = "lock", .bit = ARY_FOR_LOCK, .arguments = "KEY -- COMMAND...",
+	  .run = ary_cmd_lock, .arguments_min = 2, .arguments_max = SIZE_MAX,
+	  .help = "run COMMAND while holding the lock KEY of a server",
+	  .more = "Waits for the lock, takes it, renews it while COMMAND runs, and releases it. "
+	    "Exits as COMMAND did. If the server has confirmed no renewal within --ttl, another "
+	    "client may have the lock: COMMAND then gets SIGTERM, and the exit status is 3.",
+	  .examples = "aryavarth lock jobs/report -- ./make-report\n"
+		      "aryavarth lock --wait 0 jobs/report -- ./make-report\n",
+	  .if_missing = "Give the key and the command: aryavarth lock KEY -- COMMAND" },
 	{ .name = "stats", .bit = ARY_FOR_STATS, .arguments = "", .run = ary_cmd_stats,
 	  .help = "print the number of keys, the size of the log, and more",
 	  .more = "Prints one name and its value per line.",

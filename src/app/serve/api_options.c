@@ -28,6 +28,8 @@ struct ary_api *ary_serve_create_api(const struct ary_config *config,
 		.cors_origin = *config->cors_origin ? config->cors_origin : NULL,
 		.host_names = host_names(config),
 		.version = PACKAGE_VERSION,
+		.default_ttl_ms = config->default_ttl_seconds * 1000,
+		.cache_bytes = config->cache_bytes,
 		.is_encrypted = *config->tls_cert != '\0',
 	};
 

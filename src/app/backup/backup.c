@@ -1,0 +1,8 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/command.h"
+
+enum ary_exit ary_cmd_backup(const struct ary_config *config)
+{
+	(void)config;
+	return ARY_EXIT_USAGE;
+}
