@@ -237,6 +237,7 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 	uint64_t expired = ary_min_u64(keys_with_expiry,
 				       ary_expiry_queue_count_expired(queue, ary_clock_now(store)));
 	*out = (struct ary_stats){
+		.store = ary_store_id(store, NULL),
 		.keys = keys - ary_min_u64(expired, keys),
 		.logs = sum.segments,
 		.log_bytes = sum.bytes,

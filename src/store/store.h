@@ -507,6 +507,7 @@ bool ary_store_compaction_find(struct ary_store *store, uint64_t run,
 /* ---- Statistics ---- */
 
 struct ary_stats {
+	uint64_t store; /* the store ID (store/feed/store_id.h); 0: the store has none */
 	uint64_t keys; /* number of keys; like `keys_with_expiry`, without expired keys */
 	uint64_t keys_with_expiry;
 	uint64_t logs;

@@ -24,6 +24,7 @@ struct stat_field {
 #define STAT_FIELD(type, field) { #field, offsetof(struct type, field) }
 
 static const struct stat_field stats_fields[] = {
+	STAT_FIELD(ary_stats, store),
 	STAT_FIELD(ary_stats, keys),
 	STAT_FIELD(ary_stats, keys_with_expiry),
 	STAT_FIELD(ary_stats, logs),
