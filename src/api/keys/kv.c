@@ -363,7 +363,7 @@ enum ary_step ary_kv_check_put(struct ary_api *api, struct ary_call *call)
 		step = ary_problem_respond(call, ARY_PROBLEM_CONTENT_RANGE,
 					   "a value can only be replaced as a whole");
 	if (step == ARY_STEP_GO_ON)
-		step = ary_value_headers_check(call);
+		step = ary_value_headers_check(api, call);
 	if (step == ARY_STEP_GO_ON)
 		step = ary_form_check(api, call);
 	if (step == ARY_STEP_GO_ON && ary_call_has_any(call, ARY_DIGEST_BITS))

@@ -2,6 +2,7 @@
 #include "api/keys/value_headers.h"
 
 #include "api/message/call.h"
+#include "api/message/context.h"
 #include "api/message/date.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
@@ -110,13 +111,16 @@ static enum ary_step check_metadata(struct ary_call *call)
 	return step;
 }
 
-/* Parses a TTL into seconds. */
+/* Parses a TTL into seconds. `none` is 0. */
 static bool parse_ttl(struct ary_bytes text, uint64_t *out)
 {
+	*out = 0;
+	if (ary_bytes_equal(text, ary_bytes_of("none")))
+		return true;
 	return ary_parse_duration(text, 1000, out) && *out > 0 && *out <= ARY_TTL_SECONDS_MAX;
 }
 
-#define TTL_RULE "must be 1 to %llu seconds, or a time with a unit: 90s, 15m, 12h, 7d"
+#define TTL_RULE "must be 1 to %llu seconds, a time with a unit (90s, 15m, 12h, 7d), or none"
 
 /* Reads the parameter ttl of CALL. */
 static enum ary_step read_ttl_parameter(struct ary_call *call, uint64_t *out)
@@ -146,36 +150,42 @@ static enum ary_step read_ttl_field(struct ary_call *call, uint64_t *out)
 	return ARY_STEP_GO_ON;
 }
 
-static enum ary_step check_ttl(struct ary_call *call)
+enum ary_step ary_value_headers_check_ttl(struct ary_call *call, bool *is_given_out)
 {
+	bool has_parameter = ary_query_has(call, "ttl");
 	bool has_field = ary_call_has_any(call, ARY_FIELD_BIT(ARY_FIELD_TTL));
 	uint64_t by_query = 0;
 	uint64_t by_field = 0;
 	enum ary_step step = ARY_STEP_GO_ON;
 
-	if (ary_query_has(call, "ttl"))
+	if (has_parameter)
 		step = read_ttl_parameter(call, &by_query);
 	if (step == ARY_STEP_GO_ON && has_field)
 		step = read_ttl_field(call, &by_field);
 	if (step != ARY_STEP_GO_ON)
 		return step;
-	if (by_query > 0 && by_field > 0 && by_query != by_field)
+	if (has_parameter && has_field && by_query != by_field)
 		return ary_problem_respond(call, ARY_PROBLEM_BAD_TTL,
 					   "ttl and Aryavarth-TTL are not the same");
-	call->write.ttl_ms = (by_query > 0 ? by_query : by_field) * 1000;
+	call->write.ttl_ms = (has_parameter ? by_query : by_field) * 1000;
+	*is_given_out = has_parameter || has_field;
 	return step;
 }
 
-enum ary_step ary_value_headers_check(struct ary_call *call)
+enum ary_step ary_value_headers_check(const struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = check_type(call);
+	bool has_ttl = false;
 
 	if (step == ARY_STEP_GO_ON)
 		step = check_encoding(call);
 	if (step == ARY_STEP_GO_ON)
 		step = check_metadata(call);
 	if (step == ARY_STEP_GO_ON)
-		step = check_ttl(call);
+		step = ary_value_headers_check_ttl(call, &has_ttl);
+	/* A lock that expired unasked would let a second client in while the first still works. */
+	if (!has_ttl && !call->is_lock)
+		call->write.ttl_ms = api->options.default_ttl_ms;
 	return step;
 }
 

@@ -118,7 +118,8 @@ enum ary_step ary_lock_check_renew(struct ary_api *api, struct ary_call *call)
 	call->chunk_bytes = 0;
 	if (step == ARY_STEP_GO_ON && call->write.ttl_ms == 0)
 		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
-					   "renew needs ttl, the new TTL of the lock");
+					   "renew needs ttl, the new TTL of the lock, which cannot "
+					   "be none");
 	return step;
 }
 
