@@ -232,6 +232,9 @@ static enum ary_step find_action(struct ary_api *api, struct ary_call *call)
 {
 	call->action = call->method == ARY_OPTIONS ? &api->routes->options
 						   : ary_route_action(call->route, call->method);
+	if (call->action != NULL && call->action->selector != NULL &&
+	    !ary_query_has(call, call->action->selector))
+		call->action = NULL;
 	if (call->action == NULL)
 		return ary_problem_hint_method(api, call);
 	if (call->query.size == 0 || call->action->variants == NULL)
@@ -291,8 +294,10 @@ static enum ary_step check_origin(struct ary_api *api, struct ary_call *call)
 
 static enum ary_step refuse_any_body(struct ary_call *call)
 {
-	return ary_problem_respond(call, ARY_PROBLEM_UNEXPECTED_BODY,
-				   "only writes, and DELETE with lock, accept a body");
+	return ary_problem_respond(call, ARY_PROBLEM_UNEXPECTED_BODY, "%s",
+				   call->method == ARY_POST && call->route->has_key
+					   ? "an increment has no body; send the amount as ?incr=N"
+					   : "only writes, and DELETE with lock, accept a body");
 }
 
 /* Sets the size limit of CALL's body, and checks Content-Length against it. A chunked body is not

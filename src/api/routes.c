@@ -23,6 +23,8 @@
 #include "api/lock/lock.h"
 #include "api/message/route.h"
 #include "api/proxy/placement.h"
+#include "api/update/update.h"
+#include "store/update/update.h"
 
 static const char *const list_parameters[] = {
 	"prefix", "start",     "after",	  "end",   "limit",	  "reverse",
@@ -37,6 +39,8 @@ static const char *const remove_parameters[] = {"prefix", "confirm", "durability
 static const char *const put_parameters[] = {"ttl", "durability", "lock", "renew",
 					     "ID",  "fence",	  NULL};
 static const char *const delete_parameters[] = {"durability", "lock", "fence", NULL};
+static const char *const increment_parameters[] = {"incr", "min", "max", "ttl", "durability", NULL};
+static const char *const patch_parameters[] = {"ttl", "durability", NULL};
 static const char *const full_parameters[] = {"full", "consistency", NULL};
 static const char *const change_parameters[] = {"add",	"remove", "replace", "by",
 						"lead", "copy",	  NULL};
@@ -236,6 +240,23 @@ static const struct ary_action changes_variants[] = {
 					.begin = ary_kv_delete, \
 					.launch = ary_kv_launch, \
 					.finish = ary_kv_finish_delete}, \
+			[ARY_POST] = {.selector = "incr", \
+				      .permission = ARY_PERMISSION_WRITE, \
+				      .scope = ARY_SCOPE_KEY, \
+				      .parameters = increment_parameters, \
+				      .check = ary_update_check_increment, \
+				      .begin = ary_update_increment, \
+				      .launch = ary_update_launch, \
+				      .finish = ary_update_finish}, \
+			[ARY_PATCH] = {.permission = ARY_PERMISSION_WRITE, \
+				       .scope = ARY_SCOPE_KEY, \
+				       .takes_body = true, \
+				       .body_bytes_max = ARY_UPDATE_BYTES_MAX, \
+				       .parameters = patch_parameters, \
+				       .check = ary_update_check_patch, \
+				       .begin = ary_update_patch, \
+				       .launch = ary_update_launch, \
+				       .finish = ary_update_finish}, \
 		}, \
 	}
 

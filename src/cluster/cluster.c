@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "cluster/cluster_private.h"
 #include "log/filename.h"
+#include "store/update/update.h"
 
 /* ---- Helpers for all threads ---- */
 
@@ -39,6 +40,14 @@ size_t ary_cluster_peer_of(struct ary_cluster *cluster, uint64_t id)
 		peer++;
 	ary_mutex_unlock(&cluster->lock);
 	return peer < ARY_PEERS_MAX ? peer : SIZE_MAX;
+}
+
+bool ary_cluster_computes_updates(struct ary_cluster *cluster, size_t peer)
+{
+	ary_mutex_lock(&cluster->lock);
+	bool computes_updates = cluster->hellos[peer].last_op >= ARY_WRITE_UPDATE;
+	ary_mutex_unlock(&cluster->lock);
+	return computes_updates;
 }
 
 struct ary_store *ary_cluster_enter(struct ary_cluster *cluster)
@@ -78,6 +87,8 @@ void ary_cluster_submit(struct ary_cluster *cluster, struct ary_store *store,
 {
 	if (write->op == ARY_WRITE_MEMBERS)
 		ary_membership_begin(&cluster->membership, write);
+	else if (write->op == ARY_WRITE_UPDATE)
+		ary_update_submit(store, write);
 	else
 		ary_store_submit(store, write);
 }

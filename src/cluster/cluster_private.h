@@ -35,6 +35,7 @@ struct ary_hello {
 	uint64_t committed;
 	/* the highest on-disk format version that the peer can read; 0: not sent */
 	uint64_t format;
+	uint64_t last_op; /* the highest enum ary_write_op that the peer knows; 0: not sent */
 };
 
 /* The Raft state as the commit thread has last published it for the other threads. */
@@ -198,6 +199,9 @@ bool ary_cluster_can_participate(struct ary_cluster *cluster, size_t peer);
 /* Returns the peer index of the node with ID; SIZE_MAX if no HELLO has stated that id. */
 size_t ary_cluster_peer_of(struct ary_cluster *cluster, uint64_t id);
 
+/* Whether PEER, as the leader, understands a forwarded ARY_WRITE_UPDATE. */
+bool ary_cluster_computes_updates(struct ary_cluster *cluster, size_t peer);
+
 /* Returns the store for a thread that serves a peer, borrowed until ary_cluster_leave. NULL if the
  * store is not open, or is about to close. */
 struct ary_store *ary_cluster_enter(struct ary_cluster *cluster);
@@ -231,7 +235,7 @@ bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struc
 const char *ary_cluster_unavailable_reason(struct ary_cluster *cluster);
 
 /* On the leader: submits WRITE to the store. A membership change goes to `cluster->membership`
- * instead. */
+ * instead, and an update to ary_update_submit. */
 void ary_cluster_submit(struct ary_cluster *cluster, struct ary_store *store,
 			struct ary_write *write);
 

@@ -202,18 +202,23 @@ static bool dispatch_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&f
 	ary_cluster_view(forwards->cluster, &view);
 	size_t peer = ary_cluster_peer_of(forwards->cluster, view.leader);
 	bool is_old = peer != SIZE_MAX && is_of_old_leader(forward->write, view.term);
-	if (!is_old && !view.is_leader)
-		return peer != SIZE_MAX && peer != forwards->cluster->options.peers.self &&
-		       send_first_locked(forwards, peer, view.term);
+	bool is_remote = peer != SIZE_MAX && peer != forwards->cluster->options.peers.self;
+	bool is_unknown = is_remote && forward->write->op == ARY_WRITE_UPDATE &&
+			  !ary_cluster_computes_updates(forwards->cluster, peer);
+	if (!is_old && !is_unknown && !view.is_leader)
+		return is_remote && send_first_locked(forwards, peer, view.term);
 	TAILQ_REMOVE(&forwards->waiting, forward, link);
 	/* The probe is the first write sent to a new leader, and no write may overtake it. But this
 	 * write goes to the local store, and may overtake a probe that was sent to another leader.
 	 * So stop treating that one as the probe. */
-	if (!is_old)
+	if (!is_old && !is_unknown)
 		forwards->probe_id = 0;
 	ary_mutex_unlock(&forwards->lock);
 	if (is_old)
 		fail(forward, ARY_BUSY, "the leader has changed; send the value again");
+	else if (is_unknown)
+		fail(forward, ARY_UNSUPPORTED,
+		     "the leader runs an older version, without increments and patches");
 	else
 		submit_locally(forward);
 	ary_mutex_lock(&forwards->lock);

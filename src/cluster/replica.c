@@ -10,6 +10,7 @@
 #include "cluster/cluster_private.h"
 #include "env/thread.h"
 #include "store/history/worker.h"
+#include "store/update/update.h"
 
 struct ary_replica {
 	struct ary_store *store;
@@ -88,6 +89,8 @@ void ary_replica_propose(struct ary_replica *replica, struct ary_write *write)
 	write->done = write_done;
 	if (replica->cluster != NULL)
 		ary_forwards_propose(&replica->cluster->forwards, write);
+	else if (write->op == ARY_WRITE_UPDATE)
+		ary_update_submit(replica->store, write);
 	else
 		ary_store_submit(replica->store, write);
 }

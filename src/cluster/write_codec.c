@@ -87,6 +87,58 @@ static void unflatten(struct ary_decoded_write *decoded)
 	write->membership = &decoded->change;
 }
 
+/* ---- Updates ----
+ * Their own fields come last, in a write and in a result. A node sends an update only to a leader
+ * that knows the op (struct ary_hello). */
+
+static bool put_update(struct ary_buf *out, const struct ary_update *update)
+{
+	return ary_wire_put_number(out, update->kind) &&
+	       ary_wire_put_number(out, (uint64_t)update->delta) &&
+	       ary_wire_put_number(out, (uint64_t)update->min) &&
+	       ary_wire_put_number(out, (uint64_t)update->max) &&
+	       ary_wire_put_number(out, update->sets_ttl ? 1 : 0);
+}
+
+static void read_update(struct ary_wire *wire, struct ary_decoded_write *decoded)
+{
+	struct ary_update *update = &decoded->update;
+	uint64_t kind = ary_wire_number(wire);
+
+	update->delta = (int64_t)ary_wire_number(wire);
+	update->min = (int64_t)ary_wire_number(wire);
+	update->max = (int64_t)ary_wire_number(wire);
+	update->sets_ttl = ary_wire_number(wire) != 0;
+	wire->is_bad = wire->is_bad || kind >= ARY_UPDATE_KINDS || decoded->upload != 0;
+	update->kind = wire->is_bad ? ARY_UPDATE_TOUCH : (enum ary_update_kind)kind;
+	decoded->writes[0].update = update;
+}
+
+static bool put_update_result(struct ary_buf *out, const struct ary_write *write)
+{
+	const struct ary_update *update = write->update;
+
+	return ary_wire_put_number(out, update->is_last ? 1 : 0) &&
+	       ary_wire_put_number(out, update->refusal) &&
+	       ary_wire_put_text(out, write->status == ARY_OK ? ary_buf_view(&update->result)
+							      : ary_bytes_of(""));
+}
+
+static bool read_update_result(struct ary_wire *wire, struct ary_update *update)
+{
+	update->is_last = ary_wire_number(wire) != 0;
+	uint64_t refusal = ary_wire_number(wire);
+	struct ary_bytes result = ary_wire_text(wire);
+	size_t bytes_max = update->kind == ARY_UPDATE_INCREMENT ? ARY_COUNTER_BYTES_MAX
+								: ARY_UPDATE_BYTES_MAX;
+
+	if (wire->is_bad || refusal >= ARY_UPDATE_REFUSALS || result.size > bytes_max)
+		return false;
+	update->refusal = (enum ary_update_refusal)refusal;
+	update->result.size = 0;
+	return ary_buf_append(&update->result, result);
+}
+
 /* ---- Writes ---- */
 
 bool ary_write_codec_put(struct ary_buf *out, const struct ary_write *first, uint64_t upload)
@@ -104,7 +156,8 @@ bool ary_write_codec_put(struct ary_buf *out, const struct ary_write *first, uin
 	for (const struct ary_write *write = first; done && write != NULL;
 	     write = next_of(first, write))
 		done = put_one(out, write);
-	return done && ary_wire_put_text(out, first->by);
+	return done && ary_wire_put_text(out, first->by) &&
+	       (first->op != ARY_WRITE_UPDATE || put_update(out, first->update));
 }
 
 /* Decodes the set of seqs of an If-Match or If-None-Match precondition. Stores the seqs at *SEQS,
@@ -147,7 +200,8 @@ static void read_one(struct ary_wire *wire, uint64_t **seqs, struct ary_decoded_
 	struct ary_bytes *texts[ARY_ATTRIBUTE_TEXTS];
 
 	op -= is_of_move ? OF_MOVE : 0;
-	wire->is_bad = wire->is_bad || op > ARY_WRITE_MEMBERS;
+	wire->is_bad = wire->is_bad || op > ARY_WRITE_UPDATE ||
+		       (op == ARY_WRITE_UPDATE && decoded->writes[0].is_batch);
 	out->op = wire->is_bad ? ARY_WRITE_SET : (enum ary_write_op)op;
 	out->attributes.expires_ms = ary_wire_number(wire);
 	out->ttl_ms = ary_wire_number(wire);
@@ -165,8 +219,8 @@ static void read_one(struct ary_wire *wire, uint64_t **seqs, struct ary_decoded_
 		read_move(wire, decoded, out);
 }
 
-/* Decodes `by`, the name of the client's token, and sets it on all writes in WRITE. It is the
- * frame's last field for compatibility: earlier program versions do not send it, and ignore what
+/* Decodes `by`, the name of the client's token, and sets it on all writes in WRITE. It follows
+ * the writes for compatibility: earlier program versions do not send it, and ignore what
  * follows the writes. */
 static void read_by(struct ary_wire *wire, struct ary_decoded_write *write)
 {
@@ -198,15 +252,17 @@ enum ary_status ary_write_codec_read(struct ary_wire *wire, struct ary_decoded_w
 		return ARY_NO_MEMORY;
 	}
 	uint64_t *seqs = out->seqs;
+	out->writes[0].is_batch = is_batch;
 	for (size_t i = 0; i < count; i++) {
 		read_one(wire, &seqs, out, &out->writes[i]);
 		if (i + 1 < count)
 			out->writes[i].batch_next = &out->writes[i + 1];
 	}
-	out->writes[0].is_batch = is_batch;
 	read_by(wire, out);
 	if (out->writes[0].op == ARY_WRITE_MEMBERS)
 		unflatten(out);
+	if (out->writes[0].op == ARY_WRITE_UPDATE)
+		read_update(wire, out);
 	if (!wire->is_bad)
 		return ARY_OK;
 	ary_write_codec_release(out);
@@ -217,6 +273,7 @@ void ary_write_codec_release(struct ary_decoded_write *write)
 {
 	free(write->writes);
 	free(write->seqs);
+	ary_buf_release(&write->update.result);
 	ary_placement_step_release(&write->step);
 	*write = (struct ary_decoded_write){.count = 0};
 }
@@ -260,7 +317,7 @@ bool ary_write_codec_put_result(struct ary_buf *out, const struct ary_write *fir
 		       ary_wire_put_number(out, write->time_ms) &&
 		       ary_wire_put_number(out, write->attributes.expires_ms) &&
 		       ary_wire_put_number(out, write->replaced ? 1 : 0);
-	return done;
+	return done && (first->op != ARY_WRITE_UPDATE || put_update_result(out, first));
 }
 
 bool ary_write_codec_read_result(struct ary_wire *wire, struct ary_write *first)
@@ -296,11 +353,13 @@ bool ary_write_codec_read_result(struct ary_wire *wire, struct ary_write *first)
 		write->seq = seq;
 		write->replaced = replaced;
 		write->time_ms = time_ms;
-		/* A failed write may be retried, so it must keep the expiry that it asked for. */
-		if (first->status == ARY_OK)
+		/* A failed write may be retried, so it must keep the expiry that it asked for. For
+		 * an update, the expiry is only a result. */
+		if (first->status == ARY_OK || first->op == ARY_WRITE_UPDATE)
 			write->attributes.expires_ms = expires_ms;
 		if (number++ == failed)
 			first->batch_failed = write;
 	}
-	return !wire->is_bad;
+	return first->op == ARY_WRITE_UPDATE ? read_update_result(wire, first->update)
+					     : !wire->is_bad;
 }

@@ -9,6 +9,7 @@
 #include "cluster/transport/wire.h"
 #include "log/placement_map.h"
 #include "store/store.h"
+#include "store/update/update.h"
 
 /* Appends the encoding of FIRST to OUT. FIRST is a single write, or the first write of a batch.
  * UPLOAD is this node's id for the write's upload, or 0 if it has none. Returns false if out of
@@ -25,7 +26,8 @@ struct ary_decoded_write {
 	struct ary_membership_request change; /* the membership change of the first write, if any */
 	/* the first write's step of a move between shards, if any */
 	struct ary_placement_step step;
-	bool is_timed; /* the client wants the durations of the write's stages */
+	struct ary_update update; /* of the first write, if that is one */
+	bool is_timed;		  /* the client wants the durations of the write's stages */
 };
 
 /* Decodes a write or batch from WIRE. Its keys and values borrow from WIRE. INVALID if it is

@@ -129,7 +129,7 @@ size_t ary_header_space_after_trailers(struct MHD_Connection *connection, bool i
 
 bool ary_header_space_fits_write(const struct ary_call *call, size_t bytes)
 {
-	if (call->method == ARY_DELETE)
+	if (call->method == ARY_DELETE || call->method == ARY_PATCH)
 		return bytes >= REPLY_HEAD_BYTES;
 	if (call->method != ARY_PUT && call->method != ARY_POST)
 		return true;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/store.h"
+#include "store/update/update.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -92,12 +93,14 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 	store->history = ary_history_worker_create();
 	store->scrubber = ary_scrubber_create();
 	store->compactor = ary_compactor_create();
+	store->updater = ary_updater_create();
 	return store;
 }
 
 /* Frees everything that open created. The threads must have ended. */
 static void free_store(struct ary_store *store)
 {
+	ary_updater_destroy(store->updater);
 	ary_history_worker_destroy(store->history);
 	ary_read_pool_release(&store->read_pool);
 	ary_placements_state_destroy(store->placements);
@@ -197,6 +200,7 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err)
 	if (store == NULL)
 		return ARY_OK;
 	struct ary_error own;
+	ary_updater_stop(store);
 	ary_history_worker_stop(store);
 	ary_scrub_stop(store);
 	ary_compactor_stop(store);

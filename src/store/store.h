@@ -36,6 +36,7 @@ struct ary_replicator;
 struct ary_part_source;
 struct ary_placement_step;
 struct ary_store;
+struct ary_update;
 struct ary_upload;
 
 /* Reports the progress of recovery, for readiness checks: DONE_BYTES of TOTAL_BYTES are
@@ -280,6 +281,8 @@ enum ary_write_op {
 	ARY_WRITE_CHECK, /* in a batch only: changes nothing, but its preconditions must hold */
 	/* a membership change: has only `membership`; the cluster handles it, not the store */
 	ARY_WRITE_MEMBERS,
+	/* a read-modify-write: has `update`, and goes to ary_update_submit instead of the store */
+	ARY_WRITE_UPDATE,
 };
 
 /* The highest `source_seq` (see struct ary_write) that is accepted. The store's seq jumps beyond a
@@ -317,6 +320,7 @@ struct ary_write {
 	uint64_t part; /* For a Part write: the number of the part in its upload, from 0 on. */
 	/* for ARY_WRITE_MEMBERS: the requested membership change (cluster/membership.h) */
 	const struct ary_membership_request *membership;
+	struct ary_update *update; /* for ARY_WRITE_UPDATE; see store/update/update.h */
 	/* For a Set of ARY_PLACEMENT_KEY: the migration step, from which the store builds `value`.
 	 * Otherwise NULL. */
 	const struct ary_placement_step *step;
@@ -404,6 +408,10 @@ struct ary_write {
  * outlive the write. */
 struct ary_write ary_write_of(const struct ary_change *change);
 
+/* Compare-and-swap: makes WRITE conditional on its key having revision *SEQ (0: no value). WRITE
+ * borrows SEQ. */
+void ary_write_pin(struct ary_write *write, const uint64_t *seq);
+
 /* Returns the limit on the total bytes of a batch's keys, values and other strings. */
 uint64_t ary_store_batch_bytes_max(const struct ary_store *store);
 
@@ -413,6 +421,10 @@ void ary_store_submit(struct ary_store *store, struct ary_write *write);
 /* Queues WRITE and waits until it is finished. Returns its status. Overwrites the `done` and
  * `context` of WRITE, so the caller need not set them. */
 enum ary_status ary_store_write(struct ary_store *store, struct ary_write *write);
+
+/* As ary_store_write, but queues WRITE by SUBMIT. */
+enum ary_status ary_write_await(void (*submit)(struct ary_store *store, struct ary_write *write),
+				struct ary_store *store, struct ary_write *write);
 
 /* Raises the store's high-water mark of time to at least AT_LEAST_MS, and returns the mark. No
  * record has a later time, not even one that a compaction has dropped. The raised mark survives a
@@ -508,7 +520,7 @@ bool ary_store_compaction_find(struct ary_store *store, uint64_t run,
 
 struct ary_stats {
 	uint64_t store; /* the store ID (store/feed/store_id.h); 0: the store has none */
-	uint64_t keys; /* number of keys; like `keys_with_expiry`, without expired keys */
+	uint64_t keys;	/* number of keys; like `keys_with_expiry`, without expired keys */
 	uint64_t keys_with_expiry;
 	uint64_t logs;
 	uint64_t log_bytes;

@@ -395,9 +395,7 @@ bool ary_kv_reserve_headers(struct ary_call *call)
 			       FIXED_HEADER_BYTES + location_bytes + origin_bytes);
 }
 
-/* Fills `call->write` from the request, with operation OP. Returns ARY_STEP_PARK if the write is
- * ready to be submitted. */
-static enum ary_step prepare(struct ary_api *api, struct ary_call *call, enum ary_write_op op)
+enum ary_step ary_kv_prepare(struct ary_call *call, enum ary_write_op op)
 {
 	if (!ary_kv_reserve_headers(call))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
@@ -409,6 +407,14 @@ static enum ary_step prepare(struct ary_api *api, struct ary_call *call, enum ar
 	call->write.done = ary_call_wake_on_write;
 	call->write.context = call;
 	call->is_brief = true;
+	return ARY_STEP_PARK;
+}
+
+/* As ary_kv_prepare, for a PUT or DELETE, which may depend on a stored value (pin.h). */
+static enum ary_step prepare(struct ary_api *api, struct ary_call *call, enum ary_write_op op)
+{
+	if (ary_kv_prepare(call, op) != ARY_STEP_PARK)
+		return ARY_STEP_RESPOND;
 	if (call->is_lock && op == ARY_WRITE_SET)
 		return ary_pin_mark(call, ary_buf_view(&call->meta));
 	return ary_pin_begin(api, call);
@@ -451,8 +457,7 @@ void ary_kv_launch(struct ary_api *api, struct ary_call *call)
 		ary_access_propose(api, call, &call->write);
 }
 
-/* Responds with the error if the write failed. Returns false if the write succeeded. */
-static bool respond_failed(struct ary_call *call)
+bool ary_kv_respond_failed(struct ary_call *call)
 {
 	const struct ary_write *write = &call->write;
 
@@ -525,7 +530,7 @@ void ary_kv_finish_put(struct ary_api *api, struct ary_call *call)
 		finish_last_chunk(api, call);
 		return;
 	}
-	if (ary_pin_retry(api, call) || respond_failed(call))
+	if (ary_pin_retry(api, call) || ary_kv_respond_failed(call))
 		return;
 	call->response.status = call->is_lock ? 200 : call->write.replaced ? 204 : 201;
 	ary_response_add_etag(&call->response, call->write.seq);
@@ -538,7 +543,7 @@ void ary_kv_finish_put(struct ary_api *api, struct ary_call *call)
 
 void ary_kv_finish_delete(struct ary_api *api, struct ary_call *call)
 {
-	if (ary_pin_retry(api, call) || respond_failed(call))
+	if (ary_pin_retry(api, call) || ary_kv_respond_failed(call))
 		return;
 	call->response.status = 204;
 	ary_kv_add_durability(call);

@@ -35,6 +35,13 @@ void ary_kv_respond(struct ary_api *api, struct ary_call *call, struct ary_value
  * because a committed write must not be reported as failed for lack of memory. */
 ARY_MUST_CHECK bool ary_kv_reserve_headers(struct ary_call *call);
 
+/* Fills `call->write` from the request, with operation OP. Returns PARK if the write is ready to be
+ * submitted, or else RESPOND. */
+enum ary_step ary_kv_prepare(struct ary_call *call, enum ary_write_op op);
+
+/* Responds with the error if the write of CALL failed. Returns false if the write succeeded. */
+bool ary_kv_respond_failed(struct ary_call *call);
+
 /* Parses the durability that CALL asks for (`?durability=` or Aryavarth-Durability) into its write.
  * Returns GO_ON, or RESPOND if it is not always, interval or never, or is given twice with
  * different values. */

@@ -43,18 +43,6 @@ enum ary_status ary_pin_read(struct ary_api *api, const struct ary_call *call, s
 	return ary_fail(err, owned, "%s", ary_status_text(owned));
 }
 
-void ary_pin_to(struct ary_write *write, const uint64_t *seq)
-{
-	const struct ary_match_set none = {.kind = ARY_MATCH_NONE};
-
-	write->if_match = none;
-	write->if_none_match = none;
-	if (*seq == 0)
-		write->if_none_match.kind = ARY_MATCH_ANY;
-	else
-		write->if_match = (struct ary_match_set){ARY_MATCH_LIST, seq, 1};
-}
-
 enum ary_step ary_pin_mark(struct ary_call *call, struct ary_bytes meta)
 {
 	struct ary_error err;
@@ -157,7 +145,7 @@ static enum ary_step pin_lock(struct ary_api *api, struct ary_call *call)
 	fence->seq = status == ARY_OK ? lock.seq : 0;
 	if (status == ARY_OK)
 		ary_value_release(&lock);
-	ary_pin_to(&fence->check, &fence->seq);
+	ary_write_pin(&fence->check, &fence->seq);
 	call->write.is_batch = true;
 	call->write.batch_next = &fence->check;
 	return step;
@@ -238,7 +226,7 @@ static enum ary_step pin_key(struct ary_api *api, struct ary_call *call)
 	call->pinned_seq = status == ARY_OK ? value.seq : 0;
 	if (status == ARY_OK)
 		ary_value_release(&value);
-	ary_pin_to(&call->write, &call->pinned_seq);
+	ary_write_pin(&call->write, &call->pinned_seq);
 	if (++call->pins == PINS_MAX && is_for_mark)
 		unpin_key(call);
 	return step;

@@ -40,10 +40,6 @@ ARY_MUST_CHECK enum ary_status ary_pin_read(struct ary_api *api, const struct ar
 					    struct ary_bytes key, struct ary_value *out,
 					    struct ary_error *err);
 
-/* Compare-and-swap: makes WRITE conditional on its key having revision *SEQ (0: no value). WRITE
- * borrows SEQ. */
-void ary_pin_to(struct ary_write *write, const uint64_t *seq);
-
 /* Sets the metadata of CALL's write to META plus the entry that marks a value as a lock. Returns
  * PARK, or RESPOND if the mark does not fit. */
 enum ary_step ary_pin_mark(struct ary_call *call, struct ary_bytes meta);

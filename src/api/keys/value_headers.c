@@ -15,7 +15,7 @@
 static bool is_form(struct ary_bytes type)
 {
 	return ary_bytes_are_caseless(ary_bytes_trim(ary_bytes_cut(type, ';', &type)),
-				      "application/x-www-form-urlencoded");
+				      ARY_TYPE_FORM);
 }
 
 /* Reads the optional header ID, called NAME, into *OUT. Returns RESPOND with problem KIND if the

@@ -41,7 +41,7 @@ static enum ary_step respond_locked(struct ary_call *call, const struct ary_valu
 static void pin(struct ary_call *call, uint64_t seq)
 {
 	call->pinned_seq = seq;
-	ary_pin_to(&call->write, &call->pinned_seq);
+	ary_write_pin(&call->write, &call->pinned_seq);
 }
 
 /* Counts a retry after a lost race. Returns GO_ON, or RESPOND after TRIES_MAX retries. */

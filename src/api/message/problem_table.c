@@ -100,6 +100,11 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"or its Content-Type has no boundary. Nothing was stored.",
 		"Send the file itself, with the command in the detail. If a program makes the "
 		"form, let it also set the Content-Type."},
+	[ARY_PROBLEM_BAD_PATCH] = {
+		"bad-patch", 400, 0, "Bad patch",
+		"A PATCH needs a new TTL, or a JSON merge patch (RFC 7396) as its body. The patch "
+		"must be a JSON object that is nested at most 64 deep. Nothing was changed.",
+		"Send ?ttl=TIME, or an object with the members to change; null removes a member."},
 	[ARY_PROBLEM_TOKEN_REQUIRED] = {
 		"token-required", 401, 0, "Token required",
 		"The server runs with --tokens, and the request has no token, or an unknown one.",
@@ -185,6 +190,21 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"or somebody has released it. Nothing was stored.",
 		"Stop the work that the lock protects. Acquire the lock again, and read what "
 		"others have changed meanwhile."},
+	[ARY_PROBLEM_NOT_A_NUMBER] = {
+		"not-a-number", 409, 0, "Not a number",
+		"An increment needs a value that is a signed 64-bit decimal integer, or no value. "
+		"Nothing was changed.",
+		"Use another key, or PUT a number such as 0."},
+	[ARY_PROBLEM_OUT_OF_RANGE] = {
+		"out-of-range", 409, 0, "Counter out of range",
+		"The result of the increment would be below min, above max, or beyond 64 bits. "
+		"Nothing was changed.",
+		"If the counter has a TTL, try again after the time in Aryavarth-Expires."},
+	[ARY_PROBLEM_NOT_JSON] = {
+		"not-json", 409, 0, "Value is not JSON",
+		"A merge patch needs a value that is JSON, is nested at most 64 deep, and has no "
+		"Content-Encoding. Nothing was changed.",
+		"PUT the whole value instead."},
 	[ARY_PROBLEM_HISTORY_NOT_RETAINED] = {
 		"past-not-kept", 410, 0, "History not retained",
 		"The history does not reach back to the requested time or revision. `since` is the "
@@ -199,8 +219,10 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"GET the current value and its ETag, then decide whether to retry."},
 	[ARY_PROBLEM_VALUE_TOO_LARGE] = {
 		"value-too-large", 413, 0, "Value too large",
-		"The body is longer than the maximum for values.",
-		"Send a shorter value, or start the server with a larger --max-value-bytes."},
+		"The body is longer than the maximum for values. For a PATCH, the maximum is 1 MiB, "
+		"also for the value before and after it.",
+		"Send a shorter value, or start the server with a larger --max-value-bytes. "
+		"Instead of a PATCH, PUT the whole value."},
 	[ARY_PROBLEM_BATCH_TOO_LARGE] = {
 		"batch-too-large", 413, 0, "Transaction too large",
 		"The transaction has more than 10,000 changes, or is longer than "
@@ -220,6 +242,11 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"This form has no file, several files or an encoded file, or it was sent to "
 		"/changes. Nothing was changed.",
 		"Send the file itself, with the command in the detail."},
+	[ARY_PROBLEM_UNSUPPORTED_PATCH] = {
+		"unsupported-patch", 415, 0, "Unsupported patch format",
+		"The body of a PATCH can only be a JSON merge patch (RFC 7396), without a "
+		"Content-Encoding. Nothing was changed.",
+		"Send the type that Accept-Patch names, or PUT the whole value."},
 	[ARY_PROBLEM_RANGE_NOT_SATISFIABLE] = {
 		"range-not-satisfiable", 416, 0, "Range not satisfiable",
 		"The range begins after the end of the value, or is empty. Content-Range has the "
@@ -290,6 +317,11 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"election is in progress. The request had no effect.",
 		RETRY " If the error persists, GET /cluster shows which nodes are missing. Stale "
 		"reads (?consistency=stale) need no leader."},
+	[ARY_PROBLEM_LEADER_TOO_OLD] = {
+		"leader-too-old", 503, 1, "Leader is too old",
+		"The leader computes increments and patches, and its version lacks them. The "
+		"request had no effect.",
+		"Finish the rolling upgrade, or run 'aryavarth cluster lead' for an upgraded node."},
 	[ARY_PROBLEM_KEY_MOVING] = {
 		"place-moves", 503, 1, "Key is moving",
 		"The key is moving to another shard. The request had no effect.",
@@ -307,7 +339,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		RETRY " If the error persists, check the shard that the detail names."},
 	[ARY_PROBLEM_OVERLOADED] = {
 		"overloaded", 503, 1, "Overloaded",
-		"Too many writes are queued. The request had no effect.",
+		"Too many writes are queued, or other writes keep replacing the value that the "
+		"request depends on. The request had no effect.",
 		RETRY},
 	[ARY_PROBLEM_TOO_MANY_BYTES] = {
 		"too-many-bytes", 503, 1, "Too many bytes in flight",
@@ -447,6 +480,7 @@ enum ary_status ary_problem_status(enum ary_problem_kind kind)
 	case ARY_PROBLEM_OVERLOADED:
 		return ARY_BUSY;
 	case ARY_PROBLEM_NO_LEADER:
+	case ARY_PROBLEM_LEADER_TOO_OLD:
 		return ARY_NOT_LEADER;
 	case ARY_PROBLEM_COMPACTION_CANCELLED:
 		return ARY_CANCELLED;

@@ -12,6 +12,8 @@
 #include "api/message/call.h"
 
 #define ARY_TYPE_JSON "application/json"
+#define ARY_TYPE_MERGE_PATCH "application/merge-patch+json"
+#define ARY_TYPE_FORM "application/x-www-form-urlencoded"
 #define ARY_TYPE_TEXT "text/plain; charset=utf-8"
 #define ARY_TYPE_BYTES "application/octet-stream"
 

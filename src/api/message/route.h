@@ -18,7 +18,8 @@ struct ary_action {
 	/* Required with `variants`. Checks the query before a variant is selected, and so before
 	 * authorization. May change the key of CALL. Returns GO_ON or RESPOND. */
 	enum ary_step (*check_selectors)(struct ary_call *call);
-	/* The query parameter that selects this action, if it is a row in another's `variants`. */
+	/* The query parameter that selects this action, if it is a row in another's `variants`.
+	 * For any other action: without this parameter, the route lacks the method. */
 	const char *selector;
 	bool selector_is_flag; /* the `selector` parameter must be true, not only present */
 

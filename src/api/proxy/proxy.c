@@ -16,6 +16,7 @@
 #include "base/diag.h"
 #include "base/number.h"
 #include "store/core/upload.h"
+#include "store/update/update.h"
 
 enum {
 	/* How often a request may be proxied. The limit ends loops: while a key migrates, two
@@ -191,8 +192,12 @@ static void set_timeouts(const struct ary_call *call, struct ary_upstream_reques
 {
 	uint64_t wait_ms = ary_call_has(call, ARY_FIELD_PREFER) ? ary_prefer_wait_ms(call) : 0;
 	bool removes_many = call->method == ARY_DELETE && !call->route->has_key;
+	/* The owning shard may retry an increment or a patch, and then knows its outcome. */
+	bool is_update = call->route->has_key &&
+			 (call->method == ARY_POST || call->method == ARY_PATCH);
 
 	outgoing->timeout_ms = removes_many ? DELETE_TIMEOUT_MS : TIMEOUT_MS + wait_ms;
+	outgoing->timeout_ms += is_update ? ARY_UPDATE_CONFLICT_MS : 0;
 	outgoing->is_endless = is_read(call) && (wait_ms > 0 || ary_route_is_changes(call));
 	outgoing->client_fd = is_read(call) && wait_ms > 0 ? call->client_fd : 0;
 }

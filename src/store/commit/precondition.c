@@ -420,6 +420,14 @@ void ary_commit_note_failure(_Atomic uint64_t *failed_position, uint64_t positio
 		continue;
 }
 
+void ary_write_pin(struct ary_write *write, const uint64_t *seq)
+{
+	write->if_none_match =
+		(struct ary_match_set){.kind = *seq == 0 ? ARY_MATCH_ANY : ARY_MATCH_NONE};
+	write->if_match = *seq == 0 ? (struct ary_match_set){.kind = ARY_MATCH_NONE}
+				    : (struct ary_match_set){ARY_MATCH_LIST, seq, 1};
+}
+
 struct ary_write ary_write_of(const struct ary_change *change)
 {
 	static const enum ary_write_op ops[] = {
@@ -436,10 +444,8 @@ struct ary_write ary_write_of(const struct ary_change *change)
 		.source_seq = change->seq,
 	};
 	write.attributes.type = ary_bytes_trim(write.attributes.type);
-	if (change->has_if_seq && change->if_seq == 0)
-		write.if_none_match.kind = ARY_MATCH_ANY;
-	else if (change->has_if_seq)
-		write.if_match = (struct ary_match_set){ARY_MATCH_LIST, &change->if_seq, 1};
+	if (change->has_if_seq)
+		ary_write_pin(&write, &change->if_seq);
 	return write;
 }
 

@@ -220,6 +220,7 @@ struct ary_store {
 	struct ary_history_worker *history;	 /* defined in store/history */
 	struct ary_scrubber *scrubber;		 /* defined in store/recovery */
 	struct ary_compactor *compactor;	 /* store/compaction */
+	struct ary_updater *updater;		 /* store/update */
 
 	struct ary_committer committer;
 
