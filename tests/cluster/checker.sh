@@ -8,4 +8,5 @@ set -euo pipefail
 . "$(dirname "$0")/../lib/python.sh"
 need_python unittest
 "$python" "$top/tests/cluster/checker_test.py"
+"$python" "$top/tests/cluster/sums_test.py"
 echo "ok"
