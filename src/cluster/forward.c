@@ -31,6 +31,8 @@ struct ary_forward {
 	void (*done)(struct ary_write *write);
 	void *context;
 	uint64_t begun_ms;
+	uint64_t term; /* in which the write was last dispatched */
+	struct ary_read confirmation;
 	/* Set once the write has been sent: */
 	uint64_t id;
 	size_t to; /* the peer to which it was sent */
@@ -101,6 +103,40 @@ static void fail_lost(struct ary_forward *forward)
 		     "stored");
 }
 
+/* Whether the result of WRITE was decided by the stored values, and changed none. No quorum has
+ * then seen that the node which decided it is still the leader. */
+static bool is_only_a_read(const struct ary_write *write)
+{
+	enum ary_status status = write->status;
+
+	/* The results of an import keep their order, and nobody reads them singly. */
+	if (write->is_bounded || write->op == ARY_WRITE_MEMBERS)
+		return false;
+	if (write->op == ARY_WRITE_UPDATE && (status == ARY_INVALID || status == ARY_TOO_LARGE))
+		return true;
+	if (status != ARY_OK || !write->is_batch)
+		return status == ARY_CONFLICT || status == ARY_NOT_FOUND;
+	while (write != NULL && write->seq == 0)
+		write = write->batch_next;
+	return write == NULL;
+}
+
+static void finalize(struct ary_forward *forward);
+
+static void end_confirmation(struct ary_read *read)
+{
+	struct ary_forward *forward = read->context;
+	struct ary_view view;
+
+	ary_cluster_view(forward->forwards->cluster, &view);
+	if (read->status == ARY_OK && view.term == forward->term) {
+		finish(forward);
+		return;
+	}
+	forward->write->status = ARY_NOT_LEADER;
+	finalize(forward);
+}
+
 /* Handles the result of the write in FORWARD. If the write was refused because the node that got it
  * is no longer the leader, it is queued again for the next leader.
  * The writes of an upload, and writes with `is_bounded` (such as an import's), fail with BUSY
@@ -112,6 +148,10 @@ static void finalize(struct ary_forward *forward)
 
 	if (write->op == ARY_WRITE_PART && write->status == ARY_UNCERTAIN) {
 		fail_lost(forward);
+	} else if (is_only_a_read(write)) {
+		forward->confirmation =
+			(struct ary_read){.done = end_confirmation, .context = forward};
+		ary_read_index_begin(&forwards->cluster->read_index, &forward->confirmation);
 	} else if (write->status != ARY_NOT_LEADER && write->status != ARY_CANCELLED) {
 		finish(forward);
 	} else if (write->upload != NULL || write->is_bounded) {
@@ -201,6 +241,7 @@ static bool dispatch_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&f
 		return false;
 	ary_cluster_view(forwards->cluster, &view);
 	size_t peer = ary_cluster_peer_of(forwards->cluster, view.leader);
+	forward->term = view.term;
 	bool is_old = peer != SIZE_MAX && is_of_old_leader(forward->write, view.term);
 	bool is_remote = peer != SIZE_MAX && peer != forwards->cluster->options.peers.self;
 	bool is_unknown = is_remote && forward->write->op == ARY_WRITE_UPDATE &&
@@ -252,6 +293,7 @@ void ary_forwards_propose(struct ary_forwards *forwards, struct ary_write *write
 	forward->begun_ms = now_ms(forwards);
 	ary_mutex_lock(&forwards->lock);
 	ary_cluster_view(forwards->cluster, &view);
+	forward->term = view.term;
 	bool is_direct = view.is_leader && !forwards->is_pumping &&
 			 TAILQ_EMPTY(&forwards->waiting) && !is_of_old_leader(write, view.term);
 	if (is_direct)

@@ -6,6 +6,9 @@
  * and nothing was stored. A write fails with UNCERTAIN if the leader vanishes after the write was
  * sent.
  *
+ * A write that changes nothing, such as a failed compare-and-swap, is a read, and a deposed leader
+ * could decide it by outdated values. So its result waits until ReadIndex has confirmed the term.
+ *
  * Threads: any. Memory: the writes in progress, and the uploads that peers have forwarded. */
 #ifndef ARY_CLUSTER_FORWARD_H
 #define ARY_CLUSTER_FORWARD_H
