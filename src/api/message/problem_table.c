@@ -219,8 +219,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"GET the current value and its ETag, then decide whether to retry."},
 	[ARY_PROBLEM_VALUE_TOO_LARGE] = {
 		"value-too-large", 413, 0, "Value too large",
-		"The body is longer than the maximum for values. For a PATCH, the maximum is 1 MiB, "
-		"also for the value before and after it.",
+		"The body is longer than the maximum for values. For a PATCH, the maximum is "
+		"1 MiB, also for the value before and after it.",
 		"Send a shorter value, or start the server with a larger --max-value-bytes. "
 		"Instead of a PATCH, PUT the whole value."},
 	[ARY_PROBLEM_BATCH_TOO_LARGE] = {
@@ -321,7 +321,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"leader-too-old", 503, 1, "Leader is too old",
 		"The leader computes increments and patches, and its version lacks them. The "
 		"request had no effect.",
-		"Finish the rolling upgrade, or run 'aryavarth cluster lead' for an upgraded node."},
+		"Finish the rolling upgrade, or run 'aryavarth cluster lead' for an upgraded "
+		"node."},
 	[ARY_PROBLEM_KEY_MOVING] = {
 		"place-moves", 503, 1, "Key is moving",
 		"The key is moving to another shard. The request had no effect.",

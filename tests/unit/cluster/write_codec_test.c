@@ -172,6 +172,43 @@ TEST(membership_changes_come_back)
 	ary_buf_release(&text);
 }
 
+TEST(updates_and_their_results_come_back)
+{
+	struct ary_update update = {ARY_UPDATE_MERGE, -5, INT64_MIN, 7, .sets_ttl = true};
+	struct ary_write write = {.op = ARY_WRITE_UPDATE, .update = &update, .ttl_ms = 9};
+	struct ary_buf text = {0};
+	struct ary_decoded_write read;
+
+	write.by = ary_bytes_of("ann");
+	assert_true(ary_write_codec_put(&text, &write, 0));
+	for (size_t size = 0; size < text.size; size++) {
+		struct ary_wire cut = {.rest = {text.data, size}};
+
+		assert_int_equal(ary_write_codec_read(&cut, &read), ARY_INVALID);
+	}
+	struct ary_wire wire = {.rest = ary_buf_view(&text)};
+	assert_int_equal(ary_write_codec_read(&wire, &read), ARY_OK);
+	struct ary_update *there = read.writes[0].update;
+	assert_true(there->kind == ARY_UPDATE_MERGE && there->delta == -5 &&
+		    there->min == INT64_MIN && there->max == 7 && there->sets_ttl);
+	expect_text(read.writes[0].by, write.by);
+
+	there->is_last = true;
+	assert_true(ary_buf_append(&there->result, ary_bytes_of("{}")));
+	read.writes[0].attributes.expires_ms = 77;
+	text.size = 0;
+	assert_true(ary_write_codec_put_result(&text, &read.writes[0]));
+	wire = (struct ary_wire){.rest = {text.data, text.size - 1}};
+	assert_false(ary_write_codec_read_result(&wire, &write));
+	wire = (struct ary_wire){.rest = ary_buf_view(&text)};
+	assert_true(ary_write_codec_read_result(&wire, &write));
+	assert_true(update.is_last && write.attributes.expires_ms == 77);
+	expect_text(ary_buf_view(&update.result), ary_bytes_of("{}"));
+	ary_write_codec_release(&read);
+	ary_buf_release(&update.result);
+	ary_buf_release(&text);
+}
+
 /* An earlier version refuses ops that it does not know, and ignores what follows a write. */
 TEST(writes_of_a_move_come_back_and_have_another_op)
 {
