@@ -3,6 +3,7 @@
  * fills the reader's error and returns false. */
 #include "change/json_outline.h"
 
+#include <stdbool.h>
 #include <string.h>
 
 #include "base/charclass.h"
@@ -275,15 +276,6 @@ void ary_json_outline_release(struct ary_json_outline *outline)
 	ary_buf_release(&outline->nodes);
 }
 
-struct ary_json_name ary_json_outline_name(const struct ary_json_outline *outline, uint32_t index)
-{
-	const struct ary_json_node *node = ary_json_outline_node(outline, index);
-	struct ary_bytes text = {outline->text.data + node->name_at + 1,
-				 node->name_end - node->name_at - 2};
-
-	return (struct ary_json_name){text, memchr(text.data, '\\', text.size) != NULL};
-}
-
 /* As take_escape for a valid escape, but joins a surrogate pair. */
 static int32_t take_escaped_code_point(struct ary_bytes *text)
 {
@@ -312,13 +304,24 @@ static int32_t take_code_point(struct ary_bytes *text)
 	return code;
 }
 
+struct ary_json_name ary_json_outline_name(const struct ary_json_outline *outline, uint32_t index)
+{
+	const struct ary_json_node *node = ary_json_outline_node(outline, index);
+	struct ary_bytes text = {outline->text.data + node->name_at + 1,
+				 node->name_end - node->name_at - 2};
+	struct ary_json_name name = {text, 0x811c9dc5};
+
+	while (text.size > 0)
+		name.hash = (name.hash ^ (uint32_t)take_code_point(&text)) * 0x01000193;
+	return name;
+}
+
 int ary_json_name_compare(const struct ary_json_name *a, const struct ary_json_name *b)
 {
 	struct ary_bytes left = a->text, right = b->text;
 
-	/* The order of UTF-8 bytes is the order of their code points. */
-	if (!a->has_escape && !b->has_escape)
-		return ary_bytes_compare(left, right);
+	if (a->hash != b->hash)
+		return a->hash < b->hash ? -1 : 1;
 	while (left.size > 0 && right.size > 0) {
 		int32_t difference = take_code_point(&left) - take_code_point(&right);
 		if (difference != 0)

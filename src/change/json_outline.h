@@ -7,7 +7,6 @@
 #ifndef ARY_CHANGE_JSON_OUTLINE_H
 #define ARY_CHANGE_JSON_OUTLINE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/attr.h"
@@ -50,14 +49,14 @@ static inline struct ary_json_node *ary_json_outline_node(const struct ary_json_
 /* The name of a member, without its quotes and with its escapes. Borrows from the text. */
 struct ary_json_name {
 	struct ary_bytes text;
-	bool has_escape;
+	uint32_t hash; /* FNV-1a of the code points */
 };
 
 /* Returns the name of the member with INDEX, which is not 0. */
 struct ary_json_name ary_json_outline_name(const struct ary_json_outline *outline, uint32_t index);
 
-/* Compares the code points that A and B stand for. A lone surrogate is a code point of its own.
- * Returns a negative number, 0 or a positive number. */
+/* Orders names by hash, and then by the code points that they stand for. A lone surrogate is a code
+ * point of its own. Returns a negative number, 0 or a positive number. */
 int ary_json_name_compare(const struct ary_json_name *a, const struct ary_json_name *b);
 
 #endif

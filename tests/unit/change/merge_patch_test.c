@@ -167,6 +167,7 @@ TEST(names_are_compared_after_unescaping)
 		{"\\ud800", "\xef\xbf\xbd", false},
 		{"\\\\u0061", "\\u0061", false},
 		{"a", "A", false},
+		{"costarring", "liquid", false}, /* equal hashes */
 	};
 	char target[200], patch[200], both[200], result[200];
 
