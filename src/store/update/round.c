@@ -167,7 +167,6 @@ static void adopt(struct ary_update_round *round, struct ary_write *write, struc
 	set->value = value;
 	round->exists = true;
 	round->last = write;
-	round->result_bytes += update->result.size;
 }
 
 void ary_update_round_apply(struct ary_update_round *round, const struct ary_store *store,
@@ -188,10 +187,10 @@ void ary_update_round_apply(struct ary_update_round *round, const struct ary_sto
 		write->status = ary_fail(&write->error, ARY_TOO_LARGE,
 					 "the value would have %zu bytes, more than %" PRIu64,
 					 value.size, bytes_max);
+	if (update->kind == ARY_UPDATE_MERGE)
+		round->work_bytes += set->value.size + write->value.size;
 	if (write->status == ARY_OK)
 		adopt(round, write, value);
-	else if (update->kind == ARY_UPDATE_MERGE)
-		round->result_bytes += set->value.size;
 	write->attributes.expires_ms = set->attributes.expires_ms;
 	update->ttl_ms = set->ttl_ms;
 	set->by = write->by;
@@ -201,7 +200,7 @@ void ary_update_round_apply(struct ary_update_round *round, const struct ary_sto
 
 bool ary_update_round_is_full(const struct ary_update_round *round)
 {
-	return round->result_bytes >= ARY_UPDATE_BYTES_MAX;
+	return round->work_bytes >= ARY_UPDATE_BYTES_MAX;
 }
 
 /* ---- Storing ---- */

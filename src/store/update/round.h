@@ -18,7 +18,7 @@ struct ary_update_round {
 	bool exists;
 	bool is_too_large;	/* so its bytes were not read */
 	struct ary_write *last; /* the last update that was applied; NULL: none */
-	uint64_t result_bytes;	/* of all its updates */
+	uint64_t work_bytes;	/* of the values and patches that its merges have read */
 };
 
 /* Begins ROUND by reading KEY, which it borrows. This may wait for the disk. Fails as ary_store_get
@@ -31,7 +31,7 @@ ARY_MUST_CHECK enum ary_status ary_update_round_init(struct ary_update_round *ro
 void ary_update_round_apply(struct ary_update_round *round, const struct ary_store *store,
 			    struct ary_write *update);
 
-/* Whether the results of ROUND take so much memory that it should get no more updates. */
+/* Whether ROUND has taken so much time and memory that it should get no more updates. */
 bool ary_update_round_is_full(const struct ary_update_round *round);
 
 /* Completes the round's `write`, except for `done` and `context`. */
