@@ -10,7 +10,7 @@
  *   load cpu PID...        prints the microseconds of processor time that the processes have used
  *
  * A SETTING is NAME=VALUE, and the last one of a name counts:
- *   protocol      http, bare, resp, webdis, etcd; for `print` also lines
+ *   protocol      http, bare, resp, http-incr, resp-incr, webdis, etcd; for `print` also lines
  *   port, tls, token    where the server is; tls=1 for HTTPS; a bearer token
  *   prefix, keys  the keys are PREFIX/123/0456123, up to ten million
  *   kind, bytes   the values are json, hindi or binary, of 32 bytes or more

@@ -150,6 +150,36 @@ static bool check_resp(const struct load_exchange *exchange)
 	       expect(exchange, load_is_value(exchange->key, end + 1, size));
 }
 
+static void format_http_incr(struct load_exchange *exchange)
+{
+	char name[LOAD_KEY_BYTES_MAX];
+
+	load_name(exchange->key, name);
+	add(exchange, "POST /keys/%s?incr", name);
+	add_head(exchange, 0);
+}
+
+static bool check_http_incr(const struct load_exchange *exchange)
+{
+	struct http_reply reply;
+
+	return parse_http(exchange, &reply) && expect(exchange, strtol(reply.body, NULL, 10) > 0);
+}
+
+static void format_resp_incr(struct load_exchange *exchange)
+{
+	char name[LOAD_KEY_BYTES_MAX];
+
+	load_name(exchange->key, name);
+	add(exchange, "*2\r\n$4\r\nINCR\r\n$%zu\r\n%s\r\n", strlen(name), name);
+}
+
+static bool check_resp_incr(const struct load_exchange *exchange)
+{
+	return memchr(exchange->reply, '\n', exchange->reply_size) != NULL &&
+	       expect(exchange, exchange->reply[0] == ':');
+}
+
 /* Only writes. A slash would end the key. */
 static void format_webdis(struct load_exchange *exchange)
 {
@@ -241,9 +271,14 @@ static bool check_line(const struct load_exchange *exchange)
 const struct load_protocol *load_find_protocol(void)
 {
 	static const struct load_protocol protocols[] = {
-		{"http", format_http, check_http}, {"bare", format_http, check_bare},
-		{"resp", format_resp, check_resp}, {"webdis", format_webdis, check_webdis},
-		{"etcd", format_etcd, check_etcd}, {"lines", format_line, check_line},
+		{"http", format_http, check_http},
+		{"bare", format_http, check_bare},
+		{"resp", format_resp, check_resp},
+		{"webdis", format_webdis, check_webdis},
+		{"etcd", format_etcd, check_etcd},
+		{"lines", format_line, check_line},
+		{"http-incr", format_http_incr, check_http_incr},
+		{"resp-incr", format_resp_incr, check_resp_incr},
 	};
 
 	for (size_t i = 0; i < sizeof(protocols) / sizeof(protocols[0]); i++) {
