@@ -14,6 +14,7 @@
 #include "api/keys/form.h"
 #include "api/message/context.h"
 #include "api/message/host.h"
+#include "api/message/key_query.h"
 #include "api/message/problem.h"
 #include "api/message/problem_hint.h"
 #include "api/message/response.h"
@@ -268,7 +269,7 @@ static enum ary_step check_query(struct ary_call *call)
 		if (known == NULL || (call->method != ARY_OPTIONS &&
 				      ary_action_parameter(call->action, name) == NULL))
 			return refuse_parameter(call);
-		if (ary_query_find(query, name, &value))
+		if (!ary_key_query_is_key(name) && ary_query_find(query, name, &value))
 			return ary_problem_respond(call, ARY_PROBLEM_REPEATED_PARAMETER,
 						   "%s was given more than once", known);
 	}

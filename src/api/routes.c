@@ -22,12 +22,14 @@
 #include "api/list/list.h"
 #include "api/lock/lock.h"
 #include "api/message/route.h"
+#include "api/multiget/multiget.h"
 #include "api/proxy/placement.h"
 
 static const char *const list_parameters[] = {
-	"prefix", "start",     "after",	  "end",   "limit",	  "reverse",
-	"next",	  "delimiter", "include", "count", "consistency", NULL,
+	"prefix",    "start",	"after", "end",		"limit", "reverse", "next",
+	"delimiter", "include", "count", "consistency", "key",	 "key_b64", NULL,
 };
+static const char *const multiget_parameters[] = {"key", "key_b64", "include", "consistency", NULL};
 /* The parameters of a GET of a key. They include `fence`, which only a PUT uses, because Terraform
  * sends the same URL with all methods. */
 static const char *const get_parameters[] = {"at",	    "history", "limit", "next",
@@ -161,7 +163,25 @@ static const struct ary_action changes_variants[] = {
 	{.selector = NULL},
 };
 
-/* The route of the key collection: list, create with a generated key, and prefix delete. The path
+/* The action of a multi-get, which PARAMETER selects. */
+#define MULTIGET(parameter) \
+	{ \
+		.selector = (parameter), \
+		.permission = ARY_PERMISSION_GET, \
+		.scope = ARY_SCOPE_NAMED, \
+		.reads_first = true, \
+		.parameters = multiget_parameters, \
+		.begin = ary_multiget_get, \
+	}
+
+/* GET /keys?key= and GET /keys?key_b64= */
+static const struct ary_action list_variants[] = {
+	MULTIGET("key"),
+	MULTIGET("key_b64"),
+	{.selector = NULL},
+};
+
+/* The route of the key collection: list, multi-get, create with a generated key, and prefix delete. The path
  * may end with a slash. */
 #define COLLECTION(target) \
 	{ \
@@ -172,6 +192,8 @@ static const struct ary_action changes_variants[] = {
 				     .scope = ARY_SCOPE_FILTERED, \
 				     .reads_first = true, \
 				     .parameters = list_parameters, \
+				     .variants = list_variants, \
+				     .check_selectors = ary_multiget_check_selectors, \
 				     .begin = ary_list_get, \
 				     .launch = ary_list_launch_count, \
 				     .finish = ary_list_finish_count}, \

@@ -5,7 +5,7 @@
 #include <string.h>
 
 enum {
-	/* Size of libmicrohttpd's list entry for a field, a query parameter or a cookie. */
+	/* Size of libmicrohttpd's list entry for a field or a cookie. */
 	ENTRY_BYTES = 64,
 	/* Memory that one header takes besides its name and value: ENTRY_BYTES, the separator after
 	 * the name, the line end, and a little white space. */

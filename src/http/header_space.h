@@ -25,7 +25,7 @@ enum { ARY_HEADER_SPACE_LIBRARY_BYTES = 256 };
 size_t ary_header_space_total(const struct ary_server_options *options);
 
 /* Of the TOTAL bytes of CONNECTION's memory, returns how many remain for the head of the reply.
- * CONNECTION has just received the head of REQUEST. ENTRY_COUNT is how many fields, parameters and
+ * CONNECTION has just received the head of REQUEST. ENTRY_COUNT is how many fields and
  * cookies libmicrohttpd has parsed from it. */
 size_t ary_header_space_after_head(struct MHD_Connection *connection,
 				   const struct ary_request *request, size_t entry_count,

@@ -59,17 +59,29 @@ void ary_request_pool_put(struct ary_request_pool *pool, struct ary_http_request
 	pool->count++;
 }
 
+/* Hides the query of TARGET from libmicrohttpd, which is about to parse it in place. Each parameter
+ * would take 64 bytes of the connection's memory, which has room for only some hundred. The api
+ * layer parses its own copy. */
+static void hide_query(const char *target)
+{
+	char *mark = strchr(target, '?');
+
+	if (mark != NULL)
+		mark[1] = '\0';
+}
+
 void ary_http_request_set_target(struct ary_http_request *request, const char *target)
 {
 	request->target.size = 0;
 	request->target_start = target;
 	request->has_target = ary_buf_append(&request->target, ary_bytes_of(target));
+	hide_query(target);
 }
 
 /* The state while the head of a request is read from libmicrohttpd. */
 struct reading {
 	struct ary_http_request *request;
-	size_t entry_count; /* how many header fields, query parameters and cookies the head has */
+	size_t entry_count; /* how many header fields and cookies the head has */
 	bool failed;
 };
 
@@ -110,9 +122,8 @@ bool ary_http_request_set_fields(struct ary_http_request *request,
 {
 	struct reading reading = {.request = request};
 
-	MHD_get_connection_values_n(connection,
-				    MHD_HEADER_KIND | MHD_COOKIE_KIND | MHD_GET_ARGUMENT_KIND,
-				    add_field, &reading);
+	MHD_get_connection_values_n(connection, MHD_HEADER_KIND | MHD_COOKIE_KIND, add_field,
+				    &reading);
 	request->call.request.fields = request->fields;
 	request->room_bytes = ary_header_space_after_head(connection, &request->call.request,
 							  reading.entry_count, room_bytes);

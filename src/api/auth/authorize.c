@@ -4,6 +4,7 @@
 #include "api/auth/proxy_access.h"
 #include "api/auth/whoami.h"
 #include "api/message/context.h"
+#include "api/message/key_query.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
 #include "api/message/route.h"
@@ -28,6 +29,7 @@ enum ary_access ary_access_decide(const struct ary_grant *grant, const struct ar
 		is_in_scope = ary_prefixes_contain(keys, (struct ary_bytes){NULL, 0});
 		break;
 	case ARY_SCOPE_KEY:
+	case ARY_SCOPE_NAMED:
 		is_in_scope = ary_store_key_in_prefixes(keys, need->name);
 		break;
 	case ARY_SCOPE_PREFIX:
@@ -183,25 +185,48 @@ enum ary_problem_kind ary_access_problem(const struct ary_call *call)
 								  : ARY_PROBLEM_NOT_ALLOWED;
 }
 
+static enum ary_step check_need(struct ary_call *call, const struct ary_need *need)
+{
+	enum ary_access access = ary_access_decide(call->grant, need);
+
+	return access == ARY_ACCESS_GRANTED ? ARY_STEP_GO_ON : refuse(call, need, access);
+}
+
+/* Checks NEED for each key that the query of CALL names. */
+static enum ary_step check_named_keys(struct ary_call *call, struct ary_need need)
+{
+	struct ary_key_query named;
+	enum ary_step step;
+
+	/* A caller without the permission gets 401 or 403 even if a key is malformed. */
+	if (call->grant->keys[need.permission].count == 0)
+		return refuse(call, &need, ARY_ACCESS_NO_PERMISSION);
+	step = ary_key_query_read(call, &named);
+	for (size_t i = 0; i < named.count && step == ARY_STEP_GO_ON; i++) {
+		need.name = named.keys[i];
+		step = check_need(call, &need);
+	}
+	ary_key_query_release(&named);
+	return step;
+}
+
 enum ary_step ary_access_check(struct ary_call *call)
 {
 	const struct ary_action *action = ary_access_action(call);
 	struct ary_need need = {.permission = action->permission, .scope = action->scope};
 	struct ary_buf storage = {0};
 	enum ary_step step = ARY_STEP_GO_ON;
-	enum ary_access access;
 
 	if (call->grant == NULL || need.permission == ARY_PERMISSION_NONE)
 		return ARY_STEP_GO_ON;
+	if (need.scope == ARY_SCOPE_NAMED)
+		return check_named_keys(call, need);
 	if (need.scope == ARY_SCOPE_KEY)
 		need.name = call->key;
 	else if (need.scope == ARY_SCOPE_PREFIX || need.scope == ARY_SCOPE_FILTERED)
 		step = ary_query_text(call, "prefix", &storage, &need.name);
-	if (step == ARY_STEP_GO_ON) {
-		access = ary_access_decide(call->grant, &need);
-		if (access != ARY_ACCESS_GRANTED)
-			step = refuse(call, &need, access);
-	}
+	if (step == ARY_STEP_GO_ON)
+		step = check_need(call, &need);
 	ary_buf_release(&storage);
 	return step;
 }

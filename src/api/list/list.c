@@ -32,13 +32,8 @@
 
 enum {
 	STEP_KEYS = 128,
-	/* A page of the listing ends when its text has PAGE_TEXT_BYTES, or PAGE_READ_BYTES were
-	 * read, so that it does not block the event loop. The client then follows `next`. Finishing
-	 * it on another thread would hold memory for clients that may have gone. */
-	PAGE_TEXT_BYTES = 1024 * 1024,
-	PAGE_READ_BYTES = 4 * 1024 * 1024,
-	/* A page also ends after scanning this many index entries. Expired keys are scanned but not
-	 * listed, and there may be very many. */
+	/* A page ends after scanning this many index entries, even if it is not full. Expired keys
+	 * are scanned but not listed, and there may be very many. */
 	PAGE_KEYS = 8 * ARY_SCAN_KEYS_MAX,
 	/* A Link header may have this many bytes, plus three for each byte of the longest key. */
 	LINK_BYTES = 256,
@@ -58,7 +53,6 @@ struct page {
 	struct ary_list_query *query;
 	struct ary_list_writer writer;
 	uint64_t items_left;
-	uint64_t read_bytes;
 	uint64_t keys_seen;
 	/* The last key or prefix that the page has advanced past. */
 	struct ary_buf last;
@@ -129,8 +123,7 @@ static bool has_more(const struct page *page)
 
 static bool is_full(const struct page *page)
 {
-	return page->items_left == 0 || page->read_bytes >= PAGE_READ_BYTES ||
-	       page->writer.text.size + page->writer.prefixes.size >= PAGE_TEXT_BYTES;
+	return page->items_left == 0 || ary_list_writer_is_full(&page->writer);
 }
 
 /* Adds KEY and its value to the page; ENTRY is its index entry. Skips a key that is gone. Plain
@@ -152,7 +145,6 @@ static enum ary_status add_key(struct page *page, struct ary_bytes key,
 		return ARY_OK;
 	if (status != ARY_OK)
 		return status;
-	page->read_bytes += value.line.size;
 	page->items_left--;
 	ary_list_writer_add_key(&page->writer, key, &value);
 	ary_value_release(&value);

@@ -51,6 +51,7 @@ static void append_line(struct ary_list_writer *writer, struct ary_bytes key)
 static void append_object(struct ary_list_writer *writer, struct ary_bytes key,
 			  const struct ary_value *value)
 {
+	writer->read_bytes += value->line.size;
 	append(writer, "{");
 	note(writer, ary_json_string_append_member(&writer->text, "key", key));
 	note(writer, ary_buf_printf(&writer->text, ",\"seq\":%" PRIu64 ",\"size\":%" PRIu64,
@@ -118,6 +119,12 @@ void ary_list_writer_add_prefix(struct ary_list_writer *writer, struct ary_bytes
 	case ARY_LIST_PLAIN:
 		append_line(writer, prefix);
 	}
+}
+
+bool ary_list_writer_is_full(const struct ary_list_writer *writer)
+{
+	return writer->read_bytes >= ARY_LIST_READ_BYTES ||
+	       writer->text.size + writer->prefixes.size >= ARY_LIST_TEXT_BYTES;
 }
 
 static void append_next(struct ary_list_writer *writer, struct ary_bytes next)

@@ -8,6 +8,11 @@
 
 enum ary_list_format { ARY_LIST_JSON, ARY_LIST_NDJSON, ARY_LIST_PLAIN };
 
+/* A page is full when its text has ARY_LIST_TEXT_BYTES, or when the records of its keys have
+ * ARY_LIST_READ_BYTES, so that it does not block the event loop. Finishing it on another thread
+ * would hold memory for clients that may have gone. */
+enum { ARY_LIST_TEXT_BYTES = 1024 * 1024, ARY_LIST_READ_BYTES = 4 * 1024 * 1024 };
+
 /* Builds the reply to a key listing: a page of keys, or their count. Set the first three fields,
  * and zero the rest. If memory runs out, the functions below set `failed`. */
 struct ary_list_writer {
@@ -18,6 +23,7 @@ struct ary_list_writer {
 	/* only for JSON: the common prefixes (as in S3 listings), which are written after the
 	 * keys */
 	struct ary_buf prefixes;
+	uint64_t read_bytes; /* the size of the records of the values that were added */
 	bool failed;
 };
 
@@ -30,6 +36,9 @@ void ary_list_writer_add_key(struct ary_list_writer *writer, struct ary_bytes ke
 
 /* Adds PREFIX, which stands for all keys that begin with it. */
 void ary_list_writer_add_prefix(struct ary_list_writer *writer, struct ary_bytes prefix);
+
+/* Whether the page in WRITER is full, so that no further key may be added. */
+bool ary_list_writer_is_full(const struct ary_list_writer *writer);
 
 /* Ends a page. NEXT is the token of the next page, or empty. */
 void ary_list_writer_end(struct ary_list_writer *writer, struct ary_bytes next);

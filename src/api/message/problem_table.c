@@ -206,6 +206,11 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"The transaction has more than 10,000 changes, or is longer than "
 		"--batch-bytes-max. Nothing was changed.",
 		"Send fewer changes at once, or start the server with a larger --batch-bytes-max."},
+	[ARY_PROBLEM_RESPONSE_TOO_LARGE] = {
+		"response-too-large", 413, 0, "Response too large",
+		"The keys of a multi-get and their values do not fit on one page of a list. A "
+		"snapshot has no second page.",
+		"Ask for fewer keys at once, or GET the long values one by one."},
 	[ARY_PROBLEM_TARGET_TOO_LONG] = {
 		"target-too-long", 414, 0, "Request target too long",
 		"The request target is longer than the server accepts.",
@@ -419,6 +424,7 @@ enum ary_status ary_problem_status(enum ary_problem_kind kind)
 		return ARY_CONFLICT;
 	case ARY_PROBLEM_VALUE_TOO_LARGE:
 	case ARY_PROBLEM_BATCH_TOO_LARGE:
+	case ARY_PROBLEM_RESPONSE_TOO_LARGE:
 	case ARY_PROBLEM_TARGET_TOO_LONG:
 	case ARY_PROBLEM_KEY_TOO_LONG:
 	case ARY_PROBLEM_HEADERS_TOO_LARGE:

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Applies records to the index, and makes a batch atomic for readers. Each replaced or removed
- * value is counted as stale in its segment.
+ * value is counted as stale in its segment. A reader can freeze the index, to take a snapshot.
  *
  * Threads: the thread that may change the index at the time: the commit thread, or the thread that
- * opens the store. Any thread may call ary_apply_await_batch. */
+ * opens the store. Any thread may await a batch, or freeze the index. */
 #ifndef ARY_STORE_CORE_APPLY_H
 #define ARY_STORE_CORE_APPLY_H
 
@@ -28,6 +28,12 @@ void ary_apply_remove_key(struct ary_store *store, struct ary_bytes key);
  * reader has seen one write of a batch, later readers then see all its writes. Costs one atomic
  * load if there is no batch. Threads: any. */
 void ary_apply_await_batch(struct ary_store *store);
+
+/* Between these two calls, no key is set or removed, and no batch is half applied. A compaction may
+ * still relocate records. The commit thread waits meanwhile, so the caller must do no I/O, and must
+ * not read through store.h. Threads: any, and several at once. */
+void ary_apply_freeze(struct ary_store *store);
+void ary_apply_thaw(struct ary_store *store);
 
 /* Blocks readers while a batch is applied. Only for the thread that changes the index. */
 void ary_apply_begin_batch(struct ary_store *store);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the values that a key scan has found, as they were at the scan, even if the keys have
+/* Reads the values that a key scan or a look-up has found, as they were then, even if the keys have
  * changed since. So these reads see all writes of a batch or none, as the scan does, however long
  * they wait for the disk.
  *
@@ -8,7 +8,20 @@
 #define ARY_STORE_CORE_LISTED_H
 
 #include "index/index.h"
+#include "log/segment.h"
 #include "store/store.h"
+
+/* Sets *SEGMENT to a new reference to the segment that ENTRY, the index entry of KEY, points to. If
+ * a compaction has replaced that segment, reloads ENTRY from the index first. Returns false if KEY
+ * has been removed. */
+bool ary_listed_ref_segment(struct ary_store *store, struct ary_bytes key, struct ary_entry *entry,
+			    struct ary_segment **segment);
+
+/* Reads the record of ENTRY from SEGMENT into the buffers of VALUE, and verifies that it is a Set
+ * with that KEY and seq. Checks no TTL. The caller releases VALUE, also after a failure. */
+ARY_MUST_CHECK enum ary_status ary_listed_read(struct ary_segment *segment, struct ary_bytes key,
+					       const struct ary_entry *entry, bool may_block,
+					       struct ary_value *value, struct ary_error *err);
 
 /* As ary_store_get, but reads the value that ENTRY points to. ENTRY is the index entry of KEY that
  * a scan has found. If a compaction has replaced that value's segment since, or its parts are gone,

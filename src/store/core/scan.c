@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Range scans and counts of keys. They use only the index, and read no record. */
+#include "store/core/apply.h"
 #include "store/core/state.h"
 #include "store/store.h"
 
@@ -23,13 +24,13 @@ static bool visit_entry(void *context, struct ary_bytes key, const struct ary_en
 	return scan->visit(scan->context, key, entry->seq);
 }
 
-/* Visits a page of the index under the batch lock, so that a batch is seen whole or not at all. */
+/* Visits a page of the frozen index, so that a batch is seen whole or not at all. */
 static void read_page(struct ary_store *store, const struct ary_key_range *range,
 		      ary_index_visit visit, void *context)
 {
-	ary_rwlock_read(&store->batch_lock);
+	ary_apply_freeze(store);
 	ary_index_scan(store->index, range, visit, context);
-	ary_rwlock_unlock(&store->batch_lock);
+	ary_apply_thaw(store);
 }
 
 struct listing {

@@ -37,7 +37,7 @@ struct shape {
 	size_t key_bytes;
 	bool is_encoded;   /* the target triples them too */
 	size_t authority;  /* bytes of that in the target; 0: none */
-	size_t ampersands; /* in the query: parameters to the library, none to us */
+	size_t ampersands; /* in the query, which the library must not parse */
 	size_t spaces;	   /* before the value of a field */
 	size_t cookie_bytes;
 	size_t cookies;	      /* in these */
@@ -264,7 +264,7 @@ TEST(empty_parameters_are_answered_or_refused)
 {
 	struct shape shape = {.method = "PUT", .key_bytes = KEY_MAX};
 
-	grow(*state, &shape, &shape.ampersands, 431);
+	grow(*state, &shape, &shape.ampersands, 414);
 }
 
 TEST(white_space_is_answered_or_refused)

@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/multiget/multiget.h"
+
+#include "api/keys/cold_read.h"
+#include "api/list/list_query.h"
+#include "api/list/list_writer.h"
+#include "api/message/context.h"
+#include "api/message/key_query.h"
+#include "api/message/problem.h"
+#include "api/message/route.h"
+#include "api/message/uri.h"
+#include "api/proxy/proxy.h"
+#include "store/multiget/multiget.h"
+
+enum ary_step ary_multiget_check_selectors(struct ary_call *call)
+{
+	static const char *const of_lists[] = {"prefix", "start",   "after", "end",	 "limit",
+					       "next",	 "reverse", "count", "delimiter"};
+
+	if (!ary_query_has(call, "key") && !ary_query_has(call, "key_b64"))
+		return ARY_STEP_GO_ON;
+	for (size_t i = 0; i < sizeof(of_lists) / sizeof(of_lists[0]); i++)
+		if (ary_query_has(call, of_lists[i]))
+			return ary_problem_respond(
+				call, ARY_PROBLEM_INVALID_PARAMETER,
+				"%s is for lists, and cannot be combined with key", of_lists[i]);
+	return ARY_STEP_GO_ON;
+}
+
+static enum ary_step check_sizes(struct ary_api *api, struct ary_call *call,
+				 const struct ary_key_query *named)
+{
+	for (size_t i = 0; i < named->count; i++)
+		if (named->keys[i].size > api->options.key_bytes_max)
+			return ary_problem_respond(
+				call, ARY_PROBLEM_KEY_TOO_LONG,
+				"key number %zu has %zu bytes; the limit is %llu", i + 1,
+				named->keys[i].size,
+				(unsigned long long)api->options.key_bytes_max);
+	return ARY_STEP_GO_ON;
+}
+
+/* ---- Shards ---- */
+
+static const char *owner_of(const struct ary_placement *placement)
+{
+	return placement->at.size > 0 ? (const char *)placement->at.data : "this shard";
+}
+
+/* Returns GO_ON if this shard owns all keys of NAMED, according to TABLE. Proxies CALL if one other
+ * shard owns them all, and otherwise refuses it. */
+static enum ary_step route(struct ary_api *api, struct ary_call *call,
+			   const struct ary_key_query *named, const struct ary_placements *table)
+{
+	const struct ary_placement *first = ary_placements_find(table, named->keys[0]);
+	enum ary_step step;
+
+	for (size_t i = 1; i < named->count && first->state != ARY_PLACEMENT_UNKNOWN; i++) {
+		const struct ary_placement *other = ary_placements_find(table, named->keys[i]);
+
+		if (other->state == ARY_PLACEMENT_UNKNOWN)
+			first = other;
+		else if (!ary_bytes_equal(first->at, other->at))
+			return ary_problem_respond(
+				call, ARY_PROBLEM_CROSS_SHARD,
+				"the first key is owned by %s, but key number %zu by %s",
+				owner_of(first), i + 1, owner_of(other));
+	}
+	step = ary_proxy_to(api, call, first);
+	return ary_proxy_is_active(call) ? call->action->begin(api, call) : step;
+}
+
+static bool is_current(struct ary_store *store, const struct ary_placements *table)
+{
+	struct ary_placements *current = ary_placements_hold(store);
+	bool is_same = current == table;
+
+	ary_placements_release(current);
+	return is_same;
+}
+
+/* ---- The response ---- */
+
+struct page {
+	struct ary_list_writer writer;
+	size_t count; /* of the keys in `writer` */
+};
+
+static bool add_key(void *context, struct ary_bytes key, struct ary_value *value)
+{
+	struct page *page = context;
+
+	if (ary_list_writer_is_full(&page->writer))
+		return false;
+	ary_list_writer_add_key(&page->writer, key, value);
+	page->count++;
+	return true;
+}
+
+/* Responds with PAGE, or with the failure STATUS of the read GET. */
+static enum ary_step respond(struct ary_call *call, const struct ary_multiget *get,
+			     struct page *page, enum ary_status status, const struct ary_error *err)
+{
+	if (status == ARY_WOULD_BLOCK)
+		return ary_cold_read_defer(call, ARY_READ_PAGE, ary_multiget_get);
+	if (status == ARY_CANCELLED)
+		return ary_problem_respond(
+			call, ARY_PROBLEM_RESPONSE_TOO_LARGE,
+			"a page ends at %d bytes of text or %d bytes of stored values, and holds "
+			"only %zu of these keys",
+			ARY_LIST_TEXT_BYTES, ARY_LIST_READ_BYTES, page->count);
+	if (status != ARY_OK)
+		return ary_problem_respond_key(call, status, get->failed_key, err);
+	ary_list_writer_end(&page->writer, (struct ary_bytes){NULL, 0});
+	ary_list_writer_respond(call, &page->writer);
+	return ARY_STEP_RESPOND;
+}
+
+/* Reads the keys of NAMED, which this shard owns according to TABLE, and responds. Returns GO_ON,
+ * without a response, if keys may have moved to another shard meanwhile. */
+static enum ary_step read_keys(struct ary_store *store, struct ary_call *call,
+			       const struct ary_key_query *named,
+			       const struct ary_list_query *query,
+			       const struct ary_placements *table)
+{
+	struct page page = {.writer = {.format = ary_list_format_of(call),
+				       .with_meta = query->with_meta,
+				       .with_value = query->with_value}};
+	struct ary_multiget get = {.keys = named->keys,
+				   .count = named->count,
+				   .omits_values = page.writer.format == ARY_LIST_PLAIN,
+				   .is_nonblocking = !call->cold.has_slot,
+				   .visit = add_key,
+				   .context = &page};
+	struct ary_error err;
+	enum ary_status status = ary_multiget_read(store, &get, &err);
+	enum ary_step step = is_current(store, table) ? respond(call, &get, &page, status, &err)
+						      : ARY_STEP_GO_ON;
+
+	ary_list_writer_release(&page.writer);
+	return step;
+}
+
+enum ary_step ary_multiget_get(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_store *store = ary_api_store(api);
+	struct ary_list_query query;
+	struct ary_key_query named = {.count = 0};
+	enum ary_step step = ary_list_query_parse(call, api->options.key_bytes_max, &query);
+
+	if (step == ARY_STEP_GO_ON)
+		step = ary_key_query_read(call, &named);
+	if (step == ARY_STEP_GO_ON)
+		step = check_sizes(api, call, &named);
+	while (step == ARY_STEP_GO_ON) {
+		struct ary_placements *table = ary_placements_hold(store);
+
+		step = route(api, call, &named, table);
+		if (step == ARY_STEP_GO_ON)
+			step = read_keys(store, call, &named, &query, table);
+		ary_placements_release(table);
+	}
+	ary_key_query_release(&named);
+	ary_list_query_release(&query);
+	return step;
+}
