@@ -22,28 +22,10 @@ enum {
 	/* Do not reuse a connection that was idle for longer: a server or proxy may have closed
 	 * it. */
 	IDLE_SECONDS_MAX = 30,
+	/* How long connecting may take if another address is left to try. A host that is switched
+	 * off refuses no connection, so it would take the whole timeout. */
+	FAILOVER_CONNECT_MS_MAX = 3000,
 };
-
-enum ary_status ary_endpoint_open(const struct ary_config *config, const char *url,
-				  uint64_t timeout_ms, struct ary_endpoint *out,
-				  struct ary_error *err)
-{
-	enum ary_status status;
-
-	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
-		return ary_fail(err, ARY_NO_MEMORY, "cannot prepare an HTTP request");
-	*out = (struct ary_endpoint){.timeout_ms = timeout_ms, .config = config};
-	status = ary_server_url_parse(url, &out->url, err);
-	if (status != ARY_OK)
-		curl_global_cleanup();
-	return status;
-}
-
-void ary_endpoint_close(struct ary_endpoint *server)
-{
-	ary_server_url_release(&server->url);
-	curl_global_cleanup();
-}
 
 /* ---- libcurl callbacks ---- */
 
@@ -59,6 +41,7 @@ static size_t sink(struct ary_transfer *transfer, struct ary_bytes bytes)
 {
 	bool is_wanted = transfer->request.sink(transfer->request.sink_context, bytes);
 
+	transfer->has_streamed = true;
 	transfer->progress_ms = ary_monotonic_ms(ary_env_posix());
 	if (!is_wanted)
 		return 0;
@@ -98,6 +81,7 @@ static size_t supply_body(char *out, size_t size, size_t count, void *context)
 		return given;
 	}
 	bool is_given = request->source(request->source_context, out, size * count, &given);
+	transfer->has_streamed = true;
 	transfer->progress_ms = ary_monotonic_ms(ary_env_posix());
 	if (is_given)
 		return given;
@@ -122,8 +106,9 @@ static int watch_progress(void *context, curl_off_t get_total, curl_off_t got, c
 		transfer->progress_ms = now_ms;
 	transfer->progress_bytes = bytes;
 	transfer->has_stalled = now_ms - transfer->progress_ms > transfer->server->timeout_ms;
-	return transfer->has_stalled ||
-	       (request->should_stop != NULL && request->should_stop(request->sink_context));
+	if (request->should_stop != NULL && request->should_stop(request->sink_context))
+		transfer->was_stopped = true;
+	return transfer->has_stalled || transfer->was_stopped;
 }
 
 static bool is_write(const struct ary_transfer *transfer)
@@ -170,12 +155,16 @@ static bool add_type(struct ary_transfer *transfer, struct ary_bytes type)
 	return added;
 }
 
+static bool has_body(const struct ary_transfer_request *request)
+{
+	return request->method == ARY_DELETE ? request->body.size > 0 : request->method != ARY_GET;
+}
+
 static bool add_fields(struct ary_transfer *transfer)
 {
 	const struct ary_transfer_request *request = &transfer->request;
 
-	if (request->method != ARY_GET && request->method != ARY_DELETE &&
-	    !add_type(transfer, request->type))
+	if (has_body(request) && !add_type(transfer, request->type))
 		return false;
 	if ((request->source != NULL || request->body.size >= EXPECT_BYTES_MIN) &&
 	    !add_field(transfer, "Expect: 100-continue"))
@@ -203,12 +192,10 @@ static void set_method(struct ary_transfer *transfer)
 	const struct ary_transfer_request *request = &transfer->request;
 	CURL *curl = transfer->curl;
 
-	if (request->method == ARY_GET)
-		return;
-	if (request->method == ARY_DELETE) {
+	if (request->method == ARY_DELETE)
 		curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, "DELETE");
+	if (!has_body(request))
 		return;
-	}
 	if (request->source != NULL) {
 		curl_easy_setopt(curl, CURLOPT_UPLOAD, 1L);
 		curl_easy_setopt(curl, CURLOPT_READFUNCTION, supply_body);
@@ -236,11 +223,12 @@ static void set_timeout(struct ary_transfer *transfer)
 {
 	long timeout_ms = (long)transfer->server->timeout_ms;
 
-	if (!may_take_long(&transfer->request)) {
+	if (may_take_long(&transfer->request))
+		curl_easy_setopt(transfer->curl, CURLOPT_CONNECTTIMEOUT_MS, timeout_ms);
+	else
 		curl_easy_setopt(transfer->curl, CURLOPT_TIMEOUT_MS, timeout_ms);
+	if (!may_take_long(&transfer->request) && transfer->request.should_stop == NULL)
 		return;
-	}
-	curl_easy_setopt(transfer->curl, CURLOPT_CONNECTTIMEOUT_MS, timeout_ms);
 	curl_easy_setopt(transfer->curl, CURLOPT_NOPROGRESS, 0L);
 	curl_easy_setopt(transfer->curl, CURLOPT_XFERINFOFUNCTION, watch_progress);
 	curl_easy_setopt(transfer->curl, CURLOPT_XFERINFODATA, transfer);
@@ -296,6 +284,7 @@ static void reset(struct ary_transfer *transfer)
 		curl_easy_reset(transfer->curl);
 	curl_slist_free_all(transfer->fields);
 	transfer->fields = NULL;
+	transfer->result = CURLE_OK;
 	transfer->status = 0;
 	transfer->retry_after_seconds = 0;
 	transfer->body.size = 0;
@@ -307,6 +296,8 @@ static void reset(struct ary_transfer *transfer)
 	transfer->progress_bytes = 0;
 	transfer->progress_ms = 0;
 	transfer->has_stalled = false;
+	transfer->has_streamed = false;
+	transfer->was_stopped = false;
 	transfer->reason[0] = '\0';
 }
 
@@ -379,9 +370,10 @@ static enum ary_status map_curl_error(const struct ary_transfer *transfer, CURLc
 	return ary_fail(err, may_be_done ? ARY_UNCERTAIN : ARY_IO, "%s", reason);
 }
 
-/* Turns libcurl's result CODE and the HTTP status into the status of the transfer. */
-static enum ary_status finish(struct ary_transfer *transfer, CURLcode code, struct ary_error *err)
+/* Turns libcurl's result and the HTTP status into the status of the transfer. */
+static enum ary_status finish(struct ary_transfer *transfer, struct ary_error *err)
 {
+	CURLcode code = transfer->result;
 	enum ary_status status;
 	curl_off_t retry_after = 0;
 	long os_errno = 0;
@@ -405,15 +397,77 @@ static enum ary_status finish(struct ary_transfer *transfer, CURLcode code, stru
 	return status;
 }
 
-enum ary_status ary_transfer_run(struct ary_transfer *transfer, const struct ary_endpoint *server,
-				 const struct ary_transfer_request *request, struct ary_error *err)
+/* ---- Failover ---- */
+
+/* Sends REQUEST to the current address of SERVER. HAS_NEXT: another address is left to try. */
+static enum ary_status attempt(struct ary_transfer *transfer, const struct ary_endpoint *server,
+			       const struct ary_transfer_request *request, bool has_next,
+			       struct ary_error *err)
 {
 	enum ary_status status = begin(transfer, server, request, err);
 
 	if (status != ARY_OK)
 		return status;
-	return finish(transfer, curl_easy_perform(transfer->curl), err);
+	if (has_next)
+		curl_easy_setopt(transfer->curl, CURLOPT_CONNECTTIMEOUT_MS,
+				 (long)ary_min_u64(server->timeout_ms, FAILOVER_CONNECT_MS_MAX));
+	transfer->result = curl_easy_perform(transfer->curl);
+	return finish(transfer, err);
 }
+
+/* Whether the node has failed, not the request: another node might do better. */
+static bool has_node_failed(const struct ary_transfer *transfer)
+{
+	/* 501: the server does not know the method. */
+	if (transfer->status >= 400)
+		return transfer->status >= 500 && transfer->status != 501;
+	/* WRITE_ERROR: this client has refused the reply. */
+	return transfer->result != CURLE_OK && transfer->result != CURLE_WRITE_ERROR &&
+	       !transfer->was_stopped && !transfer->source_failed;
+}
+
+/* Whether the reply to a write says that nothing was stored. A gateway's 503 does not: some send it
+ * when they lose the connection to the server. An import that fails halfway has `line` in its
+ * reply, and a DELETE of a prefix has `deleted`. */
+static bool has_stored_nothing(const struct ary_transfer *transfer)
+{
+	return (transfer->status == 503 || transfer->status == 507) &&
+	       ary_transfer_is_ours(transfer) && !ary_transfer_find(transfer, "\"line\":", NULL) &&
+	       !ary_transfer_find(transfer, "\"deleted\":", NULL);
+}
+
+static bool may_repeat(const struct ary_transfer *transfer)
+{
+	return !transfer->has_streamed && !transfer->was_stopped &&
+	       (!is_write(transfer) || transfer->times_sent == 0 || has_stored_nothing(transfer));
+}
+
+enum ary_status ary_transfer_run(struct ary_transfer *transfer, const struct ary_endpoint *server,
+				 const struct ary_transfer_request *request, struct ary_error *err)
+{
+	/* ary_endpoint_open has written to SERVER, so the object itself is not const. */
+	struct ary_endpoint *endpoint = (struct ary_endpoint *)server;
+	size_t left = request->is_pinned ? 0 : server->others.count;
+	struct ary_endpoint_failures failures = {.count = 0};
+	struct ary_error failure = {.status = ARY_OK};
+	enum ary_status status;
+
+	do {
+		if (server->has_failed && !request->is_pinned)
+			ary_endpoint_advance(endpoint);
+		status = attempt(transfer, server, request, left > 0, &failure);
+		endpoint->has_failed = status != ARY_OK && has_node_failed(transfer);
+		if (server->has_failed)
+			ary_endpoint_note_failure(server, transfer->status, &failure, &failures);
+	} while (server->has_failed && may_repeat(transfer) && left-- > 0);
+	if (server->has_failed && may_repeat(transfer))
+		status = ary_endpoint_sum_up(&failures, &failure);
+	if (status != ARY_OK && err != NULL)
+		*err = failure;
+	return status;
+}
+
+/* ---- Reading the reply ---- */
 
 const char *ary_transfer_header(const struct ary_transfer *transfer, const char *name)
 {
@@ -422,6 +476,18 @@ const char *ary_transfer_header(const struct ary_transfer *transfer, const char 
 	if (curl_easy_header(transfer->curl, name, 0, CURLH_HEADER, -1, &header) != CURLHE_OK)
 		return "";
 	return header->value;
+}
+
+bool ary_transfer_find(const struct ary_transfer *transfer, const char *text,
+		       struct ary_bytes *rest_out)
+{
+	struct ary_bytes body = ary_buf_view(&transfer->body);
+	const uint8_t *found = body.size > 0 ? memmem(body.data, body.size, text, strlen(text))
+					     : NULL;
+
+	if (found != NULL && rest_out != NULL)
+		*rest_out = ary_bytes_skip(body, (size_t)(found - body.data) + strlen(text));
+	return found != NULL;
 }
 
 /* Whether the reply's ETag has our format, a quoted number. Sets *NUMBER_OUT to that number, or to
@@ -438,7 +504,6 @@ static bool read_etag(const struct ary_transfer *transfer, uint64_t *number_out)
 
 bool ary_transfer_is_ours(const struct ary_transfer *transfer)
 {
-	static const char problem[] = "\"/problems/";
 	uint64_t number;
 
 	if (read_etag(transfer, &number))
@@ -446,8 +511,7 @@ bool ary_transfer_is_ours(const struct ary_transfer *transfer)
 	/* Aryavarth sends this header with values, and it survives a proxy that strips the ETag. */
 	if (strcmp(ary_transfer_header(transfer, "Content-Security-Policy"), "sandbox") == 0)
 		return true;
-	return transfer->body.size > 0 &&
-	       memmem(transfer->body.data, transfer->body.size, problem, strlen(problem)) != NULL;
+	return ary_transfer_find(transfer, "\"/problems/", NULL);
 }
 
 uint64_t ary_transfer_etag(const struct ary_transfer *transfer)

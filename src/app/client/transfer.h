@@ -5,6 +5,11 @@
  * resend the write, although the server may have applied it. A transfer reports an unknown outcome
  * instead.
  *
+ * Failover: if the endpoint has several addresses, a request that fails at one is sent to the next,
+ * to each at most once. A read goes on after no reply, or after a server error (5xx). A write
+ * goes on only if it was never sent, or if Aryavarth replies that it has stored nothing. No request
+ * goes on once its source or its sink has been called. Each address has the whole timeout.
+ *
  * Timeouts: the endpoint's `timeout_ms` limits the whole request. If a body is streamed (from a
  * source callback, or to a sink callback) or is long, `timeout_ms` limits the time without progress
  * instead. Time spent in these callbacks does not count.
@@ -19,26 +24,9 @@
 #include <stdint.h>
 
 #include "api/message/call.h"
-#include "app/options/config.h"
-#include "app/options/server_url.h"
+#include "app/client/endpoint.h"
 #include "base/bytes.h"
 #include "base/status.h"
-
-/* The server that gets the requests. */
-struct ary_endpoint {
-	struct ary_server_url url;
-	uint64_t timeout_ms;		 /* of one request */
-	const struct ary_config *config; /* has the TLS options */
-	bool direct;			 /* do not use the proxies that the environment names */
-};
-
-/* Initializes libcurl and fills OUT; `direct` is false until the caller sets it. CONFIG (borrowed
- * until close) names the TLS files. Close OUT only after OK. Fails with INVALID if
- * ary_server_url_parse refuses URL, or with NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_endpoint_open(const struct ary_config *config, const char *url,
-						 uint64_t timeout_ms, struct ary_endpoint *out,
-						 struct ary_error *err);
-void ary_endpoint_close(struct ary_endpoint *server);
 
 /* Receives the body of a 200 reply, chunk by chunk. Returns false to abort the transfer. */
 typedef bool (*ary_transfer_sink)(void *context, struct ary_bytes bytes);
@@ -51,16 +39,18 @@ typedef bool (*ary_transfer_source)(void *context, void *out, size_t size, size_
 struct ary_transfer_request {
 	enum ary_method method;	    /* GET, PUT, DELETE or POST */
 	const char *path;	    /* appended to the base URL; percent-encoded */
-	struct ary_bytes body;	    /* of a PUT or POST */
+	struct ary_bytes body;	    /* not of a GET */
 	ary_transfer_source source; /* streams more body after `body`; may be NULL */
 	void *source_context;
 	struct ary_bytes type;	/* Content-Type of the body; empty: none */
 	const char *fields[2];	/* more header lines; may be NULL */
 	ary_transfer_sink sink; /* may be NULL */
 	void *sink_context;
-	/* Polled about once a second with `sink_context`, only if there is a sink. Returns true to
-	 * abort the transfer. May be NULL. */
+	/* Polled about once a second with `sink_context`. Returns true to abort the transfer. May
+	 * be NULL. */
 	bool (*should_stop)(void *context);
+	/* no failover: the request is about the node that has got the last request */
+	bool is_pinned;
 };
 
 /* A libcurl handle and the result of its last request. The caller allocates this, zeroed, and does
@@ -77,12 +67,15 @@ struct ary_transfer {
 	uint64_t sink_bytes;
 	/* the callback that supplies the request body failed, so a PUT stored nothing */
 	bool source_failed;
+	bool was_stopped; /* the request's `should_stop` has returned true */
 	/* Private. */
+	CURLcode result;
 	uint64_t progress_bytes; /* sent plus received, at the last progress check */
 	/* The inactivity timeout counts from this time: when bytes last moved, or when a callback
 	 * last returned. */
 	uint64_t progress_ms;
 	bool has_stalled;
+	bool has_streamed; /* the request's source or sink has been called */
 	struct curl_slist *fields;
 	unsigned times_sent;
 	size_t body_sent; /* bytes of `request.body` sent so far; used only with `request.source` */
@@ -97,7 +90,7 @@ struct ary_transfer {
  *   write may have been applied.
  * - NO_MEMORY, which means that nothing was sent.
  * The text of ERR names the server's address. If no connection could be made, `os_errno` of ERR
- * says why. */
+ * says why. A failover changes the current address of SERVER, although SERVER is const. */
 ARY_MUST_CHECK enum ary_status ary_transfer_run(struct ary_transfer *transfer,
 						const struct ary_endpoint *server,
 						const struct ary_transfer_request *request,
@@ -116,6 +109,10 @@ bool ary_transfer_is_from_cluster(const struct ary_transfer *transfer);
 
 /* The header NAME of the reply, or "". Returns borrowed until the next request. */
 const char *ary_transfer_header(const struct ary_transfer *transfer, const char *name);
+
+/* Whether `body` has TEXT. If so, *REST_OUT (may be NULL) borrows the bytes that follow TEXT. */
+bool ary_transfer_find(const struct ary_transfer *transfer, const char *text,
+		       struct ary_bytes *rest_out);
 
 #define ARY_OTHER_SERVER "another web server answers at this address, not Aryavarth"
 

@@ -192,7 +192,11 @@ static enum ary_exit show(const struct ary_config *config, struct ary_bytes body
  * just restored from a backup. */
 static enum ary_exit check_ready(const struct ary_endpoint *server, struct ary_transfer *transfer)
 {
-	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/readyz"};
+	const struct ary_transfer_request request = {
+		.method = ARY_GET,
+		.path = "/readyz",
+		.is_pinned = true,
+	};
 	struct ary_error err;
 
 	if (ary_transfer_run(transfer, server, &request, &err) == ARY_OK)

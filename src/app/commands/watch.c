@@ -66,6 +66,9 @@ static enum ary_status run_command(struct watch *watch, const struct ary_change 
 		return ary_watch_exec_add_part(&watch->runner, change, &watch->err);
 	if (is_change(change))
 		status = ary_watch_exec_run(&watch->runner, change, &watch->err);
+	if (status == ARY_CANCELLED && watch->after == ARY_SEQ_MAX)
+		return ary_fail(&watch->err, status, "%s; to begin again: --after reset",
+				watch->err.text);
 	if (status == ARY_CANCELLED && watch->after != ARY_CHANGE_NOW)
 		return ary_fail(&watch->err, status,
 				"%s; to resume with the same change: --after %" PRIu64,

@@ -5,10 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "app/client/endpoint.h"
 #include "base/base64.h"
 #include "env/process.h"
 
-enum { VARIABLES = 12, CHUNK_BYTES = 256 * 1024 };
+enum { VARIABLES = 8 + ARY_ENDPOINT_VARIABLES, CHUNK_BYTES = 256 * 1024 };
 
 const char *ary_watch_exec_change_name(const struct ary_change *change)
 {
@@ -60,10 +61,7 @@ static bool describe(const struct ary_config *config, const struct ary_change *c
 	       put(text, "ENCODING", change->attributes.encoding) &&
 	       put_number(text, "EXPIRES", change->attributes.expires_ms) &&
 	       put(text, "META", change->attributes.meta) &&
-	       put(text, "SERVER", ary_bytes_of(config->running_server)) &&
-	       put(text, "TLS_CA", ary_bytes_of(config->tls_ca)) &&
-	       put(text, "CLIENT_CERT", ary_bytes_of(config->client_cert)) &&
-	       put(text, "CLIENT_KEY", ary_bytes_of(config->client_key));
+	       ary_endpoint_put_variables(config, text);
 }
 
 /* ---- Passing a change's value to the command ---- */

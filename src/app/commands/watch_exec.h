@@ -8,8 +8,7 @@
  *   ARYAVARTH_SEQ       the revision of the change
  *   ARYAVARTH_TYPE, ARYAVARTH_ENCODING, ARYAVARTH_EXPIRES, ARYAVARTH_META
  *                       the value's attributes, as in GET /changes; empty if absent
- *   ARYAVARTH_SERVER, ARYAVARTH_TLS_CA, ARYAVARTH_CLIENT_CERT, ARYAVARTH_CLIENT_KEY
- *                       the server and the TLS files, for `aryavarth` in the command
+ *   ARYAVARTH_SERVER and the other variables of ary_endpoint_put_variables
  *
  * Threads: one. Limits: a value in parts is spooled to a temporary file until its key is known. */
 #ifndef ARY_APP_COMMANDS_WATCH_EXEC_H

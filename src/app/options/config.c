@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "api/keys/value_headers.h"
+#include "app/options/client_token.h"
 #include "app/options/suggest.h"
 #include "base/alloc.h"
 #include "base/bytes.h"
@@ -169,6 +170,9 @@ static enum ary_status read_words(struct parser *parser, struct ary_error *err)
 			config->arguments[config->argument_count++] = word;
 			continue;
 		}
+		/* The word could be meant for `lock`, or for the command that `lock` runs. */
+		if (parser->command == ARY_FOR_LOCK && config->argument_count > 1)
+			return ary_fail(err, ARY_INVALID, "type -- between KEY and COMMAND");
 		if (strcmp(word, "--") == 0) {
 			only_arguments = true;
 			continue;
@@ -217,6 +221,11 @@ static uint64_t inapplicable_bit(const struct parser *parser)
 	if (!(parser->command & ARY_FOR_DATA))
 		return 0;
 	return parser->config->on_server ? ARY_FOR_DIRECTORY : ARY_FOR_SERVER;
+}
+
+static bool uses_server(const struct parser *parser)
+{
+	return parser->command & ARY_FOR_CLIENT && inapplicable_bit(parser) != ARY_FOR_SERVER;
 }
 
 /* Refuses flags that do not apply to the mode (--dir or --server), rather than ignore them. */
@@ -313,6 +322,8 @@ enum ary_status ary_config_load(uint64_t command, int count, char *const *words,
 		status = choose_store(&parser, err);
 	if (status == ARY_OK && !config.help)
 		status = fill_defaults(&parser, err);
+	if (status == ARY_OK && !config.help && uses_server(&parser))
+		status = ary_client_token_load(config.token_file, &config.token, err);
 	if (status != ARY_OK) {
 		ary_config_release(&config);
 		return status;
@@ -323,6 +334,8 @@ enum ary_status ary_config_load(uint64_t command, int count, char *const *words,
 
 void ary_config_release(struct ary_config *config)
 {
+	free(config->token);
+	config->token = NULL;
 	free(config->arguments);
 	config->arguments = NULL;
 	config->argument_count = 0;

@@ -93,7 +93,7 @@ enum ary_option_kind {
 	ARY_KIND_DURABILITY,
 	ARY_KIND_LEVEL,
 	ARY_KIND_ADDRESS,  /* `host` is empty if it is not set and has no default */
-	ARY_KIND_REVISION, /* a revision, or `now` for UINT64_MAX */
+	ARY_KIND_REVISION, /* a revision, `now` for UINT64_MAX, or `reset` for ARY_SEQ_MAX */
 };
 
 typedef const char *ary_field_STRING;
@@ -130,6 +130,8 @@ struct ary_config {
 	bool help;
 	/* the command can use a server or a directory, and this time uses `server`, not `dir` */
 	bool on_server;
+	/* from --token-file or ARYAVARTH_TOKEN; owned; NULL: none, or the command uses no server */
+	char *token;
 	const char **arguments; /* the words that are not options; the array is owned, the
 				   * words are borrowed */
 	size_t argument_count;
@@ -161,7 +163,7 @@ const struct ary_option *ary_options(size_t *count_out);
  * Fails with INVALID if an option is unknown or belongs to another command, or if its value is
  * missing, malformed or out of range. The text of ERR names the option and its valid values. Also
  * fails with INVALID if a flag does not apply to the mode, or if both --dir and --server are
- * given. */
+ * given, or if the token cannot be read. */
 ARY_MUST_CHECK enum ary_status ary_config_load(uint64_t command, int count, char *const *words,
 					       struct ary_config *out, struct ary_error *err);
 

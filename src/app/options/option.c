@@ -10,6 +10,7 @@
 #include "app/options/server_url.h"
 #include "base/bytes.h"
 #include "base/number.h"
+#include "log/record.h"
 
 struct choice {
 	const char *text;
@@ -84,6 +85,12 @@ static const char *range_of_times(const struct ary_option *option, const char *u
 	return out;
 }
 
+/* Whether OPTION, a URL, may be a list. --to may not: a placement map has one URL for a shard. */
+static bool takes_several(const struct ary_option *option)
+{
+	return strcmp(option->flag, "server") == 0;
+}
+
 const char *ary_option_range(const struct ary_option *option, char out[ARY_OPTION_TEXT_BYTES])
 {
 	switch (option->kind) {
@@ -104,7 +111,10 @@ const char *ary_option_range(const struct ary_option *option, char out[ARY_OPTIO
 	case ARY_KIND_HOSTS:
 		return put("names as example.com, or *", out);
 	case ARY_KIND_URL:
-		return put("http://HOST[:PORT][/PATH], https://... or HOST:PORT", out);
+		snprintf(out, ARY_OPTION_TEXT_BYTES,
+			 "http://HOST[:PORT][/PATH], https://... or HOST:PORT%s",
+			 takes_several(option) ? "; several as A,B,C, all in the same form" : "");
+		return out;
 	case ARY_KIND_BOOLEAN:
 		return put("true or false", out);
 	case ARY_KIND_DURABILITY:
@@ -114,7 +124,7 @@ const char *ary_option_range(const struct ary_option *option, char out[ARY_OPTIO
 	case ARY_KIND_ADDRESS:
 		return put("HOST:PORT, [HOST]:PORT or PORT", out);
 	case ARY_KIND_REVISION:
-		return put("a revision or now", out);
+		return put("a revision, now or reset", out);
 	}
 	return put("", out);
 }
@@ -148,23 +158,28 @@ static bool read_number(const struct ary_option *option, const char *text, uint6
 	return true;
 }
 
-/* Parses a revision, or "now" as UINT64_MAX. */
+/* Parses a revision, or "now" as UINT64_MAX, or "reset" as ARY_SEQ_MAX. */
 static bool read_revision(const char *text, uint64_t *out)
 {
-	if (strcmp(text, "now") != 0)
+	if (strcmp(text, "now") == 0)
+		*out = UINT64_MAX;
+	else if (strcmp(text, "reset") == 0)
+		*out = ARY_SEQ_MAX;
+	else
 		return ary_parse_u64(ary_bytes_of(text), out);
-	*out = UINT64_MAX;
 	return true;
 }
 
-static bool is_server_url(const char *text)
+static bool are_server_urls(const struct ary_option *option, const char *text)
 {
-	struct ary_server_url url;
+	struct ary_server_list list;
+	bool valid;
 
-	if (ary_server_url_parse(text, &url, NULL) != ARY_OK)
+	if (ary_server_list_parse(text, &list, NULL) != ARY_OK)
 		return false;
-	ary_server_url_release(&url);
-	return true;
+	valid = list.count == 1 || takes_several(option);
+	ary_server_list_release(&list);
+	return valid;
 }
 
 bool ary_option_parse(const struct ary_option *option, const char *text, struct ary_config *out)
@@ -191,7 +206,7 @@ bool ary_option_parse(const struct ary_option *option, const char *text, struct 
 		return ary_host_are_names(text);
 	case ARY_KIND_URL:
 		*(const char **)field = text;
-		return is_server_url(text);
+		return are_server_urls(option, text);
 	case ARY_KIND_STRING:
 		*(const char **)field = text;
 		return true;

@@ -147,3 +147,67 @@ TEST(keys_that_others_would_rewrite_go_another_way)
 	}
 	ary_buf_release(&out);
 }
+
+/* TEXT is a list whose addresses are WANTED: each with its password, and a space after it. */
+static void expect_list(const char *text, const char *wanted)
+{
+	struct ary_server_list list;
+	struct ary_buf got = {.size = 0};
+
+	assert_int_equal(ary_server_list_parse(text, &list, NULL), ARY_OK);
+	for (size_t i = 0; i < list.count; i++)
+		assert_true(
+			ary_buf_printf(&got, "%s=%s ", list.urls[i].base,
+				       list.urls[i].password != NULL ? list.urls[i].password : ""));
+	assert_true(ary_buf_append_nul(&got));
+	assert_string_equal((const char *)got.data, wanted);
+	ary_buf_release(&got);
+	ary_server_list_release(&list);
+}
+
+TEST(a_comma_divides_only_before_a_scheme_or_in_plain_text)
+{
+	static const char *const refused[] = {
+		"",
+		",",
+		"a:1,",
+		",a:1",
+		"a:1,,b:2",
+		"a:1,b",
+		"http://a:1,b:2",
+		"a:1,b:2,http://c",
+		"http://a:1,",
+	};
+	struct ary_server_list list;
+
+	expect_list("a:1,2,[::1]:3", "http://a:1= http://127.0.0.1:2= http://[::1]:3= ");
+	expect_list("a:1,http://b/p,HTTPS://c", "http://a:1= http://b/p= https://c= ");
+	expect_list("http://a/x,y:1", "http://a/x,y:1= ");
+	expect_list("me:x,y@a:1", "http://a:1=x,y ");
+	for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
+		if (ary_server_list_parse(refused[i], &list, NULL) != ARY_INVALID)
+			fail_msg("'%s' is taken", refused[i]);
+}
+
+TEST(an_address_without_credentials_gets_the_first_password_of_its_list)
+{
+	expect_list("http://a,http://me:x,y@b,http://me:z@c,http://d",
+		    "http://a=x,y http://b=x,y http://c=z http://d=x,y ");
+}
+
+TEST(the_default_token_gives_way_to_any_password)
+{
+	struct ary_server_url own;
+	struct ary_server_url other;
+
+	assert_int_equal(ary_server_url_parse("http://me:own@a", &own, NULL), ARY_OK);
+	assert_int_equal(ary_server_url_parse("http://b", &other, NULL), ARY_OK);
+	ary_server_url_default_token(&own, "default");
+	ary_server_url_default_token(&other, "default");
+	assert_string_equal(own.password, "own");
+	assert_string_equal(other.password, "default");
+	ary_server_url_copy_credentials(&own, &other);
+	assert_string_equal(other.password, "own");
+	ary_server_url_release(&own);
+	ary_server_url_release(&other);
+}

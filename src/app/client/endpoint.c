@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/client/endpoint.h"
+
+#include <curl/curl.h>
+#include <stdio.h>
+#include <string.h>
+
+/* Removes the first address of LIST, and returns it. */
+static struct ary_server_url take_first(struct ary_server_list *list)
+{
+	struct ary_server_url first = list->urls[0];
+
+	list->count--;
+	memmove(list->urls, list->urls + 1, list->count * sizeof(*list->urls));
+	return first;
+}
+
+enum ary_status ary_endpoint_open(const struct ary_config *config, const char *url,
+				  uint64_t timeout_ms, struct ary_endpoint *out,
+				  struct ary_error *err)
+{
+	enum ary_status status;
+
+	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
+		return ary_fail(err, ARY_NO_MEMORY, "cannot prepare an HTTP request");
+	*out = (struct ary_endpoint){.timeout_ms = timeout_ms, .config = config};
+	status = ary_server_list_parse(url, &out->others, err);
+	if (status != ARY_OK) {
+		curl_global_cleanup();
+		return status;
+	}
+	for (size_t i = 0; i < out->others.count; i++)
+		ary_server_url_default_token(&out->others.urls[i], config->token);
+	out->url = take_first(&out->others);
+	return ARY_OK;
+}
+
+void ary_endpoint_close(struct ary_endpoint *server)
+{
+	ary_server_url_release(&server->url);
+	ary_server_list_release(&server->others);
+	curl_global_cleanup();
+}
+
+void ary_endpoint_advance(struct ary_endpoint *server)
+{
+	/* The array has room: ary_endpoint_open has taken `url` out of it. */
+	server->others.urls[server->others.count++] = server->url;
+	server->url = take_first(&server->others);
+}
+
+void ary_endpoint_note_failure(const struct ary_endpoint *server, unsigned http_status,
+			       const struct ary_error *err, struct ary_endpoint_failures *failures)
+{
+	const char *other = server->url.base;
+	size_t size = strlen(failures->others);
+
+	if (failures->count == 0 || (http_status != 0 && !failures->has_reply)) {
+		other = failures->best_base;
+		failures->best = *err;
+		failures->best_base = server->url.base;
+		failures->has_reply = http_status != 0;
+	}
+	if (failures->count++ > 0)
+		snprintf(failures->others + size, sizeof(failures->others) - size, " %s", other);
+}
+
+enum ary_status ary_endpoint_sum_up(const struct ary_endpoint_failures *failures,
+				    struct ary_error *err)
+{
+	*err = failures->best;
+	if (failures->count == 1)
+		return err->status;
+	return ary_fail(err, err->status, "%s; also failed:%s", failures->best.text,
+			failures->others);
+}
+
+bool ary_endpoint_put_variables(const struct ary_config *config, struct ary_buf *text)
+{
+	const char *const variables[ARY_ENDPOINT_VARIABLES][2] = {
+		{"SERVER", config->running_server},
+		/* The token itself, because its file may be a pipe that has been read. */
+		{"TOKEN", config->token != NULL ? config->token : ""},
+		{"TOKEN_FILE", ""},
+		{"TLS_CA", config->tls_ca},
+		{"CLIENT_CERT", config->client_cert},
+		{"CLIENT_KEY", config->client_key},
+	};
+
+	for (size_t i = 0; i < ARY_ENDPOINT_VARIABLES; i++)
+		if (!ary_buf_printf(text, "ARYAVARTH_%s=%s%c", variables[i][0], variables[i][1],
+				    '\0'))
+			return false;
+	return true;
+}
