@@ -1,0 +1,184 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: `lock` runs its command as a shell would, and two commands under one lock never overlap:
+# not if the server pauses or loses a response, and not if the holder is stopped or killed.
+# shellcheck disable=SC2016 # the commands expand their own variables
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+
+cd "$work" || exit 1
+serve --dir data
+export ARYAVARTH_SERVER="$server_url" aryavarth
+
+is_free() {
+	"$aryavarth" get "$1.lock" >/dev/null 2>&1
+	[ $? -eq 1 ]
+}
+
+# hold KEY TTL [SCRIPT]: starts `lock` as $holder. Its command runs SCRIPT, and then a grandchild
+# in another session. The grandchild has the file KEY.busy locked, and runs until it gets a signal.
+hold() {
+	"$aryavarth" lock --ttl "$2" "$1" -- sh -c "${3-}
+		echo \$PPID >$1.supervisor
+		setsid flock $1.busy sh -c ': >$1.runs; exec sleep 60'; :" 2>"$1.err" &
+	holder=$!
+	check "$1: the command starts" wait_for test -e "$1.runs"
+}
+
+# succeed KEY: the next holder gets the lock, and finds no process of the one before.
+succeed() {
+	check "$1: no overlap" "$aryavarth" lock --wait 20 "$1" -- flock -n "$1.busy" true
+}
+
+# ends PID STATUS
+ends() {
+	wait "$1"
+	ended=$?
+	check "exit status $ended instead of $2" [ $ended -eq "$2" ]
+}
+
+# ---- As a shell would ----
+
+expect 7 lock job -- sh -c 'echo "$@"; exit 7' sh --help --ttl -- 'a b'
+printed '--help --ttl -- a b\n'
+expect 137 lock job -- sh -c 'kill -9 $$'
+expect 141 lock job -- sh -c 'kill -PIPE $$'
+expect 127 lock job -- ./missing
+complained "cannot run './missing'"
+expect 126 lock job -- "$work"
+check "the lock is released" is_free job
+expect 0 lock -- '-a b/../?' -- "$aryavarth" get -- '-a b/../?.lock'
+expect 2 lock job echo --ttl 5
+expect 2 lock '' -- true
+expect 3 lock --server "$(own_host):1" job -- touch ran
+check "nothing runs without the lock" [ ! -e ran ]
+got=$(echo in | "$aryavarth" lock job -- sh -c 'cat; echo more >&7' 7>&1 | xargs)
+check "the command has the input and other files" [ "$got" = 'in more' ]
+expect 0 lock job -- sh -c 'ls -l /proc/$$/fd/ | tee files'
+check "the command has no connection" [ "$(grep -c socket files)" -le \
+	"$(find /proc/$$/fd/ -lname 'socket*' | wc -l)" ]
+expect 0 lock job -- sh -c 'sleep 60 & echo $! >daemon'
+check "a daemon stays" kill "$(cat daemon)"
+
+# On a terminal, the command reads a line, and then gets Ctrl-C.
+{ echo typed; wait_for test -s line; printf '\003'; wait_for test -s interrupted; } |
+	env --default-signal=INT SHELL=/bin/sh script -qec "exec '$aryavarth' lock job -- sh -c '
+		trap \"echo yes >interrupted; exit 5\" INT; read -r a; echo \$a >line
+		while :; do sleep 0.05; done'" /dev/null >/dev/null
+check "the command handles Ctrl-C" [ $?:"$(cat line)" = 5:typed ]
+
+# ---- Fencing, waiting, signals ----
+
+fenced='curl -s -o /dev/null -w %{http_code} -X PUT -d v "$ARYAVARTH_SERVER/keys/job?fence&ID=$id"'
+expect 0 lock job -- sh -c "id=\$ARYAVARTH_LOCK_ID; echo \$id \$ARYAVARTH_LOCK_SEQ >first; $fenced"
+printed 201
+expect 0 lock job -- sh -c "read id seq <first; [ \$ARYAVARTH_LOCK_SEQ -gt \$seq ] && $fenced"
+printed 409
+
+hold signal 60 'trap ": >usr1" USR1; trap "exit 9" TERM; waits() { "$@" & until wait; do :; done; }
+	alias setsid="waits setsid"'
+expect 1 lock --wait 0 signal -- touch ran
+complained 'Lock is held: signal'
+kill -USR1 $holder
+check "a signal reaches the command" wait_for test -e usr1
+kill $holder
+ends $holder 9
+check "the lock is released after a signal" is_free signal
+succeed signal
+
+echo 0 >count
+for _ in 1 2 3 4 5 6; do
+	"$aryavarth" lock count -- flock -n count.busy sh -c 'echo $(($(cat count) + 1)) >count' &
+	contenders="${contenders-} $!"
+done
+for pid in $contenders; do
+	ends "$pid" 0
+done
+check "each contender has run alone" [ "$(cat count)" = 6 ]
+
+expect 3 lock job -- "$aryavarth" rm job.lock
+complained 'lock lost'
+
+# The proxy loses the responses to the first acquisition and the first release.
+python3 "$top/tests/lib/lossy_proxy.py" "${server_url##*:}" proxy >lost &
+proxy=$!
+wait_for test -s proxy
+expect 0 lock --wait 0 --server "$(cat proxy)" job -- true
+kill $proxy
+check "two responses were lost" [ "$(xargs <lost)" = 'PUT lock 200 DELETE lock 200' ]
+
+# ---- Failures. The cases run side by side, because each takes a TTL. ----
+
+requests() {
+	grep -c "method=[A-Z]* .*$1.lock" serve
+}
+
+renewed_and_awaited() {
+	serve --dir data2 --access-log
+	ARYAVARTH_SERVER=$server_url
+	hold renewed 2
+	"$aryavarth" lock renewed -- touch ran &
+	waiter=$!
+	expect 1 lock --wait 3 renewed -- touch ran
+	check "nobody polls in a loop" [ "$(requests renewed)" -lt 40 ]
+	check "the log shows the requests" [ "$(requests renewed)" -gt 3 ]
+	kill $waiter
+	ends $waiter 143
+	check "the lock outlasts its TTL" [ ! -e ran ]
+	curl -s -o /dev/null -X DELETE "$server_url/keys/renewed?lock"
+	ends $holder 3
+	check "the message has the cause" grep -q 'expired, or was released' renewed.err
+	succeed renewed
+	stop_server KILL
+}
+
+paused_server() {
+	serve --dir data3
+	ARYAVARTH_SERVER=$server_url
+	hold paused 2
+	kill -STOP "$server_pid"
+	ends $holder 3
+	check "the message has the cause" grep -q 'no renewal was confirmed' paused.err
+	check "the command ends although requests hang" flock -n paused.busy true
+	kill -CONT "$server_pid"
+	succeed paused
+	stop_server KILL
+}
+
+killed_holder() {
+	hold killed 2
+	kill -9 $holder
+	succeed killed
+}
+
+stopped_holder() {
+	hold stopped 3
+	kill -STOP $holder
+	succeed stopped
+	kill -CONT $holder
+	ends $holder 3
+}
+
+killed_supervisor() {
+	hold orphan 2
+	kill -9 "$(cat orphan.supervisor)"
+	ends $holder 3
+	succeed orphan
+}
+
+ignored_sigterm() {
+	hold deaf 2 'trap "" TERM'
+	"$aryavarth" rm deaf.lock
+	ends $holder 3
+	succeed deaf
+}
+
+for case in renewed_and_awaited paused_server killed_holder stopped_holder killed_supervisor \
+	ignored_sigterm; do
+	(work=$work/$case && mkdir "$work" && cd "$work" && $case && finish) &
+	cases="${cases-} $!"
+done
+for pid in $cases; do
+	ends "$pid" 0
+done
+finish
