@@ -41,7 +41,7 @@ static enum ary_step respond_locked(struct ary_call *call, const struct ary_valu
 static void pin(struct ary_call *call, uint64_t seq)
 {
 	call->pinned_seq = seq;
-	ary_pin_to(&call->write, &call->pinned_seq);
+	ary_write_pin(&call->write, &call->pinned_seq);
 }
 
 /* Counts a retry after a lost race. Returns GO_ON, or RESPOND after TRIES_MAX retries. */
@@ -118,7 +118,8 @@ enum ary_step ary_lock_check_renew(struct ary_api *api, struct ary_call *call)
 	call->chunk_bytes = 0;
 	if (step == ARY_STEP_GO_ON && call->write.ttl_ms == 0)
 		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
-					   "renew needs ttl, the new TTL of the lock");
+					   "renew needs ttl, the new TTL of the lock, which cannot "
+					   "be none");
 	return step;
 }
 
