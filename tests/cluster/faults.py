@@ -19,7 +19,7 @@ class Faults:
         self.damaged = None  # the machine that was damaged last
         self.kinds = [(self.kill, 5), (self.stop, 2), (self.pause, 4), (self.cut, 4),
                       (self.isolate, 2), (self.delay, 3), (self.restart_all, 1),
-                      (self.slow_disk, 2), (self.wrong_clock, 2),
+                      (self.slow_disk, 2), (self.wrong_clock, 2), (self.deafen, 5),
                       (self.damage, 2)]
         if any(one.program != program for one in machines):
             # An older program does not heal.
@@ -144,11 +144,21 @@ class Faults:
         alone = self.chance.randrange(len(self.machines))
         paths = [path for other in range(len(self.machines)) if other != alone
                  for path in ((alone, other), (other, alone)) if self.is_free(path)]
-        seconds = self.chance.uniform(0.5, 6)
+        self.cut_all(paths, self.chance.uniform(0.5, 6))
+
+    def cut_all(self, paths, seconds):
         for path in paths:
             self.network.cut(*path)
             self.begin("cut {}>{}".format(*path), path, seconds,
                        lambda path=path: self.network.join(*path))
+
+    def deafen(self):
+        """The leader still reaches the others, but hears nothing. So its last writes have an
+        unknown outcome for it, and the next leader commits them."""
+        deaf = next((one.number for one in self.machines if self.is_free(one) and one.leads()), 0)
+        paths = [(other, deaf) for other in range(len(self.machines))
+                 if other != deaf and self.is_free((other, deaf))]
+        self.cut_all(paths, self.chance.uniform(0.8, 2))
 
     def delay(self):
         path = self.free_path()
