@@ -210,6 +210,8 @@ static void set_method(struct ary_transfer *transfer)
 	curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)request->body.size);
 	if (request->method == ARY_PUT)
 		curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, "PUT");
+	else if (request->method == ARY_PATCH)
+		curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, "PATCH");
 }
 
 /* Whether REQUEST may take arbitrarily long, so that only its time without progress is limited. */
@@ -328,6 +330,8 @@ static bool is_success(const struct ary_transfer *transfer)
 		return transfer->status == 200;
 	case ARY_PUT:
 		return transfer->status == 201 || transfer->status == 204;
+	case ARY_PATCH:
+		return transfer->status == 200 || transfer->status == 204;
 	case ARY_DELETE:
 		return transfer->status == 204;
 	default:
