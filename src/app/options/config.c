@@ -155,6 +155,13 @@ static enum ary_status read_option(struct parser *parser, const char *word, stru
 	return assign(&options[at], flag, value, parser->config, err);
 }
 
+/* Whether WORD, which begins with a dash, is the negative N of `incr KEY N`. */
+static bool is_negative_amount(const struct parser *parser, const char *word)
+{
+	return parser->command == ARY_FOR_INCR && parser->config->argument_count == 1 &&
+	       isdigit((unsigned char)word[1]);
+}
+
 /* Reads all words. `-` alone is an argument, and so is every word after `--`. */
 static enum ary_status read_words(struct parser *parser, struct ary_error *err)
 {
@@ -165,7 +172,8 @@ static enum ary_status read_words(struct parser *parser, struct ary_error *err)
 	while (parser->next < parser->count) {
 		const char *word = parser->words[parser->next++];
 
-		if (only_arguments || word[0] != '-' || word[1] == '\0') {
+		if (only_arguments || word[0] != '-' || word[1] == '\0' ||
+		    is_negative_amount(parser, word)) {
 			config->arguments[config->argument_count++] = word;
 			continue;
 		}

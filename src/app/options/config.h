@@ -89,6 +89,7 @@ enum ary_option_kind {
 	ARY_KIND_COUNT,
 	ARY_KIND_DURATION, /* milliseconds: 500, 500ms, 5s */
 	ARY_KIND_SECONDS,  /* seconds: 30, 30s, 15m, 7d */
+	ARY_KIND_TTL,	   /* as SECONDS, or `none` for 0 */
 	ARY_KIND_BOOLEAN,
 	ARY_KIND_DURABILITY,
 	ARY_KIND_LEVEL,
@@ -105,6 +106,7 @@ typedef uint64_t ary_field_SIZE;
 typedef uint64_t ary_field_COUNT;
 typedef uint64_t ary_field_DURATION;
 typedef uint64_t ary_field_SECONDS;
+typedef uint64_t ary_field_TTL;
 typedef bool ary_field_BOOLEAN;
 typedef enum ary_durability ary_field_DURABILITY;
 typedef enum ary_diag_level ary_field_LEVEL;

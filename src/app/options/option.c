@@ -95,6 +95,8 @@ const char *ary_option_range(const struct ary_option *option, char out[ARY_OPTIO
 		return range_of_times(option, "milliseconds", "500ms, 5s", out);
 	case ARY_KIND_SECONDS:
 		return range_of_times(option, "seconds", "30s, 15m, 12h, 7d", out);
+	case ARY_KIND_TTL:
+		return range_of_times(option, "seconds", "30s, 15m, 12h, 7d; or none", out);
 	case ARY_KIND_STRING:
 		return put("text", out);
 	case ARY_KIND_LINE:
@@ -141,7 +143,7 @@ static bool read_number(const struct ary_option *option, const char *text, uint6
 		valid = ary_parse_u64(ary_bytes_of(text), &number);
 	else
 		valid = ary_parse_duration(ary_bytes_of(text),
-					   option->kind == ARY_KIND_SECONDS ? 1000 : 1, &number);
+					   option->kind == ARY_KIND_DURATION ? 1 : 1000, &number);
 	if (!valid || number < option->min || number > option->max)
 		return false;
 	*out = number;
@@ -179,6 +181,8 @@ bool ary_option_parse(const struct ary_option *option, const char *text, struct 
 	case ARY_KIND_DURATION:
 	case ARY_KIND_SECONDS:
 		return read_number(option, text, field);
+	case ARY_KIND_TTL:
+		return read_number(option, strcmp(text, "none") == 0 ? "0" : text, field);
 	case ARY_KIND_LINE:
 		valid = ary_bytes_printable(ary_bytes_of(text));
 		*(const char **)field = text;

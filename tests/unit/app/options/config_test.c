@@ -378,3 +378,27 @@ TEST(every_option_is_for_some_command)
 	for (size_t i = 0; i < option_count; i++)
 		assert_int_not_equal(options[i].commands & bits, 0);
 }
+
+TEST(a_ttl_may_be_none)
+{
+	struct ary_config config;
+
+	assert_int_equal(load(ARY_FOR_SET, "--ttl 2m --ttl none k v", &config, NULL), ARY_OK);
+	assert_int_equal(config.ttl_seconds, 0);
+	assert_true(config.is_set[ARY_OPTION_ttl_seconds]);
+	ary_config_release(&config);
+	expect_refused(ARY_FOR_SET, "--ttl never k v", "or none");
+}
+
+TEST(only_the_amount_of_an_increment_may_begin_with_a_dash)
+{
+	struct ary_config config;
+
+	assert_int_equal(load(ARY_FOR_INCR, "k --dir a -5", &config, NULL), ARY_OK);
+	assert_int_equal(config.argument_count, 2);
+	assert_string_equal(config.arguments[1], "-5");
+	ary_config_release(&config);
+	expect_refused(ARY_FOR_INCR, "-5 k", "unknown option '-5'");
+	expect_refused(ARY_FOR_INCR, "k -x", "unknown option '-x'");
+	expect_refused(ARY_FOR_SET, "k -5", "unknown option '-5'");
+}
