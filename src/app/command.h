@@ -17,7 +17,8 @@
 enum ary_exit {
 	ARY_EXIT_OK = 0,
 	/* A negative answer:
-	 * - get, rm: no such key. set --if-absent: the key exists.
+	 * - No such key. --if-absent, --if-match: the precondition fails.
+	 * - incr, patch: the value does not allow the change. lock: --wait has passed.
 	 * - health, cluster --check, places: the check has found a problem.
 	 * - serve: stopped by a second signal. salvage: some data is lost. */
 	ARY_EXIT_MISS = 1,

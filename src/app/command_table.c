@@ -29,7 +29,8 @@ static const struct ary_command commands[] = {
 	    "again.",
 	  .examples = "aryavarth set greeting 'hello, world'\n"
 		      "aryavarth set picture - <picture.png\n"
-		      "aryavarth set --ttl 12h --if-absent lock me\n",
+		      "aryavarth set --ttl 12h --if-absent lock me\n"
+		      "aryavarth set --if-match 7 greeting 'hello again'\n",
 	  .if_missing = "To store standard input, type - as the value: aryavarth set KEY -",
 	  .if_too_many = "A value with spaces needs quotes: aryavarth set KEY 'two words'" },
 	{ .name = "get", .bit = ARY_FOR_GET, .arguments = "KEY", .run = ary_cmd_get,
@@ -45,10 +46,14 @@ static const struct ary_command commands[] = {
 	  .if_missing = "'aryavarth list' prints the existing keys",
 	  .if_too_many = "get prints one value. A key with spaces needs quotes: "
 			 "aryavarth get 'two words'" },
-	{ .name = "rm", .bit = ARY_FOR_RM, .arguments = "KEY", .run = ary_cmd_rm,
-	  .arguments_min = 1, .arguments_max = 1,
-	  .help = "delete KEY and its value", .more = "Prints nothing.",
-	  .examples = "aryavarth rm greeting\n",
+	{ .name = "rm", .bit = ARY_FOR_RM, .arguments = "[KEY]", .run = ary_cmd_rm,
+	  .arguments_max = 1,
+	  .help = "delete KEY, or all keys with a prefix",
+	  .more = "For one KEY, prints nothing. With --prefix instead of KEY, prints 'deleted' and "
+	    "the number of keys, and exits with 0 even if there was none. A delete by prefix is "
+	    "not atomic: if it fails, run it again.",
+	  .examples = "aryavarth rm greeting\n"
+		      "aryavarth rm --prefix session/\n",
 	  .if_too_many = "rm deletes one key. A key with spaces needs quotes: aryavarth rm 'two "
 			 "words'" },
 	{ .name = "list", .bit = ARY_FOR_LIST, .arguments = "", .run = ary_cmd_list,

@@ -17,11 +17,13 @@ static const struct {
 	const char *text;
 } exit_rows[] = {
 	{ARY_EXIT_OK, "done"},
-	{ARY_EXIT_MISS, "get, rm: the key does not exist; set --if-absent: the key exists; health: "
-			"not ready; cluster --check: the cluster is unhealthy, or the server does "
-			"not respond; places: a prefix has no owner or several, or a shard does "
-			"not respond or has no placement map; serve: stopped by a second signal; "
-			"salvage: something is lost, and the rest is in NEW-DIR"},
+	{ARY_EXIT_MISS,
+	 "a key does not exist; --if-absent, --if-match: the precondition fails; "
+	 "incr, patch: the value does not allow the change; lock: --wait has passed; health: "
+	 "not ready; cluster --check: the cluster is unhealthy, or the server does "
+	 "not respond; places: a prefix has no owner or several, or a shard does "
+	 "not respond or has no placement map; serve: stopped by a second signal; "
+	 "salvage: something is lost, and the rest is in NEW-DIR"},
 	{ARY_EXIT_USAGE, "the command line or the environment is wrong; nothing was done"},
 	{ARY_EXIT_STORE,
 	 "the store is missing, locked, damaged or unreadable, the server refuses or does not "

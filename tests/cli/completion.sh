@@ -28,7 +28,7 @@ completes 'info' serve --log-level i
 completes '' import back
 completes 'remove replace recover' cluster re
 completes '' cluster remove re
-completes '--if-absent' set --dir data key value --if
+completes '--if-absent --if-match' set --dir data key value --if
 
 expect 0 help --zsh
 cp "$work/out" "$work/_aryavarth"

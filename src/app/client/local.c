@@ -5,6 +5,7 @@
 
 #include "app/options/console.h"
 #include "base/diag.h"
+#include "env/input.h"
 #include "env/latch.h"
 #include "store/placement/placement.h"
 
@@ -62,6 +63,21 @@ static void warn_uncommitted(const struct ary_config *config, struct ary_store *
 			     config->dir, stats.recovered_uncommitted);
 }
 
+/* Whether a person at a terminal has named no store, and the default directory is missing. That
+ * person may have meant a server, or the store in another folder. */
+static bool may_surprise(const struct ary_config *config)
+{
+	struct ary_dir *dir;
+	enum ary_status status;
+
+	if (config->is_set[ARY_OPTION_dir] || !ary_is_terminal(2))
+		return false;
+	status = ary_dir_open(ary_env_posix(), config->dir, false, &dir, NULL);
+	if (status == ARY_OK)
+		ary_dir_close(dir);
+	return status == ARY_NOT_FOUND;
+}
+
 enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use use,
 			     struct ary_store **out)
 {
@@ -81,8 +97,15 @@ enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use
 	options.scrub = false;
 	if (use == ARY_LOCAL_READ || use == ARY_LOCAL_COMPACT)
 		options.compact_stale_bytes = 0;
+	bool tells_creation = options.create && may_surprise(config);
 	switch (ary_store_open(&options, out, &err)) {
 	case ARY_OK:
+		if (tells_creation)
+			ary_complain(
+				ARY_EXIT_OK,
+				"created a new store in %s; --dir names another directory, and "
+				"--server a running server",
+				config->dir);
 		warn_uncommitted(config, *out);
 		return ARY_EXIT_OK;
 	case ARY_NOT_FOUND:
@@ -113,15 +136,46 @@ enum ary_exit ary_local_close(struct ary_store *store, enum ary_exit code)
 	return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 }
 
-bool ary_local_check_owner(struct ary_store *store, struct ary_bytes prefix)
+bool ary_local_owns(struct ary_store *store, struct ary_bytes prefix)
 {
 	struct ary_placements *placements = ary_placements_hold(store);
 	bool is_owner = ary_placements_are_local(placements, prefix);
 
 	ary_placements_release(placements);
+	return is_owner;
+}
+
+bool ary_local_check_owner(struct ary_store *store, struct ary_bytes prefix)
+{
+	bool is_owner = ary_local_owns(store, prefix);
+
 	if (!is_owner)
 		(void)ary_complain(ARY_EXIT_OK, ARY_SHARD_WARNING);
 	return is_owner;
+}
+
+enum ary_exit ary_local_refuse_moved(struct ary_store *store, struct ary_bytes key)
+{
+	struct ary_placements *placements = ary_placements_hold(store);
+	const struct ary_placement *placement = ary_placements_find(placements, key);
+	enum ary_exit code = ARY_EXIT_OK;
+
+	if (placement->at.size > 0)
+		code = ary_complain(ARY_EXIT_STORE, "the key is owned by %s; use --server",
+				    (const char *)placement->at.data);
+	ary_placements_release(placements);
+	return code;
+}
+
+enum ary_exit ary_local_conflict(struct ary_bytes key, uint64_t if_seq)
+{
+	return ary_console_miss(if_seq == 0 ? "Key exists" : "Revision does not match", key);
+}
+
+enum ary_exit ary_local_removed_some(uint64_t deleted, const struct ary_error *err)
+{
+	return ary_complain(ARY_EXIT_STORE, "%s; keys deleted before that: %" PRIu64, err->text,
+			    deleted);
 }
 
 enum ary_exit ary_local_refused(const struct ary_error *err)

@@ -40,8 +40,21 @@ enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use
  * written may not be on disk. */
 enum ary_exit ary_local_close(struct ary_store *store, enum ary_exit code);
 
-/* Whether STORE owns all keys that begin with PREFIX. Warns if it does not. */
+/* Whether STORE owns all keys that begin with PREFIX. */
+bool ary_local_owns(struct ary_store *store, struct ary_bytes prefix);
+
+/* As ary_local_owns, and warns if the result is false. */
 bool ary_local_check_owner(struct ary_store *store, struct ary_bytes prefix);
+
+/* Prints an error and fails if another shard owns KEY, because STORE's copy of KEY may be stale. */
+enum ary_exit ary_local_refuse_moved(struct ary_store *store, struct ary_bytes key);
+
+/* Says that a compare-and-swap of KEY on the revision IF_SEQ has failed; 0: KEY had to be missing.
+ * Returns ARY_EXIT_MISS. */
+enum ary_exit ary_local_conflict(struct ary_bytes key, uint64_t if_seq);
+
+/* Says that a delete by prefix has failed with ERR after DELETED keys. Returns ARY_EXIT_STORE. */
+enum ary_exit ary_local_removed_some(uint64_t deleted, const struct ary_error *err);
 
 /* Prints ERR, the reason why a request failed, and returns the matching exit code. */
 enum ary_exit ary_local_refused(const struct ary_error *err);

@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/admin/reply.h"
 #include "api/admin/report.h"
-#include "api/message/uri.h"
+#include "app/client/connection.h"
 #include "app/client/local.h"
-#include "app/client/transfer.h"
 #include "app/options/console.h"
 #include "env/thread.h"
 
@@ -18,76 +18,29 @@ enum {
 	TTL_FIELD_BYTES = 48,
 	RUN_PATH_BYTES = 48,
 	PAGE_KEYS = 1000,
-	/* Aryavarth never sends a longer page, so a longer reply is from some other web server. */
-	PAGE_BYTES_MAX = 16 * 1024 * 1024,
 };
 
-/* A server, and a connection to it. */
-struct remote {
-	struct ary_endpoint server;
-	struct ary_transfer transfer;
-	struct ary_buf path;
-	struct ary_buf query; /* query string for the path of a key; may be empty */
-};
-
-static enum ary_exit connect_to(const struct ary_config *config, struct remote *out)
+/* Adds the parameter of --stale, if CONFIG has that option. */
+static void add_consistency(const struct ary_config *config, struct ary_connection *remote)
 {
-	struct ary_error err;
-
-	*out = (struct remote){.path = {.size = 0}};
-	if (ary_endpoint_open(config, config->server, config->timeout_ms, &out->server, &err) !=
-	    ARY_OK)
-		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	return ARY_EXIT_OK;
+	if (config->stale)
+		ary_connection_add(remote, "consistency", ary_bytes_of("stale"));
 }
 
-static void disconnect(struct remote *remote)
+/* Returns the feature that a plain read with CONFIG needs; see ary_connection_report. */
+static const char *feature_of_read(const struct ary_config *config)
 {
-	ary_transfer_release(&remote->transfer);
-	ary_buf_release(&remote->path);
-	ary_buf_release(&remote->query);
-	ary_endpoint_close(&remote->server);
+	return config->stale ? "--stale" : NULL;
 }
 
-static enum ary_status request_key(struct remote *remote, struct ary_bytes key,
-				   struct ary_transfer_request *request, struct ary_error *err)
+static enum ary_exit report_read(const struct ary_connection *remote, struct ary_bytes key,
+				 enum ary_status status, struct ary_error *err)
 {
-	enum ary_status status;
-
-	/* With an empty key, the path would be /keys/, which names all keys. */
-	if (key.size == 0)
-		return ary_fail(err, ARY_NOT_FOUND, "a key has at least one byte");
-	status = ary_server_url_key_path(key, &remote->path, err);
-	if (status != ARY_OK)
-		return status;
-	remote->path.size--;
-	if (!ary_buf_append(&remote->path, ary_buf_view(&remote->query)) ||
-	    !ary_buf_append_nul(&remote->path))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for the path of a key");
-	request->path = (const char *)remote->path.data;
-	return ary_transfer_run(&remote->transfer, &remote->server, request, err);
-}
-
-/* Prints ERR, the reason why REMOTE's last request failed, and returns the exit code. */
-static enum ary_exit report_error(const struct remote *remote, struct ary_error *err)
-{
-	ary_transfer_note_foreign(&remote->transfer, err);
-	return ary_local_refused(err);
-}
-
-static enum ary_exit report_status(const struct remote *remote, struct ary_bytes key,
-				   enum ary_status status, struct ary_error *err)
-{
-	switch (status) {
-	case ARY_OK:
+	if (status == ARY_OK)
 		return ARY_EXIT_OK;
-	case ARY_NOT_FOUND:
+	if (status == ARY_NOT_FOUND)
 		return ary_console_miss("Key not found", key);
-	case ARY_CONFLICT:
-		return ary_console_miss("Key exists", key);
-	default:
-		return report_error(remote, err);
-	}
+	return ary_connection_report(remote, feature_of_read(remote->server.config), err);
 }
 
 /* Receives a chunk of the reply body, and prints its BYTES. Returns false without printing if the
@@ -100,34 +53,27 @@ static bool print_chunk(void *context, struct ary_bytes bytes)
 	return ary_console_good();
 }
 
-static enum ary_exit report_foreign(const struct remote *remote)
-{
-	return ary_complain(ARY_EXIT_STORE, "%.100s: " ARY_OTHER_SERVER, remote->server.url.base);
-}
-
 enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes key)
 {
 	struct ary_transfer_request request = {.method = ARY_GET, .sink = print_chunk};
 	struct ary_error err = {.status = ARY_OK};
-	struct remote remote;
-	enum ary_exit code = connect_to(config, &remote);
+	struct ary_connection remote;
+	enum ary_exit code = ary_connection_open(config, &remote);
 	enum ary_status status;
 	bool is_foreign;
 
 	if (code != ARY_EXIT_OK)
 		return code;
 	request.sink_context = &remote.transfer;
-	if (*config->at != '\0' && (!ary_buf_append(&remote.query, ary_bytes_of("?at=")) ||
-				    !ary_percent_encode(ary_bytes_of(config->at), &remote.query))) {
-		disconnect(&remote);
-		return ary_complain(ARY_EXIT_STORE, "out of memory");
-	}
-	status = request_key(&remote, key, &request, &err);
+	if (*config->at != '\0')
+		ary_connection_add(&remote, "at", ary_bytes_of(config->at));
+	add_consistency(config, &remote);
+	status = ary_connection_request_key(&remote, key, &request, &err);
 	is_foreign = remote.transfer.status == 200 && !ary_transfer_is_ours(&remote.transfer);
 	if (status == ARY_OK && !is_foreign)
 		ary_console_end_line();
 	if (is_foreign)
-		code = report_foreign(&remote);
+		code = ary_connection_report_foreign(&remote);
 	else if (!ary_console_good())
 		code = ARY_EXIT_STORE; /* ary_console_finish prints the reason */
 	else if (remote.transfer.sink_bytes > 0 && status != ARY_OK)
@@ -135,18 +81,24 @@ enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes k
 				    "the value broke off after byte %" PRIu64 ": %s",
 				    remote.transfer.sink_bytes, err.text);
 	else
-		code = report_status(&remote, key, status, &err);
-	disconnect(&remote);
+		code = report_read(&remote, key, status, &err);
+	ary_connection_close(&remote);
 	return code;
 }
 
-/* Body source that reads the next bytes of standard input. On failure, *CONTEXT gets the error. */
+/* Standard input as the source of a request body. */
+struct input {
+	bool was_read;
+	struct ary_error err; /* why a read failed */
+};
+
 static bool read_input(void *context, void *out, size_t size, size_t *size_out)
 {
-	struct ary_error *err = context;
+	struct input *input = context;
 	struct ary_buf buf = {.size = 0};
-	bool read = ary_console_read_some(size, &buf, err) == ARY_OK;
+	bool read = ary_console_read_some(size, &buf, &input->err) == ARY_OK;
 
+	input->was_read = true;
 	if (read && buf.size > 0)
 		memcpy(out, buf.data, buf.size);
 	if (read)
@@ -164,57 +116,116 @@ static bool discard_body(void *context, struct ary_bytes bytes)
 
 /* Whether the server that accepted the PUT of KEY is Aryavarth. The reply's ETag shows that. If a
  * proxy has removed the ETag, a GET of KEY decides. */
-static bool was_stored_by_ours(struct remote *remote, struct ary_bytes key)
+static bool was_stored_by_ours(struct ary_connection *remote, struct ary_bytes key)
 {
 	struct ary_transfer_request request = {.method = ARY_GET, .sink = discard_body};
 
 	if (ary_transfer_is_ours(&remote->transfer))
 		return true;
-	(void)request_key(remote, key, &request, NULL);
-	return ary_transfer_is_ours(&remote->transfer);
+	return ary_connection_request_key(remote, key, &request, NULL) != ARY_NO_MEMORY &&
+	       ary_transfer_is_ours(&remote->transfer);
 }
 
-enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary_write *write,
+/* Sends CHANGE. INPUT has the rest of the value; NULL: there is no more. */
+static enum ary_status send_change(struct ary_connection *remote, const struct ary_change *change,
+				   struct input *input, struct ary_error *err)
+{
+	char ttl[TTL_FIELD_BYTES];
+	char condition[ARY_CONDITION_FIELD_BYTES];
+	struct ary_transfer_request request = {
+		.method = change->op == ARY_CHANGE_SET ? ARY_PUT : ARY_DELETE,
+		.body = change->value,
+		.source = input != NULL ? read_input : NULL,
+		.source_context = input,
+		.type = change->attributes.type,
+	};
+
+	if (change->ttl_s > 0) {
+		(void)snprintf(ttl, sizeof(ttl), "Aryavarth-TTL: %" PRIu64, change->ttl_s);
+		request.fields[0] = ttl;
+	}
+	if (change->has_if_seq)
+		request.fields[1] = ary_connection_condition(change->if_seq, condition);
+	return ary_connection_request_key(remote, change->key, &request, err);
+}
+
+/* Sends CHANGE, a Set, so that the server's --default-ttl does not apply. An older server refuses
+ * `ttl=none` from the head of the request, and stores nothing. Such a server has no default TTL, so
+ * it gets the Set without the parameter. */
+static enum ary_status send_without_ttl(struct ary_connection *remote,
+					const struct ary_change *change, struct input *input,
+					struct ary_error *err)
+{
+	enum ary_status status;
+
+	ary_connection_add(remote, "ttl", ary_bytes_of("none"));
+	status = send_change(remote, change, input, err);
+	if (status != ARY_INVALID || !ary_connection_got(remote, ARY_PROBLEM_INVALID_PARAMETER))
+		return status;
+	/* A proxy has taken the body before the server has refused it. */
+	if (input != NULL && input->was_read)
+		return ary_fail(
+			err, ARY_UNSUPPORTED,
+			"the server lacks ttl=none; leave out --ttl, or upgrade the server");
+	return send_change(remote, change, input, err);
+}
+
+enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary_change *change,
 			       bool is_streamed)
 {
-	struct ary_error input_err = {.status = ARY_OK};
-
-	struct ary_transfer_request request = {
-		.method = write->op == ARY_WRITE_SET ? ARY_PUT : ARY_DELETE,
-		.body = write->value,
-		.type = write->attributes.type,
-	};
+	struct input input = {.was_read = false};
+	struct input *rest = is_streamed ? &input : NULL;
 	struct ary_error err = {.status = ARY_OK};
-	char field[TTL_FIELD_BYTES];
-	struct remote remote;
+	struct ary_connection remote;
 	enum ary_status status;
-	enum ary_exit code = connect_to(config, &remote);
+	enum ary_exit code = ary_connection_open(config, &remote);
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	if (is_streamed) {
-		request.source = read_input;
-		request.source_context = &input_err;
-	}
-	if (write->ttl_ms > 0) {
-		(void)snprintf(field, sizeof(field), "Aryavarth-TTL: %" PRIu64,
-			       write->ttl_ms / 1000);
-		request.fields[0] = field;
-	}
-	if (write->if_none_match.kind == ARY_MATCH_ANY)
-		request.fields[1] = "If-None-Match: *";
-	status = request_key(&remote, write->key, &request, &err);
-	if (status == ARY_OK && request.method == ARY_PUT &&
-	    !was_stored_by_ours(&remote, write->key))
-		code = report_foreign(&remote);
+	if (config->is_set[ARY_OPTION_ttl_seconds] && change->ttl_s == 0)
+		status = send_without_ttl(&remote, change, rest, &err);
 	else
-		code = report_status(&remote, write->key, status,
-				     remote.transfer.source_failed ? &input_err : &err);
-	disconnect(&remote);
+		status = send_change(&remote, change, rest, &err);
+	if (status != ARY_OK)
+		code = ary_connection_report_change(&remote, change, NULL,
+						    remote.transfer.source_failed ? &input.err
+										  : &err);
+	else if (change->op == ARY_CHANGE_SET && !was_stored_by_ours(&remote, change->key))
+		code = ary_connection_report_foreign(&remote);
+	ary_connection_close(&remote);
 	return code;
 }
 
-static enum ary_status fetch_report(struct remote *remote,
+enum ary_exit ary_remote_remove_prefix(const struct ary_config *config, uint64_t *deleted_out)
+{
+	const struct ary_transfer_request request = {.method = ARY_DELETE};
+	struct ary_error err = {.status = ARY_OK};
+	struct ary_connection remote;
+	enum ary_exit code = ary_connection_open(config, &remote);
+
+	if (code != ARY_EXIT_OK)
+		return code;
+	ary_connection_add(&remote, "prefix", ary_bytes_of(config->prefix));
+	if (config->all)
+		ary_connection_add(&remote, "confirm", ary_bytes_of("true"));
+	enum ary_status status = ary_connection_request(&remote, "/keys", &request, &err);
+	struct ary_bytes body = ary_buf_view(&remote.transfer.body);
+
+	/* The count in the body, not the status, shows that Aryavarth has deleted the keys. An error
+	 * has the count too, if the delete had begun. */
+	if (!ary_reply_number(body, "deleted", deleted_out))
+		code = status == ARY_OK ? ary_connection_report_foreign(&remote)
+					: ary_connection_report(&remote, "rm --prefix", &err);
+	else if (remote.transfer.status != 200)
+		code = ary_local_removed_some(*deleted_out, &err);
+	else if (ary_reply_has(body, "partial"))
+		(void)ary_complain(ARY_EXIT_OK, "keys with this prefix may be left: the token may "
+						"write only some of them");
+	ary_connection_close(&remote);
+	return code;
+}
+
+static enum ary_status fetch_report(struct ary_connection *remote,
 				    const struct ary_transfer_request *request,
 				    struct ary_compaction_report *out, struct ary_error *err)
 {
@@ -228,7 +239,7 @@ static enum ary_status fetch_report(struct remote *remote,
 
 /* Polls the compaction run in REPORT until it has ended, and updates REPORT. Asks by run number,
  * because another compaction may start right after this one. */
-static enum ary_status poll_compaction(struct remote *remote, bool full,
+static enum ary_status poll_compaction(struct ary_connection *remote, bool full,
 				       struct ary_compaction_report *report, struct ary_error *err)
 {
 	char path[RUN_PATH_BYTES];
@@ -257,8 +268,8 @@ static enum ary_status poll_compaction(struct remote *remote, bool full,
 /* Starts a compaction asynchronously and polls its progress. One long request would need a special
  * timeout, and a proxy might cut it off. A server that ignores `Prefer: respond-async` replies when
  * the compaction ends, which works too. */
-static enum ary_status compact(struct remote *remote, bool full, struct ary_compaction_report *out,
-			       struct ary_error *err)
+static enum ary_status compact(struct ary_connection *remote, bool full,
+			       struct ary_compaction_report *out, struct ary_error *err)
 {
 	const struct ary_transfer_request request = {
 		.method = ARY_POST,
@@ -283,34 +294,25 @@ static enum ary_status compact(struct remote *remote, bool full, struct ary_comp
 enum ary_exit ary_remote_compact(const struct ary_config *config, struct ary_compaction_report *out)
 {
 	struct ary_error err = {.status = ARY_OK};
-	struct remote remote;
-	enum ary_exit code = connect_to(config, &remote);
+	struct ary_connection remote;
+	enum ary_exit code = ary_connection_open(config, &remote);
 
 	if (code != ARY_EXIT_OK)
 		return code;
 	if (compact(&remote, config->full, out, &err) != ARY_OK)
-		code = report_error(&remote, &err);
-	disconnect(&remote);
+		code = ary_connection_report(&remote, NULL, &err);
+	ary_connection_close(&remote);
 	return code;
 }
 
-/* State of a paged listing: the current page, and the continuation token for the next page. */
+/* State of a paged listing: the continuation token for the next page, and who gets the keys. */
 struct listing {
-	struct remote *remote;
-	struct ary_buf body;
+	struct ary_connection *remote;
 	struct ary_buf next;
 	uint64_t keys;
 	ary_store_visit visit;
 	void *context;
 };
-
-static bool buffer_chunk(void *context, struct ary_bytes bytes)
-{
-	struct listing *listing = context;
-
-	return bytes.size <= PAGE_BYTES_MAX - listing->body.size &&
-	       ary_buf_append(&listing->body, bytes);
-}
 
 static bool count_key(void *context, struct ary_bytes key, uint64_t seq)
 {
@@ -320,48 +322,37 @@ static bool count_key(void *context, struct ary_bytes key, uint64_t seq)
 	return listing->visit(listing->context, key, seq);
 }
 
-static bool make_list_path(const struct ary_config *config, uint64_t limit,
-			   const struct ary_buf *next, struct ary_buf *path)
-{
-	path->size = 0;
-	return ary_buf_printf(path, "/keys?limit=%" PRIu64 "&prefix=", limit) &&
-	       ary_percent_encode(ary_bytes_of(config->prefix), path) &&
-	       ary_buf_append(path, ary_bytes_of("&next=")) &&
-	       ary_percent_encode(ary_buf_view(next), path) && ary_buf_append_nul(path);
-}
-
 static enum ary_status list_page(const struct ary_config *config, struct listing *listing,
 				 uint64_t limit, struct ary_error *err)
 {
-	struct remote *remote = listing->remote;
+	struct ary_connection *remote = listing->remote;
 	struct ary_transfer_request request = {
 		.method = ARY_GET,
 		.fields = {"Accept: application/x-ndjson"},
-		.sink = buffer_chunk,
-		.sink_context = listing,
 	};
 	enum ary_status status;
 
-	if (!make_list_path(config, limit, &listing->next, &remote->path))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to list the keys");
-	request.path = (const char *)remote->path.data;
-	listing->body.size = 0;
+	ary_connection_add_number(remote, "limit", (int64_t)limit);
+	ary_connection_add(remote, "prefix", ary_bytes_of(config->prefix));
+	ary_connection_add(remote, "next", ary_buf_view(&listing->next));
+	add_consistency(config, remote);
+	ary_connection_collect(remote, &request);
 	listing->keys = 0;
-	status = ary_transfer_run(&remote->transfer, &remote->server, &request, err);
+	status = ary_connection_request(remote, "/keys", &request, err);
 	if (status != ARY_OK)
 		return status;
-	return ary_report_read_page(ary_buf_view(&listing->body), count_key, listing,
-				    &listing->next, err);
+	return ary_report_read_page(ary_buf_view(&remote->page), count_key, listing, &listing->next,
+				    err);
 }
 
 enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit visit,
 			      bool (*end_page)(void *context), void *context)
 {
 	struct ary_error err = {.status = ARY_OK};
-	struct remote remote;
+	struct ary_connection remote;
 	struct listing listing = {.remote = &remote, .visit = visit, .context = context};
 	uint64_t left = config->limit > 0 ? config->limit : UINT64_MAX;
-	enum ary_exit code = connect_to(config, &remote);
+	enum ary_exit code = ary_connection_open(config, &remote);
 	enum ary_status status;
 
 	if (code != ARY_EXIT_OK)
@@ -371,10 +362,9 @@ enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit v
 		left -= listing.keys < left ? listing.keys : left;
 	} while (status == ARY_OK && end_page(context) && listing.next.size > 0 && left > 0);
 	if (status != ARY_OK && status != ARY_CANCELLED)
-		code = report_error(&remote, &err);
-	ary_buf_release(&listing.body);
+		code = ary_connection_report(&remote, feature_of_read(config), &err);
 	ary_buf_release(&listing.next);
-	disconnect(&remote);
+	ary_connection_close(&remote);
 	return code;
 }
 
@@ -382,21 +372,19 @@ enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit v
 static enum ary_status print_versions(struct listing *listing, struct ary_bytes key,
 				      struct ary_error *err)
 {
-	struct remote *remote = listing->remote;
-	struct ary_transfer_request request = {.method = ARY_GET,
-					       .sink = buffer_chunk,
-					       .sink_context = listing};
+	struct ary_connection *remote = listing->remote;
+	struct ary_transfer_request request = {.method = ARY_GET};
 	struct ary_buf lines = {.size = 0};
 	enum ary_status status;
 
-	listing->body.size = 0;
-	remote->query.size = 0;
-	if (!ary_buf_printf(&remote->query, "?history&limit=%d&next=", PAGE_KEYS) ||
-	    !ary_buf_append(&remote->query, ary_buf_view(&listing->next)))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for an HTTP request");
-	status = request_key(remote, key, &request, err);
+	ary_connection_add(remote, "history", ary_bytes_of("true"));
+	ary_connection_add_number(remote, "limit", PAGE_KEYS);
+	ary_connection_add(remote, "next", ary_buf_view(&listing->next));
+	add_consistency(remote->server.config, remote);
+	ary_connection_collect(remote, &request);
+	status = ary_connection_request_key(remote, key, &request, err);
 	if (status == ARY_OK)
-		status = ary_report_read_versions(ary_buf_view(&listing->body), &lines,
+		status = ary_report_read_versions(ary_buf_view(&remote->page), &lines,
 						  &listing->next, err);
 	if (status == ARY_OK)
 		ary_console_write(ary_buf_view(&lines));
@@ -407,9 +395,9 @@ static enum ary_status print_versions(struct listing *listing, struct ary_bytes 
 enum ary_exit ary_remote_versions(const struct ary_config *config, struct ary_bytes key)
 {
 	struct ary_error err = {.status = ARY_OK};
-	struct remote remote;
+	struct ary_connection remote;
 	struct listing listing = {.remote = &remote};
-	enum ary_exit code = connect_to(config, &remote);
+	enum ary_exit code = ary_connection_open(config, &remote);
 	enum ary_status status;
 
 	if (code != ARY_EXIT_OK)
@@ -417,10 +405,37 @@ enum ary_exit ary_remote_versions(const struct ary_config *config, struct ary_by
 	do
 		status = print_versions(&listing, key, &err);
 	while (status == ARY_OK && listing.next.size > 0 && ary_console_good());
-	code = report_status(&remote, key, status, &err);
-	ary_buf_release(&listing.body);
+	code = report_read(&remote, key, status, &err);
 	ary_buf_release(&listing.next);
-	disconnect(&remote);
+	ary_connection_close(&remote);
+	return code;
+}
+
+enum ary_exit ary_remote_multiget(const struct ary_config *config, bool with_value,
+				  struct ary_buf *out)
+{
+	struct ary_transfer_request request = {
+		.method = ARY_GET,
+		.fields = {"Accept: application/x-ndjson"},
+	};
+	struct ary_error err = {.status = ARY_OK};
+	struct ary_connection remote;
+	enum ary_exit code = ary_connection_open(config, &remote);
+
+	if (code != ARY_EXIT_OK)
+		return code;
+	for (size_t i = 0; i < config->argument_count; i++)
+		ary_connection_add(&remote, "key", ary_bytes_of(config->arguments[i]));
+	ary_connection_add(&remote, "include", ary_bytes_of(with_value ? "meta,value" : "meta"));
+	add_consistency(config, &remote);
+	ary_connection_collect(&remote, &request);
+	if (ary_connection_request(&remote, "/keys", &request, &err) == ARY_OK) {
+		*out = remote.page;
+		remote.page = (struct ary_buf){.size = 0};
+	} else {
+		code = ary_connection_report(&remote, "multi-get, which this command needs", &err);
+	}
+	ary_connection_close(&remote);
 	return code;
 }
 
@@ -429,8 +444,8 @@ enum ary_exit ary_remote_stats(const struct ary_config *config, struct ary_stats
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
 	struct ary_error err = {.status = ARY_OK};
-	struct remote remote;
-	enum ary_exit code = connect_to(config, &remote);
+	struct ary_connection remote;
+	enum ary_exit code = ary_connection_open(config, &remote);
 	enum ary_status status;
 
 	if (code != ARY_EXIT_OK)
@@ -441,7 +456,7 @@ enum ary_exit ary_remote_stats(const struct ary_config *config, struct ary_stats
 	if (status == ARY_OK && !ary_buf_append(text_out, ary_buf_view(&remote.transfer.body)))
 		status = ary_fail(&err, ARY_NO_MEMORY, "no memory for the response");
 	if (status != ARY_OK)
-		code = report_error(&remote, &err);
-	disconnect(&remote);
+		code = ary_connection_report(&remote, NULL, &err);
+	ary_connection_close(&remote);
 	return code;
 }

@@ -20,11 +20,19 @@ enum ary_exit ary_remote_get(const struct ary_config *config, struct ary_bytes k
 /* Writes a line to standard output for each change of KEY, the newest first. */
 enum ary_exit ary_remote_versions(const struct ary_config *config, struct ary_bytes key);
 
-/* Sends WRITE to the server. Only these fields are sent: op, key, value, content type, `ttl_ms`,
- * and an `if_none_match` of ARY_MATCH_ANY. With IS_STREAMED, the value continues on standard input,
- * and is sent as it is read. */
-enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary_write *write,
+/* Reads the keys in CONFIG's `arguments` as one snapshot. Sets *OUT, which the caller then owns, to
+ * the reply: a page of keys as JSON lines, with attributes, and with values if WITH_VALUE. */
+enum ary_exit ary_remote_multiget(const struct ary_config *config, bool with_value,
+				  struct ary_buf *out);
+
+/* Sends CHANGE, a Set or Rm, to the server. Only these fields are sent: op, key, value, content
+ * type, `ttl_s` and `if_seq`. With IS_STREAMED, the value continues on standard input, and is sent
+ * as it is read. If CONFIG has --ttl none, the server's default TTL does not apply. */
+enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary_change *change,
 			       bool is_streamed);
+
+/* Deletes the keys that begin with CONFIG's `prefix`. Sets *DELETED_OUT to their number. */
+enum ary_exit ary_remote_remove_prefix(const struct ary_config *config, uint64_t *deleted_out);
 
 /* Starts a compaction, or joins the running one, and waits without a timeout until it ends. Sets
  * *OUT to the compaction's report. */

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The commands set, get, rm and list, on a directory or on a server. */
+/* The commands get and list, on a directory or on a server. */
 #include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "api/history/point_in_time.h"
 #include "api/history/versions.h"
@@ -11,212 +9,11 @@
 #include "app/client/remote.h"
 #include "app/command.h"
 #include "app/options/console.h"
-#include "change/change.h"
 #include "log/json_string.h"
 #include "store/core/upload.h"
-#include "store/import/importer.h"
 #include "store/placement/placement.h"
 
 enum { LIST_PAGE_KEYS = 1000 };
-
-/* Values that are longer than this are read and stored in parts. */
-enum { LARGE_BYTES_MIN = 1024 * 1024 };
-
-static enum ary_exit check_key(const struct ary_config *config, struct ary_bytes key)
-{
-	if (key.size == 0)
-		return ary_complain(ARY_EXIT_USAGE, "a key has at least one byte");
-	if (!config->on_server && key.size > config->max_key_bytes)
-		return ary_complain(ARY_EXIT_USAGE,
-				    "the key has %zu bytes, and --max-key-bytes is %" PRIu64,
-				    key.size, config->max_key_bytes);
-	return ARY_EXIT_OK;
-}
-
-static enum ary_status fail_size(const struct ary_config *config, struct ary_error *err)
-{
-	return ary_fail(err, ARY_TOO_LARGE,
-			"standard input has more than %" PRIu64 " bytes (--max-value-bytes)",
-			config->max_value_bytes);
-}
-
-/* Passes a large value to IMPORTER in parts of equal size, and records their number and total size
- * in SET. BUF holds the first part; the other parts are read from standard input. */
-static enum ary_status add_input(const struct ary_config *config, struct ary_importer *importer,
-				 struct ary_buf *buf, struct ary_change *set, struct ary_error *err)
-{
-	enum ary_importer_state state = ARY_IMPORTER_TAKEN;
-	enum ary_status status = ARY_OK;
-	size_t part_bytes = buf->size;
-
-	set->large.upload = 1;
-	while (status == ARY_OK && state == ARY_IMPORTER_TAKEN && buf->size > 0) {
-		const struct ary_change part = {
-			.op = ARY_CHANGE_PART,
-			.upload = set->large.upload,
-			.part = set->large.count++,
-			.value = ary_buf_view(buf),
-		};
-
-		set->large.size += buf->size;
-		if (set->large.size > config->max_value_bytes)
-			return fail_size(config, err);
-		while ((state = ary_importer_push_change(importer, &part)) == ARY_IMPORTER_FULL)
-			ary_importer_wait(importer);
-		status = ary_console_read_some(part_bytes, buf, err);
-	}
-	return status;
-}
-
-/* Applies WRITE, a Set whose value begins in BUF and continues on standard input. */
-static enum ary_status write_input(const struct ary_config *config, struct ary_store *store,
-				   struct ary_write *write, struct ary_buf *buf)
-{
-	const struct ary_importer_options options = {
-		.store = store,
-		.key_bytes_max = config->max_key_bytes,
-		.value_bytes_max = config->max_value_bytes,
-	};
-	struct ary_change set = {
-		.op = ARY_CHANGE_SET,
-		.key = write->key,
-		.attributes = write->attributes,
-		.ttl_s = write->ttl_ms / 1000,
-		.has_if_seq = write->if_none_match.kind == ARY_MATCH_ANY,
-	};
-	struct ary_importer_report report;
-	struct ary_importer *importer;
-	enum ary_importer_state state = ARY_IMPORTER_TAKEN;
-	enum ary_status status = ary_importer_open(&options, &importer, &write->error);
-
-	if (status != ARY_OK)
-		return status;
-	status = add_input(config, importer, buf, &set, &write->error);
-	while (status == ARY_OK &&
-	       (state = ary_importer_push_change(importer, &set)) == ARY_IMPORTER_FULL)
-		ary_importer_wait(importer);
-	while (state != ARY_IMPORTER_FAILED &&
-	       (state = ary_importer_finish(importer)) == ARY_IMPORTER_FULL)
-		ary_importer_wait(importer);
-	ary_importer_report(importer, &report);
-	ary_importer_close(importer);
-	if (status == ARY_OK && state == ARY_IMPORTER_FAILED) {
-		write->error = report.error;
-		status = report.error.status;
-	}
-	return status == ARY_OK && report.conflicts > 0 ? ARY_CONFLICT : status;
-}
-
-/* Applies WRITE to CONFIG's directory. If HEAD is not NULL, it holds the start of a large value,
- * which continues on standard input. */
-static enum ary_exit write_locally(const struct ary_config *config, struct ary_write *write,
-				   struct ary_buf *head)
-{
-	enum ary_local_use use = write->op == ARY_WRITE_SET ? ARY_LOCAL_CREATE : ARY_LOCAL_WRITE;
-	struct ary_store *store;
-	enum ary_exit code = ary_local_open(config, use, &store);
-
-	if (code != ARY_EXIT_OK)
-		return code;
-	switch (head != NULL ? write_input(config, store, write, head)
-			     : ary_store_write(store, write)) {
-	case ARY_OK:
-		ary_local_compact_if_due(store, config);
-		break;
-	case ARY_NOT_FOUND:
-		code = ary_console_miss("Key not found", write->key);
-		break;
-	case ARY_CONFLICT:
-		code = ary_console_miss("Key exists", write->key);
-		break;
-	default:
-		code = ary_local_refused(&write->error);
-	}
-	return ary_local_close(store, code);
-}
-
-static enum ary_exit write_one(const struct ary_config *config, struct ary_write *write,
-			       struct ary_buf *head)
-{
-	return config->on_server ? ary_remote_write(config, write, head != NULL)
-				 : write_locally(config, write, head);
-}
-
-/* Reads standard input into BUF, up to the largest value that needs no parts. Reads one more byte
- * to detect a longer value. */
-static enum ary_status read_input(const struct ary_config *config, struct ary_buf *buf,
-				  struct ary_error *err)
-{
-	size_t size = LARGE_BYTES_MIN;
-	enum ary_status status;
-
-	if (!config->on_server && config->max_value_bytes < size)
-		size = (size_t)config->max_value_bytes;
-	status = ary_console_read_some(size + 1, buf, err);
-	if (!config->on_server && status == ARY_OK && buf->size > config->max_value_bytes)
-		status = fail_size(config, err);
-	return status;
-}
-
-/* Sets *OUT to the value for the command `set`. That is its second argument, or, if the argument is
- * "-", standard input, which is read into BUF. Sets *IS_STREAMED_OUT if the value is large, so that
- * more of it may follow on standard input. */
-static enum ary_exit get_value(const struct ary_config *config, struct ary_buf *buf,
-			       struct ary_bytes *out, bool *is_streamed_out)
-{
-	const char *word = config->arguments[1];
-	struct ary_error err;
-
-	*is_streamed_out = false;
-	if (strcmp(word, "-") != 0) {
-		*out = ary_bytes_of(word);
-	} else {
-		if (read_input(config, buf, &err) != ARY_OK)
-			return ary_local_refused(&err);
-		*out = ary_buf_view(buf);
-		*is_streamed_out = buf->size > LARGE_BYTES_MIN;
-	}
-	if (!config->on_server && out->size > config->max_value_bytes)
-		return ary_complain(ARY_EXIT_USAGE,
-				    "the value has %zu bytes, and --max-value-bytes is %" PRIu64,
-				    out->size, config->max_value_bytes);
-	return ARY_EXIT_OK;
-}
-
-enum ary_exit ary_cmd_set(const struct ary_config *config)
-{
-	struct ary_write write = {
-		.op = ARY_WRITE_SET,
-		.key = ary_bytes_of(config->arguments[0]),
-		.attributes.type = ary_bytes_trim(ary_bytes_of(config->type)),
-		.ttl_ms = config->ttl_seconds * 1000,
-		.if_none_match.kind = config->if_absent ? ARY_MATCH_ANY : ARY_MATCH_NONE,
-	};
-	struct ary_buf buf = {.size = 0};
-	enum ary_exit code = check_key(config, write.key);
-	bool is_streamed = false;
-
-	if (code == ARY_EXIT_OK && write.attributes.type.size > ARY_RECORD_TYPE_BYTES_MAX)
-		code = ary_complain(ARY_EXIT_USAGE, "--type takes at most %d bytes",
-				    ARY_RECORD_TYPE_BYTES_MAX);
-	if (code == ARY_EXIT_OK)
-		code = get_value(config, &buf, &write.value, &is_streamed);
-	if (code == ARY_EXIT_OK)
-		code = write_one(config, &write, is_streamed ? &buf : NULL);
-	ary_buf_release(&buf);
-	return code;
-}
-
-enum ary_exit ary_cmd_rm(const struct ary_config *config)
-{
-	struct ary_write write = {
-		.op = ARY_WRITE_REMOVE,
-		.key = ary_bytes_of(config->arguments[0]),
-	};
-	enum ary_exit code = check_key(config, write.key);
-
-	return code == ARY_EXIT_OK ? write_one(config, &write, NULL) : code;
-}
 
 static enum ary_exit print_value(struct ary_value *value)
 {
@@ -256,20 +53,6 @@ static enum ary_status read_value(const struct ary_config *config, struct ary_st
 	return status;
 }
 
-/* Prints an error and fails if another shard owns KEY, because a local copy of KEY may be stale. */
-static enum ary_exit refuse_moved(struct ary_store *store, struct ary_bytes key)
-{
-	struct ary_placements *placements = ary_placements_hold(store);
-	const struct ary_placement *placement = ary_placements_find(placements, key);
-	enum ary_exit code = ARY_EXIT_OK;
-
-	if (placement->at.size > 0)
-		code = ary_complain(ARY_EXIT_STORE, "the key is owned by %s; use --server",
-				    (const char *)placement->at.data);
-	ary_placements_release(placements);
-	return code;
-}
-
 static enum ary_exit local_get(const struct ary_config *config, struct ary_bytes key)
 {
 	struct ary_store *store;
@@ -278,7 +61,7 @@ static enum ary_exit local_get(const struct ary_config *config, struct ary_bytes
 	enum ary_exit code = ary_local_open(config, ARY_LOCAL_READ, &store);
 
 	if (code == ARY_EXIT_OK && *config->at == '\0') {
-		code = refuse_moved(store, key);
+		code = ary_local_refuse_moved(store, key);
 		if (code != ARY_EXIT_OK)
 			return ary_local_close(store, code);
 	}
@@ -328,7 +111,7 @@ static enum ary_exit local_versions(const struct ary_config *config, struct ary_
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	code = refuse_moved(store, key);
+	code = ary_local_refuse_moved(store, key);
 	if (code != ARY_EXIT_OK)
 		return ary_local_close(store, code);
 	enum ary_status status = ary_history_open(store, NULL, &history, &err);

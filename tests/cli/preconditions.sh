@@ -1,0 +1,92 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: set and rm with --if-match are a compare-and-swap, and rm --prefix deletes exactly the
+# keys with that prefix. A server and a directory give the same output and exit statuses.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+# shellcheck source=tests/lib/both.sh
+. "$(dirname "$0")/../lib/both.sh"
+
+cd "$work" || exit 1
+expect 3 set --if-match 5 k v
+check "a write that needs a value creates no store" [ ! -e data ]
+serve --dir remote
+
+both 0 set --if-match 0 k first
+both 1 set --if-match 0 k second
+complained '^Key exists: k$'
+both 1 set --if-match 999 k second
+complained '^Revision does not match: k$'
+both 1 set --if-match 999 missing v
+both 1 rm --if-match 999 k
+both 1 rm --if-match 0 k
+both 0 get --stale k
+printed first
+both 0 set --if-match @k k second
+both 0 get k
+printed second
+expect 0 set --dir local --if-match "\"$(seq_at --dir=local k)\"" k quoted
+for seq in x -1 1.5 '' '*' 18446744073709551615; do
+	both 2 set --if-match "$seq" k v
+done
+both 2 set --if-match 1 --if-absent k v
+
+# A value in parts takes another path.
+head -c 1100000 /dev/zero >large
+input=large
+both 1 set --if-match 999 k -
+input=large
+both 0 set --if-match @k k -
+both 0 get k
+check "the large value is stored" cmp -s large out
+both 0 rm --if-match @k k
+both 1 get k
+both 1 rm --if-match 0 k
+complained '^Key not found: k$'
+
+# By prefix, with more keys than the importer has in flight.
+seq 2500 | sed 's/.*/{"cmd":"Set","key":"a \&\/&","value":""}/' >lines
+both 0 import lines
+both 0 set 'a &' stays
+both 0 set b stays
+for words in '' '--prefix=' 'b --prefix=b' 'b --all' '--prefix=b --if-match=1'; do
+	# shellcheck disable=SC2086 # these are words
+	both 2 rm $words
+done
+both 0 rm --prefix 'a &/'
+printed 'deleted 2500\n'
+both 0 rm --prefix 'a &/' --all
+printed 'deleted 0\n'
+both 0 list --stale
+printed 'a &\nb\n'
+both 0 rm --prefix '' --all
+printed 'deleted 2\n'
+both 0 list
+printed ''
+both 0 get --versions --stale b
+check "the history has the delete" grep -q '"cmd":"Rm"' out
+stop_server TERM
+
+# A token for a part of the prefix deletes that part, and says so.
+expect 0 set --dir remote p/mine/1 v
+expect 0 set --dir remote p/other v
+"$aryavarth" token part write p/mine/ >tokens 2>token
+serve --dir remote --tokens tokens
+expect 0 rm --prefix p/ --server "http://part:$(cat token)@${server_url#http://}"
+printed 'deleted 1\n'
+complained 'keys with this prefix may be left'
+stop_server TERM
+
+# Only a person at a terminal who has named no directory is told of a new store.
+on_terminal() {
+	script -qec "'$aryavarth' $*" /dev/null </dev/null >terminal
+}
+if command -v script >/dev/null; then
+	on_terminal set --dir named k v
+	check "a named directory is no surprise" [ ! -s terminal ]
+	on_terminal set k v
+	check "a new ./data is told" grep -q 'created a new store in ./data' terminal
+	on_terminal set k v
+	check "an existing one is not" [ ! -s terminal ]
+fi
+finish
