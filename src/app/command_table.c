@@ -33,19 +33,33 @@ static const struct ary_command commands[] = {
 		      "aryavarth set --if-match 7 greeting 'hello again'\n",
 	  .if_missing = "To store standard input, type - as the value: aryavarth set KEY -",
 	  .if_too_many = "A value with spaces needs quotes: aryavarth set KEY 'two words'" },
-	{ .name = "get", .bit = ARY_FOR_GET, .arguments = "KEY", .run = ary_cmd_get,
-	  .arguments_min = 1, .arguments_max = 1,
-	  .help = "print the value of KEY",
-	  .more = "Prints the bytes of the value and nothing else. "
-	    "On a terminal it adds a newline.",
+	{ .name = "get", .bit = ARY_FOR_GET, .arguments = "KEY...", .run = ary_cmd_get,
+	  .arguments_min = 1, .arguments_max = SIZE_MAX,
+	  .help = "print the value of KEY, or of several keys as JSON lines",
+	  .more = "For one key, prints the bytes of the value and nothing else. On a terminal it "
+	    "adds a newline. For up to 1000 keys, or with --json, it is a multi-get: it reads all "
+	    "keys as one snapshot, and prints a JSON line for each, in their order. A missing key "
+	    "has no line, and gives exit status 1. The line of a value above 1 MiB lacks the "
+	    "value, which gives exit status 3. Standard error names each such key. If the lines "
+	    "before the last one have 1 MiB or more, nothing is printed, and the exit status is 2.",
 	  .examples = "aryavarth get greeting\n"
 		      "aryavarth get picture >picture.png\n"
+		      "aryavarth get account/1 account/2 | jq -r .value\n"
 		      "aryavarth get --at 2h greeting\n"
 		      "aryavarth get --versions greeting\n"
 		      "aryavarth get --server 127.0.0.1:8080 greeting\n",
-	  .if_missing = "'aryavarth list' prints the existing keys",
-	  .if_too_many = "get prints one value. A key with spaces needs quotes: "
-			 "aryavarth get 'two words'" },
+	  .if_missing = "'aryavarth list' prints the existing keys" },
+	{ .name = "stat", .bit = ARY_FOR_STAT, .arguments = "KEY", .run = ary_cmd_stat,
+	  .arguments_min = 1, .arguments_max = 1,
+	  .help = "print the revision, size, type and expiry of KEY",
+	  .more = "Prints one name and its value per line: seq (the revision, for --if-match), "
+	    "size, type, encoding, modified and expires. Times are in UTC. An attribute that the "
+	    "value lacks is 'none'.",
+	  .examples = "aryavarth stat greeting\n"
+		      "aryavarth stat --json greeting | jq .seq\n",
+	  .if_missing = "For the statistics of the whole store: aryavarth stats",
+	  .if_too_many = "stat takes one key. A key with spaces needs quotes: "
+			 "aryavarth stat 'two words'" },
 	{ .name = "rm", .bit = ARY_FOR_RM, .arguments = "[KEY]", .run = ary_cmd_rm,
 	  .arguments_max = 1,
 	  .help = "delete KEY, or all keys with a prefix",
@@ -56,6 +70,41 @@ static const struct ary_command commands[] = {
 		      "aryavarth rm --prefix session/\n",
 	  .if_too_many = "rm deletes one key. A key with spaces needs quotes: aryavarth rm 'two "
 			 "words'" },
+	{ .name = "incr", .bit = ARY_FOR_INCR, .arguments = "KEY [N]", .run = ary_cmd_incr,
+	  .arguments_min = 1, .arguments_max = 2,
+	  .help = "add N or 1 to the counter KEY, atomically",
+	  .more = "Prints the new number. N may be negative. A counter is a signed 64-bit decimal "
+	    "integer, and a missing key counts as 0. Exits with 1 and changes nothing if the value "
+	    "is no such integer, or if the result is out of range. If the response of a server "
+	    "gets lost, the command says that the outcome is unknown, and does not send the "
+	    "increment again. --if-match makes it safe to retry.",
+	  .examples = "aryavarth incr visits\n"
+		      "aryavarth incr stock/tea -5 --min 0\n"
+		      "aryavarth incr rate/ann --max 100 --ttl 1m || echo 'too many requests'\n",
+	  .if_missing = "Give the key of the counter: aryavarth incr KEY",
+	  .if_too_many = "incr changes one counter: aryavarth incr KEY N" },
+	{ .name = "expire", .bit = ARY_FOR_EXPIRE, .arguments = "KEY TIME", .run = ary_cmd_expire,
+	  .arguments_min = 2, .arguments_max = 2,
+	  .help = "give KEY a new TTL, and keep its value",
+	  .more = "TIME is a number of seconds, a time such as 15m or 7d, or none, which removes "
+	    "the TTL. Prints nothing. The store writes the value again, with a new revision. So "
+	    "the value may have at most 1 MiB; for a longer one, use 'aryavarth set --ttl'.",
+	  .examples = "aryavarth expire session/7 30m\n"
+		      "aryavarth expire session/7 none\n",
+	  .if_missing = "Give the key and its new TTL; 'aryavarth stat KEY' prints the expiry",
+	  .if_too_many = "Type the unit right after the number: aryavarth expire KEY 30m" },
+	{ .name = "patch", .bit = ARY_FOR_PATCH, .arguments = "KEY JSON", .run = ary_cmd_patch,
+	  .arguments_min = 2, .arguments_max = 2,
+	  .help = "change members of the JSON value of KEY, atomically",
+	  .more = "JSON is a merge patch (RFC 7396): an object whose members replace those of the "
+	    "value, and in which null removes a member. If JSON is -, the patch is read from "
+	    "standard input. Prints the new value, as get does. Exits with 1 if the key is "
+	    "missing, or its value is not JSON. The patch, the value and the result may have 1 MiB "
+	    "each.",
+	  .examples = "aryavarth patch user/7 '{\"plan\":\"pro\",\"trial\":null}'\n"
+		      "aryavarth patch --ttl 30m session/7 - <patch.json\n",
+	  .if_missing = "To read the patch from standard input, type -: aryavarth patch KEY -",
+	  .if_too_many = "JSON needs quotes: aryavarth patch KEY '{\"plan\": \"pro\"}'" },
 	{ .name = "list", .bit = ARY_FOR_LIST, .arguments = "", .run = ary_cmd_list,
 	  .help = "print the keys, in byte order",
 	  .more = "Prints one key a line, byte for byte. A key may contain a newline itself; "
@@ -172,7 +221,8 @@ static const struct ary_command commands[] = {
 	{ .name = "stats", .bit = ARY_FOR_STATS, .arguments = "", .run = ary_cmd_stats,
 	  .help = "print the number of keys, the size of the log, and more",
 	  .more = "Prints one name and its value per line.",
-	  .examples = "aryavarth stats --json | jq .keys\n", .if_too_many = DIR_IS_AN_OPTION },
+	  .examples = "aryavarth stats --json | jq .keys\n",
+	  .if_too_many = DIR_IS_AN_OPTION ". For one key: aryavarth stat KEY" },
 	{ .name = "health", .bit = ARY_FOR_HEALTH, .arguments = "", .run = ary_cmd_health,
 	  .help = "ask a running server whether it is ready",
 	  .more = "Asks for /readyz. Prints nothing and exits with 0 if the server is ready. "

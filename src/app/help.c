@@ -27,7 +27,8 @@ static const struct {
 	{ARY_EXIT_USAGE, "the command line or the environment is wrong; nothing was done"},
 	{ARY_EXIT_STORE,
 	 "the store is missing, locked, damaged or unreadable, the server refuses or does not "
-	 "answer, a line to be imported is bad, or the disk, the network or the output failed"},
+	 "answer, a line to be imported is bad, get has left out a value, or the disk, the network "
+	 "or the output failed"},
 };
 
 enum { EXIT_COUNT = sizeof(exit_rows) / sizeof(exit_rows[0]) };
@@ -89,9 +90,10 @@ void ary_help_overview(FILE *out)
 
 		fprintf(out, "%*s%s\n", width < 20 ? 20 - width : 1, "", rows[i].help);
 	}
-	fputs("\nset, get, rm, list, compact, export, import, undo and stats work on a directory\n"
-	      "(--dir DIR) or on a server (--server URL). Without either option they use the\n"
-	      "server that ARYAVARTH_SERVER names, or else the directory ./data.\n",
+	fputs("\nset, get, stat, rm, incr, expire, patch, list, compact, export, import,\n"
+	      "backup, restore, undo and stats work on a directory (--dir DIR) or on a server\n"
+	      "(--server URL). Without either option they use the server that\n"
+	      "ARYAVARTH_SERVER names, or else the directory ./data.\n",
 	      out);
 	fputs("\n'aryavarth help COMMAND' explains a command and its options. Options may appear\n"
 	      "anywhere, as --option=value or --option value; words after -- are not options.\n"

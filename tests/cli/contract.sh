@@ -67,7 +67,7 @@ expect 0 get key3
 printed 'Key not found'
 
 # Wrong numbers of arguments, and unknown words.
-for words in get 'get a b' set 'set a' 'set a b c' rm 'rm a b' 'list a' 'compact a' \
+for words in get 'stat a b' set 'set a' 'set a b c' rm 'rm a b' 'list a' 'compact a' \
 	'stats a' 'verify a' 'export a' import 'health a' 'version a' 'serve a' \
 	'help a b' nonsense 'help nonsense' '--nonsense' '-x' 'get -x' \
 	'get --nonsense k' 'get k --dir' 'get k --listen 1' 'set k -1'; do

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib/shell.sh"
 
 commands='serve set get rm list compact verify salvage export import watch stats'
-commands="$commands health version help"
+commands="$commands health version help stat incr expire patch backup restore lock"
 expect 0 help
 cp "$work/out" "$work/overview"
 for word in -h --help; do

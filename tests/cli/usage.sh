@@ -35,6 +35,13 @@ sevre serve
 imoprt import
 comp compact
 dump export
+decr incr KEY -1
+ttl stat
+touch expire
+mget get
+cas set --if-match
+bakcup backup
+restroe restore
 END
 expect 2 quux
 complained "^aryavarth: unknown command 'quux'\$"
@@ -53,6 +60,8 @@ get --url --server
 set --expire --ttl
 set --max-value --max-value-bytes
 list -n --limit
+set --cas --if-match
+rm -r --prefix
 END
 expect 2 --port 8080 serve
 complained "unknown option '--port'; did you mean --listen?"
@@ -66,8 +75,10 @@ complained 'type -- before it'
 # Too few and too many words.
 echo x | "$aryavarth" set k 2>err && fail "set without a value ends well"
 complained 'an argument is missing. .*: aryavarth set KEY -$'
-expect 2 get a b
-complained "too many arguments. .*: aryavarth get 'two words'\$"
+expect 2 stat a b
+complained "too many arguments. .*: aryavarth stat 'two words'\$"
+expect 2 stat
+complained 'an argument is missing. .*: aryavarth stats$'
 expect 2 set a b c
 complained "too many arguments. .*quotes"
 expect 2 serve store

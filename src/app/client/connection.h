@@ -58,8 +58,8 @@ bool ary_connection_got(const struct ary_connection *connection, enum ary_proble
 enum ary_exit ary_connection_report(const struct ary_connection *connection, const char *feature,
 				    struct ary_error *err);
 
-/* As ary_connection_report, for a request that had the key and the precondition of CHANGE. A missing
- * key and a failed precondition give ARY_EXIT_MISS. */
+/* As ary_connection_report, for a request that had the key and the precondition of CHANGE. A
+ * missing key and a failed precondition give ARY_EXIT_MISS. */
 enum ary_exit ary_connection_report_change(const struct ary_connection *connection,
 					   const struct ary_change *change, const char *feature,
 					   struct ary_error *err);

@@ -211,8 +211,8 @@ enum ary_exit ary_remote_remove_prefix(const struct ary_config *config, uint64_t
 	enum ary_status status = ary_connection_request(&remote, "/keys", &request, &err);
 	struct ary_bytes body = ary_buf_view(&remote.transfer.body);
 
-	/* The count in the body, not the status, shows that Aryavarth has deleted the keys. An error
-	 * has the count too, if the delete had begun. */
+	/* The count in the body, not the status, shows that Aryavarth has deleted the keys. An
+	 * error has the count too, if the delete had begun. */
 	if (!ary_reply_number(body, "deleted", deleted_out))
 		code = status == ARY_OK ? ary_connection_report_foreign(&remote)
 					: ary_connection_report(&remote, "rm --prefix", &err);

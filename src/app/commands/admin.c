@@ -28,6 +28,9 @@ static void print_stats(const struct ary_stats *stats)
 	print_number("live_bytes", stats->live_bytes);
 	print_number("stale_bytes", stats->stale_bytes);
 	print_number("seq", stats->seq);
+	/* An older server does not report its store ID. */
+	if (stats->store != 0)
+		print_number("store", stats->store);
 	print_number("index_bytes", stats->index_bytes);
 	print_number("disk_free_bytes", stats->disk_free_bytes);
 	print_number("history_bytes", stats->history_bytes);

@@ -8,6 +8,7 @@
 #include "app/client/local.h"
 #include "app/client/remote.h"
 #include "app/command.h"
+#include "app/commands/multiget.h"
 #include "app/options/console.h"
 #include "log/json_string.h"
 #include "store/core/upload.h"
@@ -131,6 +132,12 @@ enum ary_exit ary_cmd_get(const struct ary_config *config)
 	struct ary_bytes key = ary_bytes_of(config->arguments[0]);
 	struct ary_point_in_time when;
 
+	if ((config->argument_count > 1 || config->get_json) &&
+	    (*config->at != '\0' || config->versions))
+		return ary_complain(ARY_EXIT_USAGE,
+				    "--at and --versions take one key, and no --json");
+	if (config->argument_count > 1 || config->get_json)
+		return ary_multiget_print(config);
 	if (*config->at != '\0' && config->versions)
 		return ary_complain(ARY_EXIT_USAGE, "--at and --versions exclude each other");
 	if (*config->at != '\0' && ary_history_lines_parse_at(config, &when) != ARY_EXIT_OK)

@@ -7,7 +7,7 @@
 #include "app/client/local.h"
 #include "app/client/remote.h"
 #include "app/command.h"
-#include "app/commands/key_arguments.h"
+#include "app/options/key_arguments.h"
 #include "app/options/console.h"
 #include "change/change.h"
 #include "store/import/importer.h"

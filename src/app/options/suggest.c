@@ -10,25 +10,37 @@
 /* No command or option name is this long. */
 enum { WORD_BYTES_MAX = 32 };
 
-/* A `word` that other programs use, and our `name` for the same thing. */
+/* A `word` that other programs use, and our `name` for the same thing. A command's `name` may
+ * include the arguments that make it the same. */
 struct synonym {
 	const char *word;
 	const char *name;
 };
 
+/* clang-format off */
 static const struct synonym command_synonyms[] = {
-	{"ls", "list"},	       {"keys", "list"},     {"scan", "list"},	    {"del", "rm"},
-	{"delete", "rm"},      {"remove", "rm"},     {"unset", "rm"},	    {"put", "set"},
-	{"add", "set"},	       {"store", "set"},     {"write", "set"},	    {"save", "set"},
-	{"cat", "get"},	       {"read", "get"},	     {"fetch", "get"},	    {"show", "get"},
-	{"run", "serve"},      {"start", "serve"},   {"server", "serve"},   {"listen", "serve"},
-	{"info", "stats"},     {"status", "stats"},  {"ping", "health"},    {"ready", "health"},
-	{"check", "verify"},   {"fsck", "verify"},   {"repair", "salvage"}, {"recover", "salvage"},
-	{"rescue", "salvage"}, {"backup", "export"}, {"dump", "export"},    {"load", "import"},
-	{"restore", "import"}, {"gc", "compact"},    {"vacuum", "compact"}, {NULL, NULL},
+	{ "ls", "list" }, { "keys", "list" }, { "scan", "list" },
+	{ "del", "rm" }, { "delete", "rm" }, { "remove", "rm" }, { "unset", "rm" },
+	{ "put", "set" }, { "add", "set" }, { "store", "set" }, { "write", "set" },
+	{ "save", "set" }, { "cas", "set --if-match" }, { "setnx", "set --if-absent" },
+	{ "setex", "set --ttl" },
+	{ "cat", "get" }, { "read", "get" }, { "fetch", "get" }, { "show", "get" },
+	{ "mget", "get" }, { "multiget", "get" },
+	{ "ttl", "stat" }, { "exists", "stat" }, { "head", "stat" }, { "type", "stat" },
+	{ "strlen", "stat" },
+	{ "increment", "incr" }, { "incrby", "incr" }, { "decr", "incr KEY -1" },
+	{ "decrement", "incr KEY -1" }, { "decrby", "incr KEY -N" },
+	{ "touch", "expire" }, { "renew", "expire" }, { "persist", "expire KEY none" },
+	{ "merge", "patch" }, { "update", "patch" }, { "flock", "lock" }, { "mutex", "lock" },
+	{ "run", "serve" }, { "start", "serve" }, { "server", "serve" }, { "listen", "serve" },
+	{ "info", "stats" }, { "status", "stats" }, { "ping", "health" }, { "ready", "health" },
+	{ "check", "verify" }, { "fsck", "verify" },
+	{ "repair", "salvage" }, { "recover", "salvage" }, { "rescue", "salvage" },
+	{ "dump", "export" }, { "load", "import" }, { "snapshot", "backup" },
+	{ "gc", "compact" }, { "vacuum", "compact" },
+	{ NULL, NULL },
 };
 
-/* clang-format off */
 static const struct synonym option_synonyms[] = {
 	{ "d", "dir" }, { "data", "dir" }, { "data-dir", "dir" }, { "db", "dir" },
 	{ "directory", "dir" }, { "folder", "dir" }, { "path", "dir" },
@@ -38,6 +50,10 @@ static const struct synonym option_synonyms[] = {
 	{ "host", "server" }, { "address", "server" }, { "p", "server" }, { "port", "server" },
 	{ "ex", "ttl" }, { "expire", "ttl" }, { "expires", "ttl" }, { "t", "ttl" },
 	{ "nx", "if-absent" }, { "if-not-exists", "if-absent" }, { "if-none-match", "if-absent" },
+	{ "cas", "if-match" }, { "if-seq", "if-match" }, { "seq", "if-match" },
+	{ "rev", "if-match" }, { "revision", "if-match" }, { "etag", "if-match" },
+	{ "r", "prefix" }, { "recursive", "prefix" }, { "recurse", "prefix" },
+	{ "consistency", "stale" }, { "token", "token-file" },
 	{ "content-type", "type" }, { "mime", "type" },
 	{ "n", "limit" }, { "count", "limit" }, { "max", "limit" }, { "j", "json" },
 	{ "v", "log-level" }, { "verbose", "log-level" }, { "debug", "log-level" },

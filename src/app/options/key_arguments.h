@@ -2,8 +2,8 @@
 /* Checks the arguments and options that the commands for one key share.
  *
  * These functions print errors to standard error; callers only pass the exit code on. */
-#ifndef ARY_APP_COMMANDS_KEY_ARGUMENTS_H
-#define ARY_APP_COMMANDS_KEY_ARGUMENTS_H
+#ifndef ARY_APP_OPTIONS_KEY_ARGUMENTS_H
+#define ARY_APP_OPTIONS_KEY_ARGUMENTS_H
 
 #include "app/command.h"
 #include "change/change.h"

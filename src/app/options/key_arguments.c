@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/commands/key_arguments.h"
+#include "app/options/key_arguments.h"
 
 #include <inttypes.h>
 

@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: MIT */
+/* For a directory, this file makes the page that a server would send. So both have the same limits,
+ * and the same code prints them. */
+#include "app/commands/multiget.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "api/admin/reply.h"
+#include "api/admin/report.h"
+#include "api/list/list_writer.h"
+#include "app/client/local.h"
+#include "app/client/remote.h"
+#include "app/options/console.h"
+#include "base/alloc.h"
+#include "store/multiget/multiget.h"
+
+/* The named keys, and what a page has about them. */
+struct lookup {
+	const struct ary_config *config;
+	bool with_value;
+	size_t count;
+	struct ary_bytes keys[ARY_MULTIGET_KEYS_MAX];  /* each key once */
+	struct ary_bytes lines[ARY_MULTIGET_KEYS_MAX]; /* in `page`; empty: the key is missing */
+	struct ary_buf page;
+	struct ary_bytes unread; /* the lines of `page` that are not in `lines` yet */
+};
+
+/* Returns the position of KEY in LOOKUP, or its `count`. */
+static size_t find_key(const struct lookup *lookup, struct ary_bytes key)
+{
+	size_t i = 0;
+
+	while (i < lookup->count && !ary_bytes_equal(lookup->keys[i], key))
+		i++;
+	return i;
+}
+
+static enum ary_exit read_keys(struct lookup *lookup)
+{
+	const struct ary_config *config = lookup->config;
+
+	if (config->argument_count > ARY_MULTIGET_KEYS_MAX)
+		return ary_complain(ARY_EXIT_USAGE, "get takes at most %d keys, not %zu",
+				    ARY_MULTIGET_KEYS_MAX, config->argument_count);
+	for (size_t i = 0; i < config->argument_count; i++) {
+		struct ary_bytes key = ary_bytes_of(config->arguments[i]);
+
+		if (key.size == 0)
+			return ary_complain(ARY_EXIT_USAGE, "a key has at least one byte");
+		if (find_key(lookup, key) == lookup->count)
+			lookup->keys[lookup->count++] = key;
+	}
+	return ARY_EXIT_OK;
+}
+
+/* ---- The page of a directory ---- */
+
+static bool add_key(void *context, struct ary_bytes key, struct ary_value *value)
+{
+	struct ary_list_writer *writer = context;
+
+	if (ary_list_writer_is_full(writer))
+		return false;
+	ary_list_writer_add_key(writer, key, value);
+	return true;
+}
+
+static enum ary_exit make_page(struct ary_store *store, struct lookup *lookup)
+{
+	struct ary_list_writer writer = {
+		.format = ARY_LIST_NDJSON,
+		.with_meta = true,
+		.with_value = lookup->with_value,
+	};
+	struct ary_multiget get = {
+		.keys = lookup->keys,
+		.count = lookup->count,
+		.visit = add_key,
+		.context = &writer,
+	};
+	struct ary_error err;
+	enum ary_status status = ary_multiget_read(store, &get, &err);
+
+	ary_list_writer_end(&writer, (struct ary_bytes){NULL, 0});
+	if (status == ARY_CANCELLED)
+		status = ary_fail(
+			&err, ARY_TOO_LARGE,
+			"these values fill more than a page, which ends at %d bytes of text "
+			"or %d bytes of stored values; name fewer keys",
+			ARY_LIST_TEXT_BYTES, ARY_LIST_READ_BYTES);
+	else if (status == ARY_OK && writer.failed)
+		status = ary_fail(&err, ARY_NO_MEMORY, "out of memory");
+	lookup->page = writer.text;
+	writer.text = (struct ary_buf){.size = 0};
+	ary_list_writer_release(&writer);
+	return status == ARY_OK ? ARY_EXIT_OK : ary_local_refused(&err);
+}
+
+static enum ary_exit read_locally(struct lookup *lookup)
+{
+	struct ary_store *store;
+	enum ary_exit code = ary_local_open(lookup->config, ARY_LOCAL_READ, &store);
+
+	if (code != ARY_EXIT_OK)
+		return code;
+	for (size_t i = 0; i < lookup->count && code == ARY_EXIT_OK; i++)
+		code = ary_local_refuse_moved(store, lookup->keys[i]);
+	if (code == ARY_EXIT_OK)
+		code = make_page(store, lookup);
+	return ary_local_close(store, code);
+}
+
+/* ---- Reading a page ---- */
+
+/* Notes the next line of the page as that of KEY. False: nobody has asked for KEY. */
+static bool note_line(void *context, struct ary_bytes key, uint64_t seq)
+{
+	struct lookup *lookup = context;
+	size_t i = find_key(lookup, key);
+
+	(void)seq;
+	if (i == lookup->count)
+		return false;
+	lookup->lines[i] = ary_bytes_cut(lookup->unread, '\n', &lookup->unread);
+	return true;
+}
+
+static enum ary_exit split_page(struct lookup *lookup)
+{
+	struct ary_buf next = {.size = 0};
+	struct ary_error err;
+	enum ary_status status;
+
+	lookup->unread = ary_buf_view(&lookup->page);
+	status = ary_report_read_page(lookup->unread, note_line, lookup, &next, &err);
+	if (status == ARY_CANCELLED || next.size > 0)
+		status = ary_fail(&err, ARY_CORRUPT, "the response is not about the named keys");
+	ary_buf_release(&next);
+	return status == ARY_OK ? ARY_EXIT_OK : ary_local_refused(&err);
+}
+
+/* ---- Printing ---- */
+
+/* Prints LINE, the JSON object of KEY. */
+typedef enum ary_exit (*print_key)(struct ary_bytes key, struct ary_bytes line);
+
+static enum ary_exit print_json(struct ary_bytes key, struct ary_bytes line)
+{
+	(void)key;
+	ary_console_write(line);
+	ary_console_write(ary_bytes_of("\n"));
+	return ARY_EXIT_OK;
+}
+
+static enum ary_exit print_json_with_value(struct ary_bytes key, struct ary_bytes line)
+{
+	(void)print_json(key, line);
+	if (ary_reply_has(line, "value") || ary_reply_has(line, "value_b64"))
+		return ARY_EXIT_OK;
+	(void)ary_console_flush();
+	(void)ary_console_miss("Value left out for its size (get it alone, without --json)", key);
+	return ARY_EXIT_STORE;
+}
+
+static enum ary_exit print_attributes(struct ary_bytes key, struct ary_bytes line)
+{
+	static const char *const numbers[] = {"seq", "size"};
+	static const char *const texts[] = {"type", "encoding", "modified", "expires"};
+	struct ary_buf text = {.size = 0};
+	uint64_t number;
+
+	(void)key;
+	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
+		if (ary_reply_number(line, numbers[i], &number))
+			printf("%s %" PRIu64 "\n", numbers[i], number);
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+		bool has = ary_reply_text(line, texts[i], &text);
+
+		printf("%s ", texts[i]);
+		ary_console_show(has ? ary_buf_view(&text) : ary_bytes_of("none"));
+		ary_console_write(ary_bytes_of("\n"));
+	}
+	ary_buf_release(&text);
+	return ARY_EXIT_OK;
+}
+
+/* Calls PRINT for each key that exists, and reports the others. Returns the worst exit code. */
+static enum ary_exit print_keys(const struct lookup *lookup, print_key print)
+{
+	enum ary_exit worst = ARY_EXIT_OK;
+
+	for (size_t i = 0; i < lookup->count; i++) {
+		enum ary_exit code;
+
+		if (lookup->lines[i].size > 0) {
+			code = print(lookup->keys[i], lookup->lines[i]);
+		} else {
+			/* Standard output and standard error may be the same file. */
+			(void)ary_console_flush();
+			code = ary_console_miss("Key not found", lookup->keys[i]);
+		}
+		worst = code > worst ? code : worst;
+	}
+	return worst;
+}
+
+static enum ary_exit look_up(const struct ary_config *config, bool with_value, print_key print)
+{
+	struct lookup *lookup = ARY_NEW(struct lookup);
+	enum ary_exit code;
+
+	lookup->config = config;
+	lookup->with_value = with_value;
+	code = read_keys(lookup);
+	if (code == ARY_EXIT_OK)
+		code = config->on_server ? ary_remote_multiget(config, with_value, &lookup->page)
+					 : read_locally(lookup);
+	if (code == ARY_EXIT_OK)
+		code = split_page(lookup);
+	if (code == ARY_EXIT_OK)
+		code = print_keys(lookup, print);
+	ary_buf_release(&lookup->page);
+	free(lookup);
+	return code;
+}
+
+enum ary_exit ary_multiget_print(const struct ary_config *config)
+{
+	return look_up(config, true, print_json_with_value);
+}
+
+enum ary_exit ary_cmd_stat(const struct ary_config *config)
+{
+	return look_up(config, false, config->stat_json ? print_json : print_attributes);
+}

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: MIT */
+/* The commands that read keys by multi-get: `stat`, and `get` with several keys or with --json. */
+#ifndef ARY_APP_COMMANDS_MULTIGET_H
+#define ARY_APP_COMMANDS_MULTIGET_H
+
+#include "app/command.h"
+
+/* Prints a JSON line for each key in CONFIG's `arguments`; all values are of one snapshot. Names on
+ * standard error each key that is missing (ARY_EXIT_MISS), and each value that is too long for its
+ * line (ARY_EXIT_STORE). */
+enum ary_exit ary_multiget_print(const struct ary_config *config);
+
+#endif

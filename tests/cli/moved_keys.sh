@@ -1,0 +1,40 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# Promise: the commands for keys reach another shard through a server. What spans shards is refused,
+# and so is a moved key in a directory.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+# shellcheck source=tests/lib/placement.sh
+. "$(dirname "$0")/../lib/placement.sh"
+
+cd "$work" || exit 1
+start a
+start b
+expect 0 set --server "$url_a" p/here 1
+expect 0 set --server "$url_a" p/away/n 1
+move p/away/ "$url_a" "$url_b"
+
+expect 0 incr --server "$url_a" p/away/n
+printed '2\n'
+expect 0 expire --server "$url_a" p/away/n 1h
+expect 0 stat --server "$url_a" p/away/n
+check "stat shows the expiry" grep -q '^expires 2' out
+expect 0 rm --server "$url_a" --prefix p/away/
+printed 'deleted 1\n'
+
+# refused WORDS...: each command fails, and prints nothing.
+refused() {
+	for words; do
+		# shellcheck disable=SC2086 # these are words
+		expect 3 $words "$place"
+		printed ''
+	done
+}
+place=--server=$url_a
+refused 'get p/here p/away/n' 'rm --prefix p/' 'rm --all'
+stop a
+place=--dir=$work/storea
+refused 'get p/here p/away/n' 'rm --prefix p/' 'rm --all' 'stat p/away/n' 'incr p/away/n' \
+	'expire p/away/n 1h'
+expect 0 get "$place" p/here
+finish

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a command that an older server lacks says so. `set --ttl none` still works there. A
+ * write whose response is lost is not sent again, and another web server's 200 is no success. */
+#include <string.h>
+
+#include "lib/http/scripted_server.h"
+#include "lib/test.h"
+
+#define PROBLEM(slug) "{\"type\":\"/problems/" slug "\",\"title\":\"T\"}"
+
+static const char *const writes[][3] = {
+	{"incr", "k", "-5"},
+	{"expire", "k", "1h"},
+	{"patch", "k", "{}"},
+	{"rm", "--prefix", "k"},
+};
+
+enum { WRITE_COUNT = sizeof(writes) / sizeof(writes[0]) };
+
+/* Each of `writes` sends one request to SCRIPT, and then fails with REASON. */
+static void expect_writes_to_fail(struct script *script, const char *reason)
+{
+	struct program program;
+
+	script_start(script, script_answer_alike);
+	for (size_t i = 0; i < WRITE_COUNT; i++) {
+		RUN(script, &program, NULL, writes[i][0], writes[i][1], writes[i][2], script->url);
+		script_expect(&program, 3, "", reason);
+		assert_int_equal(stub_requests(script->stub), i + 1);
+	}
+	script_end(script);
+}
+
+TEST(a_write_without_a_response_is_not_sent_again)
+{
+	struct script script = {.reply = {.closes = true}};
+
+	expect_writes_to_fail(&script, "it is unknown whether this was done");
+}
+
+TEST(an_older_server_lacks_the_writes)
+{
+	struct script script = {
+		.status = "405 Method Not Allowed",
+		.fields = "",
+		.body = PROBLEM("method-not-allowed"),
+	};
+
+	expect_writes_to_fail(&script, "the server lacks ");
+}
+
+TEST(a_web_page_is_no_result)
+{
+	struct script script = {.status = "200 OK", .fields = "", .body = "<html>"};
+
+	expect_writes_to_fail(&script, "Aryavarth");
+}
+
+TEST(an_older_server_lacks_multiget)
+{
+	struct script script = {
+		.status = "400 Bad Request",
+		.fields = "",
+		.body = PROBLEM("unknown-parameter"),
+	};
+	struct program program;
+
+	script_start(&script, script_answer_alike);
+	RUN(&script, &program, NULL, "get", "a", "b", script.url);
+	script_expect(&program, 3, "", "the server lacks multi-get");
+	RUN(&script, &program, NULL, "stat", "a", "--stale", script.url);
+	script_expect(&program, 3, "", "the server lacks multi-get");
+	assert_string_equal(script.target, "/keys?key=a&include=meta&consistency=stale");
+	RUN(&script, &program, NULL, "get", "a", "--stale", script.url);
+	script_expect(&program, 3, "", "the server lacks --stale");
+	assert_string_equal(script.target, "/keys/a?consistency=stale");
+	script_end(&script);
+}
+
+TEST(a_page_that_is_cut_or_has_other_keys_is_not_printed)
+{
+	struct script script = {.status = "200 OK", .fields = "", .body = "{\"key\":\"a\"}\n"};
+	struct program program;
+
+	script_start(&script, script_answer_alike);
+	RUN(&script, &program, NULL, "get", "a", "b", script.url);
+	script_expect(&program, 3, "", "not a complete page");
+	script.body = "{\"key\":\"c\"}\n{\"next\":null}\n";
+	RUN(&script, &program, NULL, "get", "a", "b", script.url);
+	script_expect(&program, 3, "", "not about the named keys");
+	script_end(&script);
+}
+
+TEST(a_delete_by_prefix_that_fails_halfway_says_how_far_it_came)
+{
+	struct script script = {
+		.status = "503 Service Unavailable",
+		.fields = "",
+		.body = "{\"type\":\"/problems/read-only\",\"title\":\"T\",\"deleted\":7}",
+	};
+	struct program program;
+
+	script_start(&script, script_answer_alike);
+	RUN(&script, &program, NULL, "rm", "--prefix", "k", script.url);
+	script_expect(&program, 3, "", "keys deleted before that: 7");
+	script_end(&script);
+}
+
+static void refuse_ttl_none(void *context, const struct stub_request *request,
+			    struct stub_reply *reply)
+{
+	script_note(context, request);
+	if (strstr(request->target, "?ttl=none") != NULL)
+		stub_respond(reply, "400 Bad Request", "", PROBLEM("invalid-parameter"));
+	else
+		stub_respond(reply, "201 Created", "ETag: \"7\"\r\n", "");
+}
+
+TEST(an_older_server_gets_no_ttl_instead_of_none)
+{
+	struct script script = {.fields = ""};
+	struct program program;
+
+	script_start(&script, refuse_ttl_none);
+	RUN(&script, &program, NULL, "set", "--ttl=0", "--if-match=6", "k", "v", script.url);
+	script_expect(&program, 0, "", NULL);
+	assert_int_equal(stub_requests(script.stub), 2);
+	assert_string_equal(script.target, "/keys/k");
+	assert_non_null(strstr(script.head, "If-Match: \"6\"\r\n"));
+	script_end(&script);
+}
