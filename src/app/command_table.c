@@ -213,8 +213,12 @@ static const struct ary_command commands[] = {
 	  .run = ary_cmd_lock, .arguments_min = 2, .arguments_max = SIZE_MAX,
 	  .help = "run COMMAND while holding the lock KEY of a server",
 	  .more = "Waits for the lock, takes it, renews it while COMMAND runs, and releases it. "
-	    "Exits as COMMAND did. If the server has confirmed no renewal within --ttl, another "
-	    "client may have the lock: COMMAND then gets SIGTERM, and the exit status is 3.",
+	    "Passes signals on, and exits as COMMAND did. If the server says that the lock is "
+	    "lost, or has confirmed no renewal for 90 % of --ttl, COMMAND and its descendants get "
+	    "SIGTERM, and the exit status is 3. They also get SIGTERM if this program is killed. "
+	    "SIGKILL follows after --ttl, or after 10 seconds if that is less. COMMAND gets the "
+	    "variables ARYAVARTH_LOCK_ID, for fenced writes (?ID=...&fence), ARYAVARTH_LOCK_SEQ, a "
+	    "fencing token that grows with each holder, ARYAVARTH_SERVER and ARYAVARTH_TOKEN.",
 	  .examples = "aryavarth lock jobs/report -- ./make-report\n"
 		      "aryavarth lock --wait 0 jobs/report -- ./make-report\n",
 	  .if_missing = "Give the key and the command: aryavarth lock KEY -- COMMAND" },

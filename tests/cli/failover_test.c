@@ -151,3 +151,29 @@ TEST(the_message_has_the_reason_of_a_node_that_responds_and_all_addresses)
 	script_expect(&pair.program, 3, "", reason);
 	end(&pair, 1);
 }
+
+/* Starts a compaction, and then fails. */
+static void answer_start_only(void *context, const struct stub_request *request,
+			      struct stub_reply *reply)
+{
+	(void)context;
+	if (request->number == 1)
+		stub_respond(reply, "202 Accepted", "",
+			     "{\"state\":\"running\",\"run\":6,\"runs\":5}");
+	else
+		stub_respond(reply, UNAVAILABLE, "", PROBLEM("starting", ""));
+}
+
+TEST(only_the_node_that_compacts_is_asked_for_the_result)
+{
+	struct pair pair = {.second = {.status = "404 Not Found"}};
+
+	script_start(&pair.first, answer_start_only);
+	script_start(&pair.second, script_answer_alike);
+	snprintf(pair.option, sizeof(pair.option), "%s,%s", pair.first.url, url_of(&pair.second));
+	RUN(&pair.first, &pair.program, NULL, "compact", pair.option);
+	script_expect(&pair.program, 3, "", "its result is unknown");
+	assert_int_equal(stub_requests(pair.second.stub), 0);
+	script_end(&pair.first);
+	script_end(&pair.second);
+}

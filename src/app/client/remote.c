@@ -243,7 +243,11 @@ static enum ary_status poll_compaction(struct ary_connection *remote, bool full,
 				       struct ary_compaction_report *report, struct ary_error *err)
 {
 	char path[RUN_PATH_BYTES];
-	const struct ary_transfer_request request = {.method = ARY_GET, .path = path};
+	const struct ary_transfer_request request = {
+		.method = ARY_GET,
+		.path = path,
+		.is_pinned = true,
+	};
 	uint64_t pause_ms = POLL_MS_MIN;
 
 	(void)snprintf(path, sizeof(path), "/compact?run=%" PRIu64, report->run);
