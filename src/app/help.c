@@ -17,15 +17,18 @@ static const struct {
 	const char *text;
 } exit_rows[] = {
 	{ARY_EXIT_OK, "done"},
-	{ARY_EXIT_MISS, "get, rm: the key does not exist; set --if-absent: the key exists; health: "
-			"not ready; cluster --check: the cluster is unhealthy, or the server does "
-			"not respond; places: a prefix has no owner or several, or a shard does "
-			"not respond or has no placement map; serve: stopped by a second signal; "
-			"salvage: something is lost, and the rest is in NEW-DIR"},
+	{ARY_EXIT_MISS,
+	 "a key does not exist; --if-absent, --if-match: the precondition fails; "
+	 "incr, patch: the value does not allow the change; lock: --wait has passed; health: "
+	 "not ready; cluster --check: the cluster is unhealthy, or the server does "
+	 "not respond; places: a prefix has no owner or several, or a shard does "
+	 "not respond or has no placement map; serve: stopped by a second signal; "
+	 "salvage: something is lost, and the rest is in NEW-DIR"},
 	{ARY_EXIT_USAGE, "the command line or the environment is wrong; nothing was done"},
 	{ARY_EXIT_STORE,
 	 "the store is missing, locked, damaged or unreadable, the server refuses or does not "
-	 "answer, a line to be imported is bad, or the disk, the network or the output failed"},
+	 "answer, a line to be imported is bad, get has left out a value, or the disk, the network "
+	 "or the output failed"},
 };
 
 enum { EXIT_COUNT = sizeof(exit_rows) / sizeof(exit_rows[0]) };
@@ -87,9 +90,10 @@ void ary_help_overview(FILE *out)
 
 		fprintf(out, "%*s%s\n", width < 20 ? 20 - width : 1, "", rows[i].help);
 	}
-	fputs("\nset, get, rm, list, compact, export, import, undo and stats work on a directory\n"
-	      "(--dir DIR) or on a server (--server URL). Without either option they use the\n"
-	      "server that ARYAVARTH_SERVER names, or else the directory ./data.\n",
+	fputs("\nset, get, stat, rm, incr, expire, patch, list, compact, export, import,\n"
+	      "backup, restore, undo and stats work on a directory (--dir DIR) or on a server\n"
+	      "(--server URL). Without either option they use the server that\n"
+	      "ARYAVARTH_SERVER names, or else the directory ./data.\n",
 	      out);
 	fputs("\n'aryavarth help COMMAND' explains a command and its options. Options may appear\n"
 	      "anywhere, as --option=value or --option value; words after -- are not options.\n"
