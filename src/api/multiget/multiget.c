@@ -106,7 +106,7 @@ static enum ary_step respond(struct ary_call *call, const struct ary_multiget *g
 	if (status == ARY_CANCELLED)
 		return ary_problem_respond(
 			call, ARY_PROBLEM_RESPONSE_TOO_LARGE,
-			"a page ends at %d bytes of text or %d bytes of stored values, and holds "
+			"a page ends at %d bytes of text or %d bytes of records, and holds "
 			"only %zu of these keys",
 			ARY_LIST_TEXT_BYTES, ARY_LIST_READ_BYTES, page->count);
 	if (status != ARY_OK)

@@ -209,6 +209,7 @@ TEST(every_route_reads_on_reader_threads)
 		{"GET /keys/large", "Range: bytes=450-\r\n", "", 206, large + 450},
 		{"GET /keys?include=value", "", "", 200, "\"value\":\"value\""},
 		{"GET /keys?include=meta", "", "", 200, "\"size\":900"},
+		{"GET /keys?key=large&key=a&include=value", "", "", 200, "\"value\":\"value\""},
 		{"GET /changes?after=0", "", "", 200, "\"part\":8,"},
 		{"GET /changes?after=2&prefix=a", "", "", 200, "\"cmd\":\"Mark\""},
 		{"PUT /keys/a", OLD_DATE, "new", 412, ""},
@@ -310,6 +311,7 @@ TEST(damage_is_not_served)
 	damage("part\":2,");
 	finish(begin("GET /keys/a", "", ""), 500, "record-corrupt");
 	finish(begin("GET /keys?include=value", "", ""), 500, "record-corrupt");
+	finish(begin("GET /keys?key=a", "", ""), 500, "record-corrupt");
 	finish(begin("GET /keys/large", "", ""), 200, "Content-Length: 900");
 	assert_int_equal(strlen(strstr(reply, "\r\n\r\n") + 4), 2 * PART_BYTES);
 	finish(begin(request, "", ""), 200, "");

@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: GET /keys?key= answers as a list does, with the named keys in their order. It needs the
+ * permission `get` for each key, also if that changes during a cold read, and does not answer for
+ * keys that have moved away meanwhile. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/http/api_rows.h"
+#include "lib/test.h"
+
+static int setup(void **state)
+{
+	int result = api_fixture_setup(state);
+
+	assert_int_equal(api_put(*state, "/keys/p/a", "1"), 201);
+	assert_int_equal(api_put(*state, "/keys/p/b%20c", "22"), 201);
+	assert_int_equal(api_put(*state, "/keys/%FB%FF", "333"), 201);
+	return result;
+}
+
+EACH(setup, api_fixture_teardown);
+
+#define TEXT "Accept", "text/plain"
+#define KEY_40 "0123456789012345678901234567890123456789"
+
+TEST(the_response_is_that_of_a_list)
+{
+	API_EXPECT(*state,
+		   {"GET", "/keys?key=p/b+c&key=none&key=p/a&key=p%2Fb%20c&include=value", 200,
+		    "{\"keys\":[{\"key\":\"p/b c\",\"seq\":3,\"size\":2,\"value\":\"22\"},"
+		    "{\"key\":\"p/a\",\"seq\":2,\"size\":1,\"value\":\"1\"}],"
+		    "\"prefixes\":[],\"next\":null}\n",
+		    API_PLAIN},
+		   {"GET", "/keys/?key=p/a", 200, "[{\"key\":\"p/a\",\"seq\":2,\"size\":1}]",
+		    API_PLAIN},
+		   {"GET", "/keys?key=p/a&include=meta", 200, "\"modified\":", API_PLAIN},
+		   {"GET", "/keys?key=none", 200, "{\"keys\":[],\"prefixes\":[],\"next\":null}",
+		    API_PLAIN},
+		   {"GET", "/keys?key=p/a", 200, "\"size\":1}\n{\"next\":null}\n", "Accept",
+		    "application/x-ndjson"},
+		   {"GET", "/keys?key_b64=-_8&key=p/a&key_b64=cC9h", 200, "%FB%FF\np/a\n", TEXT},
+		   {"GET", "/keys?key_b64=+/8=", 200, "\"key_b64\":\"+/8=\"", API_PLAIN},
+		   {"GET", "/keys?key_b64=%2B%2F8%3D&consistency=stale", 200, "%FB%FF\n", TEXT},
+		   {"GET", "/keys?key=" KEY_40, 200, NULL, API_PLAIN},
+		   {"HEAD", "/keys?key=p/a", 200, NULL, API_PLAIN},
+		   {"OPTIONS", "/keys?key=a&key=b&key_b64=YQ&include=value", 204, NULL, API_PLAIN});
+}
+
+TEST(wrong_queries_are_refused)
+{
+	static const char *const of_lists[] = {"prefix=p", "start=a", "after=a",
+					       "end=z",	   "count",   "delimiter=/",
+					       "limit=1",  "next=x",  "reverse"};
+	char target[64];
+
+	for (size_t i = 0; i < sizeof(of_lists) / sizeof(of_lists[0]); i++) {
+		(void)snprintf(target, sizeof(target), "/keys?%s&key%s=YQ", of_lists[i],
+			       i % 2 == 0 ? "" : "_b64");
+		API_EXPECT(*state, {"GET", target, 400, "cannot be combined with key", API_PLAIN});
+	}
+	API_EXPECT(*state, {"GET", "/keys?key=a&key=", 400, "key number 2 is empty", API_PLAIN},
+		   {"GET", "/keys?key", 400, "key number 1 is empty", API_PLAIN},
+		   {"GET", "/keys?key=%4", 400, "bad-percent-encoding", API_PLAIN},
+		   {"GET", "/keys?key_b64=a", 400, "not valid base64", API_PLAIN},
+		   {"GET", "/keys?key=a&key=x" KEY_40, 414, "key number 2 has 41 bytes", API_PLAIN},
+		   {"GET", "/keys?key=a&include=all", 400, "include must be", API_PLAIN},
+		   {"GET", "/keys?key=a&include=meta&include=value", 400, "repeated", API_PLAIN},
+		   {"GET", "/keys?key=a&consistency=some", 400, "consistency must be", API_PLAIN},
+		   {"GET", "/keys?key=a&at=1", 400, "unknown-parameter", API_PLAIN},
+		   {"DELETE", "/keys?key=p/a", 400, "unknown-parameter", API_PLAIN});
+}
+
+TEST(each_key_needs_the_permission_get)
+{
+	api_rows_allow(*state, "get", "p/");
+	API_EXPECT(*state,
+		   {"GET", "/keys?key=p/a&key=p/none&include=value", 200, "\"1\"", API_TOKEN},
+		   {"GET", "/keys?prefix=p/", 403, NULL, API_TOKEN},
+		   {"GET", "/keys?key=p/a&key=none", 403, "only below other prefixes", API_TOKEN},
+		   {"GET", "/keys?key=p/a&key_b64=-_8", 403, NULL, API_TOKEN},
+		   {"GET", "/keys?key_b64=cC9h", 200, "p/a", API_TOKEN},
+		   {"GET", "/keys?key=p/a&key=%", 400, NULL, API_TOKEN},
+		   {"GET", "/keys?key=p/a", 401, NULL, API_PLAIN},
+		   {"GET", "/keys?key=%", 401, NULL, API_PLAIN});
+	api_rows_allow(*state, "write", "arya");
+	API_EXPECT(*state, {"GET", "/keys?key=aryavarth:places", 403, NULL, API_TOKEN});
+	api_rows_allow(*state, "stats", "");
+	API_EXPECT(*state, {"GET", "/keys?key=p/a", 403, "the permission get", API_TOKEN});
+}
+
+/* Sends a multi-get whose records are cold. MEANWHILE runs after the first snapshot. */
+static void read_cold(struct api_fixture *fixture, void (*meanwhile)(void *fixture),
+		      struct api_request *request)
+{
+	fault_env_set_cold(fixture->faults, true);
+	api_request_init(request, "GET", "/keys?key=p/a&key=%FB%FF&include=value");
+	api_request_header(request, API_TOKEN);
+	request->before_launch = meanwhile;
+	request->before_launch_context = fixture;
+	(void)api_request_send(fixture, request);
+}
+
+static void narrow_token(void *fixture)
+{
+	api_rows_allow(fixture, "get", "p/");
+}
+
+TEST(a_cold_read_is_authorized_again)
+{
+	struct api_fixture *fixture = *state;
+	struct api_request request;
+	struct ary_stats stats;
+
+	api_rows_allow(fixture, "get", "");
+	read_cold(fixture, NULL, &request);
+	assert_int_equal(request.call.response.status, 200);
+	api_request_release(&request);
+	ary_store_stats(fixture->store, &stats);
+	assert_int_equal(stats.cold_reads, 1);
+	assert_int_equal(stats.reads, 2);
+	read_cold(fixture, narrow_token, &request);
+	api_request_expect_problem(&request, "not-allowed");
+	api_request_release(&request);
+}
+
+TEST(a_failed_read_names_its_key)
+{
+	struct api_fixture *fixture = *state;
+
+	fault_env_set_cold(fixture->faults, true);
+	fault_env_fail(fixture->faults, (struct fault){.kind = FAULT_FILE_READ, .nth = 2});
+	API_EXPECT(fixture, {"GET", "/keys?key=p/b+c&key=p/a", 500, "\"key\":\"p/a\"", API_PLAIN});
+}
+
+/* ---- A move that ends during the read ---- */
+
+static unsigned long take_step(struct api_fixture *fixture, const char *body)
+{
+	struct api_request request;
+	unsigned long number;
+
+	api_request_init(&request, "PUT", "/places");
+	api_request_body(&request, ary_bytes_of(body));
+	assert_int_equal(api_request_send(fixture, &request), 204);
+	number = strtoul(api_request_field(&request, "ETag") + 1, NULL, 10);
+	api_request_release(&request);
+	return number;
+}
+
+static void move_at_read(void *context, enum fault_kind kind, const char *name)
+{
+	struct api_fixture *fixture = context;
+	unsigned long move;
+	char body[200];
+
+	(void)name;
+	if (kind != FAULT_FILE_READ)
+		return;
+	fault_env_set_hook(fixture->faults, NULL, NULL);
+	move = take_step(fixture, "{\"p/\":{\"state\":\"here\",\"to\":\"http://b:1\"}}");
+	(void)snprintf(body, sizeof(body),
+		       "{\"p/\":{\"state\":\"away\",\"at\":\"http://b:1\",\"move\":%lu,"
+		       "\"copied\":%lu}}",
+		       move, move);
+	(void)take_step(fixture, body);
+}
+
+TEST(ownership_is_checked_after_the_read)
+{
+	struct api_fixture *fixture = *state;
+
+	fault_env_set_hook(fixture->faults, move_at_read, fixture);
+	API_EXPECT(fixture, {"GET", "/keys?key=%FB%FF&key=p/a", 409,
+			     "owned by this shard, but key number 2 by http://b:1", API_PLAIN});
+}
+
+TEST(a_move_of_other_keys_does_not_matter)
+{
+	struct api_fixture *fixture = *state;
+
+	fault_env_set_hook(fixture->faults, move_at_read, fixture);
+	API_EXPECT(fixture, {"GET", "/keys?key=%FB%FF&include=value", 200, "\"value\":\"333\"}],",
+			     API_PLAIN});
+}
