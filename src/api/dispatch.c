@@ -14,15 +14,16 @@
 #include "api/keys/form.h"
 #include "api/message/context.h"
 #include "api/message/host.h"
-#include "api/message/key_query.h"
 #include "api/message/problem.h"
 #include "api/message/problem_hint.h"
 #include "api/message/response.h"
 #include "api/message/route.h"
 #include "api/message/trace.h"
 #include "api/message/uri.h"
+#include "api/parameters.h"
 #include "api/proxy/proxy.h"
 #include "api/routes.h"
+#include "api/webdav/webdav.h"
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/check.h"
@@ -189,8 +190,11 @@ static enum ary_step find_route(struct ary_api *api, struct ary_call *call)
 static enum ary_step identify(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step found = find_route(api, call);
-	enum ary_step known = ary_access_authenticate(api, call);
+	enum ary_step known;
 
+	if (ary_webdav_is_method(call->method) && ary_webdav_check(api, call) != ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
+	known = ary_access_authenticate(api, call);
 	return known != ARY_STEP_GO_ON ? known : found;
 }
 
@@ -231,8 +235,12 @@ static enum ary_step select_variant(struct ary_call *call)
 
 static enum ary_step find_action(struct ary_api *api, struct ary_call *call)
 {
-	call->action = call->method == ARY_OPTIONS ? &api->routes->options
-						   : ary_route_action(call->route, call->method);
+	if (call->method == ARY_OPTIONS)
+		call->action = &api->routes->options;
+	else if (ary_webdav_is_method(call->method))
+		call->action = ary_webdav_action(call);
+	else
+		call->action = ary_route_action(call->route, call->method);
 	if (call->action != NULL && call->action->selector != NULL &&
 	    !ary_query_has(call, call->action->selector))
 		call->action = NULL;
@@ -241,42 +249,6 @@ static enum ary_step find_action(struct ary_api *api, struct ary_call *call)
 	if (call->query.size == 0 || call->action->variants == NULL)
 		return ARY_STEP_GO_ON;
 	return select_variant(call);
-}
-
-static enum ary_step refuse_parameter(struct ary_call *call)
-{
-	char known[ARY_PARAMETERS_BYTES];
-
-	if (call->method == ARY_OPTIONS)
-		return ary_problem_respond(call, ARY_PROBLEM_UNKNOWN_PARAMETER,
-					   "no method of this resource accepts this parameter");
-	ary_route_parameters(call->action, known);
-	return ary_problem_respond(call, ARY_PROBLEM_UNKNOWN_PARAMETER, "%s%s",
-				   known[0] != '\0' ? "this resource accepts "
-						    : "this resource accepts no parameters",
-				   known);
-}
-
-/* Refuses unknown and repeated parameters, unless the route ignores its query. Ignoring a mistyped
- * parameter would give the client a result that it did not ask for. */
-static enum ary_step check_query(struct ary_call *call)
-{
-	struct ary_bytes query = call->query;
-	struct ary_bytes name, value;
-
-	if (ary_route_ignores_query(call->route, call->method))
-		return ARY_STEP_GO_ON;
-	while (ary_query_next(&query, &name, &value)) {
-		const char *known = ary_route_parameter(call->route, call->method, name);
-
-		if (known == NULL || (call->method != ARY_OPTIONS &&
-				      ary_action_parameter(call->action, name) == NULL))
-			return refuse_parameter(call);
-		if (!ary_key_query_is_key(name) && ary_query_find(query, name, &value))
-			return ary_problem_respond(call, ARY_PROBLEM_REPEATED_PARAMETER,
-						   "%s was given more than once", known);
-	}
-	return ARY_STEP_GO_ON;
 }
 
 /* CSRF check for POST. The CORS setting `*` does not allow a request with a Basic password, because
@@ -361,7 +333,7 @@ static enum ary_step admit(struct ary_api *api, struct ary_call *call)
 	if (step == ARY_STEP_GO_ON)
 		step = check_origin(api, call);
 	if (step == ARY_STEP_GO_ON)
-		step = check_query(call);
+		step = ary_parameters_check(api, call);
 	if (step == ARY_STEP_GO_ON)
 		step = check_body(api, call);
 	if (step == ARY_STEP_GO_ON)

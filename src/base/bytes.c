@@ -9,6 +9,8 @@
 
 #include "base/alloc.h"
 #include "base/charclass.h"
+#include "base/check.h"
+#include "base/number.h"
 
 enum { FIRST_CAPACITY_BYTES = 64 };
 
@@ -82,6 +84,32 @@ bool ary_bytes_start_with(struct ary_bytes bytes, struct ary_bytes prefix)
 		return false;
 	bytes.size = prefix.size;
 	return ary_bytes_equal(bytes, prefix);
+}
+
+static bool is_swapped(struct ary_bytes a, struct ary_bytes b, size_t i, size_t j)
+{
+	return i > 1 && j > 1 && a.data[i - 1] == b.data[j - 2] && a.data[i - 2] == b.data[j - 1];
+}
+
+size_t ary_bytes_edit_distance(struct ary_bytes a, struct ary_bytes b)
+{
+	size_t steps[ARY_EDIT_BYTES_MAX + 1][ARY_EDIT_BYTES_MAX + 1];
+
+	ARY_CHECK(a.size <= ARY_EDIT_BYTES_MAX && b.size <= ARY_EDIT_BYTES_MAX);
+	for (size_t i = 0; i <= a.size; i++) {
+		for (size_t j = 0; j <= b.size; j++) {
+			if (i == 0 || j == 0) {
+				steps[i][j] = i + j;
+				continue;
+			}
+			steps[i][j] = steps[i - 1][j - 1] + (a.data[i - 1] != b.data[j - 1]);
+			steps[i][j] = ary_min_u64(steps[i][j], steps[i - 1][j] + 1);
+			steps[i][j] = ary_min_u64(steps[i][j], steps[i][j - 1] + 1);
+			if (is_swapped(a, b, i, j))
+				steps[i][j] = ary_min_u64(steps[i][j], steps[i - 2][j - 2] + 1);
+		}
+	}
+	return steps[a.size][b.size];
 }
 
 bool ary_buf_reserve(struct ary_buf *buf, size_t more)

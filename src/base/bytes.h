@@ -69,6 +69,12 @@ bool ary_bytes_printable(struct ary_bytes bytes);
 
 bool ary_bytes_start_with(struct ary_bytes bytes, struct ary_bytes prefix);
 
+enum { ARY_EDIT_BYTES_MAX = 32 };
+
+/* Damerau-Levenshtein distance: how many insertions, deletions, substitutions and swaps of adjacent
+ * bytes turn A into B. Both have at most ARY_EDIT_BYTES_MAX bytes. */
+size_t ary_bytes_edit_distance(struct ary_bytes a, struct ary_bytes b);
+
 /* A growing buffer. Owns `capacity` bytes at `data`, of which `size` are in use. All zero is a
  * valid empty buffer. The capacity at least doubles when it grows, so appending n bytes costs
  * O(n). */

@@ -179,7 +179,8 @@ struct ary_response {
 	struct ary_response_field fields[ARY_RESPONSE_FIELDS_MAX];
 };
 
-/* The methods that HTTP itself defines, in the order in which `Allow` names them. */
+/* The methods that HTTP itself defines, in the order in which `Allow` names them, and then two of
+ * WebDAV (api/webdav/webdav.h). */
 enum ary_method {
 	ARY_GET,
 	ARY_HEAD,
@@ -190,6 +191,8 @@ enum ary_method {
 	ARY_PATCH,
 	ARY_TRACE,
 	ARY_CONNECT,
+	ARY_PROPFIND,
+	ARY_MKCOL,
 	ARY_METHOD_COUNT, /* also stands for any other method */
 };
 

@@ -74,6 +74,26 @@ enum ary_step ary_problem_hint_method(struct ary_api *api, struct ary_call *call
 	return ARY_STEP_RESPOND;
 }
 
+/* Returns the request that does here what PATH does in other stores, or NULL. */
+static const char *find_equivalent(struct ary_bytes path)
+{
+	static const struct {
+		const char *segment; /* the first one of the path */
+		const char *request;
+	} guesses[] = {
+		{"health", "the health probes are GET /livez and GET /readyz"},
+		{"txn", "a transaction is a POST /changes with a JSON array of changes"},
+		{"backup", "a backup is GET /changes, or the command: aryavarth backup FOLDER"},
+		{"watch", "a watch is GET /changes?follow&after=now&prefix=PREFIX"},
+	};
+	struct ary_bytes rest, first = ary_bytes_cut(ary_bytes_skip(path, 1), '/', &rest);
+
+	for (size_t i = 0; i < sizeof(guesses) / sizeof(guesses[0]); i++)
+		if (ary_bytes_equal(first, ary_bytes_of(guesses[i].segment)))
+			return guesses[i].request;
+	return NULL;
+}
+
 /* Suggests PATH with /keys/ in front, because many people leave /keys/ out. Such a request may be a
  * PUT of /FILE from `curl -T FILE URL/`, or a POST from `curl -d`. */
 enum ary_step ary_problem_hint_path(struct ary_api *api, struct ary_call *call,
@@ -85,7 +105,11 @@ enum ary_step ary_problem_hint_path(struct ary_api *api, struct ary_call *call,
 		[ARY_POST] = "curl -X PUT -d VALUE",
 		[ARY_DELETE] = "curl -X DELETE",
 	};
+	const char *equivalent = find_equivalent(path);
 
+	if (equivalent != NULL)
+		return ary_problem_respond(call, ARY_PROBLEM_NO_SUCH_RESOURCE,
+					   "%s; keys are below /keys/", equivalent);
 	/* A typical mistake: the client appended a path with a leading slash to a base URL with a
 	 * trailing slash. */
 	if (ary_bytes_start_with(path, ary_bytes_of("//")))

@@ -31,7 +31,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"Write the key in base64url, under /keys-b64/."},
 	[ARY_PROBLEM_UNKNOWN_PARAMETER] = {
 		"unknown-parameter", 400, 0, "Unknown query parameter",
-		"This path does not support a query parameter of the request.",
+		"This path does not support a query parameter of the request. A GET of a key "
+		"ignores an unknown name, unless it looks like a mistake.",
 		"Remove or correct the parameter. Write a question mark in a key as %3F."},
 	[ARY_PROBLEM_REPEATED_PARAMETER] = {
 		"repeated-parameter", 400, 0, "Repeated query parameter",

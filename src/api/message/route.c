@@ -6,9 +6,10 @@
 #include "base/check.h"
 
 static const char *const method_names[ARY_METHOD_COUNT] = {
-	[ARY_GET] = "GET",     [ARY_HEAD] = "HEAD",	[ARY_PUT] = "PUT",
-	[ARY_POST] = "POST",   [ARY_DELETE] = "DELETE", [ARY_OPTIONS] = "OPTIONS",
-	[ARY_PATCH] = "PATCH", [ARY_TRACE] = "TRACE",	[ARY_CONNECT] = "CONNECT",
+	[ARY_GET] = "GET",	     [ARY_HEAD] = "HEAD",     [ARY_PUT] = "PUT",
+	[ARY_POST] = "POST",	     [ARY_DELETE] = "DELETE", [ARY_OPTIONS] = "OPTIONS",
+	[ARY_PATCH] = "PATCH",	     [ARY_TRACE] = "TRACE",   [ARY_CONNECT] = "CONNECT",
+	[ARY_PROPFIND] = "PROPFIND", [ARY_MKCOL] = "MKCOL",
 };
 
 enum ary_method ary_method_parse(struct ary_bytes name)
@@ -65,14 +66,6 @@ const struct ary_action *ary_route_action(const struct ary_route *route, enum ar
 		return NULL;
 	action = &route->actions[method == ARY_HEAD ? ARY_GET : method];
 	return action->begin != NULL ? action : NULL;
-}
-
-bool ary_route_ignores_query(const struct ary_route *route, enum ary_method method)
-{
-	const struct ary_action *action =
-		ary_route_action(route, method == ARY_OPTIONS ? ARY_GET : method);
-
-	return action != NULL && action->ignores_query;
 }
 
 const char *ary_action_parameter(const struct ary_action *action, struct ary_bytes name)

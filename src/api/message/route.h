@@ -27,9 +27,11 @@ struct ary_action {
 	enum ary_permission permission;
 	enum ary_scope scope;
 	bool takes_body;
-	uint64_t body_bytes_max;       /* body size limit; 0: the limit for values */
-	bool reads_first;	       /* `begin` reads, so a cluster does a ReadIndex first */
-	bool ignores_query;	       /* parameters are not checked; see ary_route_ignores_query */
+	uint64_t body_bytes_max; /* body size limit; 0: the limit for values */
+	bool reads_first;	 /* `begin` reads, so a cluster does a ReadIndex first */
+	/* Parameters are not checked. Health probes, statistics and HTML pages set this, because
+	 * monitors add cache busters, and other sites add parameters to links. */
+	bool ignores_query;
 	const char *const *parameters; /* accepted query parameters, NULL-terminated; or NULL */
 	/* Optional. Checks the request line and headers before the body is read. Returns GO_ON or
 	 * RESPOND. */
@@ -98,11 +100,6 @@ const char *ary_action_parameter(const struct ary_action *action, struct ary_byt
  * methods, because a preflight has the URL of the real request. */
 const char *ary_route_parameter(const struct ary_route *route, enum ary_method method,
 				struct ary_bytes name);
-
-/* Whether METHOD on ROUTE accepts unknown query parameters. ROUTE is NULL for the target `*`.
- * Health probes, statistics and HTML pages accept them, because monitors add cache busters, and
- * other sites add parameters to links. For OPTIONS, the answer is that of the route's GET. */
-bool ary_route_ignores_query(const struct ary_route *route, enum ary_method method);
 
 enum { ARY_ALLOW_BYTES = 64, ARY_PARAMETERS_BYTES = 160 };
 

@@ -173,6 +173,14 @@ void ary_placement_finish_put(struct ary_api *api, struct ary_call *call)
 
 /* ---- Helpers for other handlers ---- */
 
+bool ary_placement_may_be_cache(struct ary_api *api, const struct ary_call *call)
+{
+	if (api->options.cache_bytes > 0)
+		return true;
+	return call->route != NULL && call->route->has_key && atomic_load(&api->replica) != NULL &&
+	       ary_placements_check(ary_api_store(api), call->key) == ARY_MOVING;
+}
+
 enum ary_step ary_placement_route_key(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_placements *placements = ary_placements_hold(ary_api_store(api));

@@ -30,4 +30,8 @@ enum ary_step ary_placement_check_move(struct ary_call *call);
  * Refuses CALL if this node does not know that migration. */
 enum ary_step ary_placement_read_move(struct ary_api *api, struct ary_call *call, uint64_t *out);
 
+/* Whether CALL may be for a cache: this store is one, or another shard owns the key of CALL. That
+ * shard then decides itself whether to accept what only a cache accepts. */
+bool ary_placement_may_be_cache(struct ary_api *api, const struct ary_call *call);
+
 #endif
