@@ -185,8 +185,8 @@ static const struct ary_action list_variants[] = {
 	{.selector = NULL},
 };
 
-/* The route of the key collection: list, multi-get, create with a generated key, and prefix delete. The path
- * may end with a slash. */
+/* The route of the key collection: list, multi-get, create with a generated key, and prefix delete.
+ * The path may end with a slash. */
 #define COLLECTION(target) \
 	{ \
 		.path = (target), \

@@ -55,7 +55,8 @@ struct ary_http_request *ary_request_pool_get(struct ary_request_pool *pool);
 void ary_request_pool_put(struct ary_request_pool *pool, struct ary_http_request *request);
 
 /* Copies TARGET, the request target (path and query), into REQUEST. TARGET must point into
- * libmicrohttpd's receive buffer, where this cuts the query off. If memory runs out, `has_target` of REQUEST stays false. */
+ * libmicrohttpd's receive buffer, where this cuts the query off. If memory runs out, `has_target`
+ * of REQUEST stays false. */
 void ary_http_request_set_target(struct ary_http_request *request, const char *target);
 
 /* Gives the call in REQUEST the header fields that CONNECTION has received; the call borrows them.

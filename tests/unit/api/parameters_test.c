@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: GET and HEAD of a key, and its PUT on a cache, ignore the parameters that links and tools
- * add. A name that looks like a mistake is refused everywhere, with a hint. */
+/* Promise: GET and HEAD of a key, and its PUT on a cache, ignore the parameters that links and
+ * tools add. A name that looks like a mistake is refused everywhere, with a hint. */
 #include <stdio.h>
 
 #include "api/message/context.h"
@@ -110,6 +110,8 @@ TEST(parameters_of_other_methods_are_refused)
 				expect(fixture, "PUT", *name, 400, "not of PUT");
 		}
 	}
+	expect(fixture, "GET", "incr", 400, "incr is a parameter of POST, not of GET");
+	expect(fixture, "PUT", "incr=1", 400, "incr is a parameter of POST, not of PUT");
 	expect(fixture, "GET", "lock", 400, "lock is a parameter of PUT and DELETE, not of GET");
 	expect(fixture, "PUT", "at=1", 400, "at is a parameter of GET, not of PUT");
 }

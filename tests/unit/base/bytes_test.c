@@ -235,3 +235,24 @@ TEST(printable_is_space_to_tilde)
 	}
 	assert_true(ary_bytes_printable((struct ary_bytes){NULL, 0}));
 }
+
+TEST(the_edit_distance_counts_a_swap_as_one_edit)
+{
+	static const char longest[ARY_EDIT_BYTES_MAX + 1] = "0123456789abcdef0123456789abcdef";
+	static const struct {
+		const char *a, *b;
+		size_t distance;
+	} rows[] = {
+		{"", "", 0},	     {"ttl", "ttl", 0},
+		{"ttl", "tl", 1},    {"ttl", "tll", 1},
+		{"ttl", "tlt", 1},   {"ttl", "TTL", 3},
+		{"abcd", "badc", 2}, {"", longest, ARY_EDIT_BYTES_MAX},
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		struct ary_bytes a = bytes(rows[i].a), b = bytes(rows[i].b);
+
+		assert_int_equal(ary_bytes_edit_distance(a, b), rows[i].distance);
+		assert_int_equal(ary_bytes_edit_distance(b, a), rows[i].distance);
+	}
+}
