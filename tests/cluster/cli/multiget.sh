@@ -1,0 +1,26 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: a multi-get on a follower is linearizable. Without a quorum it is refused, unless it asks
+# for consistency=stale.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+
+start_all
+know_roles
+both="$follow_url/keys?key=b&key=a&include=value"
+for number in 1 2 3; do
+	check "the leader takes a batch" ask 200 "$lead_url/changes" -d "[
+		{\"cmd\":\"Set\",\"key\":\"a\",\"value\":\"a$number\"},
+		{\"cmd\":\"Set\",\"key\":\"b\",\"value\":\"b$number\"}]"
+	check "the follower answers" ask 200 "$both"
+	check "the follower has the batch" has body "\"b$number\".*\"a$number\""
+done
+
+stop KILL "$leader"
+stop KILL "$other"
+check "no quorum, no read" [ "$(curl -s -o "$work/body" -w '%{http_code}' "$both")" = 503 ]
+check "a stale read needs no quorum" ask 200 "$both&consistency=stale"
+check "the stale read has the values" has body '"b3".*"a3"'
+finish
