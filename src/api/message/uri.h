@@ -7,9 +7,9 @@
  * Standard, section 5).
  *
  * A query has `name=value` pairs between ampersands. Admission has checked the parameters of a
- * call (api/parameters.h): each known one but `key` is given once. The functions that read a parameter
- * of a call return ARY_STEP_GO_ON, or ARY_STEP_RESPOND if they composed a problem. If the parameter
- * is not given, *OUT is untouched, so that it may hold a default. Threads: any. */
+ * call (api/parameters.h): each known one but `key` is given once. The functions that read a
+ * parameter of a call return ARY_STEP_GO_ON, or ARY_STEP_RESPOND if they composed a problem. If
+ * the parameter is not given, *OUT is untouched, so that it may hold a default. Threads: any. */
 #ifndef ARY_API_MESSAGE_URI_H
 #define ARY_API_MESSAGE_URI_H
 
