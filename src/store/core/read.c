@@ -13,11 +13,8 @@
 #include "store/core/upload.h"
 #include "store/store.h"
 
-/* Sets *SEGMENT to a new reference to the segment that ENTRY, the index entry of KEY, points to. If
- * a compaction has replaced that segment, reloads ENTRY from the index first. Returns false if KEY
- * has been removed. */
-static bool ref_segment(struct ary_store *store, struct ary_bytes key, struct ary_entry *entry,
-			struct ary_segment **segment)
+bool ary_listed_ref_segment(struct ary_store *store, struct ary_bytes key, struct ary_entry *entry,
+			    struct ary_segment **segment)
 {
 	/* If the segment is gone, a compaction has merged it. The index got the new location before
 	 * that, so a retry finds it. */
@@ -50,10 +47,9 @@ enum ary_status ary_store_read_line(struct ary_segment *segment,
 						      out, err);
 }
 
-/* Reads the record of ENTRY into VALUE, and verifies that it is a Set with that key and seq. */
-static enum ary_status read_value(struct ary_segment *segment, struct ary_bytes key,
-				  const struct ary_entry *entry, bool may_block,
-				  struct ary_value *value, struct ary_error *err)
+enum ary_status ary_listed_read(struct ary_segment *segment, struct ary_bytes key,
+				const struct ary_entry *entry, bool may_block,
+				struct ary_value *value, struct ary_error *err)
 {
 	enum ary_status status =
 		ary_store_read_line(segment, &entry->location, may_block, &value->line, err);
@@ -111,11 +107,12 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 		out->seq = entry.seq;
 		return ARY_OK;
 	}
-	if (!ref_segment(store, key, &entry, &segment))
+	if (!ary_listed_ref_segment(store, key, &entry, &segment))
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	struct ary_value value;
 	ary_block_clear(&value, sizeof(value));
-	enum ary_status status = read_value(segment, key, &entry, options->may_block, &value, err);
+	enum ary_status status =
+		ary_listed_read(segment, key, &entry, options->may_block, &value, err);
 	ary_segment_unref(segment);
 	enum ary_ttl_state ttl_state = status == ARY_OK ? ary_expiry_check_entry(store, key, &entry)
 							: ARY_TTL_LIVE;

@@ -206,7 +206,7 @@ struct ary_store {
 	/* The structs below have locks of their own. */
 	struct ary_index *index;
 	_Atomic bool batch_applying; /* a batch is being applied to the index */
-	/* Write-locked while a batch is being applied to the index (`batch_applying`). */
+	/* Write-locked while keys are set or removed, and for the whole of a batch; see apply.h. */
 	struct ary_rwlock batch_lock;
 	struct ary_segment_table segments;
 	struct ary_parts parts;
