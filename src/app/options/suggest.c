@@ -5,10 +5,6 @@
 
 #include "app/command.h"
 #include "app/options/config.h"
-#include "base/number.h"
-
-/* No command or option name is this long. */
-enum { WORD_BYTES_MAX = 32 };
 
 /* A `word` that other programs use, and our `name` for the same thing. A command's `name` may
  * include the arguments that make it the same. */
@@ -79,44 +75,15 @@ static struct search begin(struct ary_bytes word)
 	return (struct search){.word = word, .distance = errors_max + 1};
 }
 
-static bool is_swapped(struct ary_bytes a, const char *b, size_t i, size_t j)
-{
-	return i > 1 && j > 1 && a.data[i - 1] == (uint8_t)b[j - 2] &&
-	       a.data[i - 2] == (uint8_t)b[j - 1];
-}
-
-/* Damerau-Levenshtein distance: how many insertions, deletions, substitutions and swaps of adjacent
- * letters turn A into B. Both have at most WORD_BYTES_MAX bytes. */
-static size_t edit_distance(struct ary_bytes a, const char *b)
-{
-	size_t steps[WORD_BYTES_MAX + 1][WORD_BYTES_MAX + 1];
-	size_t size = strlen(b);
-
-	for (size_t i = 0; i <= a.size; i++) {
-		for (size_t j = 0; j <= size; j++) {
-			if (i == 0 || j == 0) {
-				steps[i][j] = i + j;
-				continue;
-			}
-			steps[i][j] = steps[i - 1][j - 1] + (a.data[i - 1] != (uint8_t)b[j - 1]);
-			steps[i][j] = ary_min_u64(steps[i][j], steps[i - 1][j] + 1);
-			steps[i][j] = ary_min_u64(steps[i][j], steps[i][j - 1] + 1);
-			if (is_swapped(a, b, i, j))
-				steps[i][j] = ary_min_u64(steps[i][j], steps[i - 2][j - 2] + 1);
-		}
-	}
-	return steps[a.size][size];
-}
-
 /* If WORD is closer to the user's word than any candidate so far, makes NAME the best match of
  * SEARCH. WORD is NAME, or a synonym of NAME. */
 static void consider(struct search *search, const char *word, const char *name)
 {
 	size_t distance;
 
-	if (search->word.size > WORD_BYTES_MAX || strlen(word) > WORD_BYTES_MAX)
+	if (search->word.size > ARY_EDIT_BYTES_MAX || strlen(word) > ARY_EDIT_BYTES_MAX)
 		return;
-	distance = edit_distance(search->word, word);
+	distance = ary_bytes_edit_distance(search->word, ary_bytes_of(word));
 	/* A prefix counts as one typo: --max-value for --max-value-bytes. */
 	if (distance > 1 && search->word.size > 2 &&
 	    ary_bytes_start_with(ary_bytes_of(word), search->word))
