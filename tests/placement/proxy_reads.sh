@@ -28,6 +28,15 @@ ask 409 "$url_a/keys?key=q/1&key=own"
 is_problem lives-elsewhere
 ask 200 "$url_a/keys?key=own"
 
+# After the second move, the map of a names two shards for keys that have one owner.
+start c
+move r/ "$url_a" "$url_c"
+ask 409 "$url_a/keys?key=r/1&key=q/1"
+is_problem lives-elsewhere
+move r/ "$url_c" "$url_b"
+ask 200 -H 'Accept: text/plain' "$url_a/keys?key=r/1&key=q/1"
+is_body q/1
+
 ask 200 "$url_a/keys/q/1?v=2"
 is_body 'of q/1'
 ask 201 -X PUT -d artifact "$url_a/keys/q/2?slug=x"

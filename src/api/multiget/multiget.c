@@ -47,8 +47,9 @@ static const char *owner_of(const struct ary_placement *placement)
 	return placement->at.size > 0 ? (const char *)placement->at.data : "this shard";
 }
 
-/* Returns GO_ON if this shard owns all keys of NAMED, according to TABLE. Proxies CALL if one other
- * shard owns them all, and otherwise refuses it. */
+/* Returns GO_ON if this shard owns all keys of NAMED, according to TABLE, and refuses CALL if it
+ * owns only some. Otherwise CALL follows its first key, even if TABLE names several shards: those
+ * may have moved the keys on, all to the same owner. */
 static enum ary_step route(struct ary_api *api, struct ary_call *call,
 			   const struct ary_key_query *named, const struct ary_placements *table)
 {
@@ -60,7 +61,7 @@ static enum ary_step route(struct ary_api *api, struct ary_call *call,
 
 		if (other->state == ARY_PLACEMENT_UNKNOWN)
 			first = other;
-		else if (!ary_bytes_equal(first->at, other->at))
+		else if ((first->at.size == 0) != (other->at.size == 0))
 			return ary_problem_respond(
 				call, ARY_PROBLEM_CROSS_SHARD,
 				"the first key is owned by %s, but key number %zu by %s",
