@@ -92,7 +92,7 @@ static enum ary_step check_method(struct ary_call *call)
 	if (call->method != ARY_METHOD_COUNT)
 		return ARY_STEP_GO_ON;
 	return ary_problem_respond(call, ARY_PROBLEM_UNKNOWN_METHOD,
-				   "methods are GET, HEAD, PUT, POST, DELETE, OPTIONS");
+				   "methods are GET, HEAD, PUT, POST, PATCH, DELETE, OPTIONS");
 }
 
 static enum ary_step check_fields(struct ary_api *api, struct ary_call *call)

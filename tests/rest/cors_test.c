@@ -50,7 +50,8 @@ TEST(a_browser_is_told_what_it_may_send)
 
 	assert_int_equal(client_send(rest->client, &request, &reply), 204);
 	expect_header(&reply, "Access-Control-Allow-Origin", APP);
-	expect_header(&reply, "Access-Control-Allow-Methods", "GET, HEAD, PUT, DELETE, OPTIONS");
+	expect_header(&reply, "Access-Control-Allow-Methods",
+		      "GET, HEAD, PUT, POST, DELETE, OPTIONS, PATCH");
 	expect_header(&reply, "Access-Control-Max-Age", "7200");
 	assert_non_null(client_header(&reply, "Access-Control-Allow-Headers", found));
 	assert_non_null(strstr(found, "aryavarth-meta-color"));
@@ -94,7 +95,7 @@ TEST(a_page_reads_every_answer)
 		{"GET /keys/k HTTP/1.1", "Host: h\r\n\r\n", 200},
 		{"GET /keys/k HTTP/1.1", "Host: h\r\nIf-None-Match: *\r\n\r\n", 304},
 		{"GET /keys/none HTTP/1.1", "Host: h\r\n\r\n", 404},
-		{"PATCH /keys/k HTTP/1.1", "Host: h\r\n\r\n", 405},
+		{"TRACE /keys/k HTTP/1.1", "Host: h\r\n\r\n", 405},
 		{"PUT /keys/k HTTP/1.1", "Host: h\r\nIf-None-Match: *\r\n\r\n", 412},
 		{"PUT /keys/k HTTP/1.1",
 		 "Host: h\r\nContent-Length: 1001\r\n"

@@ -49,7 +49,7 @@ static struct mistake find_mistake(const struct ary_call *call)
 	if (call->route == NULL || !call->route->needs_store || !is_write)
 		return (struct mistake){0};
 	if (call->route->has_key)
-		return (struct mistake){"a value is stored with PUT",
+		return (struct mistake){"POST needs ?incr, and a value is stored with PUT",
 					"curl -X PUT --data-binary VALUE"};
 	if (ary_route_is_changes(call))
 		return (struct mistake){"changes are sent with POST", "curl -X POST -T FILE"};

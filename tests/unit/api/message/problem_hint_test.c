@@ -20,7 +20,7 @@ TEST(reply_has_the_right_command)
 		{"PUT", "/keys", "localhost", 405, "http://localhost/keys/NAME\""},
 		{"POST", "/keys/a%20b", "localhost:80", 405,
 		 "use: curl -X PUT --data-binary VALUE http://localhost:80/keys/a%20b\""},
-		{"PATCH", "/keys-b64/YQ", "localhost", 405, "http://localhost/keys-b64/YQ\""},
+		{"POST", "/keys-b64/YQ", "localhost", 405, "http://localhost/keys-b64/YQ\""},
 		{"PUT", "/changes", "localhost", 405,
 		 "use: curl -X POST -T FILE http://localhost/changes\""},
 		{"PUT", "/notes.txt", "localhost", 404,

@@ -18,7 +18,7 @@ struct row {
 	unsigned statuses[METHOD_COUNT];
 };
 
-#define KEY_ALLOW "GET, HEAD, PUT, DELETE, OPTIONS"
+#define KEY_ALLOW "GET, HEAD, PUT, POST, DELETE, OPTIONS, PATCH"
 #define GET_ALLOW "GET, HEAD, OPTIONS"
 #define KEYS_ALLOW "GET, HEAD, POST, DELETE, OPTIONS"
 #define KEYS_ROW {200, 200, 405, 201, 400, 204, 405, 405, 405, 501, 501, 501}
@@ -27,17 +27,17 @@ struct row {
 
 /* In the order of `methods`, each request sent on its own: PUT makes the key, DELETE removes it. */
 static const struct row rows[] = {
-	{"/keys/k", KEY_ALLOW, {404, 404, 201, 405, 204, 204, 405, 405, 405, 501, 501, 501}},
-	{"/keys/a/b", KEY_ALLOW, {404, 404, 201, 405, 204, 204, 405, 405, 405, 501, 501, 501}},
-	{"/keys/%00", KEY_ALLOW, {404, 404, 201, 405, 204, 204, 405, 405, 405, 501, 501, 501}},
-	{"/%6beys%2Fx", KEY_ALLOW, {404, 404, 201, 405, 204, 204, 405, 405, 405, 501, 501, 501}},
+	{"/keys/k", KEY_ALLOW, {404, 404, 201, 405, 204, 204, 400, 405, 405, 501, 501, 501}},
+	{"/keys/a/b", KEY_ALLOW, {404, 404, 201, 405, 204, 204, 400, 405, 405, 501, 501, 501}},
+	{"/keys/%00", KEY_ALLOW, {404, 404, 201, 405, 204, 204, 400, 405, 405, 501, 501, 501}},
+	{"/%6beys%2Fx", KEY_ALLOW, {404, 404, 201, 405, 204, 204, 400, 405, 405, 501, 501, 501}},
 	{"http://h/keys/x",
 	 KEY_ALLOW,
-	 {404, 404, 201, 405, 204, 204, 405, 405, 405, 501, 501, 501}},
-	{"/keys-b64/_w", KEY_ALLOW, {404, 404, 201, 405, 204, 204, 405, 405, 405, 501, 501, 501}},
+	 {404, 404, 201, 405, 204, 204, 400, 405, 405, 501, 501, 501}},
+	{"/keys-b64/_w", KEY_ALLOW, {404, 404, 201, 405, 204, 204, 400, 405, 405, 501, 501, 501}},
 	{"/keys-b64/", NULL, NO_ROW},
 	{"/keys-b64", NULL, NO_ROW},
-	{"/keys//", KEY_ALLOW, {404, 404, 201, 405, 204, 204, 405, 405, 405, 501, 501, 501}},
+	{"/keys//", KEY_ALLOW, {404, 404, 201, 405, 204, 204, 400, 405, 405, 501, 501, 501}},
 	{"/compact",
 	 "GET, HEAD, POST, DELETE, OPTIONS",
 	 {200, 200, 405, 200, 200, 204, 405, 405, 405, 501, 501, 501}},
@@ -66,9 +66,7 @@ static const struct row rows[] = {
 	{"/aryavarth.js", GET_ALLOW, GET_ROW},
 	{"/problems", GET_ALLOW, GET_ROW},
 	{"/problems/key-not-found", GET_ALLOW, GET_ROW},
-	{"*",
-	 "GET, HEAD, PUT, POST, DELETE, OPTIONS",
-	 {400, 400, 400, 400, 400, 204, 400, 400, 400, 501, 501, 501}},
+	{"*", KEY_ALLOW, {400, 400, 400, 400, 400, 204, 400, 400, 400, 501, 501, 501}},
 	{"/keys", KEYS_ALLOW, KEYS_ROW},
 	{"/keys/", KEYS_ALLOW, KEYS_ROW},
 	{"/keys?", KEYS_ALLOW, KEYS_ROW},
@@ -157,7 +155,7 @@ TEST(only_what_needs_the_store_waits_for_it)
 	assert_int_equal(api_send(&fixture, "GET", "/metrics"), 200);
 	assert_int_equal(api_send(&fixture, "GET", "/readyz"), 503);
 	assert_int_equal(api_send(&fixture, "OPTIONS", "/keys/k"), 204);
-	assert_int_equal(api_send(&fixture, "PATCH", "/keys/k"), 405);
+	assert_int_equal(api_send(&fixture, "POST", "/keys/k"), 405);
 	assert_int_equal(api_send(&fixture, "GET", "/stats"), 503);
 	assert_int_equal(api_send(&fixture, "GET", "/compact"), 503);
 	assert_int_equal(api_send(&fixture, "POST", "/compact"), 503);
