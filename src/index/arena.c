@@ -290,8 +290,10 @@ void ary_blob_read(const struct ary_blob *blob, struct ary_entry *out)
 
 void ary_blob_write(struct ary_blob *blob, const struct ary_entry *entry)
 {
-	ARY_CHECK(entry->location.offset >> 48 == 0 && entry->seq >> 63 == 0);
-	blob->seq_and_flag = entry->seq << 1 | (entry->has_ttl ? 1 : 0);
+	ARY_CHECK(entry->location.offset >> 48 == 0 && entry->seq >> 62 == 0);
+	atomic_store_explicit(&blob->seq_and_flags,
+			      entry->seq << 2 | (entry->has_ttl ? ARY_BLOB_HAS_TTL : 0),
+			      memory_order_relaxed);
 	blob->offset_low = (uint32_t)entry->location.offset;
 	blob->offset_high = (uint16_t)(entry->location.offset >> 32);
 	blob->size = entry->location.size;

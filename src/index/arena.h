@@ -81,12 +81,16 @@ static inline void *ary_arena_at(const struct ary_arena *arena, uint32_t handle)
 	       (handle & (ARY_ARENA_CHUNK_UNITS - 1));
 }
 
+enum { ARY_BLOB_HAS_TTL = 1, ARY_BLOB_REFERENCED = 2 };
+
 /* An index entry with its key, packed as it is stored in the arena.
  * Threads: `key` and `key_size` never change while the block lives. A thread may read them under
  * the lock of either the tree or the hash table stripe; both keep the block alive. The other fields
  * need the stripe's lock. So `key_size` must not share a bit field with them. */
 struct ary_blob {
-	uint64_t seq_and_flag; /* the seq, shifted left; the lowest bit: the value has a TTL */
+	/* The seq, shifted left by two, and the ARY_BLOB_ flags. Atomic, because threads change
+	 * ARY_BLOB_REFERENCED under the stripe's read lock. */
+	_Atomic uint64_t seq_and_flags;
 	uint32_t offset_low;
 	/* Without a TTL: the size of the record. With a TTL: the number of the entry's timer in the
 	 * expiry queue, and the timer holds the size. So an entry can gain or lose a TTL in place,
@@ -110,12 +114,17 @@ static inline struct ary_blob *ary_blob_at(const struct ary_arena *arena, uint32
 
 static inline uint64_t ary_blob_seq(const struct ary_blob *blob)
 {
-	return blob->seq_and_flag >> 1;
+	return atomic_load_explicit(&blob->seq_and_flags, memory_order_relaxed) >> 2;
+}
+
+static inline bool ary_blob_has_flag(const struct ary_blob *blob, uint64_t flag)
+{
+	return (atomic_load_explicit(&blob->seq_and_flags, memory_order_relaxed) & flag) != 0;
 }
 
 static inline bool ary_blob_has_timer(const struct ary_blob *blob)
 {
-	return (blob->seq_and_flag & 1) != 0;
+	return ary_blob_has_flag(blob, ARY_BLOB_HAS_TTL);
 }
 
 /* Returns the key of the index entry (blob) HANDLE, borrowed until that entry is freed. */
@@ -135,7 +144,7 @@ void ary_blob_destroy(struct ary_arena *arena, uint32_t handle);
 
 /* ary_blob_read unpacks BLOB into OUT, and ary_blob_write packs ENTRY into BLOB. Both copy `size`
  * unchanged. With a TTL, a blob's `size` is the number of its expiry timer, not the size of the
- * record; the caller must convert it. */
+ * record; the caller must convert it. ary_blob_write clears the reference bit. */
 void ary_blob_read(const struct ary_blob *blob, struct ary_entry *out);
 void ary_blob_write(struct ary_blob *blob, const struct ary_entry *entry);
 

@@ -527,13 +527,36 @@ bool ary_index_relocate(struct ary_index *index, struct ary_bytes key, uint64_t 
 		return false;
 	entry.location = *location;
 	ary_rwlock_write(&stripe->lock);
+	bool is_referenced = ary_blob_has_flag(blob, ARY_BLOB_REFERENCED);
+
 	if (entry.has_ttl)
 		ary_expiry_queue_set_size(&index->expiry_queue, write_around_timer(blob, &entry),
 					  location->size);
 	else
 		ary_blob_write(blob, &entry);
+	if (is_referenced)
+		atomic_fetch_or(&blob->seq_and_flags, ARY_BLOB_REFERENCED);
 	ary_rwlock_unlock(&stripe->lock);
 	return true;
+}
+
+bool ary_index_swap_referenced(struct ary_index *index, struct ary_bytes key, bool is_referenced)
+{
+	uint64_t hash = ary_index_hash(index, key);
+	struct ary_stripe *stripe = stripe_of(index, hash);
+
+	ary_rwlock_read(&stripe->lock);
+	uint32_t handle = find(index, key, hash);
+	struct ary_blob *blob = handle != 0 ? ary_blob_at(&index->arena, handle) : NULL;
+	bool was_referenced = blob != NULL && ary_blob_has_flag(blob, ARY_BLOB_REFERENCED);
+
+	/* The bit of a hot key is set already, so its readers write nothing to the entry. */
+	if (blob != NULL && is_referenced && !was_referenced)
+		atomic_fetch_or(&blob->seq_and_flags, ARY_BLOB_REFERENCED);
+	else if (was_referenced && !is_referenced)
+		atomic_fetch_and(&blob->seq_and_flags, ~(uint64_t)ARY_BLOB_REFERENCED);
+	ary_rwlock_unlock(&stripe->lock);
+	return was_referenced;
 }
 
 enum ary_ttl_state ary_index_expire(struct ary_index *index, struct ary_bytes key, uint64_t seq,

@@ -41,7 +41,7 @@ struct ary_location {
 };
 
 struct ary_entry {
-	uint64_t seq; /* below 2^63 */
+	uint64_t seq; /* below 2^62 */
 	struct ary_location location;
 	bool has_ttl;
 	/* Valid if `has_ttl`. If its ms[ARY_CLOCK_STORE] is 0, the value has already expired. */
@@ -124,6 +124,11 @@ bool ary_index_remove(struct ary_index *index, struct ary_bytes key, struct ary_
  * Returns whether it was moved. */
 bool ary_index_relocate(struct ary_index *index, struct ary_bytes key, uint64_t seq,
 			const struct ary_location *location);
+
+/* Sets the reference bit of KEY, for CLOCK eviction, to IS_REFERENCED. Returns the bit's previous
+ * value; false if KEY does not exist. A put clears the bit, and a relocation keeps it.
+ * Threads: any. */
+bool ary_index_swap_referenced(struct ary_index *index, struct ary_bytes key, bool is_referenced);
 
 uint64_t ary_index_count(struct ary_index *index);
 
