@@ -479,6 +479,7 @@ static enum ary_status install_output(struct work *work, struct ary_error *err)
 		work->store->segments.broken = true;
 	for (size_t i = 0; i < count; i++)
 		ary_segment_unref(merged[i]);
+	atomic_store(&work->store->segments.replaced_bytes, 0);
 	free(merged);
 	return status;
 }

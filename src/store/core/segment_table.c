@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/number.h"
 
 void ary_segment_table_init(struct ary_segment_table *table)
 {
@@ -85,6 +86,8 @@ void ary_segment_table_count_stale(struct ary_segment_table *table, uint32_t slo
 	struct ary_segment_entry *entry = ary_segment_table_find(table, slot);
 	ARY_CHECK(entry != NULL);
 	atomic_fetch_sub(&entry->live_bytes, size);
+	if (entry == table->staged)
+		atomic_fetch_add(&table->staged_stale_bytes, size);
 }
 
 struct ary_segment_entry *ary_segment_table_last(struct ary_segment_table *table)
@@ -133,10 +136,13 @@ void ary_segment_table_replace(struct ary_segment_table *table,
 	struct ary_segment_entry **gone = ary_alloc(count * sizeof(*gone));
 	ary_rwlock_write(&table->lock);
 	memcpy(gone, table->ordered + at, count * sizeof(*gone));
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++) {
 		clear_slot_locked(table, gone[i]);
+		atomic_fetch_add(&table->replaced_bytes, atomic_load(&gone[i]->bytes));
+	}
 	table->ordered[at] = entry;
 	table->staged = NULL;
+	atomic_store(&table->staged_stale_bytes, 0);
 	memmove(table->ordered + at + 1, table->ordered + at + count,
 		(table->count - at - count) * sizeof(*table->ordered));
 	table->count -= count - 1;
@@ -182,11 +188,13 @@ void ary_segment_table_sum(struct ary_segment_table *table, uint64_t retain_ms,
 	*out = (struct ary_segment_table_sum){0};
 	ary_rwlock_read(&table->lock);
 	out->segments = table->count;
+	out->replaced_bytes = atomic_load(&table->replaced_bytes);
 	for (size_t i = 0; i < table->count; i++) {
 		const struct ary_segment_entry *entry = table->ordered[i];
 		out->bytes += atomic_load(&entry->bytes);
 		out->live_bytes += atomic_load(&entry->live_bytes);
 		out->stale_bytes += ary_segment_entry_stale_bytes(entry, retain_ms);
 	}
+	out->live_bytes -= ary_min_u64(out->live_bytes, atomic_load(&table->staged_stale_bytes));
 	ary_rwlock_unlock(&table->lock);
 }

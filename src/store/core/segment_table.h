@@ -68,6 +68,11 @@ struct ary_segment_table {
 	/* A new merged segment that is not in `ordered` yet, or NULL. Records that have moved to it
 	 * still count as live in the merge's input segments. */
 	const struct ary_segment_entry *staged;
+	/* Bytes that became stale in `staged`. They, too, count as live in the input segments. */
+	_Atomic uint64_t staged_stale_bytes;
+	/* The size of the segments that the last merge has replaced, until the compaction thread
+	 * has removed their files. */
+	_Atomic uint64_t replaced_bytes;
 	/* The next two fields are changed without the lock, and only while the store opens or by
 	 * the compaction thread. */
 	uint64_t merges; /* how many merges this store has made */
@@ -80,6 +85,7 @@ struct ary_segment_table_sum {
 	uint64_t bytes;
 	uint64_t live_bytes;
 	uint64_t stale_bytes;
+	uint64_t replaced_bytes; /* still on the disk, but not in `bytes` */
 };
 
 void ary_segment_table_init(struct ary_segment_table *table);

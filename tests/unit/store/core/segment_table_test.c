@@ -99,6 +99,26 @@ TEST(merge_replaces_a_prefix)
 	assert_ptr_equal(ary_segment_table_find(&logs, new_slot), merge);
 }
 
+/* A cache evicts until the live bytes fall, so they must fall during a merge too. */
+TEST(removal_of_a_moved_record_counts_before_the_merge_ends)
+{
+	struct ary_segment_table_sum sum;
+	struct ary_segment_entry *input = append(0);
+	struct ary_segment_entry *merge = ARY_NEW(struct ary_segment_entry);
+
+	merge->segment = make_segment(100);
+	input->bytes = 1000;
+	input->live_bytes = merge->bytes = merge->live_bytes = 300;
+	ary_segment_table_stage(&logs, merge);
+	ary_segment_table_count_stale(&logs, ary_segment_slot(merge->segment), 100);
+	ary_segment_table_sum(&logs, UINT64_MAX, &sum);
+	assert_int_equal(sum.live_bytes, 200);
+	ary_segment_table_replace(&logs, input, 1, merge);
+	ary_segment_table_sum(&logs, UINT64_MAX, &sum);
+	assert_int_equal(sum.live_bytes, 200);
+	assert_int_equal(sum.replaced_bytes, 1000);
+}
+
 /* A reader with a reference to a segment may read it after it has left the table. */
 TEST(reader_keeps_its_segment)
 {
