@@ -75,6 +75,15 @@ struct ary_store_options {
 	uint64_t queue_bytes_max;
 	/* With less free disk space than this, writes other than deletes get NO_SPACE. */
 	uint64_t disk_reserve_bytes;
+	/* ---- A store that is a cache (store/cache/cache.h) ---- */
+	/* Values are evicted when the live bytes exceed this size. 0: never. Not with
+	 * `replicator`. */
+	uint64_t cache_bytes;
+	/* How long writes wait while neither eviction nor compaction can make room for them. Then
+	 * they get NO_SPACE. */
+	uint64_t cache_stall_ms;
+	bool becomes_cache; /* with `cache_bytes`: accept a store that has keys and is no cache */
+	bool ends_cache;    /* without `cache_bytes`: the store stops being marked as a cache */
 	/* ---- Performance ---- */
 	/* A segment is sealed at this size. On a nearly full disk it is sealed sooner: at a quarter
 	 * of the free space, or at 1 MiB if that is more. */
@@ -128,6 +137,8 @@ struct ary_store_options {
 	/* While the store runs, SNAPSHOT is written only if the next open would otherwise have to
 	 * read at least (`snapshot_ratio` * memory size of the index) bytes of the log. */
 	uint64_t snapshot_ratio;
+	/* SNAPSHOT, which is smaller than the index, is not written if the index has more bytes. */
+	uint64_t snapshot_index_bytes_max;
 	uint64_t watermark_interval_ms; /* least time between writes of WATERMARK while running */
 	/* Called during recovery. May be NULL. */
 	ary_store_progress progress;
@@ -141,6 +152,7 @@ void ary_store_options_default(struct ary_store_options *out);
  * NOT_FOUND: the directory is missing or holds no store, and `create` is false.
  * LOCKED: another process has the store open; the text names its pid.
  * CORRUPT: acknowledged data is damaged; the text names file, offset and seq. The log is unchanged.
+ * INVALID: `cache_bytes` is set, but the store has keys and is no cache.
  * UNSUPPORTED: a later format version. IO, NO_SPACE, NO_MEMORY.
  * READ_ONLY: the store is replicated, and neither `replicator` nor `no_expiry_writes` is set. */
 ARY_MUST_CHECK enum ary_status ary_store_open(const struct ary_store_options *options,
@@ -508,7 +520,7 @@ bool ary_store_compaction_find(struct ary_store *store, uint64_t run,
 
 struct ary_stats {
 	uint64_t store; /* the store ID (store/feed/store_id.h); 0: the store has none */
-	uint64_t keys; /* number of keys; like `keys_with_expiry`, without expired keys */
+	uint64_t keys;	/* number of keys; like `keys_with_expiry`, without expired keys */
 	uint64_t keys_with_expiry;
 	uint64_t logs;
 	uint64_t log_bytes;
@@ -520,8 +532,11 @@ struct ary_stats {
 	uint64_t cold_reads; /* jobs of the reader threads, see store/core/read_pool.h */
 	uint64_t sets;
 	uint64_t removes;
-	uint64_t expired; /* values for which an Expire record was written */
-	uint64_t groups;  /* group commits; the writes of a group share one fsync */
+	uint64_t expired;     /* values for which an Expire record was written */
+	uint64_t cache_bytes; /* the option; 0: the store evicts nothing */
+	uint64_t evicted;     /* values that a cache has evicted; they count in `removes` too */
+	uint64_t cache_waits; /* writes that had to wait before a cache admitted them */
+	uint64_t groups;      /* group commits; the writes of a group share one fsync */
 	uint64_t syncs;
 	uint64_t appended_bytes;
 	uint64_t compactions_done;
