@@ -9,6 +9,8 @@
 #include "index/expiry_queue.h"
 #include "store/archive/archive.h"
 #include "store/archive/table.h"
+#include "store/cache/cache.h"
+#include "store/cache/marker.h"
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
 #include "store/commit/group.h"
@@ -36,6 +38,7 @@ void ary_store_options_default(struct ary_store_options *out)
 		.part_bytes = UINT64_C(256) << 10,
 		.queue_bytes_max = UINT64_C(64) << 20,
 		.disk_reserve_bytes = UINT64_C(8) << 20,
+		.cache_stall_ms = 10000,
 		.rotate_bytes = UINT64_C(1) << 30,
 		.compact_stale_bytes = UINT64_C(256) << 20,
 		.compact_percent = 25,
@@ -50,6 +53,7 @@ void ary_store_options_default(struct ary_store_options *out)
 		.map_bytes_max = UINT64_C(64) << 30,
 		.checkpoint_bytes_min = UINT64_C(64) << 20,
 		.snapshot_ratio = 8,
+		.snapshot_index_bytes_max = UINT64_MAX,
 		.watermark_interval_ms = 10,
 	};
 }
@@ -92,6 +96,7 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 	store->history = ary_history_worker_create();
 	store->scrubber = ary_scrubber_create();
 	store->compactor = ary_compactor_create();
+	ary_cache_create(store);
 	return store;
 }
 
@@ -116,6 +121,7 @@ static void free_store(struct ary_store *store)
 	ary_mutex_release(&store->queue.lock);
 	ary_cond_release(&store->queue.work);
 	ary_cond_release(&store->queue.job_done);
+	ary_cache_destroy(store->cache);
 	ary_compactor_destroy(store->compactor);
 	ary_archive_table_destroy(store->archive);
 	ary_scrubber_destroy(store->scrubber);
@@ -151,6 +157,8 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 	if (status == ARY_OK)
 		status = ary_placements_open(store, err);
 	if (status == ARY_OK)
+		status = ary_marker_update(store, err);
+	if (status == ARY_OK)
 		ary_store_id_ensure(store, &node);
 	if (status == ARY_OK && options->replicator != NULL)
 		status = ary_raft_log_join(store, err);
@@ -158,13 +166,16 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 		ary_scrub_start(store);
 		status = ary_compactor_start(store, err);
 	}
-	/* Starting the commit thread must be the last step that can fail: once it runs, other nodes
-	 * may use the store. */
+	/* Starting the commit thread must be the last step that can fail in a cluster: once it
+	 * runs, other nodes may use the store. */
 	if (status == ARY_OK)
 		status = ary_commit_start(store, err);
+	if (status == ARY_OK)
+		status = ary_cache_start(store, err);
 	if (status != ARY_OK) {
 		ary_scrub_stop(store);
 		ary_compactor_stop(store);
+		ary_commit_stop(store);
 		free_store(store);
 		return status;
 	}
@@ -197,6 +208,7 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err)
 	if (store == NULL)
 		return ARY_OK;
 	struct ary_error own;
+	ary_cache_stop(store);
 	ary_history_worker_stop(store);
 	ary_scrub_stop(store);
 	ary_compactor_stop(store);
@@ -269,6 +281,7 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 		.disk_full = atomic_load(&store->disk_full),
 	};
 	ary_archive_stats(store, out);
+	ary_cache_stats(store, out);
 	ary_mutex_lock(&store->fault_lock);
 	out->fault = store->fault;
 	ary_mutex_unlock(&store->fault_lock);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* The path of one write through the group commit:
  *
- * 1. Any thread calls ary_store_submit, which validates the write and queues it.
+ * 1. Any thread calls ary_store_submit, which validates the write and queues it. Admission
+ *    control may hold the write back first (`admit` in struct ary_store_callbacks).
  * 2. The commit thread takes the waiting writes as one group, so that they share one fsync. It may
  *    first wait briefly for more writes.
  * 3. It accepts or refuses each write, in queue order: do the preconditions hold, and is there disk
@@ -103,23 +104,37 @@ static bool is_enough_locked(const struct ary_store *store) ARY_REQUIRES(&store-
 	return queue->writes.count >= queue->wanted || queue->bytes >= bytes_max;
 }
 
+static void add_locked(struct ary_store *store, struct ary_write *write)
+	ARY_REQUIRES(&store->queue.lock)
+{
+	struct ary_queue *queue = &store->queue;
+	*(is_part(write) ? &queue->part_bytes : &queue->bytes) += write->queue_bytes;
+	push(is_part(write) ? &queue->parts : &queue->writes, write);
+	if (is_enough_locked(store))
+		ary_cond_signal(&queue->work);
+}
+
+void ary_commit_enqueue(struct ary_store *store, struct ary_write *write)
+{
+	ary_mutex_lock(&store->queue.lock);
+	add_locked(store, write);
+	ary_mutex_unlock(&store->queue.lock);
+}
+
 /* Adds WRITE to the queue. SHUTDOWN if the store is closing. BUSY if the queue is full
  * (backpressure). The writes of an upload never get BUSY, because their client may already have
  * sent a GiB. Nor do writes with `is_bounded`. For both kinds the caller limits the memory. */
 static enum ary_status enqueue_locked(struct ary_store *store, struct ary_write *write)
 	ARY_REQUIRES(&store->queue.lock)
 {
-	struct ary_queue *queue = &store->queue;
+	const struct ary_queue *queue = &store->queue;
 	uint64_t bytes = write->queue_bytes;
 	if (queue->stopping)
 		return ARY_SHUTDOWN;
 	if (write->upload == NULL && !write->is_bounded && queue->bytes > 0 &&
 	    queue->bytes + bytes > store->options.queue_bytes_max)
 		return ARY_BUSY;
-	*(is_part(write) ? &queue->part_bytes : &queue->bytes) += bytes;
-	push(is_part(write) ? &queue->parts : &queue->writes, write);
-	if (is_enough_locked(store))
-		ary_cond_signal(&queue->work);
+	add_locked(store, write);
 	return ARY_OK;
 }
 
@@ -134,6 +149,8 @@ void ary_store_submit(struct ary_store *store, struct ary_write *write)
 		if (write->timing != NULL)
 			*write->timing = (struct ary_write_timing){
 				.queued_at_ns = ary_monotonic_ns(store->options.env)};
+		if (store->callbacks.admit != NULL && store->callbacks.admit(store, write))
+			return;
 		ary_mutex_lock(&store->queue.lock);
 		status = enqueue_locked(store, write);
 		ary_mutex_unlock(&store->queue.lock);
@@ -460,6 +477,8 @@ static void run(void *context)
 		run_replicator(store, replicator_due);
 		if (taken.writes.count > 0 || ary_expire_wait_ms(store) == 0)
 			commit_group(store, &taken);
+		if (store->callbacks.log_changed != NULL)
+			store->callbacks.log_changed(store);
 		if (store->is_replicated)
 			ary_append_seal_if_full(store);
 		sync_if_due(store);

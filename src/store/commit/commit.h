@@ -23,6 +23,10 @@ ARY_MUST_CHECK enum ary_status ary_commit_start(struct ary_store *store, struct 
  * is not running. */
 void ary_commit_stop(struct ary_store *store);
 
+/* For admission control: queues WRITE, which is validated, even if the queue is full. Call this
+ * only before ary_commit_stop. */
+void ary_commit_enqueue(struct ary_store *store, struct ary_write *write);
+
 /* Runs JOB on the commit thread, and waits until it has finished. */
 void ary_commit_run_job(struct ary_store *store, struct ary_job *job);
 

@@ -35,10 +35,17 @@ enum { WAITING_MAX = 64 };
 uint64_t ary_compactor_retain_ms(struct ary_store *store, enum ary_compaction_effort effort)
 {
 	uint64_t retention_ms = store->options.tombstone_ms;
-	if (retention_ms == 0 || effort == ARY_EFFORT_FULL || atomic_load(&store->disk_full))
+	if (retention_ms == 0 || effort == ARY_EFFORT_FULL || atomic_load(&store->disk_full) ||
+	    atomic_load(&store->compactor->lacks_room))
 		return UINT64_MAX;
 	uint64_t now_ms = ary_wall_ms(store->options.env);
 	return now_ms - ary_min_u64(now_ms, retention_ms);
+}
+
+void ary_compactor_constrain(struct ary_store *store, uint64_t merge_bytes_max, bool lacks_room)
+{
+	atomic_store(&store->compactor->merge_bytes_max, merge_bytes_max);
+	atomic_store(&store->compactor->lacks_room, lacks_room);
 }
 
 static void sum_segments(struct ary_store *store, struct ary_segment_table_sum *out)
@@ -544,6 +551,7 @@ struct ary_compactor *ary_compactor_create(void)
 	ary_mutex_init(&compactor->lock);
 	ary_cond_init(&compactor->work);
 	ary_pacer_init(&compactor->pacer);
+	compactor->merge_bytes_max = UINT64_MAX;
 	/* No compaction may begin until the compaction thread runs. */
 	compactor->stopping = true;
 	return compactor;

@@ -46,6 +46,11 @@ void ary_compactor_consider(struct ary_store *store);
  * any. */
 uint64_t ary_compactor_retain_ms(struct ary_store *store, enum ary_compaction_effort effort);
 
+/* For a store whose directory has a size limit. Limits the output of merging several segments to
+ * MERGE_BYTES_MAX, if the store's option allows more. While LACKS_ROOM, no tombstones are retained,
+ * as on a full disk. Threads: any. */
+void ary_compactor_constrain(struct ary_store *store, uint64_t merge_bytes_max, bool lacks_room);
+
 /* Wakes the compaction thread, which then checks whether a new hint file (SNAPSHOT) is due, and
  * builds the history's on-disk key indexes (store/history/key_index.h). Called when a segment was
  * sealed, or has grown by a block that can be indexed. */

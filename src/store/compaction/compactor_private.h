@@ -38,6 +38,9 @@ struct ary_compactor {
 	uint64_t started_seq; /* the last seq when the current run began */
 	uint64_t started_ns;  /* when the current run began */
 	uint64_t retry_ns;    /* after a failure, no automatic compaction starts before this time */
+	/* see ary_compactor_constrain */
+	_Atomic uint64_t merge_bytes_max;
+	_Atomic bool lacks_room;
 	_Atomic uint64_t scanned_bytes;
 	_Atomic uint64_t written_bytes;
 	_Atomic uint64_t records_kept;

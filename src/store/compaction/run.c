@@ -47,7 +47,8 @@ static struct ary_picker_limits limits_of(const struct ary_store *store,
 		percent /= REQUESTED_DIVISOR;
 	return (struct ary_picker_limits){
 		.percent = effort == ARY_EFFORT_FULL ? 0 : percent,
-		.bytes_max = store->options.merge_bytes_max,
+		.bytes_max = ary_min_u64(store->options.merge_bytes_max,
+					 atomic_load(&store->compactor->merge_bytes_max)),
 		.room_bytes = room_bytes,
 	};
 }

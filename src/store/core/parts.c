@@ -388,6 +388,18 @@ struct ary_upload *ary_parts_acquire(struct ary_parts *parts, uint64_t seq)
 	return upload;
 }
 
+bool ary_parts_measure(struct ary_parts *parts, uint64_t seq, uint64_t *bytes_out)
+{
+	*bytes_out = 0;
+	ary_mutex_lock(&parts->lock);
+	const struct ary_upload *upload = find_by_set_locked(parts, seq);
+	bool is_unused = upload == NULL || upload->refs == 1;
+	for (uint64_t i = 0; upload != NULL && i < upload->location_count; i++)
+		*bytes_out += upload->locations[i].size;
+	ary_mutex_unlock(&parts->lock);
+	return is_unused;
+}
+
 /* Copies the location of part NUMBER of UPLOAD. False: no such part. */
 static bool find_location(struct ary_upload *upload, uint64_t number, struct ary_location *out)
 {

@@ -71,6 +71,7 @@ struct ary_upload {
 	uint64_t tag;
 	/* The number of the next part that ary_upload_next splits off the value. */
 	uint64_t next_part;
+	uint64_t admitted_bytes; /* for admission control (struct ary_store_callbacks) */
 };
 
 struct ary_parts {
@@ -148,6 +149,10 @@ bool ary_parts_is_live(struct ary_parts *parts, uint64_t seq, uint64_t number);
 /* Returns a new reference to the upload of the Set with SEQ. NULL: that Set is no longer its key's
  * value. */
 struct ary_upload *ary_parts_acquire(struct ary_parts *parts, uint64_t seq);
+
+/* Sets *BYTES_OUT to the size of the Part records of the Set with SEQ; 0 if it has none. Returns
+ * whether removing the Set would make them stale at once, because nobody is reading them. */
+bool ary_parts_measure(struct ary_parts *parts, uint64_t seq, uint64_t *bytes_out);
 
 /* Finds part NUMBER of UPLOAD, to which the caller holds a reference. Sets *LOCATION_OUT, and
  * *SEGMENT_OUT to the part's segment (owned). Returns false if there is no such part. */

@@ -161,12 +161,17 @@ struct ary_visibility {
 	struct ary_visibility_listener listener;
 };
 
-/* Callbacks through which the store's lower layers call the compaction and SNAPSHOT code, which
- * they may not include. open.c sets the functions. */
+/* Callbacks through which the store's lower layers call the code of higher folders, which they
+ * may not include. open.c sets the functions. */
 struct ary_store_callbacks {
 	void (*consider_compaction)(struct ary_store *store); /* set to ary_compactor_consider */
 	void (*wake_compactor)(struct ary_store *store);      /* set to ary_compactor_wake */
 	void (*give_up_snapshot)(struct ary_store *store);    /* ary_snapshot_disable */
+	/* Admission control; all three are NULL in a store without it. `admit` gets each valid
+	 * write. If it returns true, it has taken the write, and queues or answers it sooner or later. */
+	bool (*admit)(struct ary_store *store, struct ary_write *write);
+	void (*log_changed)(struct ary_store *store); /* after each turn of the commit thread */
+	void (*upload_closed)(struct ary_upload *upload);
 };
 
 struct ary_counters {
@@ -220,6 +225,7 @@ struct ary_store {
 	struct ary_history_worker *history;	 /* defined in store/history */
 	struct ary_scrubber *scrubber;		 /* defined in store/recovery */
 	struct ary_compactor *compactor;	 /* store/compaction */
+	struct ary_cache *cache;		 /* store/cache; NULL: the store is no cache */
 
 	struct ary_committer committer;
 

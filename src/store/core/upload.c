@@ -47,8 +47,11 @@ struct ary_write ary_upload_next(struct ary_upload *upload, struct ary_bytes *by
 
 void ary_upload_close(struct ary_upload *upload)
 {
-	if (upload != NULL)
-		ary_parts_unref(upload);
+	if (upload == NULL)
+		return;
+	if (upload->store->callbacks.upload_closed != NULL)
+		upload->store->callbacks.upload_closed(upload);
+	ary_parts_unref(upload);
 }
 
 /* ---- The writes of an upload in a group ---- */

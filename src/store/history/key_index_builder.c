@@ -204,11 +204,18 @@ static void sweep_tables(struct ary_store *store, const struct ary_history_files
 		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
 }
 
+/* A cache without history has no room for key indexes in the bound of its directory. */
+static bool is_wanted(const struct ary_store *store)
+{
+	return store->options.cache_bytes == 0 || store->options.history_ms > 0;
+}
+
 bool ary_key_index_builder_is_needed(struct ary_store *store)
 {
 	struct ary_segment_table_sum sum;
 	ary_segment_table_sum(&store->segments, UINT64_MAX, &sum);
-	return sum.bytes >= store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR;
+	return is_wanted(store) &&
+	       sum.bytes >= store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR;
 }
 
 /* Whether the store is large enough for a key index, and the disk has room for it. */
@@ -221,7 +228,8 @@ static bool may_build(struct ary_store *store)
 	ary_segment_table_sum(&store->segments, UINT64_MAX, &sum);
 	ary_archive_stats(store, &stats);
 	uint64_t bytes = sum.bytes + stats.history_bytes;
-	return bytes >= store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR &&
+	return is_wanted(store) &&
+	       bytes >= store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR &&
 	       (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK ||
 		free_bytes >= bytes / FREE_DIVISOR);
 }

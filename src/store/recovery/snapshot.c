@@ -68,7 +68,10 @@ static void run_job(struct writer *writer, void (*run)(struct ary_store *, struc
 static bool is_worth_writing(const struct ary_store *store, uint64_t bytes, bool is_closing)
 {
 	uint64_t bytes_min = store->options.checkpoint_bytes_min;
-	uint64_t wanted = store->options.snapshot_ratio * ary_index_memory_bytes(store->index);
+	uint64_t index_bytes = ary_index_memory_bytes(store->index);
+	uint64_t wanted = store->options.snapshot_ratio * index_bytes;
+	if (index_bytes > store->options.snapshot_index_bytes_max)
+		return false;
 	return bytes_min > 0 && bytes >= bytes_min &&
 	       bytes >= (is_closing ? wanted / CLOSING_DIVISOR : wanted);
 }
