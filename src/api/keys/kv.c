@@ -20,6 +20,7 @@
 #include "api/message/uri.h"
 #include "api/proxy/placement.h"
 #include "log/json_string.h"
+#include "store/cache/cache.h"
 #include "store/core/upload.h"
 #include "store/placement/placement.h"
 
@@ -323,6 +324,8 @@ enum ary_step ary_kv_get(struct ary_api *api, struct ary_call *call)
 			ary_value_release(&value);
 		return step;
 	}
+	if (status == ARY_OK && api->options.cache_bytes > 0)
+		ary_cache_note_read(ary_api_store(api), call->key);
 	if (status == ARY_OK && call->response.is_cached)
 		return ARY_STEP_RESPOND;
 	if (status == ARY_NOT_FOUND)
