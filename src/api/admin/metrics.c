@@ -80,6 +80,12 @@ static const struct {
 	{"aryavarth_cold_reads_total", "counter",
 	 "Reads that missed the page cache and waited for the disk.",
 	 offsetof(struct ary_stats, cold_reads)},
+	{"aryavarth_cache_bytes", "gauge", "Size beyond which values are evicted. 0: never.",
+	 offsetof(struct ary_stats, cache_bytes)},
+	{"aryavarth_cache_evictions_total", "counter", "Values that were evicted.",
+	 offsetof(struct ary_stats, evicted)},
+	{"aryavarth_cache_waits_total", "counter", "Writes that waited for room in the cache.",
+	 offsetof(struct ary_stats, cache_waits)},
 	{"aryavarth_syncs_total", "counter", "Fsyncs of the log.",
 	 offsetof(struct ary_stats, syncs)},
 };

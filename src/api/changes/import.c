@@ -159,6 +159,11 @@ static enum ary_step begin_body(struct ary_api *api, struct ary_call *call)
 /* Returns the kind of problem that reports ERR to the client of CALL. */
 static enum ary_problem_kind kind_of(const struct ary_call *call, const struct ary_error *err)
 {
+	const struct import_job *job = call->work;
+
+	/* A cache refuses what is too large for it with 413, by whichever request it comes. */
+	if (err->status == ARY_TOO_LARGE && job->api->options.cache_bytes > 0)
+		return ARY_PROBLEM_VALUE_TOO_LARGE;
 	switch (err->status) {
 	case ARY_DENIED:
 		return ary_access_problem(call);

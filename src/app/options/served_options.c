@@ -15,10 +15,17 @@
 static const struct {
 	enum ary_option_id id;
 	bool only_rises; /* inherit the value only if it is above the default */
+	/* only a cache records the value: larger segments would break the bound of its directory */
+	bool only_cache;
 } inherited[] = {
-	{ARY_OPTION_history_seconds, false},   {ARY_OPTION_history_bytes_max, false},
-	{ARY_OPTION_tombstone_seconds, false}, {ARY_OPTION_compact_stale_bytes, false},
-	{ARY_OPTION_max_key_bytes, true},      {ARY_OPTION_max_value_bytes, true},
+	{.id = ARY_OPTION_history_seconds},
+	{.id = ARY_OPTION_history_bytes_max},
+	{.id = ARY_OPTION_tombstone_seconds},
+	{.id = ARY_OPTION_compact_stale_bytes},
+	{.id = ARY_OPTION_max_key_bytes, .only_rises = true},
+	{.id = ARY_OPTION_max_value_bytes, .only_rises = true},
+	{.id = ARY_OPTION_rotate_bytes, .only_cache = true},
+	{.id = ARY_OPTION_merge_bytes_max, .only_cache = true},
 };
 
 enum { INHERITED_COUNT = sizeof(inherited) / sizeof(inherited[0]) };
@@ -47,7 +54,8 @@ static int print_options(const struct ary_config *config, char out[ARY_SMALL_FIL
 	int size = 0;
 
 	for (size_t i = 0; i < INHERITED_COUNT; i++) {
-		if (config->is_set[inherited[i].id])
+		if (config->is_set[inherited[i].id] &&
+		    (!inherited[i].only_cache || config->cache_bytes > 0))
 			size += snprintf(out + size, (size_t)(ARY_SMALL_FILE_BYTES_MAX - size),
 					 "%c\"%s\":%" PRIu64, size == 0 ? '{' : ',',
 					 option_at(i)->flag, number_of(config, option_at(i)));

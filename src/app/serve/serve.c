@@ -18,6 +18,7 @@
 #include "app/options/console.h"
 #include "app/options/served_options.h"
 #include "app/serve/api_options.h"
+#include "app/serve/cache_options.h"
 #include "app/serve/certificate.h"
 #include "app/serve/cluster_options.h"
 #include "app/serve/exposure.h"
@@ -32,6 +33,7 @@
 #include "http/probe_port.h"
 #include "http/server.h"
 #include "net/socket.h"
+#include "store/cache/cache.h"
 #include "store/store.h"
 
 enum {
@@ -284,6 +286,7 @@ static void open_store(void *context)
 	bool logged = false;
 
 	ary_local_options(serve->config, &options);
+	ary_cache_options_fill(serve->config, &options);
 	options.create = true;
 	options.progress = show_replay;
 	options.progress_context = serve;
@@ -315,6 +318,7 @@ static void log_serving(const struct serve *serve)
 	struct ary_stats stats;
 
 	ary_store_stats(serve->store, &stats);
+	ary_cache_options_log(serve->config);
 	ary_diag(stats.recovered_torn_bytes > 0 ? ARY_DIAG_WARN : ARY_DIAG_INFO, "serving",
 		 "dir=%s keys=%" PRIu64 " logs=%" PRIu64 " records=%" PRIu64
 		 " torn_bytes_cut=%" PRIu64 " recovery_ms=%" PRIu64 " durability=%s",
@@ -406,6 +410,7 @@ static enum ary_exit stop_serving(struct serve *serve)
 	if (serve->cluster != NULL)
 		ary_cluster_transfer_leadership(serve->cluster, LEADER_TRANSFER_MS);
 	ary_replica_close_gate(serve->replica);
+	ary_cache_stop(serve->store);
 	/* Wait for all pending writes, even past the timeout: their requests need a result. */
 	while (ary_replica_drain(serve->replica, timeout_ms) != ARY_OK)
 		ary_diag(ARY_DIAG_WARN, "drain_slow", "waited_ms=%" PRIu64, timeout_ms);
@@ -569,16 +574,18 @@ static enum ary_exit serve_once(const struct ary_config *config, bool *again)
 	return code;
 }
 
-enum ary_exit ary_cmd_serve(const struct ary_config *config)
+enum ary_exit ary_cmd_serve(const struct ary_config *given)
 {
+	struct ary_config config = *given;
 	struct ary_error err;
 	bool again = false;
 
-	if (ary_exposure_check(config, &err) != ARY_OK)
+	if (ary_exposure_check(&config, &err) != ARY_OK ||
+	    ary_cache_options_apply(&config, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_USAGE, "%s", err.text);
 	ary_diag_set_clock(format_time);
-	enum ary_exit code = serve_once(config, &again);
+	enum ary_exit code = serve_once(&config, &again);
 	while (again)
-		code = serve_once(config, &again);
+		code = serve_once(&config, &again);
 	return code;
 }
