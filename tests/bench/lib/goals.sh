@@ -47,4 +47,7 @@ print_goals() {
 	goal 'bytes of memory per key, beside its name' most 48 'keys without TTL' memory
 	goal 'bytes of memory per key with a TTL, beside its name' most 80 'keys with TTL' memory
 	goal 'MiB of anonymous memory for a value of 1 GiB' most 64 'one large value' peak
+	goal 'cache: responses 507' most 0 'cache, zipfian' refused
+	goal 'cache: peak size of the directory / its bound' most 1 'cache, zipfian' 'of bound'
+	goal 'cache: hit ratio / that of LRU' least 0.9 'cache, zipfian' 'of LRU'
 }
