@@ -14,6 +14,7 @@
 #include "api/keys/form.h"
 #include "api/message/context.h"
 #include "api/message/host.h"
+#include "api/message/key_query.h"
 #include "api/message/problem.h"
 #include "api/message/problem_hint.h"
 #include "api/message/response.h"
@@ -232,6 +233,9 @@ static enum ary_step find_action(struct ary_api *api, struct ary_call *call)
 {
 	call->action = call->method == ARY_OPTIONS ? &api->routes->options
 						   : ary_route_action(call->route, call->method);
+	if (call->action != NULL && call->action->selector != NULL &&
+	    !ary_query_has(call, call->action->selector))
+		call->action = NULL;
 	if (call->action == NULL)
 		return ary_problem_hint_method(api, call);
 	if (call->query.size == 0 || call->action->variants == NULL)
@@ -268,7 +272,7 @@ static enum ary_step check_query(struct ary_call *call)
 		if (known == NULL || (call->method != ARY_OPTIONS &&
 				      ary_action_parameter(call->action, name) == NULL))
 			return refuse_parameter(call);
-		if (ary_query_find(query, name, &value))
+		if (!ary_key_query_is_key(name) && ary_query_find(query, name, &value))
 			return ary_problem_respond(call, ARY_PROBLEM_REPEATED_PARAMETER,
 						   "%s was given more than once", known);
 	}
@@ -291,8 +295,10 @@ static enum ary_step check_origin(struct ary_api *api, struct ary_call *call)
 
 static enum ary_step refuse_any_body(struct ary_call *call)
 {
-	return ary_problem_respond(call, ARY_PROBLEM_UNEXPECTED_BODY,
-				   "only writes, and DELETE with lock, accept a body");
+	return ary_problem_respond(call, ARY_PROBLEM_UNEXPECTED_BODY, "%s",
+				   call->method == ARY_POST && call->route->has_key
+					   ? "an increment has no body; send the amount as ?incr=N"
+					   : "only writes, and DELETE with lock, accept a body");
 }
 
 /* Sets the size limit of CALL's body, and checks Content-Length against it. A chunked body is not

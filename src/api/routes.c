@@ -22,12 +22,16 @@
 #include "api/list/list.h"
 #include "api/lock/lock.h"
 #include "api/message/route.h"
+#include "api/multiget/multiget.h"
 #include "api/proxy/placement.h"
+#include "api/update/update.h"
+#include "store/update/update.h"
 
 static const char *const list_parameters[] = {
-	"prefix", "start",     "after",	  "end",   "limit",	  "reverse",
-	"next",	  "delimiter", "include", "count", "consistency", NULL,
+	"prefix",    "start",	"after", "end",		"limit", "reverse", "next",
+	"delimiter", "include", "count", "consistency", "key",	 "key_b64", NULL,
 };
+static const char *const multiget_parameters[] = {"key", "key_b64", "include", "consistency", NULL};
 /* The parameters of a GET of a key. They include `fence`, which only a PUT uses, because Terraform
  * sends the same URL with all methods. */
 static const char *const get_parameters[] = {"at",	    "history", "limit", "next",
@@ -37,6 +41,8 @@ static const char *const remove_parameters[] = {"prefix", "confirm", "durability
 static const char *const put_parameters[] = {"ttl", "durability", "lock", "renew",
 					     "ID",  "fence",	  NULL};
 static const char *const delete_parameters[] = {"durability", "lock", "fence", NULL};
+static const char *const increment_parameters[] = {"incr", "min", "max", "ttl", "durability", NULL};
+static const char *const patch_parameters[] = {"ttl", "durability", NULL};
 static const char *const full_parameters[] = {"full", "consistency", NULL};
 static const char *const change_parameters[] = {"add",	"remove", "replace", "by",
 						"lead", "copy",	  NULL};
@@ -161,7 +167,25 @@ static const struct ary_action changes_variants[] = {
 	{.selector = NULL},
 };
 
-/* The route of the key collection: list, create with a generated key, and prefix delete. The path
+/* The action of a multi-get, which PARAMETER selects. */
+#define MULTIGET(parameter) \
+	{ \
+		.selector = (parameter), \
+		.permission = ARY_PERMISSION_GET, \
+		.scope = ARY_SCOPE_NAMED, \
+		.reads_first = true, \
+		.parameters = multiget_parameters, \
+		.begin = ary_multiget_get, \
+	}
+
+/* GET /keys?key= and GET /keys?key_b64= */
+static const struct ary_action list_variants[] = {
+	MULTIGET("key"),
+	MULTIGET("key_b64"),
+	{.selector = NULL},
+};
+
+/* The route of the key collection: list, multi-get, create with a generated key, and prefix delete. The path
  * may end with a slash. */
 #define COLLECTION(target) \
 	{ \
@@ -172,6 +196,8 @@ static const struct ary_action changes_variants[] = {
 				     .scope = ARY_SCOPE_FILTERED, \
 				     .reads_first = true, \
 				     .parameters = list_parameters, \
+				     .variants = list_variants, \
+				     .check_selectors = ary_multiget_check_selectors, \
 				     .begin = ary_list_get, \
 				     .launch = ary_list_launch_count, \
 				     .finish = ary_list_finish_count}, \
@@ -236,6 +262,23 @@ static const struct ary_action changes_variants[] = {
 					.begin = ary_kv_delete, \
 					.launch = ary_kv_launch, \
 					.finish = ary_kv_finish_delete}, \
+			[ARY_POST] = {.selector = "incr", \
+				      .permission = ARY_PERMISSION_WRITE, \
+				      .scope = ARY_SCOPE_KEY, \
+				      .parameters = increment_parameters, \
+				      .check = ary_update_check_increment, \
+				      .begin = ary_update_increment, \
+				      .launch = ary_update_launch, \
+				      .finish = ary_update_finish}, \
+			[ARY_PATCH] = {.permission = ARY_PERMISSION_WRITE, \
+				       .scope = ARY_SCOPE_KEY, \
+				       .takes_body = true, \
+				       .body_bytes_max = ARY_UPDATE_BYTES_MAX, \
+				       .parameters = patch_parameters, \
+				       .check = ary_update_check_patch, \
+				       .begin = ary_update_patch, \
+				       .launch = ary_update_launch, \
+				       .finish = ary_update_finish}, \
 		}, \
 	}
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 enum {
-	/* Size of libmicrohttpd's list entry for a field, a query parameter or a cookie. */
+	/* Size of libmicrohttpd's list entry for a field or a cookie. */
 	ENTRY_BYTES = 64,
 	/* Memory that one header takes besides its name and value: ENTRY_BYTES, the separator after
 	 * the name, the line end, and a little white space. */
@@ -129,7 +129,7 @@ size_t ary_header_space_after_trailers(struct MHD_Connection *connection, bool i
 
 bool ary_header_space_fits_write(const struct ary_call *call, size_t bytes)
 {
-	if (call->method == ARY_DELETE)
+	if (call->method == ARY_DELETE || call->method == ARY_PATCH)
 		return bytes >= REPLY_HEAD_BYTES;
 	if (call->method != ARY_PUT && call->method != ARY_POST)
 		return true;
