@@ -5,6 +5,7 @@
 
 #include "api/admin/report.h"
 #include "app/client/change_stream.h"
+#include "app/options/console.h"
 #include "base/number.h"
 #include "env/thread.h"
 
@@ -22,6 +23,7 @@ enum {
 struct pipeline {
 	struct ary_copy *copy;
 	struct ary_change_stream changes; /* used only by the reader thread */
+	uint64_t copied_bytes;		  /* used only by the sender thread */
 	struct ary_mutex lock;
 	struct ary_cond changed;
 	struct ary_buf lines;
@@ -116,6 +118,8 @@ static bool dequeue_lines(void *context, void *out, size_t size, size_t *size_ou
 		pipeline->sent_bytes = lines->size = 0;
 	ary_cond_signal(&pipeline->changed);
 	ary_mutex_unlock(&pipeline->lock);
+	pipeline->copied_bytes += *size_out;
+	ary_console_progress("copying", pipeline->copied_bytes, 0);
 	return is_good;
 }
 
@@ -133,6 +137,7 @@ static enum ary_status send_changes(struct pipeline *pipeline, struct ary_error 
 	enum ary_status status = ary_transfer_run(&transfer, to, &request, err);
 	uint64_t conflicts;
 
+	ary_console_clear_progress();
 	if (status == ARY_OK && !ary_report_is_import(ary_buf_view(&transfer.body), &conflicts))
 		status = ary_fail(err, ARY_CORRUPT, "%.100s: " ARY_OTHER_SERVER, to->url.base);
 	ary_transfer_release(&transfer);

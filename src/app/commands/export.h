@@ -6,10 +6,12 @@
  * this key serves nothing until it is told which keys it owns. So an export contains the placement
  * map only if the export covers a whole store, and other shards own some keys.
  *
- * These functions print errors to standard error; callers only pass the exit code on. */
+ * The functions that return an exit code print errors to standard error; callers only pass the code
+ * on. */
 #ifndef ARY_APP_COMMANDS_EXPORT_H
 #define ARY_APP_COMMANDS_EXPORT_H
 
+#include "app/client/change_stream.h"
 #include "app/command.h"
 #include "app/options/config.h"
 
@@ -20,5 +22,13 @@ enum ary_exit ary_export_sorted(const struct ary_config *config);
 
 /* Prints the changes of CONFIG's server or directory, as GET /changes sends them. */
 enum ary_exit ary_export_changes(const struct ary_config *config);
+
+/* Calls VISIT for each line that a server with STORE would send for QUERY, which is no watch and no
+ * history query. CANCELLED, without a text in ERR, if VISIT returns false. Other errors are those
+ * of ary_store_check_resume and ary_feed_next. */
+ARY_MUST_CHECK enum ary_status ary_export_feed(struct ary_store *store,
+					       const struct ary_change_query *query,
+					       ary_change_visit visit, void *context,
+					       struct ary_error *err);
 
 #endif

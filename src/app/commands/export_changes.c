@@ -2,102 +2,103 @@
 #include "app/commands/export.h"
 
 #include "api/changes/feed_format.h"
-#include "app/client/change_stream.h"
 #include "app/client/local.h"
 #include "app/options/console.h"
+#include "env/input.h"
 #include "store/feed/feed.h"
 #include "store/feed/store_id.h"
+#include "store/placement/placement.h"
 
-/* ---- From a server ---- */
-
-static bool print_line(void *context, struct ary_bytes line)
-{
-	(void)context;
-	ary_console_write(line);
-	return ary_console_good();
-}
-
-static enum ary_exit print_server(const struct ary_config *config)
-{
-	const struct ary_change_query query = {
-		.prefix = ary_bytes_of(config->prefix),
-		.after = config->after,
-		.store_id = config->store_id,
-	};
-
-	/* If the output fails, ary_console_finish prints the reason. */
-	return ary_change_stream_read(config, &query, print_line, NULL);
-}
-
-/* ---- From a directory ---- */
-
-/* Writes the line of ITEM to OUT, as a server sends it. */
-static bool write_item(const struct ary_config *config, struct ary_store *store,
+/* Appends the line of ITEM to OUT, as a server sends it for PREFIX. */
+static bool write_item(struct ary_store *store, struct ary_bytes prefix,
 		       const struct ary_feed_item *item, struct ary_buf *out)
 {
 	uint64_t time_ms = ary_wall_ms(ary_env_posix());
 	struct ary_feed_mark mark = {.seq = item->seq,
 				     .time_ms = time_ms,
 				     .store = ary_store_id(store, NULL)};
+	struct ary_placements *placements;
 
 	switch (item->kind) {
 	case ARY_FEED_LINE:
 		return ary_changes_format_line(false, true, item->line, item->record, out);
 	case ARY_FEED_RESET:
-		return ary_changes_format_reset(false, ary_bytes_of(config->prefix), time_ms, out);
+		return ary_changes_format_reset(false, prefix, time_ms, out);
 	case ARY_FEED_MARK:
-		mark.has_elsewhere = !ary_local_check_owner(store, ary_bytes_of(config->prefix));
+		placements = ary_placements_hold(store);
+		mark.has_elsewhere = !ary_placements_are_local(placements, prefix);
+		ary_placements_release(placements);
 		return ary_changes_format_mark(false, &mark, out);
 	default:
 		return true;
 	}
 }
 
-static enum ary_status print_feed(const struct ary_config *config, struct ary_store *store,
-				  struct ary_feed *feed, struct ary_error *err)
+enum ary_status ary_export_feed(struct ary_store *store, const struct ary_change_query *query,
+				ary_change_visit visit, void *context, struct ary_error *err)
 {
+	uint64_t after = query->after == ARY_CHANGE_NOW ? ary_visibility_seq(store) : query->after;
 	struct ary_feed_item item = {.kind = ARY_FEED_PAUSE};
 	struct ary_buf line = {.size = 0};
 	enum ary_status status = ARY_OK;
 
-	while (status == ARY_OK && item.kind != ARY_FEED_END && ary_console_good()) {
+	if (query->store_id > 0)
+		status = ary_store_check_resume(store, query->store_id, after, query->prefix, err);
+	if (status != ARY_OK)
+		return status;
+	struct ary_feed *feed = ary_feed_open(store, after, query->prefix, true);
+	if (feed == NULL)
+		return ary_fail(err, ARY_NO_MEMORY, "out of memory");
+	while (status == ARY_OK && item.kind != ARY_FEED_END) {
 		status = ary_feed_next(feed, &item, err);
 		line.size = 0;
-		if (status == ARY_OK && !write_item(config, store, &item, &line))
+		if (status == ARY_OK && !write_item(store, query->prefix, &item, &line))
 			status = ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
-		if (status == ARY_OK)
-			ary_console_write(ary_buf_view(&line));
+		if (status == ARY_OK && line.size > 0 && !visit(context, ary_buf_view(&line)))
+			status = ARY_CANCELLED;
 	}
 	ary_buf_release(&line);
+	ary_feed_close(feed);
 	return status;
 }
 
-static enum ary_exit print_directory(const struct ary_config *config)
-{
-	struct ary_store *store;
-	struct ary_feed *feed;
-	struct ary_error err;
-	uint64_t after = config->after;
-	enum ary_exit code = ary_local_open(config, ARY_LOCAL_READ, &store);
+struct printer {
+	bool shows_progress; /* false if the lines themselves go to a terminal */
+	uint64_t bytes;
+};
 
-	if (code != ARY_EXIT_OK)
-		return code;
-	if (after == ARY_CHANGE_NOW)
-		after = ary_visibility_seq(store);
-	if (config->store_id > 0 &&
-	    ary_store_check_resume(store, config->store_id, after, ary_bytes_of(config->prefix),
-				   &err) != ARY_OK)
-		return ary_local_close(store, ary_local_refused(&err));
-	feed = ary_feed_open(store, after, ary_bytes_of(config->prefix), true);
-	if (feed == NULL)
-		code = ary_complain(ARY_EXIT_STORE, "out of memory");
-	else if (print_feed(config, store, feed, &err) != ARY_OK)
-		code = ary_local_refused(&err);
-	ary_feed_close(feed);
-	return ary_local_close(store, code);
+static bool print_line(void *context, struct ary_bytes line)
+{
+	struct printer *printer = context;
+
+	ary_console_write(line);
+	printer->bytes += line.size;
+	if (printer->shows_progress)
+		ary_console_progress("exporting", printer->bytes, 0);
+	return ary_console_good();
 }
 
+/* If the output fails, ary_console_finish prints the reason. */
 enum ary_exit ary_export_changes(const struct ary_config *config)
 {
-	return config->on_server ? print_server(config) : print_directory(config);
+	const struct ary_change_query query = {
+		.prefix = ary_bytes_of(config->prefix),
+		.after = config->after,
+		.store_id = config->store_id,
+	};
+	struct printer printer = {.shows_progress = !ary_is_terminal(1)};
+	struct ary_store *store;
+	struct ary_error err;
+
+	if (config->on_server)
+		return ary_change_stream_read(config, &query, print_line, &printer);
+	enum ary_exit code = ary_local_open(config, ARY_LOCAL_READ, &store);
+	if (code != ARY_EXIT_OK)
+		return code;
+	enum ary_status status = ary_export_feed(store, &query, print_line, &printer, &err);
+	if (status == ARY_OK)
+		(void)ary_local_check_owner(store, query.prefix);
+	else if (status != ARY_CANCELLED)
+		code = ary_local_refused(&err);
+	return ary_local_close(store, code);
 }

@@ -152,6 +152,7 @@ static bool handle_line(void *context, struct ary_bytes line)
 	struct sorter *sorter = context;
 	struct ary_change change;
 
+	ary_console_progress("receiving", sorter->lines.size, 0);
 	sorter->status = ary_change_decode(line, &sorter->scratch, &change, &sorter->err);
 	if (sorter->status == ARY_OK)
 		sorter->status = handle_change(sorter, &change);
@@ -212,6 +213,7 @@ static enum ary_status print_all(struct sorter *sorter)
 	enum ary_status status = ARY_OK;
 	uint64_t printed_bytes = 0;
 
+	ary_console_clear_progress();
 	if (count > 0)
 		qsort_r(locations, count, sizeof(*locations), compare, sorter);
 	for (size_t i = 0; i < count && status == ARY_OK && ary_console_good(); i++) {

@@ -9,7 +9,6 @@
 #include "app/client/local.h"
 #include "app/client/shard.h"
 #include "app/command.h"
-#include "app/commands/import_source.h"
 #include "app/options/console.h"
 #include "index/index.h"
 #include "log/filename.h"
@@ -85,25 +84,13 @@ static struct ary_importer_options options_of(const struct ary_config *config)
 	};
 }
 
-static uint64_t total_bytes(const struct ary_config *config)
-{
-	uint64_t total = 0;
-	uint64_t bytes;
-
-	for (size_t i = 0; i < config->argument_count; i++) {
-		if (ary_input_repeatable(config->arguments[i], &bytes))
-			total += bytes;
-	}
-	return total;
-}
-
 /* Feeds all of SOURCE to IMPORTER. Returns the state FAILED if a line is invalid or was not
  * applied. If SOURCE cannot be read, ERR has the reason. */
 static enum ary_importer_state feed(struct ary_import_source *source, struct ary_importer *importer,
 				    const char *what, struct ary_error *err)
 {
 	static uint8_t buffer[READ_BYTES];
-	uint64_t total = total_bytes(source->config);
+	uint64_t total = ary_import_source_size(source);
 	enum ary_importer_state state = ARY_IMPORTER_TAKEN;
 	size_t got = 1;
 
@@ -118,19 +105,19 @@ static enum ary_importer_state feed(struct ary_import_source *source, struct ary
 	while (state != ARY_IMPORTER_FAILED &&
 	       (state = ary_importer_finish(importer)) == ARY_IMPORTER_FULL)
 		ary_importer_wait(importer);
-	ary_console_progress(what, total, total);
+	ary_console_clear_progress();
 	return state;
 }
 
-/* The first pass: validates all inputs that can be read twice, and applies nothing. */
-static enum ary_exit check_files(const struct ary_config *config)
+enum ary_exit ary_import_check(const struct ary_import_source *inputs)
 {
-	const struct ary_importer_options options = options_of(config);
-	struct ary_import_source source = {.config = config, .is_for_check = true};
+	const struct ary_importer_options options = options_of(inputs->config);
+	struct ary_import_source source = *inputs;
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_importer_report report;
 	struct ary_importer *importer;
 
+	source.is_for_check = true;
 	if (ary_importer_open(&options, &importer, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	if (feed(&source, importer, "checking", &err) == ARY_IMPORTER_FAILED &&
@@ -146,16 +133,17 @@ static enum ary_exit check_files(const struct ary_config *config)
 	return ary_complain(ARY_EXIT_STORE, "%s; nothing was applied", err.text);
 }
 
-enum ary_exit ary_import_lines(const struct ary_config *config, struct ary_store *store,
-			       struct ary_temp_file *lines, struct ary_importer_report *report)
+enum ary_exit ary_import_lines(const struct ary_import_source *inputs, struct ary_store *store,
+			       struct ary_importer_report *report)
 {
+	const struct ary_config *config = inputs->config;
 	struct ary_importer_options options = options_of(config);
-	struct ary_import_source source = {.config = config, .lines = lines};
+	struct ary_import_source source = *inputs;
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_importer *importer;
 
 	if (store == NULL)
-		return ary_import_remote(config, lines, report);
+		return ary_import_remote(inputs, report);
 	options.store = store;
 	if (ary_importer_open(&options, &importer, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
@@ -176,9 +164,7 @@ enum ary_exit ary_import_lines(const struct ary_config *config, struct ary_store
 	return ARY_EXIT_OK;
 }
 
-/* After the export of a shard was imported, warns if STORE now does not know which keys it owns, or
- * is not sharded and so owns all keys. If STORE is NULL, checks CONFIG's server instead. */
-static void warn_shard_import(const struct ary_config *config, struct ary_store *store)
+void ary_import_warn_shard(const struct ary_config *config, struct ary_store *store)
 {
 	bool has_placements = store == NULL || ary_placements_exist(store);
 	bool is_unknown = has_placements;
@@ -203,28 +189,31 @@ static void warn_shard_import(const struct ary_config *config, struct ary_store 
 			"to restore the shard instead, import into an empty store");
 }
 
-static enum ary_exit import(const struct ary_config *config, struct ary_importer_report *report)
+static enum ary_exit import(const struct ary_import_source *inputs,
+			    struct ary_importer_report *report)
 {
+	const struct ary_config *config = inputs->config;
 	struct ary_store *store;
 	enum ary_exit code = ary_local_open(config, ARY_LOCAL_CREATE, &store);
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	code = ary_import_lines(config, store, NULL, report);
+	code = ary_import_lines(inputs, store, report);
 	if (code == ARY_EXIT_OK && report->is_of_shard)
-		warn_shard_import(config, store);
+		ary_import_warn_shard(config, store);
 	return ary_local_close(store, code);
 }
 
 enum ary_exit ary_cmd_import(const struct ary_config *config)
 {
+	const struct ary_import_source inputs = {.config = config};
 	struct ary_importer_report report = {.lines = 0};
 	enum ary_exit code = check_order(config);
 
 	if (code == ARY_EXIT_OK)
-		code = check_files(config);
+		code = ary_import_check(&inputs);
 	if (code == ARY_EXIT_OK)
-		code = import(config, &report);
+		code = import(&inputs, &report);
 	if (code != ARY_EXIT_OK)
 		return code;
 	if (report.is_partial)

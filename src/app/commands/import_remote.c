@@ -6,7 +6,6 @@
 
 #include "api/admin/report.h"
 #include "app/client/transfer.h"
-#include "app/commands/import_source.h"
 #include "app/options/console.h"
 #include "env/env.h"
 #include "env/thread.h"
@@ -25,6 +24,7 @@ struct sender {
 	struct ary_import_source source;
 	struct ary_importer *tally; /* parses the sent lines, only to count them */
 	struct ary_error error;	    /* read error of `source` */
+	uint64_t total_bytes;	    /* of `source`; 0: unknown */
 	uint64_t begun_ms;	    /* start of the current attempt */
 	uint64_t waited_ms;	    /* total time spent in backoff and failed connects */
 	bool was_busy;		    /* an earlier attempt got 503 */
@@ -50,6 +50,7 @@ static bool supply_lines(void *context, void *out, size_t size, size_t *size_out
 	if (sender->source.bytes > bytes)
 		state = ary_importer_push(sender->tally, &given);
 	(void)state;
+	ary_console_progress("importing", sender->source.bytes, sender->total_bytes);
 	return true;
 }
 
@@ -60,8 +61,8 @@ static bool can_repeat(const struct ary_import_source *source)
 	const struct ary_config *config = source->config;
 	uint64_t bytes;
 
-	if (source->lines != NULL)
-		return false;
+	if (source->lines != NULL || source->slice != NULL)
+		return source->slice != NULL;
 	for (size_t i = 0; i < config->argument_count; i++) {
 		if (!ary_input_repeatable(config->arguments[i], &bytes))
 			return false;
@@ -167,16 +168,18 @@ static enum ary_exit report_failure(const struct sender *sender,
 				    err->text);
 	if (sender->source.bytes == 0 && !sender->may_have_applied)
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was applied", err->text);
-	return ary_complain(ARY_EXIT_STORE,
-			    "%s; some lines may have been applied, and it does no harm to run the "
-			    "command again",
-			    err->text);
+	/* A slice is a backup, and the command restore says how to go on. */
+	return ary_complain(ARY_EXIT_STORE, "%s; some lines may have been applied%s", err->text,
+			    sender->source.slice != NULL
+				    ? ""
+				    : ", and it does no harm to run the command again");
 }
 
-enum ary_exit ary_import_remote(const struct ary_config *config, struct ary_temp_file *lines,
+enum ary_exit ary_import_remote(const struct ary_import_source *inputs,
 				struct ary_importer_report *report)
 {
-	struct sender sender = {.source = {.config = config, .lines = lines}};
+	const struct ary_config *config = inputs->config;
+	struct sender sender = {.source = *inputs, .total_bytes = ary_import_source_size(inputs)};
 	struct ary_transfer transfer = {.curl = NULL};
 	struct ary_endpoint server;
 	struct ary_error err;
@@ -189,6 +192,7 @@ enum ary_exit ary_import_remote(const struct ary_config *config, struct ary_temp
 	do
 		status = send_all(&sender, &server, &transfer, &err);
 	while (status != ARY_OK && wait_to_retry(&sender, &transfer));
+	ary_console_clear_progress();
 	if (status != ARY_OK) {
 		code = report_failure(&sender, &transfer, &err);
 	} else if (!ary_report_is_import(ary_buf_view(&transfer.body), &conflicts)) {

@@ -110,13 +110,49 @@ static enum ary_status read_lines(struct ary_import_source *source, void *out, s
 	return status;
 }
 
+/* Reads the next bytes of `source->slice`. The caller updates the byte and line counts. */
+static enum ary_status read_slice(const struct ary_import_source *source, void *out, size_t size,
+				  size_t *got_out, struct ary_error *err)
+{
+	const struct ary_import_slice *slice = source->slice;
+
+	size = (size_t)ary_min_u64(slice->size - source->bytes, size);
+	enum ary_status status = ary_file_read_at(slice->file, slice->offset + source->bytes, out,
+						  size, got_out, err);
+	if (status == ARY_OK && *got_out < size)
+		return ary_fail(err, ARY_IO, "%s has become shorter", slice->path);
+	return status;
+}
+
+uint64_t ary_import_source_size(const struct ary_import_source *source)
+{
+	const struct ary_config *config = source->config;
+	uint64_t total = 0;
+	uint64_t bytes;
+
+	if (source->slice != NULL)
+		return source->slice->size;
+	if (source->lines != NULL)
+		return source->lines->size;
+	for (size_t i = 0; i < config->argument_count; i++) {
+		if (ary_input_repeatable(config->arguments[i], &bytes))
+			total += bytes;
+	}
+	return total;
+}
+
 enum ary_status ary_import_source_read(struct ary_import_source *source, void *out, size_t size,
 				       size_t *got_out, struct ary_error *err)
 {
 	size_t got = 0;
-	enum ary_status status = source->lines != NULL ? read_lines(source, out, size, &got, err)
-						       : read_next(source, out, size, &got, err);
+	enum ary_status status;
 
+	if (source->slice != NULL)
+		status = read_slice(source, out, size, &got, err);
+	else if (source->lines != NULL)
+		status = read_lines(source, out, size, &got, err);
+	else
+		status = read_next(source, out, size, &got, err);
 	if (status != ARY_OK)
 		return status;
 	if (got > 0)
@@ -145,7 +181,7 @@ enum ary_status ary_import_source_read_live(struct ary_import_source *source, vo
 	enum ary_status status = ARY_OK;
 
 	*got_out = 0;
-	if (source->lines != NULL)
+	if (source->lines != NULL || source->slice != NULL)
 		return ary_import_source_read(source, out, size, got_out, err);
 	if (source->input == NULL)
 		status = open_next(source, err);
@@ -169,6 +205,9 @@ void ary_import_source_locate(const struct ary_import_source *source, uint64_t s
 {
 	size_t i = source->span_count;
 
+	if (source->slice != NULL)
+		ary_error_wrap(err, err->status, "%s, line %" PRIu64, source->slice->path,
+			       source->slice->lines_before + stream_line);
 	while (i > 0 && source->spans[i - 1].stream_line > stream_line)
 		i--;
 	if (i == 0)
@@ -185,6 +224,7 @@ void ary_import_source_close(struct ary_import_source *source)
 	*source = (struct ary_import_source){
 		.config = source->config,
 		.lines = source->lines,
+		.slice = source->slice,
 		.is_for_check = source->is_for_check,
 	};
 }

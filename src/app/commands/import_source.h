@@ -26,12 +26,22 @@ struct ary_import_span {
 	uint64_t line;	      /* number of the span's first line in the input `path` */
 };
 
-/* Reads the inputs of an import as one stream of lines. The caller sets `config`, `lines` and
- * `is_for_check`, and zeroes the other fields. */
+/* Whole lines of an open file, which need no transcoding. Everything is borrowed. */
+struct ary_import_slice {
+	struct ary_file *file;
+	const char *path; /* for messages */
+	uint64_t offset;
+	uint64_t size;
+	uint64_t lines_before; /* how many lines of the file come before `offset` */
+};
+
+/* Reads the inputs of an import as one stream of lines. The caller sets `config`, `lines`, `slice`
+ * and `is_for_check`, and zeroes the other fields. */
 struct ary_import_source {
 	const struct ary_config *config;
 	/* if not NULL, this file is read instead of the inputs that `config` names */
 	struct ary_temp_file *lines;
+	const struct ary_import_slice *slice; /* the same; at most one of the two is set */
 	bool is_for_check; /* validation pass: skip inputs that can be read only once */
 	uint64_t bytes;	   /* read so far */
 	/* Private. */
@@ -58,6 +68,9 @@ ARY_MUST_CHECK enum ary_status ary_import_source_read(struct ary_import_source *
 ARY_MUST_CHECK enum ary_status ary_import_source_read_live(struct ary_import_source *source,
 							   void *out, size_t size, int wait_ms,
 							   size_t *got_out, struct ary_error *err);
+
+/* Returns the size of all inputs whose size is known. */
+uint64_t ary_import_source_size(const struct ary_import_source *source);
 
 /* Prefixes the text of ERR with the path of an input file and a line number in that file.
  * STREAM_LINE says which line: it counts the lines of all inputs together, and must have been read

@@ -59,6 +59,7 @@ static void print_revert_hint(const struct undo *undo)
 static enum ary_exit apply_undo(const struct ary_config *config, struct ary_store *store,
 				struct undo *undo)
 {
+	const struct ary_import_source lines = {.config = config, .lines = &undo->lines};
 	struct ary_importer_report report;
 	enum ary_exit code = ary_history_lines_read(config, store, true, save_line, undo);
 
@@ -66,7 +67,7 @@ static enum ary_exit apply_undo(const struct ary_config *config, struct ary_stor
 		return ary_complain(ARY_EXIT_STORE, "%s", undo->err.text);
 	if (code != ARY_EXIT_OK)
 		return code;
-	code = ary_import_lines(config, store, &undo->lines, &report);
+	code = ary_import_lines(&lines, store, &report);
 	if (code != ARY_EXIT_OK) {
 		/* Some lines may have been applied. */
 		print_revert_hint(undo);

@@ -7,12 +7,25 @@
 #include <stdio.h>
 
 #include "base/charclass.h"
+#include "base/number.h"
+#include "env/env.h"
 #include "env/input.h"
 
-enum { PROGRESS_BYTES_MIN = 64 * 1024 * 1024 };
+enum {
+	/* Work of this size shows its progress at once. */
+	PROGRESS_BYTES_MIN = 64 * 1024 * 1024,
+	/* Smaller work does so after this time, once it has done a MiB. */
+	PROGRESS_DELAY_MS = 500,
+};
 
-/* The width of the progress meter on the screen; 0: none is shown. */
-static int progress_columns;
+/* The progress meter. All zero: no work has reported progress since the meter was erased. */
+static struct meter {
+	bool has_begun;
+	bool is_on_terminal;
+	uint64_t begun_ms;
+	int columns;	 /* the width on the screen; 0: nothing is shown */
+	uint64_t number; /* the percentage or the MiB on the screen */
+} meter;
 
 /* The errno of the first failed write to standard output; 0: none failed, or the reason is unknown.
  * stdio only remembers that a write failed. */
@@ -102,23 +115,42 @@ enum ary_status ary_console_read_some(size_t size, struct ary_buf *out, struct a
 	return ARY_OK;
 }
 
+/* Whether work of BYTES, of which DONE_BYTES are done, is long enough for a progress meter. */
+static bool is_long(uint64_t done_bytes, uint64_t bytes)
+{
+	return bytes >= PROGRESS_BYTES_MIN ||
+	       (done_bytes >= ARY_MIB &&
+		ary_monotonic_ms(ary_env_posix()) - meter.begun_ms >= PROGRESS_DELAY_MS);
+}
+
 void ary_console_progress(const char *what, uint64_t done_bytes, uint64_t total_bytes)
 {
-	if (total_bytes < PROGRESS_BYTES_MIN || !ary_is_terminal(2))
-		return;
-	if (done_bytes >= total_bytes)
+	bool has_total = total_bytes > 0;
+
+	if (has_total ? done_bytes >= total_bytes : done_bytes == 0) {
 		ary_console_clear_progress();
-	else
-		progress_columns =
-			fprintf(stderr, "\r%s %3u%%", what,
-				(unsigned)((double)done_bytes * 100 / (double)total_bytes));
+		return;
+	}
+	if (!meter.has_begun)
+		meter = (struct meter){.has_begun = true,
+				       .is_on_terminal = ary_is_terminal(2),
+				       .begun_ms = ary_monotonic_ms(ary_env_posix())};
+	if (!meter.is_on_terminal || !is_long(done_bytes, ary_max_u64(done_bytes, total_bytes)))
+		return;
+	uint64_t number = has_total ? (uint64_t)((double)done_bytes * 100 / (double)total_bytes)
+				    : done_bytes / ARY_MIB;
+	if (meter.columns > 0 && number == meter.number)
+		return;
+	meter.number = number;
+	meter.columns =
+		fprintf(stderr, "\r%s %3" PRIu64 "%s", what, number, has_total ? "%" : " MiB");
 }
 
 void ary_console_clear_progress(void)
 {
-	if (progress_columns > 0)
-		fprintf(stderr, "\r%*s\r", progress_columns, "");
-	progress_columns = 0;
+	if (meter.columns > 0)
+		fprintf(stderr, "\r%*s\r", meter.columns, "");
+	meter = (struct meter){.has_begun = false};
 }
 
 enum ary_exit ary_console_finish(enum ary_exit code)
@@ -127,6 +159,7 @@ enum ary_exit ary_console_finish(enum ary_exit code)
 	int os_errno = fflush(stdout) == 0 ? ary_output_error(1) : errno;
 	struct ary_error err;
 
+	ary_console_clear_progress();
 	if (!failed && os_errno == 0)
 		return code;
 	if (write_errno != 0)

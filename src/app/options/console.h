@@ -43,7 +43,9 @@ ARY_MUST_CHECK enum ary_status ary_console_read_some(size_t size, struct ary_buf
 						     struct ary_error *err);
 
 /* Shows a progress meter, WHAT and a percentage, if standard error is a terminal. Erases it when
- * DONE_BYTES reaches TOTAL_BYTES. Shows nothing if TOTAL_BYTES is less than 64 MiB. */
+ * DONE_BYTES reaches TOTAL_BYTES. A TOTAL_BYTES of 0 means that the total is unknown: the meter
+ * then counts MiB, until ary_console_clear_progress. Shows nothing for work that is small and
+ * quick. A call is cheap enough for each line of the work. */
 void ary_console_progress(const char *what, uint64_t done_bytes, uint64_t total_bytes);
 
 /* Erases the progress meter. Call this before printing anything else while one may be shown. */
