@@ -171,15 +171,19 @@ static enum ary_status submit(struct ary_importer *importer, const struct ary_wr
 	struct ary_importer_slot *slot = ary_importer_slot_new(importer, write);
 	if (slot == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a write");
-	ary_importer_submit(importer, slot);
+	/* A placement map waits, or the store would refuse the writes of its key in flight. */
+	if (write->step != NULL)
+		ary_importer_defer(importer, slot);
+	else
+		ary_importer_submit(importer, slot);
 	return ARY_OK;
 }
 
 static enum ary_status apply_large(struct ary_importer *importer, const struct ary_change *line,
 				   struct ary_error *err)
 {
-	enum ary_status status =
-		ary_importer_apply_large(importer, line, &importer->pending_set, err);
+	struct ary_importer_slot *set = NULL;
+	enum ary_status status = ary_importer_apply_large(importer, line, &set, err);
 	if (status == ARY_NOT_FOUND && line->has_if_seq) {
 		importer->report.conflicts++;
 		return ARY_OK;
@@ -187,8 +191,8 @@ static enum ary_status apply_large(struct ary_importer *importer, const struct a
 	if (status == ARY_NOT_FOUND)
 		return ary_importer_incomplete_add(importer, line->key, importer->report.lines,
 						   err);
-	if (importer->pending_set != NULL)
-		importer->pending = ARY_IMPORTER_SUBMIT_SET;
+	if (set != NULL)
+		ary_importer_defer(importer, set);
 	return status;
 }
 
@@ -205,7 +209,8 @@ bool ary_importer_is_protected(const struct ary_importer *importer, struct ary_b
 {
 	const struct ary_store *store = importer->options.store;
 	return store != NULL && ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) &&
-	       (store->is_sharded || !ary_importer_allows_all(importer));
+	       (store->is_sharded || importer->has_restored_shard ||
+		!ary_importer_allows_all(importer));
 }
 
 /* Whether MAP says that the store owns all keys and has never migrated any. */
@@ -277,16 +282,14 @@ static enum ary_status finish_export(struct ary_importer *importer, const struct
 	return submit(importer, &write, err);
 }
 
-/* LINE sets the placement map. Returns whether the import thereby restores a shard. It does not for
- * a second such line, or if an export (no seqs, no Reset) goes into a store that has keys. */
+/* LINE sets the placement map. Returns whether the import thereby restores a shard. It does not if
+ * an export (no seqs, no Reset) goes into a store that has keys. */
 static bool restores_shard(struct ary_importer *importer, const struct ary_change *line)
 {
 	bool is_merged = line->seq == 0 && importer->reset_line == 0 && importer->had_keys;
 	importer->report.is_of_shard = true;
-	if (is_merged || importer->has_restored_shard)
-		return false;
-	importer->has_restored_shard = true;
-	return true;
+	importer->has_restored_shard = !is_merged;
+	return !is_merged;
 }
 
 /* Applies a Set, a removal or a Part. */

@@ -148,7 +148,7 @@ struct ary_importer {
 	uint64_t line_bytes;
 	enum ary_importer_pending pending;
 	bool has_ended;
-	/* owned; a Set that waits until its parts are stored */
+	/* owned; a Set that waits for the writes in flight, such as its parts */
 	struct ary_importer_slot *pending_set;
 	/* These fields describe the latest sequence of consecutive Reset lines in the input. */
 	uint64_t reset_line; /* line of the last Reset; 0: none, or its old keys are removed */
@@ -273,6 +273,9 @@ void ary_importer_slot_free(struct ary_importer_slot *slot);
 
 /* Submits the write in SLOT to the store. Takes ownership of SLOT. */
 void ary_importer_submit(struct ary_importer *importer, struct ary_importer_slot *slot);
+
+/* Takes SLOT, and submits it once no write is in flight. No line is read until then. */
+void ary_importer_defer(struct ary_importer *importer, struct ary_importer_slot *slot);
 
 /* ---- seq_check.c ---- */
 

@@ -211,6 +211,12 @@ static void on_write_done(struct ary_write *write)
 		ary_importer_free(importer);
 }
 
+void ary_importer_defer(struct ary_importer *importer, struct ary_importer_slot *slot)
+{
+	importer->pending_set = slot;
+	importer->pending = ARY_IMPORTER_SUBMIT_SET;
+}
+
 void ary_importer_submit(struct ary_importer *importer, struct ary_importer_slot *slot)
 {
 	slot->write.position = ++importer->sent_count;
