@@ -46,14 +46,29 @@ done
 # not why it ended.
 on_terminal() {
 	script -qc "'$aryavarth' $*" /dev/null </dev/null >terminal
-	tr -d '\r\n' <terminal | grep -q '%' || fail "$* shows no progress"
+	tr -d '\r\n' <terminal | grep -q '%\|[0-9] MiB' || fail "$* shows no progress"
 	# As a terminal shows it: each return begins the line again.
-	tr '\r' '\n' <terminal | grep -q '%.' && fail "$* prints behind its progress"
+	tr '\r' '\n' <terminal | grep -q '%.\|[0-9] MiB.' && fail "$* prints behind its progress"
 }
 if command -v script >/dev/null; then
 	head -c 60000000 /dev/zero | "$aryavarth" set --dir long --rotate-bytes 32MiB zeros - ||
 		fail "set zeros"
 	on_terminal verify --dir long
+	serve --dir long --rotate-bytes 32MiB --durability never
+	on_terminal backup --server "$server_url" saved
+	check "backup shows its own progress" grep -q 'backing up.*saved all keys' terminal
+	on_terminal export --changes --server "$server_url" '>/dev/null'
+	stop_server TERM
+	serve --dir restored --durability never
+	on_terminal restore --server "$server_url" saved
+	check "so does an import into a server" grep -q importing terminal
+	source_url=$server_url source_pid=$server_pid
+	serve --dir moved --durability never
+	on_terminal move z --server "$source_url" --to "$server_url"
+	stop_server TERM
+	server_pid=$source_pid
+	stop_server TERM
+	rm -r saved restored moved
 	rm -f long/logs/SNAPSHOT
 	printf X | dd of=long/logs/1.log bs=1 seek=20000000 conv=notrunc 2>err
 	on_terminal get --dir long zeros

@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/backup/file.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "app/options/console.h"
+#include "base/number.h"
+#include "log/line_reader.h"
+#include "log/record.h"
+
+static bool has_in_head(struct ary_bytes line, const char *text)
+{
+	size_t size = (size_t)ary_min_u64(line.size, ARY_BACKUP_MARK_BYTES_MAX);
+
+	return memmem(line.data, size, text, strlen(text)) != NULL;
+}
+
+enum ary_status ary_backup_line_read(struct ary_bytes line, struct ary_change *out,
+				     struct ary_error *err)
+{
+	struct ary_change change = {.op = ARY_CHANGE_NONE};
+	struct ary_buf scratch = {.size = 0};
+	enum ary_status status = ARY_OK;
+
+	/* An empty line is a heartbeat of the feed, which curl has saved. */
+	if (line.size > 1 && !ary_record_intact(line))
+		return ary_fail(err, ARY_CORRUPT, "the line's checksum is wrong or missing");
+	if (has_in_head(line, "\"cmd\":\"Mark\"") || has_in_head(line, "\"cmd\":\"Reset\""))
+		status = ary_change_decode(line, &scratch, &change, err);
+	ary_buf_release(&scratch);
+	if (status != ARY_OK)
+		return status;
+	if (change.partial || (change.op == ARY_CHANGE_RESET && change.key.size > 0))
+		return ary_fail(err, ARY_DENIED, "the token may not read all keys");
+	change.key = (struct ary_bytes){NULL, 0};
+	*out = change;
+	return ARY_OK;
+}
+
+struct ary_backup_state ary_backup_state_of(const struct ary_change *mark, uint64_t end)
+{
+	return (struct ary_backup_state){
+		.seq = mark->seq,
+		.time_ms = mark->time_ms,
+		.store = mark->store,
+		.is_of_shard = mark->elsewhere,
+		.end = end,
+	};
+}
+
+/* Returns the state at the end of the first SIZE bytes of HANDLE, if they end with a Mark. */
+static struct ary_backup_state read_last(struct ary_file *handle, uint64_t size)
+{
+	const struct ary_backup_state none = {.end = 0};
+	uint8_t tail[ARY_BACKUP_MARK_BYTES_MAX];
+	size_t wanted = (size_t)ary_min_u64(size, sizeof(tail));
+	struct ary_change mark;
+	size_t got;
+
+	if (ary_file_read_at(handle, size - wanted, tail, wanted, &got, NULL) != ARY_OK || got < 2)
+		return none;
+	const uint8_t *newline = memrchr(tail, '\n', got - 1);
+	struct ary_bytes line = {tail, got};
+	if (newline != NULL)
+		line = ary_bytes_skip(line, (size_t)(newline - tail) + 1);
+	if (ary_backup_line_read(line, &mark, NULL) != ARY_OK || mark.op != ARY_CHANGE_MARK)
+		return none;
+	return ary_backup_state_of(&mark, size);
+}
+
+void ary_backup_file_load(struct ary_dir *dir, struct ary_backup_file *file)
+{
+	struct ary_file *handle;
+
+	if (ary_file_open(dir, file->name, ARY_OPEN_READ, &handle, NULL) != ARY_OK)
+		return;
+	if (ary_file_size(handle, &file->size, NULL) == ARY_OK)
+		file->last = read_last(handle, file->size);
+	(void)ary_file_close(handle, NULL);
+	if (file->store == 0)
+		file->store = file->last.store;
+}
+
+/* The position of a scan in its file. */
+struct cursor {
+	const struct ary_backup_file *file;
+	const struct ary_backup_scan *scan;
+	uint64_t lines;
+	struct ary_backup_state state; /* of the last Mark; `begin` is that of the last Reset */
+};
+
+static enum ary_status verify_line(struct cursor *cursor, const struct ary_line *line,
+				   struct ary_error *err)
+{
+	const struct ary_backup_file *file = cursor->file;
+	struct ary_change change;
+
+	if (line->kind != ARY_LINE_WHOLE)
+		return ary_fail(err, ARY_CORRUPT, "the line is cut off");
+	enum ary_status status = ary_backup_line_read(line->bytes, &change, err);
+	if (status != ARY_OK)
+		return status;
+	uint64_t end = line->offset + line->bytes.size;
+	cursor->lines++;
+	if (change.op == ARY_CHANGE_RESET) {
+		cursor->state.begin = end;
+		cursor->state.lines_before = cursor->lines;
+	}
+	if (change.op != ARY_CHANGE_MARK)
+		return end < file->size
+			       ? ARY_OK
+			       : ary_fail(err, ARY_CORRUPT,
+					  "the file ends without a Mark, so it is cut off");
+	if (file->number > 0 && change.store != file->store)
+		return ary_fail(err, ARY_CORRUPT, "the Mark is from another store");
+	struct ary_backup_state state = ary_backup_state_of(&change, end);
+	state.begin = cursor->state.begin;
+	state.lines_before = cursor->state.lines_before;
+	cursor->state = state;
+	if (cursor->scan->found != NULL)
+		cursor->scan->found(cursor->scan->context, &state);
+	return ARY_OK;
+}
+
+static enum ary_status verify_lines(struct cursor *cursor, struct ary_line_reader *reader,
+				    struct ary_error *err)
+{
+	const struct ary_backup_scan *scan = cursor->scan;
+	uint64_t to = ary_min_u64(scan->to, cursor->file->size);
+
+	for (;;) {
+		struct ary_line line;
+		enum ary_status status = ary_line_reader_next(reader, &line, err);
+
+		if (status != ARY_OK || line.kind == ARY_LINE_NONE || line.offset >= to)
+			return status;
+		if (line.offset < scan->from)
+			continue;
+		status = verify_line(cursor, &line, err);
+		if (status != ARY_OK)
+			return ary_error_wrap(err, status, "%s, byte %" PRIu64, cursor->file->name,
+					      line.offset);
+		ary_console_progress("verifying", line.offset - scan->from, to - scan->from);
+	}
+}
+
+enum ary_status ary_backup_file_verify(struct ary_dir *dir, const struct ary_backup_file *file,
+				       const struct ary_backup_scan *scan, struct ary_error *err)
+{
+	struct cursor cursor = {.file = file, .scan = scan};
+	struct ary_line_reader reader;
+	struct ary_file *handle;
+	enum ary_status status = ary_file_open(dir, file->name, ARY_OPEN_READ, &handle, err);
+
+	if (status != ARY_OK)
+		return status;
+	if (file->size == 0) {
+		status = ary_fail(err, ARY_CORRUPT, "%s is empty", file->name);
+		goto close_file;
+	}
+	if (scan->from >= file->size)
+		goto close_file;
+	/* One byte earlier, so that the first line that is read never starts within the range. */
+	status = ary_line_reader_open(&reader, handle, file->name, scan->from - (scan->from > 0),
+				      file->size, err);
+	if (status != ARY_OK)
+		goto close_file;
+	status = verify_lines(&cursor, &reader, err);
+	ary_line_reader_close(&reader);
+	ary_console_clear_progress();
+close_file:
+	(void)ary_file_close(handle, NULL);
+	return status;
+}
+
+enum ary_status ary_backup_file_verify_all(struct ary_dir *dir, const struct ary_backup_file *file,
+					   struct ary_error *err)
+{
+	const struct ary_backup_scan all = {.to = UINT64_MAX};
+
+	return ary_backup_file_verify(dir, file, &all, err);
+}

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: MIT */
+/* One backup file: the change feed of a store from its beginning (the full backup), and then the
+ * increments, each of which ends with a Mark. The lines up to any Mark are the store at one moment.
+ * Each line has a checksum.
+ *
+ * Threads: one. Limits: memory for the longest line. */
+#ifndef ARY_APP_BACKUP_FILE_H
+#define ARY_APP_BACKUP_FILE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/status.h"
+#include "change/change.h"
+#include "env/env.h"
+
+enum { ARY_BACKUP_NAME_BYTES = 256, ARY_BACKUP_MARK_BYTES_MAX = 256 };
+
+/* A state of the store that a file has: what a Mark says, and where the state's lines are. */
+struct ary_backup_state {
+	uint64_t seq;
+	uint64_t time_ms; /* by the store's clock */
+	uint64_t store;	  /* 0: the store had no ID */
+	bool is_of_shard;
+	/* The offset after the last Reset, which makes all earlier lines obsolete, and the number
+	 * of those lines. Valid only if the file was read from its beginning. */
+	uint64_t begin;
+	uint64_t lines_before;
+	uint64_t end; /* the offset after the Mark; 0: there is no such state */
+};
+
+struct ary_backup_file {
+	char name[ARY_BACKUP_NAME_BYTES];
+	uint64_t number;   /* from the name; 0: the command backup did not make the file */
+	uint64_t begun_ms; /* from the name: when the full backup was made, or 0 */
+	uint64_t store;	   /* from the name, or else from `last`; 0: unknown */
+	uint64_t size;	   /* without the rest of an interrupted append */
+	struct ary_backup_state last; /* at the end of the file; none if the end is damaged */
+};
+
+/* Verifies LINE. If it is a Mark or a Reset, decodes it into OUT; otherwise the `op` of OUT is
+ * NONE. OUT has no key. CORRUPT if the checksum is wrong. DENIED if the line says that the feed has
+ * only some keys. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_backup_line_read(struct ary_bytes line, struct ary_change *out,
+						    struct ary_error *err);
+
+/* Returns the state that MARK ends at offset END. */
+struct ary_backup_state ary_backup_state_of(const struct ary_change *mark, uint64_t end);
+
+/* Sets `size` and `last` of FILE, which is in DIR. Reads only the file's end. A file that cannot be
+ * read has no `last`; ary_backup_file_verify says why. */
+void ary_backup_file_load(struct ary_dir *dir, struct ary_backup_file *file);
+
+/* Which lines of a file to verify. */
+struct ary_backup_scan {
+	uint64_t from; /* begin with the first line that starts at or after this offset */
+	uint64_t to;   /* end before the first line that starts at or after this offset */
+	/* Called for each Mark; may be NULL. */
+	void (*found)(void *context, const struct ary_backup_state *state);
+	void *context;
+};
+
+/* Verifies the lines that SCAN selects of FILE, which is in DIR. If they include the last line, it
+ * must be a Mark. Shows progress. Fails at the first bad line: as ary_backup_line_read does, or
+ * with the error of a read. The text of ERR names the file. */
+ARY_MUST_CHECK enum ary_status ary_backup_file_verify(struct ary_dir *dir,
+						      const struct ary_backup_file *file,
+						      const struct ary_backup_scan *scan,
+						      struct ary_error *err);
+
+/* Verifies all of FILE, as ary_backup_file_verify does. */
+ARY_MUST_CHECK enum ary_status ary_backup_file_verify_all(struct ary_dir *dir,
+							  const struct ary_backup_file *file,
+							  struct ary_error *err);
+
+#endif

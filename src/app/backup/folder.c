@@ -1,0 +1,397 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/backup/folder.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/message/date.h"
+#include "base/alloc.h"
+#include "base/number.h"
+#include "env/thread.h"
+
+#define LOCK_NAME ".lock"
+#define NAME_START "backup-"
+#define NAME_END ".jsonl"
+#define INTENT ".append-"
+
+enum {
+	LOCK_POLL_MS = 20,
+	COPY_BYTES = 256 * 1024,
+	INTENT_NAME_BYTES = ARY_BACKUP_NAME_BYTES + sizeof(INTENT) + ARY_U64_DIGITS_MAX,
+};
+
+/* ---- Names ---- */
+
+/* Whether *TEXT begins like FORM, in which # is any digit. If so, advances *TEXT beyond that. */
+static bool take_form(const char **text, const char *form)
+{
+	const char *at = *text;
+
+	for (; *form != '\0'; form++, at++) {
+		if (*form == '#' ? *at < '0' || *at > '9' : *at != *form)
+			return false;
+	}
+	*text = at;
+	return true;
+}
+
+static bool has_form(const char *text, const char *form)
+{
+	return take_form(&text, form) && *text == '\0';
+}
+
+/* Takes a number above 0 from the front of *TEXT. It may have leading zeros. */
+static bool take_number(const char **text, uint64_t *out)
+{
+	struct ary_bytes rest;
+
+	*text += strspn(*text, "0");
+	struct ary_bytes digits = ary_cut_digits(ary_bytes_of(*text), &rest);
+	*text += digits.size;
+	return ary_parse_u64(digits, out) && *out <= ARY_SEQ_MAX;
+}
+
+/* Takes a time such as 2026-12-15T143000Z from the front of *TEXT. The time has no colons, which
+ * some file systems and scp do not take. */
+static bool take_time(const char **text, uint64_t *ms_out)
+{
+	const char *at = *text;
+	char date[ARY_DATE_RFC3339_BYTES];
+
+	if (!take_form(text, "####-##-##T######Z"))
+		return false;
+	snprintf(date, sizeof(date), "%.13s:%.2s:%.3s", at, at + 13, at + 15);
+	return ary_date_parse_rfc3339(ary_bytes_of(date), ms_out);
+}
+
+/* Whether NAME is that of a backup by the command backup. If so, sets what it says in OUT. */
+static bool parse_name(const char *name, struct ary_backup_file *out)
+{
+	struct ary_backup_file file = *out;
+
+	if (!take_form(&name, NAME_START) || !take_number(&name, &file.number) ||
+	    !take_form(&name, "-") || !take_time(&name, &file.begun_ms) || !take_form(&name, "-") ||
+	    !take_number(&name, &file.store) || !has_form(name, NAME_END))
+		return false;
+	*out = file;
+	return true;
+}
+
+static bool is_name_of_script(const char *name)
+{
+	return has_form(name, "#" NAME_END) || has_form(name, "####-##-##-######" NAME_END);
+}
+
+/* ---- The order of the backups ---- */
+
+/* Sorts by falling numbers. The scripts' files have none, and come last. Among those, a damaged one
+ * comes first, because it could be the newest. */
+static int compare(const void *a, const void *b)
+{
+	const struct ary_backup_file *one = a;
+	const struct ary_backup_file *other = b;
+
+	if (one->number != other->number)
+		return one->number > other->number ? -1 : 1;
+	if ((one->last.end == 0) != (other->last.end == 0))
+		return one->last.end == 0 ? -1 : 1;
+	return strcmp(other->name, one->name);
+}
+
+/* Whether the Marks say that ONE is newer than OTHER. Revisions count before clocks. */
+static bool is_newer(const struct ary_backup_state *one, const struct ary_backup_state *other)
+{
+	if (one->end == 0 || other->end == 0)
+		return false;
+	if (one->store == other->store && one->store != 0 && one->seq != other->seq)
+		return one->seq > other->seq;
+	return one->time_ms > other->time_ms;
+}
+
+/* Sorts the files of FOLDER. Only its last Mark says where a script's file belongs. */
+static void sort(struct ary_backup_folder *folder)
+{
+	struct ary_backup_file *files = folder->files;
+
+	if (folder->count > 0)
+		qsort(files, folder->count, sizeof(*files), compare);
+	for (size_t i = 0; i < folder->count; i++) {
+		const struct ary_backup_file file = files[i];
+		size_t to = 0;
+
+		if (file.number > 0)
+			continue;
+		while (to < i && !is_newer(&file.last, &files[to].last))
+			to++;
+		memmove(files + to + 1, files + to, (i - to) * sizeof(*files));
+		files[to] = file;
+	}
+}
+
+/* ---- Torn tails ---- */
+
+/* Truncates FILE to its `size`, durably, and then removes the intent record INTENT_NAME. */
+static enum ary_status end_append(struct ary_dir *dir, const struct ary_backup_file *file,
+				  const char *intent_name, struct ary_error *err)
+{
+	struct ary_file *handle;
+	enum ary_status status = ary_file_open(dir, file->name, ARY_OPEN_WRITE, &handle, err);
+
+	if (status != ARY_OK)
+		return status;
+	status = ary_file_truncate(handle, file->size, err);
+	if (status == ARY_OK)
+		status = ary_file_sync(handle, err);
+	(void)ary_file_close(handle, NULL);
+	if (status == ARY_OK)
+		status = ary_dir_unlink_if_there(dir, intent_name, err);
+	return status == ARY_OK ? ary_dir_sync_if_able(dir, err) : status;
+}
+
+static void note_state(void *context, const struct ary_backup_state *state)
+{
+	*(struct ary_backup_state *)context = *state;
+}
+
+/* Leaves the torn tail of an append that began at OFFSET out of FILE's `size` and `last`. */
+static enum ary_status skip_torn_tail(struct ary_dir *dir, struct ary_backup_file *file,
+				      uint64_t offset, struct ary_error *err)
+{
+	struct ary_backup_state last = {.end = 0};
+	/* The scan begins with the Mark before OFFSET. */
+	const struct ary_backup_scan scan = {
+		.from = offset - ary_min_u64(offset, ARY_BACKUP_MARK_BYTES_MAX),
+		.to = UINT64_MAX,
+		.found = note_state,
+		.context = &last,
+	};
+	enum ary_status status = ary_backup_file_verify(dir, file, &scan, err);
+
+	/* After an error of a read, it is unknown whether the tail is torn. */
+	if (status != ARY_OK && status != ARY_CORRUPT)
+		return status;
+	/* Damage before OFFSET is not from the append, and must stay visible. */
+	if (last.end >= offset) {
+		file->size = last.end;
+		file->last = last;
+	}
+	return ARY_OK;
+}
+
+/* ---- Opening ---- */
+
+struct listing {
+	const struct ary_backup_folder_options *options;
+	struct ary_backup_folder *folder;
+	enum ary_status status;
+	struct ary_error *err;
+};
+
+static bool add_file(void *context, const char *name)
+{
+	struct listing *listing = context;
+	struct ary_backup_folder *folder = listing->folder;
+	const char *only = listing->options->only;
+	struct ary_backup_file file = {.number = 0};
+	bool is_backup = parse_name(name, &file) || is_name_of_script(name);
+
+	if ((only != NULL ? strcmp(name, only) != 0 : !is_backup) ||
+	    strlen(name) >= sizeof(file.name))
+		return true;
+	if (folder->count == folder->capacity) {
+		size_t capacity = 2 * folder->capacity + 16;
+		struct ary_backup_file *files =
+			ary_try_realloc(folder->files, capacity * sizeof(*files));
+
+		if (files == NULL) {
+			listing->status =
+				ary_fail(listing->err, ARY_NO_MEMORY, "no memory for the backups");
+			return false;
+		}
+		folder->files = files;
+		folder->capacity = capacity;
+	}
+	snprintf(file.name, sizeof(file.name), "%s", name);
+	ary_backup_file_load(folder->dir, &file);
+	folder->files[folder->count++] = file;
+	return true;
+}
+
+/* If NAME is the intent record of a backup, deals with that backup's torn tail. */
+static bool recover(void *context, const char *name)
+{
+	struct listing *listing = context;
+	struct ary_backup_folder *folder = listing->folder;
+	const char *rest = strstr(name, INTENT);
+	uint64_t offset;
+
+	if (rest == NULL || !ary_parse_u64(ary_bytes_of(rest + strlen(INTENT)), &offset))
+		return true;
+	const struct ary_bytes file_name = {(const uint8_t *)name, (size_t)(rest - name)};
+	for (size_t i = 0; i < folder->count; i++) {
+		struct ary_backup_file *file = &folder->files[i];
+
+		if (file->number == 0 || !ary_bytes_equal(file_name, ary_bytes_of(file->name)))
+			continue;
+		listing->status = skip_torn_tail(folder->dir, file, offset, listing->err);
+		if (listing->status == ARY_OK && listing->options->is_for_writing)
+			listing->status = end_append(folder->dir, file, name, listing->err);
+	}
+	return listing->status == ARY_OK;
+}
+
+static enum ary_status try_lock(struct ary_backup_folder *folder, bool is_for_writing,
+				struct ary_error *err)
+{
+	struct ary_dir *dir = folder->dir;
+
+	if (is_for_writing)
+		return ary_dir_lock(dir, LOCK_NAME, dir, &folder->lock, err);
+	/* A copy of the folder may lack the lock file, or be on a file system without locks. */
+	return ary_dir_lock_shared(dir, LOCK_NAME, dir, &folder->lock, err) == ARY_LOCKED
+		       ? ARY_LOCKED
+		       : ARY_OK;
+}
+
+static enum ary_status lock(const struct ary_backup_folder_options *options,
+			    struct ary_backup_folder *folder, struct ary_error *err)
+{
+	uint64_t end_ms = ary_monotonic_ms(options->env) + options->wait_ms;
+	enum ary_status status;
+
+	while ((status = try_lock(folder, options->is_for_writing, err)) == ARY_LOCKED) {
+		if (ary_monotonic_ms(options->env) >= end_ms)
+			return ary_error_wrap(err, status, "another backup or restore is running");
+		ary_thread_sleep(LOCK_POLL_MS);
+	}
+	return status;
+}
+
+/* Opens the directory. Unlike that of a store, it may be a symbolic link. */
+static enum ary_status open_dir(const struct ary_backup_folder_options *options,
+				struct ary_dir **out, struct ary_error *err)
+{
+	struct ary_buf inside = {.size = 0};
+	enum ary_status status =
+		ary_dir_open(options->env, options->path, options->is_for_writing, out, err);
+
+	if (status == ARY_IO && ary_buf_printf(&inside, "%s/.", options->path) &&
+	    ary_buf_append_nul(&inside))
+		status = ary_dir_open(options->env, (const char *)inside.data, false, out, err);
+	ary_buf_release(&inside);
+	return status;
+}
+
+enum ary_status ary_backup_folder_open(const struct ary_backup_folder_options *options,
+				       struct ary_backup_folder *out, struct ary_error *err)
+{
+	struct ary_backup_folder folder = {.count = 0};
+	struct listing listing = {.options = options, .folder = &folder, .err = err};
+	enum ary_status status = open_dir(options, &folder.dir, err);
+
+	if (status == ARY_OK)
+		status = lock(options, &folder, err);
+	if (status == ARY_OK)
+		status = ary_dir_list(folder.dir, add_file, &listing, err);
+	if (status == ARY_OK && listing.status == ARY_OK)
+		status = ary_dir_list(folder.dir, recover, &listing, err);
+	if (status == ARY_OK)
+		status = listing.status;
+	if (status != ARY_OK) {
+		ary_backup_folder_close(&folder);
+		return status;
+	}
+	sort(&folder);
+	*out = folder;
+	return ARY_OK;
+}
+
+void ary_backup_folder_close(struct ary_backup_folder *folder)
+{
+	(void)ary_file_close(folder->lock, NULL);
+	ary_dir_close(folder->dir);
+	free(folder->files);
+}
+
+/* ---- Writing ---- */
+
+enum ary_status ary_backup_folder_add(struct ary_backup_folder *folder, struct ary_file *incoming,
+				      uint64_t store, struct ary_error *err)
+{
+	char date[ARY_DATE_RFC3339_BYTES];
+	char name[ARY_BACKUP_NAME_BYTES];
+	uint64_t number = 0;
+
+	for (size_t i = 0; i < folder->count; i++)
+		number = ary_max_u64(number, folder->files[i].number);
+	ary_date_format_rfc3339(ary_min_u64(ary_wall_ms(folder->dir->env), ARY_DATE_MS_MAX), date);
+	snprintf(name, sizeof(name), NAME_START "%06" PRIu64 "-%.13s%.2s%.2sZ-%" PRIu64 NAME_END,
+		 number + 1, date, date + 14, date + 17, store);
+	enum ary_status status = ary_file_sync(incoming, err);
+	if (status == ARY_OK)
+		status = ary_dir_rename(folder->dir, ARY_BACKUP_INCOMING, name, err);
+	return status == ARY_OK ? ary_dir_sync_if_able(folder->dir, err) : status;
+}
+
+/* Creates the intent record NAME, durably. */
+static enum ary_status begin_append(struct ary_dir *dir, const char *name, struct ary_error *err)
+{
+	struct ary_file *handle;
+	enum ary_status status = ary_file_open(dir, name, ARY_OPEN_CREATE_NEW, &handle, err);
+
+	if (status == ARY_OK)
+		status = ary_file_close(handle, err);
+	return status == ARY_OK ? ary_dir_sync_if_able(dir, err) : status;
+}
+
+/* Copies the first SIZE bytes of FROM to OFFSET in TO, durably. */
+static enum ary_status copy(struct ary_file *from, uint64_t size, struct ary_file *to,
+			    uint64_t offset, struct ary_error *err)
+{
+	uint8_t *chunk = ary_alloc(COPY_BYTES);
+	enum ary_status status = ARY_OK;
+	size_t got = 0;
+	size_t written;
+
+	for (uint64_t at = 0; status == ARY_OK && at < size; at += got) {
+		status = ary_file_read_at(from, at, chunk, COPY_BYTES, &got, err);
+		if (status == ARY_OK && got == 0)
+			status = ary_fail(err, ARY_IO, ARY_BACKUP_INCOMING " has become shorter");
+		if (status == ARY_OK)
+			status = ary_file_write_at(to, offset + at, chunk, got, &written, err);
+	}
+	free(chunk);
+	return status == ARY_OK ? ary_file_sync(to, err) : status;
+}
+
+enum ary_status ary_backup_folder_append(struct ary_backup_folder *folder,
+					 struct ary_backup_file *file, struct ary_file *incoming,
+					 const struct ary_backup_state *state,
+					 struct ary_error *err)
+{
+	char intent_name[INTENT_NAME_BYTES];
+	struct ary_file *handle;
+	enum ary_status status =
+		ary_file_open(folder->dir, file->name, ARY_OPEN_WRITE, &handle, err);
+
+	if (status != ARY_OK)
+		return status;
+	snprintf(intent_name, sizeof(intent_name), "%s" INTENT "%" PRIu64, file->name, file->size);
+	status = begin_append(folder->dir, intent_name, err);
+	if (status == ARY_OK)
+		status = copy(incoming, state->end, handle, file->size, err);
+	(void)ary_file_close(handle, NULL);
+	if (status != ARY_OK) {
+		/* Roll back. After a failed fsync, the next call could read lines from the page
+		 * cache that the disk does not have. If this fails too, the intent record stays. */
+		(void)end_append(folder->dir, file, intent_name, NULL);
+		return status;
+	}
+	file->size += state->end;
+	file->last = *state;
+	file->last.end = file->size;
+	/* The removal need not be durable: an intent record does no harm to a complete append. */
+	return ary_dir_unlink(folder->dir, intent_name, err);
+}

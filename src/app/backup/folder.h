@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: MIT */
+/* app/backup has the commands backup and restore: full and incremental backups of a store's change
+ * feed, with rotation. This header is their folder, which has these files:
+ *
+ *   backup-NUMBER-TIME-STORE.jsonl  a backup (file.h). NUMBER orders the backups, whatever clocks
+ *                                   and file dates say. TIME is that of the full backup, in UTC.
+ *   NAME.append-OFFSET              an intent record, empty: an append to NAME has begun at OFFSET,
+ *                                   so NAME may have a torn tail. Any other torn tail is damage.
+ *   .incoming                       the download in progress
+ *   .lock                           held exclusively by backup, and shared by restore
+ *   1.jsonl to 7.jsonl, DATE-TIME.jsonl  backups by docs/backup.sh or curl, which are only read
+ *
+ * All other files are ignored.
+ *
+ * Invariants: lines enter a backup only after their download has ended with a Mark. A full backup
+ * gets its name only when it is durable. Bytes before an intact Mark never change. So after a kill
+ * or a power failure, each file has the state from before or from after the call.
+ *
+ * Threads: one. */
+#ifndef ARY_APP_BACKUP_FOLDER_H
+#define ARY_APP_BACKUP_FOLDER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "app/backup/file.h"
+
+#define ARY_BACKUP_INCOMING ".incoming"
+
+struct ary_backup_folder {
+	struct ary_dir *dir;
+	struct ary_backup_file *files; /* as they were at the open, the newest first */
+	size_t count;
+	/* Private. */
+	size_t capacity;
+	struct ary_file *lock;
+};
+
+struct ary_backup_folder_options {
+	struct ary_env *env;
+	const char *path;
+	/* Creates the folder if it is missing, locks it exclusively, and truncates torn tails. */
+	bool is_for_writing;
+	const char *only; /* read this file alone, whatever its name is; NULL: all backups */
+	uint64_t wait_ms; /* how long to wait for another process that has the lock */
+};
+
+/* Opens and locks the folder, and reads the end of each backup. Close OUT only after OK. Fails with
+ * LOCKED, NO_MEMORY, or the error of a file operation. */
+ARY_MUST_CHECK enum ary_status ary_backup_folder_open(
+	const struct ary_backup_folder_options *options, struct ary_backup_folder *out,
+	struct ary_error *err);
+
+void ary_backup_folder_close(struct ary_backup_folder *folder);
+
+/* Makes INCOMING, the open file ARY_BACKUP_INCOMING, the newest backup, durably. STORE is the ID in
+ * its Mark. Call this at most once for an open FOLDER; its `files` do not change. */
+ARY_MUST_CHECK enum ary_status ary_backup_folder_add(struct ary_backup_folder *folder,
+						     struct ary_file *incoming, uint64_t store,
+						     struct ary_error *err);
+
+/* Appends the increment STATE, whose lines are in INCOMING, to FILE, durably. Updates FILE. */
+ARY_MUST_CHECK enum ary_status ary_backup_folder_append(struct ary_backup_folder *folder,
+							struct ary_backup_file *file,
+							struct ary_file *incoming,
+							const struct ary_backup_state *state,
+							struct ary_error *err);
+
+#endif

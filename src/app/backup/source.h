@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: MIT */
+/* The change feed of the store that a command names: a server's, or a directory's.
+ *
+ * Threads: one. */
+#ifndef ARY_APP_BACKUP_SOURCE_H
+#define ARY_APP_BACKUP_SOURCE_H
+
+#include <stdbool.h>
+
+#include "app/client/change_stream.h"
+#include "app/options/config.h"
+#include "store/store.h"
+
+struct ary_backup_source {
+	const struct ary_config *config;
+	struct ary_store *store; /* borrowed; NULL: the server of `config` */
+	bool is_cluster;	 /* set by a read: the server is a node of a cluster */
+};
+
+/* Calls VISIT for each line that QUERY selects. OK: the last line was a Mark. CANCELLED, without a
+ * text in ERR, if VISIT returns false. CONFLICT if the store's ID is not that of QUERY. FORGOTTEN
+ * if the store lacks changes after QUERY's revision. Other errors are those of
+ * ary_change_stream_get and ary_export_feed. */
+ARY_MUST_CHECK enum ary_status ary_backup_source_read(struct ary_backup_source *source,
+						      const struct ary_change_query *query,
+						      ary_change_visit visit, void *context,
+						      struct ary_error *err);
+
+#endif

@@ -1,0 +1,313 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: `backup` saves a server or a directory, rotates only intact backups, and refuses all that
+# would spoil them. `restore` brings back the state that was asked for, or changes nothing.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/placement.sh
+. "$(dirname "$0")/../../lib/placement.sh"
+
+cd "$work" || exit 1
+unset http_proxy https_proxy
+umask 022
+
+put() {
+	expect 0 set --server "$url_a" "$@"
+}
+
+# back STATUS [OPTION...]: backs store a up into the folder `b`.
+back() {
+	back_status=$1
+	shift
+	expect "$back_status" backup --server "$url_a" "$@" b
+}
+
+newest() {
+	find b -name 'backup-*.jsonl' | sort | tail -n 1
+}
+
+# has NUMBER...: the folder has exactly these backups.
+has() {
+	got=$(find b -name 'backup-*.jsonl' | sort | sed 's/b.backup-0*\([0-9]*\).*/\1/' | xargs)
+	check "the backups are $*, not $got" [ "$got" = "$*" ]
+}
+
+# dated DATE: the newest backup was begun on that day.
+dated() {
+	mv "$(newest)" "$(newest | sed "s/-[0-9]*-[0-9]*-[0-9]*T/-$1T/")"
+}
+
+# flip FILE TEXT: damages the last TEXT in FILE.
+flip() {
+	printf '~' | dd of="$1" bs=1 conv=notrunc 2>/dev/null \
+		seek="$(grep -a -b -o -- "$2" "$1" | tail -n 1 | cut -d : -f 1)"
+}
+
+# restores EXPORT ARGUMENT...: a restore into a new directory gives this export.
+restores() {
+	restores_wanted=$1
+	shift
+	rm -rf new
+	expect 0 restore --dir new "$@"
+	"$aryavarth" export --dir new >got
+	check "restore $* gives $restores_wanted" cmp -s "$restores_wanted" got
+}
+
+# remember FILE: exports store a.
+remember() {
+	"$aryavarth" export --server "$url_a" >"$1"
+}
+
+# refused PATTERN ARGUMENT...: the backup into `b` fails, says why, and changes no backup.
+refused() {
+	refused_why=$1
+	shift
+	cksum b/* >before
+	expect 3 backup --keep 1 "$@" b
+	complained "$refused_why"
+	cksum b/* >after
+	check "nothing changes after '$refused_why'" cmp before after
+	check "no download is left after '$refused_why'" [ ! -e b/.incoming ]
+}
+
+# ---- Full backups and increments ----
+start a --tombstone-seconds 0 --history 0
+back 0
+check "cron has nothing to mail" [ -z "$(cat out err)" ]
+restores /dev/null b
+put --ttl 1h --type a/b one 1
+put gone soon
+back 0
+remember first
+expect 0 restore --dir first_dir b
+first_time=$(sed -n 's/^time //p' out)
+first_seq=$(sed -n 's/^seq //p' out)
+put two 2
+expect 0 rm --server "$url_a" gone
+back 0
+remember second
+has 1
+check "the files are private" [ -z "$(find b -perm /077)" ]
+restores second b
+restores first --at "$first_time" b
+restores first --at "$first_seq" "$(newest)"
+ln -s b link
+restores second link
+expect 0 import --dir imported "$(newest)"
+expect 3 restore --dir never --at 2001-01-01 b
+complained 'later than --at'
+expect 2 restore --dir never --at soon b
+expect 3 restore --dir never missing
+expect 3 restore --dir never first_dir
+complained 'has no backup'
+check "a refused restore creates no store" [ ! -e never ]
+
+# ---- A store that has keys ----
+expect 0 set --dir first_dir mine 1
+expect 3 restore --dir first_dir b
+complained 'has keys.*--merge'
+expect 1 get --dir first_dir two
+expect 0 restore --dir first_dir --merge b
+expect 0 list --dir first_dir
+printed 'mine\none\ntwo\n'
+expect 3 restore --server "$url_a" b
+complained 'has keys.*--merge'
+
+# ---- Rotation, beside foreign files and whatever the dates say ----
+echo notes | tee b/notes.jsonl b/backup-old.jsonl.gz b/README >/dev/null
+for day in 2001-01-01 2999-01-01; do
+	dated $day
+	back 0 --keep 2
+done
+has 2 3
+put three 3
+back 0 --keep 2
+has 2 3
+remember third
+touch -t 200001010000 "$(newest)"
+restores third b
+check "foreign files stay" [ "$(cat b/notes.jsonl b/README | xargs)" = 'notes notes' ]
+
+# ---- 409 changes-forgotten ----
+expect 0 rm --server "$url_a" two
+expect 0 compact --server "$url_a" --full
+back 0 --keep 2
+has 3 4
+remember fourth
+restores fourth b
+
+# ---- Damage ----
+put five 5
+back 0
+damaged=$(newest)
+cp "$damaged" intact
+for damage in line mark cut no_mark; do
+	case $damage in
+	line) flip "$damaged" five ;;
+	mark) flip "$damaged" Mark ;;
+	cut) truncate -s -9 "$damaged" ;;
+	no_mark) sed -i '$d' "$damaged" ;;
+	esac
+	expect 3 restore --dir never b
+	complained 'nothing was restored'
+	# shellcheck disable=SC2046 # the words of the advice
+	restores fourth $(sed -n 's/.*to get it, restore //p' err)
+	cp intact "$damaged"
+done
+flip "$damaged" one
+expect 3 restore --dir never b
+complained 'restore --at [0-9]* b/backup-000003'
+check "damage creates no store" [ ! -e never ]
+cp "$damaged" broken
+back 0 --keep 2
+complained 'newest backup is damaged'
+complained 'does not count'
+has 3 4 5
+check "nothing is added to a damaged backup" cmp broken "$damaged"
+: >"$(newest)"
+back 0 --keep 2
+has 3 4 5 6
+dated 2001-01-01
+back 0 --keep 2
+has 6 7
+
+# ---- A second call ----
+exec 9<b/.lock
+flock 9
+refused 'another backup or restore' --server "$url_a" --timeout-ms 1
+expect 3 restore --server "$url_a" --timeout-ms 1 b
+complained 'another backup or restore'
+exec 9<&-
+callers=
+for _ in 1 2 3 4; do
+	"$aryavarth" backup --server "$url_a" b &
+	callers="$callers $!"
+done
+for caller in $callers; do
+	check "calls take turns" wait "$caller"
+done
+
+# ---- A directory; an older copy of it; a token for a part; another store ----
+stop a
+refused 'earlier ones were kept' --server "$url_a"
+cp -R storea older
+expect 0 set --dir storea six 6
+expect 0 backup --dir storea b
+has 6 7
+"$aryavarth" export --dir storea >sixth
+restores sixth b
+"$aryavarth" token all write >tokens 2>all.token
+"$aryavarth" token some write o >>tokens 2>some.token
+start a --tokens tokens
+some=http://some:$(cat some.token)@${url_a#http://}
+start b
+for due in no yes; do
+	[ $due = no ] || dated 2001-01-01
+	refused 'node that is behind' --dir older
+	refused 'may not read all keys' --server "$some"
+	refused '[Tt]oken' --server "$url_a"
+	refused 'not store.*new folder' --server "$url_b"
+	refused 'not store.*new folder' --dir new
+done
+expect 3 restore --server "$some" --merge b
+complained 'token is for some keys'
+cp "$(newest)" intact
+: >"$(newest)"
+mv b/backup-000006-* aside
+refused 'not store' --server "$url_b"
+cp intact "$(newest)"
+stop a
+
+# ---- An interrupted restore ----
+expect 0 set --dir storea long 0123456789
+expect 0 backup --dir storea b
+"$aryavarth" export --dir storea >seventh
+expect 3 restore --dir never --max-value-bytes 9 b
+complained 'nothing was applied'
+start c --max-value-bytes 9
+expect 3 restore --server "$url_c" b
+complained 'jsonl, line [0-9]'
+complained 'incomplete.*--merge'
+stop c
+start c
+expect 0 restore --server "$url_c" --merge b
+expect 0 export --server "$url_c"
+check "--merge finishes the restore" cmp seventh out
+stop c
+
+# ---- The cost of a call, and a full disk ----
+start a
+can_trace=$(strace -o trace echo yes 2>/dev/null)
+if [ -n "$can_trace" ]; then
+	put daily 1
+	young=$(newest)
+	dated 2001-01-01
+	ASAN_OPTIONS=detect_leaks=0 strace -o trace -e inject=pwrite64:error=ENOSPC:when=4 \
+		"$aryavarth" backup --server "$url_a" --keep 1 b 2>err && fail "a full disk is missed"
+	complained 'No space.*changes are saved'
+	remember seventh
+	mv "$(newest)" "$young"
+fi
+head -c 12000000 /dev/urandom >large
+ask 201 -T large "$url_a/keys/large"
+check "a file may be too large" sh -c "trap '' XFSZ; ulimit -f 1000
+	! '$aryavarth' backup --server $url_a b 2>err"
+complained 'earlier ones were kept'
+restores seventh b
+back 0
+put small 1
+if [ -n "$can_trace" ]; then
+	ASAN_OPTIONS=detect_leaks=0 strace -o trace -e trace=pread64,pwrite64 \
+		"$aryavarth" backup --server "$url_a" b
+	bytes=$(awk '{ sum += $NF } END { print sum }' trace)
+	check "an increment costs $bytes bytes of 16 MB" [ "$bytes" -gt 0 -a "$bytes" -lt 8000000 ]
+fi
+rm -r new
+expect 0 restore --dir new b
+expect 0 get --dir new large
+check "a large value comes back" cmp -s out large
+
+# ---- The scrub of a large file, and a clock that jumps ----
+stop a
+${CC:-cc} -shared -fPIC -o clock.so "$top/tests/bench/wrong_clock.c"
+# back_at SECONDS: backs the directory up, with a clock that is ahead by so much.
+back_at() {
+	echo "$1" >clock
+	check "a backup at $1" env LD_PRELOAD="$work/clock.so" WRONG_CLOCK_FILE=clock \
+		ASAN_OPTIONS=verify_asan_link_order=0 "$aryavarth" backup --dir storea b 2>>err
+}
+flip "$(newest)" '"part":20,'
+: >err
+for minutes in 15 30 45 60; do
+	back_at $((minutes * 60))
+done
+complained 'newest backup is damaged'
+has 7 8 9
+expect 0 set --dir storea clock back
+back_at -200000
+has 7 8 9 10
+rm -r new
+expect 0 restore --dir new b
+expect 0 get --dir new clock
+start a
+
+# ---- Shards ----
+put cars/1 red
+back 0
+move cars/ "$url_a" "$url_b"
+back 0
+complained 'is a shard'
+back 0
+check "that is said once" [ ! -s err ]
+expect 3 restore --server "$url_b" b
+rm -r storec
+start c
+expect 0 restore --server "$url_c" b
+complained 'PUT /places'
+expect 3 restore --server "$url_c" b
+complained '--merge'
+expect 0 restore --server "$url_c" --merge b
+ask 204 -X PUT -d "{\"cars/\":{\"state\":\"away\",\"at\":\"$url_b\"}}" "$url_c/places"
+ask 200 "$url_c/keys/small"
+ask 200 "$url_c/keys/cars/1"
+finish
