@@ -1,6 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# Backs up and restores a running server (docs/BACKUP.md).
+# Backs up and restores a running server with curl alone. Where the program is installed, prefer
+# `aryavarth backup` and `aryavarth restore` (BACKUP.md).
 #
 #   sh backup.sh begin|full|add|restore FOLDER URL [CURL-OPTION...]
 #

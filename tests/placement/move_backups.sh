@@ -13,7 +13,7 @@ unset http_proxy https_proxy
 cp "$top/docs/backup.sh" .
 
 # The first page calls backup.sh. The second has the lines that users' crontabs have without it.
-pages='docs/BACKUP.md tests/data/backup-lines.md'
+pages='tests/data/backup-script.md tests/data/backup-lines.md'
 
 # begin_backup URL NAME: begins a backup as each page says, in a folder of its own.
 begin_backup() {

@@ -141,7 +141,7 @@ lose_disk_after() {
 }
 
 # The first page calls backup.sh. The second has the lines that users' crontabs have without it.
-script_page=docs/BACKUP.md
+script_page=tests/data/backup-script.md
 lines_page=tests/data/backup-lines.md
 for each in $script_page $lines_page; do
 	use "$each"
@@ -149,6 +149,30 @@ for each in $script_page $lines_page; do
 	lose_disk_after 'begin hour'
 	lose_disk_after 'begin hour night hour'
 done
+
+# The manual's own lines. The server is killed between them, with and without its disk.
+page=docs/BACKUP.md
+rm -r source backup
+start
+for _ in 1 2; do
+	write
+	check "the manual's job works" as_cron "$(cron 1)"
+	check "and has nothing to tell" [ ! -s mail ]
+	stop_server KILL
+	as_cron "$(cron 1)"
+	check "cron tells that the server is away" [ -s mail ]
+	start
+done
+contents "$url" >wanted
+lose_disk
+as_cron "$(cron 1)"
+check "cron tells the loss, as TROUBLESHOOTING.md says" grep -q 'Store ID mismatch' mail
+restore
+aryavarth export --dir restored >got
+check "the manual's restore brings all back" cmp wanted got
+stop_server TERM
+rm -r backup
+mkdir backup
 
 # The lines are interrupted after each of their steps, and the server is away now and then.
 use $lines_page
@@ -190,6 +214,12 @@ is_current() {
 	contents "$url" >wanted && newest >got && cmp -s wanted got
 }
 
+restores_current() {
+	rm -rf restored
+	contents "$url" >wanted && aryavarth restore --dir restored backup >/dev/null &&
+		aryavarth export --dir restored >got && cmp wanted got
+}
+
 # The script and the lines continue each other's files.
 for first in $script_page $lines_page; do
 	rm -r backup
@@ -205,6 +235,18 @@ for first in $script_page $lines_page; do
 			check "$each saves all after $first" is_current
 		done
 	done
+	# So do the commands, which change none of these files.
+	check "restore reads the folder of $first" restores_current
+	before=$(cat backup/[0-9]*.jsonl | cksum)
+	expect 3 backup --dir restored backup
+	complained 'not store'
+	write
+	expect 0 backup --server "$url" --keep 1 backup
+	check "backup continues $first" restores_current
+	check "and keeps its files" [ "$(cat backup/[0-9]*.jsonl | cksum)" = "$before" ]
+	write
+	as_cron "$night"
+	check "restore notices a later file of the lines" restores_current
 done
 
 # The script has an accident before each of its steps. These stand-ins for its tools count the
