@@ -243,7 +243,7 @@ if [ -n "$can_trace" ]; then
 	young=$(newest)
 	dated 2001-01-01
 	ASAN_OPTIONS=detect_leaks=0 strace -o trace -e inject=pwrite64:error=ENOSPC:when=4 \
-		"$aryavarth" backup --server "$url_a" --keep 1 b 2>err && fail "a full disk is missed"
+		"$aryavarth" backup --server "$url_a" --keep 1 b 2>err && fail "no full disk"
 	complained 'No space.*changes are saved'
 	remember seventh
 	mv "$(newest)" "$young"
@@ -260,7 +260,8 @@ if [ -n "$can_trace" ]; then
 	ASAN_OPTIONS=detect_leaks=0 strace -o trace -e trace=pread64,pwrite64 \
 		"$aryavarth" backup --server "$url_a" b
 	bytes=$(awk '{ sum += $NF } END { print sum }' trace)
-	check "an increment costs $bytes bytes of 16 MB" [ "$bytes" -gt 0 -a "$bytes" -lt 8000000 ]
+	check "the trace has the reads" [ "$bytes" -gt 0 ]
+	check "an increment costs $bytes bytes of 16 MB" [ "$bytes" -lt 8000000 ]
 fi
 rm -r new
 expect 0 restore --dir new b
