@@ -17,10 +17,11 @@ enum {
 	HYSTERESIS_DIVISOR = 256,
 	/* If a compaction frees nothing, this fraction of the live bytes is evicted in addition. */
 	EXTRA_DIVISOR = 32,
-	POLL_MS = 10,	/* how often the end of a compaction is looked for */
-	RETRY_MS = 100, /* the pause after an attempt that has freed nothing */
-	DISK_MS = 100,	/* how often the free disk space is measured at most */
-	IDLE_MS = 1000, /* and at least, because other programs may fill the disk */
+	POLL_MS = 10,	   /* how often the end of a compaction is looked for */
+	RETRY_MS = 100,	   /* the pause after an attempt that has freed nothing */
+	FAILURE_MS = 1000, /* the pause after a compaction that has failed */
+	DISK_MS = 100,	   /* how often the free disk space is measured at most */
+	IDLE_MS = 1000,	   /* and at least, because other programs may fill the disk */
 };
 
 struct removal {
@@ -136,6 +137,8 @@ static bool evict(struct evictor *evictor, uint64_t bytes)
 		atomic_fetch_add(&evictor->store->cache->evicted, status == ARY_OK);
 		has_gone = has_gone || status == ARY_OK || status == ARY_CONFLICT;
 	}
+	if (has_gone)
+		evictor->stalled_ms = 0;
 	evictor->evict_due_ms = has_gone ? 0 : now_ms(evictor) + RETRY_MS;
 	return has_gone;
 }
@@ -151,7 +154,7 @@ static void stall(struct evictor *evictor, const struct ary_error *failure)
 	uint64_t now = now_ms(evictor);
 	if (evictor->stalled_ms == 0)
 		evictor->stalled_ms = now;
-	evictor->run_due_ms = now + RETRY_MS;
+	evictor->run_due_ms = now + (failure != NULL ? FAILURE_MS : RETRY_MS);
 	if (now - evictor->stalled_ms < store->options.cache_stall_ms) {
 		ary_cache_flush(store, NULL);
 		return;
@@ -170,11 +173,13 @@ static void stall(struct evictor *evictor, const struct ary_error *failure)
 static void judge(struct evictor *evictor, const struct ary_cache_usage *usage,
 		  const struct ary_compaction_report *report)
 {
-	bool has_failed = report->status != ARY_OK && report->status != ARY_NO_SPACE;
-	if (report->status == ARY_CANCELLED ||
-	    (report->status == ARY_OK && report->records_dropped > 0))
+	bool has_freed = report->status == ARY_OK ? report->records_dropped > 0
+						  : report->bytes_after < report->bytes_before;
+	if (report->status == ARY_CANCELLED)
 		return;
-	if (has_failed)
+	if (has_freed)
+		evictor->stalled_ms = 0;
+	else if (report->status != ARY_OK && report->status != ARY_NO_SPACE)
 		stall(evictor, &report->error);
 	else if (!evict(evictor, usage->live_bytes / EXTRA_DIVISOR + 1))
 		stall(evictor, NULL);

@@ -10,8 +10,11 @@
 
 enum {
 	WINDOWS = 32,
+	/* The values of the last windows count as used, because they were just written. Otherwise a
+	 * new value would be the first victim in a cache whose other values were all read. */
+	YOUNG_WINDOWS = 4,
 	SAMPLES_MAX = 1024,
-	/* Laps without a victim, after which the hand ignores the reference bits. Otherwise readers
+	/* Laps without a victim, after which the hand ignores recent use. Otherwise readers
 	 * that are faster than the hand could keep a full cache from taking writes. */
 	POLITE_LAPS = 2,
 };
@@ -35,6 +38,7 @@ struct ary_hand {
 	uint64_t sample_stride; /* every so many keys, one is a sample */
 	uint64_t sampled_keys;
 	unsigned barren_laps; /* laps begun since the last victim */
+	bool has_spared;      /* this lap has passed over a value because of its recent use */
 	struct ary_buf after; /* the scan of the window goes on after this key */
 	struct ary_scanned scanned;
 	/* What the last step of the scan has found. The first `passed` are dealt with. */
@@ -67,6 +71,7 @@ static void begin_lap(struct ary_hand *hand)
 	hand->sample_stride = ary_index_count(hand->store->index) / SAMPLES_MAX + 1;
 	hand->sample_count = 0;
 	hand->barren_laps++;
+	hand->has_spared = false;
 }
 
 static bool take_sample(void *context, struct ary_bytes key, uint64_t seq)
@@ -150,13 +155,16 @@ static bool choose(struct ary_hand *hand, const struct candidate *candidate, str
 	const struct ary_bytes key = {hand->keys.data + candidate->key_offset, candidate->key_size};
 	uint64_t part_bytes;
 	if (ary_store_seq_of(store, key) != candidate->seq ||
-	    (ary_index_swap_referenced(store->index, key, false) &&
-	     hand->barren_laps <= POLITE_LAPS))
-		return false;
-	if (ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) ||
+	    ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) ||
 	    ary_placements_check(store, key) != ARY_OK ||
 	    !ary_parts_measure(&store->parts, candidate->seq, &part_bytes) || is_lock(store, key))
 		return false;
+	bool is_recent = candidate->seq > hand->bounds[WINDOWS - YOUNG_WINDOWS] ||
+			 ary_index_swap_referenced(store->index, key, false);
+	if (is_recent && hand->barren_laps <= POLITE_LAPS) {
+		hand->has_spared = true;
+		return false;
+	}
 	*out = (struct ary_victim){key, candidate->seq, candidate->record_bytes + part_bytes};
 	return true;
 }
@@ -170,7 +178,7 @@ enum ary_hand_result ary_hand_advance(struct ary_hand *hand, struct ary_victim *
 		return ARY_HAND_FOUND;
 	}
 	if (hand->window == 0 && hand->after.size == 0) {
-		if (hand->barren_laps > POLITE_LAPS) {
+		if (hand->barren_laps > 0 && !hand->has_spared) {
 			hand->barren_laps = 0;
 			return ARY_HAND_EXHAUSTED;
 		}

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* The hand of CLOCK: chooses the values to evict. A read sets the reference bit of its key in the
  * index. The hand passes the values from the oldest write to the newest. It clears each bit that is
- * set, and chooses the values whose bit is clear. A value that is written during a lap belongs to
- * the next lap.
+ * set, and chooses the values whose bit is clear. The newest values, and those that are written
+ * during a lap, are left to the next lap.
  *
  * The order of the writes is that of the log. So evictions empty a few segments instead of
  * thinning out all of them, and a compaction has little to copy.

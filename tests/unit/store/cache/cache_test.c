@@ -181,6 +181,17 @@ TEST(relocation_keeps_the_reference_bit)
 	assert_false(has("k98"));
 }
 
+TEST(cache_whose_values_were_all_read_evicts_the_oldest)
+{
+	store_test_open(&test);
+	set_down(99, 81);
+	for (int i = 81; i <= 99; i++)
+		ary_cache_note_read(test.store, ary_bytes_of(name(i)));
+	set_down(80, 79);
+	assert_false(has("k99") || has("k98"));
+	assert_true(has("k97") && has("k80") && has("k79"));
+}
+
 TEST(restart_with_a_smaller_size_evicts_the_oldest_of_many_keys)
 {
 	enum { KEYS = 5000 };
