@@ -62,8 +62,8 @@ ask 413 -T larger "$url_a/keys/larger"
 ask 413 -T - "$url_a/keys/larger" <larger
 jq -Rc '{cmd: "Set", key: "larger", value: .}' larger >line
 ask 413 -H 'Content-Type: application/x-ndjson' --data-binary @line "$url_a/changes"
-jq -sc . line >batch
-ask 413 -H 'Content-Type: application/json' --data-binary @batch "$url_a/changes"
+jq -sc . line >array
+ask 413 -H 'Content-Type: application/json' --data-binary @array "$url_a/changes"
 ask 204 -X DELETE "$url_a/keys/eighth"
 
 # ---- What counts as a read ----

@@ -8,8 +8,8 @@
 #include "app/options/config.h"
 
 /* With --cache-bytes, gives the options that CONFIG does not set the defaults of a cache, and
- * limits the size of a value. They then count as set, so that commands inherit them (served_options.h).
- * INVALID: the options contradict each other, or the size is too small. */
+ * limits the size of a value. They then count as set, so that commands inherit them
+ * (served_options.h). INVALID: the options contradict each other, or the size is too small. */
 ARY_MUST_CHECK enum ary_status ary_cache_options_apply(struct ary_config *config,
 						       struct ary_error *err);
 

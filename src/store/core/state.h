@@ -168,7 +168,8 @@ struct ary_store_callbacks {
 	void (*wake_compactor)(struct ary_store *store);      /* set to ary_compactor_wake */
 	void (*give_up_snapshot)(struct ary_store *store);    /* ary_snapshot_disable */
 	/* Admission control; all three are NULL in a store without it. `admit` gets each valid
-	 * write. If it returns true, it has taken the write, and queues or answers it sooner or later. */
+	 * write. If it returns true, it has taken the write, and queues or answers it sooner or
+	 * later. */
 	bool (*admit)(struct ary_store *store, struct ary_write *write);
 	void (*log_changed)(struct ary_store *store); /* after each turn of the commit thread */
 	void (*upload_closed)(struct ary_upload *upload);
