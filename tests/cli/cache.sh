@@ -72,15 +72,16 @@ ask 201 -X PUT -d 1 "$url_a/keys/far/1"
 move far/ "$url_a" "$url_b"
 ask 200 -X PUT -d me "$url_a/keys/job?lock"
 head -c 20000 eighth >small
-put small '{get,head,unchanged,listed}'
+put small '{get,head,unchanged,named,listed}'
 ask 200 "$url_a/keys/get"
 ask 200 -I "$url_a/keys/head"
 ask 304 -H 'If-None-Match: *' "$url_a/keys/unchanged"
+ask 200 "$url_a/keys?key=named"
 ask 200 "$url_a/keys?prefix=listed&include=value"
 ask 200 "$url_a/changes?after=0"
 put small 'first[10-69]'
 check "the cache shrinks" wait_for has_settled 1048576
-for key in get head unchanged job.lock; do
+for key in get head unchanged named job.lock; do
 	check "$key stays" has_key $key
 done
 has_key listed && fail "a list or a feed counts as a read"

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "store/cache/cache.h"
 #include "store/core/apply.h"
 #include "store/core/listed.h"
 #include "store/core/state.h"
@@ -110,6 +111,8 @@ static enum ary_status visit(struct snapshot *snapshot, struct pin *pin, struct 
 	if (!get->omits_values && status != ARY_WOULD_BLOCK)
 		atomic_fetch_add_explicit(&snapshot->store->counters.reads, 1,
 					  memory_order_relaxed);
+	if (status == ARY_OK)
+		ary_cache_note_read(snapshot->store, key);
 	if (status == ARY_CORRUPT)
 		ary_replicator_report_damage(snapshot->store, err);
 	if (status != ARY_OK)
