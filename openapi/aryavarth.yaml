@@ -9,10 +9,10 @@ info:
     name: MIT
     identifier: MIT
   description: |
-    Aryavarth is a key-value store over an append-only log. It has compare-and-swap, transactions, a TTL per key, locks,
-    and watches over Server-Sent Events. Its history gives point-in-time reads and undo. It runs as a single node, or as
-    a Raft cluster with linearizable reads, automatic failover and read replicas. Sharding by key prefix spreads keys
-    over several nodes or clusters.
+    Aryavarth is a key-value store over an append-only log. It has compare-and-swap, transactions, counters, JSON merge
+    patches, a TTL per key, locks, and watches over Server-Sent Events. Its history gives point-in-time reads and undo.
+    It runs as a single node, or as a Raft cluster with linearizable reads, automatic failover and read replicas.
+    Sharding by key prefix spreads keys over several nodes or clusters.
 
     **Keys and values**: a key is everything after `/keys/` in the path, percent-decoded once. It can have any bytes,
     even `%00`. A plus in the path is a plus, and a slash is the same as `%2F`. Bytes from 0x80 on may be sent without
@@ -25,22 +25,27 @@ info:
 
     **Authentication**: a server that runs with `--tokens` allows only what the token file grants. Send a token as
     `Authorization: Bearer TOKEN`, or as the password of HTTP Basic. The permissions are `stats`, `get`, `read`, `write`
-    and `admin`. Each includes those before it, and can be limited to a key prefix. `get` allows GET of a key, but no
-    listing. Without a token the response is 401, except for probes, help, OPTIONS, and what the file grants to
-    anonymous clients. A wrong token is always 401. A token that lacks the permission for the key gets 403. Listings,
-    change feeds and deletes by prefix skip the keys for which the token has no permission.
+    and `admin`. Each includes those before it, and can be limited to a key prefix. `get` allows GET of a key and
+    multi-get, but no listing. Without a token the response is 401, except for probes, help, OPTIONS, and what the file
+    grants to anonymous clients. A wrong token is always 401. A token that lacks the permission for the key gets 403.
+    Listings, change feeds and deletes by prefix skip the keys for which the token has no permission.
 
     **Methods**: every path supports OPTIONS. HEAD gets the same response as GET without the body, also for errors. If
     the path does not support a method, the response is 405 with `Allow`. An unknown method, or one in lower case, gets
     501. An unknown path gets 404 `no-such-resource`.
 
     **Query parameters** are encoded as in forms: a plus is a space, and `%2B` is a plus. An unknown parameter gets 400
-    `unknown-parameter`, a repeated one 400 `repeated-parameter`. The parameter `_` is ignored, because some clients add
-    it to bypass caches. For the same reason, GET of a probe, of `/metrics`, `/stats` or `/cluster`, and of a help page
-    ignores every parameter that it does not know. A flag such as `count` is true if it has no value, or `true` or `1`.
+    `unknown-parameter`. Only `key` and `key_b64` may be repeated (otherwise 400 `repeated-parameter`). A flag such as
+    `count` is true if it has no value, or `true` or `1`.
 
-    **Bodies**: only PUT, DELETE with `lock`, and POST to `/keys` and `/changes`, accept a body. Other requests with a
-    body get 400 `unexpected-body`. An empty body counts as none, even if it is chunked.
+    **Ignored parameters**: `_` is always ignored, because some clients add it to bypass caches. GET of a probe, of
+    `/metrics`, `/stats` or `/cluster`, and of a help page ignores every parameter that it does not know. So do GET and
+    HEAD of a key, with three exceptions that get 400. The first is a typo of a known name: one letter added, missing,
+    changed or swapped, or another case. A name of one letter is no typo. The second is a parameter of another method,
+    such as `incr`. The third are `cas`, `recurse`, `wait`, `rev` and `version`, which belong to other stores.
+
+    **Bodies**: only PUT, PATCH, DELETE with `lock`, and POST to `/keys` and `/changes`, accept a body. Other requests
+    with a body get 400 `unexpected-body`. An empty body counts as none, even if it is chunked.
 
     **Content types**: the server stores the `Content-Type` of a value and returns it unchanged. It can have up to 255
     bytes of printable ASCII (otherwise 400 `bad-content-type`). A value without one is `application/octet-stream`. The
@@ -79,6 +84,10 @@ info:
     **Sharding**: a shard owns some key prefixes, and proxies a request for other keys to their owner. `/places` is its
     placement map. A transaction cannot span shards (409 `lives-elsewhere`).
 
+    **Cache**: a server with `--cache-bytes` evicts the values that were neither read nor written for longest. A value
+    larger than an eighth of that size gets 413. A PUT ignores unknown parameters as a GET does. For sccache, the WebDAV
+    method PROPFIND gets 404 below `/keys`, and MKCOL gets 201 and stores nothing.
+
     **Compression**: listings, pages and statistics of 1 KiB or more (`--gzip-bytes-min`) are compressed for clients
     that accept gzip. Their ETag is then weak. Values are always sent as they were stored.
 
@@ -93,7 +102,7 @@ security:
   - basic: []
 tags:
   - name: keys
-    description: 'Keys: get, put, list and delete, with compare-and-swap, TTL and locks.'
+    description: 'Keys: get, put, increment, patch, list and delete, with compare-and-swap, TTL and locks.'
   - name: changes
     description: 'Changes: watch, transactions, backup, restore and undo.'
   - name: store
@@ -168,6 +177,9 @@ x-problems:
   bad-form:
     status: 400
     title: Bad form
+  bad-patch:
+    status: 400
+    title: Bad patch
   token-required:
     status: 401
     title: Token required
@@ -216,6 +228,15 @@ x-problems:
   lock-lost:
     status: 409
     title: Lock lost
+  not-a-number:
+    status: 409
+    title: Not a number
+  out-of-range:
+    status: 409
+    title: Counter out of range
+  not-json:
+    status: 409
+    title: Value is not JSON
   past-not-kept:
     status: 410
     title: History not retained
@@ -228,6 +249,9 @@ x-problems:
   batch-too-large:
     status: 413
     title: Transaction too large
+  response-too-large:
+    status: 413
+    title: Response too large
   target-too-long:
     status: 414
     title: Request target too long
@@ -237,6 +261,9 @@ x-problems:
   unusable-form:
     status: 415
     title: Unusable form
+  unsupported-patch:
+    status: 415
+    title: Unsupported patch format
   range-not-satisfiable:
     status: 416
     title: Range not satisfiable
@@ -282,6 +309,9 @@ x-problems:
   no-leader:
     status: 503
     title: No leader
+  leader-too-old:
+    status: 503
+    title: Leader is too old
   place-moves:
     status: 503
     title: Key is moving
@@ -356,6 +386,36 @@ x-undescribed:
         $ref: '#/components/responses/NotImplemented'
       '503':
         $ref: '#/components/responses/Unavailable'
+  webdav:
+    description: The WebDAV methods that a cache answers, for which OpenAPI has no operations. Other stores send 501.
+    methods: [PROPFIND, MKCOL]
+    responses:
+      '201':
+        $ref: '#/components/responses/FolderAccepted'
+      '400':
+        $ref: '#/components/responses/BadRequest'
+      '401':
+        $ref: '#/components/responses/TokenRequired'
+      '403':
+        $ref: '#/components/responses/NotAllowed'
+      '404':
+        $ref: '#/components/responses/NoSuchResource'
+      '405':
+        $ref: '#/components/responses/MethodNotAllowed'
+      '413':
+        $ref: '#/components/responses/ValueTooLarge'
+      '414':
+        $ref: '#/components/responses/TooLong'
+      '417':
+        $ref: '#/components/responses/ExpectationFailed'
+      '421':
+        $ref: '#/components/responses/HostNotServed'
+      '431':
+        $ref: '#/components/responses/HeadersTooLarge'
+      '501':
+        $ref: '#/components/responses/NotImplemented'
+      '503':
+        $ref: '#/components/responses/Unavailable'
   asterisk:
     description: The target is `*`, which only OPTIONS can have.
     responses:
@@ -388,7 +448,7 @@ paths:
     get:
       operationId: listKeys
       tags: [keys]
-      summary: List keys in byte order, by prefix or range.
+      summary: List keys in byte order, by prefix or range; or get several keys as one snapshot.
       description: |
         `/keys/` is the same. `prefix`, `start`, `after` and `end` select keys; a key must match all of them. An empty
         parameter counts as absent. If they contradict each other, the response is 400 `invalid-parameter`.
@@ -410,6 +470,13 @@ paths:
         `Accept` selects the format: `application/json`, `application/x-ndjson`, or `text/plain` with one key per line.
         The default is JSON. Without `limit`, `text/plain` lists all keys without pagination. A long list of that kind
         is streamed, without Content-Length or compression. The server aborts the stream if it cannot complete the list.
+
+        **Multi-get**: `key` and `key_b64` name up to 1,000 keys. The response is one page with these keys, in the order
+        of the request. A missing key is left out, a repeated key comes once, and `next` is null. Only `include` and
+        `consistency` can be added. The token needs `get` for each key, and one shard must own all keys.
+
+        A multi-get is a snapshot: all values are of one moment. Pass each `seq` as `if_seq` of a transaction (0 for a
+        missing key) to get an optimistic transaction. If the keys do not fit on one page, the response is 413.
       parameters:
         - $ref: '#/components/parameters/Prefix'
         - $ref: '#/components/parameters/Start'
@@ -421,6 +488,8 @@ paths:
         - $ref: '#/components/parameters/Include'
         - $ref: '#/components/parameters/Count'
         - $ref: '#/components/parameters/Next'
+        - $ref: '#/components/parameters/NamedKeys'
+        - $ref: '#/components/parameters/NamedKeys64'
         - $ref: '#/components/parameters/Consistency'
       responses:
         '200':
@@ -433,6 +502,8 @@ paths:
           $ref: '#/components/responses/NotAllowed'
         '409':
           $ref: '#/components/responses/LivesElsewhere'
+        '413':
+          $ref: '#/components/responses/ResponseTooLarge'
         '414':
           $ref: '#/components/responses/TooLong'
         '417':
@@ -462,6 +533,8 @@ paths:
         - $ref: '#/components/parameters/Include'
         - $ref: '#/components/parameters/Count'
         - $ref: '#/components/parameters/Next'
+        - $ref: '#/components/parameters/NamedKeys'
+        - $ref: '#/components/parameters/NamedKeys64'
         - $ref: '#/components/parameters/Consistency'
       responses:
         '200':
@@ -474,6 +547,8 @@ paths:
           $ref: '#/components/responses/NotAllowed'
         '409':
           $ref: '#/components/responses/LivesElsewhere'
+        '413':
+          $ref: '#/components/responses/ResponseTooLarge'
         '414':
           $ref: '#/components/responses/TooLong'
         '417':
@@ -630,6 +705,8 @@ paths:
         - $ref: '#/components/parameters/Include'
         - $ref: '#/components/parameters/Count'
         - $ref: '#/components/parameters/Next'
+        - $ref: '#/components/parameters/NamedKeys'
+        - $ref: '#/components/parameters/NamedKeys64'
         - $ref: '#/components/parameters/Confirm'
         - $ref: '#/components/parameters/Ttl'
         - $ref: '#/components/parameters/Durability'
@@ -787,8 +864,9 @@ paths:
         preconditions atomically, when it orders the writes. So if many clients create the same key with
         `If-None-Match: *`, exactly one succeeds.
 
-        **TTL**: with `ttl` the value expires that long after it was written. Without `ttl` the value never expires,
-        even if the value that it replaces had a TTL.
+        **TTL**: with `ttl` the value expires that long after it was written. Without `ttl` the value gets the TTL of
+        `--default-ttl`, or never expires. The TTL of the value that it replaces does not matter. A lock never gets the
+        default TTL.
 
         An empty body stores an empty value. 500 `outcome-unknown` means that the write may or may not take effect.
 
@@ -878,6 +956,128 @@ paths:
           $ref: '#/components/responses/HostNotServed'
         '423':
           $ref: '#/components/responses/Locked'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '500':
+          $ref: '#/components/responses/WriteFailed'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
+        '507':
+          $ref: '#/components/responses/NoSpace'
+    post:
+      operationId: incrementKey
+      tags: [keys]
+      summary: Increment or decrement a counter.
+      description: |
+        Adds `incr` to the value, which must be a signed 64-bit decimal integer. White space around the number is
+        allowed. A missing or expired key counts as 0, and becomes `text/plain`. The stored value is the bare number.
+        A POST without `incr` gets 405.
+
+        **Rate limit**: with `min` or `max`, a result outside these bounds gets 409 `out-of-range` and changes nothing.
+        `ttl`, or else `--default-ttl`, applies only if the increment creates the key.
+
+        **Atomic read-modify-write**: the leader reads the value, computes the new one, and stores it as an ordinary
+        `Set`. Type, metadata and expiry stay. A stored digest is dropped if the bytes change. If other writes keep
+        replacing the value for 5 seconds, the response is 503 and nothing was stored.
+
+        Increments and patches of one key that wait at the same time are stored as one `Set`. Each gets its own result,
+        but only the last one gets the `ETag`. A request with `If-Match` or `If-None-Match` is always stored alone. Use
+        such a request if you must retry safely after a lost response.
+      parameters:
+        - $ref: '#/components/parameters/Incr'
+        - $ref: '#/components/parameters/Min'
+        - $ref: '#/components/parameters/Max'
+        - $ref: '#/components/parameters/Ttl'
+        - $ref: '#/components/parameters/TtlField'
+        - $ref: '#/components/parameters/IfMatch'
+        - $ref: '#/components/parameters/IfNoneMatch'
+        - $ref: '#/components/parameters/Durability'
+        - $ref: '#/components/parameters/AryavarthDurability'
+      responses:
+        '200':
+          $ref: '#/components/responses/Counter'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '403':
+          $ref: '#/components/responses/Forbidden'
+        '405':
+          $ref: '#/components/responses/MethodNotAllowed'
+        '409':
+          $ref: '#/components/responses/UpdateRefused'
+        '412':
+          $ref: '#/components/responses/PreconditionFailed'
+        '413':
+          $ref: '#/components/responses/ValueTooLarge'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '500':
+          $ref: '#/components/responses/WriteFailed'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
+        '507':
+          $ref: '#/components/responses/NoSpace'
+    patch:
+      operationId: patchKey
+      tags: [keys]
+      summary: Renew the TTL of a key, or change members of a JSON value.
+      description: |
+        **TTL renewal**: with `ttl` and no body, the value expires that long from now. `ttl=none` removes the expiry.
+        The server writes the value again, so it gets a new ETag.
+
+        **JSON merge patch** (RFC 7396): the members of the body replace those of the value, and `null` removes a
+        member. Members that the patch does not name keep their order and their text. Numbers are never rounded. The
+        expiry stays, unless the request has `ttl`.
+
+        The value, the patch and the result can each have 1 MiB (otherwise 413). Value and patch can be nested 64 deep.
+        A PATCH is an atomic read-modify-write like an increment, and has the same rules for attributes and `ETag`.
+      parameters:
+        - $ref: '#/components/parameters/Ttl'
+        - $ref: '#/components/parameters/TtlField'
+        - $ref: '#/components/parameters/IfMatch'
+        - $ref: '#/components/parameters/IfNoneMatch'
+        - $ref: '#/components/parameters/Durability'
+        - $ref: '#/components/parameters/AryavarthDurability'
+      requestBody:
+        $ref: '#/components/requestBodies/MergePatch'
+      responses:
+        '200':
+          $ref: '#/components/responses/Patched'
+        '204':
+          $ref: '#/components/responses/Renewed'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '403':
+          $ref: '#/components/responses/NotAllowed'
+        '404':
+          $ref: '#/components/responses/KeyNotFound'
+        '409':
+          $ref: '#/components/responses/UpdateRefused'
+        '412':
+          $ref: '#/components/responses/PreconditionFailed'
+        '413':
+          $ref: '#/components/responses/ValueTooLarge'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '415':
+          $ref: '#/components/responses/UnsupportedPatch'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
         '431':
           $ref: '#/components/responses/HeadersTooLarge'
         '500':
@@ -1198,6 +1398,103 @@ paths:
           $ref: '#/components/responses/HostNotServed'
         '423':
           $ref: '#/components/responses/Locked'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '500':
+          $ref: '#/components/responses/WriteFailed'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
+        '507':
+          $ref: '#/components/responses/NoSpace'
+    post:
+      operationId: incrementKey64
+      tags: [keys]
+      summary: Increment or decrement a counter whose key is given in base64url.
+      parameters:
+        - $ref: '#/components/parameters/Incr'
+        - $ref: '#/components/parameters/Min'
+        - $ref: '#/components/parameters/Max'
+        - $ref: '#/components/parameters/Ttl'
+        - $ref: '#/components/parameters/TtlField'
+        - $ref: '#/components/parameters/IfMatch'
+        - $ref: '#/components/parameters/IfNoneMatch'
+        - $ref: '#/components/parameters/Durability'
+        - $ref: '#/components/parameters/AryavarthDurability'
+      responses:
+        '200':
+          $ref: '#/components/responses/Counter'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '403':
+          $ref: '#/components/responses/Forbidden'
+        '405':
+          $ref: '#/components/responses/MethodNotAllowed'
+        '409':
+          $ref: '#/components/responses/UpdateRefused'
+        '412':
+          $ref: '#/components/responses/PreconditionFailed'
+        '413':
+          $ref: '#/components/responses/ValueTooLarge'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
+        '431':
+          $ref: '#/components/responses/HeadersTooLarge'
+        '500':
+          $ref: '#/components/responses/WriteFailed'
+        '501':
+          $ref: '#/components/responses/NotImplemented'
+        '503':
+          $ref: '#/components/responses/Unavailable'
+        '507':
+          $ref: '#/components/responses/NoSpace'
+    patch:
+      operationId: patchKey64
+      tags: [keys]
+      summary: Renew the TTL or patch the value of a key given in base64url.
+      parameters:
+        - $ref: '#/components/parameters/Ttl'
+        - $ref: '#/components/parameters/TtlField'
+        - $ref: '#/components/parameters/IfMatch'
+        - $ref: '#/components/parameters/IfNoneMatch'
+        - $ref: '#/components/parameters/Durability'
+        - $ref: '#/components/parameters/AryavarthDurability'
+      requestBody:
+        $ref: '#/components/requestBodies/MergePatch'
+      responses:
+        '200':
+          $ref: '#/components/responses/Patched'
+        '204':
+          $ref: '#/components/responses/Renewed'
+        '400':
+          $ref: '#/components/responses/BadRequest'
+        '401':
+          $ref: '#/components/responses/TokenRequired'
+        '403':
+          $ref: '#/components/responses/NotAllowed'
+        '404':
+          $ref: '#/components/responses/KeyNotFound'
+        '409':
+          $ref: '#/components/responses/UpdateRefused'
+        '412':
+          $ref: '#/components/responses/PreconditionFailed'
+        '413':
+          $ref: '#/components/responses/ValueTooLarge'
+        '414':
+          $ref: '#/components/responses/TooLong'
+        '415':
+          $ref: '#/components/responses/UnsupportedPatch'
+        '417':
+          $ref: '#/components/responses/ExpectationFailed'
+        '421':
+          $ref: '#/components/responses/HostNotServed'
         '431':
           $ref: '#/components/responses/HeadersTooLarge'
         '500':
@@ -3394,6 +3691,34 @@ components:
       schema:
         type: string
       x-depends-on: the previous page
+    NamedKeys:
+      name: key
+      in: query
+      required: false
+      description: 'Multi-get: a key to read. Repeat the parameter for each key.'
+      style: form
+      explode: true
+      schema:
+        type: array
+        maxItems: 1000
+        items:
+          type: string
+          minLength: 1
+      example: [greeting, a/b]
+    NamedKeys64:
+      name: key_b64
+      in: query
+      required: false
+      description: The same as `key`, in base64url or base64, for keys with any bytes. Both can be mixed.
+      style: form
+      explode: true
+      schema:
+        type: array
+        maxItems: 1000
+        items:
+          type: string
+          minLength: 2
+      example: [YS9i]
     At:
       name: at
       in: query
@@ -3633,6 +3958,34 @@ components:
       schema:
         type: string
         enum: [always, interval, never]
+    Incr:
+      name: incr
+      in: query
+      required: true
+      allowEmptyValue: true
+      description: The amount to add, which may be negative or 0. Without a value it is 1.
+      schema:
+        type: integer
+        format: int64
+      example: 1
+    Min:
+      name: min
+      in: query
+      required: false
+      description: The lowest result that is allowed.
+      schema:
+        type: integer
+        format: int64
+      example: 0
+    Max:
+      name: max
+      in: query
+      required: false
+      description: The highest result that is allowed. It cannot be below `min`.
+      schema:
+        type: integer
+        format: int64
+      example: 100
     Lock:
       name: lock
       in: query
@@ -3778,21 +4131,23 @@ components:
       name: ttl
       in: query
       required: false
-      description: 'The TTL: the value expires after this time. An invalid TTL gets 400 `invalid-parameter`.'
+      description: |
+        The TTL: the value expires after this time. With `none` it never expires, even with `--default-ttl`. An invalid
+        TTL gets 400 `invalid-parameter`.
       schema:
-        $ref: '#/components/schemas/Lifetime'
+        $ref: '#/components/schemas/TtlOrNone'
       examples:
         seconds:
           value: 3600
         hours:
           value: 12h
-      x-generated: [1, 2, 3155760000, 90s, 15m, 12h, 7d, 2w]
+      x-generated: [1, 2, 3155760000, 90s, 15m, 12h, 7d, 2w, none]
     TtlField:
       name: Aryavarth-TTL
       in: header
       description: The same as the parameter `ttl`. If both are given, they must be equal (otherwise 400 `bad-ttl`).
       schema:
-        $ref: '#/components/schemas/Lifetime'
+        $ref: '#/components/schemas/TtlOrNone'
       example: 3600
     PreferReturn:
       name: Prefer
@@ -3847,6 +4202,32 @@ components:
       schema:
         type: string
       example: respond-async
+  requestBodies:
+    MergePatch:
+      required: false
+      x-required-without: ttl
+      description: |
+        A JSON object. A body without a Content-Type, or with curl's default `application/x-www-form-urlencoded`, is
+        accepted too. A request with neither a body nor a TTL gets 400 `bad-patch`.
+      content:
+        application/merge-patch+json:
+          schema:
+            $ref: '#/components/schemas/JsonObject'
+          examples:
+            plan:
+              summary: Set one member and remove another
+              value:
+                plan: pro
+                trial: null
+        application/json:
+          schema:
+            $ref: '#/components/schemas/JsonObject'
+          examples:
+            plan:
+              summary: Set one member and remove another
+              value:
+                plan: pro
+                trial: null
   headers:
     AryavarthSeq:
       description: |
@@ -3884,6 +4265,21 @@ components:
         type: string
         pattern: '^"[1-9][0-9]*"$'
       example: '"17"'
+    UpdateETag:
+      description: |
+        The revision of the write, in quotes. Missing if a later increment or patch is part of the same write, because
+        the value then differs from this response.
+      schema:
+        type: string
+        pattern: '^"[1-9][0-9]*"$'
+      example: '"17"'
+    AcceptPatch:
+      description: The format of patches that the server accepts.
+      required: true
+      schema:
+        type: string
+        const: application/merge-patch+json
+      example: application/merge-patch+json
     LastModified:
       description: |
         The end of the second in which the value was written, by the server's clock. It is missing until that second is
@@ -3990,8 +4386,8 @@ components:
       required: true
       schema:
         type: string
-        pattern: '^(GET|HEAD|PUT|POST|DELETE|OPTIONS)(, (GET|HEAD|PUT|POST|DELETE|OPTIONS))*$'
-      example: 'GET, HEAD, PUT, DELETE, OPTIONS'
+        pattern: '^(GET|HEAD|PUT|POST|DELETE|OPTIONS|PATCH)(, (GET|HEAD|PUT|POST|DELETE|OPTIONS|PATCH))*$'
+      example: 'GET, HEAD, PUT, POST, DELETE, OPTIONS, PATCH'
     PreferenceApplied:
       description: The preference that the server followed.
       schema:
@@ -4077,8 +4473,8 @@ components:
       description: 'In responses to a preflight: the methods that this path supports.'
       schema:
         type: string
-        pattern: '^(GET|HEAD|PUT|POST|DELETE|OPTIONS)(, (GET|HEAD|PUT|POST|DELETE|OPTIONS))*$'
-      example: 'GET, HEAD, PUT, DELETE, OPTIONS'
+        pattern: '^(GET|HEAD|PUT|POST|DELETE|OPTIONS|PATCH)(, (GET|HEAD|PUT|POST|DELETE|OPTIONS|PATCH))*$'
+      example: 'GET, HEAD, PUT, POST, DELETE, OPTIONS, PATCH'
     AllowHeaders:
       description: |
         In responses to a preflight: the headers that may be sent. They include those that the preflight asks for, up to
@@ -4302,7 +4698,7 @@ components:
                 deleted: 3
     Page:
       description: |
-        A page of the listing.
+        A page of the listing, or the result of a multi-get.
 
         `application/x-ndjson` has one object per line, with keys and prefixes in one order. The last line has `next`.
         If you received it, you have the whole page.
@@ -4509,6 +4905,114 @@ components:
                 size: 5
                 type: text/plain
                 modified: '2025-11-22T07:20:00.123Z'
+    Counter:
+      description: The new number, and a newline.
+      headers:
+        ETag:
+          $ref: '#/components/headers/UpdateETag'
+        Aryavarth-Expires:
+          $ref: '#/components/headers/Expires'
+        Aryavarth-Durability:
+          $ref: '#/components/headers/AryavarthDurability'
+        X-Content-Type-Options:
+          $ref: '#/components/headers/ContentTypeOptions'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
+      content:
+        text/plain:
+          schema:
+            type: string
+            pattern: '^-?[0-9]+\n$'
+          examples:
+            first:
+              value: |
+                1
+    Patched:
+      description: The patch was applied. The body is the new value.
+      headers:
+        ETag:
+          $ref: '#/components/headers/UpdateETag'
+        Aryavarth-Expires:
+          $ref: '#/components/headers/Expires'
+        Aryavarth-Durability:
+          $ref: '#/components/headers/AryavarthDurability'
+        X-Content-Type-Options:
+          $ref: '#/components/headers/ContentTypeOptions'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
+      content:
+        application/json:
+          schema:
+            $ref: '#/components/schemas/JsonObject'
+          examples:
+            user:
+              value:
+                name: Ann
+                plan: pro
+    Renewed:
+      description: The value has its new TTL.
+      headers:
+        ETag:
+          $ref: '#/components/headers/UpdateETag'
+        Aryavarth-Expires:
+          $ref: '#/components/headers/Expires'
+        Aryavarth-Durability:
+          $ref: '#/components/headers/AryavarthDurability'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
+    FolderAccepted:
+      description: The response of a cache to MKCOL. Keys need no folders, so nothing was stored.
+      headers:
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
     Deleted:
       description: The key was deleted.
       headers:
@@ -4838,6 +5342,7 @@ components:
               value:
                 version: X.Y.Z
                 durability: always
+                store: 2617428344422096
                 keys: 2
                 keys_with_expiry: 0
                 logs: 1
@@ -5482,7 +5987,7 @@ components:
         The request is malformed: `bad-request`, `bad-target`, `bad-percent-encoding`, `bad-key-encoding`,
         `dot-segment`, `unknown-parameter`, `repeated-parameter`, `invalid-parameter`, `unexpected-body`,
         `bad-condition`, `bad-content-type`, `bad-content-encoding`, `bad-metadata`, `bad-ttl`, `bad-durability`,
-        `content-range`, `bad-digest`, `digest-mismatch`, `bad-change`, `bad-form`.
+        `content-range`, `bad-digest`, `digest-mismatch`, `bad-change`, `bad-form`, `bad-patch`.
       x-problems:
         - bad-request
         - bad-target
@@ -5504,6 +6009,7 @@ components:
         - bad-durability
         - bad-change
         - bad-form
+        - bad-patch
       headers:
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
@@ -5798,6 +6304,7 @@ components:
     ValueTooLarge:
       description: |
         The body is longer than the maximum for values (`value-too-large`) or for transactions (`batch-too-large`).
+        For a PATCH, the maximum is 1 MiB, also for the value before and after it.
       x-problems:
         - value-too-large
         - batch-too-large
@@ -5832,6 +6339,77 @@ components:
                 status: 413
                 detail: 'the body has 100000000 bytes; the limit is 67108864'
                 key: greeting
+    ResponseTooLarge:
+      description: The keys of a multi-get do not fit on one page. Ask for fewer keys.
+      x-problems:
+        - response-too-large
+      headers:
+        Cache-Control:
+          $ref: '#/components/headers/CacheControl'
+        X-Content-Type-Options:
+          $ref: '#/components/headers/ContentTypeOptions'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
+      content:
+        application/problem+json:
+          schema:
+            $ref: '#/components/schemas/Problem'
+          examples:
+            response-too-large:
+              value:
+                type: /problems/response-too-large
+                title: Response too large
+                status: 413
+                detail: 'a page ends at 1048576 bytes of text or 4194304 bytes of stored values, and holds only 2 of these keys'
+    UnsupportedPatch:
+      description: The body is no JSON merge patch by its Content-Type, or it has a Content-Encoding.
+      x-problems:
+        - unsupported-patch
+      headers:
+        Accept-Patch:
+          $ref: '#/components/headers/AcceptPatch'
+        Cache-Control:
+          $ref: '#/components/headers/CacheControl'
+        X-Content-Type-Options:
+          $ref: '#/components/headers/ContentTypeOptions'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
+      content:
+        application/problem+json:
+          schema:
+            $ref: '#/components/schemas/Problem'
+          examples:
+            unsupported-patch:
+              value:
+                type: /problems/unsupported-patch
+                title: Unsupported patch format
+                status: 415
+                detail: 'send a JSON object with Content-Type: application/merge-patch+json'
+                key: user/7
     UnusableForm:
       description: |
         The body is a form without exactly one file that can be stored. The detail has a command that works.
@@ -6432,6 +7010,48 @@ components:
                 title: Not a lock
                 status: 409
                 key: Gemfile.lock
+    UpdateRefused:
+      description: |
+        The value does not allow the change, and stays as it is. `not-a-number`: it is no signed 64-bit integer.
+        `out-of-range`: the result would pass `min`, `max` or 64 bits; `Aryavarth-Expires` says when the counter expires.
+        `not-json`: the value is no JSON, is nested deeper than 64, or has a Content-Encoding.
+      x-problems:
+        - not-a-number
+        - out-of-range
+        - not-json
+      headers:
+        Aryavarth-Expires:
+          $ref: '#/components/headers/Expires'
+        Cache-Control:
+          $ref: '#/components/headers/CacheControl'
+        X-Content-Type-Options:
+          $ref: '#/components/headers/ContentTypeOptions'
+        Vary:
+          $ref: '#/components/headers/Vary'
+        Aryavarth-Seq:
+          $ref: '#/components/headers/AryavarthSeq'
+        X-Request-Id:
+          $ref: '#/components/headers/RequestId'
+        Server-Timing:
+          $ref: '#/components/headers/ServerTiming'
+        Access-Control-Allow-Origin:
+          $ref: '#/components/headers/AllowOrigin'
+        Access-Control-Expose-Headers:
+          $ref: '#/components/headers/ExposeHeaders'
+        Timing-Allow-Origin:
+          $ref: '#/components/headers/TimingAllowOrigin'
+      content:
+        application/problem+json:
+          schema:
+            $ref: '#/components/schemas/Problem'
+          examples:
+            out-of-range:
+              value:
+                type: /problems/out-of-range
+                title: Counter out of range
+                status: 409
+                detail: 'the counter is 100; 101 would be above 100'
+                key: rate/ann
     LivesElsewhere:
       description: The request spans several shards, which `detail` names. Nothing was changed.
       x-problems:
@@ -6539,11 +7159,11 @@ components:
                 type: /problems/unknown-method
                 title: Unknown method
                 status: 501
-                detail: 'methods are GET, HEAD, PUT, POST, DELETE, OPTIONS'
+                detail: 'methods are GET, HEAD, PUT, POST, DELETE, OPTIONS, PATCH'
     Unavailable:
       description: |
-        The server cannot handle the request now: `starting`, `shutting-down`, `no-leader`, `place-moves`,
-        `place-unknown`, `place-unreachable`, `overloaded`, `too-many-bytes`, `too-many-connections`,
+        The server cannot handle the request now: `starting`, `shutting-down`, `no-leader`, `leader-too-old`,
+        `place-moves`, `place-unknown`, `place-unreachable`, `overloaded`, `too-many-bytes`, `too-many-connections`,
         `too-many-watchers`, `read-only`, `out-of-memory`. Nothing was changed. There is one exception: after POST
         `/compact`, `out-of-memory` can mean that the compaction is finished and only its report is missing.
 
@@ -6560,6 +7180,7 @@ components:
         - starting
         - shutting-down
         - no-leader
+        - leader-too-old
         - place-moves
         - place-unknown
         - place-unreachable
@@ -6898,6 +7519,14 @@ components:
           maximum: 3155760000
         - type: string
           pattern: '^[1-9][0-9]*(ms|s|m|h|d|w)$'
+    TtlOrNone:
+      oneOf:
+        - $ref: '#/components/schemas/Lifetime'
+        - type: string
+          const: none
+    JsonObject:
+      type: object
+      additionalProperties: true
     BatchResult:
       type: object
       required: [seqs]
@@ -7271,6 +7900,7 @@ components:
       required:
         - version
         - durability
+        - store
         - keys
         - keys_with_expiry
         - logs
@@ -7303,6 +7933,9 @@ components:
         durability:
           type: string
           enum: [always, interval, never]
+        store:
+          $ref: '#/components/schemas/Count'
+          description: The store ID, as in a `Mark` of the change feed.
         keys:
           $ref: '#/components/schemas/Count'
           description: Number of keys. Expired ones do not count.

@@ -31,10 +31,11 @@ async function send(path, options, output) {
   return send(path, options, output)
 }
 
-function formOf({method, path, body}) {
+function formOf({method, path, body, type}) {
   const plain = {spellcheck: false, autocomplete: 'off', autocapitalize: 'off'}
   const address = make('input', {value: path, required: true, ...plain})
-  const headers = make('textarea', {rows: 2, placeholder: 'Name: value', ...plain})
+  const value = type ? `Content-Type: ${type}` : ''
+  const headers = make('textarea', {rows: 2, value, placeholder: 'Name: value', ...plain})
   const text = make('textarea', {rows: 3, value: body ?? '', ...plain})
   const fields = [
     ['Path', address],

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Promise: the types that are generated from the description accept what the server accepts.
 // tests/clients/run compiles this beside the generated client; it is never run.
-import { compact, getChanges, listKeys, removeKeys } from './generated/index';
+import { compact, getChanges, incrementKey, listKeys, patchKey, removeKeys } from './generated/index';
 
 const parts = ['meta', 'value'];
 const seq = 17;
@@ -9,6 +9,10 @@ const seq = 17;
 export const replies = [
   listKeys({ query: { include: parts.join(','), reverse: true, limit: 5 } }),
   listKeys({ query: { count: true, prefix: 'a/' } }),
+  listKeys({ query: { key: ['a', 'b'], key_b64: ['_w'] } }),
+  incrementKey({ path: { key: 'a' }, query: { incr: -1, min: 0, ttl: 60 } }),
+  patchKey({ path: { key: 'a' }, query: { ttl: 'none' } }),
+  patchKey({ path: { key: 'a' }, body: { plan: 'pro', trial: null } }),
   getChanges({ query: { after: seq, follow: true } }),
   getChanges({ query: { after: 'now' } }),
   compact({ query: { full: true } }),

@@ -41,6 +41,18 @@ const { data: first } = await call(200, kv.listKeys, { query: { ...query, limit:
 const { data: second } = await call(200, kv.listKeys, { query: { ...query, next: first.next } });
 assert.equal(second.keys.length, 1);
 
+const counter = { key: 'my docs/counter' };
+const counted = await call(200, kv.incrementKey, { path: counter, query: { incr: -5, ttl: '1h' } });
+assert.equal(counted.data, '-5\n');
+await call(409, kv.incrementKey, { path: counter, query: { incr: 6, max: 0 } });
+await call(204, kv.patchKey, { path: counter, query: { ttl: 'none' } });
+await call(204, kv.putKey, { path, body: '{"a":1,"b":2}' });
+assert.deepEqual((await call(200, kv.patchKey, { path, body: { a: null } })).data, { b: 2 });
+const { data: both } = await call(200, kv.listKeys,
+  { query: { key: [counter.key, 'my docs/missing', key], include: 'value' } });
+assert.deepEqual(both.keys.map((entry) => entry.value), ['-5', '{"b":2}']);
+await call(204, kv.deleteKey, { path: counter });
+
 const large = new Blob([randomBytes(3_000_000)]);
 await call(204, kv.putKey, { path, body: large });
 const { data: back } = await call(200, kv.getKey, { path });

@@ -4,7 +4,8 @@
 What OpenAPI has no words for stands in the description itself, in fields that begin with `x-`:
 
 x-transport-headers   header fields that any answer may have, as HTTP needs them
-x-undescribed         the answers to requests that no operation is for: `path`, `method`, `asterisk`
+x-undescribed         the answers to requests that no operation is for: `path`, `method`, `asterisk`,
+                      and `webdav` for its `methods`
 x-library-answers     what the HTTP library answers by itself, before the server is asked
 x-problems            at the top: every problem with its status and title; in a response: those that
                       it may tell of
@@ -13,6 +14,7 @@ x-optional-content    of a response: it may as well have no body
 x-prefix              of a header: it stands for every one whose name begins so
 x-item-schema         of lines of JSON, or of events: the schema of each
 x-depends-on          of a parameter or a body: what else makes a value right or wrong
+x-required-without    of a body that is optional: the parameter without which it is required
 x-also                of a path: other paths that are the same
 x-endless             of a parameter: with it, the answer goes on until the client ends it
 x-generated           of a parameter: what generated requests send instead of its examples
@@ -120,6 +122,8 @@ class Description:
     def place(self, method, target):
         """Where the answers to METHOD of TARGET (text of Latin-1) are described."""
         undescribed = self.document["x-undescribed"]
+        if method in undescribed["webdav"]["methods"]:
+            return Place(f"{method} of any path", undescribed["webdav"]["responses"])
         if target == "*":
             return Place(f"{method} *", undescribed["asterisk"]["responses"])
         path = decoded_path(target)

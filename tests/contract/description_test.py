@@ -105,7 +105,8 @@ class Wrong(unittest.TestCase):
         self.expect(value_of(status=299), "status 299 is not described")
         self.expect(problem(target="/stats"), "status 404 is not described")
         self.expect(value_of(target="/nothing"), "status 200 is not described")
-        self.expect(value_of(method="PATCH"), "status 200 is not described")
+        self.expect(value_of(method="TRACE"), "status 200 is not described")
+        self.expect(value_of(method="MKCOL"), "status 200 is not described")
         self.expect(value_of(method="get"), "status 200 is not described")
 
     def test_header_that_is_not_described(self):

@@ -12,7 +12,7 @@ NASTY_TEXTS = ["", "0", "-1", "1e9", "99999999999999999999999", "184467440737095
                "null", "%00", "%zz", "\xff", "a,b", '"', '"17', "W/\"1\"", "*, *", "\t", "a" * 300,
                "bytes=0-", "Sun, 06 Nov 1994 08:49:37 GMT", "../..", "{}", "0x10", " 1", "1 "]
 METHODS = ["get", "Put", "PATCH", "TRACE", "BREW", "M-SEARCH", "PROPFIND", "GETGET", "X" * 200, "*",
-           "GET", "HEAD", "PUT", "POST", "DELETE", "OPTIONS"]
+           "MKCOL", "GET", "HEAD", "PUT", "POST", "DELETE", "OPTIONS"]
 TARGETS = ["/nothing", "/keys", "/keys/", "//keys/a", "/KEYS/a", "*", "/%6beys/a", "/livez/x",
            "/compact/", "/problems/", "/problems/%2e", "http://h/keys/a", "https://h", "/?", "/#",
            "/keys/a#b", "keys/a", "", "/stats%00", "/openapi.yaml/", "/keys/%00"]
@@ -67,8 +67,9 @@ class Maker:
         known = [one for one in parameters
                  if one["in"] in ("query", "header") and not one.get("x-depends-on")]
         chosen = [one for one in known if one.get("required")]
-        if known and not chosen and random.random() < 0.5:
-            chosen = [random.choice(known)]
+        optional = [one for one in known if not one.get("required")]
+        if optional and random.random() < 0.5:
+            chosen.append(random.choice(optional))
         for one in chosen:
             self.add(request, one, self.value(one, random))
         if not self.description.resolve(operation.get("requestBody", {})).get("x-depends-on"):
@@ -108,6 +109,8 @@ class Maker:
         elif kind == "integer":
             low = schema.get("minimum", 0)
             examples = examples + [low, schema.get("maximum", low + 1000), low + 1]
+        elif kind == "array":
+            examples = [item for example in examples for item in example]
         elif kind == "boolean":
             examples = ["true", "false", "1", "0"]
             if parameter.get("allowEmptyValue"):
@@ -118,10 +121,15 @@ class Maker:
 
     def _give_body(self, request, operation, random):
         wanted = self.description.resolve(operation.get("requestBody"))
-        if not wanted or (not wanted.get("required") and random.random() < 0.1):
+        if not wanted:
+            return
+        if "x-required-without" in wanted:
+            if f"{wanted['x-required-without']}=" in request.target and random.random() < 0.5:
+                return
+        elif not wanted.get("required") and random.random() < 0.1:
             return
         media_type, media = random.choice(sorted(wanted["content"].items()))
-        if media_type == "application/json":
+        if media_type == "application/json" or media_type.endswith("+json"):
             request.body = json.dumps(random.choice(
                 [one["value"] for one in media["examples"].values()])).encode()
         elif "x-item-schema" in media:

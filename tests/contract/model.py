@@ -21,7 +21,7 @@ class Wrong(AssertionError):
 
 class Model:
     """The values that the server must have, as far as they are known: what was done by other means
-    than PUT and DELETE of a key is not followed."""
+    than a request for the key is not followed."""
 
     def __init__(self, description, client):
         self.description = description
@@ -70,6 +70,8 @@ class Model:
         elif answer.status == 204 and request.method == "DELETE":
             self.values.pop(path, None)
             self._expect(again("GET", plain), 404, request)
+        elif answer.status in (200, 204) and request.method in ("POST", "PATCH"):
+            self._was_updated(path, request, answer, again("GET", plain))
         elif is_plain and request.method in ("GET", "HEAD"):
             self._was_read(path, request, answer)
         return answer
@@ -98,6 +100,17 @@ class Model:
             self.values[path] = None
             return
         self._was_read(path, get, self.ask(get))
+
+    def _was_updated(self, path, request, answer, get):
+        """The value must be the one in ANSWER, and keep its type."""
+        known = self.values.get(path, (b"", "text/plain; charset=utf-8"))
+        has_ttl = "ttl" in request.target or "aryavarth-ttl" in (
+            name.lower() for name, _ in request.fields)
+        self.values[path] = None
+        if known is not None and not has_ttl:
+            body = answer.body.removesuffix(b"\n") if request.method == "POST" else answer.body
+            self.values[path] = (body, known[1])
+            self._was_read(path, get, self.ask(get))
 
     def _was_read(self, path, request, answer):
         known = self.values.get(path, "none")
