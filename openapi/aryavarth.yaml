@@ -5358,6 +5358,9 @@ components:
                 sets: 3
                 removes: 0
                 expired: 0
+                cache_bytes: 0
+                evicted: 0
+                cache_waits: 0
                 groups: 3
                 syncs: 4
                 appended_bytes: 420
@@ -7984,6 +7987,15 @@ components:
         expired:
           $ref: '#/components/schemas/Count'
           description: Number of values that have expired since the start.
+        cache_bytes:
+          $ref: '#/components/schemas/Count'
+          description: The size beyond which this store evicts values (`--cache-bytes`). 0 if the store is no cache.
+        evicted:
+          $ref: '#/components/schemas/Count'
+          description: Number of values that were evicted since the start.
+        cache_waits:
+          $ref: '#/components/schemas/Count'
+          description: Number of writes that have waited for room in the cache since the start.
         groups:
           $ref: '#/components/schemas/Count'
           description: Number of group commits. Writes divided by group commits tells how many writes share an fsync.
