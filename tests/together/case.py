@@ -3,7 +3,7 @@
 import itertools
 import unittest
 
-from nodes import ADMIN, PREFIX
+from nodes import ADMIN, LIMITED, PREFIX
 
 # The outcome of a request: for the first name that fits, which is "limited token", that of a
 # topology, or "otherwise". docs/GUARANTEES.md has the same table for users.
@@ -16,6 +16,11 @@ DIFFERENCES = {
         "read replica": "409 foreign-backup", "otherwise": "200 and a jump"},
     "an export of all keys": {"proxy": "lacks the prefix, and warns", "otherwise": "has it"},
     "a key outside the prefix": {"limited token": "403 not-allowed", "otherwise": "200"},
+    "a multi-get inside and outside the prefix": {
+        "limited token": "403 not-allowed", "proxy": "409 lives-elsewhere", "otherwise": "200"},
+    "an update of the placement map": {
+        "limited token": "403 not-allowed", "proxy": "403 not-allowed",
+        "otherwise": "404 key-not-found"},
 }
 
 
@@ -23,6 +28,7 @@ class Case(unittest.TestCase):
     """A test has keys of its own: those below `prefix`."""
     numbers = itertools.count()
     sent = set()
+    tokens = (ADMIN, LIMITED)
 
     def __init__(self, name, topology, token):
         super().__init__(name)
@@ -63,6 +69,10 @@ class Case(unittest.TestCase):
 
     def names(self, query=""):
         return [entry["key"][len(self.prefix):] for entry in self.list(query).json()["keys"]]
+
+    def values(self):
+        return {entry["key"][len(self.prefix):]: entry["value"]
+                for entry in self.list("include=value").json()["keys"]}
 
     def changes(self, query="", headers=None):
         return self.ask("GET", f"/changes?prefix={self.prefix}&{query}", None, headers)

@@ -97,6 +97,10 @@ class Keys(Case):
         self.assertEqual(self.names("consistency=stale"), ["long"])
         self.assertEqual(self.list("count").json(), {"count": 1})
         self.assertIn("expires", self.list("include=meta").json()["keys"][0])
+        self.assertEqual(self.ask("GET", f"/keys?key={self.prefix}short").json()["keys"], [])
+        self.key("PATCH", "short?ttl=1h").expect(404)
+        counted = self.key("POST", "short?incr").expect(200)
+        self.assertEqual((counted.body, counted.field("Aryavarth-Expires")), (b"1\n", None))
 
     def test_a_read_waits_for_a_write(self):
         target = f"/keys/{self.prefix}k"
@@ -143,6 +147,12 @@ class Keys(Case):
         self.key("POST", "k", b"v").expect(405)
         refused = self.key("GET", "k", None, {"X-Request-Id": "order-66"}).expect(404)
         self.assertEqual(refused.json()["instance"], "urn:request:order-66")
+
+    def test_a_read_ignores_only_harmless_parameters(self):
+        self.put("k?ttl=none", b"v")
+        self.assertEqual(self.value("k?v=2&utm_source=mail"), b"v")
+        for query in "att=2h", "incr", "cas=1":
+            self.key("GET", "k?" + query).expect("400 unknown-parameter")
 
     def test_other_keys_need_their_own_permission(self):
         outcome = self.outcome_of("a key outside the prefix")

@@ -15,7 +15,8 @@ TOP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 # Only a test that fails waits so long.
 PATIENCE_SECONDS = 120
 # The tokens. LIMITED may write the keys below PREFIX, which the key with the places begins with.
-ADMIN, LIMITED, PREFIX = "admin", "limited", "a"
+# GETTER may only get those keys.
+ADMIN, LIMITED, GETTER, PREFIX = "admin", "limited", "getter", "a"
 PLACES_KEY = "aryavarth:places"
 
 with open(os.path.join(TOP, "openapi", "aryavarth.json"), encoding="utf-8") as described:
@@ -78,7 +79,8 @@ class Site:
         self.clock_offset = 0
         self.tokens = self.save("tokens", "".join(
             f"{name} {right} {hashlib.sha256(name.encode()).hexdigest()} {prefix}\n"
-            for name, right, prefix in ((ADMIN, "admin", ""), (LIMITED, "write", PREFIX))).encode())
+            for name, right, prefix in ((ADMIN, "admin", ""), (LIMITED, "write", PREFIX),
+                                        (GETTER, "get", PREFIX))).encode())
 
     def __enter__(self):
         return self
@@ -134,13 +136,20 @@ class Node:
         self.admin_url = f"http://x:{ADMIN}@{self.address}"
         self.dir = os.path.join(site.folder, name)
         self.process = None
+        # That of ask(). It opens itself again after a close.
+        self.connection = self.connect()
+
+    def connect(self):
+        return http.client.HTTPConnection(self.address, timeout=PATIENCE_SECONDS)
 
     def start(self):
         """Returns when the store is open."""
+        self.connection.close()
         with open(self.dir + ".messages", "wb") as messages:
             self.process = subprocess.Popen(
                 [self.site.program, "serve", "--dir", self.dir, "--listen", self.address,
-                 "--tokens", self.site.tokens, "--threads", "1", *self.options],
+                 "--tokens", self.site.tokens, "--threads", "1", "--idle-timeout-ms", "1h",
+                 *self.options],
                 env=self.site.env, stdin=subprocess.DEVNULL, stderr=messages)
         return self
 
@@ -177,17 +186,12 @@ class Node:
         shutil.rmtree(self.dir)
 
     def send(self, method, target, body=None, headers=None, token=ADMIN):
-        """Returns the connection. A list as BODY has the chunks of a chunked body."""
-        connection = http.client.HTTPConnection(self.address, timeout=PATIENCE_SECONDS)
-        try:
-            connection.request(method, target, iter(body) if isinstance(body, list) else body,
-                               {"Authorization": "Bearer " + token, **(headers or {})})
-        except (BrokenPipeError, ConnectionResetError):
-            pass  # a refusal may come before all of the body is sent
-        return connection
+        """Does not wait for the reply. Returns a new connection."""
+        return request(self.connect(), method, target, body, authorized(headers, token))
 
     def ask(self, method, target, body=None, headers=None, token=ADMIN):
-        return receive(self.send(method, target, body, headers, token), method, target, headers)
+        request(self.connection, method, target, body, authorized(headers, token))
+        return reply_on(self.connection, method, target, headers)
 
     def revision(self):
         return self.ask("GET", "/changes?after=now").expect(200).lines()[-1]["seq"]
@@ -196,14 +200,31 @@ class Node:
         self.site.run("move", prefix, "--server", self.admin_url, "--to", target.admin_url)
 
 
-def receive(connection, method, target, headers=None):
-    """Takes CONNECTION, and returns the reply to its request."""
+def authorized(headers, token):
+    return {"Authorization": "Bearer " + token, **(headers or {})}
+
+
+def request(connection, method, target, body, headers):
+    """Returns CONNECTION. A list as BODY has the chunks of a chunked body."""
     try:
-        answer = connection.getresponse()
-        reply = Reply("together", method, target, list((headers or {}).items()), answer.status,
-                      answer.getheaders(), answer.read())
-    finally:
-        connection.close()
+        connection.request(method, target, iter(body) if isinstance(body, list) else body, headers)
+    except (BrokenPipeError, ConnectionResetError):
+        pass  # a refusal may come before all of the body is sent
+    return connection
+
+
+def reply_on(connection, method, target, headers=None):
+    answer = connection.getresponse()
+    reply = Reply("together", method, target, list((headers or {}).items()), answer.status,
+                  answer.getheaders(), answer.read())
     findings = DESCRIPTION.check(reply)
     assert not findings, f"{reply}: {findings}"
     return reply
+
+
+def receive(connection, method, target):
+    """Takes CONNECTION, and returns the reply to its request."""
+    try:
+        return reply_on(connection, method, target)
+    finally:
+        connection.close()

@@ -4,7 +4,7 @@
     random_test.py PROGRAM HOST FOLDER SEED ROUNDS
 
 Each round begins with new stores, and has the next seed. This file has the steps that concern a
-whole store. Those of clients are in writes.py and neighbour.py."""
+whole store. Those of clients are in writes.py, updates.py and neighbour.py."""
 import collections
 import datetime
 import json
@@ -12,6 +12,7 @@ import random
 import sys
 import tempfile
 
+import updates
 import writes
 from model import HOUR
 from neighbour import Neighbour
@@ -92,6 +93,19 @@ class Round:
                 self.model.put(key, value)
         self.world.check_all()
 
+    def kill_during_increment(self):
+        """The increment may be lost, but is never applied twice."""
+        key = updates.counter_key(self.world)
+        node, (_, after) = self.world.owner_of(key), self.model.incremented(key, 1, None, None)
+        self.world.tell(f"{node.name}: kill during an increment of {key}")
+        connection = node.send("POST", f"/keys/{key}?incr")
+        node.kill()
+        connection.close()
+        node.serve()
+        if self.world.read(key).body == after.body:
+            self.model.put(key, after)
+        self.world.check_all()
+
     def move(self):
         prefix = self.random.choice(sorted(self.world.owners))
         source = self.world.owners[prefix]
@@ -164,11 +178,13 @@ class Round:
 
     def steps(self):
         """Each kind of step, so often, in a random order."""
-        of_client = {writes.put: 70, writes.put_large: 3, writes.delete: 15, writes.use_lock: 50,
-                     writes.compare_and_swap: 12, writes.post_changes: 25, writes.delete_prefix: 2}
+        of_client = {writes.put: 55, writes.put_large: 3, writes.delete: 15, writes.use_lock: 50,
+                     writes.compare_and_swap: 12, writes.post_changes: 25, writes.delete_prefix: 2,
+                     updates.put_updatable: 15, updates.increment: 35, updates.touch: 25,
+                     updates.merge_patch: 20, updates.multi_get: 20}
         of_stores = {self.remember: 15, self.undo: 15, self.compact: 8, self.step_clock: 8,
-                     self.restart: 4, self.kill_during_batch: 4, self.move: 5, self.back_up: 10,
-                     self.restore: 6, self.let_neighbour_act: 12}
+                     self.restart: 3, self.kill_during_batch: 3, self.kill_during_increment: 2,
+                     self.move: 5, self.back_up: 10, self.restore: 6, self.let_neighbour_act: 12}
         steps = [(step, [self.world]) for step, count in of_client.items() for _ in range(count)]
         steps += [(step, []) for step, count in of_stores.items() for _ in range(count)]
         self.random.shuffle(steps)

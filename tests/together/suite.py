@@ -11,11 +11,14 @@ import urllib.parse
 import changes_test
 import keys_test
 import locks_test
+import multiget_test
 import topologies
+import updates_test
 from case import Case
-from nodes import ADMIN, DESCRIPTION, LIMITED, Site
+from nodes import DESCRIPTION, Site
 
-KINDS = changes_test.Beginning, keys_test.Keys, changes_test.Changes, locks_test.Locks
+KINDS = (changes_test.Beginning, keys_test.Keys, changes_test.Changes, locks_test.Locks,
+         updates_test.Updates, updates_test.Limits, multiget_test.Multiget, multiget_test.Limits)
 # What the suite need not send, because it is about one node or about the topology itself.
 NOT_ABOUT_KEYS = {
     "/", "/aryavarth.js", "/browse", "/cluster", "/compact", "/docs", "/healthz", "/livez",
@@ -53,7 +56,7 @@ def cases(all_topologies, wanted):
     loader = unittest.TestLoader()
     for topology in all_topologies:
         for kind in KINDS:
-            for token in ADMIN, LIMITED:
+            for token in kind.tokens:
                 yield from (kind(name, topology, token) for name in loader.getTestCaseNames(kind)
                             if wanted in name)
 

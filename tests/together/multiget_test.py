@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: MIT
+"""Promise: a multi-get means the same in every topology. suite.py runs this."""
+import base64
+import json
+
+from case import Case
+from nodes import GETTER, LIMITED, PLACES_KEY, PREFIX, receive
+from topologies import FOREIGN_KEY
+
+MIB = 2**20
+
+
+class Getting(Case):
+    def target(self, *names):
+        return "/keys?" + "&".join(f"key={self.prefix}{name}" for name in names)
+
+    def get(self, names, query="include=value"):
+        return self.ask("GET", f"{self.target(*names)}&{query}")
+
+
+class Multiget(Getting):
+    def test_keys_come_as_in_a_list_but_in_the_order_of_the_request(self):
+        self.put("a?ttl=1h", b"\xff", {"Aryavarth-Meta-Author": "Ada"})
+        self.put("b", b"2")
+        self.put("%FF", b"3")
+        a, b, odd = self.list("include=meta,value").json()["keys"]
+        named = base64.urlsafe_b64encode(self.prefix.encode() + b"\xff").decode()
+        page = self.get(["b", "missing", "a", "b"], f"key_b64={named}&include=meta,value")
+        self.assertEqual(page.expect(200).json(), {"keys": [b, a, odd], "prefixes": [], "next": None})
+        self.assertEqual(self.get(["b"], "consistency=stale").expect(200).json()["keys"],
+                         [{name: b[name] for name in ("key", "seq", "size")}])
+
+    def test_an_optimistic_transaction(self):
+        self.put("from", b"10")
+        self.put("rate", b"3")
+        seqs = [entry["seq"] for entry in self.get(["from", "rate", "to"]).json()["keys"]]
+        batch = json.dumps([
+            {"cmd": "Set", "key": self.prefix + "from", "value": "7", "if_seq": seqs[0]},
+            {"cmd": "Check", "key": self.prefix + "rate", "if_seq": seqs[1]},
+            {"cmd": "Set", "key": self.prefix + "to", "value": "3", "if_seq": 0}])
+        writing = self.topology.owner.send("POST", "/changes", batch, token=self.token)
+        self.assertIn([entry["value"] for entry in self.get(["from", "to"]).json()["keys"]],
+                      (["10"], ["7", "3"]))
+        receive(writing, "POST", "/changes").expect(200)
+        self.assertEqual([entry["value"] for entry in self.get(["to", "from"]).json()["keys"]],
+                         ["3", "7"])
+
+    def test_each_key_needs_the_permission_get_and_the_same_shard(self):
+        self.put("k", b"v")
+        node, target = self.topology.node, self.target("k")
+        self.assertEqual(len(node.ask("GET", target, token=GETTER).expect(200).json()["keys"]), 1)
+        self.ask("GET", f"{target}&key={FOREIGN_KEY}").expect(
+            self.outcome_of("a multi-get inside and outside the prefix"))
+        self.ask("GET", f"/keys?key={PLACES_KEY}").expect(
+            self.outcome_of("a key outside the prefix"))
+
+
+class Limits(Getting):
+    """No limit depends on the token, and large values take long."""
+    tokens = (LIMITED,)
+
+    def test_a_multi_get_is_no_list(self):
+        for query in f"prefix={self.prefix}", "start=a", "count", "delimiter=/":
+            self.get(["k"], query).expect("400 invalid-parameter")
+
+    def test_a_request_may_name_1000_keys(self):
+        self.put("k", b"v")
+        others = "&".join([f"key={PREFIX}/"] * 999)
+        self.assertEqual(len(self.get(["k"], others).expect(200).json()["keys"]), 1)
+        self.get(["k", "k"], others).expect("400 invalid-parameter")
+
+    def test_a_response_is_one_page(self):
+        self.put("small", b"v")
+        self.put("full", b"v" * MIB)
+        self.put("large", b"v" * (MIB + 1))
+        entries = self.get(["large", "small", "full"]).expect(200).json()["keys"]
+        self.assertEqual([(entry["size"], len(entry.get("value", ""))) for entry in entries],
+                         [(MIB + 1, 0), (1, 1), (MIB, MIB)])
+        self.get(["full", "small"]).expect("413 response-too-large")
+        self.ask("DELETE", "/keys?prefix=" + self.prefix).expect(200)
