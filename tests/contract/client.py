@@ -56,8 +56,9 @@ class Closed(Exception):
 
 
 class Client:
-    def __init__(self, port):
-        self.port = port
+    def __init__(self, port, host="127.0.0.1", timeout=TIMEOUT_SECONDS):
+        self.address = (host, port)
+        self.timeout = timeout
         self.socket = None
         self.file = None
         self.count = 0
@@ -71,7 +72,7 @@ class Client:
     def send(self, request):
         """The answer to REQUEST, as an Exchange."""
         if not self.socket:
-            self.socket = socket.create_connection(("127.0.0.1", self.port), TIMEOUT_SECONDS)
+            self.socket = socket.create_connection(self.address, self.timeout)
             self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             self.file = self.socket.makefile("rb")
         self.count += 1

@@ -56,7 +56,7 @@ class Multiget(Getting):
 
 
 class Limits(Getting):
-    """No limit depends on the token, and large values take long."""
+    """Limits and wrong requests do not depend on the token, so one token is enough."""
     tokens = (LIMITED,)
 
     def test_a_multi_get_is_no_list(self):

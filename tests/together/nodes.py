@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import time
 
+from client import Client, Request
 from description import Description
 from exchanges import Exchange
 
@@ -136,15 +137,11 @@ class Node:
         self.admin_url = f"http://x:{ADMIN}@{self.address}"
         self.dir = os.path.join(site.folder, name)
         self.process = None
-        # That of ask(). It opens itself again after a close.
-        self.connection = self.connect()
-
-    def connect(self):
-        return http.client.HTTPConnection(self.address, timeout=PATIENCE_SECONDS)
+        self.client = Client(site.port, site.host, PATIENCE_SECONDS)
 
     def start(self):
         """Returns when the store is open."""
-        self.connection.close()
+        self.client.close()
         with open(self.dir + ".messages", "wb") as messages:
             self.process = subprocess.Popen(
                 [self.site.program, "serve", "--dir", self.dir, "--listen", self.address,
@@ -186,12 +183,23 @@ class Node:
         shutil.rmtree(self.dir)
 
     def send(self, method, target, body=None, headers=None, token=ADMIN):
-        """Does not wait for the reply. Returns a new connection."""
-        return request(self.connect(), method, target, body, authorized(headers, token))
+        """Returns the connection. A list as BODY has the chunks of a chunked body."""
+        connection = http.client.HTTPConnection(self.address, timeout=PATIENCE_SECONDS)
+        try:
+            connection.request(method, target, iter(body) if isinstance(body, list) else body,
+                               {"Authorization": "Bearer " + token, **(headers or {})})
+        except (BrokenPipeError, ConnectionResetError):
+            pass  # a refusal may come before all of the body is sent
+        return connection
 
     def ask(self, method, target, body=None, headers=None, token=ADMIN):
-        request(self.connection, method, target, body, authorized(headers, token))
-        return reply_on(self.connection, method, target, headers)
+        """Keeps its connection, unless the body is chunked. That is much faster than send()."""
+        if isinstance(body, list):
+            return receive(self.send(method, target, body, headers, token), method, target, headers)
+        fields = {"Host": self.address, "Authorization": "Bearer " + token, **(headers or {})}
+        answer = self.client.send(Request(method, target, fields.items(),
+                                          body.encode() if isinstance(body, str) else body))
+        return checked(method, target, headers, answer.status, answer.fields, answer.body)
 
     def revision(self):
         return self.ask("GET", "/changes?after=now").expect(200).lines()[-1]["seq"]
@@ -200,31 +208,18 @@ class Node:
         self.site.run("move", prefix, "--server", self.admin_url, "--to", target.admin_url)
 
 
-def authorized(headers, token):
-    return {"Authorization": "Bearer " + token, **(headers or {})}
-
-
-def request(connection, method, target, body, headers):
-    """Returns CONNECTION. A list as BODY has the chunks of a chunked body."""
+def receive(connection, method, target, headers=None):
+    """Takes CONNECTION, and returns the reply to its request."""
     try:
-        connection.request(method, target, iter(body) if isinstance(body, list) else body, headers)
-    except (BrokenPipeError, ConnectionResetError):
-        pass  # a refusal may come before all of the body is sent
-    return connection
+        answer = connection.getresponse()
+        return checked(method, target, headers, answer.status, answer.getheaders(), answer.read())
+    finally:
+        connection.close()
 
 
-def reply_on(connection, method, target, headers=None):
-    answer = connection.getresponse()
-    reply = Reply("together", method, target, list((headers or {}).items()), answer.status,
-                  answer.getheaders(), answer.read())
+def checked(method, target, headers, *response):
+    """RESPONSE is status, fields and body. Returns the reply, which the description must allow."""
+    reply = Reply("together", method, target, list((headers or {}).items()), *response)
     findings = DESCRIPTION.check(reply)
     assert not findings, f"{reply}: {findings}"
     return reply
-
-
-def receive(connection, method, target):
-    """Takes CONNECTION, and returns the reply to its request."""
-    try:
-        return reply_on(connection, method, target)
-    finally:
-        connection.close()

@@ -49,16 +49,6 @@ class Updates(Updating):
         self.incr("missing", "incr=-1&min=0").expect("409 out-of-range")
         self.assertEqual(self.values(), {"k": "0"})
 
-    def test_a_counter_is_a_64_bit_integer(self):
-        self.put("k", b" 9223372036854775806\n")
-        self.assertEqual(self.incr("k").expect(200).body, b"9223372036854775807\n")
-        self.incr("k").expect("409 out-of-range")
-        self.assertEqual(self.incr("k", f"incr={-2**63}").expect(200).body, b"-1\n")
-        self.incr("k", f"incr={-2**63}").expect("409 out-of-range")
-        for text in b"", b"1.0", b"%d" % 2**63:
-            self.put("k", text)
-            self.incr("k").expect("409 not-a-number")
-
     def test_concurrent_increments_each_get_their_own_result(self):
         target = f"/keys/{self.prefix}k?incr&max=4"
         replies = [receive(connection, "POST", target).expect(200, "409 out-of-range")
@@ -117,24 +107,6 @@ class Updates(Updating):
             wanted = {**about, "Aryavarth-Expires": end, "Repr-Digest": None}
             self.assertEqual(({name: read.field(name) for name in wanted}, read.body), (wanted, new))
 
-    def test_a_wrong_update_changes_nothing(self):
-        revisions = [self.put("json", b"{}"),
-                     self.put("packed", gzip.compress(b"{}"), {"Content-Encoding": "gzip"}),
-                     self.put("text", b"{")]
-        self.key("POST", "k?incr", b"5").expect("400 unexpected-body")
-        self.incr("k", "incr=1.5").expect("400 invalid-parameter")
-        self.assertEqual(self.key("POST", "k?max=5").expect(405).field("Allow"),
-                         "GET, HEAD, PUT, POST, DELETE, OPTIONS, PATCH")
-        self.key("PATCH", "k?ttl=1h").expect("404 key-not-found")
-        self.patch("k", b"{}").expect("404 key-not-found")
-        for body in None, b"[]":
-            self.patch("json", body).expect("400 bad-patch")
-        refused = self.patch("json", b"[]", {"Content-Type": "application/json-patch+json"})
-        self.assertEqual(refused.expect(415).field("Accept-Patch"), MERGE["Content-Type"])
-        for name in "packed", "text":
-            self.patch(name, b"{}").expect("409 not-json")
-        self.assertEqual([entry["seq"] for entry in self.list().json()["keys"]], revisions)
-
     def test_any_bytes_are_the_key_of_an_update(self):
         path = "/keys-b64/" + base64.urlsafe_b64encode(self.prefix.encode() + b"../\xff").decode()
         self.ask("POST", path + "?incr=7", None, {"Aryavarth-TTL": "1h"}).expect(200)
@@ -185,8 +157,36 @@ class Updates(Updating):
 
 
 class Limits(Updating):
-    """No limit depends on the token, and large values take long."""
+    """Limits and wrong requests do not depend on the token, so one token is enough."""
     tokens = (LIMITED,)
+
+    def test_a_counter_is_a_64_bit_integer(self):
+        self.put("k", b" 9223372036854775806\n")
+        self.assertEqual(self.incr("k").expect(200).body, b"9223372036854775807\n")
+        self.incr("k").expect("409 out-of-range")
+        self.assertEqual(self.incr("k", f"incr={-2**63}").expect(200).body, b"-1\n")
+        self.incr("k", f"incr={-2**63}").expect("409 out-of-range")
+        for text in b"", b"1.0", b"%d" % 2**63:
+            self.put("k", text)
+            self.incr("k").expect("409 not-a-number")
+
+    def test_a_wrong_update_changes_nothing(self):
+        revisions = [self.put("json", b"{}"),
+                     self.put("packed", gzip.compress(b"{}"), {"Content-Encoding": "gzip"}),
+                     self.put("text", b"{")]
+        self.key("POST", "k?incr", b"5").expect("400 unexpected-body")
+        self.incr("k", "incr=1.5").expect("400 invalid-parameter")
+        self.assertEqual(self.key("POST", "k?max=5").expect(405).field("Allow"),
+                         "GET, HEAD, PUT, POST, DELETE, OPTIONS, PATCH")
+        self.key("PATCH", "k?ttl=1h").expect("404 key-not-found")
+        self.patch("k", b"{}").expect("404 key-not-found")
+        for body in None, b"[]":
+            self.patch("json", body).expect("400 bad-patch")
+        refused = self.patch("json", b"[]", {"Content-Type": "application/json-patch+json"})
+        self.assertEqual(refused.expect(415).field("Accept-Patch"), MERGE["Content-Type"])
+        for name in "packed", "text":
+            self.patch(name, b"{}").expect("409 not-json")
+        self.assertEqual([entry["seq"] for entry in self.list().json()["keys"]], revisions)
 
     def test_value_patch_and_result_may_have_one_mib(self):
         self.put("k", b"{}")
