@@ -26,7 +26,8 @@ class Multiget(Getting):
         a, b, odd = self.list("include=meta,value").json()["keys"]
         named = base64.urlsafe_b64encode(self.prefix.encode() + b"\xff").decode()
         page = self.get(["b", "missing", "a", "b"], f"key_b64={named}&include=meta,value")
-        self.assertEqual(page.expect(200).json(), {"keys": [b, a, odd], "prefixes": [], "next": None})
+        self.assertEqual(page.expect(200).json(),
+                         {"keys": [b, a, odd], "prefixes": [], "next": None})
         self.assertEqual(self.get(["b"], "consistency=stale").expect(200).json()["keys"],
                          [{name: b[name] for name in ("key", "seq", "size")}])
 

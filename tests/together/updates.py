@@ -47,7 +47,8 @@ def finish(world, key, reply, outcome, value):
 def increment(world):
     key, ttl = counter_key(world), any_ttl(world)
     amount, bound = world.random.choice([1, 1, 5, -3, 0]), world.random.choice([None, None, 5])
-    query = f"incr={amount}" + f"&ttl={ttl}" * bool(ttl) + f"&min=-{bound}&max={bound}" * bool(bound)
+    query = f"incr={amount}" + (f"&ttl={ttl}" if ttl else "")
+    query += f"&min=-{bound}&max={bound}" if bound else ""
     finish(world, key, world.ask("POST", f"/keys/{key}?{query}"),
            *world.model.incremented(key, amount, bound, ttl))
 
@@ -62,7 +63,8 @@ def touch(world):
 def merge_patch(world):
     key = any_key(world, lambda value: value is not None and value.is_json())
     patch, ttl = any_object(world), any_ttl(world)
-    finish(world, key, world.ask("PATCH", f"/keys/{key}" + f"?ttl={ttl}" * bool(ttl), compact(patch)),
+    query = f"?ttl={ttl}" if ttl else ""
+    finish(world, key, world.ask("PATCH", f"/keys/{key}{query}", compact(patch)),
            *world.model.patched(key, patch, ttl))
 
 

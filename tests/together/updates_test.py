@@ -99,13 +99,15 @@ class Updates(Updating):
 
     def test_attributes_stay_but_not_the_digest_of_other_bytes(self):
         about = {"Content-Type": "application/x-mine", "Aryavarth-Meta-Author": "Ada"}
-        for old, query, patch, new in (b"1", "?incr", None, b"2"), (b"{}", "", nested(1), nested(1)):
+        for old, query, patch, new in ((b"1", "?incr", None, b"2"),
+                                       (b"{}", "", nested(1), nested(1))):
             end = self.key("PUT", "k?ttl=1h", old, {**about, "Repr-Digest": digest_of(old)}).expect(
                 201, 204).field("Aryavarth-Expires")
             self.key("PATCH" if patch else "POST", "k" + query, patch).expect(200)
             read = self.key("GET", "k").expect(200)
             wanted = {**about, "Aryavarth-Expires": end, "Repr-Digest": None}
-            self.assertEqual(({name: read.field(name) for name in wanted}, read.body), (wanted, new))
+            self.assertEqual({name: read.field(name) for name in wanted}, wanted)
+            self.assertEqual(read.body, new)
 
     def test_any_bytes_are_the_key_of_an_update(self):
         path = "/keys-b64/" + base64.urlsafe_b64encode(self.prefix.encode() + b"../\xff").decode()
