@@ -7919,6 +7919,9 @@ components:
         - sets
         - removes
         - expired
+        - cache_bytes
+        - evicted
+        - cache_waits
         - groups
         - syncs
         - appended_bytes
