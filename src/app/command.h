@@ -17,7 +17,8 @@
 enum ary_exit {
 	ARY_EXIT_OK = 0,
 	/* A negative answer:
-	 * - get, rm: no such key. set --if-absent: the key exists.
+	 * - No such key. --if-absent, --if-match: the precondition fails.
+	 * - incr, patch: the value does not allow the change. lock: --wait has passed.
 	 * - health, cluster --check, places: the check has found a problem.
 	 * - serve: stopped by a second signal. salvage: some data is lost. */
 	ARY_EXIT_MISS = 1,
@@ -58,7 +59,11 @@ enum ary_exit ary_command_run(int count, char *const *words);
 enum ary_exit ary_cmd_serve(const struct ary_config *config);
 enum ary_exit ary_cmd_set(const struct ary_config *config);
 enum ary_exit ary_cmd_get(const struct ary_config *config);
+enum ary_exit ary_cmd_stat(const struct ary_config *config);
 enum ary_exit ary_cmd_rm(const struct ary_config *config);
+enum ary_exit ary_cmd_incr(const struct ary_config *config);
+enum ary_exit ary_cmd_expire(const struct ary_config *config);
+enum ary_exit ary_cmd_patch(const struct ary_config *config);
 enum ary_exit ary_cmd_list(const struct ary_config *config);
 enum ary_exit ary_cmd_compact(const struct ary_config *config);
 enum ary_exit ary_cmd_verify(const struct ary_config *config);

@@ -5,30 +5,38 @@
 
 #include "app/command.h"
 #include "app/options/config.h"
-#include "base/number.h"
 
-/* No command or option name is this long. */
-enum { WORD_BYTES_MAX = 32 };
-
-/* A `word` that other programs use, and our `name` for the same thing. */
+/* A `word` that other programs use, and our `name` for the same thing. A command's `name` may
+ * include the arguments that make it the same. */
 struct synonym {
 	const char *word;
 	const char *name;
 };
 
+/* clang-format off */
 static const struct synonym command_synonyms[] = {
-	{"ls", "list"},	       {"keys", "list"},     {"scan", "list"},	    {"del", "rm"},
-	{"delete", "rm"},      {"remove", "rm"},     {"unset", "rm"},	    {"put", "set"},
-	{"add", "set"},	       {"store", "set"},     {"write", "set"},	    {"save", "set"},
-	{"cat", "get"},	       {"read", "get"},	     {"fetch", "get"},	    {"show", "get"},
-	{"run", "serve"},      {"start", "serve"},   {"server", "serve"},   {"listen", "serve"},
-	{"info", "stats"},     {"status", "stats"},  {"ping", "health"},    {"ready", "health"},
-	{"check", "verify"},   {"fsck", "verify"},   {"repair", "salvage"}, {"recover", "salvage"},
-	{"rescue", "salvage"}, {"backup", "export"}, {"dump", "export"},    {"load", "import"},
-	{"restore", "import"}, {"gc", "compact"},    {"vacuum", "compact"}, {NULL, NULL},
+	{ "ls", "list" }, { "keys", "list" }, { "scan", "list" },
+	{ "del", "rm" }, { "delete", "rm" }, { "remove", "rm" }, { "unset", "rm" },
+	{ "put", "set" }, { "add", "set" }, { "store", "set" }, { "write", "set" },
+	{ "save", "set" }, { "cas", "set --if-match" }, { "setnx", "set --if-absent" },
+	{ "setex", "set --ttl" },
+	{ "cat", "get" }, { "read", "get" }, { "fetch", "get" }, { "show", "get" },
+	{ "mget", "get" }, { "multiget", "get" },
+	{ "ttl", "stat" }, { "exists", "stat" }, { "head", "stat" }, { "type", "stat" },
+	{ "strlen", "stat" },
+	{ "increment", "incr" }, { "incrby", "incr" }, { "decr", "incr KEY -1" },
+	{ "decrement", "incr KEY -1" }, { "decrby", "incr KEY -N" },
+	{ "touch", "expire" }, { "renew", "expire" }, { "persist", "expire KEY none" },
+	{ "merge", "patch" }, { "update", "patch" }, { "flock", "lock" }, { "mutex", "lock" },
+	{ "run", "serve" }, { "start", "serve" }, { "server", "serve" }, { "listen", "serve" },
+	{ "info", "stats" }, { "status", "stats" }, { "ping", "health" }, { "ready", "health" },
+	{ "check", "verify" }, { "fsck", "verify" },
+	{ "repair", "salvage" }, { "recover", "salvage" }, { "rescue", "salvage" },
+	{ "dump", "export" }, { "load", "import" }, { "snapshot", "backup" },
+	{ "gc", "compact" }, { "vacuum", "compact" },
+	{ NULL, NULL },
 };
 
-/* clang-format off */
 static const struct synonym option_synonyms[] = {
 	{ "d", "dir" }, { "data", "dir" }, { "data-dir", "dir" }, { "db", "dir" },
 	{ "directory", "dir" }, { "folder", "dir" }, { "path", "dir" },
@@ -38,6 +46,10 @@ static const struct synonym option_synonyms[] = {
 	{ "host", "server" }, { "address", "server" }, { "p", "server" }, { "port", "server" },
 	{ "ex", "ttl" }, { "expire", "ttl" }, { "expires", "ttl" }, { "t", "ttl" },
 	{ "nx", "if-absent" }, { "if-not-exists", "if-absent" }, { "if-none-match", "if-absent" },
+	{ "cas", "if-match" }, { "if-seq", "if-match" }, { "seq", "if-match" },
+	{ "rev", "if-match" }, { "revision", "if-match" }, { "etag", "if-match" },
+	{ "r", "prefix" }, { "recursive", "prefix" }, { "recurse", "prefix" },
+	{ "consistency", "stale" }, { "token", "token-file" },
 	{ "content-type", "type" }, { "mime", "type" },
 	{ "n", "limit" }, { "count", "limit" }, { "max", "limit" }, { "j", "json" },
 	{ "v", "log-level" }, { "verbose", "log-level" }, { "debug", "log-level" },
@@ -63,44 +75,15 @@ static struct search begin(struct ary_bytes word)
 	return (struct search){.word = word, .distance = errors_max + 1};
 }
 
-static bool is_swapped(struct ary_bytes a, const char *b, size_t i, size_t j)
-{
-	return i > 1 && j > 1 && a.data[i - 1] == (uint8_t)b[j - 2] &&
-	       a.data[i - 2] == (uint8_t)b[j - 1];
-}
-
-/* Damerau-Levenshtein distance: how many insertions, deletions, substitutions and swaps of adjacent
- * letters turn A into B. Both have at most WORD_BYTES_MAX bytes. */
-static size_t edit_distance(struct ary_bytes a, const char *b)
-{
-	size_t steps[WORD_BYTES_MAX + 1][WORD_BYTES_MAX + 1];
-	size_t size = strlen(b);
-
-	for (size_t i = 0; i <= a.size; i++) {
-		for (size_t j = 0; j <= size; j++) {
-			if (i == 0 || j == 0) {
-				steps[i][j] = i + j;
-				continue;
-			}
-			steps[i][j] = steps[i - 1][j - 1] + (a.data[i - 1] != (uint8_t)b[j - 1]);
-			steps[i][j] = ary_min_u64(steps[i][j], steps[i - 1][j] + 1);
-			steps[i][j] = ary_min_u64(steps[i][j], steps[i][j - 1] + 1);
-			if (is_swapped(a, b, i, j))
-				steps[i][j] = ary_min_u64(steps[i][j], steps[i - 2][j - 2] + 1);
-		}
-	}
-	return steps[a.size][size];
-}
-
 /* If WORD is closer to the user's word than any candidate so far, makes NAME the best match of
  * SEARCH. WORD is NAME, or a synonym of NAME. */
 static void consider(struct search *search, const char *word, const char *name)
 {
 	size_t distance;
 
-	if (search->word.size > WORD_BYTES_MAX || strlen(word) > WORD_BYTES_MAX)
+	if (search->word.size > ARY_EDIT_BYTES_MAX || strlen(word) > ARY_EDIT_BYTES_MAX)
 		return;
-	distance = edit_distance(search->word, word);
+	distance = ary_bytes_edit_distance(search->word, ary_bytes_of(word));
 	/* A prefix counts as one typo: --max-value for --max-value-bytes. */
 	if (distance > 1 && search->word.size > 2 &&
 	    ary_bytes_start_with(ary_bytes_of(word), search->word))
