@@ -54,9 +54,13 @@ static const struct row {
 	{"delete /keys", "/keys?prefix=in/gone/", "waWA"},
 	{"get /keys/{key}", "/keys/in/key", "grwaRWA"},
 	{"put /keys/{key}", "/keys/in/key", "waWA"},
+	{"post /keys/{key}", "/keys/in/count?incr", "waWA"},
+	{"patch /keys/{key}", "/keys/in/count?ttl=1h", "waWA"},
 	{"delete /keys/{key}", "/keys/in/gone", "waWA"},
 	{"get /keys-b64/{key64}", "/keys-b64/aW4va2V5", "grwaRWA"},
 	{"put /keys-b64/{key64}", "/keys-b64/aW4va2V5", "waWA"},
+	{"post /keys-b64/{key64}", "/keys-b64/aW4vY291bnQ?incr", "waWA"},
+	{"patch /keys-b64/{key64}", "/keys-b64/aW4vY291bnQ?ttl=1h", "waWA"},
 	{"delete /keys-b64/{key64}", "/keys-b64/aW4vZ29uZQ", "waWA"},
 	{"get /changes", "/changes?prefix=in/", "rwaRWA"},
 	{"post /changes", "/changes", "waWA"},
@@ -250,7 +254,7 @@ static const char *body_of(const char *method, const char *path)
 	if (strcmp(method, "put") == 0)
 		return "seen";
 	if (strcmp(method, "post") != 0 || strcmp(path, "/compact") == 0 ||
-	    strcmp(path, "/cluster") == 0)
+	    strcmp(path, "/cluster") == 0 || strstr(path, "{key") != NULL)
 		return NULL;
 	return strcmp(path, "/changes") == 0 ? SET("in/key") "\n" : "seen";
 }
