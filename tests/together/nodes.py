@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import time
 
+from client import Client, Request
 from description import Description
 from exchanges import Exchange
 
@@ -15,7 +16,8 @@ TOP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 # Only a test that fails waits so long.
 PATIENCE_SECONDS = 120
 # The tokens. LIMITED may write the keys below PREFIX, which the key with the places begins with.
-ADMIN, LIMITED, PREFIX = "admin", "limited", "a"
+# GETTER may only get those keys.
+ADMIN, LIMITED, GETTER, PREFIX = "admin", "limited", "getter", "a"
 PLACES_KEY = "aryavarth:places"
 
 with open(os.path.join(TOP, "openapi", "aryavarth.json"), encoding="utf-8") as described:
@@ -78,7 +80,8 @@ class Site:
         self.clock_offset = 0
         self.tokens = self.save("tokens", "".join(
             f"{name} {right} {hashlib.sha256(name.encode()).hexdigest()} {prefix}\n"
-            for name, right, prefix in ((ADMIN, "admin", ""), (LIMITED, "write", PREFIX))).encode())
+            for name, right, prefix in ((ADMIN, "admin", ""), (LIMITED, "write", PREFIX),
+                                        (GETTER, "get", PREFIX))).encode())
 
     def __enter__(self):
         return self
@@ -134,13 +137,16 @@ class Node:
         self.admin_url = f"http://x:{ADMIN}@{self.address}"
         self.dir = os.path.join(site.folder, name)
         self.process = None
+        self.client = Client(site.port, site.host, PATIENCE_SECONDS)
 
     def start(self):
         """Returns when the store is open."""
+        self.client.close()
         with open(self.dir + ".messages", "wb") as messages:
             self.process = subprocess.Popen(
                 [self.site.program, "serve", "--dir", self.dir, "--listen", self.address,
-                 "--tokens", self.site.tokens, "--threads", "1", *self.options],
+                 "--tokens", self.site.tokens, "--threads", "1", "--idle-timeout-ms", "1h",
+                 *self.options],
                 env=self.site.env, stdin=subprocess.DEVNULL, stderr=messages)
         return self
 
@@ -187,7 +193,13 @@ class Node:
         return connection
 
     def ask(self, method, target, body=None, headers=None, token=ADMIN):
-        return receive(self.send(method, target, body, headers, token), method, target, headers)
+        """Keeps its connection, unless the body is chunked. That is much faster than send()."""
+        if isinstance(body, list):
+            return receive(self.send(method, target, body, headers, token), method, target, headers)
+        fields = {"Host": self.address, "Authorization": "Bearer " + token, **(headers or {})}
+        answer = self.client.send(Request(method, target, fields.items(),
+                                          body.encode() if isinstance(body, str) else body))
+        return checked(method, target, headers, answer.status, answer.fields, answer.body)
 
     def revision(self):
         return self.ask("GET", "/changes?after=now").expect(200).lines()[-1]["seq"]
@@ -200,10 +212,14 @@ def receive(connection, method, target, headers=None):
     """Takes CONNECTION, and returns the reply to its request."""
     try:
         answer = connection.getresponse()
-        reply = Reply("together", method, target, list((headers or {}).items()), answer.status,
-                      answer.getheaders(), answer.read())
+        return checked(method, target, headers, answer.status, answer.getheaders(), answer.read())
     finally:
         connection.close()
+
+
+def checked(method, target, headers, *response):
+    """RESPONSE is status, fields and body. Returns the reply, which the description must allow."""
+    reply = Reply("together", method, target, list((headers or {}).items()), *response)
     findings = DESCRIPTION.check(reply)
     assert not findings, f"{reply}: {findings}"
     return reply
