@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/diag.h"
 #include "base/number.h"
+#include "env/latch.h"
 #include "store/cache/cache_private.h"
 #include "store/cache/hand.h"
 #include "store/commit/commit.h"
@@ -34,7 +35,8 @@ struct evictor {
 	struct ary_store *store;
 	struct ary_hand *hand;
 	struct removal removals[REMOVALS_MAX];
-	struct ary_wait_group pending; /* the removals that have no result yet */
+	size_t pending;		/* how many removals have no result yet */
+	struct ary_latch latch; /* opens when `pending` falls to 0 */
 	uint64_t disk_due_ms;
 	uint64_t evict_due_ms; /* no eviction is tried before this time */
 	uint64_t run;	       /* the compaction that the evictor has requested; 0: none */
@@ -75,10 +77,12 @@ void ary_cache_measure_disk(struct ary_store *store)
 
 /* ---- Evicting ---- */
 
+/* Runs on the commit thread, which alone changes `pending` while removals are queued. */
 static void removal_done(struct ary_write *write)
 {
 	struct evictor *evictor = write->context;
-	ary_wait_group_leave(&evictor->pending);
+	if (--evictor->pending == 0)
+		ary_latch_open(&evictor->latch);
 }
 
 /* Chooses victims of at least BYTES, as far as there are any and `removals` has room. Returns their
@@ -119,7 +123,6 @@ static void submit(struct evictor *evictor, struct removal *removal)
 		.queue_bytes = key.size + ARY_QUEUE_OVERHEAD_BYTES,
 		.batch_count = 1,
 	};
-	ary_wait_group_enter(&evictor->pending);
 	ary_commit_enqueue(evictor->store, &removal->write);
 }
 
@@ -128,10 +131,13 @@ static bool evict(struct evictor *evictor, uint64_t bytes)
 {
 	size_t count = choose_victims(evictor, bytes);
 	bool has_gone = false;
-	for (size_t i = 0; i < count; i++)
-		submit(evictor, &evictor->removals[i]);
-	while (!ary_wait_group_wait(&evictor->pending, IDLE_MS))
-		continue;
+	if (count > 0) {
+		evictor->pending = count;
+		ary_latch_init(&evictor->latch);
+		for (size_t i = 0; i < count; i++)
+			submit(evictor, &evictor->removals[i]);
+		ary_latch_wait_and_release(&evictor->latch);
+	}
 	for (size_t i = 0; i < count; i++) {
 		enum ary_status status = evictor->removals[i].write.status;
 		atomic_fetch_add(&evictor->store->cache->evicted, status == ARY_OK);
@@ -256,12 +262,10 @@ void ary_cache_run_evictor(void *context)
 	struct evictor *evictor = ARY_NEW(struct evictor);
 	evictor->store = context;
 	evictor->hand = ary_hand_create(evictor->store);
-	ary_wait_group_init(&evictor->pending);
 	while (!atomic_load(&evictor->store->cache->is_stopped))
 		take_turn(evictor);
 	for (size_t i = 0; i < REMOVALS_MAX; i++)
 		ary_buf_release(&evictor->removals[i].key);
-	ary_wait_group_release(&evictor->pending);
 	ary_hand_destroy(evictor->hand);
 	free(evictor);
 }
