@@ -124,10 +124,7 @@ static enum ary_status try_acquire(struct lock *lock, uint64_t until_ms, bool is
 /* Waits for the lock, and acquires it. Fails with LOCKED when --wait is over. */
 static enum ary_status acquire(struct lock *lock)
 {
-	const struct ary_config *config = lock->config;
-	uint64_t until_ms = config->is_set[ARY_OPTION_lock_wait_seconds]
-				    ? ary_supervisor_now_ms() + config->lock_wait_seconds * 1000
-				    : UINT64_MAX;
+	uint64_t until_ms = ary_supervisor_now_ms() + lock->config->lock_wait_seconds * 1000;
 	enum ary_status status = try_acquire(lock, until_ms, true);
 
 	if (status == ARY_LOCKED && ms_until(until_ms) > 0 && ary_is_terminal(2))
