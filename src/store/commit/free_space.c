@@ -50,12 +50,9 @@ static uint64_t correct_space(struct ary_store *store, uint64_t free_bytes)
 	return free_bytes;
 }
 
-void ary_append_refresh_space(struct ary_store *store, uint64_t now_ns)
+static void measure_space(struct ary_store *store, uint64_t now_ns)
 {
 	struct ary_committer *committer = &store->committer;
-	if (committer->space_checked_ns != 0 &&
-	    now_ns - committer->space_checked_ns <= SPACE_AGE_NS_MAX)
-		return;
 	uint64_t free_bytes = UINT64_MAX;
 	uint64_t total_bytes;
 	/* If the system cannot tell the free space, writes go on until one of them fails. */
@@ -65,6 +62,13 @@ void ary_append_refresh_space(struct ary_store *store, uint64_t now_ns)
 		free_bytes = correct_space(store, free_bytes);
 	committer->space_free_bytes = free_bytes;
 	committer->space_checked_ns = now_ns;
+}
+
+void ary_append_refresh_space(struct ary_store *store, uint64_t now_ns)
+{
+	uint64_t checked_ns = store->committer.space_checked_ns;
+	if (checked_ns == 0 || now_ns - checked_ns > SPACE_AGE_NS_MAX)
+		measure_space(store, now_ns);
 }
 
 uint64_t ary_append_usable_bytes(const struct ary_store *store)
@@ -80,7 +84,12 @@ static bool is_space_low(const struct ary_store *store, uint64_t more)
 enum ary_status ary_append_check_space(struct ary_store *store, uint64_t more,
 				       struct ary_error *err)
 {
-	if (!is_space_low(store, store->committer.lines.size + more))
+	uint64_t bytes = store->committer.lines.size + more;
+	/* The cached figure lacks what a compaction has freed since, so it is no reason to begin
+	 * refusing writes. */
+	if (is_space_low(store, bytes) && !atomic_load(&store->disk_full))
+		measure_space(store, ary_monotonic_ns(store->options.env));
+	if (!is_space_low(store, bytes))
 		return ARY_OK;
 	ary_append_set_disk_full(store);
 	return ary_fail(err, ARY_NO_SPACE,

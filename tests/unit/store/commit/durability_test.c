@@ -330,6 +330,19 @@ TEST(reserve_is_kept_for_removals)
 	store_test_set(&store, "k", "new");
 }
 
+TEST(space_that_was_just_freed_refuses_no_write)
+{
+	static char value[100001];
+
+	memset(value, 'v', sizeof(value) - 1);
+	fault_env_set_space(store.faults, 150000, UINT64_C(1) << 30);
+	fault_env_hold_clock(store.faults, true);
+	store_test_open(&store);
+	store_test_set(&store, "k", "v");
+	fault_env_set_space(store.faults, 1 << 29, UINT64_C(1) << 30);
+	store_test_set(&store, "k", value);
+}
+
 /* So that there is room to rewrite them when the disk is full. */
 TEST(logs_are_smaller_where_the_disk_is_nearly_full)
 {
