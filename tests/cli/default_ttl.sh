@@ -42,6 +42,13 @@ check "POST with ttl=none has no expiry" test "$(grep -c Expires "$work/head")" 
 
 ask 200 -X PUT -d me "$k/job?lock"
 lives ever "$k/job.lock"
+ask 204 -X PUT -d me "$k/job.lock"
+lives ever "$k/job.lock"
+# With a TTL, these values would count as locks.
+ask 201 -X PUT -d precious "$k/Gemfile.lock"
+ask 409 -X DELETE "$k/Gemfile?lock"
+ask 200 -X POST "$k/count.lock?incr"
+ask 409 -X DELETE "$k/count?lock"
 ask 200 -X PUT -d me "$k/other?lock&ttl=none"
 lives ever "$k/other.lock"
 ask 200 -X PUT -d me "$k/job?lock&renew&ttl=1d"

@@ -6,9 +6,11 @@
 #include "api/message/date.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
+#include "api/message/route.h"
 #include "api/message/uri.h"
 #include "base/number.h"
 #include "log/json_string.h"
+#include "log/lock_mark.h"
 #include "log/meta.h"
 #include "log/record.h"
 
@@ -172,6 +174,15 @@ enum ary_step ary_value_headers_check_ttl(struct ary_call *call, bool *is_given_
 	return step;
 }
 
+/* A lock that expired unasked would let a second client in while the first still works. A plain PUT
+ * may replace a lock, and an ordinary value with a TTL could be taken for one (holder.h). So the
+ * name of the key decides. */
+void ary_value_headers_default_ttl(const struct ary_api *api, struct ary_call *call)
+{
+	if (!call->route->has_key || !ary_lock_mark_has_suffix(call->key))
+		call->write.ttl_ms = api->options.default_ttl_ms;
+}
+
 enum ary_step ary_value_headers_check(const struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = check_type(call);
@@ -183,9 +194,8 @@ enum ary_step ary_value_headers_check(const struct ary_api *api, struct ary_call
 		step = check_metadata(call);
 	if (step == ARY_STEP_GO_ON)
 		step = ary_value_headers_check_ttl(call, &has_ttl);
-	/* A lock that expired unasked would let a second client in while the first still works. */
-	if (!has_ttl && !call->is_lock)
-		call->write.ttl_ms = api->options.default_ttl_ms;
+	if (!has_ttl)
+		ary_value_headers_default_ttl(api, call);
 	return step;
 }
 

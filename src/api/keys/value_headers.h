@@ -16,13 +16,16 @@
  * ttl, or Aryavarth-TTL). If an attribute is invalid, returns RESPOND with one of the problems
  * bad-content-type, bad-content-encoding, bad-metadata, metadata-too-large, bad-ttl,
  * invalid-parameter or bad-percent-encoding. May also respond with out-of-memory.
- * A value that names no TTL gets the default TTL of API, unless it is a lock. */
+ * A value that names no TTL gets the default TTL. */
 enum ary_step ary_value_headers_check(const struct ary_api *api, struct ary_call *call);
 
 /* Parses only the TTL of CALL into `call->write.ttl_ms`, and applies no default. *IS_GIVEN_OUT says
  * whether the request names a TTL; `none` is given, and 0. Returns GO_ON, or RESPOND with bad-ttl,
  * invalid-parameter, bad-percent-encoding or out-of-memory. */
 enum ary_step ary_value_headers_check_ttl(struct ary_call *call, bool *is_given_out);
+
+/* Gives the write of CALL the default TTL of API, unless its key ends with `.lock`. */
+void ary_value_headers_default_ttl(const struct ary_api *api, struct ary_call *call);
 
 /* Content sniffing: checks whether the bytes in CALL's body are text, if the value's type is to be
  * guessed. Call this once for each chunk of the value, in order. */
