@@ -46,6 +46,12 @@ refused 3 'add --become-cache' --cache-bytes 1M
 unset ARYAVARTH_BECOME_CACHE
 check "a refusal changes no file" \
 	[ "$(find storea -type f ! -name LOCK -exec cksum {} + | sort)" = "$before" ]
+expect 0 rm precious --dir storea
+refused 3 'add --become-cache' --cache-bytes 1M
+expect 0 compact --dir storea --tombstone-seconds 0
+check "only the history has the key" [ "$(cat storea/logs/*.log | grep -c precious)" -eq 0 ]
+refused 3 'add --become-cache' --cache-bytes 1M
+expect 0 set precious 1 --dir storea
 start a --cache-bytes 1M --become-cache
 check "the start says so" grep -q 'event=cache .*this store evicts' loga
 check "/stats says so" [ "$(stat_of cache_bytes) $(stat_of durability)" = "1048576 interval" ]

@@ -7,6 +7,7 @@
 #include "base/diag.h"
 #include "log/filename.h"
 #include "log/placement_map.h"
+#include "store/archive/archive.h"
 #include "store/core/state.h"
 #include "store/datadir/small_file.h"
 
@@ -33,13 +34,26 @@ static bool has_keys(struct ary_store *store)
 	return ary_index_count(store->index) > (has_map ? 1 : 0);
 }
 
+/* Whether undo could bring deleted keys back. A cache would drop that history. */
+static bool has_history(struct ary_store *store)
+{
+	struct ary_stats stats = {.history_bytes = 0};
+	for (size_t i = 0; i < store->segments.count; i++) {
+		if (atomic_load(&store->segments.ordered[i]->tombstone_bytes) > 0)
+			return true;
+	}
+	ary_archive_stats(store, &stats);
+	return stats.history_bytes > 0;
+}
+
 static enum ary_status create_marker(struct ary_store *store, struct ary_error *err)
 {
 	char line[ARY_SMALL_FILE_BYTES_MAX];
-	if (has_keys(store) && !store->options.becomes_cache)
+	if (!store->options.becomes_cache && (has_keys(store) || has_history(store)))
 		return ary_fail(err, ARY_INVALID,
-				"the store has keys and is no cache, and --cache-bytes would evict "
-				"them; remove that option, or add --become-cache once");
+				"the store has keys or history and is no cache, and "
+				"--cache-bytes would drop them; remove that option, or add "
+				"--become-cache once");
 	return ary_small_file_replace(store->root, ARY_FILENAME_CACHE_MARKER, line,
 				      snprintf(line, sizeof(line), "{\"cache\":true"), err);
 }
@@ -52,8 +66,7 @@ static enum ary_status remove_marker(struct ary_store *store, struct ary_error *
 	if (status == ARY_OK)
 		ary_diag(ARY_DIAG_WARN, "cache_ended",
 			 "hint=\"this store was a cache, and evicts nothing without --cache-bytes; "
-			 "to "
-			 "make it a cache again, also add --become-cache\"");
+			 "to make it a cache again, also add --become-cache\"");
 	return status;
 }
 
