@@ -188,16 +188,20 @@ static bool is_read(const struct ary_call *call)
 	return call->method == ARY_GET || call->method == ARY_HEAD;
 }
 
+/* Whether CALL is an increment or a patch. */
+static bool is_update(const struct ary_call *call)
+{
+	return call->route->has_key && (call->method == ARY_POST || call->method == ARY_PATCH);
+}
+
 static void set_timeouts(const struct ary_call *call, struct ary_upstream_request *outgoing)
 {
 	uint64_t wait_ms = ary_call_has(call, ARY_FIELD_PREFER) ? ary_prefer_wait_ms(call) : 0;
 	bool removes_many = call->method == ARY_DELETE && !call->route->has_key;
-	/* The owning shard may retry an increment or a patch, and then knows its outcome. */
-	bool is_update = call->route->has_key &&
-			 (call->method == ARY_POST || call->method == ARY_PATCH);
 
 	outgoing->timeout_ms = removes_many ? DELETE_TIMEOUT_MS : TIMEOUT_MS + wait_ms;
-	outgoing->timeout_ms += is_update ? ARY_UPDATE_CONFLICT_MS : 0;
+	/* The owning shard may retry an update for a while, and then knows its outcome. */
+	outgoing->timeout_ms += is_update(call) ? ARY_UPDATE_CONFLICT_MS : 0;
 	outgoing->is_endless = is_read(call) && (wait_ms > 0 || ary_route_is_changes(call));
 	outgoing->client_fd = is_read(call) && wait_ms > 0 ? call->client_fd : 0;
 }
@@ -456,6 +460,8 @@ static void respond(struct ary_call *call, struct ary_upstream_request *outgoing
 		(void)ary_fail(&err, ARY_IO,
 			       "%s cannot limit a request to the prefixes of a token; upgrade it",
 			       url);
+	else if (outgoing->status == 405 && is_update(call))
+		(void)ary_fail(&err, ARY_IO, "%s lacks increments and patches; upgrade it", url);
 	/* The owning shard has replied, so it may have carried out the request. If that is a write,
 	 * a failure from here on must be reported as UNCERTAIN. */
 	if (err.status == ARY_OK &&

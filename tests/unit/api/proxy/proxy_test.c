@@ -371,6 +371,16 @@ TEST(an_owner_that_cannot_limit_a_request_is_not_used)
 			       "\nAryavarth-Permissions: write=photos/a%2C/,read=photos/b/\n"));
 }
 
+/* Its own advice, to use PUT, would overwrite the counter. */
+TEST(an_owner_without_updates_is_named_as_too_old)
+{
+	begin(*state);
+	network.status = 405;
+	assert_int_equal(api_send(*state, "POST", "/keys/photos/n?incr"), 503);
+	assert_int_equal(api_send(*state, "PATCH", "/keys/photos/n?ttl=1"), 503);
+	assert_int_equal(network.requests, 2);
+}
+
 /* Sends a GET of TARGET with PERMISSIONS, as a proxying store does. Returns the status. */
 static unsigned get_with(struct api_fixture *fixture, const char *target, const char *permissions)
 {
