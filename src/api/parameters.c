@@ -9,16 +9,27 @@
 #include "api/message/uri.h"
 #include "api/proxy/placement.h"
 
-/* The parameters of Consul and etcd that people try here, and what they want instead. */
+#define AT_HINT "for the value at a revision, GET the key with ?at=SEQ"
+#define CAS_HINT "for compare-and-swap, send the ETag in the header If-Match"
+#define CREATE_HINT "to write only a missing key, send the header If-None-Match: *"
+
+/* The parameters that people guess, or know from Consul, etcd and Redis, and what they want
+ * instead. */
 static const struct {
 	const char *name;
 	const char *instead;
 } foreign[] = {
-	{"cas", "for compare-and-swap, send the ETag in the header If-Match"},
+	{"cas", CAS_HINT},
+	{"if_seq", CAS_HINT},
+	{"nx", CREATE_HINT},
+	{"prevExist", CREATE_HINT},
+	{"ex", "for an expiry, write the key with ?ttl=TIME"},
 	{"recurse", "for all keys below a prefix, use /keys?prefix="},
 	{"wait", "to wait for a change, GET the key with the headers Prefer: wait=SECONDS and "
 		 "If-None-Match, or watch /changes?follow"},
-	{"rev", "for the value at a revision, GET the key with ?at=SEQ"},
+	{"rev", AT_HINT},
+	{"revision", AT_HINT},
+	{"seq", AT_HINT},
 	{"version", "?history lists the versions of a key, and ?at=SEQ reads one"},
 };
 

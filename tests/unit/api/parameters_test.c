@@ -125,6 +125,12 @@ TEST(the_words_of_other_stores_get_ours)
 	expect(*state, "DELETE", "recurse", 400, "/keys?prefix=");
 	expect(*state, "GET", "wait=true", 400, "Prefer: wait=");
 	expect(*state, "GET", "rev=2", 400, "?at=SEQ");
+	expect(*state, "GET", "revision=2", 400, "?at=SEQ");
+	expect(*state, "GET", "seq=2", 400, "?at=SEQ");
+	expect(*state, "PUT", "if_seq=0", 400, "If-Match");
+	expect(*state, "PUT", "NX", 400, "If-None-Match");
+	expect(*state, "PUT", "prevExist=false", 400, "If-None-Match");
+	expect(*state, "PUT", "ex=5", 400, "?ttl=");
 	expect(*state, "GET", "Version=2", 400, "?history");
 	API_EXPECT(*state, {"GET", "/keys?recurse", 400, "/keys?prefix=", API_PLAIN},
 		   {"GET", "/health", 404, "GET /readyz", API_PLAIN},
