@@ -326,7 +326,7 @@ TEST(bulk_end_survives_an_allocation_that_fails)
 
 static void put_number(struct ary_index *index, uint64_t number)
 {
-	struct ary_entry entry = {.seq = number >> 1, .location = {number >> 16, 10, 1}};
+	struct ary_entry entry = {.seq = number >> 2, .location = {number >> 16, 10, 1}};
 	struct ary_entry old;
 	bool had;
 
