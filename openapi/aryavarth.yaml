@@ -42,7 +42,8 @@ info:
     `/metrics`, `/stats` or `/cluster`, and of a help page ignores every parameter that it does not know. So do GET and
     HEAD of a key, with three exceptions that get 400. The first is a typo of a known name: one letter added, missing,
     changed or swapped, or another case. A name of one letter is no typo. The second is a parameter of another method,
-    such as `incr`. The third are `cas`, `recurse`, `wait`, `rev` and `version`, which belong to other stores.
+    such as `incr`. The third are names that people guess or know from other stores: `cas`, `recurse`, `wait`, `rev`,
+    `revision`, `seq`, `version`, `if_seq`, `prevExist`, `nx` and `ex`.
 
     **Bodies**: only PUT, PATCH, DELETE with `lock`, and POST to `/keys` and `/changes`, accept a body. Other requests
     with a body get 400 `unexpected-body`. An empty body counts as none, even if it is chunked.
@@ -865,8 +866,8 @@ paths:
         `If-None-Match: *`, exactly one succeeds.
 
         **TTL**: with `ttl` the value expires that long after it was written. Without `ttl` the value gets the TTL of
-        `--default-ttl`, or never expires. The TTL of the value that it replaces does not matter. A lock never gets the
-        default TTL.
+        `--default-ttl`, or never expires. The TTL of the value that it replaces does not matter. A key that ends in `.lock`
+        never gets the default TTL.
 
         An empty body stores an empty value. 500 `outcome-unknown` means that the write may or may not take effect.
 
@@ -1049,6 +1050,7 @@ paths:
         - $ref: '#/components/parameters/IfNoneMatch'
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/AryavarthDurability'
+        - $ref: '#/components/parameters/ContentDigest'
       requestBody:
         $ref: '#/components/requestBodies/MergePatch'
       responses:
@@ -1466,6 +1468,7 @@ paths:
         - $ref: '#/components/parameters/IfNoneMatch'
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/AryavarthDurability'
+        - $ref: '#/components/parameters/ContentDigest'
       requestBody:
         $ref: '#/components/requestBodies/MergePatch'
       responses:
@@ -7162,7 +7165,7 @@ components:
                 type: /problems/unknown-method
                 title: Unknown method
                 status: 501
-                detail: 'methods are GET, HEAD, PUT, POST, DELETE, OPTIONS, PATCH'
+                detail: 'methods are GET, HEAD, PUT, POST, PATCH, DELETE, OPTIONS'
     Unavailable:
       description: |
         The server cannot handle the request now: `starting`, `shutting-down`, `no-leader`, `leader-too-old`,

@@ -8,6 +8,8 @@
 #include "lib/http/rest.h"
 #include "lib/test.h"
 
+#define DIGEST_OF_BRACES "Content-Digest: sha-256=:RBNvo1WzZ4oRRq0W9+hknpT7T8If536DEMBg9hyq/4o=:"
+
 enum { MIB = 1 << 20 };
 
 static struct rest *rest;
@@ -103,7 +105,8 @@ TEST(a_wrong_request_creates_nothing)
 	expect_problem(ask("PATCH", "/keys/w", "Content-Type: application/json-patch+json", "[]"),
 		       415, "unsupported-patch");
 	assert_string_equal(header("Accept-Patch"), "application/merge-patch+json");
-	assert_int_equal(ask("PATCH", "/keys/w", NULL, "{}"), 404);
+	expect_problem(ask("PATCH", "/keys/w", DIGEST_OF_BRACES, "{ }"), 400, "digest-mismatch");
+	assert_int_equal(ask("PATCH", "/keys/w", DIGEST_OF_BRACES, "{}"), 404);
 	assert_int_equal(ask("PATCH", "/keys/w?ttl=5", NULL, NULL), 404);
 	assert_int_equal(ask("GET", "/keys/w", NULL, NULL), 404);
 }

@@ -97,6 +97,12 @@ class Updates(Updating):
         self.assertEqual(*((one.body, one.revision(), one.field("Aryavarth-Expires"))
                            for one in (done, read)))
 
+    def test_the_digest_of_a_patch_is_verified(self):
+        self.put("k", b"{}")
+        digest = {"Content-Digest": digest_of(b'{"a":1}')}
+        self.key("PATCH", "k", b'{"a":2}', digest).expect("400 digest-mismatch")
+        self.key("PATCH", "k", b'{"a":1}', digest).expect(200)
+
     def test_attributes_stay_but_not_the_digest_of_other_bytes(self):
         about = {"Content-Type": "application/x-mine", "Aryavarth-Meta-Author": "Ada"}
         for old, query, patch, new in ((b"1", "?incr", None, b"2"),

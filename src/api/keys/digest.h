@@ -26,7 +26,7 @@
 #define ARY_DIGEST_WANT_BITS                                                                       \
 	(ARY_FIELD_BIT(ARY_FIELD_WANT_CONTENT_DIGEST) | ARY_FIELD_BIT(ARY_FIELD_WANT_REPR_DIGEST))
 
-/* Checks the syntax of the headers Content-Digest and Repr-Digest of CALL, a PUT. Each must be a
+/* Checks the syntax of the headers Content-Digest and Repr-Digest of CALL. Each must be a
  * dictionary (RFC 8941), and its sha-256 and sha-512, if any, must be well-formed. Otherwise
  * returns RESPOND with the problem bad-digest. May also respond with the problem out-of-memory. */
 enum ary_step ary_digest_check(struct ary_call *call);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "api/auth/authorize.h"
+#include "api/keys/digest.h"
 #include "api/keys/kv.h"
 #include "api/keys/value_headers.h"
 #include "api/message/conditional.h"
@@ -96,7 +97,7 @@ enum ary_step ary_update_check_increment(struct ary_api *api, struct ary_call *c
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	if (!update->sets_ttl)
-		call->write.ttl_ms = api->options.default_ttl_ms;
+		ary_value_headers_default_ttl(api, call);
 	*update = (struct ary_update){.kind = ARY_UPDATE_INCREMENT,
 				      .delta = 1,
 				      .min = INT64_MIN,
@@ -145,6 +146,8 @@ enum ary_step ary_update_check_patch(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = check(api, call);
 
+	if (step == ARY_STEP_GO_ON)
+		step = ary_digest_check(call);
 	/* A chunked body may turn out to be empty, so its type is checked when it is complete. */
 	if (step == ARY_STEP_GO_ON && call->request.has_length && call->request.length > 0)
 		step = check_patch_type(call);
@@ -187,6 +190,8 @@ enum ary_step ary_update_patch(struct ary_api *api, struct ary_call *call)
 	if (call->body.size == 0 && !update->sets_ttl)
 		return ary_problem_respond(call, ARY_PROBLEM_BAD_PATCH,
 					   "send a JSON object as the body, or a new TTL as ttl=");
+	if (ary_digest_compare(call, NULL) != ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
 	update->kind = call->body.size > 0 ? ARY_UPDATE_MERGE : ARY_UPDATE_TOUCH;
 	call->write.value = ary_buf_view(&call->body);
 	if (update->kind == ARY_UPDATE_MERGE && check_merge(api, call) != ARY_STEP_GO_ON)
