@@ -65,7 +65,8 @@ static const struct ary_command commands[] = {
 	  .help = "delete KEY, or all keys with a prefix",
 	  .more = "For one KEY, prints nothing. With --prefix instead of KEY, prints 'deleted' and "
 	    "the number of keys, and exits with 0 even if there was none. A delete by prefix is "
-	    "not atomic: if it fails, run it again.",
+	    "not atomic: if it fails, run it again. If the token may write only a part of the "
+	    "prefix, that part is deleted, and the exit status is 3.",
 	  .examples = "aryavarth rm greeting\n"
 		      "aryavarth rm --prefix session/\n",
 	  .if_too_many = "rm deletes one key. A key with spaces needs quotes: aryavarth rm 'two "

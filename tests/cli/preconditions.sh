@@ -72,10 +72,20 @@ expect 0 set --dir remote p/mine/1 v
 expect 0 set --dir remote p/other v
 "$aryavarth" token part write p/mine/ >tokens 2>token
 serve --dir remote --tokens tokens
-expect 0 rm --prefix p/ --server "http://part:$(cat token)@${server_url#http://}"
-printed 'deleted 1\n'
-complained 'keys with this prefix may be left'
+part="http://part:$(cat token)@${server_url#http://}"
+expect 3 rm --prefix p/ --server "$part"
+complained 'keys with this prefix may be left.*keys deleted: 1$'
+expect 3 rm --all --server "$part"
+complained 'keys with this prefix may be left.*keys deleted: 0$'
+expect 0 rm --prefix p/mine/ --server "$part"
+printed 'deleted 0\n'
 stop_server TERM
+
+# Only rm refuses a second prefix.
+expect 2 rm --dir remote --prefix q --prefix p/
+complained 'rm takes one --prefix'
+expect 0 list --dir remote --prefix q --prefix p/
+printed 'p/other\n'
 
 # Only a person at a terminal who has named no directory is told of a new store.
 on_terminal() {

@@ -219,8 +219,10 @@ enum ary_exit ary_remote_remove_prefix(const struct ary_config *config, uint64_t
 	else if (remote.transfer.status != 200)
 		code = ary_local_removed_some(*deleted_out, &err);
 	else if (ary_reply_has(body, "partial"))
-		(void)ary_complain(ARY_EXIT_OK, "keys with this prefix may be left: the token may "
-						"write only some of them");
+		code = ary_complain(ARY_EXIT_STORE,
+				    "keys with this prefix may be left: the token may write only "
+				    "some of them; keys deleted: %" PRIu64,
+				    *deleted_out);
 	ary_connection_close(&remote);
 	return code;
 }

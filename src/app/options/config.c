@@ -152,6 +152,9 @@ static enum ary_status read_option(struct parser *parser, const char *word, stru
 	if (value == NULL ||
 	    (options[at].kind == ARY_KIND_STRING && strlen(value) < options[at].min))
 		return ary_fail(err, ARY_INVALID, "%s needs a value", flag);
+	/* The last one would win, and the user would believe that both prefixes are deleted. */
+	if (parser->given[at] && at == ARY_OPTION_prefix && parser->command == ARY_FOR_RM)
+		return ary_fail(err, ARY_INVALID, "rm takes one --prefix; run it once for each");
 	parser->given[at] = true;
 	return assign(&options[at], flag, value, parser->config, err);
 }
