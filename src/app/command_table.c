@@ -41,7 +41,9 @@ static const struct ary_command commands[] = {
 	    "keys as one snapshot, and prints a JSON line for each, in their order. A missing key "
 	    "has no line, and gives exit status 1. The line of a value above 1 MiB lacks the "
 	    "value, which gives exit status 3. Standard error names each such key. If the lines "
-	    "before the last one have 1 MiB or more, nothing is printed, and the exit status is 2.",
+	    "before the last one have 1 MiB or more, nothing is printed, and the exit status is 2. "
+	    "With --server, all keys must also fit the URL limit (the server's --max-target-bytes, "
+	    "8 KiB by default). If they do not, the exit status is 2: name fewer keys.",
 	  .examples = "aryavarth get greeting\n"
 		      "aryavarth get picture >picture.png\n"
 		      "aryavarth get account/1 account/2 | jq -r .value\n"
@@ -100,8 +102,9 @@ static const struct ary_command commands[] = {
 	  .more = "JSON is a merge patch (RFC 7396): an object whose members replace those of the "
 	    "value, and in which null removes a member. If JSON is -, the patch is read from "
 	    "standard input. Prints the new value, as get does. Exits with 1 if the key is "
-	    "missing, or its value is not JSON. The patch, the value and the result may have 1 MiB "
-	    "each.",
+	    "missing, or its value is not JSON. A value that is JSON but no object, such as an "
+	    "array or a number, is replaced: the patch applies to an empty object. The patch, the "
+	    "value and the result may have 1 MiB each.",
 	  .examples = "aryavarth patch user/7 '{\"plan\":\"pro\",\"trial\":null}'\n"
 		      "aryavarth patch --ttl 30m session/7 - <patch.json\n",
 	  .if_missing = "To read the patch from standard input, type -: aryavarth patch KEY -",

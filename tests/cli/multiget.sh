@@ -54,6 +54,13 @@ shows "$a"
 # shellcheck disable=SC2046
 both 2 get a $(seq 1000)
 complained 'at most 1000 keys'
+for format in user/%05g user/%0100g; do
+	# shellcheck disable=SC2046
+	expect 2 get --server "$server_url" $(seq -f $format 600)
+	complained 'max-target-bytes); name fewer keys'
+done
+expect 0 help get
+check "the help names the URL limit" grep -q -e --max-target-bytes out
 head -c 1048576 /dev/zero | tr '\0' v >value
 input=value
 both 0 set full -

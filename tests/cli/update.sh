@@ -84,6 +84,11 @@ both 2 patch doc -
 input=large
 both 0 set doc -
 both 2 expire doc 1h
+both 0 set array '[1]'
+both 0 patch array '{"a":1}'
+printed '{"a":1}'
+expect 0 help patch
+check "the help says that an array is replaced" sh -c "tr '\n' ' ' <out | grep -q 'no  *object'"
 stop_server TERM
 
 serve --dir remote --default-ttl 1h

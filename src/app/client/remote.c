@@ -438,6 +438,11 @@ enum ary_exit ary_remote_multiget(const struct ary_config *config, bool with_val
 	if (ary_connection_request(&remote, "/keys", &request, &err) == ARY_OK) {
 		*out = remote.page;
 		remote.page = (struct ary_buf){.size = 0};
+	} else if (remote.transfer.status == 414 && config->argument_count > 1) {
+		code = ary_complain(ARY_EXIT_USAGE,
+				    "%.100s: these keys exceed the URL limit (the server's "
+				    "--max-target-bytes); name fewer keys",
+				    remote.server.url.base);
 	} else {
 		code = ary_connection_report(&remote, "multi-get, which this command needs", &err);
 	}
