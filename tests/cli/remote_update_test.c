@@ -77,6 +77,28 @@ TEST(an_older_server_lacks_multiget)
 	script_end(&script);
 }
 
+TEST(only_a_command_with_stale_reads_suggests_them)
+{
+	struct script script = {
+		.status = "503 Service Unavailable",
+		.fields = "",
+		.body = "{\"type\":\"/problems/no-leader\",\"title\":\"T\","
+			"\"detail\":\"D; ?consistency=stale reads what it has\"}",
+	};
+	struct program program;
+
+	script_start(&script, script_answer_alike);
+	RUN(&script, &program, NULL, "get", "a", script.url);
+	script_expect(&program, 3, "", "T: D; --stale reads");
+	RUN(&script, &program, NULL, "stat", "a", script.url);
+	script_expect(&program, 3, "", "T: D; --stale reads");
+	RUN(&script, &program, NULL, "list", script.url);
+	script_expect(&program, 3, "", "T: D; --stale reads");
+	RUN(&script, &program, NULL, "export", script.url);
+	script_expect(&program, 3, "", "T: D\n");
+	script_end(&script);
+}
+
 TEST(a_page_that_is_cut_or_has_other_keys_is_not_printed)
 {
 	struct script script = {.status = "200 OK", .fields = "", .body = "{\"key\":\"a\"}\n"};

@@ -172,6 +172,16 @@ enum ary_exit ary_local_conflict(struct ary_bytes key, uint64_t if_seq)
 	return ary_console_miss(if_seq == 0 ? "Key exists" : "Revision does not match", key);
 }
 
+enum ary_exit ary_local_report_change(const struct ary_change *change, enum ary_status status,
+				      const struct ary_error *err)
+{
+	if (status == ARY_NOT_FOUND)
+		return ary_console_miss("Key not found", change->key);
+	if (status == ARY_CONFLICT)
+		return ary_local_conflict(change->key, change->if_seq);
+	return ary_local_refused(err);
+}
+
 enum ary_exit ary_local_removed_some(uint64_t deleted, const struct ary_error *err)
 {
 	return ary_complain(ARY_EXIT_STORE, "%s; keys deleted before that: %" PRIu64, err->text,

@@ -11,6 +11,7 @@
 #include "app/command.h"
 #include "app/options/config.h"
 #include "base/status.h"
+#include "change/change.h"
 #include "store/store.h"
 
 /* The hint that follows an error message about a damaged store. */
@@ -52,6 +53,11 @@ enum ary_exit ary_local_refuse_moved(struct ary_store *store, struct ary_bytes k
 /* Says that a compare-and-swap of KEY on the revision IF_SEQ has failed; 0: KEY had to be missing.
  * Returns ARY_EXIT_MISS. */
 enum ary_exit ary_local_conflict(struct ary_bytes key, uint64_t if_seq);
+
+/* Says why the write of CHANGE has failed with STATUS, and returns the exit code. A missing key and
+ * a failed precondition give ARY_EXIT_MISS, and need no ERR. */
+enum ary_exit ary_local_report_change(const struct ary_change *change, enum ary_status status,
+				      const struct ary_error *err);
 
 /* Says that a delete by prefix has failed with ERR after DELETED keys. Returns ARY_EXIT_STORE. */
 enum ary_exit ary_local_removed_some(uint64_t deleted, const struct ary_error *err);

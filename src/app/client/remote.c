@@ -33,6 +33,17 @@ static const char *feature_of_read(const struct ary_config *config)
 	return config->stale ? "--stale" : NULL;
 }
 
+/* As ary_connection_report, for a command that takes --stale. */
+static enum ary_exit report_failed_read(const struct ary_connection *remote, const char *feature,
+					struct ary_error *err)
+{
+	if (!remote->server.config->stale &&
+	    ary_transfer_find(&remote->transfer, ARY_STALE_ADVICE, NULL))
+		return ary_complain(ARY_EXIT_STORE, "%s; --stale reads without a quorum",
+				    err->text);
+	return ary_connection_report(remote, feature, err);
+}
+
 static enum ary_exit report_read(const struct ary_connection *remote, struct ary_bytes key,
 				 enum ary_status status, struct ary_error *err)
 {
@@ -40,7 +51,7 @@ static enum ary_exit report_read(const struct ary_connection *remote, struct ary
 		return ARY_EXIT_OK;
 	if (status == ARY_NOT_FOUND)
 		return ary_console_miss("Key not found", key);
-	return ary_connection_report(remote, feature_of_read(remote->server.config), err);
+	return report_failed_read(remote, feature_of_read(remote->server.config), err);
 }
 
 /* Receives a chunk of the reply body, and prints its BYTES. Returns false without printing if the
@@ -368,7 +379,7 @@ enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit v
 		left -= listing.keys < left ? listing.keys : left;
 	} while (status == ARY_OK && end_page(context) && listing.next.size > 0 && left > 0);
 	if (status != ARY_OK && status != ARY_CANCELLED)
-		code = ary_connection_report(&remote, feature_of_read(config), &err);
+		code = report_failed_read(&remote, feature_of_read(config), &err);
 	ary_buf_release(&listing.next);
 	ary_connection_close(&remote);
 	return code;
@@ -444,7 +455,7 @@ enum ary_exit ary_remote_multiget(const struct ary_config *config, bool with_val
 				    "--max-target-bytes); name fewer keys",
 				    remote.server.url.base);
 	} else {
-		code = ary_connection_report(&remote, "multi-get, which this command needs", &err);
+		code = report_failed_read(&remote, "multi-get, which this command needs", &err);
 	}
 	ary_connection_close(&remote);
 	return code;

@@ -339,6 +339,19 @@ static bool is_success(const struct ary_transfer *transfer)
 	}
 }
 
+/* Reads an error reply, but not its advice to add a query parameter, which no command takes. */
+static enum ary_status read_failure(const struct ary_transfer *transfer, struct ary_error *err)
+{
+	enum ary_status status = ary_report_read_failure(transfer->status,
+							 ary_buf_view(&transfer->body),
+							 is_write(transfer), err);
+	char *advice = strstr(err->text, ARY_STALE_ADVICE);
+
+	if (advice != NULL)
+		*advice = '\0';
+	return status;
+}
+
 static enum ary_status check_status(const struct ary_transfer *transfer, struct ary_error *err)
 {
 	unsigned status = transfer->status;
@@ -346,8 +359,7 @@ static enum ary_status check_status(const struct ary_transfer *transfer, struct 
 	if (is_success(transfer))
 		return ARY_OK;
 	if (status >= 400)
-		return ary_report_read_failure(status, ary_buf_view(&transfer->body),
-					       is_write(transfer), err);
+		return read_failure(transfer, err);
 	if (status >= 300)
 		return ary_fail(err, ARY_IO,
 				"the response has status %u, a redirect; check the server's URL",
@@ -391,7 +403,7 @@ static enum ary_status finish(struct ary_transfer *transfer, struct ary_error *e
 		status = check_status(transfer, err);
 	else
 		status = map_curl_error(transfer, code, err);
-	if (code == CURLE_COULDNT_CONNECT && err != NULL &&
+	if (code == CURLE_COULDNT_CONNECT &&
 	    curl_easy_getinfo(transfer->curl, CURLINFO_OS_ERRNO, &os_errno) == CURLE_OK)
 		err->os_errno = (int)os_errno;
 	if (status != ARY_OK)

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "api/admin/reply.h"
 #include "app/client/connection.h"
@@ -50,18 +51,26 @@ static bool print_result(enum ary_update_kind kind, struct ary_bytes result)
 	return true;
 }
 
+/* Replaces the store's advice in ERR, which is for HTTP clients. */
+static void advise_set(struct ary_error *err)
+{
+	char *advice = strstr(err->text, "; PUT it again");
+
+	if (advice == NULL)
+		return;
+	*advice = '\0';
+	(void)ary_fail(err, err->status, "%s; store it again with 'aryavarth set'", err->text);
+}
+
 /* ---- On a directory ---- */
 
-static enum ary_exit report_local(const struct ary_change *change, const struct ary_write *write)
+static enum ary_exit report_local(const struct ary_change *change, struct ary_write *write)
 {
-	if (write->status == ARY_NOT_FOUND)
-		return ary_console_miss("Key not found", change->key);
-	if (write->status == ARY_CONFLICT)
-		return ary_local_conflict(change->key, change->if_seq);
 	if (write->update->refusal != ARY_UPDATE_NOT_REFUSED)
 		return report_refusal(write->update->refusal, ary_bytes_of(write->error.text),
 				      change->key);
-	return ary_local_refused(&write->error);
+	advise_set(&write->error);
+	return ary_local_report_change(change, write->status, &write->error);
 }
 
 static enum ary_exit apply_locally(const struct ary_config *config, const struct ary_change *change,
@@ -126,6 +135,7 @@ static enum ary_exit report_remote(const struct ary_connection *remote,
 	struct ary_buf detail = {.size = 0};
 	enum ary_exit code;
 
+	advise_set(err);
 	if (refusal == ARY_UPDATE_NOT_REFUSED)
 		return ary_connection_report_change(remote, change, commands[kind], err);
 	bool has_detail = ary_reply_text(ary_buf_view(&remote->transfer.body), "detail", &detail);

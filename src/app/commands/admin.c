@@ -212,7 +212,7 @@ enum ary_exit ary_cmd_verify(const struct ary_config *config)
 
 /* ---- health, for the health checks of containers ---- */
 
-static enum ary_exit probe_ready(const struct ary_endpoint *server)
+static enum ary_exit probe_ready(struct ary_endpoint *server)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/readyz"};
 	struct ary_transfer transfer = {.curl = NULL};

@@ -190,7 +190,7 @@ static enum ary_exit show(const struct ary_config *config, struct ary_bytes body
 
 /* Checks /readyz. Even a healthy cluster may serve no key, for example if it is a shard that was
  * just restored from a backup. */
-static enum ary_exit check_ready(const struct ary_endpoint *server, struct ary_transfer *transfer)
+static enum ary_exit check_ready(struct ary_endpoint *server, struct ary_transfer *transfer)
 {
 	const struct ary_transfer_request request = {
 		.method = ARY_GET,

@@ -114,20 +114,14 @@ static enum ary_exit write_locally(const struct ary_config *config, const struct
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	switch (head != NULL ? write_input(config, store, change, head, &write.error)
-			     : ary_store_write(store, &write)) {
-	case ARY_OK:
+	enum ary_status status = head != NULL
+					 ? write_input(config, store, change, head, &write.error)
+					 : ary_store_write(store, &write);
+
+	if (status == ARY_OK)
 		ary_local_compact_if_due(store, config);
-		break;
-	case ARY_NOT_FOUND:
-		code = ary_console_miss("Key not found", change->key);
-		break;
-	case ARY_CONFLICT:
-		code = ary_local_conflict(change->key, change->if_seq);
-		break;
-	default:
-		code = ary_local_refused(&write.error);
-	}
+	else
+		code = ary_local_report_change(change, status, &write.error);
 	return ary_local_close(store, code);
 }
 

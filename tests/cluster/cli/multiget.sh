@@ -20,7 +20,11 @@ done
 
 stop KILL "$leader"
 stop KILL "$other"
+"$aryavarth" get --server "$follow_url" a b 2>"$work/get.err" &
+getter=$!
 check "no quorum, no read" [ "$(curl -s -o "$work/body" -w '%{http_code}' "$both")" = 503 ]
+wait $getter
+check "the command suggests its own option" has get.err 'latest writes; --stale reads'
 check "a stale read needs no quorum" ask 200 "$both&consistency=stale"
 check "the stale read has the values" has body '"b3".*"a3"'
 finish
