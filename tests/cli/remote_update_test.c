@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a command that an older server lacks says so. `set --ttl none` still works there. A
- * write whose response is lost is not sent again, and another web server's 200 is no success. */
+ * write whose response is lost is not sent again, and another web server's 200 is no success.
+ * Errors give the real reason, and advice that fits the command. */
 #include <string.h>
 
 #include "lib/http/scripted_server.h"
@@ -125,6 +126,74 @@ TEST(a_delete_by_prefix_that_fails_halfway_says_how_far_it_came)
 	script_start(&script, script_answer_alike);
 	RUN(&script, &program, NULL, "rm", "--prefix", "k", script.url);
 	script_expect(&program, 3, "", "keys deleted before that: 7");
+	script_end(&script);
+}
+
+/* As a server that has locks, but no renewal. */
+static void refuse_renew(void *context, const struct stub_request *request,
+			 struct stub_reply *reply)
+{
+	script_note(context, request);
+	if (strstr(request->target, "&renew") != NULL)
+		stub_respond(reply, "400 Bad Request", "", PROBLEM("unknown-parameter"));
+	else
+		stub_respond(reply, "200 OK", "", "{\"seq\":7,\"deleted\":1}");
+}
+
+TEST(lock_runs_nothing_if_the_server_cannot_renew)
+{
+	struct script script = {.fields = ""};
+	struct program program;
+
+	script_start(&script, refuse_renew);
+	RUN(&script, &program, NULL, "lock", script.url, "k", "--", "echo", "ran");
+	script_expect(&program, 3, "", "the server lacks renewable locks");
+	assert_int_equal(stub_requests(script.stub), 1);
+	script_end(&script);
+}
+
+TEST(a_refusal_ends_lock_when_the_wait_is_over)
+{
+	struct script script = {
+		.status = "503 Service Unavailable",
+		.fields = "",
+		.body = PROBLEM("no-leader"),
+	};
+	struct program program;
+
+	script_start(&script, script_answer_alike);
+	RUN(&script, &program, NULL, "lock", script.url, "--wait=0", "k", "--", "echo", "ran");
+	script_expect(&program, 3, "", ": T\n");
+	assert_int_equal(stub_requests(script.stub), 1);
+	script_end(&script);
+}
+
+/* Refuses the first request, and answers no other. */
+static void refuse_then_hang(void *context, const struct stub_request *request,
+			     struct stub_reply *reply)
+{
+	(void)context;
+	if (request->number == 1)
+		stub_respond(reply, "503 Service Unavailable", "", PROBLEM("no-leader"));
+	else if (strcmp(request->method, "DELETE") == 0)
+		stub_respond(reply, "200 OK", "", "{\"deleted\":0}");
+	else
+		reply->hangs = true;
+}
+
+TEST(a_request_that_lock_aborts_hides_no_reason)
+{
+	struct script script = {.fields = ""};
+	struct program program;
+
+	script_start(&script, refuse_then_hang);
+	RUN(&script, &program, NULL, "lock", script.url, "--wait=4", "k", "--", "echo", "ran");
+	assert_int_equal(program.status, 3);
+	assert_non_null(strstr(program.err, ": T\n"));
+	assert_null(strstr(program.err, "closed"));
+	/* The aborted request may have taken the lock, so a release follows. */
+	assert_int_equal(stub_requests(script.stub), 3);
+	program_release(&program);
 	script_end(&script);
 }
 

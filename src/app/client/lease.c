@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "api/admin/reply.h"
 #include "base/check.h"
 #include "base/number.h"
 #include "env/env.h"
@@ -92,6 +93,11 @@ static enum ary_status write_lock(struct ary_lease *lease, enum ary_method metho
 	if (transfer->status == 409 && ary_transfer_find(transfer, "/problems/lock-lost\"", NULL))
 		return ary_fail(err, ARY_LOCKED, "%.100s: the lock has expired, or was released",
 				base);
+	if (ary_reply_is_problem(ary_buf_view(&transfer->body), ARY_PROBLEM_UNKNOWN_PARAMETER))
+		return ary_fail(err, ARY_UNSUPPORTED,
+				"%.100s: the server lacks renewable locks, which this command "
+				"needs; upgrade the server",
+				base);
 	/* Unlike other writes of a key, those of a lock succeed with 200. */
 	if (status != ARY_OK && (transfer->status != 200 || lease->server.has_failed)) {
 		(void)ary_transfer_note_foreign(transfer, err);
@@ -107,9 +113,10 @@ static enum ary_status put_lock(struct ary_lease *lease, bool is_renewal, struct
 {
 	char query[QUERY_BYTES];
 
-	/* If a power failure lost the write, the server would give the lock to a second client. */
+	/* If a power failure lost the write, the server would give the lock to a second client.
+	 * `renew=false` makes a server that cannot renew refuse the acquisition. */
 	snprintf(query, sizeof(query), "?lock%s&ttl=%" PRIu64 "&durability=always",
-		 is_renewal ? "&renew" : "", lease->ttl_seconds);
+		 is_renewal ? "&renew" : "&renew=false", lease->ttl_seconds);
 	return write_lock(lease, ARY_PUT, query, "\"seq\":", &lease->seq, err);
 }
 

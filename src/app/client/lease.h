@@ -41,7 +41,8 @@ ARY_MUST_CHECK enum ary_status ary_lease_open(const struct ary_config *config,
 void ary_lease_close(struct ary_lease *lease);
 
 /* Acquires the lock, or renews it. Fails with LOCKED if another client holds it, or if the lock to
- * be renewed is gone. CORRUPT: the reply is not from Aryavarth. Others as ary_transfer_run. */
+ * be renewed is gone. UNSUPPORTED: the server cannot renew locks. CORRUPT: the reply is not from
+ * Aryavarth. Others as ary_transfer_run. */
 ARY_MUST_CHECK enum ary_status ary_lease_acquire(struct ary_lease *lease, struct ary_error *err);
 ARY_MUST_CHECK enum ary_status ary_lease_renew(struct ary_lease *lease, struct ary_error *err);
 

@@ -380,6 +380,8 @@ static enum ary_status map_curl_error(const struct ary_transfer *transfer, CURLc
 		return ary_fail(err, ARY_IO, "%s; --tls-ca FILE trusts other certificates", reason);
 	if (code == CURLE_ABORTED_BY_CALLBACK)
 		reason = "the connection was closed";
+	if (transfer->was_stopped)
+		reason = "this client stopped waiting for the response";
 	if (transfer->has_stalled ||
 	    (code == CURLE_OPERATION_TIMEDOUT && may_take_long(&transfer->request)))
 		reason = "the transfer timed out, because it made no progress";
@@ -478,6 +480,8 @@ enum ary_status ary_transfer_run(struct ary_transfer *transfer, const struct ary
 	} while (server->has_failed && may_repeat(transfer) && left-- > 0);
 	if (server->has_failed && may_repeat(transfer))
 		status = ary_endpoint_sum_up(&failures, &failure);
+	else if (status != ARY_OK && transfer->was_stopped && failures.count > 0)
+		ary_error_wrap(&failure, status, "%s; then", failures.best.text);
 	if (status != ARY_OK && err != NULL)
 		*err = failure;
 	return status;

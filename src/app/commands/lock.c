@@ -29,8 +29,8 @@ enum {
 	DEADLINE_PERCENT = 90,
 	GRACE_MS_MAX = 10000, /* from SIGTERM to SIGKILL; less if the TTL is shorter */
 	REQUEST_MS_MAX = 10000,
-	/* Failures are retried for this long by the release, and at least so long by the
-	 * acquisition. That outlasts a failover. */
+	/* For this long, the release retries failures, and the acquisition may go on after --wait
+	 * to learn its outcome. That outlasts a failover. */
 	RETRY_MS = 5000,
 	POLL_SECONDS_MAX = 20,
 	BACKOFF_MS_MIN = 10,
@@ -80,6 +80,21 @@ static bool back_off(struct lock *lock)
 	return !should_stop(lock);
 }
 
+/* Sends REQUEST, and sets the lock's `err`. IS_RETRY: `err` says why the request before has failed.
+ * That reason stays if should_stop aborts this request. */
+static enum ary_status send_request(struct lock *lock,
+				    enum ary_status (*request)(struct ary_lease *,
+							       struct ary_error *),
+				    bool is_retry)
+{
+	struct ary_error err;
+	enum ary_status status = request(&lock->lease, &err);
+
+	if (status != ARY_OK && !(is_retry && lock->lease.transfer.was_stopped))
+		lock->err = err;
+	return status;
+}
+
 /* ---- Acquiring ---- */
 
 /* Waits until the lock is free, but not beyond UNTIL_MS. */
@@ -100,24 +115,27 @@ static void await_release(struct lock *lock, uint64_t until_ms)
 		lock->pause_ms = BACKOFF_MS_MIN;
 }
 
-/* Tries to acquire the lock until the server gives a clear answer, or until UNTIL_MS. IS_FIRST: no
- * server has been reached yet, so an address that cannot be reached is probably wrong. */
+/* Tries to acquire the lock, and retries a node's failures until UNTIL_MS. After that, only an
+ * unknown outcome is retried. IS_FIRST: no server has been reached yet, so an address that cannot be
+ * reached is probably wrong. */
 static enum ary_status try_acquire(struct lock *lock, uint64_t until_ms, bool is_first)
 {
-	enum ary_status status;
-	bool is_reported = false;
+	for (unsigned retries = 0;; retries++) {
+		enum ary_status status;
 
-	lock->stop_ms = ary_max_u64(until_ms, ary_supervisor_now_ms() + RETRY_MS);
-	for (;;) {
 		lock->confirmed_ms = ary_supervisor_now_ms();
-		status = ary_lease_acquire(&lock->lease, &lock->err);
+		/* A request that begins in time may finish: an abort makes its outcome unknown. */
+		if (retries == 0 || !lock->may_hold || lock->confirmed_ms < until_ms)
+			lock->stop_ms = ary_max_u64(until_ms, lock->confirmed_ms + RETRY_MS);
+		status = send_request(lock, ary_lease_acquire, retries > 0);
 		lock->may_hold = lock->may_hold || status == ARY_UNCERTAIN;
 		is_first = is_first && status == ARY_IO;
+		if (!lock->may_hold)
+			lock->stop_ms = until_ms;
 		if (!lock->lease.server.has_failed || is_first || !back_off(lock))
 			return status;
-		if (!is_reported)
+		if (retries == 0)
 			(void)ary_complain(ARY_EXIT_OK, "%s; trying again", lock->err.text);
-		is_reported = true;
 	}
 }
 
@@ -185,12 +203,14 @@ static void keep(struct lock *lock)
 static bool release(struct lock *lock)
 {
 	bool may_be_released = false;
+	bool is_retry = false;
 	enum ary_status status;
 
 	lock->stop_ms = ary_supervisor_now_ms() + ary_min_u64(RETRY_MS, lock->ttl_ms);
 	lock->pause_ms = BACKOFF_MS_MIN;
 	do {
-		status = ary_lease_release(&lock->lease, &lock->err);
+		status = send_request(lock, ary_lease_release, is_retry);
+		is_retry = true;
 		may_be_released = may_be_released || status == ARY_UNCERTAIN;
 	} while (lock->lease.server.has_failed && back_off(lock));
 	if (status == ARY_LOCKED)
