@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a command that an older server lacks says so. `set --ttl none` still works there. A
  * write whose response is lost is not sent again, and another web server's 200 is no success.
- * Errors give the real reason, and advice that fits the command. */
+ * Errors give the real reason, and a hint that fits the command. */
 #include <string.h>
 
 #include "lib/http/scripted_server.h"

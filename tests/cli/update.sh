@@ -85,7 +85,7 @@ input=large
 both 0 set doc -
 both 2 expire doc 1h
 complained "in place; store it again with 'aryavarth set'$"
-check "the server's advice is replaced too" grep -q "in place; store it again" remote.err
+check "the server's hint is replaced too" grep -q "in place; store it again" remote.err
 both 0 set array '[1]'
 both 0 patch array '{"a":1}'
 printed '{"a":1}'

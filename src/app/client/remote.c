@@ -38,7 +38,7 @@ static enum ary_exit report_failed_read(const struct ary_connection *remote, con
 					struct ary_error *err)
 {
 	if (!remote->server.config->stale &&
-	    ary_transfer_find(&remote->transfer, ARY_STALE_ADVICE, NULL))
+	    ary_transfer_find(&remote->transfer, ARY_STALE_HINT, NULL))
 		return ary_complain(ARY_EXIT_STORE, "%s; --stale reads without a quorum",
 				    err->text);
 	return ary_connection_report(remote, feature, err);

@@ -339,16 +339,16 @@ static bool is_success(const struct ary_transfer *transfer)
 	}
 }
 
-/* Reads an error reply, but not its advice to add a query parameter, which no command takes. */
+/* Reads an error reply, but not its hint to add a query parameter, which no command takes. */
 static enum ary_status read_failure(const struct ary_transfer *transfer, struct ary_error *err)
 {
 	enum ary_status status = ary_report_read_failure(transfer->status,
 							 ary_buf_view(&transfer->body),
 							 is_write(transfer), err);
-	char *advice = strstr(err->text, ARY_STALE_ADVICE);
+	char *hint = strstr(err->text, ARY_STALE_HINT);
 
-	if (advice != NULL)
-		*advice = '\0';
+	if (hint != NULL)
+		*hint = '\0';
 	return status;
 }
 

@@ -114,9 +114,9 @@ const char *ary_transfer_header(const struct ary_transfer *transfer, const char 
 bool ary_transfer_find(const struct ary_transfer *transfer, const char *text,
 		       struct ary_bytes *rest_out);
 
-/* How the advice begins in the error reply of a node that could answer a stale read. The advice
+/* How the hint begins in the error reply of a node that could answer a stale read. The hint
  * stays in `body`, and is left out of the error's text. */
-#define ARY_STALE_ADVICE "; ?consistency=stale"
+#define ARY_STALE_HINT "; ?consistency=stale"
 
 #define ARY_OTHER_SERVER "another web server answers at this address, not Aryavarth"
 

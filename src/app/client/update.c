@@ -51,14 +51,14 @@ static bool print_result(enum ary_update_kind kind, struct ary_bytes result)
 	return true;
 }
 
-/* Replaces the store's advice in ERR, which is for HTTP clients. */
-static void advise_set(struct ary_error *err)
+/* Replaces the store's hint in ERR, which is for HTTP clients. */
+static void suggest_set(struct ary_error *err)
 {
-	char *advice = strstr(err->text, "; PUT it again");
+	char *hint = strstr(err->text, "; PUT it again");
 
-	if (advice == NULL)
+	if (hint == NULL)
 		return;
-	*advice = '\0';
+	*hint = '\0';
 	(void)ary_fail(err, err->status, "%s; store it again with 'aryavarth set'", err->text);
 }
 
@@ -69,7 +69,7 @@ static enum ary_exit report_local(const struct ary_change *change, struct ary_wr
 	if (write->update->refusal != ARY_UPDATE_NOT_REFUSED)
 		return report_refusal(write->update->refusal, ary_bytes_of(write->error.text),
 				      change->key);
-	advise_set(&write->error);
+	suggest_set(&write->error);
 	return ary_local_report_change(change, write->status, &write->error);
 }
 
@@ -135,7 +135,7 @@ static enum ary_exit report_remote(const struct ary_connection *remote,
 	struct ary_buf detail = {.size = 0};
 	enum ary_exit code;
 
-	advise_set(err);
+	suggest_set(err);
 	if (refusal == ARY_UPDATE_NOT_REFUSED)
 		return ary_connection_report_change(remote, change, commands[kind], err);
 	bool has_detail = ary_reply_text(ary_buf_view(&remote->transfer.body), "detail", &detail);
