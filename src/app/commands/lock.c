@@ -116,8 +116,8 @@ static void await_release(struct lock *lock, uint64_t until_ms)
 }
 
 /* Tries to acquire the lock, and retries a node's failures until UNTIL_MS. After that, only an
- * unknown outcome is retried. IS_FIRST: no server has been reached yet, so an unreachable address is
- * probably wrong. */
+ * unknown outcome is retried. IS_FIRST: no server has been reached yet, so an unreachable address
+ * is probably wrong. */
 static enum ary_status try_acquire(struct lock *lock, uint64_t until_ms, bool is_first)
 {
 	for (unsigned retries = 0;; retries++) {
