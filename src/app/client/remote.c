@@ -33,6 +33,17 @@ static const char *feature_of_read(const struct ary_config *config)
 	return config->stale ? "--stale" : NULL;
 }
 
+/* As ary_connection_report, for a command that takes --stale. */
+static enum ary_exit report_failed_read(const struct ary_connection *remote, const char *feature,
+					struct ary_error *err)
+{
+	if (!remote->server.config->stale &&
+	    ary_transfer_find(&remote->transfer, ARY_STALE_HINT, NULL))
+		return ary_complain(ARY_EXIT_STORE, "%s; --stale reads without a quorum",
+				    err->text);
+	return ary_connection_report(remote, feature, err);
+}
+
 static enum ary_exit report_read(const struct ary_connection *remote, struct ary_bytes key,
 				 enum ary_status status, struct ary_error *err)
 {
@@ -40,7 +51,7 @@ static enum ary_exit report_read(const struct ary_connection *remote, struct ary
 		return ARY_EXIT_OK;
 	if (status == ARY_NOT_FOUND)
 		return ary_console_miss("Key not found", key);
-	return ary_connection_report(remote, feature_of_read(remote->server.config), err);
+	return report_failed_read(remote, feature_of_read(remote->server.config), err);
 }
 
 /* Receives a chunk of the reply body, and prints its BYTES. Returns false without printing if the
@@ -219,8 +230,10 @@ enum ary_exit ary_remote_remove_prefix(const struct ary_config *config, uint64_t
 	else if (remote.transfer.status != 200)
 		code = ary_local_removed_some(*deleted_out, &err);
 	else if (ary_reply_has(body, "partial"))
-		(void)ary_complain(ARY_EXIT_OK, "keys with this prefix may be left: the token may "
-						"write only some of them");
+		code = ary_complain(ARY_EXIT_STORE,
+				    "keys with this prefix may be left: the token may write only "
+				    "some of them; keys deleted: %" PRIu64,
+				    *deleted_out);
 	ary_connection_close(&remote);
 	return code;
 }
@@ -366,7 +379,7 @@ enum ary_exit ary_remote_list(const struct ary_config *config, ary_store_visit v
 		left -= listing.keys < left ? listing.keys : left;
 	} while (status == ARY_OK && end_page(context) && listing.next.size > 0 && left > 0);
 	if (status != ARY_OK && status != ARY_CANCELLED)
-		code = ary_connection_report(&remote, feature_of_read(config), &err);
+		code = report_failed_read(&remote, feature_of_read(config), &err);
 	ary_buf_release(&listing.next);
 	ary_connection_close(&remote);
 	return code;
@@ -436,8 +449,13 @@ enum ary_exit ary_remote_multiget(const struct ary_config *config, bool with_val
 	if (ary_connection_request(&remote, "/keys", &request, &err) == ARY_OK) {
 		*out = remote.page;
 		remote.page = (struct ary_buf){.size = 0};
+	} else if (remote.transfer.status == 414 && config->argument_count > 1) {
+		code = ary_complain(ARY_EXIT_USAGE,
+				    "%.100s: these keys exceed the URL limit (the server's "
+				    "--max-target-bytes); name fewer keys",
+				    remote.server.url.base);
 	} else {
-		code = ary_connection_report(&remote, "multi-get, which this command needs", &err);
+		code = report_failed_read(&remote, "multi-get, which this command needs", &err);
 	}
 	ary_connection_close(&remote);
 	return code;

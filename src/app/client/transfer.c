@@ -339,6 +339,19 @@ static bool is_success(const struct ary_transfer *transfer)
 	}
 }
 
+/* Reads an error reply, but not its hint to add a query parameter, which no command takes. */
+static enum ary_status read_failure(const struct ary_transfer *transfer, struct ary_error *err)
+{
+	enum ary_status status = ary_report_read_failure(transfer->status,
+							 ary_buf_view(&transfer->body),
+							 is_write(transfer), err);
+	char *hint = strstr(err->text, ARY_STALE_HINT);
+
+	if (hint != NULL)
+		*hint = '\0';
+	return status;
+}
+
 static enum ary_status check_status(const struct ary_transfer *transfer, struct ary_error *err)
 {
 	unsigned status = transfer->status;
@@ -346,8 +359,7 @@ static enum ary_status check_status(const struct ary_transfer *transfer, struct 
 	if (is_success(transfer))
 		return ARY_OK;
 	if (status >= 400)
-		return ary_report_read_failure(status, ary_buf_view(&transfer->body),
-					       is_write(transfer), err);
+		return read_failure(transfer, err);
 	if (status >= 300)
 		return ary_fail(err, ARY_IO,
 				"the response has status %u, a redirect; check the server's URL",
@@ -368,6 +380,8 @@ static enum ary_status map_curl_error(const struct ary_transfer *transfer, CURLc
 		return ary_fail(err, ARY_IO, "%s; --tls-ca FILE trusts other certificates", reason);
 	if (code == CURLE_ABORTED_BY_CALLBACK)
 		reason = "the connection was closed";
+	if (transfer->was_stopped)
+		reason = "this client stopped waiting for the response";
 	if (transfer->has_stalled ||
 	    (code == CURLE_OPERATION_TIMEDOUT && may_take_long(&transfer->request)))
 		reason = "the transfer timed out, because it made no progress";
@@ -391,7 +405,7 @@ static enum ary_status finish(struct ary_transfer *transfer, struct ary_error *e
 		status = check_status(transfer, err);
 	else
 		status = map_curl_error(transfer, code, err);
-	if (code == CURLE_COULDNT_CONNECT && err != NULL &&
+	if (code == CURLE_COULDNT_CONNECT &&
 	    curl_easy_getinfo(transfer->curl, CURLINFO_OS_ERRNO, &os_errno) == CURLE_OK)
 		err->os_errno = (int)os_errno;
 	if (status != ARY_OK)
@@ -466,6 +480,8 @@ enum ary_status ary_transfer_run(struct ary_transfer *transfer, const struct ary
 	} while (server->has_failed && may_repeat(transfer) && left-- > 0);
 	if (server->has_failed && may_repeat(transfer))
 		status = ary_endpoint_sum_up(&failures, &failure);
+	else if (status != ARY_OK && transfer->was_stopped && failures.count > 0)
+		ary_error_wrap(&failure, status, "%s; then", failures.best.text);
 	if (status != ARY_OK && err != NULL)
 		*err = failure;
 	return status;
