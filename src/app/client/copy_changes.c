@@ -132,7 +132,7 @@ static enum ary_status send_changes(struct pipeline *pipeline, struct ary_error 
 		.source_context = pipeline,
 		.type = ary_bytes_of("application/x-ndjson"),
 	};
-	const struct ary_endpoint *to = pipeline->copy->to;
+	struct ary_endpoint *to = pipeline->copy->to;
 	struct ary_transfer transfer = {.curl = NULL};
 	enum ary_status status = ary_transfer_run(&transfer, to, &request, err);
 	uint64_t conflicts;

@@ -14,7 +14,7 @@ struct ary_copy {
 	/* Copy the changes after this revision. ARY_SEQ_MAX: copy everything, and replace what the
 	 * target has. */
 	uint64_t after;
-	const struct ary_endpoint *to;
+	struct ary_endpoint *to;
 	const char *path; /* request path of the POST to the server `to` */
 	/* Results, set by ary_copy_changes. */
 	uint64_t upto; /* the copy has all changes up to this seq */

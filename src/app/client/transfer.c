@@ -460,11 +460,9 @@ static bool may_repeat(const struct ary_transfer *transfer)
 	       (!is_write(transfer) || transfer->times_sent == 0 || has_stored_nothing(transfer));
 }
 
-enum ary_status ary_transfer_run(struct ary_transfer *transfer, const struct ary_endpoint *server,
+enum ary_status ary_transfer_run(struct ary_transfer *transfer, struct ary_endpoint *server,
 				 const struct ary_transfer_request *request, struct ary_error *err)
 {
-	/* ary_endpoint_open has written to SERVER, so the object itself is not const. */
-	struct ary_endpoint *endpoint = (struct ary_endpoint *)server;
 	size_t left = request->is_pinned ? 0 : server->others.count;
 	struct ary_endpoint_failures failures = {.count = 0};
 	struct ary_error failure = {.status = ARY_OK};
@@ -472,9 +470,9 @@ enum ary_status ary_transfer_run(struct ary_transfer *transfer, const struct ary
 
 	do {
 		if (server->has_failed && !request->is_pinned)
-			ary_endpoint_advance(endpoint);
+			ary_endpoint_advance(server);
 		status = attempt(transfer, server, request, left > 0, &failure);
-		endpoint->has_failed = status != ARY_OK && has_node_failed(transfer);
+		server->has_failed = status != ARY_OK && has_node_failed(transfer);
 		if (server->has_failed)
 			ary_endpoint_note_failure(server, transfer->status, &failure, &failures);
 	} while (server->has_failed && may_repeat(transfer) && left-- > 0);

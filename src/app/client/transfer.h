@@ -90,9 +90,9 @@ struct ary_transfer {
  *   write may have been applied.
  * - NO_MEMORY, which means that nothing was sent.
  * The text of ERR names the server's address. If no connection could be made, `os_errno` of ERR
- * says why. A failover changes the current address of SERVER, although SERVER is const. */
+ * says why. A failover changes the current address of SERVER. */
 ARY_MUST_CHECK enum ary_status ary_transfer_run(struct ary_transfer *transfer,
-						const struct ary_endpoint *server,
+						struct ary_endpoint *server,
 						const struct ary_transfer_request *request,
 						struct ary_error *err);
 

@@ -86,7 +86,7 @@ static enum ary_status begin(struct sender *sender, struct ary_error *err)
 }
 
 /* Makes one attempt to send all lines. */
-static enum ary_status send_all(struct sender *sender, const struct ary_endpoint *server,
+static enum ary_status send_all(struct sender *sender, struct ary_endpoint *server,
 				struct ary_transfer *transfer, struct ary_error *err)
 {
 	const struct ary_transfer_request request = {
