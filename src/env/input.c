@@ -77,6 +77,15 @@ bool ary_input_repeatable(const char *path, uint64_t *bytes_out)
 	return S_ISREG(status.st_mode) || S_ISDIR(status.st_mode);
 }
 
+char *ary_input_resolve(const char *path)
+{
+	struct stat status;
+	bool is_link = lstat(path, &status) == 0 && S_ISLNK(status.st_mode);
+	char *target = is_link ? realpath(path, NULL) : NULL;
+
+	return target != NULL ? target : ary_strdup(path);
+}
+
 /* Opens PATH, which is not standard input. */
 static enum ary_status open_path(const char *path, int *fd_out, struct ary_error *err)
 {

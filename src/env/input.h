@@ -39,6 +39,10 @@ struct ary_input;
  * a regular file, otherwise 0. */
 bool ary_input_repeatable(const char *path, uint64_t *bytes_out);
 
+/* Returns PATH, owned, or the path that it leads to if PATH is a symbolic link that can be
+ * followed. */
+char *ary_input_resolve(const char *path);
+
 /* Opens PATH for reading; "-" is standard input. Returns owned. NOT_FOUND, IO. */
 ARY_MUST_CHECK enum ary_status ary_input_open(const char *path, struct ary_input **out,
 					      struct ary_error *err);

@@ -64,6 +64,19 @@ static inline bool ary_placement_is_inside(const struct ary_placement *placement
 	       ary_bytes_start_with(placement->prefix, prefix);
 }
 
+/* Whether the local keys of PLACEMENT are only a by-product of a migration: the target's incomplete
+ * or cancelled copy, or the source's old copy once it cannot be taken back. */
+static inline bool ary_placement_is_hidden(const struct ary_placement *placement)
+{
+	/* A placement that an operator has added by hand has neither `move` nor `claimed`. It must
+	 * not hide the local keys: if the owner's URL in it is wrong, a backup of this shard is the
+	 * only way to reach them. */
+	bool is_left_over = placement->state == ARY_PLACEMENT_AWAY && placement->copied == 0 &&
+			    (placement->move > 0 || placement->claimed > placement->since);
+
+	return placement->state == ARY_PLACEMENT_COPYING || is_left_over;
+}
+
 /* All placements, sorted by prefix. All zero: there are none. */
 struct ary_placement_map {
 	struct ary_placement *all; /* owned */

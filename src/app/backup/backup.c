@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* The command backup. A call appends an increment to the newest backup. It makes a full backup if
- * that is not possible, or if the newest is a day old, and then removes the oldest backups. */
+ * that is not possible, or if the newest is a day old, and then removes the oldest backups.
+ *
+ * A move needs a full backup too, which is without the keys that the shard has given away. Such
+ * extra backups are counted apart, so that a day of many moves does not replace the daily ones. */
 #include "app/command.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "app/backup/download.h"
 #include "app/client/local.h"
@@ -114,7 +118,8 @@ static enum ary_status give_up_file(const struct ary_error *err)
 	return ARY_FORGOTTEN;
 }
 
-/* Appends the store's latest changes to FILE. FORGOTTEN: only a full backup can save them. */
+/* Appends the store's latest changes to FILE. FORGOTTEN: only a full backup can save them.
+ * MOVING: the same, because of a move. */
 static enum ary_status add_increment(struct backup *backup, struct ary_backup_file *file)
 {
 	struct ary_backup_download download = {
@@ -122,6 +127,7 @@ static enum ary_status add_increment(struct backup *backup, struct ary_backup_fi
 		.store = backup->store,
 		.seq_min = file->last.seq,
 		.is_increment = true,
+		.was_shard = file->last.is_of_shard,
 	};
 	struct ary_error *err = &backup->err;
 
@@ -130,6 +136,9 @@ static enum ary_status add_increment(struct backup *backup, struct ary_backup_fi
 		return give_up_file(err);
 	}
 	enum ary_status status = ary_backup_download_run(&download, &backup->source, err);
+	/* The feed of a move's target begins again when the target takes the keys over. */
+	if (status == ARY_FORGOTTEN && download.was_shard)
+		status = ARY_MOVING;
 	if (status == ARY_OK && scrub(download.dir, file, download.state.time_ms, err) != ARY_OK)
 		status = give_up_file(err);
 	if (status == ARY_OK)
@@ -143,16 +152,23 @@ static enum ary_status add_increment(struct backup *backup, struct ary_backup_fi
 
 /* ---- Full backups ---- */
 
-/* Whether FILE is a day old. A file from the future counts too: a clock was wrong. */
-static bool is_full_due(const struct ary_backup_file *file)
+/* Whether the newest daily backup is a day old. One from the future counts too: a clock was
+ * wrong. */
+static bool is_full_due(const struct ary_backup_folder *folder)
 {
 	uint64_t now_ms = ary_wall_ms(ary_env_posix());
 
-	return ary_max_u64(now_ms, file->begun_ms) - ary_min_u64(now_ms, file->begun_ms) >=
-	       FULL_PERIOD_MS;
+	for (size_t i = 0; i < folder->count; i++) {
+		uint64_t begun_ms = folder->files[i].begun_ms;
+
+		if (!folder->files[i].is_extra)
+			return ary_max_u64(now_ms, begun_ms) - ary_min_u64(now_ms, begun_ms) >=
+			       FULL_PERIOD_MS;
+	}
+	return true;
 }
 
-static enum ary_status add_full(struct backup *backup)
+static enum ary_status add_full(struct backup *backup, bool is_extra)
 {
 	struct ary_backup_download download = {
 		.dir = backup->folder.dir,
@@ -163,7 +179,7 @@ static enum ary_status add_full(struct backup *backup)
 
 	if (status == ARY_OK)
 		status = ary_backup_folder_add(&backup->folder, download.file, download.state.store,
-					       &backup->err);
+					       is_extra, &backup->err);
 	if (status == ARY_OK) {
 		backup->store = download.state.store;
 		note_saved(backup, "all keys", &download.state);
@@ -178,26 +194,29 @@ static bool rotates(const struct backup *backup, const struct ary_backup_file *f
 	return file->number > 0 && file->store == backup->store;
 }
 
-/* After a full backup: removes the backups that are older than --keep intact ones. The removals
+/* After a full backup: removes the backups that are older than --keep intact daily ones, and
+ * the extra backups beyond --keep. IS_EXTRA is the kind of the one that was just made. The removals
  * need not be durable, because the next full backup would repeat them. */
-static enum ary_status prune(struct backup *backup)
+static enum ary_status prune(struct backup *backup, bool is_extra)
 {
 	const struct ary_backup_folder *folder = &backup->folder;
-	uint64_t wanted = backup->config->keep - 1; /* besides the one that was just made */
+	uint64_t daily = backup->config->keep - !is_extra;
+	uint64_t extra = backup->config->keep - is_extra;
 	enum ary_status status = ARY_OK;
 	struct ary_error damage;
 
-	if (folder->count <= wanted)
+	if (folder->count < backup->config->keep)
 		return ARY_OK;
 	for (size_t i = 0; i < folder->count && status == ARY_OK; i++) {
 		const struct ary_backup_file *file = &folder->files[i];
+		uint64_t *wanted = file->is_extra ? &extra : &daily;
 
 		if (!rotates(backup, file))
 			continue;
-		if (wanted == 0)
+		if (daily == 0 || *wanted == 0)
 			status = ary_dir_unlink_if_there(folder->dir, file->name, &backup->err);
 		else if (ary_backup_file_verify_all(folder->dir, file, &damage) == ARY_OK)
-			wanted--;
+			(*wanted)--;
 		else
 			(void)ary_complain(ARY_EXIT_OK,
 					   "a damaged backup does not count for --keep: %s",
@@ -216,13 +235,14 @@ static enum ary_status save(struct backup *backup)
 
 	if (status == ARY_OK && backup->folder.count > 0 && newest->number > 0) {
 		status = add_increment(backup, newest);
-		if (status == ARY_OK && !is_full_due(newest))
+		if (status == ARY_OK && !is_full_due(&backup->folder))
 			return ARY_OK;
 	}
-	if (status != ARY_OK && status != ARY_FORGOTTEN)
+	if (status != ARY_OK && status != ARY_FORGOTTEN && status != ARY_MOVING)
 		return status;
-	status = add_full(backup);
-	return status == ARY_OK ? prune(backup) : status;
+	bool is_extra = status == ARY_MOVING && !is_full_due(&backup->folder);
+	status = add_full(backup, is_extra);
+	return status == ARY_OK ? prune(backup, is_extra) : status;
 }
 
 /* Prints the outcome. Only a terminal hears of a success, because cron mails all output. */
@@ -257,8 +277,12 @@ enum ary_exit ary_cmd_backup(const struct ary_config *config)
 		.wait_ms = config->timeout_ms,
 	};
 	struct backup backup = {.config = config, .source = {.config = config}};
-	enum ary_status status = ary_backup_folder_open(&options, &backup.folder, &backup.err);
 
+	if (strcmp(options.path, "-") == 0)
+		return ary_complain(ARY_EXIT_USAGE,
+				    "backup needs a folder; to write to standard output, use "
+				    "'aryavarth export --changes'");
+	enum ary_status status = ary_backup_folder_open(&options, &backup.folder, &backup.err);
 	if (status != ARY_OK)
 		return report(&backup, status);
 	enum ary_exit code = ary_local_open(config, ARY_LOCAL_READ, &backup.source.store);

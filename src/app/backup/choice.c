@@ -41,9 +41,9 @@ static enum ary_status search_file(struct ary_dir *dir, const struct ary_backup_
 	return search->has_reached || is_later ? ARY_OK : status;
 }
 
-/* Says how to restore the newest intact state of the files from FIRST on. */
-static enum ary_exit suggest(const struct ary_backup_folder *folder, const char *path, size_t first,
-			     const struct ary_point_in_time *at)
+/* Says how to restore the newest intact state of the files from FIRST on. False: there is none. */
+static bool suggest(const struct ary_backup_folder *folder, const char *path, size_t first,
+		    const struct ary_point_in_time *at)
 {
 	char date[ARY_DATE_RFC3339_BYTES];
 
@@ -54,12 +54,28 @@ static enum ary_exit suggest(const struct ary_backup_folder *folder, const char 
 		if (search.found.end == 0)
 			continue;
 		ary_date_format_rfc3339(ary_min_u64(search.found.time_ms, ARY_DATE_MS_MAX), date);
-		return ary_complain(
-			ARY_EXIT_STORE,
-			"the last intact state before the damage is from %s; to get it, "
-			"restore --at %" PRIu64 " %s/%s",
-			date, search.found.seq, path, folder->files[i].name);
+		(void)ary_complain(ARY_EXIT_STORE,
+				   "the last intact state before the damage is from %s; to get it, "
+				   "restore --at %" PRIu64 " %s/%s",
+				   date, search.found.seq, path, folder->files[i].name);
+		return true;
 	}
+	return false;
+}
+
+/* Says why the file at INDEX cannot be restored, and what to do. ERR is from its search. */
+static enum ary_exit explain(const struct ary_backup_folder *folder, const char *path, size_t index,
+			     const struct ary_point_in_time *at, const struct ary_error *err)
+{
+	const struct ary_backup_file *file = &folder->files[index];
+	const char *kind = ary_backup_file_diagnose(folder->dir, file);
+
+	if (kind != NULL)
+		return ary_complain(ARY_EXIT_STORE, "%s %s; nothing was restored", file->name,
+				    kind);
+	(void)ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err->text);
+	if (suggest(folder, path, index, at) || err->status != ARY_CORRUPT || file->size == 0)
+		return ARY_EXIT_STORE;
 	return ary_complain(ARY_EXIT_STORE,
 			    "no state before the damage is intact; 'aryavarth import' takes the "
 			    "file if you delete its damaged lines, but keys may then be missing");
@@ -74,10 +90,15 @@ enum ary_exit ary_backup_choice_make(const struct ary_backup_folder *folder, con
 	for (size_t i = 0; i < folder->count; i++) {
 		struct search search = {.at = at};
 
-		if (search_file(folder->dir, &folder->files[i], &search, &err) != ARY_OK) {
-			(void)ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
-			return suggest(folder, path, i, at);
-		}
+		if (search_file(folder->dir, &folder->files[i], &search, &err) != ARY_OK)
+			return explain(folder, path, i, at, &err);
+		if (i == 0 && at != NULL && at->is_seq && !search.has_reached)
+			return ary_complain(ARY_EXIT_STORE,
+					    "--at %" PRIu64 " is a revision, and the newest backup "
+					    "ends at revision %" PRIu64
+					    "; write a date with dashes, "
+					    "as in 2026-12-15; nothing was restored",
+					    at->number, search.found.seq);
 		if (search.found.end > 0) {
 			*out = (struct ary_backup_choice){&folder->files[i], search.found};
 			return ARY_EXIT_OK;

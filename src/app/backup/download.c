@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "app/backup/foreign_keys.h"
 #include "app/options/console.h"
 
 enum { WRITE_BYTES = 256 * 1024 };
@@ -41,6 +42,10 @@ static enum ary_status add_line(struct ary_backup_download *download, struct ary
 		return ary_error_wrap(err, status, "the change feed is no backup");
 	if (change.op == ARY_CHANGE_RESET)
 		return restart(download, err);
+	status = ary_backup_line_read_map(line, &download->map, err);
+	if (status != ARY_OK && status != ARY_NOT_FOUND)
+		return status;
+	download->has_map_line = download->has_map_line || status == ARY_OK;
 	if (!ary_buf_append(&download->pending, line))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
 	if (change.op == ARY_CHANGE_MARK)
@@ -82,6 +87,19 @@ static enum ary_status check_end(const struct ary_backup_download *download, str
 	return ARY_OK;
 }
 
+/* Makes sure that DOWNLOAD, which is complete, brings no keys of other shards into a backup. */
+static enum ary_status keep_own_keys(struct ary_backup_download *download, struct ary_error *err)
+{
+	if (!download->state.is_of_shard)
+		return ARY_OK;
+	if (download->is_increment && download->has_map_line)
+		return ary_fail(err, ARY_MOVING, "the placement map has changed");
+	return download->map.size == 0
+		       ? ARY_OK
+		       : ary_backup_foreign_keys_drop(download->file, &download->state.end,
+						      ary_buf_view(&download->map), err);
+}
+
 enum ary_status ary_backup_download_run(struct ary_backup_download *download,
 					struct ary_backup_source *source, struct ary_error *err)
 {
@@ -94,6 +112,9 @@ enum ary_status ary_backup_download_run(struct ary_backup_download *download,
 	if (status == ARY_OK)
 		status = ary_file_open(download->dir, ARY_BACKUP_INCOMING, ARY_OPEN_CREATE_NEW,
 				       &download->file, err);
+	/* Read before the feed, the map is that at the feed's end unless the feed has a new one. */
+	if (status == ARY_OK && download->was_shard)
+		status = ary_backup_source_read_map(source, &download->map, err);
 	if (status != ARY_OK)
 		return status;
 	status = ary_backup_source_read(source, &query, take_line, download, err);
@@ -102,7 +123,9 @@ enum ary_status ary_backup_download_run(struct ary_backup_download *download,
 		*err = download->err;
 		return err->status;
 	}
-	return status == ARY_OK ? check_end(download, err) : status;
+	if (status == ARY_OK)
+		status = check_end(download, err);
+	return status == ARY_OK ? keep_own_keys(download, err) : status;
 }
 
 void ary_backup_download_release(struct ary_backup_download *download)
@@ -110,4 +133,5 @@ void ary_backup_download_release(struct ary_backup_download *download)
 	(void)ary_file_close(download->file, NULL);
 	(void)ary_dir_unlink_if_there(download->dir, ARY_BACKUP_INCOMING, NULL);
 	ary_buf_release(&download->pending);
+	ary_buf_release(&download->map);
 }

@@ -7,6 +7,7 @@
 #include "app/options/console.h"
 #include "base/number.h"
 #include "log/line_reader.h"
+#include "log/placement_map.h"
 #include "log/record.h"
 
 static bool has_in_head(struct ary_bytes line, const char *text)
@@ -36,6 +37,27 @@ enum ary_status ary_backup_line_read(struct ary_bytes line, struct ary_change *o
 	change.key = (struct ary_bytes){NULL, 0};
 	*out = change;
 	return ARY_OK;
+}
+
+enum ary_status ary_backup_line_read_map(struct ary_bytes line, struct ary_buf *map,
+					 struct ary_error *err)
+{
+	struct ary_buf scratch = {.size = 0};
+	struct ary_change change;
+
+	if (!has_in_head(line, "\"key\":\"" ARY_PLACEMENT_KEY "\""))
+		return ARY_NOT_FOUND;
+	enum ary_status status = ary_change_decode(line, &scratch, &change, err);
+	if (status == ARY_OK &&
+	    (change.op != ARY_CHANGE_SET || !ary_placement_is_map(change.key, change.value)))
+		status = ARY_NOT_FOUND;
+	if (status == ARY_OK) {
+		map->size = 0;
+		if (!ary_buf_append(map, change.value))
+			status = ary_fail(err, ARY_NO_MEMORY, "no memory for the placement map");
+	}
+	ary_buf_release(&scratch);
+	return status;
 }
 
 struct ary_backup_state ary_backup_state_of(const struct ary_change *mark, uint64_t end)
@@ -80,6 +102,30 @@ void ary_backup_file_load(struct ary_dir *dir, struct ary_backup_file *file)
 	(void)ary_file_close(handle, NULL);
 	if (file->store == 0)
 		file->store = file->last.store;
+}
+
+const char *ary_backup_file_diagnose(struct ary_dir *dir, const struct ary_backup_file *file)
+{
+	static const char *const compressed[] = {"\x1f\x8b", "\x28\xb5\x2f\xfd", "\xfd\x37zXZ",
+						 "BZh"};
+	struct ary_file *handle;
+	uint8_t head[16];
+	size_t got = 0;
+
+	if (ary_file_open(dir, file->name, ARY_OPEN_READ, &handle, NULL) != ARY_OK)
+		return NULL;
+	enum ary_status status = ary_file_read_at(handle, 0, head, sizeof(head), &got, NULL);
+	(void)ary_file_close(handle, NULL);
+	if (status != ARY_OK)
+		return NULL;
+	const struct ary_bytes start = {head, got};
+	for (size_t i = 0; i < sizeof(compressed) / sizeof(*compressed); i++)
+		if (ary_bytes_start_with(start, ary_bytes_of(compressed[i])))
+			return "is compressed; decompress it first";
+	/* Each line of a backup begins with its revision. */
+	return ary_bytes_start_with(start, ary_bytes_of("{\"cmd\":"))
+		       ? "is an export, not a backup; use 'aryavarth import'"
+		       : NULL;
 }
 
 /* The position of a scan in its file. */

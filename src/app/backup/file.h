@@ -35,6 +35,7 @@ struct ary_backup_file {
 	uint64_t number;   /* from the name; 0: the command backup did not make the file */
 	uint64_t begun_ms; /* from the name: when the full backup was made, or 0 */
 	uint64_t store;	   /* from the name, or else from `last`; 0: unknown */
+	bool is_extra;	   /* from the name: a move made the full backup necessary */
 	uint64_t size;	   /* without the rest of an interrupted append */
 	struct ary_backup_state last; /* at the end of the file; none if the end is damaged */
 };
@@ -45,12 +46,21 @@ struct ary_backup_file {
 ARY_MUST_CHECK enum ary_status ary_backup_line_read(struct ary_bytes line, struct ary_change *out,
 						    struct ary_error *err);
 
+/* If LINE sets a placement map, replaces the text in MAP with it. NOT_FOUND, without a text in ERR,
+ * for any other line. Other errors are those of ary_change_decode. */
+ARY_MUST_CHECK enum ary_status ary_backup_line_read_map(struct ary_bytes line, struct ary_buf *map,
+							struct ary_error *err);
+
 /* Returns the state that MARK ends at offset END. */
 struct ary_backup_state ary_backup_state_of(const struct ary_change *mark, uint64_t end);
 
 /* Sets `size` and `last` of FILE, which is in DIR. Reads only the file's end. A file that cannot be
  * read has no `last`; ary_backup_file_verify says why. */
 void ary_backup_file_load(struct ary_dir *dir, struct ary_backup_file *file);
+
+/* If FILE, which is in DIR, begins like another kind of file than a backup, returns what it is and
+ * what to do, as the words after its name. Otherwise returns NULL. */
+const char *ary_backup_file_diagnose(struct ary_dir *dir, const struct ary_backup_file *file);
 
 /* Which lines of a file to verify. */
 struct ary_backup_scan {

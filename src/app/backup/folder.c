@@ -14,6 +14,7 @@
 #define LOCK_NAME ".lock"
 #define NAME_START "backup-"
 #define NAME_END ".jsonl"
+#define NAME_EXTRA "-move"
 #define INTENT ".append-"
 
 enum {
@@ -73,7 +74,10 @@ static bool parse_name(const char *name, struct ary_backup_file *out)
 
 	if (!take_form(&name, NAME_START) || !take_number(&name, &file.number) ||
 	    !take_form(&name, "-") || !take_time(&name, &file.begun_ms) || !take_form(&name, "-") ||
-	    !take_number(&name, &file.store) || !has_form(name, NAME_END))
+	    !take_number(&name, &file.store))
+		return false;
+	file.is_extra = take_form(&name, NAME_EXTRA);
+	if (!has_form(name, NAME_END))
 		return false;
 	*out = file;
 	return true;
@@ -318,7 +322,7 @@ void ary_backup_folder_close(struct ary_backup_folder *folder)
 /* ---- Writing ---- */
 
 enum ary_status ary_backup_folder_add(struct ary_backup_folder *folder, struct ary_file *incoming,
-				      uint64_t store, struct ary_error *err)
+				      uint64_t store, bool is_extra, struct ary_error *err)
 {
 	char date[ARY_DATE_RFC3339_BYTES];
 	char name[ARY_BACKUP_NAME_BYTES];
@@ -327,8 +331,9 @@ enum ary_status ary_backup_folder_add(struct ary_backup_folder *folder, struct a
 	for (size_t i = 0; i < folder->count; i++)
 		number = ary_max_u64(number, folder->files[i].number);
 	ary_date_format_rfc3339(ary_min_u64(ary_wall_ms(folder->dir->env), ARY_DATE_MS_MAX), date);
-	snprintf(name, sizeof(name), NAME_START "%06" PRIu64 "-%.13s%.2s%.2sZ-%" PRIu64 NAME_END,
-		 number + 1, date, date + 14, date + 17, store);
+	snprintf(name, sizeof(name),
+		 NAME_START "%06" PRIu64 "-%.13s%.2s%.2sZ-%" PRIu64 "%s" NAME_END, number + 1, date,
+		 date + 14, date + 17, store, is_extra ? NAME_EXTRA : "");
 	enum ary_status status = ary_file_sync(incoming, err);
 	if (status == ARY_OK)
 		status = ary_dir_rename(folder->dir, ARY_BACKUP_INCOMING, name, err);

@@ -4,6 +4,7 @@
  *
  *   backup-NUMBER-TIME-STORE.jsonl  a backup (file.h). NUMBER orders the backups, whatever clocks
  *                                   and file dates say. TIME is that of the full backup, in UTC.
+ *   backup-...-STORE-move.jsonl     an extra backup, which a move has made necessary
  *   NAME.append-OFFSET              an intent record, empty: an append to NAME has begun at OFFSET,
  *                                   so NAME may have a torn tail. Any other torn tail is damage.
  *   .incoming                       the download in progress
@@ -55,10 +56,11 @@ ARY_MUST_CHECK enum ary_status ary_backup_folder_open(
 void ary_backup_folder_close(struct ary_backup_folder *folder);
 
 /* Makes INCOMING, the open file ARY_BACKUP_INCOMING, the newest backup, durably. STORE is the ID in
- * its Mark. Call this at most once for an open FOLDER; its `files` do not change. */
+ * its Mark. IS_EXTRA: a move is the reason. Call this at most once for an open FOLDER; its `files`
+ * do not change. */
 ARY_MUST_CHECK enum ary_status ary_backup_folder_add(struct ary_backup_folder *folder,
 						     struct ary_file *incoming, uint64_t store,
-						     struct ary_error *err);
+						     bool is_extra, struct ary_error *err);
 
 /* Appends the increment STATE, whose lines are in INCOMING, to FILE, durably. Updates FILE. */
 ARY_MUST_CHECK enum ary_status ary_backup_folder_append(struct ary_backup_folder *folder,

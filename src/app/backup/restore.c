@@ -13,11 +13,12 @@
 #include "api/message/date.h"
 #include "app/backup/choice.h"
 #include "app/backup/source.h"
+#include "app/client/cache_size.h"
 #include "app/client/local.h"
 #include "app/commands/import.h"
 #include "app/options/console.h"
-#include "base/alloc.h"
 #include "base/number.h"
+#include "env/input.h"
 #include "log/placement_map.h"
 
 /* ---- The target ---- */
@@ -78,6 +79,23 @@ static enum ary_exit check_target(const struct ary_config *config, struct ary_st
 			      : ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", reason);
 }
 
+static void warn_if_cache(const struct ary_config *config)
+{
+	struct ary_endpoint server;
+	struct ary_error err;
+
+	if (!config->on_server ||
+	    ary_endpoint_open(config, config->server, config->timeout_ms, &server, &err) != ARY_OK)
+		return;
+	uint64_t cache_bytes = ary_cache_size_get(&server);
+	if (cache_bytes > 0)
+		(void)ary_complain(ARY_EXIT_OK,
+				   "%s is a cache of %" PRIu64 " bytes and evicts keys, so it may "
+				   "not keep all that are restored",
+				   server.url.base, cache_bytes);
+	ary_endpoint_close(&server);
+}
+
 /* ---- The restore ---- */
 
 static void print_summary(const struct ary_backup_choice *choice,
@@ -93,14 +111,32 @@ static void print_summary(const struct ary_backup_choice *choice,
 	printf("removes %" PRIu64 "\n", report->removes);
 }
 
+/* Says what to do after a restore that has applied some lines, and then failed with STATUS. */
+static const char *advise(const struct ary_config *config, enum ary_status status)
+{
+	switch (status) {
+	case ARY_DENIED:
+	case ARY_CONFLICT:
+	case ARY_TOO_LARGE:
+	case ARY_INVALID:
+	case ARY_UNSUPPORTED:
+		return "the store will refuse it again until the cause is removed";
+	default:
+		return config->merge ? "to finish it, run the same command again"
+				     : "to finish it, run the same command with --merge";
+	}
+}
+
 static enum ary_exit apply(const struct ary_import_source *lines, struct ary_store *store,
 			   struct ary_importer_report *report)
 {
+	warn_if_cache(lines->config);
 	enum ary_exit code = ary_import_lines(lines, store, report);
-
+	if (code != ARY_EXIT_OK && report->applied == 0)
+		return code;
 	if (code != ARY_EXIT_OK)
-		return ary_complain(code, "the restore is incomplete; to finish it, run the same "
-					  "command with --merge");
+		return ary_complain(code, "the restore is incomplete; %s",
+				    advise(lines->config, report->error.status));
 	if (report->is_of_shard)
 		ary_import_warn_shard(lines->config, store);
 	return ARY_EXIT_OK;
@@ -188,11 +224,18 @@ enum ary_exit ary_cmd_restore(const struct ary_config *config)
 	bool has_at = *config->restore_at != '\0';
 	struct ary_point_in_time at;
 	struct ary_error err;
+	uint64_t bytes;
 
+	if (!ary_input_repeatable(config->arguments[0], &bytes))
+		return ary_complain(
+			ARY_EXIT_USAGE,
+			"restore reads a backup more than once, so it needs a folder or "
+			"a regular file, not standard input or a pipe; save the input "
+			"to a file, or use 'aryavarth import'");
 	if (has_at && ary_point_in_time_parse(ary_bytes_of(config->restore_at),
 					      ary_wall_ms(ary_env_posix()), &at, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_USAGE, "--at %s", err.text);
-	char *path = ary_strdup(config->arguments[0]);
+	char *path = ary_input_resolve(config->arguments[0]);
 	enum ary_exit code = restore_from(config, path, has_at ? &at : NULL);
 	free(path);
 	return code;

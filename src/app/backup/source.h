@@ -26,4 +26,10 @@ ARY_MUST_CHECK enum ary_status ary_backup_source_read(struct ary_backup_source *
 						      ary_change_visit visit, void *context,
 						      struct ary_error *err);
 
+/* Appends the value of ARY_PLACEMENT_KEY to OUT, or nothing if the store lacks that key. Unlike GET
+ * /places, this needs only the permission read. Fails like ary_transfer_run or ary_store_get. */
+ARY_MUST_CHECK enum ary_status ary_backup_source_read_map(const struct ary_backup_source *source,
+							  struct ary_buf *out,
+							  struct ary_error *err);
+
 #endif

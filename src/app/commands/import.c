@@ -157,6 +157,7 @@ enum ary_exit ary_import_lines(const struct ary_import_source *inputs, struct ar
 	}
 	ary_importer_close(importer);
 	ary_import_source_close(&source);
+	report->error = err;
 	if (err.status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s; %" PRIu64 " lines were applied", err.text,
 				    report->applied);
@@ -180,7 +181,10 @@ void ary_import_warn_shard(const struct ary_config *config, struct ary_store *st
 		ary_complain(
 			ARY_EXIT_OK,
 			"a shard was restored, and answers 503 until PUT /places tells it which "
-			"keys it owns; to make it serve all keys, send "
+			"keys it owns. To replace a lost shard, run 'aryavarth places' at another "
+			"shard, and send the prefixes that others own, such as "
+			"{\"photos/\":{\"state\":\"away\",\"at\":\"http://b.example:8080\"}}. "
+			"Only to merge all shards into this store, send "
 			"{\"\":{\"state\":\"here\"}}");
 	else if (!has_placements)
 		ary_complain(

@@ -15,7 +15,8 @@
 enum ary_exit ary_import_check(const struct ary_import_source *inputs);
 
 /* Applies INPUTS to STORE, or to the server of their config if STORE is NULL. Sets *REPORT to the
- * counts of the lines. */
+ * counts of the lines. After a failure, `error` of REPORT has the cause, and `applied` is 0 only if
+ * no line was applied. */
 enum ary_exit ary_import_lines(const struct ary_import_source *inputs, struct ary_store *store,
 			       struct ary_importer_report *report);
 

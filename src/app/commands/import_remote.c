@@ -2,7 +2,6 @@
 #include "app/commands/import.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "api/admin/report.h"
 #include "app/client/transfer.h"
@@ -125,19 +124,33 @@ static bool wait_to_retry(struct sender *sender, const struct ary_transfer *tran
 	return true;
 }
 
+static bool is_elsewhere(const struct ary_transfer *transfer)
+{
+	return transfer->status == 409 &&
+	       ary_transfer_find(transfer, "\"/problems/lives-elsewhere\"", NULL);
+}
+
+/* Whether the failed import has certainly applied no line. */
+static bool is_untouched(const struct sender *sender, const struct ary_transfer *transfer)
+{
+	uint64_t line = ary_report_failed_line(ary_buf_view(&transfer->body));
+
+	if (sender->may_have_applied)
+		return false;
+	if (line > 0)
+		return line == 1 && (transfer->status == 400 || is_elsewhere(transfer));
+	/* A refusal of the token that names no line comes before the body is read. */
+	return sender->source.bytes == 0 || transfer->status == 401 || transfer->status == 403;
+}
+
 /* Returns a message that says which lines were applied, given that the server refused LINE. */
 static const char *describe_applied(const struct sender *sender,
 				    const struct ary_transfer *transfer, uint64_t line)
 {
-	static const char slug[] = "\"/problems/lives-elsewhere\"";
-	bool is_elsewhere =
-		transfer->status == 409 &&
-		memmem(transfer->body.data, transfer->body.size, slug, sizeof(slug) - 1) != NULL;
-
-	if (is_elsewhere && line == 1 && !sender->may_have_applied)
-		return "nothing was applied; use --server with the shard that owns the keys";
-	if (transfer->status == 400 && line == 1 && !sender->may_have_applied)
-		return "nothing was applied";
+	if (is_untouched(sender, transfer))
+		return is_elsewhere(transfer) ? "nothing was applied; use --server with the shard "
+						"that owns the keys"
+					      : "nothing was applied";
 	/* 400 means an invalid line, where the import stops. Any other status means a failed write,
 	 * and later writes may have been in flight. */
 	if (transfer->status == 400)
@@ -166,7 +179,7 @@ static enum ary_exit report_failure(const struct sender *sender,
 	if (err->status == ARY_UNSUPPORTED)
 		return ary_complain(ARY_EXIT_STORE, "%s; the server is older than this command",
 				    err->text);
-	if (sender->source.bytes == 0 && !sender->may_have_applied)
+	if (is_untouched(sender, transfer))
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was applied", err->text);
 	/* A slice is a backup, and the command restore says how to go on. */
 	return ary_complain(ARY_EXIT_STORE, "%s; some lines may have been applied%s", err->text,
@@ -195,6 +208,8 @@ enum ary_exit ary_import_remote(const struct ary_import_source *inputs,
 	ary_console_clear_progress();
 	if (status != ARY_OK) {
 		code = report_failure(&sender, &transfer, &err);
+		report->error = err;
+		report->applied = is_untouched(&sender, &transfer) ? 0 : UINT64_MAX;
 	} else if (!ary_report_is_import(ary_buf_view(&transfer.body), &conflicts)) {
 		code = ary_complain(ARY_EXIT_STORE, "%.100s: " ARY_OTHER_SERVER, server.url.base);
 	} else {

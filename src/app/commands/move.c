@@ -299,7 +299,7 @@ static enum ary_exit run(struct move *move)
 		is_late = status == ARY_OK && (status = give_away(move)) == ARY_MOVING;
 	}
 	if (status != ARY_OK)
-		return fail(move, "; run the command again, or abort the move with --cancel");
+		return fail(move, ary_move_check_advise(&move->target, status));
 	printf("copied %" PRIu64 " values, up to revision %" PRIu64 "\n", move->sets, move->copied);
 	if (take_over(move) != ARY_OK)
 		return fail(move, "; no shard owns the prefix until you run the command again");
@@ -414,6 +414,9 @@ static enum ary_status check(struct move *move)
 
 	if (status == ARY_OK)
 		status = check_last_copy(move);
+	if (status == ARY_OK)
+		status = ary_move_check_cache(owner, &move->target, move->prefix,
+					      move->config->force, &move->err);
 	if (status != ARY_OK || move->config->force)
 		return status;
 	status = ary_move_check_source(owner, &move->target, move->prefix, &move->err);

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/commands/move_check.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "api/admin/report.h"
 #include "api/message/uri.h"
+#include "app/client/cache_size.h"
+#include "app/client/change_stream.h"
 #include "app/options/console.h"
 
 /* ---- The target ---- */
@@ -72,6 +75,67 @@ enum ary_status ary_move_check_target(struct ary_shard_client *target, struct ar
 		return ary_fail(err, status, "%.100s is not ready: %.*s", base, (int)body->size,
 				(const char *)body->data);
 	return status == ARY_OK ? check_empty(target, err) : status;
+}
+
+/* ---- A target that is a cache ---- */
+
+/* The share of a cache that a prefix may fill. The rest is for writes during the move. */
+enum { CACHE_PERCENT_MAX = 90 };
+
+/* Takes LINE from the bytes that are left in CONTEXT. Returns false if it does not fit. */
+static bool take_room(void *context, struct ary_bytes line)
+{
+	uint64_t *room_bytes = context;
+
+	if (line.size > *room_bytes)
+		return false;
+	*room_bytes -= line.size;
+	return true;
+}
+
+enum ary_status ary_move_check_cache(const struct ary_shard_client *source,
+				     const struct ary_shard_client *target, struct ary_bytes prefix,
+				     bool force, struct ary_error *err)
+{
+	const struct ary_endpoint *from = &source->server;
+	const struct ary_change_query query = {.prefix = prefix};
+	uint64_t cache_bytes = ary_cache_size_get(&target->server);
+	uint64_t room_bytes = cache_bytes / 100 * CACHE_PERCENT_MAX;
+	struct ary_change_stream changes;
+
+	if (cache_bytes == 0)
+		return ARY_OK;
+	(void)ary_complain(ARY_EXIT_OK,
+			   "%s is a cache of %" PRIu64 " bytes, so the keys can be evicted there",
+			   target->server.url.base, cache_bytes);
+	if (force)
+		return ARY_OK;
+	enum ary_status status = ary_change_stream_open(from->config, from->url.base,
+							from->timeout_ms, &changes, err);
+	if (status != ARY_OK)
+		return status;
+	ary_server_url_copy_credentials(&from->url, &changes.server.url);
+	status = ary_change_stream_get(&changes, &query, take_room, &room_bytes, err);
+	ary_change_stream_close(&changes);
+	if (status != ARY_CANCELLED)
+		return status;
+	return ary_fail(
+		err, ARY_TOO_LARGE,
+		"the prefix is larger than %d%% of the cache; move a smaller prefix, or raise "
+		"--cache-bytes. If an earlier run has begun the move, abort it with --cancel",
+		CACHE_PERCENT_MAX);
+}
+
+const char *ary_move_check_advise(const struct ary_shard_client *target, enum ary_status status)
+{
+	if (status == ARY_NO_SPACE && ary_cache_size_get(&target->server) > 0)
+		return "; the prefix is larger than the cache can hold, and the cache refuses "
+		       "writes "
+		       "until you abort the move with --cancel";
+	/* The target refuses the same value again. */
+	return status == ARY_TOO_LARGE
+		       ? "; raise the target's limit, or abort the move with --cancel"
+		       : "; run the command again, or abort the move with --cancel";
 }
 
 /* ---- The source ---- */

@@ -190,13 +190,7 @@ uint64_t ary_placements_since(const struct ary_placements *table, struct ary_byt
 bool ary_placements_is_hidden(struct ary_store *store, struct ary_bytes key)
 {
 	struct ary_placements *table = ary_placements_hold(store);
-	const struct ary_placement *placement = ary_placements_find(table, key);
-	/* A placement that an operator has added by hand has neither `move` nor `claimed`. It must
-	 * not hide the local keys: if the owner's URL in it is wrong, a backup of this shard is the
-	 * only way to reach them. */
-	bool is_left_over = placement->state == ARY_PLACEMENT_AWAY && placement->copied == 0 &&
-			    (placement->move > 0 || placement->claimed > placement->since);
-	bool is_hidden = placement->state == ARY_PLACEMENT_COPYING || is_left_over;
+	bool is_hidden = ary_placement_is_hidden(ary_placements_find(table, key));
 
 	ary_placements_release(table);
 	return is_hidden;

@@ -102,6 +102,28 @@ expect 3 restore --dir never first_dir
 complained 'has no backup'
 check "a refused restore creates no store" [ ! -e never ]
 
+# ---- Input that is intact, but no backup file ----
+ln -s "$(newest)" file_link
+restores second file_link
+gzip -c "$(newest)" >packed.gz
+for input in 'packed.gz is compressed' 'second is an export'; do
+	expect 3 restore --dir never "${input%% *}"
+	complained "$input"
+	check "'$input' is all that is said" [ "$(wc -l <err)" = 1 ]
+done
+mkfifo pipe
+for input in pipe -; do
+	expect 2 restore --dir never "$input"
+	complained 'not standard input or a pipe'
+done
+expect 2 backup --server "$url_a" -
+check "no folder is named -" [ ! -e ./- ]
+expect 0 restore --dir last_dir b
+last_seq=$(sed -n 's/^seq //p' out)
+restores second --at "$last_seq" b
+expect 3 restore --dir never --at $((last_seq + 1)) b
+complained "ends at revision $last_seq;"
+
 # ---- A store that has keys ----
 expect 0 set --dir first_dir mine 1
 expect 3 restore --dir first_dir b
@@ -198,6 +220,7 @@ has 6 7
 restores sixth b
 "$aryavarth" token all write >tokens 2>all.token
 "$aryavarth" token some write o >>tokens 2>some.token
+"$aryavarth" token reader read >>tokens 2>reader.token
 start a --tokens tokens
 some=http://some:$(cat some.token)@${url_a#http://}
 start b
@@ -211,6 +234,9 @@ for due in no yes; do
 done
 expect 3 restore --server "$some" --merge b
 complained 'token is for some keys'
+expect 3 restore --server "$url_a" --token-file reader.token --merge b
+complained 'nothing was applied'
+check "a refused token gets no advice to repeat" [ "$(wc -l <err)" = 1 ]
 cp "$(newest)" intact
 : >"$(newest)"
 mv b/backup-000006-* aside
@@ -227,7 +253,7 @@ complained 'nothing was applied'
 start c --max-value-bytes 9
 expect 3 restore --server "$url_c" b
 complained 'jsonl, line [0-9]'
-complained 'incomplete.*--merge'
+complained 'incomplete.*refuse it again'
 stop c
 start c
 expect 0 restore --server "$url_c" --merge b
@@ -267,6 +293,11 @@ rm -r new
 expect 0 restore --dir new b
 expect 0 get --dir new large
 check "a large value comes back" cmp -s out large
+for advice in 'with --merge:' 'again:--merge'; do
+	check "a restore may find no room" sh -c "trap '' XFSZ; ulimit -f 10000
+		! '$aryavarth' restore --dir cramped ${advice#*:} b 2>err"
+	complained "incomplete.*run the same command ${advice%:*}"
+done
 
 # ---- The scrub of a large file, and a clock that jumps ----
 stop a
@@ -304,7 +335,7 @@ expect 3 restore --server "$url_b" b
 rm -r storec
 start c
 expect 0 restore --server "$url_c" b
-complained 'PUT /places'
+complained 'PUT /places.*replace a lost shard.*"away".*Only to merge.*"here"'
 expect 3 restore --server "$url_c" b
 complained '--merge'
 expect 0 restore --server "$url_c" --merge b

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/client/cache_size.h"
+
+#include "api/admin/report.h"
+#include "app/client/transfer.h"
+
+uint64_t ary_cache_size_get(const struct ary_endpoint *server)
+{
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
+	struct ary_transfer transfer = {.curl = NULL};
+	struct ary_stats stats;
+	struct ary_error err;
+	bool is_known = ary_transfer_run(&transfer, server, &request, &err) == ARY_OK &&
+			ary_report_read_stats(ary_buf_view(&transfer.body), &stats, &err) == ARY_OK;
+
+	ary_transfer_release(&transfer);
+	return is_known ? stats.cache_bytes : 0;
+}
