@@ -180,9 +180,9 @@ static const struct ary_command commands[] = {
 	{ .name = "restore", .bit = ARY_FOR_RESTORE, .arguments = "FOLDER", .run = ary_cmd_restore,
 	  .arguments_min = 1, .arguments_max = 1,
 	  .help = "restore the newest backup in FOLDER",
-	  .more = "Verifies the whole backup before it changes anything. Refuses a store that has "
-	    "keys, unless --merge is given. Prints a summary, with one name and its number per "
-	    "line.",
+	  .more = "FOLDER may also be one backup file, but not a pipe. Verifies the checksum of "
+	    "each line before it changes anything. Refuses a store that has keys, unless --merge "
+	    "is given. Prints a summary, with one name and its number per line.",
 	  .examples = "aryavarth restore --server 127.0.0.1:8080 /srv/backups\n"
 		      "aryavarth restore --dir /srv/store --at 2h /srv/backups\n",
 	  .if_missing = "Give the folder of 'aryavarth backup': aryavarth restore FOLDER" },
