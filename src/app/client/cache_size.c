@@ -4,7 +4,7 @@
 #include "api/admin/report.h"
 #include "app/client/transfer.h"
 
-uint64_t ary_cache_size_get(const struct ary_endpoint *server)
+uint64_t ary_cache_size_get(struct ary_endpoint *server)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
 	struct ary_transfer transfer = {.curl = NULL};

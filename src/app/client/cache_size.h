@@ -9,6 +9,6 @@
 
 /* Returns the --cache-bytes of SERVER. Returns 0 if SERVER is no cache, or does not tell: it may be
  * too old, or the token may not read /stats. */
-uint64_t ary_cache_size_get(const struct ary_endpoint *server);
+uint64_t ary_cache_size_get(struct ary_endpoint *server);
 
 #endif

@@ -94,7 +94,7 @@ static bool take_room(void *context, struct ary_bytes line)
 }
 
 enum ary_status ary_move_check_cache(const struct ary_shard_client *source,
-				     const struct ary_shard_client *target, struct ary_bytes prefix,
+				     struct ary_shard_client *target, struct ary_bytes prefix,
 				     bool force, struct ary_error *err)
 {
 	const struct ary_endpoint *from = &source->server;
@@ -126,7 +126,7 @@ enum ary_status ary_move_check_cache(const struct ary_shard_client *source,
 		CACHE_PERCENT_MAX);
 }
 
-const char *ary_move_check_advise(const struct ary_shard_client *target, enum ary_status status)
+const char *ary_move_check_advise(struct ary_shard_client *target, enum ary_status status)
 {
 	if (status == ARY_NO_SPACE && ary_cache_size_get(&target->server) > 0)
 		return "; the prefix is larger than the cache can hold, and the cache refuses "

@@ -15,12 +15,12 @@ ARY_MUST_CHECK enum ary_status ary_move_check_target(struct ary_shard_client *ta
  * and fails with TOO_LARGE if they would nearly fill the cache. A cache cannot evict incoming keys,
  * so it would evict all its own keys, and then refuse every write. */
 ARY_MUST_CHECK enum ary_status ary_move_check_cache(const struct ary_shard_client *source,
-						    const struct ary_shard_client *target,
+						    struct ary_shard_client *target,
 						    struct ary_bytes prefix, bool force,
 						    struct ary_error *err);
 
 /* Returns what to do after the copy to TARGET has failed with STATUS, to append to the error. */
-const char *ary_move_check_advise(const struct ary_shard_client *target, enum ary_status status);
+const char *ary_move_check_advise(struct ary_shard_client *target, enum ary_status status);
 
 /* Checks that SOURCE really owns PREFIX. A store without a placement map claims all keys, even if
  * it has merely lost its disk. Fails with CONFLICT if SOURCE has no map, and TARGET's map names an
