@@ -149,6 +149,7 @@ static bool read_literal(struct reader *reader)
 	return true;
 }
 
+/* NOLINTBEGIN(misc-no-recursion): read_container limits the depth */
 static bool read_value(struct reader *reader);
 
 /* Reads a value, and records it as NODE, which has the name. */
@@ -237,6 +238,7 @@ static bool read_value(struct reader *reader)
 		return read_number(reader);
 	return read_literal(reader);
 }
+/* NOLINTEND(misc-no-recursion) */
 
 static bool read_text(struct reader *reader)
 {

@@ -186,6 +186,7 @@ static struct spacing find_spacing(const struct ary_json_outline *target, uint32
 	return spacing;
 }
 
+/* NOLINTBEGIN(misc-no-recursion): no deeper than the patch, ARY_MERGE_PATCH_DEPTH_MAX */
 static void put_new_value(struct merge *merge, uint32_t change);
 
 /* Writes the members of the patch's object CHANGES that the target lacks. HAS_MEMBERS: whether
@@ -285,6 +286,7 @@ static void put_patched_value(struct merge *merge, uint32_t index, uint32_t chan
 		put(merge, spacing.closing);
 	put(merge, ary_bytes_of("}"));
 }
+/* NOLINTEND(misc-no-recursion) */
 
 static enum ary_status put_result(struct merge *merge, struct ary_error *err)
 {

@@ -574,18 +574,18 @@ static enum ary_exit serve_once(const struct ary_config *config, bool *again)
 	return code;
 }
 
-enum ary_exit ary_cmd_serve(const struct ary_config *given)
+enum ary_exit ary_cmd_serve(const struct ary_config *config)
 {
-	struct ary_config config = *given;
+	struct ary_config own = *config;
 	struct ary_error err;
 	bool again = false;
 
-	if (ary_exposure_check(&config, &err) != ARY_OK ||
-	    ary_cache_options_apply(&config, &err) != ARY_OK)
+	if (ary_exposure_check(&own, &err) != ARY_OK ||
+	    ary_cache_options_apply(&own, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_USAGE, "%s", err.text);
 	ary_diag_set_clock(format_time);
-	enum ary_exit code = serve_once(&config, &again);
+	enum ary_exit code = serve_once(&own, &again);
 	while (again)
-		code = serve_once(&config, &again);
+		code = serve_once(&own, &again);
 	return code;
 }

@@ -27,9 +27,9 @@ ARY_MUST_CHECK enum ary_status ary_update_round_init(struct ary_update_round *ro
 						     struct ary_store *store, struct ary_bytes key,
 						     struct ary_error *err);
 
-/* Applies UPDATE, or refuses it, and sets its status. ROUND borrows UPDATE. */
+/* Applies the update WRITE, or refuses it, and sets its status. ROUND borrows WRITE. */
 void ary_update_round_apply(struct ary_update_round *round, const struct ary_store *store,
-			    struct ary_write *update);
+			    struct ary_write *write);
 
 /* Whether ROUND has taken so much time and memory that it should get no more updates. */
 bool ary_update_round_is_full(const struct ary_update_round *round);
@@ -37,8 +37,8 @@ bool ary_update_round_is_full(const struct ary_update_round *round);
 /* Completes the round's `write`, except for `done` and `context`. */
 void ary_update_round_seal(struct ary_update_round *round);
 
-/* Fills in the result of UPDATE, after the round's `write` is done. */
-void ary_update_round_report(const struct ary_update_round *round, struct ary_write *update);
+/* Fills in the result of the update WRITE, after the round's `write` is done. */
+void ary_update_round_report(const struct ary_update_round *round, struct ary_write *write);
 
 void ary_update_round_release(struct ary_update_round *round);
 

@@ -129,10 +129,10 @@ static void abandon(struct queue *queue, struct update_list *failed)
 
 /* Ends the state RUNNING. QUEUE gathers until DUE_NS for the next updates of ANSWERED clients. If
  * the store closes, the waiting updates move to FAILED instead. */
-static void yield_locked(struct queue *queue, size_t answered, uint64_t due_ns,
-			 struct update_list *failed) ARY_REQUIRES(&queue->store->updater->lock)
+static void yield_locked(struct ary_store *store, struct queue *queue, size_t answered,
+			 uint64_t due_ns, struct update_list *failed)
+	ARY_REQUIRES(&store->updater->lock)
 {
-	struct ary_store *store = queue->store;
 	struct ary_updater *updater = store->updater;
 
 	queue->wanted = queue->count + answered;
@@ -151,10 +151,10 @@ static void yield_locked(struct queue *queue, size_t answered, uint64_t due_ns,
 
 /* After another write came between, puts the updates of the round back at the head of QUEUE. Moves
  * those that have waited too long to FAILED. */
-static void put_back_locked(struct queue *queue, struct update_list *failed)
-	ARY_REQUIRES(&queue->store->updater->lock)
+static void put_back_locked(struct ary_store *store, struct queue *queue,
+			    struct update_list *failed) ARY_REQUIRES(&store->updater->lock)
 {
-	uint64_t now_ms = ary_monotonic_ms(queue->store->options.env);
+	uint64_t now_ms = ary_monotonic_ms(store->options.env);
 	struct ary_update *update;
 
 	STAILQ_CONCAT(&queue->applied, &queue->waiting);
@@ -195,8 +195,8 @@ static void end_round(struct ary_write *write)
 					 store->options.gather_us_max * 1000);
 	ary_mutex_lock(&store->updater->lock);
 	if (is_lost)
-		put_back_locked(queue, &done);
-	yield_locked(queue, answered, ended_ns + gather_ns, &done);
+		put_back_locked(store, queue, &done);
+	yield_locked(store, queue, answered, ended_ns + gather_ns, &done);
 	ary_mutex_unlock(&store->updater->lock);
 	answer(&done);
 }
@@ -282,6 +282,7 @@ static struct queue *take_locked(struct ary_store *store, uint64_t *wait_us_out)
 	struct queue *queue = TAILQ_FIRST(&updater->gathering);
 	uint64_t at_ns = queue != NULL ? now_ns(store) : 0;
 
+	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): a queue is off its list before it is freed */
 	if (queue != NULL && queue->due_ns <= at_ns) {
 		TAILQ_REMOVE(&updater->gathering, queue, state_link);
 		return queue;
@@ -316,13 +317,13 @@ static void run(void *context)
 	struct ary_store *store = context;
 	struct ary_updater *updater = store->updater;
 
-	ary_mutex_lock(&updater->lock);
+	ary_mutex_lock(&store->updater->lock);
 	while (!updater->is_stopping) {
 		uint64_t wait_us = 0;
 		struct queue *queue = take_locked(store, &wait_us);
 
 		if (queue == NULL) {
-			wait_locked(updater, wait_us);
+			wait_locked(store->updater, wait_us);
 			continue;
 		}
 		if (queue->count == 0) {
@@ -333,11 +334,11 @@ static void run(void *context)
 		/* This thread may wait for the disk, so another must look after the other keys. */
 		if (!TAILQ_EMPTY(&updater->ready) || !TAILQ_EMPTY(&updater->gathering))
 			(void)wake_locked(store);
-		ary_mutex_unlock(&updater->lock);
+		ary_mutex_unlock(&store->updater->lock);
 		begin_round(queue);
-		ary_mutex_lock(&updater->lock);
+		ary_mutex_lock(&store->updater->lock);
 	}
-	ary_mutex_unlock(&updater->lock);
+	ary_mutex_unlock(&store->updater->lock);
 }
 
 /* ---- Submitting an update ---- */

@@ -68,7 +68,7 @@ static bool save(struct sim_env *sim, uint64_t seq, bool is_full)
 	if (status == ARY_OK)
 		status = write_lines(incoming, seq, &lines);
 	if (status == ARY_OK && (is_full || folder.count == 0))
-		status = ary_backup_folder_add(&folder, incoming, STORE, &err);
+		status = ary_backup_folder_add(&folder, incoming, STORE, false, &err);
 	else if (status == ARY_OK)
 		status = ary_backup_folder_append(&folder, folder.files, incoming, &lines, &err);
 	(void)ary_file_close(incoming, NULL);
