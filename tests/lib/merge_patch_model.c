@@ -15,6 +15,7 @@ json_t *merge_patch_model_load(struct ary_bytes text, size_t flags)
 			  flags | JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): no deeper than the patch */
 json_t *merge_patch_model_apply(json_t *target, json_t *patch)
 {
 	if (!json_is_object(patch) || !json_is_object(target)) {

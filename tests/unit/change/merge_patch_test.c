@@ -333,6 +333,7 @@ static unsigned draw(uint64_t *seed, size_t count)
 	return (unsigned)((*seed >> 33) % count);
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): no deeper than the drawn value */
 static json_t *draw_value(uint64_t *seed, unsigned depth)
 {
 	if (depth > 0 && (depth == 4 || draw(seed, 2) == 0))
@@ -349,6 +350,7 @@ static json_t *draw_value(uint64_t *seed, unsigned depth)
 
 /* Writes the model's VALUE. A name has its first spelling if SPELT has that member too, and else
  * its second one. With a SEED, random blanks surround the members. */
+/* NOLINTNEXTLINE(misc-no-recursion): no deeper than the drawn value */
 static void write_value(struct ary_buf *out, json_t *value, const json_t *spelt, uint64_t *seed)
 {
 	if (!json_is_object(value)) {
