@@ -27,8 +27,8 @@ static bool has_empty_map(struct ary_shard_client *shard)
 			       ary_bytes_of(ARY_PLACEMENT_MAP_EMPTY));
 }
 
-/* A TARGET without a placement map must be a single node without keys: only such a store can get
- * its first prefix. */
+/* A TARGET without a placement map must have no keys: only such a store can get its first
+ * prefix. */
 static enum ary_status check_empty(struct ary_shard_client *target, struct ary_error *err)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
@@ -36,11 +36,6 @@ static enum ary_status check_empty(struct ary_shard_client *target, struct ary_e
 
 	if (target->map.count > 0)
 		return ARY_OK;
-	if (target->is_cluster)
-		return ary_fail(err, ARY_CONFLICT,
-				"%s is a cluster, which cannot jump to higher revisions; move the "
-				"prefix to a single server, and then make that a cluster",
-				target->server.url.base);
 	enum ary_status status =
 		ary_transfer_run(&target->transfer, &target->server, &request, err);
 	if (status == ARY_OK)

@@ -24,6 +24,14 @@ bool ary_replicator_may_write(const struct ary_store *store)
 	return replicator == NULL || replicator->may_write(replicator->context);
 }
 
+bool ary_replicator_may_jump(const struct ary_store *store)
+{
+	const struct ary_replicator *replicator = store->options.replicator;
+
+	return !store->is_replicated || (replicator != NULL && replicator->may_jump != NULL &&
+					 replicator->may_jump(replicator->context));
+}
+
 enum ary_status ary_replicator_check_leader(const struct ary_store *store, struct ary_error *err)
 {
 	return ary_replicator_may_write(store)

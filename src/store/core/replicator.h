@@ -72,6 +72,9 @@ struct ary_replicator {
 	/* Whether this node may write a group now. If so, every record in the log is committed and
 	 * applied to the index. */
 	bool (*may_write)(void *context);
+	/* Whether the leader may commit a Jump: no member is known to lack that record. NULL: it
+	 * may not. */
+	bool (*may_jump)(void *context);
 	/* Starts to replicate GROUP, whose records are appended and about to be synced. Fails with
 	 * CANCELLED if this node is no longer the leader. No peer has received the records then,
 	 * and the caller must truncate them from the log. */
@@ -93,6 +96,9 @@ struct ary_replicator {
 
 /* Whether this node may write: the store is not replicated, or this node is the leader. */
 bool ary_replicator_may_write(const struct ary_store *store);
+
+/* Whether STORE may jump to higher seqs: it is not replicated, or its replicator allows it. */
+bool ary_replicator_may_jump(const struct ary_store *store);
 
 /* Fails with NOT_LEADER if the store is replicated and this node is not the leader. */
 ARY_MUST_CHECK enum ary_status ary_replicator_check_leader(const struct ary_store *store,

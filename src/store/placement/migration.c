@@ -17,7 +17,7 @@ static const uint64_t WRITE_BLOCK_NS = 2000000000;
 
 #define NOT_EMPTY "cannot move here: a store must be empty when it gets its first prefix"
 #define NO_JUMP \
-	"cannot move here: a cluster cannot jump to higher revisions; move it to a single server"
+	"cannot move here: a node of the cluster cannot jump to higher revisions; upgrade all nodes"
 
 /* The two printf arguments for "%.*s" that show TEXT, a prefix or URL, cut to 80 bytes. */
 #define SHOW(text) (int)ary_min_u64((text).size, 80), (const char *)(text).data
@@ -121,11 +121,12 @@ static enum ary_status step_claim(const struct step *step)
 		return refuse(step, OLD_COPY);
 	if (step->wanted->move <= step->match->move)
 		return refuse(step, "has a later move");
-	/* The target must not reuse the source shard's seqs. A single node avoids that by a seq
-	 * jump. A cluster cannot jump, so its seq must be far enough ahead already. */
-	if (store->is_replicated && store->committer.seq <= step->wanted->move + ARY_SEQ_JUMP_MIN)
-		return refuse(step, NO_JUMP);
-	return ARY_OK;
+	/* The target must not reuse the source shard's seqs, and avoids that by a seq jump. A
+	 * cluster jumps in this step, because a member that cannot may join before a later one. */
+	if (!store->is_replicated || store->committer.seq > step->wanted->move + ARY_SEQ_JUMP_MIN)
+		return ARY_OK;
+	step->write->source_seq = step->wanted->move;
+	return ary_replicator_may_jump(store) ? ARY_OK : refuse(step, NO_JUMP);
 }
 
 /* On the target shard of a migration: records that it has all changes up to `copied`, a seq of the
@@ -208,7 +209,7 @@ static enum ary_status step_load_map(const struct step *step)
 		since = ary_max_u64(since, request->map.all[i].since);
 	if (since > ARY_SOURCE_SEQ_MAX)
 		return ary_fail(step->err, ARY_INVALID, "the revision is out of range");
-	if (!step->store->is_replicated && since > step->store->committer.seq)
+	if (ary_replicator_may_jump(step->store) && since > step->store->committer.seq)
 		step->write->source_seq = since;
 	return ARY_OK;
 }
@@ -499,7 +500,7 @@ bool ary_placements_may_enable(struct ary_store *store, const struct ary_placeme
 
 	if (status != ARY_OK)
 		return false;
-	if (is_claim && store->is_replicated)
+	if (is_claim && !ary_replicator_may_jump(store))
 		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NO_JUMP, SHOW(first->prefix));
 	else if (is_claim && ary_index_count(store->index) > (has_attempt ? 1 : 0))
 		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NOT_EMPTY, SHOW(first->prefix));
