@@ -5377,6 +5377,15 @@ components:
     Places:
       description: The placement map.
       headers:
+        ETag:
+          description: The revision of the map, for `If-Match`. A store without a map has none.
+          schema:
+            type: string
+        Aryavarth-Store:
+          description: The shard ID, by which routes name this shard. If the store ID is another, as after a restore, it follows.
+          schema:
+            type: string
+            pattern: '^[0-9]+(, [0-9]+)?$'
         Aryavarth-Tokens:
           description: |
             For `admin` only: a fingerprint that is the same for servers with the same tokens and permissions, or `none`
@@ -7822,6 +7831,21 @@ components:
         to:
           type: string
           description: The URL of the target shard of a move that has begun.
+        also:
+          type: array
+          maxItems: 8
+          items:
+            type: string
+          description: More URLs of the shard in `at` or `to`, such as those of its other nodes.
+        store:
+          $ref: '#/components/schemas/Count'
+          description: The shard ID of the shard in `at` or `to`.
+        self:
+          $ref: '#/components/schemas/Count'
+          description: 'Only in the first entry: the shard ID of this shard. A request cannot change it.'
+        backup:
+          type: string
+          description: 'Only with the state `unknown`: the placement map of the backup that was restored, as JSON.'
         move:
           $ref: '#/components/schemas/Count'
           description: The revision that identifies the last move.

@@ -274,7 +274,8 @@ static const struct ary_command commands[] = {
 	  .if_missing = "Give the prefix: aryavarth move PREFIX --to URL",
 	  .if_too_many = "move takes one prefix. One with spaces needs quotes: "
 			 "aryavarth move 'two words' --to URL" },
-	{ .name = "places", .bit = ARY_FOR_PLACEMENT, .arguments = "", .run = ary_cmd_placement,
+	{ .name = "places", .bit = ARY_FOR_PLACEMENT, .arguments = "[URLS]",
+	  .run = ary_cmd_placement, .arguments_max = 1,
 	  .help = "print which shard owns which prefix",
 	  .more = "Reads the placement map of --server, and of every shard that a map names. Exits "
 	    "with 1 if two shards own the same prefix, if no shard owns a prefix, or if a shard "

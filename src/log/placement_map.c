@@ -18,6 +18,22 @@ static const char *const state_names[] = {
 
 enum { STATE_COUNT = sizeof(state_names) / sizeof(state_names[0]) };
 
+struct ary_bytes ary_placement_url(const struct ary_placement *placement, size_t i)
+{
+	struct ary_bytes url = placement->to.size > 0 ? placement->to : placement->at;
+	struct ary_bytes rest = placement->also;
+
+	for (; i > 0; i--)
+		url = ary_bytes_cut(rest, '\0', &rest);
+	return url;
+}
+
+bool ary_placement_have_same_shard(const struct ary_placement *a, const struct ary_placement *b)
+{
+	return a->store != 0 && b->store != 0 ? a->store == b->store
+					      : ary_bytes_equal(a->at, b->at);
+}
+
 /* ---- Writing ---- */
 
 static bool write_string(struct ary_buf *out, struct ary_bytes text)
@@ -32,9 +48,19 @@ static bool write_string(struct ary_buf *out, struct ary_bytes text)
 	return true;
 }
 
-static bool write_url(struct ary_buf *out, const char *name, struct ary_bytes url)
+static bool write_text(struct ary_buf *out, const char *name, struct ary_bytes text)
 {
-	return url.size == 0 || (ary_buf_printf(out, ",\"%s\":", name) && write_string(out, url));
+	return text.size == 0 || (ary_buf_printf(out, ",\"%s\":", name) && write_string(out, text));
+}
+
+static bool write_also(struct ary_buf *out, struct ary_bytes also)
+{
+	bool done = also.size == 0 || ary_buf_append(out, ary_bytes_of(",\"also\":["));
+
+	while (done && also.size > 0)
+		done = write_string(out, ary_bytes_cut(also, '\0', &also)) &&
+		       ary_buf_append(out, ary_bytes_of(also.size > 0 ? "," : "]"));
+	return done;
 }
 
 static bool write_number(struct ary_buf *out, const char *name, uint64_t number)
@@ -42,22 +68,25 @@ static bool write_number(struct ary_buf *out, const char *name, uint64_t number)
 	return number == 0 || ary_buf_printf(out, ",\"%s\":%" PRIu64, name, number);
 }
 
-bool ary_placement_map_write(const struct ary_placement *placements, size_t count,
-			     struct ary_buf *out)
+bool ary_placement_map_write(const struct ary_placement_map *map, struct ary_buf *out)
 {
 	bool done = ary_buf_append(out, ary_bytes_of("{"));
 
-	for (size_t i = 0; done && i < count; i++) {
-		const struct ary_placement *placement = &placements[i];
+	for (size_t i = 0; done && i < map->count; i++) {
+		const struct ary_placement *placement = &map->all[i];
 
 		done = (i == 0 || ary_buf_append(out, ary_bytes_of(","))) &&
 		       write_string(out, placement->prefix) &&
 		       ary_buf_printf(out, ":{\"state\":\"%s\"", state_names[placement->state]) &&
-		       write_url(out, "at", placement->at) && write_url(out, "to", placement->to) &&
+		       write_text(out, "at", placement->at) &&
+		       write_text(out, "to", placement->to) && write_also(out, placement->also) &&
+		       write_number(out, "store", placement->store) &&
 		       write_number(out, "move", placement->move) &&
 		       write_number(out, "copied", placement->copied) &&
 		       write_number(out, "since", placement->since) &&
 		       write_number(out, "claimed", placement->claimed) &&
+		       (i > 0 || (write_number(out, "self", map->self) &&
+				  write_text(out, "backup", map->backup))) &&
 		       ary_buf_append(out, ary_bytes_of("}"));
 	}
 	return done && ary_buf_append(out, ary_bytes_of("}"));
@@ -93,6 +122,9 @@ static bool is_url(struct ary_bytes url)
 	       memchr(url.data, ' ', url.size) == NULL;
 }
 
+#define URL_RULE \
+	"such as http://b.example:8080, without a slash at its end and without a password"
+
 static enum ary_status read_url(const struct ary_fields *fields, const char *name,
 				struct ary_bytes *out)
 {
@@ -104,10 +136,31 @@ static enum ary_status read_url(const struct ary_fields *fields, const char *nam
 	if (status != ARY_OK)
 		return status;
 	if (!is_url(url))
-		return ary_fields_refuse(fields, name,
-					 "is not a URL such as http://b.example:8080, without a "
-					 "slash at its end and without a password");
+		return ary_fields_refuse(fields, name, "is not a URL " URL_RULE);
 	copy(fields->scratch, url, out);
+	return ARY_OK;
+}
+
+static enum ary_status read_also(const struct ary_fields *fields, struct ary_bytes *out)
+{
+	const json_t *also = json_object_get(fields->object, "also");
+	size_t start = fields->scratch->size;
+	const json_t *item;
+	size_t i;
+
+	if (also == NULL)
+		return ARY_OK;
+	if (!json_is_array(also) || json_array_size(also) >= ARY_PLACEMENT_URLS_MAX)
+		return ary_fields_refuse(fields, "also", "is not an array of at most 8 URLs");
+	json_array_foreach(also, i, item) {
+		struct ary_bytes url = {(const uint8_t *)json_string_value(item),
+					json_string_length(item)};
+
+		if (!is_url(url))
+			return ary_fields_refuse(fields, "also", "must have URLs " URL_RULE);
+		copy(fields->scratch, url, &url);
+	}
+	*out = (struct ary_bytes){fields->scratch->data + start, fields->scratch->size - start};
 	return ARY_OK;
 }
 
@@ -142,6 +195,10 @@ static enum ary_status read_placement(const struct ary_fields *fields, struct ar
 	if (status == ARY_OK)
 		status = read_url(fields, "to", &out->to);
 	if (status == ARY_OK)
+		status = read_also(fields, &out->also);
+	if (status == ARY_OK)
+		status = read_number(fields, "store", &out->store);
+	if (status == ARY_OK)
 		status = read_number(fields, "move", &out->move);
 	if (status == ARY_OK)
 		status = read_number(fields, "copied", &out->copied);
@@ -154,6 +211,25 @@ static enum ary_status read_placement(const struct ary_fields *fields, struct ar
 		return ary_fields_refuse(fields, "at", "belongs to the states copying and away");
 	if (status == ARY_OK && out->to.size > 0 && out->state != ARY_PLACEMENT_HERE)
 		return ary_fields_refuse(fields, "to", "belongs to the state here");
+	if (status == ARY_OK && !needs_at && out->to.size == 0 &&
+	    (out->also.size > 0 || out->store > 0))
+		return ary_fields_refuse(fields, out->store > 0 ? "store" : "also",
+					 "needs at or to");
+	return status;
+}
+
+/* Reads the fields of the whole MAP, if the placement in FIELDS has them. */
+static enum ary_status read_map_fields(const struct ary_fields *fields,
+				       struct ary_placement_map *map)
+{
+	enum ary_status status = read_number(fields, "self", &map->self);
+	struct ary_bytes backup;
+
+	if (status != ARY_OK || !ary_fields_has(fields, "backup"))
+		return status;
+	status = ary_fields_string(fields, "backup", &backup);
+	if (status == ARY_OK)
+		copy(&map->text, backup, &map->backup);
 	return status;
 }
 
@@ -179,6 +255,8 @@ static enum ary_status read_all(struct ary_fields *fields, json_t *root,
 		copy(&map->text, ary_bytes_of(name), &placement->prefix);
 		fields->object = value;
 		enum ary_status status = read_placement(fields, placement);
+		if (status == ARY_OK)
+			status = read_map_fields(fields, map);
 		if (status != ARY_OK)
 			return status;
 		map->count++;

@@ -3,7 +3,11 @@
  * the entry for one prefix. A migration (`move` in the JSON) gives a prefix to another shard. The
  * map is stored as the value of ARY_PLACEMENT_KEY:
  *
- *     {"photos/":{"state":"here","to":"http://b.example:8080","move":900}}
+ *     {"photos/":{"state":"away","at":"http://b1:8080","also":["http://b2:8080"],"store":85,
+ *                 "move":900,"self":17}}
+ *
+ * Every member of the map is a prefix. So the fields of the whole map, `self` and `backup`, stand
+ * in its first placement. Readers ignore unknown fields.
  *
  * Threads: any. Limits: ARY_PLACEMENT_COUNT_MAX placements, whose prefixes must be text. */
 #ifndef ARY_LOG_PLACEMENT_MAP_H
@@ -24,7 +28,11 @@
 /* The placement map of a store that does not know which keys it owns. */
 #define ARY_PLACEMENT_MAP_UNKNOWN "{\"\":{\"state\":\"unknown\"}}"
 
-enum { ARY_PLACEMENT_COUNT_MAX = 1000, ARY_PLACEMENT_URL_BYTES_MAX = 255 };
+enum {
+	ARY_PLACEMENT_COUNT_MAX = 1000,
+	ARY_PLACEMENT_URL_BYTES_MAX = 255,
+	ARY_PLACEMENT_URLS_MAX = 9, /* of one shard: `at` or `to`, and `also` */
+};
 
 enum ary_placement_state {
 	ARY_PLACEMENT_HERE,    /* this shard owns the prefix */
@@ -44,7 +52,11 @@ struct ary_placement {
 	/* Only in state HERE: the URL of the shard that the prefix is migrating to, stored like
 	 * `at`. Empty if no migration is under way. */
 	struct ary_bytes to;
-	uint64_t move; /* the id of the last migration of the prefix; 0: there was none */
+	/* More URLs of the shard that `at` or `to` names, each followed by a NUL, which `size`
+	 * counts. Read them with ary_placement_url. */
+	struct ary_bytes also;
+	uint64_t store; /* the shard ID of the shard that `at` or `to` names; 0: unknown */
+	uint64_t move;	/* the id of the last migration of the prefix; 0: there was none */
 	/* Progress of a migration, as a seq of the source shard.
 	 * - COPYING: this shard has copied all changes up to this seq.
 	 * - AWAY: the new owner had copied up to this seq at the handover, and the old data is
@@ -55,6 +67,20 @@ struct ary_placement {
 	uint64_t since;
 	uint64_t claimed; /* the seq at which the last migration to this shard began; 0: unknown */
 };
+
+/* Returns URL number I of the other shard that PLACEMENT names: first `at` or `to`, then those of
+ * `also`. A NUL follows it. Empty: there is none. */
+struct ary_bytes ary_placement_url(const struct ary_placement *placement, size_t i);
+
+/* Whether A and B name the same other shard: by its shard ID if both have one, else by `at`. */
+bool ary_placement_have_same_shard(const struct ary_placement *a, const struct ary_placement *b);
+
+/* Whether PLACEMENT is in a migration that has begun and not ended, or still has its old copy. */
+static inline bool ary_placement_is_moving(const struct ary_placement *placement)
+{
+	return placement->state == ARY_PLACEMENT_COPYING || placement->to.size > 0 ||
+	       placement->copied > 0;
+}
 
 /* Whether PLACEMENT covers a strict subset of the keys that begin with PREFIX. */
 static inline bool ary_placement_is_inside(const struct ary_placement *placement,
@@ -81,11 +107,17 @@ static inline bool ary_placement_is_hidden(const struct ary_placement *placement
 struct ary_placement_map {
 	struct ary_placement *all; /* owned */
 	size_t count;
+	/* The shard ID: the store ID that this shard had when it first stored a map. A restore
+	 * keeps it, although the new store has another store ID. 0: unknown. */
+	uint64_t self;
+	/* In a restored shard whose placement is UNKNOWN: the map of its backup, as JSON text.
+	 * Otherwise empty. */
+	struct ary_bytes backup;
 	struct ary_buf text; /* private: owns the strings that the placements borrow */
 };
 
-/* Appends the JSON placement map with COUNT PLACEMENTS to OUT. False: no memory. */
-ARY_MUST_CHECK bool ary_placement_map_write(const struct ary_placement *placements, size_t count,
+/* Appends MAP to OUT, as JSON. MAP may be unsorted, and needs no `text`. False: no memory. */
+ARY_MUST_CHECK bool ary_placement_map_write(const struct ary_placement_map *map,
 					    struct ary_buf *out);
 
 /* Parses TEXT as a placement map. CORRUPT if it is malformed; ERR says why. NO_MEMORY. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/proxy/placement.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "api/auth/authorize.h"
@@ -11,6 +12,7 @@
 #include "api/message/uri.h"
 #include "api/proxy/proxy.h"
 #include "base/alloc.h"
+#include "store/feed/store_id.h"
 #include "store/placement/placement.h"
 
 /* Adds the header Aryavarth-Tokens, a hash of the token file. A migration uses it to check that two
@@ -47,8 +49,9 @@ static enum ary_step probe_peer(struct ary_api *api, struct ary_call *call)
 	struct ary_placements *placements = ary_placements_hold(ary_api_store(api));
 	const struct ary_placement *placement = ary_placements_find(placements, prefix);
 	const struct ary_placement peer = {.state = ARY_PLACEMENT_AWAY,
-					   .at = placement->to.size > 0 ? placement->to
-									: placement->at};
+					   .at = ary_placement_url(placement, 0),
+					   .also = placement->also,
+					   .store = placement->store};
 	enum ary_step step =
 		peer.at.size > 0
 			? ary_proxy_to(api, call, &peer)
@@ -60,18 +63,28 @@ static enum ary_step probe_peer(struct ary_api *api, struct ary_call *call)
 	return ary_proxy_is_active(call) ? call->action->begin(api, call) : step;
 }
 
+/* Adds the header Aryavarth-Store: the shard ID, and then the store ID if that is another. */
+static void add_ids(struct ary_store *store, struct ary_response *response)
+{
+	uint64_t shard_id = ary_placements_shard_id(store), store_id = ary_store_id(store, NULL);
+
+	if (shard_id == 0)
+		return;
+	ary_response_begin_field(response, "Aryavarth-Store");
+	ary_response_end_field(response,
+			       ary_buf_printf(&response->text, "%" PRIu64, shard_id) &&
+				       (store_id == shard_id || store_id == 0 ||
+					ary_buf_printf(&response->text, ", %" PRIu64, store_id)));
+}
+
 static enum ary_step respond_placements(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_placements *placements = ary_placements_hold(ary_api_store(api));
-	const struct ary_placement *first = ary_placements_at(placements, 0);
+	uint64_t seq = ary_placements_seq(placements);
 	struct ary_buf text = {0};
-	size_t count = 0;
-	bool done;
+	bool done = ary_placement_map_write(ary_placements_map(placements), &text) &&
+		    ary_buf_append(&text, ary_bytes_of("\n"));
 
-	while (ary_placements_at(placements, count) != NULL)
-		count++;
-	done = ary_placement_map_write(first, count, &text) &&
-	       ary_buf_append(&text, ary_bytes_of("\n"));
 	ary_placements_release(placements);
 	if (!done) {
 		ary_buf_release(&text);
@@ -79,6 +92,9 @@ static enum ary_step respond_placements(struct ary_api *api, struct ary_call *ca
 	}
 	ary_respond_owned(&call->response, 200, ARY_TYPE_JSON, &text);
 	ary_response_constant(&call->response, "Cache-Control", "no-store");
+	if (seq > 0)
+		ary_response_add_etag(&call->response, seq);
+	add_ids(ary_api_store(api), &call->response);
 	add_tokens(api, call);
 	return ARY_STEP_RESPOND;
 }

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/alloc.h"
+
 /* Removes the first address of LIST, and returns it. */
 static struct ary_server_url take_first(struct ary_server_list *list)
 {
@@ -40,6 +42,28 @@ void ary_endpoint_close(struct ary_endpoint *server)
 	ary_server_url_release(&server->url);
 	ary_server_list_release(&server->others);
 	curl_global_cleanup();
+}
+
+static struct ary_server_url copy_url(const struct ary_server_url *url)
+{
+	struct ary_server_url copy = {.base = ary_strdup(url->base)};
+
+	ary_server_url_copy_credentials(url, &copy);
+	return copy;
+}
+
+enum ary_status ary_endpoint_copy(const struct ary_endpoint *server, struct ary_endpoint *out,
+				  struct ary_error *err)
+{
+	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
+		return ary_fail(err, ARY_NO_MEMORY, "cannot prepare an HTTP request");
+	*out = *server;
+	out->url = copy_url(&server->url);
+	/* ary_endpoint_advance needs room for one more. */
+	out->others.urls = ary_alloc((server->others.count + 1) * sizeof(*out->others.urls));
+	for (size_t i = 0; i < server->others.count; i++)
+		out->others.urls[i] = copy_url(&server->others.urls[i]);
+	return ARY_OK;
 }
 
 void ary_endpoint_advance(struct ary_endpoint *server)

@@ -22,7 +22,8 @@ struct ary_endpoint {
 	bool has_failed;		 /* `url` has failed, so the next request skips it */
 	uint64_t timeout_ms;		 /* of one request at one address */
 	const struct ary_config *config; /* has the TLS options */
-	bool direct;			 /* do not use the proxies that the environment names */
+	uint64_t store; /* sent as Aryavarth-Store, so that no other shard answers; 0: any */
+	bool direct;	/* do not use the proxies that the environment names */
 };
 
 /* Initializes libcurl and fills OUT; `direct` is false until the caller sets it. URL is one address
@@ -33,6 +34,11 @@ ARY_MUST_CHECK enum ary_status ary_endpoint_open(const struct ary_config *config
 						 uint64_t timeout_ms, struct ary_endpoint *out,
 						 struct ary_error *err);
 void ary_endpoint_close(struct ary_endpoint *server);
+
+/* Fills OUT with a copy of SERVER, for another thread or another lifetime. Close OUT only after
+ * OK. Fails with NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_endpoint_copy(const struct ary_endpoint *server,
+						 struct ary_endpoint *out, struct ary_error *err);
 
 /* Makes the next address the current one. */
 void ary_endpoint_advance(struct ary_endpoint *server);

@@ -3,42 +3,167 @@
 
 #include <stdio.h>
 
+#include "base/number.h"
+#include "change/change.h"
+
+static bool append_chunk(void *context, struct ary_bytes bytes)
+{
+	return ary_buf_append(context, bytes);
+}
+
+enum ary_status ary_shard_refresh(struct ary_shard_client *shard, struct ary_error *err)
+{
+	struct ary_placement_map map = {.count = 0};
+	struct ary_buf text = {.size = 0};
+	const struct ary_transfer_request request = {
+		.method = ARY_GET,
+		.path = "/places",
+		.sink = append_chunk,
+		.sink_context = &text,
+	};
+	enum ary_status status = ary_transfer_run(&shard->transfer, &shard->server, &request, err);
+	const char *base = shard->server.url.base;
+
+	if (status == ARY_OK) {
+		status = ary_placement_map_read(ary_buf_view(&text), &map, err);
+		if (status == ARY_CORRUPT)
+			status = ary_fail(err, status, "%.100s: " ARY_OTHER_SERVER, base);
+	} else if (!ary_transfer_note_foreign(&shard->transfer, err) && status == ARY_UNSUPPORTED) {
+		status = ary_fail(err, status, "%.100s: the server is older than this command",
+				  base);
+	}
+	if (status != ARY_OK) {
+		ary_buf_release(&text);
+		return status;
+	}
+	ary_placement_map_free(&shard->map);
+	ary_buf_release(&shard->text);
+	shard->map = map;
+	shard->text = text;
+	shard->revision = ary_transfer_etag(&shard->transfer);
+	return ARY_OK;
+}
+
+/* Returns the store ID in SHARD's change feed, or 0 if it has none. */
+static uint64_t fetch_store_id(struct ary_shard_client *shard)
+{
+	const struct ary_transfer_request request = {
+		.method = ARY_GET,
+		.path = "/changes?after=now",
+	};
+	struct ary_change line = {.store = 0};
+	struct ary_buf scratch = {.size = 0};
+	struct ary_error err;
+
+	if (ary_transfer_run(&shard->transfer, &shard->server, &request, &err) != ARY_OK)
+		return 0;
+	/* Only the Mark line at the end of the reply has the store ID. Changes may come before
+	 * it. */
+	struct ary_bytes rest = ary_buf_view(&shard->transfer.body);
+	while (rest.size > 0 && line.store == 0) {
+		struct ary_bytes text = ary_bytes_cut(rest, '\n', &rest);
+
+		if (ary_change_decode(text, &scratch, &line, NULL) != ARY_OK)
+			line.store = 0;
+	}
+	ary_buf_release(&scratch);
+	return line.store;
+}
+
+/* Reads what SHARD has said about itself in its reply to GET /places. */
+static void identify(struct ary_shard_client *shard)
+{
+	struct ary_bytes ids =
+		ary_bytes_of(ary_transfer_header(&shard->transfer, "Aryavarth-Store"));
+
+	shard->knows_ids = ary_parse_u64(ary_bytes_cut(ids, ',', &ids), &shard->id);
+	if (!ary_parse_u64(ary_bytes_trim(ids), &shard->store_id))
+		shard->store_id = shard->id;
+	shard->is_cluster = ary_transfer_is_from_cluster(&shard->transfer);
+	snprintf(shard->tokens, sizeof(shard->tokens), "%s",
+		 ary_transfer_header(&shard->transfer, "Aryavarth-Tokens"));
+	if (!shard->knows_ids)
+		shard->id = shard->store_id = fetch_store_id(shard);
+	shard->server.store = shard->id;
+}
+
+/* Opens the shard at URL. STORE, unless it is 0, is the ID that the shard must have. */
+static enum ary_status open_shard(const struct ary_config *config, const char *url, uint64_t store,
+				  const struct ary_shard_client *credentials,
+				  struct ary_shard_client *out, struct ary_error *err)
+{
+	struct ary_endpoint *server = &out->server;
+	enum ary_status status;
+
+	*out = (struct ary_shard_client){.map = {.count = 0}};
+	status = ary_endpoint_open(config, url, config->timeout_ms, server, err);
+	if (status != ARY_OK)
+		return status;
+	server->store = store;
+	for (size_t i = 0; status == ARY_OK && i <= server->others.count; i++) {
+		if (credentials != NULL)
+			ary_server_url_copy_credentials(&credentials->server.url, &server->url);
+		if (!ary_buf_printf(&out->urls, "%s%c", server->url.base, '\0'))
+			status = ary_fail(err, ARY_NO_MEMORY, "no memory for a request");
+		ary_endpoint_advance(server);
+	}
+	if (status == ARY_OK)
+		status = ary_shard_refresh(out, err);
+	if (status == ARY_OK)
+		identify(out);
+	else
+		ary_shard_close(out);
+	return status;
+}
+
 enum ary_status ary_shard_open(const struct ary_config *config, const char *url,
 			       const struct ary_shard_client *credentials,
 			       struct ary_shard_client *out, struct ary_error *err)
 {
-	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/places"};
-	enum ary_status status;
+	return open_shard(config, url, 0, credentials, out, err);
+}
 
-	*out = (struct ary_shard_client){.map = {.count = 0}};
-	status = ary_endpoint_open(config, url, config->timeout_ms, &out->server, err);
-	if (status != ARY_OK)
-		return status;
-	if (credentials != NULL)
-		ary_server_url_copy_credentials(&credentials->server.url, &out->server.url);
-	status = ary_transfer_run(&out->transfer, &out->server, &request, err);
-	if (status == ARY_OK) {
-		out->is_cluster = ary_transfer_is_from_cluster(&out->transfer);
-		snprintf(out->tokens, sizeof(out->tokens), "%s",
-			 ary_transfer_header(&out->transfer, "Aryavarth-Tokens"));
-		out->text = out->transfer.body;
-		out->transfer.body = (struct ary_buf){.size = 0};
-		status = ary_placement_map_read(ary_buf_view(&out->text), &out->map, err);
-		if (status == ARY_CORRUPT)
-			status = ary_fail(err, status, "%.100s: " ARY_OTHER_SERVER,
-					  out->server.url.base);
-	} else if (!ary_transfer_note_foreign(&out->transfer, err) && status == ARY_UNSUPPORTED) {
-		status = ary_fail(err, status, "%.100s: the server is older than this command",
-				  out->server.url.base);
-	}
-	if (status != ARY_OK)
-		ary_shard_close(out);
-	return status;
+enum ary_status ary_shard_open_route(const struct ary_config *config,
+				     const struct ary_placement *route,
+				     const struct ary_shard_client *credentials,
+				     struct ary_shard_client *out, struct ary_error *err)
+{
+	char list[ARY_PLACEMENT_URLS_MAX * (ARY_PLACEMENT_URL_BYTES_MAX + 1)] = "";
+	struct ary_bytes url;
+	size_t size = 0;
+
+	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
+		size += (size_t)snprintf(list + size, sizeof(list) - size, "%s%s", i > 0 ? "," : "",
+					 (const char *)url.data);
+	return open_shard(config, list, route->store, credentials, out, err);
+}
+
+bool ary_shard_is_named(const struct ary_shard_client *shard, const struct ary_placement *route)
+{
+	struct ary_bytes url;
+
+	if (route->store != 0 && shard->id != 0)
+		return route->store == shard->id || route->store == shard->store_id;
+	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
+		for (struct ary_bytes rest = ary_buf_view(&shard->urls); rest.size > 0;)
+			if (ary_bytes_equal(url, ary_bytes_cut(rest, '\0', &rest)))
+				return true;
+	return false;
+}
+
+struct ary_placement ary_shard_route(const struct ary_shard_client *shard)
+{
+	struct ary_placement route = {.state = ARY_PLACEMENT_AWAY, .store = shard->id};
+
+	route.at = ary_bytes_cut(ary_buf_view(&shard->urls), '\0', &route.also);
+	return route;
 }
 
 enum ary_status ary_shard_step(struct ary_shard_client *shard, const struct ary_placement *step,
 			       uint64_t *seq_out, struct ary_error *err)
 {
+	struct ary_placement only = *step;
+	const struct ary_placement_map map = {.all = &only, .count = 1};
 	struct ary_buf body = {.size = 0};
 	struct ary_transfer_request request = {
 		.method = ARY_PUT,
@@ -47,7 +172,7 @@ enum ary_status ary_shard_step(struct ary_shard_client *shard, const struct ary_
 	};
 	enum ary_status status;
 
-	if (!ary_placement_map_write(step, 1, &body)) {
+	if (!ary_placement_map_write(&map, &body)) {
 		ary_buf_release(&body);
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a request");
 	}
@@ -78,4 +203,5 @@ void ary_shard_close(struct ary_shard_client *shard)
 	ary_endpoint_close(&shard->server);
 	ary_placement_map_free(&shard->map);
 	ary_buf_release(&shard->text);
+	ary_buf_release(&shard->urls);
 }

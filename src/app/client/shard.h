@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Client of one shard: reads and changes its placement map, for the commands `move` and
- * `places`. */
+/* Client of one shard: reads and changes its placement map, and knows its identity and
+ * addresses. */
 #ifndef ARY_APP_CLIENT_SHARD_H
 #define ARY_APP_CLIENT_SHARD_H
 
@@ -14,6 +14,13 @@ struct ary_shard_client {
 	struct ary_transfer transfer;
 	struct ary_placement_map map; /* the shard's placement map when it was opened */
 	struct ary_buf text;	      /* the reply that `map` was parsed from */
+	uint64_t revision; /* of `map`, for If-Match; 0: it has none, or the server is too old */
+	uint64_t id;	   /* the shard ID, by which routes name the shard; 0: unknown */
+	uint64_t store_id; /* differs from `id` after a restore; 0: unknown */
+	/* Whether the server checks Aryavarth-Store, and knows routes with several addresses. */
+	bool knows_ids;
+	/* The addresses with which the shard was opened, in their order, each followed by a NUL. */
+	struct ary_buf urls;
 	bool is_cluster;
 	/* A fingerprint of the shard's access tokens, or "none" if it has no tokens. Empty if our
 	 * own token is not an admin's, or if the server is too old to report a fingerprint. Such an
@@ -21,12 +28,32 @@ struct ary_shard_client {
 	char tokens[2 * ARY_SHA256_BYTES + 1];
 };
 
-/* Connects to the server URL, and reads its placement map. If URL has no user or password, they are
- * copied from the shard CREDENTIALS, which may be NULL. Close OUT only after OK. Fails like
- * ary_transfer_run. */
+/* Connects to the server URL, one address or several, and reads its placement map. Addresses
+ * without a user or password get those of the shard CREDENTIALS, which may be NULL. All later
+ * requests name the shard's ID, so that no other store answers them. Close OUT only after OK. Fails
+ * like ary_transfer_run. */
 ARY_MUST_CHECK enum ary_status ary_shard_open(const struct ary_config *config, const char *url,
 					      const struct ary_shard_client *credentials,
 					      struct ary_shard_client *out, struct ary_error *err);
+
+/* As ary_shard_open, for the other shard that ROUTE names. If ROUTE has a shard ID, another store
+ * at its addresses is refused. */
+ARY_MUST_CHECK enum ary_status ary_shard_open_route(const struct ary_config *config,
+						    const struct ary_placement *route,
+						    const struct ary_shard_client *credentials,
+						    struct ary_shard_client *out,
+						    struct ary_error *err);
+
+/* Reads the placement map of SHARD again. Placements from its old map are invalid afterwards. Fails
+ * like ary_transfer_run, and then keeps the old map. */
+ARY_MUST_CHECK enum ary_status ary_shard_refresh(struct ary_shard_client *shard,
+						 struct ary_error *err);
+
+/* Whether ROUTE names SHARD: by an ID if both have one, else by an address. */
+bool ary_shard_is_named(const struct ary_shard_client *shard, const struct ary_placement *route);
+
+/* Returns a route to SHARD: the state AWAY with `at`, `also` and `store`, borrowed from SHARD. */
+struct ary_placement ary_shard_route(const struct ary_shard_client *shard);
 
 /* Sends STEP, one step of a prefix migration, to SHARD (PUT /places). Sets *SEQ_OUT to the revision
  * of the step. Fails like ary_transfer_run: with MOVING if the target's copy of the prefix is

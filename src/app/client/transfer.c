@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/client/transfer.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -163,7 +164,12 @@ static bool has_body(const struct ary_transfer_request *request)
 static bool add_fields(struct ary_transfer *transfer)
 {
 	const struct ary_transfer_request *request = &transfer->request;
+	char store[40];
 
+	snprintf(store, sizeof(store), "Aryavarth-Store: %" PRIu64, transfer->server->store);
+	if (transfer->server->store != 0 &&
+	    !(add_field(transfer, store) && add_field(transfer, "Aryavarth-Store-Passes: 0")))
+		return false;
 	if (has_body(request) && !add_type(transfer, request->type))
 		return false;
 	if ((request->source != NULL || request->body.size >= EXPECT_BYTES_MIN) &&

@@ -140,12 +140,20 @@ static enum ary_status step_copied(const struct step *step)
 	return ARY_OK;
 }
 
+/* Whether ROUTE names the shard to which the prefix of BEGUN is migrating. */
+static bool is_target(const struct ary_placement *begun, const struct ary_placement *route)
+{
+	const struct ary_placement target = {.at = begun->to, .store = begun->store};
+
+	return ary_placement_have_same_shard(&target, route);
+}
+
 /* On the source shard: gives up the ownership of the prefix (the handoff). Fails with CONFLICT if
  * the target shard has not copied all changes of the prefix yet. Writes to the prefix are then
  * blocked for WRITE_BLOCK_NS, so that the target can catch up. */
 static enum ary_status step_give_away(const struct step *step)
 {
-	if (!is_at(step, ARY_PLACEMENT_HERE) || !ary_bytes_equal(step->exact->to, step->wanted->at))
+	if (!is_at(step, ARY_PLACEMENT_HERE) || !is_target(step->exact, step->wanted))
 		return refuse(step, "has another move");
 	if (step->wanted->copied > step->store->committer.seq)
 		return refuse(step, "has a copy of changes that this store has lost");
@@ -361,6 +369,8 @@ static struct ary_placement placement_after(const struct ary_placements *table,
 		/* Not a migration: the step only corrects the URL of an existing placement. */
 		after = *exact;
 		after.at = wanted->at;
+		after.also = wanted->also;
+		after.store = wanted->store;
 	}
 	return after;
 }
@@ -381,14 +391,22 @@ static bool encode_map(const struct ary_store *store, const struct ary_placement
 	/* A new shard receives its first prefix. It then needs an owner for all other keys, and
 	 * takes the shard that this prefix comes from. */
 	if (count == 0 && wanted->state == ARY_PLACEMENT_COPYING && wanted->prefix.size > 0)
-		all[i++] = (struct ary_placement){.state = ARY_PLACEMENT_AWAY, .at = wanted->at};
+		all[i++] = (struct ary_placement){.state = ARY_PLACEMENT_AWAY,
+						  .at = wanted->at,
+						  .also = wanted->also,
+						  .store = wanted->store};
 	for (size_t j = 0; j < count; j++)
 		if (&table->map.all[j] != exact &&
 		    (wanted->to.size == 0 ||
 		     !ary_placement_is_inside(&table->map.all[j], wanted->prefix)))
 			all[i++] = table->map.all[j];
 	all[i++] = placement_after(table, wanted, store->committer.seq + 1);
-	bool done = ary_placement_map_write(all, i, out);
+	const struct ary_placement_map after = {
+		.all = all,
+		.count = i,
+		.self = table->map.self != 0 ? table->map.self : store->id,
+	};
+	bool done = ary_placement_map_write(&after, out);
 	free(all);
 	return done;
 }
@@ -407,7 +425,7 @@ enum ary_status ary_placements_fill_step(struct ary_store *store, struct ary_wri
 	ary_placements_release(state->candidate);
 	state->candidate = NULL;
 	write->value = ary_buf_view(&state->text);
-	return ary_placements_parse(write->value, &state->candidate, err);
+	return ary_placements_parse(write->value, store->committer.seq + 1, &state->candidate, err);
 }
 
 /* Copies `changed_seq` (the prefix's last change) and `blocked_ns` from each placement of OLD to

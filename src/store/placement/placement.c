@@ -20,8 +20,8 @@ static void free_table(struct ary_placements *table)
 	free(table);
 }
 
-enum ary_status ary_placements_parse(struct ary_bytes text, struct ary_placements **out,
-				     struct ary_error *err)
+enum ary_status ary_placements_parse(struct ary_bytes text, uint64_t seq,
+				     struct ary_placements **out, struct ary_error *err)
 {
 	struct ary_placements *table = ary_try_alloc_zeroed(sizeof(*table));
 
@@ -40,6 +40,7 @@ enum ary_status ary_placements_parse(struct ary_bytes text, struct ary_placement
 		free_table(table);
 		return status;
 	}
+	table->seq = seq;
 	atomic_init(&table->refs, 1);
 	*out = table;
 	return ARY_OK;
@@ -124,6 +125,27 @@ void ary_placements_install(struct ary_store *store, struct ary_placements *tabl
 
 /* ---- Looking up ---- */
 
+const struct ary_placement_map *ary_placements_map(const struct ary_placements *table)
+{
+	static const struct ary_placement_map empty;
+
+	return table != NULL ? &table->map : &empty;
+}
+
+uint64_t ary_placements_seq(const struct ary_placements *table)
+{
+	return table != NULL ? table->seq : 0;
+}
+
+uint64_t ary_placements_shard_id(struct ary_store *store)
+{
+	struct ary_placements *table = ary_placements_hold(store);
+	uint64_t self = ary_placements_map(table)->self;
+
+	ary_placements_release(table);
+	return self != 0 ? self : store->id;
+}
+
 static const struct ary_placement *find(const struct ary_placements *table, struct ary_bytes key)
 {
 	const struct ary_placement *placement =
@@ -153,8 +175,9 @@ enum ary_status ary_placements_check(struct ary_store *store, struct ary_bytes k
 /* Whether placements A and B have the same owner. */
 static bool have_same_owner(const struct ary_placement *a, const struct ary_placement *b)
 {
-	return (a->state == ARY_PLACEMENT_HERE) == (b->state == ARY_PLACEMENT_HERE) &&
-	       ary_bytes_equal(a->at, b->at);
+	if (a->state == ARY_PLACEMENT_HERE || b->state == ARY_PLACEMENT_HERE)
+		return a->state == b->state;
+	return ary_placement_have_same_shard(a, b);
 }
 
 bool ary_placements_have_one_owner(const struct ary_placements *table, struct ary_bytes prefix)
@@ -271,13 +294,13 @@ enum ary_status ary_placements_open(struct ary_store *store, struct ary_error *e
 	enum ary_status status =
 		ary_store_get(store, ary_bytes_of(ARY_PLACEMENT_KEY), &value, &own);
 	if (status == ARY_OK) {
-		status = ary_placements_parse(value.value, &table, &own);
+		status = ary_placements_parse(value.value, value.seq, &table, &own);
 		ary_value_release(&value);
 	}
 	if (status != ARY_OK && status != ARY_NO_MEMORY) {
 		ary_diag_failure(ARY_DIAG_ERROR, "places_unknown", &own);
-		status =
-			ary_placements_parse(ary_bytes_of(ARY_PLACEMENT_MAP_UNKNOWN), &table, &own);
+		status = ary_placements_parse(ary_bytes_of(ARY_PLACEMENT_MAP_UNKNOWN), 0, &table,
+					      &own);
 	}
 	if (status != ARY_OK)
 		return ary_fail(err, status, "%s", own.text);
@@ -294,12 +317,12 @@ void ary_placements_mark_changed(struct ary_store *store)
 		table->notes[i].changed_seq = store->committer.seq;
 }
 
-/* Parses the placement map TEXT, and makes it the current table of STORE. */
-static enum ary_status install_map(struct ary_store *store, struct ary_bytes text,
+/* Parses TEXT, the map that was stored at SEQ, and makes it the current table of STORE. */
+static enum ary_status install_map(struct ary_store *store, struct ary_bytes text, uint64_t seq,
 				   struct ary_error *err)
 {
 	struct ary_placements *table;
-	enum ary_status status = ary_placements_parse(text, &table, err);
+	enum ary_status status = ary_placements_parse(text, seq, &table, err);
 
 	if (status == ARY_OK)
 		ary_placements_install(store, table);
@@ -308,7 +331,7 @@ static enum ary_status install_map(struct ary_store *store, struct ary_bytes tex
 
 enum ary_status ary_placements_enable(struct ary_store *store, struct ary_error *err)
 {
-	enum ary_status status = install_map(store, ary_bytes_of(ARY_PLACEMENT_MAP_EMPTY), err);
+	enum ary_status status = install_map(store, ary_bytes_of(ARY_PLACEMENT_MAP_EMPTY), 0, err);
 
 	if (status == ARY_OK)
 		atomic_store(&store->is_sharded, true);
@@ -326,7 +349,7 @@ enum ary_status ary_placements_apply_line(struct ary_store *store, const struct 
 		return ARY_OK;
 	enum ary_status status = ary_record_decode(line->line, &scratch, &record, err);
 	if (status == ARY_OK)
-		status = install_map(store, record.value, err);
+		status = install_map(store, record.value, record.seq, err);
 	ary_buf_release(&scratch);
 	return status;
 }

@@ -49,6 +49,16 @@ bool ary_placements_exist(const struct ary_store *store);
 struct ary_placements *ary_placements_hold(struct ary_store *store);
 void ary_placements_release(struct ary_placements *table);
 
+/* Returns the map of TABLE, borrowed until TABLE is released. */
+const struct ary_placement_map *ary_placements_map(const struct ary_placements *table);
+
+/* Returns the seq at which the map of TABLE was stored; 0: it is not stored. */
+uint64_t ary_placements_seq(const struct ary_placements *table);
+
+/* Returns the shard ID of STORE, by which the routes of other shards name it: `self` of its map, or
+ * else its store ID. 0: it has neither. A shard answers to both numbers. */
+uint64_t ary_placements_shard_id(struct ary_store *store);
+
 /* Returns the placement that applies to KEY, never NULL. It is borrowed until TABLE is released. */
 const struct ary_placement *ary_placements_find(const struct ary_placements *table,
 						struct ary_bytes key);

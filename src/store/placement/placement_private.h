@@ -15,7 +15,8 @@ struct ary_placement_note {
 
 struct ary_placements {
 	atomic_size_t refs;
-	struct ary_placement_map map;	  /* constant */
+	struct ary_placement_map map; /* constant */
+	uint64_t seq; /* constant: of the Set that has stored the map; 0: there is none */
 	struct ary_placement_note *notes; /* one for each placement; owned */
 };
 

@@ -18,8 +18,9 @@
 struct ary_placements_state *ary_placements_state_create(void);
 void ary_placements_state_destroy(struct ary_placements_state *state);
 
-/* Parses the placement map TEXT into a table; returns owned. Fails with CORRUPT or NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_placements_parse(struct ary_bytes text,
+/* Parses TEXT, the placement map that was stored at SEQ, into a table; returns owned. Fails with
+ * CORRUPT or NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_placements_parse(struct ary_bytes text, uint64_t seq,
 						    struct ary_placements **out,
 						    struct ary_error *err);
 

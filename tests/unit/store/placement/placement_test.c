@@ -418,7 +418,7 @@ static struct ary_placements *make(const char *text)
 {
 	struct ary_placements *placements;
 
-	assert_int_equal(ary_placements_parse(ary_bytes_of(text), &placements, NULL), ARY_OK);
+	assert_int_equal(ary_placements_parse(ary_bytes_of(text), 1, &placements, NULL), ARY_OK);
 	return placements;
 }
 
