@@ -17,6 +17,13 @@ enum ary_status ary_change_stream_open(const struct ary_config *config, const ch
 	return ary_endpoint_open(config, url, timeout_ms, &out->server, err);
 }
 
+enum ary_status ary_change_stream_open_at(const struct ary_endpoint *server,
+					  struct ary_change_stream *out, struct ary_error *err)
+{
+	*out = (struct ary_change_stream){.lines = 0};
+	return ary_endpoint_copy(server, &out->server, err);
+}
+
 void ary_change_stream_close(struct ary_change_stream *changes)
 {
 	ary_transfer_release(&changes->transfer);

@@ -61,6 +61,11 @@ ARY_MUST_CHECK enum ary_status ary_change_stream_open(const struct ary_config *c
 						      struct ary_change_stream *out,
 						      struct ary_error *err);
 
+/* As ary_change_stream_open, with a copy of SERVER: its addresses, credentials and shard ID. */
+ARY_MUST_CHECK enum ary_status ary_change_stream_open_at(const struct ary_endpoint *server,
+							 struct ary_change_stream *out,
+							 struct ary_error *err);
+
 /* Requests the changes that QUERY selects, and calls VISIT for each line. Returns OK if the reply
  * ended properly, with a Mark line. CANCELLED if VISIT or `should_stop` stopped the reply. CORRUPT
  * if the reply is not from Aryavarth. CONFLICT if the server's store ID is not that of QUERY. IO if

@@ -152,13 +152,10 @@ enum ary_status ary_copy_changes(struct ary_copy *copy, struct ary_error *err)
 {
 	struct pipeline pipeline = {.copy = copy};
 	struct ary_thread reader = {.running = false};
-	enum ary_status status = ary_change_stream_open(copy->config, copy->from->url.base,
-							copy->to->timeout_ms, &pipeline.changes,
-							err);
+	enum ary_status status = ary_change_stream_open_at(copy->from, &pipeline.changes, err);
 
 	if (status != ARY_OK)
 		return status;
-	ary_server_url_copy_credentials(&copy->from->url, &pipeline.changes.server.url);
 	ary_mutex_init(&pipeline.lock);
 	ary_cond_init(&pipeline.changed);
 	status = ary_thread_start(&reader, "reader", read_changes, &pipeline, err);

@@ -8,7 +8,6 @@
 #include "app/client/transfer.h"
 
 struct ary_copy {
-	const struct ary_config *config; /* has the TLS options */
 	const struct ary_endpoint *from; /* the source server */
 	struct ary_bytes prefix;
 	/* Copy the changes after this revision. ARY_SEQ_MAX: copy everything, and replace what the

@@ -3,6 +3,7 @@
 
 #include <curl/curl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
@@ -64,6 +65,19 @@ enum ary_status ary_endpoint_copy(const struct ary_endpoint *server, struct ary_
 	for (size_t i = 0; i < server->others.count; i++)
 		out->others.urls[i] = copy_url(&server->others.urls[i]);
 	return ARY_OK;
+}
+
+void ary_endpoint_add(struct ary_endpoint *server, const char *base)
+{
+	struct ary_server_list *others = &server->others;
+	/* ary_endpoint_advance needs room for one more. */
+	struct ary_server_url *urls = ary_alloc((others->count + 2) * sizeof(*urls));
+
+	memcpy(urls, others->urls, others->count * sizeof(*urls));
+	free(others->urls);
+	others->urls = urls;
+	urls[others->count] = (struct ary_server_url){.base = ary_strdup(base)};
+	ary_server_url_copy_credentials(&server->url, &urls[others->count++]);
 }
 
 void ary_endpoint_advance(struct ary_endpoint *server)

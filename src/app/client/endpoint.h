@@ -40,6 +40,9 @@ void ary_endpoint_close(struct ary_endpoint *server);
 ARY_MUST_CHECK enum ary_status ary_endpoint_copy(const struct ary_endpoint *server,
 						 struct ary_endpoint *out, struct ary_error *err);
 
+/* Adds the address BASE to SERVER, with the credentials of the current address. */
+void ary_endpoint_add(struct ary_endpoint *server, const char *base);
+
 /* Makes the next address the current one. */
 void ary_endpoint_advance(struct ary_endpoint *server);
 

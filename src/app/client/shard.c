@@ -3,8 +3,12 @@
 
 #include <stdio.h>
 
+#include "app/options/console.h"
 #include "base/number.h"
 #include "change/change.h"
+
+/* How long ary_shard_check_urls waits for one address. */
+enum { CHECK_MS_MAX = 3000 };
 
 static bool append_chunk(void *context, struct ary_bytes bytes)
 {
@@ -111,7 +115,13 @@ static enum ary_status open_shard(const struct ary_config *config, const char *u
 		status = ary_shard_refresh(out, err);
 	if (status == ARY_OK)
 		identify(out);
-	else
+	/* A server of a released version does not check the ID itself. */
+	if (status == ARY_OK && store != 0 && out->id != 0 && store != out->id &&
+	    store != out->store_id)
+		status = ary_fail(err, ARY_UNPLACED,
+				  "%.100s: another store answers at this address",
+				  server->url.base);
+	if (status != ARY_OK)
 		ary_shard_close(out);
 	return status;
 }
@@ -138,17 +148,87 @@ enum ary_status ary_shard_open_route(const struct ary_config *config,
 	return open_shard(config, list, route->store, credentials, out, err);
 }
 
-bool ary_shard_is_named(const struct ary_shard_client *shard, const struct ary_placement *route)
+/* Checks that the current address of SHARD is down, or leads to the same store as KNOWN. */
+static enum ary_status check_url(const struct ary_shard_client *shard, const char *known,
+				 struct ary_error *err)
+{
+	const char *base = shard->server.url.base;
+	struct ary_config config = *shard->server.config;
+	struct ary_shard_client other;
+
+	config.timeout_ms = ary_min_u64(config.timeout_ms, CHECK_MS_MAX);
+	enum ary_status status = ary_shard_open(&config, base, shard, &other, err);
+	if (ary_shard_is_outage(status)) {
+		ary_complain(ARY_EXIT_OK, "%s; this address was not checked", err->text);
+		return ARY_OK;
+	}
+	if (status != ARY_OK)
+		return status;
+	if (other.store_id != shard->store_id)
+		status = ary_fail(err, ARY_CONFLICT,
+				  "%s and %s are different stores; name the nodes of one shard",
+				  known, base);
+	ary_shard_close(&other);
+	return status;
+}
+
+enum ary_status ary_shard_check_urls(struct ary_shard_client *shard, struct ary_error *err)
+{
+	struct ary_endpoint *server = &shard->server;
+	const char *known = server->url.base;
+	enum ary_status status = ARY_OK;
+
+	if (server->others.count >= ARY_PLACEMENT_URLS_MAX)
+		return ary_fail(err, ARY_INVALID, "a shard can have at most %d addresses",
+				ARY_PLACEMENT_URLS_MAX);
+	for (ary_endpoint_advance(server); server->url.base != known; ary_endpoint_advance(server))
+		if (status == ARY_OK)
+			status = check_url(shard, known, err);
+	return status;
+}
+
+static bool has_url(const struct ary_shard_client *shard, struct ary_bytes url)
+{
+	for (struct ary_bytes rest = ary_buf_view(&shard->urls); rest.size > 0;)
+		if (ary_bytes_equal(url, ary_bytes_cut(rest, '\0', &rest)))
+			return true;
+	return false;
+}
+
+static void add_urls(struct ary_shard_client *shard, const struct ary_placement *route)
 {
 	struct ary_bytes url;
 
+	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
+		if (shard->server.others.count + 1 < ARY_PLACEMENT_URLS_MAX &&
+		    !has_url(shard, url) &&
+		    ary_buf_append(&shard->urls, (struct ary_bytes){url.data, url.size + 1}))
+			ary_endpoint_add(&shard->server, (const char *)url.data);
+}
+
+void ary_shard_learn_urls(struct ary_shard_client *shard, const struct ary_placement_map *map)
+{
+	for (size_t i = 0; i < map->count; i++)
+		if (map->all[i].store != 0 && ary_shard_is_named(shard, &map->all[i]) &&
+		    (shard->is_cluster || ary_shard_shares_url(shard, &map->all[i])))
+			add_urls(shard, &map->all[i]);
+}
+
+bool ary_shard_shares_url(const struct ary_shard_client *shard, const struct ary_placement *route)
+{
+	struct ary_bytes url;
+
+	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
+		if (has_url(shard, url))
+			return true;
+	return false;
+}
+
+bool ary_shard_is_named(const struct ary_shard_client *shard, const struct ary_placement *route)
+{
 	if (route->store != 0 && shard->id != 0)
 		return route->store == shard->id || route->store == shard->store_id;
-	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
-		for (struct ary_bytes rest = ary_buf_view(&shard->urls); rest.size > 0;)
-			if (ary_bytes_equal(url, ary_bytes_cut(rest, '\0', &rest)))
-				return true;
-	return false;
+	return ary_shard_shares_url(shard, route);
 }
 
 struct ary_placement ary_shard_route(const struct ary_shard_client *shard)

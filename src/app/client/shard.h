@@ -49,6 +49,26 @@ ARY_MUST_CHECK enum ary_status ary_shard_open_route(const struct ary_config *con
 ARY_MUST_CHECK enum ary_status ary_shard_refresh(struct ary_shard_client *shard,
 						 struct ary_error *err);
 
+/* Whether STATUS, of a request to a shard, may mean that a node is down or has no leader. */
+static inline bool ary_shard_is_outage(enum ary_status status)
+{
+	return status == ARY_IO || status == ARY_UNCERTAIN || status == ARY_BUSY ||
+	       status == ARY_NOT_LEADER || status == ARY_SHUTDOWN;
+}
+
+/* Checks that the addresses of SHARD fit into a route, and that each leads to the same store. Only
+ * warns of an address that is down. Fails with INVALID if they do not fit, with CONFLICT if two
+ * stores reply, and like ary_transfer_run. */
+ARY_MUST_CHECK enum ary_status ary_shard_check_urls(struct ary_shard_client *shard,
+						    struct ary_error *err);
+
+/* Adds to SHARD the addresses that the routes of MAP have for its ID, as far as they fit into a
+ * route. A single node that has moved to another address does not get its old one. */
+void ary_shard_learn_urls(struct ary_shard_client *shard, const struct ary_placement_map *map);
+
+/* Whether ROUTE has one of the addresses of SHARD, whatever store ROUTE means. */
+bool ary_shard_shares_url(const struct ary_shard_client *shard, const struct ary_placement *route);
+
 /* Whether ROUTE names SHARD: by an ID if both have one, else by an address. */
 bool ary_shard_is_named(const struct ary_shard_client *shard, const struct ary_placement *route);
 

@@ -9,7 +9,7 @@
 #include "app/client/copy_changes.h"
 #include "app/client/shard.h"
 #include "app/command.h"
-#include "app/commands/move_check.h"
+#include "app/move/move_check.h"
 #include "app/options/console.h"
 #include "env/env.h"
 #include "log/json_string.h"
@@ -40,7 +40,7 @@ static struct ary_shard_client *owner_of(struct move *move)
 
 static bool is_at(const struct ary_placement *placement, const struct ary_shard_client *shard)
 {
-	return ary_bytes_equal(placement->at, ary_bytes_of(shard->server.url.base));
+	return ary_shard_is_named(shard, placement);
 }
 
 /* ---- The steps ---- */
@@ -48,6 +48,14 @@ static bool is_at(const struct ary_placement *placement, const struct ary_shard_
 static enum ary_status send_step(struct move *move, struct ary_shard_client *shard,
 				 struct ary_placement step, uint64_t *seq_out)
 {
+	struct ary_placement route =
+		ary_shard_route(shard == &move->target ? owner_of(move) : &move->target);
+
+	if (!move->config->take_back && (step.at.size > 0 || step.to.size > 0)) {
+		*(step.at.size > 0 ? &step.at : &step.to) = route.at;
+		step.also = route.also;
+		step.store = route.store;
+	}
 	step.prefix = move->prefix;
 	return ary_shard_step(shard, &step, seq_out, &move->err);
 }
@@ -123,7 +131,6 @@ static enum ary_status copy(struct move *move)
 {
 	struct ary_endpoint *from = &owner_of(move)->server;
 	struct ary_copy copy = {
-		.config = move->config,
 		.from = from,
 		.prefix = move->prefix,
 		.after = move->copied > 0 ? move->copied : ARY_SEQ_MAX,
@@ -356,9 +363,11 @@ static enum ary_status find_owner(struct move *move)
 
 	do {
 		struct ary_shard_client *shard = &move->shards[move->count];
-		enum ary_status status = ary_shard_open(move->config, url,
-							move->count > 0 ? move->shards : NULL,
-							shard, &move->err);
+		enum ary_status status =
+			placement == NULL
+				? ary_shard_open(move->config, url, NULL, shard, &move->err)
+				: ary_shard_open_route(move->config, placement, move->shards, shard,
+						       &move->err);
 
 		if (status != ARY_OK)
 			return status;
@@ -376,7 +385,6 @@ static enum ary_status find_owner(struct move *move)
 			return ary_fail(&move->err, ARY_UNPLACED,
 					"%s does not know which keys it owns",
 					shard->server.url.base);
-		url = (const char *)placement->at.data;
 	} while (move->count < SHARDS_MAX);
 	return ary_fail(&move->err, ARY_CONFLICT,
 			"the shards name each other as the owner of the prefix; run the command "
@@ -427,12 +435,13 @@ static enum ary_exit move_prefix(struct move *move)
 {
 	const struct ary_placement *placement;
 
-	if (find_owner(move) != ARY_OK)
+	if (ary_shard_check_urls(&move->target, &move->err) != ARY_OK ||
+	    find_owner(move) != ARY_OK || ary_shard_check_urls(move->shards, &move->err) != ARY_OK)
 		return fail(move, "");
 	placement = ary_shard_lookup(owner_of(move), move->prefix);
 	if (placement != NULL && placement->state != ARY_PLACEMENT_HERE)
 		return resume(move, placement);
-	if (strcmp(owner_of(move)->server.url.base, move->target.server.url.base) == 0) {
+	if (owner_of(move)->id == move->target.id) {
 		ary_console_show(move->prefix);
 		printf(" is already owned by %s\n", move->target.server.url.base);
 		return ARY_EXIT_OK;

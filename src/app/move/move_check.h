@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Preflight checks of the command move, made before a prefix changes its owner. No check changes a
  * store. Each can also fail like ary_transfer_run. */
-#ifndef ARY_APP_COMMANDS_MOVE_CHECK_H
-#define ARY_APP_COMMANDS_MOVE_CHECK_H
+#ifndef ARY_APP_MOVE_MOVE_CHECK_H
+#define ARY_APP_MOVE_MOVE_CHECK_H
 
 #include "app/client/shard.h"
 

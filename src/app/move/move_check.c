@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/commands/move_check.h"
+#include "app/move/move_check.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -92,7 +92,6 @@ enum ary_status ary_move_check_cache(const struct ary_shard_client *source,
 				     struct ary_shard_client *target, struct ary_bytes prefix,
 				     bool force, struct ary_error *err)
 {
-	const struct ary_endpoint *from = &source->server;
 	const struct ary_change_query query = {.prefix = prefix};
 	uint64_t cache_bytes = ary_cache_size_get(&target->server);
 	uint64_t room_bytes = cache_bytes / 100 * CACHE_PERCENT_MAX;
@@ -105,11 +104,9 @@ enum ary_status ary_move_check_cache(const struct ary_shard_client *source,
 			   target->server.url.base, cache_bytes);
 	if (force)
 		return ARY_OK;
-	enum ary_status status = ary_change_stream_open(from->config, from->url.base,
-							from->timeout_ms, &changes, err);
+	enum ary_status status = ary_change_stream_open_at(&source->server, &changes, err);
 	if (status != ARY_OK)
 		return status;
-	ary_server_url_copy_credentials(&from->url, &changes.server.url);
 	status = ary_change_stream_get(&changes, &query, take_room, &room_bytes, err);
 	ary_change_stream_close(&changes);
 	if (status != ARY_CANCELLED)
@@ -169,6 +166,7 @@ static enum ary_status compare_caller(struct ary_shard_client *source,
 	if (status != ARY_OK)
 		return status;
 	ary_server_url_copy_credentials(&source->server.url, &server.url);
+	server.store = target->id;
 	status = ary_transfer_run(&transfer, &server, &request, err);
 	*is_same_out = status == ARY_OK && ary_bytes_equal(ary_buf_view(&transfer.body),
 							   ary_buf_view(&source->transfer.body));
