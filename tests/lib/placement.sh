@@ -68,3 +68,26 @@ has_head() {
 is_problem() {
 	grep -q "\"/problems/$1\"" "$work/body" || fail "this is not $1: $(cat "$work/body")"
 }
+
+# send_step URL PREFIX STATE MEMBERS: a step of a move. $tag is the revision in the reply.
+send_step() {
+	ask 204 -X PUT -d "{\"$2\":{\"state\":\"$3\",$4}}" "$1/places"
+	tag=$(sed -n 's/^ETag: "\([0-9]*\)".*/\1/p' "$work/head")
+}
+
+# holds COUNT URL: the store has this many keys besides its placement map, hidden ones included.
+holds() {
+	ask 200 "$2/stats"
+	grep -q "\"keys\":$(($1 + 1))[,}]" "$work/body" ||
+		fail "$2 does not hold $1 keys: $(grep -o '"keys":[0-9]*' "$work/body")"
+}
+
+# map_has URL PATTERN, map_lacks URL PATTERN: the store's placement map matches, or does not.
+map_has() {
+	ask 200 "$1/places"
+	grep -q -- "$2" "$work/body" || fail "no '$2' in the map of $1: $(cat "$work/body")"
+}
+map_lacks() {
+	ask 200 "$1/places"
+	! grep -q -- "$2" "$work/body" || fail "'$2' is in the map of $1: $(cat "$work/body")"
+}

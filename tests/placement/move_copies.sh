@@ -11,12 +11,6 @@
 cd "$work" || exit 1
 unset http_proxy https_proxy
 
-# step URL PREFIX STATE MEMBERS: a step of a move. $tag is the number in the reply.
-step() {
-	ask 204 -X PUT -d "{\"$2\":{\"state\":\"$3\",$4}}" "$1/places"
-	tag=$(sed -n 's/^ETag: "\([0-9]*\)".*/\1/p' head)
-}
-
 # mark URL: sets $seq and $store from the last Mark.
 mark() {
 	ask 200 "$1/changes?after=now"
@@ -26,13 +20,13 @@ mark() {
 
 # copy PREFIX: the steps of a move from a to b, up to the hand-over.
 copy() {
-	step "$url_a" "$1" here "\"to\":\"$url_b\""
+	send_step "$url_a" "$1" here "\"to\":\"$url_b\""
 	number=$tag
 	numbers="\"move\":$tag,\"copied\":$tag"
-	step "$url_b" "$1" copying "\"at\":\"$url_a\",\"move\":$number"
+	send_step "$url_b" "$1" copying "\"at\":\"$url_a\",\"move\":$number"
 	curl -qsS -o lines "$url_a/changes?prefix=$1"
 	ask 200 -X POST -T lines "$url_b/changes?move=$number"
-	step "$url_b" "$1" copying "\"at\":\"$url_a\",$numbers"
+	send_step "$url_b" "$1" copying "\"at\":\"$url_a\",$numbers"
 }
 
 # sets PREFIX FILE: prints how many Sets of keys with PREFIX are in FILE.
@@ -77,19 +71,19 @@ mark "$url_b"
 during=$seq
 
 # ---- While nobody owns the keys, the backup of the source has them ----
-step "$url_a" late/ away "\"at\":\"$url_b\",$numbers"
+send_step "$url_a" late/ away "\"at\":\"$url_b\",$numbers"
 ask 200 "$url_a/changes"
 has_sets 3 late/ body
 
 # ---- After the hand-over ----
-step "$url_b" late/ here "$numbers"
+send_step "$url_b" late/ here "$numbers"
 check "the follower gets the keys" wait_for grep -q late/large live
 check "after a Reset" grep -q '"Reset"' live
-step "$url_a" late/ away "\"at\":\"$url_b\",\"move\":$number"
+send_step "$url_a" late/ away "\"at\":\"$url_b\",\"move\":$number"
 ask 200 "$url_a/changes"
 has_sets 0 late/ body
 copy left/
-step "$url_a" left/ here "\"move\":$number"
+send_step "$url_a" left/ here "\"move\":$number"
 stop b
 start b
 ask 200 "$url_b/changes?after=$during"
@@ -102,7 +96,7 @@ ask 200 "$url_b/changes?after=$before&store=$store"
 has_sets 3 late/ body
 
 # ---- A copy that was given up, also below a route of its own ----
-step "$url_b" left/in/ away "\"at\":\"$url_a\""
+send_step "$url_b" left/in/ away "\"at\":\"$url_a\""
 for options in '' --changes; do
 	expect 0 export --server "$url_b" $options
 	has_sets 0 left/ out

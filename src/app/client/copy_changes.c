@@ -5,7 +5,6 @@
 
 #include "api/admin/report.h"
 #include "app/client/change_stream.h"
-#include "app/options/console.h"
 #include "base/number.h"
 #include "env/thread.h"
 
@@ -23,7 +22,6 @@ enum {
 struct pipeline {
 	struct ary_copy *copy;
 	struct ary_change_stream changes; /* used only by the reader thread */
-	uint64_t copied_bytes;		  /* used only by the sender thread */
 	struct ary_mutex lock;
 	struct ary_cond changed;
 	struct ary_buf lines;
@@ -45,12 +43,13 @@ static void track_line(struct ary_copy *copy, struct ary_bytes line)
 	static const char set[] = ",\"cmd\":\"Set\",";
 	size_t head = ary_min_u64(line.size, 100);
 	struct ary_bytes rest;
+	uint64_t seq;
 
 	if (!ary_bytes_start_with(line, ary_bytes_of(start)) ||
-	    !ary_parse_u64(ary_bytes_cut(ary_bytes_skip(line, strlen(start)), ',', &rest),
-			   &copy->upto))
+	    !ary_parse_u64(ary_bytes_cut(ary_bytes_skip(line, strlen(start)), ',', &rest), &seq))
 		return;
-	copy->sets += memmem(line.data, head, set, strlen(set)) != NULL;
+	atomic_store(&copy->upto, seq);
+	atomic_fetch_add(&copy->sets, memmem(line.data, head, set, strlen(set)) != NULL);
 }
 
 static bool enqueue_line(void *context, struct ary_bytes line)
@@ -118,8 +117,7 @@ static bool dequeue_lines(void *context, void *out, size_t size, size_t *size_ou
 		pipeline->sent_bytes = lines->size = 0;
 	ary_cond_signal(&pipeline->changed);
 	ary_mutex_unlock(&pipeline->lock);
-	pipeline->copied_bytes += *size_out;
-	ary_console_progress("copying", pipeline->copied_bytes, 0);
+	atomic_fetch_add(&pipeline->copy->bytes, *size_out);
 	return is_good;
 }
 
@@ -137,7 +135,6 @@ static enum ary_status send_changes(struct pipeline *pipeline, struct ary_error 
 	enum ary_status status = ary_transfer_run(&transfer, to, &request, err);
 	uint64_t conflicts;
 
-	ary_console_clear_progress();
 	if (status == ARY_OK && !ary_report_is_import(ary_buf_view(&transfer.body), &conflicts))
 		status = ary_fail(err, ARY_CORRUPT, "%.100s: " ARY_OTHER_SERVER, to->url.base);
 	ary_transfer_release(&transfer);

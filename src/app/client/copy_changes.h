@@ -5,6 +5,8 @@
 #ifndef ARY_APP_CLIENT_COPY_CHANGES_H
 #define ARY_APP_CLIENT_COPY_CHANGES_H
 
+#include <stdatomic.h>
+
 #include "app/client/transfer.h"
 
 struct ary_copy {
@@ -15,9 +17,11 @@ struct ary_copy {
 	uint64_t after;
 	struct ary_endpoint *to;
 	const char *path; /* request path of the POST to the server `to` */
-	/* Results, set by ary_copy_changes. */
-	uint64_t upto; /* the copy has all changes up to this seq */
-	uint64_t sets; /* number of Set lines copied */
+	/* Results of ary_copy_changes, which another thread may read meanwhile. The counts add up
+	 * over several runs. */
+	_Atomic uint64_t upto;	/* after OK, the copy has all changes up to this seq */
+	_Atomic uint64_t sets;	/* Set lines read */
+	_Atomic uint64_t bytes; /* bytes sent */
 };
 
 /* Runs COPY. The caller has set all fields except the results. Fails like ary_transfer_run. Fails

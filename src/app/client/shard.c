@@ -231,6 +231,14 @@ bool ary_shard_is_named(const struct ary_shard_client *shard, const struct ary_p
 	return ary_shard_shares_url(shard, route);
 }
 
+bool ary_shard_is_same(const struct ary_shard_client *a, const struct ary_shard_client *b)
+{
+	const struct ary_placement route = ary_shard_route(b);
+
+	return a->store_id != 0 && b->store_id != 0 ? a->store_id == b->store_id
+						    : ary_shard_shares_url(a, &route);
+}
+
 struct ary_placement ary_shard_route(const struct ary_shard_client *shard)
 {
 	struct ary_placement route = {.state = ARY_PLACEMENT_AWAY, .store = shard->id};

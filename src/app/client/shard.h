@@ -72,6 +72,9 @@ bool ary_shard_shares_url(const struct ary_shard_client *shard, const struct ary
 /* Whether ROUTE names SHARD: by an ID if both have one, else by an address. */
 bool ary_shard_is_named(const struct ary_shard_client *shard, const struct ary_placement *route);
 
+/* Whether A and B are connections to one store. */
+bool ary_shard_is_same(const struct ary_shard_client *a, const struct ary_shard_client *b);
+
 /* Returns a route to SHARD: the state AWAY with `at`, `also` and `store`, borrowed from SHARD. */
 struct ary_placement ary_shard_route(const struct ary_shard_client *shard);
 

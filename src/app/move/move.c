@@ -1,603 +1,309 @@
 /* SPDX-License-Identifier: MIT */
-/* The command move: live migration of a prefix to another shard. Each shard refuses a step that is
- * out of order (store/placement/migration.c), so an interrupted move can safely be run again. */
-#include <errno.h>
-#include <inttypes.h>
+/* The command move: decides from the placement maps what is left to do, and does it. After a node
+ * of a cluster has failed, it reads the maps again, as a second run of the command would. */
 #include <stdio.h>
-#include <string.h>
 
-#include "app/client/copy_changes.h"
-#include "app/client/shard.h"
-#include "app/command.h"
 #include "app/move/move_check.h"
+#include "app/move/move_private.h"
 #include "app/options/console.h"
+#include "app/shards/repair.h"
 #include "env/env.h"
-#include "log/json_string.h"
+#include "env/thread.h"
 
 enum {
-	SHARDS_MAX = 8, /* most shards that a request passes from --server to the owner */
-	/* The most rounds of copying. Each round copies the changes made during the last. */
-	COPIES_MAX = 100,
+	RETRY_MS_MAX = 10000, /* how long a cluster may take to elect a leader */
+	RETRY_DELAY_MS = 250,
+	COPIES_MAX = 5, /* how often one run may begin the copy */
 };
 
-struct move {
-	const struct ary_config *config;
-	struct ary_bytes prefix;
-	struct ary_shard_client shards[SHARDS_MAX]; /* from --server to the prefix's owner */
-	size_t count;
-	struct ary_shard_client target;
-	uint64_t number;
-	uint64_t copied; /* the target has all changes up to this seq of the owner */
-	uint64_t sets;
-	uint64_t held_ms; /* when the owner began to refuse writes; 0: it has not */
-	struct ary_error err;
-};
-
-static struct ary_shard_client *owner_of(struct move *move)
+static uint64_t now_ms(void)
 {
-	return &move->shards[move->count - 1];
+	return ary_monotonic_ms(ary_env_posix());
 }
 
-static bool is_at(const struct ary_placement *placement, const struct ary_shard_client *shard)
+/* Whether to try again after STATUS. If so, waits a moment. */
+static bool await_retry(struct ary_move *move, enum ary_status status)
 {
-	return ary_shard_is_named(shard, placement);
-}
+	bool is_outage = status == ARY_NOT_LEADER ||
+			 (move->has_cluster && ary_shard_is_outage(status));
+	bool is_raced = move->is_raced && (status == ARY_CONFLICT || status == ARY_MOVING);
 
-/* ---- The steps ---- */
-
-static enum ary_status send_step(struct move *move, struct ary_shard_client *shard,
-				 struct ary_placement step, uint64_t *seq_out)
-{
-	struct ary_placement route =
-		ary_shard_route(shard == &move->target ? owner_of(move) : &move->target);
-
-	if (!move->config->take_back && (step.at.size > 0 || step.to.size > 0)) {
-		*(step.at.size > 0 ? &step.at : &step.to) = route.at;
-		step.also = route.also;
-		step.store = route.store;
+	if (!is_outage && !is_raced)
+		return false;
+	if (move->retry_until_ms == 0) {
+		move->retry_until_ms = now_ms() + RETRY_MS_MAX;
+		ary_complain(ARY_EXIT_OK, "%s; trying again", move->err.text);
 	}
-	step.prefix = move->prefix;
-	return ary_shard_step(shard, &step, seq_out, &move->err);
+	if (now_ms() >= move->retry_until_ms)
+		return false;
+	/* A step that an outage has interrupted may still arrive. */
+	move->is_raced = is_outage;
+	move->hint = NULL;
+	ary_thread_sleep(RETRY_DELAY_MS);
+	return true;
 }
 
-/* Sends STEP to SHARD. In a cluster, then makes a linearizable read, so that the node has applied
- * STEP. Until then, the node would refuse the migration's writes. */
-static enum ary_status send_and_sync(struct move *move, struct ary_shard_client *shard,
-				     struct ary_placement step)
+/* Repairs the routes of all shards, and warns of what stays wrong. Returns whether none does. */
+static bool repair_routes(const struct ary_move *move)
 {
-	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/places"};
-	uint64_t seq;
-	enum ary_status status = send_step(move, shard, step, &seq);
+	struct ary_repair repair = {.config = move->config, .is_best_effort = true};
 
-	return status == ARY_OK && shard->is_cluster
-		       ? ary_transfer_run(&shard->transfer, &shard->server, &request, &move->err)
-		       : status;
+	return ary_repair_run(&repair, move->config->running_server);
 }
 
-static enum ary_status begin(struct move *move)
+/* ---- Before the move ---- */
+
+/* Drops the target's routes for parts of the prefix, which earlier moves have left. */
+static enum ary_status merge_routes(struct ary_move *move)
 {
-	const struct ary_placement *known = ary_shard_lookup(&move->target, move->prefix);
-	struct ary_bytes from = ary_bytes_of(owner_of(move)->server.url.base);
-	const struct ary_placement first = {
-		.state = ARY_PLACEMENT_HERE,
-		.to = ary_bytes_of(move->target.server.url.base),
-		/* The new migration's number must be above the last one that the target knows. */
-		.move = known != NULL ? known->move : 0,
-	};
-	enum ary_status status = send_step(move, owner_of(move), first, &move->number);
-
-	if (status != ARY_OK)
-		return status;
-	return send_and_sync(move, &move->target,
-			     (struct ary_placement){.state = ARY_PLACEMENT_COPYING,
-						    .at = from,
-						    .move = move->number});
-}
-
-/* Checks that SHARD can proxy to a shard whose placement of the prefix has STATE. With --force,
- * DENIED counts as OK: the route works, and only the tokens differ. */
-static enum ary_status probe(struct move *move, struct ary_shard_client *shard,
-			     enum ary_placement_state state)
-{
-	const struct ary_placement expected = {.prefix = move->prefix,
-					       .state = state,
-					       .move = move->number};
-	enum ary_status status = ary_move_check_route(shard, &expected, &move->err);
-
-	return status == ARY_DENIED && move->config->force ? ARY_OK : status;
-}
-
-/* Checks that the prefix's owner and the target shard reach each other. If the owner cannot, its
- * clients would lose the moved keys, so this fails. The other direction only warns. */
-static enum ary_status probe_both(struct move *move)
-{
-	enum ary_status status = probe(move, owner_of(move), ARY_PLACEMENT_COPYING);
-
-	if (status == ARY_UNSUPPORTED)
-		ary_complain(ARY_EXIT_OK, "%s; check that it reaches the target", move->err.text);
-	else if (status != ARY_OK)
-		return ary_error_wrap(&move->err, status, "the source cannot reach the target");
-	status = probe(move, &move->target, ARY_PLACEMENT_HERE);
-	if (status != ARY_OK && status != ARY_UNSUPPORTED)
-		ary_complain(ARY_EXIT_OK,
-			     "the target cannot reach the source, so it will serve only its own "
-			     "keys: %s",
-			     move->err.text);
-	return ARY_OK;
-}
-
-/* Copies the prefix's changes after seq `copied` to the target shard, which records how far. */
-static enum ary_status copy(struct move *move)
-{
-	struct ary_endpoint *from = &owner_of(move)->server;
-	struct ary_copy copy = {
-		.from = from,
-		.prefix = move->prefix,
-		.after = move->copied > 0 ? move->copied : ARY_SEQ_MAX,
-		.to = &move->target.server,
-	};
-	char path[80];
-	uint64_t seq;
-
-	snprintf(path, sizeof(path), "/changes?durability=always&move=%" PRIu64, move->number);
-	copy.path = path;
-	enum ary_status status = ary_copy_changes(&copy, &move->err);
-	if (status != ARY_OK)
-		return status;
-	move->copied = copy.upto;
-	move->sets += copy.sets;
-	return send_step(move, &move->target,
-			 (struct ary_placement){.state = ARY_PLACEMENT_COPYING,
-						.at = ary_bytes_of(from->url.base),
-						.move = move->number,
-						.copied = move->copied},
-			 &seq);
-}
-
-static enum ary_status give_away(struct move *move)
-{
-	const struct ary_placement step = {
-		.state = ARY_PLACEMENT_AWAY,
-		.at = ary_bytes_of(move->target.server.url.base),
-		.move = move->number,
-		.copied = move->copied,
-	};
-	uint64_t before_ms = ary_monotonic_ms(ary_env_posix());
-	uint64_t seq;
-	enum ary_status status = send_step(move, owner_of(move), step, &seq);
-
-	if (move->held_ms == 0)
-		move->held_ms = before_ms;
-	return status;
-}
-
-static enum ary_status take_over(struct move *move)
-{
-	uint64_t seq;
-
-	return send_step(move, &move->target,
-			 (struct ary_placement){.state = ARY_PLACEMENT_HERE,
-						.move = move->number,
-						.copied = move->copied},
-			 &seq);
-}
-
-/* Deletes the keys with the prefix from SHARD, which does not own them, by a Reset line. */
-static enum ary_status remove_copy(struct move *move, struct ary_shard_client *shard)
-{
-	struct ary_buf lines = {.size = 0};
-	char path[60];
-	struct ary_transfer_request request = {
-		.method = ARY_POST,
-		.path = path,
-		.type = ary_bytes_of("application/x-ndjson"),
-	};
-	enum ary_status status = ary_fail(&move->err, ARY_NO_MEMORY, "no memory for a request");
-
-	snprintf(path, sizeof(path), "/changes?move=%" PRIu64, move->number);
-	if (ary_buf_printf(&lines, "{\"cmd\":\"Reset\",") &&
-	    ary_json_string_append_member(&lines, "prefix", move->prefix) &&
-	    ary_buf_printf(&lines, "}\n{\"cmd\":\"Mark\"}\n")) {
-		request.body = ary_buf_view(&lines);
-		status = ary_transfer_run(&shard->transfer, &shard->server, &request, &move->err);
-	}
-	ary_buf_release(&lines);
-	return status;
-}
-
-/* Removes the old owner's copy. After that, --take-back is no longer possible. */
-static enum ary_status drop_old_copy(struct move *move)
-{
-	const struct ary_placement step = {
-		.state = ARY_PLACEMENT_AWAY,
-		.at = ary_bytes_of(move->target.server.url.base),
-		.move = move->number,
-	};
-	enum ary_status status = send_and_sync(move, owner_of(move), step);
-
-	return status == ARY_OK ? remove_copy(move, owner_of(move)) : status;
-}
-
-/* Tells SHARD, which owns the prefix, that the migration is cancelled. */
-static enum ary_status cancel(struct move *move, struct ary_shard_client *shard)
-{
-	const struct ary_placement step = {.state = ARY_PLACEMENT_HERE, .move = move->number};
-	uint64_t seq;
-
-	return send_step(move, shard, step, &seq);
-}
-
-/* Makes SHARD proxy the prefix to the target. Undoes that if SHARD cannot reach the target. */
-static enum ary_status reroute(struct move *move, struct ary_shard_client *shard)
-{
-	struct ary_placement route = {.state = ARY_PLACEMENT_AWAY,
-				      .at = ary_bytes_of(move->target.server.url.base)};
-	uint64_t seq;
-	enum ary_status status = send_step(move, shard, route, &seq);
-
-	if (status != ARY_OK)
-		return status;
-	status = probe(move, shard, ARY_PLACEMENT_HERE);
-	if (status == ARY_OK || status == ARY_UNSUPPORTED)
-		return ARY_OK;
-	struct ary_error why = move->err;
-	route.at = ary_shard_lookup(shard, move->prefix)->at;
-	if (send_step(move, shard, route, &seq) == ARY_OK)
-		move->err = why;
-	return status;
-}
-
-/* Makes each shard that proxied the prefix to its old owner proxy directly to the new one. */
-static void reroute_all(struct move *move)
-{
-	for (size_t i = 0; i + 1 < move->count; i++)
-		if (strcmp(move->shards[i].server.url.base, move->target.server.url.base) != 0 &&
-		    reroute(move, &move->shards[i]) != ARY_OK)
-			ary_complain(ARY_EXIT_OK, "%s; requests to it take an extra proxy hop",
-				     move->err.text);
-}
-
-/* ---- All steps ---- */
-
-static enum ary_exit fail(const struct move *move, const char *hint)
-{
-	return ary_complain(ARY_EXIT_STORE, "%s%s", move->err.text, hint);
-}
-
-/* Reports that the target now owns the prefix, removes the old copy, and updates the routes. */
-static enum ary_exit finish(struct move *move)
-{
-	const char *base = move->target.server.url.base;
-
-	ary_console_show(move->prefix);
-	printf(" is now owned by %s", base);
-	if (move->held_ms > 0)
-		printf("; writes waited for %.1f s",
-		       (double)(ary_monotonic_ms(ary_env_posix()) - move->held_ms) / 1000);
-	printf("; removing the old copy\n");
-	(void)ary_console_flush();
-	/* Remove the old copy before rerouting, or a retry could not find the old owner. */
-	if (drop_old_copy(move) != ARY_OK)
-		return ary_complain(
-			ARY_EXIT_STORE,
-			"%s; to remove the old copy, run the command again with --server %s",
-			move->err.text, owner_of(move)->server.url.base);
-	reroute_all(move);
-	return ARY_EXIT_OK;
-}
-
-static enum ary_exit run(struct move *move)
-{
-	enum ary_status status = begin(move);
-	bool is_late = true;
-
-	if (status == ARY_OK)
-		status = probe_both(move);
-	if (status != ARY_OK) {
-		enum ary_exit code = fail(move, "");
-
-		/* Nothing was copied yet. If cancelling fails, a later move replaces this one. */
-		if (move->number > 0)
-			(void)cancel(move, owner_of(move));
-		return code;
-	}
-	for (int i = 0; is_late && i < COPIES_MAX; i++) {
-		status = copy(move);
-		is_late = status == ARY_OK && (status = give_away(move)) == ARY_MOVING;
-	}
-	if (status != ARY_OK)
-		return fail(move, ary_move_check_advise(&move->target, status));
-	printf("copied %" PRIu64 " values, up to revision %" PRIu64 "\n", move->sets, move->copied);
-	if (take_over(move) != ARY_OK)
-		return fail(move, "; no shard owns the prefix until you run the command again");
-	return finish(move);
-}
-
-/* Resumes an interrupted move. PLACEMENT, from the source shard's map, names the target shard. */
-static enum ary_exit resume(struct move *move, const struct ary_placement *placement)
-{
-	const struct ary_placement *there = ary_shard_lookup(&move->target, move->prefix);
-	bool is_same = there != NULL && ary_bytes_equal(there->prefix, move->prefix) &&
-		       there->move == placement->move && placement->move > 0 &&
-		       placement->state == ARY_PLACEMENT_AWAY;
-
-	move->number = placement->move;
-	move->copied = placement->copied;
-	if (is_same && there->state == ARY_PLACEMENT_COPYING &&
-	    there->copied == placement->copied && take_over(move) != ARY_OK)
-		return fail(move, "; no shard owns the prefix until you run the command again");
-	if (is_same && (there->state == ARY_PLACEMENT_HERE || there->copied == placement->copied))
-		return finish(move);
-	bool is_owner = move->target.map.count > 0 && ary_shard_owns(&move->target, move->prefix);
-	if (!is_owner && placement->state == ARY_PLACEMENT_COPYING)
-		return ary_complain(
-			ARY_EXIT_STORE,
-			"a move in the other direction was interrupted; complete it with --to %s",
-			owner_of(move)->server.url.base);
-	if (!is_owner && placement->copied == 0)
-		return ary_complain(
-			ARY_EXIT_STORE,
-			"%s should have these keys, but does not, and %s has no copy; mount its "
-			"disk "
-			"or restore it. If it is empty and the keys are lost for good, move the "
-			"prefix from it to another shard with --force",
-			move->target.server.url.base, owner_of(move)->server.url.base);
-	if (!is_owner)
-		return ary_complain(
-			ARY_EXIT_STORE,
-			"%s has given the prefix to %s, which does not have that copy any more; "
-			"was its disk lost, or restored from a backup? If so, use --take-back",
-			owner_of(move)->server.url.base, move->target.server.url.base);
-	ary_console_show(move->prefix);
-	printf(" is already owned by %s\n", move->target.server.url.base);
-	return ARY_EXIT_OK;
-}
-
-/* ---- Finding the owner ---- */
-
-/* Follows the prefix's placements from --server to its owner, or until one names the target. */
-static enum ary_status find_owner(struct move *move)
-{
-	const char *url = move->config->running_server;
-	const struct ary_placement *placement = NULL;
-
-	do {
-		struct ary_shard_client *shard = &move->shards[move->count];
-		enum ary_status status =
-			placement == NULL
-				? ary_shard_open(move->config, url, NULL, shard, &move->err)
-				: ary_shard_open_route(move->config, placement, move->shards, shard,
-						       &move->err);
-
-		if (status != ARY_OK)
-			return status;
-		/* A shard named in another shard's map must have a map, unless it lost its data. */
-		if (++move->count > 1 && shard->map.count == 0)
-			return ary_fail(&move->err, ARY_UNPLACED,
-					"%s should have these keys, but has no placement map; was "
-					"its disk lost, or is it not mounted? Restore it first",
-					shard->server.url.base);
-		placement = ary_shard_lookup(shard, move->prefix);
-		if (placement == NULL || placement->state == ARY_PLACEMENT_HERE ||
-		    is_at(placement, &move->target))
-			return ARY_OK;
-		if (placement->state == ARY_PLACEMENT_UNKNOWN)
-			return ary_fail(&move->err, ARY_UNPLACED,
-					"%s does not know which keys it owns",
-					shard->server.url.base);
-	} while (move->count < SHARDS_MAX);
-	return ary_fail(&move->err, ARY_CONFLICT,
-			"the shards name each other as the owner of the prefix; run the command "
-			"with the --to of the last move");
-}
-
-/* Refuses a move that would overwrite the last copy of some keys. That happens if they once moved
- * from the target to the source, and the source has since lost its data (an empty map). */
-static enum ary_status check_last_copy(struct move *move)
-{
-	const struct ary_shard_client *source = owner_of(move);
 	const struct ary_placement_map *map = &move->target.map;
-	const struct ary_placement *route = ary_shard_lookup(&move->target, move->prefix);
 
-	for (size_t i = 0; source->map.count == 0 && i < map->count; i++) {
-		const struct ary_placement *placement = &map->all[i];
-
-		if (placement->state == ARY_PLACEMENT_AWAY && placement->copied > 0 &&
-		    (placement == route || is_at(placement, source)))
-			return ary_fail(&move->err, ARY_CONFLICT,
-					"the source has no placement map, and the target has the "
-					"last copy of '%s'; if the source's disk is lost, use "
-					"--take-back --server %s",
-					(const char *)placement->prefix.data,
-					move->target.server.url.base);
-	}
+	for (size_t i = 0; i < map->count; i++)
+		if (ary_placement_is_inside(&map->all[i], move->prefix)) {
+			(void)repair_routes(move);
+			return ary_shard_refresh(&move->target, &move->err);
+		}
 	return ARY_OK;
 }
 
 /* Runs the checks that must pass before the move begins. */
-static enum ary_status check(struct move *move)
+static enum ary_status check(struct ary_move *move)
 {
-	struct ary_shard_client *owner = owner_of(move);
-	enum ary_status status = ary_move_check_target(&move->target, move->prefix, &move->err);
+	struct ary_shard_client *source = move->source;
+	struct ary_shard_client *target = &move->target;
+	bool force = move->config->force;
+	enum ary_status status = ary_shard_refresh(target, &move->err);
 
 	if (status == ARY_OK)
-		status = check_last_copy(move);
+		status = ary_move_check_parts(source, target, move->prefix, &move->err);
 	if (status == ARY_OK)
-		status = ary_move_check_cache(owner, &move->target, move->prefix,
-					      move->config->force, &move->err);
-	if (status != ARY_OK || move->config->force)
+		status = ary_move_check_last_copy(source, target, move->prefix, &move->err);
+	if (status == ARY_OK)
+		status = merge_routes(move);
+	if (status == ARY_OK)
+		status = ary_move_check_target(target, move->prefix, &move->err);
+	if (status == ARY_OK)
+		status = ary_move_check_cache(source, target, move->prefix, force, &move->err);
+	if (status != ARY_OK || force)
 		return status;
-	status = ary_move_check_source(owner, &move->target, move->prefix, &move->err);
-	return status == ARY_OK ? ary_move_check_tokens(owner, &move->target, &move->err) : status;
+	status = ary_move_check_source(source, target, move->prefix, &move->err);
+	return status == ARY_OK ? ary_move_check_tokens(source, target, &move->err) : status;
 }
 
-static enum ary_exit move_prefix(struct move *move)
-{
-	const struct ary_placement *placement;
+/* ---- Until the target owns the prefix ---- */
 
-	if (ary_shard_check_urls(&move->target, &move->err) != ARY_OK ||
-	    find_owner(move) != ARY_OK || ary_shard_check_urls(move->shards, &move->err) != ARY_OK)
-		return fail(move, "");
-	placement = ary_shard_lookup(owner_of(move), move->prefix);
-	if (placement != NULL && placement->state != ARY_PLACEMENT_HERE)
-		return resume(move, placement);
-	if (owner_of(move)->id == move->target.id) {
-		ary_console_show(move->prefix);
-		printf(" is already owned by %s\n", move->target.server.url.base);
-		return ARY_EXIT_OK;
-	}
-	return check(move) == ARY_OK ? run(move) : fail(move, "");
+/* Moves the prefix from the last shard of the path. A copy that has failed starts over, because
+ * only a new number fences its writes that are still in flight. */
+static enum ary_status migrate(struct ary_move *move)
+{
+	move->source = move->path[move->count - 1];
+	ary_shard_learn_urls(&move->target, &move->server.map);
+	ary_shard_learn_urls(&move->target, &move->source->map);
+	ary_shard_learn_urls(move->source, &move->target.map);
+	enum ary_status status = check(move);
+
+	if (status == ARY_OK)
+		status = ary_move_begin(move);
+	if (status != ARY_OK)
+		return status;
+	if (++move->copies < COPIES_MAX)
+		move->retry_until_ms = 0;
+	else
+		move->retry_until_ms = now_ms();
+	return ary_move_hand_over(move);
 }
 
-/* ---- --cancel and --take-back ---- */
-
-/* Cancels a move while --server still owns the prefix. PLACEMENT is from its map, or NULL. */
-static enum ary_exit cancel_move(struct move *move, const struct ary_placement *placement)
+/* Whether the route of FROM is from the move that has made the target the owner. */
+static bool has_just_given(const struct ary_move *move, const struct ary_shard_client *from,
+			   const struct ary_placement *there)
 {
-	struct ary_shard_client *shard = move->shards;
+	const struct ary_placement *route = ary_move_entry(move, from);
 
-	if (placement != NULL && placement->state == ARY_PLACEMENT_AWAY && placement->copied > 0)
-		return ary_complain(ARY_EXIT_STORE,
-				    "it is too late to cancel the move; complete it with --to %s",
-				    (const char *)placement->at.data);
-	if (placement == NULL || placement->to.size == 0)
-		return ary_complain(ARY_EXIT_STORE, "no move of this prefix has begun at %s",
-				    shard->server.url.base);
-	move->number = placement->move;
-	if (cancel(move, shard) != ARY_OK)
-		return fail(move, "");
-	ary_console_show(move->prefix);
-	printf(" stays at %s\n", shard->server.url.base);
-	(void)ary_console_flush();
-	enum ary_status status = ary_shard_open(move->config, (const char *)placement->to.data,
-						shard, &move->target, &move->err);
-	if (status == ARY_OK) {
-		const struct ary_placement *there = ary_shard_lookup(&move->target, move->prefix);
+	/* The source of a cancelled move has its number too, but has owned the keys for longer. */
+	return route != NULL && there != NULL && route->state == ARY_PLACEMENT_AWAY &&
+	       route->move > 0 && there->since > route->move &&
+	       (route->move == there->move || (route->copied > 0 && route->move < there->move));
+}
 
-		if (there != NULL && there->state == ARY_PLACEMENT_COPYING &&
-		    there->move == placement->move)
-			status = remove_copy(move, &move->target);
-		ary_shard_close(&move->target);
+/* Makes the target the owner. Sets `source` unless it has been the owner for longer. A route to the
+ * target is no interrupted move by itself: the prefix may have moved on, and the route be stale. */
+static enum ary_status transfer(struct ary_move *move)
+{
+	enum ary_status status = ary_move_follow(move);
+
+	for (size_t i = 0; i < move->count && status != ARY_OK; i++) {
+		const struct ary_shard_client *next = i + 1 < move->count ? move->path[i + 1]
+									  : move->named_again;
+
+		if (next == NULL || !ary_shard_is_same(next, &move->target) ||
+		    !ary_move_is_handed_over(move, move->path[i], next))
+			continue;
+		move->source = move->path[i];
+		move->number = ary_move_entry(move, next)->move;
+		move->copied = ary_move_entry(move, next)->copied;
+		return ary_move_take_over(move);
 	}
 	if (status != ARY_OK)
-		ary_complain(ARY_EXIT_OK, "%s; its copy stays, and is never shown", move->err.text);
-	return ARY_EXIT_OK;
-}
-
-/* Fencing before --take-back: makes sure that the target has not taken the prefix over, and never
- * will. PLACEMENT is the entry in which --server gave the prefix to the target. */
-static enum ary_status fence(struct move *move, const struct ary_placement *placement)
-{
-	struct ary_shard_client *target = &move->target;
-	const struct ary_placement *there = ary_shard_lookup(target, move->prefix);
-	const struct ary_placement later = {
-		.state = ARY_PLACEMENT_COPYING,
-		.at = ary_bytes_of(move->shards->server.url.base),
-		.move = placement->move + 1,
-	};
-	uint64_t seq;
-
-	if (target->map.count > 0 && ary_shard_owns(target, move->prefix))
-		return ary_fail(&move->err, ARY_CONFLICT,
-				"%s has these keys; to move them back, use --to %s",
-				target->server.url.base, move->shards->server.url.base);
-	/* A `since` above the move's number means that the target has owned the prefix since. */
-	if (there != NULL &&
-	    (there->since > placement->move ||
-	     (there->state == ARY_PLACEMENT_AWAY && there->move >= placement->move)))
-		return ary_fail(&move->err, ARY_CONFLICT,
-				"%s had these keys, and has given them to %s",
-				target->server.url.base, (const char *)there->at.data);
-	if (there != NULL && there->state == ARY_PLACEMENT_UNKNOWN && !move->config->force)
-		return ary_fail(&move->err, ARY_UNPLACED,
-				"%s was restored, and may have later writes; send it PUT /places, "
-				"or use --force",
-				target->server.url.base);
-	/* Fence the target: a higher move number makes a takeover that is still in flight fail. */
-	return there != NULL && there->state == ARY_PLACEMENT_COPYING &&
-			       there->move == placement->move
-		       ? send_step(move, target, later, &seq)
-		       : ARY_OK;
-}
-
-/* Whether the target shard is certainly down, after connecting to it has failed: it refuses
- * connections, and the --server shard cannot reach it either. Otherwise it may be serving. */
-static bool is_down(struct move *move)
-{
-	const struct ary_placement expected = {.prefix = move->prefix};
-	struct ary_error err;
-
-	if (move->err.os_errno != ECONNREFUSED)
-		return false;
-	enum ary_status status = ary_move_check_route(move->shards, &expected, &err);
-	return status == ARY_BUSY || status == ARY_UNSUPPORTED;
-}
-
-/* Takes a migrated prefix back to --server, whose placement for it is PLACEMENT (or NULL). If the
- * target shard neither replies nor is surely down, needs --force: it may still serve the keys. */
-static enum ary_exit take_back(struct move *move, const struct ary_placement *placement)
-{
-	struct ary_shard_client *shard = move->shards;
-	const char *base = shard->server.url.base;
-	uint64_t seq;
-
-	if (placement == NULL || placement->state != ARY_PLACEMENT_AWAY || placement->copied == 0)
-		return ary_complain(ARY_EXIT_STORE, "%s has no copy of these keys", base);
-	if (ary_shard_open(move->config, (const char *)placement->at.data, shard, &move->target,
-			   &move->err) == ARY_OK) {
-		enum ary_status status = fence(move, placement);
-
-		ary_shard_close(&move->target);
-		if (status != ARY_OK)
-			return fail(move, "");
-	} else if (!move->config->force && !is_down(move)) {
-		return fail(move,
-			    "; that server may be running, and own the keys. If it is gone for "
-			    "good, use --force");
-	} else {
+		return status;
+	const struct ary_shard_client *owner = move->path[move->count - 1];
+	if (!ary_shard_is_same(owner, &move->target))
+		return migrate(move);
+	const struct ary_placement route = ary_shard_route(&move->target);
+	if (!owner->is_cluster && !ary_shard_shares_url(owner, &route))
 		ary_complain(ARY_EXIT_OK,
-			     "%s; never start that server with its old directory, or both may own "
-			     "the keys",
-			     move->err.text);
+			     "%s and %s have the same store ID, so they count as one shard; a new "
+			     "shard needs an empty directory, not a copy",
+			     owner->server.url.base, move->target.server.url.base);
+	if (move->count > 1 && has_just_given(move, move->path[move->count - 2],
+					      ary_shard_lookup(owner, move->prefix))) {
+		move->source = move->path[move->count - 2];
+		move->number = ary_move_entry(move, move->source)->move;
 	}
-	if (send_step(move, shard,
-		      (struct ary_placement){.state = ARY_PLACEMENT_HERE,
-					     .move = placement->move,
-					     .copied = placement->copied},
-		      &seq) != ARY_OK)
-		return fail(move, "");
+	return ARY_OK;
+}
+
+/* ---- After the move ---- */
+
+static void report(const struct ary_move *move)
+{
+	const char *base = (const char *)move->target.urls.data;
+
 	ary_console_show(move->prefix);
-	printf(" is owned by %s again\n", base);
+	if (move->source == NULL && move->copies == 0) {
+		printf(" is already owned by %s\n", base);
+	} else {
+		printf(" is now owned by %s", base);
+		if (move->held_ms > 0)
+			printf("; writes waited for %.1f s",
+			       (double)(now_ms() - move->held_ms) / 1000);
+		printf("; removing the old copy\n");
+	}
+	(void)ary_console_flush();
+}
+
+/* Returns the move whose old copy SHARD, one of the path, may drop; 0: none. The last shard of the
+ * path must know that move or a later one, or else its keys are not those of SHARD. */
+static uint64_t find_obsolete_move(const struct ary_move *move,
+				   const struct ary_shard_client *shard)
+{
+	const struct ary_placement *given = ary_move_old_copy(move, shard);
+	const struct ary_placement *last =
+		ary_shard_lookup(move->path[move->count - 1], move->prefix);
+
+	if (shard == move->source)
+		return move->number;
+	return given != NULL && last != NULL && given->move <= last->move ? given->move : 0;
+}
+
+/* Removes the old copies from the shards of the path. Returns whether all are gone. */
+static bool drop_old_copies(struct ary_move *move)
+{
+	bool are_gone = true;
+
+	for (size_t i = 0; i < move->count; i++) {
+		struct ary_shard_client *shard = move->path[i];
+		uint64_t number = find_obsolete_move(move, shard);
+		enum ary_status status;
+
+		if (ary_shard_is_same(shard, &move->target))
+			continue;
+		move->retry_until_ms = 0;
+		do
+			status = ary_move_drop_old_copy(move, shard, number);
+		while (await_retry(move, status));
+		if (status == ARY_OK)
+			continue;
+		ary_complain(ARY_EXIT_OK,
+			     "%s; to remove the old copy, run the command again with --server %s",
+			     move->err.text, (const char *)shard->urls.data);
+		/* The other shards are not known to have a copy. */
+		are_gone = are_gone && number == 0;
+	}
+	return are_gone;
+}
+
+static bool is_idle(const struct ary_shard_client *shard)
+{
+	for (size_t i = 0; i < shard->map.count; i++)
+		if (shard->map.all[i].state != ARY_PLACEMENT_AWAY || shard->map.all[i].copied > 0)
+			return false;
+	return !ary_shard_owns(shard, ary_bytes_of(""));
+}
+
+static enum ary_exit finish(struct ary_move *move)
+{
+	report(move);
+	/* The repair comes last: a second run finds an old copy by the route that it replaces. */
+	if (!drop_old_copies(move))
+		return ARY_EXIT_STORE;
+	if (!repair_routes(move))
+		return ARY_EXIT_OK;
+	for (size_t i = 0; i < move->count; i++)
+		if (!ary_shard_is_same(move->path[i], &move->target) && is_idle(move->path[i]))
+			printf("%s owns no keys, and can be switched off\n",
+			       (const char *)move->path[i]->urls.data);
 	return ARY_EXIT_OK;
+}
+
+/* ---- The command ---- */
+
+static enum ary_exit fail(const struct ary_move *move)
+{
+	return ary_complain(ARY_EXIT_STORE, "%s%s%s", move->err.text,
+			    move->hint != NULL ? "; " : "", move->hint != NULL ? move->hint : "");
+}
+
+/* Opens the shard that the operator has named by URLS. Close OUT only after OK. */
+static enum ary_status open_named(struct ary_move *move, const char *urls,
+				  struct ary_shard_client *out)
+{
+	enum ary_status status;
+
+	do
+		status = ary_shard_open(move->config, urls, NULL, out, &move->err);
+	while (await_retry(move, status));
+	if (status != ARY_OK)
+		return status;
+	move->has_cluster |= out->is_cluster;
+	status = ary_shard_check_urls(out, &move->err);
+	if (status != ARY_OK)
+		ary_shard_close(out);
+	return status;
+}
+
+static enum ary_exit move_prefix(struct ary_move *move)
+{
+	enum ary_status status;
+
+	if (open_named(move, move->config->to, &move->target) != ARY_OK)
+		return fail(move);
+	do
+		status = transfer(move);
+	while (await_retry(move, status));
+	enum ary_exit code = status == ARY_OK ? finish(move) : fail(move);
+	ary_shard_close(&move->target);
+	return code;
 }
 
 enum ary_exit ary_cmd_move(const struct ary_config *config)
 {
-	struct move move = {.config = config, .prefix = ary_bytes_of(config->arguments[0])};
+	struct ary_move move = {.config = config, .prefix = ary_bytes_of(config->arguments[0])};
 	enum ary_exit code;
 
 	if (config->take_back && config->cancel)
 		return ary_complain(ARY_EXIT_USAGE, "--cancel and --take-back exclude each other");
-	if (config->take_back || config->cancel) {
-		if (ary_shard_open(config, config->running_server, NULL, move.shards, &move.err) !=
-		    ARY_OK)
-			return fail(&move, "");
-		const struct ary_placement *placement = ary_shard_lookup(move.shards, move.prefix);
-
-		if (placement != NULL && !ary_bytes_equal(placement->prefix, move.prefix))
-			placement = NULL;
-		code = config->cancel ? cancel_move(&move, placement) : take_back(&move, placement);
-		ary_shard_close(move.shards);
-		return code;
-	}
-	if (config->to == NULL)
+	if (!config->take_back && !config->cancel && config->to == NULL)
 		return ary_complain(ARY_EXIT_USAGE,
 				    "move needs --to, such as --to http://b.example:8080");
-	if (ary_shard_open(config, config->to, NULL, &move.target, &move.err) != ARY_OK)
-		return fail(&move, "");
-	code = move_prefix(&move);
-	while (move.count > 0)
-		ary_shard_close(&move.shards[--move.count]);
-	ary_shard_close(&move.target);
+	if (open_named(&move, config->running_server, &move.server) != ARY_OK)
+		return fail(&move);
+	if (config->cancel)
+		code = ary_move_cancel(&move) == ARY_OK ? ARY_EXIT_OK : fail(&move);
+	else if (config->take_back)
+		code = ary_move_take_back(&move) == ARY_OK ? ARY_EXIT_OK : fail(&move);
+	else
+		code = move_prefix(&move);
+	ary_move_release_path(&move);
+	ary_shard_close(&move.server);
 	return code;
 }

@@ -59,7 +59,8 @@ enum ary_status ary_move_check_target(struct ary_shard_client *target, struct ar
 		if (ary_placement_is_inside(&target->map.all[i], prefix))
 			return ary_fail(
 				err, ARY_CONFLICT,
-				"at %s, the placement map has a longer prefix inside this one",
+				"at %s, the placement map has a longer prefix inside this one; run "
+				"'places --repair'",
 				base);
 	if (target->map.count > 0 && ary_shard_owns(target, prefix))
 		return ary_fail(err, ARY_CONFLICT, "%s owns these keys, too", base);
@@ -121,16 +122,76 @@ enum ary_status ary_move_check_cache(const struct ary_shard_client *source,
 const char *ary_move_check_advise(struct ary_shard_client *target, enum ary_status status)
 {
 	if (status == ARY_NO_SPACE && ary_cache_size_get(&target->server) > 0)
-		return "; the prefix is larger than the cache can hold, and the cache refuses "
-		       "writes "
-		       "until you abort the move with --cancel";
+		return "the prefix is larger than the cache can hold, and the cache refuses "
+		       "writes until you abort the move with --cancel";
 	/* The target refuses the same value again. */
-	return status == ARY_TOO_LARGE
-		       ? "; raise the target's limit, or abort the move with --cancel"
-		       : "; run the command again, or abort the move with --cancel";
+	return status == ARY_TOO_LARGE ? "raise the target's limit, or abort the move with --cancel"
+				       : "run the command again, or abort the move with --cancel";
 }
 
 /* ---- The source ---- */
+
+/* Returns an entry of SHARD inside PREFIX that is moving or has STATE, or NULL. */
+static const struct ary_placement *find_part(const struct ary_shard_client *shard,
+					     struct ary_bytes prefix,
+					     enum ary_placement_state state)
+{
+	for (size_t i = 0; i < shard->map.count; i++) {
+		const struct ary_placement *entry = &shard->map.all[i];
+
+		if (ary_placement_is_inside(entry, prefix) &&
+		    (entry->state == state || ary_placement_is_moving(entry)))
+			return entry;
+	}
+	return NULL;
+}
+
+enum ary_status ary_move_check_parts(const struct ary_shard_client *source,
+				     const struct ary_shard_client *target, struct ary_bytes prefix,
+				     struct ary_error *err)
+{
+	const struct ary_shard_client *shard = target;
+	const struct ary_placement *part = find_part(target, prefix, ARY_PLACEMENT_HERE);
+
+	if (part == NULL) {
+		shard = source;
+		part = find_part(source, prefix, ARY_PLACEMENT_AWAY);
+	}
+	if (part == NULL)
+		return ARY_OK;
+	if (ary_placement_is_moving(part))
+		return ary_fail(
+			err, ARY_CONFLICT,
+			"the prefix has a longer prefix inside it, '%.60s', which is moving "
+			"at %s; complete or cancel that move first",
+			(const char *)part->prefix.data, shard->server.url.base);
+	return ary_fail(err, ARY_CONFLICT,
+			"the prefix has a longer prefix inside it, '%.60s', which %s owns; move "
+			"that to %s first",
+			(const char *)part->prefix.data,
+			shard == target ? "the target" : "another shard", source->server.url.base);
+}
+
+enum ary_status ary_move_check_last_copy(const struct ary_shard_client *source,
+					 const struct ary_shard_client *target,
+					 struct ary_bytes prefix, struct ary_error *err)
+{
+	const struct ary_placement *route = ary_shard_lookup(target, prefix);
+
+	for (size_t i = 0; source->map.count == 0 && i < target->map.count; i++) {
+		const struct ary_placement *placement = &target->map.all[i];
+
+		if (placement->state == ARY_PLACEMENT_AWAY && placement->copied > 0 &&
+		    (placement == route || ary_shard_shares_url(source, placement)))
+			return ary_fail(err, ARY_CONFLICT,
+					"the source has no placement map, and the target has the "
+					"last copy of '%s'; if the source's disk is lost, use "
+					"--take-back --server %s",
+					(const char *)placement->prefix.data,
+					target->server.url.base);
+	}
+	return ARY_OK;
+}
 
 enum ary_status ary_move_check_source(const struct ary_shard_client *source,
 				      const struct ary_shard_client *target,

@@ -6,6 +6,19 @@
 
 #include "app/client/shard.h"
 
+/* Checks that SOURCE owns all keys with PREFIX, and that TARGET has no copy of a part of them.
+ * Fails with CONFLICT if not. */
+ARY_MUST_CHECK enum ary_status ary_move_check_parts(const struct ary_shard_client *source,
+						    const struct ary_shard_client *target,
+						    struct ary_bytes prefix, struct ary_error *err);
+
+/* Refuses, with CONFLICT, a move that would overwrite the last copy of some keys. That happens if
+ * they once moved from TARGET to SOURCE, and SOURCE has since lost its data (an empty map). */
+ARY_MUST_CHECK enum ary_status ary_move_check_last_copy(const struct ary_shard_client *source,
+							const struct ary_shard_client *target,
+							struct ary_bytes prefix,
+							struct ary_error *err);
+
 /* Checks that TARGET is ready and can accept PREFIX. Fails with CONFLICT if it would refuse. */
 ARY_MUST_CHECK enum ary_status ary_move_check_target(struct ary_shard_client *target,
 						     struct ary_bytes prefix,
@@ -19,7 +32,7 @@ ARY_MUST_CHECK enum ary_status ary_move_check_cache(const struct ary_shard_clien
 						    struct ary_bytes prefix, bool force,
 						    struct ary_error *err);
 
-/* Returns what to do after the copy to TARGET has failed with STATUS, to append to the error. */
+/* Returns what to do after the copy to TARGET has failed with STATUS. */
 const char *ary_move_check_advise(struct ary_shard_client *target, enum ary_status status);
 
 /* Checks that SOURCE really owns PREFIX. A store without a placement map claims all keys, even if

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/move/monitor.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "api/admin/report.h"
+#include "api/message/uri.h"
+#include "base/number.h"
+#include "env/env.h"
+
+enum {
+	RENEWAL_MS = 250,
+	PROGRESS_MS = 1000,
+	/* A slow request must not delay the next renewal until the hold has lapsed. */
+	REQUEST_MS_MAX = ARY_MONITOR_HOLD_MS / 2,
+};
+
+static uint64_t now_ms(void)
+{
+	return ary_monotonic_ms(ary_env_posix());
+}
+
+static bool is_stopped(void *context)
+{
+	struct ary_monitor *monitor = context;
+
+	return atomic_load(&monitor->is_stopped);
+}
+
+/* Sends GET PATH to the source. Returns whether its transfer has the reply. */
+static bool fetch(struct ary_monitor *monitor, const char *path)
+{
+	const struct ary_transfer_request request = {
+		.method = ARY_GET,
+		.path = path,
+		.should_stop = is_stopped,
+		.sink_context = monitor,
+	};
+
+	return ary_transfer_run(&monitor->source.transfer, &monitor->source.server, &request,
+				NULL) == ARY_OK;
+}
+
+/* Returns the number of keys with the prefix, or 0 if the source does not tell it. */
+static uint64_t count_keys(struct ary_monitor *monitor)
+{
+	struct ary_endpoint *server = &monitor->source.server;
+	struct ary_buf path = {.size = 0};
+	struct ary_bytes rest;
+	uint64_t keys = 0;
+
+	/* A count takes time in proportion to the keys. The first round has no hold to renew. */
+	server->timeout_ms = server->config->timeout_ms;
+	if (!ary_buf_printf(&path, "/keys?count&prefix=") ||
+	    !ary_percent_encode(monitor->copy->prefix, &path) || !ary_buf_append_nul(&path) ||
+	    !fetch(monitor, (const char *)path.data) ||
+	    !ary_transfer_find(&monitor->source.transfer, "\"count\":", &rest) ||
+	    !ary_parse_u64(ary_cut_digits(rest, &rest), &keys))
+		keys = 0;
+	server->timeout_ms = REQUEST_MS_MAX;
+	ary_buf_release(&path);
+	return keys;
+}
+
+/* Returns how far the source is ahead of the copy, or 0 if it does not tell. The first round
+ * counts values, because revisions jump. The revisions of later rounds are those of all keys. */
+static uint64_t find_source_position(struct ary_monitor *monitor, unsigned round)
+{
+	struct ary_stats stats;
+
+	if (round == 1 && monitor->keys == UINT64_MAX)
+		monitor->keys = count_keys(monitor);
+	if (round == 1)
+		return monitor->keys;
+	if (!fetch(monitor, "/stats") ||
+	    ary_report_read_stats(ary_buf_view(&monitor->source.transfer.body), &stats, NULL) !=
+		    ARY_OK)
+		return 0;
+	return stats.seq;
+}
+
+static void print_progress(struct ary_monitor *monitor)
+{
+	const struct ary_copy *copy = monitor->copy;
+	unsigned round = atomic_load(&monitor->round);
+	uint64_t position = find_source_position(monitor, round);
+	uint64_t sets = atomic_load(&copy->sets);
+	uint64_t done = round == 1 ? sets : atomic_load(&copy->upto);
+	char backlog[40] = "unknown";
+
+	if (position > 0)
+		snprintf(backlog, sizeof(backlog), "%" PRIu64 " %s",
+			 position - ary_min_u64(done, position),
+			 round == 1 ? "values" : "revisions");
+	if (!is_stopped(monitor))
+		fprintf(stderr, "round %u: %" PRIu64 " values, %" PRIu64 " bytes, backlog %s%s\n",
+			round, sets, atomic_load(&copy->bytes), backlog,
+			now_ms() < atomic_load(&monitor->hold_until_ms) ? "; writes are paused"
+									: "");
+}
+
+static void renew_hold(struct ary_monitor *monitor)
+{
+	uint64_t seq;
+
+	if (now_ms() + ARY_MONITOR_HOLD_MS > atomic_load(&monitor->hold_until_ms))
+		return;
+	/* The refusal of the step is the renewal. If the hold lapses, the handover fails safely. */
+	enum ary_status refusal = ary_shard_step(&monitor->source, &monitor->renewal, &seq, NULL);
+	(void)refusal;
+}
+
+/* Waits until the next renewal. Returns false once the monitor is stopped. */
+static bool await_tick(struct ary_monitor *monitor)
+{
+	ary_mutex_lock(&monitor->lock);
+	if (!is_stopped(monitor))
+		(void)ary_cond_wait_ms(&monitor->changed, &monitor->lock, RENEWAL_MS);
+	ary_mutex_unlock(&monitor->lock);
+	return !is_stopped(monitor);
+}
+
+static void watch(void *context)
+{
+	struct ary_monitor *monitor = context;
+	uint64_t progress_ms = now_ms() + PROGRESS_MS;
+
+	while (await_tick(monitor)) {
+		renew_hold(monitor);
+		if (now_ms() < progress_ms)
+			continue;
+		progress_ms = now_ms() + PROGRESS_MS;
+		print_progress(monitor);
+	}
+}
+
+enum ary_status ary_monitor_start(struct ary_monitor *monitor, const struct ary_copy *copy,
+				  struct ary_placement handover, struct ary_error *err)
+{
+	*monitor = (struct ary_monitor){
+		.round = 1,
+		.copy = copy,
+		.renewal = handover,
+		.keys = UINT64_MAX,
+	};
+	/* A renewal must never give the prefix away in the middle of a round. The hold has begun
+	 * with a change after some copied revision, so a copy up to revision 1 is always behind. */
+	monitor->renewal.copied = 1;
+	enum ary_status status = ary_endpoint_copy(copy->from, &monitor->source.server, err);
+	if (status != ARY_OK)
+		return status;
+	monitor->source.server.timeout_ms = REQUEST_MS_MAX;
+	ary_mutex_init(&monitor->lock);
+	ary_cond_init(&monitor->changed);
+	status = ary_thread_start(&monitor->thread, "monitor", watch, monitor, err);
+	if (status != ARY_OK)
+		ary_monitor_stop(monitor);
+	return status;
+}
+
+void ary_monitor_stop(struct ary_monitor *monitor)
+{
+	ary_mutex_lock(&monitor->lock);
+	atomic_store(&monitor->is_stopped, true);
+	ary_cond_signal(&monitor->changed);
+	ary_mutex_unlock(&monitor->lock);
+	ary_thread_join(&monitor->thread);
+	ary_cond_release(&monitor->changed);
+	ary_mutex_release(&monitor->lock);
+	ary_shard_close(&monitor->source);
+}

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: MIT */
+/* Copies a prefix in rounds, and hands it over: steps 3 to 6 of a move. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "app/move/monitor.h"
+#include "app/move/move_check.h"
+#include "app/move/move_private.h"
+#include "app/move/pace.h"
+#include "base/number.h"
+#include "env/env.h"
+
+enum { ROUNDS_MAX = 100 };
+
+struct rounds {
+	struct ary_move *move;
+	struct ary_copy copy;
+	struct ary_pace pace;
+	struct ary_monitor monitor;
+};
+
+static uint64_t now_ms(void)
+{
+	return ary_monotonic_ms(ary_env_posix());
+}
+
+/* Copies the prefix's changes after seq `copied` to the target, which records how far. */
+static enum ary_status copy_backlog(struct ary_move *move, struct ary_copy *copy)
+{
+	copy->after = move->copied > 0 ? move->copied : ARY_SEQ_MAX;
+	enum ary_status status = ary_copy_changes(copy, &move->err);
+
+	if (status != ARY_OK)
+		return status;
+	move->copied = atomic_load(&copy->upto);
+	return ary_move_send(move, &move->target,
+			     ary_move_step(move, ARY_PLACEMENT_COPYING, move->source,
+					   move->copied));
+}
+
+/* Fails with MOVING if the copy is behind. Writes are then paused, for at most --pause-max. */
+static enum ary_status give_away(struct rounds *rounds)
+{
+	struct ary_move *move = rounds->move;
+
+	if (move->held_ms == 0)
+		move->held_ms = now_ms();
+	enum ary_status status =
+		ary_move_send(move, move->source,
+			      ary_move_step(move, ARY_PLACEMENT_AWAY, &move->target, move->copied));
+	atomic_store(&rounds->monitor.hold_until_ms,
+		     status == ARY_MOVING ? move->held_ms + rounds->pace.pause_ms_max : 0);
+	return status;
+}
+
+static enum ary_status give_up(struct rounds *rounds)
+{
+	uint64_t needed_ms = rounds->pace.needed_ms;
+
+	/* The advice has a margin, because the next run has another backlog. */
+	return ary_fail(&rounds->move->err, ARY_CANCELLED,
+			"clients write faster than the target copies, so their writes must pause "
+			"for about %.1f s; raise --pause-max to %" PRIu64 "s",
+			(double)needed_ms / 1000, needed_ms * 3 / 2 / 1000 + 1);
+}
+
+/* Runs rounds until the source has given the prefix away. */
+static enum ary_status run_rounds(struct rounds *rounds)
+{
+	struct ary_move *move = rounds->move;
+
+	for (unsigned round = 1; round <= ROUNDS_MAX; round++) {
+		uint64_t begun_ms = now_ms();
+		uint64_t bytes = atomic_load(&rounds->copy.bytes);
+
+		atomic_store(&rounds->monitor.round, round);
+		enum ary_status status = copy_backlog(move, &rounds->copy);
+		if (status != ARY_OK)
+			return status;
+		enum ary_pace_choice choice =
+			ary_pace_choose(&rounds->pace, atomic_load(&rounds->copy.bytes) - bytes,
+					now_ms() - begun_ms,
+					move->held_ms > 0 ? now_ms() - move->held_ms : 0);
+		if (choice == ARY_PACE_GIVE_UP)
+			return give_up(rounds);
+		if (choice == ARY_PACE_HAND_OVER && (status = give_away(rounds)) != ARY_MOVING)
+			return status;
+	}
+	return ary_fail(&move->err, ARY_CANCELLED, "the copy is still behind after %d rounds",
+			ROUNDS_MAX);
+}
+
+enum ary_status ary_move_hand_over(struct ary_move *move)
+{
+	char path[80];
+	struct rounds rounds = {
+		.move = move,
+		.copy = {.from = &move->source->server,
+			 .prefix = move->prefix,
+			 .to = &move->target.server,
+			 .path = path},
+		.pace.pause_ms_max =
+			ary_max_u64(move->config->pause_max_seconds * 1000, ARY_MONITOR_HOLD_MS),
+	};
+
+	snprintf(path, sizeof(path), "/changes?durability=always&move=%" PRIu64, move->number);
+	move->copied = move->held_ms = 0;
+	enum ary_status status =
+		ary_monitor_start(&rounds.monitor, &rounds.copy,
+				  ary_move_step(move, ARY_PLACEMENT_AWAY, &move->target, 0),
+				  &move->err);
+	if (status != ARY_OK)
+		return status;
+	status = run_rounds(&rounds);
+	atomic_store(&rounds.monitor.hold_until_ms, 0);
+	if (status == ARY_OK) {
+		printf("copied %" PRIu64 " values, up to revision %" PRIu64 "\n",
+		       atomic_load(&rounds.copy.sets), move->copied);
+		status = ary_move_take_over(move);
+	} else {
+		move->hint = ary_move_check_advise(&move->target, status);
+	}
+	/* Stopping may wait for a request, so it comes after the prefix has an owner again. */
+	ary_monitor_stop(&rounds.monitor);
+	return status;
+}
