@@ -39,7 +39,9 @@ static bool put_one(struct ary_buf *out, const struct ary_write *write)
 
 	for (size_t i = 0; done && i < sizeof(numbers) / sizeof(numbers[0]); i++)
 		done = ary_wire_put_number(out, numbers[i]);
-	done = done && ary_wire_put_text(out, write->key) && ary_wire_put_text(out, write->value);
+	/* The value of a step is borrowed from the commit thread that has last tried it. */
+	done = done && ary_wire_put_text(out, write->key) &&
+	       ary_wire_put_text(out, write->step == NULL ? write->value : ary_bytes_of(""));
 	ary_attributes_texts(&attributes, texts);
 	for (size_t i = 0; done && i < ARY_ATTRIBUTE_TEXTS; i++)
 		done = ary_wire_put_text(out, *texts[i]);
@@ -156,8 +158,10 @@ bool ary_write_codec_put(struct ary_buf *out, const struct ary_write *first, uin
 	for (const struct ary_write *write = first; done && write != NULL;
 	     write = next_of(first, write))
 		done = put_one(out, write);
-	return done && ary_wire_put_text(out, first->by) &&
-	       (first->op != ARY_WRITE_UPDATE || put_update(out, first->update));
+	done = done && ary_wire_put_text(out, first->by);
+	if (first->op == ARY_WRITE_UPDATE)
+		return done && put_update(out, first->update);
+	return done && (!first->may_restore || ary_wire_put_number(out, 1));
 }
 
 /* Decodes the set of seqs of an If-Match or If-None-Match precondition. Stores the seqs at *SEQS,
@@ -263,6 +267,8 @@ enum ary_status ary_write_codec_read(struct ary_wire *wire, struct ary_decoded_w
 		unflatten(out);
 	if (out->writes[0].op == ARY_WRITE_UPDATE)
 		read_update(wire, out);
+	else if (!wire->is_bad && wire->rest.size > 0)
+		out->writes[0].may_restore = ary_wire_number(wire) != 0;
 	if (!wire->is_bad)
 		return ARY_OK;
 	ary_write_codec_release(out);

@@ -92,6 +92,28 @@ bool ary_placement_map_write(const struct ary_placement_map *map, struct ary_buf
 	return done && ary_buf_append(out, ary_bytes_of("}"));
 }
 
+bool ary_placement_map_write_unknown(const struct ary_placement_map *backup, struct ary_buf *out)
+{
+	struct ary_placement unknown = {.state = ARY_PLACEMENT_UNKNOWN};
+	struct ary_placement_map map = {
+		.all = &unknown,
+		.count = 1,
+		.self = backup->self,
+		.backup = backup->backup,
+	};
+	struct ary_buf text = {.size = 0};
+	bool done = true;
+
+	/* If the shard was a restored one itself, BACKUP has the map that it was restored from. */
+	if (backup->count > 0 && backup->all[0].state != ARY_PLACEMENT_UNKNOWN) {
+		done = ary_placement_map_write(backup, &text);
+		map.backup = ary_buf_view(&text);
+	}
+	done = done && ary_placement_map_write(&map, out);
+	ary_buf_release(&text);
+	return done;
+}
+
 /* ---- Reading ---- */
 
 /* Appends TEXT and a zero byte to STORAGE, which has room, and makes *OUT refer to the copy. */

@@ -120,6 +120,11 @@ struct ary_placement_map {
 ARY_MUST_CHECK bool ary_placement_map_write(const struct ary_placement_map *map,
 					    struct ary_buf *out);
 
+/* Appends to OUT the map of a shard that was restored from a backup with the map BACKUP: all owners
+ * are unknown. False: no memory. */
+ARY_MUST_CHECK bool ary_placement_map_write_unknown(const struct ary_placement_map *backup,
+						    struct ary_buf *out);
+
 /* Parses TEXT as a placement map. CORRUPT if it is malformed; ERR says why. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_placement_map_read(struct ary_bytes text,
 						      struct ary_placement_map *out,
@@ -143,8 +148,8 @@ bool ary_placement_is_map(struct ary_bytes key, struct ary_bytes value);
 struct ary_placement_step {
 	struct ary_placement placement; /* the requested new state (docs/SHARDING.md) */
 	/* The step as JSON text, with `count` placements; borrowed. Normally `count` must be 1, and
-	 * only `placement` is used. A step that restores a lost placement map has the whole map
-	 * here. */
+	 * only `placement` is used. A repair (a write with `if_match`) has the whole map here, and
+	 * so has a step that restores a lost map. */
 	struct ary_bytes all;
 	size_t count;
 	/* the step's JSON text, parsed as a map; `placement` borrows from it */

@@ -337,6 +337,9 @@ struct ary_write {
 	 * Otherwise NULL. */
 	const struct ary_placement_step *step;
 	uint64_t move; /* number of the prefix migration that makes this write; 0: none */
+	/* The write is a line of an import by a caller who may change all keys. A restored shard
+	 * accepts it, although it does not know yet which keys it owns. */
+	bool may_restore;
 	/* Compare-and-swap preconditions, checked at the commit (RFC 9110 section 13.1): the key's
 	 * current seq must be in `if_match` (NONE: no precondition) and must not be in
 	 * `if_none_match`. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "api/auth/authorize.h"
+#include "api/message/conditional.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
@@ -12,6 +13,7 @@
 #include "api/message/uri.h"
 #include "api/proxy/proxy.h"
 #include "base/alloc.h"
+#include "store/commit/precondition.h"
 #include "store/feed/store_id.h"
 #include "store/placement/placement.h"
 
@@ -106,7 +108,7 @@ enum ary_step ary_placement_get(struct ary_api *api, struct ary_call *call)
 		       : respond_placements(api, call);
 }
 
-/* ---- PUT /places: the steps of a migration ---- */
+/* ---- PUT /places: the steps of a migration, and repairs ---- */
 
 static void free_step(void *work)
 {
@@ -147,6 +149,11 @@ enum ary_step ary_placement_put(struct ary_api *api, struct ary_call *call)
 		return ary_problem_respond(call, ARY_PROBLEM_BAD_CHANGE, "%s", err.text);
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, &err);
+	if (ary_conditional_check(call) != ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
+	/* Only a step turns on sharding. */
+	if (call->if_match.kind != ARY_MATCH_NONE && !ary_placements_exist(ary_api_store(api)))
+		return ary_conditional_fail(call, 0);
 	if (check_members(api, call) != ARY_STEP_GO_ON)
 		return ARY_STEP_RESPOND;
 	call->write = (struct ary_write){
@@ -154,6 +161,7 @@ enum ary_step ary_placement_put(struct ary_api *api, struct ary_call *call)
 		.key = ary_bytes_of(ARY_PLACEMENT_KEY),
 		.attributes = {.type = ary_bytes_of(ARY_TYPE_JSON)},
 		.step = step,
+		.if_match = call->if_match,
 		.durability = ARY_DURABILITY_ALWAYS,
 		.done = ary_call_wake_on_write,
 		.context = call,
@@ -171,6 +179,10 @@ void ary_placement_finish_put(struct ary_api *api, struct ary_call *call)
 	const struct ary_write *write = &call->write;
 
 	(void)api;
+	if (ary_precondition_has_failed(write, write->status) && write->seq > 0) {
+		(void)ary_conditional_fail(call, write->seq);
+		return;
+	}
 	if (write->status == ARY_CONFLICT) {
 		(void)ary_problem_respond(call,
 					  write->seq > 0 ? ARY_PROBLEM_NOT_COPIED

@@ -80,7 +80,8 @@ ARY_MUST_CHECK enum ary_status ary_placements_bootstrap_for(struct ary_store *st
  * - UNPLACED if the owner of the key is unknown.
  * - DENIED if WRITE would change the placement map, but is not a migration step.
  * - CONFLICT if WRITE is a migration step that is not possible now. If `write->seq` is not 0 then,
- *   the target shard's copy still lacks changes up to that seq. */
+ *   the target shard's copy still lacks changes up to that seq; or WRITE is a repair, and the map
+ *   has that seq and not the one in `if_match`. */
 ARY_MUST_CHECK enum ary_status ary_placements_check_write(struct ary_store *store,
 							  struct ary_write *write,
 							  struct ary_error *err);

@@ -15,7 +15,6 @@
 #include "store/core/visibility.h"
 #include "store/feed/store_id.h"
 #include "store/import/importer_private.h"
-#include "store/placement/placement.h"
 
 enum {
 	/* Limits the memory for consecutive Resets, and so the time to sort their prefixes. */
@@ -171,11 +170,7 @@ static enum ary_status submit(struct ary_importer *importer, const struct ary_wr
 	struct ary_importer_slot *slot = ary_importer_slot_new(importer, write);
 	if (slot == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a write");
-	/* A placement map waits, or the store would refuse the writes of its key in flight. */
-	if (write->step != NULL)
-		ary_importer_defer(importer, slot);
-	else
-		ary_importer_submit(importer, slot);
+	ary_importer_submit(importer, slot);
 	return ARY_OK;
 }
 
@@ -205,56 +200,6 @@ static enum ary_status check_access(const struct ary_importer *importer, struct 
 	return ary_fail(err, ARY_DENIED, "the caller has no permission to change this key");
 }
 
-bool ary_importer_is_protected(const struct ary_importer *importer, struct ary_bytes key)
-{
-	const struct ary_store *store = importer->options.store;
-	return store != NULL && ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) &&
-	       (store->is_sharded || importer->has_restored_shard ||
-		!ary_importer_allows_all(importer));
-}
-
-/* Whether MAP says that the store owns all keys and has never migrated any. */
-static bool is_unsharded(const struct ary_placement_map *map)
-{
-	const struct ary_placement *placement = map->all;
-	return map->count == 1 && placement->prefix.size == 0 &&
-	       placement->state == ARY_PLACEMENT_HERE && placement->move == 0;
-}
-
-/* Whether LINE sets a non-empty placement map. *IS_UNSHARDED_OUT: the map keeps all keys here. */
-static bool is_placement_map(const struct ary_change *line, bool *is_unsharded_out)
-{
-	struct ary_placement_map map = {.count = 0};
-	bool is_map = line->op == ARY_CHANGE_SET &&
-		      ary_bytes_equal(line->key, ary_bytes_of(ARY_PLACEMENT_KEY)) &&
-		      ary_placement_map_read(line->value, &map, NULL) == ARY_OK && map.count > 0;
-	*is_unsharded_out = is_unsharded(&map);
-	ary_placement_map_free(&map);
-	return is_map;
-}
-
-/* Applies LINE, the placement map of another store. The map may have changed since the backup, so
- * the placement is marked as unknown until an operator sets it. */
-static enum ary_status apply_map(struct ary_importer *importer, const struct ary_change *line,
-				 struct ary_error *err)
-{
-	static const struct ary_placement_step unknown = {
-		.placement = {.state = ARY_PLACEMENT_UNKNOWN},
-		.count = 1};
-	struct ary_write write = ary_write_of(line);
-	if (importer->options.store != NULL && importer->options.store->is_replicated)
-		return ary_fail(err, ARY_CONFLICT,
-				"this is the backup of a shard; restore it on a single server, and "
-				"then make that a cluster");
-	write.value.size = 0;
-	write.step = &unknown;
-	/* A restore must begin with a seq jump. An export has no seqs to cause one, so force it. */
-	if (write.source_seq == 0 && importer->options.store != NULL)
-		write.source_seq = ary_visibility_seq(importer->options.store) + 1;
-	importer->input_kind = ARY_IMPORTER_INPUT_OTHER;
-	return submit(importer, &write, err);
-}
-
 /* Tracks whether the input looks like a point-in-time export. LINE is a Set or a removal. */
 static void note_input_kind(struct ary_importer *importer, const struct ary_change *line)
 {
@@ -273,23 +218,12 @@ static enum ary_status finish_export(struct ary_importer *importer, const struct
 	bool is_export = importer->input_kind == ARY_IMPORTER_INPUT_EXPORT;
 	/* Only the first Mark may cause a seq jump: an export has one Mark, but a feed has many. */
 	importer->input_kind = ARY_IMPORTER_INPUT_OTHER;
-	if (!is_export || store == NULL || store->is_replicated || store->is_sharded ||
-	    mark->store == 0 || mark->store == ary_store_id(store, NULL) ||
-	    !ary_importer_allows_all(importer))
+	if (!is_export || store == NULL || store->is_sharded || mark->store == 0 ||
+	    mark->store == ary_store_id(store, NULL) || !ary_importer_allows_all(importer))
 		return ARY_OK;
 	const struct ary_write write =
 		ary_commit_restore_marker(ary_max_u64(mark->seq, ary_visibility_seq(store) + 1));
 	return submit(importer, &write, err);
-}
-
-/* LINE sets the placement map. Returns whether the import thereby restores a shard. It does not if
- * an export (no seqs, no Reset) goes into a store that has keys. */
-static bool restores_shard(struct ary_importer *importer, const struct ary_change *line)
-{
-	bool is_merged = line->seq == 0 && importer->reset_line == 0 && importer->had_keys;
-	importer->report.is_of_shard = true;
-	importer->has_restored_shard = !is_merged;
-	return !is_merged;
 }
 
 /* Applies a Set, a removal or a Part. */
@@ -299,19 +233,12 @@ static enum ary_status apply_write(struct ary_importer *importer, const struct a
 	enum ary_status status = check_sizes(importer, line, err);
 	if (status == ARY_OK && line->op != ARY_CHANGE_PART)
 		status = check_access(importer, line->key, err);
-	if (status != ARY_OK)
+	bool is_done = false;
+	if (status == ARY_OK && line->op != ARY_CHANGE_PART &&
+	    ary_bytes_equal(line->key, ary_bytes_of(ARY_PLACEMENT_KEY)))
+		status = ary_importer_apply_map(importer, line, &is_done, err);
+	if (status != ARY_OK || is_done)
 		return status;
-	if (line->op != ARY_CHANGE_PART && ary_importer_is_protected(importer, line->key))
-		return ARY_OK;
-	bool has_no_shards;
-	if (is_placement_map(line, &has_no_shards))
-		return has_no_shards || !restores_shard(importer, line)
-			       ? ARY_OK
-			       : apply_map(importer, line, err);
-	/* With an unknown placement, the store accepts any import, for a restore. So check here. */
-	if (!ary_importer_allows_all(importer) &&
-	    ary_placements_check(importer->options.store, line->key) == ARY_UNPLACED)
-		return ary_fail(err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
 	if (line->op != ARY_CHANGE_PART)
 		ary_importer_incomplete_clear(importer, line->key);
 	if (ary_importer_is_large(line))

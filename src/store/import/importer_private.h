@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/prefix_set.h"
 #include "change/change.h"
+#include "log/placement_map.h"
 #include "change/object_splitter.h"
 #include "change/transcode.h"
 #include "env/thread.h"
@@ -31,8 +32,9 @@ struct ary_importer_slot {
 	struct ary_buf bytes; /* the memory that the views of `write` borrow */
 	/* the upload to close when the write is done; owned. NULL: none */
 	struct ary_upload *upload;
-	uint64_t line;	 /* the number of the input line that caused the write */
-	uint64_t if_seq; /* the seq in the write's precondition, if it has one */
+	struct ary_placement_step step; /* owned; `write.step` may point to it */
+	uint64_t line;			/* the number of the input line that caused the write */
+	uint64_t if_seq;		/* the seq in the write's precondition, if it has one */
 	/* The write removes a key that was not set again after a Reset. It happens only if the key
 	 * still has the seq `if_seq`. */
 	bool is_swept;
@@ -216,6 +218,12 @@ static inline bool ary_importer_allows_all(const struct ary_importer *importer)
  * the placement map is protected, and only if the store is sharded or the caller may not write all
  * keys. */
 bool ary_importer_is_protected(const struct ary_importer *importer, struct ary_bytes key);
+
+/* Handles LINE, a Set or a removal of ARY_PLACEMENT_KEY. Sets *IS_DONE_OUT to false if it is an
+ * ordinary change, which the caller applies. NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_importer_apply_map(struct ary_importer *importer,
+						      const struct ary_change *line,
+						      bool *is_done_out, struct ary_error *err);
 
 /* Frees IMPORTER, which must have no write in flight. The commit thread may call this too. */
 void ary_importer_free(struct ary_importer *importer);

@@ -133,6 +133,7 @@ void ary_importer_slot_free(struct ary_importer_slot *slot)
 	if (slot == NULL)
 		return;
 	ary_upload_close(slot->upload);
+	ary_placement_step_release(&slot->step);
 	ary_buf_release(&slot->bytes);
 	free(slot);
 }
@@ -188,6 +189,8 @@ static void on_write_done(struct ary_write *write)
 
 	ary_upload_close(slot->upload);
 	slot->upload = NULL;
+	if (write->step != NULL)
+		ary_placement_step_release(&slot->step);
 	if (slot->bytes.capacity > RETAINED_BYTES_MAX)
 		ary_buf_release(&slot->bytes);
 	ary_mutex_lock(&results->lock);
@@ -221,7 +224,8 @@ void ary_importer_submit(struct ary_importer *importer, struct ary_importer_slot
 {
 	slot->write.position = ++importer->sent_count;
 	importer->sent_bytes += slot->bytes.size;
-	if (slot->write.source_seq > 0 && !ary_importer_allows_all(importer))
+	slot->write.may_restore = ary_importer_allows_all(importer);
+	if (!slot->write.may_restore)
 		slot->write.source_seq = 0;
 	slot->write.is_bounded = true;
 	slot->write.durability = importer->options.durability;

@@ -19,9 +19,6 @@ static const uint64_t WRITE_BLOCK_NS = 2000000000;
 #define NO_JUMP \
 	"cannot move here: a node of the cluster cannot jump to higher revisions; upgrade all nodes"
 
-/* The two printf arguments for "%.*s" that show TEXT, a prefix or URL, cut to 80 bytes. */
-#define SHOW(text) (int)ary_min_u64((text).size, 80), (const char *)(text).data
-
 /* Returns the newest placement table. It includes the migration steps of the current group, which
  * are not committed yet. */
 static struct ary_placements *latest_table(const struct ary_store *store)
@@ -62,7 +59,8 @@ struct step {
 
 static enum ary_status refuse(const struct step *step, const char *why)
 {
-	return ary_fail(step->err, ARY_CONFLICT, "'%.*s' %s", SHOW(step->wanted->prefix), why);
+	return ary_fail(step->err, ARY_CONFLICT, "'%.*s' %s",
+			ARY_PLACEMENT_SHOW(step->wanted->prefix), why);
 }
 
 /* Whether the prefix of STEP has its own placement, which is in STATE and belongs to the same
@@ -80,7 +78,8 @@ static enum ary_status step_begin(const struct step *step)
 {
 	if (step->match->state != ARY_PLACEMENT_HERE)
 		return ary_fail(step->err, ARY_CONFLICT, "'%.*s' is owned by %.*s",
-				SHOW(step->wanted->prefix), SHOW(step->match->at));
+				ARY_PLACEMENT_SHOW(step->wanted->prefix),
+				ARY_PLACEMENT_SHOW(step->match->at));
 	if (step->store->committer.seq < step->wanted->move)
 		step->write->source_seq = step->wanted->move;
 	return ARY_OK;
@@ -165,7 +164,8 @@ static enum ary_status step_give_away(const struct step *step)
 	return ary_fail(step->err, ARY_CONFLICT,
 			"'%.*s' has changed up to %" PRIu64
 			", and the copy has changes up to %" PRIu64,
-			SHOW(step->wanted->prefix), note->changed_seq, step->wanted->copied);
+			ARY_PLACEMENT_SHOW(step->wanted->prefix), note->changed_seq,
+			step->wanted->copied);
 }
 
 /* On the target shard: takes ownership of the prefix. On the source shard: takes the prefix back,
@@ -178,11 +178,14 @@ static enum ary_status step_take_over(const struct step *step)
 	return ARY_OK;
 }
 
-/* Checks a step on the source shard, after the target has taken over. The step clears the
- * placement's `copied`, so that the source may remove its old copy of the keys. */
+/* On the source shard, after the target has taken over: clears the placement's `copied`, so that
+ * the source may remove its old copy of the keys. On the target shard: abandons the copy of a
+ * migration that the source has cancelled. */
 static enum ary_status step_drop_copy(const struct step *step)
 {
-	return is_at(step, ARY_PLACEMENT_AWAY) ? ARY_OK : refuse(step, "has another move");
+	return is_at(step, ARY_PLACEMENT_AWAY) || is_at(step, ARY_PLACEMENT_COPYING)
+		       ? ARY_OK
+		       : refuse(step, "has another move");
 }
 
 /* On a shard that does not own the prefix: updates the URL of the owner. */
@@ -201,25 +204,6 @@ static enum ary_status step_forget_map(const struct step *step)
 	return ary_placements_at(latest_table(step->store), 0) != NULL
 		       ? refuse(step, "already has a placement")
 		       : ARY_OK;
-}
-
-/* Gives a shard that was restored from a backup its whole placement map. The map may name seqs that
- * the shard had reached before it was lost, but that the backup lacks. The store's seq then jumps
- * beyond them. Otherwise new changes would look like changes that a migration had copied. */
-static enum ary_status step_load_map(const struct step *step)
-{
-	const struct ary_placement_step *request = step->write->step;
-	uint64_t since = 0;
-
-	if (request->all.size == 0)
-		return ary_fail(step->err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
-	for (size_t i = 0; i < request->map.count; i++)
-		since = ary_max_u64(since, request->map.all[i].since);
-	if (since > ARY_SOURCE_SEQ_MAX)
-		return ary_fail(step->err, ARY_INVALID, "the revision is out of range");
-	if (ary_replicator_may_jump(step->store) && since > step->store->committer.seq)
-		step->write->source_seq = since;
-	return ARY_OK;
 }
 
 /* Whether TABLE has a placement for a longer prefix that begins with the prefix of WANTED. A
@@ -267,6 +251,11 @@ static enum ary_status dispatch_step(const struct step *step)
 	return ary_fail(step->err, ARY_INVALID, "this is not a step of a move");
 }
 
+static bool is_repair(const struct ary_write *write)
+{
+	return write->if_match.kind != ARY_MATCH_NONE;
+}
+
 static enum ary_status allow_step(struct ary_store *store, struct ary_write *write,
 				  struct ary_error *err)
 {
@@ -287,8 +276,14 @@ static enum ary_status allow_step(struct ary_store *store, struct ary_write *wri
 	if (table == NULL)
 		return ary_fail(err, store->placements->error.status, "%s",
 				store->placements->error.text);
+	if (is_repair(write) && !ary_match_set_has(&write->if_match, table->seq)) {
+		write->seq = table->seq;
+		return ary_fail(err, ARY_CONFLICT, "the placement map has changed");
+	}
 	if (step.match->state == ARY_PLACEMENT_UNKNOWN)
-		return step_load_map(&step);
+		return ary_placements_check_load(store, write, err);
+	if (is_repair(write))
+		return ary_placements_check_repair(&table->map, &write->step->map, err);
 	if (write->step->count != 1)
 		return ary_fail(
 			err, ARY_CONFLICT,
@@ -316,12 +311,13 @@ enum ary_status ary_placements_check_write(struct ary_store *store, struct ary_w
 		    note_of(table, placement)->blocked_ns <= ary_monotonic_ns(store->options.env))
 			return ARY_OK;
 		return ary_fail(err, ARY_MOVING, "'%.*s' is about to move",
-				SHOW(placement->prefix));
+				ARY_PLACEMENT_SHOW(placement->prefix));
 	case ARY_PLACEMENT_COPYING:
 	case ARY_PLACEMENT_AWAY:
 		if (write->move == 0)
 			return ary_fail(err, ARY_MOVING, "'%.*s' is owned by %.*s",
-					SHOW(placement->prefix), SHOW(placement->at));
+					ARY_PLACEMENT_SHOW(placement->prefix),
+					ARY_PLACEMENT_SHOW(placement->at));
 		/* A migration may write freely while it copies to this shard. After this shard has
 		 * given the prefix away, the migration may only remove keys, and only once they are
 		 * no longer needed (`copied` is 0). */
@@ -331,14 +327,13 @@ enum ary_status ary_placements_check_write(struct ary_store *store, struct ary_w
 			return ARY_OK;
 		break;
 	case ARY_PLACEMENT_UNKNOWN:
-		/* Ownership is unknown during a restore. Accept only the restore's own writes,
-		 * which are recognized by their `failed_position`. */
-		if (write->failed_position != NULL)
+		/* Ownership is unknown during a restore. Accept only the restore's own writes. */
+		if (write->may_restore)
 			return ARY_OK;
 		return ary_fail(err, ARY_UNPLACED, "%s", ary_status_text(ARY_UNPLACED));
 	}
 	return ary_fail(err, ARY_MOVING, "move %" PRIu64 " of '%.*s' is over", write->move,
-			SHOW(placement->prefix));
+			ARY_PLACEMENT_SHOW(placement->prefix));
 }
 
 /* ---- The placement map after a step ---- */
@@ -375,10 +370,10 @@ static struct ary_placement placement_after(const struct ary_placements *table,
 	return after;
 }
 
-/* Encodes into OUT the placement map that results from the step WANTED. Returns false if out of
- * memory. */
-static bool encode_map(const struct ary_store *store, const struct ary_placement *wanted,
-		       struct ary_buf *out)
+/* Encodes into OUT the placement map that results from the step WANTED, for the shard with the ID
+ * SELF. Returns false if out of memory. */
+static bool encode_step(const struct ary_store *store, const struct ary_placement *wanted,
+			uint64_t self, struct ary_buf *out)
 {
 	const struct ary_placements *table = latest_table(store);
 	const struct ary_placement *exact = find_exact(table, wanted->prefix);
@@ -401,26 +396,47 @@ static bool encode_map(const struct ary_store *store, const struct ary_placement
 		     !ary_placement_is_inside(&table->map.all[j], wanted->prefix)))
 			all[i++] = table->map.all[j];
 	all[i++] = placement_after(table, wanted, store->committer.seq + 1);
-	const struct ary_placement_map after = {
-		.all = all,
-		.count = i,
-		.self = table->map.self != 0 ? table->map.self : store->id,
-	};
+	const struct ary_placement_map after = {.all = all, .count = i, .self = self};
 	bool done = ary_placement_map_write(&after, out);
 	free(all);
 	return done;
+}
+
+/* Encodes into OUT the placement map after WRITE, which has been accepted. False: no memory. */
+static bool encode_map(const struct ary_store *store, const struct ary_write *write,
+		       struct ary_buf *out)
+{
+	const struct ary_placement_map *old = &latest_table(store)->map;
+	const struct ary_placement_map *wanted = &write->step->map;
+	const struct ary_placement *step = &write->step->placement;
+	uint64_t self = old->self != 0 ? old->self : store->id;
+	bool are_unknown = old->count > 0 && old->all[0].state == ARY_PLACEMENT_UNKNOWN;
+
+	/* A later line of a backup has a newer map. The map of another shard, whose keys are merged
+	 * into this store, does not count. */
+	if (step->state == ARY_PLACEMENT_UNKNOWN && step->prefix.size == 0)
+		return ary_placement_map_write_unknown(
+			old->self == 0 || old->self == wanted->self ? wanted : old, out);
+	if (are_unknown) {
+		const struct ary_placement_map loaded = {
+			.all = wanted->all,
+			.count = wanted->count,
+			.self = self,
+		};
+
+		return ary_placement_map_write(&loaded, out);
+	}
+	return is_repair(write) ? ary_placements_encode_repair(old, wanted, self, out)
+				: encode_step(store, step, self, out);
 }
 
 enum ary_status ary_placements_fill_step(struct ary_store *store, struct ary_write *write,
 					 struct ary_error *err)
 {
 	struct ary_placements_state *state = store->placements;
-	const struct ary_placement *first = ary_placements_at(latest_table(store), 0);
-	bool are_unknown = first != NULL && first->state == ARY_PLACEMENT_UNKNOWN;
 
 	state->text.size = 0;
-	if (are_unknown ? !ary_buf_append(&state->text, write->step->all)
-			: !encode_map(store, &write->step->placement, &state->text))
+	if (!encode_map(store, write, &state->text))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the placement map");
 	ary_placements_release(state->candidate);
 	state->candidate = NULL;
@@ -464,7 +480,7 @@ void ary_placements_note_write(struct ary_store *store, const struct ary_write *
 	/* A migration step resets the last change of its prefix to SEQ. Changes from before the
 	 * migration began need no tracking, because the target's copy has them all. */
 	placement = find_exact(state->next, write->step->placement.prefix);
-	if (placement != NULL) {
+	if (placement != NULL && !is_repair(write)) {
 		note_of(state->next, placement)->changed_seq = seq;
 		note_of(state->next, placement)->blocked_ns = 0;
 	}
@@ -519,9 +535,11 @@ bool ary_placements_may_enable(struct ary_store *store, const struct ary_placeme
 	if (status != ARY_OK)
 		return false;
 	if (is_claim && !ary_replicator_may_jump(store))
-		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NO_JUMP, SHOW(first->prefix));
+		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NO_JUMP,
+				  ARY_PLACEMENT_SHOW(first->prefix));
 	else if (is_claim && ary_index_count(store->index) > (has_attempt ? 1 : 0))
-		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NOT_EMPTY, SHOW(first->prefix));
+		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NOT_EMPTY,
+				  ARY_PLACEMENT_SHOW(first->prefix));
 	else if (!is_claim && first->to.size == 0 && first->state != ARY_PLACEMENT_UNKNOWN)
 		status = ary_fail(err, ARY_CONFLICT, "the store has no placement map");
 	return status == ARY_OK;

@@ -3,7 +3,11 @@
 #ifndef ARY_STORE_PLACEMENT_PLACEMENT_PRIVATE_H
 #define ARY_STORE_PLACEMENT_PLACEMENT_PRIVATE_H
 
+#include "base/number.h"
 #include "store/placement/write_guard.h"
+
+/* The two printf arguments for "%.*s" that show TEXT, a prefix or URL, cut to 80 bytes. */
+#define ARY_PLACEMENT_SHOW(text) (int)ary_min_u64((text).size, 80), (const char *)(text).data
 
 /* The state of one placement that is only in memory, mostly for the commit thread. */
 struct ary_placement_note {
@@ -45,5 +49,23 @@ void ary_placements_install(struct ary_store *store, struct ary_placements *tabl
  * says why, usually with CONFLICT. */
 bool ary_placements_may_enable(struct ary_store *store, const struct ary_placement *first,
 			       struct ary_error *err);
+
+/* ---- Whole maps ---- */
+
+/* Checks that a repair may replace the map OLD by WANTED. CONFLICT if not. */
+ARY_MUST_CHECK enum ary_status ary_placements_check_repair(const struct ary_placement_map *old,
+							   const struct ary_placement_map *wanted,
+							   struct ary_error *err);
+
+/* Appends to OUT the map after that repair, for the shard with the ID SELF. False: no memory. */
+ARY_MUST_CHECK bool ary_placements_encode_repair(const struct ary_placement_map *old,
+						 const struct ary_placement_map *wanted,
+						 uint64_t self, struct ary_buf *out);
+
+/* Checks WRITE, a step that gives the restored STORE its whole map. May make WRITE cause a seq
+ * jump. CONFLICT if the map disowns keys of STORE by oversight. INVALID, UNPLACED, NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_placements_check_load(struct ary_store *store,
+							 struct ary_write *write,
+							 struct ary_error *err);
 
 #endif

@@ -79,6 +79,24 @@ static enum ary_status check_fit(struct ary_salvage_copy *copy, const struct ary
 
 /* ---- One line ---- */
 
+/* Handles LINE, which changes the placement map of a shard. The latest map may be lost, so the new
+ * store only remembers this one, as it does after a restore. Without any, the new store is still
+ * marked as sharded, and so does not assume that it owns all keys. */
+static enum ary_status note_map(struct ary_salvage_copy *copy, const struct ary_lenient_line *line,
+				struct ary_error *err)
+{
+	struct ary_placement_map map = {.count = 0};
+	enum ary_status status = ary_placement_map_read(line->record.value, &map, NULL);
+	if (map.count > 0) {
+		copy->output.map.size = 0;
+		if (!ary_placement_map_write_unknown(&map, &copy->output.map))
+			status = ARY_NO_MEMORY;
+	}
+	ary_placement_map_free(&map);
+	return status == ARY_NO_MEMORY ? ary_fail(err, status, "no memory for the placement map")
+				       : ARY_OK;
+}
+
 /* Copies LINE, a data line. A Set that lacks parts is left out, so its key keeps its previous
  * value. */
 static enum ary_status copy_line(struct ary_salvage_copy *copy, const struct ary_lenient_line *line,
@@ -90,11 +108,9 @@ static enum ary_status copy_line(struct ary_salvage_copy *copy, const struct ary
 	 * discarded here. */
 	const struct ary_validator validator = {.number = 0};
 	size_t suspects = copy->parts.suspect_count;
-	/* Do not copy the placement map, because its latest version may be lost. The new store is
-	 * still marked as sharded, so without a map it does not assume that it owns all keys. */
 	if (copy->inventory.is_sharded &&
 	    ary_bytes_equal(record->key, ary_bytes_of(ARY_PLACEMENT_KEY)))
-		return ARY_OK;
+		return note_map(copy, line, err);
 	enum ary_status status =
 		record->key.size > ARY_INDEX_KEY_BYTES_MAX
 			? ARY_CORRUPT

@@ -130,7 +130,17 @@ enum ary_status ary_salvage_output_finish(struct ary_salvage_output *output, uin
 		.time_ms = output->latest_ms,
 		.op = ARY_OP_MARK,
 	};
+	const struct ary_record map = {
+		.seq = seq - 2,
+		.time_ms = output->last_ms,
+		.op = ARY_OP_SET,
+		.key = ary_bytes_of(ARY_PLACEMENT_KEY),
+		.value = ary_buf_view(&output->map),
+		.attributes = {.type = ary_bytes_of("application/json")},
+	};
 	enum ary_status status = output->needs_rotation ? rotate(output, err) : ARY_OK;
+	if (status == ARY_OK && map.value.size > 0)
+		status = put_record(output, &map, err);
 	if (status == ARY_OK)
 		status = put_record(output, &mark, err);
 	/* Set the purged seq to SEQ, so that every change feed is reset. Watchers of the damaged
@@ -148,6 +158,7 @@ enum ary_status ary_salvage_output_finish(struct ary_salvage_output *output, uin
 
 void ary_salvage_output_release(struct ary_salvage_output *output)
 {
+	ary_buf_release(&output->map);
 	ary_segment_unref(output->first);
 	ary_segment_unref(output->segment);
 	ary_buf_release(&output->buffer);

@@ -30,6 +30,8 @@ struct ary_salvage_output {
 	/* Timestamps of the lines that were read from the damaged store so far: */
 	uint64_t latest_ms; /* the latest time of any line */
 	uint64_t last_ms;   /* the time of the last line */
+	struct ary_buf map; /* owned; the placement map that the store ends with; empty: none */
+
 	/* Private state. */
 	/* The new store's first segment, 0.log, which stays unsealed while later ones are
 	 * written. */

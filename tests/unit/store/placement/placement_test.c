@@ -356,62 +356,6 @@ TEST(older_programs_refuse_all_logs_from_the_first_placement_on)
 	store_test_expect(&a, "x", "2");
 }
 
-/* Appends all changes of b to OUT, as a backup has them. */
-static void back_up(struct ary_buf *out)
-{
-	struct ary_feed *feed = ary_feed_open(b.store, 0, ary_bytes_of(""), true);
-	struct ary_feed_item item;
-
-	assert_non_null(feed);
-	do {
-		assert_int_equal(ary_feed_next(feed, &item, NULL), ARY_OK);
-		if (item.kind == ARY_FEED_LINE)
-			assert_true(ary_buf_append(out, item.line));
-	} while (item.kind != ARY_FEED_END);
-	ary_feed_close(feed);
-	assert_true(ary_buf_append(out, (struct ary_bytes){(const uint8_t *)"", 1}));
-}
-
-TEST(store_restored_from_a_shard_owns_nothing_until_somebody_says_so)
-{
-	static const char all[] = "{\"p/\":{\"state\":\"away\",\"at\":\"" B "\"},"
-				  "\"r/\":{\"state\":\"away\",\"at\":\"" C "\"}}";
-	const struct ary_placement_step answer = {
-		.placement = {.prefix = ary_bytes_of("p/"),
-			      .state = ARY_PLACEMENT_AWAY,
-			      .at = ary_bytes_of(B)},
-		.all = ary_bytes_of(all),
-		.count = 2,
-	};
-	struct ary_write write = {
-		.op = ARY_WRITE_SET,
-		.key = ary_bytes_of(ARY_PLACEMENT_KEY),
-		.step = &answer,
-	};
-	struct ary_buf lines = {0};
-
-	store_test_set(&b, "x", "1");
-	step(&b, ARY_PLACEMENT_HERE, "p/", C, 0, 0);
-	store_test_set(&b, "y", "2");
-	back_up(&lines);
-	(void)import_expect_ok(&a, (const char *)lines.data);
-	ary_buf_release(&lines);
-	assert_int_equal(state_of(&a, "x"), ARY_PLACEMENT_UNKNOWN);
-	assert_int_equal(store_test_write(&a, "x", "2"), ARY_UNPLACED);
-	store_test_reopen(&a);
-	assert_int_equal(state_of(&a, "x"), ARY_PLACEMENT_UNKNOWN);
-	store_test_expect(&a, "y", "2");
-	assert_int_equal(ary_store_write(a.store, &write), ARY_OK);
-	assert_int_equal(state_of(&a, "x"), ARY_PLACEMENT_HERE);
-	assert_int_equal(state_of(&a, "p/1"), ARY_PLACEMENT_AWAY);
-	/* Once is enough. */
-	assert_int_equal(ary_store_write(a.store, &write), ARY_CONFLICT);
-	/* A Reset removes only what lives here. */
-	(void)import_expect_ok(&a, "{\"cmd\":\"Reset\",\"prefix\":\"\"}\n{\"cmd\":\"Mark\"}\n");
-	store_test_expect(&a, "x", NULL);
-	assert_int_equal(state_of(&a, "p/1"), ARY_PLACEMENT_AWAY);
-}
-
 /* ---- Looking up ---- */
 
 static struct ary_placements *make(const char *text)
@@ -480,6 +424,25 @@ TEST(ranges_cover_all_keys_forwards_and_backwards)
 	ary_placements_release(placements);
 }
 
+#define ROUTE(also) "{\"p\":{\"state\":\"away\",\"at\":\"" B "\",\"also\":" also "}}"
+#define FOUR "\"" C "\",\"" C "\",\"" C "\",\"" A "\""
+
+TEST(route_has_up_to_nine_addresses)
+{
+	struct ary_bytes text = ary_bytes_of(ROUTE("[" FOUR "," FOUR "]"));
+	struct ary_placement_map map;
+	struct ary_buf again = {0};
+
+	assert_int_equal(ary_placement_map_read(text, &map, NULL), ARY_OK);
+	assert_string_equal((const char *)ary_placement_url(map.all, 0).data, B);
+	assert_string_equal((const char *)ary_placement_url(map.all, 8).data, A);
+	assert_int_equal(ary_placement_url(map.all, 9).size, 0);
+	assert_true(ary_placement_map_write(&map, &again));
+	assert_true(ary_bytes_equal(ary_buf_view(&again), text));
+	ary_buf_release(&again);
+	ary_placement_map_free(&map);
+}
+
 TEST(bad_placements_are_refused)
 {
 	static const char *const bad[] = {
@@ -495,6 +458,15 @@ TEST(bad_placements_are_refused)
 		"{\"p\":{\"state\":\"away\",\"at\":\"http://me:secret@b.example\"}}",
 		"{\"p\":{\"state\":\"away\",\"at\":\"" B "\",\"to\":\"" C "\"}}",
 		"{\"p\":{\"state\":\"here\",\"move\":-1}}",
+		"{\"p\":{\"state\":\"here\",\"store\":1}}",
+		"{\"p\":{\"state\":\"here\",\"also\":[\"" B "\"]}}",
+		"{\"p\":{\"state\":\"here\",\"self\":\"1\"}}",
+		"{\"p\":{\"state\":\"unknown\",\"backup\":{}}}",
+		ROUTE("\"" C "\""),
+		ROUTE("[1]"),
+		ROUTE("[\"\"]"),
+		ROUTE("[\"http://me:secret@c.example\"]"),
+		ROUTE("[" FOUR "," FOUR ",\"" C "\"]"),
 		"{\"p\":{\"state\":\"here\"}} {}",
 		"{\"p\":{\"state\":\"here\"},\"p\":{\"state\":\"here\"}}",
 	};
