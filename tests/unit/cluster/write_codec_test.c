@@ -217,8 +217,8 @@ TEST(writes_of_a_move_come_back_and_have_another_op)
 
 	assert_int_equal(ary_placement_step_read(ary_bytes_of(text_of_step), &step, NULL), ARY_OK);
 	const struct ary_write writes[] = {
-		{.op = ARY_WRITE_SET, .step = &step},
-		{.op = ARY_WRITE_REMOVE, .move = 7},
+		{.op = ARY_WRITE_SET, .step = &step, .value = ary_bytes_of("of an earlier try")},
+		{.op = ARY_WRITE_REMOVE, .move = 7, .may_restore = true},
 	};
 	for (size_t i = 0; i < 2; i++) {
 		struct ary_buf text = {0};
@@ -231,6 +231,8 @@ TEST(writes_of_a_move_come_back_and_have_another_op)
 		assert_int_equal(ary_write_codec_read(&wire, &read), ARY_OK);
 		assert_int_equal(read.writes[0].op, writes[i].op);
 		assert_int_equal(read.writes[0].move, writes[i].move);
+		assert_int_equal(read.writes[0].may_restore, writes[i].may_restore);
+		assert_int_equal(read.writes[0].value.size, 0);
 		assert_int_equal(read.writes[0].step != NULL, writes[i].step != NULL);
 		if (writes[i].step != NULL)
 			expect_text(read.writes[0].step->placement.to, step.placement.to);
