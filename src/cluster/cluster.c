@@ -50,6 +50,14 @@ bool ary_cluster_computes_updates(struct ary_cluster *cluster, size_t peer)
 	return computes_updates;
 }
 
+bool ary_cluster_speaks(struct ary_cluster *cluster, size_t peer, enum ary_protocol protocol)
+{
+	ary_mutex_lock(&cluster->lock);
+	bool speaks = cluster->hellos[peer].protocol >= protocol;
+	ary_mutex_unlock(&cluster->lock);
+	return speaks;
+}
+
 struct ary_store *ary_cluster_enter(struct ary_cluster *cluster)
 {
 	ary_wait_group_enter(&cluster->peer_requests);
@@ -110,17 +118,22 @@ void ary_cluster_enqueue(struct ary_cluster *cluster, struct ary_inbound_message
 
 /* ---- Messages ---- */
 
-/* Validates LINE, the entry with SEQ in INBOUND, and appends the entry's term to INBOUND's `terms`.
+/* Validates LINE, the entry after *SEQ in INBOUND, advances *SEQ to it, and appends the entry's term to INBOUND's `terms`.
  * *TERM is the term of the previous entry; a Term record, which begins a new term, updates it. Sets
  * *BATCH to the last seq of the entry's atomic batch. */
 static bool check_record(struct ary_inbound_message *inbound, struct ary_bytes line,
-			 struct ary_buf *scratch, uint64_t seq, uint64_t *term, uint64_t *batch)
+			 struct ary_buf *scratch, uint64_t *seq, uint64_t *term, uint64_t *batch)
 {
 	struct ary_record record;
 
-	if (ary_record_decode_head(line, scratch, &record, NULL) != ARY_OK || record.seq != seq ||
-	    ary_record_is_local(record.op) || record.op == ARY_OP_UNKNOWN)
+	if (ary_record_decode_head(line, scratch, &record, NULL) != ARY_OK ||
+	    ary_record_before(&record) != *seq || ary_record_is_local(record.op) ||
+	    record.op == ARY_OP_UNKNOWN)
 		return false;
+	/* A Jump must be alone in its message: see struct ary_raft_message. */
+	if (record.op == ARY_OP_JUMP && record.seq - record.prev != inbound->message.count)
+		return false;
+	*seq = record.seq;
 	if (record.op == ARY_OP_TERM)
 		*term = record.term;
 	if (record.op == ARY_OP_MEMBERS) {
@@ -137,7 +150,7 @@ static bool check_record(struct ary_inbound_message *inbound, struct ary_bytes l
 			      (struct ary_bytes){(const uint8_t *)term, sizeof(*term)});
 }
 
-/* Validates the entries in INBOUND: their seqs must be consecutive, and no atomic batch may be cut
+/* Validates the entries in INBOUND: none may be missing, and no atomic batch may be cut
  * short. */
 static bool check_records(struct ary_inbound_message *inbound)
 {
@@ -153,8 +166,8 @@ static bool check_records(struct ary_inbound_message *inbound)
 		const uint8_t *end = memchr(rest.data, '\n', rest.size);
 		size_t size = end != NULL ? (size_t)(end - rest.data) + 1 : rest.size;
 
-		is_good = check_record(inbound, (struct ary_bytes){rest.data, size}, &scratch,
-				       ++seq, &term, &batch);
+		is_good = check_record(inbound, (struct ary_bytes){rest.data, size}, &scratch, &seq,
+				       &term, &batch);
 		rest = (struct ary_bytes){rest.data + size, rest.size - size};
 	}
 	ary_buf_release(&scratch);

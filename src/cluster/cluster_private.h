@@ -19,6 +19,12 @@
 #include "store/datadir/node_file.h"
 #include "store/raftlog/read.h"
 
+/* The versions of the protocol between nodes. Each includes the earlier ones. */
+enum ary_protocol {
+	ARY_PROTOCOL_JUMP = 1, /* knows the Jump entry */
+	ARY_PROTOCOL_LATEST = ARY_PROTOCOL_JUMP,
+};
+
 /* What a peer has said about itself in its HELLO frame. */
 struct ary_hello {
 	bool is_known;
@@ -35,7 +41,8 @@ struct ary_hello {
 	uint64_t committed;
 	/* the highest on-disk format version that the peer can read; 0: not sent */
 	uint64_t format;
-	uint64_t last_op; /* the highest enum ary_write_op that the peer knows; 0: not sent */
+	uint64_t last_op;  /* the highest enum ary_write_op that the peer knows; 0: not sent */
+	uint64_t protocol; /* the highest enum ary_protocol that the peer speaks; 0: not sent */
 };
 
 /* The Raft state as the commit thread has last published it for the other threads. */
@@ -201,6 +208,9 @@ size_t ary_cluster_peer_of(struct ary_cluster *cluster, uint64_t id);
 
 /* Whether PEER, as the leader, understands a forwarded ARY_WRITE_UPDATE. */
 bool ary_cluster_computes_updates(struct ary_cluster *cluster, size_t peer);
+
+/* Whether the last HELLO of PEER, another node, states PROTOCOL or a later version. */
+bool ary_cluster_speaks(struct ary_cluster *cluster, size_t peer, enum ary_protocol protocol);
 
 /* Returns the store for a thread that serves a peer, borrowed until ary_cluster_leave. NULL if the
  * store is not open, or is about to close. */

@@ -69,7 +69,8 @@ bool ary_cluster_put_hello(void *context, size_t to, struct ary_buf *out)
 	       ary_wire_put_text(out, ary_bytes_of(cluster->options.version)) &&
 	       ary_wire_put_number(out, committed) &&
 	       ary_wire_put_number(out, ARY_FORMAT_VERSION_MAX) &&
-	       ary_wire_put_number(out, ARY_WRITE_UPDATE);
+	       ary_wire_put_number(out, ARY_WRITE_UPDATE) &&
+	       ary_wire_put_number(out, ARY_PROTOCOL_LATEST);
 }
 
 /* Parses what ary_cluster_put_hello has written. False: BODY is malformed. */
@@ -91,6 +92,7 @@ static bool read_hello(struct ary_bytes body, struct ary_hello *out)
 	out->committed = ary_wire_number(&wire);
 	out->format = ary_wire_number(&wire);
 	out->last_op = ary_wire_number(&wire);
+	out->protocol = ary_wire_number(&wire);
 	/* The version is shown to users, so it must be plain text. */
 	if (version.size >= sizeof(out->version) || !ary_record_type_valid(version))
 		version.size = 0;

@@ -76,6 +76,10 @@ static enum ary_status append_entries(void *context, const struct ary_raft_messa
 	enum ary_status status = ary_raft_log_append(store, lines, message->seq + message->count,
 						     ary_min_u64(message->committed, first - 1),
 						     err);
+	if (status == ARY_OK && ary_raft_message_is_jump(message)) {
+		ary_raft_log_note_jump(store, message->seq, message->seq + message->count);
+		return ARY_OK;
+	}
 	for (uint64_t i = first - message->seq - 1; status == ARY_OK && i < message->count; i++)
 		ary_raft_log_note_term(store, message->seq + 1 + i, message->terms[i]);
 	return status;
@@ -443,6 +447,23 @@ static bool may_write(void *context)
 	return cluster->raft != NULL && ary_raft_may_write(cluster->raft);
 }
 
+static bool may_jump(void *context)
+{
+	struct ary_cluster *cluster = context;
+	bool may = true;
+
+	ary_mutex_lock(&cluster->lock);
+	for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++) {
+		const struct ary_hello *hello = &cluster->hellos[peer];
+
+		if (cluster->view.ids[peer] != 0 && hello->is_known &&
+		    hello->protocol < ARY_PROTOCOL_JUMP)
+			may = false;
+	}
+	ary_mutex_unlock(&cluster->lock);
+	return may;
+}
+
 static void end_group(struct ary_cluster *cluster)
 {
 	cluster->group.last = 0;
@@ -556,6 +577,7 @@ const struct ary_replicator ary_cluster_replicator = {
 	.start = start,
 	.run = run,
 	.may_write = may_write,
+	.may_jump = may_jump,
 	.submit = submit,
 	.wait_for_quorum = wait_for_quorum,
 	.upload_closed = end_upload,

@@ -521,6 +521,15 @@ static enum ary_status read_mark(const struct ary_fields *fields, struct ary_rec
 	return ary_fields_has(fields, "durability") ? read_durability(fields, record) : ARY_OK;
 }
 
+static enum ary_status read_jump(const struct ary_fields *fields, struct ary_record *record)
+{
+	enum ary_status status = ary_fields_number(fields, "prev", 1, &record->prev);
+
+	return status == ARY_OK && record->prev + ARY_SEQ_JUMP_MIN > record->seq
+		       ? ary_fields_refuse(fields, "prev", "is not far enough below seq")
+		       : status;
+}
+
 /* Reads the fields that are specific to the record's op. */
 static enum ary_status read_op_fields(const struct ary_fields *fields, bool with_value,
 				      struct ary_record *record)
@@ -546,6 +555,8 @@ static enum ary_status read_op_fields(const struct ary_fields *fields, bool with
 		return read_members(fields, record);
 	case ARY_OP_DROP:
 		return ary_fields_number(fields, "upload", 1, &record->upload);
+	case ARY_OP_JUMP:
+		return read_jump(fields, record);
 	case ARY_OP_PLACEMENT:
 	case ARY_OP_UNKNOWN:
 		break;

@@ -26,7 +26,7 @@ static const char *const cmds[ARY_OP_UNKNOWN] = {
 	[ARY_OP_BASE] = "Base",	       [ARY_OP_MERGE] = "Merge",     [ARY_OP_SEAL] = "Seal",
 	[ARY_OP_MARK] = "Mark",	       [ARY_OP_EXPIRE] = "Expire",   [ARY_OP_PART] = "Part",
 	[ARY_OP_TERM] = "Term",	       [ARY_OP_MEMBERS] = "Members", [ARY_OP_DROP] = "Drop",
-	[ARY_OP_PLACEMENT] = "Places",
+	[ARY_OP_PLACEMENT] = "Places", [ARY_OP_JUMP] = "Jump",
 };
 
 enum ary_op ary_record_op_of(struct ary_bytes cmd)
@@ -365,6 +365,8 @@ static uint8_t *put_op_fields(uint8_t *out, const struct ary_record *record)
 		return put_members(out, record->members);
 	case ARY_OP_DROP:
 		return put_number_field(out, ",\"upload\":", record->upload);
+	case ARY_OP_JUMP:
+		return put_number_field(out, ",\"prev\":", record->prev);
 	case ARY_OP_PLACEMENT:
 		return out;
 	case ARY_OP_UNKNOWN:

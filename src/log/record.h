@@ -74,12 +74,17 @@ enum ary_op {
 	ARY_OP_MEMBERS,	  /* the Raft configuration from here on */
 	ARY_OP_DROP,	  /* aborts an upload: no Set will refer to its parts */
 	ARY_OP_PLACEMENT, /* "Places" on disk: the store is sharded from here on */
+	ARY_OP_JUMP,	  /* a seq jump: follows the record `prev`, and skips the seqs in between */
 	/* a valid record of a later version, which this version does not understand */
 	ARY_OP_UNKNOWN,
 };
 
 /* The largest seq, 2^53 - 1: every JSON reader can hold it exactly. */
 #define ARY_SEQ_MAX ((UINT64_C(1) << 53) - 1)
+
+/* A gap of at least this many seqs between two records counts as a seq jump. A restore needs no
+ * jump if the store's seq is already more than this far above the source store's. */
+#define ARY_SEQ_JUMP_MIN (UINT64_C(1) << 31)
 
 /* Refers to a large value, which is stored in Part records. All zero: the value is not large. */
 struct ary_record_large {
@@ -166,7 +171,7 @@ struct ary_record {
 	uint64_t part;	 /* Part: its index in the upload, from 0 */
 	struct ary_attributes attributes; /* of a Set's value */
 	/* Set, Rm: seq of the key's record that this one replaces; 0: none, or not recorded.
-	 * Expire: seq of the Set whose value expired */
+	 * Expire: seq of the Set whose value expired. Jump: seq of the record before it */
 	uint64_t prev;
 	struct ary_bytes by; /* Set, Rm: name of the access token that wrote it, or empty */
 	/* Set, Rm: the seq of the last record of its atomic batch, which may be its own; 0: not in
@@ -237,6 +242,12 @@ bool ary_record_large_valid(const struct ary_record_large *large, uint64_t seq);
 /* Whether OP is a control record without data: Log, Base, Merge, Seal or Mark. In a cluster these
  * records are not replicated; each node writes its own. */
 bool ary_record_is_local(enum ary_op op);
+
+/* In a replicated store: returns the seq of the Raft entry that comes before the entry RECORD. */
+static inline uint64_t ary_record_before(const struct ary_record *record)
+{
+	return record->op == ARY_OP_JUMP ? record->prev : record->seq - 1;
+}
 
 /* Returns the eight hexadecimal digits of the checksum in the intact LINE. They are not parsed:
  * each byte of the result is one character. The digits of a merged segment's first line serve as

@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # Promise: a cluster gives a prefix away through any of its machines, and each of them passes
-# requests on. It takes its first place only if all machines know places. A prefix does not move
-# into a cluster whose numbers are behind.
+# requests on. It takes its first place only if all machines know places. A cluster takes a
+# prefix from a single node or another cluster, and gives its keys higher revisions.
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh
@@ -50,7 +50,7 @@ gets 201 -X PUT -d one "$lead_url/keys/p/1"
 gets 201 -X PUT -d two "$single/keys/q/1"
 
 # ---- What is refused leaves everything as it was ----
-refuses 'is a cluster' q/ --server "$single" --to "$follow_url"
+refuses 'empty' q/ --server "$single" --to "$follow_url"
 gets 200 "$single/places"
 check "the store has no places" has body '^{}$'
 gets 204 -X DELETE "$single/keys/q/1"
@@ -86,9 +86,23 @@ gets 201 -X PUT -d three "$single/keys/other"
 gets 200 "$other_url/keys/other"
 gets 409 -d '[{"cmd":"Set","key":"p/1","value":"x"}]' "$other_url/changes"
 
-# ---- The way back is closed ----
-refuses 'cannot jump' p/ --server "$single" --to "$follow_url"
-gets 200 "$lead_url/keys/p/1"
+# moves_up FROM TO: moves p/. Afterwards no node accepts the ETag that p/1 had.
+moves_up() {
+	gets 200 "$1/keys/p/1"
+	old=$(sed -n 's/^etag: "\(.*\)".*/\1/ip' "$work/head")
+	expect 0 move p/ --server "$1" --to "$2"
+	for url in "$url1" "$url2" "$url3" "$single"; do
+		gets 412 -X PUT -d stale -H "If-Match: \"$old\"" "$url/keys/p/1"
+		gets 200 "$url/keys/p/1"
+		check "$url has the value" has body "^$single\$"
+		new=$(sed -n 's/^etag: "\(.*\)".*/\1/ip' "$work/head")
+		check "revision $new is far above $old" [ "$new" -gt $((old + (1 << 31))) ]
+	done
+}
+
+# ---- The way back ----
+moves_up "$single" "$follow_url"
+moves_up "$other_url" "$single"
 
 # ---- From one cluster to another, a reply has the owner's revision only ----
 stop_server TERM
@@ -97,4 +111,8 @@ serve --dir "$work/single" --listen "${single#http://}" --peers "$host:7074" \
 check "the first cluster reaches the second" \
 	wait_for curl -sf -D "$work/head" "$lead_url/keys/p/1"
 [ "$(grep -ci '^aryavarth-seq:' "$work/head")" = 1 ] || fail "revisions: $(cat "$work/head")"
+
+# ---- Between two clusters ----
+moves_up "$single" "$follow_url"
+moves_up "$lead_url" "$single"
 finish

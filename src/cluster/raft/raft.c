@@ -15,46 +15,23 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/number.h"
-#include "cluster/raft/leader_timeout.h"
 #include "cluster/raft/raft_memory.h"
 #include "cluster/raft/raft_message.h"
+#include "cluster/raft/raft_private.h"
 
 #if RAFT_VERSION_NUMBER != 2201
 #error "this file was written for libraft 0.22.1"
 #endif
 
-/* The most entries in flight to one follower. An atomic batch is never split, so this exceeds the
- * size of the largest batch. */
-enum { INFLIGHT_ENTRIES_MAX = 1 << 15 };
+static uint64_t index_of(const struct ary_raft *raft, uint64_t seq)
+{
+	return ary_indexes_index(&raft->indexes, seq);
+}
 
-struct ary_raft {
-	struct raft lib;
-	const struct ary_raft_driver *driver; /* points to `driver_copy` */
-	struct ary_raft_driver driver_copy;
-	struct ary_members members; /* the latest configuration, which is in effect */
-	struct ary_members committed_members;
-	uint64_t change_seq; /* seq of the uncommitted entry that set `members`; 0: none */
-	uint64_t id;
-	uint64_t now_ms;
-	uint64_t last;	      /* the seq of the last entry in the log */
-	uint64_t committed;   /* the commit index; libraft's own can fall after a restart */
-	uint64_t applied;     /* the driver has applied the entries up to this seq */
-	uint64_t leader_term; /* the last term that this node began as the leader */
-	uint64_t barrier_seq; /* the seq of the no-op entry that began `leader_term` */
-	bool has_group;	      /* a group commit is waiting for its quorum */
-	uint64_t group_term;
-	struct ary_leader_timeout timeout;
-};
-
-/* One event for raft_step, and its context. */
-struct step {
-	struct raft_event event;
-	const struct ary_raft_message *received; /* the received message, or NULL */
-	const struct ary_members *change;	 /* the proposed members, or NULL */
-	bool is_group; /* a group commit: its entries are in the log already */
-};
-
-/* ---- Members ---- */
+static uint64_t seq_of(const struct ary_raft *raft, uint64_t index)
+{
+	return ary_indexes_seq(&raft->indexes, index);
+}
 
 /* Notes that entry SEQ has the configuration MEMBERS. As usual in Raft, it takes effect once it is
  * in the log, because other nodes may already know it as committed. */
@@ -62,16 +39,6 @@ static void note_change(struct ary_raft *raft, uint64_t seq, const struct ary_me
 {
 	raft->members = *members;
 	raft->change_seq = seq;
-}
-
-static bool is_only_voter(const struct ary_raft *raft)
-{
-	const struct ary_member *self = ary_members_find(&raft->members, raft->id);
-	size_t voters = 0;
-
-	for (size_t i = 0; i < raft->members.count; i++)
-		voters += raft->members.all[i].role == ARY_MEMBER_VOTER;
-	return voters == 1 && self != NULL && self->role == ARY_MEMBER_VOTER;
 }
 
 /* ---- One step ---- */
@@ -84,6 +51,7 @@ static void send_all(struct ary_raft *raft, const struct raft_update *update,
 		struct ary_raft_message message;
 
 		ary_raft_message_from_lib(&update->messages.batch[i], &message);
+		ary_indexes_from_lib(&raft->indexes, &message, received);
 		/* libraft leaves the last log index unset in its reply to a stale leader. */
 		if (message.kind == ARY_RAFT_APPEND_ENTRIES_RESULT && received != NULL &&
 		    received->term < message.term)
@@ -114,17 +82,17 @@ static enum ary_status truncate_log(struct ary_raft *raft, uint64_t seq, struct 
 		raft->members = raft->committed_members;
 		raft->change_seq = 0;
 	}
+	ary_indexes_truncate(&raft->indexes, seq);
 	return driver->truncate(driver->context, seq, err);
 }
 
 /* Stores the entries of UPDATE. Sets *SYNC_OUT if the caller must sync them. */
-static enum ary_status store_entries(struct ary_raft *raft, const struct step *step,
+static enum ary_status store_entries(struct ary_raft *raft, const struct ary_raft_step *step,
 				     const struct raft_update *update, bool *sync_out,
 				     struct ary_error *err)
 {
 	const struct ary_raft_driver *driver = raft->driver;
-	uint64_t first = update->entries.index;
-	uint64_t last = first + update->entries.n - 1;
+	uint64_t first = seq_of(raft, update->entries.index - 1) + 1;
 	enum ary_status status = ARY_OK;
 
 	*sync_out = !step->is_group;
@@ -133,6 +101,9 @@ static enum ary_status store_entries(struct ary_raft *raft, const struct step *s
 			status = truncate_log(raft, first, err);
 		if (status == ARY_OK)
 			status = driver->append(driver->context, step->received, first, err);
+		if (ary_raft_message_is_jump(step->received))
+			ary_indexes_add(&raft->indexes, first - 1,
+					step->received->seq + step->received->count);
 		if (step->received->members != NULL)
 			note_change(raft, first, step->received->members);
 	} else if (step->change != NULL) {
@@ -144,14 +115,14 @@ static enum ary_status store_entries(struct ary_raft *raft, const struct step *s
 		raft->barrier_seq = first;
 		status = driver->begin_term(driver->context, raft->leader_term, first, err);
 	}
-	raft->last = last;
+	raft->last = seq_of(raft, update->entries.index + update->entries.n - 1);
 	raft_free(update->entries.batch[0].batch);
 	return status;
 }
 
 /* Passes the event in STEP to libraft, then stores and sends whatever libraft asks for. Sets
  * *SYNCED_OUT if entries were synced; the caller must report that to libraft. */
-static enum ary_status do_step(struct ary_raft *raft, struct step *step, bool *synced_out,
+static enum ary_status do_step(struct ary_raft *raft, struct ary_raft_step *step, bool *synced_out,
 			       struct ary_error *err)
 {
 	const struct ary_raft_driver *driver = raft->driver;
@@ -179,9 +150,9 @@ static enum ary_status do_step(struct ary_raft *raft, struct step *step, bool *s
 /* Tells libraft that the latest configuration is committed. */
 static enum ary_status commit_members(struct ary_raft *raft, struct ary_error *err)
 {
-	struct step step = {.event = {.type = RAFT_CONFIGURATION}};
+	struct ary_raft_step step = {.event = {.type = RAFT_CONFIGURATION}};
 
-	step.event.configuration.index = raft->change_seq;
+	step.event.configuration.index = index_of(raft, raft->change_seq);
 	if (!ary_raft_fill_members(&raft->members, &step.event.configuration.conf))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
 	raft->committed_members = raft->members;
@@ -195,7 +166,7 @@ static enum ary_status commit_members(struct ary_raft *raft, struct ary_error *e
 static enum ary_status apply_committed(struct ary_raft *raft, struct ary_error *err)
 {
 	const struct ary_raft_driver *driver = raft->driver;
-	uint64_t seq = ary_min_u64(raft_commit_index(&raft->lib), raft->last);
+	uint64_t seq = ary_min_u64(seq_of(raft, raft_commit_index(&raft->lib)), raft->last);
 
 	raft->committed = ary_max_u64(raft->committed, seq);
 	if (raft->change_seq != 0 && raft->committed >= raft->change_seq) {
@@ -209,12 +180,11 @@ static enum ary_status apply_committed(struct ary_raft *raft, struct ary_error *
 	return driver->apply(driver->context, raft->committed, err);
 }
 
-/* Runs the libraft step FIRST, then any steps that report a sync or add a new leader's no-op. */
-static enum ary_status run_steps(struct ary_raft *raft, const struct step *first,
-				 struct ary_error *err)
+enum ary_status ary_raft_run_steps(struct ary_raft *raft, const struct ary_raft_step *first,
+				   struct ary_error *err)
 {
 	struct raft_entry barrier = {.type = RAFT_BARRIER, .batch = &ary_raft_batch};
-	struct step step = *first;
+	struct ary_raft_step step = *first;
 	enum ary_status status = ARY_OK;
 	bool goes_on = true;
 
@@ -226,8 +196,8 @@ static enum ary_status run_steps(struct ary_raft *raft, const struct step *first
 		 * submit one here. */
 		barrier.term = raft_current_term(&raft->lib);
 		goes_on = is_synced || (is_leader(raft) && raft->leader_term != barrier.term);
-		step = (struct step){.event = {.type = RAFT_PERSISTED_ENTRIES}};
-		step.event.persisted_entries.index = raft->last;
+		step = (struct ary_raft_step){.event = {.type = RAFT_PERSISTED_ENTRIES}};
+		step.event.persisted_entries.index = index_of(raft, raft->last);
 		if (is_synced)
 			continue;
 		step.event.type = RAFT_SUBMIT;
@@ -235,125 +205,6 @@ static enum ary_status run_steps(struct ary_raft *raft, const struct step *first
 		step.event.submit.n = 1;
 	}
 	return status == ARY_OK ? apply_committed(raft, err) : status;
-}
-
-/* ---- Start and stop ---- */
-
-/* Fills EVENT, which starts libraft. libraft sees the entries of LOG up to the seq `base` as its
- * snapshot, described by METADATA, and the later entries as its log. */
-static enum ary_status fill_start(const struct ary_replicated_log *log,
-				  struct raft_snapshot_metadata *metadata, struct raft_event *event,
-				  struct ary_error *err)
-{
-	size_t count = (size_t)(log->last - log->base);
-	struct raft_entry *entries = ary_try_alloc_zeroed((count + 1) * sizeof(*entries));
-
-	if (entries == NULL || !ary_raft_fill_members(log->members, &metadata->configuration)) {
-		free(entries);
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to start");
-	}
-	metadata->index = log->base;
-	metadata->term = ary_replicator_term_of(log->terms, log->term_count, log->base);
-	metadata->configuration_index = log->base;
-	size_t run = 0;
-	for (size_t i = 0; i < count; i++) {
-		uint64_t seq = log->base + 1 + i;
-
-		while (run + 1 < log->term_count && log->terms[run + 1].first <= seq)
-			run++;
-		entries[i] =
-			(struct raft_entry){.term = log->terms[run].term, .type = RAFT_COMMAND};
-		if (seq == log->next_seq && !ary_raft_fill_change(log->next, &entries[i])) {
-			raft_configuration_close(&metadata->configuration);
-			free(entries);
-			return ary_fail(err, ARY_NO_MEMORY, "no memory to start");
-		}
-	}
-	event->start.metadata = metadata;
-	event->start.start_index = log->base + 1;
-	event->start.entries = entries;
-	event->start.n_entries = (unsigned)count;
-	return ARY_OK;
-}
-
-static enum ary_status start(struct ary_raft *raft, uint64_t term, uint64_t vote,
-			     const struct ary_replicated_log *log, struct ary_error *err)
-{
-	const struct ary_raft_driver *driver = raft->driver;
-	struct raft_snapshot_metadata metadata = {.index = 0};
-	struct step step = {.event = {.type = RAFT_START}};
-	enum ary_status status = ARY_OK;
-
-	/* A sole voter becomes the leader at once, so give it a new term. A power failure may have
-	 * cost it entries that a follower has. In the old term, it could reuse their seqs. */
-	if (is_only_voter(raft)) {
-		term++;
-		vote = raft->id;
-		status = driver->store_vote(driver->context, term, vote, err);
-	}
-	if (status == ARY_OK)
-		status = fill_start(log, &metadata, &step.event, err);
-	if (status != ARY_OK)
-		return status;
-	step.event.start.term = term;
-	step.event.start.voted_for = vote;
-	status = run_steps(raft, &step, err);
-	if (log->next_seq > 0)
-		raft_free(step.event.start.entries[log->next_seq - log->base - 1].buf.base);
-	free(step.event.start.entries);
-	return status;
-}
-
-enum ary_status ary_raft_start(const struct ary_raft_options *options, uint64_t term, uint64_t vote,
-			       const struct ary_replicated_log *log,
-			       const struct ary_raft_driver *driver, struct ary_raft **out,
-			       struct ary_error *err)
-{
-	struct ary_raft *raft = ARY_NEW(struct ary_raft);
-	const struct ary_members *members = log->next_seq > 0 ? log->next : log->members;
-	const struct ary_member *self = ary_members_find(members, options->id);
-
-	ARY_CHECK(log->base <= log->committed && log->committed <= log->last);
-	ARY_CHECK(log->term_count > 0 && log->terms[0].first <= log->base);
-	ARY_CHECK(log->next_seq == 0 || log->next_seq > log->committed);
-	*out = NULL;
-	ary_raft_memory_init();
-	raft->driver_copy = *driver;
-	raft->driver = &raft->driver_copy;
-	raft->committed_members = *log->members;
-	raft->members = *members;
-	raft->change_seq = log->next_seq;
-	raft->id = options->id;
-	raft->now_ms = options->now_ms;
-	raft->last = log->last;
-	raft->committed = log->committed;
-	raft->applied = log->committed;
-	if (raft_init(&raft->lib, NULL, NULL, options->id, self != NULL ? self->address : "") !=
-	    0) {
-		free(raft);
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to start");
-	}
-	raft->lib.tracer = NULL;
-	raft_seed(&raft->lib, options->seed);
-	raft_set_pre_vote(&raft->lib, true);
-	raft_set_max_inflight_entries(&raft->lib, INFLIGHT_ENTRIES_MAX);
-	raft_set_election_timeout(&raft->lib, (unsigned)options->election_ms);
-	raft_set_heartbeat_timeout(&raft->lib, (unsigned)options->heartbeat_ms);
-	*out = raft;
-	enum ary_status status = start(raft, term, vote, log, err);
-	if (status != ARY_OK) {
-		*out = NULL;
-		ary_raft_stop(raft);
-	}
-	return status;
-}
-
-void ary_raft_stop(struct ary_raft *raft)
-{
-	if (raft == NULL)
-		return;
-	raft_close(&raft->lib, NULL);
-	free(raft);
 }
 
 /* ---- Events ---- */
@@ -365,13 +216,13 @@ uint64_t ary_raft_due_ms(const struct ary_raft *raft)
 
 enum ary_status ary_raft_tick(struct ary_raft *raft, uint64_t now_ms, struct ary_error *err)
 {
-	struct step step = {.event = {.type = RAFT_TIMEOUT}};
+	struct ary_raft_step step = {.event = {.type = RAFT_TIMEOUT}};
 
 	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
 	ary_leader_timeout_check(&raft->lib, &raft->timeout, raft->now_ms);
 	if (raft->now_ms < ary_raft_due_ms(raft))
 		return apply_committed(raft, err);
-	return run_steps(raft, &step, err);
+	return ary_raft_run_steps(raft, &step, err);
 }
 
 static enum ary_status receive(struct ary_raft *raft, const struct ary_raft_message *message,
@@ -380,7 +231,7 @@ static enum ary_status receive(struct ary_raft *raft, const struct ary_raft_mess
 	const struct ary_member *sender = ary_members_find(&raft->members, message->peer_id);
 	struct raft_message given = {.type = (enum raft_message_type)message->kind,
 				     .server_id = message->peer_id};
-	struct step step = {.event = {.type = RAFT_RECEIVE}, .received = message};
+	struct ary_raft_step step = {.event = {.type = RAFT_RECEIVE}, .received = message};
 
 	if (message->peer_id == raft->id || message->kind == ARY_RAFT_INSTALL_SNAPSHOT)
 		return ARY_OK;
@@ -392,9 +243,10 @@ static enum ary_status receive(struct ary_raft *raft, const struct ary_raft_mess
 	/* An unknown sender may be a leader that joined while this node was behind. This node will
 	 * learn of that member from the log. */
 	given.server_address = sender != NULL ? sender->address : "?";
+	const struct ary_raft_message indexed = ary_indexes_to_lib(&raft->indexes, message);
 	if (message->kind != ARY_RAFT_APPEND_ENTRIES)
-		ary_raft_message_to_lib(message, &given);
-	else if (!ary_raft_entries_to_lib(message, &ary_raft_batch, &given.append_entries))
+		ary_raft_message_to_lib(&indexed, &given);
+	else if (!ary_raft_entries_to_lib(&indexed, &ary_raft_batch, &given.append_entries))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a message");
 	struct raft_entry *change = message->members != NULL ? given.append_entries.entries : NULL;
 	if (change != NULL && !ary_raft_fill_change(message->members, change)) {
@@ -402,7 +254,7 @@ static enum ary_status receive(struct ary_raft *raft, const struct ary_raft_mess
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
 	}
 	step.event.receive.message = &given;
-	enum ary_status status = run_steps(raft, &step, err);
+	enum ary_status status = ary_raft_run_steps(raft, &step, err);
 	if (message->kind == ARY_RAFT_APPEND_ENTRIES &&
 	    message->term == raft_current_term(&raft->lib))
 		raft->timeout.heard_ms = raft->now_ms;
@@ -443,8 +295,9 @@ bool ary_raft_may_write(const struct ary_raft *raft)
 enum ary_status ary_raft_open_group(struct ary_raft *raft, uint64_t now_ms, uint64_t last,
 				    struct ary_error *err)
 {
-	size_t count = (size_t)(last - raft->last);
-	struct step step = {.event = {.type = RAFT_SUBMIT}, .is_group = true};
+	bool is_jump = last - raft->last >= ARY_SEQ_JUMP_MIN;
+	size_t count = is_jump ? 1 : (size_t)(last - raft->last);
+	struct ary_raft_step step = {.event = {.type = RAFT_SUBMIT}, .is_group = true};
 
 	ARY_CHECK(last > raft->last);
 	if (!ary_raft_may_write(raft))
@@ -453,6 +306,8 @@ enum ary_status ary_raft_open_group(struct ary_raft *raft, uint64_t now_ms, uint
 	struct raft_entry *entries = ary_try_alloc_zeroed(count * sizeof(*entries));
 	if (entries == NULL)
 		return ary_fail(err, ARY_CANCELLED, "no memory to send a group");
+	if (is_jump)
+		ary_indexes_add(&raft->indexes, raft->last, last);
 	raft->has_group = true;
 	raft->group_term = raft_current_term(&raft->lib);
 	for (size_t i = 0; i < count; i++)
@@ -461,7 +316,7 @@ enum ary_status ary_raft_open_group(struct ary_raft *raft, uint64_t now_ms, uint
 						 .batch = &ary_raft_batch};
 	step.event.submit.entries = entries;
 	step.event.submit.n = (unsigned)count;
-	enum ary_status status = run_steps(raft, &step, err);
+	enum ary_status status = ary_raft_run_steps(raft, &step, err);
 	free(entries);
 	return status;
 }
@@ -469,10 +324,10 @@ enum ary_status ary_raft_open_group(struct ary_raft *raft, uint64_t now_ms, uint
 enum ary_status ary_raft_group_synced(struct ary_raft *raft, uint64_t now_ms, struct ary_error *err)
 {
 	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
-	struct step step = {.event = {.type = RAFT_PERSISTED_ENTRIES}};
+	struct ary_raft_step step = {.event = {.type = RAFT_PERSISTED_ENTRIES}};
 
-	step.event.persisted_entries.index = raft->last;
-	return run_steps(raft, &step, err);
+	step.event.persisted_entries.index = index_of(raft, raft->last);
+	return ary_raft_run_steps(raft, &step, err);
 }
 
 enum ary_group_state ary_raft_group_state(const struct ary_raft *raft)
@@ -504,7 +359,7 @@ enum ary_status ary_raft_change_members(struct ary_raft *raft, uint64_t now_ms,
 					const struct ary_members *members, struct ary_error *err)
 {
 	struct raft_entry entry = {.term = raft_current_term(&raft->lib), .batch = &ary_raft_batch};
-	struct step step = {.event = {.type = RAFT_SUBMIT}, .change = members};
+	struct ary_raft_step step = {.event = {.type = RAFT_SUBMIT}, .change = members};
 
 	/* The leader must have committed an entry of its term. Otherwise a membership change could
 	 * lose a write that an earlier leader has acknowledged. */
@@ -514,7 +369,7 @@ enum ary_status ary_raft_change_members(struct ary_raft *raft, uint64_t now_ms,
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
 	step.event.submit.entries = &entry;
 	step.event.submit.n = 1;
-	enum ary_status status = run_steps(raft, &step, err);
+	enum ary_status status = ary_raft_run_steps(raft, &step, err);
 	raft_free(entry.buf.base);
 	return status;
 }
@@ -524,7 +379,7 @@ enum ary_status ary_raft_change_members(struct ary_raft *raft, uint64_t now_ms,
 enum ary_status ary_raft_transfer_leadership(struct ary_raft *raft, uint64_t now_ms, uint64_t to,
 					     struct ary_error *err)
 {
-	struct step step = {.event = {.type = RAFT_TRANSFER}};
+	struct ary_raft_step step = {.event = {.type = RAFT_TRANSFER}};
 	const struct ary_member *member = ary_members_find(&raft->members, to);
 
 	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
@@ -535,7 +390,7 @@ enum ary_status ary_raft_transfer_leadership(struct ary_raft *raft, uint64_t now
 	if (ary_raft_match_seq(raft, to) < raft->last)
 		return ARY_OK;
 	step.event.transfer.server_id = to;
-	return run_steps(raft, &step, err);
+	return ary_raft_run_steps(raft, &step, err);
 }
 
 void ary_raft_defer_election(struct ary_raft *raft, bool defers)
@@ -546,20 +401,21 @@ void ary_raft_defer_election(struct ary_raft *raft, bool defers)
 enum ary_status ary_raft_trim(struct ary_raft *raft, uint64_t now_ms, uint64_t seq,
 			      struct ary_error *err)
 {
-	struct step step = {.event = {.type = RAFT_SNAPSHOT}};
+	struct ary_raft_step step = {.event = {.type = RAFT_SNAPSHOT}};
 	struct raft_snapshot_metadata *metadata = &step.event.snapshot.metadata;
 	uint64_t committed = raft_commit_index(&raft->lib);
+	uint64_t index = index_of(raft, seq);
 
 	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
-	if (!is_leader(raft) || seq > committed)
+	if (!is_leader(raft) || index > committed)
 		return ARY_OK;
 	if (!ary_raft_fill_members(&raft->committed_members, &metadata->configuration))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
 	metadata->index = committed;
 	metadata->term = raft->leader_term;
 	metadata->configuration_index = raft_commit_index(&raft->lib);
-	step.event.snapshot.trailing = (unsigned)ary_min_u64(committed - seq, UINT32_MAX);
-	return run_steps(raft, &step, err);
+	step.event.snapshot.trailing = (unsigned)ary_min_u64(committed - index, UINT32_MAX);
+	return ary_raft_run_steps(raft, &step, err);
 }
 
 void ary_raft_view(const struct ary_raft *raft, struct ary_raft_view *out)
@@ -587,7 +443,7 @@ uint64_t ary_raft_match_seq(const struct ary_raft *raft, uint64_t id)
 		return raft->last;
 	if (!is_leader(raft) || raft_match_index(&raft->lib, id, &index) != 0)
 		return 0;
-	return index;
+	return seq_of(raft, index);
 }
 
 #endif

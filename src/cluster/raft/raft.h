@@ -11,7 +11,7 @@
  * (cluster/read_index.h), the snapshot install (cluster/state_transfer.c), and the steps of a
  * membership change (cluster/membership.h).
  *
- * An entry is one record of the store's log, and its Raft index is the record's *seq*. A *group* is
+ * An entry is one record of the store's log, and is named by the record's *seq*. Seqs have a gap before each Jump entry, which libraft does not see (indexes.h). A *group* is
  * the entries of one group commit. The log's *base* is like Raft's last snapshot index: only the
  * entries after it can be read one by one.
  *
@@ -30,6 +30,7 @@
 
 #include "base/status.h"
 #include "log/members.h"
+#include "log/record.h"
 #include "store/core/replicator.h"
 
 struct ary_raft;
@@ -49,7 +50,7 @@ struct ary_raft_message {
 	enum ary_raft_message_kind kind;
 	uint64_t peer_id; /* the receiver's id; in a received message: the sender's */
 	uint64_t term;	  /* the sender's current term */
-	/* A Raft index, whose meaning depends on `kind`:
+	/* A seq, whose meaning depends on `kind`:
 	 * - AppendEntries: prevLogIndex.
 	 * - AppendEntries result: the last stored entry.
 	 * - RequestVote and TimeoutNow: lastLogIndex.
@@ -57,7 +58,7 @@ struct ary_raft_message {
 	uint64_t seq;
 	uint64_t seq_term;  /* the term of entry `seq`; not in an AppendEntries result */
 	uint64_t committed; /* AppendEntries and its result: the sender's commit index */
-	uint64_t count;	    /* AppendEntries: how many entries follow `seq` */
+	uint64_t count;	    /* AppendEntries: its last entry has the seq `seq` + `count` */
 	uint64_t rejected;  /* AppendEntries result: the seq that did not match, or 0 */
 	/* `features`, `capacity` and `version` belong to libraft, and are passed through
 	 * unchanged. */
@@ -75,6 +76,13 @@ struct ary_raft_message {
 	 * libraft would record the membership change at a wrong index. */
 	const struct ary_members *members;
 };
+
+/* Whether MESSAGE, which was received, has a Jump. A Jump is the only entry of its message, so
+ * `count` is the number of entries in every other message. */
+static inline bool ary_raft_message_is_jump(const struct ary_raft_message *message)
+{
+	return message->count >= ARY_SEQ_JUMP_MIN;
+}
 
 /* The callbacks through which Raft stores and sends. Each gets `context`. If a callback fails, the
  * Raft instance is broken, and must not be used any more. */
@@ -145,7 +153,7 @@ ARY_MUST_CHECK enum ary_status ary_raft_receive(struct ary_raft *raft, uint64_t 
  * commit or leadership transfer is in progress. */
 bool ary_raft_may_write(const struct ary_raft *raft);
 
-/* Replicates the entries up to seq LAST, which the caller has appended to the log. Fails with
+/* Replicates the entries up to seq LAST, which the caller has appended to the log. A Jump must be the only entry of its group. Fails with
  * CANCELLED if they were not sent; the caller must then truncate them. */
 ARY_MUST_CHECK enum ary_status ary_raft_open_group(struct ary_raft *raft, uint64_t now_ms,
 						   uint64_t last, struct ary_error *err);

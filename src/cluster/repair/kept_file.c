@@ -25,6 +25,7 @@ struct reader {
 	struct ary_bytes line; /* the current line; empty at the end of the file */
 	uint64_t seq;	       /* the seq of the last entry that was read */
 	uint64_t count;	       /* how many entries were read */
+	uint64_t first; /* the seq after the entry that precedes the first one; 0: none was read */
 };
 
 static enum ary_status open_kept(struct ary_dir *root, struct reader *reader, struct ary_error *err)
@@ -54,7 +55,7 @@ static void close_kept(struct reader *reader)
 }
 
 /* Whether the intact line that READER has just read may come next in the file KEPT. That holds for
- * the entry with the next seq. It also holds for the final Seal record, if that states the right
+ * the next entry of the log. It also holds for the final Seal record, if that states the right
  * count and last seq. */
 static bool is_next(const struct reader *reader)
 {
@@ -63,7 +64,7 @@ static bool is_next(const struct reader *reader)
 		return record->lines == reader->count &&
 		       (reader->count == 0 || record->seq == reader->seq);
 	return !ary_record_is_local(record->op) &&
-	       (reader->count == 0 || record->seq == reader->seq + 1);
+	       (reader->count == 0 || ary_record_before(record) == reader->seq);
 }
 
 /* Reads the next entry of KEPT. After the last one, `line` is empty. */
@@ -87,7 +88,8 @@ static enum ary_status next_kept(struct reader *reader, struct ary_error *err)
 	if (reader->record.op == ARY_OP_SEAL)
 		return ARY_OK;
 	reader->seq = reader->record.seq;
-	reader->count++;
+	if (reader->count++ == 0)
+		reader->first = ary_record_before(&reader->record) + 1;
 	reader->line = line.bytes;
 	return ARY_OK;
 }
@@ -107,7 +109,7 @@ enum ary_status ary_kept_file_find(struct ary_dir *root, struct ary_surviving_ta
 	 * does not contain that entry. */
 	if (status == ARY_OK && reader.file != NULL) {
 		found.last = reader.record.seq;
-		found.first = found.last + 1 - reader.count;
+		found.first = reader.count > 0 ? reader.first : found.last + 1;
 	}
 	close_kept(&reader);
 	if (status == ARY_OK)
@@ -118,7 +120,7 @@ enum ary_status ary_kept_file_find(struct ary_dir *root, struct ary_surviving_ta
 /* ---- The end of the copied segments ---- */
 
 struct copy_end {
-	uint64_t kept_first; /* the seq of the first entry in KEPT; 0: there is none */
+	uint64_t kept_first; /* the first seq that KEPT covers; 0: it has no entry */
 	uint64_t seq;	     /* the copy's last seq, even if a compaction has dropped that entry */
 	uint64_t time_ms;    /* the time of the copy's last line */
 	uint64_t segment;    /* the number of the copy's last segment */
@@ -265,9 +267,9 @@ static enum ary_status skip_copied(struct reader *reader, const struct copy_end 
 			*begun_out = (struct ary_term_run){reader->seq, reader->record.term};
 		status = next_kept(reader, err);
 	}
-	/* `next` is the seq of the first entry that was not skipped. At the end of KEPT, `line` is
+	/* `next` is the seq of the first entry that was not skipped, or of the gap before it. At the end of KEPT, `line` is
 	 * empty and `record` is the Seal. The Seal has the seq of the last entry, so add 1. */
-	uint64_t next = reader->record.seq + (reader->line.size == 0);
+	uint64_t next = ary_record_before(&reader->record) + 1 + (reader->line.size == 0);
 	return status == ARY_OK && next > end->seq + 1
 		       ? ary_fail(err, ARY_CONFLICT,
 				  "the copied store ends at seq %" PRIu64
@@ -349,7 +351,7 @@ enum ary_status ary_kept_file_restore(struct ary_dir *root, struct ary_dir *logs
 		return status;
 	if (reader.file != NULL)
 		status = next_kept(&reader, err);
-	end.kept_first = reader.seq;
+	end.kept_first = reader.first;
 	if (status == ARY_OK)
 		status = find_end(logs, &end, err);
 	if (status == ARY_OK)

@@ -95,8 +95,8 @@ static enum ary_status survey_line(void *context, uint64_t segment,
 		return ARY_OK;
 	}
 	survey->is_out_of_order = survey->is_out_of_order || record->seq <= survey->seq;
-	if (record->seq != survey->seq + 1) {
-		survey->tail.first = record->seq;
+	if (ary_record_before(record) != survey->seq) {
+		survey->tail.first = ary_record_before(record) + 1;
 		survey->tail.first_segment = segment;
 	}
 	survey->seq = record->seq;
@@ -145,8 +145,9 @@ struct keeper {
 	struct ary_file *file;
 	struct ary_buf buffer;
 	uint64_t bytes; /* bytes written to the file so far */
+	uint64_t lines;
 	uint64_t first;
-	uint64_t next; /* the seq of the next entry to write */
+	uint64_t next; /* the seq of the next entry to write, or a seq in the gap before it */
 	uint64_t last;
 };
 
@@ -173,17 +174,18 @@ static enum ary_status keep_line(void *context, uint64_t segment,
 	struct keeper *keeper = context;
 	const struct ary_record *record = &line->record;
 	(void)segment;
-	if (ary_record_is_local(record->op) || record->seq != keeper->next ||
-	    record->seq > keeper->last)
+	if (ary_record_is_local(record->op) || ary_record_before(record) >= keeper->next ||
+	    record->seq < keeper->next || record->seq > keeper->last)
 		return ARY_OK;
-	keeper->next++;
+	keeper->next = record->seq + 1;
+	keeper->lines++;
 	return add_line(keeper, line->line, err);
 }
 
 /* Ends the file KEPT with a Seal record. Without one, a truncated file would look complete. */
 static enum ary_status add_seal(struct keeper *keeper, struct ary_error *err)
 {
-	struct ary_record seal = ary_segment_seal(NULL, keeper->last - keeper->first + 1, 0);
+	struct ary_record seal = ary_segment_seal(NULL, keeper->lines, 0);
 	/* A failing disk may have lost more entries since the first scan of the segments. */
 	if (keeper->next != keeper->last + 1)
 		return ary_fail(err, ARY_IO,

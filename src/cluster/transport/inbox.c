@@ -58,7 +58,8 @@ bool ary_inbox_coalesce(struct ary_raft_message *message, const struct ary_raft_
 
 	if (message->kind != ARY_RAFT_APPEND_ENTRIES || next->kind != ARY_RAFT_APPEND_ENTRIES ||
 	    message->peer_id != next->peer_id || message->term != next->term ||
-	    message->members != NULL || next->members != NULL)
+	    message->members != NULL || next->members != NULL ||
+	    ary_raft_message_is_jump(message) || ary_raft_message_is_jump(next))
 		return false;
 	if (next->count > 0 && next->seq == last)
 		message->count += next->count;

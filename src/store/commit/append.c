@@ -169,8 +169,7 @@ enum ary_status ary_append_jump_beyond(struct ary_store *store, struct ary_appen
 	struct ary_committer *committer = &store->committer;
 	uint64_t before = committer->seq;
 	uint32_t jitter;
-	/* The seqs of a replicated store have no gaps, so it never jumps. */
-	if (store->is_replicated || before > source_seq + ARY_SEQ_JUMP_MIN)
+	if (before > source_seq + ARY_SEQ_JUMP_MIN)
 		return ARY_OK;
 	/* Jump by a random amount, so that two stores restored from the same backup use different
 	 * seqs: a client or feed reader of one store may later connect to the other. */
@@ -183,9 +182,12 @@ enum ary_status ary_append_jump_beyond(struct ary_store *store, struct ary_appen
 	    2 * ARY_SEQ_JUMP_SLACK)
 		jitter ^= (uint32_t)ARY_SEQ_JUMP_MIN;
 	committer->seq = source_seq + ARY_SEQ_JUMP + jitter - 1;
-	status = put_mode(store, append, ARY_OP_MARK);
+	struct ary_record jump = {.op = ARY_OP_JUMP, .prev = before};
+	status = store->is_replicated ? ary_append_line(store, append, &jump)
+				      : put_mode(store, append, ARY_OP_MARK);
 	if (status != ARY_OK)
 		committer->seq = before;
+	append->has_jump = status == ARY_OK && store->is_replicated;
 	return status;
 }
 

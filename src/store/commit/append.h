@@ -32,10 +32,6 @@
  *   from using the same seqs. */
 #define ARY_SEQ_JUMP (UINT64_C(1) << 32)
 
-/* A gap of at least this many seqs between two records counts as a seq jump. A restore needs no
- * jump if the store's seq is already more than this far above the source store's. */
-#define ARY_SEQ_JUMP_MIN (ARY_SEQ_JUMP / 2)
-
 /* Crashes leave a seq gap of a multiple of ARY_SEQ_JUMP, plus a remainder below ARY_SEQ_JUMP_SLACK.
  * A restore never leaves a gap of such a size, so history queries can tell a crash from a restore
  * (store/history/jumps.h). */
@@ -52,6 +48,9 @@ struct ary_append {
 	/* seq of the group's last record; while the group is empty, of the last record before it */
 	uint64_t seq_last;
 	uint64_t seq_jumped; /* seq at which the group's last seq jump ends; or 0 */
+	/* In a replicated store: a write of the group needs a Jump beyond this seq first. 0: none
+	 * does. */
+	uint64_t jump_base;
 	uint64_t lines;
 	/* size of the group's data records, which come last in it; a cluster replicates only
 	 * these */
@@ -62,6 +61,7 @@ struct ary_append {
 	enum ary_durability durability; /* the store's, or a stronger one that a write asks for */
 	bool sync;			/* fsync the group, whatever the durability mode */
 	bool has_batch;			/* has a batch, which must become visible atomically */
+	bool has_jump;			/* its only data record is a Jump */
 	bool has_seal;			/* ends with a Seal: rotate after this group */
 	bool is_last; /* the segment's last group, before a rotation or a shutdown */
 };
@@ -81,7 +81,7 @@ ARY_MUST_CHECK enum ary_status ary_append_line(struct ary_store *store, struct a
 
 /* Call this before restoring a record that had SOURCE_SEQ (at most ARY_SOURCE_SEQ_MAX) in another
  * store. Makes a seq jump far beyond SOURCE_SEQ (see ARY_SEQ_JUMP), and adds a Mark record with the
- * new seq to the group. Does nothing if the store's seq is that far ahead already. After NO_MEMORY
+ * new seq to the group. A replicated store adds a Jump record instead, which must be the group's only data record. Does nothing if the store's seq is that far ahead already. After NO_MEMORY
  * nothing has changed. */
 ARY_MUST_CHECK enum ary_status ary_append_jump_beyond(struct ary_store *store,
 						      struct ary_append *append,

@@ -6,6 +6,7 @@
 #include "store/commit/expire.h"
 #include "store/commit/pending_private.h"
 #include "store/commit/precondition.h"
+#include "store/commit/seq_jump.h"
 #include "store/core/apply.h"
 #include "store/core/hooks.h"
 #include "store/core/visibility.h"
@@ -132,27 +133,47 @@ static void publish(struct ary_store *store)
 	committer->sync_due_ns = committer->times.written_ns;
 }
 
-enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
-			      bool *had_expires_out, struct ary_error *err)
+/* Begins the group APPEND, and adds the records that are due and the accepted WRITES. */
+static enum ary_status build(struct ary_store *store, struct ary_append *append,
+			     struct ary_write *writes, struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
-	struct ary_append append;
-	*had_expires_out = false;
-	enum ary_status status = ary_append_begin(store, &append, err);
+	enum ary_status status = ary_append_begin(store, append, err);
 	if (status != ARY_OK)
 		return status;
 	/* After the clock was set back, millions of Expire records may be due. Do not sync each
 	 * group of them: if the records are lost, the values still count as expired. The records
 	 * are synced at the latest with the first group that has the new, earlier time. */
 	if (writes == NULL && ary_clock_is_held(store))
-		append.durability = ARY_DURABILITY_NEVER;
+		append->durability = ARY_DURABILITY_NEVER;
 	ary_group_clear(committer->group);
 	ary_placements_begin_group(store);
 	if (store->is_replicated)
-		ary_raft_log_put_drops(store, &append);
-	ary_expire_append(store, &append);
+		ary_raft_log_put_drops(store, append);
+	ary_expire_append(store, append);
 	ary_append_refresh_space(store, committer->times.begun_ns);
-	ary_commit_accept_writes(store, &append, writes);
+	ary_commit_accept_writes(store, append, writes);
+	return ARY_OK;
+}
+
+enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
+			      bool *had_expires_out, struct ary_error *err)
+{
+	const struct ary_committer *committer = &store->committer;
+	struct ary_append append;
+	*had_expires_out = false;
+	enum ary_status status = build(store, &append, writes, err);
+	/* This loop ends: a write that has caused a Jump needs no second one. */
+	while (status == ARY_OK && append.jump_base > 0) {
+		ary_append_discard(store, &append);
+		(void)roll_back(store, ARY_CANCELLED);
+		ary_index_unreserve(store->index);
+		status = ary_seq_jump_commit(store, append.jump_base, err);
+		if (status == ARY_OK)
+			status = build(store, &append, writes, err);
+	}
+	if (status != ARY_OK)
+		return status;
 	if (append.data_bytes == 0) {
 		ary_append_discard(store, &append);
 		/* A batch that changes nothing still promises that the state it checked is durable.

@@ -8,6 +8,7 @@
 #include "base/number.h"
 #include "log/placement_map.h"
 #include "store/commit/pending_private.h"
+#include "store/commit/seq_jump.h"
 #include "store/core/hooks.h"
 
 /* While the commit thread checks one write, it prefetches the index slots of the next ones into the
@@ -341,43 +342,6 @@ static uint64_t space_of(const struct ary_append *append, const struct ary_write
 	return ary_record_line_bytes_max(&record);
 }
 
-/* Returns the seq that the store must jump beyond before the restored WRITE: usually its
- * `source_seq`.
- *
- * No store counts up to RESTORED_MAX, so a higher seq comes from a forged backup line. Jumping that
- * far would use up the seqs. Refusing the line would refuse every backup of a store that once
- * accepted it. So the store jumps to RESTORED_MAX / 2, into the range of seqs that the forged line
- * skipped. A shard migration needs the real seq, so it has a higher limit. */
-static uint64_t jump_base(const struct ary_write *write)
-{
-	static const uint64_t RESTORED_MAX = ARY_SEQ_MAX / 4;
-	bool is_migration = write->step != NULL &&
-			    write->step->placement.state != ARY_PLACEMENT_UNKNOWN;
-	if (write->source_seq <= (is_migration ? ARY_SOURCE_SEQ_MAX : RESTORED_MAX))
-		return write->source_seq;
-	return RESTORED_MAX / 2;
-}
-
-/* If WRITE is restored from another store (it has a `source_seq`), makes a seq jump first, so that
- * WRITE gets a seq which that store has not used. A replicated store cannot jump, so it fails with
- * CONFLICT unless its own seq has already reached `source_seq`. */
-static enum ary_status skip_source_seqs(struct ary_store *store, struct ary_append *append,
-					const struct ary_write *write, struct ary_error *err)
-{
-	uint64_t seq = store->committer.seq;
-	if (write->source_seq == 0)
-		return ARY_OK;
-	if (store->is_replicated && write->source_seq > seq)
-		return ary_fail(err, ARY_CONFLICT,
-				"the line has revision %" PRIu64
-				", but the cluster is only at %" PRIu64
-				", so this is the backup of another store",
-				write->source_seq, seq);
-	if (ary_append_jump_beyond(store, append, jump_base(write)) != ARY_OK)
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for a jump of the seq");
-	return ARY_OK;
-}
-
 /* Checks WRITE and, if it is accepted, adds it to the group. Returns the status of WRITE. */
 static enum ary_status try_write(struct ary_store *store, struct ary_append *append,
 				 struct ary_write *write)
@@ -401,8 +365,8 @@ static enum ary_status try_write(struct ary_store *store, struct ary_append *app
 		status = ary_upload_check(store, write, err);
 	if (status == ARY_OK && write->op != ARY_WRITE_REMOVE)
 		status = ary_append_check_space(store, space_of(append, write), err);
-	if (status == ARY_OK)
-		status = skip_source_seqs(store, append, write, err);
+	if (status == ARY_OK && write->source_seq != 0)
+		status = ary_seq_jump_before(store, append, write, err);
 	if (status == ARY_OK && write->step != NULL)
 		status = ary_placements_fill_step(store, write, err);
 	if (status == ARY_OK)

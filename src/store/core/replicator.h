@@ -3,7 +3,7 @@
  * so decides which records of the log are committed. A single-node store has no replicator: there a
  * record is committed as soon as it is as durable as promised.
  *
- * All nodes have the same data records (Set, Rm, Expire, Part, Term, Members, Drop, Places), with
+ * All nodes have the same data records (Set, Rm, Expire, Part, Term, Members, Drop, Places, Jump), with
  * the same seqs and bytes. The other records (Log, Mark, Seal, Base, Merge) are local to each node.
  *
  * Only the leader accepts writes. It sends the records of each group to the followers, and waits
@@ -27,7 +27,7 @@
 struct ary_store;
 struct ary_upload;
 
-/* A run of consecutive records of one Raft term: from seq `first` up to the next run. */
+/* A run of consecutive records of one Raft term: from seq `first` up to the next run. A run with term 0 is a gap: it has no records, and the next run begins with a Jump. */
 struct ary_term_run {
 	uint64_t first;
 	uint64_t term;

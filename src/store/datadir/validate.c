@@ -102,7 +102,7 @@ static enum ary_status check_first_line(struct ary_validator *validator,
 
 /* Whether whole lines are missing before LINE.
  * - In a merged segment seq gaps are normal. Only the line count in its Seal shows a loss.
- * - A replicated store skips no seq, so any gap is a loss.
+ * - A replicated store skips seqs only by a Jump, which names the seq before it. Any other gap is a loss.
  * - A single node may skip seqs. There, lines are missing if LINE states more durable bytes than
  *   come before it. */
 static bool has_gap(const struct ary_validator *validator, const struct ary_scan_line *line)
@@ -112,6 +112,8 @@ static bool has_gap(const struct ary_validator *validator, const struct ary_scan
 		return false;
 	if (!ary_record_version_is_replicated(validator->version))
 		return record->has_durable && record->durable_bytes > line->offset;
+	if (record->op == ARY_OP_JUMP)
+		return record->prev != validator->seq_last;
 	return record->seq > validator->seq_last + !ary_record_is_local(record->op);
 }
 
@@ -146,6 +148,7 @@ static enum ary_status check_later_line(struct ary_validator *validator,
 	case ARY_OP_MEMBERS:
 	case ARY_OP_DROP:
 	case ARY_OP_PLACEMENT:
+	case ARY_OP_JUMP:
 		return check_raft_line(validator, line, err);
 	case ARY_OP_SET:
 	case ARY_OP_RM:

@@ -235,6 +235,9 @@ static enum ary_status apply_record(struct ary_store *store, const struct ary_re
 	case ARY_OP_DROP:
 		release_upload(store, ary_parts_find(&store->parts, record->upload));
 		return ARY_OK;
+	case ARY_OP_JUMP:
+		store->committer.seq_jumped = record->seq;
+		return ARY_OK;
 	case ARY_OP_PLACEMENT:
 		return ary_placements_enable(store, err);
 	case ARY_OP_LOG:

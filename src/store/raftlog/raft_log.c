@@ -53,6 +53,13 @@ void ary_raft_log_note_term(struct ary_store *store, uint64_t seq, uint64_t term
 	store->committer.raft_log->terms.size += sizeof(run);
 }
 
+void ary_raft_log_note_jump(struct ary_store *store, uint64_t prev, uint64_t seq)
+{
+	uint64_t term = ary_replicator_term_of(terms_of(store), term_count(store), prev);
+	ary_raft_log_note_term(store, prev + 1, 0);
+	ary_raft_log_note_term(store, seq, term);
+}
+
 static void truncate_terms(struct ary_store *store, uint64_t seq)
 {
 	size_t count = term_count(store);
@@ -229,6 +236,8 @@ enum ary_status ary_raft_log_commit_group(struct ary_store *store, struct ary_ap
 	enum ary_status status = write_uncommitted(store, append, err);
 	if (status != ARY_OK)
 		return status;
+	if (append->has_jump)
+		ary_raft_log_note_jump(store, append->seq_before, committer->seq);
 	status = append->data_bytes > 0 ? replicate(store, append, err)
 					: ary_append_sync(store, err);
 	if (status != ARY_OK || had_uncommitted)

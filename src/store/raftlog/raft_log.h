@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Raft's log storage. In a replicated store (store/core/replicator.h), the store's log is also the
- * Raft log: a data record is an entry, its seq is the Raft log index, and the in-memory index of
+ * Raft log: a data record is an entry, its seq is its position in that log, and the in-memory index of
  * keys is the state machine. This folder appends, truncates, applies and reads the entries.
  *
  * Invariants:
@@ -52,6 +52,10 @@ ARY_MUST_CHECK enum ary_status ary_raft_log_put_members(struct ary_store *store,
 /* Notes that the entries from SEQ on belong to TERM. Call this for entries that were received from
  * a leader, or found by recovery. */
 void ary_raft_log_note_term(struct ary_store *store, uint64_t seq, uint64_t term);
+
+/* Notes that the Jump with SEQ follows the entry PREV, which was the last one. Call this instead of
+ * ary_raft_log_note_term for such an entry. */
+void ary_raft_log_note_jump(struct ary_store *store, uint64_t prev, uint64_t seq);
 
 /* Makes everything appended durable. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_sync(struct ary_store *store, struct ary_error *err);

@@ -44,23 +44,24 @@ static enum ary_status read_records(struct ary_raft_log_reader *reader, uint64_t
 		enum ary_status status = next_record(cursor, seq, &line, err);
 		if (status != ARY_OK || (line.size == 0 && chunk->count == whole_count))
 			return status;
-		if (line.size == 0 || cursor->record.seq != seq + 1) {
+		if (line.size == 0 || ary_record_before(&cursor->record) != seq) {
 			chunk->count = whole_count;
 			chunk->lines.size = whole_bytes;
 			/* The cursor may be beyond the next wanted entry. Force a seek. */
 			reader->seq = UINT64_MAX;
 			return whole_count > 0 || line.size == 0 ? ARY_OK : fail_gone(seq + 1, err);
 		}
-		/* A membership change is sent in a message of its own: see cluster/raft/raft.h. */
-		bool is_alone = cursor->record.op == ARY_OP_MEMBERS;
+		/* These entries are sent in a message of their own: see cluster/raft/raft.h. */
+		bool is_alone = cursor->record.op == ARY_OP_MEMBERS ||
+				cursor->record.op == ARY_OP_JUMP;
 		if (is_alone && chunk->count > 0) {
 			cursor->has_position = false;
 			return ARY_OK;
 		}
 		if (!ary_buf_append(&chunk->lines, line))
 			return ary_fail(err, ARY_NO_MEMORY, "no memory to read the log");
-		reader->seq = ++seq;
-		chunk->count++;
+		chunk->count += cursor->record.seq - seq;
+		reader->seq = seq = cursor->record.seq;
 		batch = cursor->record.batch;
 		if (is_alone)
 			return ARY_OK;

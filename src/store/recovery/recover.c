@@ -205,7 +205,7 @@ static enum ary_status abort_uploads(struct recovery *recovery, uint64_t first, 
 	return ARY_OK;
 }
 
-/* Replays the Raft state in RECORD: terms, membership, dropped uploads, sharding. */
+/* Replays the Raft state in RECORD: terms, jumps, membership, dropped uploads, sharding. */
 static enum ary_status load_raft_record(struct recovery *recovery, const struct ary_record *record,
 					struct ary_error *err)
 {
@@ -226,6 +226,9 @@ static enum ary_status load_raft_record(struct recovery *recovery, const struct 
 		if (recovery->uncommitted)
 			return ARY_OK;
 		return abort_uploads(recovery, record->upload, record->upload, err);
+	case ARY_OP_JUMP:
+		ary_raft_log_note_jump(store, record->prev, record->seq);
+		return ARY_OK;
 	case ARY_OP_PLACEMENT:
 		if (!recovery->uncommitted)
 			atomic_store(&store->is_sharded, true);
@@ -295,6 +298,7 @@ static enum ary_status load_line(void *context, const struct ary_scan_line *line
 		break;
 	case ARY_OP_DROP:
 	case ARY_OP_PLACEMENT:
+	case ARY_OP_JUMP:
 	case ARY_OP_UNKNOWN:
 		break;
 	}

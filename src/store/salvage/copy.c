@@ -184,6 +184,7 @@ static enum ary_status visit_record(struct ary_salvage_copy *copy,
 	case ARY_OP_TERM:
 	case ARY_OP_MEMBERS:
 	case ARY_OP_DROP:
+	case ARY_OP_JUMP:
 	case ARY_OP_MARK:
 		return ARY_OK;
 	case ARY_OP_UNKNOWN:

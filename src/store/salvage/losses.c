@@ -373,8 +373,9 @@ void ary_losses_note_line(struct ary_losses *losses, const struct ary_lenient_li
 				ary_record_version_is_replicated(record->version);
 	bool repeats_seq = losses->is_replicated && ary_record_is_local(record->op);
 	size_t first = count_of(losses);
-	bool is_unproved = note_gap(losses, line, record->seq + repeats_seq);
-	bool is_loss = close_regions(losses, record->seq + repeats_seq);
+	uint64_t before = ary_record_before(record) + 1 + repeats_seq;
+	bool is_unproved = note_gap(losses, line, before);
+	bool is_loss = close_regions(losses, before);
 	note_proof(losses, line);
 	if (losses->lines++ == 0)
 		losses->is_plain = record->op == ARY_OP_LOG && record->log == losses->segment;
