@@ -50,12 +50,12 @@ bool ary_cluster_computes_updates(struct ary_cluster *cluster, size_t peer)
 	return computes_updates;
 }
 
-bool ary_cluster_speaks(struct ary_cluster *cluster, size_t peer, enum ary_protocol protocol)
+bool ary_cluster_lacks(struct ary_cluster *cluster, size_t peer, enum ary_protocol protocol)
 {
 	ary_mutex_lock(&cluster->lock);
-	bool speaks = cluster->hellos[peer].protocol >= protocol;
+	bool lacks = cluster->hellos[peer].is_known && cluster->hellos[peer].protocol < protocol;
 	ary_mutex_unlock(&cluster->lock);
-	return speaks;
+	return lacks;
 }
 
 struct ary_store *ary_cluster_enter(struct ary_cluster *cluster)
@@ -118,9 +118,9 @@ void ary_cluster_enqueue(struct ary_cluster *cluster, struct ary_inbound_message
 
 /* ---- Messages ---- */
 
-/* Validates LINE, the entry after *SEQ in INBOUND, advances *SEQ to it, and appends the entry's term to INBOUND's `terms`.
- * *TERM is the term of the previous entry; a Term record, which begins a new term, updates it. Sets
- * *BATCH to the last seq of the entry's atomic batch. */
+/* Validates LINE, the entry after *SEQ in INBOUND, advances *SEQ to it, and appends the entry's
+ * term to INBOUND's `terms`. *TERM is the term of the previous entry; a Term record, which begins a
+ * new term, updates it. Sets *BATCH to the last seq of the entry's atomic batch. */
 static bool check_record(struct ary_inbound_message *inbound, struct ary_bytes line,
 			 struct ary_buf *scratch, uint64_t *seq, uint64_t *term, uint64_t *batch)
 {

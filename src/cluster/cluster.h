@@ -95,7 +95,9 @@ enum {
 
 struct ary_cluster_member {
 	char address[ARY_MEMBER_ADDRESS_BYTES];
-	uint64_t seq;	 /* the member's match index, as the leader knows it; 0: unknown */
+	uint64_t seq; /* the member's match index, as the leader knows it; 0: unknown */
+	/* how many seqs above `seq` belong to no entry, because a Jump has skipped them */
+	uint64_t skipped;
 	bool is_voter;	 /* false: a learner, or a new member that is still catching up */
 	bool is_learner; /* a read replica, which never votes */
 	bool is_connected;

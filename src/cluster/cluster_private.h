@@ -50,9 +50,10 @@ struct ary_view {
 	uint64_t term;
 	uint64_t leader; /* the leader's member id; 0: no leader is known */
 	bool is_leader;	 /* this node is the leader, and has applied all entries of earlier terms */
-	/* The next two arrays are indexed by peer. */
+	/* The next three arrays are indexed by peer. */
 	uint64_t ids[ARY_PEERS_MAX];	    /* member ids; 0: that peer is no member */
 	uint64_t match_seqs[ARY_PEERS_MAX]; /* match indexes, as far as known */
+	uint64_t skipped[ARY_PEERS_MAX];    /* see ary_raft_skipped_seqs; leader only */
 	uint64_t committed; /* the commit index; `ids` reflects all membership changes up to it */
 	uint32_t voters;    /* bit mask of the peers that are voters */
 	uint32_t learners;  /* bit mask of the peers that are learners */
@@ -70,6 +71,8 @@ struct ary_progress {
 	uint64_t broadcast_ms;		/* when this node last sent a report; commit thread only */
 	uint64_t ids[ARY_MEMBERS_MAX];	/* member ids */
 	uint64_t seqs[ARY_MEMBERS_MAX]; /* match index of each member; 0: unknown */
+	/* how many seqs above each match index belong to no entry, because of a Jump */
+	uint64_t skipped[ARY_MEMBERS_MAX];
 	bool are_full[ARY_MEMBERS_MAX]; /* whether each member's disk is full */
 	bool are_lagging[ARY_MEMBERS_MAX];
 	enum ary_cluster_stall stall;
@@ -209,8 +212,9 @@ size_t ary_cluster_peer_of(struct ary_cluster *cluster, uint64_t id);
 /* Whether PEER, as the leader, understands a forwarded ARY_WRITE_UPDATE. */
 bool ary_cluster_computes_updates(struct ary_cluster *cluster, size_t peer);
 
-/* Whether the last HELLO of PEER, another node, states PROTOCOL or a later version. */
-bool ary_cluster_speaks(struct ary_cluster *cluster, size_t peer, enum ary_protocol protocol);
+/* Whether the last HELLO of PEER states an earlier version than PROTOCOL. False if PEER is this
+ * node, or has sent no HELLO. */
+bool ary_cluster_lacks(struct ary_cluster *cluster, size_t peer, enum ary_protocol protocol);
 
 /* Returns the store for a thread that serves a peer, borrowed until ary_cluster_leave. NULL if the
  * store is not open, or is about to close. */

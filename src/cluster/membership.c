@@ -19,7 +19,7 @@ enum {
 	/* How often the leader checks for members that have lost entries. */
 	LOST_CHECK_MS = 1000,
 	/* A standby (a new member that does not vote yet) is promoted to voter when it lacks at
-	 * most this many entries. */
+	 * most this many seqs. So it must have each Jump, which an older program refuses. */
 	VOTER_LAG_MAX = 10000,
 };
 

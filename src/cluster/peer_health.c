@@ -35,6 +35,20 @@ static void check_peer(struct ary_cluster *cluster, size_t peer, uint64_t now_ms
 	health->is_lost[peer] = is_lost;
 }
 
+/* On the leader: logs once that PEER is stuck, because it lacks a Jump that its program refuses. */
+static void check_version(struct ary_cluster *cluster, size_t peer, const struct ary_view *view)
+{
+	bool is_too_old = view->is_leader && ary_cluster_lacks(cluster, peer, ARY_PROTOCOL_JUMP) &&
+			  ary_raft_skipped_seqs(cluster->raft, view->match_seqs[peer]) > 0;
+
+	if (is_too_old && !cluster->health.is_too_old[peer])
+		ary_diag(ARY_DIAG_WARN, "member_too_old",
+			 "address=%s hint=\"that node cannot follow a jump to higher revisions; "
+			 "upgrade it\"",
+			 ary_peers_name(cluster->peers, peer));
+	cluster->health.is_too_old[peer] = is_too_old;
+}
+
 /* Logs when too few voters are reachable for a quorum, and which voters are missing. */
 static void check_quorum(struct ary_cluster *cluster, const struct ary_view *view)
 {
@@ -119,6 +133,7 @@ void ary_peer_health_check(struct ary_cluster *cluster, uint64_t now_ms)
 			continue;
 		if (view.ids[peer] != 0) {
 			check_peer(cluster, peer, now_ms);
+			check_version(cluster, peer, &view);
 			continue;
 		}
 		health->seen_ms[peer] = 0;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Logs changes in the health of the cluster, once each: a member is lost or back, the quorum is
- * lost, or this node was removed.
+/* Logs changes in the health of the cluster, once each: a member is lost or back, a member is too
+ * old for the log, the quorum is lost, or this node was removed.
  *
  * Threads: the commit thread. */
 #ifndef ARY_CLUSTER_PEER_HEALTH_H
@@ -17,8 +17,9 @@ struct ary_peer_health {
 	uint64_t due_ms; /* when to check again */
 	/* For each peer: when it was last reachable; 0: it is not a member of the cluster. */
 	uint64_t seen_ms[ARY_PEERS_MAX];
-	bool is_lost[ARY_PEERS_MAX]; /* by peer: a log message has reported the peer as lost */
-	bool lacks_quorum;	     /* the loss of the quorum was logged */
+	bool is_lost[ARY_PEERS_MAX];	/* by peer: a log message has reported the peer as lost */
+	bool is_too_old[ARY_PEERS_MAX]; /* by peer: a log message has reported it as too old */
+	bool lacks_quorum;		/* the loss of the quorum was logged */
 };
 
 /* Checks the peers, if that is due, and logs what has changed. */

@@ -447,21 +447,21 @@ static bool may_write(void *context)
 	return cluster->raft != NULL && ary_raft_may_write(cluster->raft);
 }
 
-static bool may_jump(void *context)
+static const char *old_member(void *context)
 {
 	struct ary_cluster *cluster = context;
-	bool may = true;
 
-	ary_mutex_lock(&cluster->lock);
 	for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++) {
-		const struct ary_hello *hello = &cluster->hellos[peer];
-
-		if (cluster->view.ids[peer] != 0 && hello->is_known &&
-		    hello->protocol < ARY_PROTOCOL_JUMP)
-			may = false;
+		if (cluster->view.ids[peer] != 0 &&
+		    ary_cluster_lacks(cluster, peer, ARY_PROTOCOL_JUMP))
+			return ary_peers_name(cluster->peers, peer);
 	}
-	ary_mutex_unlock(&cluster->lock);
-	return may;
+	return NULL;
+}
+
+static bool may_jump(void *context)
+{
+	return old_member(context) == NULL;
 }
 
 static void end_group(struct ary_cluster *cluster)
@@ -578,6 +578,7 @@ const struct ary_replicator ary_cluster_replicator = {
 	.run = run,
 	.may_write = may_write,
 	.may_jump = may_jump,
+	.old_member = old_member,
 	.submit = submit,
 	.wait_for_quorum = wait_for_quorum,
 	.upload_closed = end_upload,

@@ -19,6 +19,10 @@ enum {
  * the tag as its id, so older programs ignore the pair. */
 static const uint64_t LAGGING_TAG = UINT64_MAX;
 
+/* A pair with this tag has the `skipped` seqs of one member. The n-th such pair belongs to the
+ * report's n-th member. */
+static const uint64_t SKIPPED_TAG = UINT64_MAX - 1;
+
 /* On the leader: returns why writes are stalled, or ARY_STALL_NONE. STORE must be open. */
 static enum ary_cluster_stall find_stall(struct ary_cluster *cluster, struct ary_store *store,
 					 uint64_t now_ms)
@@ -34,9 +38,10 @@ static enum ary_cluster_stall find_stall(struct ary_cluster *cluster, struct ary
 									  : ARY_STALL_NONE;
 }
 
-/* Appends the second part of a progress report: why writes are stalled, and which members lag or
- * have a full disk. This part consists of pairs of numbers, like the (id, seq) pairs of the first
- * part. So earlier versions of the program can read it, and they ignore it. */
+/* Appends the second part of a progress report: why writes are stalled, which members lag or
+ * have a full disk, and the skipped seqs. This part consists of pairs of numbers, like the (id,
+ * seq) pairs of the first part. So earlier versions of the program can read it, and they ignore
+ * it. */
 static bool put_stall(struct ary_cluster *cluster, const struct ary_view *view, uint64_t now_ms,
 		      struct ary_buf *frame)
 {
@@ -55,6 +60,9 @@ static bool put_stall(struct ary_cluster *cluster, const struct ary_view *view, 
 		if (fits && (view->lagging >> peer & 1) != 0)
 			fits = ary_wire_put_number(frame, LAGGING_TAG) &&
 			       ary_wire_put_number(frame, view->ids[peer]);
+		if (fits && view->ids[peer] != 0)
+			fits = ary_wire_put_number(frame, SKIPPED_TAG) &&
+			       ary_wire_put_number(frame, view->skipped[peer]);
 	}
 	return fits;
 }
@@ -106,6 +114,7 @@ static bool read_progress(struct ary_bytes body, struct ary_progress *out)
 	struct ary_wire wire = {.rest = body};
 	bool has_stall = false;
 	size_t count = 0;
+	size_t skipped_count = 0;
 
 	while (wire.rest.size > 0 && !wire.is_bad) {
 		uint64_t id = ary_wire_number(&wire);
@@ -115,6 +124,8 @@ static bool read_progress(struct ary_bytes body, struct ary_progress *out)
 		if (id == 0) {
 			out->stall = (enum ary_cluster_stall)number;
 			has_stall = true;
+		} else if (id == SKIPPED_TAG && skipped_count < ARY_MEMBERS_MAX) {
+			out->skipped[skipped_count++] = number;
 		} else if (id == LAGGING_TAG && known < ARY_MEMBERS_MAX) {
 			out->are_lagging[known] = true;
 		} else if (has_stall && known < ARY_MEMBERS_MAX) {
@@ -144,6 +155,7 @@ bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struc
 	struct ary_progress *progress = &cluster->progress;
 	memcpy(progress->ids, received.ids, sizeof(received.ids));
 	memcpy(progress->seqs, received.seqs, sizeof(received.seqs));
+	memcpy(progress->skipped, received.skipped, sizeof(received.skipped));
 	memcpy(progress->are_full, received.are_full, sizeof(received.are_full));
 	memcpy(progress->are_lagging, received.are_lagging, sizeof(received.are_lagging));
 	progress->stall = received.stall;
@@ -169,9 +181,11 @@ static void add_progress_locked(const struct ary_cluster *cluster, size_t peer,
 	out->is_full = (view->full >> peer & 1) != 0;
 	if (view->is_leader) {
 		out->seq = view->match_seqs[peer];
+		out->skipped = view->skipped[peer];
 		out->is_lagging = (view->lagging >> peer & 1) != 0;
 	} else if (position < ARY_MEMBERS_MAX) {
 		out->seq = progress->seqs[position];
+		out->skipped = progress->skipped[position];
 		out->is_lagging = progress->are_lagging[position] && view->leader != 0;
 		if (peer != cluster->options.peers.self)
 			out->is_full = progress->are_full[position] ||

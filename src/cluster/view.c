@@ -93,6 +93,9 @@ static void fill_members(struct ary_cluster *cluster, struct ary_view *view)
 			continue;
 		view->ids[peer] = member->id;
 		view->match_seqs[peer] = ary_raft_match_seq(cluster->raft, member->id);
+		if (view->match_seqs[peer] > 0)
+			view->skipped[peer] =
+				ary_raft_skipped_seqs(cluster->raft, view->match_seqs[peer]);
 		if (member->role == ARY_MEMBER_VOTER)
 			view->voters |= UINT32_C(1) << peer;
 		view->learners |= (uint32_t)(member->role == ARY_MEMBER_LEARNER) << peer;

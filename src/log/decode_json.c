@@ -89,13 +89,6 @@ enum ary_status ary_fields_parse_first(struct ary_bytes text, struct ary_fields 
 	return status;
 }
 
-enum ary_status ary_fields_refuse(const struct ary_fields *fields, const char *name,
-				  const char *why)
-{
-	(void)ary_fail(fields->err, ARY_CORRUPT, "field \"%s\" %s", name, why);
-	return ARY_CORRUPT;
-}
-
 enum ary_status ary_fields_number(const struct ary_fields *fields, const char *name, uint64_t min,
 				  uint64_t *out)
 {
@@ -114,11 +107,6 @@ enum ary_status ary_fields_number(const struct ary_fields *fields, const char *n
 		return ary_fields_refuse(fields, name, "is not a whole number");
 	*out = (uint64_t)number;
 	return ARY_OK;
-}
-
-bool ary_fields_has(const struct ary_fields *fields, const char *name)
-{
-	return json_object_get(fields->object, name) != NULL;
 }
 
 enum ary_status ary_fields_string(const struct ary_fields *fields, const char *name,

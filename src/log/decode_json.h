@@ -55,10 +55,17 @@ ARY_MUST_CHECK enum ary_status ary_fields_parse_first(struct ary_bytes text,
 
 /* Reports that the field NAME is invalid for the reason WHY: fills `fields->err`, and returns
  * CORRUPT. */
-enum ary_status ary_fields_refuse(const struct ary_fields *fields, const char *name,
-				  const char *why);
+static inline enum ary_status ary_fields_refuse(const struct ary_fields *fields, const char *name,
+						const char *why)
+{
+	(void)ary_fail(fields->err, ARY_CORRUPT, "field \"%s\" %s", name, why);
+	return ARY_CORRUPT;
+}
 
-bool ary_fields_has(const struct ary_fields *fields, const char *name);
+static inline bool ary_fields_has(const struct ary_fields *fields, const char *name)
+{
+	return json_object_get(fields->object, name) != NULL;
+}
 
 /* Reads the numeric field NAME, which must be at least MIN and at most ARY_SEQ_MAX. */
 ARY_MUST_CHECK enum ary_status ary_fields_number(const struct ary_fields *fields, const char *name,

@@ -437,7 +437,7 @@ static void check_record(const struct ary_record *record)
 	ARY_CHECK(ary_attributes_check(&record->attributes, NULL) == ARY_OK);
 	ARY_CHECK(record->attributes.expires_ms <= ARY_SEQ_MAX);
 	ARY_CHECK(record->key.size > 0 || record->op > ARY_OP_EXPIRE);
-	ARY_CHECK(record->prev > 0 || record->op != ARY_OP_EXPIRE);
+	ARY_CHECK(record->prev > 0 || (record->op != ARY_OP_EXPIRE && record->op != ARY_OP_JUMP));
 	ARY_CHECK(record->durability.size > 0 || record->op != ARY_OP_LOG);
 	ARY_CHECK(record->large.count == 0 || ary_record_large_valid(&record->large, record->seq));
 	ARY_CHECK(record->op != ARY_OP_PART || ary_record_part_valid(record));

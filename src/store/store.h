@@ -344,8 +344,8 @@ struct ary_write {
 	struct ary_match_set if_none_match;
 	/* For a restore: the seq that this write had in the source store; 0: none. This store's seq
 	 * then jumps far beyond `source_seq`, unless it is far ahead already. That avoids reusing a
-	 * seq that the source store may have given out after the backup. A replicated store cannot
-	 * jump: it refuses a `source_seq` that it has not reached. */
+	 * seq that the source store may have given out after the backup. A cluster with a member
+	 * that does not know the Jump record refuses a `source_seq` that it has not reached. */
 	uint64_t source_seq;
 	/* The caller itself limits how many bytes it queues, so this write gets no BUSY from a full
 	 * queue. */

@@ -104,10 +104,23 @@ moves_up() {
 moves_up "$single" "$follow_url"
 moves_up "$other_url" "$single"
 
+# ---- A full shard takes no values, and gives a prefix away ----
+# restart_single ARGUMENT...
+restart_single() {
+	stop_server TERM
+	serve --dir "$work/single" --listen "${single#http://}" "$@"
+}
+gets 201 -X PUT -d four "$lead_url/keys/r/1"
+restart_single --disk-reserve-bytes 1PiB
+gets 507 -X PUT -d full "$single/keys/p/2"
+refuses 'disk is full' r/ --server "$lead_url" --to "$single"
+gets 204 -X PUT -d five "$single/keys/r/1"
+moves_up "$single" "$follow_url"
+restart_single
+moves_up "$lead_url" "$single"
+
 # ---- From one cluster to another, a reply has the owner's revision only ----
-stop_server TERM
-serve --dir "$work/single" --listen "${single#http://}" --peers "$host:7074" \
-	--peer-address "$host:7074"
+restart_single --peers "$host:7074" --peer-address "$host:7074"
 check "the first cluster reaches the second" \
 	wait_for curl -sf -D "$work/head" "$lead_url/keys/p/1"
 [ "$(grep -ci '^aryavarth-seq:' "$work/head")" = 1 ] || fail "revisions: $(cat "$work/head")"
@@ -115,4 +128,17 @@ check "the first cluster reaches the second" \
 # ---- Between two clusters ----
 moves_up "$single" "$follow_url"
 moves_up "$lead_url" "$single"
+
+# ---- A full cluster gives a prefix away, also its first one ----
+stop_server TERM
+expect 0 set --dir "$work/store5" s/1 six
+expect 0 set --dir "$work/store5" t/1 seven
+peers=$host:7075
+start 5 --disk-reserve-bytes 1PiB
+check "the full cluster has a leader" wait_for grep -q 'event=leader' "$work/log5"
+gets 507 -X PUT -d full "$(url_of 5)/keys/s/2"
+serve --dir "$work/empty"
+expect 0 move s/ --server "$(url_of 5)" --to "$server_url"
+gets 200 "$(url_of 5)/keys/s/1"
+gets 507 -X PUT -d full "$(url_of 5)/keys/t/2"
 finish

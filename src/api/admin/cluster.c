@@ -9,6 +9,7 @@
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
+#include "base/number.h"
 #include "log/decode_json.h"
 
 void ary_api_set_cluster(struct ary_api *api, struct ary_cluster *cluster)
@@ -30,7 +31,12 @@ int64_t ary_report_lag(const struct ary_cluster_state *state, size_t peer)
 
 	if (leader_seq == 0 || seq == 0)
 		return -1;
-	return leader_seq > seq ? (int64_t)(leader_seq - seq) : 0;
+	uint64_t distance = leader_seq - ary_min_u64(leader_seq, seq);
+	/* The three numbers are not from one moment. So DISTANCE may span no Jump yet, or no Jump
+	 * any more. */
+	if (distance < ARY_SEQ_JUMP_MIN)
+		return (int64_t)distance;
+	return (int64_t)(distance - ary_min_u64(distance - 1, state->members[peer].skipped));
 }
 
 bool ary_report_has_clock_skew(const struct ary_cluster_member *member)
@@ -240,6 +246,18 @@ static size_t peer_of(const json_t *root, const char *name, const struct ary_clu
 	return SIZE_MAX;
 }
 
+/* Sets `skipped` in the members of STATE, so that ary_report_lag gives the `lag` in MEMBERS. */
+static void read_lags(const json_t *members, struct ary_cluster_state *state)
+{
+	for (size_t peer = 0; peer < state->count; peer++) {
+		int64_t distance = ary_report_lag(state, peer);
+		uint64_t lag = number_of(json_array_get(members, peer), "lag");
+
+		if (distance > 0 && (uint64_t)distance > lag)
+			state->members[peer].skipped = (uint64_t)distance - lag;
+	}
+}
+
 enum ary_status ary_report_read_cluster(struct ary_bytes body, struct ary_cluster_state *out,
 					struct ary_error *err)
 {
@@ -252,6 +270,7 @@ enum ary_status ary_report_read_cluster(struct ary_bytes body, struct ary_cluste
 		is_good = read_member(json_array_get(members, peer), &state.members[peer]);
 	if (is_good) {
 		state.leader = peer_of(root, "leader", &state);
+		read_lags(members, &state);
 		state.self = peer_of(root, "self", &state);
 		state.is_removed =
 			state.self != SIZE_MAX &&

@@ -446,4 +446,9 @@ uint64_t ary_raft_match_seq(const struct ary_raft *raft, uint64_t id)
 	return seq_of(raft, index);
 }
 
+uint64_t ary_raft_skipped_seqs(const struct ary_raft *raft, uint64_t seq)
+{
+	return (raft->last - index_of(raft, raft->last)) - (seq - index_of(raft, seq));
+}
+
 #endif

@@ -11,9 +11,10 @@
  * (cluster/read_index.h), the snapshot install (cluster/state_transfer.c), and the steps of a
  * membership change (cluster/membership.h).
  *
- * An entry is one record of the store's log, and is named by the record's *seq*. Seqs have a gap before each Jump entry, which libraft does not see (indexes.h). A *group* is
- * the entries of one group commit. The log's *base* is like Raft's last snapshot index: only the
- * entries after it can be read one by one.
+ * An entry is one record of the store's log, and is named by the record's *seq*. Seqs have a gap
+ * before each Jump entry, which libraft does not see (indexes.h). A *group* is the entries of one
+ * group commit. The log's *base* is like Raft's last snapshot index: only the entries after it can
+ * be read one by one.
  *
  * Invariants:
  * - The term and the vote are durable before any message of that term is sent.
@@ -153,8 +154,9 @@ ARY_MUST_CHECK enum ary_status ary_raft_receive(struct ary_raft *raft, uint64_t 
  * commit or leadership transfer is in progress. */
 bool ary_raft_may_write(const struct ary_raft *raft);
 
-/* Replicates the entries up to seq LAST, which the caller has appended to the log. A Jump must be the only entry of its group. Fails with
- * CANCELLED if they were not sent; the caller must then truncate them. */
+/* Replicates the entries up to seq LAST, which the caller has appended to the log. A Jump must be
+ * the only entry of its group. Fails with CANCELLED if they were not sent; the caller must then
+ * truncate them. */
 ARY_MUST_CHECK enum ary_status ary_raft_open_group(struct ary_raft *raft, uint64_t now_ms,
 						   uint64_t last, struct ary_error *err);
 
@@ -219,5 +221,8 @@ void ary_raft_view(const struct ary_raft *raft, struct ary_raft_view *out);
 /* Returns the match index of member ID. 0: unknown, as it is on a follower for all other
  * members. */
 uint64_t ary_raft_match_seq(const struct ary_raft *raft, uint64_t id);
+
+/* Returns how many seqs after the entry SEQ belong to no entry, because a Jump has skipped them. */
+uint64_t ary_raft_skipped_seqs(const struct ary_raft *raft, uint64_t seq);
 
 #endif

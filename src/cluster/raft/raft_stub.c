@@ -148,4 +148,11 @@ uint64_t ary_raft_match_seq(const struct ary_raft *raft, uint64_t id)
 	refuse();
 }
 
+uint64_t ary_raft_skipped_seqs(const struct ary_raft *raft, uint64_t seq)
+{
+	(void)raft;
+	(void)seq;
+	refuse();
+}
+
 #endif

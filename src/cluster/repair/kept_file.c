@@ -267,8 +267,9 @@ static enum ary_status skip_copied(struct reader *reader, const struct copy_end 
 			*begun_out = (struct ary_term_run){reader->seq, reader->record.term};
 		status = next_kept(reader, err);
 	}
-	/* `next` is the seq of the first entry that was not skipped, or of the gap before it. At the end of KEPT, `line` is
-	 * empty and `record` is the Seal. The Seal has the seq of the last entry, so add 1. */
+	/* `next` is the seq of the first entry that was not skipped, or of the gap before it. At
+	 * the end of KEPT, `line` is empty and `record` is the Seal. The Seal has the seq of the
+	 * last entry, so add 1. */
 	uint64_t next = ary_record_before(&reader->record) + 1 + (reader->line.size == 0);
 	return status == ARY_OK && next > end->seq + 1
 		       ? ary_fail(err, ARY_CONFLICT,

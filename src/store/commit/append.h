@@ -81,7 +81,8 @@ ARY_MUST_CHECK enum ary_status ary_append_line(struct ary_store *store, struct a
 
 /* Call this before restoring a record that had SOURCE_SEQ (at most ARY_SOURCE_SEQ_MAX) in another
  * store. Makes a seq jump far beyond SOURCE_SEQ (see ARY_SEQ_JUMP), and adds a Mark record with the
- * new seq to the group. A replicated store adds a Jump record instead, which must be the group's only data record. Does nothing if the store's seq is that far ahead already. After NO_MEMORY
+ * new seq to the group. A replicated store adds a Jump record instead, which must be the group's
+ * only data record. Does nothing if the store's seq is that far ahead already. After NO_MEMORY
  * nothing has changed. */
 ARY_MUST_CHECK enum ary_status ary_append_jump_beyond(struct ary_store *store,
 						      struct ary_append *append,
@@ -140,8 +141,8 @@ ARY_MUST_CHECK enum ary_status ary_append_close(struct ary_store *store, bool *m
 						struct ary_error *err);
 
 /* ---- Free space ----
- * Writes leave `disk_reserve_bytes` free, so that deletes and compaction still work on a full
- * disk. */
+ * Writes leave `disk_reserve_bytes` free, so that deletes, the steps of a migration and compaction
+ * still work on a full disk. */
 
 /* After a write was refused for lack of space, the free space is checked again after this long. */
 enum { ARY_SPACE_PROBE_MS = 1000 };

@@ -200,6 +200,10 @@ struct taken {
 	size_t small_writes; /* number of writes that belong to no upload */
 	uint64_t bytes; /* sum of the writes' `queue_bytes`, except for parts of large values */
 	uint64_t part_bytes; /* bytes of the writes that are parts of large values */
+	/* A migration step must be the group's first change. In a cluster its Jump comes before the
+	 * whole group, and history queries expect the step right after it
+	 * (store/history/jumps.h). */
+	bool is_step_first;
 };
 
 /* Returns TO_NS less FROM_NS; 0 if either time is unset (0), or TO_NS is not later. */
@@ -218,7 +222,9 @@ static void take_from(struct ary_write_list *list, struct taken *taken, uint64_t
 		uint64_t more = list->first->queue_bytes;
 		size_t all = taken->all + list->first->batch_count;
 		if ((*bytes > 0 && *bytes + more > bytes_max) ||
-		    (taken->all > 0 && all > ARY_GROUP_WRITES_MAX))
+		    (taken->all > 0 && all > ARY_GROUP_WRITES_MAX) ||
+		    (list->first->step != NULL && taken->is_step_first &&
+		     taken->all > taken->parts))
 			break;
 		*bytes += more;
 		taken->all = all;
@@ -261,7 +267,7 @@ static struct taken take_locked(struct ary_store *store) ARY_REQUIRES(&store->qu
 {
 	struct ary_queue *queue = &store->queue;
 	struct ary_committer *committer = &store->committer;
-	struct taken taken = {.parts = 0};
+	struct taken taken = {.is_step_first = store->is_replicated};
 	if (queue->writes.count == 0 || committer->group_parts == 0)
 		take_from(&queue->parts, &taken, &taken.part_bytes, part_bytes_max_locked(store));
 	take_from(&queue->writes, &taken, &taken.bytes, store->options.batch_bytes_max);

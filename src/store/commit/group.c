@@ -71,7 +71,7 @@ static void apply_write(struct ary_store *store, struct ary_segment_entry *activ
 }
 
 /* Applies the group's writes, whose records are in the segment ACTIVE, to the index. Returns
- * whether any write is not a removal. */
+ * whether any write needed free space beyond the disk reserve. */
 static bool apply_writes(struct ary_store *store, struct ary_segment_entry *active)
 {
 	const struct ary_group *group = store->committer.group;
@@ -80,7 +80,7 @@ static bool apply_writes(struct ary_store *store, struct ary_segment_entry *acti
 	sets.count = 0;
 	for (size_t i = 0; i < group->count; i++) {
 		apply_write(store, active, &sets, &group->pending[i]);
-		has_value = has_value || group->pending[i].write->op != ARY_WRITE_REMOVE;
+		has_value = has_value || !ary_commit_uses_reserve(store, group->pending[i].write);
 	}
 	flush(store, active, &sets);
 	return has_value;
@@ -133,9 +133,11 @@ static void publish(struct ary_store *store)
 	committer->sync_due_ns = committer->times.written_ns;
 }
 
-/* Begins the group APPEND, and adds the records that are due and the accepted WRITES. */
+/* Begins the group APPEND, and adds the records that are due and the accepted WRITES. AFTER_JUMP
+ * leaves out the Expire records, so that a migration step is the first change after its Jump.
+ * History queries rely on that (store/history/jumps.h). */
 static enum ary_status build(struct ary_store *store, struct ary_append *append,
-			     struct ary_write *writes, struct ary_error *err)
+			     struct ary_write *writes, bool after_jump, struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
 	enum ary_status status = ary_append_begin(store, append, err);
@@ -150,7 +152,8 @@ static enum ary_status build(struct ary_store *store, struct ary_append *append,
 	ary_placements_begin_group(store);
 	if (store->is_replicated)
 		ary_raft_log_put_drops(store, append);
-	ary_expire_append(store, append);
+	if (!after_jump)
+		ary_expire_append(store, append);
 	ary_append_refresh_space(store, committer->times.begun_ns);
 	ary_commit_accept_writes(store, append, writes);
 	return ARY_OK;
@@ -162,7 +165,7 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 	const struct ary_committer *committer = &store->committer;
 	struct ary_append append;
 	*had_expires_out = false;
-	enum ary_status status = build(store, &append, writes, err);
+	enum ary_status status = build(store, &append, writes, false, err);
 	/* This loop ends: a write that has caused a Jump needs no second one. */
 	while (status == ARY_OK && append.jump_base > 0) {
 		ary_append_discard(store, &append);
@@ -170,7 +173,7 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 		ary_index_unreserve(store->index);
 		status = ary_seq_jump_commit(store, append.jump_base, err);
 		if (status == ARY_OK)
-			status = build(store, &append, writes, err);
+			status = build(store, &append, writes, true, err);
 	}
 	if (status != ARY_OK)
 		return status;
@@ -239,8 +242,11 @@ static void commit(struct ary_store *store, struct ary_write *writes)
 		status = ary_replicator_check_leader(store, &err);
 	if (status == ARY_OK && writes != NULL)
 		status = release_clock(store, &err);
-	if (status == ARY_OK && atomic_load(&store->wants_sharding))
+	if (status == ARY_OK && atomic_load(&store->wants_sharding)) {
+		store->committer.is_enabling_sharding = true;
 		status = ary_placements_bootstrap_for(store, writes, &err);
+		store->committer.is_enabling_sharding = false;
+	}
 	if (status == ARY_OK)
 		status = ary_group_try(store, writes, &had_expires, &err);
 	/* If the group had Expire records and did not fit on the disk, try again without them: the

@@ -363,7 +363,7 @@ static enum ary_status try_write(struct ary_store *store, struct ary_append *app
 	}
 	if (status == ARY_OK && write->upload != NULL)
 		status = ary_upload_check(store, write, err);
-	if (status == ARY_OK && write->op != ARY_WRITE_REMOVE)
+	if (status == ARY_OK && !ary_commit_uses_reserve(store, write))
 		status = ary_append_check_space(store, space_of(append, write), err);
 	if (status == ARY_OK && write->source_seq != 0)
 		status = ary_seq_jump_before(store, append, write, err);

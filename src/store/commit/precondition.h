@@ -61,4 +61,13 @@ enum ary_status ary_precondition_check(const struct ary_write *write, struct ary
 struct ary_write ary_commit_restore_marker(uint64_t source_seq);
 bool ary_commit_is_restore_marker(const struct ary_write *write);
 
+/* Whether WRITE may use the disk reserve. Removals may, and so may the steps of a migration: a
+ * shard with a full disk must be able to give a prefix away. */
+static inline bool ary_commit_uses_reserve(const struct ary_store *store,
+					   const struct ary_write *write)
+{
+	return write->op == ARY_WRITE_REMOVE || write->step != NULL ||
+	       store->committer.is_enabling_sharding;
+}
+
 #endif

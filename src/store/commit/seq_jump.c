@@ -48,8 +48,9 @@ enum ary_status ary_seq_jump_before(struct ary_store *store, struct ary_append *
 		return ary_fail(err, ARY_CONFLICT,
 				"the line has revision %" PRIu64
 				", but the cluster is only at %" PRIu64
-				", so this is the backup of another store; upgrade all nodes",
-				write->source_seq, seq);
+				", so this is the backup of another store; upgrade %s, "
+				"which cannot jump to higher revisions",
+				write->source_seq, seq, ary_replicator_old_member(store));
 	return ARY_OK;
 }
 

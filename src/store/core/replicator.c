@@ -32,6 +32,15 @@ bool ary_replicator_may_jump(const struct ary_store *store)
 					 replicator->may_jump(replicator->context));
 }
 
+const char *ary_replicator_old_member(const struct ary_store *store)
+{
+	const struct ary_replicator *replicator = store->options.replicator;
+	const char *address = replicator != NULL && replicator->old_member != NULL
+				      ? replicator->old_member(replicator->context)
+				      : NULL;
+	return address != NULL ? address : "a node";
+}
+
 enum ary_status ary_replicator_check_leader(const struct ary_store *store, struct ary_error *err)
 {
 	return ary_replicator_may_write(store)

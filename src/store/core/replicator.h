@@ -3,8 +3,9 @@
  * so decides which records of the log are committed. A single-node store has no replicator: there a
  * record is committed as soon as it is as durable as promised.
  *
- * All nodes have the same data records (Set, Rm, Expire, Part, Term, Members, Drop, Places, Jump), with
- * the same seqs and bytes. The other records (Log, Mark, Seal, Base, Merge) are local to each node.
+ * All nodes have the same data records (Set, Rm, Expire, Part, Term, Members, Drop, Places, Jump),
+ * with the same seqs and bytes. The other records (Log, Mark, Seal, Base, Merge) are local to each
+ * node.
  *
  * Only the leader accepts writes. It sends the records of each group to the followers, and waits
  * until a quorum has stored them. Only then does it apply the group to its index, and answer the
@@ -27,7 +28,8 @@
 struct ary_store;
 struct ary_upload;
 
-/* A run of consecutive records of one Raft term: from seq `first` up to the next run. A run with term 0 is a gap: it has no records, and the next run begins with a Jump. */
+/* A run of consecutive records of one Raft term: from seq `first` up to the next run. A run with
+ * term 0 is a gap: it has no records, and the next run begins with a Jump. */
 struct ary_term_run {
 	uint64_t first;
 	uint64_t term;
@@ -75,6 +77,9 @@ struct ary_replicator {
 	/* Whether the leader may commit a Jump: no member is known to lack that record. NULL: it
 	 * may not. */
 	bool (*may_jump)(void *context);
+	/* For messages: returns the address of a member that lacks the Jump record, or NULL. The
+	 * address is borrowed until `stop`. This callback may be NULL. */
+	const char *(*old_member)(void *context);
 	/* Starts to replicate GROUP, whose records are appended and about to be synced. Fails with
 	 * CANCELLED if this node is no longer the leader. No peer has received the records then,
 	 * and the caller must truncate them from the log. */
@@ -99,6 +104,9 @@ bool ary_replicator_may_write(const struct ary_store *store);
 
 /* Whether STORE may jump to higher seqs: it is not replicated, or its replicator allows it. */
 bool ary_replicator_may_jump(const struct ary_store *store);
+
+/* For messages: returns the name of a member because of which STORE may not jump; borrowed. */
+const char *ary_replicator_old_member(const struct ary_store *store);
 
 /* Fails with NOT_LEADER if the store is replicated and this node is not the leader. */
 ARY_MUST_CHECK enum ary_status ary_replicator_check_leader(const struct ary_store *store,

@@ -109,6 +109,7 @@ struct ary_committer {
 	bool rotation_postponed; /* creating the next segment failed; that was logged */
 	/* Seal the active segment even if it is not full, because a full compaction needs that. */
 	bool wants_seal;
+	bool is_enabling_sharding; /* the group stores the empty map, before the first step */
 	/* The next group is the first since the store was opened. It must start with a Mark, and be
 	 * synced. */
 	bool mark_due;

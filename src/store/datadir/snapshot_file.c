@@ -4,7 +4,9 @@
 #include <stddef.h>
 #include <string.h>
 
-/* The magic includes the version of the program, because another version may use another layout. Its last number keeps a program that does not know the Jump record from skipping segments that have one. */
+/* The magic includes the version of the program, because another version may use another layout.
+ * Its last number keeps a program that does not know the Jump record from skipping segments that
+ * have one. */
 static const char magic[ARY_SNAPSHOT_MAGIC_BYTES] = "aryavarth " PACKAGE_VERSION " snapshot 2\n";
 
 /* SNAPSHOT recognizes a segment by a hash of this many bytes at the segment's end. */

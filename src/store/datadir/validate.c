@@ -102,7 +102,8 @@ static enum ary_status check_first_line(struct ary_validator *validator,
 
 /* Whether whole lines are missing before LINE.
  * - In a merged segment seq gaps are normal. Only the line count in its Seal shows a loss.
- * - A replicated store skips seqs only by a Jump, which names the seq before it. Any other gap is a loss.
+ * - A replicated store skips seqs only by a Jump, which names the seq before it. Any other gap is a
+ *   loss.
  * - A single node may skip seqs. There, lines are missing if LINE states more durable bytes than
  *   come before it. */
 static bool has_gap(const struct ary_validator *validator, const struct ary_scan_line *line)

@@ -2,9 +2,9 @@
 /* Finds seq jumps in the segments and the archive. The store's seq jumps far ahead after a crash, a
  * restore or a shard migration, so that no seq is reused (store/commit/append.h).
  *
- * A compaction drops the Mark record of a jump, but the gap between the changes around it stays. So
- * jumps are found by their gaps, also in a store that an earlier version restored, and on every
- * node of a cluster. The gap shows the cause:
+ * A compaction drops the Mark or Jump record of a jump, but the gap between the changes around it
+ * stays. So jumps are found by their gaps, also in a store that an earlier version restored, and on
+ * every node of a cluster. The gap shows the cause:
  * - A crash leaves a multiple of ARY_SEQ_JUMP, plus a few lines.
  * - The gap of a shard migration comes with a placement change, or while a prefix is copied.
  * - Any other gap is a restore.

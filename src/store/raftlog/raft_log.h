@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Raft's log storage. In a replicated store (store/core/replicator.h), the store's log is also the
- * Raft log: a data record is an entry, its seq is its position in that log, and the in-memory index of
- * keys is the state machine. This folder appends, truncates, applies and reads the entries.
+ * Raft log: a data record is an entry, its seq is its position in that log, and the in-memory index
+ * of keys is the state machine. This folder appends, truncates, applies and reads the entries.
  *
  * Invariants:
  * - Uncommitted entries are only at the end of the active segment. A segment is sealed only while

@@ -18,12 +18,12 @@ struct ary_raft_log_chunk {
 	uint64_t count_max; /* set by the caller; soft limit of `count` */
 	uint64_t bytes_max; /* set by the caller; soft limit of the size of `lines` */
 	struct ary_buf lines;
-	uint64_t count;
+	uint64_t count; /* how many seqs `lines` advances: one for each entry, more for a Jump */
 };
 
 /* Appends the entries after SEQ to the lines of CHUNK: whole batches only, but at least one entry
- * if there is any. NOT_FOUND if the next entry has been compacted away. Also CORRUPT, IO,
- * NO_MEMORY. */
+ * if there is any. A Members or Jump entry is the only one of its chunk. NOT_FOUND if the next
+ * entry has been compacted away. Also CORRUPT, IO, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_read(struct ary_store *store,
 						 struct ary_raft_log_reader *reader, uint64_t seq,
 						 struct ary_raft_log_chunk *chunk,

@@ -435,7 +435,8 @@ static enum ary_status repair_tail(struct recovery *recovery, struct ary_error *
 	return status == ARY_OK ? repair(recovery, last, report, err) : status;
 }
 
-/* Sets the next seq of a replicated store. A Raft log has no gaps, so the seq never jumps. */
+/* Sets the next seq of a replicated store. The nodes share their seqs, so a crash causes no seq
+ * jump. */
 static void resume_replicated(struct recovery *recovery)
 {
 	struct ary_store *store = recovery->store;

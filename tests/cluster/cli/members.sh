@@ -163,8 +163,7 @@ check "consistency is no matter" answers 404 "$server_url/keys/a?consistency=sta
 check "but checked" answers 400 "$server_url/keys/a?consistency=no"
 check "no place" [ "$(grep -c -i '^aryavarth-seq' "$work/head")" -eq 0 ]
 
-# It takes the cluster's backup. The cluster takes back its own, but none of a store that has come
-# further.
+# It takes the cluster's backup. The cluster takes back its own, and that of another store.
 check "a backup" answers 200 "$url1/changes"
 cp "$work/body" "$work/backup"
 check "comes back through any" answers 200 --data-binary "@$work/backup" "$url2/changes"
@@ -175,11 +174,9 @@ check "a value of its own" answers 201 -X PUT -d 1 "$server_url/keys/foreign"
 check "its backup" answers 200 "$server_url/changes?prefix=foreign"
 cp "$work/body" "$work/backup"
 for url in "$url1" "$url2" "$url3"; do
-	check "is refused" answers 409 --data-binary "@$work/backup" "$url/changes"
-	check "with the reason" has body '/problems/foreign-backup' '"line":1'
+	check "is taken" answers 200 --data-binary "@$work/backup" "$url/changes"
+	check "with its value" answers 200 "$url1/keys/foreign"
+	check "which goes again" answers 204 -X DELETE "$url1/keys/foreign"
 done
-expect 3 import --server "$url1" "$work/backup"
-complained 'the backup of another store'
-check "nothing of it is there" answers 404 "$url1/keys/foreign"
 stop_server TERM
 finish
