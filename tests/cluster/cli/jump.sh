@@ -50,9 +50,8 @@ old=$(revision "$server_url/keys/p/50")
 check "the other store has a backup" curl -sf -o backup "$server_url/changes"
 stop_server TERM
 
-# Node 1 leads, node 2 is a read replica, and so is node 3, which is down during the jump.
+# Node 1 is the only voter, so no election disturbs the test. Node 3 is down during the jump.
 "$aryavarth" token alice write p/ >tokens 2>secret
-election_ms=60000
 peers=$host:7071
 start 1
 check "node 1 leads" wait_for knows_leader 1
