@@ -18,6 +18,7 @@
 #include "cluster/raft/leader_timeout.h"
 #include "cluster/raft/raft_memory.h"
 #include "cluster/raft/raft_message.h"
+#include "cluster/raft/standby_vote.h"
 
 #if RAFT_VERSION_NUMBER != 2201
 #error "this file was written for libraft 0.22.1"
@@ -159,7 +160,7 @@ static enum ary_status do_step(struct ary_raft *raft, struct step *step, bool *s
 	enum ary_status status = ARY_OK;
 
 	step->event.time = raft->now_ms;
-	int code = raft_step(&raft->lib, &step->event, &update);
+	int code = ary_standby_vote_step(&raft->lib, &step->event, &update);
 	if (code != 0)
 		return ary_fail(err, code == RAFT_NOMEM ? ARY_NO_MEMORY : ARY_CORRUPT,
 				"libraft cannot go on: %s", raft_strerror(code));

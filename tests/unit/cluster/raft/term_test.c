@@ -3,7 +3,7 @@
  * term is committed. Otherwise it could lose a write that an earlier leader has acknowledged. An
  * earlier leader learns where the log ends. Late votes begin no term. A node that defers to others
  * votes for them once the leader is silent, and becomes the leader in the end. A read replica
- * forgets a silent leader. */
+ * forgets a silent leader. A standby votes if a candidate asks for that. */
 #include "cluster/raft/raft.h"
 #include "lib/test.h"
 
@@ -331,4 +331,19 @@ TEST(node_without_a_vote_forgets_a_silent_leader)
 		assert_int_equal(node.vote.kind, 0);
 		ary_raft_stop(consensus);
 	}
+}
+
+/* OTHER has the entry that promotes this node, and no quorum without it. */
+TEST(standby_that_is_asked_votes_and_stays_a_standby)
+{
+	struct node node = {.term = 1, .last = 1, .committed = 1};
+	struct ary_raft *consensus = start_as(&node, ARY_MEMBER_STANDBY);
+
+	hear_leader(consensus, 100);
+	assert_false(grants_vote(&node, consensus, 200));
+	assert_int_equal(leader_at(consensus, 100 + 2 * ELECTION_MS), 0);
+	assert_true(grants_vote(&node, consensus, 100 + 2 * ELECTION_MS));
+	assert_int_equal(leader_at(consensus, 20 * ELECTION_MS), 0);
+	assert_int_equal(node.vote.kind, 0);
+	ary_raft_stop(consensus);
 }
