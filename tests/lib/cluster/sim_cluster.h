@@ -3,8 +3,11 @@
  * cluster/raft/raft.h. Each has a disk on which only synced records survive a crash. Messages
  * between them are delayed, lost, duplicated and reordered. A seed means the same in every run.
  *
- * The simulation checks: what is committed once is the same on all nodes for ever, a write that was
- * acknowledged is committed, and a read sees all writes that were acknowledged before it.
+ * Safety: what is committed once is the same on all nodes for ever, a write that was acknowledged
+ * is committed, and a read sees all writes that were acknowledged before it.
+ *
+ * Liveness: at the end the faults stop. Within 30 election timeouts there is a leader, and every
+ * member has stored and applied the leader's whole log.
  *
  * Threads: one. */
 #ifndef ARY_TESTS_LIB_CLUSTER_SIM_CLUSTER_H
@@ -19,14 +22,16 @@ enum sim_cluster_fault {
 	SIM_ANSWERS_BEFORE_QUORUM, /* a write is acknowledged after the leader's own sync */
 	SIM_FOLLOWER_SKIPS_SYNC,
 	SIM_VOTE_NOT_STORED,
-	SIM_READS_UNCONFIRMED,	   /* the leader answers a read without a ReadIndex round */
-	SIM_READS_TOO_EARLY,	   /* the leader reads before its term's first record commits */
-	SIM_UNCOMMITTED_INDEXED,   /* a start treats all records on disk as committed */
-	SIM_UNCOMMITTED_NOT_CUT,   /* records that a new leader lacks stay on disk */
-	SIM_LONE_VOTER_KEEPS_TERM, /* the only voter restarts in its old term */
-	SIM_LOST_END_IGNORED,	   /* a node that lost synced records rejoins with its old id */
-	SIM_HEALED_UNCOMPARED,	   /* a repair keeps records that a later leader replaced */
-	SIM_JOINED_UNCOMPARED,	   /* messages are coalesced although they are not consecutive */
+	SIM_READS_UNCONFIRMED,	      /* the leader answers a read without a ReadIndex round */
+	SIM_READS_TOO_EARLY,	      /* the leader reads before its term's first record commits */
+	SIM_UNCOMMITTED_INDEXED,      /* a start treats all records on disk as committed */
+	SIM_UNCOMMITTED_NOT_CUT,      /* records that a new leader lacks stay on disk */
+	SIM_LONE_VOTER_KEEPS_TERM,    /* the only voter restarts in its old term */
+	SIM_LOST_END_IGNORED,	      /* a node that lost synced records rejoins with its old id */
+	SIM_HEALED_UNCOMPARED,	      /* a repair keeps records that a later leader replaced */
+	SIM_JOINED_UNCOMPARED,	      /* messages are coalesced although they are not consecutive */
+	SIM_REJECTION_NOT_SENT,	      /* a follower is silent about entries that do not match */
+	SIM_HEARTBEAT_WITHOUT_COMMIT, /* only a message with entries has the commit index */
 	SIM_FAULTS,
 };
 
@@ -49,6 +54,7 @@ struct sim_cluster_stats {
 	uint64_t reads;
 	uint64_t changes;
 	uint64_t healed;
+	uint64_t catch_up_ms_max; /* the longest simulated time that catching up took */
 };
 
 /* Runs one simulation, and adds to STATS. Returns NULL, or a static text that says what went

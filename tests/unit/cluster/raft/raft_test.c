@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: nodes that crash, and whose messages are lost, delayed and duplicated, agree on one log.
- * What is committed stays, and is the same on all. The simulation finds each mistake that the
- * program around Raft could make.
+ * What is committed stays, and is the same on all. Once the faults stop, every member catches up.
+ * The simulation finds each mistake that the program around Raft could make.
  *
  * ARYAVARTH_HISTORIES: how many histories; ARYAVARTH_SEED: the first one. */
 #include <inttypes.h>
@@ -37,10 +37,10 @@ static void run(unsigned voters, unsigned standbys, uint64_t histories, bool cha
 	print_message("%" PRIu64 " histories of %u voters: %" PRIu64 " crashes, %" PRIu64
 		      " elections, %" PRIu64 " cuts, %" PRIu64 " records committed, %" PRIu64
 		      " groups acknowledged, %" PRIu64 " reads, %" PRIu64
-		      " changes of members, %" PRIu64 " healed\n",
+		      " changes of members, %" PRIu64 " healed; caught up within %" PRIu64 " ms\n",
 		      histories, voters, stats.crashes, stats.elections, stats.cuts,
-		      stats.committed, stats.acknowledged, stats.reads, stats.changes,
-		      stats.healed);
+		      stats.committed, stats.acknowledged, stats.reads, stats.changes, stats.healed,
+		      stats.catch_up_ms_max);
 	assert_true(stats.committed > histories * 10);
 	assert_true(stats.acknowledged > histories);
 	assert_true(stats.reads > histories);
