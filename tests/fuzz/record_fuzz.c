@@ -98,6 +98,8 @@ static void check_limits(const struct ary_record *record)
 	ARY_CHECK(record->attributes.sha256.size == 0 ||
 		  record->attributes.sha256.size == ARY_RECORD_SHA256_BYTES);
 	ARY_CHECK(record->op != ARY_OP_EXPIRE || record->prev > 0);
+	ARY_CHECK(record->op != ARY_OP_JUMP ||
+		  (record->prev > 0 && record->prev + ARY_SEQ_JUMP_MIN <= record->seq));
 }
 
 /* Writes RECORD, and reads it again in every way. */
@@ -263,6 +265,8 @@ static void fill_replicated(struct ary_bytes *input, struct ary_record *record, 
 		record->term = 1 + take_number(input) % ARY_SEQ_MAX;
 	if (record->op == ARY_OP_DROP)
 		record->upload = 1 + take_number(input) % ARY_SEQ_MAX;
+	if (record->op == ARY_OP_JUMP && record->seq > ARY_SEQ_JUMP_MIN)
+		record->prev = 1 + take_number(input) % (record->seq - ARY_SEQ_JUMP_MIN);
 	if (record->op == ARY_OP_MARK)
 		record->has_committed = fuzz_take_byte(input) % 2 == 1;
 	if (record->has_committed)
@@ -322,7 +326,8 @@ static int check_parts(struct ary_bytes input)
 	fill_own(&input, &record, &room);
 	bool lacks_key = record.op <= ARY_OP_EXPIRE && record.key.size == 0;
 	bool lacks_word = record.op == ARY_OP_LOG && record.durability.size == 0;
-	bool lacks_prev = record.op == ARY_OP_EXPIRE && record.prev == 0;
+	bool lacks_prev = (record.op == ARY_OP_EXPIRE || record.op == ARY_OP_JUMP) &&
+			  record.prev == 0;
 	bool complete = record.seq > 0 && !lacks_key && !lacks_word && !lacks_prev;
 	if (complete)
 		check_written(&record);

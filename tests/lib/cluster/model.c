@@ -53,6 +53,31 @@ uint64_t model_next_term(const struct model *model)
 	return ary_max_u64(model->vote.term, model_last_term(model)) + 1;
 }
 
+uint64_t model_count_after(const struct model *model, uint64_t seq)
+{
+	size_t i = model->count;
+
+	while (i > 0 && model->records[i - 1].seq > seq)
+		i--;
+	return model->count - i;
+}
+
+uint64_t model_nth_after(const struct model *model, uint64_t seq, uint64_t n)
+{
+	uint64_t count = model_count_after(model, seq);
+
+	return n == 0 || n > count ? seq + n : model->records[model->count - count + n - 1].seq;
+}
+
+bool model_has_jump_after(const struct model *model, uint64_t seq)
+{
+	for (size_t i = model->count; i > 0 && model->records[i - 1].seq > seq; i--) {
+		if (model->records[i - 1].op == ARY_OP_JUMP)
+			return true;
+	}
+	return false;
+}
+
 const struct model_record *model_find(const struct model *model, uint64_t seq)
 {
 	for (size_t i = model->count; i > 0 && model->records[i - 1].seq >= seq; i--) {
@@ -240,8 +265,10 @@ static bool check_lines(const struct model *model, const struct ary_replicated_l
 				       lines.data) +
 			      1;
 		const struct ary_bytes line = {lines.data, size};
-		const struct model_record *record = model_find(model, ++*seq);
+		uint64_t before = *seq;
 
+		*seq = model_nth_after(model, before, 1);
+		const struct model_record *record = model_find(model, *seq);
 		lines = (struct ary_bytes){lines.data + size, lines.size - size};
 		if (record == NULL)
 			return differ(why, *seq, "is there, and was cut or never written");
@@ -249,6 +276,9 @@ static bool check_lines(const struct model *model, const struct ary_replicated_l
 			return differ(why, *seq, "has other contents");
 		if (ary_replicator_term_of(log->terms, log->term_count, *seq) != record->term)
 			return differ(why, *seq, "has another term");
+		if (record->op == ARY_OP_JUMP &&
+		    ary_replicator_term_of(log->terms, log->term_count, before + 1) != 0)
+			return differ(why, *seq, "is a Jump, and the table of terms has no gap");
 	}
 	return true;
 }

@@ -68,6 +68,13 @@ uint64_t model_last_term(const struct model *model);
 /* Returns a term that has had no leader yet. */
 uint64_t model_next_term(const struct model *model);
 
+/* Returns how many records come after SEQ. */
+uint64_t model_count_after(const struct model *model, uint64_t seq);
+/* Returns the seq of the Nth record after SEQ. If N is 0 or there is no such record: SEQ + N. */
+uint64_t model_nth_after(const struct model *model, uint64_t seq, uint64_t n);
+/* Whether there is a Jump after SEQ. */
+bool model_has_jump_after(const struct model *model, uint64_t seq);
+
 /* The record with SEQ, or NULL. */
 const struct model_record *model_find(const struct model *model, uint64_t seq);
 struct ary_bytes model_line(const struct model *model, const struct model_record *record);

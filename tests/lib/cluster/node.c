@@ -34,6 +34,12 @@ static bool may_write(void *context)
 	return atomic_load(&node->is_leader);
 }
 
+static bool may_jump(void *context)
+{
+	(void)context;
+	return true;
+}
+
 static enum ary_status submit(void *context, const struct ary_replicator_group *group,
 			      struct ary_error *err)
 {
@@ -157,6 +163,7 @@ void node_begin(struct node *node)
 			       .start = start,
 			       .run = run,
 			       .may_write = may_write,
+			       .may_jump = may_jump,
 			       .submit = submit,
 			       .wait_for_quorum = wait_for_quorum,
 			       .stop = stop},
@@ -271,6 +278,18 @@ enum ary_status node_try_cut(struct node *node, uint64_t seq)
 void node_cut(struct node *node, uint64_t seq)
 {
 	must_work(node, node_try_cut(node, seq));
+}
+
+enum ary_status node_try_restore(struct node *node, const char *key, uint64_t source_seq)
+{
+	struct ary_write write = {.op = ARY_WRITE_SET,
+				  .key = ary_bytes_of(key),
+				  .value = ary_bytes_of(key),
+				  .source_seq = source_seq};
+	enum ary_status status = ary_store_write(node->test.store, &write);
+
+	node->error = write.error;
+	return status;
 }
 
 enum ary_status node_try_read(struct node *node, uint64_t seq)

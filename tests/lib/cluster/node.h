@@ -54,6 +54,8 @@ enum ary_status node_try_become_leader(struct node *node, uint64_t term);
 enum ary_status node_try_append(struct node *node, struct ary_bytes lines, uint64_t last);
 enum ary_status node_try_commit(struct node *node, uint64_t seq);
 enum ary_status node_try_cut(struct node *node, uint64_t seq);
+/* On the leader: sets KEY to its own name, as a value that had SOURCE_SEQ in another store. */
+enum ary_status node_try_restore(struct node *node, const char *key, uint64_t source_seq);
 /* Reads all records after SEQ, a few at a time, as a leader does for a lagging follower. */
 enum ary_status node_try_read(struct node *node, uint64_t seq);
 

@@ -34,14 +34,14 @@ static bool follow(struct sim_node *node)
 {
 	struct model *model = &node->model;
 	uint64_t term = model_next_term(model);
-	uint64_t uncommitted = model_last(model) - model->committed;
+	uint64_t uncommitted = model_count_after(model, model->committed);
 	struct ary_buf lines = {0};
 
 	node->is_leader = false;
 	if (!sim_node_vote(node, term, sim_draw(&node->random, 4)))
 		return false;
-	uint64_t first = model->committed + 1 +
-			 (uncommitted > 0 ? sim_draw(&node->random, uncommitted) : 0);
+	uint64_t kept = uncommitted > 0 ? sim_draw(&node->random, uncommitted) : 0;
+	uint64_t first = model_nth_after(model, model->committed, kept) + 1;
 	/* Batches are never divided. */
 	while (model_splits_batch(model, first - 1))
 		first--;
@@ -106,6 +106,11 @@ static void cut_power(struct script *script, const struct sim_disk *disk)
 	script->stats->points++;
 	script->stats->cuts += script->node.work == SIM_NODE_CUTS;
 	script->stats->votes += script->node.work == SIM_NODE_VOTES;
+	if (model_has_jump_after(&script->node.model, script->node.model.committed)) {
+		script->stats->jumps += !script->node.is_leader;
+		script->stats->own_jumps += script->node.is_leader;
+		script->stats->jump_cuts += script->node.work == SIM_NODE_CUTS;
+	}
 	(void)sim_crash_states(disk, &options, visit_state, script);
 }
 
@@ -126,9 +131,10 @@ static bool take_more(struct sim_node *node)
 static bool commit_some(struct sim_node *node)
 {
 	const struct model *model = &node->model;
-	uint64_t uncommitted = model_last(model) - model->committed;
+	uint64_t uncommitted = model_count_after(model, model->committed);
 
-	return sim_node_commit(node, model->committed + sim_draw(&node->random, uncommitted + 1));
+	return sim_node_commit(node, model_nth_after(model, model->committed,
+						     sim_draw(&node->random, uncommitted + 1)));
 }
 
 static bool compact(struct script *script)
@@ -163,6 +169,7 @@ static bool write_as_leader(struct sim_node *node)
 	node->fate = kind == 0	 ? SIM_NODE_UNCERTAIN
 		     : kind == 1 ? SIM_NODE_CANCELLED
 				 : SIM_NODE_COMMITTED;
+	node->commits_jumps = sim_draw(&node->random, 2) == 0;
 	node->stays = sim_draw(&node->random, 2) == 0;
 	bool is_correct = cluster_writes_send(node);
 	node->fate = SIM_NODE_COMMITTED;

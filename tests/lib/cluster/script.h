@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Crash test of one cluster node, by a seeded script: the node is leader or follower, appends
- * records, commits or truncates them, votes, rotates its segments, compacts, and restarts. The
+ * records, commits or truncates them, jumps to higher seqs, votes, rotates its segments, compacts, and restarts. The
  * power is cut before every call that changes the disk. The store is then opened on what the disk
  * may hold, is compared with what the node has promised, and goes on with new records.
  *
@@ -14,9 +14,12 @@
 /* Statistics of the cluster crash test, summed over many scripts. */
 struct cluster_script_stats {
 	uint64_t scripts;
-	uint64_t points;	 /* crash points: calls before which the power was cut */
-	uint64_t cuts;		 /* crash points during a truncation of the log */
-	uint64_t votes;		 /* crash points while the file TERM was written */
+	uint64_t points;    /* crash points: calls before which the power was cut */
+	uint64_t cuts;	    /* crash points during a truncation of the log */
+	uint64_t votes;	    /* crash points while the file TERM was written */
+	uint64_t jumps;	    /* crash points while a follower had an uncommitted Jump */
+	uint64_t own_jumps; /* crash points while a leader committed its own Jump */
+	uint64_t jump_cuts; /* crash points during a truncation of a log with an uncommitted Jump */
 	struct crash_set images; /* distinct states of the disk */
 	struct crash_set checks; /* distinct pairs of a disk state and its expected contents */
 };

@@ -46,8 +46,8 @@ static void read_value(struct sim_cluster *cluster, unsigned id)
 	if (view.leader != id || (!view.is_ready_leader && fault != SIM_READS_TOO_EARLY) ||
 	    (!is_confirmed(cluster, id) && fault != SIM_READS_UNCONFIRMED))
 		return;
-	cluster->stats->reads++;
-	if (view.committed < cluster->acknowledged)
+	cluster->stats->counts[SIM_READS]++;
+	if (sim_driver_position(node, view.committed) < cluster->acknowledged)
 		sim_cluster_fail(cluster, "a read missed a write that was acknowledged before");
 }
 
@@ -85,18 +85,35 @@ static void let_time_pass(struct sim_cluster *cluster, unsigned id)
 		sim_driver_tick(cluster, id);
 }
 
-/* Partitions one node from the others, in both directions or in one, or heals all links. */
+/* Partitions node ALONE from the others: in both directions, or if SENDS, only towards it. With ALONE 0, heals all links. */
+static void partition(struct sim_cluster *cluster, unsigned alone, bool sends)
+{
+	for (unsigned i = 1; i <= cluster->count; i++) {
+		for (unsigned j = 1; j <= cluster->count; j++)
+			cluster->links[i][j] = (i != alone && j != alone) || (i == alone && sends);
+	}
+}
+
 static void change_links(struct sim_cluster *cluster)
 {
 	unsigned alone = 1 + (unsigned)sim_draw(&cluster->random, cluster->count);
 	bool joins = sim_cluster_happens(cluster, 2);
-	bool sends = sim_cluster_happens(cluster, 2);
 
-	for (unsigned i = 1; i <= cluster->count; i++) {
-		for (unsigned j = 1; j <= cluster->count; j++)
-			cluster->links[i][j] = joins || (i != alone && j != alone) ||
-					       (i == alone && sends);
-	}
+	partition(cluster, joins ? 0 : alone, sim_cluster_happens(cluster, 2));
+}
+
+/* Lets node ID write. The hard cases need a Jump that the next leader lacks, and chance alone makes few of these. So the node often fails right after its Jump. */
+static void write_group(struct sim_cluster *cluster, unsigned id)
+{
+	const struct sim_raft_node *node = &cluster->nodes[id];
+	uint64_t before = node->last;
+
+	sim_driver_write_group(cluster, id);
+	if (node->group <= before || !sim_record_is_jump(&node->log[node->group]) ||
+	    !sim_cluster_happens(cluster, 4))
+		return;
+	partition(cluster, id, false);
+	sim_driver_crash(cluster, id);
 }
 
 static void do_something(struct sim_cluster *cluster)
@@ -110,11 +127,13 @@ static void do_something(struct sim_cluster *cluster)
 	else if (what < 78)
 		let_time_pass(cluster, id);
 	else if (what < 88 && node->consensus != NULL)
-		sim_driver_write_group(cluster, id);
+		write_group(cluster, id);
 	else if (what < 92 && node->consensus != NULL)
 		read_value(cluster, id);
 	else if (what == 92 && node->consensus != NULL && cluster->options->changes)
 		sim_driver_change_members(cluster, id);
+	else if (what == 93 && node->consensus != NULL && cluster->options->compacts)
+		sim_driver_compact(cluster, id);
 	else if (what < 97 && node->consensus == NULL)
 		sim_driver_start(cluster, id);
 	else if (what == 97 && node->consensus != NULL)
@@ -129,9 +148,8 @@ static void do_something(struct sim_cluster *cluster)
 static void stop_faults(struct sim_cluster *cluster)
 {
 	cluster->is_calm = true;
+	partition(cluster, 0, false);
 	for (unsigned id = 1; id <= cluster->count; id++) {
-		for (unsigned other = 1; other <= cluster->count; other++)
-			cluster->links[id][other] = true;
 		if (cluster->nodes[id].consensus == NULL)
 			sim_driver_start(cluster, id);
 	}
@@ -162,7 +180,7 @@ static const char *find_lag(const struct sim_cluster *cluster, unsigned leader, 
 	}
 	if (node->committed != node->last)
 		return "a member does not apply the leader's last record";
-	if (ary_raft_match_seq(ahead->consensus, id) != ahead->last)
+	if (ary_raft_match_seq(ahead->consensus, id) != sim_driver_last_seq(ahead))
 		return "the leader does not learn that a member has caught up";
 	return NULL;
 }
@@ -228,22 +246,24 @@ static void check_liveness(struct sim_cluster *cluster)
 
 static void add_members(struct sim_cluster *cluster)
 {
+	const struct sim_cluster_options *options = cluster->options;
 	uint64_t members = 0;
 
-	cluster->count = cluster->options->voters + cluster->options->standbys;
-	for (unsigned id = 1; id <= cluster->count; id++)
-		members = sim_with_role(members, id,
-					id <= cluster->options->voters ? SIM_VOTER : SIM_STANDBY);
-	cluster->truth[1] = (struct sim_record){.term = 1, .members = members};
+	for (unsigned i = 0; i < options->voters; i++)
+		members = sim_with_role(members, ++cluster->count, SIM_VOTER);
+	for (unsigned i = 0; i < options->standbys; i++)
+		members = sim_with_role(members, ++cluster->count, SIM_STANDBY);
+	for (unsigned i = 0; i < options->learners; i++)
+		members = sim_with_role(members, ++cluster->count, SIM_LEARNER);
+	cluster->truth[1] = (struct sim_record){.seq = 1, .term = 1, .members = members};
 	for (unsigned id = 1; id <= cluster->count; id++) {
 		struct sim_raft_node *node = &cluster->nodes[id];
 
 		node->log[1] = cluster->truth[1];
-		node->last = node->synced = node->end = node->committed = 1;
+		node->base = node->last = node->synced = node->end = node->committed = 1;
 		node->term = 1;
-		for (unsigned other = 1; other <= cluster->count; other++)
-			cluster->links[id][other] = true;
 	}
+	partition(cluster, 0, false);
 }
 
 /* All writes that were acknowledged must be among what is committed. */
@@ -252,9 +272,9 @@ static void check_answers(struct sim_cluster *cluster)
 	uint64_t last = cluster->acknowledged < cluster->truth_last ? cluster->acknowledged
 								    : cluster->truth_last;
 
-	for (uint64_t seq = 2; seq <= last; seq++) {
-		if (cluster->answers[seq].term > 0 &&
-		    !sim_record_is_same(cluster->answers[seq], cluster->truth[seq]))
+	for (uint64_t at = 2; at <= last; at++) {
+		if (cluster->answers[at].term > 0 &&
+		    !sim_record_is_same(cluster->answers[at], cluster->truth[at]))
 			sim_cluster_fail(cluster, "a write that was acknowledged is lost");
 	}
 }
@@ -272,7 +292,7 @@ static void print_nodes(const struct sim_cluster *cluster)
 		ary_raft_view(node->consensus, &view);
 		for (unsigned i = 1; i <= cluster->count; i++)
 			roles[i - 1] =
-				"-VS"[sim_role(sim_roles(ary_raft_members(node->consensus)), i)];
+				"-VSL"[sim_role(sim_roles(ary_raft_members(node->consensus)), i)];
 		printf("node %u: term %" PRIu64 ", leader %" PRIu64
 		       ", members %s, committed %" PRIu64 ", last %" PRIu64 " of term %" PRIu64
 		       "\n",
@@ -301,7 +321,7 @@ const char *sim_cluster_run(const struct sim_cluster_options *options,
 	check_answers(cluster);
 	if (cluster->wrong != NULL && options->fault == SIM_NO_FAULT)
 		print_nodes(cluster);
-	stats->committed += cluster->truth_last - 1;
+	stats->counts[SIM_RECORDS_COMMITTED] += cluster->truth_last - 1;
 	for (unsigned id = 1; id <= cluster->count; id++)
 		ary_raft_stop(cluster->nodes[id].consensus);
 	sim_mail_clear(&cluster->mail);

@@ -4,7 +4,8 @@
  * between them are delayed, lost, duplicated and reordered. A seed means the same in every run.
  *
  * Safety: what is committed once is the same on all nodes for ever, a write that was acknowledged
- * is committed, and a read sees all writes that were acknowledged before it.
+ * is committed, and a read sees all writes that were acknowledged before it. Each seq that Raft
+ * reports or sends names a record of the node's log, so no index of libraft gets out.
  *
  * Liveness: at the end the faults stop. Within 30 election timeouts there is a leader, and every
  * member has stored and applied the leader's whole log.
@@ -39,21 +40,39 @@ struct sim_cluster_options {
 	uint64_t seed;
 	unsigned voters;   /* 1, 3 or 5 */
 	unsigned standbys; /* members that get all records, but do not vote */
+	unsigned learners; /* like standbys, but they are never promoted */
 	unsigned steps;
-	bool changes; /* members are added, promoted to voter, and removed */
-	bool heals;   /* some nodes restart with a damaged log, and repair it */
+	bool changes;  /* members are added, promoted to voter, and removed */
+	bool heals;    /* some nodes restart with a damaged log, and repair it */
+	bool jumps;    /* some groups are a Jump */
+	bool compacts; /* nodes raise the base of their log, so that others may need a copy */
 	enum sim_cluster_fault fault;
 };
 
+/* What a simulation counts, so that a test can tell that the hard cases occur. */
+enum sim_cluster_count {
+	SIM_CRASHES,
+	SIM_ELECTIONS,
+	SIM_CUTS,
+	SIM_RECORDS_COMMITTED,
+	SIM_GROUPS_ACKNOWLEDGED,
+	SIM_READS,
+	SIM_MEMBERSHIP_CHANGES,
+	SIM_REPAIRS,
+	SIM_COPIES, /* snapshot installs */
+	SIM_JUMPS,
+	SIM_JUMPS_CUT,
+	SIM_JUMPS_REPLACING, /* a follower cut records off to append a Jump */
+	SIM_JUMPS_INHERITED, /* a Jump was committed by a later term */
+	SIM_JUMPS_RESTARTED, /* a node started with an uncommitted Jump */
+	SIM_APPENDS_IN_GAP,  /* a leader's prevLogIndex was in a gap of the follower's log */
+	SIM_RESULTS_IN_GAP,  /* a follower's last seq was in a gap of the leader's log */
+	SIM_OTHER_INDEXES,   /* messages between nodes whose indexes for one entry differ */
+	SIM_COUNTS,
+};
+
 struct sim_cluster_stats {
-	uint64_t crashes;
-	uint64_t elections;
-	uint64_t cuts;
-	uint64_t committed;
-	uint64_t acknowledged;
-	uint64_t reads;
-	uint64_t changes;
-	uint64_t healed;
+	uint64_t counts[SIM_COUNTS];
 	uint64_t catch_up_ms_max; /* the longest simulated time that catching up took */
 };
 

@@ -3,6 +3,12 @@
 
 #include <stdio.h>
 
+static const enum ary_member_role real_roles[] = {
+	[SIM_VOTER] = ARY_MEMBER_VOTER,
+	[SIM_STANDBY] = ARY_MEMBER_STANDBY,
+	[SIM_LEARNER] = ARY_MEMBER_LEARNER,
+};
+
 unsigned sim_role(uint64_t members, unsigned id)
 {
 	return members >> (2 * id) & 3;
@@ -24,8 +30,7 @@ struct ary_members sim_members(uint64_t members)
 			continue;
 		out.count++;
 		member->id = id;
-		member->role = sim_role(members, id) == SIM_VOTER ? ARY_MEMBER_VOTER
-								  : ARY_MEMBER_STANDBY;
+		member->role = real_roles[sim_role(members, id)];
 		snprintf(member->address, sizeof(member->address), "m%u:1", id);
 	}
 	return out;
@@ -35,9 +40,11 @@ uint64_t sim_roles(const struct ary_members *members)
 {
 	uint64_t out = 0;
 
-	for (size_t i = 0; i < members->count; i++)
-		out = sim_with_role(out, (unsigned)members->all[i].id,
-				    members->all[i].role == ARY_MEMBER_VOTER ? SIM_VOTER
-									     : SIM_STANDBY);
+	for (size_t i = 0; i < members->count; i++) {
+		for (unsigned role = SIM_VOTER; role <= SIM_LEARNER; role++) {
+			if (members->all[i].role == real_roles[role])
+				out = sim_with_role(out, (unsigned)members->all[i].id, role);
+		}
+	}
 	return out;
 }

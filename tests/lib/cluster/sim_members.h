@@ -9,7 +9,7 @@
 
 enum { SIM_NODES_MAX = 6 };
 
-enum { SIM_ABSENT, SIM_VOTER, SIM_STANDBY };
+enum { SIM_ABSENT, SIM_VOTER, SIM_STANDBY, SIM_LEARNER };
 
 /* Returns the role of node ID in ROLES. sim_with_role returns ROLES with that role set to ROLE. */
 unsigned sim_role(uint64_t roles, unsigned id);

@@ -7,27 +7,36 @@
 #include "base/alloc.h"
 #include "cluster/transport/inbox.h"
 
-void sim_mail_put(struct sim_mail *mail, const struct ary_raft_message *head, unsigned from,
-		  const struct sim_record *log)
+static size_t size_of(size_t count)
 {
-	/* Long messages are cut, as those of the real program are. */
-	uint64_t count = head->count < SIM_MESSAGE_RECORDS_MAX ? head->count
-							       : SIM_MESSAGE_RECORDS_MAX;
-	size_t size = sizeof(struct sim_message) + count * sizeof(struct sim_record);
+	return sizeof(struct sim_message) + count * sizeof(struct sim_record);
+}
 
+/* Returns how many of the COUNT RECORDS go into one message. As in the real program, long messages
+ * are cut, and a membership change or a Jump travels alone. */
+static size_t count_fitting(const struct sim_record *records, size_t count)
+{
+	size_t i = 0;
+
+	while (i < count && i < SIM_MESSAGE_RECORDS_MAX && records[i].members == 0 &&
+	       !sim_record_is_jump(&records[i]))
+		i++;
+	return i == 0 && count > 0 ? 1 : i;
+}
+
+void sim_mail_put(struct sim_mail *mail, const struct ary_raft_message *head, unsigned from,
+		  const struct sim_record *records, size_t count)
+{
 	if (mail->count == SIM_MESSAGES_MAX)
 		return;
-	struct sim_message *message = ary_alloc(size);
+	count = count_fitting(records, count);
+	struct sim_message *message = ary_alloc(size_of(count));
 	*message = (struct sim_message){.head = *head,
 					.from = from,
 					.to = (unsigned)head->peer_id,
-					.size = size};
-	message->head.count = count;
-	for (uint64_t i = 0; i < message->head.count; i++) {
-		message->records[i] = log[head->seq + 1 + i];
-		if (message->records[i].members != 0)
-			message->head.count = i == 0 ? 1 : i;
-	}
+					.count = count};
+	message->head.count = count > 0 ? records[count - 1].seq - head->seq : 0;
+	memcpy(message->records, records, count * sizeof(*records));
 	mail->all[mail->count++] = message;
 }
 
@@ -36,7 +45,7 @@ struct sim_message *sim_mail_take(struct sim_mail *mail, size_t i, bool stays)
 	struct sim_message *message = mail->all[i];
 
 	if (stays)
-		return memcpy(ary_alloc(message->size), message, message->size);
+		return memcpy(ary_alloc(size_of(message->count)), message, size_of(message->count));
 	mail->count--;
 	memmove(mail->all + i, mail->all + i + 1, (mail->count - i) * sizeof(message));
 	return message;
@@ -44,7 +53,7 @@ struct sim_message *sim_mail_take(struct sim_mail *mail, size_t i, bool stays)
 
 static bool has_members(const struct sim_message *message)
 {
-	return message->head.count > 0 && message->records[0].members != 0;
+	return message->count > 0 && message->records[0].members != 0;
 }
 
 static bool join_heads(struct ary_raft_message *head, const struct ary_raft_message *next,
@@ -60,17 +69,14 @@ static bool join_heads(struct ary_raft_message *head, const struct ary_raft_mess
 static struct sim_message *append(struct sim_message *message, const struct ary_raft_message *head,
 				  const struct sim_message *next)
 {
-	size_t before = message->head.count * sizeof(struct sim_record);
-	size_t more = next->head.count * sizeof(struct sim_record);
-	size_t size = sizeof(struct sim_message) + before + more;
-	struct sim_message *joined = ary_alloc(size);
+	size_t count = message->count + next->count;
+	struct sim_message *joined = ary_alloc(size_of(count));
 
-	*joined = (struct sim_message){.head = *head,
-				       .from = message->from,
-				       .to = message->to,
-				       .size = size};
-	memcpy(joined->records, message->records, before);
-	memcpy((uint8_t *)joined->records + before, next->records, more);
+	memcpy(joined, message, size_of(message->count));
+	memcpy(joined->records + message->count, next->records,
+	       next->count * sizeof(*next->records));
+	joined->head = *head;
+	joined->count = count;
 	free(message);
 	return joined;
 }
@@ -85,7 +91,7 @@ struct sim_message *sim_mail_join(struct sim_mail *mail, struct sim_message *mes
 
 		if (next->from != message->from || next->to != message->to ||
 		    has_members(message) || has_members(next) ||
-		    head.count + next->head.count > SIM_MESSAGE_RECORDS_MAX ||
+		    message->count + next->count > SIM_MESSAGE_RECORDS_MAX ||
 		    !join_heads(&head, &next->head, compares)) {
 			i++;
 			continue;

@@ -14,8 +14,8 @@ struct sim_message {
 	struct ary_raft_message head;
 	unsigned from;
 	unsigned to;
-	size_t size;		     /* in bytes, including `records` */
-	struct sim_record records[]; /* head.count, at most SIM_MESSAGE_RECORDS_MAX */
+	size_t count; /* of `records`, at most SIM_MESSAGE_RECORDS_MAX */
+	struct sim_record records[];
 };
 
 struct sim_mail {
@@ -23,10 +23,10 @@ struct sim_mail {
 	size_t count;
 };
 
-/* Queues the message HEAD with its records, which are copied from LOG (indexed by seq). The message
- * is lost if the queue is full. */
+/* Queues the message HEAD with as many of its COUNT RECORDS as one message can have. RECORDS are
+ * part of a log, and are copied. The message is lost if the queue is full. */
 void sim_mail_put(struct sim_mail *mail, const struct ary_raft_message *head, unsigned from,
-		  const struct sim_record *log);
+		  const struct sim_record *records, size_t count);
 
 /* Takes message I from the queue. Returns owned. If STAYS, a duplicate stays in the queue. */
 struct sim_message *sim_mail_take(struct sim_mail *mail, size_t i, bool stays);

@@ -48,6 +48,20 @@ static bool may_write(void *context)
 	return node->is_leader;
 }
 
+/* Returns the outcome of the group that the leader has just written. */
+static enum sim_node_fate fate_of_group(const struct sim_node *node)
+{
+	bool is_jump = model_has_jump_after(&node->model, node->model.committed);
+
+	return is_jump && node->commits_jumps ? SIM_NODE_COMMITTED : node->fate;
+}
+
+static bool may_jump(void *context)
+{
+	(void)context;
+	return true;
+}
+
 static enum ary_status submit(void *context, const struct ary_replicator_group *group,
 			      struct ary_error *err)
 {
@@ -59,7 +73,10 @@ static enum ary_status submit(void *context, const struct ary_replicator_group *
 	if (group->last != model_last(&node->model))
 		sim_node_fail(node, "a group ends at seq %" PRIu64 ", and not at %" PRIu64,
 			      group->last, model_last(&node->model));
-	if (node->fate != SIM_NODE_CANCELLED)
+	if (model_has_jump_after(&node->model, node->model.committed) &&
+	    model_count_after(&node->model, node->model.committed) != 1)
+		sim_node_fail(node, "%s", "a Jump is not alone in its group");
+	if (fate_of_group(node) != SIM_NODE_CANCELLED)
 		return ARY_OK;
 	node->is_leader = node->stays;
 	node->model.void_from = node->model.committed + 1;
@@ -74,7 +91,7 @@ static enum ary_status wait_for_quorum(void *context, struct ary_error *err)
 	if (node->sim.frozen)
 		return ARY_OK;
 	model->synced = model_last(model);
-	if (node->fate == SIM_NODE_COMMITTED) {
+	if (fate_of_group(node) == SIM_NODE_COMMITTED) {
 		model->committed = model->synced;
 		return ARY_OK;
 	}
@@ -126,6 +143,7 @@ static void prepare(struct sim_node *node)
 		.start = start,
 		.run = run,
 		.may_write = may_write,
+		.may_jump = may_jump,
 		.submit = submit,
 		.wait_for_quorum = wait_for_quorum,
 		.stop = stop,
@@ -331,43 +349,12 @@ bool sim_node_check(struct sim_node *node)
 	       sim_node_fail(node, "%s", why);
 }
 
-/* Whether TERM and NODE say what was stored last, or what was being stored. */
-static bool check_files(struct sim_node *node)
-{
-	struct model *model = &node->model;
-	struct ary_error err = {.status = ARY_OK};
-	struct ary_vote vote;
-	struct ary_node node_file;
-	struct ary_dir *root;
-
-	ARY_CHECK(ary_dir_open(&node->sim.env, "store", false, &root, NULL) == ARY_OK);
-	enum ary_status status = ary_vote_read(root, &vote, &err);
-	if (status == ARY_OK)
-		status = ary_node_read(root, &node_file, &err);
-	ary_dir_close(root);
-	if (status != ARY_OK)
-		return sim_node_fail(node, "%s", err.text);
-	bool is_old = vote.term == model->vote.term && vote.voted_for == model->vote.voted_for;
-	if (!is_old &&
-	    (vote.term != model->next_vote.term || vote.voted_for != model->next_vote.voted_for))
-		return sim_node_fail(node, "TERM has term %" PRIu64 " and not %" PRIu64, vote.term,
-				     model->vote.term);
-	if (node_file.id != model->node.id && node_file.id != model->next_node.id)
-		return sim_node_fail(node, "%s", "NODE has another id");
-	if (node_file.lost_id != model->node.lost_id &&
-	    node_file.lost_id != model->next_node.lost_id)
-		return sim_node_fail(node, "%s", "NODE forgets the id before");
-	model->vote = model->next_vote = vote;
-	model->node = model->next_node = node_file;
-	return true;
-}
-
 bool sim_node_open(struct sim_node *node)
 {
 	struct task task = {.work = compare_log};
 	struct ary_error err = {.status = ARY_OK};
 
-	if (!check_files(node))
+	if (!sim_node_check_files(node))
 		return false;
 	node->is_leader = false;
 	node->sim.recovering = true;
@@ -416,56 +403,6 @@ void sim_node_kill(struct sim_node *node, bool cuts)
 	node->sim.disk = left;
 }
 
-/* ---- TERM and NODE ---- */
-
-bool sim_node_vote(struct sim_node *node, uint64_t term, uint64_t member)
-{
-	struct model *model = &node->model;
-	struct ary_error err;
-	struct ary_dir *root;
-
-	node->work = SIM_NODE_VOTES;
-	model->next_vote = (struct ary_vote){.term = term, .voted_for = member};
-	ARY_CHECK(ary_dir_open(&node->sim.env, "store", false, &root, NULL) == ARY_OK);
-	enum ary_status status = ary_vote_write(root, &model->next_vote, &err);
-	ary_dir_close(root);
-	node->work = SIM_NODE_OTHER_WORK;
-	if (status != ARY_OK)
-		return sim_node_fail(node, "no vote: %s", err.text);
-	model->vote = model->next_vote;
-	return !node->failed;
-}
-
-bool sim_node_read_node_file(struct sim_node *node)
-{
-	struct model *model = &node->model;
-	struct ary_error err;
-	struct ary_dir *root;
-
-	ARY_CHECK(ary_dir_open(&node->sim.env, "store", false, &root, NULL) == ARY_OK);
-	enum ary_status status = ary_node_read(root, &model->node, &err);
-	ary_dir_close(root);
-	model->next_node = model->node;
-	return status == ARY_OK || sim_node_fail(node, "no NODE: %s", err.text);
-}
-
-bool sim_node_write_node_file(struct sim_node *node, uint64_t lost)
-{
-	struct model *model = &node->model;
-	struct ary_error err;
-	struct ary_dir *root;
-
-	model->next_node =
-		(struct ary_node){.id = node->members.all[0].id, .cluster = 4711, .lost_id = lost};
-	ARY_CHECK(ary_dir_open(&node->sim.env, "store", false, &root, NULL) == ARY_OK);
-	enum ary_status status = ary_node_write(root, &model->next_node, &err);
-	ary_dir_close(root);
-	if (status != ARY_OK)
-		return sim_node_fail(node, "no NODE: %s", err.text);
-	model->node = model->next_node;
-	return !node->failed;
-}
-
 /* ---- The log ---- */
 
 /* Notes the terms of the records in `lines`, which were appended. */
@@ -473,8 +410,14 @@ static void note_terms(struct task *task, struct ary_store *store, uint64_t befo
 {
 	const struct model *model = &task->node->model;
 
-	for (uint64_t seq = before + 1; seq <= model_last(model); seq++)
-		ary_raft_log_note_term(store, seq, model_find(model, seq)->term);
+	for (size_t i = model->count - model_count_after(model, before); i < model->count; i++) {
+		const struct model_record *record = &model->records[i];
+
+		if (record->op == ARY_OP_JUMP)
+			ary_raft_log_note_jump(store, record[-1].seq, record->seq);
+		else
+			ary_raft_log_note_term(store, record->seq, record->term);
+	}
 }
 
 static enum ary_status take(struct task *task, struct ary_store *store)
@@ -486,7 +429,9 @@ static enum ary_status take(struct task *task, struct ary_store *store)
 	ary_raft_log_become_follower(store, ary_raft_log_now_ms(store));
 	/* A leader also says how much is committed of what was there before. */
 	if (before > model->committed)
-		model->committed += sim_draw(&task->node->random, before - model->committed);
+		model->committed = model_nth_after(
+			model, model->committed,
+			sim_draw(&task->node->random, model_count_after(model, model->committed)));
 	enum ary_status status =
 		ary_raft_log_append(store, task->lines, task->seq, model->committed, &task->err);
 	if (status == ARY_NO_SPACE && may_fail) {

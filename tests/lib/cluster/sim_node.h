@@ -45,6 +45,7 @@ struct sim_node {
 	_Atomic bool is_leader;
 	uint64_t led_term; /* the last term in which this node was the leader */
 	enum sim_node_fate fate;
+	bool commits_jumps;	   /* `fate` does not apply to a Jump, which is committed */
 	bool stays;		   /* the node stays the leader after a cancelled group */
 	bool fail_write;	   /* the next write to a segment fails: the disk is full */
 	uint64_t room;		   /* bytes that the failing write still stores, modulo its size */
@@ -82,6 +83,9 @@ void sim_node_wait_idle(struct sim_node *node);
 
 /* Compares the keys of the open store with the model. */
 bool sim_node_check(struct sim_node *node);
+
+/* Checks that TERM and NODE say what was stored last, or what was being stored. */
+bool sim_node_check_files(struct sim_node *node);
 
 bool sim_node_vote(struct sim_node *node, uint64_t term, uint64_t member);
 bool sim_node_write_node_file(struct sim_node *node, uint64_t lost);

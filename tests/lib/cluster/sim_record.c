@@ -5,7 +5,14 @@
 
 bool sim_record_is_same(struct sim_record a, struct sim_record b)
 {
-	return a.term == b.term && a.content == b.content;
+	return a.seq == b.seq && a.term == b.term && a.content == b.content;
+}
+
+uint64_t sim_record_find(const struct sim_record *log, uint64_t last, uint64_t seq)
+{
+	while (last > 0 && log[last].seq >= seq)
+		last--;
+	return last + 1;
 }
 
 uint64_t sim_record_heal(struct sim_record *log, uint64_t last, const struct sim_record *other,
@@ -17,7 +24,7 @@ uint64_t sim_record_heal(struct sim_record *log, uint64_t last, const struct sim
 	memcpy(log + 1, other + 1, committed * sizeof(*log));
 	if (last <= committed || (compares && !is_same))
 		return committed;
-	for (uint64_t seq = committed + 1; seq <= last && log[seq].term == term; seq++)
-		log[seq].term = log[committed].term;
+	for (uint64_t at = committed + 1; at <= last && log[at].term == term; at++)
+		log[at].term = log[committed].term;
 	return last;
 }

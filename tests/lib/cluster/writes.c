@@ -120,11 +120,22 @@ static void end_upload(struct maker *maker)
 	maker->parts = 0;
 }
 
+/* Little is random, so that other leaders use the same seqs for other records. */
+static void put_jump(struct maker *maker)
+{
+	struct ary_record record = {.op = ARY_OP_JUMP, .prev = maker->seq};
+
+	maker->seq += ARY_SEQ_JUMP_MIN - 1 + draw(maker->node, 4);
+	put(maker, &record);
+}
+
 static void put_some(struct maker *maker)
 {
-	uint64_t kind = draw(maker->node, 10);
+	uint64_t kind = draw(maker->node, 12);
 
-	if (kind < 2)
+	if (kind >= 10)
+		put_jump(maker);
+	else if (kind < 2)
 		put_batch(maker);
 	else if (kind < 4)
 		put_part(maker);
@@ -199,6 +210,10 @@ static void check_answer(struct sim_node *node, const struct ary_write *write)
 	else if (write->status == ARY_OK && write->seq != 0 &&
 		 (record == NULL || write->seq > model->committed))
 		sim_node_fail(node, "seq %" PRIu64 " is answered, and not committed", write->seq);
+	else if (write->status == ARY_OK && write->source_seq > 0 &&
+		 write->seq <= write->source_seq + ARY_SEQ_JUMP_MIN)
+		sim_node_fail(node, "seq %" PRIu64 " is too near to that of its source",
+			      write->seq);
 }
 
 static void note_done(struct ary_write *write)
@@ -226,7 +241,8 @@ static void draw_change(struct client_write *own, size_t i, int number)
 	own->changes[i].ttl_ms = draw(node, 3) == 0 ? TTL_MS + draw(node, 2000) : 0;
 }
 
-static void submit_change(struct client_write *own)
+/* LAST is the last seq before these writes. A restored write comes from a store that is behind or ahead of that seq. */
+static void submit_change(struct client_write *own, uint64_t last)
 {
 	struct sim_node *node = own->node;
 	int number = (int)draw(node, MODEL_KEYS);
@@ -237,6 +253,10 @@ static void submit_change(struct client_write *own)
 	for (size_t i = 0; i + 1 < count; i++)
 		own->changes[i].batch_next = &own->changes[i + 1];
 	own->changes[0].is_batch = count > 1;
+	if (count == 1 && draw(node, 4) == 0)
+		own->changes[0].source_seq = draw(node, 2) == 0
+						     ? 1 + draw(node, last)
+						     : last + draw(node, ARY_SEQ_JUMP_MIN);
 	ary_store_submit(node->store, &own->changes[0]);
 }
 
@@ -284,13 +304,14 @@ bool cluster_writes_send(struct sim_node *node)
 {
 	struct client_write writes[WRITES_MAX];
 	size_t count = 1 + draw(node, WRITES_MAX);
+	uint64_t last = model_last(&node->model);
 
 	if (draw(node, 3) == 0)
 		return go_on_with_upload(node);
 	for (size_t i = 0; i < count; i++) {
 		writes[i].node = node;
 		writes[i].is_done = false;
-		submit_change(&writes[i]);
+		submit_change(&writes[i], last);
 	}
 	sim_node_wait_idle(node);
 	for (size_t i = 0; i < count; i++)

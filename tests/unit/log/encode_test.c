@@ -150,6 +150,9 @@ static const struct golden goldens[] = {
 	{{.seq = 32, .time_ms = 9, .op = ARY_OP_DROP, .upload = 20},
 	 "{\"seq\":32,\"time\":9,\"cmd\":\"Drop\",\"upload\":20,"
 	 "\"crc\":\"b081d45e\"}\n"},
+	{{.seq = 2147483652, .time_ms = 9, .op = ARY_OP_JUMP, .prev = 4},
+	 "{\"seq\":2147483652,\"time\":9,\"cmd\":\"Jump\",\"prev\":4,"
+	 "\"crc\":\"418e121f\"}\n"},
 	{{.seq = 32, .time_ms = 9, .op = ARY_OP_MARK, .has_durable = true, .durable_bytes = 90,
 	  .has_committed = true, .committed = 31},
 	 "{\"seq\":32,\"time\":9,\"cmd\":\"Mark\",\"durable\":90,\"committed\":31,"

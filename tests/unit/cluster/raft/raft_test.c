@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: nodes that crash, and whose messages are lost, delayed and duplicated, agree on one log.
- * What is committed stays, and is the same on all. Once the faults stop, every member catches up.
+ * What is committed stays, and is the same on all. That also holds if seqs jump, and if the nodes have different bases. Once the faults stop, every member catches up.
  * The simulation finds each mistake that the program around Raft could make.
+ * tests/unit/cluster/raft/mutants shows that it also finds mistakes in the translation of seqs.
  *
  * ARYAVARTH_HISTORIES: how many histories; ARYAVARTH_SEED: the first one. */
 #include <inttypes.h>
@@ -17,57 +18,94 @@ SKIP_FILE("built without libraft");
 
 enum { HISTORIES = 2000, STEPS = 3000, FAULT_HISTORIES_MAX = 20000 };
 
-static void run(unsigned voters, unsigned standbys, uint64_t histories, bool changes)
-{
-	struct sim_cluster_stats stats = {0};
-	uint64_t first = number_from("ARYAVARTH_SEED", 1);
+/* Each case must occur at least once in `one_in` histories. */
+static const struct {
+	const char *name;
+	uint64_t one_in;
+} cases[SIM_COUNTS] = {
+	[SIM_CRASHES] = {"crashes", 1},
+	[SIM_ELECTIONS] = {"elections", 1},
+	[SIM_CUTS] = {"cuts", 10},
+	[SIM_RECORDS_COMMITTED] = {"records committed", 1},
+	[SIM_GROUPS_ACKNOWLEDGED] = {"groups acknowledged", 1},
+	[SIM_READS] = {"reads", 1},
+	[SIM_MEMBERSHIP_CHANGES] = {"membership changes", 2},
+	[SIM_REPAIRS] = {"repairs", 2},
+	[SIM_COPIES] = {"snapshot installs", 10},
+	[SIM_JUMPS] = {"Jumps", 1},
+	[SIM_JUMPS_CUT] = {"Jumps cut", 4},
+	[SIM_JUMPS_REPLACING] = {"Jumps that replace records", 300},
+	[SIM_JUMPS_INHERITED] = {"Jumps committed by a later term", 10},
+	[SIM_JUMPS_RESTARTED] = {"uncommitted Jumps at a start", 10},
+	[SIM_APPENDS_IN_GAP] = {"appends in a gap of the follower", 20},
+	[SIM_RESULTS_IN_GAP] = {"results in a gap of the leader", 100},
+	[SIM_OTHER_INDEXES] = {"messages to a node with other indexes", 1},
+};
 
-	for (uint64_t seed = first; seed < first + histories; seed++) {
-		const struct sim_cluster_options options = {.seed = seed,
-							    .voters = voters,
-							    .standbys = standbys,
-							    .steps = STEPS,
-							    .changes = changes,
-							    .heals = seed % 2 == 0};
-		const char *wrong = sim_cluster_run(&options, &stats);
+/* Runs HISTORIES of the cluster that OPTIONS describe, and adds to STATS. Their seeds decide the other options. */
+static void run(struct sim_cluster_options options, uint64_t histories,
+		struct sim_cluster_stats *stats)
+{
+	uint64_t first = number_from("ARYAVARTH_SEED", 1);
+	const struct sim_cluster_stats before = *stats;
+
+	options.steps = STEPS;
+	for (options.seed = first; options.seed < first + histories; options.seed++) {
+		options.heals = options.seed % 2 == 0;
+		options.jumps = options.seed % 5 != 0;
+		options.compacts = options.seed % 3 != 0;
+		const char *wrong = sim_cluster_run(&options, stats);
 
 		if (wrong != NULL)
-			fail_msg("seed %" PRIu64 ", %u voters: %s", seed, voters, wrong);
+			fail_msg("seed %" PRIu64 ", %u voters, %u standbys, %u learners: %s",
+				 options.seed, options.voters, options.standbys, options.learners,
+				 wrong);
 	}
-	print_message("%" PRIu64 " histories of %u voters: %" PRIu64 " crashes, %" PRIu64
-		      " elections, %" PRIu64 " cuts, %" PRIu64 " records committed, %" PRIu64
-		      " groups acknowledged, %" PRIu64 " reads, %" PRIu64
-		      " changes of members, %" PRIu64 " healed; caught up within %" PRIu64 " ms\n",
-		      histories, voters, stats.crashes, stats.elections, stats.cuts,
-		      stats.committed, stats.acknowledged, stats.reads, stats.changes, stats.healed,
+	assert_true(stats->counts[SIM_RECORDS_COMMITTED] >=
+		    before.counts[SIM_RECORDS_COMMITTED] + histories * 10);
+	assert_true(stats->counts[SIM_GROUPS_ACKNOWLEDGED] >=
+		    before.counts[SIM_GROUPS_ACKNOWLEDGED] + histories);
+	assert_true(stats->counts[SIM_READS] >= before.counts[SIM_READS] + histories);
+}
+
+TEST(nodes_agree_and_catch_up)
+{
+	static const struct {
+		struct sim_cluster_options options;
+		uint64_t quarters; /* of ARYAVARTH_HISTORIES */
+	} clusters[] = {
+		{{.voters = 3}, 4},
+		{{.voters = 5}, 2},
+		{{.voters = 3, .learners = 1}, 1},
+		{{.voters = 1, .standbys = 1}, 1},
+		{{.voters = 3, .standbys = 2, .changes = true}, 4},
+		{{.voters = 1, .standbys = 4, .changes = true}, 1},
+		{{.voters = 5, .learners = 1, .changes = true}, 1},
+	};
+	struct sim_cluster_stats stats = {.catch_up_ms_max = 0};
+	uint64_t total = 0;
+
+	for (size_t i = 0; i < sizeof(clusters) / sizeof(clusters[0]); i++) {
+		uint64_t histories =
+			(number_from("ARYAVARTH_HISTORIES", HISTORIES) * clusters[i].quarters + 3) /
+			4;
+
+		run(clusters[i].options, histories, &stats);
+		total += histories;
+	}
+	print_message("%" PRIu64 " histories; all members caught up within %" PRIu64 " ms\n", total,
 		      stats.catch_up_ms_max);
-	assert_true(stats.committed > histories * 10);
-	assert_true(stats.acknowledged > histories);
-	assert_true(stats.reads > histories);
-}
-
-TEST(nodes_agree)
-{
-	uint64_t histories = number_from("ARYAVARTH_HISTORIES", HISTORIES);
-
-	run(3, 0, histories, false);
-	run(5, 0, histories / 2, false);
-	run(3, 1, histories / 4, false);
-	run(1, 1, histories / 4, false);
-}
-
-TEST(members_come_and_go)
-{
-	uint64_t histories = number_from("ARYAVARTH_HISTORIES", HISTORIES);
-
-	run(3, 2, histories, true);
-	run(1, 4, histories / 4, true);
-	run(5, 1, histories / 4, true);
+	for (size_t i = 0; i < SIM_COUNTS; i++)
+		print_message("%10" PRIu64 " %s\n", stats.counts[i], cases[i].name);
+	for (size_t i = 0; i < SIM_COUNTS; i++) {
+		if (stats.counts[i] < total / cases[i].one_in)
+			fail_msg("too few %s", cases[i].name);
+	}
 }
 
 TEST(each_mistake_is_found)
 {
-	struct sim_cluster_stats stats = {0};
+	struct sim_cluster_stats stats = {.catch_up_ms_max = 0};
 
 	for (int fault = SIM_NO_FAULT + 1; fault < SIM_FAULTS; fault++) {
 		struct sim_cluster_options options = {

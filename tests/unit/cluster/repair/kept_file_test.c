@@ -20,6 +20,7 @@ enum { TRIES_MAX = 100, LINES_MAX = 10 };
 #define BATCH(seq, last) \
 	"{\"seq\":" #seq ",\"time\":1,\"cmd\":\"Rm\",\"key\":\"k\",\"batch\":" #last
 #define TERM(seq, term) "{\"seq\":" #seq ",\"time\":1,\"cmd\":\"Term\",\"term\":" #term
+#define JUMP(seq, prev) "{\"seq\":" #seq ",\"time\":1,\"cmd\":\"Jump\",\"prev\":" #prev
 #define MARK(seq, committed) \
 	"{\"seq\":" #seq ",\"time\":1,\"cmd\":\"Mark\",\"committed\":" #committed
 #define SEAL(seq, lines) "{\"seq\":" #seq ",\"time\":1,\"cmd\":\"Seal\",\"lines\":" #lines
@@ -223,6 +224,73 @@ TEST(a_gap_after_what_is_committed_loses_the_end)
 	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), MARK(3, 3), SET(5));
 	assert_int_equal(ary_surviving_tail_find(root, logs, &surviving_tail, NULL), ARY_OK);
 	assert_false(surviving_tail.is_complete);
+}
+
+/* As put_node, but the uncommitted records begin with a Jump. */
+static void put_node_with_jump(void)
+{
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), MARK(3, 3), JUMP(5000000000, 3),
+		SET(5000000001));
+}
+
+TEST(a_kept_jump_follows_the_copy)
+{
+	put_node_with_jump();
+	assert_int_equal(keep(3), 4);
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2));
+	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_CONFLICT);
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2));
+	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_OK);
+	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), MARK(3, 3), JUMP(5000000000, 3),
+		   SET(5000000001));
+}
+
+TEST(a_copy_may_end_with_the_kept_jump)
+{
+	put_node_with_jump();
+	assert_int_equal(keep(5000000000), 4);
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), JUMP(5000000000, 3));
+	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_OK);
+	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), JUMP(5000000000, 3),
+		   MARK(5000000000, 5000000000), SET(5000000001));
+}
+
+/* The next leader lacked the Jump, and has used a seq of its gap. */
+TEST(a_replaced_jump_is_not_added)
+{
+	put_node_with_jump();
+	assert_int_equal(keep(4), 4);
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), TERM(4, 3));
+	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_OK);
+	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), TERM(4, 3), MARK(4, 4));
+}
+
+/* The next leader has jumped to the same seq. */
+TEST(records_after_another_jump_are_not_added)
+{
+	put_node_with_jump();
+	assert_int_equal(keep(5000000000), 4);
+	PUT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), TERM(4, 3), JUMP(5000000000, 4));
+	assert_int_equal(ary_kept_file_restore(root, logs, NULL), ARY_OK);
+	ASSERT_LOG("0.log", LOG(1, 0, 1), SET(2), TERM(3, 2), TERM(4, 3), JUMP(5000000000, 4),
+		   MARK(5000000000, 5000000000));
+}
+
+TEST(a_lost_line_around_a_jump_loses_the_end)
+{
+	static const char *const damaged[][LINES_MAX] = {
+		{LOG(1, 0, 1), SET(2), MARK(2, 2), JUMP(5000000000, 3), SET(5000000001)},
+		{LOG(1, 0, 1), SET(2), MARK(2, 2), SET(3), SET(5000000001)},
+		{LOG(1, 0, 1), SET(2), MARK(2, 2), SET(3), JUMP(5000000000, 3), SET(5000000002)},
+	};
+	struct ary_surviving_tail surviving_tail;
+
+	for (size_t i = 0; i < sizeof(damaged) / sizeof(damaged[0]); i++) {
+		put_log("0.log", damaged[i]);
+		assert_int_equal(ary_surviving_tail_find(root, logs, &surviving_tail, NULL),
+				 ARY_OK);
+		assert_false(surviving_tail.is_complete);
+	}
 }
 
 /* A compaction makes a segment shorter than WATERMARK says. */

@@ -31,7 +31,8 @@ GROUP(test_print_errors_only, NULL);
 
 enum {
 	HEALINGS = SANITIZED ? 200 : 15000,
-	HEALINGS_EACH = 8, /* of one script */
+	HEALINGS_EACH = 8,  /* of one script */
+	STORES_MAX = 50000, /* to meet each case of a Jump */
 	DAMAGES_MAX = 4,
 	COPIES = 2,
 	BREAKS_MAX = 3,
@@ -40,10 +41,12 @@ enum {
 struct stats {
 	uint64_t stores;
 	uint64_t healed;
-	uint64_t added;	    /* of them, with records that the copy lacked */
-	uint64_t replaced;  /* with records that others have replaced */
-	uint64_t given_up;  /* the end may be lost */
-	uint64_t too_early; /* no copy had enough */
+	uint64_t added;		 /* of them, with records that the copy lacked */
+	uint64_t replaced;	 /* with records that others have replaced */
+	uint64_t jumps_added;	 /* with a Jump among the records that the copy lacked */
+	uint64_t jumps_replaced; /* with a Jump among the replaced records */
+	uint64_t given_up;	 /* the end may be lost */
+	uint64_t too_early;	 /* no copy had enough */
 	uint64_t breaks;
 };
 
@@ -173,7 +176,7 @@ static uint64_t find_last(const struct patient *patient, bool *is_shown_out)
 		if (find_record(&patient->damaged, model, record, &log, &end))
 			break;
 		*is_shown_out = *is_shown_out || shows(patient, record->seq);
-		seq = record->seq - 1;
+		seq = i > 1 ? record[-1].seq : record->seq - 1;
 	}
 	while (model_splits_batch(model, seq))
 		seq--;
@@ -254,6 +257,9 @@ static void expect(struct patient *patient, uint64_t last, struct model *out)
 	stats->healed++;
 	stats->added += out->synced > copy->head;
 	stats->replaced += !adds && model_last(own) > copy->head;
+	stats->jumps_added += model_has_jump_after(out, copy->head) &&
+			      out->synced == model_last(out);
+	stats->jumps_replaced += !adds && model_has_jump_after(own, copy->head);
 }
 
 /* Opens the new store, and lets it go on. */
@@ -551,6 +557,12 @@ static void tell_story(uint64_t seed, struct stats *stats)
 	model_release(&story.model);
 }
 
+/* A run under a sanitizer is too short for each case. */
+static bool has_met_jumps(const struct stats *stats)
+{
+	return SANITIZED || (stats->jumps_added > 0 && stats->jumps_replaced > 0);
+}
+
 TEST(damaged_node_keeps_what_it_has_confirmed)
 {
 	uint64_t stores = number_from("ARYAVARTH_HEALINGS", HEALINGS / one_in());
@@ -558,11 +570,15 @@ TEST(damaged_node_keeps_what_it_has_confirmed)
 	struct stats stats = {.stores = 0};
 
 	print_message("ARYAVARTH_SEED=%" PRIu64 "\n", seed);
-	while (stats.stores < stores)
+	while (stats.stores < stores || (!has_met_jumps(&stats) && stats.stores < STORES_MAX))
 		tell_story(seed++, &stats);
 	print_message("%" PRIu64 " stores: %" PRIu64 " healed (%" PRIu64 " with records of their "
 		      "own, %" PRIu64 " with replaced ones), %" PRIu64 " given up, %" PRIu64
 		      " without a copy; %" PRIu64 " interruptions\n",
 		      stats.stores, stats.healed, stats.added, stats.replaced, stats.given_up,
 		      stats.too_early, stats.breaks);
+	print_message("%" PRIu64 " kept a Jump of their own, %" PRIu64
+		      " had a Jump that was replaced\n",
+		      stats.jumps_added, stats.jumps_replaced);
+	assert_true(has_met_jumps(&stats));
 }

@@ -110,6 +110,25 @@ TEST(other_messages_keep_their_position)
 	expect(7, "8\n", 3);
 }
 
+/* A Jump has one line, but its `count` is the distance in seqs. */
+TEST(a_jump_stays_alone)
+{
+	const uint64_t seq = 5 + ARY_SEQ_JUMP_MIN;
+	struct ary_inbound_message *jump = make(5, 1, 3);
+
+	jump->message.count = seq - 5;
+	put(make(4, 1, 3));
+	put(jump);
+	put(make(seq, 1, 3));
+	expect(4, "5\n", 3);
+	jump = ary_inbox_take(&inbox);
+	assert_int_equal(jump->message.seq, 5);
+	assert_int_equal(jump->message.count, seq - 5);
+	assert_int_equal(jump->terms.size, 8);
+	ary_inbound_message_free(jump);
+	expect(seq, "2147483654\n", 3);
+}
+
 /* A node makes a commit hint when it learns the commit index in another way than by
  * AppendEntries. */
 TEST(a_hint_beyond_the_records_loses_none)

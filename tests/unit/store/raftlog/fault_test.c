@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: in a cluster, too, memory that runs out and calls that fail are told as that, and cost
- * no data. A node founds a cluster, takes records, starts again, cuts some off and becomes the
- * leader, each time with another call failing. Then it must still have every record that it has
+ * no data. A node founds a cluster, takes records, starts again, cuts some off, becomes the
+ * leader and jumps to higher seqs, each time with another call failing. Then it must still have every record that it has
  * confirmed. If it had no room for records, it can take them again. */
 #include <errno.h>
 
@@ -14,7 +14,11 @@
 #include "lib/test.h"
 
 enum { KEYS = 8, PART_BYTES = 300, LARGE_BYTES = 2 * PART_BYTES + 1 };
-enum { TRIES_MIN = 10, TRIES_MAX = 5000 };
+enum { TRIES_MIN = 10, TRIES_MAX = 5000, JUMP_CALLS_MAX = 20 };
+
+/* The seqs that two restored values had in their stores. */
+#define FIRST_SOURCE_SEQ UINT64_C(1000)
+#define SECOND_SOURCE_SEQ (UINT64_C(1) << 40)
 
 /* Records that a leader sends. */
 struct records {
@@ -70,6 +74,7 @@ static int make_records(void **state)
 	store_test_remove(&leader.test, "k2");
 	collect(&leader, &early);
 	store_test_set(&leader.test, "k1", "middle");
+	assert_int_equal(node_try_restore(&leader, "first", FIRST_SOURCE_SEQ), ARY_OK);
 	large_set(leader.test.store, "large", 2, 4 * LARGE_BYTES);
 	collect(&leader, &middle);
 	store_test_set(&leader.test, "k1", "late");
@@ -93,8 +98,9 @@ GROUP(make_records, release_records);
 
 /* What the node has done. */
 struct done {
-	uint64_t confirmed; /* it has said that it has the records up to here */
-	bool has_led;	    /* it has acknowledged a write */
+	uint64_t confirmed;	  /* it has said that it has the records up to here */
+	bool has_led;		  /* it has acknowledged a write */
+	enum ary_status restored; /* the result of the write that needs a Jump of its own */
 };
 
 /* Takes RECORDS. If there was no room for them, nothing has changed, so it can be tried again. */
@@ -148,7 +154,17 @@ static enum ary_status live(struct node *node, struct done *done)
 		return status;
 	status = store_test_write(&node->test, "led", "1");
 	done->has_led = status == ARY_OK;
-	return status;
+	if (status != ARY_OK)
+		return status;
+	done->restored = node_try_restore(node, "second", SECOND_SOURCE_SEQ);
+	/* A store that stays writable has no trace of the failure. */
+	if (done->restored != ARY_OK && ary_store_ready(node->test.store, NULL) != ARY_READ_ONLY &&
+	    done->restored != ARY_UNCERTAIN) {
+		store_test_expect(&node->test, "second", NULL);
+		done->restored = node_try_restore(node, "second", SECOND_SOURCE_SEQ);
+		assert_int_equal(done->restored, ARY_OK);
+	}
+	return done->restored;
 }
 
 /* With no more faults, checks that the node has all that it has acknowledged, and works. */
@@ -176,6 +192,14 @@ static void expect_all(struct node *node, const struct done *done)
 		store_test_expect(&node->test, "k1", "late");
 	if (done->has_led)
 		store_test_expect(&node->test, "led", "1");
+	if (done->confirmed >= middle.last)
+		assert_true(store_test_seq(&node->test, "first") >
+			    FIRST_SOURCE_SEQ + ARY_SEQ_JUMP_MIN);
+	if (done->restored == ARY_OK)
+		assert_true(store_test_seq(&node->test, "second") >
+			    SECOND_SOURCE_SEQ + ARY_SEQ_JUMP_MIN);
+	else if (done->restored != ARY_UNCERTAIN)
+		store_test_expect(&node->test, "second", NULL);
 	node_become_leader(node, 9);
 	store_test_set(&node->test, "after", "all");
 	node_reopen(node);
@@ -188,7 +212,7 @@ static void expect_all(struct node *node, const struct done *done)
 static bool fail_at(unsigned long nth, const struct fault *fault)
 {
 	struct node node;
-	struct done done = {.confirmed = 0};
+	struct done done = {.restored = ARY_CANCELLED};
 
 	begin(&node);
 	fault_env_skip_syncs(node.test.faults);
@@ -219,6 +243,9 @@ static void fail_everywhere(const struct fault *fault)
 
 	while (fail_at(nth, fault))
 		nth += one_in();
+	/* The leader's own Jump is at the end. A sample must not skip any of its calls. */
+	for (unsigned long i = 1; one_in() > 1 && i < nth && i <= JUMP_CALLS_MAX + one_in(); i++)
+		(void)fail_at(nth - i, fault);
 	print_message("the last call that failed was before number %lu\n", nth);
 	assert_in_range(nth, TRIES_MIN, TRIES_MAX);
 }

@@ -341,6 +341,86 @@ TEST(the_first_node_may_compact_before_it_is_leader)
 	store_test_expect(&leader.test, "k1", "new");
 }
 
+enum { SOURCE_SEQ = 1000000 };
+
+/* Returns how many of the records that the leader has sent are a Jump. */
+static size_t count_jumps(void)
+{
+	static const char jump[] = "\"cmd\":\"Jump\"";
+	size_t count = 0;
+
+	for (size_t at = 0; at + sizeof(jump) <= leader.sent.size; at++)
+		count += memcmp(leader.sent.data + at, jump, sizeof(jump) - 1) == 0;
+	return count;
+}
+
+TEST(a_restore_jumps_once_on_every_node)
+{
+	found();
+	assert_int_equal(node_try_restore(&leader, "a", SOURCE_SEQ), ARY_OK);
+	assert_int_equal(node_try_restore(&leader, "b", SOURCE_SEQ + 1), ARY_OK);
+	assert_int_equal(count_jumps(), 1);
+	uint64_t seq = store_test_seq(&leader.test, "a");
+	assert_true(seq > SOURCE_SEQ + ARY_SEQ_JUMP_MIN);
+	node_deliver(&leader, &other);
+	node_commit(&other, seq + 1);
+	expect_same();
+	node_reopen(&other);
+	node_commit(&other, seq + 1);
+	expect_same();
+	assert_int_equal(store_test_compact_full(&other.test).status, ARY_OK);
+	node_reopen(&other);
+	assert_int_equal(store_test_seq(&other.test, "a"), seq);
+	node_become_leader(&other, 3);
+	assert_int_equal(store_test_set(&other.test, "c", "1"), seq + 3);
+}
+
+/* Leaves an uncommitted Jump on both nodes, and returns its seq. */
+static uint64_t lose_lead_in_jump(void)
+{
+	found();
+	leader.loses = true;
+	assert_int_equal(node_try_restore(&leader, "a", SOURCE_SEQ), ARY_NOT_LEADER);
+	leader.loses = false;
+	assert_int_equal(count_jumps(), 1);
+	node_become_follower(&leader);
+	node_deliver(&leader, &other);
+	return leader.sent_last;
+}
+
+TEST(the_next_leader_may_commit_a_jump_without_its_write)
+{
+	uint64_t jump = lose_lead_in_jump();
+
+	node_become_leader(&other, 3);
+	store_test_expect(&other.test, "a", NULL);
+	assert_int_equal(node_try_restore(&other, "a", SOURCE_SEQ), ARY_OK);
+	assert_int_equal(store_test_seq(&other.test, "a"), jump + 2);
+	node_deliver(&other, &leader);
+	node_commit(&leader, jump + 2);
+	expect_same();
+}
+
+TEST(a_jump_that_is_cut_gives_its_gap_back)
+{
+	struct ary_replicated_log log;
+
+	(void)lose_lead_in_jump();
+	node_describe(&leader, &log);
+	uint64_t prev = log.committed;
+	assert_int_equal(ary_replicator_term_of(log.terms, log.term_count, prev + 1), 0);
+	node_cut(&leader, prev + 1);
+	node_describe(&leader, &log);
+	assert_int_equal(log.last, prev);
+	assert_int_equal(log.terms[log.term_count - 1].term, 2);
+	node_become_leader(&leader, 3);
+	assert_int_equal(store_test_set(&leader.test, "b", "1"), prev + 2);
+	node_reopen(&leader);
+	node_describe(&leader, &log);
+	assert_int_equal(log.last, prev + 2);
+	assert_int_equal(ary_replicator_term_of(log.terms, log.term_count, prev + 1), 3);
+}
+
 TEST(only_the_cluster_may_write)
 {
 	struct ary_error err;

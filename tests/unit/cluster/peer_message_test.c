@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a node accepts an AppendEntries only if no entry is missing in it, and if a Jump is its
+ * only entry. A peer counts as able to store a Jump only if its HELLO says so.
+ *
+ * ARYAVARTH_SEED: the first random message. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/diag.h"
+#include "cluster/cluster_private.h"
+#include "lib/settings.h"
+#include "lib/sim/crash.h"
+#include "lib/test.h"
+#include "lib/tmpdir.h"
+#include "net/socket.h"
+
+#ifndef ARY_HAS_CLUSTER
+SKIP_FILE("built without libraft");
+#endif
+
+GROUP(test_print_errors_only, NULL);
+
+enum { MESSAGES = 20000, ENTRIES_MAX = 4, PREV = 10 };
+
+/* A node without peers or a store. The tests hand it frames as if they came from itself. */
+static struct ary_cluster *cluster;
+static struct tmpdir tmpdir;
+static char path[TMPDIR_PATH_BYTES];
+
+static int setup(void **state)
+{
+	struct ary_cluster_options options = {.env = ary_env_posix(),
+					      .version = "1",
+					      .peers = {.count = 1}};
+	unsigned id = (unsigned)getpid();
+
+	(void)state;
+	tmpdir_create(&tmpdir);
+	options.path = tmpdir_join(&tmpdir, "store", path);
+	/* Each process has a loopback address of its own. */
+	snprintf(options.peers.names[0], sizeof(options.peers.names[0]), "127.%u.%u.%u:7061",
+		 id / 62500 % 250 + 1, id / 250 % 250 + 1, id % 250 + 1);
+	assert_int_equal(ary_address_parse(options.peers.names[0], &options.peers.addresses[0],
+					   NULL),
+			 ARY_OK);
+	assert_int_equal(ary_cluster_start(&options, &cluster, NULL), ARY_OK);
+	cluster->node.id = 1;
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	ary_cluster_stop(cluster);
+	tmpdir_remove(&tmpdir);
+	return 0;
+}
+
+EACH(setup, teardown);
+
+/* Appends to LINES the entry with SEQ: a Jump that follows JUMP_PREV, or a removal if that is 0. */
+static void put_entry(struct ary_buf *lines, uint64_t seq, uint64_t jump_prev)
+{
+	struct ary_record record = {.op = ARY_OP_JUMP, .seq = seq, .time_ms = 1, .prev = jump_prev};
+
+	if (jump_prev == 0) {
+		record.op = ARY_OP_RM;
+		record.key = ary_bytes_of("k");
+	}
+	assert_int_equal(ary_record_encode(&record, lines), ARY_OK);
+}
+
+/* Whether the node accepts an AppendEntries with LINES (released) that says it has the seqs after PREV up to LAST. */
+static bool accepts(struct ary_buf *lines, uint64_t last)
+{
+	const struct ary_raft_message message = {.kind = ARY_RAFT_APPEND_ENTRIES,
+						 .term = 2,
+						 .seq = PREV,
+						 .seq_term = 2,
+						 .count = last - PREV};
+	struct ary_buf frame = {0};
+
+	assert_true(ary_wire_put_message(&frame, &message, ary_buf_view(lines)));
+	const struct ary_bytes body = {frame.data + ARY_FRAME_HEAD_BYTES,
+				       frame.size - ARY_FRAME_HEAD_BYTES};
+	bool is_accepted =
+		cluster->options.peers.handler.on_frame(cluster, 0, ARY_FRAME_RAFT, body);
+	ary_buf_release(&frame);
+	ary_buf_release(lines);
+	return is_accepted;
+}
+
+TEST(the_count_of_a_jump_needs_its_line)
+{
+	struct ary_buf lines = {0};
+
+	assert_false(accepts(&lines, PREV + ARY_SEQ_JUMP_MIN));
+	put_entry(&lines, PREV + ARY_SEQ_JUMP_MIN, 0);
+	assert_false(accepts(&lines, PREV + ARY_SEQ_JUMP_MIN));
+	put_entry(&lines, PREV + ARY_SEQ_JUMP_MIN, PREV);
+	assert_true(accepts(&lines, PREV + ARY_SEQ_JUMP_MIN));
+	put_entry(&lines, ARY_SEQ_MAX, PREV);
+	assert_true(accepts(&lines, ARY_SEQ_MAX));
+}
+
+/* Returns 1, with a chance of one in eight, or 0. */
+static uint64_t draw_error(struct sim_random *random)
+{
+	return sim_draw(random, 8) == 0;
+}
+
+TEST(random_entries_must_follow_each_other)
+{
+	uint64_t first = number_from("ARYAVARTH_SEED", 1);
+	uint64_t jumps = 0;
+
+	for (uint64_t seed = first; seed < first + MESSAGES / one_in(); seed++) {
+		struct sim_random random = {seed};
+		struct ary_buf lines = {0};
+		uint64_t count = 1 + sim_draw(&random, ENTRIES_MAX);
+		uint64_t seq = PREV;
+		uint64_t errors = 0;
+
+		for (uint64_t i = 0; i < count; i++) {
+			bool is_jump = sim_draw(&random, 4) == 0;
+			uint64_t missing = draw_error(&random);
+			uint64_t prev = seq + missing;
+
+			seq = prev + (is_jump ? ARY_SEQ_JUMP_MIN + sim_draw(&random, 3) : 1);
+			put_entry(&lines, seq, is_jump ? prev : 0);
+			errors += missing + (is_jump && count > 1);
+		}
+		uint64_t excess = draw_error(&random);
+		bool is_accepted = accepts(&lines, seq + excess);
+		if (is_accepted != (errors + excess == 0))
+			fail_msg("ARYAVARTH_SEED=%" PRIu64 ": accepted is %d", seed, is_accepted);
+		jumps += is_accepted && seq > ARY_SEQ_JUMP_MIN;
+	}
+	assert_true(jumps > 0);
+}
+
+/* The HELLO of an earlier version is a prefix of today's. */
+TEST(only_a_whole_hello_knows_jumps)
+{
+	struct ary_buf hello = {0};
+
+	assert_true(ary_cluster_put_hello(cluster, 0, &hello));
+	assert_true(ary_cluster_handle_hello(cluster, 0, ary_buf_view(&hello)));
+	assert_true(ary_cluster_speaks(cluster, 0, ARY_PROTOCOL_JUMP));
+	hello.size--;
+	assert_true(ary_cluster_handle_hello(cluster, 0, ary_buf_view(&hello)));
+	for (; hello.size > 0; hello.size--) {
+		(void)ary_cluster_handle_hello(cluster, 0, ary_buf_view(&hello));
+		assert_false(ary_cluster_speaks(cluster, 0, ARY_PROTOCOL_JUMP));
+	}
+	ary_buf_release(&hello);
+}
