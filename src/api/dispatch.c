@@ -21,6 +21,7 @@
 #include "api/message/trace.h"
 #include "api/message/uri.h"
 #include "api/parameters.h"
+#include "api/proxy/identity.h"
 #include "api/proxy/proxy.h"
 #include "api/routes.h"
 #include "api/webdav/webdav.h"
@@ -330,6 +331,8 @@ static enum ary_step admit(struct ary_api *api, struct ary_call *call)
 		step = find_action(api, call);
 	if (step == ARY_STEP_GO_ON)
 		step = ary_access_check(call);
+	if (ary_call_has(call, ARY_FIELD_ARYAVARTH_STORE))
+		step = ary_identity_check(api, call, step);
 	if (step == ARY_STEP_GO_ON)
 		step = check_origin(api, call);
 	if (step == ARY_STEP_GO_ON)
@@ -407,7 +410,9 @@ static void finish_fields(struct ary_api *api, struct ary_call *call)
 /* Finalizes the response to CALL. A cached response already has the common headers. */
 static void complete(struct ary_api *api, struct ary_call *call)
 {
-	if (call->response.status == 503)
+	/* A proxy or a command is no EventSource, and needs the 503 to try another address. */
+	if (call->response.status == 503 &&
+	    !ary_call_has_any(call, ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PASSES) | ARY_IDENTITY_FIELDS))
 		ary_changes_replace_503(call);
 	if (!call->response.is_cached)
 		finish_fields(api, call);

@@ -36,6 +36,8 @@ enum ary_field_id {
 	ARY_FIELD_ARYAVARTH_DURABILITY,
 	ARY_FIELD_ARYAVARTH_PASSES,	 /* proxy hop count; see api/proxy/proxy.h */
 	ARY_FIELD_ARYAVARTH_PERMISSIONS, /* see api/auth/proxy_access.h */
+	ARY_FIELD_ARYAVARTH_STORE,	 /* see api/proxy/identity.h */
+	ARY_FIELD_ARYAVARTH_STORE_PASSES,
 	ARY_FIELD_AUTHORIZATION,
 	ARY_FIELD_CONTENT_DIGEST,
 	ARY_FIELD_CONTENT_ENCODING,

@@ -12,6 +12,7 @@
 #include "api/message/route.h"
 #include "api/message/trace.h"
 #include "api/message/uri.h"
+#include "api/proxy/identity.h"
 #include "api/proxy/proxy_headers.h"
 #include "base/diag.h"
 #include "base/number.h"
@@ -38,7 +39,7 @@ static const uint64_t own_fields =
 	ARY_FIELD_BIT(ARY_FIELD_ACCESS_CONTROL_REQUEST_METHOD) |
 	ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PASSES) | ARY_FIELD_BIT(ARY_FIELD_X_REQUEST_ID) |
 	ARY_FIELD_BIT(ARY_FIELD_X_FORWARDED_PREFIX) |
-	ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PERMISSIONS);
+	ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PERMISSIONS) | ARY_IDENTITY_FIELDS;
 
 void ary_api_set_upstream(struct ary_api *api, struct ary_upstream *upstream)
 {

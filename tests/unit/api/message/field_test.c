@@ -17,6 +17,8 @@ static const struct {
 	{"Aryavarth-Durability", ARY_FIELD_ARYAVARTH_DURABILITY},
 	{"Aryavarth-Passes", ARY_FIELD_ARYAVARTH_PASSES},
 	{"Aryavarth-Permissions", ARY_FIELD_ARYAVARTH_PERMISSIONS},
+	{"Aryavarth-Store", ARY_FIELD_ARYAVARTH_STORE},
+	{"Aryavarth-Store-Passes", ARY_FIELD_ARYAVARTH_STORE_PASSES},
 	{"Authorization", ARY_FIELD_AUTHORIZATION},
 	{"Content-Digest", ARY_FIELD_CONTENT_DIGEST},
 	{"Content-Encoding", ARY_FIELD_CONTENT_ENCODING},
