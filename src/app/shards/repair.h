@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: MIT */
+/* Route repair: gives each shard a direct route to the owner of each prefix, and tells a restored
+ * shard which keys it owns. Routes are hints, so a repair may run, and die, at any moment.
+ *
+ *     struct ary_repair repair = {.config = config};
+ *
+ *     ary_repair_add(&repair, "http://b1:8080,http://b2:8080", 0);
+ *     bool is_done = ary_repair_run(&repair, config->running_server);
+ *
+ * Threads: one. Limits: those of a survey. */
+#ifndef ARY_APP_SHARDS_REPAIR_H
+#define ARY_APP_SHARDS_REPAIR_H
+
+#include "app/shards/survey.h"
+
+/* The caller sets `config`, perhaps `is_best_effort`, and zeroes the rest. Nothing is released. */
+struct ary_repair {
+	const struct ary_config *config;
+	/* For the end of a move: waits only briefly for a shard, and prints nothing but warnings. */
+	bool is_best_effort;
+	struct {
+		const char *urls;
+		uint64_t old_id;
+	} given[ARY_SURVEY_SHARDS_MAX]; /* private */
+	size_t given_count;
+};
+
+/* Tells REPAIR that a shard has the addresses URLS (one or several, borrowed until the repair has
+ * run). The shard takes part even if no route names it. Routes to it get these addresses, and their
+ * old addresses are not tried. Unless OLD_ID is 0, routes that name the shard ID OLD_ID mean this
+ * shard, too. At most ARY_SURVEY_SHARDS_MAX calls. */
+void ary_repair_add(struct ary_repair *repair, const char *urls, uint64_t old_id);
+
+/* Surveys the shards, beginning with those of ary_repair_add and the one at URL (which may be
+ * NULL), and repairs the routes of all. Says on standard output what it has changed, and on standard
+ * error what it could not repair. Returns whether everything is repaired. */
+bool ary_repair_run(const struct ary_repair *repair, const char *url);
+
+#endif
