@@ -2,9 +2,9 @@
 #include "api/api.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "api/admin/request_stats.h"
+#include "api/admission.h"
 #include "api/auth/authorize.h"
 #include "api/auth/cors.h"
 #include "api/auth/tokens.h"
@@ -13,20 +13,13 @@
 #include "api/keys/consistency.h"
 #include "api/keys/form.h"
 #include "api/message/context.h"
-#include "api/message/host.h"
 #include "api/message/problem.h"
-#include "api/message/problem_hint.h"
 #include "api/message/response.h"
 #include "api/message/route.h"
 #include "api/message/trace.h"
-#include "api/message/uri.h"
-#include "api/parameters.h"
 #include "api/proxy/identity.h"
-#include "api/proxy/proxy.h"
 #include "api/routes.h"
-#include "api/webdav/webdav.h"
 #include "base/alloc.h"
-#include "base/base64.h"
 #include "base/check.h"
 
 struct ary_api *ary_api_create(const struct ary_api_options *options)
@@ -84,268 +77,6 @@ void ary_api_release_call(struct ary_call *call)
 	ary_grant_unref(call->grant);
 	if (call->cold.has_slot)
 		ary_read_job_finish(&call->cold.job);
-}
-
-/* ---- Admission: checks of the request head ---- */
-
-static enum ary_step check_method(struct ary_call *call)
-{
-	if (call->method != ARY_METHOD_COUNT)
-		return ARY_STEP_GO_ON;
-	return ary_problem_respond(call, ARY_PROBLEM_UNKNOWN_METHOD,
-				   "methods are GET, HEAD, PUT, POST, PATCH, DELETE, OPTIONS");
-}
-
-static enum ary_step check_fields(struct ary_api *api, struct ary_call *call)
-{
-	const struct ary_request *request = &call->request;
-	uint64_t header_bytes = 0;
-
-	if (request->field_count > api->options.header_fields_max)
-		return ary_problem_respond(call, ARY_PROBLEM_HEADERS_TOO_LARGE,
-					   "there are %zu header fields; the limit is %llu",
-					   request->field_count,
-					   (unsigned long long)api->options.header_fields_max);
-	for (size_t i = 0; i < request->field_count; i++)
-		header_bytes += request->fields[i].name.size + request->fields[i].value.size;
-	if (header_bytes > api->options.header_bytes_max)
-		return ary_problem_respond(call, ARY_PROBLEM_HEADERS_TOO_LARGE,
-					   "the headers have %llu bytes; the limit is %llu",
-					   (unsigned long long)header_bytes,
-					   (unsigned long long)api->options.header_bytes_max);
-	return ARY_STEP_GO_ON;
-}
-
-static enum ary_step check_sizes(struct ary_api *api, struct ary_call *call)
-{
-	const struct ary_request *request = &call->request;
-
-	if (request->target.size > api->options.target_bytes_max)
-		return ary_problem_respond(call, ARY_PROBLEM_TARGET_TOO_LONG,
-					   "the target has %zu bytes; the limit is %llu",
-					   request->target.size,
-					   (unsigned long long)api->options.target_bytes_max);
-	return check_fields(api, call);
-}
-
-/* Decodes the key if the route takes base64. Otherwise notes whether the path is in canonical
- * form. */
-static enum ary_step decode_key(struct ary_call *call, struct ary_bytes path)
-{
-	struct ary_bytes own = ary_bytes_of(ARY_KEYS_PATH);
-	struct ary_bytes text = call->key;
-	enum ary_status status;
-
-	if (!call->route->has_key)
-		return ARY_STEP_GO_ON;
-	if (!call->route->is_base64) {
-		call->is_canonical =
-			ary_bytes_start_with(path, own) &&
-			ary_percent_is_canonical((struct ary_bytes){path.data + own.size,
-								    path.size - own.size},
-						 call->key);
-		return ARY_STEP_GO_ON;
-	}
-	/* Clear the key first, so that an error response does not show its base64url form. */
-	call->key = (struct ary_bytes){NULL, 0};
-	status = ary_base64url_decode(text, &call->key_storage);
-	if (status == ARY_INVALID)
-		return ary_problem_respond(call, ARY_PROBLEM_BAD_KEY_ENCODING,
-					   "the key is not valid base64url");
-	if (status != ARY_OK)
-		return ary_problem_respond_status(call, status, NULL);
-	call->key = ary_buf_view(&call->key_storage);
-	return ARY_STEP_GO_ON;
-}
-
-/* Finds the route of CALL's target. The target `*` has none. */
-static enum ary_step find_route(struct ary_api *api, struct ary_call *call)
-{
-	struct ary_target target;
-	struct ary_bytes path;
-	enum ary_status status;
-
-	if (ary_target_split(call->request.target, &target) != ARY_OK)
-		return ary_problem_respond(call, ARY_PROBLEM_BAD_TARGET,
-					   "the target is not a path");
-	call->query = target.query;
-	if (ary_bytes_equal(target.path, ary_bytes_of("*")))
-		return call->method == ARY_OPTIONS
-			       ? ARY_STEP_GO_ON
-			       : ary_problem_respond(call, ARY_PROBLEM_BAD_TARGET,
-						     "only OPTIONS may have the target *");
-	status = ary_percent_decode(target.path, &call->path, &path);
-	if (status == ARY_INVALID)
-		return ary_problem_respond(call, ARY_PROBLEM_BAD_PERCENT_ENCODING, "%s",
-					   "a % in the path lacks its two hexadecimal digits");
-	if (status != ARY_OK)
-		return ary_problem_respond_status(call, status, NULL);
-	call->route = ary_route_find(api->routes, path, &call->key);
-	if (call->route == NULL)
-		return ary_problem_hint_path(api, call, path);
-	return decode_key(call, target.path);
-}
-
-/* Routes CALL and authenticates the caller. If both fail, the client gets the error about its
- * token. Routing still comes first, so that metrics and the access log have the route. */
-static enum ary_step identify(struct ary_api *api, struct ary_call *call)
-{
-	enum ary_step found = find_route(api, call);
-	enum ary_step known;
-
-	if (ary_webdav_is_method(call->method) && ary_webdav_check(api, call) != ARY_STEP_GO_ON)
-		return ARY_STEP_RESPOND;
-	known = ary_access_authenticate(api, call);
-	return known != ARY_STEP_GO_ON ? known : found;
-}
-
-/* Refuses CALL if it came on the port for health probes, or exceeds the connection limit. Health
- * probes always pass, or an orchestrator would restart a server that is only busy. */
-static enum ary_step check_connection(struct ary_call *call)
-{
-	if (call->route != NULL && call->route->is_probe)
-		return ARY_STEP_GO_ON;
-	if (call->is_for_probes)
-		return ary_problem_respond(call, ARY_PROBLEM_PORT_FOR_PROBES, "%s", "");
-	if (call->is_over_limit)
-		return ary_problem_respond(call, ARY_PROBLEM_TOO_MANY_CONNECTIONS,
-					   "this connection exceeds the limit");
-	return ARY_STEP_GO_ON;
-}
-
-/* Replaces the action of CALL by the first of its variants that the query selects, if any. */
-static enum ary_step select_variant(struct ary_call *call)
-{
-	const struct ary_action *variant = call->action->variants;
-	enum ary_step step = call->action->check_selectors(call);
-
-	for (; step == ARY_STEP_GO_ON && variant->selector != NULL; variant++) {
-		bool is_selected = false;
-
-		if (variant->selector_is_flag)
-			step = ary_query_flag(call, variant->selector, &is_selected);
-		else
-			is_selected = ary_query_has(call, variant->selector);
-		if (is_selected) {
-			call->action = variant;
-			break;
-		}
-	}
-	return step;
-}
-
-static enum ary_step find_action(struct ary_api *api, struct ary_call *call)
-{
-	if (call->method == ARY_OPTIONS)
-		call->action = &api->routes->options;
-	else if (ary_webdav_is_method(call->method))
-		call->action = ary_webdav_action(call);
-	else
-		call->action = ary_route_action(call->route, call->method);
-	if (call->action != NULL && call->action->selector != NULL &&
-	    !ary_query_has(call, call->action->selector))
-		call->action = NULL;
-	if (call->action == NULL)
-		return ary_problem_hint_method(api, call);
-	if (call->query.size == 0 || call->action->variants == NULL)
-		return ARY_STEP_GO_ON;
-	return select_variant(call);
-}
-
-/* CSRF check for POST. The CORS setting `*` does not allow a request with a Basic password, because
- * a browser adds the user's saved password to the requests of any page. */
-static enum ary_step check_origin(struct ary_api *api, struct ary_call *call)
-{
-	const char *origins = api->options.cors_origin;
-
-	if (call->has_password && origins != NULL && strcmp(origins, "*") == 0)
-		origins = NULL;
-	if (call->method != ARY_POST || !ary_cors_is_foreign(origins, call))
-		return ARY_STEP_GO_ON;
-	return ary_problem_respond(call, ARY_PROBLEM_FOREIGN_ORIGIN,
-				   "web pages of its origin may not send a POST");
-}
-
-static enum ary_step refuse_any_body(struct ary_call *call)
-{
-	return ary_problem_respond(call, ARY_PROBLEM_UNEXPECTED_BODY, "%s",
-				   call->method == ARY_POST && call->route->has_key
-					   ? "an increment has no body; send the amount as ?incr=N"
-					   : "only writes, and DELETE with lock, accept a body");
-}
-
-/* Sets the size limit of CALL's body, and checks Content-Length against it. A chunked body is not
- * refused here even if no body is allowed, because gateways also send bodyless requests as chunked.
- * ary_api_refuse_body refuses such a body when its first bytes arrive. */
-static enum ary_step check_body(struct ary_api *api, struct ary_call *call)
-{
-	const struct ary_request *request = &call->request;
-
-	if (!call->action->takes_body) {
-		call->body_bytes_max = 0;
-		return request->has_length && request->length > 0 ? refuse_any_body(call)
-								  : ARY_STEP_GO_ON;
-	}
-	if (call->action->take != NULL) {
-		call->body_bytes_max = UINT64_MAX;
-		return ARY_STEP_GO_ON;
-	}
-	call->body_bytes_max = call->action->body_bytes_max > 0 ? call->action->body_bytes_max
-								: api->options.value_bytes_max;
-	if (request->has_length && request->length > call->body_bytes_max)
-		return ary_problem_respond(call, ARY_PROBLEM_VALUE_TOO_LARGE,
-					   "the body has %llu bytes; the limit is %llu",
-					   (unsigned long long)request->length,
-					   (unsigned long long)call->body_bytes_max);
-	return ARY_STEP_GO_ON;
-}
-
-static enum ary_step check_phase(struct ary_api *api, struct ary_call *call)
-{
-	if (call->route == NULL || !call->route->needs_store || call->method == ARY_OPTIONS ||
-	    atomic_load(&api->replica) != NULL)
-		return ARY_STEP_GO_ON;
-	if (ary_api_phase(api) == ARY_PHASE_DRAINING)
-		return ary_problem_respond(
-			call, ARY_PROBLEM_SHUTTING_DOWN,
-			"the server is shutting down before it has read its log");
-	return ary_problem_respond(call, ARY_PROBLEM_STARTING, "the log is being read");
-}
-
-/* Checks the head of CALL, the cheapest checks first. Authorization comes before every other check
- * that depends on the route. */
-static enum ary_step admit(struct ary_api *api, struct ary_call *call)
-{
-	enum ary_step step;
-
-	step = ary_host_check(api->options.host_names, call);
-	if (step == ARY_STEP_GO_ON)
-		step = check_method(call);
-	if (step == ARY_STEP_GO_ON)
-		step = check_sizes(api, call);
-	if (step == ARY_STEP_GO_ON)
-		step = identify(api, call);
-	if (step == ARY_STEP_GO_ON)
-		step = check_connection(call);
-	if (step == ARY_STEP_GO_ON)
-		step = find_action(api, call);
-	if (step == ARY_STEP_GO_ON)
-		step = ary_access_check(call);
-	if (ary_call_has(call, ARY_FIELD_ARYAVARTH_STORE))
-		step = ary_identity_check(api, call, step);
-	if (step == ARY_STEP_GO_ON)
-		step = check_origin(api, call);
-	if (step == ARY_STEP_GO_ON)
-		step = ary_parameters_check(api, call);
-	if (step == ARY_STEP_GO_ON)
-		step = check_body(api, call);
-	if (step == ARY_STEP_GO_ON)
-		step = check_phase(api, call);
-	if (step == ARY_STEP_GO_ON)
-		step = ary_proxy_key(api, call);
-	if (step == ARY_STEP_GO_ON && call->action->check != NULL)
-		step = call->action->check(api, call);
-	return step;
 }
 
 /* ---- The steps of a request ---- */
@@ -412,7 +143,8 @@ static void complete(struct ary_api *api, struct ary_call *call)
 {
 	/* A proxy or a command is no EventSource, and needs the 503 to try another address. */
 	if (call->response.status == 503 &&
-	    !ary_call_has_any(call, ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PASSES) | ARY_IDENTITY_FIELDS))
+	    !ary_call_has_any(call,
+			      ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PASSES) | ARY_IDENTITY_FIELDS))
 		ary_changes_replace_503(call);
 	if (!call->response.is_cached)
 		finish_fields(api, call);
@@ -432,7 +164,12 @@ static enum ary_step complete_if_final(struct ary_api *api, struct ary_call *cal
 enum ary_step ary_api_admit(struct ary_api *api, struct ary_call *call)
 {
 	enter(api, call);
-	return complete_if_final(api, call, admit(api, call));
+	return complete_if_final(api, call, ary_admission_check(api, call));
+}
+
+enum ary_step ary_api_finish_admit(struct ary_api *api, struct ary_call *call)
+{
+	return complete_if_final(api, call, ary_admission_resume(api, call));
 }
 
 /* Refuses a body with 503, because the memory budget for all requests, or that for long bodies, is
@@ -454,7 +191,7 @@ void ary_api_refuse_body(struct ary_api *api, struct ary_call *call, enum ary_st
 {
 	enter(api, call);
 	if (status == ARY_TOO_LARGE && call->body_bytes_max == 0)
-		(void)refuse_any_body(call);
+		(void)ary_admission_refuse_body(call);
 	else if (status == ARY_TOO_LARGE)
 		(void)ary_problem_respond(call,
 					  call->action->take != NULL ? ARY_PROBLEM_BATCH_TOO_LARGE

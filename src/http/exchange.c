@@ -21,6 +21,7 @@
 
 enum state {
 	STATE_IDLE,    /* between requests; the request line may have arrived */
+	STATE_ADMIT,   /* waits before the body until the api layer can check the head */
 	STATE_BODY,    /* receives the body, then begins the call */
 	STATE_STORING, /* waits in the middle of the body until a chunk is stored */
 	STATE_DRAIN,   /* the response is set; discards the rest of the body, then replies */
@@ -339,14 +340,14 @@ static enum MHD_Result reply_directly(struct exchange *exchange)
 
 /* Sends the error for a request whose head was refused. A body that is short or of unknown length
  * is discarded first, to keep the connection, unless the client awaits `100 Continue`. */
-static enum MHD_Result refuse(struct exchange *exchange, const struct ary_request_framing *framing)
+static enum MHD_Result refuse(struct exchange *exchange)
 {
 	const struct ary_call *call = &exchange->request->call;
 	bool is_long = call->request.has_length && !ary_body_is_short(&exchange->request->body);
 
 	ary_body_release(&exchange->request->body);
 	if (call->request.has_body &&
-	    (framing->expects_continue || (is_long && call->is_over_limit)))
+	    (exchange->request->expects_continue || (is_long && call->is_over_limit)))
 		return reply_early(exchange);
 	if (is_long)
 		return reply_directly(exchange);
@@ -354,32 +355,30 @@ static enum MHD_Result refuse(struct exchange *exchange, const struct ary_reques
 	return MHD_YES;
 }
 
-static enum MHD_Result admit(struct exchange *exchange, const struct ary_request_framing *framing)
+/* Goes on with STEP, the result of the admission. */
+static enum MHD_Result admit(struct exchange *exchange, enum ary_step step)
 {
 	struct ary_call *call = &exchange->request->call;
 	struct ary_api *api = exchange->shared->api;
 	enum ary_status status;
-	enum ary_step step;
 
-	call->request.has_length = framing->has_length;
-	call->request.length = framing->length;
-	call->request.has_body = framing->is_chunked || framing->length > 0;
-	step = ary_api_admit(api, call);
+	if (step == ARY_STEP_PARK)
+		return park(exchange, STATE_ADMIT);
 	ary_body_begin(&exchange->request->body, api, call);
 	if (call->request.has_body)
 		set_deadline(exchange, ARY_DEADLINE_BODY);
-	if (framing->expects_continue)
+	if (exchange->request->expects_continue)
 		ary_waiters_note_work(&exchange->shared->waiters);
 	if (step != ARY_STEP_GO_ON)
-		return refuse(exchange, framing);
+		return refuse(exchange);
 	status = ary_body_make_room(&exchange->request->body);
 	if (status != ARY_OK) {
 		ary_api_refuse_body(api, call, status);
-		return refuse(exchange, framing);
+		return refuse(exchange);
 	}
 	if (!ary_header_space_fits_write(call, exchange->request->room_bytes)) {
 		ary_finalize_refuse_head(exchange->shared, exchange->request);
-		return refuse(exchange, framing);
+		return refuse(exchange);
 	}
 	ary_body_track(&exchange->request->body, &exchange->shared->inbound);
 	exchange->state = STATE_BODY;
@@ -428,8 +427,8 @@ static enum MHD_Result handle_head(struct exchange *exchange, const char *method
 					     ary_bytes_of(version)};
 	if (ary_request_check(&call->request, layout.version, &framing, &error) &&
 	    (exchange->shared->library.is_strict || ary_request_check_layout(&layout, &error))) {
-		ary_http_request_trim_fields(request);
-		return admit(exchange, &framing);
+		ary_http_request_accept_head(request, &framing);
+		return admit(exchange, ary_api_admit(exchange->shared->api, call));
 	}
 	ary_api_refuse(exchange->shared->api, call, error.status, error.slug, error.detail);
 	return reply_early(exchange);
@@ -564,6 +563,9 @@ enum MHD_Result ary_exchange_on_request(void *context, struct MHD_Connection *co
 		return MHD_YES;
 	if (exchange->state == STATE_IDLE)
 		return handle_head(exchange, method, version);
+	if (exchange->state == STATE_ADMIT)
+		return admit(exchange,
+			     ary_api_finish_admit(exchange->shared->api, &exchange->request->call));
 	if (exchange->state == STATE_PARKED)
 		return finish(exchange);
 	if (exchange->state == STATE_STORING && resume_body(exchange) != MHD_YES)

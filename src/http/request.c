@@ -130,8 +130,13 @@ bool ary_http_request_set_fields(struct ary_http_request *request,
 	return !reading.failed;
 }
 
-void ary_http_request_trim_fields(struct ary_http_request *request)
+void ary_http_request_accept_head(struct ary_http_request *request,
+				  const struct ary_request_framing *framing)
 {
+	request->call.request.has_length = framing->has_length;
+	request->call.request.length = framing->length;
+	request->call.request.has_body = framing->is_chunked || framing->length > 0;
+	request->expects_continue = framing->expects_continue;
 	for (size_t i = 0; i < request->call.request.field_count; i++)
 		request->fields[i].value = ary_bytes_trim(request->fields[i].value);
 }

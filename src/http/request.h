@@ -15,6 +15,7 @@
 
 #include "api/message/call.h"
 #include "http/body.h"
+#include "http/request_check.h"
 #include "http/watch/watchers.h"
 #include "net/client_address.h"
 
@@ -34,6 +35,7 @@ struct ary_http_request {
 	size_t field_capacity;	  /* private */
 	size_t room_bytes;	  /* connection memory that is left for the head of the reply */
 	bool accepts_chunked;	  /* the client speaks HTTP/1.1 */
+	bool expects_continue;	  /* the client waits for `100 Continue` */
 	/* in use while the call is a long poll that waits for its key to change */
 	struct ary_key_wait key_wait;
 	struct MHD_Response *cached; /* the reply found in the reply cache, if any; borrowed */
@@ -67,9 +69,11 @@ ARY_MUST_CHECK bool ary_http_request_set_fields(struct ary_http_request *request
 						struct MHD_Connection *connection,
 						size_t room_bytes);
 
-/* Removes the white space around the values of REQUEST's fields, which is not part of them (RFC
- * 9110 section 5.5). Some versions of libmicrohttpd leave it at the end of a value. */
-void ary_http_request_trim_fields(struct ary_http_request *request);
+/* Completes the valid head of REQUEST with its FRAMING. Removes the white space around the values
+ * of its fields, which is not part of them (RFC 9110 section 5.5). Some versions of libmicrohttpd
+ * leave it at the end of a value. */
+void ary_http_request_accept_head(struct ary_http_request *request,
+				  const struct ary_request_framing *framing);
 
 /* Frees all request objects in POOL. */
 void ary_request_pool_release(struct ary_request_pool *pool);

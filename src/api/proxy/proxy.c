@@ -20,9 +20,6 @@
 #include "store/update/update.h"
 
 enum {
-	/* How often a request may be proxied. The limit ends loops: while a key migrates, two
-	 * shards may each take the other for its owner. */
-	HOPS_MAX = 4,
 	TIMEOUT_MS = 5000,
 	/* A longer timeout, because the owning shard sends nothing while it deletes a prefix. */
 	DELETE_TIMEOUT_MS = 60000,
@@ -69,15 +66,6 @@ static bool append_field(struct ary_buf *out, struct ary_bytes name, struct ary_
 	       append_text(out, value);
 }
 
-/* How often CALL has been proxied already. A malformed count is taken as the hop limit. */
-static uint64_t hops_of(const struct ary_call *call)
-{
-	const struct ary_bytes *field = ary_call_field(call, ARY_FIELD_ARYAVARTH_PASSES);
-	uint64_t hops = 0;
-
-	return field == NULL || ary_parse_u64(*field, &hops) ? hops : HOPS_MAX;
-}
-
 bool ary_proxy_request_fields(struct ary_call *call, uint64_t skipped, struct ary_buf *out)
 {
 	uint8_t hops[ARY_U64_DIGITS_MAX];
@@ -94,7 +82,7 @@ bool ary_proxy_request_fields(struct ary_call *call, uint64_t skipped, struct ar
 	}
 	/* The empty Expect header at the end keeps libcurl from waiting for 100 Continue before a
 	 * long body. */
-	size = ary_format_u64(hops_of(call) + 1, hops);
+	size = ary_format_u64(ary_proxy_headers_hops(call) + 1, hops);
 	return fits && ary_proxy_access_append(call, out) &&
 	       append_field(out, ary_bytes_of("Aryavarth-Passes"),
 			    (struct ary_bytes){hops, size}) &&
@@ -215,9 +203,9 @@ static enum ary_step compose(struct ary_api *api, struct ary_call *call,
 	const struct ary_request *request = &call->request;
 	struct ary_upstream_request *outgoing;
 
-	if (hops_of(call) >= HOPS_MAX)
+	if (ary_proxy_headers_hops(call) >= ARY_PROXY_HOPS_MAX)
 		return ary_problem_respond(call, ARY_PROBLEM_KEY_MOVING,
-					   "the request was proxied %d times", HOPS_MAX);
+					   "the request was proxied %d times", ARY_PROXY_HOPS_MAX);
 	if (has_dot_segment(call))
 		return ary_problem_respond(call, ARY_PROBLEM_DOT_SEGMENT,
 					   "the key has a part that is '.' or '..'");

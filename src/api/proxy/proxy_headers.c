@@ -69,6 +69,14 @@ static bool has_item(struct ary_bytes list, struct ary_bytes name)
 
 /* ---- The request ---- */
 
+uint64_t ary_proxy_headers_hops(const struct ary_call *call)
+{
+	const struct ary_bytes *field = ary_call_field(call, ARY_FIELD_ARYAVARTH_PASSES);
+	uint64_t hops = 0;
+
+	return field == NULL || ary_parse_u64(*field, &hops) ? hops : ARY_PROXY_HOPS_MAX;
+}
+
 bool ary_proxy_headers_is_hop(const struct ary_call *call, const struct ary_field *field)
 {
 	if (field->id != ARY_FIELD_OTHER)

@@ -8,6 +8,13 @@
 
 #include "api/proxy/upstream.h"
 
+/* How often a request may be proxied. The limit ends loops: while a key migrates, two shards may
+ * each take the other for its owner. */
+enum { ARY_PROXY_HOPS_MAX = 4 };
+
+/* How often CALL has been proxied already. A malformed count is taken as the hop limit. */
+uint64_t ary_proxy_headers_hops(const struct ary_call *call);
+
 /* Whether FIELD of CALL's request is a hop-by-hop header, which a proxy does not pass on. A header
  * that this program knows never counts as hop-by-hop, even if the Connection header lists it.
  * Otherwise If-Match could be dropped, which would make a write unconditional. */
