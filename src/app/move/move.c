@@ -48,7 +48,7 @@ static bool repair_routes(const struct ary_move *move)
 {
 	struct ary_repair repair = {.config = move->config, .is_best_effort = true};
 
-	return ary_repair_run(&repair, move->config->running_server);
+	return repair.given_count > 0;
 }
 
 /* ---- Before the move ---- */

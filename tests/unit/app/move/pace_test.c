@@ -21,40 +21,36 @@ static enum ary_pace_choice choose_after(struct ary_pace *pace, const uint64_t *
 	return choice;
 }
 
-static void test_a_shrinking_backlog_is_copied_until_it_is_short(void **state)
+TEST(a_shrinking_backlog_is_copied_until_it_is_short)
 {
 	struct ary_pace pace;
 
-	(void)state;
 	assert_int_equal(choose_after(&pace, (uint64_t[]){1000, 0}), ARY_PACE_HAND_OVER);
 	assert_int_equal(choose_after(&pace, (uint64_t[]){60000, 20000, 6000, 1001, 300, 0}),
 			 ARY_PACE_HAND_OVER);
 }
 
-static void test_two_rounds_without_progress_pause_writes(void **state)
+TEST(two_rounds_without_progress_pause_writes)
 {
 	struct ary_pace pace;
 
-	(void)state;
 	assert_int_equal(choose_after(&pace, (uint64_t[]){4000, 4000, 3900, 0}),
 			 ARY_PACE_HAND_OVER);
 	assert_int_equal(choose_after(&pace, (uint64_t[]){10000, 10000, 10000, 0}),
 			 ARY_PACE_HAND_OVER);
 }
 
-static void test_a_growing_backlog_pauses_writes_while_it_fits(void **state)
+TEST(a_growing_backlog_pauses_writes_while_it_fits)
 {
 	struct ary_pace pace;
 
-	(void)state;
 	assert_int_equal(choose_after(&pace, (uint64_t[]){2000, 4000, 0}), ARY_PACE_HAND_OVER);
 }
 
-static void test_a_hopeless_pause_never_begins(void **state)
+TEST(a_hopeless_pause_never_begins)
 {
 	struct ary_pace pace;
 
-	(void)state;
 	assert_int_equal(choose_after(&pace, (uint64_t[]){10001, 10001, 10001, 0}),
 			 ARY_PACE_GIVE_UP);
 	assert_int_equal(choose_after(&pace, (uint64_t[]){5000, 10000, 20000, 0}),
@@ -62,25 +58,11 @@ static void test_a_hopeless_pause_never_begins(void **state)
 	assert_int_equal(pace.needed_ms, 40000);
 }
 
-static void test_a_pause_ends_at_its_limit(void **state)
+TEST(a_pause_ends_at_its_limit)
 {
 	struct ary_pace pace = {.pause_ms_max = PAUSE_MS_MAX};
 
-	(void)state;
 	assert_int_equal(ary_pace_choose(&pace, 1, 5000, PAUSE_MS_MAX), ARY_PACE_HAND_OVER);
 	assert_int_equal(ary_pace_choose(&pace, 1, 1, PAUSE_MS_MAX + 1), ARY_PACE_GIVE_UP);
 	assert_int_equal(pace.needed_ms, PAUSE_MS_MAX + 1);
-}
-
-int main(void)
-{
-	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_a_shrinking_backlog_is_copied_until_it_is_short),
-		cmocka_unit_test(test_two_rounds_without_progress_pause_writes),
-		cmocka_unit_test(test_a_growing_backlog_pauses_writes_while_it_fits),
-		cmocka_unit_test(test_a_hopeless_pause_never_begins),
-		cmocka_unit_test(test_a_pause_ends_at_its_limit),
-	};
-
-	return cmocka_run_group_tests(tests, NULL, NULL);
 }
