@@ -83,7 +83,8 @@ info:
     write, the read has seen that write. Without a quorum, or during an election, the response is 503 `no-leader`.
 
     **Sharding**: a shard owns some key prefixes, and proxies a request for other keys to their owner. `/places` is its
-    placement map. A transaction cannot span shards (409 `lives-elsewhere`).
+    placement map. A transaction cannot span shards (409 `lives-elsewhere`). A count and a prefix delete can, with
+    `shards=all`. Any request for keys, changes or the placement map can name its shard in the header `Aryavarth-Store`.
 
     **Cache**: a server with `--cache-bytes` evicts the values that were neither read nor written for longest. A value
     larger than an eighth of that size gets 413. A PUT ignores unknown parameters as a GET does. For sccache, the WebDAV
@@ -488,6 +489,7 @@ paths:
         - $ref: '#/components/parameters/Delimiter'
         - $ref: '#/components/parameters/Include'
         - $ref: '#/components/parameters/Count'
+        - $ref: '#/components/parameters/Shards'
         - $ref: '#/components/parameters/Next'
         - $ref: '#/components/parameters/NamedKeys'
         - $ref: '#/components/parameters/NamedKeys64'
@@ -533,6 +535,7 @@ paths:
         - $ref: '#/components/parameters/Delimiter'
         - $ref: '#/components/parameters/Include'
         - $ref: '#/components/parameters/Count'
+        - $ref: '#/components/parameters/Shards'
         - $ref: '#/components/parameters/Next'
         - $ref: '#/components/parameters/NamedKeys'
         - $ref: '#/components/parameters/NamedKeys64'
@@ -661,6 +664,9 @@ paths:
       parameters:
         - $ref: '#/components/parameters/PrefixRemoved'
         - $ref: '#/components/parameters/Confirm'
+        - $ref: '#/components/parameters/ShardsRemoved'
+        - $ref: '#/components/parameters/StartRemoved'
+        - $ref: '#/components/parameters/EndRemoved'
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/Move'
         - $ref: '#/components/parameters/AryavarthDurability'
@@ -705,6 +711,7 @@ paths:
         - $ref: '#/components/parameters/Delimiter'
         - $ref: '#/components/parameters/Include'
         - $ref: '#/components/parameters/Count'
+        - $ref: '#/components/parameters/Shards'
         - $ref: '#/components/parameters/Next'
         - $ref: '#/components/parameters/NamedKeys'
         - $ref: '#/components/parameters/NamedKeys64'
@@ -1779,6 +1786,11 @@ paths:
         for the key `aryavarth:places`, which holds the placement map.
 
         `--body-timeout-ms` limits the pause between two lines.
+
+        **Sharding**: if another shard owns all keys of a transaction, the server proxies it. It proxies lines, such as an
+        undo plan, if another shard owns the key of the first change. That change must end within `--batch-bytes-max`.
+        The lines then travel 1 MiB at a time, and `--body-timeout-ms` limits the time for each MiB. Lines that begin
+        with a `Reset` or have a `seq`, as a backup does, are not proxied. The revisions in the response are the owner's.
       parameters:
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/Move'
@@ -2302,6 +2314,8 @@ paths:
         matching prefix wins. This shard owns all other keys.
       parameters:
         - $ref: '#/components/parameters/Peer'
+        - $ref: '#/components/parameters/AryavarthStore'
+        - $ref: '#/components/parameters/AryavarthStorePasses'
         - $ref: '#/components/parameters/Consistency'
       responses:
         '200':
@@ -2330,6 +2344,8 @@ paths:
       summary: The same as GET, without the body.
       parameters:
         - $ref: '#/components/parameters/Peer'
+        - $ref: '#/components/parameters/AryavarthStore'
+        - $ref: '#/components/parameters/AryavarthStorePasses'
         - $ref: '#/components/parameters/Consistency'
       responses:
         '200':
@@ -2355,7 +2371,7 @@ paths:
     put:
       operationId: putPlace
       tags: [store]
-      summary: Run one step of moving a prefix to another shard.
+      summary: Run one step of moving a prefix to another shard, or repair the routes.
       description: |
         The command `aryavarth move` runs all steps in order. A shard refuses a step that is out of order with 409
         `place-unchanged`. It responds with 409 `not-copied` if the target lacks a change under the prefix. The
@@ -2363,6 +2379,14 @@ paths:
         move.
 
         If the shard has lost its placement map (503 `place-unknown`), send the whole map as the body.
+
+        **Repair**: with `If-Match`, the body is the whole new map. The response is 412 if the map has changed since
+        that ETag. It is 409 `place-unchanged` if the new map would change which keys the shard owns, or an entry that is
+        moving. The shard computes `move`, `since`, `claimed` and `self` itself.
+      parameters:
+        - $ref: '#/components/parameters/PlacesIfMatch'
+        - $ref: '#/components/parameters/AryavarthStore'
+        - $ref: '#/components/parameters/AryavarthStorePasses'
       requestBody:
         required: true
         content:
@@ -2389,6 +2413,8 @@ paths:
           $ref: '#/components/responses/NotAllowed'
         '409':
           $ref: '#/components/responses/PlaceUnchanged'
+        '412':
+          $ref: '#/components/responses/PreconditionFailed'
         '413':
           $ref: '#/components/responses/ValueTooLarge'
         '414':
@@ -3686,6 +3712,50 @@ components:
         continue while the server counts.
       schema:
         type: boolean
+    Shards:
+      name: shards
+      in: query
+      required: false
+      x-depends-on: the parameter `count`
+      description: |
+        With `count`: add up the keys of all shards, one key range after the other. The sum is not of one moment, but no
+        key is counted twice. The `detail` of a problem names the range that has failed. Without `shards`, a count that
+        spans shards gets 409 `lives-elsewhere`.
+      schema:
+        type: string
+        enum: [all]
+      example: all
+    ShardsRemoved:
+      name: shards
+      in: query
+      required: false
+      x-depends-on: the parameter `move`, which it excludes
+      description: |
+        Delete in all shards, one key range after the other. The `detail` of a problem names the range that has failed,
+        and `deleted` counts the keys that are known to be gone. Without `shards`, a delete that spans shards gets 409
+        `lives-elsewhere`.
+      schema:
+        type: string
+        enum: [all]
+      example: all
+    StartRemoved:
+      name: start
+      in: query
+      required: false
+      x-depends-on: the parameter `shards`
+      description: 'With `shards`: delete only this key and those after it.'
+      schema:
+        type: string
+      example: queue/1
+    EndRemoved:
+      name: end
+      in: query
+      required: false
+      x-depends-on: the parameter `shards`
+      description: 'With `shards`: delete only keys before this one.'
+      schema:
+        type: string
+      example: queue/5
     Next:
       name: next
       in: query
@@ -3940,6 +4010,40 @@ components:
         type: string
       example: photos/
       x-depends-on: the placement map
+    PlacesIfMatch:
+      name: If-Match
+      in: header
+      required: false
+      x-depends-on: the placement map
+      description: The ETag of GET `/places`. It makes the request a repair.
+      schema:
+        type: string
+      example: '"900"'
+    AryavarthStore:
+      name: Aryavarth-Store
+      in: header
+      required: false
+      x-depends-on: the shard ID
+      description: |
+        The ID of the shard that the request is for. Any other store responds with 503 `place-unknown`, before it reads
+        the body. Shards and commands send this header along a route, with any request for keys or changes, too.
+      schema:
+        type: integer
+        format: int64
+        minimum: 1
+      example: 8558260066340210
+    AryavarthStorePasses:
+      name: Aryavarth-Store-Passes
+      in: header
+      required: false
+      x-depends-on: the header `Aryavarth-Store`
+      description: |
+        How often the request had been proxied when it got `Aryavarth-Store`; a client sends 0. If the request was
+        proxied since, the server ignores `Aryavarth-Store`, because an older version passes it on to a third shard.
+      schema:
+        type: integer
+        minimum: 0
+      example: 0
     Consistency:
       name: consistency
       in: query
@@ -4240,6 +4344,11 @@ components:
         type: integer
         minimum: 0
       example: 120
+    StoreMismatch:
+      description: The value of `Aryavarth-Store` in the request, if this store is not that shard.
+      schema:
+        type: string
+        pattern: '^[0-9]+$'
     WWWAuthenticate:
       description: |
         `Basic` makes browsers prompt for a user name and a password. The password is the token; the user name is
@@ -6066,6 +6175,8 @@ components:
       x-problems:
         - token-required
       headers:
+        Aryavarth-Store-Mismatch:
+          $ref: '#/components/headers/StoreMismatch'
         WWW-Authenticate:
           $ref: '#/components/headers/WWWAuthenticate'
         Cache-Control:
@@ -6104,6 +6215,8 @@ components:
       x-problems:
         - not-allowed
       headers:
+        Aryavarth-Store-Mismatch:
+          $ref: '#/components/headers/StoreMismatch'
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
         X-Content-Type-Options:
@@ -6142,6 +6255,8 @@ components:
         - not-allowed
         - foreign-origin
       headers:
+        Aryavarth-Store-Mismatch:
+          $ref: '#/components/headers/StoreMismatch'
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
         X-Content-Type-Options:
@@ -6768,9 +6883,9 @@ components:
                 detail: the compaction was cancelled
     ForeignBackup:
       description: |
-        `foreign-backup`, only in a cluster: a line has a revision that the cluster has not reached, so it comes from
-        another store. `lives-elsewhere`: another shard, which `detail` names, owns the key of a change. The lines
-        before the refused line stay applied. A transaction has changed nothing.
+        `lives-elsewhere`: another shard, which `detail` names, owns the key of a change, and the request cannot be
+        proxied. `foreign-backup`, only in a cluster with a member of an older version: a line has a revision that the
+        cluster has not reached. The lines before the refused line stay applied. A transaction has changed nothing.
       x-problems:
         - foreign-backup
         - lives-elsewhere
@@ -7068,7 +7183,9 @@ components:
                 detail: 'the counter is 100; 101 would be above 100'
                 key: rate/ann
     LivesElsewhere:
-      description: The request spans several shards, which `detail` names. Nothing was changed.
+      description: |
+        The request spans several shards, which `detail` names. Nothing was changed. With `shards=all`, the owner of a
+        range runs an older version and has given a part away; `deleted` then says what a delete has changed.
       x-problems:
         - lives-elsewhere
       headers:
@@ -7179,8 +7296,9 @@ components:
       description: |
         The server cannot handle the request now: `starting`, `shutting-down`, `no-leader`, `leader-too-old`,
         `place-moves`, `place-unknown`, `place-unreachable`, `overloaded`, `too-many-bytes`, `too-many-connections`,
-        `too-many-watchers`, `read-only`, `out-of-memory`. Nothing was changed. There is one exception: after POST
-        `/compact`, `out-of-memory` can mean that the compaction is finished and only its report is missing.
+        `too-many-watchers`, `read-only`, `out-of-memory`. Nothing was changed, unless the problem has `deleted` or
+        `line`. After POST `/compact`, `out-of-memory` can also mean that the compaction is finished and only its report
+        is missing.
 
         `too-many-bytes` concerns bodies and values only. If the announced length does not fit, the response comes
         before `100 Continue`. A body longer than 1 MiB needs room for one MiB, and all such bodies together can use
@@ -7206,6 +7324,8 @@ components:
         - read-only
         - out-of-memory
       headers:
+        Aryavarth-Store-Mismatch:
+          $ref: '#/components/headers/StoreMismatch'
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
         Retry-After:

@@ -10,6 +10,7 @@
 #include "api/auth/whoami.h"
 #include "api/changes/feed.h"
 #include "api/changes/import.h"
+#include "api/changes/remove_ranges.h"
 #include "api/history/query.h"
 #include "api/history/undo.h"
 #include "api/history/versions.h"
@@ -20,6 +21,7 @@
 #include "api/keys/upload.h"
 #include "api/list/count.h"
 #include "api/list/list.h"
+#include "api/list/walk.h"
 #include "api/lock/lock.h"
 #include "api/message/route.h"
 #include "api/multiget/multiget.h"
@@ -28,8 +30,8 @@
 #include "store/update/update.h"
 
 static const char *const list_parameters[] = {
-	"prefix",    "start",	"after", "end",		"limit", "reverse", "next",
-	"delimiter", "include", "count", "consistency", "key",	 "key_b64", NULL,
+	"prefix",  "start", "after",	   "end", "limit",   "reverse", "next", "delimiter",
+	"include", "count", "consistency", "key", "key_b64", "shards",	NULL,
 };
 static const char *const multiget_parameters[] = {"key", "key_b64", "include", "consistency", NULL};
 /* The parameters of a GET of a key. They include `fence`, which only a PUT uses, because Terraform
@@ -37,7 +39,10 @@ static const char *const multiget_parameters[] = {"key", "key_b64", "include", "
 static const char *const get_parameters[] = {"at",	    "history", "limit", "next",
 					     "consistency", "fence",   NULL};
 static const char *const add_parameters[] = {"prefix", "ttl", "durability", NULL};
-static const char *const remove_parameters[] = {"prefix", "confirm", "durability", "move", NULL};
+static const char *const remove_parameters[] = {"prefix", "confirm", "durability", "move",
+						"shards", "start",   "end",	   NULL};
+static const char *const remove_ranges_parameters[] = {"prefix", "confirm", "durability", "shards",
+						       "start",	 "end",	    NULL};
 static const char *const put_parameters[] = {"ttl", "durability", "lock", "renew",
 					     "ID",  "fence",	  NULL};
 static const char *const delete_parameters[] = {"durability", "lock", "fence", NULL};
@@ -178,10 +183,37 @@ static const struct ary_action changes_variants[] = {
 		.begin = ary_multiget_get, \
 	}
 
-/* GET /keys?key= and GET /keys?key_b64= */
+/* GET /keys?key=, GET /keys?key_b64= and GET /keys?count&shards=all */
 static const struct ary_action list_variants[] = {
 	MULTIGET("key"),
 	MULTIGET("key_b64"),
+	{
+		.selector = "shards",
+		.permission = ARY_PERMISSION_READ,
+		.scope = ARY_SCOPE_FILTERED,
+		.reads_first = true,
+		.parameters = list_parameters,
+		.check = ary_list_check_count_shards,
+		.begin = ary_list_count_shards,
+		.launch = ary_walk_launch,
+		.finish = ary_walk_finish,
+	},
+	{.selector = NULL},
+};
+
+/* DELETE /keys?shards=all */
+static const struct ary_action remove_variants[] = {
+	{
+		.selector = "shards",
+		.permission = ARY_PERMISSION_WRITE,
+		.scope = ARY_SCOPE_FILTERED,
+		.reads_first = true,
+		.parameters = remove_ranges_parameters,
+		.check = ary_changes_check_remove,
+		.begin = ary_remove_ranges_begin,
+		.launch = ary_walk_launch,
+		.finish = ary_walk_finish,
+	},
 	{.selector = NULL},
 };
 
@@ -215,6 +247,8 @@ static const struct ary_action list_variants[] = {
 					.scope = ARY_SCOPE_FILTERED, \
 					.reads_first = true, \
 					.parameters = remove_parameters, \
+					.variants = remove_variants, \
+					.check_selectors = ary_remove_ranges_check_selectors, \
 					.check = ary_changes_check_remove, \
 					.begin = ary_changes_remove, \
 					.launch = ary_changes_launch_remove, \

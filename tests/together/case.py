@@ -8,7 +8,7 @@ from nodes import ADMIN, LIMITED, PREFIX
 # The outcome of a request: for the first name that fits, which is "limited token", that of a
 # topology, or "otherwise". docs/GUARANTEES.md has the same table for users.
 DIFFERENCES = {
-    "POST /changes": {"proxy": "409 lives-elsewhere", "otherwise": "200"},
+    "POST /changes with a backup": {"proxy": "409 lives-elsewhere", "otherwise": "200"},
     "a time before the keys came": {
         "proxy": "410 past-not-kept", "restored": "410 past-not-kept", "otherwise": "200"},
     "a backup with higher revisions": {
@@ -78,11 +78,14 @@ class Case(unittest.TestCase):
         return self.ask("GET", f"/changes?prefix={self.prefix}&{query}", None, headers)
 
     def post_changes(self, body, query=""):
-        """Where the node refuses changes, it must have made none, and the owner gets them."""
-        outcome = self.outcome_of("POST /changes")
+        return self.ask("POST", "/changes" + query, body)
+
+    def post_backup(self, body):
+        """Where the node refuses a backup, it must have changed nothing, and the owner gets it."""
+        outcome = self.outcome_of("POST /changes with a backup")
         if outcome == "200":
-            return self.ask("POST", "/changes" + query, body)
+            return self.post_changes(body)
         before = self.list().body
-        self.ask("POST", "/changes" + query, body).expect(outcome)
+        self.post_changes(body).expect(outcome)
         self.assertEqual(self.list().body, before)
-        return self.topology.owner.ask("POST", "/changes" + query, body, token=self.token)
+        return self.topology.owner.ask("POST", "/changes", body, token=self.token)

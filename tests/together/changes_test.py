@@ -74,7 +74,7 @@ class Changes(Case):
         before = self.list("include=meta,value").json()["keys"][0]
         backup = self.changes().expect(200).body
         self.key("DELETE", "k").expect(204)
-        self.post_changes(backup).expect(200)
+        self.post_backup(backup).expect(200)
         after = self.list("include=meta,value").json()["keys"][0]
         self.assertGreater(after.pop("seq"), before.pop("seq"))
         self.assertEqual({**after, "modified": 0}, {**before, "modified": 0})
@@ -120,7 +120,7 @@ class Changes(Case):
         about = {"seq": before + JUMP, "time": int(time.time() * 1000)}
         backup = log_line(**about, **self.set_line("far", "v")) + log_line(
             **about, cmd="Mark", store=1)
-        self.post_changes(backup).expect(outcome)
+        self.post_backup(backup).expect(outcome)
         self.assertEqual(self.value("far"), b"v" if outcome == "200" else None)
         self.assertEqual(self.put("k", b"v") - before > JUMP, bool(jump))
 

@@ -141,6 +141,16 @@ class Keys(Case):
         self.assertEqual(removed.expect(200).json(), {"deleted": 2})
         self.assertEqual(self.names(), ["y"])
 
+    def test_a_range_is_counted_and_removed_in_all_shards(self):
+        for name in "1234":
+            self.put(name, b"v")
+        self.assertEqual(self.list(f"count&shards=all&after={self.prefix}1").json(), {"count": 3})
+        target = f"/keys?prefix={self.prefix}&start={self.prefix}2&end={self.prefix}4"
+        self.ask("DELETE", target).expect("400 invalid-parameter")
+        removed = self.ask("DELETE", target + "&shards=all&durability=always").expect(200)
+        self.assertEqual((removed.json(), removed.field("Aryavarth-Durability"), self.names()),
+                         ({"deleted": 2}, "always", ["1", "4"]))
+
     def test_a_wrong_request_changes_nothing(self):
         self.key("PUT", "k?ttl=soon", b"v").expect(400)
         self.key("PUT", "k?tll=5", b"v").expect(400)

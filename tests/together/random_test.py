@@ -180,6 +180,7 @@ class Round:
         """Each kind of step, so often, in a random order."""
         of_client = {writes.put: 55, writes.put_large: 3, writes.delete: 15, writes.use_lock: 50,
                      writes.compare_and_swap: 12, writes.post_changes: 25, writes.delete_prefix: 2,
+                     writes.delete_in_all_shards: 1,
                      updates.put_updatable: 15, updates.increment: 35, updates.touch: 25,
                      updates.merge_patch: 20, updates.multi_get: 20}
         of_stores = {self.remember: 15, self.undo: 15, self.compact: 8, self.step_clock: 8,

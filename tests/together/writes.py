@@ -78,8 +78,8 @@ def post_changes(world):
     changes, values = any_changes(world)
     key, is_batch, holds = changes[-1]["key"], *(world.random.random() < 0.6 for _ in range(2))
     changes[-1]["if_seq"] = revision_of(world, key) + (not holds)
-    world.ask("POST", "/changes", json.dumps(changes) if is_batch else json_lines(changes),
-              node=world.owner_of(key)).expect(412 if is_batch and not holds else 200)
+    world.ask("POST", "/changes", json.dumps(changes) if is_batch else json_lines(changes)).expect(
+        412 if is_batch and not holds else 200)
     for one, value in values.items():
         if holds or (not is_batch and one != key):
             world.model.put(one, value)
@@ -91,6 +91,18 @@ def delete_prefix(world):
     reply = world.ask("DELETE", "/keys?prefix=" + prefix).expect(200)
     assert reply.json()["deleted"] == len(world.model.below(prefix)), reply.body
     world.model.restore((prefix,), {})
+    world.check_all()
+
+
+def delete_in_all_shards(world):
+    """Counts and deletes the keys of two prefixes, whichever shards own them."""
+    first = world.random.randrange(len(PREFIXES) - 1)
+    prefixes = PREFIXES[first:first + 2]
+    query = f"shards=all&prefix=&start={prefixes[0]}&end={prefixes[1]}~"
+    keys = len(world.model.below(*prefixes))
+    assert world.ask("GET", "/keys?count&" + query).expect(200).json() == {"count": keys}
+    assert world.ask("DELETE", "/keys?confirm&" + query).expect(200).json() == {"deleted": keys}
+    world.model.restore(prefixes, {})
     world.check_all()
 
 

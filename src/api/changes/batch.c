@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "api/auth/authorize.h"
+#include "api/changes/relay.h"
 #include "api/keys/kv.h"
 #include "api/keys/value_headers.h"
 #include "api/message/conditional.h"
@@ -214,11 +215,43 @@ static enum ary_step parse_change(struct ary_call *call)
 	if (!is_allowed(call, &change))
 		return refuse(call, ary_access_problem(call), index, change.key,
 			      "the caller has no permission for this key");
-	if (!ary_proxy_is_local(batch->api, call, change.key, &err))
-		return refuse(call, ARY_PROBLEM_CROSS_SHARD, index, change.key, err.text);
 	step = add_member(call, &member);
 	if (member != NULL)
 		add_write(batch, member, &change);
+	return step;
+}
+
+/* Returns GO_ON if this shard owns all keys of the parsed batch, and refuses CALL if it owns only
+ * some. Otherwise CALL follows its first key (PARK), even if the placement map names several
+ * shards: those may have moved the keys on, all to the same owner. Unless the result is GO_ON, the
+ * batch may have been freed. */
+static enum ary_step route(struct ary_call *call)
+{
+	const struct batch *batch = call->work;
+	struct ary_placements *table = ary_placements_hold(ary_api_store(batch->api));
+	const struct ary_write *foreign = NULL;
+	size_t index = 0, foreign_count = 0;
+	enum ary_step step = ARY_STEP_GO_ON;
+	struct ary_error err;
+
+	if (table == NULL)
+		return step;
+	for (const struct ary_write *write = batch->first; write != NULL;
+	     write = write->batch_next) {
+		bool is_foreign = ary_placements_find(table, write->key)->at.size > 0;
+
+		foreign_count += is_foreign;
+		if (is_foreign && foreign == NULL)
+			foreign = write;
+		index += foreign == NULL;
+	}
+	if (foreign != NULL && !ary_proxy_is_local(batch->api, call, foreign->key, &err))
+		step = foreign_count < batch->count
+			       ? refuse(call, ARY_PROBLEM_CROSS_SHARD, index, foreign->key,
+					err.text)
+			       : ary_relay_batch(batch->api, call,
+						 ary_placements_find(table, foreign->key));
+	ary_placements_release(table);
 	return step;
 }
 
@@ -276,7 +309,7 @@ static void respond_done(struct ary_call *call)
 }
 
 /* Parses about STEP_BYTES more of the batch's JSON array. Sets no response (its status stays 0) if
- * more text remains, or if the batch is parsed and must now be committed. */
+ * more text remains, or if the batch is parsed and must now be committed or proxied. */
 static void parse_step(struct ary_call *call)
 {
 	struct batch *batch = call->work;
@@ -288,9 +321,12 @@ static void parse_step(struct ary_call *call)
 		step = parse_change(call);
 	if (step != ARY_STEP_GO_ON || !batch->is_parsed)
 		return;
-	if (batch->count > 0)
-		(void)prepare(call);
-	else if (ary_buf_reserve(&batch->reply, FRAME_BYTES))
+	if (batch->count > 0) {
+		if (route(call) == ARY_STEP_GO_ON)
+			(void)prepare(call);
+		return;
+	}
+	if (ary_buf_reserve(&batch->reply, FRAME_BYTES))
 		respond_done(call);
 	else
 		(void)ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);

@@ -6,19 +6,20 @@
 
 #include "api/auth/authorize.h"
 #include "api/changes/batch.h"
+#include "api/changes/relay.h"
 #include "api/keys/form.h"
 #include "api/keys/kv.h"
 #include "api/message/conditional.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
+#include "api/message/route.h"
 #include "api/message/uri.h"
 #include "api/proxy/placement.h"
 #include "api/proxy/proxy.h"
 #include "base/alloc.h"
 #include "base/number.h"
 #include "store/core/visibility.h"
-#include "store/import/importer.h"
 
 struct import_job {
 	struct ary_api *api;
@@ -28,6 +29,12 @@ struct import_job {
 	/* the grant whose memory quota this import uses; holds a reference. NULL: no quota
 	 * applies */
 	struct ary_grant *charged;
+	/* No change has been accepted yet, and the `body` of the call has all bytes so far. */
+	bool can_relay;
+	/* If `can_relay`, and another shard owns the first key: that shard, and a reference to the
+	 * table that says so. Else NULL. */
+	const struct ary_placement *owner;
+	struct ary_placements *placements;
 	bool has_begun; /* the body has had a byte other than white space */
 	/* the memory budget for long bodies, if this import has taken ARY_IMPORTER_BASE_BYTES from
 	 * it; else NULL */
@@ -40,6 +47,7 @@ static void free_job(void *work)
 
 	ary_importer_close(job->importer);
 	ary_grant_unref(job->charged);
+	ary_placements_release(job->placements);
 	if (job->long_bodies != NULL)
 		ary_budget_give(job->long_bodies, ARY_IMPORTER_BASE_BYTES);
 	free(job);
@@ -70,8 +78,17 @@ static bool allows(void *context, struct ary_bytes key)
 {
 	struct import_job *job = context;
 
-	return ary_access_has(job->call, ARY_PERMISSION_WRITE, key) &&
-	       ary_proxy_is_local(job->api, job->call, key, &job->shard_error);
+	if (!ary_access_has(job->call, ARY_PERMISSION_WRITE, key))
+		return false;
+	if (ary_proxy_is_local(job->api, job->call, key, &job->shard_error)) {
+		job->can_relay = false;
+		return true;
+	}
+	if (job->can_relay && job->placements == NULL) {
+		job->placements = ary_placements_hold(ary_api_store(job->api));
+		job->owner = ary_placements_find(job->placements, key);
+	}
+	return false;
 }
 
 static bool allows_all(void *context)
@@ -95,20 +112,24 @@ static void limit_memory(struct import_job *job, struct ary_importer_options *op
 		ary_max_u64(options->budget->max / 16 * 7, UINT64_C(2) * ARY_IMPORTER_BASE_BYTES);
 }
 
-/* Opens an importer as the `work` of CALL. Its memory is charged to BUDGET, unless that is NULL. */
-static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ary_budget *budget,
-			   uint64_t key_bytes_max)
+struct ary_importer_options ary_changes_importer_options(struct ary_api *api,
+							 const struct ary_call *call)
 {
-	struct ary_importer_options options = {
+	return (struct ary_importer_options){
 		.store = ary_api_store(api),
 		.submit = propose,
 		.submit_context = api,
-		.budget = budget,
-		.key_bytes_max = key_bytes_max,
 		.value_bytes_max = api->options.value_bytes_max,
 		.durability = call->write.durability,
 		.by = ary_grant_name(call->grant),
 	};
+}
+
+/* Opens an importer as the `work` of CALL. Its memory is charged to BUDGET, unless that is NULL. */
+static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ary_budget *budget,
+			   uint64_t key_bytes_max)
+{
+	struct ary_importer_options options = ary_changes_importer_options(api, call);
 	struct import_job *job = ary_try_alloc_zeroed(sizeof(*job));
 	struct ary_error err;
 	enum ary_status status;
@@ -123,6 +144,8 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ar
 	}
 	job->api = api;
 	job->call = call;
+	options.budget = budget;
+	options.key_bytes_max = key_bytes_max;
 	options.allows = allows;
 	options.allows_all = allows_all;
 	options.allows_context = job;
@@ -151,6 +174,7 @@ static enum ary_step begin_body(struct ary_api *api, struct ary_call *call)
 			call, ARY_PROBLEM_TOO_MANY_BYTES,
 			"large request bodies already use their half of --flight-bytes-max");
 	job->long_bodies = ary_api_long_body_bytes(api);
+	job->can_relay = ary_placements_exist(ary_api_store(api));
 	return ARY_STEP_GO_ON;
 }
 
@@ -226,8 +250,31 @@ static enum ary_step respond_done(struct ary_api *api, struct ary_call *call,
 	return respond_with(call, root, report);
 }
 
+/* Whether the import that has failed with REPORT goes to another shard, which owns its first key.
+ * A backup or feed does not, nor do lines that begin with a Reset. They are about one store: they
+ * could delete the keys of a shard that the client has not named. */
+static bool is_for_owner(const struct import_job *job, const struct ary_importer_report *report)
+{
+	return job->can_relay && job->owner != NULL && job->owner->at.size > 0 &&
+	       report->error.status == ARY_DENIED && report->sets + report->removes == 1 &&
+	       !ary_relay_has_seq(job->call);
+}
+
+/* Proxies the lines of CALL, and frees its job. Returns GO_ON or RESPOND. */
+static enum ary_step relay(struct ary_call *call)
+{
+	struct import_job *job = call->work;
+	struct ary_placements *placements = job->placements;
+	enum ary_step step;
+
+	job->placements = NULL;
+	step = ary_relay_lines(job->api, call, job->owner);
+	ary_placements_release(placements);
+	return step;
+}
+
 /* Maps the importer's STATE to a step: GO_ON if it consumed all input, PARK if it is full
- * (backpressure), RESPOND if it failed. */
+ * (backpressure), RESPOND if it failed. Also GO_ON if CALL is proxied from here on. */
 static enum ary_step step_of(struct ary_call *call, enum ary_importer_state state)
 {
 	const struct import_job *job = call->work;
@@ -236,7 +283,7 @@ static enum ary_step step_of(struct ary_call *call, enum ary_importer_state stat
 	if (state != ARY_IMPORTER_FAILED)
 		return state == ARY_IMPORTER_FULL ? ARY_STEP_PARK : ARY_STEP_GO_ON;
 	ary_importer_report(job->importer, &report);
-	return respond_failed(call, &report);
+	return is_for_owner(job, &report) ? relay(call) : respond_failed(call, &report);
 }
 
 /* ---- The steps of POST ---- */
@@ -263,7 +310,9 @@ static bool begins_array(struct ary_call *call, struct ary_bytes data)
 
 enum ary_step ary_changes_take(struct ary_api *api, struct ary_call *call, struct ary_bytes *data)
 {
+	const struct ary_bytes given = *data;
 	enum ary_step step = ARY_STEP_GO_ON;
+	enum ary_importer_state state;
 	struct import_job *job;
 
 	if (begins_array(call, *data))
@@ -274,7 +323,14 @@ enum ary_step ary_changes_take(struct ary_api *api, struct ary_call *call, struc
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	job->has_begun = job->has_begun || ary_bytes_skip_space(*data).size > 0;
-	return step_of(call, ary_importer_push(job->importer, data));
+	state = ary_importer_push(job->importer, data);
+	if (job->can_relay)
+		job->can_relay =
+			ary_relay_keep(api, call,
+				       (struct ary_bytes){given.data, given.size - data->size});
+	else if (call->body.capacity > 0)
+		ary_relay_forget(api, call);
+	return step_of(call, state);
 }
 
 /* Signals end of input to the importer, and responds. Returns PARK while writes are still in
@@ -287,6 +343,8 @@ static enum ary_step finish_import(struct ary_api *api, struct ary_call *call)
 
 	if (step != ARY_STEP_GO_ON)
 		return step;
+	if (ary_proxy_is_active(call))
+		return call->action->begin(api, call);
 	ary_importer_report(job->importer, &report);
 	return respond_done(api, call, &report);
 }

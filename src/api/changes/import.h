@@ -3,7 +3,8 @@
  * (store/import/importer.h). They are not atomic: each change is applied by itself.
  *
  * - POST /changes with JSON lines: each change is applied as it arrives, in a body of any length. A
- *   client that relays a change feed may keep the body open indefinitely.
+ *   client that relays a change feed may keep the body open indefinitely. If another shard owns
+ *   the key of the first change, that shard gets the body (api/changes/relay.h).
  * - DELETE /keys: removes the keys that begin with a prefix. It works in steps, so that other
  *   clients are not starved. Keys written after the request began are not removed.
  *
@@ -13,6 +14,11 @@
 #define ARY_API_CHANGES_IMPORT_H
 
 #include "api/api.h"
+#include "store/import/importer.h"
+
+/* Returns the options of an importer that writes for CALL, without a budget or access checks. */
+struct ary_importer_options ary_changes_importer_options(struct ary_api *api,
+							 const struct ary_call *call);
 
 enum ary_step ary_changes_check_post(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_changes_take(struct ary_api *api, struct ary_call *call, struct ary_bytes *data);

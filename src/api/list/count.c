@@ -6,8 +6,10 @@
 #include "api/auth/authorize.h"
 #include "api/list/list_query.h"
 #include "api/list/list_writer.h"
+#include "api/list/walk.h"
 #include "api/message/context.h"
 #include "api/message/problem.h"
+#include "api/message/uri.h"
 #include "base/alloc.h"
 #include "store/core/scan_prefixes.h"
 
@@ -26,12 +28,11 @@ static void free_counting(void *work)
 	free(counting);
 }
 
-static void respond_counted(struct ary_call *call)
+static void respond_counted(struct ary_call *call, uint64_t keys)
 {
-	const struct counting *counting = call->work;
 	struct ary_list_writer writer = {.format = ary_list_format_of(call)};
 
-	ary_list_writer_count(&writer, counting->counted.keys);
+	ary_list_writer_count(&writer, keys);
 	ary_list_writer_respond(call, &writer);
 	ary_list_writer_release(&writer);
 }
@@ -54,7 +55,7 @@ void ary_list_finish_count(struct ary_api *api, struct ary_call *call)
 	if (status != ARY_OK)
 		(void)ary_problem_respond_status(call, status, NULL);
 	else
-		respond_counted(call);
+		respond_counted(call, counting->counted.keys);
 }
 
 void ary_list_launch_count(struct ary_api *api, struct ary_call *call)
@@ -77,4 +78,61 @@ enum ary_step ary_list_count(struct ary_api *api, struct ary_call *call,
 	call->free_work = free_counting;
 	ary_list_finish_count(api, call);
 	return call->response.status != 0 ? ARY_STEP_RESPOND : ARY_STEP_PARK;
+}
+
+/* ---- A count over all shards ---- */
+
+static enum ary_status count_range(struct ary_walk *walk, struct ary_error *err)
+{
+	struct ary_counted_prefixes *counted = walk->local;
+	enum ary_status status = ARY_NO_MEMORY;
+
+	if (counted == NULL)
+		counted = walk->local = ary_try_alloc_zeroed(sizeof(*counted));
+	if (counted != NULL)
+		status = ary_store_count_prefixes(ary_api_store(walk->api),
+						  ary_access_keys(walk->call, ARY_PERMISSION_READ),
+						  &walk->query.range, counted);
+	if (status != ARY_OK)
+		return ary_fail(err, status, "%s", ary_status_text(status));
+	return counted->is_done ? ARY_OK : ARY_WOULD_BLOCK;
+}
+
+static void yield(struct ary_walk *walk)
+{
+	ary_call_wake(walk->call);
+}
+
+static uint64_t end_range(struct ary_walk *walk)
+{
+	struct ary_counted_prefixes *counted = walk->local;
+	uint64_t keys = counted->keys;
+
+	ary_buf_release(&counted->part.from);
+	free(counted);
+	return keys;
+}
+
+static void respond_sum(struct ary_walk *walk)
+{
+	respond_counted(walk->call, walk->keys);
+}
+
+enum ary_step ary_list_check_count_shards(struct ary_api *api, struct ary_call *call)
+{
+	bool is_count = false;
+	enum ary_step step = ary_query_flag(call, "count", &is_count);
+
+	(void)api;
+	if (step == ARY_STEP_GO_ON && !is_count)
+		return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+					   "shards needs count; a list covers all shards anyway");
+	return step == ARY_STEP_GO_ON ? ary_walk_check(call) : step;
+}
+
+enum ary_step ary_list_count_shards(struct ary_api *api, struct ary_call *call)
+{
+	static const struct ary_walk_task task = {count_range, yield, end_range, respond_sum};
+
+	return ary_walk_begin(api, call, &task);
 }

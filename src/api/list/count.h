@@ -17,4 +17,8 @@ enum ary_step ary_list_count(struct ary_api *api, struct ary_call *call,
 void ary_list_launch_count(struct ary_api *api, struct ary_call *call);
 void ary_list_finish_count(struct ary_api *api, struct ary_call *call);
 
+/* The handlers of a count with `shards=all` (api/list/walk.h); see struct ary_action. */
+enum ary_step ary_list_check_count_shards(struct ary_api *api, struct ary_call *call);
+enum ary_step ary_list_count_shards(struct ary_api *api, struct ary_call *call);
+
 #endif

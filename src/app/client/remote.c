@@ -207,19 +207,32 @@ enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary
 	return code;
 }
 
-enum ary_exit ary_remote_remove_prefix(const struct ary_config *config, uint64_t *deleted_out)
+static enum ary_status send_prefix_delete(struct ary_connection *remote, struct ary_error *err)
 {
 	const struct ary_transfer_request request = {.method = ARY_DELETE};
+	const struct ary_config *config = remote->server.config;
+
+	ary_connection_add(remote, "prefix", ary_bytes_of(config->prefix));
+	if (config->all)
+		ary_connection_add(remote, "confirm", ary_bytes_of("true"));
+	return ary_connection_request(remote, "/keys", &request, err);
+}
+
+enum ary_exit ary_remote_remove_prefix(const struct ary_config *config, uint64_t *deleted_out)
+{
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_connection remote;
 	enum ary_exit code = ary_connection_open(config, &remote);
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	ary_connection_add(&remote, "prefix", ary_bytes_of(config->prefix));
-	if (config->all)
-		ary_connection_add(&remote, "confirm", ary_bytes_of("true"));
-	enum ary_status status = ary_connection_request(&remote, "/keys", &request, &err);
+	enum ary_status status = send_prefix_delete(&remote, &err);
+
+	/* Ask for all shards only if that is needed, because an older server refuses `shards`. */
+	if (ary_connection_got(&remote, ARY_PROBLEM_CROSS_SHARD)) {
+		ary_connection_add(&remote, "shards", ary_bytes_of("all"));
+		status = send_prefix_delete(&remote, &err);
+	}
 	struct ary_bytes body = ary_buf_view(&remote.transfer.body);
 
 	/* The count in the body, not the status, shows that Aryavarth has deleted the keys. An

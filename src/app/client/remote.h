@@ -31,7 +31,8 @@ enum ary_exit ary_remote_multiget(const struct ary_config *config, bool with_val
 enum ary_exit ary_remote_write(const struct ary_config *config, const struct ary_change *change,
 			       bool is_streamed);
 
-/* Deletes the keys that begin with CONFIG's `prefix`. Sets *DELETED_OUT to their number. */
+/* Deletes the keys that begin with CONFIG's `prefix`, in all shards. Sets *DELETED_OUT to their
+ * number. */
 enum ary_exit ary_remote_remove_prefix(const struct ary_config *config, uint64_t *deleted_out);
 
 /* Starts a compaction, or joins the running one, and waits without a timeout until it ends. Sets
