@@ -10,6 +10,7 @@
 #include "app/client/shard.h"
 #include "app/command.h"
 #include "app/options/console.h"
+#include "app/shards/owners.h"
 #include "index/index.h"
 #include "log/filename.h"
 #include "store/import/importer.h"
@@ -72,9 +73,7 @@ static enum ary_exit check_order(const struct ary_config *config)
 	return ARY_EXIT_OK;
 }
 
-/* Returns the options of an importer that has no store, and so only validates lines. With --server,
- * the size limits are left to the server. */
-static struct ary_importer_options options_of(const struct ary_config *config)
+struct ary_importer_options ary_import_options(const struct ary_config *config)
 {
 	return (struct ary_importer_options){
 		.key_bytes_max = config->on_server ? ARY_INDEX_KEY_BYTES_MAX
@@ -111,7 +110,7 @@ static enum ary_importer_state feed(struct ary_import_source *source, struct ary
 
 enum ary_exit ary_import_check(const struct ary_import_source *inputs)
 {
-	const struct ary_importer_options options = options_of(inputs->config);
+	const struct ary_importer_options options = ary_import_options(inputs->config);
 	struct ary_import_source source = *inputs;
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_importer_report report;
@@ -137,7 +136,7 @@ enum ary_exit ary_import_lines(const struct ary_import_source *inputs, struct ar
 			       struct ary_importer_report *report)
 {
 	const struct ary_config *config = inputs->config;
-	struct ary_importer_options options = options_of(config);
+	struct ary_importer_options options = ary_import_options(config);
 	struct ary_import_source source = *inputs;
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_importer *importer;
@@ -217,7 +216,8 @@ enum ary_exit ary_cmd_import(const struct ary_config *config)
 	if (code == ARY_EXIT_OK)
 		code = ary_import_check(&inputs);
 	if (code == ARY_EXIT_OK)
-		code = import(&inputs, &report);
+		code = ary_owners_are_several(config) ? ary_import_shards(&inputs, &report)
+						      : import(&inputs, &report);
 	if (code != ARY_EXIT_OK)
 		return code;
 	if (report.is_partial)

@@ -5,10 +5,15 @@
 #ifndef ARY_APP_COMMANDS_IMPORT_H
 #define ARY_APP_COMMANDS_IMPORT_H
 
+#include "app/client/endpoint.h"
 #include "app/command.h"
 #include "app/commands/import_source.h"
 #include "app/options/config.h"
 #include "store/import/importer.h"
+
+/* Returns the options of an importer that has no store, and so only validates lines. With --server,
+ * the size limits are left to the server. */
+struct ary_importer_options ary_import_options(const struct ary_config *config);
 
 /* The first pass of an import: validates all inputs of INPUTS that can be read twice, and applies
  * nothing. INPUTS is a source that was not read yet, here and below; the function reads a copy. */
@@ -22,6 +27,17 @@ enum ary_exit ary_import_lines(const struct ary_import_source *inputs, struct ar
 
 /* Like ary_import_lines, for a server. Streams all lines as the body of one request. */
 enum ary_exit ary_import_remote(const struct ary_import_source *inputs,
+				struct ary_importer_report *report);
+
+/* Like ary_import_remote, for SERVER, but prints nothing. After a failure, `error` of REPORT has
+ * the cause, and `line` the line that the server has refused, or 0. */
+ARY_MUST_CHECK enum ary_status ary_import_send(const struct ary_import_source *inputs,
+					       struct ary_endpoint *server,
+					       struct ary_importer_report *report);
+
+/* Like ary_import_remote, for a store with shards: sends each shard the lines for its keys, and
+ * prints a line about each of these shards. Returns ARY_EXIT_MISS if one of them has failed. */
+enum ary_exit ary_import_shards(const struct ary_import_source *inputs,
 				struct ary_importer_report *report);
 
 /* After the lines of a shard were imported, warns if STORE now does not know which keys it owns, or

@@ -53,22 +53,6 @@ static bool supply_lines(void *context, void *out, size_t size, size_t *size_out
 	return true;
 }
 
-/* Whether all inputs can be sent again. A pipe cannot be read twice. Undo lines cannot be repeated
- * either: they are compare-and-swap writes, and would conflict once they are applied. */
-static bool can_repeat(const struct ary_import_source *source)
-{
-	const struct ary_config *config = source->config;
-	uint64_t bytes;
-
-	if (source->lines != NULL || source->slice != NULL)
-		return source->slice != NULL;
-	for (size_t i = 0; i < config->argument_count; i++) {
-		if (!ary_input_repeatable(config->arguments[i], &bytes))
-			return false;
-	}
-	return true;
-}
-
 static enum ary_status begin(struct sender *sender, struct ary_error *err)
 {
 	const struct ary_importer_options options = {
@@ -114,7 +98,7 @@ static bool wait_to_retry(struct sender *sender, const struct ary_transfer *tran
 	if (is_down)
 		sender->waited_ms += ary_monotonic_ms(ary_env_posix()) - sender->begun_ms;
 	if ((transfer->status != 503 && !is_down) ||
-	    (sender->source.bytes > 0 && !can_repeat(&sender->source)) ||
+	    (sender->source.bytes > 0 && !ary_import_source_can_repeat(&sender->source)) ||
 	    sender->waited_ms + pause_ms > (limit_ms < RETRY_MS_MAX ? limit_ms : RETRY_MS_MAX))
 		return false;
 	sender->was_busy = true;
@@ -148,15 +132,24 @@ static const char *describe_applied(const struct sender *sender,
 				    const struct ary_transfer *transfer, uint64_t line)
 {
 	if (is_untouched(sender, transfer))
-		return is_elsewhere(transfer) ? "nothing was applied; use --server with the shard "
-						"that owns the keys"
-					      : "nothing was applied";
+		return "nothing was applied";
 	/* 400 means an invalid line, where the import stops. Any other status means a failed write,
 	 * and later writes may have been in flight. */
 	if (transfer->status == 400)
 		return "the lines before it were applied";
 	return line == 1 ? "later lines may have been applied"
 			 : "the lines before it were applied, and perhaps some after the bad line";
+}
+
+/* Returns what to do if another shard owns a key. A restore is always for one shard. */
+static const char *describe_owner(const struct sender *sender, const struct ary_transfer *transfer)
+{
+	if (!is_elsewhere(transfer))
+		return "";
+	return sender->source.slice != NULL
+		       ? "; use --server with the shard that owns the keys"
+		       : "; use --server with the shard that owns the keys, or a token with the "
+			 "permission stats, which finds the owners";
 }
 
 /* Prints why the import has failed, and how much of it was applied. */
@@ -170,8 +163,9 @@ static enum ary_exit report_failure(const struct sender *sender,
 				    sender->error.text);
 	if (line > 0) {
 		ary_import_source_locate(&sender->source, line, err);
-		return ary_complain(ARY_EXIT_STORE, "%s; %s", err->text,
-				    describe_applied(sender, transfer, line));
+		return ary_complain(ARY_EXIT_STORE, "%s; %s%s", err->text,
+				    describe_applied(sender, transfer, line),
+				    describe_owner(sender, transfer));
 	}
 	if (ary_transfer_note_foreign(transfer, err))
 		return ary_complain(ARY_EXIT_STORE, "%s", err->text);
@@ -188,37 +182,71 @@ static enum ary_exit report_failure(const struct sender *sender,
 				    : ", and it does no harm to run the command again");
 }
 
+/* Sends all lines to SERVER, and retries while it is busy. CORRUPT after a success reply: the
+ * reply is not that of an import. */
+static enum ary_status transmit(struct sender *sender, struct ary_endpoint *server,
+				struct ary_transfer *transfer, struct ary_importer_report *report)
+{
+	struct ary_error *err = &report->error;
+	enum ary_status status;
+	uint64_t conflicts;
+
+	sender->total_bytes = ary_import_source_size(&sender->source);
+	do
+		status = send_all(sender, server, transfer, err);
+	while (status != ARY_OK && wait_to_retry(sender, transfer));
+	ary_console_clear_progress();
+	if (status != ARY_OK)
+		return status;
+	if (!ary_report_is_import(ary_buf_view(&transfer->body), &conflicts))
+		return ary_fail(err, ARY_CORRUPT, "%.100s: " ARY_OTHER_SERVER, server->url.base);
+	ary_importer_report(sender->tally, report);
+	report->conflicts = conflicts;
+	return ARY_OK;
+}
+
+static void release(struct sender *sender, struct ary_transfer *transfer)
+{
+	ary_importer_close(sender->tally);
+	ary_import_source_close(&sender->source);
+	ary_transfer_release(transfer);
+}
+
+enum ary_status ary_import_send(const struct ary_import_source *inputs, struct ary_endpoint *server,
+				struct ary_importer_report *report)
+{
+	struct sender sender = {.source = *inputs};
+	struct ary_transfer transfer = {.curl = NULL};
+	enum ary_status status = transmit(&sender, server, &transfer, report);
+
+	if (sender.error.status != ARY_OK)
+		report->error = sender.error;
+	report->line = ary_report_failed_line(ary_buf_view(&transfer.body));
+	release(&sender, &transfer);
+	return status;
+}
+
 enum ary_exit ary_import_remote(const struct ary_import_source *inputs,
 				struct ary_importer_report *report)
 {
 	const struct ary_config *config = inputs->config;
-	struct sender sender = {.source = *inputs, .total_bytes = ary_import_source_size(inputs)};
+	struct sender sender = {.source = *inputs};
 	struct ary_transfer transfer = {.curl = NULL};
 	struct ary_endpoint server;
 	struct ary_error err;
 	enum ary_exit code = ARY_EXIT_OK;
 	enum ary_status status;
-	uint64_t conflicts;
 
 	if (ary_endpoint_open(config, config->server, config->timeout_ms, &server, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	do
-		status = send_all(&sender, &server, &transfer, &err);
-	while (status != ARY_OK && wait_to_retry(&sender, &transfer));
-	ary_console_clear_progress();
-	if (status != ARY_OK) {
-		code = report_failure(&sender, &transfer, &err);
-		report->error = err;
+	status = transmit(&sender, &server, &transfer, report);
+	if (status == ARY_CORRUPT && transfer.status / 100 == 2) {
+		code = ary_complain(ARY_EXIT_STORE, "%s", report->error.text);
+	} else if (status != ARY_OK) {
+		code = report_failure(&sender, &transfer, &report->error);
 		report->applied = is_untouched(&sender, &transfer) ? 0 : UINT64_MAX;
-	} else if (!ary_report_is_import(ary_buf_view(&transfer.body), &conflicts)) {
-		code = ary_complain(ARY_EXIT_STORE, "%.100s: " ARY_OTHER_SERVER, server.url.base);
-	} else {
-		ary_importer_report(sender.tally, report);
-		report->conflicts = conflicts;
 	}
-	ary_importer_close(sender.tally);
-	ary_import_source_close(&sender.source);
-	ary_transfer_release(&transfer);
+	release(&sender, &transfer);
 	ary_endpoint_close(&server);
 	return code;
 }

@@ -124,6 +124,26 @@ static enum ary_status read_slice(const struct ary_import_source *source, void *
 	return status;
 }
 
+bool ary_import_source_can_repeat(const struct ary_import_source *source)
+{
+	const struct ary_config *config = source->config;
+	uint64_t bytes;
+
+	if (source->lines != NULL || source->slice != NULL)
+		return source->slice != NULL || source->is_repeatable;
+	for (size_t i = 0; i < config->argument_count; i++) {
+		if (!ary_input_repeatable(config->arguments[i], &bytes))
+			return false;
+	}
+	return true;
+}
+
+bool ary_import_source_is_idle(const struct ary_import_source *source, int wait_ms)
+{
+	return source->input != NULL && !ary_import_text_has_more(&source->text) &&
+	       !ary_input_has_more(source->input, wait_ms);
+}
+
 uint64_t ary_import_source_size(const struct ary_import_source *source)
 {
 	const struct ary_config *config = source->config;
@@ -190,8 +210,7 @@ enum ary_status ary_import_source_read_live(struct ary_import_source *source, vo
 	/* If the input stays idle for WAIT_MS, return a blank line as a keep-alive, but never in
 	 * the middle of a line. This also applies before the input's first line, which is why the
 	 * input was opened above. */
-	if (source->is_in_line || ary_import_text_has_more(&source->text) ||
-	    ary_input_has_more(source->input, wait_ms))
+	if (source->is_in_line || !ary_import_source_is_idle(source, wait_ms))
 		return ary_import_source_read(source, out, size, got_out, err);
 	*(uint8_t *)out = '\n';
 	*got_out = 1;
@@ -225,6 +244,7 @@ void ary_import_source_close(struct ary_import_source *source)
 		.config = source->config,
 		.lines = source->lines,
 		.slice = source->slice,
+		.is_repeatable = source->is_repeatable,
 		.is_for_check = source->is_for_check,
 	};
 }

@@ -35,13 +35,14 @@ struct ary_import_slice {
 	uint64_t lines_before; /* how many lines of the file come before `offset` */
 };
 
-/* Reads the inputs of an import as one stream of lines. The caller sets `config`, `lines`, `slice`
- * and `is_for_check`, and zeroes the other fields. */
+/* Reads the inputs of an import as one stream of lines. The caller sets `config`, `lines`, `slice`,
+ * `is_repeatable` and `is_for_check`, and zeroes the other fields. */
 struct ary_import_source {
 	const struct ary_config *config;
 	/* if not NULL, this file is read instead of the inputs that `config` names */
 	struct ary_temp_file *lines;
 	const struct ary_import_slice *slice; /* the same; at most one of the two is set */
+	bool is_repeatable;		      /* it does no harm to apply `lines` twice */
 	bool is_for_check; /* validation pass: skip inputs that can be read only once */
 	uint64_t bytes;	   /* read so far */
 	/* Private. */
@@ -68,6 +69,13 @@ ARY_MUST_CHECK enum ary_status ary_import_source_read(struct ary_import_source *
 ARY_MUST_CHECK enum ary_status ary_import_source_read_live(struct ary_import_source *source,
 							   void *out, size_t size, int wait_ms,
 							   size_t *got_out, struct ary_error *err);
+
+/* Whether the input that is being read stays silent for WAIT_MS. */
+bool ary_import_source_is_idle(const struct ary_import_source *source, int wait_ms);
+
+/* Whether all inputs can be sent again. A pipe cannot be read twice. Undo lines cannot be repeated
+ * either: they are compare-and-swap writes, and would conflict once they are applied. */
+bool ary_import_source_can_repeat(const struct ary_import_source *source);
 
 /* Returns the size of all inputs whose size is known. */
 uint64_t ary_import_source_size(const struct ary_import_source *source);

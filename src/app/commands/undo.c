@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 /* The command undo. It first spools all undo lines (the writes that restore the old state) to a
- * temporary file, and applies them only if they are complete. */
+ * temporary file, and applies them only if they are complete. In a store with shards, it does so
+ * for each shard that owns keys with the prefix. */
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "api/message/date.h"
 #include "app/client/history_lines.h"
 #include "app/client/local.h"
 #include "app/command.h"
 #include "app/commands/import.h"
 #include "app/options/console.h"
+#include "app/shards/owners.h"
 #include "base/number.h"
 #include "env/input.h"
 
@@ -46,14 +49,29 @@ static bool save_line(void *context, struct ary_bytes line)
 	return ary_temp_file_append(&undo->lines, line, &undo->err) == ARY_OK;
 }
 
-/* Tells the user how to revert UNDO, but only if standard error is a terminal. */
-static void print_revert_hint(const struct undo *undo)
+/* Tells the user how to go back to AT, but only if standard error is a terminal. */
+static void print_way_back(const char *at)
 {
-	if (undo->seq == 0 || !ary_is_terminal(2))
+	if (!ary_is_terminal(2))
 		return;
 	(void)fflush(stdout);
-	(void)ary_complain(ARY_EXIT_OK, "to undo this, run the same command with --at %" PRIu64,
-			   undo->seq);
+	(void)ary_complain(ARY_EXIT_OK, "to undo this, run the same command with --at %s", at);
+}
+
+static void print_revert_hint(const struct undo *undo)
+{
+	char at[ARY_U64_DIGITS_MAX + 1];
+
+	(void)snprintf(at, sizeof(at), "%" PRIu64, undo->seq);
+	if (undo->seq > 0)
+		print_way_back(at);
+}
+
+static void print_counts(const struct ary_importer_report *report)
+{
+	printf("sets %" PRIu64 "\n", report->sets);
+	printf("removes %" PRIu64 "\n", report->removes);
+	printf("conflicts %" PRIu64 "\n", report->conflicts);
 }
 
 static enum ary_exit apply_undo(const struct ary_config *config, struct ary_store *store,
@@ -73,9 +91,7 @@ static enum ary_exit apply_undo(const struct ary_config *config, struct ary_stor
 		print_revert_hint(undo);
 		return code;
 	}
-	printf("sets %" PRIu64 "\n", report.sets);
-	printf("removes %" PRIu64 "\n", report.removes);
-	printf("conflicts %" PRIu64 "\n", report.conflicts);
+	print_counts(&report);
 	if (report.sets + report.removes > report.conflicts)
 		print_revert_hint(undo);
 	return ARY_EXIT_OK;
@@ -96,6 +112,167 @@ static enum ary_exit run(const struct ary_config *config, struct ary_store *stor
 	return code;
 }
 
+/* ---- A store with shards ---- */
+
+struct sharded {
+	struct ary_survey survey;
+	/* Which shards own keys with the prefix. One more stands for keys without a known owner. */
+	bool is_owner[ARY_SURVEY_SHARDS_MAX + 1];
+	size_t owner_count;
+	struct ary_point_in_time when;
+	struct ary_importer_report sum;
+	struct undo undo; /* of the last shard */
+};
+
+static bool note_owner(void *context, struct ary_shard_client *owner, struct ary_bytes prefix)
+{
+	struct sharded *sharded = context;
+	bool *is_owner = &sharded->is_owner[ary_owners_index(&sharded->survey, owner)];
+
+	if (owner == NULL)
+		(void)ary_complain(ARY_EXIT_MISS,
+				   "the keys below '%.*s' are left out, because their owner is not "
+				   "known; see 'aryavarth places'",
+				   (int)prefix.size, (const char *)prefix.data);
+	sharded->owner_count += !*is_owner;
+	*is_owner = true;
+	return true;
+}
+
+/* Fails with MOVING if the placement map of SHARD has changed since the survey. The undo lines of
+ * SHARD may then lack keys that have moved away. */
+static enum ary_status check_unmoved(struct ary_shard_client *shard, struct ary_error *err)
+{
+	struct ary_buf before = {.size = 0};
+	enum ary_status status = ary_buf_append(&before, ary_buf_view(&shard->text))
+					 ? ary_shard_refresh(shard, err)
+					 : ary_fail(err, ARY_NO_MEMORY, "out of memory");
+
+	if (status == ARY_OK && !ary_bytes_equal(ary_buf_view(&before), ary_buf_view(&shard->text)))
+		status = ary_fail(err, ARY_MOVING,
+				  "%.100s: keys may have moved meanwhile; run the command again",
+				  ary_owners_name(shard));
+	ary_buf_release(&before);
+	return status;
+}
+
+/* Calls VISIT for each undo line of SHARD. */
+static enum ary_status read_shard(struct sharded *sharded, struct ary_shard_client *shard,
+				  ary_change_visit visit, struct ary_error *err)
+{
+	const struct ary_config *config = sharded->survey.config;
+	struct ary_change_query query = {.prefix = ary_bytes_of(config->prefix),
+					 .history_param = "undo",
+					 .when = ary_bytes_of(config->at)};
+	uint64_t now_ms = ary_wall_ms(ary_env_posix()), time_ms;
+	char age[ARY_U64_DIGITS_MAX + sizeof("ms")];
+	struct ary_change_stream changes;
+	enum ary_status status = ary_change_stream_open_at(&shard->server, &changes, err);
+
+	if (status != ARY_OK)
+		return status;
+	/* An age grows while earlier shards are undone, so that all go back to the same moment. */
+	(void)snprintf(age, sizeof(age), "%" PRIu64 "ms",
+		       now_ms - ary_min_u64(now_ms, sharded->when.number));
+	if (!sharded->when.is_seq && !ary_date_parse_rfc3339(query.when, &time_ms))
+		query.when = ary_bytes_of(age);
+	status = ary_change_stream_get(&changes, &query, visit, &sharded->undo, err);
+	if (status == ARY_CANCELLED)
+		*err = sharded->undo.err;
+	if (status == ARY_OK && changes.is_partial)
+		(void)ary_complain(ARY_EXIT_OK, "%.100s: the token may write only some of the keys",
+				   ary_owners_name(shard));
+	ary_change_stream_close(&changes);
+	return status == ARY_OK ? check_unmoved(shard, err) : status;
+}
+
+/* Reads and applies the undo lines of SHARD. REPORT gets their counts, or the error. */
+static enum ary_status apply_shard(struct sharded *sharded, struct ary_shard_client *shard,
+				   struct ary_importer_report *report)
+{
+	struct undo *undo = &sharded->undo;
+	const struct ary_import_source lines = {.config = sharded->survey.config,
+						.lines = &undo->lines};
+	enum ary_status status = ary_temp_file_open(&undo->lines, &report->error);
+
+	if (status != ARY_OK)
+		return status;
+	status = read_shard(sharded, shard, save_line, &report->error);
+	if (status == ARY_OK)
+		status = ary_import_send(&lines, &shard->server, report);
+	ary_temp_file_close(&undo->lines);
+	return status;
+}
+
+/* Undoes the changes of SHARD, or prints its undo lines. Returns false after a failure. */
+static bool run_shard(struct sharded *sharded, struct ary_shard_client *shard)
+{
+	struct ary_importer_report report = {.lines = 0};
+	bool is_dry = sharded->survey.config->dry_run;
+	enum ary_status status = is_dry ? read_shard(sharded, shard, print_line, &report.error)
+					: apply_shard(sharded, shard, &report);
+
+	if (status != ARY_OK && ary_console_good())
+		(void)ary_complain(ARY_EXIT_MISS, "%s", report.error.text);
+	if (status != ARY_OK && !is_dry)
+		printf("shard %s failed\n", ary_owners_name(shard));
+	if (status != ARY_OK || is_dry)
+		return status == ARY_OK;
+	printf("shard %s sets %" PRIu64 " removes %" PRIu64 " conflicts %" PRIu64 "\n",
+	       ary_owners_name(shard), report.sets, report.removes, report.conflicts);
+	sharded->sum.sets += report.sets;
+	sharded->sum.removes += report.removes;
+	sharded->sum.conflicts += report.conflicts;
+	return true;
+}
+
+static enum ary_exit run_owners(struct sharded *sharded)
+{
+	const struct ary_survey *survey = &sharded->survey;
+	const struct ary_importer_report *sum = &sharded->sum;
+	bool is_done = !sharded->is_owner[survey->count];
+	char begun[ARY_DATE_RFC3339_BYTES];
+
+	if (sharded->when.is_seq && sharded->owner_count > 1)
+		return ary_complain(
+			ARY_EXIT_USAGE,
+			"--at %s is ambiguous: several shards own these keys, and each counts its "
+			"own revisions; give a time, or a --prefix that one shard owns",
+			survey->config->at);
+	ary_date_format_rfc3339(ary_wall_ms(ary_env_posix()), begun);
+	for (size_t i = 0; i < survey->count; i++)
+		if (sharded->is_owner[i] && !run_shard(sharded, survey->shards[i]))
+			is_done = false;
+	if (survey->config->dry_run)
+		return is_done ? ARY_EXIT_OK : ARY_EXIT_MISS;
+	if (is_done)
+		print_counts(sum);
+	if (!is_done || sum->sets + sum->removes > sum->conflicts) {
+		if (sharded->owner_count > 1)
+			print_way_back(begun);
+		else
+			print_revert_hint(&sharded->undo);
+	}
+	return is_done ? ARY_EXIT_OK : ARY_EXIT_MISS;
+}
+
+static enum ary_exit run_shards(const struct ary_config *config)
+{
+	struct sharded sharded = {.owner_count = 0};
+	enum ary_exit code = ary_history_lines_parse_at(config, &sharded.when);
+
+	if (code != ARY_EXIT_OK)
+		return code;
+	ary_survey_run(config, config->server, &sharded.survey);
+	code = sharded.survey.count > 0 &&
+			       ary_owners_each(&sharded.survey, ary_bytes_of(config->prefix),
+					       note_owner, &sharded)
+		       ? run_owners(&sharded)
+		       : ARY_EXIT_STORE;
+	ary_survey_close(&sharded.survey);
+	return code;
+}
+
 enum ary_exit ary_cmd_undo(const struct ary_config *config)
 {
 	struct ary_store *store;
@@ -103,6 +280,8 @@ enum ary_exit ary_cmd_undo(const struct ary_config *config)
 
 	if (*config->at == '\0')
 		return ary_complain(ARY_EXIT_USAGE, "undo needs --at, such as --at 2h");
+	if (ary_owners_are_several(config))
+		return run_shards(config);
 	code = ary_local_open(config, config->dry_run ? ARY_LOCAL_READ : ARY_LOCAL_WRITE, &store);
 	return code == ARY_EXIT_OK ? ary_local_close(store, run(config, store)) : code;
 }

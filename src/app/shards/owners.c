@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/shards/owners.h"
+
+bool ary_owners_are_several(const struct ary_config *config)
+{
+	struct ary_shard_client shard;
+	struct ary_error err;
+	bool has_route = false, is_unknown = false;
+
+	if (!config->on_server ||
+	    ary_shard_open(config, config->server, NULL, &shard, &err) != ARY_OK)
+		return false;
+	for (size_t i = 0; i < shard.map.count; i++) {
+		has_route = has_route || shard.map.all[i].at.size > 0;
+		is_unknown = is_unknown || shard.map.all[i].state == ARY_PLACEMENT_UNKNOWN;
+	}
+	ary_shard_close(&shard);
+	return has_route && !is_unknown;
+}
+
+/* Whether one of the first COUNT shards of SURVEY has a placement for exactly PREFIX. */
+static bool is_listed(const struct ary_survey *survey, size_t count, struct ary_bytes prefix)
+{
+	for (size_t i = 0; i < count; i++) {
+		const struct ary_placement *placement = ary_shard_lookup(survey->shards[i], prefix);
+
+		if (placement != NULL && placement->prefix.size == prefix.size)
+			return true;
+	}
+	return false;
+}
+
+bool ary_owners_each(const struct ary_survey *survey, struct ary_bytes prefix,
+		     ary_owners_visit visit, void *context)
+{
+	bool goes_on = visit(context, ary_survey_owner(survey, prefix), prefix);
+
+	for (size_t i = 0; goes_on && i < survey->count; i++) {
+		const struct ary_placement_map *map = &survey->shards[i]->map;
+
+		for (size_t k = 0; goes_on && k < map->count; k++) {
+			struct ary_bytes inner = map->all[k].prefix;
+
+			if (ary_placement_is_inside(&map->all[k], prefix) &&
+			    !is_listed(survey, i, inner))
+				goes_on = visit(context, ary_survey_owner(survey, inner), inner);
+		}
+	}
+	return goes_on;
+}
+
+size_t ary_owners_index(const struct ary_survey *survey, const struct ary_shard_client *shard)
+{
+	size_t i = 0;
+
+	while (i < survey->count && survey->shards[i] != shard)
+		i++;
+	return i;
+}

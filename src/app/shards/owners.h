@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: MIT */
+/* The owners of the keys that a data command works on. Threads: one. */
+#ifndef ARY_APP_SHARDS_OWNERS_H
+#define ARY_APP_SHARDS_OWNERS_H
+
+#include "app/shards/survey.h"
+
+/* Whether the server of CONFIG has routes to other shards. False, without a message, if its
+ * placement map cannot be read: the token may lack the permission `stats`. False also for a
+ * restored shard that does not know which keys it owns. */
+bool ary_owners_are_several(const struct ary_config *config);
+
+/* Gets the shard OWNER of PREFIX, apart from longer prefixes. OWNER is NULL if no shard that has
+ * replied owns PREFIX, or if several claim it. Returns false to stop. */
+typedef bool (*ary_owners_visit)(void *context, struct ary_shard_client *owner,
+				 struct ary_bytes prefix);
+
+/* Calls VISIT for PREFIX, and for each longer prefix of a placement below it. Returns false if
+ * VISIT does. */
+bool ary_owners_each(const struct ary_survey *survey, struct ary_bytes prefix,
+		     ary_owners_visit visit, void *context);
+
+/* Returns the index of SHARD in SURVEY, or `count` of SURVEY if SHARD is NULL. */
+size_t ary_owners_index(const struct ary_survey *survey, const struct ary_shard_client *shard);
+
+/* Returns the first address of SHARD, by which reports name it; borrowed from SHARD. */
+static inline const char *ary_owners_name(const struct ary_shard_client *shard)
+{
+	return (const char *)shard->urls.data;
+}
+
+#endif
