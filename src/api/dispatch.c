@@ -17,6 +17,7 @@
 #include "api/message/response.h"
 #include "api/message/route.h"
 #include "api/message/trace.h"
+#include "api/proxy/failover.h"
 #include "api/proxy/identity.h"
 #include "api/routes.h"
 #include "base/alloc.h"
@@ -55,6 +56,7 @@ void ary_api_destroy(struct ary_api *api)
 	free(api->host_names);
 	ary_compressor_release(&api->compressor);
 	ary_request_stats_destroy(atomic_load(&api->request_stats));
+	ary_failover_destroy(api->failover);
 	ary_tokens_destroy(api->tokens);
 	ary_mutex_release(&api->tokens_lock);
 	free(api);

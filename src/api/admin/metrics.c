@@ -11,6 +11,7 @@
 #include "api/message/context.h"
 #include "api/message/response.h"
 #include "api/message/route.h"
+#include "api/proxy/failover.h"
 #include "env/rusage.h"
 #include "store/placement/placement.h"
 
@@ -223,6 +224,29 @@ static void add_request_stats(struct report *report, struct ary_api *api)
 	    ary_budget_used(&api->watchers));
 }
 
+static void add_proxy(struct report *report, const struct ary_failover_stats *stats)
+{
+	static const char *const outcomes[ARY_FAILOVER_OUTCOME_COUNT] = {
+		[ARY_FAILOVER_REPLIED] = "replied",
+		[ARY_FAILOVER_FAILED] = "failed",
+		[ARY_FAILOVER_UNCERTAIN] = "unknown",
+		[ARY_FAILOVER_CANCELLED] = "cancelled",
+	};
+
+	begin(report, "aryavarth_proxy_requests_total", "counter", "Requests to other shards.");
+	for (size_t i = 0; i < ARY_FAILOVER_OUTCOME_COUNT; i++)
+		PUT(report, "aryavarth_proxy_requests_total{outcome=\"%s\"} %" PRIu64 "\n",
+		    outcomes[i], atomic_load(&stats->requests[i]));
+	add(report, "aryavarth_proxy_failovers_total", "counter",
+	    "Times that a request went on to another address of its shard.",
+	    atomic_load(&stats->failovers));
+	add(report, "aryavarth_proxy_requests_in_flight", "gauge", "Open requests to other shards.",
+	    atomic_load(&stats->in_flight));
+	add_histogram(report, "aryavarth_proxy_request_duration_seconds",
+		      "Time from the end of a request to another shard to the start of its reply.",
+		      &stats->durations);
+}
+
 /* ---- The process ---- */
 
 static void add_process(struct report *report, const struct ary_api *api)
@@ -265,6 +289,8 @@ enum ary_step ary_metrics_get(struct ary_api *api, struct ary_call *call)
 	if (api->cluster != NULL)
 		add_cluster(&report, api->cluster);
 	add_request_stats(&report, api);
+	if (api->failover != NULL)
+		add_proxy(&report, ary_failover_stats(api->failover));
 	add_process(&report, api);
 	ary_respond_owned(response, 200, TYPE_METRICS, &report.text);
 	response->incomplete = response->incomplete || report.incomplete;

@@ -19,6 +19,7 @@
  * write, listings can include it, and the server can compute its digest on request. */
 enum { ARY_CHUNK_PARTS = 4 };
 
+struct ary_failover;
 struct ary_route_table;
 struct ary_request_stats;
 
@@ -38,7 +39,8 @@ struct ary_api {
 	struct ary_budget flight_bytes;
 	struct ary_budget long_body_bytes; /* memory for bodies longer than one chunk */
 	struct ary_budget watchers;	   /* slots for change feed connections */
-	struct ary_upstream *upstream;	   /* HTTP client for other shards; borrowed */
+	struct ary_failover *failover;	   /* owned; see api/proxy/failover.h */
+	struct ary_upstream *upstream; /* HTTP client for other shards; borrowed from `failover` */
 	_Atomic uint64_t
 		last_stamp; /* timestamp of the last generated key; see api/keys/create.c */
 	struct ary_request_ids request_ids;

@@ -6,14 +6,15 @@
  * and long bodies are streamed in chunks in both directions. The proxying shard sends its own
  * X-Request-Id and CORS headers.
  *
- * A write is sent at most once. If its reply is lost, the client gets `outcome-unknown`. While a
- * key moves, two shards may proxy a request to each other; a hop limit (Aryavarth-Passes) ends that
- * loop. */
+ * A shard may have several addresses (failover.h). A write that may have arrived is never sent
+ * again: if its reply is lost, the client gets `outcome-unknown`. While a key moves, two shards may
+ * proxy a request to each other; a hop limit (Aryavarth-Passes) ends that loop. */
 #ifndef ARY_API_PROXY_PROXY_H
 #define ARY_API_PROXY_PROXY_H
 
 #include "api/api.h"
-#include "api/proxy/upstream.h"
+#include "api/proxy/compose.h"
+#include "api/proxy/relay.h"
 #include "store/placement/placement.h"
 
 /* Proxies CALL if it is for one key, and another shard owns that key. Called before the body
@@ -43,20 +44,5 @@ enum ary_step ary_proxy_to(struct ary_api *api, struct ary_call *call,
 
 /* Whether CALL is being proxied to another shard. */
 bool ary_proxy_is_active(const struct ary_call *call);
-
-/* Appends the headers of the upstream request for CALL to OUT. Leaves out the client's headers in
- * the mask SKIPPED. False: out of memory. */
-ARY_MUST_CHECK bool ary_proxy_request_fields(struct ary_call *call, uint64_t skipped,
-					     struct ary_buf *out);
-
-/* Makes OUTGOING a GET of TARGET on the shard that PLACEMENT names. False: out of memory. */
-ARY_MUST_CHECK bool ary_proxy_address(struct ary_upstream_request *outgoing,
-				      const struct ary_placement *placement,
-				      struct ary_bytes target);
-
-/* Returns the value of header NAME in the reply to OUTGOING, borrowed from it. Empty: there is
- * none. */
-struct ary_bytes ary_proxy_reply_field(const struct ary_upstream_request *outgoing,
-				       const char *name);
 
 #endif

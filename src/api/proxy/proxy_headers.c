@@ -5,6 +5,7 @@
 
 #include "api/message/host.h"
 #include "api/message/response.h"
+#include "api/proxy/identity.h"
 #include "base/number.h"
 
 /* The most headers copied from a reply. Leaves room for the headers that this server adds. */
@@ -36,6 +37,7 @@ static const char *const own_reply_fields[] = {
 	"Access-Control-Expose-Headers",
 	"Alt-Svc",
 	"Strict-Transport-Security",
+	ARY_IDENTITY_MISMATCH,
 	NULL,
 };
 
@@ -100,6 +102,24 @@ static struct ary_bytes take_field(struct ary_bytes *head, struct ary_bytes *val
 
 	*value_out = ary_bytes_trim(*value_out);
 	return name;
+}
+
+struct ary_bytes ary_proxy_headers_find(const struct ary_buf *lines, const char *name)
+{
+	struct ary_bytes head = ary_buf_view(lines), value;
+
+	while (head.size > 0)
+		if (ary_bytes_are_caseless(take_field(&head, &value), name))
+			return value;
+	return head;
+}
+
+struct ary_bytes ary_proxy_headers_path(struct ary_bytes url)
+{
+	(void)ary_bytes_cut(url, '/', &url);
+	(void)ary_bytes_cut(url, '/', &url);
+	(void)ary_bytes_cut(url, '/', &url);
+	return url;
 }
 
 /* Appends the values of all Connection headers in HEAD to OUT. They name the hop-by-hop headers.

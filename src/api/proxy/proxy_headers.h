@@ -15,6 +15,13 @@ enum { ARY_PROXY_HOPS_MAX = 4 };
 /* How often CALL has been proxied already. A malformed count is taken as the hop limit. */
 uint64_t ary_proxy_headers_hops(const struct ary_call *call);
 
+/* Returns the value of header NAME in LINES, which are NUL-terminated. Borrowed from LINES. Empty:
+ * there is none. */
+struct ary_bytes ary_proxy_headers_find(const struct ary_buf *lines, const char *name);
+
+/* Returns the path of URL, a shard's base URL, without a slash at either end. */
+struct ary_bytes ary_proxy_headers_path(struct ary_bytes url);
+
 /* Whether FIELD of CALL's request is a hop-by-hop header, which a proxy does not pass on. A header
  * that this program knows never counts as hop-by-hop, even if the Connection header lists it.
  * Otherwise If-Match could be dropped, which would make a write unconditional. */

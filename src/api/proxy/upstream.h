@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The interface of the upstream client, which sends HTTP requests to other shards. The api layer
- * composes a request and reads the reply. http/upstream/client.h implements the client, and tests
- * have a fake.
+ * composes a request and reads the reply. http/upstream/client.h implements the client for one
+ * address, failover.h for all addresses of a shard, and tests have a fake.
  *
  * `submit` passes ownership of a request to the upstream client, and `wake` returns it to the api
  * layer. The client calls `wake`:
@@ -59,7 +59,18 @@ struct ary_upstream_request {
 	/* Why the request has failed. UNCERTAIN: the other shard may have carried it out. IO,
 	 * NO_MEMORY, SHUTDOWN, CANCELLED: it was not carried out. */
 	struct ary_error error;
+	bool is_unsent; /* the request has failed before it had a connection, so no byte has left */
 };
+
+/* Frees the buffers of REQUEST. For the `destroy` of an upstream client. */
+static inline void ary_upstream_request_release(struct ary_upstream_request *request)
+{
+	ary_buf_release(&request->url);
+	ary_buf_release(&request->target);
+	ary_buf_release(&request->fields);
+	ary_buf_release(&request->head);
+	ary_buf_release(&request->body);
+}
 
 struct ary_upstream {
 	/* Creates an empty request. Returns owned. NULL: out of memory. */

@@ -78,17 +78,14 @@ static void end_turn(struct ary_upstream_transfer *transfer)
 	transfer->has_begun = transfer->is_last;
 	request->is_done = transfer->has_ended;
 	request->error = transfer->error;
+	request->is_unsent = transfer->has_ended && transfer->times_sent == 0;
 	request->wake(request->wake_context);
 }
 
 static void free_transfer(struct ary_upstream_transfer *transfer)
 {
 	free(transfer->headers);
-	ary_buf_release(&transfer->request.url);
-	ary_buf_release(&transfer->request.target);
-	ary_buf_release(&transfer->request.fields);
-	ary_buf_release(&transfer->request.head);
-	ary_buf_release(&transfer->request.body);
+	ary_upstream_request_release(&transfer->request);
 	free(transfer);
 }
 

@@ -56,11 +56,7 @@ static struct ary_upstream_request *create(struct ary_upstream *upstream)
 static void destroy(struct ary_upstream_request *outgoing)
 {
 	network.destroyed++;
-	ary_buf_release(&outgoing->url);
-	ary_buf_release(&outgoing->target);
-	ary_buf_release(&outgoing->fields);
-	ary_buf_release(&outgoing->head);
-	ary_buf_release(&outgoing->body);
+	ary_upstream_request_release(outgoing);
 	free(outgoing);
 }
 

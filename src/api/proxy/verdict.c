@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: MIT */
+#include "api/proxy/verdict.h"
+
+#include <jansson.h>
+
+#include "api/proxy/identity.h"
+#include "api/proxy/proxy_headers.h"
+
+static bool is_read(const struct ary_upstream_request *attempt)
+{
+	return attempt->method == ARY_GET || attempt->method == ARY_HEAD;
+}
+
+/* Whether KIND is a refusal by one node, which the other nodes of its shard need not share. */
+static bool is_of_one_node(const struct ary_upstream_request *attempt, enum ary_problem_kind kind)
+{
+	switch (kind) {
+	case ARY_PROBLEM_STARTING:
+	case ARY_PROBLEM_SHUTTING_DOWN:
+	case ARY_PROBLEM_NO_LEADER:
+	case ARY_PROBLEM_PLACEMENT_UNKNOWN:
+	case ARY_PROBLEM_READ_ONLY:
+	case ARY_PROBLEM_TOO_MANY_CONNECTIONS:
+	case ARY_PROBLEM_TOO_MANY_WATCHERS:
+		return true;
+	/* These two can also replace the reply to a write that is stored. */
+	case ARY_PROBLEM_TOO_MANY_BYTES:
+	case ARY_PROBLEM_OUT_OF_MEMORY:
+		return is_read(attempt);
+	default:
+		return false;
+	}
+}
+
+/* Judges a 503 that has a problem in its body. */
+static void judge_problem(const struct ary_upstream_request *attempt, struct ary_verdict *out)
+{
+	json_t *root = json_loadb((const char *)attempt->body.data, attempt->body.size, 0, NULL);
+	const char *type = json_string_value(json_object_get(root, "type"));
+	struct ary_bytes path = ary_bytes_of(type != NULL ? type : "");
+	struct ary_bytes folder = ary_bytes_of("/problems/");
+
+	out->has_failed = ary_bytes_start_with(path, folder) &&
+			  ary_problem_find(ary_bytes_skip(path, folder.size), &out->problem) &&
+			  is_of_one_node(attempt, out->problem);
+	/* An import that has failed halfway has `line`, and a removal by prefix has `deleted`. */
+	out->may_repeat = json_object_get(root, "line") == NULL &&
+			  json_object_get(root, "deleted") == NULL;
+	if (out->has_failed)
+		(void)ary_fail(&out->error, ARY_IO, "%s: %s", (const char *)attempt->url.data,
+			       ary_problem(out->problem)->slug);
+	json_decref(root);
+}
+
+static bool is_problem(const struct ary_upstream_request *attempt)
+{
+	return ary_bytes_start_with(ary_proxy_headers_find(&attempt->head, "Content-Type"),
+				    ary_bytes_of("application/problem+json"));
+}
+
+static bool is_first_hop(const struct ary_upstream_request *attempt)
+{
+	return ary_bytes_equal(ary_proxy_headers_find(&attempt->fields, "Aryavarth-Passes"),
+			       ary_bytes_of("1"));
+}
+
+static void judge_reply(const struct ary_upstream_request *attempt, struct ary_verdict *out)
+{
+	const char *url = (const char *)attempt->url.data;
+
+	if (ary_proxy_headers_find(&attempt->head, ARY_IDENTITY_MISMATCH).size > 0) {
+		out->has_failed = true;
+		out->may_repeat = true;
+		out->problem = ARY_PROBLEM_PLACEMENT_UNKNOWN;
+		(void)ary_fail(&out->error, ARY_IO, "%s: another store answers", url);
+	} else if (attempt->status == 503 && is_problem(attempt) && attempt->method != ARY_HEAD) {
+		judge_problem(attempt, out);
+	} else if (attempt->status >= 502 && attempt->status <= 504) {
+		/* This is a gateway's reply, or a problem without its body. Only the first proxy
+		 * repeats such a HEAD, or the attempts would multiply with each hop of a loop. */
+		out->has_failed = !is_problem(attempt) || is_first_hop(attempt);
+		out->may_repeat = is_read(attempt);
+		(void)ary_fail(&out->error, ARY_IO, "%s: status %u", url, attempt->status);
+	}
+}
+
+void ary_verdict_judge(const struct ary_upstream_request *attempt, struct ary_verdict *out)
+{
+	enum ary_status status = attempt->error.status;
+
+	*out = (struct ary_verdict){.problem = ARY_PROBLEM_SHARD_UNREACHABLE};
+	if (status == ARY_IO || status == ARY_UNCERTAIN) {
+		out->has_failed = true;
+		out->may_repeat = is_read(attempt) || attempt->is_unsent;
+		out->error = attempt->error;
+	} else if (status == ARY_OK && attempt->status >= 400) {
+		judge_reply(attempt, out);
+	}
+}
