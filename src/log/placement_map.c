@@ -86,7 +86,8 @@ bool ary_placement_map_write(const struct ary_placement_map *map, struct ary_buf
 		       write_number(out, "since", placement->since) &&
 		       write_number(out, "claimed", placement->claimed) &&
 		       (i > 0 || (write_number(out, "self", map->self) &&
-				  write_text(out, "backup", map->backup))) &&
+				  write_text(out, "backup", map->backup) &&
+				  write_text(out, "takeovers", map->takeovers))) &&
 		       ary_buf_append(out, ary_bytes_of("}"));
 	}
 	return done && ary_buf_append(out, ary_bytes_of("}"));
@@ -106,7 +107,10 @@ bool ary_placement_map_write_unknown(const struct ary_placement_map *backup, str
 
 	/* If the shard was a restored one itself, BACKUP has the map that it was restored from. */
 	if (backup->count > 0 && backup->all[0].state != ARY_PLACEMENT_UNKNOWN) {
-		done = ary_placement_map_write(backup, &text);
+		struct ary_placement_map plain = *backup;
+
+		plain.takeovers.size = 0;
+		done = ary_placement_map_write(&plain, &text);
 		map.backup = ary_buf_view(&text);
 	}
 	done = done && ary_placement_map_write(&map, out);
@@ -144,23 +148,30 @@ static bool is_url(struct ary_bytes url)
 	       memchr(url.data, ' ', url.size) == NULL;
 }
 
+static enum ary_status read_text(const struct ary_fields *fields, const char *name,
+				 struct ary_bytes *out)
+{
+	struct ary_bytes text;
+
+	if (!ary_fields_has(fields, name))
+		return ARY_OK;
+	enum ary_status status = ary_fields_string(fields, name, &text);
+	if (status == ARY_OK)
+		copy(fields->scratch, text, out);
+	return status;
+}
+
 #define URL_RULE \
 	"such as http://b.example:8080, without a slash at its end and without a password"
 
 static enum ary_status read_url(const struct ary_fields *fields, const char *name,
 				struct ary_bytes *out)
 {
-	struct ary_bytes url;
+	enum ary_status status = read_text(fields, name, out);
 
-	if (!ary_fields_has(fields, name))
-		return ARY_OK;
-	enum ary_status status = ary_fields_string(fields, name, &url);
-	if (status != ARY_OK)
-		return status;
-	if (!is_url(url))
+	if (status == ARY_OK && ary_fields_has(fields, name) && !is_url(*out))
 		return ary_fields_refuse(fields, name, "is not a URL " URL_RULE);
-	copy(fields->scratch, url, out);
-	return ARY_OK;
+	return status;
 }
 
 static enum ary_status read_also(const struct ary_fields *fields, struct ary_bytes *out)
@@ -245,14 +256,10 @@ static enum ary_status read_map_fields(const struct ary_fields *fields,
 				       struct ary_placement_map *map)
 {
 	enum ary_status status = read_number(fields, "self", &map->self);
-	struct ary_bytes backup;
 
-	if (status != ARY_OK || !ary_fields_has(fields, "backup"))
-		return status;
-	status = ary_fields_string(fields, "backup", &backup);
 	if (status == ARY_OK)
-		copy(&map->text, backup, &map->backup);
-	return status;
+		status = read_text(fields, "backup", &map->backup);
+	return status == ARY_OK ? read_text(fields, "takeovers", &map->takeovers) : status;
 }
 
 static int compare(const void *a, const void *b)

@@ -6,7 +6,7 @@
  *     {"photos/":{"state":"away","at":"http://b1:8080","also":["http://b2:8080"],"store":85,
  *                 "move":900,"self":17}}
  *
- * Every member of the map is a prefix. So the fields of the whole map, `self` and `backup`, stand
+ * Every member of the map is a prefix. So the fields of the whole map, such as `self`, stand
  * in its first placement. Readers ignore unknown fields.
  *
  * Threads: any. Limits: ARY_PLACEMENT_COUNT_MAX placements, whose prefixes must be text. */
@@ -113,6 +113,9 @@ struct ary_placement_map {
 	/* In a restored shard whose placement is UNKNOWN: the map of its backup, as JSON text.
 	 * Otherwise empty. */
 	struct ary_bytes backup;
+	/* When each prefix came to this shard, as the JSON text of a map with only `since`
+	 * (store/placement/takeovers.c). May be empty. */
+	struct ary_bytes takeovers;
 	struct ary_buf text; /* private: owns the strings that the placements borrow */
 };
 

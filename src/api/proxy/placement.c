@@ -84,9 +84,11 @@ static enum ary_step respond_placements(struct ary_api *api, struct ary_call *ca
 	struct ary_placements *placements = ary_placements_hold(ary_api_store(api));
 	uint64_t seq = ary_placements_seq(placements);
 	struct ary_buf text = {0};
-	bool done = ary_placement_map_write(ary_placements_map(placements), &text) &&
-		    ary_buf_append(&text, ary_bytes_of("\n"));
+	struct ary_placement_map map = *ary_placements_map(placements);
 
+	map.takeovers.size = 0; /* only this shard has a use for them */
+	bool done = ary_placement_map_write(&map, &text) &&
+		    ary_buf_append(&text, ary_bytes_of("\n"));
 	ary_placements_release(placements);
 	if (!done) {
 		ary_buf_release(&text);

@@ -77,7 +77,7 @@ static enum ary_status check_placement(struct ary_history *history, struct ary_b
 	if (status != ARY_OK)
 		return ary_fail(err, status, "%s", ary_status_text(status));
 	struct ary_placements *placements = ary_placements_hold(history->store);
-	*migrated_seq_out = ary_placements_find(placements, key)->since;
+	*migrated_seq_out = ary_placements_history_since(placements, key, true);
 	ary_placements_release(placements);
 	return ary_history_begin_at(history, *migrated_seq_out, err);
 }

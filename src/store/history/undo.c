@@ -130,9 +130,9 @@ enum ary_status ary_history_changes_open(struct ary_history *history,
 	 * afterwards shows that migration, so these deletes are not undone. */
 	struct ary_placements *placements = ary_placements_hold(history->store);
 	if (status == ARY_OK)
-		status = ary_history_begin_at(history,
-					      ary_placements_since(placements, options->prefix),
-					      err);
+		status = ary_history_begin_at(
+			history, ary_placements_history_since(placements, options->prefix, false),
+			err);
 	if (status == ARY_OK && at.seq < ary_history_since(history).seq)
 		status = ary_fail(err, ARY_FORGOTTEN, "the history of that time is incomplete");
 	if (status == ARY_OK)

@@ -396,7 +396,10 @@ static bool encode_step(const struct ary_store *store, const struct ary_placemen
 		     !ary_placement_is_inside(&table->map.all[j], wanted->prefix)))
 			all[i++] = table->map.all[j];
 	all[i++] = placement_after(table, wanted, store->committer.seq + 1);
-	const struct ary_placement_map after = {.all = all, .count = i, .self = self};
+	const struct ary_placement_map after = {.all = all,
+						.count = i,
+						.self = self,
+						.takeovers = table->map.takeovers};
 	bool done = ary_placement_map_write(&after, out);
 	free(all);
 	return done;
@@ -426,8 +429,9 @@ static bool encode_map(const struct ary_store *store, const struct ary_write *wr
 
 		return ary_placement_map_write(&loaded, out);
 	}
-	return is_repair(write) ? ary_placements_encode_repair(old, wanted, self, out)
-				: encode_step(store, step, self, out);
+	return is_repair(write)
+		       ? ary_placements_encode_repair(latest_table(store), wanted, self, out)
+		       : encode_step(store, step, self, out);
 }
 
 enum ary_status ary_placements_fill_step(struct ary_store *store, struct ary_write *write,

@@ -16,6 +16,7 @@ static void free_table(struct ary_placements *table)
 	for (size_t i = 0; table->notes != NULL && i < table->map.count; i++)
 		ary_buf_release(&table->notes[i].range_end);
 	free(table->notes);
+	ary_placement_map_free(&table->takeovers);
 	ary_placement_map_free(&table->map);
 	free(table);
 }
@@ -29,6 +30,8 @@ enum ary_status ary_placements_parse(struct ary_bytes text, uint64_t seq,
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the placement map");
 	enum ary_status status = ary_placement_map_read(text, &table->map, err);
 	size_t count = table->map.count;
+	if (status == ARY_OK && table->map.takeovers.size > 0)
+		status = ary_placement_map_read(table->map.takeovers, &table->takeovers, err);
 	if (status == ARY_OK)
 		table->notes = ary_try_alloc_zeroed((count + 1) * sizeof(*table->notes));
 	bool done = table->notes != NULL;

@@ -78,9 +78,11 @@ bool ary_placements_have_one_owner(const struct ary_placements *table, struct ar
 /* Whether this shard owns all keys that begin with PREFIX. */
 bool ary_placements_are_local(const struct ary_placements *table, struct ary_bytes prefix);
 
-/* Returns the latest seq at which a migration gave this shard keys that begin with PREFIX. Only
- * keys that the shard still owns count. Returns 0 if the shard has always owned them. */
-uint64_t ary_placements_since(const struct ary_placements *table, struct ary_bytes prefix);
+/* Returns the latest seq at which a migration gave this shard keys that begin with PREFIX, or
+ * with IS_KEY the key PREFIX. Only keys that the shard still owns count. Returns 0 if the shard has
+ * always owned them. */
+uint64_t ary_placements_history_since(const struct ary_placements *table, struct ary_bytes prefix,
+				      bool is_key);
 
 /* Whether change feeds, backups and listings must skip KEY, because it is only a by-product of a
  * migration. The target shard hides its incomplete or cancelled copy. The source shard hides the

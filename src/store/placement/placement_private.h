@@ -19,7 +19,8 @@ struct ary_placement_note {
 
 struct ary_placements {
 	atomic_size_t refs;
-	struct ary_placement_map map; /* constant */
+	struct ary_placement_map map;	    /* constant */
+	struct ary_placement_map takeovers; /* constant: `map.takeovers`, parsed */
 	uint64_t seq; /* constant: of the Set that has stored the map; 0: there is none */
 	struct ary_placement_note *notes; /* one for each placement; owned */
 };
@@ -45,6 +46,9 @@ struct ary_placements_state {
 /* Makes TABLE the current placement table of STORE. Takes the caller's reference. */
 void ary_placements_install(struct ary_store *store, struct ary_placements *table);
 
+/* Returns the highest `since` of the placements that give this shard keys with PREFIX. */
+uint64_t ary_placements_since(const struct ary_placements *table, struct ary_bytes prefix);
+
 /* Whether FIRST, the first migration step of an unsharded store, may turn on sharding. If not, ERR
  * says why, usually with CONFLICT. */
 bool ary_placements_may_enable(struct ary_store *store, const struct ary_placement *first,
@@ -57,8 +61,13 @@ ARY_MUST_CHECK enum ary_status ary_placements_check_repair(const struct ary_plac
 							   const struct ary_placement_map *wanted,
 							   struct ary_error *err);
 
-/* Appends to OUT the map after that repair, for the shard with the ID SELF. False: no memory. */
-ARY_MUST_CHECK bool ary_placements_encode_repair(const struct ary_placement_map *old,
+/* Appends to OUT the `takeovers` for the map after a repair of TABLE. False: no memory. */
+ARY_MUST_CHECK bool ary_placements_encode_takeovers(const struct ary_placements *table,
+						    struct ary_buf *out);
+
+/* Appends to OUT the map after a repair of TABLE, for the shard with the ID SELF. False: no
+ * memory. */
+ARY_MUST_CHECK bool ary_placements_encode_repair(const struct ary_placements *table,
 						 const struct ary_placement_map *wanted,
 						 uint64_t self, struct ary_buf *out);
 

@@ -2,7 +2,6 @@
 /* The placement map of a restored shard. Its backup may be older than a migration, so the shard
  * owns nothing until it gets a whole map. Meanwhile it remembers the shard ID and the map of its
  * backup, for `aryavarth places --repair`. */
-#include "base/number.h"
 #include "store/placement/placement_private.h"
 
 static bool note_key(void *context, struct ary_bytes key, uint64_t seq)

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
-#include "base/number.h"
 #include "store/placement/placement_private.h"
 
 static const struct ary_placement *find(const struct ary_placement_map *map, struct ary_bytes key)
@@ -76,10 +75,12 @@ static void inherit(const struct ary_placement *before, struct ary_placement *af
 	after->move = ary_max_u64(after->move, before->move);
 }
 
-bool ary_placements_encode_repair(const struct ary_placement_map *old,
+bool ary_placements_encode_repair(const struct ary_placements *table,
 				  const struct ary_placement_map *wanted, uint64_t self,
 				  struct ary_buf *out)
 {
+	const struct ary_placement_map *old = &table->map;
+	struct ary_buf takeovers = {.size = 0};
 	struct ary_placement *all = ary_try_alloc((wanted->count + 1) * sizeof(*all));
 	struct ary_placement_map after = {.all = all, .self = self};
 	bool lacks_root = wanted->all[0].prefix.size > 0;
@@ -103,7 +104,10 @@ bool ary_placements_encode_repair(const struct ary_placement_map *old,
 		after.all++;
 		after.count--;
 	}
-	bool done = ary_placement_map_write(&after, out);
+	bool done = ary_placements_encode_takeovers(table, &takeovers);
+	after.takeovers = ary_buf_view(&takeovers);
+	done = done && ary_placement_map_write(&after, out);
+	ary_buf_release(&takeovers);
 	free(all);
 	return done;
 }

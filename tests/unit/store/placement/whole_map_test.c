@@ -213,11 +213,60 @@ TEST(dropped_placement_leaves_its_numbers_to_the_enclosing_one)
 	uint64_t move = give("q/");
 
 	assert_int_equal(repair("{'q/':" AWAY("b") "}"), ARY_OK);
-	assert_false(map_has(&a, "p/"));
+	assert_false(map_has(&a, "\"p/\""));
 	assert_int_equal(placement_of(&a, "x").since, since);
 	assert_int_equal(placement_of(&a, "x").claimed, claimed);
 	assert_int_equal(placement_of(&a, "x").move, 500);
 	assert_int_equal(placement_of(&a, "q/").move, move);
+}
+
+static uint64_t history_since(const char *prefix, bool is_key)
+{
+	struct ary_placements *table = ary_placements_hold(a.store);
+	uint64_t since = ary_placements_history_since(table, ary_bytes_of(prefix), is_key);
+
+	ary_placements_release(table);
+	return since;
+}
+
+TEST(keys_that_never_moved_keep_their_history)
+{
+	(void)give("p/");
+	(void)give("q/");
+	uint64_t first = receive("p/", 500);
+	assert_int_equal(repair("{'q/':" AWAY("b") "}"), ARY_OK);
+	uint64_t second = receive("q/", 600);
+	for (int i = 0; i < 3; i++) {
+		assert_int_equal(history_since("x", true), 0);
+		assert_int_equal(history_since("x", false), 0);
+		assert_int_equal(history_since("p", true), 0);
+		assert_int_equal(history_since("p", false), first);
+		assert_int_equal(history_since("p/1", true), first);
+		assert_int_equal(history_since("q/1", true), second);
+		assert_int_equal(history_since("", false), second);
+		assert_int_equal(repair("{'':" HERE "}"), ARY_OK);
+		store_test_reopen(&a);
+	}
+	(void)give("q/");
+	assert_int_equal(history_since("", false), first);
+}
+
+TEST(oldest_of_more_than_100_takeovers_count_for_all_keys)
+{
+	uint64_t since[101];
+	char prefix[10];
+
+	for (int i = 0; i <= 100; i++) {
+		assert_int_equal(history_since("x", true), 0);
+		snprintf(prefix, sizeof(prefix), "p%d/", i);
+		since[i] = receive(prefix, give(prefix) + 1);
+		assert_int_equal(repair("{'':" HERE "}"), ARY_OK);
+	}
+	assert_int_equal(history_since("x", true), since[1]);
+	for (int i = 1; i <= 100; i++) {
+		snprintf(prefix, sizeof(prefix), "p%d/", i);
+		assert_int_equal(history_since(prefix, true), since[i]);
+	}
 }
 
 TEST(late_claim_is_refused_after_its_placement_was_dropped)
