@@ -4349,6 +4349,7 @@ components:
       schema:
         type: string
         pattern: '^[0-9]+$'
+      example: '8558260066340210'
     WWWAuthenticate:
       description: |
         `Basic` makes browsers prompt for a user name and a password. The password is the token; the user name is

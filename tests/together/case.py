@@ -11,9 +11,7 @@ DIFFERENCES = {
     "POST /changes with a backup": {"proxy": "409 lives-elsewhere", "otherwise": "200"},
     "a time before the keys came": {
         "proxy": "410 past-not-kept", "restored": "410 past-not-kept", "otherwise": "200"},
-    "a backup with higher revisions": {
-        "limited token": "200", "follower": "409 foreign-backup",
-        "read replica": "409 foreign-backup", "otherwise": "200 and a jump"},
+    "a backup with higher revisions": {"limited token": "200", "otherwise": "200 and a jump"},
     "an export of all keys": {"proxy": "lacks the prefix, and warns", "otherwise": "has it"},
     "a key outside the prefix": {"limited token": "403 not-allowed", "otherwise": "200"},
     "a multi-get inside and outside the prefix": {

@@ -121,7 +121,7 @@ class Changes(Case):
         backup = log_line(**about, **self.set_line("far", "v")) + log_line(
             **about, cmd="Mark", store=1)
         self.post_backup(backup).expect(outcome)
-        self.assertEqual(self.value("far"), b"v" if outcome == "200" else None)
+        self.assertEqual(self.value("far"), b"v")
         self.assertEqual(self.put("k", b"v") - before > JUMP, bool(jump))
 
     def test_a_token_for_a_prefix_cannot_write_the_places(self):

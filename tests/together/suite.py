@@ -54,8 +54,8 @@ def sent_uses():
 
 def cases(all_topologies, wanted):
     loader = unittest.TestLoader()
-    for topology in all_topologies:
-        for kind in KINDS:
+    for kind in KINDS:
+        for topology in all_topologies:
             for token in kind.tokens:
                 yield from (kind(name, topology, token) for name in loader.getTestCaseNames(kind)
                             if wanted in name)

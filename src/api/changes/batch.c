@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "api/auth/authorize.h"
-#include "api/changes/relay.h"
+#include "api/changes/proxied_body.h"
 #include "api/keys/kv.h"
 #include "api/keys/value_headers.h"
 #include "api/message/conditional.h"
@@ -249,8 +249,9 @@ static enum ary_step route(struct ary_call *call)
 		step = foreign_count < batch->count
 			       ? refuse(call, ARY_PROBLEM_CROSS_SHARD, index, foreign->key,
 					err.text)
-			       : ary_relay_batch(batch->api, call,
-						 ary_placements_find(table, foreign->key));
+			       : ary_proxied_body_send_batch(batch->api, call,
+							     ary_placements_find(table,
+										 foreign->key));
 	ary_placements_release(table);
 	return step;
 }

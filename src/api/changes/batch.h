@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Atomic batch (transaction): POST /changes with a JSON array. All of its changes are applied, or
  * none. import.c calls these functions when the body is an array instead of lines. If another
- * shard owns all keys, that shard gets the array (api/changes/relay.h).
+ * shard owns all keys, that shard gets the array (api/changes/proxied_body.h).
  *
  * Limits: ARY_BATCH_WRITES_MAX changes, and ary_store_batch_bytes_max for the body. The memory for
  * the writes is taken from ary_api_flight_bytes. */

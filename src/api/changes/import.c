@@ -6,7 +6,7 @@
 
 #include "api/auth/authorize.h"
 #include "api/changes/batch.h"
-#include "api/changes/relay.h"
+#include "api/changes/proxied_body.h"
 #include "api/keys/form.h"
 #include "api/keys/kv.h"
 #include "api/message/conditional.h"
@@ -30,8 +30,8 @@ struct import_job {
 	 * applies */
 	struct ary_grant *charged;
 	/* No change has been accepted yet, and the `body` of the call has all bytes so far. */
-	bool can_relay;
-	/* If `can_relay`, and another shard owns the first key: that shard, and a reference to the
+	bool can_proxy;
+	/* If `can_proxy`, and another shard owns the first key: that shard, and a reference to the
 	 * table that says so. Else NULL. */
 	const struct ary_placement *owner;
 	struct ary_placements *placements;
@@ -81,10 +81,10 @@ static bool allows(void *context, struct ary_bytes key)
 	if (!ary_access_has(job->call, ARY_PERMISSION_WRITE, key))
 		return false;
 	if (ary_proxy_is_local(job->api, job->call, key, &job->shard_error)) {
-		job->can_relay = false;
+		job->can_proxy = false;
 		return true;
 	}
-	if (job->can_relay && job->placements == NULL) {
+	if (job->can_proxy && job->placements == NULL) {
 		job->placements = ary_placements_hold(ary_api_store(job->api));
 		job->owner = ary_placements_find(job->placements, key);
 	}
@@ -174,7 +174,7 @@ static enum ary_step begin_body(struct ary_api *api, struct ary_call *call)
 			call, ARY_PROBLEM_TOO_MANY_BYTES,
 			"large request bodies already use their half of --flight-bytes-max");
 	job->long_bodies = ary_api_long_body_bytes(api);
-	job->can_relay = ary_placements_exist(ary_api_store(api));
+	job->can_proxy = ary_placements_exist(ary_api_store(api));
 	return ARY_STEP_GO_ON;
 }
 
@@ -255,20 +255,20 @@ static enum ary_step respond_done(struct ary_api *api, struct ary_call *call,
  * could delete the keys of a shard that the client has not named. */
 static bool is_for_owner(const struct import_job *job, const struct ary_importer_report *report)
 {
-	return job->can_relay && job->owner != NULL && job->owner->at.size > 0 &&
+	return job->can_proxy && job->owner != NULL && job->owner->at.size > 0 &&
 	       report->error.status == ARY_DENIED && report->sets + report->removes == 1 &&
-	       !ary_relay_has_seq(job->call);
+	       !ary_proxied_body_has_seq(job->call);
 }
 
 /* Proxies the lines of CALL, and frees its job. Returns GO_ON or RESPOND. */
-static enum ary_step relay(struct ary_call *call)
+static enum ary_step send_to_owner(struct ary_call *call)
 {
 	struct import_job *job = call->work;
 	struct ary_placements *placements = job->placements;
 	enum ary_step step;
 
 	job->placements = NULL;
-	step = ary_relay_lines(job->api, call, job->owner);
+	step = ary_proxied_body_send_lines(job->api, call, job->owner);
 	ary_placements_release(placements);
 	return step;
 }
@@ -283,7 +283,7 @@ static enum ary_step step_of(struct ary_call *call, enum ary_importer_state stat
 	if (state != ARY_IMPORTER_FAILED)
 		return state == ARY_IMPORTER_FULL ? ARY_STEP_PARK : ARY_STEP_GO_ON;
 	ary_importer_report(job->importer, &report);
-	return is_for_owner(job, &report) ? relay(call) : respond_failed(call, &report);
+	return is_for_owner(job, &report) ? send_to_owner(call) : respond_failed(call, &report);
 }
 
 /* ---- The steps of POST ---- */
@@ -324,12 +324,11 @@ enum ary_step ary_changes_take(struct ary_api *api, struct ary_call *call, struc
 		return step;
 	job->has_begun = job->has_begun || ary_bytes_skip_space(*data).size > 0;
 	state = ary_importer_push(job->importer, data);
-	if (job->can_relay)
-		job->can_relay =
-			ary_relay_keep(api, call,
-				       (struct ary_bytes){given.data, given.size - data->size});
+	if (job->can_proxy)
+		job->can_proxy = ary_proxied_body_keep(
+			api, call, (struct ary_bytes){given.data, given.size - data->size});
 	else if (call->body.capacity > 0)
-		ary_relay_forget(api, call);
+		ary_proxied_body_forget(api, call);
 	return step_of(call, state);
 }
 

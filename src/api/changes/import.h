@@ -4,7 +4,7 @@
  *
  * - POST /changes with JSON lines: each change is applied as it arrives, in a body of any length. A
  *   client that relays a change feed may keep the body open indefinitely. If another shard owns
- *   the key of the first change, that shard gets the body (api/changes/relay.h).
+ *   the key of the first change, that shard gets the body (api/changes/proxied_body.h).
  * - DELETE /keys: removes the keys that begin with a prefix. It works in steps, so that other
  *   clients are not starved. Keys written after the request began are not removed.
  *

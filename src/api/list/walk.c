@@ -12,6 +12,7 @@
 #include "api/message/response.h"
 #include "api/message/route.h"
 #include "api/message/uri.h"
+#include "api/proxy/failover.h"
 #include "api/proxy/proxy.h"
 #include "api/proxy/proxy_headers.h"
 #include "base/alloc.h"
@@ -263,11 +264,14 @@ static enum ary_step take_reply(struct ary_walk *walk)
 	enum ary_step step;
 	json_t *reply;
 
-	if (err->status != ARY_OK)
-		return fail(walk,
-			    err->status == ARY_IO ? ARY_PROBLEM_SHARD_UNREACHABLE
-						  : ary_problem_of(err->status),
-			    err->text);
+	if (err->status != ARY_OK) {
+		const char *detail = err->text;
+		enum ary_problem_kind kind = err->status == ARY_IO
+						     ? ary_failover_explain(outgoing, &detail)
+						     : ary_problem_of(err->status);
+
+		return fail(walk, kind, detail);
+	}
 	reply = json_loadb((const char *)outgoing->body.data, outgoing->body.size, 0, NULL);
 	keys = json_object_get(reply, is_delete(walk) ? "deleted" : "count");
 	walk->keys += (uint64_t)json_integer_value(keys);

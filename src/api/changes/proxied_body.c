@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "api/changes/relay.h"
+#include "api/changes/proxied_body.h"
 
 #include <string.h>
 
@@ -23,8 +23,8 @@ static void free_work(struct ary_call *call)
 	call->work = NULL;
 }
 
-enum ary_step ary_relay_batch(struct ary_api *api, struct ary_call *call,
-			      const struct ary_placement *owner)
+enum ary_step ary_proxied_body_send_batch(struct ary_api *api, struct ary_call *call,
+					  const struct ary_placement *owner)
 {
 	bool has_length = call->request.has_length;
 	enum ary_step step;
@@ -37,13 +37,13 @@ enum ary_step ary_relay_batch(struct ary_api *api, struct ary_call *call,
 	return step == ARY_STEP_GO_ON ? call->action->begin(api, call) : step;
 }
 
-void ary_relay_forget(struct ary_api *api, struct ary_call *call)
+void ary_proxied_body_forget(struct ary_api *api, struct ary_call *call)
 {
 	ary_budget_give(ary_api_flight_bytes(api), call->body.capacity);
 	ary_buf_release(&call->body);
 }
 
-bool ary_relay_keep(struct ary_api *api, struct ary_call *call, struct ary_bytes bytes)
+bool ary_proxied_body_keep(struct ary_api *api, struct ary_call *call, struct ary_bytes bytes)
 {
 	struct ary_budget *budget = ary_api_flight_bytes(api);
 	struct ary_buf *body = &call->body;
@@ -58,7 +58,7 @@ bool ary_relay_keep(struct ary_api *api, struct ary_call *call, struct ary_bytes
 	return false;
 }
 
-bool ary_relay_has_seq(const struct ary_call *call)
+bool ary_proxied_body_has_seq(const struct ary_call *call)
 {
 	const struct ary_bytes name = ary_bytes_of("\"seq\"");
 	struct ary_bytes kept = ary_buf_view(&call->body), text = {NULL, 0};
@@ -76,8 +76,8 @@ bool ary_relay_has_seq(const struct ary_call *call)
 	return has_seq;
 }
 
-enum ary_step ary_relay_lines(struct ary_api *api, struct ary_call *call,
-			      const struct ary_placement *owner)
+enum ary_step ary_proxied_body_send_lines(struct ary_api *api, struct ary_call *call,
+					  const struct ary_placement *owner)
 {
 	enum ary_step step;
 
