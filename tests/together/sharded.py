@@ -20,7 +20,7 @@ def set_line(key, value="new", **more):
 
 
 class Sharded(unittest.TestCase):
-    """The shards are `a`, `b` and `c`. The route of `a` is stale: it takes m/5/ for a part of m/."""
+    """The shards are `a`, `b` and `c`. `a` has a stale route: it takes m/5/ for a part of m/."""
     site = None
     shards = ()
 
@@ -51,7 +51,8 @@ class Sharded(unittest.TestCase):
         reply = node.ask("GET", "/places").expect(200)
         routes = reply.json()
         edit(routes)
-        node.ask("PUT", "/places", json.dumps(routes), {"If-Match": reply.field("ETag")}).expect(204)
+        node.ask("PUT", "/places", json.dumps(routes),
+                 {"If-Match": reply.field("ETag")}).expect(204)
 
     def route(self, node, prefix, address):
         """Makes the route of PREFIX at NODE lead to ADDRESS, whatever store is there."""

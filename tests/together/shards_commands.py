@@ -114,7 +114,8 @@ class Import(Command):
                 process.stdin.flush()
                 wait_for("the lines are applied", lambda: self.values("prefix=m") == wanted)
 
-            send(reset("m") + json_lines([set_line("m/5/k")]) + mark() + b'{"cmd":', {"m/5/k": "new"})
+            send(reset("m") + json_lines([set_line("m/5/k")]) + mark() + b'{"cmd":',
+                 {"m/5/k": "new"})
             send(b'"Rm","key":"n/x"}\n' + reset("m/") + json_lines([set_line("m/k")]) + mark(10),
                  {"m/k": "new"})
         self.assertEqual(process.returncode, 0)
@@ -195,7 +196,8 @@ class Undo(Command):
     def test_a_shard_that_fails_does_not_stop_the_others(self):
         good = self.spoil()
         self.a.move("n/", self.c)
-        self.assertIn(f"shard http://{self.c.address} failed\n", self.command(1, "undo", "--at", good))
+        report = self.command(1, "undo", "--at", good)
+        self.assertIn(f"shard http://{self.c.address} failed\n", report)
         self.assertEqual(sorted(self.changed()), ["m/5/x", "n/x", "t/added", "t/x"])
         self.c.kill()
         self.command(1, "undo", "--at", good, "--prefix", "m/")

@@ -21,7 +21,8 @@ class Changes(Sharded):
         seqs = self.post([b" \n", json.dumps(batch).encode()]).expect(200).json()["seqs"]
         self.assertEqual(self.c.ask("GET", "/keys/m/5/x").revision(), seqs[0])
         for if_seq, status in (seqs[0], 200), (revision, 412):
-            self.post(json.dumps([{"cmd": "Check", "key": "m/5/x", "if_seq": if_seq}])).expect(status)
+            check = {"cmd": "Check", "key": "m/5/x", "if_seq": if_seq}
+            self.post(json.dumps([check])).expect(status)
         for keys in ("n/x", "m/x"), ("m/x", "n/x"), ("m/x", "t/y"), ("m/x", "m/5/y"):
             self.post(json.dumps([set_line(key) for key in keys])).expect("409 lives-elsewhere")
         self.post(json.dumps([set_line("a/1/x"), set_line("m/x")]), token=LIMITED).expect(403)
@@ -70,7 +71,8 @@ class Changes(Sharded):
 
 class AllShards(Sharded):
     def count(self, query="", node=None, **options):
-        return (node or self.a).ask("GET", f"{COUNT}&{query}", **options).expect(200).json()["count"]
+        reply = (node or self.a).ask("GET", f"{COUNT}&{query}", **options)
+        return reply.expect(200).json()["count"]
 
     def test_a_count_is_the_length_of_the_list(self):
         for query in ("start=b", "prefix=m", "prefix=a/", "start=m/5/y&end=t/y", "end=m/5/&after=b",
