@@ -1,0 +1,51 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: a follower that has missed a change of the placement map catches up before it refuses the
+# writes of a move, or sends a proxied request back.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../lib/cluster.sh"
+# shellcheck disable=SC2154 # set by shell.sh and cluster.sh
+
+unset http_proxy https_proxy
+
+# has_greetings: the leader has heard the versions of all three.
+has_greetings() {
+	[ "$(curl -s "$url1/cluster" | grep -o '"version":"[^"]' | wc -l)" -eq 3 ]
+}
+
+# misses MEMBERS: node 2 is frozen while the leader takes a step with these MEMBERS for p/.
+misses() {
+	signal STOP 2
+	check "the step $1" ask 204 -X PUT -d "{\"p/\":{$1}}" "$url1/places"
+}
+
+# answers STATUS PATH ARGUMENT...: node 2 thaws with this request in its socket, and replies STATUS.
+answers() {
+	wanted=$1
+	path=$2
+	shift 2
+	: >"$work/trace"
+	command curl -sv -o "$work/body" -w '%{http_code}' "$@" "$url2$path" \
+		>"$work/status" 2>"$work/trace" &
+	client=$!
+	check "the request is sent" wait_for grep -q '^> Host' "$work/trace"
+	signal CONT 2
+	wait "$client"
+	[ "$(cat "$work/status")" = "$wanted" ] ||
+		fail "$path: $(cat "$work/status"), not $wanted: $(cat "$work/body")"
+}
+
+start_steady
+check "the leader has heard all nodes" wait_for has_greetings
+copying='"state":"copying","at":"http://127.0.0.1:1"'
+
+misses "$copying,\"move\":1"
+answers 200 /stats -H 'Aryavarth-Passes: 1'
+misses "$copying,\"move\":2"
+answers 200 '/changes?move=2' -H 'Expect: 100-continue' -d '{"cmd":"Set","key":"p/1","value":"a"}'
+misses "$copying,\"move\":2,\"copied\":2"
+misses '"state":"here","move":2,"copied":2'
+answers 204 /keys/p/1 -X PUT -d b -H 'Aryavarth-Passes: 1'
+finish
