@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/number.h"
+#include "lib/cluster/sim_checks.h"
 
 enum { GROUP_MAX = 3 };
 
@@ -170,23 +171,6 @@ static enum ary_status commit(void *context, uint64_t seq, struct ary_error *err
 	return ARY_OK;
 }
 
-/* Whether the seqs in MESSAGE, which NODE sends, name records of its log. */
-static bool names_own_records(const struct sim_raft_node *node,
-			      const struct ary_raft_message *message)
-{
-	uint64_t at = sim_driver_position(node, message->seq);
-
-	if (message->kind == ARY_RAFT_REQUEST_VOTE_RESULT)
-		return true;
-	/* libraft may send a heartbeat that names no record. */
-	if (message->kind == ARY_RAFT_APPEND_ENTRIES && message->seq == 0 && message->count == 0)
-		return true;
-	return at > 0 && sim_driver_position(node, message->seq + message->count) > 0 &&
-	       sim_driver_position(node, message->committed) > 0 &&
-	       (message->kind == ARY_RAFT_APPEND_ENTRIES_RESULT ||
-		message->seq_term == node->log[at].term);
-}
-
 static void send_message(void *context, const struct ary_raft_message *message)
 {
 	struct sim_cluster *cluster = context;
@@ -194,10 +178,8 @@ static void send_message(void *context, const struct ary_raft_message *message)
 	struct ary_raft_message head = *message;
 	uint64_t before = sim_driver_position(node, head.seq);
 
-	if (!names_own_records(node, &head)) {
-		sim_cluster_fail(cluster, "a message names a record that its sender lacks");
+	if (!sim_checks_sent(cluster, &head))
 		return;
-	}
 	/* As in cluster/replication.c: records up to the base cannot be read one by one. */
 	if (head.count > 0 && before < node->base) {
 		node->trim_seq = node->log[node->base].seq;
@@ -478,26 +460,6 @@ void sim_driver_tick(struct sim_cluster *cluster, unsigned id)
 
 /* ---- Receiving ---- */
 
-static bool is_in_gap(const struct sim_raft_node *node, uint64_t seq)
-{
-	return seq < sim_driver_last_seq(node) && sim_driver_position(node, seq) == 0;
-}
-
-static void count_message(struct sim_cluster *cluster, const struct sim_message *message)
-{
-	const struct sim_raft_node *node = self_of(cluster);
-	const struct ary_raft_message *head = &message->head;
-	uint64_t *counts = cluster->stats->counts;
-
-	counts[SIM_OTHER_INDEXES] += node->index_offset !=
-				     cluster->nodes[message->from].index_offset;
-	if (head->kind == ARY_RAFT_APPEND_ENTRIES && head->term >= node->term)
-		counts[SIM_APPENDS_IN_GAP] += is_in_gap(node, head->seq);
-	if (head->kind == ARY_RAFT_APPEND_ENTRIES_RESULT && head->term == node->term &&
-	    node->is_leader)
-		counts[SIM_RESULTS_IN_GAP] += is_in_gap(node, head->seq);
-}
-
 /* Snapshot install: the receiver of the InstallSnapshot MESSAGE stops, copies the log of the sender, and starts
  * again. Does nothing unless the sender is still the leader of that term. */
 static void install_copy(struct sim_cluster *cluster, const struct sim_message *message)
@@ -530,23 +492,6 @@ static void adapt_append(const struct sim_raft_node *node, struct sim_message *m
 	head->committed = ary_min_u64(head->committed, head->seq + head->count);
 }
 
-/* Checks that the receiver of MESSAGE, if it leads, counts only a record that the sender has. */
-static void check_match(struct sim_cluster *cluster, const struct sim_message *message)
-{
-	const struct sim_raft_node *node = &cluster->nodes[message->to];
-	const struct sim_raft_node *follower = &cluster->nodes[message->from];
-
-	/* Most seeded bugs would fail here at once, and so leave the other checks untried. */
-	if (!node->is_leader || follower->term > node->term ||
-	    cluster->options->fault != SIM_NO_FAULT)
-		return;
-	uint64_t seq = ary_raft_match_seq(node->consensus, message->from);
-	uint64_t at = sim_driver_position(node, seq);
-	if (seq > 0 && (at == 0 || at > follower->synced ||
-			!sim_record_is_same(node->log[at], follower->log[at])))
-		sim_cluster_fail(cluster, "the leader counts a record that the follower lacks");
-}
-
 void sim_driver_receive(struct sim_cluster *cluster, struct sim_message *message)
 {
 	struct sim_raft_node *node = &cluster->nodes[message->to];
@@ -555,7 +500,6 @@ void sim_driver_receive(struct sim_cluster *cluster, struct sim_message *message
 	struct ary_members members;
 
 	cluster->self = message->to;
-	cluster->received = message;
 	if (head->kind == ARY_RAFT_INSTALL_SNAPSHOT) {
 		if (head->term < node->term)
 			return;
@@ -570,16 +514,18 @@ void sim_driver_receive(struct sim_cluster *cluster, struct sim_message *message
 		look_at_group(cluster, message->to, true);
 		adapt_append(node, message);
 	}
-	count_message(cluster, message);
+	sim_checks_count(cluster, message);
 	for (size_t i = 0; i < message->count; i++)
 		terms[i] = message->records[i].term;
 	head->peer_id = message->from;
 	head->terms = terms;
+	cluster->received = message;
 	if (message->count == 1 && message->records[0].members != 0) {
 		members = sim_members(message->records[0].members);
 		head->members = &members;
 	}
 	after_call(cluster, message->to,
 		   ary_raft_receive(node->consensus, cluster->now_ms, head, NULL));
-	check_match(cluster, message);
+	cluster->received = NULL;
+	sim_checks_match(cluster, message);
 }

@@ -51,7 +51,7 @@ struct sim_cluster {
 	struct sim_record answers[SIM_LOG_MAX]; /* what was acknowledged, by position */
 	bool is_calm;				/* the faults have stopped */
 	const char *wrong;
-	const struct sim_message *received; /* by the call that runs */
+	const struct sim_message *received; /* by the call that runs; or NULL */
 	unsigned self;			    /* the node whose code runs */
 };
 

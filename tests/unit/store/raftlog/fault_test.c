@@ -32,6 +32,7 @@ static uint64_t founded;		  /* the seq of the founding node's last record */
 static struct records early;
 static struct records middle; /* these fill a segment */
 static struct records late;
+static unsigned long failed_restores; /* how often the write that needs a Jump has failed */
 
 /* Takes what LEADER has sent since the last call. */
 static void collect(struct node *leader, struct records *out)
@@ -157,6 +158,7 @@ static enum ary_status live(struct node *node, struct done *done)
 	if (status != ARY_OK)
 		return status;
 	done->restored = node_try_restore(node, "second", SECOND_SOURCE_SEQ);
+	failed_restores += done->restored != ARY_OK;
 	/* A store that stays writable has no trace of the failure. */
 	if (done->restored != ARY_OK && ary_store_ready(node->test.store, NULL) != ARY_READ_ONLY &&
 	    done->restored != ARY_UNCERTAIN) {
@@ -241,12 +243,16 @@ static void fail_everywhere(const struct fault *fault)
 {
 	unsigned long nth = 1;
 
+	failed_restores = 0;
 	while (fail_at(nth, fault))
 		nth += one_in();
 	/* The leader's own Jump is at the end. A sample must not skip any of its calls. */
 	for (unsigned long i = 1; one_in() > 1 && i < nth && i <= JUMP_CALLS_MAX + one_in(); i++)
 		(void)fail_at(nth - i, fault);
-	print_message("the last call that failed was before number %lu\n", nth);
+	print_message(
+		"the last call that failed was before number %lu; %lu runs failed in the restore\n",
+		nth, failed_restores);
+	assert_true(failed_restores >= 2);
 	assert_in_range(nth, TRIES_MIN, TRIES_MAX);
 }
 
