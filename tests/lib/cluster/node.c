@@ -36,8 +36,9 @@ static bool may_write(void *context)
 
 static bool may_jump(void *context)
 {
-	(void)context;
-	return true;
+	const struct node *node = context;
+
+	return node->may_jump;
 }
 
 static enum ary_status submit(void *context, const struct ary_replicator_group *group,

@@ -15,6 +15,7 @@ struct node {
 	struct ary_members members;
 	bool has_joined; /* the store is a replicated store already */
 	_Atomic bool is_leader;
+	bool may_jump;	     /* false: as if a member could not store a Jump */
 	bool loses;	     /* the node's write groups get no quorum: they fail with UNCERTAIN */
 	struct ary_buf sent; /* the records sent since the last node_deliver; owned */
 	uint64_t sent_last;  /* the seq of the last record sent */

@@ -273,7 +273,7 @@ static bool do_step(struct script *script)
 	if (kind < 17)
 		return sim_node_write_node_file(node, sim_draw(&node->random, 3));
 	if (kind < 22)
-		return sim_node_become_leader(node);
+		return sim_node_become_leader(node) && (kind < 19 || write_as_leader(node));
 	if (kind < 35)
 		return follow(node);
 	if (node->is_leader)

@@ -253,8 +253,8 @@ static void submit_change(struct client_write *own, uint64_t last)
 	for (size_t i = 0; i + 1 < count; i++)
 		own->changes[i].batch_next = &own->changes[i + 1];
 	own->changes[0].is_batch = count > 1;
-	if (count == 1 && draw(node, 4) == 0)
-		own->changes[0].source_seq = draw(node, 2) == 0
+	if (count == 1 && draw(node, 2) == 0)
+		own->changes[0].source_seq = draw(node, 4) == 0
 						     ? 1 + draw(node, last)
 						     : last + draw(node, ARY_SEQ_JUMP_MIN);
 	ary_store_submit(node->store, &own->changes[0]);

@@ -44,6 +44,7 @@ static void collect(struct node *leader, struct records *out)
 static void begin(struct node *node)
 {
 	node_begin(node);
+	node->may_jump = true;
 	node->test.options.part_bytes = PART_BYTES;
 	node->test.options.rotate_bytes = 1000;
 	store_copy(made_path, node->test.path);

@@ -20,6 +20,7 @@ static int setup(void **state)
 	(void)state;
 	node_begin(&leader);
 	node_begin(&other);
+	leader.may_jump = other.may_jump = true;
 	return 0;
 }
 
@@ -373,6 +374,15 @@ TEST(a_restore_jumps_once_on_every_node)
 	assert_int_equal(store_test_seq(&other.test, "a"), seq);
 	node_become_leader(&other, 3);
 	assert_int_equal(store_test_set(&other.test, "c", "1"), seq + 3);
+}
+
+TEST(a_cluster_that_may_not_jump_restores_only_seqs_that_it_has_reached)
+{
+	found();
+	leader.may_jump = false;
+	assert_int_equal(node_try_restore(&leader, "a", leader.sent_last + 1), ARY_CONFLICT);
+	assert_int_equal(node_try_restore(&leader, "a", leader.sent_last), ARY_OK);
+	assert_int_equal(count_jumps(), 0);
 }
 
 /* Leaves an uncommitted Jump on both nodes, and returns its seq. */

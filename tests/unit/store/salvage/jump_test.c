@@ -23,6 +23,7 @@ static int setup(void **state)
 {
 	(void)state;
 	node_begin(&node);
+	node.may_jump = true;
 	node_open(&node);
 	node_become_leader(&node, 2);
 	store_test_set(&node.test, "first", "first");
