@@ -174,16 +174,24 @@ static const struct ary_command commands[] = {
 	    "--changes'. A call that is killed damages no backup, and neither does a second call "
 	    "at the same time. Exits with 3 and keeps all files if the server has another store, "
 	    "or if the token may read only some keys. After a restore into a new store, use a new "
-	    "FOLDER.",
+	    "FOLDER.\n"
+	    "Of a store with shards, it backs up each shard into a subfolder, and last writes a "
+	    "manifest, which names states that together have each key once. A FOLDER that already "
+	    "has the backups of one shard stays that shard's folder.",
 	  .examples = "aryavarth backup --server 127.0.0.1:8080 /srv/backups\n",
 	  .if_missing = "Give the folder for the backups: aryavarth backup FOLDER" },
-	{ .name = "restore", .bit = ARY_FOR_RESTORE, .arguments = "FOLDER", .run = ary_cmd_restore,
-	  .arguments_min = 1, .arguments_max = 1,
+	{ .name = "restore", .bit = ARY_FOR_RESTORE, .arguments = "FOLDER [[OLD=]URLS...]",
+	  .run = ary_cmd_restore, .arguments_min = 1, .arguments_max = SIZE_MAX,
 	  .help = "restore the newest backup in FOLDER",
 	  .more = "FOLDER may also be one backup file, but not a pipe. Verifies the checksum of "
 	    "each line before it changes anything. Refuses a store that has keys, unless --merge "
-	    "is given. Prints a summary, with one name and its number per line.",
-	  .examples = "aryavarth restore --server 127.0.0.1:8080 /srv/backups\n"
+	    "is given. Prints a summary, with one name and its number per line.\n"
+	    "To restore shards, give the addresses URLS of an empty store for each lost shard, in "
+	    "place of --server. OLD is the shard's ID or an old address; leave it out if URLS has "
+	    "an old address. The command names the shards that are missing, ends with a repair of "
+	    "the routes, and can be repeated. It needs the permission admin.",
+	  .examples = "aryavarth restore /srv/backups a:8080 b:8080=c1:8080,c2:8080,c3:8080\n"
+		      "aryavarth restore --server 127.0.0.1:8080 /srv/backups\n"
 		      "aryavarth restore --dir /srv/store --at 2h /srv/backups\n",
 	  .if_missing = "Give the folder of 'aryavarth backup': aryavarth restore FOLDER" },
 	{ .name = "undo", .bit = ARY_FOR_UNDO, .arguments = "", .run = ary_cmd_undo,

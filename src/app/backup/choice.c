@@ -104,6 +104,6 @@ enum ary_exit ary_backup_choice_make(const struct ary_backup_folder *folder, con
 			return ARY_EXIT_OK;
 		}
 	}
-	return ary_complain(ARY_EXIT_STORE,
-			    "all backups are later than --at; nothing was restored");
+	*out = (struct ary_backup_choice){.file = NULL};
+	return ARY_EXIT_OK;
 }

@@ -17,7 +17,8 @@ struct ary_backup_choice {
 
 /* Sets OUT to the last state in FOLDER that was saved at or before AT, or to the newest if AT is
  * NULL. The checksums of that state's lines are verified. PATH is the folder's, for messages.
- * Refuses a revision above that of the newest state. Prints errors. */
+ * `file` of OUT is NULL if all states are later than AT. Refuses a revision above that of the
+ * newest state. Prints errors. */
 enum ary_exit ary_backup_choice_make(const struct ary_backup_folder *folder, const char *path,
 				     const struct ary_point_in_time *at,
 				     struct ary_backup_choice *out);

@@ -90,18 +90,14 @@ static enum ary_status check_end(const struct ary_backup_download *download, str
 /* Makes sure that DOWNLOAD, which is complete, brings no keys of other shards into a backup. */
 static enum ary_status keep_own_keys(struct ary_backup_download *download, struct ary_error *err)
 {
-	if (!download->state.is_of_shard)
+	if (!download->state.is_of_shard || download->map.size == 0)
 		return ARY_OK;
-	if (download->is_increment && download->has_map_line)
-		return ary_fail(err, ARY_MOVING, "the placement map has changed");
-	return download->map.size == 0
-		       ? ARY_OK
-		       : ary_backup_foreign_keys_drop(download->file, &download->state.end,
-						      ary_buf_view(&download->map), err);
+	return ary_backup_foreign_keys_drop(download->file, &download->state.end,
+					    ary_buf_view(&download->map), err);
 }
 
 enum ary_status ary_backup_download_run(struct ary_backup_download *download,
-					struct ary_backup_source *source, struct ary_error *err)
+					const struct ary_backup_source *source, struct ary_error *err)
 {
 	const struct ary_change_query query = {
 		.after = download->is_increment ? download->seq_min : 0,
@@ -113,7 +109,7 @@ enum ary_status ary_backup_download_run(struct ary_backup_download *download,
 		status = ary_file_open(download->dir, ARY_BACKUP_INCOMING, ARY_OPEN_CREATE_NEW,
 				       &download->file, err);
 	/* Read before the feed, the map is that at the feed's end unless the feed has a new one. */
-	if (status == ARY_OK && download->was_shard)
+	if (status == ARY_OK && download->needs_map)
 		status = ary_backup_source_read_map(source, &download->map, err);
 	if (status != ARY_OK)
 		return status;

@@ -17,25 +17,24 @@ struct ary_backup_download {
 	uint64_t store;	   /* the ID that the store must have; 0: any */
 	uint64_t seq_min;  /* the revision that the store must have reached */
 	bool is_increment; /* get only the changes after `seq_min` */
-	bool was_shard;	   /* the store was a shard at `seq_min` */
+	bool needs_map;	   /* `map` is wanted even if the feed has none */
 	/* Results. */
 	struct ary_file *file;	       /* not fsynced */
 	struct ary_backup_state state; /* `end` is the size of `file` */
+	struct ary_buf map; /* the text of the placement map at `state`; empty: none is known */
+	bool has_map_line;  /* `file` sets a placement map */
 	/* Private. */
 	struct ary_buf pending; /* write buffer: the bytes after `written` */
 	uint64_t written;
-	struct ary_buf map; /* the text of the latest placement map; empty: none is known */
-	bool has_map_line;
 	struct ary_error err; /* why the download has cancelled the feed; OK: it has not */
 };
 
 /* Runs DOWNLOAD from SOURCE, and shows progress. Release DOWNLOAD in any case. OK: `file` has
- * intact lines of all keys but those of other shards, and ends with a Mark. MOVING if an increment
- * has a new placement map: the earlier lines may have keys that the shard has given away. CONFLICT
+ * intact lines of all keys but those of other shards, and ends with a Mark. CONFLICT
  * if the store is another one, or is behind `seq_min`. FORGOTTEN if an increment is not possible.
  * DENIED if the token may not read all keys. Other errors are those of SOURCE and of the file. */
 ARY_MUST_CHECK enum ary_status ary_backup_download_run(struct ary_backup_download *download,
-						       struct ary_backup_source *source,
+						       const struct ary_backup_source *source,
 						       struct ary_error *err);
 
 /* Closes the file, and removes it unless it was renamed. */

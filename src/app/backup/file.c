@@ -7,7 +7,6 @@
 #include "app/options/console.h"
 #include "base/number.h"
 #include "log/line_reader.h"
-#include "log/placement_map.h"
 #include "log/record.h"
 
 static bool has_in_head(struct ary_bytes line, const char *text)
@@ -145,7 +144,9 @@ static enum ary_status verify_line(struct cursor *cursor, const struct ary_line 
 	if (line->kind != ARY_LINE_WHOLE)
 		return ary_fail(err, ARY_CORRUPT, "the line is cut off");
 	enum ary_status status = ary_backup_line_read(line->bytes, &change, err);
-	if (status != ARY_OK)
+	if (status == ARY_OK && cursor->scan->map != NULL)
+		status = ary_backup_line_read_map(line->bytes, cursor->scan->map, err);
+	if (status != ARY_OK && status != ARY_NOT_FOUND)
 		return status;
 	uint64_t end = line->offset + line->bytes.size;
 	cursor->lines++;
@@ -226,4 +227,19 @@ enum ary_status ary_backup_file_verify_all(struct ary_dir *dir, const struct ary
 	const struct ary_backup_scan all = {.to = UINT64_MAX};
 
 	return ary_backup_file_verify(dir, file, &all, err);
+}
+
+enum ary_status ary_backup_file_read_map(struct ary_dir *dir, const struct ary_backup_file *file,
+					 const struct ary_backup_state *state,
+					 struct ary_placement_map *out, struct ary_error *err)
+{
+	struct ary_buf text = {.size = 0};
+	const struct ary_backup_scan scan = {.from = state->begin, .to = state->end, .map = &text};
+	enum ary_status status = ary_backup_file_verify(dir, file, &scan, err);
+
+	*out = (struct ary_placement_map){.count = 0};
+	if (status == ARY_OK && text.size > 0)
+		status = ary_placement_map_read(ary_buf_view(&text), out, err);
+	ary_buf_release(&text);
+	return status;
 }

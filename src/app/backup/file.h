@@ -14,6 +14,7 @@
 #include "base/status.h"
 #include "change/change.h"
 #include "env/env.h"
+#include "log/placement_map.h"
 
 enum { ARY_BACKUP_NAME_BYTES = 256, ARY_BACKUP_MARK_BYTES_MAX = 256 };
 
@@ -69,6 +70,7 @@ struct ary_backup_scan {
 	/* Called for each Mark; may be NULL. */
 	void (*found)(void *context, const struct ary_backup_state *state);
 	void *context;
+	struct ary_buf *map; /* gets the text of the last placement map; may be NULL */
 };
 
 /* Verifies the lines that SCAN selects of FILE, which is in DIR. If they include the last line, it
@@ -83,5 +85,13 @@ ARY_MUST_CHECK enum ary_status ary_backup_file_verify(struct ary_dir *dir,
 ARY_MUST_CHECK enum ary_status ary_backup_file_verify_all(struct ary_dir *dir,
 							  const struct ary_backup_file *file,
 							  struct ary_error *err);
+
+/* Sets OUT to the placement map that FILE, which is in DIR, has at STATE. OUT is empty if there is
+ * none. Reads all lines of STATE, and fails as ary_backup_file_verify does. */
+ARY_MUST_CHECK enum ary_status ary_backup_file_read_map(struct ary_dir *dir,
+							const struct ary_backup_file *file,
+							const struct ary_backup_state *state,
+							struct ary_placement_map *out,
+							struct ary_error *err);
 
 #endif

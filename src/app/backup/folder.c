@@ -319,24 +319,31 @@ void ary_backup_folder_close(struct ary_backup_folder *folder)
 	free(folder->files);
 }
 
+bool ary_backup_folder_is_of_shard(const struct ary_backup_folder *folder)
+{
+	for (size_t i = 0; i < folder->count; i++)
+		if (folder->files[i].last.is_of_shard)
+			return true;
+	return false;
+}
+
 /* ---- Writing ---- */
 
 enum ary_status ary_backup_folder_add(struct ary_backup_folder *folder, struct ary_file *incoming,
 				      uint64_t store, bool is_extra, struct ary_error *err)
 {
 	char date[ARY_DATE_RFC3339_BYTES];
-	char name[ARY_BACKUP_NAME_BYTES];
 	uint64_t number = 0;
 
 	for (size_t i = 0; i < folder->count; i++)
 		number = ary_max_u64(number, folder->files[i].number);
 	ary_date_format_rfc3339(ary_min_u64(ary_wall_ms(folder->dir->env), ARY_DATE_MS_MAX), date);
-	snprintf(name, sizeof(name),
+	snprintf(folder->added, sizeof(folder->added),
 		 NAME_START "%06" PRIu64 "-%.13s%.2s%.2sZ-%" PRIu64 "%s" NAME_END, number + 1, date,
 		 date + 14, date + 17, store, is_extra ? NAME_EXTRA : "");
 	enum ary_status status = ary_file_sync(incoming, err);
 	if (status == ARY_OK)
-		status = ary_dir_rename(folder->dir, ARY_BACKUP_INCOMING, name, err);
+		status = ary_dir_rename(folder->dir, ARY_BACKUP_INCOMING, folder->added, err);
 	return status == ARY_OK ? ary_dir_sync_if_able(folder->dir, err) : status;
 }
 

@@ -10,6 +10,7 @@
  *   .incoming                       the download in progress
  *   .lock                           held exclusively by backup, and shared by restore
  *   1.jsonl to 7.jsonl, DATE-TIME.jsonl  backups by docs/backup.sh or curl, which are only read
+ *   manifest.jsonl, shard-ID/       the backup of a store with shards (manifest.h)
  *
  * All other files are ignored.
  *
@@ -33,6 +34,7 @@ struct ary_backup_folder {
 	struct ary_dir *dir;
 	struct ary_backup_file *files; /* as they were at the open, the newest first */
 	size_t count;
+	char added[ARY_BACKUP_NAME_BYTES]; /* the name that ary_backup_folder_add has given */
 	/* Private. */
 	size_t capacity;
 	struct ary_file *lock;
@@ -54,6 +56,9 @@ ARY_MUST_CHECK enum ary_status ary_backup_folder_open(
 	struct ary_error *err);
 
 void ary_backup_folder_close(struct ary_backup_folder *folder);
+
+/* Whether a backup in FOLDER ends as that of one shard among others. */
+bool ary_backup_folder_is_of_shard(const struct ary_backup_folder *folder);
 
 /* Makes INCOMING, the open file ARY_BACKUP_INCOMING, the newest backup, durably. STORE is the ID in
  * its Mark. IS_EXTRA: a move is the reason. Call this at most once for an open FOLDER; its `files`

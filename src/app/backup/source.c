@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "app/backup/file.h"
 #include "app/commands/export.h"
 #include "log/placement_map.h"
 
@@ -12,19 +13,28 @@ static bool is_problem(const struct ary_transfer *transfer, const char *type)
 	       memmem(transfer->body.data, transfer->body.size, type, strlen(type)) != NULL;
 }
 
-enum ary_status ary_backup_source_read(struct ary_backup_source *source,
+static enum ary_status open_server(const struct ary_backup_source *source, struct ary_endpoint *out,
+				   struct ary_error *err)
+{
+	const struct ary_config *config = source->config;
+
+	return source->server != NULL
+		       ? ary_endpoint_copy(source->server, out, err)
+		       : ary_endpoint_open(config, config->server, config->timeout_ms, out, err);
+}
+
+enum ary_status ary_backup_source_read(const struct ary_backup_source *source,
 				       const struct ary_change_query *query, ary_change_visit visit,
 				       void *context, struct ary_error *err)
 {
-	const struct ary_config *config = source->config;
-	struct ary_change_stream changes;
+	struct ary_change_stream changes = {.complete = false};
 	enum ary_status status;
 
 	if (source->store != NULL) {
 		status = ary_export_feed(source->store, query, visit, context, err);
 		return status == ARY_NOT_FOUND ? ARY_FORGOTTEN : status;
 	}
-	status = ary_change_stream_open(config, config->server, config->timeout_ms, &changes, err);
+	status = open_server(source, &changes.server, err);
 	if (status != ARY_OK)
 		return status;
 	status = ary_change_stream_get(&changes, query, visit, context, err);
@@ -32,8 +42,28 @@ enum ary_status ary_backup_source_read(struct ary_backup_source *source,
 		status = ARY_FORGOTTEN;
 	if (is_problem(&changes.transfer, "\"/problems/other-store\""))
 		status = ARY_CONFLICT;
-	source->is_cluster = status == ARY_OK && ary_transfer_is_from_cluster(&changes.transfer);
 	ary_change_stream_close(&changes);
+	return status;
+}
+
+static bool note_mark(void *context, struct ary_bytes line)
+{
+	struct ary_change change;
+
+	if (ary_backup_line_read(line, &change, NULL) == ARY_OK && change.op == ARY_CHANGE_MARK)
+		*(struct ary_change *)context = change;
+	return true;
+}
+
+enum ary_status ary_backup_source_read_mark(const struct ary_backup_source *source,
+					    struct ary_change *out, struct ary_error *err)
+{
+	const struct ary_change_query query = {.after = ARY_CHANGE_NOW};
+
+	*out = (struct ary_change){.op = ARY_CHANGE_NONE};
+	enum ary_status status = ary_backup_source_read(source, &query, note_mark, out, err);
+	if (status == ARY_OK && out->op != ARY_CHANGE_MARK)
+		return ary_fail(err, ARY_DENIED, "the token may not read all keys");
 	return status;
 }
 
@@ -42,7 +72,7 @@ static bool append_chunk(void *context, struct ary_bytes bytes)
 	return ary_buf_append(context, bytes);
 }
 
-static enum ary_status get_remote_map(const struct ary_config *config, struct ary_buf *out,
+static enum ary_status get_remote_map(const struct ary_backup_source *source, struct ary_buf *out,
 				      struct ary_error *err)
 {
 	const struct ary_transfer_request request = {
@@ -53,8 +83,7 @@ static enum ary_status get_remote_map(const struct ary_config *config, struct ar
 	};
 	struct ary_transfer transfer = {.curl = NULL};
 	struct ary_endpoint server;
-	enum ary_status status =
-		ary_endpoint_open(config, config->server, config->timeout_ms, &server, err);
+	enum ary_status status = open_server(source, &server, err);
 
 	if (status != ARY_OK)
 		return status;
@@ -82,7 +111,7 @@ enum ary_status ary_backup_source_read_map(const struct ary_backup_source *sourc
 					   struct ary_buf *out, struct ary_error *err)
 {
 	enum ary_status status = source->store != NULL ? get_local_map(source->store, out, err)
-						       : get_remote_map(source->config, out, err);
+						       : get_remote_map(source, out, err);
 
 	return status == ARY_NOT_FOUND ? ARY_OK : status;
 }

@@ -13,18 +13,31 @@
 
 struct ary_backup_source {
 	const struct ary_config *config;
-	struct ary_store *store; /* borrowed; NULL: the server of `config` */
-	bool is_cluster;	 /* set by a read: the server is a node of a cluster */
+	struct ary_store *store;	   /* borrowed; NULL: a server */
+	const struct ary_endpoint *server; /* borrowed; NULL: the server of `config` */
 };
 
 /* Calls VISIT for each line that QUERY selects. OK: the last line was a Mark. CANCELLED, without a
  * text in ERR, if VISIT returns false. CONFLICT if the store's ID is not that of QUERY. FORGOTTEN
  * if the store lacks changes after QUERY's revision. Other errors are those of
  * ary_change_stream_get and ary_export_feed. */
-ARY_MUST_CHECK enum ary_status ary_backup_source_read(struct ary_backup_source *source,
+ARY_MUST_CHECK enum ary_status ary_backup_source_read(const struct ary_backup_source *source,
 						      const struct ary_change_query *query,
 						      ary_change_visit visit, void *context,
 						      struct ary_error *err);
+
+/* Sets OUT to the Mark of SOURCE's latest revision. Fails like ary_backup_source_read. */
+ARY_MUST_CHECK enum ary_status ary_backup_source_read_mark(const struct ary_backup_source *source,
+							   struct ary_change *out,
+							   struct ary_error *err);
+
+/* Whether a request that has failed with STATUS may succeed in a moment, at another node or under
+ * another leader. */
+static inline bool ary_backup_source_may_recover(enum ary_status status)
+{
+	return status == ARY_IO || status == ARY_UNCERTAIN || status == ARY_BUSY ||
+	       status == ARY_SHUTDOWN || status == ARY_NOT_LEADER;
+}
 
 /* Appends the value of ARY_PLACEMENT_KEY to OUT, or nothing if the store lacks that key. Unlike GET
  * /places, this needs only the permission read. Fails like ary_transfer_run or ary_store_get. */

@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/backup/manifest.h"
+
+#include <inttypes.h>
+
+#include "app/options/console.h"
+#include "base/number.h"
+#include "log/json_string.h"
+#include "log/line_reader.h"
+#include "log/record.h"
+
+/* ---- Reading ---- */
+
+static bool take_text(struct ary_bytes *rest, const char *text)
+{
+	if (!ary_bytes_start_with(*rest, ary_bytes_of(text)))
+		return false;
+	*rest = ary_bytes_skip(*rest, strlen(text));
+	return true;
+}
+
+static bool take_number(struct ary_bytes *rest, const char *before, uint64_t *out)
+{
+	return take_text(rest, before) && ary_parse_u64(ary_cut_digits(*rest, rest), out);
+}
+
+/* OUT has room for all of *REST. */
+static bool take_string(struct ary_bytes *rest, const char *before, struct ary_buf *out)
+{
+	if (!take_text(rest, before))
+		return false;
+	const struct ary_bytes escaped = {rest->data, ary_json_string_span(*rest)};
+	*rest = ary_bytes_skip(*rest, escaped.size);
+	return ary_json_string_unescape(escaped, out->data, &out->size) &&
+	       ary_buf_append_nul(out) && take_text(rest, "\"");
+}
+
+/* Adds the shard of LINE to MANIFEST, even after a failure. */
+static enum ary_status read_shard(struct ary_bytes line, struct ary_backup_manifest *manifest)
+{
+	if (manifest->count == ARY_SURVEY_SHARDS_MAX || !ary_record_intact(line))
+		return ARY_CORRUPT;
+	struct ary_backup_shard *shard = &manifest->shards[manifest->count++];
+	struct ary_bytes rest = {line.data, line.size - ARY_RECORD_TRAILER_BYTES};
+
+	if (!ary_buf_reserve(&shard->file, line.size) ||
+	    !ary_buf_reserve(&shard->urls, line.size) || !ary_buf_reserve(&shard->owns, line.size))
+		return ARY_NO_MEMORY;
+	bool is_valid = take_number(&rest, "{\"shard\":", &shard->id) &&
+			take_number(&rest, ",\"store\":", &shard->store) &&
+			take_number(&rest, ",\"seq\":", &shard->seq) &&
+			take_string(&rest, ",\"file\":\"", &shard->file) &&
+			take_string(&rest, ",\"urls\":\"", &shard->urls) &&
+			take_text(&rest, ",\"owns\":") && ary_buf_append(&shard->owns, rest) &&
+			ary_buf_append_nul(&shard->owns);
+	return is_valid ? ARY_OK : ARY_CORRUPT;
+}
+
+static enum ary_status read_shards(struct ary_line_reader *reader, struct ary_backup_manifest *out,
+				   struct ary_error *err)
+{
+	for (;;) {
+		struct ary_line line;
+		enum ary_status status = ary_line_reader_next(reader, &line, err);
+
+		if (status != ARY_OK || (line.kind == ARY_LINE_NONE && out->count > 0))
+			return status;
+		status = line.kind == ARY_LINE_WHOLE ? read_shard(line.bytes, out) : ARY_CORRUPT;
+		if (status != ARY_OK)
+			return ary_fail(err, status,
+					status == ARY_CORRUPT ? "%s is damaged" : "no memory for %s",
+					ARY_BACKUP_MANIFEST);
+	}
+}
+
+enum ary_status ary_backup_manifest_read(struct ary_dir *dir, struct ary_backup_manifest *out,
+					 struct ary_error *err)
+{
+	struct ary_line_reader reader;
+	struct ary_file *file;
+	uint64_t size;
+	enum ary_status status = ary_file_open(dir, ARY_BACKUP_MANIFEST, ARY_OPEN_READ, &file, err);
+
+	if (status != ARY_OK)
+		return status;
+	status = ary_file_size(file, &size, err);
+	if (status == ARY_OK)
+		status = ary_line_reader_open(&reader, file, ARY_BACKUP_MANIFEST, 0, size, err);
+	if (status == ARY_OK) {
+		status = read_shards(&reader, out, err);
+		ary_line_reader_close(&reader);
+	}
+	(void)ary_file_close(file, NULL);
+	if (status != ARY_OK)
+		ary_backup_manifest_release(out);
+	return status;
+}
+
+/* ---- Writing ---- */
+
+static bool append_shard(const struct ary_backup_shard *shard, struct ary_buf *out)
+{
+	size_t start = out->size;
+
+	if (!ary_buf_printf(out,
+			    "{\"shard\":%" PRIu64 ",\"store\":%" PRIu64 ",\"seq\":%" PRIu64
+			    ",\"file\":\"%s\",",
+			    shard->id, shard->store, shard->seq, (const char *)shard->file.data) ||
+	    !ary_json_string_append_member(out, "urls",
+					   ary_bytes_of((const char *)shard->urls.data)) ||
+	    !ary_buf_printf(out, ",\"owns\":%s", (const char *)shard->owns.data) ||
+	    !ary_buf_reserve(out, ARY_RECORD_TRAILER_BYTES))
+		return false;
+	(void)ary_record_put_trailer(out->data + out->size, out->data + start);
+	out->size += ARY_RECORD_TRAILER_BYTES;
+	return true;
+}
+
+static enum ary_status replace(struct ary_dir *dir, struct ary_bytes text, struct ary_error *err)
+{
+	struct ary_file *file = NULL;
+	size_t written;
+	enum ary_status status = ary_dir_unlink_if_there(dir, ARY_BACKUP_INCOMING, err);
+
+	if (status == ARY_OK)
+		status = ary_file_open(dir, ARY_BACKUP_INCOMING, ARY_OPEN_CREATE_NEW, &file, err);
+	if (status == ARY_OK)
+		status = ary_file_write_at(file, 0, text.data, text.size, &written, err);
+	if (status == ARY_OK)
+		status = ary_file_sync(file, err);
+	(void)ary_file_close(file, NULL);
+	if (status == ARY_OK)
+		status = ary_dir_rename(dir, ARY_BACKUP_INCOMING, ARY_BACKUP_MANIFEST, err);
+	return status == ARY_OK ? ary_dir_sync_if_able(dir, err) : status;
+}
+
+enum ary_status ary_backup_manifest_write(struct ary_dir *dir,
+					  const struct ary_backup_manifest *manifest,
+					  struct ary_error *err)
+{
+	struct ary_buf text = {.size = 0};
+	bool done = true;
+
+	for (size_t i = 0; done && i < manifest->count; i++)
+		done = append_shard(&manifest->shards[i], &text);
+	enum ary_status status =
+		done ? replace(dir, ary_buf_view(&text), err)
+		     : ary_fail(err, ARY_NO_MEMORY, "no memory for " ARY_BACKUP_MANIFEST);
+	ary_buf_release(&text);
+	return status;
+}
+
+/* ---- The shards ---- */
+
+const struct ary_backup_shard *ary_backup_manifest_find(const struct ary_backup_manifest *manifest,
+							uint64_t id)
+{
+	for (size_t i = 0; i < manifest->count; i++)
+		if (manifest->shards[i].id == id)
+			return &manifest->shards[i];
+	return NULL;
+}
+
+void ary_backup_manifest_release(struct ary_backup_manifest *manifest)
+{
+	while (manifest->count > 0) {
+		struct ary_backup_shard *shard = &manifest->shards[--manifest->count];
+
+		ary_buf_release(&shard->file);
+		ary_buf_release(&shard->urls);
+		ary_buf_release(&shard->owns);
+	}
+}
+
+enum ary_status ary_backup_shard_open(const struct ary_config *config,
+				      const struct ary_backup_shard *shard, bool is_for_writing,
+				      struct ary_buf *path, struct ary_backup_folder *out,
+				      struct ary_error *err)
+{
+	if (!ary_buf_printf(path, "%s/shard-%" PRIu64, config->arguments[0], shard->id) ||
+	    (shard->store != shard->id && !ary_buf_printf(path, "-%" PRIu64, shard->store)) ||
+	    !ary_buf_append_nul(path))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a path");
+	const struct ary_backup_folder_options options = {
+		.env = ary_env_posix(),
+		.path = (const char *)path->data,
+		.is_for_writing = is_for_writing,
+		.wait_ms = config->timeout_ms,
+	};
+	return ary_backup_folder_open(&options, out, err);
+}
+
+void ary_backup_shard_show(const struct ary_backup_shard *shard)
+{
+	struct ary_error line;
+
+	/* ary_fail makes the text safe to print on a terminal. */
+	(void)ary_fail(&line, ARY_NOT_FOUND, "shard %" PRIu64 " was at %s, and owned %s", shard->id,
+		       (const char *)shard->urls.data, (const char *)shard->owns.data);
+	(void)ary_complain(ARY_EXIT_OK, "%s", line.text);
+}

@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/backup/replay.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "api/message/date.h"
+#include "app/backup/source.h"
+#include "app/client/cache_size.h"
+#include "app/options/console.h"
+#include "base/number.h"
+#include "log/placement_map.h"
+
+/* ---- The target ---- */
+
+/* What the target's own change feed says of it. */
+struct target {
+	bool has_keys;
+	struct ary_change mark;
+	struct ary_buf scratch;
+};
+
+/* Reads the feed up to the first key. The placement map alone makes no store non-empty. */
+static bool inspect_line(void *context, struct ary_bytes line)
+{
+	struct target *target = context;
+	struct ary_change change;
+
+	/* A line that this version cannot decode is data, too. */
+	if (ary_change_decode(line, &target->scratch, &change, NULL) != ARY_OK)
+		target->has_keys = true;
+	else if (change.op == ARY_CHANGE_MARK)
+		target->mark = change;
+	else if (change.op == ARY_CHANGE_SET && !ary_placement_is_map(change.key, change.value))
+		target->has_keys = change.attributes.expires_ms == 0 ||
+				   change.attributes.expires_ms > ary_wall_ms(ary_env_posix());
+	return !target->has_keys;
+}
+
+const char *ary_backup_replay_refusal(const struct ary_config *config, struct ary_store *store,
+				      struct ary_error *err)
+{
+	const struct ary_change_query query = {.after = config->merge ? ARY_CHANGE_NOW : 0};
+	const struct ary_backup_source source = {.config = config, .store = store};
+	struct target target = {.has_keys = false};
+	enum ary_status status = ary_backup_source_read(&source, &query, inspect_line, &target, err);
+
+	ary_buf_release(&target.scratch);
+	/* A shard whose restore was interrupted has no feed, but takes the restore again. */
+	if (config->merge && (status == ARY_UNPLACED || target.has_keys))
+		return NULL;
+	if (target.has_keys || status == ARY_UNPLACED)
+		return "the store has keys; restore into an empty store, or add --merge";
+	if (status != ARY_OK)
+		return err->text;
+	if (target.mark.partial)
+		return "the token is for some keys only, and a restore needs one for all keys";
+	if (target.mark.elsewhere && !config->merge)
+		return "the store is a shard; restore into a new store, or add --merge";
+	return NULL;
+}
+
+void ary_backup_replay_warn_if_cache(const struct ary_config *config)
+{
+	struct ary_endpoint server;
+	struct ary_error err;
+
+	if (!config->on_server ||
+	    ary_endpoint_open(config, config->server, config->timeout_ms, &server, &err) != ARY_OK)
+		return;
+	uint64_t cache_bytes = ary_cache_size_get(&server);
+	if (cache_bytes > 0)
+		(void)ary_complain(ARY_EXIT_OK,
+				   "%s is a cache of %" PRIu64 " bytes and evicts keys, so it may "
+				   "not keep all that are restored",
+				   server.url.base, cache_bytes);
+	ary_endpoint_close(&server);
+}
+
+/* ---- The lines ---- */
+
+enum ary_exit ary_backup_replay_open(const struct ary_config *config, struct ary_dir *dir,
+				     const struct ary_backup_choice *choice,
+				     struct ary_import_slice *out)
+{
+	const struct ary_import_source lines = {.config = config, .slice = out};
+	struct ary_error err;
+
+	*out = (struct ary_import_slice){
+		.path = choice->file->name,
+		.offset = choice->state.begin,
+		.size = choice->state.end - choice->state.begin,
+		.lines_before = choice->state.lines_before,
+	};
+	if (ary_file_open(dir, out->path, ARY_OPEN_READ, &out->file, &err) != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
+	return ary_import_check(&lines);
+}
+
+void ary_backup_replay_print(const struct ary_backup_choice *choice,
+			  const struct ary_importer_report *report)
+{
+	char date[ARY_DATE_RFC3339_BYTES];
+
+	ary_date_format_rfc3339(ary_min_u64(choice->state.time_ms, ARY_DATE_MS_MAX), date);
+	printf("file %s\n", choice->file->name);
+	printf("time %s\n", date);
+	printf("seq %" PRIu64 "\n", choice->state.seq);
+	printf("sets %" PRIu64 "\n", report->sets);
+	printf("removes %" PRIu64 "\n", report->removes);
+}

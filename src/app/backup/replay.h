@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: MIT */
+/* The steps around the import of a backup's lines, for the restore of a store and of shards.
+ *
+ * Threads: one. */
+#ifndef ARY_APP_BACKUP_REPLAY_H
+#define ARY_APP_BACKUP_REPLAY_H
+
+#include "app/backup/choice.h"
+#include "app/commands/import.h"
+
+/* Sets OUT to the lines of CHOICE, whose file is in DIR, and validates them. Close `file` of OUT in
+ * any case. Prints errors. */
+enum ary_exit ary_backup_replay_open(const struct ary_config *config, struct ary_dir *dir,
+				     const struct ary_backup_choice *choice,
+				     struct ary_import_slice *out);
+
+/* Returns why STORE, or CONFIG's server if STORE is NULL, must not get a backup, or would take only
+ * some of its lines. The text may be that of ERR. NULL: there is no reason. */
+const char *ary_backup_replay_refusal(const struct ary_config *config, struct ary_store *store,
+				      struct ary_error *err);
+
+/* Warns if CONFIG names a server that evicts keys. */
+void ary_backup_replay_warn_if_cache(const struct ary_config *config);
+
+/* Prints the summary of the restore of CHOICE. */
+void ary_backup_replay_print(const struct ary_backup_choice *choice,
+			     const struct ary_importer_report *report);
+
+#endif

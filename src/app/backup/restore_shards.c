@@ -1,0 +1,320 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/backup/restore_shards.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "app/backup/owners.h"
+#include "app/backup/replay.h"
+#include "app/backup/source.h"
+#include "app/backup/targets.h"
+#include "app/options/console.h"
+#include "app/shards/repair.h"
+#include "base/alloc.h"
+
+/* How often a shard is sent. The death of a cluster's leader ends one attempt. */
+enum { ATTEMPTS = 3 };
+
+/* The backup of one shard. */
+struct part {
+	struct ary_backup_folder folder;
+	struct ary_buf path; /* of `folder` */
+	struct ary_backup_choice choice;
+	struct ary_import_slice lines; /* `file` is NULL unless the shard is to be restored */
+};
+
+/* The arrays have the order of the manifest's shards. */
+struct restore {
+	const struct ary_config *config;
+	const struct ary_backup_manifest *manifest;
+	const struct ary_point_in_time *at;
+	struct ary_backup_target targets[ARY_SURVEY_SHARDS_MAX];
+	struct part parts[ARY_SURVEY_SHARDS_MAX];
+	struct ary_placement_map maps[ARY_SURVEY_SHARDS_MAX]; /* at the chosen states */
+	size_t living; /* how many shards serve, and were never lost */
+};
+
+/* ---- The checks ---- */
+
+static bool serves(const struct ary_backup_target *target)
+{
+	return target->state == ARY_BACKUP_TARGET_LIVING || target->state == ARY_BACKUP_TARGET_DONE;
+}
+
+static bool is_due(const struct restore *restore, const struct ary_backup_target *target)
+{
+	return target->urls != NULL && (restore->config->merge || !serves(target));
+}
+
+/* Chooses the state of PART that the manifest names for SHARD. */
+static enum ary_exit choose_named(const struct ary_backup_shard *shard, struct part *part)
+{
+	const struct ary_point_in_time at = {.is_seq = true, .number = shard->seq};
+	const char *path = (const char *)part->path.data;
+	const char *name = (const char *)shard->file.data;
+	struct ary_backup_folder only = {.dir = part->folder.dir};
+
+	for (size_t i = 0; i < part->folder.count; i++) {
+		only.files = &part->folder.files[i];
+		only.count = strcmp(only.files->name, name) == 0;
+		if (only.count > 0)
+			break;
+	}
+	if (only.count > 0 && only.files->last.end > 0 && only.files->last.seq < shard->seq)
+		only.count = 0;
+	enum ary_exit code = ary_backup_choice_make(&only, path, &at, &part->choice);
+	if (code == ARY_EXIT_OK && (part->choice.file == NULL || part->choice.state.seq != at.number))
+		return ary_complain(ARY_EXIT_STORE,
+				    "%s/%s is missing, or lacks revision %" PRIu64
+				    "; nothing was restored",
+				    path, name, shard->seq);
+	if (code == ARY_EXIT_OK && part->folder.files->last.seq > shard->seq)
+		(void)ary_complain(code,
+				   "%s has later changes than the manifest, from a backup that "
+				   "did not save all shards; they are left out",
+				   path);
+	return code;
+}
+
+/* Chooses and verifies the state of shard I. With --at, there may be none. */
+static enum ary_exit choose(struct restore *restore, size_t i)
+{
+	const struct ary_backup_shard *shard = &restore->manifest->shards[i];
+	struct part *part = &restore->parts[i];
+	struct ary_backup_choice *choice = &part->choice;
+	bool is_alone = restore->living > 0 && restore->living + 1 == restore->manifest->count;
+	struct ary_error err;
+
+	if (ary_backup_shard_open(restore->config, shard, false, &part->path, &part->folder, &err) !=
+	    ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
+	enum ary_exit code =
+		restore->at != NULL || (is_alone && part->folder.count > 0)
+			? ary_backup_choice_make(&part->folder, (const char *)part->path.data,
+						 restore->at, choice)
+			: choose_named(shard, part);
+	if (code != ARY_EXIT_OK || choice->file == NULL)
+		return code;
+	if (ary_backup_file_read_map(part->folder.dir, choice->file, &choice->state,
+				     &restore->maps[i], &err) != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
+	return ARY_EXIT_OK;
+}
+
+/* Whether the restore lacks shard I. With --at, its state must have been chosen. */
+static bool is_missing(const struct restore *restore, size_t i)
+{
+	if (restore->targets[i].state != ARY_BACKUP_TARGET_MISSING)
+		return false;
+	if (restore->at == NULL)
+		return strcmp((const char *)restore->manifest->shards[i].owns.data, "[]") != 0;
+	return restore->parts[i].choice.file != NULL && ary_backup_owners_has_any(&restore->maps[i]);
+}
+
+static enum ary_exit check_missing(const struct restore *restore)
+{
+	enum ary_exit code = ARY_EXIT_OK;
+
+	for (size_t i = 0; i < restore->manifest->count; i++) {
+		if (!is_missing(restore, i))
+			continue;
+		if (code == ARY_EXIT_OK)
+			code = ary_complain(ARY_EXIT_STORE,
+					    "these shards do not serve, so add ID=URLS for each; "
+					    "nothing was restored");
+		ary_backup_shard_show(&restore->manifest->shards[i]);
+	}
+	return code;
+}
+
+/* Checks that the chosen states together have each key once. */
+static enum ary_exit check_owners(const struct restore *restore)
+{
+	struct ary_placement_map maps[ARY_SURVEY_SHARDS_MAX];
+	size_t count = 0;
+	struct ary_error err;
+
+	for (size_t i = 0; i < restore->manifest->count; i++)
+		if (restore->parts[i].choice.file != NULL)
+			maps[count++] = restore->maps[i];
+	if (ary_backup_owners_check(maps, count, &err) == ARY_OK)
+		return ARY_EXIT_OK;
+	return ary_complain(ARY_EXIT_STORE,
+			    "the backups of the shards do not fit together%s: %s; nothing was "
+			    "restored",
+			    restore->at != NULL ? " at the time of --at" : "", err.text);
+}
+
+/* Chooses the states that are needed. Without living shards, all of them must fit together. */
+static enum ary_exit choose_all(struct restore *restore)
+{
+	enum ary_exit code = restore->at == NULL ? check_missing(restore) : ARY_EXIT_OK;
+
+	for (size_t i = 0; code == ARY_EXIT_OK && i < restore->manifest->count; i++) {
+		const struct ary_backup_target *target = &restore->targets[i];
+
+		if (is_due(restore, target) || (serves(target) ? restore->living == 0
+							       : restore->at != NULL))
+			code = choose(restore, i);
+		if (code == ARY_EXIT_OK && is_due(restore, target) &&
+		    restore->parts[i].choice.file == NULL)
+			code = ary_complain(ARY_EXIT_STORE,
+					    "all backups of shard %" PRIu64 " are later than --at; "
+					    "nothing was restored",
+					    restore->manifest->shards[i].id);
+	}
+	if (code == ARY_EXIT_OK && restore->at != NULL)
+		code = check_missing(restore);
+	return code == ARY_EXIT_OK && restore->living == 0 ? check_owners(restore) : code;
+}
+
+static enum ary_exit check(struct restore *restore)
+{
+	const struct ary_config *config = restore->config;
+	enum ary_exit code = ary_backup_targets_find(config, restore->manifest, restore->targets);
+	bool has_work = false;
+
+	for (size_t i = 0; i < restore->manifest->count; i++) {
+		const struct ary_backup_target *target = &restore->targets[i];
+		bool is_living = target->state == ARY_BACKUP_TARGET_LIVING && !is_due(restore, target);
+
+		restore->living += is_living;
+		has_work = has_work || (target->urls != NULL && !is_living);
+	}
+	if (code == ARY_EXIT_OK && !has_work)
+		return ary_complain(ARY_EXIT_STORE,
+				    "these shards serve, and were never lost; restore into empty "
+				    "stores, or add --merge; nothing was restored");
+	if (code == ARY_EXIT_OK)
+		code = choose_all(restore);
+	for (size_t i = 0; code == ARY_EXIT_OK && i < restore->manifest->count; i++) {
+		struct part *part = &restore->parts[i];
+
+		if (is_due(restore, &restore->targets[i]))
+			code = ary_backup_replay_open(config, part->folder.dir, &part->choice,
+						      &part->lines);
+	}
+	return code;
+}
+
+/* ---- The writes ---- */
+
+/* Imports MAP, as that of the shard ID, into CONFIG's server. */
+static enum ary_status send_map(const struct ary_config *config, struct ary_placement_map map,
+				uint64_t id, struct ary_error *err)
+{
+	struct ary_change change = {.op = ARY_CHANGE_SET, .key = ary_bytes_of(ARY_PLACEMENT_KEY)};
+	struct ary_transfer_request request = {
+		.method = ARY_POST,
+		.path = "/changes",
+		.type = ary_bytes_of("application/x-ndjson"),
+	};
+	struct ary_transfer transfer = {.curl = NULL};
+	struct ary_buf text = {.size = 0};
+	struct ary_buf line = {.size = 0};
+	struct ary_endpoint server;
+	enum ary_status status =
+		ary_endpoint_open(config, config->server, config->timeout_ms, &server, err);
+
+	if (status != ARY_OK)
+		return status;
+	/* The map of an earlier version has no ID. */
+	map.self = id;
+	bool done = ary_placement_map_write(&map, &text);
+	change.value = ary_buf_view(&text);
+	done = done && ary_change_encode(&change, &line);
+	request.body = ary_buf_view(&line);
+	status = done ? ary_transfer_run(&transfer, &server, &request, err)
+		      : ary_fail(err, ARY_NO_MEMORY, "no memory for the placement map");
+	ary_transfer_release(&transfer);
+	ary_endpoint_close(&server);
+	ary_buf_release(&text);
+	ary_buf_release(&line);
+	return status;
+}
+
+static enum ary_exit send_shard(const struct restore *restore, size_t i)
+{
+	const struct part *part = &restore->parts[i];
+	uint64_t id = restore->manifest->shards[i].id;
+	struct ary_config config = *restore->config;
+	const struct ary_import_source lines = {.config = &config, .slice = &part->lines};
+	bool needs_map =
+		restore->targets[i].state == ARY_BACKUP_TARGET_NEW && restore->maps[i].count > 0;
+
+	config.server = restore->targets[i].urls;
+	ary_backup_replay_warn_if_cache(&config);
+	for (unsigned attempt = 1;; attempt++) {
+		struct ary_importer_report report = {.lines = 0};
+
+		if (needs_map && send_map(&config, restore->maps[i], id, &report.error) != ARY_OK) {
+			(void)ary_complain(ARY_EXIT_STORE, "%s", report.error.text);
+		} else if (ary_import_lines(&lines, NULL, &report) == ARY_EXIT_OK) {
+			printf("shard %" PRIu64 "\n", id);
+			ary_backup_replay_print(&part->choice, &report);
+			return ARY_EXIT_OK;
+		}
+		if (attempt == ATTEMPTS || !ary_backup_source_may_recover(report.error.status))
+			return ary_complain(ARY_EXIT_STORE,
+					    "the restore of shard %" PRIu64 " is incomplete; remove "
+					    "the cause, and run the same command again",
+					    id);
+		(void)ary_complain(ARY_EXIT_OK, "sending shard %" PRIu64 " again", id);
+	}
+}
+
+static enum ary_exit send_all(const struct restore *restore)
+{
+	struct ary_repair repair = {.config = restore->config};
+	const char *living_url = NULL;
+
+	for (size_t i = 0; i < restore->manifest->count; i++) {
+		const struct ary_backup_target *target = &restore->targets[i];
+		uint64_t id = restore->manifest->shards[i].id;
+
+		if (target->urls == NULL) {
+			if (living_url == NULL && serves(target))
+				living_url = target->living_url;
+			continue;
+		}
+		if (!is_due(restore, target))
+			(void)ary_complain(ARY_EXIT_OK,
+					   "shard %" PRIu64 " serves already, and keeps its keys; "
+					   "--merge would replay its backup over them",
+					   id);
+		else if (send_shard(restore, i) != ARY_EXIT_OK)
+			return ARY_EXIT_STORE;
+		ary_repair_add(&repair, target->urls, id);
+	}
+	(void)ary_console_flush();
+	return ary_repair_run(&repair, living_url)
+		       ? ARY_EXIT_OK
+		       : ary_complain(ARY_EXIT_STORE,
+				      "the keys are restored, but not all routes are repaired; "
+				      "remove the cause, and run the same command again");
+}
+
+enum ary_exit ary_backup_restore_shards(const struct ary_config *config,
+					const struct ary_backup_manifest *manifest,
+					const struct ary_point_in_time *at)
+{
+	if (at != NULL && at->is_seq)
+		return ary_complain(ARY_EXIT_USAGE,
+				    "each shard has its own revisions, so give --at a time");
+	struct restore *restore = ARY_NEW(struct restore);
+
+	restore->config = config;
+	restore->manifest = manifest;
+	restore->at = at;
+	enum ary_exit code = check(restore);
+	if (code == ARY_EXIT_OK)
+		code = send_all(restore);
+	for (size_t i = 0; i < manifest->count; i++) {
+		(void)ary_file_close(restore->parts[i].lines.file, NULL);
+		ary_backup_folder_close(&restore->parts[i].folder);
+		ary_buf_release(&restore->parts[i].path);
+		ary_placement_map_free(&restore->maps[i]);
+	}
+	free(restore);
+	return code;
+}

@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/backup/targets.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "app/backup/replay.h"
+#include "app/options/console.h"
+#include "base/alloc.h"
+#include "base/number.h"
+
+/* ---- The arguments ---- */
+
+/* Whether the lists of addresses ONE and OTHER are valid, and have an address in common. */
+static bool have_same_url(const char *one, const char *other)
+{
+	struct ary_server_list a = {.count = 0};
+	struct ary_server_list b = {.count = 0};
+	bool is_found = false;
+
+	if (ary_server_list_parse(one, &a, NULL) == ARY_OK &&
+	    ary_server_list_parse(other, &b, NULL) == ARY_OK)
+		for (size_t i = 0; i < a.count * b.count && !is_found; i++)
+			is_found = strcmp(a.urls[i / b.count].base, b.urls[i % b.count].base) == 0;
+	ary_server_list_release(&a);
+	ary_server_list_release(&b);
+	return is_found;
+}
+
+/* Returns how many shards of MANIFEST have the ID or an address NAME. Sets *INDEX_OUT to one. */
+static size_t count_named(const struct ary_backup_manifest *manifest, const char *name,
+			  size_t *index_out)
+{
+	size_t count = 0;
+	uint64_t id = 0;
+
+	if (!ary_parse_u64(ary_bytes_of(name), &id))
+		id = 0;
+	for (size_t i = 0; i < manifest->count; i++) {
+		const struct ary_backup_shard *shard = &manifest->shards[i];
+
+		if (shard->id == id || have_same_url(name, (const char *)shard->urls.data)) {
+			*index_out = i;
+			count++;
+		}
+	}
+	return count;
+}
+
+/* Returns what is wrong with ARGUMENT, or NULL after it has given its addresses to a target. */
+static const char *assign(const struct ary_backup_manifest *manifest, const char *argument,
+			  struct ary_backup_target *targets, struct ary_error *err)
+{
+	char *old = ary_strdup(argument);
+	size_t size = strcspn(old, "=");
+	struct ary_server_list list;
+	size_t index = 0;
+
+	old[size] = '\0';
+	size_t count = argument[size] == '=' ? count_named(manifest, old, &index) : 0;
+	free(old);
+	/* Otherwise the = may be part of a password. */
+	const char *urls = count > 0 ? argument + size + 1 : argument;
+	if (count == 0)
+		count = count_named(manifest, urls, &index);
+	if (count != 1)
+		return count == 0 ? "it names no shard of the backup; write ID=URLS"
+				  : "it names several shards of the backup; write ID=URLS";
+	if (targets[index].urls != NULL)
+		return "an earlier argument names the same shard; divide its addresses by commas";
+	if (ary_server_list_parse(urls, &list, err) != ARY_OK)
+		return err->text;
+	count = list.count;
+	ary_server_list_release(&list);
+	if (count > ARY_PLACEMENT_URLS_MAX) {
+		(void)ary_fail(err, ARY_INVALID, "a shard has at most %d addresses",
+			       ARY_PLACEMENT_URLS_MAX);
+		return err->text;
+	}
+	targets[index].urls = urls;
+	return NULL;
+}
+
+/* ---- The stores ---- */
+
+/* Returns what STORE, which has replied, is to SHARD. */
+static enum ary_backup_target_state state_of(const struct ary_shard_client *store,
+					     const struct ary_backup_shard *shard)
+{
+	if (store->id != shard->id)
+		return ARY_BACKUP_TARGET_NEW;
+	if (store->map.count > 0 && store->map.all->state == ARY_PLACEMENT_UNKNOWN)
+		return ARY_BACKUP_TARGET_BEGUN;
+	return store->store_id == shard->store ? ARY_BACKUP_TARGET_LIVING : ARY_BACKUP_TARGET_DONE;
+}
+
+/* Whether no address of STORE leads to another store. An address may be down. */
+static bool is_one_store(const struct ary_config *config, const struct ary_shard_client *store)
+{
+	bool is_same = true;
+
+	for (size_t i = 0; is_same && i < store->server.others.count; i++) {
+		struct ary_shard_client node;
+		struct ary_error err;
+
+		if (ary_shard_open(config, store->server.others.urls[i].base, store, &node, &err) !=
+		    ARY_OK)
+			continue;
+		is_same = node.store_id == store->store_id;
+		ary_shard_close(&node);
+	}
+	return is_same;
+}
+
+/* Returns why STORE must not be TARGET, or NULL. The text may be that of ERR. */
+static const char *check_store(const struct ary_config *config, const struct ary_shard_client *store,
+			       const struct ary_backup_target *target, struct ary_error *err)
+{
+	struct ary_config on_target = *config;
+
+	on_target.server = target->urls;
+	if (!store->knows_ids)
+		return "the server is older than this command";
+	if (*store->tokens == '\0')
+		return "the repair of the routes needs a token with the permission admin";
+	if (!is_one_store(config, store))
+		return "the addresses lead to different stores; start the nodes as one cluster";
+	if (target->state == ARY_BACKUP_TARGET_BEGUN && *config->restore_at != '\0' &&
+	    !config->merge)
+		return "the store has keys from a restore, perhaps of a later state than --at; "
+		       "restore into an empty store, or add --merge";
+	if (target->state != ARY_BACKUP_TARGET_NEW)
+		return NULL;
+	if (store->map.count > 0)
+		return "the store is another shard; restore into an empty store";
+	return ary_backup_replay_refusal(&on_target, NULL, err);
+}
+
+/* Looks for SHARD at its old addresses. CREDENTIALS is a shard that an argument names. */
+static void find_living(const struct ary_config *config, const struct ary_backup_shard *shard,
+			const struct ary_shard_client *credentials, struct ary_backup_target *target)
+{
+	struct ary_server_list list = {.count = 0};
+	struct ary_shard_client store;
+	struct ary_error err;
+
+	if (ary_server_list_parse((const char *)shard->urls.data, &list, &err) != ARY_OK)
+		return;
+	for (size_t i = 0; i < list.count && target->store == 0; i++) {
+		if (ary_shard_open(config, list.urls[i].base, credentials, &store, &err) != ARY_OK)
+			continue;
+		enum ary_backup_target_state state = state_of(&store, shard);
+		if (state == ARY_BACKUP_TARGET_LIVING || state == ARY_BACKUP_TARGET_DONE) {
+			target->state = state;
+			target->store = store.store_id;
+			snprintf(target->living_url, sizeof(target->living_url), "%s",
+				 list.urls[i].base);
+		}
+		ary_shard_close(&store);
+	}
+	ary_server_list_release(&list);
+}
+
+/* Inspects the store that an argument names for shard I of MANIFEST. With the first one, also looks
+ * for the shards that no argument names. Returns what is wrong, or NULL. */
+static const char *inspect(const struct ary_config *config,
+			   const struct ary_backup_manifest *manifest, size_t i,
+			   struct ary_backup_target *targets, struct ary_error *err)
+{
+	struct ary_shard_client store;
+	bool is_first = true;
+
+	if (ary_shard_open(config, targets[i].urls, NULL, &store, err) != ARY_OK)
+		return err->text;
+	targets[i].state = state_of(&store, &manifest->shards[i]);
+	targets[i].store = store.store_id;
+	const char *reason = check_store(config, &store, &targets[i], err);
+	for (size_t j = 0; j < i; j++) {
+		is_first = is_first && targets[j].urls == NULL;
+		if (targets[j].urls != NULL && targets[j].store == store.store_id)
+			reason = "another shard is to be restored into the same store";
+	}
+	for (size_t j = 0; reason == NULL && is_first && j < manifest->count; j++)
+		if (targets[j].urls == NULL)
+			find_living(config, &manifest->shards[j], &store, &targets[j]);
+	ary_shard_close(&store);
+	return reason;
+}
+
+enum ary_exit ary_backup_targets_find(const struct ary_config *config,
+				      const struct ary_backup_manifest *manifest,
+				      struct ary_backup_target *out)
+{
+	struct ary_error err;
+	const char *reason;
+
+	for (size_t i = 1; i < config->argument_count; i++) {
+		if ((reason = assign(manifest, config->arguments[i], out, &err)) == NULL)
+			continue;
+		/* The argument itself may have a password. */
+		(void)ary_complain(ARY_EXIT_USAGE, "argument %zu after the folder: %s", i, reason);
+		for (size_t j = 0; j < manifest->count; j++)
+			ary_backup_shard_show(&manifest->shards[j]);
+		return ARY_EXIT_USAGE;
+	}
+	for (size_t i = 0; i < manifest->count; i++)
+		if (out[i].urls != NULL && (reason = inspect(config, manifest, i, out, &err)) != NULL)
+			return ary_complain(ARY_EXIT_STORE,
+					    "the target of shard %" PRIu64
+					    ": %s; nothing was restored",
+					    manifest->shards[i].id, reason);
+	return ARY_EXIT_OK;
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT */
+/* The targets of a restore of shards: which store gets which shard of a manifest, and whether it
+ * may. Nothing here writes.
+ *
+ * Threads: one. */
+#ifndef ARY_APP_BACKUP_TARGETS_H
+#define ARY_APP_BACKUP_TARGETS_H
+
+#include "app/backup/manifest.h"
+#include "app/command.h"
+
+enum ary_backup_target_state {
+	ARY_BACKUP_TARGET_MISSING, /* no argument names the shard, and it does not serve */
+	ARY_BACKUP_TARGET_LIVING,  /* the store is the one that was backed up, and serves */
+	ARY_BACKUP_TARGET_DONE,	   /* the store is a restored shard, and serves */
+	ARY_BACKUP_TARGET_BEGUN,   /* the store is a restored shard that does not serve yet */
+	ARY_BACKUP_TARGET_NEW,	   /* the store is empty, or --merge allows its keys */
+};
+
+struct ary_backup_target {
+	const char *urls; /* borrowed from the arguments; NULL: none names the shard */
+	enum ary_backup_target_state state;
+	uint64_t store;				     /* the store ID; 0: MISSING */
+	char living_url[ARY_PLACEMENT_URL_BYTES_MAX + 1]; /* where a shard without `urls` serves */
+};
+
+/* Fills OUT, which is zeroed, with a target for each shard of MANIFEST. CONFIG's arguments after the
+ * first are [OLD=]URLS. Prints errors. A MISSING shard is none. */
+enum ary_exit ary_backup_targets_find(const struct ary_config *config,
+				      const struct ary_backup_manifest *manifest,
+				      struct ary_backup_target *out);
+
+#endif
