@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The command `places`. Visits every shard that another shard's placement map names, and checks
- * that each prefix has exactly one owner. */
+ * that each prefix has exactly one owner. With --repair, --set or --replace, repairs the routes. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,22 +10,23 @@
 #include "app/client/shard.h"
 #include "app/command.h"
 #include "app/options/console.h"
-#include "app/shards/survey.h"
+#include "app/shards/plan.h"
+#include "app/shards/repair.h"
 #include "base/number.h"
 
-/* Warns about SHARD's unfinished moves and restores. Returns false if SHARD cannot serve. */
+/* Warns about SHARD's routes, and its unfinished moves and restores. Returns false if SHARD cannot
+ * serve all keys. */
 static bool check_map(const struct ary_survey *survey, const struct ary_shard_client *shard)
 {
 	bool is_fine = shard->map.count > 0 || survey->count == 1;
 
 	if (!is_fine)
-		ary_complain(ARY_EXIT_MISS,
-			     "%s has no placement map, though another shard names it; was its disk "
-			     "lost?",
-			     shard->server.url.base);
+		ary_complain(ARY_EXIT_MISS, "%s " ARY_SURVEY_NO_MAP, shard->server.url.base);
 	for (size_t i = 0; i < shard->map.count; i++) {
 		const struct ary_placement *placement = &shard->map.all[i];
 
+		if (ary_placement_url(placement, 0).size > 0)
+			is_fine = ary_survey_report_route(survey, placement) && is_fine;
 		if (placement->state == ARY_PLACEMENT_AWAY && placement->copied > 0)
 			ary_complain(ARY_EXIT_OK,
 				     "%s still has its old copy of '%s'; if no move is running, "
@@ -35,8 +36,8 @@ static bool check_map(const struct ary_survey *survey, const struct ary_shard_cl
 			continue;
 		is_fine = false;
 		ary_complain(ARY_EXIT_MISS,
-			     "%s was restored, and does not know which keys it owns; tell it with "
-			     "PUT /places",
+			     "%s was restored, and does not know which keys it owns; run "
+			     "places --repair",
 			     shard->server.url.base);
 	}
 	return is_fine;
@@ -159,25 +160,161 @@ static bool was_printed(const struct ary_survey *survey, size_t count, struct ar
 	return prefix.size == 0;
 }
 
-enum ary_exit ary_cmd_placement(const struct ary_config *config)
+/* Prints the table of owners. Returns whether each prefix has exactly one. */
+static bool print_table(const struct ary_survey *survey)
 {
-	struct ary_survey survey;
+	printf("%12s  %-32s  prefix\n", "keys", "live at");
+	bool is_fine = print_owners(survey, (struct ary_bytes){NULL, 0});
 
-	ary_survey_run(config, config->running_server, &survey);
-	bool is_fine = !survey.is_incomplete;
-	for (size_t i = 0; i < survey.count; i++)
-		is_fine = check_map(&survey, survey.shards[i]) && is_fine;
-	if (survey.count > 0) {
-		printf("%12s  %-32s  prefix\n", "keys", "live at");
-		is_fine = print_owners(&survey, (struct ary_bytes){NULL, 0}) && is_fine;
-	}
-	for (size_t i = 0; i < survey.count; i++) {
-		const struct ary_placement_map *map = &survey.shards[i]->map;
+	for (size_t i = 0; i < survey->count; i++) {
+		const struct ary_placement_map *map = &survey->shards[i]->map;
 
 		for (size_t j = 0; j < map->count; j++)
-			if (!was_printed(&survey, i, map->all[j].prefix))
-				is_fine = print_owners(&survey, map->all[j].prefix) && is_fine;
+			if (!was_printed(survey, i, map->all[j].prefix))
+				is_fine = print_owners(survey, map->all[j].prefix) && is_fine;
+	}
+	return is_fine;
+}
+
+/* Prints the ID and the addresses of each shard, as --set takes them. */
+static void print_shards(const struct ary_survey *survey)
+{
+	putchar('\n');
+	for (size_t i = 0; i < survey->count; i++) {
+		struct ary_plan_addresses list = {.count = 0};
+
+		ary_plan_collect_addresses(survey, i, &list);
+		printf("shard %" PRIu64, survey->shards[i]->id);
+		for (size_t at = 0; at < list.size; at += strlen(list.text + at) + 1)
+			printf("%s%s", at == 0 ? " is at " : ",", list.text + at);
+		putchar('\n');
+	}
+}
+
+static bool check_survey(const struct ary_survey *survey)
+{
+	struct ary_error err;
+	bool is_fine = ary_owners_check_ids(survey, &err) == ARY_OK;
+
+	if (!is_fine)
+		ary_complain(ARY_EXIT_MISS, "%s", err.text);
+	for (size_t i = 0; i < survey->count; i++)
+		is_fine = check_map(survey, survey->shards[i]) && is_fine;
+	is_fine = print_table(survey) && is_fine;
+	if (survey->count > 1 || survey->shards[0]->map.count > 0)
+		print_shards(survey);
+	if (is_fine)
+		ary_owners_print_spare(survey);
+	return is_fine;
+}
+
+static enum ary_exit show(const struct ary_config *config)
+{
+	struct ary_survey survey = {.config = config, .is_thorough = true};
+	struct ary_error err;
+	enum ary_exit code;
+
+	if (ary_survey_add(&survey, config->running_server, false, 0, &err) == ARY_OK) {
+		ary_survey_follow(&survey);
+		code = check_survey(&survey) ? ARY_EXIT_OK : ARY_EXIT_MISS;
+	} else {
+		code = ary_complain(ARY_EXIT_MISS, "%s", err.text);
 	}
 	ary_survey_close(&survey);
-	return is_fine ? ARY_EXIT_OK : ARY_EXIT_MISS;
+	return code;
+}
+
+/* ---- --repair, --set and --replace ---- */
+
+/* Checks that the store at URL is the one that --set names, or can be a successor for --replace.
+ * It must be the store that ALL, a client with all the addresses, has reached. */
+static enum ary_status check_address(const struct ary_shard_client *all, const char *url,
+				     struct ary_error *err)
+{
+	const struct ary_config *config = all->server.config;
+	struct ary_shard_client shard;
+	enum ary_status status = ary_shard_open(config, url, all, &shard, err);
+
+	if (status != ARY_OK)
+		return status;
+	if (config->set_shard != 0 && shard.id != config->set_shard &&
+	    shard.store_id != config->set_shard)
+		status = ary_fail(err, ARY_CONFLICT, "%s is shard %" PRIu64 ", not %" PRIu64, url,
+				  shard.id, config->set_shard);
+	else if (shard.store_id != all->store_id)
+		status = ary_fail(err, ARY_CONFLICT, "%s and %s are different stores",
+				  all->server.url.base, url);
+	else if (shard.map.count == 0)
+		status = ary_fail(err, ARY_CONFLICT,
+				  "%s has no placement map; restore the shard's backup first", url);
+	ary_shard_close(&shard);
+	return status;
+}
+
+/* Checks each of the addresses URLS, which must all reply. */
+static enum ary_status check_addresses(const struct ary_config *config, const char *urls,
+				       struct ary_error *err)
+{
+	struct ary_shard_client server, all;
+	enum ary_status status = ary_shard_open(config, config->running_server, NULL, &server, err);
+
+	if (status != ARY_OK)
+		return status;
+	status = ary_shard_open(config, urls, &server, &all, err);
+	ary_shard_close(&server);
+	if (status != ARY_OK)
+		return status;
+	for (struct ary_bytes rest = ary_buf_view(&all.urls); status == ARY_OK && rest.size > 0;)
+		status = check_address(&all, (const char *)ary_bytes_cut(rest, '\0', &rest).data,
+				       err);
+	ary_shard_close(&all);
+	return status;
+}
+
+/* Checks that URLS fit into a route. Fails with INVALID or NO_MEMORY. */
+static enum ary_status check_syntax(const char *urls, struct ary_error *err)
+{
+	struct ary_server_list list;
+	enum ary_status status = ary_server_list_parse(urls, &list, err);
+
+	if (status != ARY_OK)
+		return status;
+	for (size_t i = 0; i < list.count; i++)
+		if (i == ARY_PLACEMENT_URLS_MAX ||
+		    strlen(list.urls[i].base) > ARY_PLACEMENT_URL_BYTES_MAX)
+			status = ary_fail(err, ARY_INVALID,
+					  "a shard can have %d addresses of %d bytes each",
+					  ARY_PLACEMENT_URLS_MAX, ARY_PLACEMENT_URL_BYTES_MAX);
+	ary_server_list_release(&list);
+	return status;
+}
+
+enum ary_exit ary_cmd_placement(const struct ary_config *config)
+{
+	const char *urls = config->argument_count > 0 ? config->arguments[0] : NULL;
+	bool needs_urls = config->set_shard != 0 || config->replace_shard != 0;
+	struct ary_repair repair = {.config = config};
+	struct ary_error err;
+
+	if (config->set_shard != 0 && config->replace_shard != 0)
+		return ary_complain(ARY_EXIT_USAGE, "--set and --replace exclude each other");
+	if (needs_urls && urls == NULL)
+		return ary_complain(ARY_EXIT_USAGE,
+				    "%s needs the shard's addresses after its ID, such as "
+				    "http://b1:8080,http://b2:8080",
+				    config->set_shard != 0 ? "--set" : "--replace");
+	if (!needs_urls && urls != NULL)
+		return ary_complain(ARY_EXIT_USAGE,
+				    "places takes addresses only after --set ID or --replace ID. "
+				    "Type --server before the address of a server");
+	if (!needs_urls && !config->repair)
+		return show(config);
+	if (needs_urls) {
+		if (check_syntax(urls, &err) != ARY_OK)
+			return ary_complain(ARY_EXIT_USAGE, "%s", err.text);
+		if (check_addresses(config, urls, &err) != ARY_OK)
+			return ary_complain(ARY_EXIT_MISS, "%s; nothing was changed", err.text);
+		ary_repair_add(&repair, urls, config->replace_shard);
+	}
+	return ary_repair_run(&repair, config->running_server) ? ARY_EXIT_OK : ARY_EXIT_MISS;
 }

@@ -16,7 +16,8 @@
 /* The caller sets `config`, perhaps `is_best_effort`, and zeroes the rest. Nothing is released. */
 struct ary_repair {
 	const struct ary_config *config;
-	/* For the end of a move: waits only briefly for a shard, and prints nothing but warnings. */
+	/* For the end of a move: waits only briefly for a shard, prints nothing but warnings, and
+	 * leaves a restored shard alone. */
 	bool is_best_effort;
 	struct {
 		const char *urls;
@@ -26,9 +27,9 @@ struct ary_repair {
 };
 
 /* Tells REPAIR that a shard has the addresses URLS (one or several, borrowed until the repair has
- * run). The shard takes part even if no route names it. Routes to it get these addresses, and their
- * old addresses are not tried. Unless OLD_ID is 0, routes that name the shard ID OLD_ID mean this
- * shard, too. At most ARY_SURVEY_SHARDS_MAX calls. */
+ * run). The shard takes part even if no route names it. In all routes to it, URLS replace the old
+ * addresses; with `is_best_effort`, they are added. Unless OLD_ID is 0, routes that name the shard
+ * ID OLD_ID mean this shard, too. At most ARY_SURVEY_SHARDS_MAX calls. */
 void ary_repair_add(struct ary_repair *repair, const char *urls, uint64_t old_id);
 
 /* Surveys the shards, beginning with those of ary_repair_add and the one at URL (which may be

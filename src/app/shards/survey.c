@@ -1,75 +1,408 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/shards/survey.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
+#include "api/admin/report.h"
 #include "app/options/console.h"
 #include "base/alloc.h"
 
-/* Whether SURVEY has visited SHARD under another URL. That can happen because a host may have
- * several names, and a cluster has several nodes. The placement maps must match too, because an old
- * copy of a directory has the same store ID. */
-static bool is_known(const struct ary_survey *survey, const struct ary_shard_client *shard)
+/* ---- Telling stores apart ---- */
+
+static bool fetch_seq(struct ary_shard_client *shard, uint64_t *seq_out)
 {
-	for (size_t i = 0; shard->store_id != 0 && i < survey->count; i++)
-		if (survey->shards[i]->store_id == shard->store_id &&
-		    ary_bytes_equal(ary_buf_view(&survey->shards[i]->text),
-				    ary_buf_view(&shard->text)))
-			return true;
-	return false;
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
+	struct ary_stats stats;
+	struct ary_error err;
+
+	if (ary_transfer_run(&shard->transfer, &shard->server, &request, &err) != ARY_OK ||
+	    ary_report_read_stats(ary_buf_view(&shard->transfer.body), &stats, &err) != ARY_OK)
+		return false;
+	*seq_out = stats.seq;
+	return true;
 }
 
-/* Adds the shard that ROUTE names to SURVEY, unless it was visited before. If ROUTE is NULL, adds
- * the shard at URL. */
-static void visit(struct ary_survey *survey, const struct ary_placement *route, const char *url)
+/* Whether the revisions of two single nodes show that they are two stores. One store would give
+ * three revisions in a row that never decrease. */
+static bool have_diverged(struct ary_shard_client *a, struct ary_shard_client *b)
 {
-	struct ary_shard_client *shard = ary_alloc(sizeof(*shard));
-	struct ary_error err;
-	enum ary_status status = ary_fail(&err, ARY_TOO_LARGE, "there are too many shards");
+	uint64_t first, second, third;
 
-	if (route == NULL)
-		status = ary_shard_open(survey->config, url, NULL, shard, &err);
-	else if (survey->count < ARY_SURVEY_SHARDS_MAX)
-		status =
-			ary_shard_open_route(survey->config, route, survey->shards[0], shard, &err);
-	if (status == ARY_OK && !is_known(survey, shard)) {
-		survey->shards[survey->count++] = shard;
-		return;
+	return !a->is_cluster && !b->is_cluster && fetch_seq(a, &first) && fetch_seq(b, &second) &&
+	       fetch_seq(a, &third) && (second < first || third < second);
+}
+
+static bool have_same_map(const struct ary_shard_client *a, const struct ary_shard_client *b)
+{
+	return ary_bytes_equal(ary_buf_view(&a->text), ary_buf_view(&b->text));
+}
+
+/* Whether FOUND is the store KNOWN under another URL. A host may have several names, and a cluster
+ * has several nodes. But an old copy of a directory has the same store ID, too. */
+static bool is_same_store(struct ary_shard_client *known, struct ary_shard_client *found)
+{
+	const char *base = known->server.url.base;
+	struct ary_shard_client again;
+	struct ary_error err;
+
+	if (ary_bytes_equal(ary_bytes_of(base), ary_bytes_of(found->server.url.base)))
+		return true;
+	if (found->store_id == 0 || found->store_id != known->store_id)
+		return false;
+	if (have_same_map(known, found))
+		return !have_diverged(known, found);
+	/* A move may have changed the map between the two reads. */
+	if (ary_shard_open(known->server.config, base, known, &again, &err) != ARY_OK)
+		return false;
+	bool has_changed = !have_same_map(known, &again);
+	ary_shard_close(&again);
+	return has_changed;
+}
+
+/* Returns the index of the shard of SURVEY that is the same store as FOUND, or `count`. */
+static size_t find_store(struct ary_survey *survey, struct ary_shard_client *found)
+{
+	size_t i = 0;
+
+	while (i < survey->count && !is_same_store(survey->shards[i], found))
+		i++;
+	/* During a rolling upgrade, any node may be the leader. */
+	if (i < survey->count && !found->knows_ids)
+		survey->shards[i]->knows_ids = false;
+	return i;
+}
+
+/* ---- Addresses ---- */
+
+static struct ary_survey_address *find_address(const struct ary_survey *survey,
+					       struct ary_bytes url)
+{
+	struct ary_survey_address *address = survey->addresses;
+
+	while (address != NULL && !ary_bytes_equal(ary_bytes_of(address->url), url))
+		address = address->next;
+	return address;
+}
+
+static struct ary_survey_address *note_address(struct ary_survey *survey, const char *url)
+{
+	struct ary_survey_address *address = find_address(survey, ary_bytes_of(url));
+
+	if (address == NULL) {
+		address = ARY_NEW(struct ary_survey_address);
+		address->url = ary_strdup(url);
+		address->next = survey->addresses;
+		survey->addresses = address;
 	}
-	if (status == ARY_OK) {
-		ary_shard_close(shard);
-	} else {
-		survey->is_incomplete = true;
-		ary_complain(ARY_EXIT_MISS, "%s", err.text);
-	}
+	address->foreign_id = 0;
+	return address;
+}
+
+static bool has_id(const struct ary_shard_client *shard, uint64_t id)
+{
+	return id == shard->id || id == shard->store_id;
+}
+
+/* Whether SHARD, which answers at an address of ROUTE, is the shard that ROUTE names. */
+static bool is_meant(const struct ary_survey *survey, const struct ary_shard_client *shard,
+		     const struct ary_placement *route)
+{
+	for (size_t i = 0; i < survey->count; i++)
+		if (survey->shards[i] == shard && survey->notes[i].old_id == route->store)
+			return true;
+	return route->store == 0 || shard->id == 0 || has_id(shard, route->store);
+}
+
+enum ary_survey_reply ary_survey_reply_at(const struct ary_survey *survey,
+					  const struct ary_placement *route, struct ary_bytes url)
+{
+	const struct ary_survey_address *address = find_address(survey, url);
+
+	if (address == NULL || (address->shard == NULL && address->foreign_id == 0))
+		return ARY_SURVEY_SILENT;
+	return address->shard != NULL && is_meant(survey, address->shard, route)
+		       ? ARY_SURVEY_NAMED
+		       : ARY_SURVEY_FOREIGN;
+}
+
+/* Returns the shard that ROUTE names, if it has answered at an address of ROUTE. Otherwise NULL. */
+static const struct ary_shard_client *find_by_address(const struct ary_survey *survey,
+						      const struct ary_placement *route)
+{
+	struct ary_bytes url;
+
+	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
+		if (ary_survey_reply_at(survey, route, url) == ARY_SURVEY_NAMED)
+			return find_address(survey, url)->shard;
+	return NULL;
+}
+
+size_t ary_survey_find(const struct ary_survey *survey, const struct ary_placement *route)
+{
+	const struct ary_shard_client *shard = find_by_address(survey, route);
+	size_t i = 0;
+
+	while (i < survey->count && survey->shards[i] != shard &&
+	       (shard != NULL || route->store == 0 ||
+		(!has_id(survey->shards[i], route->store) &&
+		 survey->notes[i].old_id != route->store)))
+		i++;
+	return i;
+}
+
+/* ---- Finding shards ---- */
+
+/* A backup's map that cannot be read counts as not known. */
+static void read_backup(struct ary_survey *survey, size_t i)
+{
+	struct ary_placement_map *backup = &survey->notes[i].backup;
+	struct ary_bytes text = survey->shards[i]->map.backup;
+
+	ary_placement_map_free(backup);
+	if (text.size > 0 && ary_placement_map_read(text, backup, NULL) != ARY_OK)
+		ary_placement_map_free(backup);
+}
+
+static void discard(struct ary_shard_client *shard)
+{
+	ary_shard_close(shard);
 	free(shard);
 }
 
-static bool has_visited(const struct ary_survey *survey, const struct ary_placement *route)
+/* Takes SHARD, and makes it shard number I of SURVEY, unless SURVEY has that one already. */
+static enum ary_status admit(struct ary_survey *survey, struct ary_shard_client *shard, size_t i,
+			     struct ary_error *err)
 {
-	const struct ary_placement by_url = {.at = ary_placement_url(route, 0),
-					     .also = route->also};
+	if (i == ARY_SURVEY_SHARDS_MAX) {
+		discard(shard);
+		return ary_fail(err, ARY_TOO_LARGE, "there are more than %d shards",
+				ARY_SURVEY_SHARDS_MAX);
+	}
+	struct ary_survey_address *address = note_address(survey, shard->server.url.base);
+	if (i < survey->count) {
+		discard(shard);
+	} else {
+		survey->shards[survey->count++] = shard;
+		read_backup(survey, i);
+	}
+	address->shard = survey->shards[i];
+	return ARY_OK;
+}
 
+enum ary_status ary_survey_add(struct ary_survey *survey, const char *urls, bool is_given,
+			       uint64_t old_id, struct ary_error *err)
+{
+	struct ary_shard_client *shard = ARY_NEW(struct ary_shard_client);
+	enum ary_status status =
+		ary_shard_open(survey->config, urls, survey->shards[0], shard, err);
+
+	if (status != ARY_OK) {
+		free(shard);
+		return status;
+	}
+	size_t i = find_store(survey, shard);
+	if (is_given && i < ARY_SURVEY_SHARDS_MAX) {
+		survey->notes[i].old_id = old_id;
+		if (!ary_buf_append(&survey->notes[i].given, ary_buf_view(&shard->urls))) {
+			discard(shard);
+			return ary_fail(err, ARY_NO_MEMORY, "no memory for the addresses");
+		}
+	}
+	return admit(survey, shard, i, err);
+}
+
+/* Gives SHARD, which has answered at one address of ROUTE, the others to fail over to. Takes SHARD,
+ * and returns it or its replacement. */
+static struct ary_shard_client *widen(const struct ary_survey *survey,
+				      struct ary_shard_client *shard,
+				      const struct ary_placement *route)
+{
+	struct ary_shard_client *wide = ARY_NEW(struct ary_shard_client);
+	struct ary_placement all = ary_shard_route(shard);
+	struct ary_buf also = {.size = 0};
+	struct ary_bytes url;
+	struct ary_error err;
+	bool done = true;
+
+	for (size_t i = 0; done && (url = ary_placement_url(route, i)).size > 0; i++)
+		if (!ary_bytes_equal(url, all.at) &&
+		    ary_survey_reply_at(survey, route, url) != ARY_SURVEY_FOREIGN)
+			done = ary_buf_append(&also, url) && ary_buf_append_nul(&also);
+	all.also = ary_buf_view(&also);
+	done = done && also.size > 0 &&
+	       ary_shard_open_route(survey->config, &all, shard, wide, &err) == ARY_OK;
+	ary_buf_release(&also);
+	if (!done) {
+		free(wide);
+		return shard;
+	}
+	discard(shard);
+	return wide;
+}
+
+/* Asks who answers at URL, an address of ROUTE. Adds that store to SURVEY if ROUTE names it. */
+static void visit(struct ary_survey *survey, const struct ary_placement *route, const char *url)
+{
+	struct ary_survey_address *address = note_address(survey, url);
+	struct ary_shard_client *shard = ARY_NEW(struct ary_shard_client);
+
+	if (ary_shard_open(survey->config, url, survey->shards[0], shard, &address->err) !=
+	    ARY_OK) {
+		free(shard);
+		return;
+	}
+	size_t i = find_store(survey, shard);
+	if (i == survey->count && !is_meant(survey, shard, route)) {
+		address->foreign_id = shard->id;
+		address->has_no_map = shard->map.count == 0;
+		discard(shard);
+		return;
+	}
+	if (i == survey->count)
+		shard = widen(survey, shard, route);
+	if (admit(survey, shard, i, &address->err) == ARY_OK)
+		address->shard = survey->shards[i];
+}
+
+static void follow_route(struct ary_survey *survey, const struct ary_placement *route)
+{
+	struct ary_bytes url;
+
+	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++) {
+		const struct ary_survey_address *address = find_address(survey, url);
+
+		if (!survey->is_thorough && find_by_address(survey, route) != NULL)
+			return;
+		/* A store that is foreign to one route may be the shard of another. */
+		if (address == NULL || (address->foreign_id != 0 &&
+					(route->store == 0 || route->store == address->foreign_id)))
+			visit(survey, route, (const char *)url.data);
+	}
+}
+
+/* Follows what the note of shard number I names. */
+static void follow_note(struct ary_survey *survey, size_t i)
+{
+	const struct ary_survey_note *note = &survey->notes[i];
+	struct ary_placement given = {.store = survey->shards[i]->id};
+
+	given.at = ary_bytes_cut(ary_buf_view(&note->given), '\0', &given.also);
+	follow_route(survey, &given);
+	for (size_t j = 0; j < note->backup.count; j++) {
+		size_t named = ary_survey_find(survey, &note->backup.all[j]);
+
+		/* If all shards are restored at new addresses, the old ones do not matter. */
+		if (named == survey->count || survey->notes[named].given.size == 0)
+			follow_route(survey, &note->backup.all[j]);
+	}
+}
+
+static bool is_silent(const struct ary_survey *survey, const struct ary_placement *route)
+{
+	return ary_placement_url(route, 0).size > 0 &&
+	       ary_survey_find(survey, route) == survey->count;
+}
+
+void ary_survey_follow(struct ary_survey *survey)
+{
+	for (size_t i = 0; i < survey->count; i++) {
+		for (size_t j = 0; j < survey->shards[i]->map.count; j++)
+			follow_route(survey, &survey->shards[i]->map.all[j]);
+		if (survey->is_thorough)
+			follow_note(survey, i);
+	}
+	survey->is_incomplete = survey->count == 0;
 	for (size_t i = 0; i < survey->count; i++)
-		if (ary_shard_is_named(survey->shards[i], route) &&
-		    ary_shard_is_named(survey->shards[i], &by_url))
-			return true;
-	return false;
+		for (size_t j = 0; j < survey->shards[i]->map.count; j++)
+			if (is_silent(survey, &survey->shards[i]->map.all[j]))
+				survey->is_incomplete = true;
+}
+
+enum ary_status ary_survey_refresh(struct ary_survey *survey, bool *has_changed_out,
+				   struct ary_error *err)
+{
+	struct ary_buf before = {.size = 0};
+	enum ary_status status = ARY_OK;
+
+	*has_changed_out = false;
+	for (size_t i = 0; status == ARY_OK && i < survey->count; i++) {
+		struct ary_shard_client *shard = survey->shards[i];
+		uint64_t revision = shard->revision;
+
+		before.size = 0;
+		status = ary_buf_append(&before, ary_buf_view(&shard->text))
+				 ? ary_shard_refresh(shard, err)
+				 : ary_fail(err, ARY_NO_MEMORY, "no memory for a placement map");
+		read_backup(survey, i);
+		if (shard->revision != revision ||
+		    !ary_bytes_equal(ary_buf_view(&before), ary_buf_view(&shard->text)))
+			*has_changed_out = true;
+	}
+	ary_buf_release(&before);
+	return status;
+}
+
+/* ---- Reports ---- */
+
+/* Says why the shard that ROUTE names has not answered at ADDRESS. */
+static void report_address(const struct ary_survey_address *address,
+			   const struct ary_placement *route)
+{
+	const struct ary_shard_client *shard = address->shard;
+
+	if (shard == NULL && address->foreign_id == 0)
+		ary_complain(ARY_EXIT_MISS, "%s", address->err.text);
+	else if (shard != NULL ? shard->map.count == 0 : address->has_no_map)
+		ary_complain(ARY_EXIT_MISS, "%s " ARY_SURVEY_NO_MAP, address->url);
+	else
+		ary_complain(ARY_EXIT_MISS,
+			     "%s is shard %" PRIu64 ", but a route expects shard %" PRIu64
+			     " there; correct the route with places --set, or after a restore "
+			     "with places --replace",
+			     address->url, shard != NULL ? shard->id : address->foreign_id,
+			     route->store);
+}
+
+bool ary_survey_report_route(const struct ary_survey *survey, const struct ary_placement *route)
+{
+	bool has_foreign = false;
+	struct ary_bytes url;
+
+	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++) {
+		struct ary_survey_address *address = find_address(survey, url);
+		enum ary_survey_reply reply = ary_survey_reply_at(survey, route, url);
+
+		has_foreign = has_foreign || reply == ARY_SURVEY_FOREIGN;
+		if (reply == ARY_SURVEY_NAMED || address == NULL || address->is_reported)
+			continue;
+		address->is_reported = true;
+		report_address(address, route);
+	}
+	return !has_foreign && find_by_address(survey, route) != NULL;
+}
+
+void ary_survey_report_silent(const struct ary_survey *survey)
+{
+	for (size_t i = 0; i < survey->count; i++)
+		for (size_t j = 0; j < survey->shards[i]->map.count; j++)
+			if (is_silent(survey, &survey->shards[i]->map.all[j]))
+				(void)ary_survey_report_route(survey,
+							      &survey->shards[i]->map.all[j]);
 }
 
 void ary_survey_run(const struct ary_config *config, const char *url, struct ary_survey *out)
 {
-	*out = (struct ary_survey){.config = config};
-	visit(out, NULL, url);
-	for (size_t i = 0; i < out->count; i++) {
-		const struct ary_placement_map *map = &out->shards[i]->map;
+	struct ary_error err;
 
-		for (const struct ary_placement *route = map->all; route < map->all + map->count;
-		     route++)
-			if (ary_placement_url(route, 0).size > 0 && !has_visited(out, route))
-				visit(out, route, NULL);
-	}
+	*out = (struct ary_survey){.config = config};
+	if (ary_survey_add(out, url, false, 0, &err) != ARY_OK)
+		ary_complain(ARY_EXIT_MISS, "%s", err.text);
+	ary_survey_follow(out);
+	ary_survey_report_silent(out);
 }
+
+/* ---- Owners ---- */
 
 bool ary_survey_owns(const struct ary_survey *survey, const struct ary_shard_client *shard,
 		     struct ary_bytes key)
@@ -93,8 +426,17 @@ struct ary_shard_client *ary_survey_owner(const struct ary_survey *survey, struc
 
 void ary_survey_close(struct ary_survey *survey)
 {
-	while (survey->count > 0) {
-		ary_shard_close(survey->shards[--survey->count]);
-		free(survey->shards[survey->count]);
+	for (size_t i = 0; i < ARY_SURVEY_SHARDS_MAX; i++) {
+		ary_placement_map_free(&survey->notes[i].backup);
+		ary_buf_release(&survey->notes[i].given);
+	}
+	while (survey->count > 0)
+		discard(survey->shards[--survey->count]);
+	while (survey->addresses != NULL) {
+		struct ary_survey_address *address = survey->addresses;
+
+		survey->addresses = address->next;
+		free(address->url);
+		free(address);
 	}
 }

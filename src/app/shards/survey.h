@@ -9,17 +9,72 @@
 
 enum { ARY_SURVEY_SHARDS_MAX = 100 };
 
+/* What follows the address of a store that has probably lost its data. */
+#define ARY_SURVEY_NO_MAP "has no placement map, though another shard names it; was its disk lost?"
+
+/* What a survey knows about a shard, besides its placement map. */
+struct ary_survey_note {
+	struct ary_placement_map backup; /* of a restored shard; owned. Empty: it is not known */
+	struct ary_buf given; /* the addresses that the operator gave, each followed by a NUL */
+	uint64_t old_id;      /* routes with this shard ID mean the shard, too; 0: none */
+};
+
+/* An address that a survey has tried. Each is tried once. */
+struct ary_survey_address {
+	struct ary_survey_address *next;
+	char *url;
+	struct ary_shard_client *shard; /* that answers there; NULL: none of the survey */
+	uint64_t foreign_id;		/* of another store that answers there; 0: none does */
+	bool has_no_map;		/* that store has no placement map */
+	struct ary_error err;		/* if nothing answers there */
+	bool is_reported;
+};
+
+/* For ary_survey_add, the caller sets `config`, perhaps `is_thorough`, and zeroes the rest. */
 struct ary_survey {
 	const struct ary_config *config;
+	/* Tries every address of a route, and follows the routes in a restored shard's backup. */
+	bool is_thorough;
 	/* owned; the first is the one at which the survey began */
 	struct ary_shard_client *shards[ARY_SURVEY_SHARDS_MAX];
+	struct ary_survey_note notes[ARY_SURVEY_SHARDS_MAX];
 	size_t count;
-	bool is_incomplete; /* a shard has not replied */
+	bool is_incomplete;		      /* a shard has not replied */
+	struct ary_survey_address *addresses; /* private */
 };
 
 /* Fills OUT with the shard at URL, and all that it names, directly or through others. Says on
  * standard error which shards do not reply. Always close OUT. */
 void ary_survey_run(const struct ary_config *config, const char *url, struct ary_survey *out);
+
+/* Adds the shard at URLS, one address or several, unless SURVEY has it already. If IS_GIVEN, URLS
+ * and OLD_ID go into the shard's note. Fails like ary_shard_open, or with TOO_LARGE. */
+ARY_MUST_CHECK enum ary_status ary_survey_add(struct ary_survey *survey, const char *urls,
+					      bool is_given, uint64_t old_id,
+					      struct ary_error *err);
+
+/* Adds all shards that those of SURVEY name, directly or through others. Sets `is_incomplete`. */
+void ary_survey_follow(struct ary_survey *survey);
+
+/* Reads all placement maps again, and sets *HAS_CHANGED_OUT. Fails like ary_shard_refresh. */
+ARY_MUST_CHECK enum ary_status ary_survey_refresh(struct ary_survey *survey, bool *has_changed_out,
+						  struct ary_error *err);
+
+/* Returns the index of the shard that ROUTE names. `count`: that shard has not replied. */
+size_t ary_survey_find(const struct ary_survey *survey, const struct ary_placement *route);
+
+enum ary_survey_reply { ARY_SURVEY_SILENT, ARY_SURVEY_NAMED, ARY_SURVEY_FOREIGN };
+
+/* Returns who has answered at URL: nobody, the shard that ROUTE names, or another store. */
+enum ary_survey_reply ary_survey_reply_at(const struct ary_survey *survey,
+					  const struct ary_placement *route, struct ary_bytes url);
+
+/* Says on standard error at which addresses of ROUTE its shard has not answered, once for each
+ * address. Returns false if it has answered at none, or if another store has answered at one. */
+bool ary_survey_report_route(const struct ary_survey *survey, const struct ary_placement *route);
+
+/* Calls ary_survey_report_route for each route to a shard that has not replied. */
+void ary_survey_report_silent(const struct ary_survey *survey);
 
 /* Whether SHARD, one of SURVEY, owns KEY. A shard without a placement map among others has lost its
  * data, and owns nothing. */

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: whatever happens while a prefix moves between stores, it has one owner at most, with the
-# last acknowledged value. The model that shows this finds each planted bug. ARYAVARTH_MODEL=all
-# explores all cases.
+# last acknowledged value, and repairs leave no loop of routes. The models that show this find each
+# planted bug. ARYAVARTH_MODEL=all explores all cases.
 set -euo pipefail
 
 # shellcheck source=tests/lib/python.sh
@@ -11,12 +11,15 @@ need_python collections
 size=--small
 [[ ${ARYAVARTH_MODEL-} != all ]] || size=
 
-# shellcheck disable=SC2086 # it may be no word at all
-"$python" "$top/tests/placement/model/places.py" $size -
-while read -r bug _; do
-	status=0
-	# shellcheck disable=SC2086
-	"$python" "$top/tests/placement/model/places.py" $size "$bug" >/dev/null || status=$?
-	[[ $status = 1 ]] || { echo "FAILED: the model does not find '$bug' ($status)"; exit 1; }
-done < <("$python" "$top/tests/placement/model/places.py" --list)
+for model in places routes; do
+	model=$top/tests/placement/model/$model.py
+	# shellcheck disable=SC2086 # it may be no word at all
+	"$python" "$model" $size -
+	while read -r bug _; do
+		status=0
+		# shellcheck disable=SC2086
+		"$python" "$model" $size "$bug" >/dev/null || status=$?
+		[[ $status = 1 ]] || { echo "FAILED: the model does not find '$bug' ($status)"; exit 1; }
+	done < <("$python" "$model" --list)
+done
 echo "ok"

@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/shards/plan.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/number.h"
+
+bool ary_plan_is_same_route(const struct ary_placement *a, const struct ary_placement *b)
+{
+	return a->state == b->state && a->store == b->store && ary_bytes_equal(a->at, b->at) &&
+	       ary_bytes_equal(a->also, b->also);
+}
+
+const struct ary_placement *ary_plan_find_exact(const struct ary_placement_map *map,
+						struct ary_bytes prefix)
+{
+	const struct ary_placement *placement = ary_placement_map_find(map, prefix);
+
+	return placement != NULL && placement->prefix.size == prefix.size ? placement : NULL;
+}
+
+/* ---- Addresses ---- */
+
+static void add_address(struct ary_plan_addresses *list, struct ary_bytes url)
+{
+	struct ary_bytes rest = {(const uint8_t *)list->text, list->size};
+
+	while (rest.size > 0)
+		if (ary_bytes_equal(url, ary_bytes_cut(rest, '\0', &rest)))
+			return;
+	if (list->count == ARY_PLACEMENT_URLS_MAX || url.size > ARY_PLACEMENT_URL_BYTES_MAX)
+		return;
+	memcpy(list->text + list->size, url.data, url.size);
+	list->size += url.size;
+	list->text[list->size++] = '\0';
+	list->count++;
+}
+
+/* Adds URLS, each of which is followed by a NUL. */
+static void add_list(struct ary_plan_addresses *list, struct ary_bytes urls)
+{
+	while (urls.size > 0)
+		add_address(list, ary_bytes_cut(urls, '\0', &urls));
+}
+
+enum {
+	ANSWERING = 1U << ARY_SURVEY_NAMED,
+	NOT_FOREIGN = ANSWERING | 1U << ARY_SURVEY_SILENT,
+	ANY = NOT_FOREIGN | 1U << ARY_SURVEY_FOREIGN,
+};
+
+/* Adds the addresses that MAP has for shard number I, if their replies are among REPLIES. */
+static void add_routes(const struct ary_survey *survey, const struct ary_placement_map *map,
+		       size_t i, unsigned replies, struct ary_plan_addresses *list)
+{
+	for (size_t j = 0; j < map->count; j++) {
+		const struct ary_placement *route = &map->all[j];
+		struct ary_bytes url;
+
+		if (ary_survey_find(survey, route) != i)
+			continue;
+		for (size_t k = 0; (url = ary_placement_url(route, k)).size > 0; k++)
+			if ((replies & 1U << ary_survey_reply_at(survey, route, url)) != 0)
+				add_address(list, url);
+	}
+}
+
+void ary_plan_collect_addresses(const struct ary_survey *survey, size_t i,
+				struct ary_plan_addresses *out)
+{
+	/* An address that answers comes first, because older servers use only the first. */
+	for (size_t j = 0; j < survey->count; j++)
+		add_routes(survey, &survey->shards[j]->map, i, ANSWERING, out);
+	for (size_t j = 0; j < survey->count; j++)
+		add_routes(survey, &survey->shards[j]->map, i, NOT_FOREIGN, out);
+	for (size_t j = 0; out->count == 0 && j < survey->count; j++)
+		add_routes(survey, &survey->notes[j].backup, i, ANSWERING, out);
+	/* --server comes last: an address such as 127.0.0.1 may work only for this command. */
+	if (out->count == 0)
+		add_list(out, ary_buf_view(&survey->shards[i]->urls));
+}
+
+static bool is_readdressed(const struct ary_plan_request *request, size_t i)
+{
+	return !request->keeps_addresses && request->owners->survey->notes[i].given.size > 0;
+}
+
+/* Returns the route to shard number I. The addresses that the planned shard has for it stay first,
+ * so the route does not depend on where the survey began. */
+static struct ary_placement route_to(const struct ary_plan_request *request, struct ary_plan *plan,
+				     size_t i)
+{
+	const struct ary_survey *survey = request->owners->survey;
+	struct ary_plan_addresses *list = &plan->addresses[i];
+	struct ary_placement route = {.state = ARY_PLACEMENT_AWAY, .store = survey->shards[i]->id};
+
+	if (list->count == 0) {
+		if (!is_readdressed(request, i))
+			add_routes(survey, &survey->shards[request->shard]->map, i, ANY, list);
+		add_list(list, ary_buf_view(&survey->notes[i].given));
+		if (!is_readdressed(request, i))
+			ary_plan_collect_addresses(survey, i, list);
+	}
+	route.at = ary_bytes_cut((struct ary_bytes){(const uint8_t *)list->text, list->size}, '\0',
+				 &route.also);
+	return route;
+}
+
+/* ---- Entries ---- */
+
+/* Returns the shard to which RANGE shall be routed. OLD is its route so far. `count` of the survey:
+ * OLD stays. */
+static size_t choose_shard(const struct ary_plan_request *request,
+			   const struct ary_owners_range *range, const struct ary_placement *old)
+{
+	const struct ary_survey *survey = request->owners->survey;
+	size_t named = ary_survey_find(survey, old), chosen = range->owner;
+
+	/* A route to a silent shard may be the only sign that the owner is an old copy. But a shard
+	 * that owns nothing is in no route, so it has missed the repairs since it was emptied. */
+	if (named == survey->count && !ary_owners_is_empty(survey->shards[request->shard]) &&
+	    survey->notes[request->shard].given.size == 0 &&
+	    (chosen == survey->count || old->store != 0 || survey->notes[chosen].given.size == 0))
+		return named;
+	if (chosen == survey->count || request->is_unreachable[chosen])
+		chosen = named;
+	if (chosen == survey->count || chosen == request->shard ||
+	    survey->shards[chosen]->map.count == 0 ||
+	    (request->is_unreachable[chosen] && is_readdressed(request, chosen)))
+		return survey->count;
+	return chosen;
+}
+
+/* Returns the state and the route that a serving shard shall have for RANGE. */
+static struct ary_placement plan_entry(const struct ary_plan_request *request,
+				       struct ary_plan *plan, const struct ary_owners_range *range)
+{
+	const struct ary_survey *survey = request->owners->survey;
+	const struct ary_placement *old =
+		ary_shard_lookup(survey->shards[request->shard], range->prefix);
+
+	if (old == NULL || old->state == ARY_PLACEMENT_HERE)
+		return (struct ary_placement){.state = ARY_PLACEMENT_HERE};
+	size_t chosen = choose_shard(request, range, old);
+	if (chosen < survey->count)
+		return route_to(request, plan, chosen);
+	return (struct ary_placement){.state = old->state,
+				      .at = old->at,
+				      .also = old->also,
+				      .store = old->store};
+}
+
+/* Returns the entry that a restored shard shall have for RANGE. */
+static struct ary_placement plan_restored(const struct ary_plan_request *request,
+					  struct ary_plan *plan,
+					  const struct ary_owners_range *range)
+{
+	const struct ary_survey *survey = request->owners->survey;
+	const struct ary_placement *old =
+		ary_placement_map_find(&survey->notes[request->shard].backup, range->prefix);
+	size_t other = range->owner < survey->count ? range->owner : range->holder;
+	struct ary_placement entry = other == request->shard
+					     ? (struct ary_placement){.state = ARY_PLACEMENT_HERE}
+					     : route_to(request, plan, other);
+
+	/* --take-back at the holder needs a target that does not know that move. */
+	if (old != NULL && range->owner < survey->count) {
+		entry.move = old->move;
+		entry.since = old->since;
+		entry.claimed = old->claimed;
+	}
+	/* A move number hides the keys that the backup has, and lets the repair remove them. */
+	if (entry.state == ARY_PLACEMENT_AWAY)
+		entry.move = ary_max_u64(entry.move, 1);
+	return entry;
+}
+
+/* Whether PREFIX is that of a moving entry of MAP, or lies inside one. */
+static bool is_in_move(const struct ary_placement_map *map, struct ary_bytes prefix)
+{
+	for (size_t i = 0; i < map->count; i++)
+		if (ary_placement_is_moving(&map->all[i]) &&
+		    ary_bytes_start_with(prefix, map->all[i].prefix))
+			return true;
+	return false;
+}
+
+static void plan_range(const struct ary_plan_request *request, struct ary_plan *plan,
+		       const struct ary_owners_range *range)
+{
+	const struct ary_shard_client *shard = request->owners->survey->shards[request->shard];
+	const struct ary_placement *exact = ary_plan_find_exact(&shard->map, range->prefix);
+	const struct ary_placement *outer = ary_placement_map_find(&plan->map, range->prefix);
+	struct ary_placement entry;
+
+	if (ary_owners_is_restored(shard)) {
+		entry = plan_restored(request, plan, range);
+	} else if (is_in_move(&shard->map, range->prefix)) {
+		if (exact == NULL)
+			return;
+		entry = *exact;
+	} else {
+		entry = plan_entry(request, plan, range);
+		/* Keys without an entry are HERE. An entry for "" stays, because of its numbers. */
+		if (outer != NULL ? ary_plan_is_same_route(outer, &entry)
+				  : entry.state == ARY_PLACEMENT_HERE &&
+					    (exact == NULL || range->prefix.size > 0))
+			return;
+	}
+	entry.prefix = range->prefix;
+	plan->map.all[plan->map.count++] = entry;
+}
+
+enum ary_status ary_plan_make(const struct ary_plan_request *request, struct ary_plan *out,
+			      struct ary_error *err)
+{
+	const struct ary_owners *owners = request->owners;
+
+	*out = (struct ary_plan){
+		.map.all = ary_try_alloc(owners->count * sizeof(*out->map.all)),
+		.addresses = ary_alloc(owners->survey->count * sizeof(*out->addresses)),
+	};
+	if (out->map.all == NULL)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a placement map");
+	for (size_t i = 0; i < owners->count; i++)
+		plan_range(request, out, &owners->ranges[i]);
+	/* A shard with an empty map would look like one that has lost its disk. */
+	if (out->map.count == 0)
+		out->map.all[out->map.count++] =
+			(struct ary_placement){.prefix = ary_bytes_of(""),
+					       .state = ARY_PLACEMENT_HERE};
+	return ARY_OK;
+}
+
+void ary_plan_release(struct ary_plan *plan)
+{
+	ary_placement_map_free(&plan->map);
+	free(plan->addresses);
+}

@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: MIT */
+/* Optimistic concurrency: two equal reads of all placement maps are a consistent snapshot, and each
+ * write is a compare-and-swap on its shard's map. So a route always leads to a shard that has owned
+ * the keys later than the route's own shard, and routes form no loop. tests/placement/model/routes.py
+ * is a model of this. */
+#include "app/shards/repair.h"
+
+#include <stdio.h>
+
+#include "app/options/console.h"
+#include "app/shards/install.h"
+#include "app/shards/requests.h"
+#include "base/check.h"
+#include "base/number.h"
+
+enum {
+	ATTEMPTS_MAX = 12,	   /* reads of all maps; the repair's own writes need up to 5 */
+	BEST_EFFORT_MS_MAX = 5000, /* for one request */
+};
+
+struct run {
+	const struct ary_repair *repair;
+	struct ary_survey survey;
+	struct ary_owners owners;
+	bool is_changed[ARY_SURVEY_SHARDS_MAX];
+	/* Something stays unrepaired at this shard, and standard error has said why. */
+	bool has_failed[ARY_SURVEY_SHARDS_MAX];
+	bool has_abandoned;
+	bool is_outdated; /* a map has changed since the survey has read it */
+};
+
+void ary_repair_add(struct ary_repair *repair, const char *urls, uint64_t old_id)
+{
+	ARY_CHECK(repair->given_count < ARY_SURVEY_SHARDS_MAX);
+	repair->given[repair->given_count].urls = urls;
+	repair->given[repair->given_count++].old_id = old_id;
+}
+
+static bool fail(const struct ary_error *err)
+{
+	ary_complain(ARY_EXIT_MISS, "the routes are not repaired: %s", err->text);
+	return false;
+}
+
+/* ---- One attempt ---- */
+
+/* Ends the copies at shard number I whose moves are over. The next attempt removes their keys. */
+static enum ary_status abandon_copies(struct run *run, size_t i, struct ary_error *err)
+{
+	struct ary_shard_client *shard = run->survey.shards[i];
+	enum ary_status status = ARY_OK;
+
+	for (size_t j = 0; status == ARY_OK && j < shard->map.count; j++) {
+		const struct ary_placement *copy = &shard->map.all[j];
+		const struct ary_placement step = {.prefix = copy->prefix,
+						   .state = ARY_PLACEMENT_AWAY,
+						   .at = copy->at,
+						   .also = copy->also,
+						   .store = copy->store,
+						   .move = copy->move};
+		uint64_t seq;
+
+		if (!shard->knows_ids || copy->state != ARY_PLACEMENT_COPYING ||
+		    !ary_owners_is_abandoned(&run->owners, copy))
+			continue;
+		status = ary_shard_step(shard, &step, &seq, err);
+		run->is_outdated = run->has_abandoned = true;
+		run->is_changed[i] = run->is_changed[i] || status == ARY_OK;
+	}
+	/* CONFLICT: another move has changed the entry meanwhile. */
+	return status == ARY_CONFLICT ? ARY_OK : status;
+}
+
+static void install_at(struct run *run, size_t i)
+{
+	struct ary_install install = {
+		.request = {.owners = &run->owners,
+			    .shard = i,
+			    .keeps_addresses = run->repair->is_best_effort},
+		.is_thorough = !run->repair->is_best_effort || run->has_abandoned,
+	};
+	struct ary_error err;
+	enum ary_status status = ary_install_run(&install, &err);
+
+	run->is_changed[i] = run->is_changed[i] || (install.has_written && !install.has_bad_route);
+	run->is_outdated = run->is_outdated || install.is_outdated;
+	if (status != ARY_OK && !install.is_outdated)
+		ary_complain(ARY_EXIT_MISS, "%s; its routes are not repaired", err.text);
+	run->has_failed[i] = install.has_bad_route || (status != ARY_OK && !install.is_outdated);
+}
+
+/* Gives each restored shard its map. No route may lead to one of them before that. */
+static enum ary_status load_maps(struct run *run, struct ary_error *err)
+{
+	for (size_t i = 0; i < run->survey.count; i++) {
+		struct ary_install install = {.request = {.owners = &run->owners, .shard = i}};
+
+		if (!ary_owners_is_restored(run->survey.shards[i]))
+			continue;
+		enum ary_status status = ary_install_run(&install, err);
+		run->is_outdated = true;
+		if (status != ARY_OK)
+			return install.is_outdated ? ARY_OK : status;
+		printf("%s was restored, and serves again\n",
+		       run->survey.shards[i]->server.url.base);
+		run->is_changed[i] = true;
+	}
+	return ARY_OK;
+}
+
+static bool may_restore(const struct run *run)
+{
+	for (size_t i = 0; i < run->survey.count; i++)
+		if (ary_owners_is_restored(run->survey.shards[i]) &&
+		    !run->survey.shards[i]->knows_ids)
+			return false;
+	return !run->repair->is_best_effort;
+}
+
+/* Repairs by the maps that the survey has read. Sets `is_outdated` if another attempt is needed. */
+static enum ary_status attempt(struct run *run, struct ary_error *err)
+{
+	const struct ary_survey *survey = &run->survey;
+	enum ary_status status = ary_owners_decide(survey, may_restore(run), &run->owners, err);
+
+	/* Fencing: a copy must be abandoned before a restored shard gets the same keys. */
+	for (size_t i = 0; status == ARY_OK && i < survey->count; i++)
+		status = abandon_copies(run, i, err);
+	if (status == ARY_OK && !run->is_outdated && run->owners.has_heirs)
+		status = load_maps(run, err);
+	for (size_t i = 0; status == ARY_OK && !run->is_outdated && i < survey->count; i++)
+		if (survey->shards[i]->map.count > 0 && !run->has_failed[i] &&
+		    !ary_owners_is_restored(survey->shards[i]))
+			install_at(run, i);
+	ary_owners_release(&run->owners);
+	return status;
+}
+
+static enum ary_status attempt_often(struct run *run, struct ary_error *err)
+{
+	for (int i = 0; i < ATTEMPTS_MAX; i++) {
+		ary_survey_follow(&run->survey);
+		enum ary_status status = ary_survey_refresh(&run->survey, &run->is_outdated, err);
+
+		if (status == ARY_OK && !run->is_outdated)
+			status = attempt(run, err);
+		if (status != ARY_OK || !run->is_outdated)
+			return status;
+	}
+	return ary_fail(err, ARY_CONFLICT,
+			"the placement maps keep changing; run places --repair when no move runs");
+}
+
+/* ---- The result ---- */
+
+/* Says what stays wrong at shard number I. Returns whether nothing does. */
+static bool report_shard(const struct run *run, size_t i)
+{
+	const struct ary_shard_client *shard = run->survey.shards[i];
+	const struct ary_placement_map *backup = &run->survey.notes[i].backup;
+	const char *base = shard->server.url.base;
+
+	if (shard->map.count == 0 && run->survey.count > 1) {
+		ary_complain(ARY_EXIT_MISS, "%s " ARY_SURVEY_NO_MAP, base);
+		return false;
+	}
+	if (!ary_owners_is_restored(shard))
+		return !run->has_failed[i];
+	for (size_t j = 0; j < backup->count; j++)
+		if (ary_survey_find(&run->survey, &backup->all[j]) == run->survey.count)
+			(void)ary_survey_report_route(&run->survey, &backup->all[j]);
+	ary_complain(ARY_EXIT_MISS, "%s was restored, and does not know which keys it owns; %s",
+		     base,
+		     !shard->knows_ids ? "upgrade it, or tell it with PUT /places"
+				       : "run places --repair when all other shards reply");
+	return false;
+}
+
+/* Reads the maps as the repair has left them, and reports. Returns whether all is repaired. */
+static bool report(struct run *run)
+{
+	struct ary_survey *survey = &run->survey;
+	bool has_changed, has_written = false, is_done;
+	struct ary_error err;
+
+	if (ary_survey_refresh(survey, &has_changed, &err) != ARY_OK)
+		return fail(&err);
+	ary_survey_follow(survey);
+	ary_survey_report_silent(survey);
+	is_done = !survey->is_incomplete;
+	if (!is_done)
+		ary_complain(ARY_EXIT_MISS,
+			     "routes to a shard that does not reply stay as they are; "
+			     "run places --repair when it is back");
+	for (size_t i = 0; i < survey->count; i++)
+		is_done = report_shard(run, i) && is_done;
+	if (run->repair->is_best_effort)
+		return is_done;
+	for (size_t i = 0; i < survey->count; i++) {
+		if (run->is_changed[i])
+			printf("repaired the routes of %s\n", survey->shards[i]->server.url.base);
+		has_written = has_written || run->is_changed[i];
+	}
+	if (is_done && !has_written)
+		printf("the routes need no repair\n");
+	if (is_done)
+		ary_owners_print_spare(survey);
+	return is_done;
+}
+
+static enum ary_status open_shards(struct run *run, const char *url, struct ary_error *err)
+{
+	const struct ary_repair *repair = run->repair;
+	enum ary_status status = url != NULL ? ary_survey_add(&run->survey, url, false, 0, err)
+					     : ARY_OK;
+
+	for (size_t i = 0; status == ARY_OK && i < repair->given_count; i++)
+		status = ary_survey_add(&run->survey, repair->given[i].urls, true,
+					repair->given[i].old_id, err);
+	return status;
+}
+
+bool ary_repair_run(const struct ary_repair *repair, const char *url)
+{
+	struct ary_config config = *repair->config;
+	struct run run = {.repair = repair, .survey = {.config = &config, .is_thorough = true}};
+	struct ary_error err;
+
+	if (repair->is_best_effort)
+		config.timeout_ms = ary_min_u64(config.timeout_ms, BEST_EFFORT_MS_MAX);
+	enum ary_status status = open_shards(&run, url, &err);
+	if (status == ARY_OK)
+		status = attempt_often(&run, &err);
+	bool is_done = status == ARY_OK ? report(&run) : fail(&err);
+	ary_survey_close(&run.survey);
+	return is_done;
+}
