@@ -174,8 +174,8 @@ def move(bug, prefix, source, target):
             if there.state == COPYING and there.move == entry.move:
                 if not (yield target, "take_over", prefix, entry.move, entry.copied):
                     return
-            elif there.state != HERE and there.move <= entry.move:
-                return
+            elif there.move < entry.move + (there.state != HERE):
+                return  # `there` was read first, so only its number proves a takeover
             if (yield source, "drop", prefix, target, entry.move):
                 yield source, "remove", prefix, entry.move
             return
