@@ -24,8 +24,8 @@ struct ary_backup_target {
 	char living_url[ARY_PLACEMENT_URL_BYTES_MAX + 1]; /* where a shard without `urls` serves */
 };
 
-/* Fills OUT, which is zeroed, with a target for each shard of MANIFEST. CONFIG's arguments after the
- * first are [OLD=]URLS. Prints errors. A MISSING shard is none. */
+/* Fills OUT, which is zeroed, with a target for each shard of MANIFEST. CONFIG's arguments after
+ * the first are [OLD=]URLS. Prints errors. A MISSING shard is none. */
 enum ary_exit ary_backup_targets_find(const struct ary_config *config,
 				      const struct ary_backup_manifest *manifest,
 				      struct ary_backup_target *out);

@@ -19,7 +19,8 @@ static bool names_own_records(const struct sim_raft_node *node,
 }
 
 /* Whether MESSAGE answers a rejection with records that cannot match: the record before them is
- * beyond what the follower has just offered, and beyond what it has acknowledged. That would only cost a round trip, so no other check notices it. */
+ * beyond what the follower has just offered, and beyond what it has acknowledged. That would only
+ * cost a round trip, so no other check notices it. */
 static bool resends_too_little(const struct sim_cluster *cluster,
 			       const struct ary_raft_message *message)
 {

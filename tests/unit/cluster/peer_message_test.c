@@ -71,7 +71,8 @@ static void put_entry(struct ary_buf *lines, uint64_t seq, uint64_t jump_prev)
 	assert_int_equal(ary_record_encode(&record, lines), ARY_OK);
 }
 
-/* Whether the node accepts an AppendEntries with LINES (released) that says it has the seqs after PREV up to LAST. */
+/* Whether the node accepts an AppendEntries with LINES (released) that says it has the seqs after
+ * PREV up to LAST. */
 static bool accepts(struct ary_buf *lines, uint64_t last)
 {
 	const struct ary_raft_message message = {.kind = ARY_RAFT_APPEND_ENTRIES,
