@@ -148,12 +148,12 @@ TEST(only_a_whole_hello_knows_jumps)
 
 	assert_true(ary_cluster_put_hello(cluster, 0, &hello));
 	assert_true(ary_cluster_handle_hello(cluster, 0, ary_buf_view(&hello)));
-	assert_true(ary_cluster_speaks(cluster, 0, ARY_PROTOCOL_JUMP));
+	assert_false(ary_cluster_lacks(cluster, 0, ARY_PROTOCOL_JUMP));
 	hello.size--;
 	assert_true(ary_cluster_handle_hello(cluster, 0, ary_buf_view(&hello)));
 	for (; hello.size > 0; hello.size--) {
 		(void)ary_cluster_handle_hello(cluster, 0, ary_buf_view(&hello));
-		assert_false(ary_cluster_speaks(cluster, 0, ARY_PROTOCOL_JUMP));
+		assert_true(ary_cluster_lacks(cluster, 0, ARY_PROTOCOL_JUMP));
 	}
 	ary_buf_release(&hello);
 }
