@@ -15,6 +15,7 @@ struct node {
 	struct ary_members members;
 	bool has_joined; /* the store is a replicated store already */
 	_Atomic bool is_leader;
+	bool may_jump;	     /* false: as if a member could not store a Jump */
 	bool loses;	     /* the node's write groups get no quorum: they fail with UNCERTAIN */
 	struct ary_buf sent; /* the records sent since the last node_deliver; owned */
 	uint64_t sent_last;  /* the seq of the last record sent */
@@ -54,6 +55,8 @@ enum ary_status node_try_become_leader(struct node *node, uint64_t term);
 enum ary_status node_try_append(struct node *node, struct ary_bytes lines, uint64_t last);
 enum ary_status node_try_commit(struct node *node, uint64_t seq);
 enum ary_status node_try_cut(struct node *node, uint64_t seq);
+/* On the leader: sets KEY to its own name, as a value that had SOURCE_SEQ in another store. */
+enum ary_status node_try_restore(struct node *node, const char *key, uint64_t source_seq);
 /* Reads all records after SEQ, a few at a time, as a leader does for a lagging follower. */
 enum ary_status node_try_read(struct node *node, uint64_t seq);
 
