@@ -336,9 +336,11 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 	[ARY_PROBLEM_PLACEMENT_UNKNOWN] = {
 		"place-unknown", 503, 60, "Placement map lost",
 		"This shard lost its placement map when it was restored or salvaged. It does not "
-		"know which prefixes other shards own.",
+		"know which prefixes other shards own. Or the request names a shard in "
+		"Aryavarth-Store, and has reached another store; the detail then says so. The "
+		"request had no effect.",
 		"The operator must find out which shard owns which prefix, and store that map with "
-		"PUT /places."},
+		"PUT /places. If the store is another, correct the address, or restore the shard."},
 	[ARY_PROBLEM_SHARD_UNREACHABLE] = {
 		"place-unreachable", 503, 1, "Shard unreachable",
 		"The shard that owns the key cannot be reached or does not respond. Nothing was "

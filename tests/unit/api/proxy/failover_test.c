@@ -12,7 +12,8 @@
 #include "lib/test.h"
 
 #define PROBLEM_HEAD "Content-Type: application/problem+json"
-#define PROBLEM(slug) {.status = 503, .head = PROBLEM_HEAD, .body = "{\"type\":\"/problems/" slug "\"}"}
+#define PROBLEM(slug) \
+	{.status = 503, .head = PROBLEM_HEAD, .body = "{\"type\":\"/problems/" slug "\"}"}
 
 /* What a node does with every request. All zero: it replies with 200. */
 struct node {
