@@ -17,6 +17,7 @@ pids="$pids $!"
 start a
 start b
 start c
+url_e=
 start e
 move p/ "$url_a" "$url_b"
 ask 201 -X PUT -d foreign "$url_c/keys/p/1"

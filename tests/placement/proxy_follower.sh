@@ -37,15 +37,23 @@ answers() {
 		fail "$path: $(cat "$work/status"), not $wanted: $(cat "$work/body")"
 }
 
+# Slow syncs keep node 2 behind for a while after it thaws.
+make_slow 50
 start_steady
+stop TERM 2
+fast=$aryavarth
+aryavarth=$work/slow
+start 2
+aryavarth=$fast
+await_health
 check "the leader has heard all nodes" wait_for has_greetings
 copying='"state":"copying","at":"http://127.0.0.1:1"'
 
 misses "$copying,\"move\":1"
 answers 200 /stats -H 'Aryavarth-Passes: 1'
 misses "$copying,\"move\":2"
-answers 200 '/changes?move=2' -H 'Expect: 100-continue' -d '{"cmd":"Set","key":"p/1","value":"a"}'
+answers 200 '/changes?move=2' -d '{"cmd":"Set","key":"p/1","value":"a"}'
 misses "$copying,\"move\":2,\"copied\":2"
 misses '"state":"here","move":2,"copied":2'
-answers 204 /keys/p/1 -X PUT -d b -H 'Aryavarth-Passes: 1'
+answers 204 /keys/p/1 -X PUT -d b -H 'Aryavarth-Passes: 1' -H 'Expect: 100-continue'
 finish
