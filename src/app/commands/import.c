@@ -10,7 +10,7 @@
 #include "app/client/shard.h"
 #include "app/command.h"
 #include "app/options/console.h"
-#include "app/shards/owners.h"
+#include "app/shards/spread.h"
 #include "index/index.h"
 #include "log/filename.h"
 #include "store/import/importer.h"
@@ -216,8 +216,8 @@ enum ary_exit ary_cmd_import(const struct ary_config *config)
 	if (code == ARY_EXIT_OK)
 		code = ary_import_check(&inputs);
 	if (code == ARY_EXIT_OK)
-		code = ary_owners_are_several(config) ? ary_import_shards(&inputs, &report)
-						      : import(&inputs, &report);
+		code = ary_spread_exists(config) ? ary_import_shards(&inputs, &report)
+						 : import(&inputs, &report);
 	if (code != ARY_EXIT_OK)
 		return code;
 	if (report.is_partial)

@@ -9,7 +9,7 @@
 
 #include "app/commands/import.h"
 #include "app/options/console.h"
-#include "app/shards/owners.h"
+#include "app/shards/spread.h"
 #include "app/shards/split.h"
 #include "base/alloc.h"
 #include "change/object_splitter.h"
@@ -230,7 +230,7 @@ static void print_outcomes(const struct importing *importing)
 
 	for (size_t i = 0; i <= survey->count; i++) {
 		const struct outcome *outcome = &importing->outcomes[i];
-		const char *name = i < survey->count ? ary_owners_name(survey->shards[i])
+		const char *name = i < survey->count ? ary_spread_name(survey->shards[i])
 						     : "unknown";
 
 		if (outcome->has_failed)

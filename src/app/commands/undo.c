@@ -11,7 +11,7 @@
 #include "app/command.h"
 #include "app/commands/import.h"
 #include "app/options/console.h"
-#include "app/shards/owners.h"
+#include "app/shards/spread.h"
 #include "base/number.h"
 #include "env/input.h"
 
@@ -127,7 +127,7 @@ struct sharded {
 static bool note_owner(void *context, struct ary_shard_client *owner, struct ary_bytes prefix)
 {
 	struct sharded *sharded = context;
-	bool *is_owner = &sharded->is_owner[ary_owners_index(&sharded->survey, owner)];
+	bool *is_owner = &sharded->is_owner[ary_spread_index(&sharded->survey, owner)];
 
 	if (owner == NULL)
 		(void)ary_complain(ARY_EXIT_MISS,
@@ -151,7 +151,7 @@ static enum ary_status check_unmoved(struct ary_shard_client *shard, struct ary_
 	if (status == ARY_OK && !ary_bytes_equal(ary_buf_view(&before), ary_buf_view(&shard->text)))
 		status = ary_fail(err, ARY_MOVING,
 				  "%.100s: keys may have moved meanwhile; run the command again",
-				  ary_owners_name(shard));
+				  ary_spread_name(shard));
 	ary_buf_release(&before);
 	return status;
 }
@@ -181,7 +181,7 @@ static enum ary_status read_shard(struct sharded *sharded, struct ary_shard_clie
 		*err = sharded->undo.err;
 	if (status == ARY_OK && changes.is_partial)
 		(void)ary_complain(ARY_EXIT_OK, "%.100s: the token may write only some of the keys",
-				   ary_owners_name(shard));
+				   ary_spread_name(shard));
 	ary_change_stream_close(&changes);
 	return status == ARY_OK ? check_unmoved(shard, err) : status;
 }
@@ -215,11 +215,11 @@ static bool run_shard(struct sharded *sharded, struct ary_shard_client *shard)
 	if (status != ARY_OK && ary_console_good())
 		(void)ary_complain(ARY_EXIT_MISS, "%s", report.error.text);
 	if (status != ARY_OK && !is_dry)
-		printf("shard %s failed\n", ary_owners_name(shard));
+		printf("shard %s failed\n", ary_spread_name(shard));
 	if (status != ARY_OK || is_dry)
 		return status == ARY_OK;
 	printf("shard %s sets %" PRIu64 " removes %" PRIu64 " conflicts %" PRIu64 "\n",
-	       ary_owners_name(shard), report.sets, report.removes, report.conflicts);
+	       ary_spread_name(shard), report.sets, report.removes, report.conflicts);
 	sharded->sum.sets += report.sets;
 	sharded->sum.removes += report.removes;
 	sharded->sum.conflicts += report.conflicts;
@@ -265,8 +265,8 @@ static enum ary_exit run_shards(const struct ary_config *config)
 		return code;
 	ary_survey_run(config, config->server, &sharded.survey);
 	code = sharded.survey.count > 0 &&
-			       ary_owners_each(&sharded.survey, ary_bytes_of(config->prefix),
-					       note_owner, &sharded)
+			       ary_spread_each_owner(&sharded.survey, ary_bytes_of(config->prefix),
+						     note_owner, &sharded)
 		       ? run_owners(&sharded)
 		       : ARY_EXIT_STORE;
 	ary_survey_close(&sharded.survey);
@@ -280,7 +280,7 @@ enum ary_exit ary_cmd_undo(const struct ary_config *config)
 
 	if (*config->at == '\0')
 		return ary_complain(ARY_EXIT_USAGE, "undo needs --at, such as --at 2h");
-	if (ary_owners_are_several(config))
+	if (ary_spread_exists(config))
 		return run_shards(config);
 	code = ary_local_open(config, config->dry_run ? ARY_LOCAL_READ : ARY_LOCAL_WRITE, &store);
 	return code == ARY_EXIT_OK ? ary_local_close(store, run(config, store)) : code;

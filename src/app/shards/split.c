@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "app/shards/owners.h"
+#include "app/shards/spread.h"
 #include "base/alloc.h"
 #include "change/feed_line.h"
 
@@ -21,7 +21,7 @@ struct ary_split_part {
 static struct ary_split_share *share_of(struct ary_split *split,
 					const struct ary_shard_client *owner)
 {
-	return &split->shares[ary_owners_index(split->survey, owner)];
+	return &split->shares[ary_spread_index(split->survey, owner)];
 }
 
 static enum ary_status open_share(struct ary_split_share *share, struct ary_error *err)
@@ -222,7 +222,8 @@ static enum ary_status add_reset(struct ary_split *split, struct ary_bytes prefi
 				"this Reset comes after other changes, and may delete keys that "
 				"are not from them; send the lines from here on by themselves");
 	split->is_in_snapshot = true;
-	return ary_owners_each(split->survey, prefix, reset_share, &reset) ? ARY_OK : err->status;
+	return ary_spread_each_owner(split->survey, prefix, reset_share, &reset) ? ARY_OK
+										 : err->status;
 }
 
 /* Takes the Resets of one shard's snapshot back from all shards but the first. */
