@@ -18,40 +18,56 @@ void ary_indexes_release(struct ary_indexes *indexes)
 	*indexes = (struct ary_indexes){.count = 0};
 }
 
-/* Both searches run backwards, because nearly every lookup is for the end of the log. */
+/* Binary search: returns how many Jump entries are at or before POSITION, which is a seq if IS_SEQ,
+ * and otherwise an index. */
+static size_t count_up_to(const struct ary_indexes *indexes, uint64_t position, bool is_seq)
+{
+	size_t low = 0;
+	size_t high = indexes->count;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+		const struct ary_indexed_jump *jump = &indexes->jumps[middle];
+
+		if ((is_seq ? jump->seq : jump->index) <= position)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
 
 uint64_t ary_indexes_index(const struct ary_indexes *indexes, uint64_t seq)
 {
 	const struct ary_indexed_jump *jumps = indexes->jumps;
-	size_t i = indexes->count;
-
-	while (i > 0 && jumps[i - 1].seq > seq)
-		i--;
+	size_t i = count_up_to(indexes, seq, true);
 	uint64_t index = i == 0 ? seq : jumps[i - 1].index + (seq - jumps[i - 1].seq);
+
 	return i < indexes->count ? ary_min_u64(index, jumps[i].index) : index;
 }
 
 uint64_t ary_indexes_seq(const struct ary_indexes *indexes, uint64_t index)
 {
 	const struct ary_indexed_jump *jumps = indexes->jumps;
-	size_t i = indexes->count;
+	size_t i = count_up_to(indexes, index, false);
 
-	while (i > 0 && jumps[i - 1].index > index)
-		i--;
 	return i == 0 ? index : jumps[i - 1].seq + (index - jumps[i - 1].index);
 }
 
 void ary_indexes_add(struct ary_indexes *indexes, uint64_t prev, uint64_t seq)
 {
-	struct ary_indexed_jump *jumps = ary_alloc((indexes->count + 1) * sizeof(*jumps));
+	const struct ary_indexed_jump jump = {ary_indexes_index(indexes, prev) + 1, seq};
 
-	if (indexes->count > 0)
-		memcpy(jumps, indexes->jumps, indexes->count * sizeof(*jumps));
-	jumps[indexes->count] =
-		(struct ary_indexed_jump){ary_indexes_index(indexes, prev) + 1, seq};
-	free(indexes->jumps);
-	indexes->jumps = jumps;
-	indexes->count++;
+	if (indexes->count == indexes->capacity) {
+		indexes->capacity = 2 * indexes->capacity + 1;
+		struct ary_indexed_jump *jumps = ary_alloc(indexes->capacity * sizeof(*jumps));
+
+		if (indexes->count > 0)
+			memcpy(jumps, indexes->jumps, indexes->count * sizeof(*jumps));
+		free(indexes->jumps);
+		indexes->jumps = jumps;
+	}
+	indexes->jumps[indexes->count++] = jump;
 }
 
 void ary_indexes_truncate(struct ary_indexes *indexes, uint64_t seq)

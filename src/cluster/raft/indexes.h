@@ -3,7 +3,8 @@
  * a gap before each Jump entry. An index has a meaning only for the libraft of this process. It is
  * never stored or sent, and two nodes may have different indexes for the same entry.
  *
- * Threads: one. Memory: 16 bytes for each Jump after the base that the log had at the start. */
+ * Threads: one. Memory: up to 32 bytes for each Jump after the base that the log had at the
+ * start. */
 #ifndef ARY_CLUSTER_RAFT_INDEXES_H
 #define ARY_CLUSTER_RAFT_INDEXES_H
 
@@ -16,6 +17,7 @@
 struct ary_indexes {
 	struct ary_indexed_jump *jumps; /* in log order; owned */
 	size_t count;
+	size_t capacity;
 };
 
 void ary_indexes_release(struct ary_indexes *indexes);

@@ -16,7 +16,7 @@ expect 0 restore --server "$url2" foreign
 "$aryavarth" export --dir other >before
 expect 0 export --server "$url1"
 check "the cluster has the other store's keys" cmp before out
-expect 0 rm --server "$url1" --prefix ''
+expect 0 rm --server "$url1" --prefix '' --all
 
 for url in "$url1" "$url2" "$url3"; do
 	expect 0 set --server "$url1" "key${url##*:}" value
