@@ -97,7 +97,9 @@ restart_all() {
 		stop TERM $node
 		expect 0 verify --dir store$node
 	done
-	start_all
+	start 1
+	start 2
+	start 3
 	for node in 1 2 3; do
 		has_jumped $node
 	done
