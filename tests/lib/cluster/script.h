@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Crash test of one cluster node, by a seeded script: the node is leader or follower, appends
- * records, commits or truncates them, jumps to higher seqs, votes, rotates its segments, compacts, and restarts. The
- * power is cut before every call that changes the disk. The store is then opened on what the disk
- * may hold, is compared with what the node has promised, and goes on with new records.
+ * records, commits or truncates them, jumps to higher seqs, votes, rotates its segments, compacts,
+ * and restarts. The power is cut before every call that changes the disk. The store is then opened
+ * on what the disk may hold, is compared with what the node has promised, and goes on with new
+ * records.
  *
  * Threads: one. */
 #ifndef ARY_TESTS_LIB_CLUSTER_SCRIPT_H

@@ -19,7 +19,8 @@ static bool names_own_records(const struct sim_raft_node *node,
 }
 
 /* Whether MESSAGE answers a rejection with records that cannot match: the record before them is
- * beyond what the follower has just offered, and beyond what it has acknowledged. That would only cost a round trip, so no other check notices it. */
+ * beyond what the follower has just offered, and beyond what it has acknowledged. That would only
+ * cost a round trip, so no other check notices it. */
 static bool resends_too_little(const struct sim_cluster *cluster,
 			       const struct ary_raft_message *message)
 {
@@ -76,4 +77,8 @@ void sim_checks_match(struct sim_cluster *cluster, const struct sim_message *mes
 	if (seq > 0 && (at == 0 || at > follower->synced ||
 			!sim_record_is_same(node->log[at], follower->log[at])))
 		sim_cluster_fail(cluster, "the leader counts a record that the follower lacks");
+	else if (seq > 0 &&
+		 sim_driver_last_seq(node) - seq - ary_raft_skipped_seqs(node->consensus, seq) !=
+			 node->last - at)
+		sim_cluster_fail(cluster, "the leader miscounts the entries that a follower lacks");
 }

@@ -85,7 +85,8 @@ static void let_time_pass(struct sim_cluster *cluster, unsigned id)
 		sim_driver_tick(cluster, id);
 }
 
-/* Partitions node ALONE from the others: in both directions, or if SENDS, only towards it. With ALONE 0, heals all links. */
+/* Partitions node ALONE from the others: in both directions, or if SENDS, only towards it. With
+ * ALONE 0, heals all links. */
 static void partition(struct sim_cluster *cluster, unsigned alone, bool sends)
 {
 	for (unsigned i = 1; i <= cluster->count; i++) {
@@ -102,7 +103,8 @@ static void change_links(struct sim_cluster *cluster)
 	partition(cluster, joins ? 0 : alone, sim_cluster_happens(cluster, 2));
 }
 
-/* Lets node ID write. The hard cases need a Jump that the next leader lacks, and chance alone makes few of these. So the node often fails right after its Jump. */
+/* Lets node ID write. The hard cases need a Jump that the next leader lacks, and chance alone makes
+ * few of these. So the node often fails right after its Jump. */
 static void write_group(struct sim_cluster *cluster, unsigned id)
 {
 	const struct sim_raft_node *node = &cluster->nodes[id];

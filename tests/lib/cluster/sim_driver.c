@@ -82,7 +82,8 @@ static void append(struct sim_raft_node *node, struct sim_record record)
 		node->end = node->last;
 }
 
-/* Appends a new record with SEQ to the log of a leader. MEMBERS is 0, unless the record is a membership change. */
+/* Appends a new record with SEQ to the log of a leader. MEMBERS is 0, unless the record is a
+ * membership change. */
 static void append_new(struct sim_cluster *cluster, uint64_t seq, uint64_t members)
 {
 	struct sim_raft_node *node = self_of(cluster);
@@ -219,7 +220,8 @@ void sim_driver_crash(struct sim_cluster *cluster, unsigned id)
 	cluster->stats->counts[SIM_CRASHES]++;
 }
 
-/* Replaces the log of NODE, which is down, by the committed records of OTHER and its own later ones. */
+/* Replaces the log of NODE, which is down, by the committed records of OTHER and its own later
+ * ones. */
 static void copy_log(const struct sim_cluster *cluster, struct sim_raft_node *node,
 		     const struct sim_raft_node *other)
 {
@@ -390,7 +392,8 @@ static void after_call(struct sim_cluster *cluster, unsigned id, enum ary_status
 	node->is_leader = is_leader;
 }
 
-/* Draws the seq of a Jump that follows LAST. Little is random, so that other leaders use the same seqs for other records. */
+/* Draws the seq of a Jump that follows LAST. Little is random, so that other leaders use the same
+ * seqs for other records. */
 static uint64_t draw_jump(struct sim_cluster *cluster, uint64_t last)
 {
 	uint64_t choice = sim_draw(&cluster->random, 4);
@@ -460,8 +463,8 @@ void sim_driver_tick(struct sim_cluster *cluster, unsigned id)
 
 /* ---- Receiving ---- */
 
-/* Snapshot install: the receiver of the InstallSnapshot MESSAGE stops, copies the log of the sender, and starts
- * again. Does nothing unless the sender is still the leader of that term. */
+/* Snapshot install: the receiver of the InstallSnapshot MESSAGE stops, copies the log of the
+ * sender, and starts again. Does nothing unless the sender is still the leader of that term. */
 static void install_copy(struct sim_cluster *cluster, const struct sim_message *message)
 {
 	struct sim_raft_node *node = self_of(cluster);

@@ -95,7 +95,8 @@ void sim_driver_receive(struct sim_cluster *cluster, struct sim_message *message
 /* If node ID is the leader, it begins a group commit: of some records, or of a Jump. */
 void sim_driver_write_group(struct sim_cluster *cluster, unsigned id);
 
-/* If node ID is the leader, it adds another node as a standby or learner, promotes it to voter, or removes it. */
+/* If node ID is the leader, it adds another node as a standby or learner, promotes it to voter, or
+ * removes it. */
 void sim_driver_change_members(struct sim_cluster *cluster, unsigned id);
 
 #endif

@@ -7,7 +7,8 @@
 #include <stdint.h>
 
 /* A log entry. Its `content` is a unique number that stands for the data. A log is an array of
- * them, by *position*: from 1 on, without gaps, and the same on all nodes. Position 0 is all zero. */
+ * them, by *position*: from 1 on, without gaps, and the same on all nodes. Position 0 is all
+ * zero. */
 struct sim_record {
 	uint64_t seq;
 	uint64_t term;
@@ -28,9 +29,9 @@ static inline bool sim_record_is_jump(const struct sim_record *record)
  * position of LOG. LAST + 1: there is no such record. */
 uint64_t sim_record_find(const struct sim_record *log, uint64_t last, uint64_t seq);
 
-/* Repairs the damaged LOG, whose last position is LAST. Overwrites it with the records of OTHER up to position
- * COMMITTED, and keeps its own later records if both logs have the same record at COMMITTED.
- * Returns the new last position.
+/* Repairs the damaged LOG, whose last position is LAST. Overwrites it with the records of OTHER up
+ * to position COMMITTED, and keeps its own later records if both logs have the same record at
+ * COMMITTED. Returns the new last position.
  *
  * Without COMPARES, the later records are always kept: a seeded bug. As on a real disk, only the
  * first record of a term states the term, so kept records inherit the term of the record before

@@ -241,7 +241,8 @@ static void draw_change(struct client_write *own, size_t i, int number)
 	own->changes[i].ttl_ms = draw(node, 3) == 0 ? TTL_MS + draw(node, 2000) : 0;
 }
 
-/* LAST is the last seq before these writes. A restored write comes from a store that is behind or ahead of that seq. */
+/* LAST is the last seq before these writes. A restored write comes from a store that is behind or
+ * ahead of that seq. */
 static void submit_change(struct client_write *own, uint64_t last)
 {
 	struct sim_node *node = own->node;

@@ -12,8 +12,8 @@
  * parts of large values, and Jumps. Unless TERM is 0, the first record begins that term. */
 void cluster_writes_make(struct sim_node *node, uint64_t term, struct ary_buf *out);
 
-/* Submits random client writes to NODE, the leader. Some are restored from another store, and so cause a Jump. The node's `fate` decides their outcome. False: a
- * write got a wrong result. */
+/* Submits random client writes to NODE, the leader. Some are restored from another store, and so
+ * cause a Jump. The node's `fate` decides their outcome. False: a write got a wrong result. */
 bool cluster_writes_send(struct sim_node *node);
 
 #endif

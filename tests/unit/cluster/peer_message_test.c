@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a node accepts an AppendEntries only if no entry is missing in it, and if a Jump is its
- * only entry. A peer counts as able to store a Jump only if its HELLO says so.
+ * only entry. A peer counts as able to store a Jump only if its HELLO says so. A progress
+ * report may lack the skipped seqs.
  *
  * ARYAVARTH_SEED: the first random message. */
 #include <inttypes.h>
@@ -21,7 +22,7 @@ SKIP_FILE("built without libraft");
 
 GROUP(test_print_errors_only, NULL);
 
-enum { MESSAGES = 20000, ENTRIES_MAX = 4, PREV = 10 };
+enum { MESSAGES = 20000, ENTRIES_MAX = 4, PREV = 10, PEER = 1 };
 
 /* A node without peers or a store. The tests hand it frames as if they came from itself. */
 static struct ary_cluster *cluster;
@@ -71,7 +72,8 @@ static void put_entry(struct ary_buf *lines, uint64_t seq, uint64_t jump_prev)
 	assert_int_equal(ary_record_encode(&record, lines), ARY_OK);
 }
 
-/* Whether the node accepts an AppendEntries with LINES (released) that says it has the seqs after PREV up to LAST. */
+/* Whether the node accepts an AppendEntries with LINES (released) that says it has the seqs after
+ * PREV up to LAST. */
 static bool accepts(struct ary_buf *lines, uint64_t last)
 {
 	const struct ary_raft_message message = {.kind = ARY_RAFT_APPEND_ENTRIES,
@@ -146,13 +148,44 @@ TEST(only_a_whole_hello_knows_jumps)
 	struct ary_buf hello = {0};
 
 	assert_true(ary_cluster_put_hello(cluster, 0, &hello));
-	assert_true(ary_cluster_handle_hello(cluster, 0, ary_buf_view(&hello)));
-	assert_true(ary_cluster_speaks(cluster, 0, ARY_PROTOCOL_JUMP));
+	assert_true(ary_cluster_handle_hello(cluster, PEER, ary_buf_view(&hello)));
+	assert_false(ary_cluster_lacks(cluster, PEER, ARY_PROTOCOL_JUMP));
 	hello.size--;
-	assert_true(ary_cluster_handle_hello(cluster, 0, ary_buf_view(&hello)));
+	assert_true(ary_cluster_handle_hello(cluster, PEER, ary_buf_view(&hello)));
 	for (; hello.size > 0; hello.size--) {
-		(void)ary_cluster_handle_hello(cluster, 0, ary_buf_view(&hello));
-		assert_false(ary_cluster_speaks(cluster, 0, ARY_PROTOCOL_JUMP));
+		(void)ary_cluster_handle_hello(cluster, PEER, ary_buf_view(&hello));
+		assert_true(ary_cluster_lacks(cluster, PEER, ARY_PROTOCOL_JUMP));
 	}
 	ary_buf_release(&hello);
+}
+
+static void put_pair(struct ary_buf *body, uint64_t id, uint64_t number)
+{
+	assert_true(ary_wire_put_number(body, id) && ary_wire_put_number(body, number));
+}
+
+/* The report has one member, then the stall, then more skipped seqs than a cluster has members. */
+TEST(a_progress_report_has_skipped_seqs_or_none)
+{
+	static const uint64_t skipped_tag = UINT64_MAX - 1;
+	struct ary_buf body = {0};
+
+	put_pair(&body, 7, PREV);
+	put_pair(&body, 0, 0);
+	size_t earlier_bytes = body.size; /* an earlier version sends no more */
+	for (uint64_t i = 0; i < 2 * ARY_MEMBERS_MAX; i++)
+		put_pair(&body, skipped_tag, ARY_SEQ_JUMP_MIN + i);
+	assert_true(ary_cluster_handle_progress(cluster, PEER, ary_buf_view(&body)));
+	assert_int_equal(cluster->progress.seqs[0], PREV);
+	assert_int_equal(cluster->progress.ids[1], 0);
+	for (size_t i = 0; i < ARY_MEMBERS_MAX; i++) {
+		assert_int_equal(cluster->progress.skipped[i], ARY_SEQ_JUMP_MIN + i);
+		assert_false(cluster->progress.are_full[i]);
+	}
+	for (; body.size > earlier_bytes; body.size--)
+		assert_int_equal(ary_cluster_handle_progress(cluster, PEER, ary_buf_view(&body)),
+				 body.size % 16 == 0);
+	assert_true(ary_cluster_handle_progress(cluster, PEER, ary_buf_view(&body)));
+	assert_int_equal(cluster->progress.skipped[0], 0);
+	ary_buf_release(&body);
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: nodes that crash, and whose messages are lost, delayed and duplicated, agree on one log.
- * What is committed stays, and is the same on all. That also holds if seqs jump, and if the nodes have different bases. Once the faults stop, every member catches up.
- * The simulation finds each mistake that the program around Raft could make.
- * tests/unit/cluster/raft/mutants shows that it also finds mistakes in the translation of seqs.
+ * What is committed stays, and is the same on all. That also holds if seqs jump, and if the nodes
+ * have different bases. Once the faults stop, every member catches up. The simulation finds each
+ * mistake that the program around Raft could make. tests/unit/cluster/raft/mutants shows that it
+ * also finds mistakes in the translation of seqs.
  *
  * ARYAVARTH_HISTORIES: how many histories; ARYAVARTH_SEED: the first one. */
 #include <inttypes.h>
@@ -42,7 +43,8 @@ static const struct {
 	[SIM_OTHER_INDEXES] = {"messages to a node with other indexes", 1},
 };
 
-/* Runs HISTORIES of the cluster that OPTIONS describe, and adds to STATS. Their seeds decide the other options. */
+/* Runs HISTORIES of the cluster that OPTIONS describe, and adds to STATS. Their seeds decide the
+ * other options. */
 static void run(struct sim_cluster_options options, uint64_t histories,
 		struct sim_cluster_stats *stats)
 {

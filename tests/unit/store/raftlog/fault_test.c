@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: in a cluster, too, memory that runs out and calls that fail are told as that, and cost
  * no data. A node founds a cluster, takes records, starts again, cuts some off, becomes the
- * leader and jumps to higher seqs, each time with another call failing. Then it must still have every record that it has
- * confirmed. If it had no room for records, it can take them again. */
+ * leader and jumps to higher seqs, each time with another call failing. Then it must still have
+ * every record that it has confirmed. If it had no room for records, it can take them again. */
 #include <errno.h>
 
 #include "base/alloc.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the gap before a Jump hides no loss. If the line before a Jump, the Jump itself or the
- * line after it is missing, the store does not open, and a salvage lists that loss. An intact gap is
- * no loss. */
+ * line after it is missing, the store does not open, and a salvage lists that loss. An intact gap
+ * is no loss. */
 #include <string.h>
 
 #include "base/diag.h"
@@ -18,7 +18,8 @@ static uint64_t after;	     /* the seq of the record after the Jump */
 static struct ary_loss loss; /* the first one */
 static size_t loss_count;
 
-/* Makes a closed store whose log has the keys first and before, a Jump, and the keys after and last. */
+/* Makes a closed store whose log has the keys first and before, a Jump, and the keys after and
+ * last. */
 static int setup(void **state)
 {
 	(void)state;
@@ -56,7 +57,8 @@ static struct ary_bytes find_line(const struct ary_buf *log, const char *text)
 	return (struct ary_bytes){start, (size_t)(end - start) + 1};
 }
 
-/* Takes the line with TEXT out of the log. Only the next entry is left to show that: the later Marks and WATERMARK are removed, too. */
+/* Takes the line with TEXT out of the log. Only the next entry is left to show that: the later
+ * Marks and WATERMARK are removed, too. */
 static void lose_line(const char *text)
 {
 	struct ary_buf log = file_read(node.test.path, "0.log");
@@ -110,7 +112,8 @@ static void salvage(const char *lost)
 	assert_true(store_test_set(&node.test, "new", "1") > after + 1);
 }
 
-/* Expects that the store is refused, and that its salvage lists one gap between the seqs LOW and HIGH. */
+/* Expects that the store is refused, and that its salvage lists one gap between the seqs LOW and
+ * HIGH. */
 static void expect_gap(const char *lost, uint64_t low, uint64_t high)
 {
 	struct ary_verify_report report;
