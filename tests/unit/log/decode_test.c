@@ -476,11 +476,6 @@ static const char *const malformed[] = {
 	/* Records of a replicated store. */
 	HEAD "\"Term\"", HEAD "\"Term\",\"term\":0", HEAD "\"Term\",\"term\":\"1\"",
 	HEAD "\"Drop\"", HEAD "\"Drop\",\"upload\":0", HEAD "\"Drop\",\"upload\":-1",
-	HEAD "\"Jump\"", HEAD "\"Jump\",\"prev\":1",
-	"{\"seq\":2147483652,\"time\":1,\"cmd\":\"Jump\",\"prev\":0",
-	"{\"seq\":2147483652,\"time\":1,\"cmd\":\"Jump\",\"prev\":5",
-	"{\"seq\":2147483652,\"time\":1,\"cmd\":\"Jump\",\"prev\":\"4\"",
-	"{\"seq\":2147483652,\"time\":1,\"cmd\":\"Jump\",\"prev\":9007199254740991",
 	HEAD "\"Members\"", HEAD "\"Members\",\"members\":{}", HEAD "\"Members\",\"members\":\"a\"",
 	HEAD "\"Mark\",\"committed\":-1", HEAD "\"Mark\",\"committed\":null",
 	HEAD "\"Log\",\"version\":2,\"log\":1,\"durability\":\"always\"",

@@ -34,6 +34,30 @@ TEST(fields_are_read_in_any_order)
 	assert_int_equal(record.committed, 2);
 }
 
+/* The highest `prev` that this seq allows is 4. */
+#define JUMP "{\"seq\":2147483652,\"time\":1,\"cmd\":\"Jump\""
+
+TEST(a_jump_needs_a_prev_far_below_its_seq)
+{
+	static const char *const refused[] = {
+		JUMP,
+		JUMP ",\"prev\":0",
+		JUMP ",\"prev\":5",
+		JUMP ",\"prev\":\"4\"",
+		JUMP ",\"prev\":9007199254740991",
+	};
+	struct ary_record record = read_line(JUMP ",\"prev\":4");
+
+	assert_int_equal(record.op, ARY_OP_JUMP);
+	assert_int_equal(ary_record_before(&record), 4);
+	for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
+		line.size = 0;
+		lines_seal(&line, ary_bytes_of(refused[i]));
+		assert_int_equal(ary_record_decode(ary_buf_view(&line), &scratch, &record, NULL),
+				 ARY_CORRUPT);
+	}
+}
+
 TEST(members_lose_their_spaces)
 {
 	struct ary_record record = read_line("{\"seq\":3,\"time\":4,\"cmd\":\"Members\","

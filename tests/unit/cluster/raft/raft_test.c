@@ -2,7 +2,7 @@
 /* Promise: nodes that crash, and whose messages are lost, delayed and duplicated, agree on one log.
  * What is committed stays, and is the same on all. That also holds if seqs jump, and if the nodes
  * have different bases. Once the faults stop, every member catches up. The simulation finds each
- * mistake that the program around Raft could make. tests/unit/cluster/raft/mutants shows that it
+ * mistake that the program around Raft could make. mutants.sh in this folder shows that it
  * also finds mistakes in the translation of seqs.
  *
  * ARYAVARTH_HISTORIES: how many histories; ARYAVARTH_SEED: the first one. */

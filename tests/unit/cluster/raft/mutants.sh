@@ -3,7 +3,7 @@
 # Promise: the simulation in raft_test finds mistakes in the translation between seqs and libraft's
 # indexes. Mutation testing: each mistake is planted alone in a copy of the sources, and raft_test
 # runs as in .ci/run. One of its checks must fail; a crash or a hang does not count.
-#   tests/unit/cluster/raft/mutants [TEXT]     only the mistakes whose description has TEXT
+#   tests/unit/cluster/raft/mutants.sh [TEXT]  only the mistakes whose description has TEXT
 # A mistake whose line has changed fails, too: adapt it below. The last line is
 # "N passed, N failed".
 
