@@ -3,7 +3,7 @@
 # Promise: the simulation in raft_test finds mistakes in the translation between seqs and libraft's
 # indexes. Mutation testing: each mistake is planted alone in a copy of the sources, and raft_test
 # runs as in .ci/run. One of its checks must fail; a crash or a hang does not count.
-#   tests/unit/cluster/raft/mutants [TEXT]     only the mistakes whose description has TEXT
+#   tests/unit/cluster/raft/mutants.sh [TEXT]  only the mistakes whose description has TEXT
 # A mistake whose line has changed fails, too: adapt it below. The last line is
 # "N passed, N failed".
 
@@ -81,6 +81,8 @@ plant "the commit index is taken for a seq" raft/raft.c \
 	'seq_of(raft, raft_commit_index(&raft->lib))' 'raft_commit_index(&raft->lib)'
 plant "a match index is taken for a seq" raft/raft.c \
 	'return seq_of(raft, index);' 'return index;'
+plant "the lag of a follower leaves out the gaps that it has passed, too" raft/raft.c \
+	' - (seq - index_of(raft, seq))' ' + 0 * seq'
 plant "a membership change is committed by its seq" raft/raft.c \
 	'index_of(raft, raft->change_seq)' 'raft->change_seq'
 plant "the log is trimmed by a seq" raft/raft.c \
