@@ -172,3 +172,18 @@ class AllShards(Sharded):
         owner.reply(400, **UNKNOWN_PARAMETER)
         refused = self.a.ask("DELETE", DELETE + "t&end=t/y").expect("503 place-unreachable")
         self.assertIn("upgrade it", refused.json()["detail"])
+
+
+class Described(Sharded):
+    """The description allows these replies; Node.ask() checks that."""
+
+    def test_a_request_for_another_shard_is_refused(self):
+        other = self.b.ask("GET", "/places").field("Aryavarth-Store")
+        for passes, outcome, mismatch in ("0", "503 place-unknown", other), ("1", 200, None):
+            reply = self.a.ask("GET", "/places", None,
+                               {"Aryavarth-Store": other, "Aryavarth-Store-Passes": passes})
+            self.assertEqual(reply.expect(outcome).field("Aryavarth-Store-Mismatch"), mismatch)
+
+    def test_a_repair_of_an_older_map_is_refused(self):
+        routes = self.a.ask("GET", "/places").body
+        self.a.ask("PUT", "/places", routes, {"If-Match": '"1"'}).expect("412 precondition-failed")
