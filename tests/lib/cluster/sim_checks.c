@@ -77,4 +77,8 @@ void sim_checks_match(struct sim_cluster *cluster, const struct sim_message *mes
 	if (seq > 0 && (at == 0 || at > follower->synced ||
 			!sim_record_is_same(node->log[at], follower->log[at])))
 		sim_cluster_fail(cluster, "the leader counts a record that the follower lacks");
+	else if (seq > 0 &&
+		 sim_driver_last_seq(node) - seq - ary_raft_skipped_seqs(node->consensus, seq) !=
+			 node->last - at)
+		sim_cluster_fail(cluster, "the leader miscounts the entries that a follower lacks");
 }
