@@ -101,6 +101,18 @@ static enum ary_status write_map(struct ary_install *install, const struct ary_p
 
 /* ---- Left-over keys ---- */
 
+/* Whether all keys with the prefix of entry I of MAP are left over, and from the same move. */
+static bool is_left_over(const struct ary_placement_map *map, size_t i)
+{
+	const struct ary_placement *outer = &map->all[i];
+
+	for (; i < map->count && ary_bytes_start_with(map->all[i].prefix, outer->prefix); i++)
+		if (map->all[i].state != ARY_PLACEMENT_AWAY || map->all[i].copied > 0 ||
+		    map->all[i].move != outer->move)
+			return false;
+	return outer->move > 0;
+}
+
 /* Removes the hidden keys that an interrupted move or a restore has left under an entry. Once the
  * entry is dropped, nothing else would. The keys do no harm, so a failure only warns. */
 static void remove_left_overs(const struct ary_install *install,
@@ -116,9 +128,7 @@ static void remove_left_overs(const struct ary_install *install,
 		bool is_dropped = shard->knows_ids &&
 				  ary_plan_find_exact(wanted, entry->prefix) == NULL;
 
-		/* A Reset covers all keys with the prefix, also those of an inner entry. */
-		if (entry->state != ARY_PLACEMENT_AWAY || entry->move == 0 || entry->copied > 0 ||
-		    (i + 1 < map->count && ary_placement_is_inside(entry + 1, entry->prefix)) ||
+		if (!is_left_over(map, i) ||
 		    ary_owners_find(owners, entry->prefix)->owner == owners->survey->count ||
 		    (!is_dropped && !install->is_thorough))
 			continue;

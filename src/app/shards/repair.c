@@ -117,6 +117,23 @@ static bool may_restore(const struct run *run)
 	return !run->repair->is_best_effort;
 }
 
+/* Names the prefixes that are between two owners. Their routes stay as they are. */
+static void report_handovers(struct run *run)
+{
+	for (size_t i = 0; i < run->owners.count; i++) {
+		const struct ary_owners_range *range = &run->owners.ranges[i];
+
+		if (range->holder == run->survey.count)
+			continue;
+		run->has_failed[range->holder] = true;
+		ary_complain(ARY_EXIT_MISS,
+			     "%s has given '%s' away, and no shard that replies owns it; if no move is "
+			     "running, run it again, or use move --take-back",
+			     run->survey.shards[range->holder]->server.url.base,
+			     (const char *)range->prefix.data);
+	}
+}
+
 /* Repairs by the maps that the survey has read. Sets `is_outdated` if another attempt is needed. */
 static enum ary_status attempt(struct run *run, struct ary_error *err)
 {
@@ -132,6 +149,8 @@ static enum ary_status attempt(struct run *run, struct ary_error *err)
 		if (survey->shards[i]->map.count > 0 && !run->has_failed[i] &&
 		    !ary_owners_is_restored(survey->shards[i]))
 			install_at(run, i);
+	if (status == ARY_OK && !run->is_outdated && !run->repair->is_best_effort)
+		report_handovers(run);
 	ary_owners_release(&run->owners);
 	return status;
 }

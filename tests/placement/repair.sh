@@ -1,0 +1,157 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: after a move or `places --repair`, each shard has a direct route to each owner and no
+# needless entry. A repair writes nothing if it is not sure of the owners, and may die at any moment.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+# shellcheck source=tests/lib/placement.sh
+. "$(dirname "$0")/../lib/placement.sh"
+# shellcheck source=tests/lib/repair.sh
+. "$(dirname "$0")/../lib/repair.sh"
+
+up a "$a"
+up b "$b"
+up c "$c"
+up d "$d"
+for key in other p/1 q/1; do
+	ask 201 -X PUT -d "$key" "$a/keys/$key"
+done
+expect 0 places --repair --server "$a"
+ask 200 "$a/places"
+is_body '{}'
+
+# ---- 20 moves leave one hop, and no more entries than ranges ----
+for to in "$b" "$c" "$d" "$a" "$c" "$b" "$a" "$d" "$c" "$d"; do
+	move p/ "$a" "$to"
+	[ "$to" != "$d" ] || to=$b
+	move q/ "$a" "$to"
+done
+has_routes "$a" "p/>$d,q/>$b"
+has_routes "$b" ">$a,p/>$d,q/>here"
+has_routes "$d" ">$a,p/>here,q/>$b"
+map_has "$b" "\"at\":\"$d\",\"store\":$(id_of "$d")"
+
+# ---- An emptied shard can be switched off ----
+expect 0 places --server "$c"
+said "^shard $(id_of "$d") is at $d$"
+said "^$c can be switched off"
+check "no other shard can" [ "$(grep -c 'switched off' out)" = 1 ]
+stop c
+for key in other p/1 q/1; do
+	serves "$key" "$key" "$a" "$b" "$d"
+done
+expect 0 places --server "$b"
+before=$(versions "$a" "$b" "$d")
+expect 0 places --repair --server "$d"
+said 'need no repair'
+check "a needless repair writes nothing" [ "$(versions "$a" "$b" "$d")" = "$before" ]
+
+# ---- It is needed while a route names it. The address of --server gets into no route. ----
+up c "$c"
+misroute "$b" p/ "$c"
+expect 0 places --server "$c"
+! grep -q 'switched off' out || fail "a shard in a route is said to be needless"
+expect 0 places --repair --server "$b"
+said "^$c can be switched off"
+has_routes "$b" ">$a,p/>$d,q/>here"
+
+# hooked COMMAND: $proxy leads to d, and runs COMMAND before the first write.
+hooked() {
+	rm -f proxy
+	python3 "$top/tests/lib/hook_proxy.py" "$d" proxy "$1" >puts 2>/dev/null &
+	pids="$pids $!"
+	check "the proxy listens" wait_for grep -q http proxy
+	proxy=$(cat proxy)
+	misroute "$d" q/ "$a"
+	misroute "$b" p/ "$a"
+}
+if command -v python3 >/dev/null; then
+	# ---- The command is killed, and its write arrives afterwards ----
+	# shellcheck disable=SC2016 # the proxy's shell expands it
+	hooked 'kill -9 "$(cat pid)"'
+	sh -c 'echo $$ >pid; exec "$@"' sh "$aryavarth" places --repair --server "$proxy"
+	check "the write arrives" wait_for grep -q 204 puts
+	has_routes "$b" ">$a,q/>here"
+	serves p/1 p/1 "$a" "$b" "$d"
+	expect 0 places --repair --server "$proxy"
+	has_routes "$b" ">$a,p/>$d,q/>here" # and not the address of --server
+	map_lacks "$b" "$proxy"
+
+	# ---- A move overtakes the repair, which begins again ----
+	hooked "'$aryavarth' move q/ --server $b --to $d >/dev/null"
+	expect 0 places --repair --server "$proxy"
+	check "the late write is refused" grep -q 412 puts
+	has_routes "$d" ">$a,p/>here,q/>here"
+	move q/ "$a" "$b"
+fi
+
+# ---- The routes to a dead shard stay, and the others are repaired ----
+misroute "$d" "" "$b"
+stop a
+expect 1 places --repair --server "$b"
+check "the dead shard is named once" [ "$(grep -c "$a" err)" = 1 ]
+has_routes "$d" ">$b,p/>here"
+up a "$a"
+stop d
+misroute "$b" "" "$c"
+expect 1 places --repair --server "$b"
+complained 'when it is back'
+has_routes "$b" ">$a,p/>$d,q/>here"
+move q/ "$a" "$c"
+check "a move only warns" grep -q "$d" moved
+up d "$d"
+expect 0 places --repair --server "$d"
+has_routes "$d" ">$a,p/>here,q/>$c"
+
+# ---- A shard that was switched off comes back with routes to one that is gone ----
+stop b
+move q/ "$a" "$d"
+stop c
+up b "$b"
+expect 0 places --repair --server "$b"
+has_routes "$b" ">$a,p/>$d,q/>$d"
+
+# ---- Moving entries stay. The copy of a move that is over is abandoned, and removed. ----
+send_step "$d" q/ here "\"to\":\"$b\",\"move\":$(versions "$b" | tr -dc 0-9)"
+number=$tag
+send_step "$b" q/ copying "\"at\":\"$d\",\"move\":$number"
+printf '%s\n' '{"cmd":"Set","key":"q/1","value":"copy"}' '{"cmd":"Mark"}' >lines
+ask 200 -H 'Content-Type: application/x-ndjson' --data-binary @lines "$b/changes?move=$number"
+expect 0 places --repair --server "$b"
+! grep -q 'switched off' out || fail "the target of a move is said to be needless"
+has_routes "$b" ">$a,p/>$d,q/>copying"
+holds 1 "$b"
+send_step "$d" q/ here "\"move\":$number"
+expect 0 places --repair --server "$b"
+has_routes "$b" ">$a,p/>$d,q/>$d"
+holds 0 "$b"
+ask 409 -X PUT -d "{\"q/\":{\"state\":\"copying\",\"at\":\"$d\",\"move\":$number}}" "$b/places"
+
+# ---- An old copy of a directory answers to the same ID ----
+stop a
+cp -r storea storee
+up a "$a"
+up e "$c"
+ask 204 -X PUT -d other "$a/keys/other"
+misroute "$b" "" "$c"
+before=$(versions "$a" "$b" "$c" "$d")
+for option in --repair ''; do
+	expect 1 places $option --server "$b"
+	complained "two stores for shard $(id_of "$a")"
+done
+check "nothing is written" [ "$(versions "$a" "$b" "$c" "$d")" = "$before" ]
+stop e
+misroute "$b" "" "$a"
+
+# ---- Two owners ----
+move r/ "$a" "$b"
+move p/ "$a" "$b"
+stop a
+rm -r storea
+mv storee storea
+up a "$a"
+before=$(versions "$a" "$b" "$d")
+expect 1 places --repair --server "$b"
+complained "both own 'r/'"
+check "nothing is written" [ "$(versions "$a" "$b" "$d")" = "$before" ]
+finish

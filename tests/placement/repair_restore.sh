@@ -1,0 +1,139 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: `places --repair` gives a restored shard what its backup owned and no other shard owns.
+# --set and --replace change a shard's addresses in all routes, and never make a second owner.
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+# shellcheck source=tests/lib/placement.sh
+. "$(dirname "$0")/../lib/placement.sh"
+# shellcheck source=tests/lib/repair.sh
+. "$(dirname "$0")/../lib/repair.sh"
+
+# save NAME URL: makes a backup.
+save() {
+	ask 200 "$2/changes"
+	mv body "$1.backup"
+}
+
+# restore NAME URL [BACKUP]: starts an empty store NAME at URL, and imports a backup.
+restore() {
+	rm -rf "store$1"
+	up "$1" "$2"
+	ask 200 -X POST -T "${3-$1}.backup" "$2/changes"
+}
+
+up a "$a"
+up b "$b"
+up c "$c"
+for key in other p/1 q/1 r/1; do
+	ask 201 -X PUT -d "$key" "$a/keys/$key"
+done
+move p/ "$a" "$b"
+move q/ "$a" "$c"
+id_b=$(id_of "$b")
+save early "$a"
+save early_b "$b"
+move r/ "$a" "$b"
+ask 204 -X PUT -d later "$a/keys/r/1"
+save b "$b"
+save c "$c"
+
+# ---- A restored shard serves its own keys again. A typed map cannot give them away. ----
+stop b
+restore b "$b"
+ask 409 -X PUT -d "{\"\":{\"state\":\"away\",\"at\":\"$a\"}}" "$b/places"
+expect 1 places --server "$a"
+complained 'was restored.*--repair'
+expect 0 places --repair --server "$a"
+said "$b was restored, and serves again"
+has_routes "$b" ">$a,p/>here,q/>$c,r/>here"
+serves r/1 later "$a" "$b" "$c"
+
+# ---- A backup from before a move gets no keys while their owner is silent, and then not those ----
+stop a
+stop b
+restore a "$a" early
+expect 1 places --repair --server "$a"
+complained 'when all other shards reply'
+ask 503 "$a/keys/other"
+up b "$b"
+expect 0 places --repair --server "$a"
+serves r/1 later "$a" "$b" "$c"
+serves other other "$a" "$b" "$c"
+holds 1 "$a"
+
+# ---- A test restore takes no keys from the shard that is alive ----
+restore d "$d" b
+for words in --repair "--set $id_b $d" "--replace $id_b $d" ''; do
+	# shellcheck disable=SC2086 # these are words
+	expect 1 places $words --server "$d"
+	complained "two stores for shard $id_b"
+done
+ask 503 "$d/keys/p/1"
+stop d
+
+# ---- Keys that came after the backup have no owner, and the command says so ----
+stop b
+restore b "$b" early_b
+expect 1 places --repair --server "$b"
+complained "no shard owns 'r/'; restore a backup from after"
+ask 503 "$b/keys/p/1"
+
+# ---- All shards are restored, one at a new address. The later move wins. ----
+stop a
+stop b
+stop c
+restore a "$a" early
+restore b "$d"
+restore c "$c"
+expect 0 places --set "$id_b" "$d" --server "$a"
+has_routes "$a" "p/>$d,q/>$c,r/>$d"
+serves r/1 later "$a" "$c" "$d"
+holds 1 "$a"
+holds 2 "$d"
+expect 0 places --server "$c"
+
+# ---- --set ----
+for words in "--set 1" "--replace 1" "$b" "--repair $b" "--set 1 --replace 2 $b" "--set 1 ftp://x" \
+	"--set 1 $b,$b,$b,$b,$b,$b,$b,$b,$b,$b"; do
+	# shellcheck disable=SC2086 # these are words
+	expect 2 places $words --server "$a"
+done
+before=$(versions "$a" "$c" "$d")
+expect 1 places --set "$id_b" "$d,$c" --server "$a"
+complained "$c is shard $(id_of "$c"), not $id_b"
+expect 1 places --set "$id_b" "$d,$b" --server "$a"
+complained "$b.*nothing was changed"
+check "nothing is written" [ "$(versions "$a" "$c" "$d")" = "$before" ]
+stop b
+start b --listen "${b#*//}" --listen "${d#*//}"
+expect 0 places --set "$id_b" "$b,$d" --server "$c"
+for url in "$a" "$c"; do
+	map_has "$url" "\"p/\":{\"state\":\"away\",\"at\":\"$b\",\"also\":\[\"$d\"\],\"store\":$id_b"
+done
+
+# ---- A dead second address is a warning, and another store there is an error ----
+stop b
+up b "$b"
+expect 0 places --server "$a"
+said "^shard $id_b is at $b,$d$"
+complained "$d"
+restore d "$d" c
+expect 1 places --server "$a"
+complained "$d is shard $(id_of "$c"), but a route expects shard $id_b"
+stop d
+
+# ---- --replace: the backup is of a version that has no shard IDs ----
+stop b
+sed 's/,\\"self\\":[0-9]*//; s/,"crc":"[^"]*"//' b.backup >old.backup
+restore b "$b" old
+check "the successor has another ID" [ "$(id_of "$b")" != "$id_b" ]
+expect 1 places --repair --server "$a"
+complained 'places --replace'
+expect 1 places --replace "$(id_of "$c")" "$b" --server "$a"
+complained 'two stores'
+expect 0 places --replace "$id_b" "$b" --server "$a"
+map_has "$c" "\"at\":\"$b\",\"store\":$(id_of "$b")"
+serves p/1 p/1 "$a" "$b" "$c"
+expect 0 places --server "$a"
+finish
