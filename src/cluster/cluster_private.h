@@ -19,6 +19,12 @@
 #include "store/datadir/node_file.h"
 #include "store/raftlog/read.h"
 
+/* The versions of the protocol between nodes. Each includes the earlier ones. */
+enum ary_protocol {
+	ARY_PROTOCOL_JUMP = 1, /* knows the Jump entry */
+	ARY_PROTOCOL_LATEST = ARY_PROTOCOL_JUMP,
+};
+
 /* What a peer has said about itself in its HELLO frame. */
 struct ary_hello {
 	bool is_known;
@@ -35,7 +41,8 @@ struct ary_hello {
 	uint64_t committed;
 	/* the highest on-disk format version that the peer can read; 0: not sent */
 	uint64_t format;
-	uint64_t last_op; /* the highest enum ary_write_op that the peer knows; 0: not sent */
+	uint64_t last_op;  /* the highest enum ary_write_op that the peer knows; 0: not sent */
+	uint64_t protocol; /* the highest enum ary_protocol that the peer speaks; 0: not sent */
 };
 
 /* The Raft state as the commit thread has last published it for the other threads. */
@@ -43,9 +50,10 @@ struct ary_view {
 	uint64_t term;
 	uint64_t leader; /* the leader's member id; 0: no leader is known */
 	bool is_leader;	 /* this node is the leader, and has applied all entries of earlier terms */
-	/* The next two arrays are indexed by peer. */
+	/* The next three arrays are indexed by peer. */
 	uint64_t ids[ARY_PEERS_MAX];	    /* member ids; 0: that peer is no member */
 	uint64_t match_seqs[ARY_PEERS_MAX]; /* match indexes, as far as known */
+	uint64_t skipped[ARY_PEERS_MAX];    /* see ary_raft_skipped_seqs; leader only */
 	uint64_t committed; /* the commit index; `ids` reflects all membership changes up to it */
 	uint32_t voters;    /* bit mask of the peers that are voters */
 	uint32_t learners;  /* bit mask of the peers that are learners */
@@ -63,6 +71,8 @@ struct ary_progress {
 	uint64_t broadcast_ms;		/* when this node last sent a report; commit thread only */
 	uint64_t ids[ARY_MEMBERS_MAX];	/* member ids */
 	uint64_t seqs[ARY_MEMBERS_MAX]; /* match index of each member; 0: unknown */
+	/* how many seqs above each match index belong to no entry, because of a Jump */
+	uint64_t skipped[ARY_MEMBERS_MAX];
 	bool are_full[ARY_MEMBERS_MAX]; /* whether each member's disk is full */
 	bool are_lagging[ARY_MEMBERS_MAX];
 	enum ary_cluster_stall stall;
@@ -201,6 +211,10 @@ size_t ary_cluster_peer_of(struct ary_cluster *cluster, uint64_t id);
 
 /* Whether PEER, as the leader, understands a forwarded ARY_WRITE_UPDATE. */
 bool ary_cluster_computes_updates(struct ary_cluster *cluster, size_t peer);
+
+/* Whether the last HELLO of PEER states an earlier version than PROTOCOL. False if PEER is this
+ * node, or has sent no HELLO. */
+bool ary_cluster_lacks(struct ary_cluster *cluster, size_t peer, enum ary_protocol protocol);
 
 /* Returns the store for a thread that serves a peer, borrowed until ary_cluster_leave. NULL if the
  * store is not open, or is about to close. */
