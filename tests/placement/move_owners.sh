@@ -224,6 +224,6 @@ differs stranger
 expect 0 move q/ --server "$(as root "$url_a")" --to "$(as stranger "$url_b")" --force
 renew b --tokens alike
 expect 0 move p/ --server "$(as root "$url_a")" --to "$(as root "$url_b")"
-check "a good move warns of nothing" test ! -s err
+check "a good move warns of nothing" sh -c '! grep ^aryavarth: err'
 has "$(as root "$url_a")" second
 finish

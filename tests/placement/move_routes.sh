@@ -22,7 +22,8 @@ take_steps() {
 	source="\"at\":\"$3\",\"store\":$(id_of "$3")"
 	target="\"$4\",\"store\":$(id_of "$4")"
 	ask 200 "$4/changes?after=now"
-	send_step "$3" "$2" here "\"to\":$target,\"move\":$(cut -d , -f 1 body | cut -d : -f 2)"
+	known=$(cut -d , -f 1 body | cut -d : -f 2)
+	send_step "$3" "$2" here "\"to\":$target,\"move\":$((known + 1))"
 	number=$tag
 	numbers="\"move\":$tag,\"copied\":$tag"
 	send_step "$4" "$2" copying "$source,\"move\":$number"
@@ -87,7 +88,7 @@ start b --listen "$host:7082"
 take_steps 7 p/ "$url_b" "$url_c"
 expect 0 move p/ --server "$url_a" --to "$url_b"
 check "the prefix comes from its owner" grep -q '^copied 1 values' out
-check "the source is idle" grep -q "^$url_c owns no keys, and can be switched off" out
+check "the source is idle" grep -q "^$url_c can be switched off" out
 check "a shard with keys is not" test "$(grep -c 'switched off' out)" = 1
 holds 0 "$url_c"
 has "$url_c" p/1

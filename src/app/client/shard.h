@@ -24,7 +24,7 @@ struct ary_shard_client {
 	bool is_cluster;
 	/* A fingerprint of the shard's access tokens, or "none" if it has no tokens. Empty if our
 	 * own token is not an admin's, or if the server is too old to report a fingerprint. Such an
-	 * old server also cannot test its routes to other shards (ary_move_check_route). */
+	 * old server also cannot test its routes to other shards (ary_shards_check_route). */
 	char tokens[2 * ARY_SHA256_BYTES + 1];
 };
 

@@ -3,9 +3,9 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "app/move/move_check.h"
 #include "app/move/move_private.h"
 #include "app/options/console.h"
+#include "app/shards/requests.h"
 
 /* ---- --cancel ---- */
 
@@ -169,7 +169,7 @@ static bool is_gone(struct ary_move *move, const struct ary_placement *route)
 	}
 	if (!is_refused)
 		return true;
-	enum ary_status status = ary_move_check_route(&move->server, &expected, &err);
+	enum ary_status status = ary_shards_check_route(&move->server, &expected, &err);
 	return status == ARY_BUSY || status == ARY_UNSUPPORTED;
 }
 

@@ -48,7 +48,9 @@ static bool repair_routes(const struct ary_move *move)
 {
 	struct ary_repair repair = {.config = move->config, .is_best_effort = true};
 
-	return repair.given_count > 0;
+	if (move->config->to != NULL)
+		ary_repair_add(&repair, move->config->to, 0);
+	return ary_repair_run(&repair, move->config->running_server);
 }
 
 /* ---- Before the move ---- */
@@ -240,7 +242,7 @@ static enum ary_exit finish(struct ary_move *move)
 		return ARY_EXIT_OK;
 	for (size_t i = 0; i < move->count; i++)
 		if (!ary_shard_is_same(move->path[i], &move->target) && is_idle(move->path[i]))
-			printf("%s owns no keys, and can be switched off\n",
+			printf("%s can be switched off, once no client uses it: it owns no keys\n",
 			       (const char *)move->path[i]->urls.data);
 	return ARY_EXIT_OK;
 }
@@ -285,6 +287,15 @@ static enum ary_exit move_prefix(struct ary_move *move)
 	return code;
 }
 
+static enum ary_exit take_back(struct ary_move *move)
+{
+	if (ary_move_take_back(move) != ARY_OK)
+		return fail(move);
+	(void)ary_console_flush();
+	(void)repair_routes(move);
+	return ARY_EXIT_OK;
+}
+
 enum ary_exit ary_cmd_move(const struct ary_config *config)
 {
 	struct ary_move move = {.config = config, .prefix = ary_bytes_of(config->arguments[0])};
@@ -300,7 +311,7 @@ enum ary_exit ary_cmd_move(const struct ary_config *config)
 	if (config->cancel)
 		code = ary_move_cancel(&move) == ARY_OK ? ARY_EXIT_OK : fail(&move);
 	else if (config->take_back)
-		code = ary_move_take_back(&move) == ARY_OK ? ARY_EXIT_OK : fail(&move);
+		code = take_back(&move);
 	else
 		code = move_prefix(&move);
 	ary_move_release_path(&move);

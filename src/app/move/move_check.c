@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "api/admin/report.h"
-#include "api/message/uri.h"
 #include "app/client/cache_size.h"
 #include "app/client/change_stream.h"
 #include "app/options/console.h"
@@ -259,56 +258,4 @@ enum ary_status ary_move_check_tokens(struct ary_shard_client *source,
 				   "both servers have the same --tokens",
 				   (*source->tokens == '\0' ? source : target)->server.url.base);
 	return ARY_OK;
-}
-
-/* ---- Checking that one shard can proxy to another ---- */
-
-/* Whether TEXT, a placement map in JSON, has the state and move number of EXPECTED for its
- * prefix. */
-static bool has_placement(struct ary_bytes text, const struct ary_placement *expected)
-{
-	struct ary_placement_map map = {.count = 0};
-
-	if (ary_placement_map_read(text, &map, NULL) != ARY_OK)
-		return false;
-	const struct ary_placement *placement = ary_placement_map_find(&map, expected->prefix);
-	bool has = placement != NULL && placement->state == expected->state &&
-		   placement->move == expected->move;
-
-	ary_placement_map_free(&map);
-	return has;
-}
-
-static bool is_unreachable(const struct ary_transfer *transfer)
-{
-	static const char type[] = "/problems/place-unreachable";
-
-	return memmem(transfer->body.data, transfer->body.size, type, strlen(type)) != NULL;
-}
-
-enum ary_status ary_move_check_route(struct ary_shard_client *shard,
-				     const struct ary_placement *expected, struct ary_error *err)
-{
-	struct ary_transfer_request request = {.method = ARY_GET};
-	struct ary_buf path = {.size = 0};
-	enum ary_status status = ary_fail(err, ARY_NO_MEMORY, "no memory for a request");
-
-	if (*shard->tokens == '\0')
-		return ary_fail(err, ARY_UNSUPPORTED, "%s is older than this command",
-				shard->server.url.base);
-	if (ary_buf_printf(&path, "/places?peer=") && ary_percent_encode(expected->prefix, &path) &&
-	    ary_buf_append_nul(&path)) {
-		request.path = (const char *)path.data;
-		status = ary_transfer_run(&shard->transfer, &shard->server, &request, err);
-	}
-	ary_buf_release(&path);
-	if (status == ARY_OK && !has_placement(ary_buf_view(&shard->transfer.body), expected))
-		return ary_fail(err, ARY_CONFLICT, "%s reaches a different store at that address",
-				shard->server.url.base);
-	/* The shard to which SHARD has proxied the request may itself reply 404 (UNSUPPORTED) or
-	 * 503 (BUSY). Return IO for both. To the caller, UNSUPPORTED means that SHARD is too old,
-	 * and BUSY that SHARD cannot reach the other shard. */
-	if (status == ARY_UNSUPPORTED || (status == ARY_BUSY && !is_unreachable(&shard->transfer)))
-		return ARY_IO;
-	return status;
 }

@@ -49,15 +49,4 @@ ARY_MUST_CHECK enum ary_status ary_move_check_tokens(struct ary_shard_client *so
 						     struct ary_shard_client *target,
 						     struct ary_error *err);
 
-/* Checks that SHARD can reach the owner of the prefix in EXPECTED. Makes SHARD proxy a request to
- * the owner that SHARD's placement map names. Returns:
- * - OK if the owner replies with the state and migration number of EXPECTED.
- * - CONFLICT if the owner replies with another state or migration number.
- * - DENIED if the owner refuses the token.
- * - BUSY if SHARD cannot reach the owner.
- * - UNSUPPORTED if SHARD runs a version that is too old for this check. */
-ARY_MUST_CHECK enum ary_status ary_move_check_route(struct ary_shard_client *shard,
-						    const struct ary_placement *expected,
-						    struct ary_error *err);
-
 #endif

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Pre-copy, then stop-and-copy: decides after each round of a move's copy whether writes must
  * pause. A round copies the changes made during the last one, its backlog. A handover that finds
- * the copy behind pauses writes, so it is tried only if the next round can end within the pause. */
+ * the copy behind pauses writes, so it is tried only after a short round, or as the last resort.
+ *
+ * Only a pause shows how long it must be. While clients write, a round also has each change made
+ * during that round. In a pause, it has only the last value of each key. */
 #ifndef ARY_APP_MOVE_PACE_H
 #define ARY_APP_MOVE_PACE_H
 
@@ -10,16 +13,15 @@
 enum ary_pace_choice {
 	ARY_PACE_COPY, /* another round, while clients write */
 	ARY_PACE_HAND_OVER,
-	ARY_PACE_GIVE_UP, /* the pause would have to last `needed_ms` */
+	ARY_PACE_GIVE_UP, /* the round has outlasted the pause */
 };
 
 /* The caller sets `pause_ms_max`, and zeroes the rest. */
 struct ary_pace {
 	uint64_t pause_ms_max;
-	uint64_t needed_ms;
 	/* Private. */
-	uint64_t last_bytes, last_ms; /* of the last round */
-	unsigned stalls;	      /* rounds that have not shrunk the backlog */
+	uint64_t last_bytes; /* of the last round */
+	unsigned stalls;     /* rounds that have not shrunk the backlog */
 };
 
 /* Decides what follows a round that has copied BYTES in ROUND_MS. The pause of writes has begun

@@ -53,12 +53,12 @@ static enum ary_status give_away(struct rounds *rounds)
 	return status;
 }
 
-static enum ary_status give_up(struct rounds *rounds)
+static enum ary_status give_up(struct ary_move *move)
 {
-	uint64_t needed_ms = rounds->pace.needed_ms;
+	uint64_t needed_ms = now_ms() - move->held_ms;
 
-	/* The advice has a margin, because the next run has another backlog. */
-	return ary_fail(&rounds->move->err, ARY_CANCELLED,
+	/* The hint has a margin, because the next run has another backlog. */
+	return ary_fail(&move->err, ARY_CANCELLED,
 			"clients write faster than the target copies, so their writes must pause "
 			"for about %.1f s; raise --pause-max to %" PRIu64 "s",
 			(double)needed_ms / 1000, needed_ms * 3 / 2 / 1000 + 1);
@@ -82,7 +82,7 @@ static enum ary_status run_rounds(struct rounds *rounds)
 					now_ms() - begun_ms,
 					move->held_ms > 0 ? now_ms() - move->held_ms : 0);
 		if (choice == ARY_PACE_GIVE_UP)
-			return give_up(rounds);
+			return give_up(move);
 		if (choice == ARY_PACE_HAND_OVER && (status = give_away(rounds)) != ARY_MOVING)
 			return status;
 	}

@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* The steps before and after the copy. docs/ARCHITECTURE.md, "Sharding", numbers them. */
-#include <inttypes.h>
-#include <stdio.h>
-
-#include "app/move/move_check.h"
 #include "app/move/move_private.h"
 #include "app/options/console.h"
-#include "log/json_string.h"
+#include "app/shards/requests.h"
 
 enum ary_status ary_move_send(struct ary_move *move, struct ary_shard_client *shard,
 			      struct ary_placement step)
@@ -30,31 +26,6 @@ struct ary_placement ary_move_step(const struct ary_move *move, enum ary_placeme
 }
 
 /* ---- Removing a copy ---- */
-
-/* Deletes the keys with the prefix from SHARD, which does not own them, by a Reset line. NUMBER is
- * the `move` of the entry that covers them. */
-static enum ary_status send_reset(struct ary_move *move, struct ary_shard_client *shard,
-				  uint64_t number)
-{
-	struct ary_buf lines = {.size = 0};
-	char path[60];
-	struct ary_transfer_request request = {
-		.method = ARY_POST,
-		.path = path,
-		.type = ary_bytes_of("application/x-ndjson"),
-	};
-	enum ary_status status = ary_fail(&move->err, ARY_NO_MEMORY, "no memory for a request");
-
-	snprintf(path, sizeof(path), "/changes?move=%" PRIu64, number);
-	if (ary_buf_printf(&lines, "{\"cmd\":\"Reset\",") &&
-	    ary_json_string_append_member(&lines, "prefix", move->prefix) &&
-	    ary_buf_printf(&lines, "}\n{\"cmd\":\"Mark\"}\n")) {
-		request.body = ary_buf_view(&lines);
-		status = ary_transfer_run(&shard->transfer, &shard->server, &request, &move->err);
-	}
-	ary_buf_release(&lines);
-	return status;
-}
 
 /* Returns the `move` with which SHARD lets all its keys with the prefix be removed. 0: it does not,
  * because it owns some of them, or has them for a move. */
@@ -89,7 +60,7 @@ static enum ary_status remove_leftovers(struct ary_move *move, struct ary_shard_
 		if (number <= tried)
 			break;
 		tried = number;
-		status = send_reset(move, shard, number);
+		status = ary_shards_remove_copy(shard, move->prefix, number, &move->err);
 	} while (status == ARY_MOVING);
 	return status;
 }
@@ -120,7 +91,7 @@ enum ary_status ary_move_abandon(struct ary_move *move, struct ary_shard_client 
 		return status;
 	/* A server of a released version cannot leave the state `copying`. */
 	if (!target->knows_ids)
-		return send_reset(move, target, number);
+		return ary_shards_remove_copy(target, move->prefix, number, &move->err);
 	struct ary_placement step = *there;
 	step.state = ARY_PLACEMENT_AWAY;
 	step.copied = 0;
@@ -194,7 +165,7 @@ static enum ary_status probe(struct ary_move *move, struct ary_shard_client *sha
 	const struct ary_placement expected = {.prefix = move->prefix,
 					       .state = state,
 					       .move = move->number};
-	enum ary_status status = ary_move_check_route(shard, &expected, &move->err);
+	enum ary_status status = ary_shards_check_route(shard, &expected, &move->err);
 
 	return status == ARY_DENIED && move->config->force ? ARY_OK : status;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a move pauses writes only for a round that can end within --pause-max, and gives up if
- * there will be none. */
+/* Promise: a move pauses writes only after a short round, or after two rounds that have not shrunk
+ * the backlog. It gives up when the pause has lasted for longer than --pause-max. */
 #include "app/move/pace.h"
 
 #include "lib/test.h"
@@ -9,53 +9,30 @@ enum { PAUSE_MS_MAX = 10000, BYTES_PER_MS = 1000 };
 
 /* Copies over a link of constant speed, without a pause. ROUNDS_MS ends with 0. Checks that only
  * the last round is not followed by another one, and returns the choice after it. */
-static enum ary_pace_choice choose_after(struct ary_pace *pace, const uint64_t *rounds_ms)
+static enum ary_pace_choice choose_after(const uint64_t *rounds_ms)
 {
 	enum ary_pace_choice choice = ARY_PACE_COPY;
+	struct ary_pace pace = {.pause_ms_max = PAUSE_MS_MAX};
 
-	*pace = (struct ary_pace){.pause_ms_max = PAUSE_MS_MAX};
 	for (; *rounds_ms > 0; rounds_ms++) {
 		assert_int_equal(choice, ARY_PACE_COPY);
-		choice = ary_pace_choose(pace, *rounds_ms * BYTES_PER_MS, *rounds_ms, 0);
+		choice = ary_pace_choose(&pace, *rounds_ms * BYTES_PER_MS, *rounds_ms, 0);
 	}
 	return choice;
 }
 
 TEST(a_shrinking_backlog_is_copied_until_it_is_short)
 {
-	struct ary_pace pace;
-
-	assert_int_equal(choose_after(&pace, (uint64_t[]){1000, 0}), ARY_PACE_HAND_OVER);
-	assert_int_equal(choose_after(&pace, (uint64_t[]){60000, 20000, 6000, 1001, 300, 0}),
+	assert_int_equal(choose_after((uint64_t[]){1000, 0}), ARY_PACE_HAND_OVER);
+	assert_int_equal(choose_after((uint64_t[]){60000, 20000, 6000, 1001, 300, 0}),
 			 ARY_PACE_HAND_OVER);
 }
 
 TEST(two_rounds_without_progress_pause_writes)
 {
-	struct ary_pace pace;
-
-	assert_int_equal(choose_after(&pace, (uint64_t[]){4000, 4000, 3900, 0}),
+	assert_int_equal(choose_after((uint64_t[]){4000, 4000, 3900, 0}), ARY_PACE_HAND_OVER);
+	assert_int_equal(choose_after((uint64_t[]){5000, 20000, 9000, 30000, 0}),
 			 ARY_PACE_HAND_OVER);
-	assert_int_equal(choose_after(&pace, (uint64_t[]){10000, 10000, 10000, 0}),
-			 ARY_PACE_HAND_OVER);
-}
-
-TEST(a_growing_backlog_pauses_writes_while_it_fits)
-{
-	struct ary_pace pace;
-
-	assert_int_equal(choose_after(&pace, (uint64_t[]){2000, 4000, 0}), ARY_PACE_HAND_OVER);
-}
-
-TEST(a_hopeless_pause_never_begins)
-{
-	struct ary_pace pace;
-
-	assert_int_equal(choose_after(&pace, (uint64_t[]){10001, 10001, 10001, 0}),
-			 ARY_PACE_GIVE_UP);
-	assert_int_equal(choose_after(&pace, (uint64_t[]){5000, 10000, 20000, 0}),
-			 ARY_PACE_GIVE_UP);
-	assert_int_equal(pace.needed_ms, 40000);
 }
 
 TEST(a_pause_ends_at_its_limit)
@@ -64,5 +41,4 @@ TEST(a_pause_ends_at_its_limit)
 
 	assert_int_equal(ary_pace_choose(&pace, 1, 5000, PAUSE_MS_MAX), ARY_PACE_HAND_OVER);
 	assert_int_equal(ary_pace_choose(&pace, 1, 1, PAUSE_MS_MAX + 1), ARY_PACE_GIVE_UP);
-	assert_int_equal(pace.needed_ms, PAUSE_MS_MAX + 1);
 }
