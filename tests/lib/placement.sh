@@ -91,3 +91,15 @@ map_lacks() {
 	ask 200 "$1/places"
 	! grep -q -- "$2" "$work/body" || fail "'$2' is in the map of $1: $(cat "$work/body")"
 }
+
+# flatten URL OWNER: the write of a repair that leaves the store one route, to OWNER. That route
+# gets the number of a later move, which was cancelled.
+flatten() {
+	ask 200 "$1/places"
+	flatten_move=$(grep -o '"move":[0-9]*' "$work/body" | cut -d : -f 2 | sort -n | tail -n 1)
+	flatten_move=$((flatten_move + 9))
+	send_step "$1" later/ copying "\"at\":\"$2\",\"move\":$flatten_move"
+	send_step "$1" later/ away "\"at\":\"$2\",\"move\":$flatten_move"
+	ask 204 -X PUT -H "If-Match: \"$tag\"" -d "{\"\":{\"state\":\"away\",\"at\":\"$2\"}}" \
+		"$1/places"
+}

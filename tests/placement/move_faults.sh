@@ -64,13 +64,16 @@ rmdir repairing
 EOF
 moves "$event"
 [ $from = b ] || moves "$event"
+mkfifo paused resumed
 hook <<'EOF'
-[ "$1 $3" = 'before b1' ] && grep -q Reset && mkdir raised || exit 0
-"$aryavarth" move q/ --server "$url_a" --to "$(cat b.urls)" >/dev/null
-"$aryavarth" move q/ --server "$(cat b.urls)" --to "$(cat a.urls)" >/dev/null
+[ "$1" = before ] && grep -q Reset && mkdir raised 2>/dev/null || exit 0
+echo >paused
+cat resumed
 EOF
+{ cat paused && flatten "$url_b" "$url_a"; echo $failures >flattened; : >resumed; } &
+pids="$pids $!"
 moves "$event"
-check "the number was raised" test -d raised
+check "the number was raised" test "$(cat flattened)" = 0
 
 # ---- A slow target ----
 # slow_down CONDITION: a client writes during each round until a handover is refused. The next round

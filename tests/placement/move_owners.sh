@@ -222,6 +222,8 @@ differs root
 renew b --tokens foreign
 differs stranger
 expect 0 move q/ --server "$(as root "$url_a")" --to "$(as stranger "$url_b")" --force
+renew a --tokens tokens
+ask 201 -X PUT -d second "$(as root "$url_a")/keys/p/1"
 renew b --tokens alike
 expect 0 move p/ --server "$(as root "$url_a")" --to "$(as root "$url_b")"
 check "a good move warns of nothing" sh -c '! grep ^aryavarth: err'

@@ -107,9 +107,7 @@ map_lacks "$url_a" "$url_c"
 
 # ---- A repair drops the entry between steps 7 and 8 ----
 take_steps 7 p/ "$url_b" "$url_a"
-move q/ "$url_a" "$url_b"
-move q/ "$url_b" "$url_a"
-map_lacks "$url_b" p/
+flatten "$url_b" "$url_a"
 holds 1 "$url_b"
 expect 0 move p/ --server "$url_b" --to "$url_a"
 holds 0 "$url_b"
@@ -157,8 +155,7 @@ holds 0 "$url_b"
 # ---- The target has lost the copy, and a repair has raised the numbers of its route ----
 take_steps 5 p/ "$url_a" "$url_b"
 send_step "$url_b" p/ away "$source,\"move\":$number"
-move q/ "$url_a" "$url_b"
-move q/ "$url_b" "$url_a"
+flatten "$url_b" "$url_a"
 expect 3 move p/ --server "$url_a" --to "$url_b"
 complained 'use --take-back'
 expect 0 move p/ --take-back --server "$url_a"
