@@ -241,7 +241,8 @@ static void draw_change(struct client_write *own, size_t i, int number)
 	own->changes[i].ttl_ms = draw(node, 3) == 0 ? TTL_MS + draw(node, 2000) : 0;
 }
 
-/* LAST is the last seq before these writes. A restored write comes from a store that is behind or ahead of that seq. */
+/* LAST is the last seq before these writes. A restored write comes from a store that is behind or
+ * ahead of that seq. */
 static void submit_change(struct client_write *own, uint64_t last)
 {
 	struct sim_node *node = own->node;
@@ -253,8 +254,8 @@ static void submit_change(struct client_write *own, uint64_t last)
 	for (size_t i = 0; i + 1 < count; i++)
 		own->changes[i].batch_next = &own->changes[i + 1];
 	own->changes[0].is_batch = count > 1;
-	if (count == 1 && draw(node, 4) == 0)
-		own->changes[0].source_seq = draw(node, 2) == 0
+	if (count == 1 && draw(node, 2) == 0)
+		own->changes[0].source_seq = draw(node, 4) == 0
 						     ? 1 + draw(node, last)
 						     : last + draw(node, ARY_SEQ_JUMP_MIN);
 	ary_store_submit(node->store, &own->changes[0]);
