@@ -412,7 +412,8 @@ static void complete(struct ary_api *api, struct ary_call *call)
 {
 	/* A proxy or a command is no EventSource, and needs the 503 to try another address. */
 	if (call->response.status == 503 &&
-	    !ary_call_has_any(call, ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PASSES) | ARY_IDENTITY_FIELDS))
+	    !ary_call_has_any(call,
+			      ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PASSES) | ARY_IDENTITY_FIELDS))
 		ary_changes_replace_503(call);
 	if (!call->response.is_cached)
 		finish_fields(api, call);

@@ -55,23 +55,24 @@ expect 0 places --repair --server "$b"
 said "^$c can be switched off"
 has_routes "$b" ">$a,p/>$d,q/>here"
 
-# hooked COMMAND: $proxy leads to d, and runs COMMAND before the first write.
+# hooked COMMAND: breaks two routes. COMMAND runs once, before $proxy passes on a new map.
 hooked() {
-	rm -f proxy
-	python3 "$top/tests/lib/hook_proxy.py" "$d" proxy "$1" >puts 2>/dev/null &
-	pids="$pids $!"
-	check "the proxy listens" wait_for grep -q http proxy
-	proxy=$(cat proxy)
+	echo "[ \"\$2\" != /places ] || { rm d.hook; $1; }" >d.hook
 	misroute "$d" q/ "$a"
 	misroute "$b" p/ "$a"
 }
 if command -v python3 >/dev/null; then
+	python3 -B "$top/tests/lib/hook_proxy.py" d "$d" 2>/dev/null &
+	pids="$pids $!"
+	check "the proxy listens" wait_for test -s d.urls
+	proxy=$(cut -d , -f 1 d.urls)
+
 	# ---- The command is killed, and its write arrives afterwards ----
-	# shellcheck disable=SC2016 # the proxy's shell expands it
+	# shellcheck disable=SC2016 # the hook's shell expands it
 	hooked 'kill -9 "$(cat pid)"'
 	sh -c 'echo $$ >pid; exec "$@"' sh "$aryavarth" places --repair --server "$proxy"
-	check "the write arrives" wait_for grep -q 204 puts
-	has_routes "$b" ">$a,q/>here"
+	check "the write arrives" wait_for sh -c "curl -qs $d/places | grep -q $b"
+	has_routes "$b" ">$a,p/>$a,q/>here"
 	serves p/1 p/1 "$a" "$b" "$d"
 	expect 0 places --repair --server "$proxy"
 	has_routes "$b" ">$a,p/>$d,q/>here" # and not the address of --server
@@ -80,9 +81,19 @@ if command -v python3 >/dev/null; then
 	# ---- A move overtakes the repair, which begins again ----
 	hooked "'$aryavarth' move q/ --server $b --to $d >/dev/null"
 	expect 0 places --repair --server "$proxy"
-	check "the late write is refused" grep -q 412 puts
+	has_routes "$b" ">$a,p/>$d,q/>$d"
 	has_routes "$d" ">$a,p/>here,q/>here"
 	move q/ "$a" "$b"
+
+	# ---- A route that does not work is taken back: the owner's address dies with the write ----
+	echo "touch d1.dead" >b.hook
+	python3 -B "$top/tests/lib/hook_proxy.py" b "$b" 2>/dev/null &
+	pids="$pids $!"
+	check "the second proxy listens" wait_for test -s b.urls
+	expect 1 places --set "$(id_of "$d")" "$proxy" --server "$(cat b.urls)"
+	complained "requests for 'p/' keep their route"
+	has_routes "$a" "p/>$d,q/>$b"
+	has_routes "$b" ">$a,p/>$d,q/>here"
 fi
 
 # ---- The routes to a dead shard stay, and the others are repaired ----

@@ -94,8 +94,7 @@ holds 2 "$d"
 expect 0 places --server "$c"
 
 # ---- --set ----
-for words in "--set 1" "--replace 1" "$b" "--repair $b" "--set 1 --replace 2 $b" "--set 1 ftp://x" \
-	"--set 1 $b,$b,$b,$b,$b,$b,$b,$b,$b,$b"; do
+for words in "--set 1" "--replace 1" "$b" "--repair $b" "--set 1 --replace 2 $b" "--set 1 ftp://x"; do
 	# shellcheck disable=SC2086 # these are words
 	expect 2 places $words --server "$a"
 done
@@ -104,17 +103,27 @@ expect 1 places --set "$id_b" "$d,$c" --server "$a"
 complained "$c is shard $(id_of "$c"), not $id_b"
 expect 1 places --set "$id_b" "$d,$b" --server "$a"
 complained "$b.*nothing was changed"
+expect 1 places --set "$id_b" "$d,$d,$d,$d,$d,$d,$d,$d,$d,$d" --server "$a"
+complained 'can have 9 addresses'
+expect 0 places --set "$id_b" "$d,$d,$d,$d,$d,$d,$d,$d,$d" --server "$a"
 check "nothing is written" [ "$(versions "$a" "$c" "$d")" = "$before" ]
 stop b
-start b --listen "${b#*//}" --listen "${d#*//}"
-expect 0 places --set "$id_b" "$b,$d" --server "$c"
+start b
+alias=http://localhost:${url_b##*:}
+expect 0 places --set "$id_b" "$url_b,$alias" --server "$c"
 for url in "$a" "$c"; do
-	map_has "$url" "\"p/\":{\"state\":\"away\",\"at\":\"$b\",\"also\":\[\"$d\"\],\"store\":$id_b"
+	map_has "$url" "\"at\":\"$url_b\",\"also\":\[\"$alias\"\],\"store\":$id_b"
 done
-
-# ---- A dead second address is a warning, and another store there is an error ----
+# A new route gets all addresses, although the move has named only one.
+move s/ "$a" "$url_b"
+check "all routes have both" [ "$(curl -qsS "$c/places" | grep -o "$alias" | wc -l)" = 3 ]
+move s/ "$a" "$a"
 stop b
 up b "$b"
+expect 0 places --set "$id_b" "$b" --server "$c"
+
+# ---- A dead second address is a warning, and another store there is an error ----
+send_step "$a" p/ away "\"at\":\"$b\",\"also\":[\"$d\"],\"store\":$id_b"
 expect 0 places --server "$a"
 said "^shard $id_b is at $b,$d$"
 complained "$d"
@@ -125,7 +134,7 @@ stop d
 
 # ---- --replace: the backup is of a version that has no shard IDs ----
 stop b
-sed 's/,\\"self\\":[0-9]*//; s/,"crc":"[^"]*"//' b.backup >old.backup
+sed 's/,\\"self\\":[0-9]*//; s/,"crc":"[^"]*"//; s/"seq":[0-9]*,//' b.backup >old.backup
 restore b "$b" old
 check "the successor has another ID" [ "$(id_of "$b")" != "$id_b" ]
 expect 1 places --repair --server "$a"
@@ -136,4 +145,26 @@ expect 0 places --replace "$id_b" "$b" --server "$a"
 map_has "$c" "\"at\":\"$b\",\"store\":$(id_of "$b")"
 serves p/1 p/1 "$a" "$b" "$c"
 expect 0 places --server "$a"
+
+# ---- The source is lost while the target has a complete copy, which may be newer ----
+save a "$a"
+send_step "$a" other here "\"to\":\"$c\",\"move\":$(versions "$c" | tr -dc 0-9)"
+number=$tag
+send_step "$c" other copying "\"at\":\"$a\",\"move\":$number"
+send_step "$c" other copying "\"at\":\"$a\",\"move\":$number,\"copied\":$number"
+send_step "$a" other away "\"at\":\"$c\",\"move\":$number,\"copied\":$number"
+expect 1 places --repair --server "$b"
+complained "$a has given 'other' away"
+save handed "$a"
+stop a
+restore a "$a"
+expect 1 places --repair --server "$b"
+complained "$c has a copy that may be newer"
+
+# ---- A backup that has the same copy gets it back, and the target is fenced ----
+stop a
+restore a "$a" handed
+expect 0 places --repair --server "$b"
+serves other other "$a" "$b" "$c"
+ask 409 -X PUT -d "{\"other\":{\"state\":\"here\",\"move\":$number,\"copied\":$number}}" "$c/places"
 finish

@@ -271,24 +271,6 @@ static enum ary_status check_addresses(const struct ary_config *config, const ch
 	return status;
 }
 
-/* Checks that URLS fit into a route. Fails with INVALID or NO_MEMORY. */
-static enum ary_status check_syntax(const char *urls, struct ary_error *err)
-{
-	struct ary_server_list list;
-	enum ary_status status = ary_server_list_parse(urls, &list, err);
-
-	if (status != ARY_OK)
-		return status;
-	for (size_t i = 0; i < list.count; i++)
-		if (i == ARY_PLACEMENT_URLS_MAX ||
-		    strlen(list.urls[i].base) > ARY_PLACEMENT_URL_BYTES_MAX)
-			status = ary_fail(err, ARY_INVALID,
-					  "a shard can have %d addresses of %d bytes each",
-					  ARY_PLACEMENT_URLS_MAX, ARY_PLACEMENT_URL_BYTES_MAX);
-	ary_server_list_release(&list);
-	return status;
-}
-
 enum ary_exit ary_cmd_placement(const struct ary_config *config)
 {
 	const char *urls = config->argument_count > 0 ? config->arguments[0] : NULL;
@@ -310,8 +292,11 @@ enum ary_exit ary_cmd_placement(const struct ary_config *config)
 	if (!needs_urls && !config->repair)
 		return show(config);
 	if (needs_urls) {
-		if (check_syntax(urls, &err) != ARY_OK)
+		struct ary_server_list list;
+
+		if (ary_server_list_parse(urls, &list, &err) != ARY_OK)
 			return ary_complain(ARY_EXIT_USAGE, "%s", err.text);
+		ary_server_list_release(&list);
 		if (check_addresses(config, urls, &err) != ARY_OK)
 			return ary_complain(ARY_EXIT_MISS, "%s; nothing was changed", err.text);
 		ary_repair_add(&repair, urls, config->replace_shard);

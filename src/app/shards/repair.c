@@ -126,11 +126,12 @@ static void report_handovers(struct run *run)
 		if (range->holder == run->survey.count)
 			continue;
 		run->has_failed[range->holder] = true;
-		ary_complain(ARY_EXIT_MISS,
-			     "%s has given '%s' away, and no shard that replies owns it; if no move is "
-			     "running, run it again, or use move --take-back",
-			     run->survey.shards[range->holder]->server.url.base,
-			     (const char *)range->prefix.data);
+		ary_complain(
+			ARY_EXIT_MISS,
+			"%s has given '%s' away, and no shard that replies owns it; if no move is "
+			"running, run it again, or use move --take-back",
+			run->survey.shards[range->holder]->server.url.base,
+			(const char *)range->prefix.data);
 	}
 }
 

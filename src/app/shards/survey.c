@@ -190,6 +190,28 @@ static enum ary_status admit(struct ary_survey *survey, struct ary_shard_client 
 	return ARY_OK;
 }
 
+/* Stores the addresses of SHARD in NOTE, if they fit into a route. */
+static enum ary_status note_given(struct ary_survey_note *note,
+				  const struct ary_shard_client *shard, uint64_t old_id,
+				  struct ary_error *err)
+{
+	struct ary_bytes rest = ary_buf_view(&shard->urls);
+
+	if (note->given.size > 0)
+		return ary_fail(err, ARY_CONFLICT, "%s is given for two shards",
+				shard->server.url.base);
+	for (size_t i = 0; rest.size > 0; i++)
+		if (ary_bytes_cut(rest, '\0', &rest).size > ARY_PLACEMENT_URL_BYTES_MAX ||
+		    i == ARY_PLACEMENT_URLS_MAX)
+			return ary_fail(err, ARY_INVALID,
+					"a shard can have %d addresses of %d bytes each",
+					ARY_PLACEMENT_URLS_MAX, ARY_PLACEMENT_URL_BYTES_MAX);
+	note->old_id = old_id;
+	return ary_buf_append(&note->given, ary_buf_view(&shard->urls))
+		       ? ARY_OK
+		       : ary_fail(err, ARY_NO_MEMORY, "no memory for the addresses");
+}
+
 enum ary_status ary_survey_add(struct ary_survey *survey, const char *urls, bool is_given,
 			       uint64_t old_id, struct ary_error *err)
 {
@@ -202,14 +224,12 @@ enum ary_status ary_survey_add(struct ary_survey *survey, const char *urls, bool
 		return status;
 	}
 	size_t i = find_store(survey, shard);
-	if (is_given && i < ARY_SURVEY_SHARDS_MAX) {
-		survey->notes[i].old_id = old_id;
-		if (!ary_buf_append(&survey->notes[i].given, ary_buf_view(&shard->urls))) {
-			discard(shard);
-			return ary_fail(err, ARY_NO_MEMORY, "no memory for the addresses");
-		}
-	}
-	return admit(survey, shard, i, err);
+	if (is_given && i < ARY_SURVEY_SHARDS_MAX)
+		status = note_given(&survey->notes[i], shard, old_id, err);
+	if (status == ARY_OK)
+		return admit(survey, shard, i, err);
+	discard(shard);
+	return status;
 }
 
 /* Gives SHARD, which has answered at one address of ROUTE, the others to fail over to. Takes SHARD,

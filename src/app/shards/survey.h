@@ -48,7 +48,8 @@ struct ary_survey {
 void ary_survey_run(const struct ary_config *config, const char *url, struct ary_survey *out);
 
 /* Adds the shard at URLS, one address or several, unless SURVEY has it already. If IS_GIVEN, URLS
- * and OLD_ID go into the shard's note. Fails like ary_shard_open, or with TOO_LARGE. */
+ * and OLD_ID go into the shard's note. Fails like ary_shard_open, with TOO_LARGE, with INVALID
+ * if given URLS do not fit into a route, and with CONFLICT if the shard was given before. */
 ARY_MUST_CHECK enum ary_status ary_survey_add(struct ary_survey *survey, const char *urls,
 					      bool is_given, uint64_t old_id,
 					      struct ary_error *err);

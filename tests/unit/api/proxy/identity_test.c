@@ -51,9 +51,9 @@ static unsigned ask(struct api_fixture *fixture, const char *store, const char *
 TEST(another_store_refuses_on_every_route_that_needs_it)
 {
 	static const char *const rows[][2] = {
-		{"PUT", "/keys/a"},  {"GET", "/keys/a"},   {"DELETE", "/keys?prefix=a"},
-		{"GET", "/keys"},    {"POST", "/changes"}, {"GET", "/changes"},
-		{"GET", "/places"},  {"PUT", "/places"},   {"GET", "/stats"},
+		{"PUT", "/keys/a"},   {"GET", "/keys/a"},   {"DELETE", "/keys?prefix=a"},
+		{"GET", "/keys"},     {"POST", "/changes"}, {"GET", "/changes"},
+		{"GET", "/places"},   {"PUT", "/places"},   {"GET", "/stats"},
 		{"POST", "/compact"},
 	};
 	struct api_request request;
@@ -91,7 +91,9 @@ TEST(probes_and_preflights_are_not_checked)
 TEST(a_header_for_an_earlier_hop_is_ignored)
 {
 	/* A store without a placement map refuses every proxied request. */
-	assert_int_equal(api_put(*state, "/places", "{\"a\":{\"state\":\"away\",\"at\":\"http://b\"}}"), 204);
+	assert_int_equal(api_put(*state, "/places",
+				 "{\"a\":{\"state\":\"away\",\"at\":\"http://b\"}}"),
+			 204);
 	assert_int_equal(ask(*state, "77", "1", "1"), 503);
 	assert_int_equal(ask(*state, "77", "0", NULL), 503);
 	assert_int_equal(ask(*state, "77", "0", "1"), 200);
