@@ -92,7 +92,7 @@ TEST(a_header_for_an_earlier_hop_is_ignored)
 {
 	/* A store without a placement map refuses every proxied request. */
 	assert_int_equal(api_put(*state, "/places",
-				 "{\"a\":{\"state\":\"away\",\"at\":\"http://b\"}}"),
+				 "{\"a\":{\"state\":\"here\",\"to\":\"http://b\"}}"),
 			 204);
 	assert_int_equal(ask(*state, "77", "1", "1"), 503);
 	assert_int_equal(ask(*state, "77", "0", NULL), 503);
