@@ -189,6 +189,7 @@ check "a restored store does not take all keys for its own" \
 check "it says why" grep -q '/problems/place-unknown' body
 expect 1 places --server "$to"
 complained 'does not know which keys it owns'
-curl -qsSf -X PUT "$to/places" -d "{\"\":{\"state\":\"away\",\"at\":\"$from\"}}"
+away="{\"state\":\"away\",\"at\":\"$from\"}"
+curl -qsSf -X PUT "$to/places" -d "{\"\":$away,\"other\":$away,\"photos/\":$away,\"x/\":$away}"
 has "$to" x/1 again
 finish

@@ -66,7 +66,7 @@ moves "$event"
 [ $from = b ] || moves "$event"
 mkfifo paused resumed
 hook <<'EOF'
-[ "$1" = before ] && grep -q Reset && mkdir raised 2>/dev/null || exit 0
+[ "$1 ${2%%=*}" = 'before /changes?move' ] && mkdir raised 2>/dev/null || exit 0
 echo >paused
 cat resumed
 EOF

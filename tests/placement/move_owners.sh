@@ -91,6 +91,8 @@ renew_secure
 expect 3 move p/ --server "$url_a" --to "$secure" --tls-ca cert.pem --force
 complained 'source cannot reach the target.*certificate'
 stays "$url_a"
+ask 200 --cacert cert.pem "$secure/places"
+! grep -q copying body || fail "the target still waits for the copy"
 ask 400 "$url_a/places?peer=p/"
 
 renew a --tls-ca cert.pem

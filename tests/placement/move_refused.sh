@@ -74,8 +74,8 @@ expect 0 places --server "$url_a"
 state "$url_a" >state_a
 refused "$url_b" 'not ready.*disk'
 state "$url_a" | cmp - state_a || fail "a has changed for a target that is full"
-ask 200 "$url_b/keys?count"
-is_body '{"count":0}'
+holds 0 "$url_b"
+map_lacks "$url_b" copying
 takes_writes
 
 # ---- The target refuses a value of the copy ----

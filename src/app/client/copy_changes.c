@@ -5,6 +5,7 @@
 
 #include "api/admin/report.h"
 #include "app/client/change_stream.h"
+#include "app/options/console.h"
 #include "base/number.h"
 #include "env/thread.h"
 
@@ -118,6 +119,7 @@ static bool dequeue_lines(void *context, void *out, size_t size, size_t *size_ou
 	ary_cond_signal(&pipeline->changed);
 	ary_mutex_unlock(&pipeline->lock);
 	atomic_fetch_add(&pipeline->copy->bytes, *size_out);
+	ary_console_progress("copying", atomic_load(&pipeline->copy->bytes), 0);
 	return is_good;
 }
 
@@ -135,6 +137,7 @@ static enum ary_status send_changes(struct pipeline *pipeline, struct ary_error 
 	enum ary_status status = ary_transfer_run(&transfer, to, &request, err);
 	uint64_t conflicts;
 
+	ary_console_clear_progress();
 	if (status == ARY_OK && !ary_report_is_import(ary_buf_view(&transfer.body), &conflicts))
 		status = ary_fail(err, ARY_CORRUPT, "%.100s: " ARY_OTHER_SERVER, to->url.base);
 	ary_transfer_release(&transfer);

@@ -8,6 +8,7 @@
 #include "api/message/uri.h"
 #include "base/number.h"
 #include "env/env.h"
+#include "env/input.h"
 
 enum {
 	RENEWAL_MS = 250,
@@ -63,8 +64,8 @@ static uint64_t count_keys(struct ary_monitor *monitor)
 	return keys;
 }
 
-/* Returns how far the source is ahead of the copy, or 0 if it does not tell. The first round
- * counts values, because revisions jump. The revisions of later rounds are those of all keys. */
+/* Returns where the copy of ROUND would have to end, or 0 if the source does not tell. The first
+ * round counts values, because revisions jump. Later rounds count revisions, of any key. */
 static uint64_t find_source_position(struct ary_monitor *monitor, unsigned round)
 {
 	struct ary_stats stats;
@@ -93,9 +94,11 @@ static void print_progress(struct ary_monitor *monitor)
 		snprintf(backlog, sizeof(backlog), "%" PRIu64 " %s",
 			 position - ary_min_u64(done, position),
 			 round == 1 ? "values" : "revisions");
+	/* On a terminal, the line replaces the copy's progress meter, which is shorter. */
 	if (!is_stopped(monitor))
-		fprintf(stderr, "round %u: %" PRIu64 " values, %" PRIu64 " bytes, backlog %s%s\n",
-			round, sets, atomic_load(&copy->bytes), backlog,
+		fprintf(stderr, "%sround %u: %" PRIu64 " values, %" PRIu64 " bytes, backlog %s%s\n",
+			ary_is_terminal(2) ? "\r" : "", round, sets, atomic_load(&copy->bytes),
+			backlog,
 			now_ms() < atomic_load(&monitor->hold_until_ms) ? "; writes are paused"
 									: "");
 }

@@ -72,9 +72,12 @@ ARY_MUST_CHECK enum ary_status ary_move_send(struct ary_move *move, struct ary_s
 struct ary_placement ary_move_step(const struct ary_move *move, enum ary_placement_state state,
 				   const struct ary_shard_client *other, uint64_t copied);
 
-/* Steps 1 and 2: sets `number`, and checks that the shards reach each other. A failure cancels the
- * move on both, as far as they reply. */
+/* Steps 1 and 2: sets `number`, and checks that the shards reach each other. A failure withdraws
+ * the move. */
 ARY_MUST_CHECK enum ary_status ary_move_begin(struct ary_move *move);
+
+/* Cancels the move on both shards, as far as they reply, and keeps `err`. */
+void ary_move_withdraw(struct ary_move *move);
 
 /* Step 6: the target takes the prefix over. */
 ARY_MUST_CHECK enum ary_status ary_move_take_over(struct ary_move *move);

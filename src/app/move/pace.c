@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/move/pace.h"
 
-enum {
-	/* After a round of at most this length, the next one is likely to fit into any pause. */
-	SHORT_ROUND_MS = 1000,
-	STALLS_MAX = 2,
-};
+#include <stdbool.h>
+
+/* After a round of at most this length, the next one is likely to fit into any pause. */
+enum { SHORT_ROUND_MS = 1000 };
 
 enum ary_pace_choice ary_pace_choose(struct ary_pace *pace, uint64_t bytes, uint64_t round_ms,
 				     uint64_t paused_ms)
@@ -13,9 +12,8 @@ enum ary_pace_choice ary_pace_choose(struct ary_pace *pace, uint64_t bytes, uint
 	if (paused_ms > 0)
 		return paused_ms > pace->pause_ms_max ? ARY_PACE_GIVE_UP : ARY_PACE_HAND_OVER;
 	/* A backlog that shrinks by less than a quarter would take too many rounds. */
-	if (pace->last_bytes > 0 && bytes > pace->last_bytes / 4 * 3)
-		pace->stalls++;
+	bool has_stalled = pace->last_bytes > 0 && bytes > pace->last_bytes / 4 * 3;
+
 	pace->last_bytes = bytes;
-	return round_ms <= SHORT_ROUND_MS || pace->stalls >= STALLS_MAX ? ARY_PACE_HAND_OVER
-									: ARY_PACE_COPY;
+	return round_ms <= SHORT_ROUND_MS || has_stalled ? ARY_PACE_HAND_OVER : ARY_PACE_COPY;
 }

@@ -19,9 +19,7 @@ enum ary_pace_choice {
 /* The caller sets `pause_ms_max`, and zeroes the rest. */
 struct ary_pace {
 	uint64_t pause_ms_max;
-	/* Private. */
-	uint64_t last_bytes; /* of the last round */
-	unsigned stalls;     /* rounds that have not shrunk the backlog */
+	uint64_t last_bytes; /* private: of the last round */
 };
 
 /* Decides what follows a round that has copied BYTES in ROUND_MS. The pause of writes has begun

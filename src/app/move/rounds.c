@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "app/client/cache_size.h"
 #include "app/move/monitor.h"
 #include "app/move/move_check.h"
 #include "app/move/move_private.h"
@@ -117,6 +118,11 @@ enum ary_status ary_move_hand_over(struct ary_move *move)
 		printf("copied %" PRIu64 " values, up to revision %" PRIu64 "\n",
 		       atomic_load(&rounds.copy.sets), move->copied);
 		status = ary_move_take_over(move);
+	} else if (status == ARY_NO_SPACE && move->copied == 0 &&
+		   ary_cache_size_get(&move->target.server) == 0) {
+		/* An incomplete copy is of no use to the next run, and fills the disk. */
+		ary_move_withdraw(move);
+		move->hint = "make room at the target, and run the command again";
 	} else {
 		move->hint = ary_move_check_advise(&move->target, status);
 	}

@@ -189,8 +189,7 @@ static enum ary_status probe_both(struct ary_move *move)
 	return ARY_OK;
 }
 
-/* Cancels the move on both shards, and keeps `err`. If that fails, a later move replaces it. */
-static void withdraw(struct ary_move *move)
+void ary_move_withdraw(struct ary_move *move)
 {
 	const struct ary_placement step = {.state = ARY_PLACEMENT_HERE, .move = move->number};
 	struct ary_error why = move->err;
@@ -211,7 +210,7 @@ enum ary_status ary_move_begin(struct ary_move *move)
 	if (status == ARY_OK)
 		status = probe_both(move);
 	if (status != ARY_OK)
-		withdraw(move);
+		ary_move_withdraw(move);
 	return status;
 }
 

@@ -30,9 +30,8 @@ TEST(a_shrinking_backlog_is_copied_until_it_is_short)
 
 TEST(two_rounds_without_progress_pause_writes)
 {
-	assert_int_equal(choose_after((uint64_t[]){4000, 4000, 3900, 0}), ARY_PACE_HAND_OVER);
-	assert_int_equal(choose_after((uint64_t[]){5000, 20000, 9000, 30000, 0}),
-			 ARY_PACE_HAND_OVER);
+	assert_int_equal(choose_after((uint64_t[]){4000, 3001, 0}), ARY_PACE_HAND_OVER);
+	assert_int_equal(choose_after((uint64_t[]){4000, 3000, 30000, 0}), ARY_PACE_HAND_OVER);
 }
 
 TEST(a_pause_ends_at_its_limit)
