@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # Promise: after a move or `places --repair`, each shard has a direct route to each owner and no
-# needless entry. A repair writes nothing if it is not sure of the owners, and may die at any moment.
+# needless entry. A repair writes nothing unless it is sure of the owners, and may die at any time.
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh
@@ -85,7 +85,7 @@ if command -v python3 >/dev/null; then
 	has_routes "$d" ">$a,p/>here,q/>here"
 	move q/ "$a" "$b"
 
-	# ---- A route that does not work is taken back: the owner's address dies with the write ----
+	# ---- A route that does not work is taken back: its address dies with the write ----
 	echo "touch d1.dead" >b.hook
 	python3 -B "$top/tests/lib/hook_proxy.py" b "$b" 2>/dev/null &
 	pids="$pids $!"

@@ -94,7 +94,8 @@ holds 2 "$d"
 expect 0 places --server "$c"
 
 # ---- --set ----
-for words in "--set 1" "--replace 1" "$b" "--repair $b" "--set 1 --replace 2 $b" "--set 1 ftp://x"; do
+for words in "--set 1" "--replace 1" "$b" "--repair $b" "--set 1 --replace 2 $b" \
+	"--set 1 ftp://x"; do
 	# shellcheck disable=SC2086 # these are words
 	expect 2 places $words --server "$a"
 done

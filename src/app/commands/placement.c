@@ -10,7 +10,7 @@
 #include "app/client/shard.h"
 #include "app/command.h"
 #include "app/options/console.h"
-#include "app/shards/plan.h"
+#include "app/shards/draft.h"
 #include "app/shards/repair.h"
 #include "base/number.h"
 
@@ -181,9 +181,9 @@ static void print_shards(const struct ary_survey *survey)
 {
 	putchar('\n');
 	for (size_t i = 0; i < survey->count; i++) {
-		struct ary_plan_addresses list = {.count = 0};
+		struct ary_draft_addresses list = {.count = 0};
 
-		ary_plan_collect_addresses(survey, i, &list);
+		ary_draft_collect_addresses(survey, i, &list);
 		printf("shard %" PRIu64, survey->shards[i]->id);
 		for (size_t at = 0; at < list.size; at += strlen(list.text + at) + 1)
 			printf("%s%s", at == 0 ? " is at " : ",", list.text + at);

@@ -18,7 +18,7 @@ static bool is_same_map(const struct ary_placement_map *a, const struct ary_plac
 {
 	for (size_t i = 0; a->count == b->count && i < a->count; i++)
 		if (!ary_bytes_equal(a->all[i].prefix, b->all[i].prefix) ||
-		    !ary_plan_is_same_route(&a->all[i], &b->all[i]))
+		    !ary_draft_is_same_route(&a->all[i], &b->all[i]))
 			return false;
 	return a->count == b->count;
 }
@@ -66,8 +66,8 @@ static enum ary_status put_routes(struct ary_install *install, const struct ary_
 	for (size_t i = owners->count; status == ARY_OK && i-- > 0;) {
 		struct ary_bytes prefix = owners->ranges[i].prefix;
 		const struct ary_placement *route = ary_placement_map_find(wanted, prefix);
-		bool is_there = ary_plan_find_exact(&shard->map, prefix) != NULL ||
-				ary_plan_find_exact(now, prefix) != NULL;
+		bool is_there = ary_draft_find_exact(&shard->map, prefix) != NULL ||
+				ary_draft_find_exact(now, prefix) != NULL;
 		uint64_t seq;
 
 		if (route == NULL || route->state != ARY_PLACEMENT_AWAY ||
@@ -126,7 +126,7 @@ static void remove_left_overs(const struct ary_install *install,
 	for (size_t i = 0; i < map->count; i++) {
 		const struct ary_placement *entry = &map->all[i];
 		bool is_dropped = shard->knows_ids &&
-				  ary_plan_find_exact(wanted, entry->prefix) == NULL;
+				  ary_draft_find_exact(wanted, entry->prefix) == NULL;
 
 		if (!is_left_over(map, i) ||
 		    ary_owners_find(owners, entry->prefix)->owner == owners->survey->count ||
@@ -199,19 +199,19 @@ static void probe_routes(struct ary_install *install, const struct ary_placement
 static enum ary_status roll_back(struct ary_install *install,
 				 const struct ary_placement_map *written, struct ary_error *err)
 {
-	struct ary_plan plan;
-	enum ary_status status = ary_plan_make(&install->request, &plan, err);
+	struct ary_draft draft;
+	enum ary_status status = ary_draft_make(&install->request, &draft, err);
 
 	if (status == ARY_OK)
-		status = write_map(install, written, &plan.map, err);
+		status = write_map(install, written, &draft.map, err);
 	/* The next attempt could not restore the old routes. */
 	install->is_outdated = false;
-	ary_plan_release(&plan);
+	ary_draft_release(&draft);
 	return status;
 }
 
-static enum ary_status install_plan(struct ary_install *install,
-				    const struct ary_placement_map *wanted, struct ary_error *err)
+static enum ary_status install_draft(struct ary_install *install,
+				     const struct ary_placement_map *wanted, struct ary_error *err)
 {
 	struct ary_shard_client *shard = shard_of(install);
 
@@ -227,12 +227,12 @@ static enum ary_status install_plan(struct ary_install *install,
 
 enum ary_status ary_install_run(struct ary_install *install, struct ary_error *err)
 {
-	struct ary_plan plan;
-	enum ary_status status = ary_plan_make(&install->request, &plan, err);
+	struct ary_draft draft;
+	enum ary_status status = ary_draft_make(&install->request, &draft, err);
 
 	install->revision = shard_of(install)->revision;
 	if (status == ARY_OK)
-		status = install_plan(install, &plan.map, err);
-	ary_plan_release(&plan);
+		status = install_draft(install, &draft.map, err);
+	ary_draft_release(&draft);
 	return status;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Optimistic concurrency: two equal reads of all placement maps are a consistent snapshot, and each
  * write is a compare-and-swap on its shard's map. So a route always leads to a shard that has owned
- * the keys later than the route's own shard, and routes form no loop. tests/placement/model/routes.py
- * is a model of this. */
+ * the keys later than the route's own shard, and routes form no loop. A model of this is in
+ * tests/placement/model/routes.py. */
 #include "app/shards/repair.h"
 
 #include <stdio.h>

@@ -33,8 +33,8 @@ struct ary_repair {
 void ary_repair_add(struct ary_repair *repair, const char *urls, uint64_t old_id);
 
 /* Surveys the shards, beginning with those of ary_repair_add and the one at URL (which may be
- * NULL), and repairs the routes of all. Says on standard output what it has changed, and on standard
- * error what it could not repair. Returns whether everything is repaired. */
+ * NULL), and repairs the routes of all. Says on standard output what it has changed, and on
+ * standard error what it could not repair. Returns whether everything is repaired. */
 bool ary_repair_run(const struct ary_repair *repair, const char *url);
 
 #endif

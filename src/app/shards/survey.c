@@ -55,7 +55,8 @@ static bool is_same_store(struct ary_shard_client *known, struct ary_shard_clien
 	/* A move may have changed the map between the two reads. */
 	if (ary_shard_open(known->server.config, base, known, &again, &err) != ARY_OK)
 		return false;
-	bool has_changed = !have_same_map(known, &again);
+	bool has_changed = !have_same_map(known, &again) && known->revision <= found->revision &&
+			   found->revision <= again.revision;
 	ary_shard_close(&again);
 	return has_changed;
 }
@@ -109,7 +110,7 @@ static bool is_meant(const struct ary_survey *survey, const struct ary_shard_cli
 		     const struct ary_placement *route)
 {
 	for (size_t i = 0; i < survey->count; i++)
-		if (survey->shards[i] == shard && survey->notes[i].old_id == route->store)
+		if (survey->notes[i].old_id == route->store && survey->shards[i] == shard)
 			return true;
 	return route->store == 0 || shard->id == 0 || has_id(shard, route->store);
 }
@@ -149,6 +150,15 @@ size_t ary_survey_find(const struct ary_survey *survey, const struct ary_placeme
 		 survey->notes[i].old_id != route->store)))
 		i++;
 	return i;
+}
+
+bool ary_survey_names(const struct ary_survey *survey, const struct ary_placement *route, size_t i)
+{
+	const struct ary_shard_client *shard = survey->shards[i];
+
+	return (route->store == 0 || shard->id == 0 || has_id(shard, route->store) ||
+		survey->notes[i].old_id == route->store) &&
+	       ary_survey_find(survey, route) == i;
 }
 
 /* ---- Finding shards ---- */

@@ -64,6 +64,9 @@ ARY_MUST_CHECK enum ary_status ary_survey_refresh(struct ary_survey *survey, boo
 /* Returns the index of the shard that ROUTE names. `count`: that shard has not replied. */
 size_t ary_survey_find(const struct ary_survey *survey, const struct ary_placement *route);
 
+/* Whether ary_survey_find would return I. Faster, if ROUTE has an ID. */
+bool ary_survey_names(const struct ary_survey *survey, const struct ary_placement *route, size_t i);
+
 enum ary_survey_reply { ARY_SURVEY_SILENT, ARY_SURVEY_NAMED, ARY_SURVEY_FOREIGN };
 
 /* Returns who has answered at URL: nobody, the shard that ROUTE names, or another store. */

@@ -19,7 +19,8 @@ for model in places routes; do
 		status=0
 		# shellcheck disable=SC2086
 		"$python" "$model" $size "$bug" >/dev/null || status=$?
-		[[ $status = 1 ]] || { echo "FAILED: the model does not find '$bug' ($status)"; exit 1; }
+		[[ $status = 1 ]] ||
+			{ echo "FAILED: the model does not find '$bug' ($status)"; exit 1; }
 	done < <("$python" "$model" --list)
 done
 echo "ok"

@@ -1,50 +1,50 @@
 /* SPDX-License-Identifier: MIT */
-/* The placement map that a repair wants one shard to have. Planning sends no request.
+/* The placement map that a repair wants one shard to have. Drafting sends no request.
  *
  * Threads: one. */
-#ifndef ARY_APP_SHARDS_PLAN_H
-#define ARY_APP_SHARDS_PLAN_H
+#ifndef ARY_APP_SHARDS_DRAFT_H
+#define ARY_APP_SHARDS_DRAFT_H
 
 #include "app/shards/owners.h"
 
 /* The addresses of one shard. */
-struct ary_plan_addresses {
+struct ary_draft_addresses {
 	char text[ARY_PLACEMENT_URLS_MAX * (ARY_PLACEMENT_URL_BYTES_MAX + 1)]; /* each, and a NUL */
 	size_t size;
 	size_t count;
 };
 
-/* What a plan is made from. Shards are indexes into the survey. */
-struct ary_plan_request {
+/* What a draft is made from. Shards are indexes into the survey. */
+struct ary_draft_request {
 	const struct ary_owners *owners;
 	size_t shard;
 	bool keeps_addresses; /* given addresses are added to the old ones, and replace none */
 	bool is_unreachable[ARY_SURVEY_SHARDS_MAX]; /* `shard` gets no new route to these */
 };
 
-struct ary_plan {
-	struct ary_placement_map map;	      /* borrows from the survey's maps, and `addresses` */
-	struct ary_plan_addresses *addresses; /* private: of each shard */
+struct ary_draft {
+	struct ary_placement_map map;	       /* borrows from the survey's maps, and `addresses` */
+	struct ary_draft_addresses *addresses; /* private: of each shard */
 };
 
 /* Fills OUT with direct routes, and with no entry that its enclosing one makes needless. Moving
  * entries stay. A restored shard gets the numbers of its backup, and an entry for each range.
  * Release OUT in any case. Fails with NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_plan_make(const struct ary_plan_request *request,
-					     struct ary_plan *out, struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_draft_make(const struct ary_draft_request *request,
+					      struct ary_draft *out, struct ary_error *err);
 
-void ary_plan_release(struct ary_plan *plan);
+void ary_draft_release(struct ary_draft *draft);
 
 /* Appends to OUT the addresses that any route of SURVEY has for shard number I. If there are none,
  * appends those at which the survey has found the shard. */
-void ary_plan_collect_addresses(const struct ary_survey *survey, size_t i,
-				struct ary_plan_addresses *out);
+void ary_draft_collect_addresses(const struct ary_survey *survey, size_t i,
+				 struct ary_draft_addresses *out);
 
 /* Whether A and B have the same state and the same route. */
-bool ary_plan_is_same_route(const struct ary_placement *a, const struct ary_placement *b);
+bool ary_draft_is_same_route(const struct ary_placement *a, const struct ary_placement *b);
 
 /* Returns the placement of exactly PREFIX in MAP, or NULL. */
-const struct ary_placement *ary_plan_find_exact(const struct ary_placement_map *map,
-						struct ary_bytes prefix);
+const struct ary_placement *ary_draft_find_exact(const struct ary_placement_map *map,
+						 struct ary_bytes prefix);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/shards/plan.h"
+#include "app/shards/draft.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -7,14 +7,14 @@
 #include "base/alloc.h"
 #include "base/number.h"
 
-bool ary_plan_is_same_route(const struct ary_placement *a, const struct ary_placement *b)
+bool ary_draft_is_same_route(const struct ary_placement *a, const struct ary_placement *b)
 {
 	return a->state == b->state && a->store == b->store && ary_bytes_equal(a->at, b->at) &&
 	       ary_bytes_equal(a->also, b->also);
 }
 
-const struct ary_placement *ary_plan_find_exact(const struct ary_placement_map *map,
-						struct ary_bytes prefix)
+const struct ary_placement *ary_draft_find_exact(const struct ary_placement_map *map,
+						 struct ary_bytes prefix)
 {
 	const struct ary_placement *placement = ary_placement_map_find(map, prefix);
 
@@ -23,7 +23,7 @@ const struct ary_placement *ary_plan_find_exact(const struct ary_placement_map *
 
 /* ---- Addresses ---- */
 
-static void add_address(struct ary_plan_addresses *list, struct ary_bytes url)
+static void add_address(struct ary_draft_addresses *list, struct ary_bytes url)
 {
 	struct ary_bytes rest = {(const uint8_t *)list->text, list->size};
 
@@ -39,7 +39,7 @@ static void add_address(struct ary_plan_addresses *list, struct ary_bytes url)
 }
 
 /* Adds URLS, each of which is followed by a NUL. */
-static void add_list(struct ary_plan_addresses *list, struct ary_bytes urls)
+static void add_list(struct ary_draft_addresses *list, struct ary_bytes urls)
 {
 	while (urls.size > 0)
 		add_address(list, ary_bytes_cut(urls, '\0', &urls));
@@ -53,13 +53,13 @@ enum {
 
 /* Adds the addresses that MAP has for shard number I, if their replies are among REPLIES. */
 static void add_routes(const struct ary_survey *survey, const struct ary_placement_map *map,
-		       size_t i, unsigned replies, struct ary_plan_addresses *list)
+		       size_t i, unsigned replies, struct ary_draft_addresses *list)
 {
 	for (size_t j = 0; j < map->count; j++) {
 		const struct ary_placement *route = &map->all[j];
 		struct ary_bytes url;
 
-		if (ary_survey_find(survey, route) != i)
+		if (!ary_survey_names(survey, route, i))
 			continue;
 		for (size_t k = 0; (url = ary_placement_url(route, k)).size > 0; k++)
 			if ((replies & 1U << ary_survey_reply_at(survey, route, url)) != 0)
@@ -67,8 +67,8 @@ static void add_routes(const struct ary_survey *survey, const struct ary_placeme
 	}
 }
 
-void ary_plan_collect_addresses(const struct ary_survey *survey, size_t i,
-				struct ary_plan_addresses *out)
+void ary_draft_collect_addresses(const struct ary_survey *survey, size_t i,
+				 struct ary_draft_addresses *out)
 {
 	/* An address that answers comes first, because older servers use only the first. */
 	for (size_t j = 0; j < survey->count; j++)
@@ -82,18 +82,18 @@ void ary_plan_collect_addresses(const struct ary_survey *survey, size_t i,
 		add_list(out, ary_buf_view(&survey->shards[i]->urls));
 }
 
-static bool is_readdressed(const struct ary_plan_request *request, size_t i)
+static bool is_readdressed(const struct ary_draft_request *request, size_t i)
 {
 	return !request->keeps_addresses && request->owners->survey->notes[i].given.size > 0;
 }
 
-/* Returns the route to shard number I. The addresses that the planned shard has for it stay first,
+/* Returns the route to shard number I. The addresses that the drafted shard has for it stay first,
  * so the route does not depend on where the survey began. */
-static struct ary_placement route_to(const struct ary_plan_request *request, struct ary_plan *plan,
-				     size_t i)
+static struct ary_placement route_to(const struct ary_draft_request *request,
+				     struct ary_draft *draft, size_t i)
 {
 	const struct ary_survey *survey = request->owners->survey;
-	struct ary_plan_addresses *list = &plan->addresses[i];
+	struct ary_draft_addresses *list = &draft->addresses[i];
 	struct ary_placement route = {.state = ARY_PLACEMENT_AWAY, .store = survey->shards[i]->id};
 
 	if (list->count == 0) {
@@ -101,7 +101,7 @@ static struct ary_placement route_to(const struct ary_plan_request *request, str
 			add_routes(survey, &survey->shards[request->shard]->map, i, ANY, list);
 		add_list(list, ary_buf_view(&survey->notes[i].given));
 		if (!is_readdressed(request, i))
-			ary_plan_collect_addresses(survey, i, list);
+			ary_draft_collect_addresses(survey, i, list);
 	}
 	route.at = ary_bytes_cut((struct ary_bytes){(const uint8_t *)list->text, list->size}, '\0',
 				 &route.also);
@@ -112,7 +112,7 @@ static struct ary_placement route_to(const struct ary_plan_request *request, str
 
 /* Returns the shard to which RANGE shall be routed. OLD is its route so far. `count` of the survey:
  * OLD stays. */
-static size_t choose_shard(const struct ary_plan_request *request,
+static size_t choose_shard(const struct ary_draft_request *request,
 			   const struct ary_owners_range *range, const struct ary_placement *old)
 {
 	const struct ary_survey *survey = request->owners->survey;
@@ -134,8 +134,9 @@ static size_t choose_shard(const struct ary_plan_request *request,
 }
 
 /* Returns the state and the route that a serving shard shall have for RANGE. */
-static struct ary_placement plan_entry(const struct ary_plan_request *request,
-				       struct ary_plan *plan, const struct ary_owners_range *range)
+static struct ary_placement draft_entry(const struct ary_draft_request *request,
+					struct ary_draft *draft,
+					const struct ary_owners_range *range)
 {
 	const struct ary_survey *survey = request->owners->survey;
 	const struct ary_placement *old =
@@ -145,7 +146,7 @@ static struct ary_placement plan_entry(const struct ary_plan_request *request,
 		return (struct ary_placement){.state = ARY_PLACEMENT_HERE};
 	size_t chosen = choose_shard(request, range, old);
 	if (chosen < survey->count)
-		return route_to(request, plan, chosen);
+		return route_to(request, draft, chosen);
 	return (struct ary_placement){.state = old->state,
 				      .at = old->at,
 				      .also = old->also,
@@ -153,9 +154,9 @@ static struct ary_placement plan_entry(const struct ary_plan_request *request,
 }
 
 /* Returns the entry that a restored shard shall have for RANGE. */
-static struct ary_placement plan_restored(const struct ary_plan_request *request,
-					  struct ary_plan *plan,
-					  const struct ary_owners_range *range)
+static struct ary_placement draft_restored(const struct ary_draft_request *request,
+					   struct ary_draft *draft,
+					   const struct ary_owners_range *range)
 {
 	const struct ary_survey *survey = request->owners->survey;
 	const struct ary_placement *old =
@@ -163,7 +164,7 @@ static struct ary_placement plan_restored(const struct ary_plan_request *request
 	size_t other = range->owner < survey->count ? range->owner : range->holder;
 	struct ary_placement entry = other == request->shard
 					     ? (struct ary_placement){.state = ARY_PLACEMENT_HERE}
-					     : route_to(request, plan, other);
+					     : route_to(request, draft, other);
 
 	/* --take-back at the holder needs a target that does not know that move. */
 	if (old != NULL && range->owner < survey->count) {
@@ -187,45 +188,45 @@ static bool is_in_move(const struct ary_placement_map *map, struct ary_bytes pre
 	return false;
 }
 
-static void plan_range(const struct ary_plan_request *request, struct ary_plan *plan,
-		       const struct ary_owners_range *range)
+static void draft_range(const struct ary_draft_request *request, struct ary_draft *draft,
+			const struct ary_owners_range *range)
 {
 	const struct ary_shard_client *shard = request->owners->survey->shards[request->shard];
-	const struct ary_placement *exact = ary_plan_find_exact(&shard->map, range->prefix);
-	const struct ary_placement *outer = ary_placement_map_find(&plan->map, range->prefix);
+	const struct ary_placement *exact = ary_draft_find_exact(&shard->map, range->prefix);
+	const struct ary_placement *outer = ary_placement_map_find(&draft->map, range->prefix);
 	struct ary_placement entry;
 
 	if (ary_owners_is_restored(shard)) {
-		entry = plan_restored(request, plan, range);
+		entry = draft_restored(request, draft, range);
 	} else if (is_in_move(&shard->map, range->prefix)) {
 		if (exact == NULL)
 			return;
 		entry = *exact;
 	} else {
-		entry = plan_entry(request, plan, range);
+		entry = draft_entry(request, draft, range);
 		/* Keys without an entry are HERE. An entry for "" stays, because of its numbers. */
-		if (outer != NULL ? ary_plan_is_same_route(outer, &entry)
+		if (outer != NULL ? ary_draft_is_same_route(outer, &entry)
 				  : entry.state == ARY_PLACEMENT_HERE &&
 					    (exact == NULL || range->prefix.size > 0))
 			return;
 	}
 	entry.prefix = range->prefix;
-	plan->map.all[plan->map.count++] = entry;
+	draft->map.all[draft->map.count++] = entry;
 }
 
-enum ary_status ary_plan_make(const struct ary_plan_request *request, struct ary_plan *out,
-			      struct ary_error *err)
+enum ary_status ary_draft_make(const struct ary_draft_request *request, struct ary_draft *out,
+			       struct ary_error *err)
 {
 	const struct ary_owners *owners = request->owners;
 
-	*out = (struct ary_plan){
+	*out = (struct ary_draft){
 		.map.all = ary_try_alloc(owners->count * sizeof(*out->map.all)),
 		.addresses = ary_alloc(owners->survey->count * sizeof(*out->addresses)),
 	};
 	if (out->map.all == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a placement map");
 	for (size_t i = 0; i < owners->count; i++)
-		plan_range(request, out, &owners->ranges[i]);
+		draft_range(request, out, &owners->ranges[i]);
 	/* A shard with an empty map would look like one that has lost its disk. */
 	if (out->map.count == 0)
 		out->map.all[out->map.count++] =
@@ -234,8 +235,8 @@ enum ary_status ary_plan_make(const struct ary_plan_request *request, struct ary
 	return ARY_OK;
 }
 
-void ary_plan_release(struct ary_plan *plan)
+void ary_draft_release(struct ary_draft *draft)
 {
-	ary_placement_map_free(&plan->map);
-	free(plan->addresses);
+	ary_placement_map_free(&draft->map);
+	free(draft->addresses);
 }
