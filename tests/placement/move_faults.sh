@@ -33,12 +33,12 @@ hook() {
 
 # moves VALUE: p/ moves to the other shard, with this value of p/1.
 moves() {
-	expect 0 move p/ --server "$(cat $from.urls)" --to "$(cat $to.urls)"
+	expect 0 move p/ --server "$(cat "$from.urls")" --to "$(cat "$to.urls")"
 	rm -f ./*.dead ./*.hook
 	eval "holds 0 \$url_$from; holds 1 \$url_$to; map_lacks \$url_$from copied"
 	ask 200 "$url_a/keys/p/1"
 	is_body "$1"
-	set -- $from
+	set -- "$from"
 	from=$to
 	to=$1
 }
@@ -63,7 +63,7 @@ hook <<'EOF'
 rmdir repairing
 EOF
 moves "$event"
-[ $from = b ] || moves "$event"
+[ "$from" = b ] || moves "$event"
 mkfifo paused resumed
 hook <<'EOF'
 [ "$1 ${2%%=*}" = 'before /changes?move' ] && mkdir raised 2>/dev/null || exit 0
