@@ -327,10 +327,10 @@ start a
 put cars/1 red
 back 0
 move cars/ "$url_a" "$url_b"
+expect 0 backup --server "$url_a" --one-shard b
 back 0
-complained 'is a shard'
-back 0
-check "that is said once" [ ! -s err ]
+check "the folder of a shard stays that" [ ! -e b/manifest.jsonl ]
+check "that needs no word" [ ! -s err ]
 expect 3 restore --server "$url_b" b
 rm -r storec
 start c

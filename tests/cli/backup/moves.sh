@@ -11,8 +11,8 @@ cd "$work" || exit 1
 unset http_proxy https_proxy
 
 back() {
-	expect 0 backup --server "$url_a" --keep 2 fa
-	expect 0 backup --server "$url_b" --keep 2 fb
+	expect 0 backup --server "$url_a" --one-shard --keep 2 fa
+	expect 0 backup --server "$url_b" --one-shard --keep 2 fb
 }
 
 newest() {
@@ -114,12 +114,12 @@ for file in fa/backup-000001-*; do
 	mv "$file" "$(echo "$file" | sed 's/-[0-9]*-[0-9]*-[0-9]*T/-2001-01-01T/')"
 done
 back
-has '1 5-move 6-move 7'
+has '1 3-move 4-move 5'
 expect 0 set --server "$url_a" after 1
 cp -R fa daily
 mv "$(newest fa)" "$(newest fa | sed 's/-[0-9]*-[0-9]*-[0-9]*T/-2001-01-02T/')"
 back
-has '7 8'
+has '5 6'
 
 # ---- A cache as the target ----
 head -c 60000 /dev/zero | tr '\0' x >value
@@ -145,8 +145,10 @@ complained 'is a cache.*evicts'
 stop a
 rm -r fa
 expect 0 backup --dir storea fa
+complained 'is a shard.*use --server'
 expect 0 rm --dir storea before
 expect 0 backup --dir storea fa
+check "that is said once" [ ! -s err ]
 has 1
 lines 2 fa before
 finish

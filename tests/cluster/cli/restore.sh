@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# Promise: any node continues the backup of its cluster, and the cluster takes that backup. It gets
-# no line of a backup that it would refuse halfway.
+# Promise: any node continues the backup of its cluster, and the cluster takes that backup, and
+# that of another store.
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh
@@ -12,10 +12,10 @@ seq 100 | sed 's/.*/{"cmd":"Set","key":"&","value":"v"}/' >lines
 expect 0 import --dir other lines
 expect 0 backup --dir other foreign
 start_steady
-expect 3 restore --server "$url2" foreign
-complained 'cluster.*--dir'
+expect 0 restore --server "$url2" foreign
 expect 0 list --server "$url1"
-printed ''
+check "the keys of the other store are there" [ "$(wc -l <out)" -eq 100 ]
+expect 0 rm --server "$url1" --all
 
 for url in "$url1" "$url2" "$url3"; do
 	expect 0 set --server "$url1" "key${url##*:}" value

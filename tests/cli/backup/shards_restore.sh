@@ -1,0 +1,157 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: one `restore` brings back the lost shards, all or some, with each key once and with
+# working routes. It writes nothing unless all checks pass, and can be repeated after any failure.
+one_in=${ARYAVARTH_ONE_IN:-1}
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/placement.sh
+. "$(dirname "$0")/../../lib/placement.sh"
+# shellcheck source=tests/lib/shard_backups.sh
+. "$(dirname "$0")/../../lib/shard_backups.sh"
+
+# refuses STATUS PATTERN ARGUMENT...: restore says so, and a, the first target, stays empty.
+refuses() {
+	refusal=$2
+	refusal_status=$1
+	shift 2
+	expect "$refusal_status" restore "$@"
+	complained "$refusal"
+	ask 200 "$url_a/places"
+	is_body '{}'
+}
+
+# time_of FOLDER ID: prints the time of the newest state of that shard.
+time_of() {
+	ms=$(cat "$1/shard-$2"/*.jsonl | sed -n '$s/.*"time":\([0-9]*\).*/\1/p')
+	date -u -d "@${ms%???}.${ms#"${ms%???}"}" +%Y-%m-%dT%H:%M:%S.%3NZ
+}
+
+start a
+start b
+start c
+for key in own p/1 p/in/1 q/1; do
+	put $key 1
+done
+expect 0 set --server "$url_a" --ttl 1h p/ttl 1
+spread
+expect 0 backup --server "$url_a" f
+remember early
+early=$(time_of f "$id_c")
+put p/in/1 2
+expect 0 rm --server "$url_a" p/1
+move q/ "$url_a" "$url_b"
+expect 0 backup --server "$url_a" f
+remember late
+# Shard a is saved first, so at this time only its backup knows of the move.
+between=$(time_of f "$id_a")
+old_a=$url_a
+old_b=$url_b
+old_c=$url_c
+
+# ---- Refusals ----
+restore_all 3 f
+complained 'never lost'
+renew a b c
+refuses 3 "shard $id_c was at $old_c, and owned \[\"p/in/\"\]" f "$id_a=$url_a" "$id_b=$url_b"
+refuses 2 'names no shard' f "$id_a=$url_a" "1=$url_b"
+refuses 2 'same shard' f "$id_a=$url_a" "$old_a=$url_b"
+refuses 2 'at most 9' f "$id_a=$url_a$(printf ",$url_a%.0s" 1 2 3 4 5 6 7 8 9)"
+refuses 2 'without those options' f "$id_a=$url_a" --server "$url_a"
+refuses 3 'same store' f "$id_a=$url_a" "$id_b=$url_b" "$id_c=$url_a"
+refuses 3 'different stores' f "$id_a=$url_a,$url_b"
+refuses 3 'no manifest' "f/shard-$id_a" "$id_a=$url_a"
+set -- "$id_a=$url_a" "$id_b=$url_b" "$id_c=$url_c"
+refuses 2 'give --at a time' f "$@" --at 5
+refuses 3 'later than --at' f "$@" --at 1d
+if [ "$between" != "$(time_of f "$id_b")" ]; then
+	refuses 3 "do not fit.*owner of 'q/' is missing" f "$@" --at "$between"
+fi
+cp -R f damaged
+sed -i 's/"value":"2"/"value":"3"/' "damaged/shard-$id_c"/*.jsonl
+refuses 3 checksum damaged "$@"
+rm "damaged/shard-$id_c"/*.jsonl
+refuses 3 'is missing' damaged "$@"
+sed -i "/\"shard\":$id_c/d" damaged/manifest.jsonl
+refuses 3 "owner of 'p/in/' is missing" damaged "$1" "$2"
+expect 0 set --server "$url_c" mine 1
+refuses 3 "shard $id_c: the store has keys" f "$@"
+expect 0 rm --server "$url_c" mine
+
+# ---- A point in time ----
+restore_all 0 f --at "$early"
+has_keys early
+
+# ---- The recipe: by old addresses, and nine for one shard ----
+renew a b c
+expect 0 restore f "$old_a=$url_a$(printf ",$url_a%.0s" 1 2 3 4 5 6 7 8)" "$old_b=$url_b" \
+	"$old_c=$url_c"
+has_keys late
+put own 'since the restore'
+remember written
+restore_all 0 f
+complained 'serves already'
+has_keys written
+
+# ---- The same folder goes on, and keeps the backups from before ----
+expect 0 backup --server "$url_a" --keep 1 f
+check "each shard has a second folder" [ "$(find f -name 'shard-*' | wc -l)" -eq 6 ]
+
+# ---- One shard beside living ones ----
+put p/in/1 3
+remember newest
+old_b=$url_b
+stop b
+expect 3 backup --server "$url_a" f
+start b --listen "${old_b#http://}"
+renew c
+expect 0 restore f "$id_c=$url_c"
+has_keys newest
+expect 0 backup --server "$url_a" f
+# The keys of q/ move after the backup, and must not come back to b.
+move q/ "$url_b" "$url_c"
+put q/1 4
+remember moved
+lose b
+start b --listen "${old_b#http://}"
+expect 0 restore f "$url_b"
+has_keys moved
+expect 0 backup --server "$url_a" f
+
+# ---- A target loses its disk before the restore is complete ----
+lose a b c
+start a
+start b --max-value-bytes 1 --max-key-bytes 2
+start c
+restore_all 3 f
+complained "shard $id_b is incomplete"
+ask 503 "$url_a/keys/own"
+renew b
+restore_all 0 f
+has_keys moved
+
+# ---- A kill at any request ----
+when=1
+while [ -n "$can_trace" ] && renew a b c &&
+	is_killed sendto $when restore f "$id_a=$url_a" "$id_b=$url_b" "$id_c=$url_c"; do
+	restore_all 0 f
+	has_keys moved
+	when=$((when + 3 * one_in))
+done
+
+# ---- The command of a store without shards restores the first, and names the others ----
+renew a
+expect 0 restore --server "$url_a" f
+complained "only the first of these shards"
+complained "shard $id_b was at"
+
+# ---- All shards into one store ----
+renew a
+sed 's/{"shard":\([0-9]*\),"store":\([0-9]*\).*/shard-\1-\2/' f/manifest.jsonl >folders
+while read -r folder; do
+	expect 0 restore --server "$url_a" --merge "f/$folder"
+done <folders
+ask 204 -X PUT -d '{"":{"state":"here"}}' "$url_a/places"
+contents "$url_a" >merged.keys
+check "one store has all keys" diff moved.keys merged.keys
+finish

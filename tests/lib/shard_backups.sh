@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: MIT
+# shellcheck shell=sh
+# What the tests of the backups of several shards have in common. Source it after placement.sh.
+# shellcheck disable=SC2034,SC2154 # what is set here is used there, and the other way round
+
+cd "$work" || exit 1
+unset http_proxy https_proxy
+
+# put KEY VALUE: through shard a.
+put() {
+	expect 0 set --server "$url_a" "$1" "$2"
+}
+
+# lose NAME...: these stores lose their process and their disk.
+lose() {
+	for lost; do
+		eval "lost_pid=\$pid_$lost"
+		kill -9 "$lost_pid"
+		wait "$lost_pid" 2>/dev/null
+		pids=$(echo "$pids " | sed "s/ $lost_pid / /")
+		rm -r "store$lost"
+	done
+}
+
+# renew NAME...: an empty store at a new address replaces each of these.
+renew() {
+	lose "$@"
+	for renewed; do
+		start "$renewed"
+	done
+}
+
+# id_of URL: prints the shard ID.
+id_of() {
+	curl -qsS -o /dev/null -D - "$1/places" | sed -n 's/^aryavarth-store: \([0-9]*\).*/\1/Ip'
+}
+
+# contents URL...: prints the keys and values that these shards have themselves.
+contents() {
+	for contents_url; do
+		"$aryavarth" export --server "$contents_url" 2>/dev/null
+	done | grep -v '"aryavarth:places"' | sort
+}
+
+# remember NAME: notes what the three shards have.
+remember() {
+	contents "$url_a" "$url_b" "$url_c" >"$1.keys"
+	check "there are keys to remember" [ -s "$1.keys" ]
+}
+
+# has_keys NAME: the three shards have each key of NAME once, and a lists all through its routes.
+has_keys() {
+	contents "$url_a" "$url_b" "$url_c" >now.keys
+	check "the shards have the keys of $1" diff "$1.keys" now.keys
+	expect 0 places --server "$url_a"
+	expect 0 list --server "$url_a"
+	check "a lists all keys" [ "$(grep -vc '^aryavarth:places$' out)" -eq "$(wc -l <"$1.keys")" ]
+}
+
+# restore_all STATUS FOLDER ARGUMENT...: restores the shards $id_a, $id_b and $id_c into a, b and c.
+restore_all() {
+	restore_status=$1
+	shift
+	expect "$restore_status" restore "$@" "$id_a=$url_a" "$id_b=$url_b" "$id_c=$url_c"
+}
+
+# spread: gives p/ to b, and p/in/ within it to c. Sets $id_a, $id_b and $id_c.
+spread() {
+	move p/ "$url_a" "$url_b"
+	move p/in/ "$url_b" "$url_c"
+	id_a=$(id_of "$url_a")
+	id_b=$(id_of "$url_b")
+	id_c=$(id_of "$url_c")
+}
+
+# is_killed CALL N ARGUMENT...: runs the program, and whether it was killed at its N-th such call.
+is_killed() {
+	killed_call=$1
+	killed_when=$2
+	shift 2
+	status=0
+	ASAN_OPTIONS=detect_leaks=0 strace -o /dev/null -e trace="$killed_call" \
+		-e inject="$killed_call:signal=KILL:when=$killed_when" \
+		"$aryavarth" "$@" >out 2>err || status=$?
+	[ $status -eq 137 ]
+} 2>/dev/null
+
+can_trace=$(strace -o /dev/null echo yes 2>/dev/null)
