@@ -5,6 +5,7 @@
 
 #include "api/message/host.h"
 #include "api/message/response.h"
+#include "api/proxy/identity.h"
 #include "base/number.h"
 
 /* The most headers copied from a reply. Leaves room for the headers that this server adds. */
@@ -36,6 +37,7 @@ static const char *const own_reply_fields[] = {
 	"Access-Control-Expose-Headers",
 	"Alt-Svc",
 	"Strict-Transport-Security",
+	ARY_IDENTITY_MISMATCH,
 	NULL,
 };
 
@@ -69,6 +71,14 @@ static bool has_item(struct ary_bytes list, struct ary_bytes name)
 
 /* ---- The request ---- */
 
+uint64_t ary_proxy_headers_hops(const struct ary_call *call)
+{
+	const struct ary_bytes *field = ary_call_field(call, ARY_FIELD_ARYAVARTH_PASSES);
+	uint64_t hops = 0;
+
+	return field == NULL || ary_parse_u64(*field, &hops) ? hops : ARY_PROXY_HOPS_MAX;
+}
+
 bool ary_proxy_headers_is_hop(const struct ary_call *call, const struct ary_field *field)
 {
 	if (field->id != ARY_FIELD_OTHER)
@@ -92,6 +102,24 @@ static struct ary_bytes take_field(struct ary_bytes *head, struct ary_bytes *val
 
 	*value_out = ary_bytes_trim(*value_out);
 	return name;
+}
+
+struct ary_bytes ary_proxy_headers_find(const struct ary_buf *lines, const char *name)
+{
+	struct ary_bytes head = ary_buf_view(lines), value;
+
+	while (head.size > 0)
+		if (ary_bytes_are_caseless(take_field(&head, &value), name))
+			return value;
+	return head;
+}
+
+struct ary_bytes ary_proxy_headers_path(struct ary_bytes url)
+{
+	(void)ary_bytes_cut(url, '/', &url);
+	(void)ary_bytes_cut(url, '/', &url);
+	(void)ary_bytes_cut(url, '/', &url);
+	return url;
 }
 
 /* Appends the values of all Connection headers in HEAD to OUT. They name the hop-by-hop headers.

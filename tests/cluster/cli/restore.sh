@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# Promise: any node continues the backup of its cluster, and the cluster takes that backup, and
-# that of another store.
+# Promise: any node continues the backup of its cluster, and the cluster takes that backup. It also
+# takes the backup of another store.
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh
@@ -13,9 +13,10 @@ expect 0 import --dir other lines
 expect 0 backup --dir other foreign
 start_steady
 expect 0 restore --server "$url2" foreign
-expect 0 list --server "$url1"
-check "the keys of the other store are there" [ "$(wc -l <out)" -eq 100 ]
-expect 0 rm --server "$url1" --all
+"$aryavarth" export --dir other >before
+expect 0 export --server "$url1"
+check "the cluster has the other store's keys" cmp before out
+expect 0 rm --server "$url1" --prefix ''
 
 for url in "$url1" "$url2" "$url3"; do
 	expect 0 set --server "$url1" "key${url##*:}" value

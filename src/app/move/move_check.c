@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/commands/move_check.h"
+#include "app/move/move_check.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 #include "api/admin/report.h"
-#include "api/message/uri.h"
 #include "app/client/cache_size.h"
 #include "app/client/change_stream.h"
 #include "app/options/console.h"
@@ -59,7 +58,8 @@ enum ary_status ary_move_check_target(struct ary_shard_client *target, struct ar
 		if (ary_placement_is_inside(&target->map.all[i], prefix))
 			return ary_fail(
 				err, ARY_CONFLICT,
-				"at %s, the placement map has a longer prefix inside this one",
+				"at %s, the placement map has a longer prefix inside this one; run "
+				"'places --repair'",
 				base);
 	if (target->map.count > 0 && ary_shard_owns(target, prefix))
 		return ary_fail(err, ARY_CONFLICT, "%s owns these keys, too", base);
@@ -92,7 +92,6 @@ enum ary_status ary_move_check_cache(const struct ary_shard_client *source,
 				     struct ary_shard_client *target, struct ary_bytes prefix,
 				     bool force, struct ary_error *err)
 {
-	const struct ary_endpoint *from = &source->server;
 	const struct ary_change_query query = {.prefix = prefix};
 	uint64_t cache_bytes = ary_cache_size_get(&target->server);
 	uint64_t room_bytes = cache_bytes / 100 * CACHE_PERCENT_MAX;
@@ -105,11 +104,9 @@ enum ary_status ary_move_check_cache(const struct ary_shard_client *source,
 			   target->server.url.base, cache_bytes);
 	if (force)
 		return ARY_OK;
-	enum ary_status status = ary_change_stream_open(from->config, from->url.base,
-							from->timeout_ms, &changes, err);
+	enum ary_status status = ary_change_stream_open_at(&source->server, &changes, err);
 	if (status != ARY_OK)
 		return status;
-	ary_server_url_copy_credentials(&from->url, &changes.server.url);
 	status = ary_change_stream_get(&changes, &query, take_room, &room_bytes, err);
 	ary_change_stream_close(&changes);
 	if (status != ARY_CANCELLED)
@@ -124,16 +121,76 @@ enum ary_status ary_move_check_cache(const struct ary_shard_client *source,
 const char *ary_move_check_advise(struct ary_shard_client *target, enum ary_status status)
 {
 	if (status == ARY_NO_SPACE && ary_cache_size_get(&target->server) > 0)
-		return "; the prefix is larger than the cache can hold, and the cache refuses "
-		       "writes "
-		       "until you abort the move with --cancel";
+		return "the prefix is larger than the cache can hold, and the cache refuses "
+		       "writes until you abort the move with --cancel";
 	/* The target refuses the same value again. */
-	return status == ARY_TOO_LARGE
-		       ? "; raise the target's limit, or abort the move with --cancel"
-		       : "; run the command again, or abort the move with --cancel";
+	return status == ARY_TOO_LARGE ? "raise the target's limit, or abort the move with --cancel"
+				       : "run the command again, or abort the move with --cancel";
 }
 
 /* ---- The source ---- */
+
+/* Returns an entry of SHARD inside PREFIX that is moving or has STATE, or NULL. */
+static const struct ary_placement *find_part(const struct ary_shard_client *shard,
+					     struct ary_bytes prefix,
+					     enum ary_placement_state state)
+{
+	for (size_t i = 0; i < shard->map.count; i++) {
+		const struct ary_placement *entry = &shard->map.all[i];
+
+		if (ary_placement_is_inside(entry, prefix) &&
+		    (entry->state == state || ary_placement_is_moving(entry)))
+			return entry;
+	}
+	return NULL;
+}
+
+enum ary_status ary_move_check_parts(const struct ary_shard_client *source,
+				     const struct ary_shard_client *target, struct ary_bytes prefix,
+				     struct ary_error *err)
+{
+	const struct ary_shard_client *shard = target;
+	const struct ary_placement *part = find_part(target, prefix, ARY_PLACEMENT_HERE);
+
+	if (part == NULL) {
+		shard = source;
+		part = find_part(source, prefix, ARY_PLACEMENT_AWAY);
+	}
+	if (part == NULL)
+		return ARY_OK;
+	if (ary_placement_is_moving(part))
+		return ary_fail(
+			err, ARY_CONFLICT,
+			"the prefix has a longer prefix inside it, '%.60s', which is moving "
+			"at %s; complete or cancel that move first",
+			(const char *)part->prefix.data, shard->server.url.base);
+	return ary_fail(err, ARY_CONFLICT,
+			"the prefix has a longer prefix inside it, '%.60s', which %s owns; move "
+			"that to %s first",
+			(const char *)part->prefix.data,
+			shard == target ? "the target" : "another shard", source->server.url.base);
+}
+
+enum ary_status ary_move_check_last_copy(const struct ary_shard_client *source,
+					 const struct ary_shard_client *target,
+					 struct ary_bytes prefix, struct ary_error *err)
+{
+	const struct ary_placement *route = ary_shard_lookup(target, prefix);
+
+	for (size_t i = 0; source->map.count == 0 && i < target->map.count; i++) {
+		const struct ary_placement *placement = &target->map.all[i];
+
+		if (placement->state == ARY_PLACEMENT_AWAY && placement->copied > 0 &&
+		    (placement == route || ary_shard_shares_url(source, placement)))
+			return ary_fail(err, ARY_CONFLICT,
+					"the source has no placement map, and the target has the "
+					"last copy of '%s'; if the source's disk is lost, use "
+					"--take-back --server %s",
+					(const char *)placement->prefix.data,
+					target->server.url.base);
+	}
+	return ARY_OK;
+}
 
 enum ary_status ary_move_check_source(const struct ary_shard_client *source,
 				      const struct ary_shard_client *target,
@@ -169,6 +226,7 @@ static enum ary_status compare_caller(struct ary_shard_client *source,
 	if (status != ARY_OK)
 		return status;
 	ary_server_url_copy_credentials(&source->server.url, &server.url);
+	server.store = target->id;
 	status = ary_transfer_run(&transfer, &server, &request, err);
 	*is_same_out = status == ARY_OK && ary_bytes_equal(ary_buf_view(&transfer.body),
 							   ary_buf_view(&source->transfer.body));
@@ -200,56 +258,4 @@ enum ary_status ary_move_check_tokens(struct ary_shard_client *source,
 				   "both servers have the same --tokens",
 				   (*source->tokens == '\0' ? source : target)->server.url.base);
 	return ARY_OK;
-}
-
-/* ---- Checking that one shard can proxy to another ---- */
-
-/* Whether TEXT, a placement map in JSON, has the state and move number of EXPECTED for its
- * prefix. */
-static bool has_placement(struct ary_bytes text, const struct ary_placement *expected)
-{
-	struct ary_placement_map map = {.count = 0};
-
-	if (ary_placement_map_read(text, &map, NULL) != ARY_OK)
-		return false;
-	const struct ary_placement *placement = ary_placement_map_find(&map, expected->prefix);
-	bool has = placement != NULL && placement->state == expected->state &&
-		   placement->move == expected->move;
-
-	ary_placement_map_free(&map);
-	return has;
-}
-
-static bool is_unreachable(const struct ary_transfer *transfer)
-{
-	static const char type[] = "/problems/place-unreachable";
-
-	return memmem(transfer->body.data, transfer->body.size, type, strlen(type)) != NULL;
-}
-
-enum ary_status ary_move_check_route(struct ary_shard_client *shard,
-				     const struct ary_placement *expected, struct ary_error *err)
-{
-	struct ary_transfer_request request = {.method = ARY_GET};
-	struct ary_buf path = {.size = 0};
-	enum ary_status status = ary_fail(err, ARY_NO_MEMORY, "no memory for a request");
-
-	if (*shard->tokens == '\0')
-		return ary_fail(err, ARY_UNSUPPORTED, "%s is older than this command",
-				shard->server.url.base);
-	if (ary_buf_printf(&path, "/places?peer=") && ary_percent_encode(expected->prefix, &path) &&
-	    ary_buf_append_nul(&path)) {
-		request.path = (const char *)path.data;
-		status = ary_transfer_run(&shard->transfer, &shard->server, &request, err);
-	}
-	ary_buf_release(&path);
-	if (status == ARY_OK && !has_placement(ary_buf_view(&shard->transfer.body), expected))
-		return ary_fail(err, ARY_CONFLICT, "%s reaches a different store at that address",
-				shard->server.url.base);
-	/* The shard to which SHARD has proxied the request may itself reply 404 (UNSUPPORTED) or
-	 * 503 (BUSY). Return IO for both. To the caller, UNSUPPORTED means that SHARD is too old,
-	 * and BUSY that SHARD cannot reach the other shard. */
-	if (status == ARY_UNSUPPORTED || (status == ARY_BUSY && !is_unreachable(&shard->transfer)))
-		return ARY_IO;
-	return status;
 }
