@@ -51,7 +51,8 @@ remember() {
 # has_keys NAME: the three shards have each key of NAME once, and a lists all through its routes.
 has_keys() {
 	contents "$url_a" "$url_b" "$url_c" >now.keys
-	check "the shards have the keys of $1" diff "$1.keys" now.keys
+	cmp -s "$1.keys" now.keys ||
+		fail "these are not the keys of $1: $(diff "$1.keys" now.keys | head | cut -c -200)"
 	expect 0 places --server "$url_a"
 	expect 0 list --server "$url_a"
 	check "a lists all keys" [ "$(grep -vc '^aryavarth:places$' out)" -eq "$(wc -l <"$1.keys")" ]

@@ -72,8 +72,9 @@ static enum ary_exit save_any(struct ary_backup_save *backup)
 
 	if (status == ARY_NOT_FOUND) {
 		code = ary_local_open(config, ARY_LOCAL_READ, &backup->source.store);
-		return code == ARY_EXIT_OK ? ary_local_close(backup->source.store, save_store(backup))
-					   : code;
+		return code == ARY_EXIT_OK
+			       ? ary_local_close(backup->source.store, save_store(backup))
+			       : code;
 	}
 	if (status != ARY_OK && status != ARY_CORRUPT)
 		return report(backup, status);
@@ -84,7 +85,8 @@ static enum ary_exit save_any(struct ary_backup_save *backup)
 				    config->arguments[0]);
 	} else {
 		if (status == ARY_CORRUPT)
-			(void)ary_complain(ARY_EXIT_OK, "%s, so a new one is due", backup->err.text);
+			(void)ary_complain(ARY_EXIT_OK, "%s, so a new one is due",
+					   backup->err.text);
 		code = ary_backup_shards_run(config, &backup->folder, &last);
 	}
 	ary_backup_manifest_release(&last);

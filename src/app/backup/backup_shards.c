@@ -39,7 +39,9 @@ static enum ary_status add_state(struct attempt *attempt, const struct ary_backu
 
 	if (status != ARY_OK)
 		return status;
-	*state = (struct ary_backup_shard){.id = shard->id, .store = shard->store, .seq = backup->seq};
+	*state = (struct ary_backup_shard){.id = shard->id,
+					   .store = shard->store,
+					   .seq = backup->seq};
 	attempt->saved.count++;
 	if (ary_buf_printf(&state->file, "%s%c", backup->name, '\0') &&
 	    ary_buf_append(&state->urls, ary_buf_view(&shard->urls)) &&
@@ -73,12 +75,12 @@ static enum ary_status save_shard(struct attempt *attempt, size_t i, struct ary_
 	if (status != ARY_OK &&
 	    (backup.saved != NULL || attempt->is_last || !ary_backup_source_may_recover(status))) {
 		attempt->has_failed = true;
-		(void)ary_complain(ARY_EXIT_STORE, "shard %" PRIu64 ": %s%s", shard->id,
-				   backup.err.text,
-				   backup.saved != NULL
-					   ? "; its changes are saved, but the daily full backup or "
-					     "the removal of old backups has failed"
-					   : "");
+		(void)ary_complain(
+			ARY_EXIT_STORE, "shard %" PRIu64 ": %s%s", shard->id, backup.err.text,
+			backup.saved != NULL
+				? "; its changes are saved, but the daily full backup or "
+				  "the removal of old backups has failed"
+				: "");
 	}
 	status = backup.saved != NULL ? add_state(attempt, shard, &backup) : ARY_OK;
 	*err = backup.err;
@@ -114,7 +116,8 @@ static void show_failures(const struct ary_backup_discovery *discovery, bool all
 {
 	struct ary_bytes rest = ary_buf_view(&discovery->failures);
 
-	for (bool is_due = all || discovery->has_first_failed; is_due && rest.size > 0; is_due = all)
+	for (bool is_due = all || discovery->has_first_failed; is_due && rest.size > 0;
+	     is_due = all)
 		(void)ary_complain(ARY_EXIT_OK, "%s",
 				   (const char *)ary_bytes_cut(rest, '\0', &rest).data);
 }

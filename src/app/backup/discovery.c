@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "app/backup/owners.h"
 #include "app/backup/source.h"
 
 static enum ary_status no_memory(struct ary_error *err)
@@ -37,10 +38,16 @@ static enum ary_status identify(const struct ary_backup_discovery *discovery,
 	ary_buf_release(&text);
 	if (status != ARY_OK)
 		return status;
+	/* In a store without shards, a client may have written that key. No token may follow it. */
+	if (!mark.elsewhere && ary_backup_owners_check(map, 1, NULL) != ARY_OK) {
+		ary_placement_map_free(map);
+		*map = (struct ary_placement_map){.count = 0};
+	}
 	shard->store = mark.store;
 	shard->id = map->self != 0 ? map->self : mark.store;
 	if (map->count == 0 && ary_backup_manifest_find(discovery->last, shard->id) == NULL)
-		return ary_fail(err, ARY_CONFLICT, "%.100s has no placement map; was its disk lost?",
+		return ary_fail(err, ARY_CONFLICT,
+				"%.100s has no placement map; was its disk lost?",
 				server->url.base);
 	if (server->store != 0 && server->store != shard->id && server->store != shard->store)
 		return ary_fail(err, ARY_CONFLICT, "%.100s is not shard %" PRIu64, server->url.base,
@@ -155,9 +162,9 @@ static enum ary_status follow(struct ary_backup_discovery *discovery,
 	/* --server may be an address that only this host uses, or only one node of a cluster. */
 	if (route->store == first->id)
 		return add_route(&first->urls, route) ? ARY_OK : no_memory(err);
-	enum ary_status status = add_route(&urls, route)
-					 ? visit(discovery, (const char *)urls.data, route->store, err)
-					 : no_memory(err);
+	enum ary_status status = add_route(&urls, route) ? visit(discovery, (const char *)urls.data,
+								 route->store, err)
+							 : no_memory(err);
 	ary_buf_release(&urls);
 	return status;
 }
@@ -193,8 +200,10 @@ enum ary_status ary_backup_discovery_run(struct ary_backup_discovery *discovery,
 	enum ary_status status = ary_server_list_parse(urls, &discovery->given, err);
 	size_t next = 0;
 
-	if (status == ARY_OK)
-		status = visit(discovery, urls, 0, err);
+	if (status != ARY_OK)
+		return status;
+	ary_server_url_default_token(discovery->given.urls, discovery->config->token);
+	status = visit(discovery, urls, 0, err);
 	discovery->has_first_failed = discovery->failures.size > 0;
 	if (status == ARY_OK)
 		status = follow_all(discovery, &next, err);
@@ -206,6 +215,8 @@ enum ary_status ary_backup_discovery_run(struct ary_backup_discovery *discovery,
 	for (size_t i = 0; status == ARY_OK && i < last->count; i++)
 		status = visit(discovery, (const char *)last->shards[i].urls.data,
 			       last->shards[i].id, err);
+	if (status == ARY_OK && discovery->found.count == 0)
+		return ary_fail(err, ARY_IO, "no shard can be read");
 	return status == ARY_OK ? follow_all(discovery, &next, err) : status;
 }
 

@@ -25,7 +25,7 @@ struct ary_backup_discovery {
 };
 
 /* Runs DISCOVERY. Release it in any case. CONFLICT if the shard at --server and those that it names
- * are all unknown to the last manifest. NO_MEMORY. */
+ * are all unknown to the last manifest. IO if it finds no shard. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_backup_discovery_run(struct ary_backup_discovery *discovery,
 							struct ary_error *err);
 

@@ -97,7 +97,8 @@ static enum ary_status keep_own_keys(struct ary_backup_download *download, struc
 }
 
 enum ary_status ary_backup_download_run(struct ary_backup_download *download,
-					const struct ary_backup_source *source, struct ary_error *err)
+					const struct ary_backup_source *source,
+					struct ary_error *err)
 {
 	const struct ary_change_query query = {
 		.after = download->is_increment ? download->seq_min : 0,

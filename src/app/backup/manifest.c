@@ -68,7 +68,8 @@ static enum ary_status read_shards(struct ary_line_reader *reader, struct ary_ba
 		status = line.kind == ARY_LINE_WHOLE ? read_shard(line.bytes, out) : ARY_CORRUPT;
 		if (status != ARY_OK)
 			return ary_fail(err, status,
-					status == ARY_CORRUPT ? "%s is damaged" : "no memory for %s",
+					status == ARY_CORRUPT ? "%s is damaged"
+							      : "no memory for %s",
 					ARY_BACKUP_MANIFEST);
 	}
 }

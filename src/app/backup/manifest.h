@@ -28,7 +28,8 @@ struct ary_backup_shard {
 	uint64_t seq; /* the revision of the state */
 	struct ary_buf file;
 	struct ary_buf urls; /* divided by commas, without credentials */
-	struct ary_buf owns; /* a JSON array of prefixes; "" stands for all keys that no other has */
+	struct ary_buf
+		owns; /* a JSON array of prefixes; "" stands for all keys that no other has */
 };
 
 struct ary_backup_manifest {

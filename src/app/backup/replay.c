@@ -43,7 +43,8 @@ const char *ary_backup_replay_refusal(const struct ary_config *config, struct ar
 	const struct ary_change_query query = {.after = config->merge ? ARY_CHANGE_NOW : 0};
 	const struct ary_backup_source source = {.config = config, .store = store};
 	struct target target = {.has_keys = false};
-	enum ary_status status = ary_backup_source_read(&source, &query, inspect_line, &target, err);
+	enum ary_status status =
+		ary_backup_source_read(&source, &query, inspect_line, &target, err);
 
 	ary_buf_release(&target.scratch);
 	/* A shard whose restore was interrupted has no feed, but takes the restore again. */
@@ -98,7 +99,7 @@ enum ary_exit ary_backup_replay_open(const struct ary_config *config, struct ary
 }
 
 void ary_backup_replay_print(const struct ary_backup_choice *choice,
-			  const struct ary_importer_report *report)
+			     const struct ary_importer_report *report)
 {
 	char date[ARY_DATE_RFC3339_BYTES];
 

@@ -100,7 +100,8 @@ static enum ary_exit restore_first_shard(const struct ary_config *config,
 	struct ary_error err;
 	enum ary_exit code;
 
-	if (ary_backup_shard_open(config, manifest->shards, false, &path, &folder, &err) == ARY_OK) {
+	if (ary_backup_shard_open(config, manifest->shards, false, &path, &folder, &err) ==
+	    ARY_OK) {
 		code = restore_folder(config, &folder, (const char *)path.data, at);
 		ary_backup_folder_close(&folder);
 	} else {

@@ -63,7 +63,8 @@ static enum ary_exit choose_named(const struct ary_backup_shard *shard, struct p
 	if (only.count > 0 && only.files->last.end > 0 && only.files->last.seq < shard->seq)
 		only.count = 0;
 	enum ary_exit code = ary_backup_choice_make(&only, path, &at, &part->choice);
-	if (code == ARY_EXIT_OK && (part->choice.file == NULL || part->choice.state.seq != at.number))
+	if (code == ARY_EXIT_OK &&
+	    (part->choice.file == NULL || part->choice.state.seq != at.number))
 		return ary_complain(ARY_EXIT_STORE,
 				    "%s/%s is missing, or lacks revision %" PRIu64
 				    "; nothing was restored",
@@ -85,14 +86,14 @@ static enum ary_exit choose(struct restore *restore, size_t i)
 	bool is_alone = restore->living > 0 && restore->living + 1 == restore->manifest->count;
 	struct ary_error err;
 
-	if (ary_backup_shard_open(restore->config, shard, false, &part->path, &part->folder, &err) !=
-	    ARY_OK)
+	if (ary_backup_shard_open(restore->config, shard, false, &part->path, &part->folder,
+				  &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
-	enum ary_exit code =
-		restore->at != NULL || (is_alone && part->folder.count > 0)
-			? ary_backup_choice_make(&part->folder, (const char *)part->path.data,
-						 restore->at, choice)
-			: choose_named(shard, part);
+	enum ary_exit code = restore->at != NULL || (is_alone && part->folder.count > 0)
+				     ? ary_backup_choice_make(&part->folder,
+							      (const char *)part->path.data,
+							      restore->at, choice)
+				     : choose_named(shard, part);
 	if (code != ARY_EXIT_OK || choice->file == NULL)
 		return code;
 	if (ary_backup_file_read_map(part->folder.dir, choice->file, &choice->state,
@@ -108,7 +109,8 @@ static bool is_missing(const struct restore *restore, size_t i)
 		return false;
 	if (restore->at == NULL)
 		return strcmp((const char *)restore->manifest->shards[i].owns.data, "[]") != 0;
-	return restore->parts[i].choice.file != NULL && ary_backup_owners_has_any(&restore->maps[i]);
+	return restore->parts[i].choice.file != NULL &&
+	       ary_backup_owners_has_any(&restore->maps[i]);
 }
 
 static enum ary_exit check_missing(const struct restore *restore)
@@ -153,8 +155,8 @@ static enum ary_exit choose_all(struct restore *restore)
 	for (size_t i = 0; code == ARY_EXIT_OK && i < restore->manifest->count; i++) {
 		const struct ary_backup_target *target = &restore->targets[i];
 
-		if (is_due(restore, target) || (serves(target) ? restore->living == 0
-							       : restore->at != NULL))
+		if (is_due(restore, target) ||
+		    (serves(target) ? restore->living == 0 : restore->at != NULL))
 			code = choose(restore, i);
 		if (code == ARY_EXIT_OK && is_due(restore, target) &&
 		    restore->parts[i].choice.file == NULL)
@@ -176,7 +178,8 @@ static enum ary_exit check(struct restore *restore)
 
 	for (size_t i = 0; i < restore->manifest->count; i++) {
 		const struct ary_backup_target *target = &restore->targets[i];
-		bool is_living = target->state == ARY_BACKUP_TARGET_LIVING && !is_due(restore, target);
+		bool is_living = target->state == ARY_BACKUP_TARGET_LIVING &&
+				 !is_due(restore, target);
 
 		restore->living += is_living;
 		has_work = has_work || (target->urls != NULL && !is_living);
@@ -239,8 +242,8 @@ static enum ary_exit send_shard(const struct restore *restore, size_t i)
 	uint64_t id = restore->manifest->shards[i].id;
 	struct ary_config config = *restore->config;
 	const struct ary_import_source lines = {.config = &config, .slice = &part->lines};
-	bool needs_map =
-		restore->targets[i].state == ARY_BACKUP_TARGET_NEW && restore->maps[i].count > 0;
+	bool needs_map = restore->targets[i].state == ARY_BACKUP_TARGET_NEW &&
+			 restore->maps[i].count > 0;
 
 	config.server = restore->targets[i].urls;
 	ary_backup_replay_warn_if_cache(&config);
@@ -256,7 +259,8 @@ static enum ary_exit send_shard(const struct restore *restore, size_t i)
 		}
 		if (attempt == ATTEMPTS || !ary_backup_source_may_recover(report.error.status))
 			return ary_complain(ARY_EXIT_STORE,
-					    "the restore of shard %" PRIu64 " is incomplete; remove "
+					    "the restore of shard %" PRIu64
+					    " is incomplete; remove "
 					    "the cause, and run the same command again",
 					    id);
 		(void)ary_complain(ARY_EXIT_OK, "sending shard %" PRIu64 " again", id);

@@ -208,8 +208,8 @@ struct quota {
 };
 
 /* Removes the backups of FOLDER that are beyond QUOTA, and deducts the intact ones that stay. */
-static enum ary_status prune_folder(struct ary_backup_save *backup, const struct ary_backup_folder *folder,
-				    struct quota *quota)
+static enum ary_status prune_folder(struct ary_backup_save *backup,
+				    const struct ary_backup_folder *folder, struct quota *quota)
 {
 	enum ary_status status = ARY_OK;
 	struct ary_error damage;

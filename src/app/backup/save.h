@@ -17,10 +17,10 @@
 struct ary_backup_save {
 	struct ary_backup_source source;
 	struct ary_backup_folder folder; /* open for writing */
-	uint64_t store;			 /* the ID that the store must have; 0: that of the folder */
-	bool needs_all_keys;		 /* save nothing if other shards own some keys */
-	bool needs_map;			 /* set `map` even if the store owns all keys */
-	const char *pinned;		 /* a file of `folder` that the rotation spares; may be NULL */
+	uint64_t store;	     /* the ID that the store must have; 0: that of the folder */
+	bool needs_all_keys; /* save nothing if other shards own some keys */
+	bool needs_map;	     /* set `map` even if the store owns all keys */
+	const char *pinned;  /* a file of `folder` that the rotation spares; may be NULL */
 	/* A folder with older backups of the store, which rotate with these; may be NULL. */
 	const struct ary_backup_folder *earlier;
 	/* Results. Those after `saved` describe the state that was saved last. */

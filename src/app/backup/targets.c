@@ -113,7 +113,8 @@ static bool is_one_store(const struct ary_config *config, const struct ary_shard
 }
 
 /* Returns why STORE must not be TARGET, or NULL. The text may be that of ERR. */
-static const char *check_store(const struct ary_config *config, const struct ary_shard_client *store,
+static const char *check_store(const struct ary_config *config,
+			       const struct ary_shard_client *store,
 			       const struct ary_backup_target *target, struct ary_error *err)
 {
 	struct ary_config on_target = *config;
@@ -138,7 +139,8 @@ static const char *check_store(const struct ary_config *config, const struct ary
 
 /* Looks for SHARD at its old addresses. CREDENTIALS is a shard that an argument names. */
 static void find_living(const struct ary_config *config, const struct ary_backup_shard *shard,
-			const struct ary_shard_client *credentials, struct ary_backup_target *target)
+			const struct ary_shard_client *credentials,
+			struct ary_backup_target *target)
 {
 	struct ary_server_list list = {.count = 0};
 	struct ary_shard_client store;
@@ -204,7 +206,8 @@ enum ary_exit ary_backup_targets_find(const struct ary_config *config,
 		return ARY_EXIT_USAGE;
 	}
 	for (size_t i = 0; i < manifest->count; i++)
-		if (out[i].urls != NULL && (reason = inspect(config, manifest, i, out, &err)) != NULL)
+		if (out[i].urls != NULL &&
+		    (reason = inspect(config, manifest, i, out, &err)) != NULL)
 			return ary_complain(ARY_EXIT_STORE,
 					    "the target of shard %" PRIu64
 					    ": %s; nothing was restored",

@@ -20,7 +20,7 @@ enum ary_backup_target_state {
 struct ary_backup_target {
 	const char *urls; /* borrowed from the arguments; NULL: none names the shard */
 	enum ary_backup_target_state state;
-	uint64_t store;				     /* the store ID; 0: MISSING */
+	uint64_t store;					  /* the store ID; 0: MISSING */
 	char living_url[ARY_PLACEMENT_URL_BYTES_MAX + 1]; /* where a shard without `urls` serves */
 };
 

@@ -265,8 +265,8 @@ static enum ary_status choose_store(struct parser *parser, struct ary_error *err
 		return ARY_OK;
 	if (parser->given[server] && parser->given[dir])
 		return ary_fail(err, ARY_INVALID, "--dir and --server exclude each other");
-	bool names_shards =
-		parser->command == ARY_FOR_RESTORE && parser->config->argument_count > 1;
+	bool names_shards = parser->command == ARY_FOR_RESTORE &&
+			    parser->config->argument_count > 1;
 	if (names_shards && (parser->given[server] || parser->given[dir]))
 		return ary_fail(err, ARY_INVALID,
 				"too many arguments: give one FOLDER with --server or --dir, or "

@@ -53,10 +53,6 @@ age() {
 		s/-move//')"
 }
 
-step() {
-	ask 204 -X PUT -d "{\"$2\":{$3}}" "$1/places"
-}
-
 has_grown() {
 	[ "$(cat "f/shard-$id_a"/*.jsonl | wc -c)" -gt "$1" ]
 }
@@ -103,6 +99,12 @@ expect 0 backup --server "$url_b" alone
 check "a shard's folder stays that" [ "$(find alone -name '*.jsonl' | wc -l)" -eq 1 ]
 start d
 start e
+expect 0 set --server "$url_d" aryavarth:places "{\"p/\":{\"state\":\"away\",\"at\":\"$url_b\"}}"
+expect 0 backup --server "$url_d" plain
+check "a client's value is no placement map" [ "$(find plain -name 'shard-*' | wc -l)" -eq 0 ]
+expect 0 backup --server "$url_d" f
+complained 'has no placement map'
+expect 0 rm --server "$url_d" aryavarth:places
 move x/ "$url_d" "$url_e"
 expect 3 backup --server "$url_d" f
 complained 'another store'
@@ -127,19 +129,19 @@ for movement in "q/ $url_a $url_b" "q/ $url_b $url_a"; do
 done
 
 # ---- An interrupted move ----
-step "$url_a" r/ "\"state\":\"here\",\"to\":\"$url_c\""
-number=$(sed -n 's/^etag: "\([0-9]*\)".*/\1/Ip' head)
-copying="\"state\":\"copying\",\"at\":\"$url_a\",\"move\":$number"
-step "$url_c" r/ "$copying"
+send_step "$url_a" r/ here "\"to\":\"$url_c\""
+number=$tag
+from="\"at\":\"$url_a\",\"move\":$number"
+send_step "$url_c" r/ copying "$from"
 curl -qsS "$url_a/changes?prefix=r/" >feed
-copied=$(sed -n '$s/{"seq":\([0-9]*\).*/\1/p' feed)
+copied=\"copied\":$(sed -n '$s/{"seq":\([0-9]*\).*/\1/p' feed)
 ask 200 -H 'Content-Type: application/x-ndjson' --data-binary @feed "$url_c/changes?move=$number"
-step "$url_c" r/ "$copying,\"copied\":$copied"
+send_step "$url_c" r/ copying "$from,$copied"
 back 0
 has_saved changed
-step "$url_a" r/ "\"state\":\"away\",\"at\":\"$url_c\",\"move\":$number,\"copied\":$copied"
+send_step "$url_a" r/ away "\"at\":\"$url_c\",\"move\":$number,$copied"
 fails "move of 'r/' has not ended"
-step "$url_c" r/ "\"state\":\"here\",\"move\":$number,\"copied\":$copied"
+send_step "$url_c" r/ here "\"move\":$number,$copied"
 fails "move of 'r/' has not ended"
 has_saved changed
 move r/ "$url_a" "$url_c"

@@ -116,9 +116,11 @@ lose b
 start b --listen "${old_b#http://}"
 expect 0 restore f "$url_b"
 has_keys moved
-expect 0 backup --server "$url_a" f
 
-# ---- A target loses its disk before the restore is complete ----
+# ---- A backup from within a move, and a target that fails and is replaced ----
+send_step "$url_a" own here "\"to\":\"$url_c\""
+send_step "$url_c" own copying "\"at\":\"$url_a\",\"move\":$tag"
+expect 0 backup --server "$url_a" f
 lose a b c
 start a
 start b --max-value-bytes 1 --max-key-bytes 2
