@@ -39,7 +39,6 @@ expect 0 get b/large --server "$down,$server_url"
 check "the value is whole" cmp large out
 expect 3 get b/large --server "$down,${down%1}2"
 complained "$down: .*; also failed: ${down%1}2\$"
-expect 2 move b/ --server "$server_url" --to "$other,$down"
 expect 0 move b/ --server "$down,$server_url" --to "$other"
 expect 0 places --server "$down,$server_url"
 check "places has asked the other shard" grep -q " 1  $other .*b/" out

@@ -85,12 +85,6 @@ static const char *range_of_times(const struct ary_option *option, const char *u
 	return out;
 }
 
-/* Whether OPTION, a URL, may be a list. --to may not: a placement map has one URL for a shard. */
-static bool takes_several(const struct ary_option *option)
-{
-	return strcmp(option->flag, "server") == 0;
-}
-
 const char *ary_option_range(const struct ary_option *option, char out[ARY_OPTION_TEXT_BYTES])
 {
 	switch (option->kind) {
@@ -113,10 +107,9 @@ const char *ary_option_range(const struct ary_option *option, char out[ARY_OPTIO
 	case ARY_KIND_HOSTS:
 		return put("names as example.com, or *", out);
 	case ARY_KIND_URL:
-		snprintf(out, ARY_OPTION_TEXT_BYTES,
-			 "http://HOST[:PORT][/PATH], https://... or HOST:PORT%s",
-			 takes_several(option) ? "; several as A,B,C, all in the same form" : "");
-		return out;
+		return put("http://HOST[:PORT][/PATH], https://... or HOST:PORT; several as A,B,C, "
+			   "all in the same form",
+			   out);
 	case ARY_KIND_BOOLEAN:
 		return put("true or false", out);
 	case ARY_KIND_DURABILITY:
@@ -172,16 +165,14 @@ static bool read_revision(const char *text, uint64_t *out)
 	return true;
 }
 
-static bool are_server_urls(const struct ary_option *option, const char *text)
+static bool are_server_urls(const char *text)
 {
 	struct ary_server_list list;
-	bool valid;
 
 	if (ary_server_list_parse(text, &list, NULL) != ARY_OK)
 		return false;
-	valid = list.count == 1 || takes_several(option);
 	ary_server_list_release(&list);
-	return valid;
+	return true;
 }
 
 bool ary_option_parse(const struct ary_option *option, const char *text, struct ary_config *out)
@@ -210,7 +201,7 @@ bool ary_option_parse(const struct ary_option *option, const char *text, struct 
 		return ary_host_are_names(text);
 	case ARY_KIND_URL:
 		*(const char **)field = text;
-		return are_server_urls(option, text);
+		return are_server_urls(text);
 	case ARY_KIND_STRING:
 		*(const char **)field = text;
 		return true;
