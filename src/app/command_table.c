@@ -174,7 +174,7 @@ static const struct ary_command commands[] = {
 	    "--changes'. A call that is killed damages no backup, and neither does a second call "
 	    "at the same time. Exits with 3 and keeps all files if the server has another store, "
 	    "or if the token may read only some keys. After a restore into a new store, use a new "
-	    "FOLDER.\n"
+	    "FOLDER. "
 	    "Of a store with shards, it backs up each shard into a subfolder, and last writes a "
 	    "manifest, which names states that together have each key once. A FOLDER that already "
 	    "has the backups of one shard stays that shard's folder.",
@@ -185,7 +185,7 @@ static const struct ary_command commands[] = {
 	  .help = "restore the newest backup in FOLDER",
 	  .more = "FOLDER may also be one backup file, but not a pipe. Verifies the checksum of "
 	    "each line before it changes anything. Refuses a store that has keys, unless --merge "
-	    "is given. Prints a summary, with one name and its number per line.\n"
+	    "is given. Prints a summary, with one name and its number per line. "
 	    "To restore shards, give the addresses URLS of an empty store for each lost shard, in "
 	    "place of --server. OLD is the shard's ID or an old address; leave it out if URLS has "
 	    "an old address. The command names the shards that are missing, ends with a repair of "

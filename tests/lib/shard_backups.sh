@@ -39,7 +39,7 @@ id_of() {
 contents() {
 	for contents_url; do
 		"$aryavarth" export --server "$contents_url" 2>/dev/null
-	done | grep -v '"aryavarth:places"' | sort
+	done | sed '/"aryavarth:places"/d; s/"upload":[0-9]*//' | sort
 }
 
 # remember NAME: notes what the three shards have.
@@ -55,7 +55,8 @@ has_keys() {
 		fail "these are not the keys of $1: $(diff "$1.keys" now.keys | head | cut -c -200)"
 	expect 0 places --server "$url_a"
 	expect 0 list --server "$url_a"
-	check "a lists all keys" [ "$(grep -vc '^aryavarth:places$' out)" -eq "$(wc -l <"$1.keys")" ]
+	listed=$(grep -vc '^aryavarth:places$' out)
+	check "a lists all keys" [ "$listed" -eq "$(grep -c '^{"cmd":"Set"' "$1.keys")" ]
 }
 
 # restore_all STATUS FOLDER ARGUMENT...: restores the shards $id_a, $id_b and $id_c into a, b and c.

@@ -170,6 +170,20 @@ static enum ary_exit choose_all(struct restore *restore)
 	return code == ARY_EXIT_OK && restore->living == 0 ? check_owners(restore) : code;
 }
 
+/* Cancels the moves that MAP has begun. Their targets have lost the copies, and may not be restored
+ * at all, so the repair must not wait for them. */
+static void cancel_moves(struct ary_placement_map *map)
+{
+	for (size_t i = 0; i < map->count; i++) {
+		struct ary_placement *entry = &map->all[i];
+
+		if (entry->state != ARY_PLACEMENT_HERE)
+			continue;
+		entry->to = entry->also = (struct ary_bytes){NULL, 0};
+		entry->store = 0;
+	}
+}
+
 static enum ary_exit check(struct restore *restore)
 {
 	const struct ary_config *config = restore->config;
@@ -193,6 +207,8 @@ static enum ary_exit check(struct restore *restore)
 	for (size_t i = 0; code == ARY_EXIT_OK && i < restore->manifest->count; i++) {
 		struct part *part = &restore->parts[i];
 
+		if (restore->living == 0)
+			cancel_moves(&restore->maps[i]);
 		if (is_due(restore, &restore->targets[i]))
 			code = ary_backup_replay_open(config, part->folder.dir, &part->choice,
 						      &part->lines);
@@ -202,7 +218,7 @@ static enum ary_exit check(struct restore *restore)
 
 /* ---- The writes ---- */
 
-/* Imports MAP, as that of the shard ID, into CONFIG's server. */
+/* Imports MAP, as that of the shard ID, into CONFIG's server. A shard that serves ignores it. */
 static enum ary_status send_map(const struct ary_config *config, struct ary_placement_map map,
 				uint64_t id, struct ary_error *err)
 {
@@ -216,9 +232,11 @@ static enum ary_status send_map(const struct ary_config *config, struct ary_plac
 	struct ary_buf text = {.size = 0};
 	struct ary_buf line = {.size = 0};
 	struct ary_endpoint server;
+
+	if (map.count == 0)
+		return ARY_OK;
 	enum ary_status status =
 		ary_endpoint_open(config, config->server, config->timeout_ms, &server, err);
-
 	if (status != ARY_OK)
 		return status;
 	/* The map of an earlier version has no ID. */
@@ -236,31 +254,42 @@ static enum ary_status send_map(const struct ary_config *config, struct ary_plac
 	return status;
 }
 
+/* Sends shard I to CONFIG's server. Prints errors, and sets `error` of REPORT to their cause. */
+static bool try_shard(const struct restore *restore, size_t i, const struct ary_config *config,
+		      struct ary_importer_report *report)
+{
+	const struct ary_import_source lines = {.config = config, .slice = &restore->parts[i].lines};
+	uint64_t id = restore->manifest->shards[i].id;
+	enum ary_status status = send_map(config, restore->maps[i], id, &report->error);
+
+	if (status == ARY_OK && ary_import_lines(&lines, NULL, report) != ARY_EXIT_OK)
+		return false;
+	/* The maps among the lines have replaced the first one. */
+	if (status == ARY_OK)
+		status = send_map(config, restore->maps[i], id, &report->error);
+	if (status != ARY_OK)
+		(void)ary_complain(ARY_EXIT_STORE, "%s", report->error.text);
+	return status == ARY_OK;
+}
+
 static enum ary_exit send_shard(const struct restore *restore, size_t i)
 {
-	const struct part *part = &restore->parts[i];
 	uint64_t id = restore->manifest->shards[i].id;
 	struct ary_config config = *restore->config;
-	const struct ary_import_source lines = {.config = &config, .slice = &part->lines};
-	bool needs_map = restore->targets[i].state == ARY_BACKUP_TARGET_NEW &&
-			 restore->maps[i].count > 0;
 
 	config.server = restore->targets[i].urls;
 	ary_backup_replay_warn_if_cache(&config);
 	for (unsigned attempt = 1;; attempt++) {
 		struct ary_importer_report report = {.lines = 0};
 
-		if (needs_map && send_map(&config, restore->maps[i], id, &report.error) != ARY_OK) {
-			(void)ary_complain(ARY_EXIT_STORE, "%s", report.error.text);
-		} else if (ary_import_lines(&lines, NULL, &report) == ARY_EXIT_OK) {
+		if (try_shard(restore, i, &config, &report)) {
 			printf("shard %" PRIu64 "\n", id);
-			ary_backup_replay_print(&part->choice, &report);
+			ary_backup_replay_print(&restore->parts[i].choice, &report);
 			return ARY_EXIT_OK;
 		}
 		if (attempt == ATTEMPTS || !ary_backup_source_may_recover(report.error.status))
 			return ary_complain(ARY_EXIT_STORE,
-					    "the restore of shard %" PRIu64
-					    " is incomplete; remove "
+					    "the restore of shard %" PRIu64 " is incomplete; remove "
 					    "the cause, and run the same command again",
 					    id);
 		(void)ary_complain(ARY_EXIT_OK, "sending shard %" PRIu64 " again", id);

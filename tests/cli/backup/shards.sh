@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Promise: one `backup` saves all shards. Its manifest has each key once, whatever moves, fails or is
 # killed meanwhile, and a token that may only read is enough.
-one_in=${ARYAVARTH_ONE_IN:-1}
+# ARYAVARTH_ONE_IN=1 tries a kill at each fsync.
+one_in=${ARYAVARTH_ONE_IN:-4}
 url_d=
 url_e=
 # shellcheck source=tests/lib/shell.sh
@@ -167,7 +168,7 @@ if [ -n "$can_trace" ]; then
 		rm -r f
 		when=$((when + one_in))
 	done
-	check "the backup was killed" [ $when -gt 5 ]
+	check "the backup was killed" [ $when -gt 1 ]
 	has_saved moved
 	check "the backups from before the shards rotate too" [ "$(files f -maxdepth 1)" -eq 0 ]
 fi

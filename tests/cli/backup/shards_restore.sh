@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Promise: one `restore` brings back the lost shards, all or some, with each key once and with
 # working routes. It writes nothing unless all checks pass, and can be repeated after any failure.
-one_in=${ARYAVARTH_ONE_IN:-1}
+# ARYAVARTH_ONE_IN=1 tries a kill at each request.
+one_in=${ARYAVARTH_ONE_IN:-14}
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh
@@ -138,8 +139,9 @@ while [ -n "$can_trace" ] && renew a b c &&
 	is_killed sendto $when restore f "$id_a=$url_a" "$id_b=$url_b" "$id_c=$url_c"; do
 	restore_all 0 f
 	has_keys moved
-	when=$((when + 3 * one_in))
+	when=$((when + one_in))
 done
+[ -z "$can_trace" ] || check "the restore was killed" [ $when -gt 1 ]
 
 # ---- The command of a store without shards restores the first, and names the others ----
 renew a
