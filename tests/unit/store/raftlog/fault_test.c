@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: in a cluster, too, memory that runs out and calls that fail are told as that, and cost
  * no data. A node founds a cluster, takes records, starts again, cuts some off, becomes the
- * leader and jumps to higher seqs, each time with another call failing. Then it must still have every record that it has
- * confirmed. If it had no room for records, it can take them again. */
+ * leader and jumps to higher seqs, each time with another call failing. Then it must still have
+ * every record that it has confirmed. If it had no room for records, it can take them again. */
 #include <errno.h>
 
 #include "base/alloc.h"
@@ -32,6 +32,7 @@ static uint64_t founded;		  /* the seq of the founding node's last record */
 static struct records early;
 static struct records middle; /* these fill a segment */
 static struct records late;
+static unsigned long failed_restores; /* how often the write that needs a Jump has failed */
 
 /* Takes what LEADER has sent since the last call. */
 static void collect(struct node *leader, struct records *out)
@@ -43,6 +44,7 @@ static void collect(struct node *leader, struct records *out)
 static void begin(struct node *node)
 {
 	node_begin(node);
+	node->may_jump = true;
 	node->test.options.part_bytes = PART_BYTES;
 	node->test.options.rotate_bytes = 1000;
 	store_copy(made_path, node->test.path);
@@ -157,6 +159,7 @@ static enum ary_status live(struct node *node, struct done *done)
 	if (status != ARY_OK)
 		return status;
 	done->restored = node_try_restore(node, "second", SECOND_SOURCE_SEQ);
+	failed_restores += done->restored != ARY_OK;
 	/* A store that stays writable has no trace of the failure. */
 	if (done->restored != ARY_OK && ary_store_ready(node->test.store, NULL) != ARY_READ_ONLY &&
 	    done->restored != ARY_UNCERTAIN) {
@@ -241,12 +244,16 @@ static void fail_everywhere(const struct fault *fault)
 {
 	unsigned long nth = 1;
 
+	failed_restores = 0;
 	while (fail_at(nth, fault))
 		nth += one_in();
 	/* The leader's own Jump is at the end. A sample must not skip any of its calls. */
 	for (unsigned long i = 1; one_in() > 1 && i < nth && i <= JUMP_CALLS_MAX + one_in(); i++)
 		(void)fail_at(nth - i, fault);
-	print_message("the last call that failed was before number %lu\n", nth);
+	print_message(
+		"the last call that failed was before number %lu; %lu runs failed in the restore\n",
+		nth, failed_restores);
+	assert_true(failed_restores >= 2);
 	assert_in_range(nth, TRIES_MIN, TRIES_MAX);
 }
 
