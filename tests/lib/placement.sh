@@ -7,6 +7,7 @@ pids=
 url_a=
 url_b=
 url_c=
+url_d=
 pid_a=
 pid_b=
 pid_c=
