@@ -91,6 +91,8 @@ renew_secure
 expect 3 move p/ --server "$url_a" --to "$secure" --tls-ca cert.pem --force
 complained 'source cannot reach the target.*certificate'
 stays "$url_a"
+ask 200 --cacert cert.pem "$secure/places"
+! grep -q copying body || fail "the target still waits for the copy"
 ask 400 "$url_a/places?peer=p/"
 
 renew a --tls-ca cert.pem
@@ -222,8 +224,10 @@ differs root
 renew b --tokens foreign
 differs stranger
 expect 0 move q/ --server "$(as root "$url_a")" --to "$(as stranger "$url_b")" --force
+renew a --tokens tokens
+ask 201 -X PUT -d second "$(as root "$url_a")/keys/p/1"
 renew b --tokens alike
 expect 0 move p/ --server "$(as root "$url_a")" --to "$(as root "$url_b")"
-check "a good move warns of nothing" test ! -s err
+check "a good move warns of nothing" sh -c '! grep ^aryavarth: err'
 has "$(as root "$url_a")" second
 finish

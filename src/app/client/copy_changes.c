@@ -23,7 +23,6 @@ enum {
 struct pipeline {
 	struct ary_copy *copy;
 	struct ary_change_stream changes; /* used only by the reader thread */
-	uint64_t copied_bytes;		  /* used only by the sender thread */
 	struct ary_mutex lock;
 	struct ary_cond changed;
 	struct ary_buf lines;
@@ -45,12 +44,13 @@ static void track_line(struct ary_copy *copy, struct ary_bytes line)
 	static const char set[] = ",\"cmd\":\"Set\",";
 	size_t head = ary_min_u64(line.size, 100);
 	struct ary_bytes rest;
+	uint64_t seq;
 
 	if (!ary_bytes_start_with(line, ary_bytes_of(start)) ||
-	    !ary_parse_u64(ary_bytes_cut(ary_bytes_skip(line, strlen(start)), ',', &rest),
-			   &copy->upto))
+	    !ary_parse_u64(ary_bytes_cut(ary_bytes_skip(line, strlen(start)), ',', &rest), &seq))
 		return;
-	copy->sets += memmem(line.data, head, set, strlen(set)) != NULL;
+	atomic_store(&copy->upto, seq);
+	atomic_fetch_add(&copy->sets, memmem(line.data, head, set, strlen(set)) != NULL);
 }
 
 static bool enqueue_line(void *context, struct ary_bytes line)
@@ -118,8 +118,8 @@ static bool dequeue_lines(void *context, void *out, size_t size, size_t *size_ou
 		pipeline->sent_bytes = lines->size = 0;
 	ary_cond_signal(&pipeline->changed);
 	ary_mutex_unlock(&pipeline->lock);
-	pipeline->copied_bytes += *size_out;
-	ary_console_progress("copying", pipeline->copied_bytes, 0);
+	atomic_fetch_add(&pipeline->copy->bytes, *size_out);
+	ary_console_progress("copying", atomic_load(&pipeline->copy->bytes), 0);
 	return is_good;
 }
 
@@ -152,13 +152,10 @@ enum ary_status ary_copy_changes(struct ary_copy *copy, struct ary_error *err)
 {
 	struct pipeline pipeline = {.copy = copy};
 	struct ary_thread reader = {.running = false};
-	enum ary_status status = ary_change_stream_open(copy->config, copy->from->url.base,
-							copy->to->timeout_ms, &pipeline.changes,
-							err);
+	enum ary_status status = ary_change_stream_open_at(copy->from, &pipeline.changes, err);
 
 	if (status != ARY_OK)
 		return status;
-	ary_server_url_copy_credentials(&copy->from->url, &pipeline.changes.server.url);
 	ary_mutex_init(&pipeline.lock);
 	ary_cond_init(&pipeline.changed);
 	status = ary_thread_start(&reader, "reader", read_changes, &pipeline, err);
