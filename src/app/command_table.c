@@ -276,9 +276,12 @@ static const struct ary_command commands[] = {
 	  .more = "Sharding by prefix: both shards keep serving during the move, and each proxies "
 	    "requests to the owner of the key. Run the command on the target's host, because the "
 	    "command copies the values. If anything interrupts it, run it again. A store must be "
-	    "empty when it gets its first prefix. See SHARDING.md in the docs.",
+	    "empty when it gets its first prefix. For a cluster, give the URLs of all nodes, so "
+	    "that routes and the move outlive one of them. Progress goes to standard error each "
+	    "second. The move ends with a repair of the routes. See SHARDING.md in the docs.",
 	  .examples = "aryavarth move photos/ --server http://a.example:8080 "
-		      "--to http://b.example:8080\n",
+		      "--to http://b.example:8080\n"
+		      "aryavarth move photos/ --server a1:8080,a2:8080 --to b1:8080,b2:8080\n",
 	  .if_missing = "Give the prefix: aryavarth move PREFIX --to URL",
 	  .if_too_many = "move takes one prefix. One with spaces needs quotes: "
 			 "aryavarth move 'two words' --to URL" },
