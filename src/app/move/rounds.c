@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "app/client/cache_size.h"
 #include "app/move/monitor.h"
 #include "app/move/move_check.h"
 #include "app/move/move_private.h"
@@ -53,12 +54,12 @@ static enum ary_status give_away(struct rounds *rounds)
 	return status;
 }
 
-static enum ary_status give_up(struct rounds *rounds)
+static enum ary_status give_up(struct ary_move *move)
 {
-	uint64_t needed_ms = rounds->pace.needed_ms;
+	uint64_t needed_ms = now_ms() - move->held_ms;
 
-	/* The advice has a margin, because the next run has another backlog. */
-	return ary_fail(&rounds->move->err, ARY_CANCELLED,
+	/* The hint has a margin, because the next run has another backlog. */
+	return ary_fail(&move->err, ARY_CANCELLED,
 			"clients write faster than the target copies, so their writes must pause "
 			"for about %.1f s; raise --pause-max to %" PRIu64 "s",
 			(double)needed_ms / 1000, needed_ms * 3 / 2 / 1000 + 1);
@@ -82,7 +83,7 @@ static enum ary_status run_rounds(struct rounds *rounds)
 					now_ms() - begun_ms,
 					move->held_ms > 0 ? now_ms() - move->held_ms : 0);
 		if (choice == ARY_PACE_GIVE_UP)
-			return give_up(rounds);
+			return give_up(move);
 		if (choice == ARY_PACE_HAND_OVER && (status = give_away(rounds)) != ARY_MOVING)
 			return status;
 	}
@@ -117,6 +118,11 @@ enum ary_status ary_move_hand_over(struct ary_move *move)
 		printf("copied %" PRIu64 " values, up to revision %" PRIu64 "\n",
 		       atomic_load(&rounds.copy.sets), move->copied);
 		status = ary_move_take_over(move);
+	} else if (status == ARY_NO_SPACE && move->copied == 0 &&
+		   ary_cache_size_get(&move->target.server) == 0) {
+		/* An incomplete copy is of no use to the next run, and fills the disk. */
+		ary_move_withdraw(move);
+		move->hint = "make room at the target, and run the command again";
 	} else {
 		move->hint = ary_move_check_advise(&move->target, status);
 	}

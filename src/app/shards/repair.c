@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Optimistic concurrency: two equal reads of all placement maps are a consistent snapshot, and each
  * write is a compare-and-swap on its shard's map. So a route always leads to a shard that has owned
- * the keys later than the route's own shard, and routes form no loop.
- * tests/placement/model/routes.py is a model of this. */
+ * the keys later than the route's own shard, and routes form no loop. A model of this is in
+ * tests/placement/model/routes.py. */
 #include "app/shards/repair.h"
 
 #include <stdio.h>
@@ -117,6 +117,24 @@ static bool may_restore(const struct run *run)
 	return !run->repair->is_best_effort;
 }
 
+/* Names the prefixes that are between two owners. Their routes stay as they are. */
+static void report_handovers(struct run *run)
+{
+	for (size_t i = 0; i < run->owners.count; i++) {
+		const struct ary_owners_range *range = &run->owners.ranges[i];
+
+		if (range->holder == run->survey.count)
+			continue;
+		run->has_failed[range->holder] = true;
+		ary_complain(
+			ARY_EXIT_MISS,
+			"%s has given '%s' away, and no shard that replies owns it; if no move is "
+			"running, run it again, or use move --take-back",
+			run->survey.shards[range->holder]->server.url.base,
+			(const char *)range->prefix.data);
+	}
+}
+
 /* Repairs by the maps that the survey has read. Sets `is_outdated` if another attempt is needed. */
 static enum ary_status attempt(struct run *run, struct ary_error *err)
 {
@@ -132,6 +150,8 @@ static enum ary_status attempt(struct run *run, struct ary_error *err)
 		if (survey->shards[i]->map.count > 0 && !run->has_failed[i] &&
 		    !ary_owners_is_restored(survey->shards[i]))
 			install_at(run, i);
+	if (status == ARY_OK && !run->is_outdated && !run->repair->is_best_effort)
+		report_handovers(run);
 	ary_owners_release(&run->owners);
 	return status;
 }
