@@ -90,6 +90,8 @@ class Script:
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def answer(self):
+                if self.path.startswith("/places"):
+                    return  # the repair at the end of a move asks
                 self.rfile.read(int(self.headers["Content-Length"] or 0))
                 script.requests.put(f"{self.command} {self.path}")
                 status, body = script.replies.get(timeout=PATIENCE_SECONDS)

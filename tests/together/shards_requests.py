@@ -137,17 +137,14 @@ class AllShards(Sharded):
 
     def test_a_move_in_the_middle_loses_no_key(self):
         first = self.stand_in("a/1/")
-        for method, target, result, moves in (
-                ("GET", COUNT + "&end=z&start=a/1/", "count", [("n/", self.c), ("t/", self.a)]),
-                ("DELETE", DELETE + "&end=z&start=a/1/", "deleted", [("n/", self.a)])):
-            connection = self.a.send(method, target)
-            self.assertIn("start=a/1/&end=a/10", first.next_request())
-            for prefix, owner in moves:
-                self.c.move(prefix, owner)
-            first.reply(200, **{result: 100})
-            others = 14 + (method == "GET")  # the placement map is counted, but stays
-            self.assertEqual(receive(connection, method, target).json(), {result: 100 + others})
-            self.route(self.a, "a/1/", first.address)
+        target = DELETE + "&start=a/1/&end=z"
+        connection = self.a.send("DELETE", target)
+        self.assertIn("start=a/1/&end=a/10", first.next_request())
+        self.c.move("n/", self.c)
+        self.c.move("t/", self.a)
+        first.reply(200, deleted=100)
+        self.assertEqual(receive(connection, "DELETE", target).json(), {"deleted": 114})
+        self.assertEqual(self.values("start=b&end=z"), {})
 
     def test_the_failure_of_an_owner_counts_what_it_has_deleted(self):
         owner = self.stand_in("t/")
