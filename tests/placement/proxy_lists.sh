@@ -119,7 +119,9 @@ ask 200 -u x:all "$url_b/keys/m/new"
 # The empty prefix has a name, too.
 ask 409 -u x:all "$url_b/keys?count"
 check "a count names the first store" grep -q "\"every other key is owned by $url_a" body
-ask 409 -u x:all -X POST -d '[{"cmd":"Rm","key":"a/001"}]' "$url_b/changes"
+check "and the parameter that helps" grep -q 'add shards=all' body
+ask 409 -u x:all -X POST -d '[{"cmd":"Rm","key":"a/001"},{"cmd":"Rm","key":"m/001"}]' \
+	"$url_b/changes"
 check "a batch names the first store" grep -q "every other key is owned by $url_a" body
 ask 200 -u x:all -X DELETE "$url_a/keys?prefix=m/5/"
 is_body '{"deleted":7}'

@@ -179,7 +179,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"The request has keys that another shard owns, but it can run on one shard only. "
 		"In a body of JSON lines, the lines before the one that the problem names were "
 		"stored.",
-		"Send one request per prefix, or send it to the shard that the detail names."},
+		"Send one request per shard. To count or delete a prefix in all shards, add "
+		"shards=all."},
 	[ARY_PROBLEM_NOT_A_LOCK] = {
 		"not-a-lock", 409, 0, "Not a lock",
 		"DELETE with lock found an ordinary value whose key ends with .lock, such as "

@@ -104,7 +104,8 @@ enum ary_step ary_proxy_refuse_cross_shard(struct ary_call *call,
 				&text, "%s%.*s is owned by %.*s", text.size > 0 ? ", " : "",
 				(int)name_of(placement).size, (const char *)name_of(placement).data,
 				(int)placement->at.size, (const char *)placement->at.data);
-	fits = fits && ary_buf_append_nul(&text);
+	fits = fits && ary_buf_append(&text, ary_bytes_of("; add shards=all for all shards")) &&
+	       ary_buf_append_nul(&text);
 	step = fits ? ary_problem_respond_text(call, ARY_PROBLEM_CROSS_SHARD,
 					       (const char *)text.data)
 		    : ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);

@@ -341,11 +341,10 @@ TEST(keys_in_several_stores)
 	api_request_init(&request, "POST", "/changes");
 	api_request_body(&request, ary_bytes_of("[{\"cmd\":\"Set\",\"key\":\"photos/1\","
 						"\"value\":\"1\"}]"));
-	assert_int_equal(api_request_send(*state, &request), 409);
-	api_request_expect_problem(&request, "lives-elsewhere");
+	assert_int_equal(api_request_send(*state, &request), 200);
 	api_request_release(&request);
 	assert_int_equal(api_send(*state, "GET", "/changes?prefix=photos/2"), 200);
-	assert_int_equal(network.requests, 3);
+	assert_int_equal(network.requests, 4);
 }
 
 TEST(an_owner_that_cannot_limit_a_request_is_not_used)
