@@ -404,12 +404,17 @@ enum ary_status ary_raft_trim(struct ary_raft *raft, uint64_t now_ms, uint64_t s
 {
 	struct ary_raft_step step = {.event = {.type = RAFT_SNAPSHOT}};
 	struct raft_snapshot_metadata *metadata = &step.event.snapshot.metadata;
-	uint64_t committed = raft_commit_index(&raft->lib);
 	uint64_t index = index_of(raft, seq);
 
 	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
-	if (!is_leader(raft) || index > committed)
+	if (!is_leader(raft) || seq > raft->committed)
 		return ARY_OK;
+	/* After a start, libraft's commit index is the base until a new entry is committed. That
+	 * may need the very follower that waits for InstallSnapshot. So raise the index directly,
+	 * as libraft has no function for this. */
+	if (index > raft_commit_index(&raft->lib))
+		raft->lib.commit_index = index;
+	uint64_t committed = raft_commit_index(&raft->lib);
 	if (!ary_raft_fill_members(&raft->committed_members, &metadata->configuration))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
 	metadata->index = committed;

@@ -3,7 +3,8 @@
  * term is committed. Otherwise it could lose a write that an earlier leader has acknowledged. An
  * earlier leader learns where the log ends. Late votes begin no term. A node that defers to others
  * votes for them once the leader is silent, and becomes the leader in the end. A read replica
- * forgets a silent leader. A standby votes if a candidate asks for that. */
+ * forgets a silent leader. A standby votes if a candidate asks for that. A leader that has restarted
+ * sends a snapshot before it has committed anything. */
 #include "cluster/raft/raft.h"
 #include "lib/test.h"
 
@@ -21,6 +22,7 @@ struct node {
 	struct ary_raft_message vote;	/* for OTHER; `kind` 0: none was sent */
 	struct ary_raft_message result; /* of records that OTHER has sent */
 	struct ary_raft_message ballot; /* the reply to OTHER's request for a vote */
+	uint64_t snapshot_seq;		/* of the last InstallSnapshot for OTHER */
 };
 
 static enum ary_status store_vote(void *context, uint64_t term, uint64_t vote,
@@ -99,6 +101,8 @@ static void send_message(void *context, const struct ary_raft_message *message)
 		node->result = *message;
 	if (message->kind == ARY_RAFT_REQUEST_VOTE_RESULT && message->peer_id == OTHER)
 		node->ballot = *message;
+	if (message->kind == ARY_RAFT_INSTALL_SNAPSHOT && message->peer_id == OTHER)
+		node->snapshot_seq = message->seq;
 }
 
 static struct ary_members three_voters(void)
@@ -132,8 +136,8 @@ static struct ary_raft *start_as(struct node *node, enum ary_member_role role)
 						 .heartbeat_ms = 100,
 						 .seed = 1};
 	const struct ary_replicated_log log = {.base = 1,
-					       .committed = 1,
-					       .last = 1,
+					       .committed = node->committed,
+					       .last = node->last,
 					       .members = &members,
 					       .terms = &run,
 					       .term_count = 1};
@@ -345,5 +349,29 @@ TEST(standby_that_is_asked_votes_and_stays_a_standby)
 	assert_true(grants_vote(&node, consensus, 100 + 2 * ELECTION_MS));
 	assert_int_equal(leader_at(consensus, 20 * ELECTION_MS), 0);
 	assert_int_equal(node.vote.kind, 0);
+	ary_raft_stop(consensus);
+}
+
+/* A compaction has raised the base since the start, and the quorum needs OTHER, which lacks the
+ * records before that base. */
+TEST(restarted_leader_sends_a_snapshot_before_it_commits)
+{
+	struct node node = {.term = 1, .last = 5, .committed = 5};
+	struct ary_raft *consensus = start(&node);
+	uint64_t now_ms = elect(&node, consensus);
+	struct ary_raft_message result = {.kind = ARY_RAFT_APPEND_ENTRIES_RESULT,
+					  .peer_id = OTHER,
+					  .term = node.term,
+					  .seq = 2,
+					  .rejected = 5};
+
+	assert_int_equal(ary_raft_trim(consensus, now_ms, 5, NULL), ARY_OK);
+	assert_int_equal(ary_raft_receive(consensus, now_ms, &result, NULL), ARY_OK);
+	assert_int_equal(ary_raft_tick(consensus, now_ms + 200, NULL), ARY_OK);
+	assert_int_equal(node.snapshot_seq, 5);
+	result.rejected = 0;
+	result.seq = 6;
+	assert_int_equal(ary_raft_receive(consensus, now_ms + 200, &result, NULL), ARY_OK);
+	assert_int_equal(node.committed, 6);
 	ary_raft_stop(consensus);
 }
