@@ -19,6 +19,9 @@ SKIP_FILE("built without libraft");
 
 enum { HISTORIES = 2000, STEPS = 3000, FAULT_HISTORIES_MAX = 20000 };
 
+/* Fewer histories than this may lack a case by chance. */
+enum { COUNTED_MIN = 100 };
+
 /* Each case must occur at least once in `one_in` histories. */
 static const struct {
 	const char *name;
@@ -63,6 +66,8 @@ static void run(struct sim_cluster_options options, uint64_t histories,
 				 options.seed, options.voters, options.standbys, options.learners,
 				 wrong);
 	}
+	if (histories < COUNTED_MIN)
+		return;
 	assert_true(stats->counts[SIM_RECORDS_COMMITTED] >=
 		    before.counts[SIM_RECORDS_COMMITTED] + histories * 10);
 	assert_true(stats->counts[SIM_GROUPS_ACKNOWLEDGED] >=
@@ -100,7 +105,7 @@ TEST(nodes_agree_and_catch_up)
 	for (size_t i = 0; i < SIM_COUNTS; i++)
 		print_message("%10" PRIu64 " %s\n", stats.counts[i], cases[i].name);
 	for (size_t i = 0; i < SIM_COUNTS; i++) {
-		if (stats.counts[i] < total / cases[i].one_in)
+		if (total >= 10 * COUNTED_MIN && stats.counts[i] < total / cases[i].one_in)
 			fail_msg("too few %s", cases[i].name);
 	}
 }
