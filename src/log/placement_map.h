@@ -6,7 +6,7 @@
  *     {"photos/":{"state":"away","at":"http://b1:8080","also":["http://b2:8080"],"store":85,
  *                 "move":900,"self":17}}
  *
- * Every member of the map is a prefix. So the fields of the whole map, `self` and `backup`, stand
+ * Every member of the map is a prefix. So the fields of the whole map, such as `self`, stand
  * in its first placement. Readers ignore unknown fields.
  *
  * Threads: any. Limits: ARY_PLACEMENT_COUNT_MAX placements, whose prefixes must be text. */
@@ -113,12 +113,20 @@ struct ary_placement_map {
 	/* In a restored shard whose placement is UNKNOWN: the map of its backup, as JSON text.
 	 * Otherwise empty. */
 	struct ary_bytes backup;
+	/* When each prefix came to this shard, as the JSON text of a map with only `since`
+	 * (store/placement/takeovers.c). May be empty. */
+	struct ary_bytes takeovers;
 	struct ary_buf text; /* private: owns the strings that the placements borrow */
 };
 
 /* Appends MAP to OUT, as JSON. MAP may be unsorted, and needs no `text`. False: no memory. */
 ARY_MUST_CHECK bool ary_placement_map_write(const struct ary_placement_map *map,
 					    struct ary_buf *out);
+
+/* Appends to OUT the map of a shard that was restored from a backup with the map BACKUP: all owners
+ * are unknown. False: no memory. */
+ARY_MUST_CHECK bool ary_placement_map_write_unknown(const struct ary_placement_map *backup,
+						    struct ary_buf *out);
 
 /* Parses TEXT as a placement map. CORRUPT if it is malformed; ERR says why. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_placement_map_read(struct ary_bytes text,
@@ -143,8 +151,8 @@ bool ary_placement_is_map(struct ary_bytes key, struct ary_bytes value);
 struct ary_placement_step {
 	struct ary_placement placement; /* the requested new state (docs/SHARDING.md) */
 	/* The step as JSON text, with `count` placements; borrowed. Normally `count` must be 1, and
-	 * only `placement` is used. A step that restores a lost placement map has the whole map
-	 * here. */
+	 * only `placement` is used. A repair (a write with `if_match`) has the whole map here, and
+	 * so has a step that restores a lost map. */
 	struct ary_bytes all;
 	size_t count;
 	/* the step's JSON text, parsed as a map; `placement` borrows from it */
