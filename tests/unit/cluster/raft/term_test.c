@@ -3,8 +3,8 @@
  * term is committed. Otherwise it could lose a write that an earlier leader has acknowledged. An
  * earlier leader learns where the log ends. Late votes begin no term. A node that defers to others
  * votes for them once the leader is silent, and becomes the leader in the end. A read replica
- * forgets a silent leader. A standby votes if a candidate asks for that. A leader that has restarted
- * sends a snapshot before it has committed anything. */
+ * forgets a silent leader. A standby votes if a candidate asks for that. A leader that has
+ * restarted sends a snapshot before it has committed anything. */
 #include "cluster/raft/raft.h"
 #include "lib/test.h"
 
