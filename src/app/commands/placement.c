@@ -194,7 +194,7 @@ static void print_shards(const struct ary_survey *survey)
 static bool check_survey(const struct ary_survey *survey)
 {
 	struct ary_error err;
-	bool is_fine = ary_owners_check_ids(survey, &err) == ARY_OK;
+	bool is_fine = ary_ownership_check_ids(survey, &err) == ARY_OK;
 
 	if (!is_fine)
 		ary_complain(ARY_EXIT_MISS, "%s", err.text);
@@ -204,7 +204,7 @@ static bool check_survey(const struct ary_survey *survey)
 	if (survey->count > 1 || survey->shards[0]->map.count > 0)
 		print_shards(survey);
 	if (is_fine)
-		ary_owners_print_spare(survey);
+		ary_ownership_print_spare(survey);
 	return is_fine;
 }
 

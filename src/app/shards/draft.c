@@ -113,14 +113,14 @@ static struct ary_placement route_to(const struct ary_draft_request *request,
 /* Returns the shard to which RANGE shall be routed. OLD is its route so far. `count` of the survey:
  * OLD stays. */
 static size_t choose_shard(const struct ary_draft_request *request,
-			   const struct ary_owners_range *range, const struct ary_placement *old)
+			   const struct ary_ownership_range *range, const struct ary_placement *old)
 {
 	const struct ary_survey *survey = request->owners->survey;
 	size_t named = ary_survey_find(survey, old), chosen = range->owner;
 
 	/* A route to a silent shard may be the only sign that the owner is an old copy. But a shard
 	 * that owns nothing is in no route, so it has missed the repairs since it was emptied. */
-	if (named == survey->count && !ary_owners_is_empty(survey->shards[request->shard]) &&
+	if (named == survey->count && !ary_ownership_is_empty(survey->shards[request->shard]) &&
 	    survey->notes[request->shard].given.size == 0 &&
 	    (chosen == survey->count || old->store != 0 || survey->notes[chosen].given.size == 0))
 		return named;
@@ -136,7 +136,7 @@ static size_t choose_shard(const struct ary_draft_request *request,
 /* Returns the state and the route that a serving shard shall have for RANGE. */
 static struct ary_placement draft_entry(const struct ary_draft_request *request,
 					struct ary_draft *draft,
-					const struct ary_owners_range *range)
+					const struct ary_ownership_range *range)
 {
 	const struct ary_survey *survey = request->owners->survey;
 	const struct ary_placement *old =
@@ -156,7 +156,7 @@ static struct ary_placement draft_entry(const struct ary_draft_request *request,
 /* Returns the entry that a restored shard shall have for RANGE. */
 static struct ary_placement draft_restored(const struct ary_draft_request *request,
 					   struct ary_draft *draft,
-					   const struct ary_owners_range *range)
+					   const struct ary_ownership_range *range)
 {
 	const struct ary_survey *survey = request->owners->survey;
 	const struct ary_placement *old =
@@ -189,14 +189,14 @@ static bool is_in_move(const struct ary_placement_map *map, struct ary_bytes pre
 }
 
 static void draft_range(const struct ary_draft_request *request, struct ary_draft *draft,
-			const struct ary_owners_range *range)
+			const struct ary_ownership_range *range)
 {
 	const struct ary_shard_client *shard = request->owners->survey->shards[request->shard];
 	const struct ary_placement *exact = ary_draft_find_exact(&shard->map, range->prefix);
 	const struct ary_placement *outer = ary_placement_map_find(&draft->map, range->prefix);
 	struct ary_placement entry;
 
-	if (ary_owners_is_restored(shard)) {
+	if (ary_ownership_is_restored(shard)) {
 		entry = draft_restored(request, draft, range);
 	} else if (is_in_move(&shard->map, range->prefix)) {
 		if (exact == NULL)
@@ -217,7 +217,7 @@ static void draft_range(const struct ary_draft_request *request, struct ary_draf
 enum ary_status ary_draft_make(const struct ary_draft_request *request, struct ary_draft *out,
 			       struct ary_error *err)
 {
-	const struct ary_owners *owners = request->owners;
+	const struct ary_ownership *owners = request->owners;
 
 	*out = (struct ary_draft){
 		.map.all = ary_try_alloc(owners->count * sizeof(*out->map.all)),

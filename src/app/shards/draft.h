@@ -5,7 +5,7 @@
 #ifndef ARY_APP_SHARDS_DRAFT_H
 #define ARY_APP_SHARDS_DRAFT_H
 
-#include "app/shards/owners.h"
+#include "app/shards/ownership.h"
 
 /* The addresses of one shard. */
 struct ary_draft_addresses {
@@ -16,7 +16,7 @@ struct ary_draft_addresses {
 
 /* What a draft is made from. Shards are indexes into the survey. */
 struct ary_draft_request {
-	const struct ary_owners *owners;
+	const struct ary_ownership *owners;
 	size_t shard;
 	bool keeps_addresses; /* given addresses are added to the old ones, and replace none */
 	bool is_unreachable[ARY_SURVEY_SHARDS_MAX]; /* `shard` gets no new route to these */

@@ -59,7 +59,7 @@ static enum ary_status put_map(struct ary_install *install, const struct ary_pla
 static enum ary_status put_routes(struct ary_install *install, const struct ary_placement_map *now,
 				  const struct ary_placement_map *wanted, struct ary_error *err)
 {
-	const struct ary_owners *owners = install->request.owners;
+	const struct ary_ownership *owners = install->request.owners;
 	struct ary_shard_client *shard = shard_of(install);
 	enum ary_status status = ARY_OK;
 
@@ -118,7 +118,7 @@ static bool is_left_over(const struct ary_placement_map *map, size_t i)
 static void remove_left_overs(const struct ary_install *install,
 			      const struct ary_placement_map *wanted)
 {
-	const struct ary_owners *owners = install->request.owners;
+	const struct ary_ownership *owners = install->request.owners;
 	struct ary_shard_client *shard = shard_of(install);
 	const struct ary_placement_map *map = &shard->map;
 	struct ary_error err;
@@ -129,7 +129,7 @@ static void remove_left_overs(const struct ary_install *install,
 				  ary_draft_find_exact(wanted, entry->prefix) == NULL;
 
 		if (!is_left_over(map, i) ||
-		    ary_owners_find(owners, entry->prefix)->owner == owners->survey->count ||
+		    ary_ownership_find(owners, entry->prefix)->owner == owners->survey->count ||
 		    (!is_dropped && !install->is_thorough))
 			continue;
 		enum ary_status status =
@@ -144,7 +144,7 @@ static void remove_left_overs(const struct ary_install *install,
 /* ---- Probing ---- */
 
 /* Whether the shard reaches the owner of RANGE by its route. Warns if not. */
-static bool reaches(const struct ary_install *install, const struct ary_owners_range *range)
+static bool reaches(const struct ary_install *install, const struct ary_ownership_range *range)
 {
 	const struct ary_survey *survey = install->request.owners->survey;
 	const struct ary_shard_client *owner = survey->shards[range->owner];
@@ -170,11 +170,11 @@ static bool reaches(const struct ary_install *install, const struct ary_owners_r
 /* Probes one route of WANTED to each owner, and notes which owners the shard cannot reach. */
 static void probe_routes(struct ary_install *install, const struct ary_placement_map *wanted)
 {
-	const struct ary_owners *owners = install->request.owners;
+	const struct ary_ownership *owners = install->request.owners;
 	const struct ary_survey *survey = owners->survey;
 	bool is_probed[ARY_SURVEY_SHARDS_MAX] = {false};
 
-	for (const struct ary_owners_range *range = owners->ranges;
+	for (const struct ary_ownership_range *range = owners->ranges;
 	     range < owners->ranges + owners->count; range++) {
 		const struct ary_placement *route = ary_placement_map_find(wanted, range->prefix);
 		const struct ary_placement *old =
@@ -215,7 +215,7 @@ static enum ary_status install_draft(struct ary_install *install,
 {
 	struct ary_shard_client *shard = shard_of(install);
 
-	if (ary_owners_is_restored(shard))
+	if (ary_ownership_is_restored(shard))
 		return put_map(install, wanted, err);
 	remove_left_overs(install, wanted);
 	enum ary_status status = write_map(install, &shard->map, wanted, err);

@@ -21,7 +21,7 @@ enum {
 struct run {
 	const struct ary_repair *repair;
 	struct ary_survey survey;
-	struct ary_owners owners;
+	struct ary_ownership owners;
 	bool is_changed[ARY_SURVEY_SHARDS_MAX];
 	/* Something stays unrepaired at this shard, and standard error has said why. */
 	bool has_failed[ARY_SURVEY_SHARDS_MAX];
@@ -61,7 +61,7 @@ static enum ary_status abandon_copies(struct run *run, size_t i, struct ary_erro
 		uint64_t seq;
 
 		if (!shard->knows_ids || copy->state != ARY_PLACEMENT_COPYING ||
-		    !ary_owners_is_abandoned(&run->owners, copy))
+		    !ary_ownership_is_abandoned(&run->owners, copy))
 			continue;
 		status = ary_shard_step(shard, &step, &seq, err);
 		run->is_outdated = run->has_abandoned = true;
@@ -95,7 +95,7 @@ static enum ary_status load_maps(struct run *run, struct ary_error *err)
 	for (size_t i = 0; i < run->survey.count; i++) {
 		struct ary_install install = {.request = {.owners = &run->owners, .shard = i}};
 
-		if (!ary_owners_is_restored(run->survey.shards[i]))
+		if (!ary_ownership_is_restored(run->survey.shards[i]))
 			continue;
 		enum ary_status status = ary_install_run(&install, err);
 		run->is_outdated = true;
@@ -111,7 +111,7 @@ static enum ary_status load_maps(struct run *run, struct ary_error *err)
 static bool may_restore(const struct run *run)
 {
 	for (size_t i = 0; i < run->survey.count; i++)
-		if (ary_owners_is_restored(run->survey.shards[i]) &&
+		if (ary_ownership_is_restored(run->survey.shards[i]) &&
 		    !run->survey.shards[i]->knows_ids)
 			return false;
 	return !run->repair->is_best_effort;
@@ -121,7 +121,7 @@ static bool may_restore(const struct run *run)
 static void report_handovers(struct run *run)
 {
 	for (size_t i = 0; i < run->owners.count; i++) {
-		const struct ary_owners_range *range = &run->owners.ranges[i];
+		const struct ary_ownership_range *range = &run->owners.ranges[i];
 
 		if (range->holder == run->survey.count)
 			continue;
@@ -139,7 +139,7 @@ static void report_handovers(struct run *run)
 static enum ary_status attempt(struct run *run, struct ary_error *err)
 {
 	const struct ary_survey *survey = &run->survey;
-	enum ary_status status = ary_owners_decide(survey, may_restore(run), &run->owners, err);
+	enum ary_status status = ary_ownership_decide(survey, may_restore(run), &run->owners, err);
 
 	/* Fencing: a copy must be abandoned before a restored shard gets the same keys. */
 	for (size_t i = 0; status == ARY_OK && i < survey->count; i++)
@@ -148,11 +148,11 @@ static enum ary_status attempt(struct run *run, struct ary_error *err)
 		status = load_maps(run, err);
 	for (size_t i = 0; status == ARY_OK && !run->is_outdated && i < survey->count; i++)
 		if (survey->shards[i]->map.count > 0 && !run->has_failed[i] &&
-		    !ary_owners_is_restored(survey->shards[i]))
+		    !ary_ownership_is_restored(survey->shards[i]))
 			install_at(run, i);
 	if (status == ARY_OK && !run->is_outdated && !run->repair->is_best_effort)
 		report_handovers(run);
-	ary_owners_release(&run->owners);
+	ary_ownership_release(&run->owners);
 	return status;
 }
 
@@ -184,7 +184,7 @@ static bool report_shard(const struct run *run, size_t i)
 		ary_complain(ARY_EXIT_MISS, "%s " ARY_SURVEY_NO_MAP, base);
 		return false;
 	}
-	if (!ary_owners_is_restored(shard))
+	if (!ary_ownership_is_restored(shard))
 		return !run->has_failed[i];
 	for (size_t j = 0; j < backup->count; j++)
 		if (ary_survey_find(&run->survey, &backup->all[j]) == run->survey.count)
@@ -224,7 +224,7 @@ static bool report(struct run *run)
 	if (is_done && !has_written)
 		printf("the routes need no repair\n");
 	if (is_done)
-		ary_owners_print_spare(survey);
+		ary_ownership_print_spare(survey);
 	return is_done;
 }
 

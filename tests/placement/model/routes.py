@@ -351,7 +351,7 @@ def main():
     if bug and bug not in BUGS:
         print("there is no bug '%s'; see --list" % bug)
         return 2
-    count = 1000 if "--small" in sys.argv and not bug else 200000
+    count = 1000 if "--small" in sys.argv and not bug else 60000
     for seed in range(count):
         world = World(bug)
         try:

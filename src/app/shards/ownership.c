@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/shards/owners.h"
+#include "app/shards/ownership.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,7 +25,7 @@ static const struct ary_placement *lookup(const struct ary_placement_map *map, s
 	return placement != NULL ? placement : &here;
 }
 
-bool ary_owners_is_restored(const struct ary_shard_client *shard)
+bool ary_ownership_is_restored(const struct ary_shard_client *shard)
 {
 	for (size_t i = 0; i < shard->map.count; i++)
 		if (shard->map.all[i].state == ARY_PLACEMENT_UNKNOWN)
@@ -33,7 +33,7 @@ bool ary_owners_is_restored(const struct ary_shard_client *shard)
 	return false;
 }
 
-bool ary_owners_is_empty(const struct ary_shard_client *shard)
+bool ary_ownership_is_empty(const struct ary_shard_client *shard)
 {
 	for (size_t i = 0; i < shard->map.count; i++)
 		if (shard->map.all[i].state == ARY_PLACEMENT_HERE)
@@ -41,7 +41,7 @@ bool ary_owners_is_empty(const struct ary_shard_client *shard)
 	return !ary_shard_owns(shard, ary_bytes_of(""));
 }
 
-enum ary_status ary_owners_check_ids(const struct ary_survey *survey, struct ary_error *err)
+enum ary_status ary_ownership_check_ids(const struct ary_survey *survey, struct ary_error *err)
 {
 	for (size_t i = 0; i < survey->count; i++) {
 		for (size_t j = 0; j < survey->count; j++) {
@@ -65,20 +65,20 @@ enum ary_status ary_owners_check_ids(const struct ary_survey *survey, struct ary
 
 static int compare_ranges(const void *a, const void *b)
 {
-	const struct ary_owners_range *left = a;
-	const struct ary_owners_range *right = b;
+	const struct ary_ownership_range *left = a;
+	const struct ary_ownership_range *right = b;
 
 	return ary_bytes_compare(left->prefix, right->prefix);
 }
 
-static bool list_ranges(struct ary_owners *owners)
+static bool list_ranges(struct ary_ownership *owners)
 {
 	const struct ary_survey *survey = owners->survey;
 	size_t count = 1;
 
 	for (size_t i = 0; i < survey->count; i++)
 		count += survey->shards[i]->map.count + survey->notes[i].backup.count;
-	struct ary_owners_range *ranges = ary_try_alloc_zeroed(count * sizeof(*ranges));
+	struct ary_ownership_range *ranges = ary_try_alloc_zeroed(count * sizeof(*ranges));
 	if (ranges == NULL)
 		return false;
 	ranges[0].prefix = ary_bytes_of("");
@@ -97,10 +97,10 @@ static bool list_ranges(struct ary_owners *owners)
 	return true;
 }
 
-const struct ary_owners_range *ary_owners_find(const struct ary_owners *owners,
-					       struct ary_bytes prefix)
+const struct ary_ownership_range *ary_ownership_find(const struct ary_ownership *owners,
+						     struct ary_bytes prefix)
 {
-	const struct ary_owners_range key = {.prefix = prefix};
+	const struct ary_ownership_range key = {.prefix = prefix};
 
 	return bsearch(&key, owners->ranges, owners->count, sizeof(key), compare_ranges);
 }
@@ -110,14 +110,14 @@ const struct ary_owners_range *ary_owners_find(const struct ary_owners *owners,
 /* Returns the map that says which keys shard number I has: its own, or that of its backup. */
 static const struct ary_placement_map *map_of(const struct ary_survey *survey, size_t i)
 {
-	return ary_owners_is_restored(survey->shards[i]) ? &survey->notes[i].backup
-							 : &survey->shards[i]->map;
+	return ary_ownership_is_restored(survey->shards[i]) ? &survey->notes[i].backup
+							    : &survey->shards[i]->map;
 }
 
 /* Returns how recent the keys of RANGE are in shard number I. 0: it does not have them. A move's
  * number is above all that its source and its target had, so later owners have higher numbers. */
 static uint64_t rank(const struct ary_survey *survey, size_t i,
-		     const struct ary_owners_range *range)
+		     const struct ary_ownership_range *range)
 {
 	const struct ary_placement_map *map = map_of(survey, i);
 	const struct ary_placement *placement = lookup(map, range->prefix);
@@ -131,14 +131,15 @@ static uint64_t rank(const struct ary_survey *survey, size_t i,
 
 /* Returns the restored shard to which the other shards route RANGE, if its backup's map is not
  * known. */
-static size_t find_named_heir(const struct ary_survey *survey, const struct ary_owners_range *range)
+static size_t find_named_heir(const struct ary_survey *survey,
+			      const struct ary_ownership_range *range)
 {
 	size_t heir = survey->count;
 
 	for (size_t i = 0; i < survey->count; i++) {
 		size_t named = ary_survey_find(survey, lookup(map_of(survey, i), range->prefix));
 
-		if (named == survey->count || !ary_owners_is_restored(survey->shards[named]) ||
+		if (named == survey->count || !ary_ownership_is_restored(survey->shards[named]) ||
 		    survey->notes[named].backup.count > 0)
 			continue;
 		if (heir != survey->count && heir != named)
@@ -149,8 +150,8 @@ static size_t find_named_heir(const struct ary_survey *survey, const struct ary_
 }
 
 /* Finds the shard with the latest keys of RANGE, which no serving shard owns. */
-static enum ary_status find_heir(const struct ary_owners *owners, struct ary_owners_range *range,
-				 struct ary_error *err)
+static enum ary_status find_heir(const struct ary_ownership *owners,
+				 struct ary_ownership_range *range, struct ary_error *err)
 {
 	const struct ary_survey *survey = owners->survey;
 	size_t best = survey->count, rival = survey->count;
@@ -160,7 +161,7 @@ static enum ary_status find_heir(const struct ary_owners *owners, struct ary_own
 		uint64_t own = rank(survey, i, range);
 
 		if (own == 0 || own < best_rank ||
-		    (!owners->has_heirs && ary_owners_is_restored(survey->shards[i])))
+		    (!owners->has_heirs && ary_ownership_is_restored(survey->shards[i])))
 			continue;
 		rival = own == best_rank ? best : survey->count;
 		best = i;
@@ -173,15 +174,15 @@ static enum ary_status find_heir(const struct ary_owners *owners, struct ary_own
 				url_of(survey, rival), url_of(survey, best), SHOW(range->prefix));
 	if (best == survey->count)
 		range->owner = owners->has_heirs ? find_named_heir(survey, range) : best;
-	else if (ary_owners_is_restored(survey->shards[best]))
+	else if (ary_ownership_is_restored(survey->shards[best]))
 		range->owner = best;
 	else
 		range->holder = best;
 	return ARY_OK;
 }
 
-static enum ary_status find_owner(const struct ary_owners *owners, struct ary_owners_range *range,
-				  struct ary_error *err)
+static enum ary_status find_owner(const struct ary_ownership *owners,
+				  struct ary_ownership_range *range, struct ary_error *err)
 {
 	const struct ary_survey *survey = owners->survey;
 
@@ -200,7 +201,7 @@ static enum ary_status find_owner(const struct ary_owners *owners, struct ary_ow
 	if (range->owner == survey->count)
 		return find_heir(owners, range, err);
 	for (size_t i = 0; owners->has_heirs && i < survey->count; i++)
-		if (ary_owners_is_restored(survey->shards[i]) &&
+		if (ary_ownership_is_restored(survey->shards[i]) &&
 		    rank(survey, i, range) > rank(survey, range->owner, range))
 			return ary_fail(err, ARY_CONFLICT,
 					"%s owns '%.*s', but the backup of %s has it by a later "
@@ -210,7 +211,7 @@ static enum ary_status find_owner(const struct ary_owners *owners, struct ary_ow
 	return ARY_OK;
 }
 
-static enum ary_status find_owners(struct ary_owners *owners, struct ary_error *err)
+static enum ary_status find_owners(struct ary_ownership *owners, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 
@@ -222,7 +223,7 @@ static enum ary_status find_owners(struct ary_owners *owners, struct ary_error *
 /* ---- What forbids a repair ---- */
 
 /* Whether a shard that might own keys has not replied, or has lost its map. */
-static bool lacks_shard(const struct ary_owners *owners)
+static bool lacks_shard(const struct ary_ownership *owners)
 {
 	const struct ary_survey *survey = owners->survey;
 
@@ -236,12 +237,12 @@ static bool lacks_shard(const struct ary_owners *owners)
 			if (ary_placement_url(route, 0).size == 0 ||
 			    ary_survey_find(survey, route) < survey->count)
 				continue;
-			size_t owner = ary_owners_find(owners, route->prefix)->owner;
+			size_t owner = ary_ownership_find(owners, route->prefix)->owner;
 			if (owner == survey->count || owner == i)
 				return true;
 			/* A backup may name a shard that was emptied and retired since. A route
 			 * without an ID may have the old address of its owner. */
-			if (!ary_owners_is_restored(survey->shards[i]) &&
+			if (!ary_ownership_is_restored(survey->shards[i]) &&
 			    (route->store != 0 || survey->notes[owner].given.size == 0))
 				return true;
 		}
@@ -249,15 +250,16 @@ static bool lacks_shard(const struct ary_owners *owners)
 	return false;
 }
 
-bool ary_owners_is_abandoned(const struct ary_owners *owners, const struct ary_placement *copy)
+bool ary_ownership_is_abandoned(const struct ary_ownership *owners,
+				const struct ary_placement *copy)
 {
 	const struct ary_survey *survey = owners->survey;
-	size_t owner = ary_owners_find(owners, copy->prefix)->owner;
+	size_t owner = ary_ownership_find(owners, copy->prefix)->owner;
 
 	if (owner == survey->count)
 		return false;
 	const struct ary_placement *source = lookup(map_of(survey, owner), copy->prefix);
-	if (!ary_owners_is_restored(survey->shards[owner]))
+	if (!ary_ownership_is_restored(survey->shards[owner]))
 		return source->to.size == 0 || source->move != copy->move;
 	/* The lost source may have handed over after its backup. Then a complete copy is newer. */
 	return copy->copied == 0 || source->move > copy->move ||
@@ -265,18 +267,18 @@ bool ary_owners_is_abandoned(const struct ary_owners *owners, const struct ary_p
 }
 
 /* Refuses to give keys to a restored shard, if another shard has a later copy of them. */
-static enum ary_status check_copies(const struct ary_owners *owners, size_t i,
+static enum ary_status check_copies(const struct ary_ownership *owners, size_t i,
 				    struct ary_error *err)
 {
 	const struct ary_survey *survey = owners->survey;
 	const struct ary_placement_map *map = &survey->shards[i]->map;
 
 	for (const struct ary_placement *copy = map->all; copy < map->all + map->count; copy++) {
-		size_t owner = ary_owners_find(owners, copy->prefix)->owner;
+		size_t owner = ary_ownership_find(owners, copy->prefix)->owner;
 
 		if (copy->state == ARY_PLACEMENT_COPYING && owner < survey->count &&
-		    ary_owners_is_restored(survey->shards[owner]) &&
-		    !ary_owners_is_abandoned(owners, copy))
+		    ary_ownership_is_restored(survey->shards[owner]) &&
+		    !ary_ownership_is_abandoned(owners, copy))
 			return ary_fail(
 				err, ARY_CONFLICT,
 				"%s has a copy that may be newer than the backup; to use it, "
@@ -288,7 +290,7 @@ static enum ary_status check_copies(const struct ary_owners *owners, size_t i,
 }
 
 /* Refuses ranges without an owner, if all shards have told what they own. */
-static enum ary_status check_whole(const struct ary_owners *owners, struct ary_error *err)
+static enum ary_status check_whole(const struct ary_ownership *owners, struct ary_error *err)
 {
 	const struct ary_survey *survey = owners->survey;
 	enum ary_status status = ARY_OK;
@@ -307,15 +309,15 @@ static enum ary_status check_whole(const struct ary_owners *owners, struct ary_e
 	return status;
 }
 
-enum ary_status ary_owners_decide(const struct ary_survey *survey, bool may_restore,
-				  struct ary_owners *out, struct ary_error *err)
+enum ary_status ary_ownership_decide(const struct ary_survey *survey, bool may_restore,
+				     struct ary_ownership *out, struct ary_error *err)
 {
-	enum ary_status status = ary_owners_check_ids(survey, err);
+	enum ary_status status = ary_ownership_check_ids(survey, err);
 	bool has_restored = false;
 
 	for (size_t i = 0; i < survey->count; i++)
-		has_restored = has_restored || ary_owners_is_restored(survey->shards[i]);
-	*out = (struct ary_owners){.survey = survey, .has_heirs = has_restored && may_restore};
+		has_restored = has_restored || ary_ownership_is_restored(survey->shards[i]);
+	*out = (struct ary_ownership){.survey = survey, .has_heirs = has_restored && may_restore};
 	if (status == ARY_OK && !list_ranges(out))
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory for the placement maps");
 	if (status == ARY_OK)
@@ -328,7 +330,7 @@ enum ary_status ary_owners_decide(const struct ary_survey *survey, bool may_rest
 	return has_restored ? find_owners(out, err) : ARY_OK;
 }
 
-void ary_owners_release(struct ary_owners *owners)
+void ary_ownership_release(struct ary_ownership *owners)
 {
 	free(owners->ranges);
 }
@@ -346,10 +348,10 @@ static bool is_spare(const struct ary_survey *survey, size_t spare)
 				       : ary_survey_find(survey, route) == spare)
 				return false;
 	}
-	return ary_owners_is_empty(survey->shards[spare]);
+	return ary_ownership_is_empty(survey->shards[spare]);
 }
 
-void ary_owners_print_spare(const struct ary_survey *survey)
+void ary_ownership_print_spare(const struct ary_survey *survey)
 {
 	for (size_t i = 0; i < survey->count; i++)
 		if (is_spare(survey, i))
