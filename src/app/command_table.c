@@ -287,11 +287,16 @@ static const struct ary_command commands[] = {
 			 "aryavarth move 'two words' --to URL" },
 	{ .name = "places", .bit = ARY_FOR_PLACEMENT, .arguments = "[URLS]",
 	  .run = ary_cmd_placement, .arguments_max = 1,
-	  .help = "print which shard owns which prefix",
+	  .help = "print which shard owns which prefix, or repair the routes",
 	  .more = "Reads the placement map of --server, and of every shard that a map names. Exits "
 	    "with 1 if two shards own the same prefix, if no shard owns a prefix, or if a shard "
-	    "does not respond. Run it after you have restored a backup.",
-	  .examples = "aryavarth places --server http://a.example:8080\n",
+	    "does not respond. --repair gives each shard a direct route to each owner, and a "
+	    "restored shard its keys; run it after a restore. --set and --replace check that each "
+	    "of URLS is that shard, put URLS into all routes to it, and repair. These three exit "
+	    "with 1 if something stays unrepaired.",
+	  .examples = "aryavarth places --server http://a.example:8080\n"
+	    "aryavarth places --repair --server http://a.example:8080\n"
+	    "aryavarth places --set 8558260066340210 http://b1:8080,http://b2:8080\n",
 	  .if_too_many = "Type --server before the address of a server" },
 	{ .name = "token", .bit = ARY_FOR_TOKEN, .arguments = "NAME PERMISSION [PREFIX]",
 	  .run = ary_cmd_token, .arguments_min = 2, .arguments_max = 3,
