@@ -192,6 +192,9 @@ class Undo(Command):
         self.assertIn("is ambiguous", self.said)
         self.command(0, "undo", "--at", revision, "--prefix", "m/5/")
         self.assertEqual(self.values("prefix=m/5/x"), {"m/5/x": "old"})
+        self.command(0, "undo", "--at", revision, node=self.c)
+        self.assertIn("only the keys of", self.said)
+        self.assertEqual(sorted(self.changed()), ["a/1/x", "m/x", "n/x"])
 
     def test_a_shard_that_fails_does_not_stop_the_others(self):
         good = self.spoil()

@@ -226,19 +226,39 @@ static bool run_shard(struct sharded *sharded, struct ary_shard_client *shard)
 	return true;
 }
 
+/* Each shard counts its own revisions, so a revision is one of --server, and undoes only its keys.
+ * Returns false if it has none with the prefix, and several other shards have. */
+static bool confine_revision(struct sharded *sharded)
+{
+	const struct ary_survey *survey = &sharded->survey;
+
+	if (!sharded->when.is_seq || sharded->owner_count <= 1)
+		return true;
+	if (!sharded->is_owner[0])
+		return false;
+	for (size_t i = 1; i <= survey->count; i++)
+		sharded->is_owner[i] = false;
+	sharded->owner_count = 1;
+	(void)ary_complain(ARY_EXIT_OK,
+			   "only the keys of %s are undone, because each shard counts its own "
+			   "revisions; give a time to undo all shards",
+			   ary_spread_name(survey->shards[0]));
+	return true;
+}
+
 static enum ary_exit run_owners(struct sharded *sharded)
 {
 	const struct ary_survey *survey = &sharded->survey;
 	const struct ary_importer_report *sum = &sharded->sum;
-	bool is_done = !sharded->is_owner[survey->count];
 	char begun[ARY_DATE_RFC3339_BYTES];
 
-	if (sharded->when.is_seq && sharded->owner_count > 1)
+	if (!confine_revision(sharded))
 		return ary_complain(
 			ARY_EXIT_USAGE,
 			"--at %s is ambiguous: several shards own these keys, and each counts its "
 			"own revisions; give a time, or a --prefix that one shard owns",
 			survey->config->at);
+	bool is_done = !sharded->is_owner[survey->count];
 	ary_date_format_rfc3339(ary_wall_ms(ary_env_posix()), begun);
 	for (size_t i = 0; i < survey->count; i++)
 		if (sharded->is_owner[i] && !run_shard(sharded, survey->shards[i]))
