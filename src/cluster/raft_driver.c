@@ -459,11 +459,6 @@ static const char *old_member(void *context)
 	return NULL;
 }
 
-static bool may_jump(void *context)
-{
-	return old_member(context) == NULL;
-}
-
 static void end_group(struct ary_cluster *cluster)
 {
 	cluster->group.last = 0;
@@ -577,7 +572,6 @@ const struct ary_replicator ary_cluster_replicator = {
 	.start = start,
 	.run = run,
 	.may_write = may_write,
-	.may_jump = may_jump,
 	.old_member = old_member,
 	.submit = submit,
 	.wait_for_quorum = wait_for_quorum,

@@ -258,7 +258,8 @@ static enum ary_status send_map(const struct ary_config *config, struct ary_plac
 static bool try_shard(const struct restore *restore, size_t i, const struct ary_config *config,
 		      struct ary_importer_report *report)
 {
-	const struct ary_import_source lines = {.config = config, .slice = &restore->parts[i].lines};
+	const struct ary_import_source lines = {.config = config,
+						.slice = &restore->parts[i].lines};
 	uint64_t id = restore->manifest->shards[i].id;
 	enum ary_status status = send_map(config, restore->maps[i], id, &report->error);
 
@@ -289,7 +290,8 @@ static enum ary_exit send_shard(const struct restore *restore, size_t i)
 		}
 		if (attempt == ATTEMPTS || !ary_backup_source_may_recover(report.error.status))
 			return ary_complain(ARY_EXIT_STORE,
-					    "the restore of shard %" PRIu64 " is incomplete; remove "
+					    "the restore of shard %" PRIu64
+					    " is incomplete; remove "
 					    "the cause, and run the same command again",
 					    id);
 		(void)ary_complain(ARY_EXIT_OK, "sending shard %" PRIu64 " again", id);

@@ -42,7 +42,8 @@ enum ary_status ary_seq_jump_before(struct ary_store *store, struct ary_append *
 		return add_jump(store, append, base, err);
 	if (seq > base + ARY_SEQ_JUMP_MIN)
 		return ARY_OK;
-	if (ary_replicator_may_jump(store))
+	const char *old_member = ary_replicator_old_member(store);
+	if (old_member == NULL)
 		append->jump_base = ary_max_u64(append->jump_base, base);
 	else if (write->source_seq > seq)
 		return ary_fail(err, ARY_CONFLICT,
@@ -50,7 +51,7 @@ enum ary_status ary_seq_jump_before(struct ary_store *store, struct ary_append *
 				", but the cluster is only at %" PRIu64
 				", so this is the backup of another store; upgrade %s, "
 				"which cannot jump to higher revisions",
-				write->source_seq, seq, ary_replicator_old_member(store));
+				write->source_seq, seq, old_member);
 	return ARY_OK;
 }
 

@@ -24,21 +24,10 @@ bool ary_replicator_may_write(const struct ary_store *store)
 	return replicator == NULL || replicator->may_write(replicator->context);
 }
 
-bool ary_replicator_may_jump(const struct ary_store *store)
-{
-	const struct ary_replicator *replicator = store->options.replicator;
-
-	return !store->is_replicated || (replicator != NULL && replicator->may_jump != NULL &&
-					 replicator->may_jump(replicator->context));
-}
-
 const char *ary_replicator_old_member(const struct ary_store *store)
 {
 	const struct ary_replicator *replicator = store->options.replicator;
-	const char *address = replicator != NULL && replicator->old_member != NULL
-				      ? replicator->old_member(replicator->context)
-				      : NULL;
-	return address != NULL ? address : "a node";
+	return replicator != NULL ? replicator->old_member(replicator->context) : NULL;
 }
 
 enum ary_status ary_replicator_check_leader(const struct ary_store *store, struct ary_error *err)

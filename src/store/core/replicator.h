@@ -74,11 +74,8 @@ struct ary_replicator {
 	/* Whether this node may write a group now. If so, every record in the log is committed and
 	 * applied to the index. */
 	bool (*may_write)(void *context);
-	/* Whether the leader may commit a Jump: no member is known to lack that record. NULL: it
-	 * may not. */
-	bool (*may_jump)(void *context);
-	/* For messages: returns the address of a member that lacks the Jump record, or NULL. The
-	 * address is borrowed until `stop`. This callback may be NULL. */
+	/* Returns the address of a member whose program is known to lack the Jump record, borrowed
+	 * until `stop`. NULL: there is none, so the leader may commit a Jump. */
 	const char *(*old_member)(void *context);
 	/* Starts to replicate GROUP, whose records are appended and about to be synced. Fails with
 	 * CANCELLED if this node is no longer the leader. No peer has received the records then,
@@ -102,10 +99,8 @@ struct ary_replicator {
 /* Whether this node may write: the store is not replicated, or this node is the leader. */
 bool ary_replicator_may_write(const struct ary_store *store);
 
-/* Whether STORE may jump to higher seqs: it is not replicated, or its replicator allows it. */
-bool ary_replicator_may_jump(const struct ary_store *store);
-
-/* For messages: returns the name of a member because of which STORE may not jump; borrowed. */
+/* Returns the name of a member because of which STORE may not jump to higher seqs; borrowed. NULL:
+ * STORE may jump. */
 const char *ary_replicator_old_member(const struct ary_store *store);
 
 /* Fails with NOT_LEADER if the store is replicated and this node is not the leader. */

@@ -16,8 +16,6 @@
 static const uint64_t WRITE_BLOCK_NS = 2000000000;
 
 #define NOT_EMPTY "cannot move here: a store must be empty when it gets its first prefix"
-#define NO_JUMP \
-	"cannot move here: a node of the cluster cannot jump to higher revisions; upgrade all nodes"
 
 /* Returns the newest placement table. It includes the migration steps of the current group, which
  * are not committed yet. */
@@ -103,6 +101,20 @@ static bool is_in_old_copy(const struct step *step)
 	       step->match->copied > 0;
 }
 
+/* Refuses CLAIM if STORE cannot jump to higher seqs. */
+static enum ary_status check_jump(const struct ary_store *store, const struct ary_placement *claim,
+				  struct ary_error *err)
+{
+	const char *old_member = ary_replicator_old_member(store);
+
+	if (old_member == NULL)
+		return ARY_OK;
+	return ary_fail(
+		err, ARY_CONFLICT,
+		"'%.*s' cannot move here: upgrade %s, which cannot jump to higher revisions",
+		ARY_PLACEMENT_SHOW(claim->prefix), old_member);
+}
+
 /* On the target shard: prepares to receive a copy of the keys with the prefix. */
 static enum ary_status step_claim(const struct step *step)
 {
@@ -125,7 +137,7 @@ static enum ary_status step_claim(const struct step *step)
 	if (!store->is_replicated || store->committer.seq > step->wanted->move + ARY_SEQ_JUMP_MIN)
 		return ARY_OK;
 	step->write->source_seq = step->wanted->move;
-	return ary_replicator_may_jump(store) ? ARY_OK : refuse(step, NO_JUMP);
+	return check_jump(store, step->wanted, step->err);
 }
 
 /* On the target shard of a migration: records that it has all changes up to `copied`, a seq of the
@@ -538,10 +550,9 @@ bool ary_placements_may_enable(struct ary_store *store, const struct ary_placeme
 
 	if (status != ARY_OK)
 		return false;
-	if (is_claim && !ary_replicator_may_jump(store))
-		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NO_JUMP,
-				  ARY_PLACEMENT_SHOW(first->prefix));
-	else if (is_claim && ary_index_count(store->index) > (has_attempt ? 1 : 0))
+	if (is_claim && check_jump(store, first, err) != ARY_OK)
+		return false;
+	if (is_claim && ary_index_count(store->index) > (has_attempt ? 1 : 0))
 		status = ary_fail(err, ARY_CONFLICT, "'%.*s' " NOT_EMPTY,
 				  ARY_PLACEMENT_SHOW(first->prefix));
 	else if (!is_claim && first->to.size == 0 && first->state != ARY_PLACEMENT_UNKNOWN)

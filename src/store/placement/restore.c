@@ -79,7 +79,7 @@ enum ary_status ary_placements_check_load(struct ary_store *store, struct ary_wr
 		return ary_fail(err, ARY_INVALID, "the revision is out of range");
 	/* The map may name seqs that the shard had reached before it was lost, but that the backup
 	 * lacks. Without a jump, new changes would look like those that a migration had copied. */
-	if (since > store->committer.seq && ary_replicator_may_jump(store))
+	if (since > store->committer.seq && ary_replicator_old_member(store) == NULL)
 		write->source_seq = since;
 	/* There is no second try, so refuse a map in which the operator has forgotten the shard's
 	 * own prefix. With `move`, the placement says that all those keys have moved. */

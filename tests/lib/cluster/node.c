@@ -34,11 +34,11 @@ static bool may_write(void *context)
 	return atomic_load(&node->is_leader);
 }
 
-static bool may_jump(void *context)
+static const char *old_member(void *context)
 {
 	const struct node *node = context;
 
-	return node->may_jump;
+	return node->may_jump ? NULL : "old.example:8081";
 }
 
 static enum ary_status submit(void *context, const struct ary_replicator_group *group,
@@ -164,7 +164,7 @@ void node_begin(struct node *node)
 			       .start = start,
 			       .run = run,
 			       .may_write = may_write,
-			       .may_jump = may_jump,
+			       .old_member = old_member,
 			       .submit = submit,
 			       .wait_for_quorum = wait_for_quorum,
 			       .stop = stop},

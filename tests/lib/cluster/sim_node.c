@@ -56,10 +56,10 @@ static enum sim_node_fate fate_of_group(const struct sim_node *node)
 	return is_jump && node->commits_jumps ? SIM_NODE_COMMITTED : node->fate;
 }
 
-static bool may_jump(void *context)
+static const char *old_member(void *context)
 {
 	(void)context;
-	return true;
+	return NULL;
 }
 
 static enum ary_status submit(void *context, const struct ary_replicator_group *group,
@@ -143,7 +143,7 @@ static void prepare(struct sim_node *node)
 		.start = start,
 		.run = run,
 		.may_write = may_write,
-		.may_jump = may_jump,
+		.old_member = old_member,
 		.submit = submit,
 		.wait_for_quorum = wait_for_quorum,
 		.stop = stop,
