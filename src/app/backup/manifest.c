@@ -191,6 +191,21 @@ enum ary_status ary_backup_shard_open(const struct ary_config *config,
 	return ary_backup_folder_open(&options, out, err);
 }
 
+bool ary_backup_shard_was_at(const struct ary_backup_shard *shard, const char *urls)
+{
+	struct ary_server_list a = {.count = 0};
+	struct ary_server_list b = {.count = 0};
+	bool is_found = false;
+
+	if (ary_server_list_parse(urls, &a, NULL) == ARY_OK &&
+	    ary_server_list_parse((const char *)shard->urls.data, &b, NULL) == ARY_OK)
+		for (size_t i = 0; i < a.count * b.count && !is_found; i++)
+			is_found = strcmp(a.urls[i / b.count].base, b.urls[i % b.count].base) == 0;
+	ary_server_list_release(&a);
+	ary_server_list_release(&b);
+	return is_found;
+}
+
 void ary_backup_shard_show(const struct ary_backup_shard *shard)
 {
 	struct ary_error line;

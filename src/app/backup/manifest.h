@@ -64,6 +64,9 @@ ARY_MUST_CHECK enum ary_status ary_backup_shard_open(const struct ary_config *co
 						     struct ary_backup_folder *out,
 						     struct ary_error *err);
 
+/* Whether URLS is a valid list of addresses, of which SHARD had one. */
+bool ary_backup_shard_was_at(const struct ary_backup_shard *shard, const char *urls);
+
 /* Describes SHARD in a line on standard error. */
 void ary_backup_shard_show(const struct ary_backup_shard *shard);
 

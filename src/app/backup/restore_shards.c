@@ -25,7 +25,7 @@ struct part {
 
 /* The arrays have the order of the manifest's shards. */
 struct restore {
-	const struct ary_config *config;
+	struct ary_config config; /* a copy, which owns its `token` */
 	const struct ary_backup_manifest *manifest;
 	const struct ary_point_in_time *at;
 	struct ary_backup_target targets[ARY_SURVEY_SHARDS_MAX];
@@ -43,7 +43,7 @@ static bool serves(const struct ary_backup_target *target)
 
 static bool is_due(const struct restore *restore, const struct ary_backup_target *target)
 {
-	return target->urls != NULL && (restore->config->merge || !serves(target));
+	return target->urls != NULL && (restore->config.merge || !serves(target));
 }
 
 /* Chooses the state of PART that the manifest names for SHARD. */
@@ -86,7 +86,7 @@ static enum ary_exit choose(struct restore *restore, size_t i)
 	bool is_alone = restore->living > 0 && restore->living + 1 == restore->manifest->count;
 	struct ary_error err;
 
-	if (ary_backup_shard_open(restore->config, shard, false, &part->path, &part->folder,
+	if (ary_backup_shard_open(&restore->config, shard, false, &part->path, &part->folder,
 				  &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
 	enum ary_exit code = restore->at != NULL || (is_alone && part->folder.count > 0)
@@ -186,7 +186,7 @@ static void cancel_moves(struct ary_placement_map *map)
 
 static enum ary_exit check(struct restore *restore)
 {
-	const struct ary_config *config = restore->config;
+	struct ary_config *config = &restore->config;
 	enum ary_exit code = ary_backup_targets_find(config, restore->manifest, restore->targets);
 	bool has_work = false;
 
@@ -258,7 +258,8 @@ static enum ary_status send_map(const struct ary_config *config, struct ary_plac
 static bool try_shard(const struct restore *restore, size_t i, const struct ary_config *config,
 		      struct ary_importer_report *report)
 {
-	const struct ary_import_source lines = {.config = config, .slice = &restore->parts[i].lines};
+	const struct ary_import_source lines = {.config = config,
+						.slice = &restore->parts[i].lines};
 	uint64_t id = restore->manifest->shards[i].id;
 	enum ary_status status = send_map(config, restore->maps[i], id, &report->error);
 
@@ -275,7 +276,7 @@ static bool try_shard(const struct restore *restore, size_t i, const struct ary_
 static enum ary_exit send_shard(const struct restore *restore, size_t i)
 {
 	uint64_t id = restore->manifest->shards[i].id;
-	struct ary_config config = *restore->config;
+	struct ary_config config = restore->config;
 
 	config.server = restore->targets[i].urls;
 	ary_backup_replay_warn_if_cache(&config);
@@ -289,16 +290,60 @@ static enum ary_exit send_shard(const struct restore *restore, size_t i)
 		}
 		if (attempt == ATTEMPTS || !ary_backup_source_may_recover(report.error.status))
 			return ary_complain(ARY_EXIT_STORE,
-					    "the restore of shard %" PRIu64 " is incomplete; remove "
+					    "the restore of shard %" PRIu64
+					    " is incomplete; remove "
 					    "the cause, and run the same command again",
 					    id);
 		(void)ary_complain(ARY_EXIT_OK, "sending shard %" PRIu64 " again", id);
 	}
 }
 
+/* Returns the target of the lost shard to whose old address ROUTE leads, or NULL. */
+static const struct ary_backup_target *find_successor(const struct restore *restore,
+						      const struct ary_placement *route)
+{
+	for (size_t i = 0; i < restore->manifest->count; i++)
+		if (restore->targets[i].urls != NULL &&
+		    ary_backup_shard_was_at(&restore->manifest->shards[i],
+					    (const char *)route->at.data))
+			return &restore->targets[i];
+	return NULL;
+}
+
+/* Gives the new addresses to those routes of the shard at URL that have no shard ID, as earlier
+ * versions wrote them. The repair could not tell whom they mean. It also reports what fails here. */
+static void redirect_old_routes(const struct restore *restore, const char *url)
+{
+	struct ary_shard_client shard;
+	struct ary_shard_client successor;
+	struct ary_error err;
+	uint64_t seq;
+
+	if (ary_shard_open(&restore->config, url, NULL, &shard, &err) != ARY_OK)
+		return;
+	for (size_t i = 0; i < shard.map.count; i++) {
+		const struct ary_placement *route = &shard.map.all[i];
+		const struct ary_backup_target *target = route->state == ARY_PLACEMENT_AWAY &&
+									 route->store == 0
+								 ? find_successor(restore, route)
+								 : NULL;
+
+		if (target == NULL || ary_shard_open(&restore->config, target->urls, NULL,
+						     &successor, &err) != ARY_OK)
+			continue;
+		struct ary_placement step = ary_shard_route(&successor);
+		step.prefix = route->prefix;
+		enum ary_status status = ary_shard_step(&shard, &step, &seq, &err);
+		ary_shard_close(&successor);
+		if (status != ARY_OK)
+			break;
+	}
+	ary_shard_close(&shard);
+}
+
 static enum ary_exit send_all(const struct restore *restore)
 {
-	struct ary_repair repair = {.config = restore->config};
+	struct ary_repair repair = {.config = &restore->config};
 	const char *living_url = NULL;
 
 	for (size_t i = 0; i < restore->manifest->count; i++) {
@@ -319,6 +364,13 @@ static enum ary_exit send_all(const struct restore *restore)
 			return ARY_EXIT_STORE;
 		ary_repair_add(&repair, target->urls, id);
 	}
+	for (size_t i = 0; i < restore->manifest->count; i++) {
+		const struct ary_backup_target *target = &restore->targets[i];
+
+		if (serves(target))
+			redirect_old_routes(restore, target->urls != NULL ? target->urls
+									  : target->living_url);
+	}
 	(void)ary_console_flush();
 	return ary_repair_run(&repair, living_url)
 		       ? ARY_EXIT_OK
@@ -336,7 +388,8 @@ enum ary_exit ary_backup_restore_shards(const struct ary_config *config,
 				    "each shard has its own revisions, so give --at a time");
 	struct restore *restore = ARY_NEW(struct restore);
 
-	restore->config = config;
+	restore->config = *config;
+	restore->config.token = config->token != NULL ? ary_strdup(config->token) : NULL;
 	restore->manifest = manifest;
 	restore->at = at;
 	enum ary_exit code = check(restore);
@@ -348,6 +401,7 @@ enum ary_exit ary_backup_restore_shards(const struct ary_config *config,
 		ary_buf_release(&restore->parts[i].path);
 		ary_placement_map_free(&restore->maps[i]);
 	}
+	free(restore->config.token);
 	free(restore);
 	return code;
 }

@@ -11,22 +11,6 @@
 
 /* ---- The arguments ---- */
 
-/* Whether the lists of addresses ONE and OTHER are valid, and have an address in common. */
-static bool have_same_url(const char *one, const char *other)
-{
-	struct ary_server_list a = {.count = 0};
-	struct ary_server_list b = {.count = 0};
-	bool is_found = false;
-
-	if (ary_server_list_parse(one, &a, NULL) == ARY_OK &&
-	    ary_server_list_parse(other, &b, NULL) == ARY_OK)
-		for (size_t i = 0; i < a.count * b.count && !is_found; i++)
-			is_found = strcmp(a.urls[i / b.count].base, b.urls[i % b.count].base) == 0;
-	ary_server_list_release(&a);
-	ary_server_list_release(&b);
-	return is_found;
-}
-
 /* Returns how many shards of MANIFEST have the ID or an address NAME. Sets *INDEX_OUT to one. */
 static size_t count_named(const struct ary_backup_manifest *manifest, const char *name,
 			  size_t *index_out)
@@ -39,7 +23,7 @@ static size_t count_named(const struct ary_backup_manifest *manifest, const char
 	for (size_t i = 0; i < manifest->count; i++) {
 		const struct ary_backup_shard *shard = &manifest->shards[i];
 
-		if (shard->id == id || have_same_url(name, (const char *)shard->urls.data)) {
+		if (shard->id == id || ary_backup_shard_was_at(shard, name)) {
 			*index_out = i;
 			count++;
 		}
@@ -79,6 +63,20 @@ static const char *assign(const struct ary_backup_manifest *manifest, const char
 	}
 	targets[index].urls = urls;
 	return NULL;
+}
+
+/* Makes the password in URLS, if there is one, the token of CONFIG. */
+static void take_token(struct ary_config *config, const char *urls)
+{
+	struct ary_server_list list;
+
+	if (urls == NULL || ary_server_list_parse(urls, &list, NULL) != ARY_OK)
+		return;
+	if (list.urls->password != NULL) {
+		free(config->token);
+		config->token = ary_strdup(list.urls->password);
+	}
+	ary_server_list_release(&list);
 }
 
 /* ---- The stores ---- */
@@ -137,9 +135,8 @@ static const char *check_store(const struct ary_config *config,
 	return ary_backup_replay_refusal(&on_target, NULL, err);
 }
 
-/* Looks for SHARD at its old addresses. CREDENTIALS is a shard that an argument names. */
+/* Looks for SHARD at its old addresses. */
 static void find_living(const struct ary_config *config, const struct ary_backup_shard *shard,
-			const struct ary_shard_client *credentials,
 			struct ary_backup_target *target)
 {
 	struct ary_server_list list = {.count = 0};
@@ -149,7 +146,7 @@ static void find_living(const struct ary_config *config, const struct ary_backup
 	if (ary_server_list_parse((const char *)shard->urls.data, &list, &err) != ARY_OK)
 		return;
 	for (size_t i = 0; i < list.count && target->store == 0; i++) {
-		if (ary_shard_open(config, list.urls[i].base, credentials, &store, &err) != ARY_OK)
+		if (ary_shard_open(config, list.urls[i].base, NULL, &store, &err) != ARY_OK)
 			continue;
 		enum ary_backup_target_state state = state_of(&store, shard);
 		if (state == ARY_BACKUP_TARGET_LIVING || state == ARY_BACKUP_TARGET_DONE) {
@@ -163,33 +160,27 @@ static void find_living(const struct ary_config *config, const struct ary_backup
 	ary_server_list_release(&list);
 }
 
-/* Inspects the store that an argument names for shard I of MANIFEST. With the first one, also looks
- * for the shards that no argument names. Returns what is wrong, or NULL. */
+/* Inspects the store that an argument names for shard I of MANIFEST. Returns what is wrong, or
+ * NULL. */
 static const char *inspect(const struct ary_config *config,
 			   const struct ary_backup_manifest *manifest, size_t i,
 			   struct ary_backup_target *targets, struct ary_error *err)
 {
 	struct ary_shard_client store;
-	bool is_first = true;
 
 	if (ary_shard_open(config, targets[i].urls, NULL, &store, err) != ARY_OK)
 		return err->text;
 	targets[i].state = state_of(&store, &manifest->shards[i]);
 	targets[i].store = store.store_id;
 	const char *reason = check_store(config, &store, &targets[i], err);
-	for (size_t j = 0; j < i; j++) {
-		is_first = is_first && targets[j].urls == NULL;
-		if (targets[j].urls != NULL && targets[j].store == store.store_id)
+	for (size_t j = 0; j < i; j++)
+		if (targets[j].store == store.store_id)
 			reason = "another shard is to be restored into the same store";
-	}
-	for (size_t j = 0; reason == NULL && is_first && j < manifest->count; j++)
-		if (targets[j].urls == NULL)
-			find_living(config, &manifest->shards[j], &store, &targets[j]);
 	ary_shard_close(&store);
 	return reason;
 }
 
-enum ary_exit ary_backup_targets_find(const struct ary_config *config,
+enum ary_exit ary_backup_targets_find(struct ary_config *config,
 				      const struct ary_backup_manifest *manifest,
 				      struct ary_backup_target *out)
 {
@@ -206,11 +197,16 @@ enum ary_exit ary_backup_targets_find(const struct ary_config *config,
 		return ARY_EXIT_USAGE;
 	}
 	for (size_t i = 0; i < manifest->count; i++)
+		take_token(config, out[i].urls);
+	for (size_t i = 0; i < manifest->count; i++)
 		if (out[i].urls != NULL &&
 		    (reason = inspect(config, manifest, i, out, &err)) != NULL)
 			return ary_complain(ARY_EXIT_STORE,
 					    "the target of shard %" PRIu64
 					    ": %s; nothing was restored",
 					    manifest->shards[i].id, reason);
+	for (size_t i = 0; i < manifest->count; i++)
+		if (out[i].urls == NULL)
+			find_living(config, &manifest->shards[i], &out[i]);
 	return ARY_EXIT_OK;
 }

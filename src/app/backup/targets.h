@@ -25,8 +25,9 @@ struct ary_backup_target {
 };
 
 /* Fills OUT, which is zeroed, with a target for each shard of MANIFEST. CONFIG's arguments after
- * the first are [OLD=]URLS. Prints errors. A MISSING shard is none. */
-enum ary_exit ary_backup_targets_find(const struct ary_config *config,
+ * the first are [OLD=]URLS. A password among them replaces CONFIG's `token`, so that it serves for
+ * all shards. Prints errors, but a MISSING shard is no error. */
+enum ary_exit ary_backup_targets_find(struct ary_config *config,
 				      const struct ary_backup_manifest *manifest,
 				      struct ary_backup_target *out);
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# Promise: one `backup` saves all shards. Its manifest has each key once, whatever moves, fails or is
-# killed meanwhile, and a token that may only read is enough.
+# Promise: one `backup` saves all shards. Its manifest has each key once, whatever moves, fails or
+# is killed meanwhile, and a token that may only read is enough.
 # ARYAVARTH_ONE_IN=1 tries a kill at each fsync.
 one_in=${ARYAVARTH_ONE_IN:-4}
 url_d=
@@ -220,4 +220,13 @@ fails "shard $id_b: "
 expect 3 backup --server "$url_b" f
 complained 'was its disk lost'
 has_saved last
+
+# ---- The restore needs admin, and one password serves for all shards ----
+lose b
+start b --tokens tokens
+unset ARYAVARTH_TOKEN
+expect 3 restore f "$id_b=http://x:reader@${url_b#http://}"
+complained 'permission admin'
+expect 0 restore f "$id_b=http://x:admin@${url_b#http://}"
+expect 0 get --server "http://x:admin@${url_a#http://}" p/in/1
 finish

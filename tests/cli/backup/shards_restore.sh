@@ -105,6 +105,8 @@ old_b=$url_b
 stop b
 expect 3 backup --server "$url_a" f
 start b --listen "${old_b#http://}"
+# A route of an earlier version has no shard ID, and may lead through the lost shard.
+send_step "$url_b" q away "\"at\":\"$url_c\""
 renew c
 expect 0 restore f "$id_c=$url_c"
 has_keys newest
