@@ -144,7 +144,9 @@ static enum ary_status verify_line(struct cursor *cursor, const struct ary_line 
 	if (line->kind != ARY_LINE_WHOLE)
 		return ary_fail(err, ARY_CORRUPT, "the line is cut off");
 	enum ary_status status = ary_backup_line_read(line->bytes, &change, err);
-	if (status == ARY_OK && cursor->scan->map != NULL)
+	if (status != ARY_OK)
+		return status;
+	if (cursor->scan->map != NULL)
 		status = ary_backup_line_read_map(line->bytes, cursor->scan->map, err);
 	if (status != ARY_OK && status != ARY_NOT_FOUND)
 		return status;
