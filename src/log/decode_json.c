@@ -89,13 +89,6 @@ enum ary_status ary_fields_parse_first(struct ary_bytes text, struct ary_fields 
 	return status;
 }
 
-enum ary_status ary_fields_refuse(const struct ary_fields *fields, const char *name,
-				  const char *why)
-{
-	(void)ary_fail(fields->err, ARY_CORRUPT, "field \"%s\" %s", name, why);
-	return ARY_CORRUPT;
-}
-
 enum ary_status ary_fields_number(const struct ary_fields *fields, const char *name, uint64_t min,
 				  uint64_t *out)
 {
@@ -114,11 +107,6 @@ enum ary_status ary_fields_number(const struct ary_fields *fields, const char *n
 		return ary_fields_refuse(fields, name, "is not a whole number");
 	*out = (uint64_t)number;
 	return ARY_OK;
-}
-
-bool ary_fields_has(const struct ary_fields *fields, const char *name)
-{
-	return json_object_get(fields->object, name) != NULL;
 }
 
 enum ary_status ary_fields_string(const struct ary_fields *fields, const char *name,
@@ -521,6 +509,15 @@ static enum ary_status read_mark(const struct ary_fields *fields, struct ary_rec
 	return ary_fields_has(fields, "durability") ? read_durability(fields, record) : ARY_OK;
 }
 
+static enum ary_status read_jump(const struct ary_fields *fields, struct ary_record *record)
+{
+	enum ary_status status = ary_fields_number(fields, "prev", 1, &record->prev);
+
+	return status == ARY_OK && record->prev + ARY_SEQ_JUMP_MIN > record->seq
+		       ? ary_fields_refuse(fields, "prev", "is not far enough below seq")
+		       : status;
+}
+
 /* Reads the fields that are specific to the record's op. */
 static enum ary_status read_op_fields(const struct ary_fields *fields, bool with_value,
 				      struct ary_record *record)
@@ -546,6 +543,8 @@ static enum ary_status read_op_fields(const struct ary_fields *fields, bool with
 		return read_members(fields, record);
 	case ARY_OP_DROP:
 		return ary_fields_number(fields, "upload", 1, &record->upload);
+	case ARY_OP_JUMP:
+		return read_jump(fields, record);
 	case ARY_OP_PLACEMENT:
 	case ARY_OP_UNKNOWN:
 		break;

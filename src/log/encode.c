@@ -26,7 +26,7 @@ static const char *const cmds[ARY_OP_UNKNOWN] = {
 	[ARY_OP_BASE] = "Base",	       [ARY_OP_MERGE] = "Merge",     [ARY_OP_SEAL] = "Seal",
 	[ARY_OP_MARK] = "Mark",	       [ARY_OP_EXPIRE] = "Expire",   [ARY_OP_PART] = "Part",
 	[ARY_OP_TERM] = "Term",	       [ARY_OP_MEMBERS] = "Members", [ARY_OP_DROP] = "Drop",
-	[ARY_OP_PLACEMENT] = "Places",
+	[ARY_OP_PLACEMENT] = "Places", [ARY_OP_JUMP] = "Jump",
 };
 
 enum ary_op ary_record_op_of(struct ary_bytes cmd)
@@ -365,6 +365,8 @@ static uint8_t *put_op_fields(uint8_t *out, const struct ary_record *record)
 		return put_members(out, record->members);
 	case ARY_OP_DROP:
 		return put_number_field(out, ",\"upload\":", record->upload);
+	case ARY_OP_JUMP:
+		return put_number_field(out, ",\"prev\":", record->prev);
 	case ARY_OP_PLACEMENT:
 		return out;
 	case ARY_OP_UNKNOWN:
@@ -435,7 +437,7 @@ static void check_record(const struct ary_record *record)
 	ARY_CHECK(ary_attributes_check(&record->attributes, NULL) == ARY_OK);
 	ARY_CHECK(record->attributes.expires_ms <= ARY_SEQ_MAX);
 	ARY_CHECK(record->key.size > 0 || record->op > ARY_OP_EXPIRE);
-	ARY_CHECK(record->prev > 0 || record->op != ARY_OP_EXPIRE);
+	ARY_CHECK(record->prev > 0 || (record->op != ARY_OP_EXPIRE && record->op != ARY_OP_JUMP));
 	ARY_CHECK(record->durability.size > 0 || record->op != ARY_OP_LOG);
 	ARY_CHECK(record->large.count == 0 || ary_record_large_valid(&record->large, record->seq));
 	ARY_CHECK(record->op != ARY_OP_PART || ary_record_part_valid(record));
