@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # Promise: script/cluster starts three machines that share a store, and with `places` three stores
-# between which a key moves while it changes. The lines that it prints work.
-# It leaves no server.
+# between which a key moves while it changes. With `shards`, those are three clusters, and a leader
+# dies during a move. The lines that it prints work. It leaves no server.
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 
@@ -39,25 +39,28 @@ start_script() {
 		wait "$server_pid"
 		server_pid=
 		rm -rf data-*
-		port=$((port + 3))
+		port=$((port + 9))
 	done
 	fail "script/cluster $* does not start"
 	exit 1
 }
 
+# stop_script NODES
 stop_script() {
 	stop_server TERM
 	check "it ends in order" [ "$status" -eq 0 ]
-	for at in "$port" $((port + 1)) $((port + 2)); do
+	for at in $(seq "$port" $((port + $1 - 1))); do
 		! command curl -qs -o reply "http://127.0.0.1:$at/livez" || fail "$at still serves"
 	done
 }
 
-# paste_line PATTERN: runs the first line with PATTERN that the script has printed to be pasted.
+# paste_line PATTERN: runs the first line with PATTERN that the script has printed to be pasted,
+# after the lines that define variables and functions.
 paste_line() {
 	check "there is a line with $1" wait_for grep -q "^    .*$1" "$work/serve"
 	line=$(grep -m 1 "^    .*$1" "$work/serve")
-	bash -c "$line" >"$work/out" 2>"$work/err" || fail "$line: $(cat "$work/err")"
+	definitions=$(grep '^    [a-z]*\(=\|()\)' "$work/serve")
+	bash -c "$definitions${definitions:+; }$line" >"$work/out" 2>"$work/err" || fail "$line: $(cat "$work/err")"
 }
 
 # The clock shows another time than when this last succeeded.
@@ -77,7 +80,7 @@ for to in $((port + 1)) $((port + 2)) "$port"; do
 	paste_line 'places --server'
 done
 check "it names the page" grep -q "http://127.0.0.1:$port/browse#key=clock/now" "$work/serve"
-stop_script
+stop_script 3
 
 # On a busy machine, an election may come in between.
 write_and_read() {
@@ -91,6 +94,19 @@ if can_share; then
 	check "the machines are ready" wait_for command curl -qsf --fail-early \
 		"http://127.0.0.1:[$port-$((port + 2))]/readyz"
 	check "all three have the value" wait_for write_and_read
-	stop_script
+	stop_script 3
+
+	start_script shards
+	check "the clock starts on the clusters" wait_for has_ticked
+	for to in "b $((port + 3))" "c $((port + 6))" "a $port"; do
+		paste_line "move \$${to% *} "
+		has_ticked
+		check "the clock goes on at $to" wait_for has_ticked
+		paste_line 'places --server'
+		owner=$(grep -m 1 'clock/$' "$work/out" || grep '(others)$' "$work/out")
+		[ "${owner#*":${to#* }"}" != "$owner" ] || fail "$to is not the owner: $owner"
+	done
+	check "a node has died" grep -q 'node [456] has exited' "$work/serve"
+	stop_script 9
 fi
 finish

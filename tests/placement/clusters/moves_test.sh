@@ -1,0 +1,22 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: prefixes move in all directions among three clusters whose leaders are killed, and the
+# history stays linearizable. No list or watch has a key twice or lacks one, no old ETag matches,
+# and the routes heal. ARYAVARTH_CLUSTER_MOVES is the least number of moves. ARYAVARTH_ROUTES has
+# `balancer`, `relays` or both (moves.py). On a slow host, raise ARYAVARTH_ELECTION_MS.
+moves=${ARYAVARTH_CLUSTER_MOVES:-6}
+routes=${ARYAVARTH_ROUTES:-balancer}
+seed=${ARYAVARTH_SEED:-$$}
+election_ms=${ARYAVARTH_ELECTION_MS-}
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+
+command -v python3 >/dev/null || { echo "skipped: there is no python3"; exit 77; }
+can_share || { echo "skipped: this build has no clusters"; exit 77; }
+export ARYAVARTH_ELECTION_MS="$election_ms"
+for naming in $routes; do
+	check "moves keep their promises with the routes: $naming" python3 -B \
+		"$top/tests/placement/clusters/moves.py" "$aryavarth" "$(own_host)" "$naming" \
+		"$moves" "$seed"
+done
+finish
