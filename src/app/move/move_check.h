@@ -1,10 +1,23 @@
 /* SPDX-License-Identifier: MIT */
 /* Preflight checks of the command move, made before a prefix changes its owner. No check changes a
  * store. Each can also fail like ary_transfer_run. */
-#ifndef ARY_APP_COMMANDS_MOVE_CHECK_H
-#define ARY_APP_COMMANDS_MOVE_CHECK_H
+#ifndef ARY_APP_MOVE_MOVE_CHECK_H
+#define ARY_APP_MOVE_MOVE_CHECK_H
 
 #include "app/client/shard.h"
+
+/* Checks that SOURCE owns all keys with PREFIX, and that TARGET has no copy of a part of them.
+ * Fails with CONFLICT if not. */
+ARY_MUST_CHECK enum ary_status ary_move_check_parts(const struct ary_shard_client *source,
+						    const struct ary_shard_client *target,
+						    struct ary_bytes prefix, struct ary_error *err);
+
+/* Refuses, with CONFLICT, a move that would overwrite the last copy of some keys. That happens if
+ * they once moved from TARGET to SOURCE, and SOURCE has since lost its data (an empty map). */
+ARY_MUST_CHECK enum ary_status ary_move_check_last_copy(const struct ary_shard_client *source,
+							const struct ary_shard_client *target,
+							struct ary_bytes prefix,
+							struct ary_error *err);
 
 /* Checks that TARGET is ready and can accept PREFIX. Fails with CONFLICT if it would refuse. */
 ARY_MUST_CHECK enum ary_status ary_move_check_target(struct ary_shard_client *target,
@@ -19,7 +32,7 @@ ARY_MUST_CHECK enum ary_status ary_move_check_cache(const struct ary_shard_clien
 						    struct ary_bytes prefix, bool force,
 						    struct ary_error *err);
 
-/* Returns what to do after the copy to TARGET has failed with STATUS, to append to the error. */
+/* Returns what to do after the copy to TARGET has failed with STATUS. */
 const char *ary_move_check_advise(struct ary_shard_client *target, enum ary_status status);
 
 /* Checks that SOURCE really owns PREFIX. A store without a placement map claims all keys, even if
@@ -35,16 +48,5 @@ ARY_MUST_CHECK enum ary_status ary_move_check_source(const struct ary_shard_clie
 ARY_MUST_CHECK enum ary_status ary_move_check_tokens(struct ary_shard_client *source,
 						     struct ary_shard_client *target,
 						     struct ary_error *err);
-
-/* Checks that SHARD can reach the owner of the prefix in EXPECTED. Makes SHARD proxy a request to
- * the owner that SHARD's placement map names. Returns:
- * - OK if the owner replies with the state and migration number of EXPECTED.
- * - CONFLICT if the owner replies with another state or migration number.
- * - DENIED if the owner refuses the token.
- * - BUSY if SHARD cannot reach the owner.
- * - UNSUPPORTED if SHARD runs a version that is too old for this check. */
-ARY_MUST_CHECK enum ary_status ary_move_check_route(struct ary_shard_client *shard,
-						    const struct ary_placement *expected,
-						    struct ary_error *err);
 
 #endif
