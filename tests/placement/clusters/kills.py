@@ -61,6 +61,7 @@ class Killer:
             for node in nodes if is_restarted else ():
                 node.start()
             self.site.counts[f"kills at {point}"] += 1
+            self.site.note(f"that was a kill at {point}")
             if point in self.queue:
                 self.queue.remove(point)
 
@@ -116,8 +117,8 @@ class Killer:
 def watch_log(node):
     """Returns a function that says whether NODE's active segment has got a Jump since this call."""
     path = max(node.dir.glob("logs/*.log"), key=lambda path: int(path.stem))
-    # The file is preallocated, so its size does not tell where the next line goes.
-    end = path.read_bytes().rfind(b"\n") + 1
+    # Preallocated newlines follow the last record.
+    end = len(path.read_bytes().rstrip(b"\n"))
 
     def has_jump():
         try:

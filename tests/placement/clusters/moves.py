@@ -9,6 +9,7 @@ clients write, increment, read, list and watch (load.py), leaders are killed aro
 With `balancer`, a route has the address of a round-robin balancer. With `relays`, it has an address
 for each node. MOVES is at least 6. The seed fixes the moves, but not the timing."""
 import collections
+import concurrent.futures
 import itertools
 import random
 import sys
@@ -62,17 +63,24 @@ class Witness:
             self.kept[folder].append((key, etag, mark.lines()[-1]["seq"]))
 
     def after(self, prefix):
-        for node in self.site.nodes():
-            folder = self.site.random.choice(self.folders(prefix))
-            for key, etag, seq in {self.kept[folder][-1],
-                                   self.site.random.choice(self.kept[folder])}:
-                node.persist("PUT", f"/keys/{key}", "wrong", {"If-Match": etag}).expect(412)
-                read = node.persist("GET", f"/keys/{key}", None, {"If-None-Match": etag})
-                demand(int(read.expect(200).headers["ETag"].strip('"')) > seq,
-                       f"{read} at revision {read.headers['ETag']}, which is not above {seq}")
-                feed = node.persist("GET", f"/changes?after={seq}&prefix={folder.name}")
-                demand(feed.expect(200).lines()[0]["cmd"] == "Reset", f"no Reset: {feed}")
-                self.site.counts["old ETags and positions"] += 1
+        """Each node gets what was kept last, and one node also something older."""
+        choice, nodes, folders = self.site.random.choice, self.site.nodes(), self.folders(prefix)
+        trials = [(node, folder, self.kept[folder][-1])
+                  for node, folder in zip(nodes, itertools.cycle(folders))]
+        trials += [(choice(nodes), folder, choice(self.kept[folder])) for folder in folders]
+        with concurrent.futures.ThreadPoolExecutor(len(nodes)) as pool:
+            list(pool.map(lambda trial: self.check(*trial), trials))
+        self.site.counts["old ETags and positions"] += len(trials)
+
+    @staticmethod
+    def check(node, folder, kept):
+        key, etag, seq = kept
+        node.persist("PUT", f"/keys/{key}", "wrong", {"If-Match": etag}).expect(412)
+        read = node.persist("GET", f"/keys/{key}", None, {"If-None-Match": etag}).expect(200)
+        demand(int(read.headers["ETag"].strip('"')) > seq,
+               f"{read} at revision {read.headers['ETag']}, which is not above {seq}")
+        feed = node.persist("GET", f"/changes?after={seq}&prefix={folder.name}").expect(200)
+        demand(feed.lines()[0]["cmd"] == "Reset", f"no Reset: {feed}")
 
 
 def choose_move(site, directions):
