@@ -150,8 +150,8 @@ def dead_nodes(site):
                 demand(reply.expect(200, 201).body.strip() == b"%d" % total, f"{reply}, not {total}")
                 demand(node.request("GET", f"/keys/{key}").expect(200).body == key.encode(), key)
                 node.request("PUT", f"/keys/{key}", key).expect(204)
-            listed = node.request("GET", "/keys?prefix=dead/").expect(200).json()["keys"]
-            demand(len(listed) == len(keys) + 5, f"{node.url} lists {listed}")
+            listed = node.request("GET", "/keys?prefix=dead/", None, {"Accept": "text/plain"})
+            demand(len(listed.expect(200).body.split()) == len(keys) + 5, str(listed))
         site.succeed("places", "--server", site.shards[dead].url)
         site.revive()
     name_by(site, BALANCER)
@@ -373,6 +373,7 @@ def main():
         site.move("second/", second)
         site.move("third/", third)
         for function in chosen:
+            site.note(f"the case {function.__name__} begins")
             begin = time.monotonic()
             function(site)
             site.revive()

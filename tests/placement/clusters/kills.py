@@ -36,7 +36,8 @@ class Killer:
 
     def __call__(self, shard, request):
         step = request.step()
-        if step is None:
+        # A repair also sends step 8, for the old copies of earlier moves.
+        if step is None or step == 8 and shard not in self.sides[:1]:
             return
         with self.site.lock:
             point = "Jump" if step == 2 and "Jump" in self.due else step
