@@ -324,7 +324,7 @@ def slow_target(site):
     ends, unless the pause may not be long enough. Then it says so, and the writes go on."""
     first, second, third = site.shards
     site.move("slow/", second)
-    keys, size = [f"slow/{i:02}" for i in range(20)], 100000
+    keys, size = [f"slow/{i:02}" for i in range(50)], 20000
     known = {key: {-1} for key in keys}  # the numbers that the key may have
     numbers = itertools.count()
     stored = []
@@ -340,21 +340,23 @@ def slow_target(site):
             reply.expect(204)
             known[key] = {number}
             stored.append(number)
-            time.sleep(0.005)
+            time.sleep(0.02)
 
     def let_write():
         goal = len(stored) + len(keys)
         wait_for("the writes go on", lambda: len(stored) >= goal)
 
     site.fill(keys, "-1".ljust(size))
-    third.balancer.bytes_per_second = 800000
+    third.balancer.bytes_per_second = 400000
     with repeated(write):
         done = site.run("move", "slow/", "--server", first.url, "--to", third.url,
                         "--pause-max", "1s")
-        demand(done.returncode != 0 and "--pause-max" in done.stderr, done.said)
+        advice = re.search(r"--pause-max to (\d+)s", done.stderr)
+        demand(done.returncode != 0 and advice, done.said)
         let_write()
         with kill_at(site, 4, second):
-            done = site.move("slow/", third, through=first)
+            done = site.move("slow/", third, "--pause-max", f"{2 * int(advice[1])}s", through=first,
+                             runs_max=2)
         demand("backlog" in done.stdout + done.stderr, f"it shows no progress: {done.said}")
         third.balancer.bytes_per_second = None
         let_write()

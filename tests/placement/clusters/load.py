@@ -119,7 +119,7 @@ class Lister(Visitor):
         demand(keys == sorted(set(keys), reverse=order == "&reverse"),
                f"a list ({order}) has a key twice, or out of order: {keys}")
         missing = self.load.fixed.difference(keys)
-        demand(not missing, f"a list ({order}) lacks {sorted(missing)}")
+        demand(not missing, f"a list ({order}) lacks {sorted(missing)[:5]}")
         self.counts["lists"] += 1
 
     def list_text(self):
@@ -177,7 +177,7 @@ class Watcher(Visitor):
                 state.pop(line["key"], None)
             elif line["cmd"] == "Mark":
                 missing = set(self.folder.fixed).difference(state)
-                demand(not missing, f"a watch lacks {sorted(missing)} at {line}")
+                demand(not missing, f"a watch lacks {sorted(missing)[:5]} at {line}")
                 self.mirror, self.seq = dict(state), line["seq"]
                 self.counts["Marks"] += 1
 

@@ -37,6 +37,7 @@ class Upgrade:
         site.move("d/", self.single, program=old)
         self.second.grow(old, 3)
         site.revive()
+        site.move("new/", self.new)
 
     def move(self, prefix, target, **how):
         self.site.move(prefix, target, **how)
@@ -63,10 +64,10 @@ class Upgrade:
         self.site.check_hops()
         self.move("f/", self.new, program=self.old)
 
-    def expect_refusal(self, target, *words):
-        """TARGET has an old node, so it refuses a prefix. The message has one of WORDS."""
+    def expect_refusal(self, target):
+        """TARGET has an old node, so it refuses a prefix, and says what to do."""
         done = self.site.run("move", "d/", "--server", self.new.url, "--to", target.url)
-        demand(done.returncode != 0 and any(word in done.stderr for word in words), done.said)
+        demand(done.returncode != 0 and "upgrade" in done.stderr, done.said)
         print(f"refused: {done.stderr.strip()}", flush=True)
         demand("to" not in self.new.placements().get("d/", {}), "the refused move goes on")
         self.load.let_work()
@@ -88,7 +89,7 @@ class Upgrade:
         self.load.let_work(10)
 
     def upgrade(self, shard, is_leader_first):
-        self.expect_refusal(shard, "upgrade")
+        self.expect_refusal(shard)
         old = list(shard.nodes)
         while old:
             leader = shard.leader()
@@ -98,7 +99,7 @@ class Upgrade:
             if is_leader_first and len(old) == 2:
                 self.let_lead(shard, node)
             if old:
-                self.expect_refusal(shard, "upgrade")
+                self.expect_refusal(shard)
             if len(old) == 2 and shard is self.first:
                 self.move("g/", self.new)
         self.move("d/", shard)
