@@ -71,7 +71,8 @@ static void put_entry(struct ary_buf *lines, uint64_t seq, uint64_t jump_prev)
 	assert_int_equal(ary_record_encode(&record, lines), ARY_OK);
 }
 
-/* Whether the node accepts an AppendEntries with LINES (released) that says it has the seqs after PREV up to LAST. */
+/* Whether the node accepts an AppendEntries with LINES (released) that says it has the seqs after
+ * PREV up to LAST. */
 static bool accepts(struct ary_buf *lines, uint64_t last)
 {
 	const struct ary_raft_message message = {.kind = ARY_RAFT_APPEND_ENTRIES,
@@ -147,12 +148,12 @@ TEST(only_a_whole_hello_knows_jumps)
 
 	assert_true(ary_cluster_put_hello(cluster, 0, &hello));
 	assert_true(ary_cluster_handle_hello(cluster, 0, ary_buf_view(&hello)));
-	assert_true(ary_cluster_speaks(cluster, 0, ARY_PROTOCOL_JUMP));
+	assert_false(ary_cluster_lacks(cluster, 0, ARY_PROTOCOL_JUMP));
 	hello.size--;
 	assert_true(ary_cluster_handle_hello(cluster, 0, ary_buf_view(&hello)));
 	for (; hello.size > 0; hello.size--) {
 		(void)ary_cluster_handle_hello(cluster, 0, ary_buf_view(&hello));
-		assert_false(ary_cluster_speaks(cluster, 0, ARY_PROTOCOL_JUMP));
+		assert_true(ary_cluster_lacks(cluster, 0, ARY_PROTOCOL_JUMP));
 	}
 	ary_buf_release(&hello);
 }
