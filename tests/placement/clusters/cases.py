@@ -165,25 +165,27 @@ def batch(site):
     first, second, third = site.shards
     accounts = spread(site, "batch/", 3)[3:6]
 
+    texts = ("x" * size for size in itertools.count(100))
+
     def send(node, keys, text):
         return node.request("POST", "/changes", json.dumps(
             [{"cmd": "Set", "key": key, "value": text} for key in keys]))
 
-    def versions(key):
+    def count_versions(key, size):
         reply = first.leader().persist("GET", f"/keys/{key}?history").expect(200)
-        return len(reply.json()["versions"])
+        return sum(version.get("size") == size for version in reply.json()["versions"])
 
     for asked, source, target, victim in ((first, second, third, second),
                                           (first, third, second, second),
                                           (third, second, third, first)):
-        before, text = values(site, "batch/1/"), f"from {source} to {target}"
+        before, text = values(site, "batch/1/"), next(texts)
         with interruption(site, source, r"POST /changes$", "batch/1/", target, victim):
             reply = send(site.random.choice(asked.nodes), accounts, text)
         demand(reply.status == 200 or reply.is_transient(), str(reply))
         after, stored = values(site, "batch/1/"), dict.fromkeys(accounts, text)
         demand(after in {200: [stored], 503: [before]}.get(reply.status, [before, stored]),
                f"{reply}, and the values are {after}")
-        demand(versions(accounts[0]) <= 2, "the batch was stored twice")
+        demand(count_versions(accounts[0], len(text)) <= 1, "the batch was stored twice")
         for node in site.nodes():
             send(node, accounts, node.url).expect(200)
     before = values(site, "batch/")
