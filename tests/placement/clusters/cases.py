@@ -147,7 +147,7 @@ def dead_nodes(site):
             total += 1
             for key in keys[::2]:
                 reply = node.request("POST", f"/keys/{key}.sum?incr")
-                demand(reply.expect(200, 201).body.strip() == b"%d" % total, f"{reply}, not {total}")
+                demand(int(reply.expect(200, 201).body) == total, f"{reply}, not {total}")
                 demand(node.request("GET", f"/keys/{key}").expect(200).body == key.encode(), key)
                 node.request("PUT", f"/keys/{key}", key).expect(204)
             listed = node.request("GET", "/keys?prefix=dead/", None, {"Accept": "text/plain"})
@@ -238,7 +238,7 @@ def undo(site):
     when = spoil()
     with interruption(site, second, r"POST /changes", "undo/1/", third, second):
         done = site.run("undo", "--at", when, "--prefix", "undo/", "--server", first.url)
-    demand(done.returncode == 1 or done.returncode == 0 and values(site, "undo/") == good, done.said)
+    demand(done.returncode == (0 if values(site, "undo/") == good else 1), done.said)
     done = site.run("undo", "--at", when, "--prefix", "undo/", "--server", first.url)
     found = values(site, "undo/")
     if found != good:
@@ -270,6 +270,7 @@ def across_ranges(site, name, method, target, check):
 
 @case
 def count(site):
+    """A count with shards=all is exact, or fails and names the range."""
     def check(_, keys, reply, request):
         again = [node.persist(*request) for node in site.nodes()]
         for one in again + [reply] * (reply.status == 200):
@@ -280,6 +281,7 @@ def count(site):
 
 @case
 def removal(site):
+    """A removal with shards=all leaves no key, or fails and can be repeated."""
     neighbours = spread(site, "removal/", 5)
 
     def check(prefix, keys, reply, request):

@@ -108,7 +108,7 @@ class Incrementer(Visitor):
 
 
 class Lister(Visitor):
-    """Lists all keys of all shards: as text, or forwards or backwards with each page at any node."""
+    """Lists all keys of all shards: as text, or in pages in either order, each at any node."""
     pause_seconds = 5 * PAUSE_SECONDS
 
     def act(self):
@@ -234,8 +234,9 @@ class Load:
         goals = {one: len(one.written) + writes for one in self.all_of(Writer, Incrementer)}
         lister, = self.all_of(Lister)
         lists = lister.counts["lists"]
-        self.wait_for("all clients have been served", lambda: lister.counts["lists"] > lists and all(
-            len(one.written) >= goal for one, goal in goals.items()))
+        self.wait_for("a list has ended", lambda: lister.counts["lists"] > lists)
+        self.wait_for("all writers have been served",
+                      lambda: all(len(one.written) >= goal for one, goal in goals.items()))
 
     @staticmethod
     def stop(clients):
