@@ -17,7 +17,8 @@ READ_BYTES = 32768
 
 class Request:
     """A request that is not yet sent to a node. The balancer's observer may set `node`, and
-    `after`, a function that runs before the client gets the response or loses its connection."""
+    `after`, a function that runs before the client gets the response or loses its connection.
+    If `after` raises OSError, the response is lost."""
 
     def __init__(self, client, data):
         self.node = self.after = None

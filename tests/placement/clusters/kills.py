@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""Kills leaders around the steps of a move, and around the target's Jump."""
+"""Kills leaders around the steps of a move, and around the target's Jump. Loses the responses
+to some proxied increments, which tempts the proxy to send them again."""
 import os
 import random
 import signal
@@ -7,6 +8,7 @@ import threading
 import time
 
 POINTS = ["Jump", 1, 2, 3, 4, 5, 6, 7, 8, "repair"]
+LOST_SHARE = 0.05
 JUMP = b'"cmd":"Jump"'
 
 
@@ -35,6 +37,8 @@ class Killer:
             self.threads.pop().join()
 
     def __call__(self, shard, request):
+        if "?incr=" in request.target and self.random.random() < LOST_SHARE:
+            request.after = self.lose_response
         step = request.step()
         # A repair also sends step 8, for the old copies of earlier moves.
         if step is None or step == 8 and shard not in self.sides[:1]:
@@ -49,6 +53,10 @@ class Killer:
                 self.kill_at_jump(shard, request)
             else:
                 self.kill_at_step(point, shard, request)
+
+    def lose_response(self):
+        self.site.counts["lost responses"] += 1
+        raise ConnectionResetError
 
     def later(self, work):
         self.threads.append(threading.Thread(target=work, daemon=True))
