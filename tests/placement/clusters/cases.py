@@ -5,7 +5,6 @@
     cases.py PROGRAM HOST SEED [CASE...]
 
 The cases share the nodes, and each has a prefix of its own. Without CASE, all of them run."""
-import concurrent.futures
 import contextlib
 import itertools
 import json
@@ -21,6 +20,7 @@ from shards import BALANCER, NODES, Site, demand, wait_for
 
 # Some cases allow no failed request, so a busy host must not cause an election.
 ELECTION_MS = 700
+ROUND_SECONDS = 3  # of a slow copy; a source holds its writes for 2 seconds at least
 CASES = {}
 
 
@@ -88,24 +88,6 @@ def kill_at(site, step, victim):
     yield
     demand(site.observer is None, f"the move has not reached step {step}")
     site.revive()
-
-
-@contextlib.contextmanager
-def repeated(act):
-    """Calls ACT again and again in another thread."""
-    stopping = threading.Event()
-
-    def work():
-        while not stopping.is_set():
-            act()
-
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        result = pool.submit(work)
-        try:
-            yield
-        finally:
-            stopping.set()
-        result.result()
 
 
 # ---- Routes ----
@@ -324,49 +306,46 @@ def full_source(site):
 
 @case
 def slow_target(site):
-    """A client writes faster than the link to the target carries. The move pauses the writes and
-    ends, unless the pause may not be long enough. Then it says so, and the writes go on."""
+    """A client rewrites all values after each round of the copy, so no round is shorter than the
+    last. The move pauses the writes and ends, unless the pause may not be long enough. Then it says
+    so, and the writes go on."""
     first, second, third = site.shards
     site.move("slow/", second)
-    keys, size = [f"slow/{i:02}" for i in range(50)], 20000
-    known = {key: {-1} for key in keys}  # the numbers that the key may have
-    numbers = itertools.count()
-    stored = []
+    keys, size = [f"slow/{i:02}" for i in range(60)], 20000
+    numbers, possible = itertools.count(1), {0}
+    victims = []
 
-    def write():
+    def rewrite(send):
         number = next(numbers)
-        key = keys[number % len(keys)]
-        reply = first.nodes[number % 3].request("PUT", f"/keys/{key}", str(number).ljust(size))
-        if reply.is_transient():
-            known[key] |= set() if reply.status == 503 else {number}
-            time.sleep(0.02)
-        else:
-            reply.expect(204)
-            known[key] = {number}
-            stored.append(number)
-            time.sleep(0.02)
+        reply = send("POST", "/changes", json.dumps(
+            [{"cmd": "Set", "key": key, "value": str(number).ljust(size)} for key in keys]))
+        if not reply.is_transient():
+            reply.expect(200)
+            possible.clear()
+        if reply.status != 503:
+            possible.add(number)
 
-    def let_write():
-        goal = len(stored) + len(keys)
-        wait_for("the writes go on", lambda: len(stored) >= goal)
+    def after_round(_, request):
+        if request.step() == 4:
+            rewrite(first.leader().request)
+            if victims:
+                victims.pop().leader().end()
 
-    site.fill(keys, "-1".ljust(size))
-    third.balancer.bytes_per_second = 400000
-    with repeated(write):
-        done = site.run("move", "slow/", "--server", first.url, "--to", third.url,
-                        "--pause-max", "1s")
-        advice = re.search(r"--pause-max to (\d+)s", done.stderr)
-        demand(done.returncode != 0 and advice, done.said)
-        let_write()
-        with kill_at(site, 4, second):
-            done = site.move("slow/", third, "--pause-max", f"{2 * int(advice[1])}s", through=first,
-                             runs_max=2)
-        demand("backlog" in done.stdout + done.stderr, f"it shows no progress: {done.said}")
-        third.balancer.bytes_per_second = None
-        let_write()
-    for key in keys:
-        number = int(third.leader().persist("GET", f"/keys/{key}").expect(200).body)
-        demand(number in known[key], f"{key} is {number}, not one of {known[key]}")
+    site.fill(keys, "0".ljust(size))
+    third.balancer.bytes_per_second = len(keys) * size / ROUND_SECONDS
+    site.observer = after_round
+    done = site.run("move", "slow/", "--server", first.url, "--to", third.url, "--pause-max", "2s")
+    advice = re.search(r"--pause-max to (\d+)s", done.stderr)
+    demand(done.returncode != 0 and advice, done.said)
+    rewrite(first.leader().persist)
+    victims.append(second)
+    done = site.move("slow/", third, "--pause-max", f"{2 * int(advice[1])}s", through=first,
+                     runs_max=2)
+    demand(not victims and "backlog" in done.stderr, f"it shows no progress: {done.said}")
+    site.observer = third.balancer.bytes_per_second = None
+    found = values(site, "slow/")
+    demand(list(found) == keys and {int(value) for value in found.values()} in [
+        {number} for number in possible], f"the values are not those of a rewrite in {possible}")
 
 
 def main():
