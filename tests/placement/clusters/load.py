@@ -57,9 +57,10 @@ class Visitor(Client):
         if self.connection is None or self.connection.process is not process:
             self.connection = self.connections[node] = node.connect()
             self.connection.process = process
+        is_mixed = any(one.command[0] != self.site.program for one in self.site.nodes())
         reply = super().send(*request)
-        # An earlier release does not proxy a batch.
-        if reply and reply.status == 409 and node.command[0] != self.site.program:
+        # An earlier release does not proxy a batch, and the route may lead through one.
+        if reply and reply.status == 409 and is_mixed:
             return False if b"lives-elsewhere" in reply.text else reply
         return reply
 
