@@ -7966,7 +7966,7 @@ components:
           description: 'Only in the first entry: the shard ID of this shard. A request cannot change it.'
         backup:
           type: string
-          description: 'Only with the state `unknown`: the placement map of the backup that was restored, as JSON.'
+          description: 'Only with the state `unknown`: the placement map of the backup that was restored, as JSON. `{}`: the restore has not ended.'
         move:
           $ref: '#/components/schemas/Count'
           description: The revision that identifies the last move.

@@ -27,6 +27,8 @@
 #define ARY_PLACEMENT_MAP_EMPTY "{}"
 /* The placement map of a store that does not know which keys it owns. */
 #define ARY_PLACEMENT_MAP_UNKNOWN "{\"\":{\"state\":\"unknown\"}}"
+/* The `backup` of such a map from the beginning to the end of `aryavarth restore`. */
+#define ARY_PLACEMENT_INCOMPLETE "{}"
 
 enum {
 	ARY_PLACEMENT_COUNT_MAX = 1000,
@@ -118,6 +120,12 @@ struct ary_placement_map {
 	struct ary_bytes takeovers;
 	struct ary_buf text; /* private: owns the strings that the placements borrow */
 };
+
+/* Whether MAP is that of a shard whose restore has begun, and not ended. */
+static inline bool ary_placement_map_is_incomplete(const struct ary_placement_map *map)
+{
+	return ary_bytes_equal(map->backup, ary_bytes_of(ARY_PLACEMENT_INCOMPLETE));
+}
 
 /* Appends MAP to OUT, as JSON. MAP may be unsorted, and needs no `text`. False: no memory. */
 ARY_MUST_CHECK bool ary_placement_map_write(const struct ary_placement_map *map,

@@ -218,19 +218,36 @@ static enum ary_exit check(struct restore *restore)
 
 /* ---- The writes ---- */
 
-/* Imports MAP, as that of the shard ID, into CONFIG's server. A shard that serves ignores it. */
-static enum ary_status send_map(const struct ary_config *config, struct ary_placement_map map,
-				uint64_t id, struct ary_error *err)
+/* Appends the request body for send_map to OUT. False: no memory. */
+static bool encode_map(const struct ary_placement_map *map, bool is_complete, struct ary_buf *out)
 {
 	struct ary_change change = {.op = ARY_CHANGE_SET, .key = ary_bytes_of(ARY_PLACEMENT_KEY)};
+	const struct ary_placement_map begun = {.self = map->self,
+						.backup = ary_bytes_of(ARY_PLACEMENT_INCOMPLETE)};
+	struct ary_buf text = {.size = 0};
+
+	if (is_complete)
+		return ary_placement_map_write_unknown(map, out);
+	bool done = ary_placement_map_write_unknown(&begun, &text);
+	change.value = ary_buf_view(&text);
+	done = done && ary_change_encode(&change, out);
+	ary_buf_release(&text);
+	return done;
+}
+
+/* Makes CONFIG's server the restored shard ID. It gets MAP, that of its backup, only if the restore
+ * IS_COMPLETE, so that no repair lets it serve a part of its keys. A shard that serves stays as it
+ * is. */
+static enum ary_status send_map(const struct ary_config *config, struct ary_placement_map map,
+				uint64_t id, bool is_complete, struct ary_error *err)
+{
 	struct ary_transfer_request request = {
-		.method = ARY_POST,
-		.path = "/changes",
-		.type = ary_bytes_of("application/x-ndjson"),
+		.method = is_complete ? ARY_PUT : ARY_POST,
+		.path = is_complete ? "/places" : "/changes",
+		.type = ary_bytes_of(is_complete ? "application/json" : "application/x-ndjson"),
 	};
 	struct ary_transfer transfer = {.curl = NULL};
-	struct ary_buf text = {.size = 0};
-	struct ary_buf line = {.size = 0};
+	struct ary_buf body = {.size = 0};
 	struct ary_endpoint server;
 
 	if (map.count == 0)
@@ -241,17 +258,14 @@ static enum ary_status send_map(const struct ary_config *config, struct ary_plac
 		return status;
 	/* The map of an earlier version has no ID. */
 	map.self = id;
-	bool done = ary_placement_map_write(&map, &text);
-	change.value = ary_buf_view(&text);
-	done = done && ary_change_encode(&change, &line);
-	request.body = ary_buf_view(&line);
+	bool done = encode_map(&map, is_complete, &body);
+	request.body = ary_buf_view(&body);
 	status = done ? ary_transfer_run(&transfer, &server, &request, err)
 		      : ary_fail(err, ARY_NO_MEMORY, "no memory for the placement map");
 	ary_transfer_release(&transfer);
 	ary_endpoint_close(&server);
-	ary_buf_release(&text);
-	ary_buf_release(&line);
-	return status;
+	ary_buf_release(&body);
+	return is_complete && status == ARY_CONFLICT ? ARY_OK : status;
 }
 
 /* Sends shard I to CONFIG's server. Prints errors, and sets `error` of REPORT to their cause. */
@@ -261,13 +275,12 @@ static bool try_shard(const struct restore *restore, size_t i, const struct ary_
 	const struct ary_import_source lines = {.config = config,
 						.slice = &restore->parts[i].lines};
 	uint64_t id = restore->manifest->shards[i].id;
-	enum ary_status status = send_map(config, restore->maps[i], id, &report->error);
+	enum ary_status status = send_map(config, restore->maps[i], id, false, &report->error);
 
 	if (status == ARY_OK && ary_import_lines(&lines, NULL, report) != ARY_EXIT_OK)
 		return false;
-	/* The maps among the lines have replaced the first one. */
 	if (status == ARY_OK)
-		status = send_map(config, restore->maps[i], id, &report->error);
+		status = send_map(config, restore->maps[i], id, true, &report->error);
 	if (status != ARY_OK)
 		(void)ary_complain(ARY_EXIT_STORE, "%s", report->error.text);
 	return status == ARY_OK;
@@ -311,7 +324,7 @@ static const struct ary_backup_target *find_successor(const struct restore *rest
 }
 
 /* Gives the new addresses to those routes of the shard at URL that have no shard ID, as earlier
- * versions wrote them. The repair could not tell whom they mean. It also reports what fails here. */
+ * versions wrote them. The repair could not tell whom they mean. It reports what fails here. */
 static void redirect_old_routes(const struct restore *restore, const char *url)
 {
 	struct ary_shard_client shard;

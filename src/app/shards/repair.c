@@ -108,11 +108,21 @@ static enum ary_status load_maps(struct run *run, struct ary_error *err)
 	return ARY_OK;
 }
 
+/* Returns what must be done before the restored SHARD can get its keys; NULL: nothing. */
+static const char *find_obstacle(const struct ary_shard_client *shard)
+{
+	if (!shard->knows_ids)
+		return "upgrade it, or tell it with PUT /places";
+	return ary_placement_map_is_incomplete(&shard->map)
+		       ? "the restore is incomplete, so run that command again"
+		       : NULL;
+}
+
 static bool may_restore(const struct run *run)
 {
 	for (size_t i = 0; i < run->survey.count; i++)
 		if (ary_ownership_is_restored(run->survey.shards[i]) &&
-		    !run->survey.shards[i]->knows_ids)
+		    find_obstacle(run->survey.shards[i]) != NULL)
 			return false;
 	return !run->repair->is_best_effort;
 }
@@ -191,8 +201,9 @@ static bool report_shard(const struct run *run, size_t i)
 			(void)ary_survey_report_route(&run->survey, &backup->all[j]);
 	ary_complain(ARY_EXIT_MISS, "%s was restored, and does not know which keys it owns; %s",
 		     base,
-		     !shard->knows_ids ? "upgrade it, or tell it with PUT /places"
-				       : "run places --repair when all other shards reply");
+		     find_obstacle(shard) != NULL
+			     ? find_obstacle(shard)
+			     : "run places --repair when all other shards reply");
 	return false;
 }
 

@@ -427,11 +427,8 @@ static bool encode_map(const struct ary_store *store, const struct ary_write *wr
 	uint64_t self = old->self != 0 ? old->self : store->id;
 	bool are_unknown = old->count > 0 && old->all[0].state == ARY_PLACEMENT_UNKNOWN;
 
-	/* A later line of a backup has a newer map. The map of another shard, whose keys are merged
-	 * into this store, does not count. */
 	if (step->state == ARY_PLACEMENT_UNKNOWN && step->prefix.size == 0)
-		return ary_placement_map_write_unknown(
-			old->self == 0 || old->self == wanted->self ? wanted : old, out);
+		return ary_placements_encode_unknown(old, write, out);
 	if (are_unknown) {
 		const struct ary_placement_map loaded = {
 			.all = wanted->all,

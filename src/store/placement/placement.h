@@ -32,8 +32,8 @@
 
 /* The hint for operators whose restored shard does not know which keys it owns. */
 #define ARY_PLACEMENT_HINT \
-	"this shard was restored, and does not know which keys it owns; send PUT /places to " \
-	"its own address"
+	"this shard was restored, and does not know which keys it owns; run aryavarth places " \
+	"--repair, or send PUT /places to its own address"
 
 struct ary_store;
 

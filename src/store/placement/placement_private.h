@@ -71,6 +71,12 @@ ARY_MUST_CHECK bool ary_placements_encode_repair(const struct ary_placements *ta
 						 const struct ary_placement_map *wanted,
 						 uint64_t self, struct ary_buf *out);
 
+/* Appends to OUT the map after WRITE, a step that marks all owners as unknown. OLD is the map
+ * before it. False: no memory. */
+ARY_MUST_CHECK bool ary_placements_encode_unknown(const struct ary_placement_map *old,
+						  const struct ary_write *write,
+						  struct ary_buf *out);
+
 /* Checks WRITE, a step that gives the restored STORE its whole map. May make WRITE cause a seq
  * jump. CONFLICT if the map disowns keys of STORE by oversight. INVALID, UNPLACED, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_placements_check_load(struct ary_store *store,

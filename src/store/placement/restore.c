@@ -87,3 +87,15 @@ enum ary_status ary_placements_check_load(struct ary_store *store, struct ary_wr
 	bool is_typed = root->prefix.size == 0 && root->at.size > 0 && root->move == 0;
 	return is_typed ? check_named(store, map, err) : ARY_OK;
 }
+
+bool ary_placements_encode_unknown(const struct ary_placement_map *old,
+				   const struct ary_write *write, struct ary_buf *out)
+{
+	const struct ary_placement_map *wanted = &write->step->map;
+	/* A later line of a backup has a newer map. But the map of another shard, whose keys are
+	 * merged into this store, does not count, and no line says that a restore has ended. */
+	bool is_ignored = (old->self != 0 && old->self != wanted->self) ||
+			  (write->may_restore && ary_placement_map_is_incomplete(old));
+
+	return ary_placement_map_write_unknown(is_ignored ? old : wanted, out);
+}

@@ -135,6 +135,19 @@ renew b
 restore_all 0 f
 has_keys moved
 
+# ---- No repair lets a shard serve a part of its backup ----
+renew a b
+lose c
+start c --disk-reserve-bytes 1PiB
+restore_all 3 f
+expect 1 places --server "$url_a" --set "$id_c" "$url_c"
+complained 'the restore is incomplete'
+ask 503 "$url_c/keys/p/in/1"
+stop c
+start c
+restore_all 0 f
+has_keys moved
+
 # ---- A kill at any request ----
 when=1
 while [ -n "$can_trace" ] && renew a b c &&

@@ -347,6 +347,19 @@ TEST(restored_shard_remembers_the_last_map_of_its_backup)
 	assert_int_equal(ary_placements_shard_id(b.store), ary_placements_shard_id(a.store));
 }
 
+TEST(no_line_of_a_backup_ends_a_restore)
+{
+	char text[100];
+
+	(void)give("first/");
+	store_test_open(&b);
+	snprintf(text, sizeof(text), "{'':{'state':'unknown','self':%" PRIu64 ",'backup':'{}'}}",
+		 ary_placements_shard_id(a.store));
+	assert_int_equal(put(&b, 0, text).status, ARY_OK);
+	restore(0);
+	assert_true(map_has(&b, "\"backup\":\"{}\""));
+}
+
 TEST(typed_map_must_name_the_keys_that_it_gives_away)
 {
 	store_test_set(&a, "m/1", "1");
