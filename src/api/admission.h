@@ -6,8 +6,8 @@
 #include "api/api.h"
 
 /* Checks the head of CALL, the cheapest checks first. Authorization comes before every other check
- * that depends on the route. Returns GO_ON, RESPOND, or PARK if CALL must first wait for a ReadIndex
- * (api/proxy/stale_map.h). */
+ * that depends on the route. Returns GO_ON, RESPOND, or PARK if CALL must first wait for a
+ * ReadIndex (api/proxy/stale_map.h). */
 enum ary_step ary_admission_check(struct ary_api *api, struct ary_call *call);
 
 /* Runs the remaining checks after the ReadIndex wait. Returns GO_ON or RESPOND. */

@@ -85,7 +85,9 @@ slow_down() {
 		case $body in *'"copied":1'[,}]*) echo >>renewals ;; *) : >refused ;; esac
 	EOF
 	cat >b.hook <<-EOF
-		write() { curl -qs -o /dev/null -w '%{http_code}' -X PUT -d "\$1" "$url_a/keys/p/1"; }
+		write() {
+			curl -qs -o /dev/null -w '%{http_code}' -X PUT -d "\$1" "$url_a/keys/p/1"
+		}
 		case "\$1 \$2" in 'before /changes'*) ;; *) exit 0 ;; esac
 		[ -e refused ] || { write slow >/dev/null; exit 0; }
 		for _ in \$(seq 400); do

@@ -141,11 +141,9 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 	[ARY_PROBLEM_FOREIGN_BACKUP] = {
 		"foreign-backup", 409, 0, "Backup of another store",
 		"A line has a higher revision than this cluster has reached, so the backup is from "
-		"another store. Clients that watched that store could miss later changes here. The "
-		"earlier lines were applied.",
-		"Restore the backup to a server without --peers, and start a new cluster from its "
-		"directory. Lines without revisions, as 'aryavarth export' prints them, can be "
-		"imported here."},
+		"another store. The cluster must jump to higher revisions for it, and one of its "
+		"nodes has a version that cannot. The earlier lines were applied.",
+		"Upgrade all nodes, and restore the backup again."},
 	[ARY_PROBLEM_OTHER_STORE] = {
 		"other-store", 409, 0, "Store ID mismatch",
 		"The store ID in store= is not this server's, so your backup or mirror is from "
@@ -340,8 +338,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"know which prefixes other shards own. Or the request names a shard in "
 		"Aryavarth-Store, and has reached another store; the detail then says so. The "
 		"request had no effect.",
-		"The operator must find out which shard owns which prefix, and store that map with "
-		"PUT /places. If the store is another, correct the address, or restore the shard."},
+		"The operator runs 'aryavarth places --repair', or stores the map with PUT /places. "
+		"If the store is another, correct the address, or restore the shard."},
 	[ARY_PROBLEM_SHARD_UNREACHABLE] = {
 		"place-unreachable", 503, 1, "Shard unreachable",
 		"The shard that owns the key cannot be reached or does not respond. Nothing was "

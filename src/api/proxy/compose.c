@@ -94,9 +94,9 @@ static struct ary_bytes target_of(const struct ary_call *call)
 	return ary_bytes_skip(raw, (size_t)(target.path.data - raw.data));
 }
 
-/* Sets the destination of OUTGOING: the request target of CALL, on the shard that PLACEMENT names. If the
- * caller may access only some of the requested keys, inserts ARY_PROXY_LIMITED into the query
- * (api/auth/proxy_access.h). */
+/* Sets the destination of OUTGOING: the request target of CALL, on the shard that PLACEMENT names.
+ * If the caller may access only some of the requested keys, inserts ARY_PROXY_LIMITED into the
+ * query (api/auth/proxy_access.h). */
 static bool address(const struct ary_call *call, const struct ary_placement *placement,
 		    struct ary_upstream_request *outgoing)
 {

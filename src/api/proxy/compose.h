@@ -27,7 +27,8 @@ void ary_compose_destroy(void *context);
 ARY_MUST_CHECK bool ary_proxy_request_fields(struct ary_call *call, uint64_t skipped,
 					     struct ary_buf *out);
 
-/* Makes OUTGOING a GET of TARGET on the shard that PLACEMENT names. OUTGOING must come from the `upstream` of the API. False: out of memory. */
+/* Makes OUTGOING a GET of TARGET on the shard that PLACEMENT names. OUTGOING must come from the
+ * `upstream` of the API. False: out of memory. */
 ARY_MUST_CHECK bool ary_proxy_address(struct ary_upstream_request *outgoing,
 				      const struct ary_placement *placement,
 				      struct ary_bytes target);

@@ -179,11 +179,10 @@ void ary_import_warn_shard(const struct ary_config *config, struct ary_store *st
 	if (is_unknown)
 		ary_complain(
 			ARY_EXIT_OK,
-			"a shard was restored, and answers 503 until PUT /places tells it which "
-			"keys it owns. To replace a lost shard, run 'aryavarth places' at another "
-			"shard, and send the prefixes that others own, such as "
-			"{\"photos/\":{\"state\":\"away\",\"at\":\"http://b.example:8080\"}}. "
-			"Only to merge all shards into this store, send "
+			"a shard was restored, and answers 503 until it knows which keys it owns. "
+			"To replace a lost shard, run 'aryavarth places --repair'. Only to merge "
+			"all "
+			"shards into this store, send PUT /places with "
 			"{\"\":{\"state\":\"here\"}}");
 	else if (!has_placements)
 		ary_complain(

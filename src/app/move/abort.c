@@ -143,7 +143,7 @@ static enum ary_status fence(struct ary_move *move)
 }
 
 /* Whether the shard that ROUTE names is certainly not running: each of its addresses has an empty
- * store, or refuses connections. A refusal counts only if --server cannot reach the shard either. */
+ * store, or refuses connections. A refusal counts only if --server cannot reach it either. */
 static bool is_gone(struct ary_move *move, const struct ary_placement *route)
 {
 	const struct ary_placement expected = {.prefix = move->prefix};

@@ -112,7 +112,7 @@ static enum ary_status migrate(struct ary_move *move)
 		move->retry_until_ms = 0;
 	else
 		move->retry_until_ms = now_ms();
-	return ary_move_hand_over(move);
+	return ary_move_run_rounds(move);
 }
 
 /* Whether the route of FROM is from the move that has made the target the owner. */

@@ -99,7 +99,7 @@ void ary_move_abandon_target(struct ary_move *move, const struct ary_placement *
 /* ---- rounds.c ---- */
 
 /* Steps 3 to 6: copies the prefix in rounds, until the target has taken it over. */
-ARY_MUST_CHECK enum ary_status ary_move_hand_over(struct ary_move *move);
+ARY_MUST_CHECK enum ary_status ary_move_run_rounds(struct ary_move *move);
 
 /* ---- abort.c ---- */
 

@@ -10,10 +10,10 @@ enum ary_pace_choice ary_pace_choose(struct ary_pace *pace, uint64_t bytes, uint
 				     uint64_t paused_ms)
 {
 	if (paused_ms > 0)
-		return paused_ms > pace->pause_ms_max ? ARY_PACE_GIVE_UP : ARY_PACE_HAND_OVER;
+		return paused_ms > pace->pause_ms_max ? ARY_PACE_GIVE_UP : ARY_PACE_GIVE_AWAY;
 	/* A backlog that shrinks by less than a quarter would take too many rounds. */
 	bool has_stalled = pace->last_bytes > 0 && bytes > pace->last_bytes / 4 * 3;
 
 	pace->last_bytes = bytes;
-	return round_ms <= SHORT_ROUND_MS || has_stalled ? ARY_PACE_HAND_OVER : ARY_PACE_COPY;
+	return round_ms <= SHORT_ROUND_MS || has_stalled ? ARY_PACE_GIVE_AWAY : ARY_PACE_COPY;
 }

@@ -12,7 +12,7 @@
 
 enum ary_pace_choice {
 	ARY_PACE_COPY, /* another round, while clients write */
-	ARY_PACE_HAND_OVER,
+	ARY_PACE_GIVE_AWAY,
 	ARY_PACE_GIVE_UP, /* the round has outlasted the pause */
 };
 

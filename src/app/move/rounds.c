@@ -84,14 +84,14 @@ static enum ary_status run_rounds(struct rounds *rounds)
 					move->held_ms > 0 ? now_ms() - move->held_ms : 0);
 		if (choice == ARY_PACE_GIVE_UP)
 			return give_up(move);
-		if (choice == ARY_PACE_HAND_OVER && (status = give_away(rounds)) != ARY_MOVING)
+		if (choice == ARY_PACE_GIVE_AWAY && (status = give_away(rounds)) != ARY_MOVING)
 			return status;
 	}
 	return ary_fail(&move->err, ARY_CANCELLED, "the copy is still behind after %d rounds",
 			ROUNDS_MAX);
 }
 
-enum ary_status ary_move_hand_over(struct ary_move *move)
+enum ary_status ary_move_run_rounds(struct ary_move *move)
 {
 	char path[80];
 	struct rounds rounds = {

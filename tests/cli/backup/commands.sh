@@ -335,7 +335,7 @@ expect 3 restore --server "$url_b" b
 rm -r storec
 start c
 expect 0 restore --server "$url_c" b
-complained 'PUT /places.*replace a lost shard.*"away".*Only to merge.*"here"'
+complained 'replace a lost shard.*places --repair.*Only to merge.*"here"'
 expect 3 restore --server "$url_c" b
 complained '--merge'
 expect 0 restore --server "$url_c" --merge b

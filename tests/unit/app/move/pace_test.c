@@ -23,21 +23,21 @@ static enum ary_pace_choice choose_after(const uint64_t *rounds_ms)
 
 TEST(a_shrinking_backlog_is_copied_until_it_is_short)
 {
-	assert_int_equal(choose_after((uint64_t[]){1000, 0}), ARY_PACE_HAND_OVER);
+	assert_int_equal(choose_after((uint64_t[]){1000, 0}), ARY_PACE_GIVE_AWAY);
 	assert_int_equal(choose_after((uint64_t[]){60000, 20000, 6000, 1001, 300, 0}),
-			 ARY_PACE_HAND_OVER);
+			 ARY_PACE_GIVE_AWAY);
 }
 
 TEST(two_rounds_without_progress_pause_writes)
 {
-	assert_int_equal(choose_after((uint64_t[]){4000, 3001, 0}), ARY_PACE_HAND_OVER);
-	assert_int_equal(choose_after((uint64_t[]){4000, 3000, 30000, 0}), ARY_PACE_HAND_OVER);
+	assert_int_equal(choose_after((uint64_t[]){4000, 3001, 0}), ARY_PACE_GIVE_AWAY);
+	assert_int_equal(choose_after((uint64_t[]){4000, 3000, 30000, 0}), ARY_PACE_GIVE_AWAY);
 }
 
 TEST(a_pause_ends_at_its_limit)
 {
 	struct ary_pace pace = {.pause_ms_max = PAUSE_MS_MAX};
 
-	assert_int_equal(ary_pace_choose(&pace, 1, 5000, PAUSE_MS_MAX), ARY_PACE_HAND_OVER);
+	assert_int_equal(ary_pace_choose(&pace, 1, 5000, PAUSE_MS_MAX), ARY_PACE_GIVE_AWAY);
 	assert_int_equal(ary_pace_choose(&pace, 1, 1, PAUSE_MS_MAX + 1), ARY_PACE_GIVE_UP);
 }
