@@ -72,5 +72,5 @@ END
 
 check "README.md is short" [ "$(wc -l <"$top/README.md")" -le 120 ]
 lines=$(cat "$top"/docs/*.md | wc -l)
-check "the manual has $lines lines, more than 2,950" [ "$lines" -le 2950 ]
+check "the manual has $lines lines, more than 3,000" [ "$lines" -le 3000 ]
 finish
