@@ -60,7 +60,8 @@ paste_line() {
 	check "there is a line with $1" wait_for grep -q "^    .*$1" "$work/serve"
 	line=$(grep -m 1 "^    .*$1" "$work/serve")
 	definitions=$(grep '^    [a-z]*\(=\|()\)' "$work/serve")
-	bash -c "$definitions${definitions:+; }$line" >"$work/out" 2>"$work/err" || fail "$line: $(cat "$work/err")"
+	bash -c "$definitions${definitions:+; }$line" >"$work/out" 2>"$work/err" ||
+		fail "$line: $(cat "$work/err")"
 }
 
 # The clock shows another time than when this last succeeded.

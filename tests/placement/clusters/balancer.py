@@ -43,6 +43,7 @@ class Request:
             return None
         if self.placements is None:
             return "repair"
+        assert len(self.placements) == 1, f"a whole map has no If-Match: {self.placements}"
         placement, = self.placements.values()
         if "to" in placement:
             return 1

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: MIT
 # Promise: prefixes move in all directions among three clusters whose leaders are killed, and the
 # history stays linearizable. No list or watch has a key twice or lacks one, no old ETag matches,
-# and the routes heal. ARYAVARTH_CLUSTER_MOVES is the least number of moves. ARYAVARTH_ROUTES has
+# and the routes heal. ARYAVARTH_SHARD_MOVES is the least number of moves. ARYAVARTH_ROUTES has
 # `balancer`, `relays` or both (moves.py). On a slow host, raise ARYAVARTH_ELECTION_MS.
-moves=${ARYAVARTH_CLUSTER_MOVES:-6}
+moves=${ARYAVARTH_SHARD_MOVES:-6}
 routes=${ARYAVARTH_ROUTES:-balancer}
 seed=${ARYAVARTH_SEED:-$$}
 election_ms=${ARYAVARTH_ELECTION_MS-}
