@@ -45,6 +45,9 @@ enum ary_status ary_shard_refresh(struct ary_shard_client *shard, struct ary_err
 	shard->map = map;
 	shard->text = text;
 	shard->revision = ary_transfer_etag(&shard->transfer);
+	/* During a rolling upgrade, a load balancer sends some requests to an old node. */
+	if (ary_transfer_header(&shard->transfer, "Aryavarth-Store")[0] == '\0')
+		shard->knows_ids = false;
 	return ARY_OK;
 }
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The steps before and after the copy. docs/ARCHITECTURE.md, "Sharding", numbers them. */
+#include <string.h>
+
 #include "app/move/move_private.h"
 #include "app/options/console.h"
 #include "app/shards/requests.h"
@@ -150,6 +152,9 @@ static enum ary_status claim(struct ary_move *move)
 
 	if (status == ARY_CONFLICT && ary_shard_refresh(target, NULL) == ARY_OK)
 		move->is_raced |= known_number(move) >= move->number;
+	/* A leader of a release without jumps advises a single server, and not an upgrade. */
+	if (status == ARY_CONFLICT && strstr(move->err.text, "a cluster cannot jump") != NULL)
+		move->hint = "or upgrade all nodes of the target";
 	/* A node of a released version refuses the copy until it has applied the step. A
 	 * linearizable read waits for that. */
 	return status == ARY_OK && target->is_cluster && !target->knows_ids

@@ -365,7 +365,7 @@ enum ary_status ary_survey_refresh(struct ary_survey *survey, bool *has_changed_
 				 ? ary_shard_refresh(shard, err)
 				 : ary_fail(err, ARY_NO_MEMORY, "no memory for a placement map");
 		read_backup(survey, i);
-		if (shard->revision != revision ||
+		if ((shard->knows_ids && shard->revision != revision) ||
 		    !ary_bytes_equal(ary_buf_view(&before), ary_buf_view(&shard->text)))
 			*has_changed_out = true;
 	}
