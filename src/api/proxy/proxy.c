@@ -113,12 +113,25 @@ enum ary_step ary_proxy_refuse_cross_shard(struct ary_call *call,
 	return step;
 }
 
+/* Whether this shard owns a longer prefix that begins with PREFIX. */
+static bool owns_part(const struct ary_placements *placements, struct ary_bytes prefix)
+{
+	const struct ary_placement *placement;
+
+	for (size_t i = 0; (placement = ary_placements_at(placements, i)) != NULL; i++)
+		if (placement->state == ARY_PLACEMENT_HERE &&
+		    ary_placement_is_inside(placement, prefix))
+			return true;
+	return false;
+}
+
 enum ary_step ary_proxy_prefix(struct ary_api *api, struct ary_call *call, struct ary_bytes prefix)
 {
 	struct ary_placements *placements = ary_placements_hold(ary_api_store(api));
 	enum ary_step step = ARY_STEP_GO_ON;
 
-	if (ary_placements_have_one_owner(placements, prefix))
+	if (ary_placements_have_one_owner(placements, prefix) ||
+	    (call->method != ARY_DELETE && !owns_part(placements, prefix)))
 		step = ary_proxy_to(api, call, ary_placements_find(placements, prefix));
 	else if (call->method == ARY_DELETE)
 		step = ary_proxy_refuse_cross_shard(call, placements, prefix);

@@ -23,7 +23,8 @@
 enum ary_step ary_proxy_key(struct ary_api *api, struct ary_call *call);
 
 /* As ary_proxy_key, for a request about all keys that begin with PREFIX. If the keys span several
- * shards, a DELETE is refused, and any other request covers only this shard. */
+ * shards, a DELETE is refused. Any other request covers one shard: this one if it owns some of the
+ * keys, and else the owner of PREFIX itself. */
 enum ary_step ary_proxy_prefix(struct ary_api *api, struct ary_call *call, struct ary_bytes prefix);
 
 /* Refuses CALL with 409, because its keys span several shards. The detail names the other shards
