@@ -165,4 +165,57 @@ before=$(versions "$a" "$b" "$d")
 expect 1 places --repair --server "$b"
 complained "both own 'r/'"
 check "nothing is written" [ "$(versions "$a" "$b" "$d")" = "$before" ]
+
+# ---- A frozen node is waited for once, and no shard gets the blame ----
+for name in a b d; do
+	stop "$name"
+done
+rm -r storea storeb storec stored
+up a "$a"
+up b "$b"
+up c "$c"
+up d "$d"
+for prefix in p/ r/ s/; do
+	move "$prefix" "$a" "$b"
+done
+move q/ "$a" "$c"
+send_step "$a" p/ away "\"at\":\"$d\",\"also\":[\"$b\"],\"store\":$(id_of "$b")"
+# shellcheck disable=SC2154 # `start` sets it
+kill -STOP "$pid_d"
+expect 0 places --repair --server "$d,$a" --timeout-ms 1000
+check "no shard is blamed: $(cat err)" [ ! -s err ]
+check "no proxy has waited" [ "$(cat loga logc | grep -c address_failed)" = 0 ]
+map_has "$c" "\"at\":\"$b\",\"also\":\[\"$d\"\]"
+kill -CONT "$pid_d"
+stop d
+
+# ---- The keys of a shard are lost for good, and an empty store gives its prefixes away ----
+stop b
+rm -r storeb
+up b "$b"
+expect 0 move p/ --server "$b" --to "$c" --force
+ask 201 -X PUT -d new "$a/keys/p/1"
+ask 503 "$a/keys/r/1"
+expect 0 move r/ --server "$b" --to "$a" --force
+ask 404 "$c/keys/r/1"
+
+# ---- A shard that has missed such a move keeps its route, until the operator says otherwise ----
+stop a
+expect 0 move s/ --server "$b" --to "$c" --force
+stop b
+up a "$a"
+expect 1 places --repair --server "$a"
+complained 'gone for good.*--force'
+ask 503 "$a/keys/s/1"
+expect 0 places --repair --force --server "$a"
+has_routes "$a" "p/>$c,q/>$c,s/>$c"
+expect 0 places --server "$a"
+
+# ---- A repair needs an admin's token ----
+"$aryavarth" token reader read >tokens 2>reader
+stop a
+start a --tokens tokens
+# shellcheck disable=SC2154 # `start` sets it
+expect 1 places --repair --server "$url_a" --token-file reader
+complained 'needs a token with the permission admin'
 finish

@@ -76,8 +76,39 @@ stop d
 stop b
 restore b "$b" early_b
 expect 1 places --repair --server "$b"
-complained "no shard owns 'r/'; restore a backup from after"
-ask 503 "$b/keys/p/1"
+complained "'r/' is lost.*places --repair --force"
+serves p/1 p/1 "$a" "$b" "$c"
+for url in "$a" "$b" "$c"; do
+	ask 503 "$url/keys/r/1"
+	ask 503 -X PUT -d new "$url/keys/r/1"
+done
+expect 1 places --repair --server "$a"
+complained "'r/' is lost"
+expect 1 places --server "$a"
+
+# ---- The operator accepts the loss, but not while a shard is silent ----
+expect 2 places --force --server "$a"
+stop c
+expect 1 places --repair --force --server "$a"
+ask 503 "$a/keys/r/1"
+up c "$c"
+expect 0 places --repair --force --server "$c"
+said "^$b owns 'r/', whose keys are lost"
+ask 404 "$a/keys/r/1"
+ask 201 -X PUT -d new "$c/keys/r/1"
+serves r/1 new "$a" "$b"
+expect 0 places --server "$a"
+
+# ---- A lost prefix around another shard's keys needs that decision first ----
+move r/in/ "$a" "$c"
+stop b
+restore b "$b" early_b
+expect 1 places --repair --server "$b"
+complained "'r/' is lost"
+expect 0 places --repair --force --server "$b"
+said "^$b owns 'r/', whose keys are lost"
+has_routes "$b" ">$a,p/>here,q/>$c,r/>here,r/in/>$c"
+expect 0 places --server "$a"
 
 # ---- All shards are restored, one at a new address. The later move wins. ----
 stop a

@@ -141,7 +141,8 @@ static bool print_owners(const struct ary_survey *survey, struct ary_bytes prefi
 	ary_complain(ARY_EXIT_MISS,
 		     owners == 0
 			     ? "no shard owns '%.*s'; if its shard has lost its disk, restore it; "
-			       "if a move was interrupted, run it again"
+			       "if a move was interrupted, run it again; after a restore, run "
+			       "places --repair"
 			     : "several shards own '%.*s'; was one of them restored from a backup?",
 		     (int)prefix.size, (const char *)prefix.data);
 	return false;
@@ -275,7 +276,7 @@ enum ary_exit ary_cmd_placement(const struct ary_config *config)
 {
 	const char *urls = config->argument_count > 0 ? config->arguments[0] : NULL;
 	bool needs_urls = config->set_shard != 0 || config->replace_shard != 0;
-	struct ary_repair repair = {.config = config};
+	struct ary_repair repair = {.config = config, .accepts_loss = config->force};
 	struct ary_error err;
 
 	if (config->set_shard != 0 && config->replace_shard != 0)
@@ -289,6 +290,8 @@ enum ary_exit ary_cmd_placement(const struct ary_config *config)
 		return ary_complain(ARY_EXIT_USAGE,
 				    "places takes addresses only after --set ID or --replace ID. "
 				    "Type --server before the address of a server");
+	if (!needs_urls && !config->repair && config->force)
+		return ary_complain(ARY_EXIT_USAGE, "--force needs --repair, --set or --replace");
 	if (!needs_urls && !config->repair)
 		return show(config);
 	if (needs_urls) {

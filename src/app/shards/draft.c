@@ -117,10 +117,13 @@ static size_t choose_shard(const struct ary_draft_request *request,
 {
 	const struct ary_survey *survey = request->owners->survey;
 	size_t named = ary_survey_find(survey, old), chosen = range->owner;
+	bool is_forced = request->forced_prefix != NULL &&
+			 ary_bytes_start_with(range->prefix, ary_bytes_of(request->forced_prefix));
 
 	/* A route to a silent shard may be the only sign that the owner is an old copy. But a shard
 	 * that owns nothing is in no route, so it has missed the repairs since it was emptied. */
-	if (named == survey->count && !ary_ownership_is_empty(survey->shards[request->shard]) &&
+	if (named == survey->count && !is_forced &&
+	    !ary_ownership_is_empty(survey->shards[request->shard]) &&
 	    survey->notes[request->shard].given.size == 0 &&
 	    (chosen == survey->count || old->store != 0 || survey->notes[chosen].given.size == 0))
 		return named;
@@ -162,9 +165,10 @@ static struct ary_placement draft_restored(const struct ary_draft_request *reque
 	const struct ary_placement *old =
 		ary_placement_map_find(&survey->notes[request->shard].backup, range->prefix);
 	size_t other = range->owner < survey->count ? range->owner : range->holder;
-	struct ary_placement entry = other == request->shard
-					     ? (struct ary_placement){.state = ARY_PLACEMENT_HERE}
-					     : route_to(request, draft, other);
+	struct ary_placement entry = {.state = ARY_PLACEMENT_HERE};
+
+	if (other != request->shard)
+		entry = route_to(request, draft, other < survey->count ? other : request->shard);
 
 	/* --take-back at the holder needs a target that does not know that move. */
 	if (old != NULL && range->owner < survey->count) {
@@ -172,6 +176,9 @@ static struct ary_placement draft_restored(const struct ary_draft_request *reque
 		entry.since = old->since;
 		entry.claimed = old->claimed;
 	}
+	if (range->is_lost && other == request->shard)
+		entry.move = entry.since = entry.claimed =
+			ary_ownership_next_move(survey, range->prefix);
 	/* A move number hides the keys that the backup has, and lets the repair remove them. */
 	if (entry.state == ARY_PLACEMENT_AWAY)
 		entry.move = ary_max_u64(entry.move, 1);

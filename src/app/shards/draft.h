@@ -19,6 +19,9 @@ struct ary_draft_request {
 	const struct ary_ownership *owners;
 	size_t shard;
 	bool keeps_addresses; /* given addresses are added to the old ones, and replace none */
+	/* The operator vouches for the owners of this prefix: they also replace a silent shard in a
+	 * route. NULL: for none. */
+	const char *forced_prefix;
 	bool is_unreachable[ARY_SURVEY_SHARDS_MAX]; /* `shard` gets no new route to these */
 };
 

@@ -7,6 +7,9 @@
 #include "app/options/console.h"
 #include "app/shards/requests.h"
 
+/* How long a proxy waits for one address of a route, before it tries the next. */
+enum { PROXY_ADDRESS_MS = 5000 };
+
 static struct ary_shard_client *shard_of(const struct ary_install *install)
 {
 	return install->request.owners->survey->shards[install->request.shard];
@@ -143,9 +146,12 @@ static void remove_left_overs(const struct ary_install *install,
 
 /* ---- Probing ---- */
 
-/* Whether the shard reaches the owner of RANGE by its route. Warns if not. */
-static bool reaches(const struct ary_install *install, const struct ary_ownership_range *range)
+/* Whether the shard reaches the owner of RANGE by ROUTE. Warns if not. */
+static bool reaches(const struct ary_install *install, const struct ary_ownership_range *range,
+		    const struct ary_placement *route)
 {
+	struct ary_shard_client *shard = shard_of(install);
+	uint64_t timeout_ms = shard->server.timeout_ms;
 	const struct ary_survey *survey = install->request.owners->survey;
 	const struct ary_shard_client *owner = survey->shards[range->owner];
 	const struct ary_placement *there = ary_shard_lookup(owner, range->prefix);
@@ -154,11 +160,15 @@ static bool reaches(const struct ary_install *install, const struct ary_ownershi
 					       .store = owner->id,
 					       .move = there != NULL ? there->move : 0};
 	struct ary_error err;
-	enum ary_status status = ary_shards_check_route(shard_of(install), &expected, &err);
 
-	/* With --force, the shards may have different tokens. */
+	/* The probe must outlast the shard's own failover, or the shard would get the blame. */
+	for (size_t i = 0; ary_placement_url(route, i).size > 0; i++)
+		shard->server.timeout_ms += PROXY_ADDRESS_MS;
+	enum ary_status status = ary_shards_check_route(shard, &expected, &err);
+	shard->server.timeout_ms = timeout_ms;
+	/* After move --force, the shards may have different tokens. */
 	if (status == ARY_OK || status == ARY_UNSUPPORTED ||
-	    (status == ARY_DENIED && survey->config->force))
+	    (status == ARY_DENIED && survey->config->force && survey->config->to != NULL))
 		return true;
 	ary_complain(ARY_EXIT_MISS,
 		     "%s; requests for '%s' keep their route there, which may take an extra proxy "
@@ -187,7 +197,10 @@ static void probe_routes(struct ary_install *install, const struct ary_placement
 		     ary_survey_find(survey, old) == range->owner))
 			continue;
 		is_probed[range->owner] = true;
-		if (!reaches(install, range))
+		/* Each shard would wait for the frozen node, although another node replies. */
+		if (route->also.size > 0 && ary_survey_has_frozen(survey, route))
+			continue;
+		if (!reaches(install, range, route))
 			install->has_bad_route = install->request.is_unreachable[range->owner] =
 				true;
 	}

@@ -220,6 +220,91 @@ static enum ary_status find_owners(struct ary_ownership *owners, struct ary_erro
 	return status;
 }
 
+/* ---- Lost ranges ---- */
+
+size_t ary_ownership_find_successor(const struct ary_survey *survey,
+				    const struct ary_ownership_range *range)
+{
+	size_t best = survey->count;
+	int best_rank = 0;
+
+	for (size_t i = 0; i < survey->count; i++) {
+		const struct ary_shard_client *shard = survey->shards[i];
+		const struct ary_placement *entry = lookup(&shard->map, range->prefix);
+		int own = ary_ownership_is_restored(shard) ? 2 : 0;
+
+		/* A takeover that has begun comes first, because its last step may still arrive. */
+		if (entry->at.size > 0 && entry->store == shard->id)
+			own = entry->state == ARY_PLACEMENT_COPYING ? 3 : 1;
+		if (own > best_rank ||
+		    (own > 0 && own == best_rank && shard->id < survey->shards[best]->id)) {
+			best = i;
+			best_rank = own;
+		}
+	}
+	return best;
+}
+
+uint64_t ary_ownership_next_move(const struct ary_survey *survey, struct ary_bytes prefix)
+{
+	uint64_t last = 0;
+
+	for (size_t i = 0; i < survey->count; i++)
+		last = ary_max_u64(last, lookup(map_of(survey, i), prefix)->move);
+	return last + 1;
+}
+
+/* Whether it is certain that no shard has the keys of RANGE, which has no owner and no holder. */
+static bool is_lost(const struct ary_survey *survey, const struct ary_ownership_range *range)
+{
+	for (size_t i = 0; i < survey->count; i++) {
+		const struct ary_placement_map *map = map_of(survey, i);
+		const struct ary_placement *entry = lookup(&survey->shards[i]->map, range->prefix);
+
+		if (map->count == 0 || (entry->state == ARY_PLACEMENT_COPYING &&
+					entry->store != survey->shards[i]->id))
+			return false;
+	}
+	return ary_ownership_find_successor(survey, range) < survey->count;
+}
+
+/* Whether a longer prefix inside range number I has keys. A shard that serves cannot take over such
+ * a range, so the operator must decide while the shard is restored. */
+static bool encloses_keys(const struct ary_ownership *owners, size_t i)
+{
+	const struct ary_ownership_range *ranges = owners->ranges;
+
+	for (size_t j = i + 1;
+	     j < owners->count && ary_bytes_start_with(ranges[j].prefix, ranges[i].prefix); j++)
+		if (ranges[j].owner < owners->survey->count ||
+		    ranges[j].holder < owners->survey->count)
+			return true;
+	return false;
+}
+
+/* Sets range number I aside as lost, or fails. It has no owner and no holder. */
+static enum ary_status set_aside(struct ary_ownership *owners, size_t i, bool accepts_loss,
+				 struct ary_error *err)
+{
+	const struct ary_survey *survey = owners->survey;
+	struct ary_ownership_range *range = &owners->ranges[i];
+
+	if (!is_lost(survey, range))
+		return ary_fail(err, ARY_CONFLICT, "no shard owns '%.*s'; %s", SHOW(range->prefix),
+				owners->has_heirs
+					? "restore a backup from after its last move, or give the "
+					  "restored shard its map with PUT /places"
+					: "if its shard has lost its disk, restore it");
+	size_t successor = ary_ownership_find_successor(survey, range);
+	range->is_lost = true;
+	if (accepts_loss && ary_ownership_is_restored(survey->shards[successor]))
+		range->owner = successor;
+	else if (owners->has_heirs && encloses_keys(owners, i))
+		return ary_fail(err, ARY_CONFLICT, "'%.*s' " ARY_OWNERSHIP_LOST,
+				SHOW(range->prefix));
+	return ARY_OK;
+}
+
 /* ---- What forbids a repair ---- */
 
 /* Whether a shard that might own keys has not replied, or has lost its map. */
@@ -289,28 +374,25 @@ static enum ary_status check_copies(const struct ary_ownership *owners, size_t i
 	return ARY_OK;
 }
 
-/* Refuses ranges without an owner, if all shards have told what they own. */
-static enum ary_status check_whole(const struct ary_ownership *owners, struct ary_error *err)
+/* Deals with ranges without an owner, if all shards have told what they own. */
+static enum ary_status check_whole(struct ary_ownership *owners, bool accepts_loss,
+				   struct ary_error *err)
 {
 	const struct ary_survey *survey = owners->survey;
 	enum ary_status status = ARY_OK;
 
-	for (size_t i = 0; i < owners->count; i++)
+	for (size_t i = 0; status == ARY_OK && i < owners->count; i++)
 		if (owners->ranges[i].owner == survey->count &&
 		    owners->ranges[i].holder == survey->count)
-			return ary_fail(err, ARY_CONFLICT, "no shard owns '%.*s'; %s",
-					SHOW(owners->ranges[i].prefix),
-					owners->has_heirs
-						? "restore a backup from after its last move, or "
-						  "give the restored shard its map with PUT /places"
-						: "if its shard has lost its disk, restore it");
+			status = set_aside(owners, i, accepts_loss, err);
 	for (size_t i = 0; status == ARY_OK && i < survey->count; i++)
 		status = check_copies(owners, i, err);
 	return status;
 }
 
 enum ary_status ary_ownership_decide(const struct ary_survey *survey, bool may_restore,
-				     struct ary_ownership *out, struct ary_error *err)
+				     bool accepts_loss, struct ary_ownership *out,
+				     struct ary_error *err)
 {
 	enum ary_status status = ary_ownership_check_ids(survey, err);
 	bool has_restored = false;
@@ -325,7 +407,7 @@ enum ary_status ary_ownership_decide(const struct ary_survey *survey, bool may_r
 	if (status != ARY_OK || (has_restored && !may_restore))
 		return status;
 	if (!lacks_shard(out))
-		return check_whole(out, err);
+		return check_whole(out, accepts_loss, err);
 	out->has_heirs = false;
 	return has_restored ? find_owners(out, err) : ARY_OK;
 }

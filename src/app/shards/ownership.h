@@ -7,12 +7,20 @@
 
 #include "app/shards/survey.h"
 
+/* What follows a lost prefix in a message. */
+#define ARY_OWNERSHIP_LOST \
+	"is lost: no shard owns it, and no restored backup has it. Restore a later backup, or go on " \
+	"without its keys by places --repair --force"
+
 /* The keys that begin with a prefix of some placement map, and with no longer one. Shards are
  * indexes into the survey; its `count` stands for none. */
 struct ary_ownership_range {
 	struct ary_bytes prefix;
 	size_t owner;
 	size_t holder; /* if there is no owner: the shard that has the old copy of a handover */
+	/* No shard has these keys, because they came to a lost shard after its backup. A restored
+	 * shard routes them to itself, so requests fail until the operator accepts the loss. */
+	bool is_lost;
 };
 
 /* Borrows from the maps of a survey, until they are read again. */
@@ -25,9 +33,11 @@ struct ary_ownership {
 
 /* Fills OUT. Gives keys to restored shards only if MAY_RESTORE, and if no shard that might own them
  * is silent. Release OUT in any case. Fails with NO_MEMORY, or with CONFLICT if two stores have one
- * shard ID, or if keys have two owners, or certainly none. */
+ * shard ID, or if keys have two owners, or certainly none and cannot be set aside as lost. If
+ * ACCEPTS_LOSS, a restored shard also gets the lost ranges. */
 ARY_MUST_CHECK enum ary_status ary_ownership_decide(const struct ary_survey *survey,
-						    bool may_restore, struct ary_ownership *out,
+						    bool may_restore, bool accepts_loss,
+						    struct ary_ownership *out,
 						    struct ary_error *err);
 
 void ary_ownership_release(struct ary_ownership *owners);
@@ -35,6 +45,14 @@ void ary_ownership_release(struct ary_ownership *owners);
 /* Returns the range of PREFIX, which a map of the survey must have. */
 const struct ary_ownership_range *ary_ownership_find(const struct ary_ownership *owners,
 						     struct ary_bytes prefix);
+
+/* Returns the shard that shall own the lost RANGE. Two repairs choose the same. `count` of the
+ * survey: no shard is restored, or routes RANGE to itself. */
+size_t ary_ownership_find_successor(const struct ary_survey *survey,
+				    const struct ary_ownership_range *range);
+
+/* Returns a move number above all that the maps of SURVEY have for PREFIX. */
+uint64_t ary_ownership_next_move(const struct ary_survey *survey, struct ary_bytes prefix);
 
 /* Fails with CONFLICT if two stores of SURVEY answer to one shard ID. */
 ARY_MUST_CHECK enum ary_status ary_ownership_check_ids(const struct ary_survey *survey,

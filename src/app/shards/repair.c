@@ -14,7 +14,7 @@
 #include "base/number.h"
 
 enum {
-	ATTEMPTS_MAX = 12,	   /* reads of all maps; the repair's own writes need up to 5 */
+	ATTEMPTS_MAX = 12,	   /* reads of all maps; the repair's own writes need up to 7 */
 	BEST_EFFORT_MS_MAX = 5000, /* for one request */
 };
 
@@ -26,6 +26,7 @@ struct run {
 	/* Something stays unrepaired at this shard, and standard error has said why. */
 	bool has_failed[ARY_SURVEY_SHARDS_MAX];
 	bool has_abandoned;
+	bool has_lost;	  /* a prefix is lost, and standard error has said so */
 	bool is_outdated; /* a map has changed since the survey has read it */
 };
 
@@ -40,6 +41,89 @@ static bool fail(const struct ary_error *err)
 {
 	ary_complain(ARY_EXIT_MISS, "the routes are not repaired: %s", err->text);
 	return false;
+}
+
+/* Whether the repair is part of `move --force --to`. */
+static bool is_forced_move(const struct run *run)
+{
+	const struct ary_repair *repair = run->repair;
+
+	return repair->config->force && repair->is_best_effort && repair->given_count > 0;
+}
+
+/* Returns the prefix for whose owners the operator vouches, or NULL. */
+static const char *find_forced_prefix(const struct run *run)
+{
+	if (!is_forced_move(run))
+		return run->repair->accepts_loss ? "" : NULL;
+	const char *prefix = run->repair->config->arguments[0];
+	const struct ary_shard_client *owner = ary_survey_owner(&run->survey, ary_bytes_of(prefix));
+
+	for (size_t i = 0; i < run->survey.count; i++)
+		if (run->survey.shards[i] == owner && run->survey.notes[i].given.size > 0)
+			return prefix;
+	return NULL;
+}
+
+/* ---- Lost prefixes ---- */
+
+static void print_accepted(const struct ary_shard_client *shard, struct ary_bytes prefix)
+{
+	printf("%s owns '%.*s', whose keys are lost\n", shard->server.url.base, (int)prefix.size,
+	       (const char *)prefix.data);
+}
+
+/* Makes shard number I the owner of the lost PREFIX, by the steps of a move without keys. */
+static enum ary_status take_over(struct run *run, size_t i, struct ary_bytes prefix,
+				 struct ary_error *err)
+{
+	struct ary_shard_client *shard = run->survey.shards[i];
+	struct ary_placement step = ary_shard_route(shard);
+	uint64_t number = ary_ownership_next_move(&run->survey, prefix), seq;
+
+	step.prefix = prefix;
+	step.state = ARY_PLACEMENT_COPYING;
+	step.move = number;
+	enum ary_status status = ary_shard_step(shard, &step, &seq, err);
+	if (status == ARY_OK)
+		status = ary_shards_remove_copy(shard, prefix, number, err);
+	step.copied = number;
+	if (status == ARY_OK)
+		status = ary_shard_step(shard, &step, &seq, err);
+	step = (struct ary_placement){.prefix = prefix,
+				      .state = ARY_PLACEMENT_HERE,
+				      .move = number,
+				      .copied = number};
+	if (status == ARY_OK)
+		status = ary_shard_step(shard, &step, &seq, err);
+	if (status == ARY_OK)
+		print_accepted(shard, prefix);
+	run->is_outdated = run->is_changed[i] = true;
+	return status;
+}
+
+/* Names the lost prefixes, or gives them an owner if the operator accepts their loss. */
+static enum ary_status settle_losses(struct run *run, struct ary_error *err)
+{
+	const struct ary_ownership_range *outer = NULL;
+	enum ary_status status = ARY_OK;
+
+	for (size_t i = 0; status == ARY_OK && i < run->owners.count; i++) {
+		const struct ary_ownership_range *range = &run->owners.ranges[i];
+
+		if (!range->is_lost ||
+		    (outer != NULL && ary_bytes_start_with(range->prefix, outer->prefix)))
+			continue;
+		outer = range;
+		run->has_lost = !run->repair->accepts_loss;
+		if (run->has_lost)
+			ary_complain(ARY_EXIT_MISS, "'%.*s' " ARY_OWNERSHIP_LOST,
+				     (int)range->prefix.size, (const char *)range->prefix.data);
+		else
+			status = take_over(run, ary_ownership_find_successor(&run->survey, range),
+					   range->prefix, err);
+	}
+	return status;
 }
 
 /* ---- One attempt ---- */
@@ -76,7 +160,8 @@ static void install_at(struct run *run, size_t i)
 	struct ary_install install = {
 		.request = {.owners = &run->owners,
 			    .shard = i,
-			    .keeps_addresses = run->repair->is_best_effort},
+			    .keeps_addresses = run->repair->is_best_effort,
+			    .forced_prefix = find_forced_prefix(run)},
 		.is_thorough = !run->repair->is_best_effort || run->has_abandoned,
 	};
 	struct ary_error err;
@@ -103,6 +188,9 @@ static enum ary_status load_maps(struct run *run, struct ary_error *err)
 			return install.is_outdated ? ARY_OK : status;
 		printf("%s was restored, and serves again\n",
 		       run->survey.shards[i]->server.url.base);
+		for (size_t j = 0; j < run->owners.count; j++)
+			if (run->owners.ranges[j].is_lost && run->owners.ranges[j].owner == i)
+				print_accepted(run->survey.shards[i], run->owners.ranges[j].prefix);
 		run->is_changed[i] = true;
 	}
 	return ARY_OK;
@@ -149,7 +237,8 @@ static void report_handovers(struct run *run)
 static enum ary_status attempt(struct run *run, struct ary_error *err)
 {
 	const struct ary_survey *survey = &run->survey;
-	enum ary_status status = ary_ownership_decide(survey, may_restore(run), &run->owners, err);
+	enum ary_status status = ary_ownership_decide(survey, may_restore(run),
+						      run->repair->accepts_loss, &run->owners, err);
 
 	/* Fencing: a copy must be abandoned before a restored shard gets the same keys. */
 	for (size_t i = 0; status == ARY_OK && i < survey->count; i++)
@@ -160,6 +249,8 @@ static enum ary_status attempt(struct run *run, struct ary_error *err)
 		if (survey->shards[i]->map.count > 0 && !run->has_failed[i] &&
 		    !ary_ownership_is_restored(survey->shards[i]))
 			install_at(run, i);
+	if (status == ARY_OK && !run->is_outdated)
+		status = settle_losses(run, err);
 	if (status == ARY_OK && !run->is_outdated && !run->repair->is_best_effort)
 		report_handovers(run);
 	ary_ownership_release(&run->owners);
@@ -218,11 +309,13 @@ static bool report(struct run *run)
 		return fail(&err);
 	ary_survey_follow(survey);
 	ary_survey_report_silent(survey);
-	is_done = !survey->is_incomplete;
-	if (!is_done)
-		ary_complain(ARY_EXIT_MISS,
-			     "routes to a shard that does not reply stay as they are; "
-			     "run places --repair when it is back");
+	is_done = !survey->is_incomplete && !run->has_lost;
+	if (survey->is_incomplete)
+		ary_complain(
+			ARY_EXIT_MISS,
+			"routes to a shard that does not reply stay as they are; "
+			"run places --repair when it is back. If it is gone for good, and other "
+			"shards own its prefixes, add --force");
 	for (size_t i = 0; i < survey->count; i++)
 		is_done = report_shard(run, i) && is_done;
 	if (run->repair->is_best_effort)
@@ -239,15 +332,35 @@ static bool report(struct run *run)
 	return is_done;
 }
 
+/* Whether the store at URL owns the keys that no prefix matches. */
+static bool owns_others(const struct run *run, const char *url)
+{
+	struct ary_survey alone = {.config = run->survey.config};
+	struct ary_error err;
+	bool owns = ary_survey_add(&alone, url, false, 0, &err) == ARY_OK &&
+		    ary_shard_owns(alone.shards[0], ary_bytes_of(""));
+
+	ary_survey_close(&alone);
+	return owns;
+}
+
 static enum ary_status open_shards(struct run *run, const char *url, struct ary_error *err)
 {
 	const struct ary_repair *repair = run->repair;
-	enum ary_status status = url != NULL ? ary_survey_add(&run->survey, url, false, 0, err)
-					     : ARY_OK;
+	/* The source of a forced move may be an empty store in the place of a lost shard, and claims
+	 * all other keys. If it is their true owner, the target's routes lead to it. */
+	bool has_url = url != NULL && !(is_forced_move(run) && owns_others(run, url));
+	enum ary_status status = has_url ? ary_survey_add(&run->survey, url, false, 0, err)
+					 : ARY_OK;
 
 	for (size_t i = 0; status == ARY_OK && i < repair->given_count; i++)
 		status = ary_survey_add(&run->survey, repair->given[i].urls, true,
 					repair->given[i].old_id, err);
+	/* With a lesser token, no route could be probed. */
+	if (status == ARY_OK && !repair->is_best_effort && run->survey.count > 0 &&
+	    run->survey.shards[0]->knows_ids && run->survey.shards[0]->tokens[0] == '\0')
+		return ary_fail(err, ARY_DENIED, "%s needs a token with the permission admin",
+				run->survey.shards[0]->server.url.base);
 	return status;
 }
 

@@ -13,12 +13,16 @@
 
 #include "app/shards/survey.h"
 
-/* The caller sets `config`, perhaps `is_best_effort`, and zeroes the rest. Nothing is released. */
+/* The caller sets `config`, perhaps one of the flags, and zeroes the rest. Nothing is released. */
 struct ary_repair {
 	const struct ary_config *config;
 	/* For the end of a move: waits only briefly for a shard, prints nothing but warnings, and
-	 * leaves a restored shard alone. */
+	 * leaves a restored shard alone. `config` is that of the move: with `force`, the routes
+	 * of its prefix lead to its target, even if they have named a silent shard. */
 	bool is_best_effort;
+	/* The operator accepts losses: the owners that reply replace silent shards in all routes,
+	 * and lost prefixes get an owner without their keys. */
+	bool accepts_loss;
 	struct {
 		const char *urls;
 		uint64_t old_id;

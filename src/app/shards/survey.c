@@ -3,10 +3,16 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "api/admin/report.h"
 #include "app/options/console.h"
 #include "base/alloc.h"
+#include "base/number.h"
+#include "env/env.h"
+
+/* How long a survey waits for the first reply of an address, if its shard has other addresses. */
+enum { NODE_MS_MAX = 3000 };
 
 /* ---- Telling stores apart ---- */
 
@@ -127,6 +133,19 @@ enum ary_survey_reply ary_survey_reply_at(const struct ary_survey *survey,
 		       : ARY_SURVEY_FOREIGN;
 }
 
+bool ary_survey_has_frozen(const struct ary_survey *survey, const struct ary_placement *route)
+{
+	struct ary_bytes url;
+
+	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++) {
+		const struct ary_survey_address *address = find_address(survey, url);
+
+		if (address != NULL && address->is_frozen)
+			return true;
+	}
+	return false;
+}
+
 /* Returns the shard that ROUTE names, if it has answered at an address of ROUTE. Otherwise NULL. */
 static const struct ary_shard_client *find_by_address(const struct ary_survey *survey,
 						      const struct ary_placement *route)
@@ -180,6 +199,36 @@ static void discard(struct ary_shard_client *shard)
 	free(shard);
 }
 
+/* Opens the shard at URLS. If IS_BRIEF, each address has a short timeout for this first request.
+ * Sets *HAS_WAITED_OUT to whether a whole timeout has passed. Close OUT only after OK. */
+static enum ary_status open_shard(const struct ary_survey *survey, const char *urls, bool is_brief,
+				  struct ary_shard_client *out, bool *has_waited_out,
+				  struct ary_error *err)
+{
+	struct ary_config config = *survey->config;
+	uint64_t begun_ms = ary_monotonic_ms(ary_env_posix());
+
+	if (is_brief)
+		config.timeout_ms = ary_min_u64(config.timeout_ms, NODE_MS_MAX);
+	enum ary_status status = ary_shard_open(&config, urls, survey->shards[0], out, err);
+	*has_waited_out = ary_monotonic_ms(ary_env_posix()) - begun_ms >= config.timeout_ms;
+	out->server.config = survey->config;
+	out->server.timeout_ms = survey->config->timeout_ms;
+	return status;
+}
+
+/* Notes the addresses that SHARD has tried before its current one, so that none is tried again. */
+static void note_frozen(struct ary_survey *survey, const struct ary_shard_client *shard)
+{
+	for (const char *url = (const char *)shard->urls.data;
+	     strcmp(url, shard->server.url.base) != 0; url += strlen(url) + 1) {
+		struct ary_survey_address *address = note_address(survey, url);
+
+		address->is_frozen = true;
+		(void)ary_fail(&address->err, ARY_IO, "%.100s does not reply", url);
+	}
+}
+
 /* Takes SHARD, and makes it shard number I of SURVEY, unless SURVEY has that one already. */
 static enum ary_status admit(struct ary_survey *survey, struct ary_shard_client *shard, size_t i,
 			     struct ary_error *err)
@@ -226,13 +275,16 @@ enum ary_status ary_survey_add(struct ary_survey *survey, const char *urls, bool
 			       uint64_t old_id, struct ary_error *err)
 {
 	struct ary_shard_client *shard = ARY_NEW(struct ary_shard_client);
+	bool has_waited;
 	enum ary_status status =
-		ary_shard_open(survey->config, urls, survey->shards[0], shard, err);
+		open_shard(survey, urls, strchr(urls, ',') != NULL, shard, &has_waited, err);
 
 	if (status != ARY_OK) {
 		free(shard);
 		return status;
 	}
+	if (has_waited)
+		note_frozen(survey, shard);
 	size_t i = find_store(survey, shard);
 	if (is_given && i < ARY_SURVEY_SHARDS_MAX)
 		status = note_given(&survey->notes[i], shard, old_id, err);
@@ -276,9 +328,11 @@ static void visit(struct ary_survey *survey, const struct ary_placement *route, 
 {
 	struct ary_survey_address *address = note_address(survey, url);
 	struct ary_shard_client *shard = ARY_NEW(struct ary_shard_client);
+	bool is_brief = route->also.size > 0 || ary_survey_find(survey, route) < survey->count;
+	bool has_waited;
 
-	if (ary_shard_open(survey->config, url, survey->shards[0], shard, &address->err) !=
-	    ARY_OK) {
+	if (open_shard(survey, url, is_brief, shard, &has_waited, &address->err) != ARY_OK) {
+		address->is_frozen = has_waited;
 		free(shard);
 		return;
 	}
