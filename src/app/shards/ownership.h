@@ -9,8 +9,8 @@
 
 /* What follows a lost prefix in a message. */
 #define ARY_OWNERSHIP_LOST \
-	"is lost: no shard owns it, and no restored backup has it. Restore a later backup, or go on " \
-	"without its keys by places --repair --force"
+	"is lost: no shard owns it, and no restored backup has it. Restore a later backup, or " \
+	"go on without its keys by places --repair --force"
 
 /* The keys that begin with a prefix of some placement map, and with no longer one. Shards are
  * indexes into the survey; its `count` stands for none. */

@@ -103,7 +103,7 @@ static enum ary_status take_over(struct run *run, size_t i, struct ary_bytes pre
 }
 
 /* Names the lost prefixes, or gives them an owner if the operator accepts their loss. */
-static enum ary_status settle_losses(struct run *run, struct ary_error *err)
+static enum ary_status handle_losses(struct run *run, struct ary_error *err)
 {
 	const struct ary_ownership_range *outer = NULL;
 	enum ary_status status = ARY_OK;
@@ -250,7 +250,7 @@ static enum ary_status attempt(struct run *run, struct ary_error *err)
 		    !ary_ownership_is_restored(survey->shards[i]))
 			install_at(run, i);
 	if (status == ARY_OK && !run->is_outdated)
-		status = settle_losses(run, err);
+		status = handle_losses(run, err);
 	if (status == ARY_OK && !run->is_outdated && !run->repair->is_best_effort)
 		report_handovers(run);
 	ary_ownership_release(&run->owners);
@@ -332,24 +332,29 @@ static bool report(struct run *run)
 	return is_done;
 }
 
-/* Whether the store at URL owns the keys that no prefix matches. */
-static bool owns_others(const struct run *run, const char *url)
+/* Whether the store at URL claims the keys that no prefix matches, although the target of the move
+ * knows another owner. An empty store in the place of a lost shard does that. */
+static bool is_stand_in(const struct run *run, const char *url)
 {
-	struct ary_survey alone = {.config = run->survey.config};
+	struct ary_survey pair = {.config = run->survey.config};
+	struct ary_bytes others = ary_bytes_of("");
 	struct ary_error err;
-	bool owns = ary_survey_add(&alone, url, false, 0, &err) == ARY_OK &&
-		    ary_shard_owns(alone.shards[0], ary_bytes_of(""));
+	bool claims = ary_survey_add(&pair, url, false, 0, &err) == ARY_OK &&
+		      ary_shard_owns(pair.shards[0], others) &&
+		      ary_survey_add(&pair, run->repair->given[0].urls, false, 0, &err) == ARY_OK &&
+		      pair.count == 2;
+	const struct ary_placement *route = claims ? ary_shard_lookup(pair.shards[1], others)
+						   : NULL;
 
-	ary_survey_close(&alone);
-	return owns;
+	claims = claims && (route == NULL || !ary_shard_is_named(pair.shards[0], route));
+	ary_survey_close(&pair);
+	return claims;
 }
 
 static enum ary_status open_shards(struct run *run, const char *url, struct ary_error *err)
 {
 	const struct ary_repair *repair = run->repair;
-	/* The source of a forced move may be an empty store in the place of a lost shard, and claims
-	 * all other keys. If it is their true owner, the target's routes lead to it. */
-	bool has_url = url != NULL && !(is_forced_move(run) && owns_others(run, url));
+	bool has_url = url != NULL && !(is_forced_move(run) && is_stand_in(run, url));
 	enum ary_status status = has_url ? ary_survey_add(&run->survey, url, false, 0, err)
 					 : ARY_OK;
 
