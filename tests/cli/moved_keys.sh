@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# Promise: the commands for keys reach another shard through a server. What spans shards is refused,
-# and so is a moved key in a directory.
+# Promise: the commands for keys reach another shard through a server. A multi-get that spans shards
+# is refused, and so is a moved key in a directory.
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh
@@ -31,7 +31,11 @@ refused() {
 	done
 }
 place=--server=$url_a
-refused 'get p/here p/away/n' 'rm --prefix p/' 'rm --all'
+refused 'get p/here p/away/n'
+expect 0 set --server "$url_a" p/away/n 1
+expect 0 rm --server "$url_b" --prefix p/
+printed 'deleted 2\n'
+expect 0 set --server "$url_a" p/here 1
 stop a
 place=--dir=$work/storea
 refused 'get p/here p/away/n' 'rm --prefix p/' 'rm --all' 'stat p/away/n' 'incr p/away/n' \

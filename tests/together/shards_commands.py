@@ -4,8 +4,10 @@ runs this."""
 import datetime
 import gzip
 import json
+import os
 import subprocess
 import time
+import unittest.mock
 
 from nodes import ADMIN, LIMITED, PATIENCE_SECONDS, json_lines, log_line, wait_for
 from sharded import KEYS, Sharded, set_line
@@ -129,6 +131,13 @@ class Import(Command):
         self.load(0, reset("") + json_lines([set_line("m/k")]) + mark(), node=self.c)
         self.assertEqual(self.values(), {"m/k": "new"})
 
+    def test_keys_of_one_shard_need_no_temporary_file(self):
+        with unittest.mock.patch.dict(os.environ, TMPDIR="/nonexistent"):
+            self.load(0, json_lines([set_line("n/x")]))
+            self.load(3, json_lines([set_line("n/x"), set_line("t/x")]))
+        self.assertIn("TMPDIR", self.said)
+        self.assertEqual(self.changed(), {"n/x": "new"})
+
     def test_the_feed_of_one_shard_deletes_nothing_in_another(self):
         before = self.a.revision()
         self.a.move("n/", self.b)
@@ -138,6 +147,10 @@ class Import(Command):
                       reset("") + json_lines([set_line("m/k")]) + mark(elsewhere=True)):
             self.load(3, lines)
             self.assertIn("the changes of one shard", self.said)
+        self.load(3, removal)
+        self.assertIn("without the Mark", self.said)
+        self.load(3, self.a.ask("GET", f"/changes?after={before}").body, node=self.b)
+        self.assertIn("the changes of one shard", self.said)
         self.assertEqual(self.changed(), {})
         self.load(0, reset("") + self.c.ask("GET", "/changes").body,
                   json_lines([set_line("n/y")]), node=self.c)
@@ -185,22 +198,34 @@ class Undo(Command):
         self.assertEqual(list(self.changed()), ["m/y"])
         self.assertIn("sets 0\n", self.command(0, "undo", "--at", "0s"))
 
+    def test_a_token_that_cannot_read_the_routes_is_told_what_stays(self):
+        self.command(0, "undo", "--at", self.spoil(), "--prefix", "a/", token=LIMITED)
+        self.assertIn("Their keys are not undone", self.said)
+
+    def test_keys_of_one_shard_need_no_other(self):
+        good = self.spoil()
+        self.b.kill()
+        self.assertEqual(self.command(0, "undo", "--at", good, "--prefix", "n/"),
+                         "sets 1\nremoves 0\nconflicts 0\n")
+        self.assertEqual(self.said, "")
+
     def test_a_revision_is_for_one_shard(self):
         revision = str(self.c.revision())
+        at_b = str(self.b.revision())
         self.spoil()
-        self.command(2, "undo", "--at", revision, "--prefix", "m/")
-        self.assertIn("is ambiguous", self.said)
+        self.command(0, "undo", "--at", at_b, "--prefix", "m/")
+        self.assertIn("Their keys are not undone", self.said)
         self.command(0, "undo", "--at", revision, "--prefix", "m/5/")
         self.assertEqual(self.values("prefix=m/5/x"), {"m/5/x": "old"})
         self.command(0, "undo", "--at", revision, node=self.c)
-        self.assertIn("only the keys of", self.said)
-        self.assertEqual(sorted(self.changed()), ["a/1/x", "m/x", "n/x"])
+        self.assertEqual(sorted(self.changed()), ["a/1/x", "n/x"])
 
     def test_a_shard_that_fails_does_not_stop_the_others(self):
         good = self.spoil()
         self.a.move("n/", self.c)
         report = self.command(1, "undo", "--at", good)
         self.assertIn(f"shard http://{self.c.address} failed\n", report)
+        self.assertIn("keys have moved to this shard since", self.said)
         self.assertEqual(sorted(self.changed()), ["m/5/x", "n/x", "t/added", "t/x"])
         self.c.kill()
         self.command(1, "undo", "--at", good, "--prefix", "m/")

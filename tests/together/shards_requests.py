@@ -29,6 +29,13 @@ class Changes(Sharded):
         self.post(json.dumps([set_line("a/1/y")]), token=LIMITED).expect(200)
         self.assertEqual(self.changed(), {"m/5/x": "new", "t/x": None, "a/1/y": "new"})
 
+    def test_a_feed_of_several_shards_is_that_of_its_owner_or_of_a_part(self):
+        self.route(self.a, "m/5/", self.c.address)
+        for node, key in (self.a, b"m/x"), (self.b, b"m/x"), (self.c, b"m/5/x"):
+            feed = node.ask("GET", "/changes?prefix=m/").expect(200).body
+            self.assertIn(b'"key":"%s"' % key, feed)
+            self.assertIn(b'"elsewhere":true', feed)
+
     def test_a_transaction_is_sent_once(self):
         owner = self.stand_in("t/")
         owner.reply(None)

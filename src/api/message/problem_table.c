@@ -338,8 +338,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"know which prefixes other shards own. Or the request names a shard in "
 		"Aryavarth-Store, and has reached another store; the detail then says so. The "
 		"request had no effect.",
-		"The operator runs 'aryavarth places --repair', or stores the map with PUT /places. "
-		"If the store is another, correct the address, or restore the shard."},
+		"The operator runs 'aryavarth places --repair', or stores the map with PUT "
+		"/places. If the store is another, correct the address, or restore the shard."},
 	[ARY_PROBLEM_SHARD_UNREACHABLE] = {
 		"place-unreachable", 503, 1, "Shard unreachable",
 		"The shard that owns the key cannot be reached or does not respond. Nothing was "

@@ -187,6 +187,11 @@ enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
 	return status;
 }
 
+static bool is_undo(const struct ary_change_query *query)
+{
+	return query->history_param != NULL && strcmp(query->history_param, "undo") == 0;
+}
+
 enum ary_exit ary_change_stream_read(const struct ary_config *config,
 				     const struct ary_change_query *query, ary_change_visit visit,
 				     void *context)
@@ -204,7 +209,11 @@ enum ary_exit ary_change_stream_read(const struct ary_config *config,
 			ARY_EXIT_OK,
 			"the output is incomplete: the token may not read all of these keys");
 	if (status == ARY_OK && changes.has_elsewhere)
-		(void)ary_complain(ARY_EXIT_OK, ARY_SHARD_WARNING);
+		(void)ary_complain(ARY_EXIT_OK, ARY_SHARD_WARNING "%s",
+				   is_undo(query)
+					   ? ". Their keys are not undone; that needs a time in "
+					     "--at, and the permission stats"
+					   : "");
 	ary_change_stream_close(&changes);
 	if (status == ARY_CANCELLED)
 		return ARY_EXIT_STORE;

@@ -206,6 +206,23 @@ static enum ary_exit import(const struct ary_import_source *inputs,
 	return ary_local_close(store, code);
 }
 
+/* Whether the server of CONFIG has shards, and the lines can be split among them. */
+static bool can_spread(const struct ary_config *config)
+{
+	struct ary_temp_file file;
+	struct ary_error err;
+
+	if (!ary_spread_exists(config, ary_bytes_of("")))
+		return false;
+	if (ary_temp_file_open(&file, &err) != ARY_OK) {
+		(void)ary_complain(ARY_EXIT_OK, "%s; so the lines can reach only one shard",
+				   err.text);
+		return false;
+	}
+	ary_temp_file_close(&file);
+	return true;
+}
+
 enum ary_exit ary_cmd_import(const struct ary_config *config)
 {
 	const struct ary_import_source inputs = {.config = config};
@@ -215,8 +232,8 @@ enum ary_exit ary_cmd_import(const struct ary_config *config)
 	if (code == ARY_EXIT_OK)
 		code = ary_import_check(&inputs);
 	if (code == ARY_EXIT_OK)
-		code = ary_spread_exists(config) ? ary_import_shards(&inputs, &report)
-						 : import(&inputs, &report);
+		code = can_spread(config) ? ary_import_shards(&inputs, &report)
+					  : import(&inputs, &report);
 	if (code != ARY_EXIT_OK)
 		return code;
 	if (report.is_partial)

@@ -191,7 +191,8 @@ static enum ary_status take_end(struct importing *importing, struct ary_error *e
 	importing->number--;
 	while (ary_importer_finish(importing->tally) == ARY_IMPORTER_FULL)
 		ary_importer_wait(importing->tally);
-	return check_tally(importing, err);
+	status = check_tally(importing, err);
+	return status == ARY_OK ? ary_split_end(&importing->split, err) : status;
 }
 
 /* Imports all lines but those of the last round. A pipe may never end, so it is left as soon as a
@@ -200,14 +201,13 @@ static enum ary_status read_all(struct importing *importing, struct ary_error *e
 {
 	static uint8_t buffer[READ_BYTES];
 	struct ary_import_source *source = &importing->source;
-	bool is_finite = ary_import_source_can_repeat(source);
 	uint64_t total = ary_import_source_size(source);
 	enum ary_status status = ARY_OK;
 	size_t got = 1;
 
 	while (status == ARY_OK && got > 0) {
 		status = is_round_over(importing) ? end_round(importing, err) : ARY_OK;
-		if (status == ARY_OK && importing->has_failed && !is_finite)
+		if (status == ARY_OK && importing->has_failed && !importing->split.is_finite)
 			status = ary_fail(err, ARY_CANCELLED, "the rest of the input was not read");
 		if (status == ARY_OK)
 			status = ary_import_source_read(source, buffer, sizeof(buffer), &got, err);
@@ -276,6 +276,7 @@ enum ary_exit ary_import_shards(const struct ary_import_source *inputs,
 	importing->source = *inputs;
 	importing->number = 1;
 	importing->split.survey = &importing->survey;
+	importing->split.is_finite = ary_import_source_can_repeat(inputs);
 	ary_survey_run(config, config->server, &importing->survey);
 	if (ary_importer_open(&options, &importing->tally, &err) != ARY_OK)
 		(void)ary_complain(code, "%s", err.text);

@@ -119,7 +119,7 @@ struct sharded {
 	/* Which shards own keys with the prefix. One more stands for keys without a known owner. */
 	bool is_owner[ARY_SURVEY_SHARDS_MAX + 1];
 	size_t owner_count;
-	struct ary_point_in_time when;
+	uint64_t time_ms; /* of --at */
 	struct ary_importer_report sum;
 	struct undo undo; /* of the last shard */
 };
@@ -173,8 +173,8 @@ static enum ary_status read_shard(struct sharded *sharded, struct ary_shard_clie
 		return status;
 	/* An age grows while earlier shards are undone, so that all go back to the same moment. */
 	(void)snprintf(age, sizeof(age), "%" PRIu64 "ms",
-		       now_ms - ary_min_u64(now_ms, sharded->when.number));
-	if (!sharded->when.is_seq && !ary_date_parse_rfc3339(query.when, &time_ms))
+		       now_ms - ary_min_u64(now_ms, sharded->time_ms));
+	if (!ary_date_parse_rfc3339(query.when, &time_ms))
 		query.when = ary_bytes_of(age);
 	status = ary_change_stream_get(&changes, &query, visit, &sharded->undo, err);
 	if (status == ARY_CANCELLED)
@@ -226,39 +226,13 @@ static bool run_shard(struct sharded *sharded, struct ary_shard_client *shard)
 	return true;
 }
 
-/* Each shard counts its own revisions, so a revision is one of --server, and undoes only its keys.
- * Returns false if it has none with the prefix, and several other shards have. */
-static bool confine_revision(struct sharded *sharded)
-{
-	const struct ary_survey *survey = &sharded->survey;
-
-	if (!sharded->when.is_seq || sharded->owner_count <= 1)
-		return true;
-	if (!sharded->is_owner[0])
-		return false;
-	for (size_t i = 1; i <= survey->count; i++)
-		sharded->is_owner[i] = false;
-	sharded->owner_count = 1;
-	(void)ary_complain(ARY_EXIT_OK,
-			   "only the keys of %s are undone, because each shard counts its own "
-			   "revisions; give a time to undo all shards",
-			   ary_spread_name(survey->shards[0]));
-	return true;
-}
-
 static enum ary_exit run_owners(struct sharded *sharded)
 {
 	const struct ary_survey *survey = &sharded->survey;
 	const struct ary_importer_report *sum = &sharded->sum;
+	bool is_done = !sharded->is_owner[survey->count];
 	char begun[ARY_DATE_RFC3339_BYTES];
 
-	if (!confine_revision(sharded))
-		return ary_complain(
-			ARY_EXIT_USAGE,
-			"--at %s is ambiguous: several shards own these keys, and each counts its "
-			"own revisions; give a time, or a --prefix that one shard owns",
-			survey->config->at);
-	bool is_done = !sharded->is_owner[survey->count];
 	ary_date_format_rfc3339(ary_wall_ms(ary_env_posix()), begun);
 	for (size_t i = 0; i < survey->count; i++)
 		if (sharded->is_owner[i] && !run_shard(sharded, survey->shards[i]))
@@ -276,13 +250,11 @@ static enum ary_exit run_owners(struct sharded *sharded)
 	return is_done ? ARY_EXIT_OK : ARY_EXIT_MISS;
 }
 
-static enum ary_exit run_shards(const struct ary_config *config)
+static enum ary_exit run_shards(const struct ary_config *config, uint64_t time_ms)
 {
-	struct sharded sharded = {.owner_count = 0};
-	enum ary_exit code = ary_history_lines_parse_at(config, &sharded.when);
+	struct sharded sharded = {.time_ms = time_ms};
+	enum ary_exit code;
 
-	if (code != ARY_EXIT_OK)
-		return code;
 	ary_survey_run(config, config->server, &sharded.survey);
 	code = sharded.survey.count > 0 &&
 			       ary_spread_each_owner(&sharded.survey, ary_bytes_of(config->prefix),
@@ -295,13 +267,18 @@ static enum ary_exit run_shards(const struct ary_config *config)
 
 enum ary_exit ary_cmd_undo(const struct ary_config *config)
 {
+	struct ary_point_in_time when;
 	struct ary_store *store;
 	enum ary_exit code;
 
 	if (*config->at == '\0')
 		return ary_complain(ARY_EXIT_USAGE, "undo needs --at, such as --at 2h");
-	if (ary_spread_exists(config))
-		return run_shards(config);
+	code = ary_history_lines_parse_at(config, &when);
+	if (code != ARY_EXIT_OK)
+		return code;
+	/* Each shard counts its own revisions, so a revision is for one shard. */
+	if (!when.is_seq && ary_spread_exists(config, ary_bytes_of(config->prefix)))
+		return run_shards(config, when.number);
 	code = ary_local_open(config, config->dry_run ? ARY_LOCAL_READ : ARY_LOCAL_WRITE, &store);
 	return code == ARY_EXIT_OK ? ary_local_close(store, run(config, store)) : code;
 }

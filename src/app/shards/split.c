@@ -171,8 +171,10 @@ static enum ary_status add_change(struct ary_split *split, const struct ary_chan
 			split->is_of_shard = true;
 		return ARY_OK;
 	}
-	if (change->op == ARY_CHANGE_RM && change->seq > 0 && share != split->shares)
-		split->has_foreign_removal = true;
+	if (change->op == ARY_CHANGE_RM && change->seq > 0) {
+		split->has_removal = true;
+		split->has_foreign_removal = split->has_foreign_removal || share != split->shares;
+	}
 	/* A server accepts a lower seq only in another input, which an empty line begins. */
 	if (change->seq > 0 && change->seq < share->seq)
 		status = append(share, ary_bytes_of("\n"), number, err);
@@ -237,13 +239,25 @@ static enum ary_status confine_snapshot(struct ary_split *split, struct ary_erro
 	return status;
 }
 
+/* Whether STORE is the store ID of a shard other than the first. */
+static bool is_other_shard(const struct ary_split *split, uint64_t store)
+{
+	for (size_t i = 1; store != 0 && i < split->survey->count; i++)
+		if (store == split->survey->shards[i]->store_id ||
+		    store == split->survey->shards[i]->id)
+			return true;
+	return false;
+}
+
 static enum ary_status add_mark(struct ary_split *split, const struct ary_change *mark,
 				struct ary_bytes line, uint64_t number, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 
 	split->is_of_shard = split->is_of_shard || mark->elsewhere;
-	if (split->is_of_shard && split->has_foreign_removal)
+	if (split->is_of_shard &&
+	    (split->has_foreign_removal ||
+	     ((split->has_removal || split->is_in_snapshot) && is_other_shard(split, mark->store))))
 		return refuse_feed(err);
 	if (split->is_of_shard && split->is_in_snapshot)
 		status = confine_snapshot(split, err);
@@ -257,7 +271,7 @@ static enum ary_status add_mark(struct ary_split *split, const struct ary_change
 		status = append(share, line, number, err);
 	}
 	if (status == ARY_OK)
-		split->is_in_snapshot = split->has_foreign_removal = false;
+		split->is_in_snapshot = split->has_foreign_removal = split->has_removal = false;
 	return status;
 }
 
@@ -279,4 +293,14 @@ enum ary_status ary_split_add(struct ary_split *split, const struct ary_change *
 	return status == ARY_OK && split->is_of_shard && split->has_foreign_removal
 		       ? refuse_feed(err)
 		       : status;
+}
+
+enum ary_status ary_split_end(const struct ary_split *split, struct ary_error *err)
+{
+	if (!split->has_foreign_removal)
+		return ARY_OK;
+	return ary_fail(
+		err, ARY_INVALID,
+		"these changes would delete keys in another shard, and end without the Mark "
+		"that says whether those keys have only moved; add it, or drop each seq");
 }

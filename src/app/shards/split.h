@@ -8,7 +8,8 @@
  * - A Reset after other changes is refused, unless a Reset at the start of the input covers it. The
  *   servers could not tell the keys of earlier requests from those of other clients.
  * - The feed of one shard lacks the keys of the others, and has a removal for each key that has
- *   moved away. So such a feed may delete keys only in the first shard of the survey.
+ *   moved away. So such a feed may delete keys only in the first shard of the survey, and not if it
+ *   is from another of its shards. Only the Mark tells, so the removals of a feed wait for it.
  *
  * Threads: one. Memory: the write buffers of the shares, and 32 bytes for each waiting Part. */
 #ifndef ARY_APP_SHARDS_SPLIT_H
@@ -32,9 +33,10 @@ struct ary_split_share {
 
 struct ary_split_part;
 
-/* The caller sets `survey`, which has at least one shard, and zeroes the other fields. */
+/* The caller sets `survey`, which has a shard, and `is_finite`, and zeroes the other fields. */
 struct ary_split {
 	const struct ary_survey *survey;
+	bool is_finite; /* the input ends, so even the first shard's removals can wait for a Mark */
 	/* In the order of the survey's shards. One more has the keys without a known owner. */
 	struct ary_split_share shares[ARY_SURVEY_SHARDS_MAX + 1];
 	/* Private. */
@@ -48,6 +50,7 @@ struct ary_split {
 	bool is_of_shard;	      /* the input is known to be from one shard of several */
 	/* Since the last Mark, a feed has had a removal that is not for the first shard. */
 	bool has_foreign_removal;
+	bool has_removal; /* the same, for any shard */
 };
 
 /* Adds LINE, which ends with its only newline. CHANGE is its decoded form, and NUMBER its place in
@@ -59,8 +62,12 @@ ARY_MUST_CHECK enum ary_status ary_split_add(struct ary_split *split,
 /* Whether the shares may be sent before more lines are added. Otherwise they wait for a Mark. */
 static inline bool ary_split_is_whole(const struct ary_split *split)
 {
-	return !split->is_in_snapshot && !split->has_foreign_removal;
+	return !split->is_in_snapshot && !split->has_foreign_removal &&
+	       !(split->is_finite && split->has_removal);
 }
+
+/* Call this at the end of the input. Fails with INVALID if lines need a Mark that has not come. */
+ARY_MUST_CHECK enum ary_status ary_split_end(const struct ary_split *split, struct ary_error *err);
 
 /* Returns the number in the input of the line LINE of SHARE, counted from 1. 0: unknown. */
 uint64_t ary_split_number(struct ary_split_share *share, uint64_t line);

@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/shards/spread.h"
 
-bool ary_spread_exists(const struct ary_config *config)
+bool ary_spread_exists(const struct ary_config *config, struct ary_bytes prefix)
 {
 	struct ary_shard_client shard;
 	struct ary_error err;
-	bool has_route = false, is_unknown = false;
+	bool has_route, is_unknown = false;
 
 	if (!config->on_server ||
 	    ary_shard_open(config, config->server, NULL, &shard, &err) != ARY_OK)
 		return false;
+	has_route = !ary_shard_owns(&shard, prefix);
 	for (size_t i = 0; i < shard.map.count; i++) {
-		has_route = has_route || shard.map.all[i].at.size > 0;
+		has_route = has_route || (shard.map.all[i].at.size > 0 &&
+					  ary_placement_is_inside(&shard.map.all[i], prefix));
 		is_unknown = is_unknown || shard.map.all[i].state == ARY_PLACEMENT_UNKNOWN;
 	}
 	ary_shard_close(&shard);

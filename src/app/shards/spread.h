@@ -5,10 +5,10 @@
 
 #include "app/shards/survey.h"
 
-/* Whether the server of CONFIG has routes to other shards. False, without a message, if its
- * placement map cannot be read: the token may lack the permission `stats`. False also for a
+/* Whether the server of CONFIG routes keys with PREFIX to other shards. False, without a message,
+ * if its placement map cannot be read: the token may lack the permission `stats`. False also for a
  * restored shard that does not know which keys it owns. */
-bool ary_spread_exists(const struct ary_config *config);
+bool ary_spread_exists(const struct ary_config *config, struct ary_bytes prefix);
 
 /* Gets the shard OWNER of PREFIX, apart from longer prefixes. OWNER is NULL if no shard that has
  * replied owns PREFIX, or if several claim it. Returns false to stop. */

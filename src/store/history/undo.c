@@ -129,12 +129,16 @@ enum ary_status ary_history_changes_open(struct ary_history *history,
 	 * deletes that clean up after a prefix has migrated to another shard. A map that is read
 	 * afterwards shows that migration, so these deletes are not undone. */
 	struct ary_placements *placements = ary_placements_hold(history->store);
+	uint64_t kept_seq = ary_history_since(history).seq;
 	if (status == ARY_OK)
 		status = ary_history_begin_at(
 			history, ary_placements_history_since(placements, options->prefix, false),
 			err);
 	if (status == ARY_OK && at.seq < ary_history_since(history).seq)
-		status = ary_fail(err, ARY_FORGOTTEN, "the history of that time is incomplete");
+		status = ary_fail(err, ARY_FORGOTTEN, "the history of that time is incomplete%s",
+				  at.seq < kept_seq ? ""
+						    : ", because keys have moved to this shard "
+						      "since; give a prefix that leaves them out");
 	if (status == ARY_OK)
 		status = check_ambiguity(history, *options, &at, err);
 	struct ary_history_changes *changes = NULL;
