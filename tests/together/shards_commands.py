@@ -163,6 +163,8 @@ class Import(Command):
         for _ in range(2):
             self.assertNotIn("shard", self.load(0, backup, node=self.c))
             self.c.ask("GET", "/keys/t/x").expect("503 place-unknown")
+        lines = json_lines([set_line("t/x")])
+        self.a.ask("POST", "/changes", lines).expect("503 place-unknown")
 
     def test_a_token_that_cannot_read_the_routes_reaches_one_owner(self):
         self.load(0, json_lines([set_line("a/1/x")]), token=LIMITED)

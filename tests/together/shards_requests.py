@@ -3,8 +3,11 @@
 shards.py runs this."""
 import gzip
 import json
+import os
+import signal
+import socket
 
-from nodes import LIMITED, json_lines, log_line, receive
+from nodes import ADMIN, LIMITED, PATIENCE_SECONDS, json_lines, log_line, receive
 from sharded import KEYS, Sharded, set_line
 
 COUNT, DELETE = "/keys?count&shards=all", "/keys?shards=all&confirm&prefix="
@@ -41,6 +44,19 @@ class Changes(Sharded):
         owner.reply(None)
         self.post(json.dumps([set_line("t/x")])).expect("500 outcome-unknown")
         self.assertEqual(owner.requests.qsize(), 1)
+
+    def test_a_frozen_owner_drops_a_write_that_has_timed_out(self):
+        host, port = self.c.address.split(":")
+        with socket.create_connection((host, port), PATIENCE_SECONDS) as proxy:
+            self.c.process.send_signal(signal.SIGSTOP)
+            os.waitid(os.P_PID, self.c.process.pid, os.WSTOPPED)
+            proxy.sendall(f"PUT /keys/t/x HTTP/1.1\r\nHost: {self.c.address}\r\n"
+                          f"Authorization: Bearer {ADMIN}\r\nAryavarth-Passes: 1\r\n"
+                          "Content-Length: 4\r\n\r\nlate".encode())
+            proxy.shutdown(socket.SHUT_WR)
+            self.c.process.send_signal(signal.SIGCONT)
+            self.assertRegex(proxy.makefile().read(), "(?s)^HTTP/1.1 503 .*has disconnected")
+        self.assertEqual(self.changed(), {})
 
     def test_lines_follow_their_first_key(self):
         lines = json_lines([set_line("m/5/x"), set_line("m/5/seq", '"seq":')])

@@ -7,6 +7,7 @@
 #include "api/message/route.h"
 #include "api/message/uri.h"
 #include "api/proxy/failover.h"
+#include "net/socket.h"
 #include "store/core/upload.h"
 
 void ary_api_set_upstream(struct ary_api *api, struct ary_upstream *upstream)
@@ -38,6 +39,26 @@ enum ary_step ary_proxy_to(struct ary_api *api, struct ary_call *call,
 	return ARY_STEP_GO_ON;
 }
 
+/* Checks CALL, which another shard has proxied. Returns GO_ON or RESPOND. */
+static enum ary_step check_proxied(struct ary_api *api, struct ary_call *call)
+{
+	if (!ary_placements_exist(ary_api_store(api)))
+		return ary_problem_respond(call, ARY_PROBLEM_PLACEMENT_UNKNOWN,
+					   "another shard proxied this request, but this store has "
+					   "no placement map; was its disk lost?");
+	if (call->method == ARY_GET || call->method == ARY_HEAD)
+		return ARY_STEP_GO_ON;
+	/* A restored shard takes JSON lines for a part of its restore, which may overwrite them. */
+	if (!ary_placements_are_known(ary_api_store(api)))
+		return ary_problem_respond(call, ARY_PROBLEM_PLACEMENT_UNKNOWN, "%s", "");
+	/* This node was frozen, and the write has timed out. Its client may have made later writes
+	 * through other nodes. A proxy never half-closes. */
+	if (call->client_fd > 0 && ary_net_is_at_eof(call->client_fd))
+		return ary_problem_respond(call, ARY_PROBLEM_SHARD_UNREACHABLE,
+					   "the shard that proxied this write has disconnected");
+	return ARY_STEP_GO_ON;
+}
+
 enum ary_step ary_proxy_key(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_placements *placements;
@@ -45,14 +66,10 @@ enum ary_step ary_proxy_key(struct ary_api *api, struct ary_call *call)
 
 	if (call->route == NULL || !call->route->needs_store || call->method == ARY_OPTIONS)
 		return ARY_STEP_GO_ON;
-	if (!ary_placements_exist(ary_api_store(api)))
-		return !ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES)
-			       ? ARY_STEP_GO_ON
-			       : ary_problem_respond(
-					 call, ARY_PROBLEM_PLACEMENT_UNKNOWN,
-					 "another shard proxied this request, but this store has "
-					 "no placement map; was its disk lost?");
-	if (call->key.size == 0)
+	if (ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES) &&
+	    check_proxied(api, call) != ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
+	if (!ary_placements_exist(ary_api_store(api)) || call->key.size == 0)
 		return ARY_STEP_GO_ON;
 	placements = ary_placements_hold(ary_api_store(api));
 	step = ary_proxy_to(api, call, ary_placements_find(placements, call->key));
