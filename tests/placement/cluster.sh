@@ -84,7 +84,8 @@ for url in "$url1" "$url2" "$url3" "$single"; do
 done
 gets 201 -X PUT -d three "$single/keys/other"
 gets 200 "$other_url/keys/other"
-gets 409 -d '[{"cmd":"Set","key":"p/1","value":"x"}]' "$other_url/changes"
+gets 200 -d '[{"cmd":"Set","key":"p/2","value":"x"}]' "$other_url/changes"
+gets 204 -X DELETE "$single/keys/p/2"
 
 # moves_up FROM TO: moves p/. Afterwards no node accepts the ETag that p/1 had.
 moves_up() {
