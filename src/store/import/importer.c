@@ -200,6 +200,41 @@ static enum ary_status check_access(const struct ary_importer *importer, struct 
 	return ary_fail(err, ARY_DENIED, "the caller has no permission to change this key");
 }
 
+/* Submits the placement step STEP instead of LINE, the placement map of a backup. */
+static enum ary_status submit_step(struct ary_importer *importer, const struct ary_change *line,
+				   struct ary_bytes step, struct ary_error *err)
+{
+	struct ary_write write = ary_write_of(line);
+	/* A restore must begin with a seq jump. An export has no seqs to cause one, so force it. */
+	if (write.source_seq == 0)
+		write.source_seq = ary_visibility_seq(importer->options.store) + 1;
+	importer->input_kind = ARY_IMPORTER_INPUT_OTHER;
+	write.value = step;
+	struct ary_importer_slot *slot = ary_importer_slot_new(importer, &write);
+	if (slot == NULL ||
+	    ary_placement_step_read(slot->write.value, &slot->step, err) != ARY_OK) {
+		ary_importer_slot_free(slot);
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a write");
+	}
+	slot->write.value.size = 0;
+	slot->write.step = &slot->step;
+	/* The step waits, or the store would refuse the writes of its key in flight. */
+	ary_importer_defer(importer, slot);
+	return ARY_OK;
+}
+
+/* Applies LINE, which changes ARY_PLACEMENT_KEY. *IS_DONE_OUT is false for an ordinary change. */
+static enum ary_status apply_map(struct ary_importer *importer, const struct ary_change *line,
+				 bool *is_done_out, struct ary_error *err)
+{
+	struct ary_buf step = {.size = 0};
+	enum ary_status status = ary_importer_read_map(importer, line, is_done_out, &step, err);
+	if (status == ARY_OK && step.size > 0 && importer->options.store != NULL)
+		status = submit_step(importer, line, ary_buf_view(&step), err);
+	ary_buf_release(&step);
+	return status;
+}
+
 /* Tracks whether the input looks like a point-in-time export. LINE is a Set or a removal. */
 static void note_input_kind(struct ary_importer *importer, const struct ary_change *line)
 {
@@ -236,7 +271,7 @@ static enum ary_status apply_write(struct ary_importer *importer, const struct a
 	bool is_done = false;
 	if (status == ARY_OK && line->op != ARY_CHANGE_PART &&
 	    ary_bytes_equal(line->key, ary_bytes_of(ARY_PLACEMENT_KEY)))
-		status = ary_importer_apply_map(importer, line, &is_done, err);
+		status = apply_map(importer, line, &is_done, err);
 	if (status != ARY_OK || is_done)
 		return status;
 	if (line->op != ARY_CHANGE_PART)

@@ -219,11 +219,13 @@ static inline bool ary_importer_allows_all(const struct ary_importer *importer)
  * keys. */
 bool ary_importer_is_protected(const struct ary_importer *importer, struct ary_bytes key);
 
-/* Handles LINE, a Set or a removal of ARY_PLACEMENT_KEY. Sets *IS_DONE_OUT to false if it is an
- * ordinary change, which the caller applies. NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_importer_apply_map(struct ary_importer *importer,
-						      const struct ary_change *line,
-						      bool *is_done_out, struct ary_error *err);
+/* Reads LINE, a Set or a removal of ARY_PLACEMENT_KEY. Sets *IS_SPECIAL_OUT unless it is an
+ * ordinary change. If LINE restores a shard, appends to STEP_OUT the step that replaces it.
+ * NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_importer_read_map(struct ary_importer *importer,
+						     const struct ary_change *line,
+						     bool *is_special_out, struct ary_buf *step_out,
+						     struct ary_error *err);
 
 /* Frees IMPORTER, which must have no write in flight. The commit thread may call this too. */
 void ary_importer_free(struct ary_importer *importer);
