@@ -11,6 +11,7 @@
 cd "$work" || exit 1
 unset http_proxy https_proxy
 host=$(own_host)
+url_e=
 
 # id_of URL: prints the shard ID.
 id_of() {
@@ -169,4 +170,30 @@ complained "has given them to $url_c"
 expect 0 move p/ --server "$url_a" --to "$url_c"
 holds 0 "$url_a"
 expect 0 places --server "$url_a"
+
+# ---- The source is a stale copy of the owner ----
+stop c
+cp -r storec storee
+start c --listen "${url_c#http://}"
+start e
+# refuses_stale SOURCE OWNER
+refuses_stale() {
+	expect 3 move p/ --server "$1" --to "$url_a"
+	complained "$1 claims the prefix, but the target's routes lead to $2,"
+	map_lacks "$1" '"to"'
+	map_lacks "$url_a" copying
+	has "$url_a" p/1
+}
+# It has the owner's store ID and map.
+refuses_stale "$url_e" "$url_c"
+# The prefix has moved on, and the target reaches it through another shard.
+move p/ "$url_c" "$url_b"
+send_step "$url_a" p/ away "\"at\":\"$url_c\""
+refuses_stale "$url_e" "$url_b"
+# Another name of the source is no other store.
+move p/ "$url_b" "$url_c"
+move p/ "http://localhost:${url_c##*:}" "$url_b"
+expect 0 move p/ --server "$url_e" --to "$url_a" --force
+complained 'stop that store'
+holds 0 "$url_e"
 finish

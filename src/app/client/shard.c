@@ -7,9 +7,6 @@
 #include "base/number.h"
 #include "change/change.h"
 
-/* How long ary_shard_check_urls waits for one address. */
-enum { CHECK_MS_MAX = 3000 };
-
 static bool append_chunk(void *context, struct ary_bytes bytes)
 {
 	return ary_buf_append(context, bytes);
@@ -159,7 +156,7 @@ static enum ary_status check_url(const struct ary_shard_client *shard, const cha
 	struct ary_config config = *shard->server.config;
 	struct ary_shard_client other;
 
-	config.timeout_ms = ary_min_u64(config.timeout_ms, CHECK_MS_MAX);
+	config.timeout_ms = ary_min_u64(config.timeout_ms, ARY_SHARD_PROBE_MS_MAX);
 	enum ary_status status = ary_shard_open(&config, base, shard, &other, err);
 	if (ary_shard_is_outage(status)) {
 		ary_complain(ARY_EXIT_OK, "%s; this address was not checked", err->text);

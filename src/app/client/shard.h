@@ -8,6 +8,9 @@
 #include "base/hash.h"
 #include "log/placement_map.h"
 
+/* How long to wait for a node that a command can do without. */
+enum { ARY_SHARD_PROBE_MS_MAX = 3000 };
+
 /* A connection to a shard. The caller allocates this, and does not move it. */
 struct ary_shard_client {
 	struct ary_endpoint server;

@@ -68,6 +68,23 @@ static enum ary_status merge_routes(struct ary_move *move)
 	return ARY_OK;
 }
 
+/* Refuses a source that is a stale copy. Any other learns its addresses from the target. */
+static enum ary_status check_owner(struct ary_move *move)
+{
+	/* ary_move_check_source explains a source without a map. */
+	enum ary_status status = move->source->map.count > 0 ? ary_move_check_owner(move, false)
+							     : ARY_OK;
+
+	if (status == ARY_OK)
+		ary_shard_learn_urls(move->source, &move->target.map);
+	if (status == ARY_OK || !move->config->force)
+		return status;
+	ary_complain(ARY_EXIT_OK, "%s; stop that store, or the keys have two owners",
+		     move->err.text);
+	move->hint = NULL;
+	return ARY_OK;
+}
+
 /* Runs the checks that must pass before the move begins. */
 static enum ary_status check(struct ary_move *move)
 {
@@ -76,6 +93,8 @@ static enum ary_status check(struct ary_move *move)
 	bool force = move->config->force;
 	enum ary_status status = ary_shard_refresh(target, &move->err);
 
+	if (status == ARY_OK)
+		status = check_owner(move);
 	if (status == ARY_OK)
 		status = ary_move_check_parts(source, target, move->prefix, &move->err);
 	if (status == ARY_OK)
@@ -101,7 +120,6 @@ static enum ary_status migrate(struct ary_move *move)
 	move->source = move->path[move->count - 1];
 	ary_shard_learn_urls(&move->target, &move->server.map);
 	ary_shard_learn_urls(&move->target, &move->source->map);
-	ary_shard_learn_urls(move->source, &move->target.map);
 	enum ary_status status = check(move);
 
 	if (status == ARY_OK)

@@ -35,7 +35,9 @@ struct ary_move {
 	uint64_t held_ms; /* when the source began to refuse writes; 0: it has not */
 	bool has_cluster; /* a shard is a cluster, which outlives one of its nodes */
 	bool is_raced;	  /* a late step or a repair may have changed a map since it was read */
-	unsigned copies;  /* how often the copy has begun */
+	/* The target's routes lead to the source's store ID, but at another address. */
+	bool may_have_twin;
+	unsigned copies;	 /* how often the copy has begun */
 	uint64_t retry_until_ms; /* 0: nothing has failed since the last progress */
 	struct ary_error err;
 	const char *hint; /* what to do about `err`; may be NULL */
@@ -61,6 +63,11 @@ const struct ary_placement *ary_move_old_copy(const struct ary_move *move,
 /* Whether FROM has given the prefix to TO, and TO has yet to take it over. */
 bool ary_move_is_handed_over(const struct ary_move *move, const struct ary_shard_client *from,
 			     const struct ary_shard_client *to);
+
+/* Follows the target's routes for the prefix, and fails with CONFLICT if they lead to an owner
+ * other than `source`. A shard that does not reply ends the search. Sets `may_have_twin`. A copy of
+ * a directory has the same store ID, so only a call after step 1, IS_ANNOUNCED, detects it. */
+ARY_MUST_CHECK enum ary_status ary_move_check_owner(struct ary_move *move, bool is_announced);
 
 /* ---- steps.c ---- */
 

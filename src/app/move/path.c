@@ -144,3 +144,60 @@ void ary_move_release_path(struct ary_move *move)
 	move->named_again = NULL;
 	move->source = NULL;
 }
+
+/* ---- A second owner ---- */
+
+/* Checks that OWNER, to which the target's routes lead, is the source. */
+static enum ary_status compare_owner(struct ary_move *move, const struct ary_shard_client *owner,
+				     bool is_announced)
+{
+	const struct ary_placement *entry = ary_move_entry(move, owner);
+
+	move->may_have_twin = ary_shard_is_same(owner, move->source);
+	if (move->may_have_twin &&
+	    (!is_announced || (entry != NULL && entry->move == move->number)))
+		return ARY_OK;
+	return ary_fail(&move->err, ARY_CONFLICT,
+			"%s claims the prefix, but the target's routes lead to %s, another store "
+			"that owns it",
+			move->source->server.url.base, owner->server.url.base);
+}
+
+/* Whether ROUTE names SHARD, and begins with one of its addresses. */
+static bool leads_to(const struct ary_placement *route, const struct ary_shard_client *shard)
+{
+	return ary_shard_is_named(shard, route) &&
+	       ary_shard_shares_url(shard, &(struct ary_placement){.at = route->at});
+}
+
+enum ary_status ary_move_check_owner(struct ary_move *move, bool is_announced)
+{
+	const struct ary_placement *route = ary_shard_lookup(&move->target, move->prefix);
+	struct ary_config config = *move->config;
+	struct ary_shard_client hops[ARY_MOVE_PATH_MAX];
+	enum ary_status status = ARY_OK;
+	size_t count = 0;
+	struct ary_error err;
+
+	config.timeout_ms = ary_min_u64(config.timeout_ms, ARY_SHARD_PROBE_MS_MAX);
+	move->may_have_twin = false;
+	while (count < ARY_MOVE_PATH_MAX && route != NULL && route->at.size > 0 &&
+	       !leads_to(route, move->source) && !leads_to(route, &move->target) &&
+	       ary_shard_open_route(&config, route, &move->server, &hops[count], &err) == ARY_OK) {
+		const struct ary_shard_client *shard = &hops[count++];
+
+		route = ary_shard_lookup(shard, move->prefix);
+		/* A shard without a map has lost its data, and owns nothing. */
+		if (shard->map.count > 0 && ary_shard_owns(shard, move->prefix)) {
+			status = compare_owner(move, shard, is_announced);
+			break;
+		}
+	}
+	while (count > 0)
+		ary_shard_close(&hops[--count]);
+	if (status != ARY_OK)
+		move->hint =
+			"is the source an old copy? Move from the owner. If the source has the "
+			"right keys, stop the other store, or use --force";
+	return status;
+}

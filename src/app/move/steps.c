@@ -211,7 +211,10 @@ enum ary_status ary_move_begin(struct ary_move *move)
 
 	if (status != ARY_OK)
 		return status;
-	status = claim(move);
+	if (move->may_have_twin && !move->config->force)
+		status = ary_move_check_owner(move, true);
+	if (status == ARY_OK)
+		status = claim(move);
 	if (status == ARY_OK)
 		status = probe_both(move);
 	if (status != ARY_OK)
