@@ -71,6 +71,15 @@ expect 0 move p/ --server "$url_a" --to "http://localhost:${url_a##*:}"
 complained 'same store ID'
 expect 0 places --server "$url_a" --set "$(id_of "$url_a")" "$url_a"
 
+# ---- A frozen node gets no second request, and is the last address of the route ----
+kill -STOP "$pid_c"
+expect 0 move r/ --server "$url_a" --to "$url_c,$url_b" --timeout-ms 500
+kill -CONT "$pid_c"
+complained "$url_c: the request timed out; this address was not checked"
+check "the node that replies comes first" grep -q "^r/ is now owned by $url_b" out
+expect 0 places --server "$url_a" --set "$(id_of "$url_b")" "$url_b"
+move r/ "$url_b" "$url_a"
+
 # ---- Another store, which has a map, is at the owner's address ----
 move p/ "$url_a" "$url_b"
 stop b

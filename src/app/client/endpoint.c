@@ -60,6 +60,7 @@ enum ary_status ary_endpoint_copy(const struct ary_endpoint *server, struct ary_
 		return ary_fail(err, ARY_NO_MEMORY, "cannot prepare an HTTP request");
 	*out = *server;
 	out->url = copy_url(&server->url);
+	out->timed_out = NULL;
 	/* ary_endpoint_advance needs room for one more. */
 	out->others.urls = ary_alloc((server->others.count + 1) * sizeof(*out->others.urls));
 	for (size_t i = 0; i < server->others.count; i++)
@@ -84,6 +85,14 @@ void ary_endpoint_advance(struct ary_endpoint *server)
 {
 	/* The array has room: ary_endpoint_open has taken `url` out of it. */
 	server->others.urls[server->others.count++] = server->url;
+	server->url = take_first(&server->others);
+}
+
+void ary_endpoint_drop(struct ary_endpoint *server)
+{
+	if (server->timed_out == server->url.base)
+		server->timed_out = NULL;
+	ary_server_url_release(&server->url);
 	server->url = take_first(&server->others);
 }
 

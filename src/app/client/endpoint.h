@@ -16,10 +16,12 @@
 #include "base/status.h"
 
 struct ary_endpoint {
-	/* The current address: that of the last request. Its strings stay valid until close. */
+	/* The current address: that of the last request. Its strings stay valid until close or
+	 * ary_endpoint_drop. */
 	struct ary_server_url url;
 	struct ary_server_list others;	 /* the next address first; may be empty */
 	bool has_failed;		 /* `url` has failed, so the next request skips it */
+	const char *timed_out;		 /* the last address that has timed out; NULL: none */
 	uint64_t timeout_ms;		 /* of one request at one address */
 	const struct ary_config *config; /* has the TLS options */
 	uint64_t store; /* sent as Aryavarth-Store, so that no other shard answers; 0: any */
@@ -45,6 +47,9 @@ void ary_endpoint_add(struct ary_endpoint *server, const char *base);
 
 /* Makes the next address the current one. */
 void ary_endpoint_advance(struct ary_endpoint *server);
+
+/* As ary_endpoint_advance, but removes the current address, which is not the only one. */
+void ary_endpoint_drop(struct ary_endpoint *server);
 
 /* How one request has failed at the addresses of an endpoint. The caller zeroes this. */
 struct ary_endpoint_failures {

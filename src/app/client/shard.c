@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/client/shard.h"
 
+#include <errno.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "app/options/console.h"
 #include "base/number.h"
@@ -91,6 +93,23 @@ static void identify(struct ary_shard_client *shard)
 	shard->server.store = shard->id;
 }
 
+/* Reads the map of SHARD for the first time. A frozen node accepts connections, so each of several
+ * addresses gets only a short time at first. If all are slow, each then gets the whole timeout. */
+static enum ary_status read_first_map(struct ary_shard_client *shard, struct ary_error *err)
+{
+	struct ary_endpoint *server = &shard->server;
+	uint64_t timeout_ms = server->timeout_ms;
+
+	if (server->others.count > 0 && timeout_ms > ARY_SHARD_PROBE_MS_MAX) {
+		server->timeout_ms = ARY_SHARD_PROBE_MS_MAX;
+		enum ary_status status = ary_shard_refresh(shard, err);
+		server->timeout_ms = timeout_ms;
+		if (!ary_shard_is_outage(status) || server->timed_out == NULL)
+			return status;
+	}
+	return ary_shard_refresh(shard, err);
+}
+
 /* Opens the shard at URL. STORE, unless it is 0, is the ID that the shard must have. */
 static enum ary_status open_shard(const struct ary_config *config, const char *url, uint64_t store,
 				  const struct ary_shard_client *credentials,
@@ -112,7 +131,7 @@ static enum ary_status open_shard(const struct ary_config *config, const char *u
 		ary_endpoint_advance(server);
 	}
 	if (status == ARY_OK)
-		status = ary_shard_refresh(out, err);
+		status = read_first_map(out, err);
 	if (status == ARY_OK)
 		identify(out);
 	/* A server of a released version does not check the ID itself. */
@@ -148,7 +167,7 @@ enum ary_status ary_shard_open_route(const struct ary_config *config,
 	return open_shard(config, list, route->store, credentials, out, err);
 }
 
-/* Checks that the current address of SHARD is down, or leads to the same store as KNOWN. */
+/* Checks that the current address of SHARD leads to the same store as KNOWN. */
 static enum ary_status check_url(const struct ary_shard_client *shard, const char *known,
 				 struct ary_error *err)
 {
@@ -156,12 +175,13 @@ static enum ary_status check_url(const struct ary_shard_client *shard, const cha
 	struct ary_config config = *shard->server.config;
 	struct ary_shard_client other;
 
+	if (base == shard->server.timed_out) {
+		(void)ary_fail(err, ARY_IO, "%.100s: the request timed out", base);
+		err->os_errno = ETIMEDOUT;
+		return ARY_IO;
+	}
 	config.timeout_ms = ary_min_u64(config.timeout_ms, ARY_SHARD_PROBE_MS_MAX);
 	enum ary_status status = ary_shard_open(&config, base, shard, &other, err);
-	if (ary_shard_is_outage(status)) {
-		ary_complain(ARY_EXIT_OK, "%s; this address was not checked", err->text);
-		return ARY_OK;
-	}
 	if (status != ARY_OK)
 		return status;
 	if (other.store_id != shard->store_id)
@@ -172,19 +192,43 @@ static enum ary_status check_url(const struct ary_shard_client *shard, const cha
 	return status;
 }
 
+/* Sends no more requests to the current address of SHARD, and makes it the last of a route. */
+static void avoid_url(struct ary_shard_client *shard)
+{
+	const char *base = shard->server.url.base;
+	size_t size = strlen(base) + 1;
+	char *url = (char *)shard->urls.data;
+	char *last = url + shard->urls.size - size;
+
+	while (strcmp(url, base) != 0)
+		url += strlen(url) + 1;
+	memmove(url, url + size, (size_t)(last - url));
+	memcpy(last, base, size);
+	ary_endpoint_drop(&shard->server);
+}
+
 enum ary_status ary_shard_check_urls(struct ary_shard_client *shard, struct ary_error *err)
 {
 	struct ary_endpoint *server = &shard->server;
 	const char *known = server->url.base;
-	enum ary_status status = ARY_OK;
 
 	if (server->others.count >= ARY_PLACEMENT_URLS_MAX)
 		return ary_fail(err, ARY_INVALID, "a shard can have at most %d addresses",
 				ARY_PLACEMENT_URLS_MAX);
-	for (ary_endpoint_advance(server); server->url.base != known; ary_endpoint_advance(server))
-		if (status == ARY_OK)
-			status = check_url(shard, known, err);
-	return status;
+	ary_endpoint_advance(server);
+	while (server->url.base != known) {
+		enum ary_status status = check_url(shard, known, err);
+
+		if (ary_shard_is_outage(status))
+			ary_complain(ARY_EXIT_OK, "%s; this address was not checked", err->text);
+		else if (status != ARY_OK)
+			return status;
+		if (status != ARY_OK && err->os_errno == ETIMEDOUT)
+			avoid_url(shard);
+		else
+			ary_endpoint_advance(server);
+	}
+	return ARY_OK;
 }
 
 static bool has_url(const struct ary_shard_client *shard, struct ary_bytes url)
@@ -198,12 +242,16 @@ static bool has_url(const struct ary_shard_client *shard, struct ary_bytes url)
 static void add_urls(struct ary_shard_client *shard, const struct ary_placement *route)
 {
 	struct ary_bytes url;
+	size_t count = 0;
 
+	for (size_t i = 0; i < shard->urls.size; i++)
+		count += shard->urls.data[i] == '\0';
 	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
-		if (shard->server.others.count + 1 < ARY_PLACEMENT_URLS_MAX &&
-		    !has_url(shard, url) &&
-		    ary_buf_append(&shard->urls, (struct ary_bytes){url.data, url.size + 1}))
+		if (count < ARY_PLACEMENT_URLS_MAX && !has_url(shard, url) &&
+		    ary_buf_append(&shard->urls, (struct ary_bytes){url.data, url.size + 1})) {
 			ary_endpoint_add(&shard->server, (const char *)url.data);
+			count++;
+		}
 }
 
 void ary_shard_learn_urls(struct ary_shard_client *shard, const struct ary_placement_map *map)

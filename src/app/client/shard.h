@@ -60,8 +60,9 @@ static inline bool ary_shard_is_outage(enum ary_status status)
 }
 
 /* Checks that the addresses of SHARD fit into a route, and that each leads to the same store. Only
- * warns of an address that is down. Fails with INVALID if they do not fit, with CONFLICT if two
- * stores reply, and like ary_transfer_run. */
+ * warns of an address that is down. One that times out gets no more requests, and becomes the last
+ * of `urls`. Fails with INVALID if they do not fit, with CONFLICT if two stores reply, and like
+ * ary_transfer_run. After a failure, only close SHARD. */
 ARY_MUST_CHECK enum ary_status ary_shard_check_urls(struct ary_shard_client *shard,
 						    struct ary_error *err);
 

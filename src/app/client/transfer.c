@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/client/transfer.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -394,6 +395,12 @@ static enum ary_status map_curl_error(const struct ary_transfer *transfer, CURLc
 	return ary_fail(err, may_be_done ? ARY_UNCERTAIN : ARY_IO, "%s", reason);
 }
 
+static bool has_timed_out(const struct ary_transfer *transfer)
+{
+	return transfer->status == 0 &&
+	       (transfer->has_stalled || transfer->result == CURLE_OPERATION_TIMEDOUT);
+}
+
 /* Turns libcurl's result and the HTTP status into the status of the transfer. */
 static enum ary_status finish(struct ary_transfer *transfer, struct ary_error *err)
 {
@@ -414,6 +421,8 @@ static enum ary_status finish(struct ary_transfer *transfer, struct ary_error *e
 	if (code == CURLE_COULDNT_CONNECT &&
 	    curl_easy_getinfo(transfer->curl, CURLINFO_OS_ERRNO, &os_errno) == CURLE_OK)
 		err->os_errno = (int)os_errno;
+	if (has_timed_out(transfer))
+		err->os_errno = ETIMEDOUT;
 	if (status != ARY_OK)
 		ary_error_wrap(err, status, "%.100s", transfer->server->url.base);
 	if (status == ARY_UNCERTAIN)
@@ -479,6 +488,8 @@ enum ary_status ary_transfer_run(struct ary_transfer *transfer, struct ary_endpo
 			ary_endpoint_advance(server);
 		status = attempt(transfer, server, request, left > 0, &failure);
 		server->has_failed = status != ARY_OK && has_node_failed(transfer);
+		if (has_timed_out(transfer))
+			server->timed_out = server->url.base;
 		if (server->has_failed)
 			ary_endpoint_note_failure(server, transfer->status, &failure, &failures);
 	} while (server->has_failed && may_repeat(transfer) && left-- > 0);

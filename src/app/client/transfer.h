@@ -89,8 +89,8 @@ struct ary_transfer {
  * - UNCERTAIN or IO if there is no reply, or one that Aryavarth never sends. UNCERTAIN means that a
  *   write may have been applied.
  * - NO_MEMORY, which means that nothing was sent.
- * The text of ERR names the server's address. If no connection could be made, `os_errno` of ERR
- * says why. A failover changes the current address of SERVER. */
+ * The text of ERR names the server's address. If no connection could be made, or no reply came in
+ * time, `os_errno` of ERR says so. A failover changes the current address of SERVER. */
 ARY_MUST_CHECK enum ary_status ary_transfer_run(struct ary_transfer *transfer,
 						struct ary_endpoint *server,
 						const struct ary_transfer_request *request,
