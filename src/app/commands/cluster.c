@@ -291,6 +291,10 @@ static enum ary_exit recover(const struct ary_config *config)
 	printf("Later writes may have been acknowledged, and are lost then.\nStart it with "
 	       "'aryavarth serve --peers ...'. The other nodes of --peers need empty "
 	       "directories.\n");
+	/* A node that has missed the first move has no map, and cannot know that it is a shard. */
+	printf("If the store is a shard, its placement map may be older than a move. Before "
+	       "clients use it, run 'aryavarth places --server URL' with its address, and with "
+	       "that of another shard.\n");
 	return ARY_EXIT_OK;
 }
 

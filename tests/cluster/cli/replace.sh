@@ -130,6 +130,7 @@ stop KILL 2
 stop KILL 5
 expect 0 cluster recover "$work/store2"
 check "it says what it has" grep -q 'has all writes up to seq [1-9]' "$work/out"
+check "it warns a shard" grep -q "older than a move.*aryavarth places" "$work/out"
 rm -r "$work/store1"
 peers=$host:7071,$host:7072
 # A new cluster of two needs an election. Only node 2 can start one.
