@@ -40,6 +40,12 @@ start a
 ask 201 -X PUT -d 'a value of a' "$url_a/keys/p/1"
 state "$url_a" >state_a
 
+# ---- The prefix is not UTF-8 ----
+expect 2 move "$(printf 'p\377')" --server "$url_a" --to "$url_a"
+complained 'must be valid UTF-8'
+expect 0 move '' --server "$url_a" --to "$url_a"
+check "the empty prefix has a name" grep -q '^the empty prefix is already owned' out
+
 # ---- The target has keys of its own ----
 start b
 ask 201 -X PUT -d 'a value of b' "$url_b/keys/p/inner/1"

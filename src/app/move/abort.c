@@ -59,7 +59,7 @@ static enum ary_status cancel_at_target(struct ary_move *move, const struct ary_
 		status = ary_move_abandon(move, &move->server, copying->move);
 	if (status != ARY_OK)
 		return status;
-	ary_console_show(move->prefix);
+	ary_move_show_prefix(move);
 	printf(" does not move to %s\n", move->server.server.url.base);
 	return ARY_OK;
 }
@@ -78,7 +78,7 @@ enum ary_status ary_move_cancel(struct ary_move *move)
 	enum ary_status status = cancel_at_source(move, &move->server, entry);
 	if (status != ARY_OK)
 		return status;
-	ary_console_show(move->prefix);
+	ary_move_show_prefix(move);
 	printf(" stays at %s\n", move->server.server.url.base);
 	(void)ary_console_flush();
 	ary_move_abandon_target(move, entry);
@@ -182,7 +182,7 @@ static enum ary_status own_again(struct ary_move *move)
 
 	if (status != ARY_OK)
 		return status;
-	ary_console_show(move->prefix);
+	ary_move_show_prefix(move);
 	printf(" is owned by %s again\n", move->server.server.url.base);
 	return ARY_OK;
 }

@@ -7,6 +7,7 @@
 #include "app/move/move_private.h"
 #include "app/options/console.h"
 #include "app/shards/repair.h"
+#include "base/charclass.h"
 #include "env/env.h"
 #include "env/thread.h"
 
@@ -188,7 +189,7 @@ static void report(const struct ary_move *move)
 {
 	const char *base = (const char *)move->target.urls.data;
 
-	ary_console_show(move->prefix);
+	ary_move_show_prefix(move);
 	if (move->source == NULL && move->copies == 0) {
 		printf(" is already owned by %s\n", base);
 	} else {
@@ -319,6 +320,9 @@ enum ary_exit ary_cmd_move(const struct ary_config *config)
 	struct ary_move move = {.config = config, .prefix = ary_bytes_of(config->arguments[0])};
 	enum ary_exit code;
 
+	if (!ary_utf8_valid(move.prefix))
+		return ary_complain(ARY_EXIT_USAGE, "the prefix of a move must be valid UTF-8; "
+						    "move a shorter prefix that is");
 	if (config->take_back && config->cancel)
 		return ary_complain(ARY_EXIT_USAGE, "--cancel and --take-back exclude each other");
 	if (!config->take_back && !config->cancel && config->to == NULL)

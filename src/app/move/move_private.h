@@ -71,6 +71,9 @@ ARY_MUST_CHECK enum ary_status ary_move_check_owner(struct ary_move *move, bool 
 
 /* ---- steps.c ---- */
 
+/* Prints the prefix, as the subject of a sentence. */
+void ary_move_show_prefix(const struct ary_move *move);
+
 /* Sends STEP to SHARD, for the prefix. */
 ARY_MUST_CHECK enum ary_status ary_move_send(struct ary_move *move, struct ary_shard_client *shard,
 					     struct ary_placement step);

@@ -6,6 +6,11 @@
 #include "app/options/console.h"
 #include "app/shards/requests.h"
 
+void ary_move_show_prefix(const struct ary_move *move)
+{
+	ary_console_show(move->prefix.size > 0 ? move->prefix : ary_bytes_of("the empty prefix"));
+}
+
 enum ary_status ary_move_send(struct ary_move *move, struct ary_shard_client *shard,
 			      struct ary_placement step)
 {
