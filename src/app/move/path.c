@@ -164,7 +164,7 @@ static enum ary_status compare_owner(struct ary_move *move, const struct ary_sha
 }
 
 /* Whether ROUTE names SHARD, and begins with one of its addresses. */
-static bool leads_to(const struct ary_placement *route, const struct ary_shard_client *shard)
+static bool begins_at(const struct ary_placement *route, const struct ary_shard_client *shard)
 {
 	return ary_shard_is_named(shard, route) &&
 	       ary_shard_shares_url(shard, &(struct ary_placement){.at = route->at});
@@ -182,7 +182,7 @@ enum ary_status ary_move_check_owner(struct ary_move *move, bool is_announced)
 	config.timeout_ms = ary_min_u64(config.timeout_ms, ARY_SHARD_PROBE_MS_MAX);
 	move->may_have_twin = false;
 	while (count < ARY_MOVE_PATH_MAX && route != NULL && route->at.size > 0 &&
-	       !leads_to(route, move->source) && !leads_to(route, &move->target) &&
+	       !begins_at(route, move->source) && !begins_at(route, &move->target) &&
 	       ary_shard_open_route(&config, route, &move->server, &hops[count], &err) == ARY_OK) {
 		const struct ary_shard_client *shard = &hops[count++];
 
