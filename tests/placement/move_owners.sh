@@ -36,10 +36,14 @@ ask 201 -X PUT -d first "$url_a/keys/p/1"
 move p/ "$url_a" "$url_b"
 ask 200 "$url_b/changes?after=now"
 before=$(cut -d , -f 1 body | cut -d : -f 2)
-ask 204 -X PUT -d changed "$url_a/keys/p/1"
-expect 3 undo --at "$before" --prefix p/ --server "$url_a"
-complained 'nothing was applied; use --server'
-expect 0 undo --at "$before" --prefix p/ --server "$url_b"
+ask 200 "$url_b/keys/p/1"
+value=$(cat body)
+for url in "$url_a" "$url_b"; do
+	ask 204 -X PUT -d changed "$url_a/keys/p/1"
+	expect 0 undo --at "$before" --prefix p/ --server "$url"
+	ask 200 "$url_b/keys/p/1"
+	is_body "$value"
+done
 cp -r storea/logs logs_before
 stop b
 mv storeb disk
