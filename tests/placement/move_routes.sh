@@ -11,6 +11,7 @@
 cd "$work" || exit 1
 unset http_proxy https_proxy
 host=$(own_host)
+url_e=
 
 # id_of URL: prints the shard ID.
 id_of() {
@@ -69,6 +70,15 @@ expect 0 move p/ --server "$url_a" --to "$url_a"
 expect 0 move p/ --server "$url_a" --to "http://localhost:${url_a##*:}"
 complained 'same store ID'
 expect 0 places --server "$url_a" --set "$(id_of "$url_a")" "$url_a"
+
+# ---- A frozen node gets no second request, and is the last address of the route ----
+kill -STOP "$pid_c"
+expect 0 move r/ --server "$url_a" --to "$url_c,$url_b" --timeout-ms 500
+kill -CONT "$pid_c"
+complained "$url_c: the request timed out; this address was not checked"
+check "the node that replies comes first" grep -q "^r/ is now owned by $url_b" out
+expect 0 places --server "$url_a" --set "$(id_of "$url_b")" "$url_b"
+move r/ "$url_b" "$url_a"
 
 # ---- Another store, which has a map, is at the owner's address ----
 move p/ "$url_a" "$url_b"
@@ -169,4 +179,30 @@ complained "has given them to $url_c"
 expect 0 move p/ --server "$url_a" --to "$url_c"
 holds 0 "$url_a"
 expect 0 places --server "$url_a"
+
+# ---- The source is a stale copy of the owner ----
+stop c
+cp -r storec storee
+start c --listen "${url_c#http://}"
+start e
+# refuses_stale SOURCE OWNER
+refuses_stale() {
+	expect 3 move p/ --server "$1" --to "$url_a"
+	complained "$1 claims the prefix, but the target's routes lead to $2,"
+	map_lacks "$1" '"to"'
+	map_lacks "$url_a" copying
+	has "$url_a" p/1
+}
+# It has the owner's store ID and map.
+refuses_stale "$url_e" "$url_c"
+# The prefix has moved on, and the target reaches it through another shard.
+move p/ "$url_c" "$url_b"
+send_step "$url_a" p/ away "\"at\":\"$url_c\""
+refuses_stale "$url_e" "$url_b"
+# Another name of the source is no other store.
+move p/ "$url_b" "$url_c"
+move p/ "http://localhost:${url_c##*:}" "$url_b"
+expect 0 move p/ --server "$url_e" --to "$url_a" --force
+complained 'stop that store'
+holds 0 "$url_e"
 finish

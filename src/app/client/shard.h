@@ -8,6 +8,9 @@
 #include "base/hash.h"
 #include "log/placement_map.h"
 
+/* How long to wait for a node that a command can do without. */
+enum { ARY_SHARD_PROBE_MS_MAX = 3000 };
+
 /* A connection to a shard. The caller allocates this, and does not move it. */
 struct ary_shard_client {
 	struct ary_endpoint server;
@@ -57,8 +60,9 @@ static inline bool ary_shard_is_outage(enum ary_status status)
 }
 
 /* Checks that the addresses of SHARD fit into a route, and that each leads to the same store. Only
- * warns of an address that is down. Fails with INVALID if they do not fit, with CONFLICT if two
- * stores reply, and like ary_transfer_run. */
+ * warns of an address that is down. One that times out gets no more requests, and becomes the last
+ * of `urls`. Fails with INVALID if they do not fit, with CONFLICT if two stores reply, and like
+ * ary_transfer_run. After a failure, only close SHARD. */
 ARY_MUST_CHECK enum ary_status ary_shard_check_urls(struct ary_shard_client *shard,
 						    struct ary_error *err);
 

@@ -6,6 +6,11 @@
 #include "app/options/console.h"
 #include "app/shards/requests.h"
 
+void ary_move_show_prefix(const struct ary_move *move)
+{
+	ary_console_show(move->prefix.size > 0 ? move->prefix : ary_bytes_of("the empty prefix"));
+}
+
 enum ary_status ary_move_send(struct ary_move *move, struct ary_shard_client *shard,
 			      struct ary_placement step)
 {
@@ -211,7 +216,10 @@ enum ary_status ary_move_begin(struct ary_move *move)
 
 	if (status != ARY_OK)
 		return status;
-	status = claim(move);
+	if (move->may_have_twin && !move->config->force)
+		status = ary_move_check_owner(move, true);
+	if (status == ARY_OK)
+		status = claim(move);
 	if (status == ARY_OK)
 		status = probe_both(move);
 	if (status != ARY_OK)
