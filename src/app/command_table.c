@@ -293,7 +293,8 @@ static const struct ary_command commands[] = {
 	    "does not respond. --repair gives each shard a direct route to each owner, and a "
 	    "restored shard its keys; run it after a restore. --set and --replace check that each "
 	    "of URLS is that shard, put URLS into all routes to it, and repair. These three exit "
-	    "with 1 if something stays unrepaired.",
+	    "with 1 if something stays unrepaired. With --force, a repair accepts that a silent "
+	    "shard or a prefix is lost.",
 	  .examples = "aryavarth places --server http://a.example:8080\n"
 	    "aryavarth places --repair --server http://a.example:8080\n"
 	    "aryavarth places --set 8558260066340210 http://b1:8080,http://b2:8080\n",
