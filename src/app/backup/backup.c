@@ -45,17 +45,21 @@ static enum ary_exit save_store(struct ary_backup_save *backup)
 	const struct ary_backup_manifest none = {.count = 0};
 	bool is_one_shard = config->one_shard || ary_backup_folder_is_of_shard(&backup->folder);
 	struct ary_change mark;
+	enum ary_status status;
 
 	backup->needs_all_keys = config->on_server && !is_one_shard;
 	/* Only the end of a download shows that the store has shards, and a full one is long. */
-	if (backup->needs_all_keys && backup->folder.count == 0 &&
-	    ary_backup_source_read_mark(&backup->source, &mark, &backup->err) == ARY_OK &&
-	    mark.elsewhere)
-		return ary_backup_shards_run(config, &backup->folder, &none);
-	enum ary_status status = ary_backup_save_run(backup);
+	if (backup->needs_all_keys && backup->folder.count == 0) {
+		status = ary_backup_source_read_mark(&backup->source, &mark, &backup->err);
+		if (status == ARY_OK && mark.elsewhere)
+			return ary_backup_shards_run(&backup->source, &backup->folder, &none);
+		if (status == ARY_IO)
+			return report(backup, status);
+	}
+	status = ary_backup_save_run(backup);
 	ary_buf_release(&backup->map);
 	if (status == ARY_CANCELLED)
-		return ary_backup_shards_run(config, &backup->folder, &none);
+		return ary_backup_shards_run(&backup->source, &backup->folder, &none);
 	if (backup->is_of_shard && !is_one_shard)
 		(void)ary_complain(ARY_EXIT_OK,
 				   "this store is a shard, and the backup has only its keys; to "
@@ -87,7 +91,7 @@ static enum ary_exit save_any(struct ary_backup_save *backup)
 		if (status == ARY_CORRUPT)
 			(void)ary_complain(ARY_EXIT_OK, "%s, so a new one is due",
 					   backup->err.text);
-		code = ary_backup_shards_run(config, &backup->folder, &last);
+		code = ary_backup_shards_run(&backup->source, &backup->folder, &last);
 	}
 	ary_backup_manifest_release(&last);
 	return code;
@@ -101,7 +105,8 @@ enum ary_exit ary_cmd_backup(const struct ary_config *config)
 		.is_for_writing = true,
 		.wait_ms = config->timeout_ms,
 	};
-	struct ary_backup_save backup = {.source = {.config = config}};
+	struct ary_buf failed = {.size = 0};
+	struct ary_backup_save backup = {.source = {.config = config, .failed = &failed}};
 
 	if (strcmp(options.path, "-") == 0)
 		return ary_complain(ARY_EXIT_USAGE,
@@ -112,5 +117,6 @@ enum ary_exit ary_cmd_backup(const struct ary_config *config)
 		return report(&backup, status);
 	enum ary_exit code = save_any(&backup);
 	ary_backup_folder_close(&backup.folder);
+	ary_buf_release(&failed);
 	return code;
 }

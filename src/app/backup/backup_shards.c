@@ -7,6 +7,7 @@
 #include "app/backup/discovery.h"
 #include "app/backup/owners.h"
 #include "app/backup/save.h"
+#include "app/backup/succession.h"
 #include "app/options/console.h"
 #include "env/input.h"
 #include "env/thread.h"
@@ -50,6 +51,26 @@ static enum ary_status add_state(struct attempt *attempt, const struct ary_backu
 	return ary_fail(&backup->err, ARY_NO_MEMORY, "no memory for " ARY_BACKUP_MANIFEST);
 }
 
+/* Runs BACKUP, of shard I of the discovery, whose folder is open. */
+static enum ary_status save_unless_stale(const struct attempt *attempt, size_t i,
+					 struct ary_backup_save *backup)
+{
+	const struct ary_backup_discovery *discovery = &attempt->discovery;
+	const struct ary_backup_shard *shard = &discovery->found.shards[i];
+	uint64_t successor;
+	enum ary_status status = ary_backup_succession_find(discovery->config, attempt->folder->dir,
+							    shard, &backup->folder, &successor,
+							    &backup->err);
+
+	if (status == ARY_OK && successor != 0)
+		return ary_fail(&backup->err, ARY_CONFLICT,
+				"%.80s is a stale store: its successor is saved in shard-%" PRIu64
+				"-%" PRIu64
+				". Stop it, or if it is the right one, use a new folder",
+				discovery->servers[i].url.base, shard->id, successor);
+	return status == ARY_OK ? ary_backup_save_run(backup) : status;
+}
+
 /* Saves shard I of the discovery. Fails, without a message, only with NO_MEMORY. */
 static enum ary_status save_shard(struct attempt *attempt, size_t i, struct ary_error *err)
 {
@@ -57,7 +78,9 @@ static enum ary_status save_shard(struct attempt *attempt, size_t i, struct ary_
 	const struct ary_backup_shard *shard = &discovery->found.shards[i];
 	const struct ary_backup_shard *last = ary_backup_manifest_find(discovery->last, shard->id);
 	struct ary_backup_save backup = {
-		.source = {.config = discovery->config, .server = &discovery->servers[i]},
+		.source = {.config = discovery->config,
+			   .server = &discovery->servers[i],
+			   .failed = discovery->failed},
 		.store = shard->store,
 		.needs_map = true,
 		.pinned = last != NULL ? (const char *)last->file.data : NULL,
@@ -69,7 +92,7 @@ static enum ary_status save_shard(struct attempt *attempt, size_t i, struct ary_
 						       &backup.folder, &backup.err);
 
 	if (status == ARY_OK) {
-		status = ary_backup_save_run(&backup);
+		status = save_unless_stale(attempt, i, &backup);
 		ary_backup_folder_close(&backup.folder);
 	}
 	if (status != ARY_OK &&
@@ -98,10 +121,15 @@ static enum ary_status save_shards(struct attempt *attempt, struct ary_error *er
 	size_t wanted = 0;
 
 	for (size_t i = 0; status == ARY_OK && i < discovery->found.count; i++) {
-		if (i > 0 && !ary_backup_owners_has_any(&discovery->maps[i]))
+		if (discovery->is_in_doubt[i] ||
+		    (i > 0 && !ary_backup_owners_has_any(&discovery->maps[i])))
 			continue;
 		wanted++;
 		status = save_shard(attempt, i, err);
+	}
+	if (status == ARY_OK && discovery->doubt.status != ARY_OK) {
+		*err = discovery->doubt;
+		return err->status;
 	}
 	if (status == ARY_OK)
 		status = ary_backup_owners_check(attempt->maps, attempt->saved.count, err);
@@ -132,7 +160,8 @@ static enum ary_status run(struct attempt *attempt, struct ary_error *err)
 		return status;
 	status = ary_backup_owners_check(discovery->maps, discovery->found.count, err);
 	/* The requests have waited for the missing shard already. */
-	if (status == ARY_NOT_FOUND && discovery->failures.size > 0)
+	if ((status == ARY_NOT_FOUND && discovery->failures.size > 0) ||
+	    discovery->doubt.status != ARY_OK)
 		attempt->is_last = true;
 	if (status != ARY_OK && !attempt->is_last)
 		return ARY_BUSY;
@@ -162,7 +191,7 @@ static enum ary_exit report(const struct attempt *attempt, enum ary_status statu
 	return attempt->has_failed ? ARY_EXIT_STORE : ARY_EXIT_OK;
 }
 
-enum ary_exit ary_backup_shards_run(const struct ary_config *config,
+enum ary_exit ary_backup_shards_run(const struct ary_backup_source *source,
 				    const struct ary_backup_folder *folder,
 				    const struct ary_backup_manifest *last)
 {
@@ -170,7 +199,9 @@ enum ary_exit ary_backup_shards_run(const struct ary_config *config,
 		struct attempt attempt = {
 			.folder = folder,
 			.is_last = i + 1 == ATTEMPTS,
-			.discovery = {.config = config, .last = last},
+			.discovery = {.config = source->config,
+				      .last = last,
+				      .failed = source->failed},
 		};
 		struct ary_error err;
 		enum ary_status status = run(&attempt, &err);

@@ -10,11 +10,12 @@
 #define ARY_APP_BACKUP_BACKUP_SHARDS_H
 
 #include "app/backup/manifest.h"
+#include "app/backup/source.h"
 #include "app/command.h"
 
-/* Backs up the shards of CONFIG's server. FOLDER is the one that CONFIG names, open for writing.
+/* Backs up the shards of SOURCE's server. FOLDER is the one that its `config` names, open for writing.
  * LAST is its manifest, or empty. If a shard fails, saves the others. Prints errors. */
-enum ary_exit ary_backup_shards_run(const struct ary_config *config,
+enum ary_exit ary_backup_shards_run(const struct ary_backup_source *source,
 				    const struct ary_backup_folder *folder,
 				    const struct ary_backup_manifest *last);
 

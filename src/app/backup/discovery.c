@@ -3,20 +3,30 @@
 
 #include <inttypes.h>
 
+#include "app/backup/nodes.h"
 #include "app/backup/owners.h"
 #include "app/backup/source.h"
+#include "base/number.h"
 
 static enum ary_status no_memory(struct ary_error *err)
 {
 	return ary_fail(err, ARY_NO_MEMORY, "no memory for the shards");
 }
 
+/* Returns the index of the found shard that answers to ID, or their count. */
+static size_t find(const struct ary_backup_discovery *discovery, uint64_t id)
+{
+	const struct ary_backup_manifest *found = &discovery->found;
+	size_t i = 0;
+
+	while (i < found->count && found->shards[i].id != id && found->shards[i].store != id)
+		i++;
+	return i;
+}
+
 static bool has_found(const struct ary_backup_discovery *discovery, uint64_t id)
 {
-	for (size_t i = 0; i < discovery->found.count; i++)
-		if (discovery->found.shards[i].id == id || discovery->found.shards[i].store == id)
-			return true;
-	return false;
+	return find(discovery, id) < discovery->found.count;
 }
 
 /* Reads the IDs and the placement map of the shard at SERVER. Unlike GET /places, these requests
@@ -25,7 +35,9 @@ static enum ary_status identify(const struct ary_backup_discovery *discovery,
 				const struct ary_endpoint *server, struct ary_backup_shard *shard,
 				struct ary_placement_map *map, struct ary_error *err)
 {
-	const struct ary_backup_source source = {.config = discovery->config, .server = server};
+	const struct ary_backup_source source = {.config = discovery->config,
+						 .server = server,
+						 .failed = discovery->failed};
 	struct ary_buf text = {.size = 0};
 	struct ary_change mark;
 	enum ary_status status = ary_backup_source_read_mark(&source, &mark, err);
@@ -55,55 +67,55 @@ static enum ary_status identify(const struct ary_backup_discovery *discovery,
 	return ARY_OK;
 }
 
-/* Whether the list URLS, which ends with a NUL, has URL. */
-static bool has_url(const struct ary_buf *urls, struct ary_bytes url)
-{
-	struct ary_bytes rest = {urls->data, urls->size - (urls->size > 0)};
-
-	while (rest.size > 0)
-		if (ary_bytes_equal(ary_bytes_cut(rest, ',', &rest), url))
-			return true;
-	return false;
-}
-
-/* Adds URL to the list URLS, which is empty or ends with a NUL. False: no memory. */
-static bool add_url(struct ary_buf *urls, struct ary_bytes url)
-{
-	if (has_url(urls, url))
-		return true;
-	if (urls->size > 0)
-		urls->data[urls->size - 1] = ',';
-	return ary_buf_append(urls, url) && ary_buf_append_nul(urls);
-}
-
 static bool add_route(struct ary_buf *urls, const struct ary_placement *route)
 {
 	struct ary_bytes url;
 
 	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
-		if (!add_url(urls, url))
+		if (!ary_backup_nodes_add(urls, (const char *)url.data))
 			return false;
 	return true;
 }
 
-/* Adds the shard at SERVER to DISCOVERY, unless it was found before. Takes SERVER. */
+/* Notes a doubt if SHARD, at URL, is another store than the found shard I. */
+static void compare(struct ary_backup_discovery *discovery, size_t i,
+		    const struct ary_backup_shard *shard, const char *url)
+{
+	const struct ary_backup_shard *known = &discovery->found.shards[i];
+
+	if (shard->store == known->store)
+		return;
+	discovery->is_in_doubt[i] = true;
+	(void)ary_fail(&discovery->doubt, ARY_CONFLICT,
+		       "%.100s and %.100s are two stores for shard %" PRIu64
+		       "; stop the one that is an old copy or a test restore",
+		       discovery->servers[i].url.base, url, known->id);
+}
+
+/* Adds the shard at SERVER to DISCOVERY, unless it was found before. Takes SERVER. Sets *INDEX_OUT
+ * to the index of the shard. */
 static enum ary_status add_shard(struct ary_backup_discovery *discovery,
-				 struct ary_endpoint *server, struct ary_error *err)
+				 struct ary_endpoint *server, size_t *index_out,
+				 struct ary_error *err)
 {
 	struct ary_backup_manifest *found = &discovery->found;
 	struct ary_backup_shard shard = {.id = 0};
 	struct ary_placement_map map = {.count = 0};
 	enum ary_status status = identify(discovery, server, &shard, &map, err);
-	bool is_new = status == ARY_OK && !has_found(discovery, shard.store);
+	bool is_new = status == ARY_OK && !has_found(discovery, shard.id);
 
+	*index_out = find(discovery, shard.id);
 	if (is_new && found->count == ARY_SURVEY_SHARDS_MAX)
 		status = ary_fail(err, ARY_TOO_LARGE, "there are more than %d shards",
 				  ARY_SURVEY_SHARDS_MAX);
 	for (size_t i = 0; is_new && status == ARY_OK && i <= server->others.count; i++) {
-		if (!add_url(&shard.urls, ary_bytes_of(server->url.base)))
+		if (!ary_backup_nodes_add(&shard.urls, server->url.base))
 			status = no_memory(err);
 		ary_endpoint_advance(server);
 	}
+	ary_backup_nodes_skip(discovery->failed, server);
+	if (!is_new && status == ARY_OK)
+		compare(discovery, *index_out, &shard, server->url.base);
 	if (!is_new || status != ARY_OK) {
 		ary_buf_release(&shard.urls);
 		ary_placement_map_free(&map);
@@ -117,34 +129,97 @@ static enum ary_status add_shard(struct ary_backup_discovery *discovery,
 	return ARY_OK;
 }
 
+/* Opens URLS with the credentials of --server. Unless ID is 0, only that shard may answer. */
+static enum ary_status open_server(const struct ary_backup_discovery *discovery, const char *urls,
+				   uint64_t id, struct ary_endpoint *out, struct ary_error *err)
+{
+	const struct ary_config *config = discovery->config;
+	enum ary_status status = ary_endpoint_open(config, urls, config->timeout_ms, out, err);
+
+	for (size_t i = 0; status == ARY_OK && i <= out->others.count; i++) {
+		ary_server_url_copy_credentials(discovery->given.urls, &out->url);
+		ary_endpoint_advance(out);
+	}
+	out->store = id;
+	return status;
+}
+
+/* Whether URLS are asked for the shard ID for the first time. Without memory, they always are. */
+static bool is_first_try(struct ary_backup_discovery *discovery, const char *urls, uint64_t id)
+{
+	struct ary_buf *tried = &discovery->tried;
+	size_t start = tried->size;
+
+	if (!ary_buf_printf(tried, "\n%" PRIu64 " %s\n", id, urls) ||
+	    memmem(tried->data, start, tried->data + start, tried->size - start) == NULL)
+		return true;
+	tried->size = start;
+	return false;
+}
+
+/* Asks each of URLS whether it leads to another store than the found shard I. An address that is
+ * down, or belongs to another shard, does no harm. Fails only with NO_MEMORY. */
+static enum ary_status probe(struct ary_backup_discovery *discovery, const char *urls, size_t i,
+			     struct ary_error *err)
+{
+	uint64_t id = discovery->found.shards[i].id;
+	struct ary_server_list list = {.count = 0};
+	enum ary_status status = ary_server_list_parse(urls, &list, err);
+
+	for (size_t j = 0; status != ARY_NO_MEMORY && j < list.count; j++) {
+		const char *url = list.urls[j].base;
+		struct ary_endpoint node;
+		size_t index;
+
+		if (strcmp(url, discovery->servers[i].url.base) == 0 ||
+		    ary_backup_nodes_has(discovery->failed, url) ||
+		    !is_first_try(discovery, url, id))
+			continue;
+		status = open_server(discovery, url, id, &node, err);
+		node.timeout_ms =
+			ary_min_u64(discovery->config->timeout_ms, ARY_BACKUP_PROBE_MS_MAX);
+		if (status == ARY_OK)
+			status = add_shard(discovery, &node, &index, err);
+	}
+	ary_server_list_release(&list);
+	return status == ARY_NO_MEMORY ? status : ARY_OK;
+}
+
+static bool are_down(const struct ary_backup_discovery *discovery, const char *urls)
+{
+	struct ary_server_list list;
+	bool is_down = true;
+
+	if (ary_server_list_parse(urls, &list, NULL) != ARY_OK)
+		return false;
+	for (size_t i = 0; is_down && i < list.count; i++)
+		is_down = ary_backup_nodes_has(&discovery->down, list.urls[i].base);
+	ary_server_list_release(&list);
+	return is_down;
+}
+
 /* Adds the shard at URLS, or the reason why that fails. Unless ID is 0, the shard must have that
  * ID. Fails only with NO_MEMORY. */
 static enum ary_status visit(struct ary_backup_discovery *discovery, const char *urls, uint64_t id,
 			     struct ary_error *err)
 {
-	const struct ary_config *config = discovery->config;
-	struct ary_buf *tried = &discovery->tried;
-	size_t start = tried->size;
+	size_t index = find(discovery, id);
 	struct ary_endpoint server;
 
-	if (id != 0 && has_found(discovery, id))
+	if (index < discovery->found.count)
+		return probe(discovery, urls, index, err);
+	if (!is_first_try(discovery, urls, id) || are_down(discovery, urls))
 		return ARY_OK;
-	if (!ary_buf_printf(tried, "\n%" PRIu64 " %s\n", id, urls))
-		return no_memory(err);
-	if (memmem(tried->data, start, tried->data + start, tried->size - start) != NULL) {
-		tried->size = start;
-		return ARY_OK;
-	}
-	enum ary_status status = ary_endpoint_open(config, urls, config->timeout_ms, &server, err);
-	for (size_t i = 0; status == ARY_OK && i <= server.others.count; i++) {
-		ary_server_url_copy_credentials(discovery->given.urls, &server.url);
-		ary_endpoint_advance(&server);
-	}
-	server.store = id;
+	enum ary_status status = open_server(discovery, urls, id, &server, err);
 	if (status == ARY_OK)
-		status = add_shard(discovery, &server, err);
-	if (status == ARY_OK || status == ARY_NO_MEMORY)
+		status = add_shard(discovery, &server, &index, err);
+	if (status == ARY_OK)
+		return probe(discovery, urls, index, err);
+	if (status == ARY_NO_MEMORY)
 		return status;
+	for (size_t i = 0; id == 0 && status == ARY_IO && i < discovery->given.count; i++)
+		if (!ary_backup_nodes_add(&discovery->down, discovery->given.urls[i].base))
+			return no_memory(err);
 	if (id != 0)
 		(void)ary_error_wrap(err, status, "shard %" PRIu64, id);
 	return ary_buf_printf(&discovery->failures, "%s%c", err->text, '\0') ? ARY_OK
@@ -160,8 +235,8 @@ static enum ary_status follow(struct ary_backup_discovery *discovery,
 	if (route->at.size == 0)
 		return ARY_OK;
 	/* --server may be an address that only this host uses, or only one node of a cluster. */
-	if (route->store == first->id)
-		return add_route(&first->urls, route) ? ARY_OK : no_memory(err);
+	if (route->store == first->id && !add_route(&first->urls, route))
+		return no_memory(err);
 	enum ary_status status = add_route(&urls, route) ? visit(discovery, (const char *)urls.data,
 								 route->store, err)
 							 : no_memory(err);
@@ -192,6 +267,30 @@ static bool is_other_store(const struct ary_backup_discovery *discovery)
 	return discovery->last->count > 0 && discovery->found.count > 0;
 }
 
+/* Notes a doubt if ROUTE leads to a silent shard of the last manifest, but a shard that the
+ * manifest lacks owns the prefix. After `places --replace`, a successor has another shard ID. */
+static void check_route(struct ary_backup_discovery *discovery, const struct ary_placement *route)
+{
+	if (route->state != ARY_PLACEMENT_AWAY || has_found(discovery, route->store) ||
+	    ary_backup_manifest_find(discovery->last, route->store) == NULL)
+		return;
+	for (size_t i = 0; i < discovery->found.count; i++) {
+		const struct ary_placement *own =
+			ary_placement_map_find(&discovery->maps[i], route->prefix);
+
+		if ((own != NULL && own->state != ARY_PLACEMENT_HERE) ||
+		    ary_backup_manifest_find(discovery->last, discovery->found.shards[i].id) !=
+			    NULL)
+			continue;
+		discovery->is_in_doubt[i] = true;
+		(void)ary_fail(
+			&discovery->doubt, ARY_CONFLICT,
+			"%.100s may be a stale store: a route gives its keys to shard %" PRIu64
+			". Stop it, or if it is the right one, run 'aryavarth places --repair'",
+			discovery->servers[i].url.base, route->store);
+	}
+}
+
 enum ary_status ary_backup_discovery_run(struct ary_backup_discovery *discovery,
 					 struct ary_error *err)
 {
@@ -217,7 +316,12 @@ enum ary_status ary_backup_discovery_run(struct ary_backup_discovery *discovery,
 			       last->shards[i].id, err);
 	if (status == ARY_OK && discovery->found.count == 0)
 		return ary_fail(err, ARY_IO, "no shard can be read");
-	return status == ARY_OK ? follow_all(discovery, &next, err) : status;
+	if (status == ARY_OK)
+		status = follow_all(discovery, &next, err);
+	for (size_t i = 0; i < discovery->found.count; i++)
+		for (size_t j = 0; j < discovery->maps[i].count; j++)
+			check_route(discovery, &discovery->maps[i].all[j]);
+	return status;
 }
 
 void ary_backup_discovery_release(struct ary_backup_discovery *discovery)
@@ -229,5 +333,6 @@ void ary_backup_discovery_release(struct ary_backup_discovery *discovery)
 	ary_backup_manifest_release(&discovery->found);
 	ary_server_list_release(&discovery->given);
 	ary_buf_release(&discovery->failures);
+	ary_buf_release(&discovery->down);
 	ary_buf_release(&discovery->tried);
 }

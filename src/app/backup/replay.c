@@ -38,10 +38,12 @@ static bool inspect_line(void *context, struct ary_bytes line)
 }
 
 const char *ary_backup_replay_refusal(const struct ary_config *config, struct ary_store *store,
-				      struct ary_error *err)
+				      struct ary_buf *failed, struct ary_error *err)
 {
 	const struct ary_change_query query = {.after = config->merge ? ARY_CHANGE_NOW : 0};
-	const struct ary_backup_source source = {.config = config, .store = store};
+	const struct ary_backup_source source = {.config = config,
+						 .store = store,
+						 .failed = failed};
 	struct target target = {.has_keys = false};
 	enum ary_status status =
 		ary_backup_source_read(&source, &query, inspect_line, &target, err);

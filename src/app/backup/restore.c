@@ -9,6 +9,7 @@
 
 #include "api/history/point_in_time.h"
 #include "app/backup/manifest.h"
+#include "app/backup/nodes.h"
 #include "app/backup/replay.h"
 #include "app/backup/restore_shards.h"
 #include "app/client/local.h"
@@ -31,14 +32,9 @@ static const char *advise(const struct ary_config *config, enum ary_status statu
 	}
 }
 
-static enum ary_exit apply(const struct ary_import_source *lines, struct ary_store *store,
-			   struct ary_importer_report *report)
+static enum ary_exit replay(const struct ary_import_source *lines, struct ary_store *store,
+			    struct ary_importer_report *report)
 {
-	struct ary_error err;
-	const char *refusal = ary_backup_replay_refusal(lines->config, store, &err);
-
-	if (refusal != NULL)
-		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", refusal);
 	ary_backup_replay_warn_if_cache(lines->config);
 	enum ary_exit code = ary_import_lines(lines, store, report);
 	if (code != ARY_EXIT_OK && report->applied == 0)
@@ -49,6 +45,26 @@ static enum ary_exit apply(const struct ary_import_source *lines, struct ary_sto
 	if (report->is_of_shard)
 		ary_import_warn_shard(lines->config, store);
 	return ARY_EXIT_OK;
+}
+
+static enum ary_exit apply(const struct ary_import_source *lines, struct ary_store *store,
+			   struct ary_importer_report *report)
+{
+	struct ary_config config = *lines->config;
+	const struct ary_import_source same = {.config = &config, .slice = lines->slice};
+	struct ary_buf failed = {.size = 0};
+	struct ary_error err;
+	const char *refusal = ary_backup_replay_refusal(&config, store, &failed, &err);
+	char *urls = failed.size > 0 ? ary_backup_nodes_reorder(config.server, &failed) : NULL;
+
+	if (urls != NULL)
+		config.server = urls;
+	enum ary_exit code =
+		refusal != NULL ? ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", refusal)
+				: replay(&same, store, report);
+	free(urls);
+	ary_buf_release(&failed);
+	return code;
 }
 
 static enum ary_exit restore(const struct ary_config *config, struct ary_dir *dir,
@@ -143,7 +159,7 @@ static enum ary_exit restore_any(const struct ary_config *config,
 				    "shards; restore it with --server or --dir",
 				    config->arguments[0]);
 	if (config->argument_count > 1)
-		code = ary_backup_restore_shards(config, &manifest, at);
+		code = ary_backup_restore_shards(config, folder->dir, &manifest, at);
 	else if (status == ARY_OK)
 		code = restore_first_shard(config, &manifest, at);
 	/* Beside a manifest, the folder's own files are from before the store had shards. */

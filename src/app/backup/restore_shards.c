@@ -7,6 +7,7 @@
 #include "app/backup/owners.h"
 #include "app/backup/replay.h"
 #include "app/backup/source.h"
+#include "app/backup/succession.h"
 #include "app/backup/targets.h"
 #include "app/options/console.h"
 #include "app/shards/repair.h"
@@ -26,6 +27,7 @@ struct part {
 /* The arrays have the order of the manifest's shards. */
 struct restore {
 	struct ary_config config; /* a copy, which owns its `token` */
+	struct ary_dir *dir;	  /* borrowed; has the manifest */
 	const struct ary_backup_manifest *manifest;
 	const struct ary_point_in_time *at;
 	struct ary_backup_target targets[ARY_SURVEY_SHARDS_MAX];
@@ -77,6 +79,39 @@ static enum ary_exit choose_named(const struct ary_backup_shard *shard, struct p
 	return code;
 }
 
+/* Opens the folder of SHARD for PART. A restored store may have succeeded the one in the manifest,
+ * and have been saved by a backup that failed at another shard. If WANTS_NEWEST, opens its folder. */
+static enum ary_status open_part(const struct restore *restore,
+				 const struct ary_backup_shard *shard, bool wants_newest,
+				 struct part *part, struct ary_error *err)
+{
+	struct ary_backup_shard store = {.id = shard->id, .store = shard->store};
+	uint64_t successor = 0;
+
+	for (;;) {
+		enum ary_status status = ary_backup_shard_open(&restore->config, &store, false,
+							       &part->path, &part->folder, err);
+
+		if (status == ARY_OK)
+			status = ary_backup_succession_find(&restore->config, restore->dir, &store,
+							    &part->folder, &successor, err);
+		if (status != ARY_OK || successor == 0)
+			return status;
+		if (!wants_newest)
+			break;
+		ary_backup_folder_close(&part->folder);
+		part->folder = (struct ary_backup_folder){.count = 0};
+		part->path.size = 0;
+		store.store = successor;
+	}
+	(void)ary_complain(ARY_EXIT_OK,
+			   "shard-%" PRIu64 "-%" PRIu64
+			   " has later changes than the manifest, from a "
+			   "backup that did not save all shards; they are left out",
+			   shard->id, successor);
+	return ARY_OK;
+}
+
 /* Chooses and verifies the state of shard I. With --at, there may be none. */
 static enum ary_exit choose(struct restore *restore, size_t i)
 {
@@ -86,8 +121,7 @@ static enum ary_exit choose(struct restore *restore, size_t i)
 	bool is_alone = restore->living > 0 && restore->living + 1 == restore->manifest->count;
 	struct ary_error err;
 
-	if (ary_backup_shard_open(&restore->config, shard, false, &part->path, &part->folder,
-				  &err) != ARY_OK)
+	if (open_part(restore, shard, is_alone && restore->at == NULL, part, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
 	enum ary_exit code = restore->at != NULL || (is_alone && part->folder.count > 0)
 				     ? ary_backup_choice_make(&part->folder,
@@ -392,7 +426,7 @@ static enum ary_exit send_all(const struct restore *restore)
 				      "remove the cause, and run the same command again");
 }
 
-enum ary_exit ary_backup_restore_shards(const struct ary_config *config,
+enum ary_exit ary_backup_restore_shards(const struct ary_config *config, struct ary_dir *dir,
 					const struct ary_backup_manifest *manifest,
 					const struct ary_point_in_time *at)
 {
@@ -403,6 +437,7 @@ enum ary_exit ary_backup_restore_shards(const struct ary_config *config,
 
 	restore->config = *config;
 	restore->config.token = config->token != NULL ? ary_strdup(config->token) : NULL;
+	restore->dir = dir;
 	restore->manifest = manifest;
 	restore->at = at;
 	enum ary_exit code = check(restore);
@@ -413,6 +448,7 @@ enum ary_exit ary_backup_restore_shards(const struct ary_config *config,
 		ary_backup_folder_close(&restore->parts[i].folder);
 		ary_buf_release(&restore->parts[i].path);
 		ary_placement_map_free(&restore->maps[i]);
+		free(restore->targets[i].urls);
 	}
 	free(restore->config.token);
 	free(restore);

@@ -15,6 +15,8 @@ struct ary_backup_source {
 	const struct ary_config *config;
 	struct ary_store *store;	   /* borrowed; NULL: a server */
 	const struct ary_endpoint *server; /* borrowed; NULL: the server of `config` */
+	/* The addresses that have failed (nodes.h); borrowed. Requests avoid them, and add more. */
+	struct ary_buf *failed;
 };
 
 /* Calls VISIT for each line that QUERY selects. OK: the last line was a Mark. CANCELLED, without a

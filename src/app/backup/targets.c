@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "app/backup/nodes.h"
 #include "app/backup/replay.h"
 #include "app/options/console.h"
 #include "base/alloc.h"
@@ -61,7 +62,7 @@ static const char *assign(const struct ary_backup_manifest *manifest, const char
 			       ARY_PLACEMENT_URLS_MAX);
 		return err->text;
 	}
-	targets[index].urls = urls;
+	targets[index].urls = ary_strdup(urls);
 	return NULL;
 }
 
@@ -92,17 +93,40 @@ static enum ary_backup_target_state state_of(const struct ary_shard_client *stor
 	return store->store_id == shard->store ? ARY_BACKUP_TARGET_LIVING : ARY_BACKUP_TARGET_DONE;
 }
 
-/* Whether no address of STORE leads to another store. An address may be down. */
-static bool is_one_store(const struct ary_config *config, const struct ary_shard_client *store)
+static struct ary_config config_for_probes(const struct ary_config *config)
 {
+	struct ary_config brief = *config;
+
+	brief.timeout_ms = ary_min_u64(config->timeout_ms, ARY_BACKUP_PROBE_MS_MAX);
+	return brief;
+}
+
+/* Opens the node at URL, unless it is in FAILED. Adds it to FAILED if it is down. */
+static bool open_node(const struct ary_config *config, const char *url,
+		      const struct ary_shard_client *credentials, struct ary_buf *failed,
+		      struct ary_shard_client *out)
+{
+	struct ary_error err;
+
+	if (ary_backup_nodes_has(failed, url))
+		return false;
+	enum ary_status status = ary_shard_open(config, url, credentials, out, &err);
+	if (ary_shard_is_outage(status))
+		(void)ary_backup_nodes_add(failed, url);
+	return status == ARY_OK;
+}
+
+/* Whether no address of STORE leads to another store. An address may be down. */
+static bool is_one_store(const struct ary_config *config, const struct ary_shard_client *store,
+			 struct ary_buf *failed)
+{
+	const struct ary_config brief = config_for_probes(config);
 	bool is_same = true;
 
 	for (size_t i = 0; is_same && i < store->server.others.count; i++) {
 		struct ary_shard_client node;
-		struct ary_error err;
 
-		if (ary_shard_open(config, store->server.others.urls[i].base, store, &node, &err) !=
-		    ARY_OK)
+		if (!open_node(&brief, store->server.others.urls[i].base, store, failed, &node))
 			continue;
 		is_same = node.store_id == store->store_id;
 		ary_shard_close(&node);
@@ -113,7 +137,8 @@ static bool is_one_store(const struct ary_config *config, const struct ary_shard
 /* Returns why STORE must not be TARGET, or NULL. The text may be that of ERR. */
 static const char *check_store(const struct ary_config *config,
 			       const struct ary_shard_client *store,
-			       const struct ary_backup_target *target, struct ary_error *err)
+			       const struct ary_backup_target *target, struct ary_buf *failed,
+			       struct ary_error *err)
 {
 	struct ary_config on_target = *config;
 
@@ -122,7 +147,7 @@ static const char *check_store(const struct ary_config *config,
 		return "the server is older than this command";
 	if (*store->tokens == '\0')
 		return "the repair of the routes needs a token with the permission admin";
-	if (!is_one_store(config, store))
+	if (!is_one_store(config, store, failed))
 		return "the addresses lead to different stores; start the nodes as one cluster";
 	if (target->state == ARY_BACKUP_TARGET_BEGUN && *config->restore_at != '\0' &&
 	    !config->merge)
@@ -132,12 +157,12 @@ static const char *check_store(const struct ary_config *config,
 		return NULL;
 	if (store->map.count > 0)
 		return "the store is another shard; restore into an empty store";
-	return ary_backup_replay_refusal(&on_target, NULL, err);
+	return ary_backup_replay_refusal(&on_target, NULL, failed, err);
 }
 
-/* Looks for SHARD at its old addresses. */
+/* Looks for SHARD at its old addresses, in any store but that with the ID EXCEPT. */
 static void find_living(const struct ary_config *config, const struct ary_backup_shard *shard,
-			struct ary_backup_target *target)
+			uint64_t except, struct ary_buf *failed, struct ary_backup_target *target)
 {
 	struct ary_server_list list = {.count = 0};
 	struct ary_shard_client store;
@@ -146,10 +171,11 @@ static void find_living(const struct ary_config *config, const struct ary_backup
 	if (ary_server_list_parse((const char *)shard->urls.data, &list, &err) != ARY_OK)
 		return;
 	for (size_t i = 0; i < list.count && target->store == 0; i++) {
-		if (ary_shard_open(config, list.urls[i].base, NULL, &store, &err) != ARY_OK)
+		if (!open_node(config, list.urls[i].base, NULL, failed, &store))
 			continue;
 		enum ary_backup_target_state state = state_of(&store, shard);
-		if (state == ARY_BACKUP_TARGET_LIVING || state == ARY_BACKUP_TARGET_DONE) {
+		if (store.store_id != except &&
+		    (state == ARY_BACKUP_TARGET_LIVING || state == ARY_BACKUP_TARGET_DONE)) {
 			target->state = state;
 			target->store = store.store_id;
 			snprintf(target->living_url, sizeof(target->living_url), "%s",
@@ -164,20 +190,68 @@ static void find_living(const struct ary_config *config, const struct ary_backup
  * NULL. */
 static const char *inspect(const struct ary_config *config,
 			   const struct ary_backup_manifest *manifest, size_t i,
-			   struct ary_backup_target *targets, struct ary_error *err)
+			   struct ary_backup_target *targets, struct ary_buf *failed,
+			   struct ary_error *err)
 {
 	struct ary_shard_client store;
 
 	if (ary_shard_open(config, targets[i].urls, NULL, &store, err) != ARY_OK)
 		return err->text;
+	ary_backup_nodes_note(failed, &store.server, (const char *)store.urls.data);
 	targets[i].state = state_of(&store, &manifest->shards[i]);
 	targets[i].store = store.store_id;
-	const char *reason = check_store(config, &store, &targets[i], err);
+	const char *reason = check_store(config, &store, &targets[i], failed, err);
 	for (size_t j = 0; j < i; j++)
 		if (targets[j].store == store.store_id)
 			reason = "another shard is to be restored into the same store";
 	ary_shard_close(&store);
+	char *urls = ary_backup_nodes_reorder(targets[i].urls, failed);
+	free(targets[i].urls);
+	targets[i].urls = urls;
 	return reason;
+}
+
+/* Whether the restored shards join shards that serve. Otherwise they form a store of their own, as
+ * in a test restore, and no route leads from there to the old stores. */
+static bool joins_old_shards(const struct ary_backup_manifest *manifest,
+			     const struct ary_backup_target *targets)
+{
+	for (size_t i = 0; i < manifest->count; i++)
+		if (targets[i].state == ARY_BACKUP_TARGET_LIVING || *targets[i].living_url != '\0')
+			return true;
+	return false;
+}
+
+static enum ary_exit inspect_all(const struct ary_config *config,
+				 const struct ary_backup_manifest *manifest,
+				 struct ary_backup_target *targets, struct ary_buf *failed)
+{
+	const struct ary_config brief = config_for_probes(config);
+	struct ary_error err;
+	const char *reason;
+
+	for (size_t i = 0; i < manifest->count; i++)
+		if (targets[i].urls != NULL &&
+		    (reason = inspect(config, manifest, i, targets, failed, &err)) != NULL)
+			return ary_complain(ARY_EXIT_STORE,
+					    "the target of shard %" PRIu64
+					    ": %s; nothing was restored",
+					    manifest->shards[i].id, reason);
+	for (size_t i = 0; i < manifest->count; i++)
+		if (targets[i].urls == NULL)
+			find_living(config, &manifest->shards[i], 0, failed, &targets[i]);
+	for (size_t i = 0; i < manifest->count && joins_old_shards(manifest, targets); i++) {
+		struct ary_backup_target old = {.store = 0};
+
+		if (targets[i].urls != NULL)
+			find_living(&brief, &manifest->shards[i], targets[i].store, failed, &old);
+		if (old.store != 0)
+			return ary_complain(ARY_EXIT_STORE,
+					    "shard %" PRIu64 " still serves at %s; to replace that "
+					    "store, stop it first; nothing was restored",
+					    manifest->shards[i].id, old.living_url);
+	}
+	return ARY_EXIT_OK;
 }
 
 enum ary_exit ary_backup_targets_find(struct ary_config *config,
@@ -198,15 +272,8 @@ enum ary_exit ary_backup_targets_find(struct ary_config *config,
 	}
 	for (size_t i = 0; i < manifest->count; i++)
 		take_token(config, out[i].urls);
-	for (size_t i = 0; i < manifest->count; i++)
-		if (out[i].urls != NULL &&
-		    (reason = inspect(config, manifest, i, out, &err)) != NULL)
-			return ary_complain(ARY_EXIT_STORE,
-					    "the target of shard %" PRIu64
-					    ": %s; nothing was restored",
-					    manifest->shards[i].id, reason);
-	for (size_t i = 0; i < manifest->count; i++)
-		if (out[i].urls == NULL)
-			find_living(config, &manifest->shards[i], &out[i]);
-	return ARY_EXIT_OK;
+	struct ary_buf failed = {.size = 0};
+	enum ary_exit code = inspect_all(config, manifest, out, &failed);
+	ary_buf_release(&failed);
+	return code;
 }

@@ -18,7 +18,8 @@ enum ary_backup_target_state {
 };
 
 struct ary_backup_target {
-	const char *urls; /* borrowed from the arguments; NULL: none names the shard */
+	/* Owned; those of the argument, with the failed ones last. NULL: none names the shard. */
+	char *urls;
 	enum ary_backup_target_state state;
 	uint64_t store;					  /* the store ID; 0: MISSING */
 	char living_url[ARY_PLACEMENT_URL_BYTES_MAX + 1]; /* where a shard without `urls` serves */
@@ -26,7 +27,8 @@ struct ary_backup_target {
 
 /* Fills OUT, which is zeroed, with a target for each shard of MANIFEST. CONFIG's arguments after
  * the first are [OLD=]URLS. A password among them replaces CONFIG's `token`, so that it serves for
- * all shards. Prints errors, but a MISSING shard is no error. */
+ * all shards. Prints errors, but a MISSING shard is no error. The caller frees the `urls` in any
+ * case. */
 enum ary_exit ary_backup_targets_find(struct ary_config *config,
 				      const struct ary_backup_manifest *manifest,
 				      struct ary_backup_target *out);

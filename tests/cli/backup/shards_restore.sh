@@ -4,6 +4,10 @@
 # working routes. It writes nothing unless all checks pass, and can be repeated after any failure.
 # ARYAVARTH_ONE_IN=1 tries a kill at each request.
 one_in=${ARYAVARTH_ONE_IN:-14}
+url_d=
+url_e=
+url_t=
+pid_e=
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh
@@ -157,6 +161,100 @@ while [ -n "$can_trace" ] && renew a b c &&
 	when=$((when + one_in))
 done
 [ -z "$can_trace" ] || check "the restore was killed" [ $when -gt 1 ]
+
+# ---- The old host of a restored shard comes back ----
+# stale PATTERN URLS: a backup from there fails so, and leaves the manifest.
+stale() {
+	cp g/manifest.jsonl manifest
+	expect 3 backup --server "$2" g
+	complained "$1"
+	check "the manifest stays" cmp manifest g/manifest.jsonl
+}
+
+# resume NAME: starts that store again, at its address.
+resume() {
+	eval "start $1 --listen \${url_$1#http://}"
+}
+
+restore_all 0 f
+expect 0 backup --server "$url_a" g
+# A test restore of all shards is a store of its own.
+start d
+start e
+start t
+expect 0 restore g "$id_a=$url_d" "$id_b=$url_e" "$id_c=$url_t"
+lose d e t
+has_keys moved
+start d
+expect 3 restore g "$id_b=$url_d"
+complained "shard $id_b still serves at $url_b"
+ask 200 "$url_d/places"
+is_body '{}'
+stop b
+expect 0 restore g "$id_b=$url_d"
+resume b
+for urls in "$url_b" "$url_a" "$url_d" "$url_d,$url_b"; do
+	stale "two stores for shard $id_b" "$urls"
+done
+stop b
+# The successor is saved, but is in no manifest yet.
+put p/1 successor
+stop c
+stale "shard $id_c" "$url_a"
+resume c
+stop d
+resume b
+stale 'is a stale store' "$url_b"
+stale 'is a stale store' "$url_a"
+stop b
+start e
+expect 0 restore g "$id_b=$url_e"
+ask 200 "$url_a/keys/p/1"
+is_body successor
+expect 0 backup --server "$url_a" g
+# A restored store can be stale, too.
+lose e
+resume d
+stale 'is a stale store' "$url_d"
+renew d
+expect 0 restore g "$id_b=$url_d"
+expect 0 backup --server "$url_a" g
+resume b
+expect 0 backup --server "$url_a" g
+stale "two stores for shard $id_b" "$url_b"
+stop d
+stale 'is a stale store' "$url_b"
+resume d
+# Only a route leads to the stale store.
+ask 204 -X PUT -d "{\"q/x\":{\"state\":\"away\",\"at\":\"$url_b\",\"store\":$id_b}}" "$url_a/places"
+stale "two stores for shard $id_b" "$url_a"
+stop b
+expect 0 places --repair --server "$url_a"
+
+# ---- A frozen node is asked once ----
+# asks_frozen COUNT ARGUMENT...: the program succeeds, and connects to e at most so often.
+asks_frozen() {
+	asks_max=$1
+	shift
+	check "$1 succeeds" env ASAN_OPTIONS=detect_leaks=0 strace -f -o connects -e trace=connect \
+		"$aryavarth" "$@" --timeout-ms 500 >out
+	asked=$(grep -c "htons(${url_e##*:})" connects)
+	check "$1 has asked the frozen node $asked times" [ "$asked" -le "$asks_max" ]
+}
+
+if [ -n "$can_trace" ]; then
+	start e
+	kill -STOP "$pid_e"
+	asks_frozen 1 backup --server "$url_e,$url_a" h
+	renew d
+	# The repair of the routes asks each address itself.
+	asks_frozen 2 restore g "$id_b=$url_e,$url_d"
+	renew d
+	asks_frozen 1 restore --server "$url_e,$url_d" g
+	lose e
+fi
+lose d
+resume b
 
 # ---- The command of a store without shards restores the first, and names the others ----
 renew a
