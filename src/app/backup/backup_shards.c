@@ -7,7 +7,6 @@
 #include "app/backup/discovery.h"
 #include "app/backup/owners.h"
 #include "app/backup/save.h"
-#include "app/backup/succession.h"
 #include "app/options/console.h"
 #include "env/input.h"
 #include "env/thread.h"
@@ -58,9 +57,9 @@ static enum ary_status save_unless_stale(const struct attempt *attempt, size_t i
 	const struct ary_backup_discovery *discovery = &attempt->discovery;
 	const struct ary_backup_shard *shard = &discovery->found.shards[i];
 	uint64_t successor;
-	enum ary_status status = ary_backup_succession_find(discovery->config, attempt->folder->dir,
-							    shard, &backup->folder, &successor,
-							    &backup->err);
+	enum ary_status status =
+		ary_backup_shard_find_successor(discovery->config, attempt->folder->dir, shard,
+						&backup->folder, &successor, &backup->err);
 
 	if (status == ARY_OK && successor != 0)
 		return ary_fail(&backup->err, ARY_CONFLICT,

@@ -13,8 +13,8 @@
 #include "app/backup/source.h"
 #include "app/command.h"
 
-/* Backs up the shards of SOURCE's server. FOLDER is the one that its `config` names, open for writing.
- * LAST is its manifest, or empty. If a shard fails, saves the others. Prints errors. */
+/* Backs up the shards of SOURCE's server. FOLDER is that of the command, open for writing. LAST is
+ * its manifest, or empty. If a shard fails, saves the others. Prints errors. */
 enum ary_exit ary_backup_shards_run(const struct ary_backup_source *source,
 				    const struct ary_backup_folder *folder,
 				    const struct ary_backup_manifest *last);

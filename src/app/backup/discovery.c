@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "app/backup/nodes.h"
+#include "app/client/address_list.h"
 #include "app/backup/owners.h"
 #include "app/backup/source.h"
 #include "base/number.h"
@@ -72,7 +72,7 @@ static bool add_route(struct ary_buf *urls, const struct ary_placement *route)
 	struct ary_bytes url;
 
 	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
-		if (!ary_backup_nodes_add(urls, (const char *)url.data))
+		if (!ary_address_list_add(urls, (const char *)url.data))
 			return false;
 	return true;
 }
@@ -109,11 +109,11 @@ static enum ary_status add_shard(struct ary_backup_discovery *discovery,
 		status = ary_fail(err, ARY_TOO_LARGE, "there are more than %d shards",
 				  ARY_SURVEY_SHARDS_MAX);
 	for (size_t i = 0; is_new && status == ARY_OK && i <= server->others.count; i++) {
-		if (!ary_backup_nodes_add(&shard.urls, server->url.base))
+		if (!ary_address_list_add(&shard.urls, server->url.base))
 			status = no_memory(err);
 		ary_endpoint_advance(server);
 	}
-	ary_backup_nodes_skip(discovery->failed, server);
+	ary_address_list_skip(discovery->failed, server);
 	if (!is_new && status == ARY_OK)
 		compare(discovery, *index_out, &shard, server->url.base);
 	if (!is_new || status != ARY_OK) {
@@ -172,7 +172,7 @@ static enum ary_status probe(struct ary_backup_discovery *discovery, const char 
 		size_t index;
 
 		if (strcmp(url, discovery->servers[i].url.base) == 0 ||
-		    ary_backup_nodes_has(discovery->failed, url) ||
+		    ary_address_list_has(discovery->failed, url) ||
 		    !is_first_try(discovery, url, id))
 			continue;
 		status = open_server(discovery, url, id, &node, err);
@@ -193,7 +193,7 @@ static bool are_down(const struct ary_backup_discovery *discovery, const char *u
 	if (ary_server_list_parse(urls, &list, NULL) != ARY_OK)
 		return false;
 	for (size_t i = 0; is_down && i < list.count; i++)
-		is_down = ary_backup_nodes_has(&discovery->down, list.urls[i].base);
+		is_down = ary_address_list_has(&discovery->down, list.urls[i].base);
 	ary_server_list_release(&list);
 	return is_down;
 }
@@ -218,7 +218,7 @@ static enum ary_status visit(struct ary_backup_discovery *discovery, const char 
 	if (status == ARY_NO_MEMORY)
 		return status;
 	for (size_t i = 0; id == 0 && status == ARY_IO && i < discovery->given.count; i++)
-		if (!ary_backup_nodes_add(&discovery->down, discovery->given.urls[i].base))
+		if (!ary_address_list_add(&discovery->down, discovery->given.urls[i].base))
 			return no_memory(err);
 	if (id != 0)
 		(void)ary_error_wrap(err, status, "shard %" PRIu64, id);

@@ -64,6 +64,13 @@ ARY_MUST_CHECK enum ary_status ary_backup_shard_open(const struct ary_config *co
 						     struct ary_backup_folder *out,
 						     struct ary_error *err);
 
+/* Sets *STORE_OUT to the ID of a restored store that has succeeded the store of SHARD, and has been
+ * backed up; 0: there is none. OWN is the open folder of SHARD, and DIR the folder that CONFIG
+ * names. Fails like ary_backup_shard_open. */
+ARY_MUST_CHECK enum ary_status ary_backup_shard_find_successor(
+	const struct ary_config *config, struct ary_dir *dir, const struct ary_backup_shard *shard,
+	const struct ary_backup_folder *own, uint64_t *store_out, struct ary_error *err);
+
 /* Whether URLS is a valid list of addresses, of which SHARD had one. */
 bool ary_backup_shard_was_at(const struct ary_backup_shard *shard, const char *urls);
 

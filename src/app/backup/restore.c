@@ -9,7 +9,7 @@
 
 #include "api/history/point_in_time.h"
 #include "app/backup/manifest.h"
-#include "app/backup/nodes.h"
+#include "app/client/address_list.h"
 #include "app/backup/replay.h"
 #include "app/backup/restore_shards.h"
 #include "app/client/local.h"
@@ -55,7 +55,7 @@ static enum ary_exit apply(const struct ary_import_source *lines, struct ary_sto
 	struct ary_buf failed = {.size = 0};
 	struct ary_error err;
 	const char *refusal = ary_backup_replay_refusal(&config, store, &failed, &err);
-	char *urls = failed.size > 0 ? ary_backup_nodes_reorder(config.server, &failed) : NULL;
+	char *urls = failed.size > 0 ? ary_address_list_reorder(config.server, &failed) : NULL;
 
 	if (urls != NULL)
 		config.server = urls;

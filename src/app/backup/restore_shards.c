@@ -7,7 +7,6 @@
 #include "app/backup/owners.h"
 #include "app/backup/replay.h"
 #include "app/backup/source.h"
-#include "app/backup/succession.h"
 #include "app/backup/targets.h"
 #include "app/options/console.h"
 #include "app/shards/repair.h"
@@ -79,8 +78,8 @@ static enum ary_exit choose_named(const struct ary_backup_shard *shard, struct p
 	return code;
 }
 
-/* Opens the folder of SHARD for PART. A restored store may have succeeded the one in the manifest,
- * and have been saved by a backup that failed at another shard. If WANTS_NEWEST, opens its folder. */
+/* Opens the folder of SHARD for PART. A backup that failed at another shard may have saved a
+ * successor of the store in the manifest. If WANTS_NEWEST, opens the folder of that successor. */
 static enum ary_status open_part(const struct restore *restore,
 				 const struct ary_backup_shard *shard, bool wants_newest,
 				 struct part *part, struct ary_error *err)
@@ -93,8 +92,9 @@ static enum ary_status open_part(const struct restore *restore,
 							       &part->path, &part->folder, err);
 
 		if (status == ARY_OK)
-			status = ary_backup_succession_find(&restore->config, restore->dir, &store,
-							    &part->folder, &successor, err);
+			status = ary_backup_shard_find_successor(&restore->config, restore->dir,
+								 &store, &part->folder, &successor,
+								 err);
 		if (status != ARY_OK || successor == 0)
 			return status;
 		if (!wants_newest)

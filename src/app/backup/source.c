@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "app/backup/file.h"
-#include "app/backup/nodes.h"
+#include "app/client/address_list.h"
 #include "app/commands/export.h"
 #include "log/placement_map.h"
 
@@ -24,7 +24,7 @@ static enum ary_status open_server(const struct ary_backup_source *source, struc
 			: ary_endpoint_open(config, config->server, config->timeout_ms, out, err);
 
 	if (status == ARY_OK)
-		ary_backup_nodes_skip(source->failed, out);
+		ary_address_list_skip(source->failed, out);
 	return status;
 }
 
@@ -44,7 +44,7 @@ enum ary_status ary_backup_source_read(const struct ary_backup_source *source,
 		return status;
 	const char *first = changes.server.url.base;
 	status = ary_change_stream_get(&changes, query, visit, context, err);
-	ary_backup_nodes_note(source->failed, &changes.server, first);
+	ary_address_list_note(source->failed, &changes.server, first);
 	if (is_problem(&changes.transfer, "\"/problems/changes-forgotten\""))
 		status = ARY_FORGOTTEN;
 	if (is_problem(&changes.transfer, "\"/problems/other-store\""))
@@ -96,7 +96,7 @@ static enum ary_status get_remote_map(const struct ary_backup_source *source, st
 		return status;
 	const char *first = server.url.base;
 	status = ary_transfer_run(&transfer, &server, &request, err);
-	ary_backup_nodes_note(source->failed, &server, first);
+	ary_address_list_note(source->failed, &server, first);
 	ary_transfer_release(&transfer);
 	ary_endpoint_close(&server);
 	return status;

@@ -11,11 +11,14 @@
 #include "app/options/config.h"
 #include "store/store.h"
 
+/* How long to wait for a node that is asked only whether it belongs to another store. */
+enum { ARY_BACKUP_PROBE_MS_MAX = 3000 };
+
 struct ary_backup_source {
 	const struct ary_config *config;
 	struct ary_store *store;	   /* borrowed; NULL: a server */
 	const struct ary_endpoint *server; /* borrowed; NULL: the server of `config` */
-	/* The addresses that have failed (nodes.h); borrowed. Requests avoid them, and add more. */
+	/* The list of failed addresses (address_list.h); borrowed. Requests avoid and extend it. */
 	struct ary_buf *failed;
 };
 

@@ -4,8 +4,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "app/backup/nodes.h"
+#include "app/client/address_list.h"
 #include "app/backup/replay.h"
+#include "app/backup/source.h"
 #include "app/options/console.h"
 #include "base/alloc.h"
 #include "base/number.h"
@@ -108,11 +109,11 @@ static bool open_node(const struct ary_config *config, const char *url,
 {
 	struct ary_error err;
 
-	if (ary_backup_nodes_has(failed, url))
+	if (ary_address_list_has(failed, url))
 		return false;
 	enum ary_status status = ary_shard_open(config, url, credentials, out, &err);
 	if (ary_shard_is_outage(status))
-		(void)ary_backup_nodes_add(failed, url);
+		(void)ary_address_list_add(failed, url);
 	return status == ARY_OK;
 }
 
@@ -197,7 +198,7 @@ static const char *inspect(const struct ary_config *config,
 
 	if (ary_shard_open(config, targets[i].urls, NULL, &store, err) != ARY_OK)
 		return err->text;
-	ary_backup_nodes_note(failed, &store.server, (const char *)store.urls.data);
+	ary_address_list_note(failed, &store.server, (const char *)store.urls.data);
 	targets[i].state = state_of(&store, &manifest->shards[i]);
 	targets[i].store = store.store_id;
 	const char *reason = check_store(config, &store, &targets[i], failed, err);
@@ -205,7 +206,7 @@ static const char *inspect(const struct ary_config *config,
 		if (targets[j].store == store.store_id)
 			reason = "another shard is to be restored into the same store";
 	ary_shard_close(&store);
-	char *urls = ary_backup_nodes_reorder(targets[i].urls, failed);
+	char *urls = ary_address_list_reorder(targets[i].urls, failed);
 	free(targets[i].urls);
 	targets[i].urls = urls;
 	return reason;

@@ -7,7 +7,6 @@ one_in=${ARYAVARTH_ONE_IN:-14}
 url_d=
 url_e=
 url_t=
-pid_e=
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh
@@ -231,27 +230,44 @@ stale "two stores for shard $id_b" "$url_a"
 stop b
 expect 0 places --repair --server "$url_a"
 
-# ---- A frozen node is asked once ----
-# asks_frozen COUNT ARGUMENT...: the program succeeds, and connects to e at most so often.
-asks_frozen() {
+# ---- The successor has another shard ID, as its backup had none ----
+expect 0 backup --server "$url_a" replaced
+expect 0 export --changes --server "$url_d"
+sed 's/,\\"self\\":[0-9]*//; s/,"crc":"[^"]*"//; s/"seq":[0-9]*,//' out >old.backup
+stop d
+start e
+expect 0 import --server "$url_e" old.backup
+expect 0 places --replace "$id_b" "$url_e" --server "$url_a"
+expect 0 backup --server "$url_a" replaced
+id_e=$(id_of "$url_e")
+lose e
+resume d
+expect 3 backup --server "$url_d" replaced
+complained "may be a stale store: a route gives its keys to shard $id_e"
+expect 0 places --replace "$id_e" "$url_d" --server "$url_a"
+expect 0 backup --server "$url_a" replaced
+
+# ---- A node that has failed is not asked again ----
+# If it were frozen, each request would cost a timeout.
+# asks_e COUNT ARGUMENT...: the program succeeds, and connects to e at most so often.
+asks_e() {
 	asks_max=$1
 	shift
 	check "$1 succeeds" env ASAN_OPTIONS=detect_leaks=0 strace -f -o connects -e trace=connect \
-		"$aryavarth" "$@" --timeout-ms 500 >out
+		"$aryavarth" "$@" >out
 	asked=$(grep -c "htons(${url_e##*:})" connects)
-	check "$1 has asked the frozen node $asked times" [ "$asked" -le "$asks_max" ]
+	check "$1 has asked the failed node $asked times" [ "$asked" -le "$asks_max" ]
 }
 
 if [ -n "$can_trace" ]; then
 	start e
-	kill -STOP "$pid_e"
-	asks_frozen 1 backup --server "$url_e,$url_a" h
+	lose e
+	asks_e 1 backup --server "$url_e,$url_a" h
 	renew d
 	# The repair of the routes asks each address itself.
-	asks_frozen 2 restore g "$id_b=$url_e,$url_d"
+	asks_e 2 restore g "$id_b=$url_e,$url_d"
 	renew d
-	asks_frozen 1 restore --server "$url_e,$url_d" g
-	lose e
+	asks_e 1 restore --server "$url_e,$url_d" g
 fi
 lose d
 resume b

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/backup/nodes.h"
+#include "app/client/address_list.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
 
-bool ary_backup_nodes_has(const struct ary_buf *list, const char *url)
+bool ary_address_list_has(const struct ary_buf *list, const char *url)
 {
 	struct ary_bytes rest = {list->data, list->size - (list->size > 0)};
 
@@ -16,9 +16,9 @@ bool ary_backup_nodes_has(const struct ary_buf *list, const char *url)
 	return false;
 }
 
-bool ary_backup_nodes_add(struct ary_buf *list, const char *url)
+bool ary_address_list_add(struct ary_buf *list, const char *url)
 {
-	if (ary_backup_nodes_has(list, url))
+	if (ary_address_list_has(list, url))
 		return true;
 	if (!ary_buf_reserve(list, strlen(url) + 1))
 		return false;
@@ -28,28 +28,28 @@ bool ary_backup_nodes_add(struct ary_buf *list, const char *url)
 }
 
 /* Without memory, an address is not noted, and only costs another timeout. */
-void ary_backup_nodes_note(struct ary_buf *failed, const struct ary_endpoint *server,
+void ary_address_list_note(struct ary_buf *failed, const struct ary_endpoint *server,
 			   const char *first)
 {
 	const char *url = server->url.base;
 
 	if (server->has_failed)
-		(void)ary_backup_nodes_add(failed, url);
+		(void)ary_address_list_add(failed, url);
 	/* The ring has the address that was left last at its end. */
 	for (size_t i = server->others.count; i > 0 && strcmp(url, first) != 0; i--) {
 		url = server->others.urls[i - 1].base;
-		(void)ary_backup_nodes_add(failed, url);
+		(void)ary_address_list_add(failed, url);
 	}
 }
 
-void ary_backup_nodes_skip(const struct ary_buf *failed, struct ary_endpoint *server)
+void ary_address_list_skip(const struct ary_buf *failed, struct ary_endpoint *server)
 {
 	for (size_t i = 0;
-	     i <= server->others.count && ary_backup_nodes_has(failed, server->url.base); i++)
+	     i <= server->others.count && ary_address_list_has(failed, server->url.base); i++)
 		ary_endpoint_advance(server);
 }
 
-char *ary_backup_nodes_reorder(const char *urls, const struct ary_buf *failed)
+char *ary_address_list_reorder(const char *urls, const struct ary_buf *failed)
 {
 	struct ary_server_list list;
 	size_t commas = 0;
@@ -67,7 +67,7 @@ char *ary_backup_nodes_reorder(const char *urls, const struct ary_buf *failed)
 		for (size_t i = 0; i < list.count; i++) {
 			struct ary_bytes url = ary_bytes_cut(rest, ',', &rest);
 
-			if (ary_backup_nodes_has(failed, list.urls[i].base) != (pass == 1))
+			if (ary_address_list_has(failed, list.urls[i].base) != (pass == 1))
 				continue;
 			if (size > 0)
 				out[size++] = ',';
