@@ -31,6 +31,8 @@ void script_answer_alike(void *context, const struct stub_request *request,
 void script_start(struct script *script, stub_answer answer)
 {
 	script->stub = stub_start(answer, script);
+	/* Some commands first ask whether the store has shards. */
+	stub_ignore(script->stub, "/places");
 	snprintf(script->url, sizeof(script->url), "--server=http://127.0.0.1:%d",
 		 stub_port(script->stub));
 }

@@ -35,6 +35,7 @@ struct stub {
 	bool ends;
 	unsigned away_ms;
 	unsigned requests;
+	const char *ignored;
 	size_t filled_bytes;
 	struct connection connections[CONNECTIONS_MAX];
 	size_t connection_count;
@@ -166,8 +167,12 @@ static bool serve_one(struct connection *connection, struct stub_request *reques
 	request->on_connection++;
 	memset(reply, 0, sizeof(*reply));
 	pthread_mutex_lock(&stub->mutex);
-	request->number = ++stub->requests;
-	stub->answer(stub->context, request, reply);
+	if (stub->ignored != NULL && strcmp(request->target, stub->ignored) == 0) {
+		stub_respond(reply, "404 Not Found", "", "");
+	} else {
+		request->number = ++stub->requests;
+		stub->answer(stub->context, request, reply);
+	}
 	pthread_mutex_unlock(&stub->mutex);
 	if (reply->hangs)
 		return recv(connection->fd, &byte, 1, 0) == 1;
@@ -279,6 +284,13 @@ struct stub *stub_start(stub_answer answer, void *context)
 	stub->port = ntohs(address.sin_port);
 	assert_int_equal(pthread_create(&stub->thread, NULL, accept_all, stub), 0);
 	return stub;
+}
+
+void stub_ignore(struct stub *stub, const char *target)
+{
+	pthread_mutex_lock(&stub->mutex);
+	stub->ignored = target;
+	pthread_mutex_unlock(&stub->mutex);
 }
 
 int stub_port(const struct stub *stub)
