@@ -37,7 +37,8 @@ static enum ary_exit replay(const struct ary_import_source *lines, struct ary_st
 {
 	ary_backup_replay_warn_if_cache(lines->config);
 	enum ary_exit code = ary_import_lines(lines, store, report);
-	if (code != ARY_EXIT_OK && report->applied == 0)
+	/* With --merge, an earlier run may have begun the restore. */
+	if (code != ARY_EXIT_OK && report->applied == 0 && !lines->config->merge)
 		return code;
 	if (code != ARY_EXIT_OK)
 		return ary_complain(code, "the restore is incomplete; %s",
