@@ -177,7 +177,7 @@ static enum ary_status probe(struct ary_backup_discovery *discovery, const char 
 			continue;
 		status = open_server(discovery, url, id, &node, err);
 		node.timeout_ms =
-			ary_min_u64(discovery->config->timeout_ms, ARY_BACKUP_PROBE_MS_MAX);
+			ary_min_u64(discovery->config->timeout_ms, ARY_SHARD_PROBE_MS_MAX);
 		if (status == ARY_OK)
 			status = add_shard(discovery, &node, &index, err);
 	}

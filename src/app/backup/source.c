@@ -74,18 +74,13 @@ enum ary_status ary_backup_source_read_mark(const struct ary_backup_source *sour
 	return status;
 }
 
-static bool append_chunk(void *context, struct ary_bytes bytes)
-{
-	return ary_buf_append(context, bytes);
-}
-
 static enum ary_status get_remote_map(const struct ary_backup_source *source, struct ary_buf *out,
 				      struct ary_error *err)
 {
 	const struct ary_transfer_request request = {
 		.method = ARY_GET,
 		.path = "/keys/" ARY_PLACEMENT_KEY,
-		.sink = append_chunk,
+		.sink = ary_transfer_append,
 		.sink_context = out,
 	};
 	struct ary_transfer transfer = {.curl = NULL};

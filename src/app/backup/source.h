@@ -11,9 +11,6 @@
 #include "app/options/config.h"
 #include "store/store.h"
 
-/* How long to wait for a node that is asked only whether it belongs to another store. */
-enum { ARY_BACKUP_PROBE_MS_MAX = 3000 };
-
 struct ary_backup_source {
 	const struct ary_config *config;
 	struct ary_store *store;	   /* borrowed; NULL: a server */

@@ -7,6 +7,7 @@
 #include "app/client/address_list.h"
 #include "app/backup/replay.h"
 #include "app/backup/source.h"
+#include "app/client/shard.h"
 #include "app/options/console.h"
 #include "base/alloc.h"
 #include "base/number.h"
@@ -98,7 +99,7 @@ static struct ary_config config_for_probes(const struct ary_config *config)
 {
 	struct ary_config brief = *config;
 
-	brief.timeout_ms = ary_min_u64(config->timeout_ms, ARY_BACKUP_PROBE_MS_MAX);
+	brief.timeout_ms = ary_min_u64(config->timeout_ms, ARY_SHARD_PROBE_MS_MAX);
 	return brief;
 }
 

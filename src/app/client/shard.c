@@ -9,11 +9,6 @@
 #include "base/number.h"
 #include "change/change.h"
 
-static bool append_chunk(void *context, struct ary_bytes bytes)
-{
-	return ary_buf_append(context, bytes);
-}
-
 enum ary_status ary_shard_refresh(struct ary_shard_client *shard, struct ary_error *err)
 {
 	struct ary_placement_map map = {.count = 0};
@@ -21,7 +16,7 @@ enum ary_status ary_shard_refresh(struct ary_shard_client *shard, struct ary_err
 	const struct ary_transfer_request request = {
 		.method = ARY_GET,
 		.path = "/places",
-		.sink = append_chunk,
+		.sink = ary_transfer_append,
 		.sink_context = &text,
 	};
 	enum ary_status status = ary_transfer_run(&shard->transfer, &shard->server, &request, err);

@@ -31,6 +31,12 @@
 /* Receives the body of a 200 reply, chunk by chunk. Returns false to abort the transfer. */
 typedef bool (*ary_transfer_sink)(void *context, struct ary_bytes bytes);
 
+/* The sink that appends the whole body to CONTEXT, a struct ary_buf. */
+static inline bool ary_transfer_append(void *context, struct ary_bytes bytes)
+{
+	return ary_buf_append(context, bytes);
+}
+
 /* Supplies a streamed request body: writes at most SIZE bytes to OUT, and sets *SIZE_OUT to their
  * number; 0 ends the body. Returns false if the bytes cannot be read, which aborts the request. */
 typedef bool (*ary_transfer_source)(void *context, void *out, size_t size, size_t *size_out);

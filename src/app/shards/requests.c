@@ -8,11 +8,6 @@
 #include "base/number.h"
 #include "log/json_string.h"
 
-static bool append_chunk(void *context, struct ary_bytes bytes)
-{
-	return ary_buf_append(context, bytes);
-}
-
 /* Whether the reply in TRANSFER, whose body is TEXT, is from the shard that EXPECTED describes. */
 static bool is_expected(const struct ary_transfer *transfer, struct ary_bytes text,
 			const struct ary_placement *expected)
@@ -43,7 +38,7 @@ enum ary_status ary_shards_check_route(struct ary_shard_client *shard,
 	struct ary_buf path = {.size = 0}, text = {.size = 0};
 	struct ary_transfer_request request = {
 		.method = ARY_GET,
-		.sink = append_chunk,
+		.sink = ary_transfer_append,
 		.sink_context = &text,
 	};
 	enum ary_status status = ary_fail(err, ARY_NO_MEMORY, "no memory for a request");
