@@ -346,6 +346,23 @@ const struct ary_placement *ary_placement_map_find(const struct ary_placement_ma
 	return i > 0 ? &map->all[i - 1] : NULL;
 }
 
+const struct ary_placement *ary_placement_map_lookup(const struct ary_placement_map *map,
+						     struct ary_bytes key)
+{
+	static const struct ary_placement here = {.state = ARY_PLACEMENT_HERE};
+	const struct ary_placement *placement = ary_placement_map_find(map, key);
+
+	return placement != NULL ? placement : &here;
+}
+
+const struct ary_placement *ary_placement_map_find_exact(const struct ary_placement_map *map,
+							 struct ary_bytes prefix)
+{
+	const struct ary_placement *placement = ary_placement_map_find(map, prefix);
+
+	return placement != NULL && placement->prefix.size == prefix.size ? placement : NULL;
+}
+
 /* ---- Migration steps ---- */
 
 bool ary_placement_is_map(struct ary_bytes key, struct ary_bytes value)

@@ -148,6 +148,14 @@ void ary_placement_map_free(struct ary_placement_map *map);
 const struct ary_placement *ary_placement_map_find(const struct ary_placement_map *map,
 						   struct ary_bytes key);
 
+/* As ary_placement_map_find, but never NULL: a key that no prefix matches is HERE. */
+const struct ary_placement *ary_placement_map_lookup(const struct ary_placement_map *map,
+						     struct ary_bytes key);
+
+/* Returns the placement of exactly PREFIX, borrowed from MAP, or NULL. */
+const struct ary_placement *ary_placement_map_find_exact(const struct ary_placement_map *map,
+							 struct ary_bytes prefix);
+
 /* Whether KEY is ARY_PLACEMENT_KEY and VALUE is a valid, non-empty placement map. In a store that
  * is not sharded, that key may hold user data. */
 bool ary_placement_is_map(struct ary_bytes key, struct ary_bytes value);

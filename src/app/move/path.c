@@ -5,9 +5,7 @@
 const struct ary_placement *ary_move_entry(const struct ary_move *move,
 					   const struct ary_shard_client *shard)
 {
-	const struct ary_placement *entry = ary_shard_lookup(shard, move->prefix);
-
-	return entry != NULL && ary_bytes_equal(entry->prefix, move->prefix) ? entry : NULL;
+	return ary_placement_map_find_exact(&shard->map, move->prefix);
 }
 
 const struct ary_placement *ary_move_old_copy(const struct ary_move *move,

@@ -13,14 +13,6 @@ bool ary_draft_is_same_route(const struct ary_placement *a, const struct ary_pla
 	       ary_bytes_equal(a->also, b->also);
 }
 
-const struct ary_placement *ary_draft_find_exact(const struct ary_placement_map *map,
-						 struct ary_bytes prefix)
-{
-	const struct ary_placement *placement = ary_placement_map_find(map, prefix);
-
-	return placement != NULL && placement->prefix.size == prefix.size ? placement : NULL;
-}
-
 /* ---- Addresses ---- */
 
 static void add_address(struct ary_draft_addresses *list, struct ary_bytes url)
@@ -199,7 +191,8 @@ static void draft_range(const struct ary_draft_request *request, struct ary_draf
 			const struct ary_ownership_range *range)
 {
 	const struct ary_shard_client *shard = request->owners->survey->shards[request->shard];
-	const struct ary_placement *exact = ary_draft_find_exact(&shard->map, range->prefix);
+	const struct ary_placement *exact =
+		ary_placement_map_find_exact(&shard->map, range->prefix);
 	const struct ary_placement *outer = ary_placement_map_find(&draft->map, range->prefix);
 	struct ary_placement entry;
 

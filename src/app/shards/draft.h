@@ -46,8 +46,4 @@ void ary_draft_collect_addresses(const struct ary_survey *survey, size_t i,
 /* Whether A and B have the same state and the same route. */
 bool ary_draft_is_same_route(const struct ary_placement *a, const struct ary_placement *b);
 
-/* Returns the placement of exactly PREFIX in MAP, or NULL. */
-const struct ary_placement *ary_draft_find_exact(const struct ary_placement_map *map,
-						 struct ary_bytes prefix);
-
 #endif

@@ -69,8 +69,8 @@ static enum ary_status put_routes(struct ary_install *install, const struct ary_
 	for (size_t i = owners->count; status == ARY_OK && i-- > 0;) {
 		struct ary_bytes prefix = owners->ranges[i].prefix;
 		const struct ary_placement *route = ary_placement_map_find(wanted, prefix);
-		bool is_there = ary_draft_find_exact(&shard->map, prefix) != NULL ||
-				ary_draft_find_exact(now, prefix) != NULL;
+		bool is_there = ary_placement_map_find_exact(&shard->map, prefix) != NULL ||
+				ary_placement_map_find_exact(now, prefix) != NULL;
 		uint64_t seq;
 
 		if (route == NULL || route->state != ARY_PLACEMENT_AWAY ||
@@ -129,7 +129,7 @@ static void remove_left_overs(const struct ary_install *install,
 	for (size_t i = 0; i < map->count; i++) {
 		const struct ary_placement *entry = &map->all[i];
 		bool is_dropped = shard->knows_ids &&
-				  ary_draft_find_exact(wanted, entry->prefix) == NULL;
+				  ary_placement_map_find_exact(wanted, entry->prefix) == NULL;
 
 		if (!is_left_over(map, i) ||
 		    ary_ownership_find(owners, entry->prefix)->owner == owners->survey->count ||

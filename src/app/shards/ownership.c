@@ -16,15 +16,6 @@ static const char *url_of(const struct ary_survey *survey, size_t i)
 	return survey->shards[i]->server.url.base;
 }
 
-/* Returns the placement of KEY in MAP. Keys that no prefix matches are HERE. */
-static const struct ary_placement *lookup(const struct ary_placement_map *map, struct ary_bytes key)
-{
-	static const struct ary_placement here = {.state = ARY_PLACEMENT_HERE};
-	const struct ary_placement *placement = ary_placement_map_find(map, key);
-
-	return placement != NULL ? placement : &here;
-}
-
 bool ary_ownership_is_restored(const struct ary_shard_client *shard)
 {
 	for (size_t i = 0; i < shard->map.count; i++)
@@ -120,7 +111,7 @@ static uint64_t rank(const struct ary_survey *survey, size_t i,
 		     const struct ary_ownership_range *range)
 {
 	const struct ary_placement_map *map = map_of(survey, i);
-	const struct ary_placement *placement = lookup(map, range->prefix);
+	const struct ary_placement *placement = ary_placement_map_lookup(map, range->prefix);
 
 	if (map->count > 0 && placement->state == ARY_PLACEMENT_HERE)
 		return 2 * placement->move + 2;
@@ -137,7 +128,8 @@ static size_t find_named_heir(const struct ary_survey *survey,
 	size_t heir = survey->count;
 
 	for (size_t i = 0; i < survey->count; i++) {
-		size_t named = ary_survey_find(survey, lookup(map_of(survey, i), range->prefix));
+		size_t named = ary_survey_find(survey, ary_placement_map_lookup(map_of(survey, i),
+										range->prefix));
 
 		if (named == survey->count || !ary_ownership_is_restored(survey->shards[named]) ||
 		    survey->notes[named].backup.count > 0)
@@ -230,7 +222,8 @@ size_t ary_ownership_find_successor(const struct ary_survey *survey,
 
 	for (size_t i = 0; i < survey->count; i++) {
 		const struct ary_shard_client *shard = survey->shards[i];
-		const struct ary_placement *entry = lookup(&shard->map, range->prefix);
+		const struct ary_placement *entry =
+			ary_placement_map_lookup(&shard->map, range->prefix);
 		int own = ary_ownership_is_restored(shard) ? 2 : 0;
 
 		/* A takeover that has begun comes first, because its last step may still arrive. */
@@ -250,7 +243,7 @@ uint64_t ary_ownership_next_move(const struct ary_survey *survey, struct ary_byt
 	uint64_t last = 0;
 
 	for (size_t i = 0; i < survey->count; i++)
-		last = ary_max_u64(last, lookup(map_of(survey, i), prefix)->move);
+		last = ary_max_u64(last, ary_placement_map_lookup(map_of(survey, i), prefix)->move);
 	return last + 1;
 }
 
@@ -259,7 +252,8 @@ static bool is_lost(const struct ary_survey *survey, const struct ary_ownership_
 {
 	for (size_t i = 0; i < survey->count; i++) {
 		const struct ary_placement_map *map = map_of(survey, i);
-		const struct ary_placement *entry = lookup(&survey->shards[i]->map, range->prefix);
+		const struct ary_placement *entry =
+			ary_placement_map_lookup(&survey->shards[i]->map, range->prefix);
 
 		if (map->count == 0 || (entry->state == ARY_PLACEMENT_COPYING &&
 					entry->store != survey->shards[i]->id))
@@ -343,7 +337,8 @@ bool ary_ownership_is_abandoned(const struct ary_ownership *owners,
 
 	if (owner == survey->count)
 		return false;
-	const struct ary_placement *source = lookup(map_of(survey, owner), copy->prefix);
+	const struct ary_placement *source =
+		ary_placement_map_lookup(map_of(survey, owner), copy->prefix);
 	if (!ary_ownership_is_restored(survey->shards[owner]))
 		return source->to.size == 0 || source->move != copy->move;
 	/* The lost source may have handed over after its backup. Then a complete copy is newer. */

@@ -12,7 +12,6 @@
 static bool is_expected(const struct ary_transfer *transfer, struct ary_bytes text,
 			const struct ary_placement *expected)
 {
-	static const struct ary_placement here = {.state = ARY_PLACEMENT_HERE};
 	struct ary_bytes ids = ary_bytes_of(ary_transfer_header(transfer, "Aryavarth-Store"));
 	struct ary_placement_map map = {.count = 0};
 	uint64_t id;
@@ -22,9 +21,7 @@ static bool is_expected(const struct ary_transfer *transfer, struct ary_bytes te
 		       (ary_parse_u64(ary_bytes_trim(ids), &id) && id == expected->store);
 	if (ary_placement_map_read(text, &map, NULL) != ARY_OK)
 		return false;
-	const struct ary_placement *placement = ary_placement_map_find(&map, expected->prefix);
-	if (placement == NULL)
-		placement = &here;
+	const struct ary_placement *placement = ary_placement_map_lookup(&map, expected->prefix);
 	bool is_same = map.count > 0 && placement->state == expected->state &&
 		       placement->move == expected->move;
 

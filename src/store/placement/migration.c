@@ -28,12 +28,7 @@ static struct ary_placements *latest_table(const struct ary_store *store)
 static const struct ary_placement *find_exact(const struct ary_placements *table,
 					      struct ary_bytes prefix)
 {
-	const struct ary_placement *placement;
-
-	for (size_t i = 0; (placement = ary_placements_at(table, i)) != NULL; i++)
-		if (ary_bytes_equal(placement->prefix, prefix))
-			return placement;
-	return NULL;
+	return ary_placement_map_find_exact(ary_placements_map(table), prefix);
 }
 
 static struct ary_placement_note *note_of(const struct ary_placements *table,

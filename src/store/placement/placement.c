@@ -151,10 +151,7 @@ uint64_t ary_placements_shard_id(struct ary_store *store)
 
 static const struct ary_placement *find(const struct ary_placements *table, struct ary_bytes key)
 {
-	const struct ary_placement *placement =
-		table != NULL ? ary_placement_map_find(&table->map, key) : NULL;
-
-	return placement != NULL ? placement : &all_local;
+	return ary_placement_map_lookup(ary_placements_map(table), key);
 }
 
 const struct ary_placement *ary_placements_find(const struct ary_placements *table,

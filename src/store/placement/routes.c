@@ -9,14 +9,6 @@
 #include "base/alloc.h"
 #include "store/placement/placement_private.h"
 
-static const struct ary_placement *find(const struct ary_placement_map *map, struct ary_bytes key)
-{
-	static const struct ary_placement all_local = {.state = ARY_PLACEMENT_HERE};
-	const struct ary_placement *placement = ary_placement_map_find(map, key);
-
-	return placement != NULL ? placement : &all_local;
-}
-
 /* Returns prefix I of the prefixes of OLD and WANTED, and then the empty one. Every key has the
  * same two placements as one of these prefixes. */
 static struct ary_bytes prefix_at(const struct ary_placement_map *old,
@@ -53,7 +45,8 @@ enum ary_status ary_placements_check_repair(const struct ary_placement_map *old,
 {
 	for (size_t i = 0; i <= old->count + wanted->count; i++) {
 		struct ary_bytes prefix = prefix_at(old, wanted, i);
-		const char *why = objection_to(find(old, prefix), find(wanted, prefix));
+		const char *why = objection_to(ary_placement_map_lookup(old, prefix),
+					       ary_placement_map_lookup(wanted, prefix));
 
 		if (why != NULL)
 			return ary_fail(err, ARY_CONFLICT, "'%.*s' %s", ARY_PLACEMENT_SHOW(prefix),
@@ -98,7 +91,8 @@ bool ary_placements_encode_repair(const struct ary_placements *table,
 	for (size_t i = 0; i <= old->count + wanted->count; i++) {
 		struct ary_bytes prefix = prefix_at(old, wanted, i);
 
-		inherit(find(old, prefix), &all[find(&after, prefix) - all]);
+		inherit(ary_placement_map_lookup(old, prefix),
+			&all[ary_placement_map_lookup(&after, prefix) - all]);
 	}
 	if (lacks_root && all[0].move == 0 && all[0].since == 0) {
 		after.all++;
