@@ -109,9 +109,14 @@ class Killer:
 
         def kill():
             # A write that waits for the followers delays the Jump, so the pause must end.
-            is_early = wait_for_jump(self.site.election_ms / 3000)
+            # A holder of the lock may be waiting for the followers, too.
+            is_early = (wait_for_jump(self.site.election_ms / 3000) and
+                        self.site.lock.acquire(timeout=0.05))
             if is_early:
-                self.kill("Jump", victims, True)
+                try:
+                    self.kill("Jump", victims, True)
+                finally:
+                    self.site.lock.release()
                 self.site.counts["uncommitted Jumps"] += 1
             for node in followers:
                 node.process.send_signal(signal.SIGCONT)

@@ -254,7 +254,7 @@ TEST(keys_that_never_moved_keep_their_history)
 TEST(oldest_of_more_than_100_takeovers_count_for_all_keys)
 {
 	uint64_t since[101];
-	char prefix[10];
+	char prefix[20];
 
 	for (int i = 0; i <= 100; i++) {
 		assert_int_equal(history_since("x", true), 0);
