@@ -166,7 +166,10 @@ renew c
 hand_over "$url_b"
 ask 200 "$url_b/changes"
 mv body backup
+# Else the move's repair would remove the old copy.
+stop a
 move p/ "$url_b" "$url_c"
+start a
 step "$url_c" here "\"to\":\"$url_b\""
 step "$url_b" copying "\"at\":\"$url_c\",\"move\":$tag"
 expect 3 move p/ --take-back --server "$url_a"

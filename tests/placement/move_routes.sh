@@ -173,7 +173,10 @@ has "$url_b" p/1
 
 # ---- But a target that has given the keys on is no reason to take them back ----
 take_steps 6 p/ "$url_a" "$url_b"
+# Else the move's repair would remove the old copy.
+stop a
 move p/ "$url_b" "$url_c"
+start a --listen "${url_a#http://}"
 expect 3 move p/ --take-back --server "$url_a"
 complained "has given them to $url_c"
 expect 0 move p/ --server "$url_a" --to "$url_c"

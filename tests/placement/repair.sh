@@ -138,6 +138,22 @@ has_routes "$b" ">$a,p/>$d,q/>$d"
 holds 0 "$b"
 ask 409 -X PUT -d "{\"q/\":{\"state\":\"copying\",\"at\":\"$d\",\"move\":$number}}" "$b/places"
 
+# ---- The source's old copy stays until the target has taken over ----
+send_step "$d" q/ here "\"to\":\"$b\",\"move\":$number"
+number=$tag
+send_step "$b" q/ copying "\"at\":\"$d\",\"move\":$number"
+ask 200 -H 'Content-Type: application/x-ndjson' --data-binary @lines "$b/changes?move=$number"
+handed="\"move\":$number,\"copied\":$number"
+send_step "$b" q/ copying "\"at\":\"$d\",$handed"
+send_step "$d" q/ away "\"at\":\"$b\",$handed"
+expect 1 places --repair --server "$b"
+map_has "$d" copied
+send_step "$b" q/ here "$handed"
+expect 0 places --repair --server "$b"
+map_lacks "$d" copied
+holds 1 "$d"
+move q/ "$b" "$d"
+
 # ---- An old copy of a directory answers to the same ID ----
 stop a
 cp -r storea storee

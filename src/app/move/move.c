@@ -3,6 +3,7 @@
  * of a cluster has failed, it reads the maps again, as a second run of the command would. */
 #include <stdio.h>
 
+#include "app/client/address_list.h"
 #include "app/move/move_check.h"
 #include "app/move/move_private.h"
 #include "app/options/console.h"
@@ -51,6 +52,9 @@ static bool repair_routes(const struct ary_move *move)
 
 	if (move->config->to != NULL)
 		ary_repair_add(&repair, move->config->to, 0);
+	/* The repair removes the old copy then. */
+	if (move->source == NULL && move->source_urls.size > 0)
+		ary_repair_add(&repair, (const char *)move->source_urls.data, 0);
 	return ary_repair_run(&repair, move->config->running_server);
 }
 
@@ -127,6 +131,11 @@ static enum ary_status migrate(struct ary_move *move)
 		status = ary_move_begin(move);
 	if (status != ARY_OK)
 		return status;
+	move->source_urls.size = 0;
+	for (struct ary_bytes rest = ary_buf_view(&move->source->urls); rest.size > 0;)
+		if (!ary_address_list_add(&move->source_urls,
+					  (const char *)ary_bytes_cut(rest, '\0', &rest).data))
+			return ary_fail(&move->err, ARY_NO_MEMORY, "no memory for the addresses");
 	if (++move->copies < COPIES_MAX)
 		move->retry_until_ms = 0;
 	else
@@ -337,6 +346,7 @@ enum ary_exit ary_cmd_move(const struct ary_config *config)
 	else
 		code = move_prefix(&move);
 	ary_move_release_path(&move);
+	ary_buf_release(&move.source_urls);
 	ary_shard_close(&move.server);
 	return code;
 }

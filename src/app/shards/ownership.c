@@ -329,8 +329,8 @@ static bool lacks_shard(const struct ary_ownership *owners)
 	return false;
 }
 
-bool ary_ownership_is_abandoned(const struct ary_ownership *owners,
-				const struct ary_placement *copy)
+/* Whether the move of COPY, an entry in the state COPYING, can never end with a takeover. */
+static bool is_abandoned(const struct ary_ownership *owners, const struct ary_placement *copy)
 {
 	const struct ary_survey *survey = owners->survey;
 	size_t owner = ary_ownership_find(owners, copy->prefix)->owner;
@@ -346,6 +346,20 @@ bool ary_ownership_is_abandoned(const struct ary_ownership *owners,
 	       (source->move == copy->move && source->to.size == 0);
 }
 
+bool ary_ownership_is_obsolete(const struct ary_ownership *owners, const struct ary_placement *copy)
+{
+	const struct ary_survey *survey = owners->survey;
+
+	if (copy->state == ARY_PLACEMENT_COPYING)
+		return is_abandoned(owners, copy);
+	size_t owner = ary_ownership_find(owners, copy->prefix)->owner;
+	/* Only its number proves that the owner has these keys, and not those of an older time. */
+	return copy->copied > 0 && owner < survey->count &&
+	       ary_survey_owns(survey, survey->shards[owner], copy->prefix) &&
+	       ary_placement_map_lookup(&survey->shards[owner]->map, copy->prefix)->move >=
+		       copy->move;
+}
+
 /* Refuses to give keys to a restored shard, if another shard has a later copy of them. */
 static enum ary_status check_copies(const struct ary_ownership *owners, size_t i,
 				    struct ary_error *err)
@@ -357,8 +371,7 @@ static enum ary_status check_copies(const struct ary_ownership *owners, size_t i
 		size_t owner = ary_ownership_find(owners, copy->prefix)->owner;
 
 		if (copy->state == ARY_PLACEMENT_COPYING && owner < survey->count &&
-		    ary_ownership_is_restored(survey->shards[owner]) &&
-		    !ary_ownership_is_abandoned(owners, copy))
+		    ary_ownership_is_restored(survey->shards[owner]) && !is_abandoned(owners, copy))
 			return ary_fail(
 				err, ARY_CONFLICT,
 				"%s has a copy that may be newer than the backup; to use it, "

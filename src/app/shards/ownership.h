@@ -58,10 +58,10 @@ uint64_t ary_ownership_next_move(const struct ary_survey *survey, struct ary_byt
 ARY_MUST_CHECK enum ary_status ary_ownership_check_ids(const struct ary_survey *survey,
 						       struct ary_error *err);
 
-/* Whether the migration of COPY, a placement in state COPYING, can never hand its prefix over, or
- * must not because its source is restored. */
-bool ary_ownership_is_abandoned(const struct ary_ownership *owners,
-				const struct ary_placement *copy);
+/* Whether the entry COPY has keys for a move that is over: a target's copy that will never be taken
+ * over, or a source's old copy after the takeover. */
+bool ary_ownership_is_obsolete(const struct ary_ownership *owners,
+			       const struct ary_placement *copy);
 
 /* Whether SHARD was restored, and does not know which keys it owns. */
 bool ary_ownership_is_restored(const struct ary_shard_client *shard);

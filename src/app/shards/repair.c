@@ -144,8 +144,7 @@ static enum ary_status abandon_copies(struct run *run, size_t i, struct ary_erro
 						   .move = copy->move};
 		uint64_t seq;
 
-		if (!shard->knows_ids || copy->state != ARY_PLACEMENT_COPYING ||
-		    !ary_ownership_is_abandoned(&run->owners, copy))
+		if (!shard->knows_ids || !ary_ownership_is_obsolete(&run->owners, copy))
 			continue;
 		status = ary_shard_step(shard, &step, &seq, err);
 		run->is_outdated = run->has_abandoned = true;
