@@ -29,6 +29,7 @@ BUGS = {
     "lower-move": "an entry that takes the place of others keeps its own move number",
     "touch-moving": "a repair rewrites an entry that is moving",
     "abandon-any": "a repair abandons a copy whose move is still running",
+    "drop-early": "a repair removes a source's old copy before the takeover",
     "any-away": "move takes every route to its target for an interrupted move",
     "keep-entries": "a repair drops no entry",
 }
@@ -213,6 +214,13 @@ def plan(bug, entries, owners):
     return wanted
 
 
+def is_obsolete(bug, entry, theirs):
+    """Whether ENTRY has a copy for a move that is over. THEIRS is the owner's entry, or None."""
+    if entry.state == COPYING:
+        return theirs and (not theirs.peer or theirs.move != entry.move or bug == "abandon-any")
+    return entry.copied and (theirs and theirs.move >= entry.move or bug == "drop-early")
+
+
 def repair(bug, names):
     """NAMES: the stores that reply, in the order in which the survey finds them."""
     seen = {}
@@ -230,11 +238,8 @@ def repair(bug, names):
     for name in names:
         entries, revision = seen[name]
         for prefix, entry in entries.items():
-            if entry.state != COPYING or not owners[prefix]:
-                continue
-            theirs = find(seen[owners[prefix]][0], prefix)
-            if (not theirs.peer or theirs.move != entry.move or bug == "abandon-any") and \
-                    (yield name, "drop", prefix, entry.peer, entry.move):
+            if is_obsolete(bug, entry, owners[prefix] and find(seen[owners[prefix]][0], prefix)) \
+                    and (yield name, "drop", prefix, entry.peer, entry.move):
                 yield name, "remove", prefix, entry.move
         yield name, "rewrite", plan(bug, entries, owners), revision
 
