@@ -16,20 +16,20 @@
 #include "app/options/console.h"
 #include "env/input.h"
 
-/* Says what to do after a restore that has applied some lines, and then failed with STATUS. */
+/* Whether the store will refuse a restore that has failed with STATUS again. */
+static bool is_refusal(enum ary_status status)
+{
+	return status == ARY_DENIED || status == ARY_CONFLICT || status == ARY_TOO_LARGE ||
+	       status == ARY_INVALID || status == ARY_UNSUPPORTED;
+}
+
+/* Says what to do after a restore has failed with STATUS. */
 static const char *advise(const struct ary_config *config, enum ary_status status)
 {
-	switch (status) {
-	case ARY_DENIED:
-	case ARY_CONFLICT:
-	case ARY_TOO_LARGE:
-	case ARY_INVALID:
-	case ARY_UNSUPPORTED:
+	if (is_refusal(status))
 		return "the store will refuse it again until the cause is removed";
-	default:
-		return config->merge ? "to finish it, run the same command again"
-				     : "to finish it, run the same command with --merge";
-	}
+	return config->merge ? "to finish it, run the same command again"
+			     : "to finish it, run the same command with --merge";
 }
 
 static enum ary_exit replay(const struct ary_import_source *lines, struct ary_store *store,
@@ -38,7 +38,8 @@ static enum ary_exit replay(const struct ary_import_source *lines, struct ary_st
 	ary_backup_replay_warn_if_cache(lines->config);
 	enum ary_exit code = ary_import_lines(lines, store, report);
 	/* With --merge, an earlier run may have begun the restore. */
-	if (code != ARY_EXIT_OK && report->applied == 0 && !lines->config->merge)
+	if (code != ARY_EXIT_OK && report->applied == 0 &&
+	    (!lines->config->merge || is_refusal(report->error.status)))
 		return code;
 	if (code != ARY_EXIT_OK)
 		return ary_complain(code, "the restore is incomplete; %s",
