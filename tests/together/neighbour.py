@@ -29,7 +29,7 @@ WEIGHTS = {("GET", "/keys"): 8, ("DELETE", "/keys"): 2, ("GET", "/changes"): 5,
 # Any request may have these headers. The first five are those that shards send to each other.
 COMMON_HEADERS = (
     "Aryavarth-Permissions", "Aryavarth-Passes", "Aryavarth-Store", "Aryavarth-Store-Passes",
-    "X-Request-Id", "Accept", "Accept-Encoding", "Connection", "Expect", "Origin",
+    "Aryavarth-Rate", "X-Request-Id", "Accept", "Accept-Encoding", "Connection", "Expect", "Origin",
     "Sec-Fetch-Mode", "Sec-Fetch-Site", "X-Forwarded-Prefix", "X-Forwarded-Proto")
 # How often a request has the parameter, if not seldom.
 CHANCES = {"prefix": 0.8, "incr": 0.9, "confirm": 0.7, "Aryavarth-Meta-Author": 0.3, "lock": 0.2,
@@ -51,10 +51,10 @@ VALUES = {
     "Connection": ["Authorization", "Aryavarth-Permissions", "Aryavarth-Passes"],
     "Expect": ["100-continue"], "Origin": ["https://app.example"], "Sec-Fetch-Mode": ["navigate"],
     "Sec-Fetch-Site": ["same-origin"], "X-Forwarded-Prefix": ["/kv"],
-    "X-Forwarded-Proto": ["https"],
+    "X-Forwarded-Proto": ["https"], "Aryavarth-Rate": ["1000000 1f", "0 1f"],
     **dict.fromkeys(("add", "remove", "replace", "by", "lead"), ["127.0.0.1:1"]),
     **dict.fromkeys(("reverse", "count", "confirm", "history", "fence", "lock", "renew", "follow",
-                     "full", "copy", "required", "verbose"), [""])}
+                     "full", "copy", "required", "verbose", "traffic"), [""])}
 PLACES = '{"p/":{"state":"away","at":"http://127.0.0.1:1","move":1}}'
 FORM_TYPE = "multipart/form-data; boundary=cut"
 # More than any quota allows.

@@ -17,8 +17,9 @@ import tempfile
 import topologies
 import updates
 import writes
-from callers import token_lines
+from callers import CALLERS, token_lines
 from model import HOUR
+from neighbour import Known, Neighbour
 from nodes import ONE_IN, Site
 from users import MOVABLE, Tally, Users, all_parameters
 from world import KEYS, PREFIXES, World
@@ -218,6 +219,13 @@ class Round:
             self.site.run("verify", "--dir", node.dir)
 
 
+def make_each_parameter():
+    """Fails on a parameter that neighbour.py has no values for, whichever ones a tour picks."""
+    neighbour = Neighbour(CALLERS[0], random.Random(0), Known(1, 1, [1], ["key"]))
+    for operation, name in all_parameters():
+        neighbour.make(operation, name)
+
+
 def tour(site, chance, tally, has_clusters, tell):
     """Users send each operation to one node, to a cluster, and to both as shards. Each parameter
     goes to one of the three."""
@@ -261,6 +269,7 @@ def new_site(program, host, folder, story):
 
 
 def main(program, host, folder, build, first_seed, rounds):
+    make_each_parameter()
     tally, story = Tally(), collections.deque(maxlen=40)
     for number, seed in enumerate(range(int(first_seed), int(first_seed) + int(rounds))):
         print("seed", seed, flush=True)
