@@ -7,6 +7,7 @@
 # shellcheck source=tests/lib/recipe.sh
 . "$(dirname "$0")/../lib/recipe.sh"
 
+need_jwts
 cd "$work" || exit 1
 mkdir etc bin
 sed -n 's/^    \(issuer\|app\) /\1 /p' "$top/docs/JWT.md" | head -n 4 >etc/tokens
@@ -16,8 +17,6 @@ refuses() {
 	expect 2 serve --dir store --listen 127.0.0.1:0 --tokens etc/tokens
 	complained "$1"
 }
-run serve --dir store --listen 127.0.0.1:0 --tokens etc/tokens
-grep -q 'without libjose' err && { echo "skipped: built without libjose"; exit 77; }
 refuses 'line 1: .*etc/app.jwks'
 echo '<html>' >etc/app.jwks
 refuses 'etc/app.jwks: line 1, column 1: the JWK set is not valid JSON'

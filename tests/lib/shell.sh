@@ -148,6 +148,13 @@ can_share() {
 	! "$aryavarth" serve --peers none 2>&1 | grep -q 'built without clusters'
 }
 
+# Skips the test if the program was built without libjose. With it, the missing JWK set is refused.
+need_jwts() {
+	echo 'issuer app https://id.example/ audience none.jwks' >"$work/issuer"
+	run serve --dir "$work/none" --listen 127.0.0.1:0 --tokens "$work/issuer"
+	! grep -q 'without libjose' "$work/err" || { echo "skipped: built without libjose"; exit 77; }
+}
+
 # Prints a loopback address that is this run's own, so that no other test has its ports.
 own_host() {
 	echo "127.$(($$ / 62500 % 250 + 1)).$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1))"

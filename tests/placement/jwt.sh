@@ -8,6 +8,7 @@
 # shellcheck source=tests/lib/placement.sh
 . "$(dirname "$0")/../lib/placement.sh"
 
+need_jwts
 cd "$work" || exit 1
 sign() {
 	python3 "$top/tests/lib/jwt_sign.py" "$@"
@@ -22,8 +23,6 @@ $issuer write jwt teams/{groups}/ value=4M
 root admin $(printf root | sha256sum | cut -d ' ' -f 1)
 END
 cp a/tokens c/tokens
-run serve --dir none --listen 127.0.0.1:0 --tokens a/tokens
-grep -q 'without libjose' err && { echo "skipped: built without libjose"; exit 77; }
 sign jwks >a/app.jwks
 sign jwks 'a secret that only the third shard has' >c/app.jwks
 export ARYAVARTH_TOKEN=root

@@ -10,6 +10,7 @@
 . "$(dirname "$0")/../lib/quota.sh"
 
 signer=$(cd "$(dirname "$0")/../lib" && pwd)/jwt_sign.py
+need_jwts
 cd "$work" || exit 1
 unset http_proxy https_proxy
 {
@@ -18,9 +19,6 @@ unset http_proxy https_proxy
 	echo 'app write jwt here/{sub}/ keys=1'
 	echo 'app write jwt away/{sub}/ keys=1'
 } >tokens
-# Without the issuer's keys, the server does not start. Its message tells whether it has libjose.
-expect 2 serve --dir none --listen 127.0.0.1:0 --tokens tokens
-grep -q 'without libjose' err && { echo "skipped: built without libjose"; exit 77; }
 python3 "$signer" jwks >app.jwks
 ann=$(python3 "$signer" token ann)
 bob=$(python3 "$signer" token bob)

@@ -9,6 +9,7 @@
 # shellcheck disable=SC2154 # the helpers set the URLs
 
 sign=$top/tests/lib/jwt_sign.py
+need_jwts
 cd "$work" || exit 1
 unset http_proxy https_proxy
 
@@ -21,8 +22,6 @@ python3 "$sign" jwks >app.jwks || exit 77
 	echo "job write $(printf job | sha256sum | cut -d ' ' -f 1) u/job/ writes=100"
 	echo 'anyone stats -'
 } >tokens
-run serve --dir none --tokens tokens --listen nowhere:x
-! grep -q libjose err || exit 77
 ann=$(python3 "$sign" token ann)
 start a --tokens tokens --user-writes 1 --user-streams 2
 start b --tokens tokens --user-writes 1 --user-streams 2
