@@ -152,7 +152,9 @@ can_share() {
 need_jwts() {
 	echo 'issuer app https://id.example/ audience none.jwks' >"$work/issuer"
 	run serve --dir "$work/none" --listen 127.0.0.1:0 --tokens "$work/issuer"
-	! grep -q 'without libjose' "$work/err" || { echo "skipped: built without libjose"; exit 77; }
+	grep -q "without libjose" "$work/err" || return 0
+	echo "skipped: built without libjose"
+	exit 77
 }
 
 # Prints a loopback address that is this run's own, so that no other test has its ports.
