@@ -67,28 +67,38 @@ test_in() {
 			TESTS_ENVIRONMENT='EXCHANGES=; export EXCHANGES;'
 }
 
+# Runs steps like run_beside, but only on processor time that nothing else wants.
+run_idle() {
+	renice -n 19 -p "$BASHPID" >/dev/null
+	run_beside "$@"
+}
+
 # run_steps LOG-FOLDER STEP...: runs steps one after the other. Those with a plus sign before their
-# names are a second row, which runs in the background from the place of the first of them on. The
-# last line is "N passed, N failed". Fails if any step did.
+# names are a second row, which runs in the background from the place of the first of them on. Those
+# with a minus sign are a third row, which runs from the start at the lowest priority. The last line
+# is "N passed, N failed". Fails if any step did.
 run_steps() {
-	local name beside=() row=''
+	local name beside=() idle=() row='' idle_row
 	logs=$root/build/$1
 	shift
 	mkdir -p "$logs"
 	for name; do
-		declare -F "step_${name#+}" >/dev/null || die "no such step: $name"
+		declare -F "step_${name#[+-]}" >/dev/null || die "no such step: $name"
 		[[ $name != +* ]] || beside+=("${name#+}")
+		[[ $name != -* ]] || idle+=("${name#-}")
 	done
+	run_idle "${idle[@]}" &
+	idle_row=$!
 	for name; do
-		if [[ $name != +* ]]; then
+		if [[ $name != [+-]* ]]; then
 			run_step "$name"
-		elif [[ -z $row ]]; then
+		elif [[ $name = +* && -z $row ]]; then
 			run_beside "${beside[@]}" &
 			row=$!
 		fi
 	done
-	[[ -z $row ]] || wait "$row"
-	show_beside "${beside[@]}"
+	wait "$idle_row" ${row:+"$row"}
+	show_beside "${beside[@]}" "${idle[@]}"
 	printf '\n######## %d:%02d after the start\n' $((SECONDS / 60)) $((SECONDS % 60))
 	printf '%s\n' "${verdicts[@]}"
 	printf '%d passed, %d failed\n' "$passed" "$failed"
