@@ -344,6 +344,34 @@ TEST(open_upload_cannot_grow_beyond_the_memory_of_its_user)
 	rest_expect_flight(rest, 0);
 }
 
+/* Returns how many keys the undo at TARGET has for the user `fast`. */
+static unsigned count_undone(const char *target)
+{
+	char *token = jwt_with("\"sub\":\"fast\",\"fast\":\"1\"," JWT_FAR_EXP);
+	struct client_reply reply;
+	char field[FIELD_BYTES];
+	unsigned count = 0;
+
+	(void)snprintf(field, sizeof(field), "Authorization: Bearer %s", token);
+	assert_int_equal(client_ask(rest->client, "GET", target, field, &reply), 200);
+	for (const char *at = (const char *)reply.body; (at = strstr(at, "\"Rm\"")) != NULL; at++)
+		count++;
+	client_reply_release(&reply);
+	free(token);
+	return count;
+}
+
+/* Each stream may hold 1 MiB, and a changed key takes twice its length. A page is one pass. */
+TEST(undo_holds_only_a_part_of_the_memory_of_its_user)
+{
+	char prefix[1000];
+
+	(void)snprintf(prefix, sizeof(prefix), "fast/1/%0990d", 0);
+	expect_last(send_as("fast", "POST /changes", "", changes(prefix, 600, false)), 200, "");
+	assert_in_range(count_undone("/changes?undo=0&limit=600"), 400, MIB / 2000);
+	assert_int_equal(count_undone("/changes?undo=0"), 600);
+}
+
 TEST(refused_upload_holds_no_memory_while_its_body_is_missing)
 {
 	(void)send_as("ann", "POST /changes", "Content-Length: 999\r\n",

@@ -9,6 +9,7 @@
 #include "api/message/response.h"
 #include "api/message/uri.h"
 #include "api/proxy/placement.h"
+#include "api/rate/rate.h"
 #include "base/alloc.h"
 #include "base/diag.h"
 #include "store/history/undo.h"
@@ -164,6 +165,7 @@ enum ary_step ary_undo_begin(struct ary_api *api, struct ary_call *call)
 	call->free_work = free_stream;
 	stream->request.find = begin_changes;
 	stream->options.budget = ary_api_flight_bytes(api);
+	stream->options.bytes_max = ary_rate_stream_bytes_max(call);
 	if (call->grant != NULL) {
 		stream->grant = ary_grant_ref(call->grant);
 		stream->options.only = &stream->grant->keys[ARY_PERMISSION_WRITE];

@@ -21,6 +21,7 @@ enum {
 	USERS_SHARES = 6,	  /* of all users: less than the half that long bodies may take */
 	FIELD_BYTES_MAX = 40,	  /* of Aryavarth-Rate */
 	SMALL_BYTES = 64 * 1024,
+	STREAM_BYTES_MIN = 1024 * 1024,
 	REFUSAL_MS = 10,	 /* how long a refusal stays in the bucket of refusals */
 	REFUSALS_FULL_MS = 1000, /* the bucket is full; it may be overfilled by as much again */
 };
@@ -187,6 +188,13 @@ uint64_t ary_rate_import_bytes_max(const struct ary_call *call)
 	uint64_t share = share_bytes(call);
 
 	return share > 0 ? 2 * ary_max_u64(share, ARY_IMPORTER_BASE_BYTES) : 0;
+}
+
+uint64_t ary_rate_stream_bytes_max(const struct ary_call *call)
+{
+	uint64_t share = share_bytes(call);
+
+	return share > 0 ? ary_max_u64(share / call->usage.streams_max, STREAM_BYTES_MIN) : 0;
 }
 
 enum ary_step ary_rate_check_bytes(struct ary_call *call)

@@ -93,4 +93,8 @@ void ary_rate_take_response(struct ary_call *call);
  * share; 0: there is no such limit. */
 uint64_t ary_rate_import_bytes_max(const struct ary_call *call);
 
+/* Returns the working memory that CALL, one of its user's streams, may hold; 0: there is no such
+ * limit. It is at least 1 MiB. */
+uint64_t ary_rate_stream_bytes_max(const struct ary_call *call);
+
 #endif

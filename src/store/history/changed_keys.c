@@ -115,6 +115,12 @@ static enum ary_status put(struct ary_index *index, const struct ary_history_lin
 	return ARY_OK;
 }
 
+static bool is_overfull(const struct ary_changed_keys *keys)
+{
+	return ary_index_count(keys->now) > keys->max ||
+	       (keys->bytes_max > 0 && keys->bytes > keys->bytes_max);
+}
+
 static enum ary_status visit_now(void *context, const struct ary_history_line *line,
 				 struct ary_error *err)
 {
@@ -126,12 +132,11 @@ static enum ary_status visit_now(void *context, const struct ary_history_line *l
 	if (status != ARY_OK || ary_index_count(keys->now) == count)
 		return status;
 	keys->bytes += KEY_BYTES + 2 * line->record->key.size;
-	while (ary_index_count(keys->now) > keys->max || !reserve_budget(keys)) {
+	while (is_overfull(keys) || !reserve_budget(keys)) {
 		/* With less than an eighth of the memory budget, fail. The query would have to
 		 * collect the keys in too many ranges, and would read all changes again for each
 		 * range. */
-		if (ary_index_count(keys->now) <= keys->max &&
-		    keys->taken_bytes < keys->budget->max / 8)
+		if (!is_overfull(keys) && keys->taken_bytes < keys->budget->max / 8)
 			return ary_fail(err, ARY_BUSY,
 					"other requests use the memory for the changed keys");
 		if (!drop_last(keys))

@@ -2,8 +2,9 @@
 /* Collects the keys that have changed after a point in time, and finds the version that each had at
  * that point.
  *
- * The keys are collected in ranges, in byte order. A range ends at `max` keys, or where more keys
- * would leave less than half of the memory `budget` free. The caller then collects the next range.
+ * The keys are collected in ranges, in byte order. A range ends at `max` keys, at `bytes_max`, or
+ * where more keys would leave less than half of the memory `budget` free. The caller then collects
+ * the next range.
  *
  * Threads: one at a time. Memory: about 85 bytes for each key, plus twice its length. */
 #ifndef ARY_STORE_HISTORY_CHANGED_KEYS_H
@@ -19,6 +20,7 @@ struct ary_changed_keys {
 	struct ary_bytes prefix;	 /* borrowed */
 	const struct ary_prefixes *only; /* prefix filter; borrowed; NULL: all keys */
 	uint64_t max;
+	uint64_t bytes_max;	   /* of `bytes`; must have room for a key; 0: no limit */
 	struct ary_budget *budget; /* memory budget; borrowed; NULL: no limit */
 	/* `bytes`: the memory that the keys need. `taken_bytes`: the amount taken from `budget`,
 	 * until ary_changed_keys_release returns it. */

@@ -35,11 +35,12 @@ struct ary_history_changes_options {
 	struct ary_bytes prefix;
 	/* prefix filter: the keys that the client may read; borrowed until the close. NULL: all */
 	const struct ary_prefixes *only;
-	uint64_t keys_max; /* the most changed keys to hold in memory at once; 0 means a million */
+	uint64_t keys_max;  /* the most changed keys to hold in memory at once; 0 means a million */
+	uint64_t bytes_max; /* the most memory for them, with room for a key; 0: no limit */
 	/* limits the memory that the changed keys take; borrowed until the close. NULL: no limit */
 	struct ary_budget *budget;
 	/* Only for an undo: */
-	/* Pagination: end after `keys_max` keys. If there are more, the final Mark line has a
+	/* Pagination: end after one range of keys. If there are more, the final Mark line has a
 	 * cursor, to pass as `next`. */
 	bool is_page;
 	/* The cursor from the previous page; empty for the first page. It replaces the option
