@@ -145,7 +145,10 @@ static enum ary_step check_decoded(struct ary_api *api, struct ary_call *call,
 	if (check_other_methods(call, name) != ARY_STEP_GO_ON)
 		return ARY_STEP_RESPOND;
 	intended = find_intended(call, name);
-	return intended == NULL && is_lenient(api, call) ? ARY_STEP_GO_ON : refuse(call, intended);
+	if (intended != NULL || !is_lenient(api, call))
+		return refuse(call, intended);
+	call->has_unknown_parameter = true;
+	return ARY_STEP_GO_ON;
 }
 
 /* As check_decoded, for NAME as it was sent. Handlers do not decode names, so `%61t=2h` and

@@ -35,6 +35,8 @@ is_full ann PUT keys/p/ann/4 -d 1 -H 'Aryavarth-Permissions: write=,limit=0:::' 
 	-H 'Aryavarth-Passes: 1' -H 'Connection: Aryavarth-Permissions'
 gets 413 ann POST changes -d "$(set_of p/ann/1 && part_of 0 "$(bytes 101)")"
 gets 204 ann DELETE keys/p/ann/1
+gets 400 ann PUT keys/p/ann/1?colour=red -d 1
+says /problems/unknown-parameter
 
 gets 413 both PUT keys/p/both/1 -d "$(bytes 11)"
 gets 201 both PUT keys/p/both/1 -d "$(bytes 10)"

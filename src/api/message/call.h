@@ -341,7 +341,8 @@ struct ary_call {
 	struct ary_bytes key;
 	/* the request path is /keys/{key}, percent-encoded exactly as this server would write it */
 	bool is_canonical;
-	bool is_lock;	 /* call->key names a lock; see api/lock/lock.h */
+	bool has_unknown_parameter; /* which this server ignores */
+	bool is_lock;		    /* call->key names a lock; see api/lock/lock.h */
 	bool is_proxied; /* the response came from another shard; see api/proxy/proxy.h */
 	struct ary_bytes authority; /* host and port in the request; empty: there are none */
 	bool has_forwarded_prefix;  /* the response depends on X-Forwarded-Prefix */

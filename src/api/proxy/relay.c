@@ -95,18 +95,21 @@ static bool is_bad_request(const struct ary_upstream_request *outgoing, const ch
 }
 
 /* Whether the owning shard has refused the query parameter `limited` (ARY_PROXY_LIMITED), and so
- * cannot filter by permissions. Any unknown-parameter error must be about `limited`, because this
- * shard has validated all other parameters. */
-static bool has_refused_limit(const struct ary_upstream_request *outgoing)
+ * cannot filter by permissions. An unknown-parameter error must be about `limited`, unless this
+ * shard has left another parameter to the owner, which may be a cache. */
+static bool has_refused_limit(const struct ary_call *call,
+			      const struct ary_upstream_request *outgoing)
 {
-	return is_bad_request(outgoing, "/problems/unknown-parameter");
+	return !call->has_unknown_parameter &&
+	       is_bad_request(outgoing, "/problems/unknown-parameter");
 }
 
 /* Whether the owning shard has refused the caller's quota, because its version lacks quotas. */
 static bool has_refused_quota(const struct ary_call *call,
 			      const struct ary_upstream_request *outgoing)
 {
-	return (has_refused_limit(outgoing) || is_bad_request(outgoing, "PERMISSION=PREFIX")) &&
+	return (has_refused_limit(call, outgoing) ||
+		is_bad_request(outgoing, "PERMISSION=PREFIX")) &&
 	       ary_proxy_limits_exist(call);
 }
 
@@ -120,7 +123,7 @@ void ary_relay_respond(struct ary_call *call, struct ary_upstream_request *outgo
 	ary_response_release(response);
 	if (has_refused_quota(call, outgoing))
 		(void)ary_fail(&err, ARY_IO, "%s lacks quotas; upgrade it", url);
-	else if (has_refused_limit(outgoing) && ary_proxy_access_is_limited(call))
+	else if (has_refused_limit(call, outgoing) && ary_proxy_access_is_limited(call))
 		(void)ary_fail(&err, ARY_IO,
 			       "%s cannot limit a request to the prefixes of a token; upgrade it",
 			       url);

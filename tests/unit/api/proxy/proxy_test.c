@@ -379,6 +379,8 @@ TEST(only_writes_with_limits_carry_them)
 	assert_int_equal(api_send(*state, "PUT", "/keys/photos/1"), 503);
 	assert_string_equal(network.target, "http://b:1/kv /kv/keys/photos/1?limited&");
 	assert_non_null(strstr(network.fields, "Permissions: write=,limit=0:2::photos/\n"));
+	network.body = "/problems/unknown-parameter";
+	assert_int_equal(api_send(*state, "PUT", "/keys/photos/1"), 503);
 }
 
 /* Its own advice, to use PUT, would overwrite the counter. */
