@@ -55,6 +55,10 @@ class Closed(Exception):
     """The server ended the connection without an answer."""
 
 
+class CutOff(Exception):
+    """The server ended the connection before the last chunk. The argument is the body so far."""
+
+
 class Client:
     def __init__(self, port, host="127.0.0.1", timeout=TIMEOUT_SECONDS):
         self.address = (host, port)
@@ -130,7 +134,11 @@ class Client:
         """An endless body is read until it says that it is up to date."""
         body = b""
         while True:
-            size = int(self.file.readline().split(b";")[0], 16)
+            line = self.file.readline()
+            if not line:
+                self.close()
+                raise CutOff(body)
+            size = int(line.split(b";")[0], 16)
             if size == 0:
                 while self.file.readline() not in (b"\r\n", b""):
                     pass

@@ -14,7 +14,7 @@ import leaks
 import ways_in
 from audit import Audit
 from callers import CALLERS, HOMES, NO_LIMIT, SECRET, SHORT, TEAMS, Caller, wide_token_lines
-from client import Request
+from client import CutOff, Request
 from neighbour import (ABOUT_KEYS, COMMON_HEADERS, OPERATIONS, WEBDAV, Known, Made, Neighbour,
                        Operation, target_of)
 from nodes import ONE_IN, Node, Reply, Site, checked
@@ -144,7 +144,13 @@ class Users:
         """Also asks for the pages that follow."""
         neighbour = self.neighbour()
         made = neighbour.make(operation or neighbour.any_operation(), name)
-        reply = self.send(neighbour.caller, made)
+        try:
+            reply = self.send(neighbour.caller, made)
+        except CutOff as error:
+            # A text list has begun before it reaches the shard that cannot answer.
+            assert self.failures and made.operation[:2] == ("GET", "/keys")
+            assert not leaks.find(neighbour.caller, made.request, [], error.args[0]), error
+            return
         for _ in range(3):
             link = re.fullmatch('<(?:/kv)?(.*)>; rel="next"', reply.field("Link") or "")
             if link is None:
