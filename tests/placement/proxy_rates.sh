@@ -112,5 +112,15 @@ lines "u/teams/$(printf %036d 100)/" 2 >changes
 ask 403 --oauth2-bearer "$di" --data-binary @changes "$url_b/changes"
 is_problem quota-exceeded
 ask 200 "$url_c/keys/u/teams/$(printf %036d 100)/1"
+
+# The owner cannot know that the JWK is withdrawn, so the proxy must end the slowed upload.
+ARYAVARTH_TOKEN=root expect 0 move u/eve/ --server "$url_b" --to "$url_c" --force
+lines u/eve/ 1000 >many
+env curl -qs -m 60 -o held --oauth2-bearer "$(python3 "$sign" token eve)" --data-binary @many \
+	"$url_b/changes" &
+check 'the burst of eve arrives' wait_for env curl -qsf "$url_c/keys/u/eve/100"
+echo '{"keys":[]}' >new && mv new app.jwks
+wait $!
+check 'the upload gets a 401' grep -q '"status":401' held
 check 'a client that leaves is no failure of a shard' sh -c '! grep _failed loga logb'
 finish

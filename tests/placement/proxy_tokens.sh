@@ -142,6 +142,35 @@ watch() {
 	check "the stream of $1 begins" wait_for grep -q Mark "$2"
 }
 
+# sets NAME COUNT: lines of 50 KB. The proxy passes them on in chunks of some hundred KB.
+sets() {
+	value=$(printf %050000d 0)
+	seq "$2" | sed "s|.*|{\"cmd\":\"Set\",\"key\":\"p/$1&\",\"value\":\"$value\"}|"
+}
+# shellcheck disable=SC2317 # wait_for calls it
+may_write() {
+	curl -qsS -u x:late "$url_a/whoami" | grep -q "\"write\":\[\"$1"
+}
+# set_late PREFIX: gives the token `late` that prefix at the proxy.
+set_late() {
+	{ grep -v ^late tokens && line late write "$1"; } >new && mv new tokens
+	check "the proxy has read its tokens" wait_for may_write "$1"
+}
+
+# An upload loses its permission halfway. One more line is in the last chunk; 60 fill others.
+restart b
+for count in 1 60; do
+	set_late "p/$count/"
+	{
+		sets "$count/early" 60
+		wait_for env curl -qsf -o early "$url_b/keys/p/$count/early1"
+		set_late p/other/
+		sets "$count/late" "$count"
+	} | command curl -qs -o said -u x:late -X POST -T - "$url_a/changes"
+	ask 200 -I "$url_b/keys/p/$count/early1"
+	ask 404 -I "$url_b/keys/p/$count/late1"
+done
+
 restart b --tokens wide
 watch ann at_proxy
 watch viewer at_owner

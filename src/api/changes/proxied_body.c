@@ -6,6 +6,7 @@
 #include "api/message/context.h"
 #include "api/message/route.h"
 #include "api/proxy/proxy.h"
+#include "api/proxy/upstream.h"
 #include "api/rate/throttle.h"
 #include "base/number.h"
 #include "change/transcode.h"
@@ -87,5 +88,10 @@ enum ary_step ary_proxied_body_send_lines(struct ary_api *api, struct ary_call *
 	step = ary_proxy_to(api, call, owner);
 	call->is_streamed = false;
 	call->chunk_bytes = ary_max_u64(call->chunk_bytes, call->body.size);
-	return step == ARY_STEP_GO_ON ? ary_throttle_proxy(call, call->work) : step;
+	if (step != ARY_STEP_GO_ON)
+		return step;
+	struct ary_upstream_request *outgoing = call->work;
+
+	outgoing->grant = call->grant;
+	return ary_throttle_proxy(call, outgoing);
 }

@@ -174,11 +174,40 @@ bool ary_proxy_is_active(const struct ary_call *call)
 
 /* ---- The proxy action ---- */
 
+/* Ends CALL if it uploads lines, and its grant has been revoked. The owner knows only the
+ * permissions that the caller had at the start, and an upload may stay open for days. */
+static enum ary_step check_upload(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_upstream_request *outgoing = call->work;
+
+	if (ary_proxy_is_read(call) || outgoing->grant == NULL ||
+	    (outgoing->grant == call->grant && !ary_grant_is_revoked(call->grant)))
+		return ARY_STEP_GO_ON;
+	outgoing->grant = NULL;
+	if (ary_access_recheck(api, call) != ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
+	return ary_problem_respond(
+		call, ARY_PROBLEM_OUTCOME_UNKNOWN,
+		"the permissions of the caller have changed; some lines may be applied");
+}
+
+/* Responds to CALL with the reply of the owner, or with the failure of the request. */
+static void respond(struct ary_api *api, struct ary_call *call)
+{
+	struct ary_upstream_request *outgoing = call->work;
+
+	if (outgoing->error.status == ARY_CANCELLED && check_upload(api, call) != ARY_STEP_GO_ON)
+		return;
+	outgoing->grant = NULL;
+	ary_relay_respond(call, outgoing);
+}
+
 static enum ary_step begin_chunk(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_upstream_request *outgoing = call->work;
 
-	(void)api;
+	if (check_upload(api, call) != ARY_STEP_GO_ON)
+		return ARY_STEP_RESPOND;
 	outgoing->chunk = ary_buf_view(&call->body);
 	return ARY_STEP_PARK;
 }
@@ -188,7 +217,7 @@ static enum ary_step finish_chunk(struct ary_call *call)
 	struct ary_upstream_request *outgoing = call->work;
 
 	if (outgoing->is_done) {
-		ary_relay_respond(call, outgoing);
+		respond(call->usage.api, call);
 		return ARY_STEP_RESPOND;
 	}
 	call->body.size = 0;
@@ -239,11 +268,15 @@ static void finish(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_upstream_request *outgoing = call->work;
 
+	if (!ary_proxy_is_read(call)) {
+		respond(api, call);
+		return;
+	}
 	/* The wait is over, and may_read may replace the grant. */
 	outgoing->grant = NULL;
-	if (ary_proxy_is_read(call) && !may_read(api, call))
+	if (!may_read(api, call))
 		return;
-	if (outgoing->error.status == ARY_CANCELLED && ary_proxy_is_read(call))
+	if (outgoing->error.status == ARY_CANCELLED)
 		ary_compose_without_wait(call);
 	else
 		ary_relay_respond(call, outgoing);
