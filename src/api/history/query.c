@@ -6,6 +6,7 @@
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/uri.h"
+#include "api/rate/subjects.h"
 
 static bool is_abandoned(void *context)
 {
@@ -45,6 +46,7 @@ void ary_history_request_launch(struct ary_api *api, struct ary_call *call)
 	struct ary_history_request *request = call->work;
 
 	request->query.answer = run_query;
+	request->query.caller = call->usage.subject != NULL ? call->usage.subject->id : 0;
 	request->call = call;
 	request->env = api->options.env;
 	request->launched_ms = ary_monotonic_ms(request->env);

@@ -501,9 +501,14 @@ enum ary_status ary_history_changes_next(struct ary_history_changes *changes, st
 	enum ary_status status = ARY_OK;
 	bool is_end = false;
 	for (unsigned i = 0; status == ARY_OK && !is_end && out->size < TEXT_BYTES && i < STEPS_MAX;
-	     i++)
+	     i++) {
+		bool had_keys = changes->has_keys;
 		status = changes->feed != NULL ? step_feed(changes, out, err)
 					       : step_keys(changes, out, &is_end, err);
+		/* The next range reads all changes again, so other queries come first. */
+		if (had_keys && !changes->has_keys)
+			break;
+	}
 	if (status == ARY_OK && is_end)
 		status = put_mark(changes, out, err);
 	*is_end_out = is_end;

@@ -16,10 +16,28 @@ struct ary_history_worker *ary_history_worker_create(void)
 	return worker;
 }
 
-/* Dequeues the next query, and waits if there is none. Returns NULL if the thread must end. */
-static struct ary_history_query *next_query(struct ary_history_worker *worker)
+/* Moves the queries of CALLER to the end of QUEUE, in their order. */
+static void defer(struct ary_history_queue *queue, uint64_t caller)
+{
+	struct ary_history_queue own = STAILQ_HEAD_INITIALIZER(own);
+	struct ary_history_queue others = STAILQ_HEAD_INITIALIZER(others);
+	while (!STAILQ_EMPTY(queue)) {
+		struct ary_history_query *query = STAILQ_FIRST(queue);
+		struct ary_history_queue *part = query->caller == caller ? &own : &others;
+		STAILQ_REMOVE_HEAD(queue, link);
+		STAILQ_INSERT_TAIL(part, query, link);
+	}
+	STAILQ_CONCAT(queue, &others);
+	STAILQ_CONCAT(queue, &own);
+}
+
+/* Dequeues the query that follows one of LAST_CALLER, and waits if there is none. Returns NULL if
+ * the thread must end. */
+static struct ary_history_query *next_query(struct ary_history_worker *worker, uint64_t last_caller)
 {
 	ary_mutex_lock(&worker->lock);
+	if (last_caller != 0)
+		defer(&worker->waiting, last_caller);
 	while (STAILQ_EMPTY(&worker->waiting) && !atomic_load(&worker->stopped))
 		ary_cond_wait(&worker->work, &worker->lock);
 	struct ary_history_query *query = STAILQ_FIRST(&worker->waiting);
@@ -35,10 +53,11 @@ static void run(void *context)
 {
 	static const struct ary_error none = {.status = ARY_OK};
 	struct ary_history_worker *worker = context;
-	struct ary_history_query *query = next_query(worker);
+	struct ary_history_query *query = next_query(worker, 0);
 	while (query != NULL) {
+		uint64_t caller = query->caller;
 		query->answer(query, &worker->stopped, &none);
-		query = next_query(worker);
+		query = next_query(worker, caller);
 	}
 }
 

@@ -3,6 +3,9 @@
  * read many segments, and the threads that serve other requests must not wait for that. The thread
  * starts with the first query.
  *
+ * Round robin: after a query, the other queries of its `caller` go to the end of the queue. So one
+ * caller's queries delay those of another by one query, however many there are.
+ *
  * Threads: any thread may submit. */
 #ifndef ARY_STORE_HISTORY_WORKER_H
 #define ARY_STORE_HISTORY_WORKER_H
@@ -26,6 +29,7 @@ struct ary_history_query {
 	 *   refused. A refusal may come before ary_history_worker_submit returns. */
 	void (*answer)(struct ary_history_query *query, const atomic_bool *stopped,
 		       const struct ary_error *err);
+	uint64_t caller;      /* identifies who asks; 0: the query keeps its place in the queue */
 	bool is_continuation; /* continues an earlier query, so the queue limit does not apply */
 	STAILQ_ENTRY(ary_history_query) link; /* private */
 };

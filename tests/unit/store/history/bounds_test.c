@@ -128,6 +128,29 @@ static bool always(void *context)
 	return true;
 }
 
+/* Each range reads all changes, and the history thread serves no other query during a call. */
+TEST_WITH(an_undo_reads_one_range_in_a_call, store_test_setup, store_test_teardown)
+{
+	struct store_test *test = *state;
+	const struct ary_history_changes_options options = {.when = {true, 0},
+							    .is_undo = true,
+							    .keys_max = 10};
+	struct ary_history_changes *changes;
+	struct ary_buf lines = {0};
+	unsigned calls = 0;
+
+	open_store(test);
+	store_test_fill(test, 35);
+	struct ary_history *history = open_history(test);
+	assert_int_equal(ary_history_changes_open(history, &options, &changes, NULL), ARY_OK);
+	for (bool is_end = false; !is_end; calls++)
+		assert_int_equal(ary_history_changes_next(changes, &lines, &is_end, NULL), ARY_OK);
+	assert_int_equal(calls, 4);
+	ary_history_changes_close(changes);
+	ary_history_close(history);
+	ary_buf_release(&lines);
+}
+
 TEST_WITH(an_undo_is_bounded_by_budget_and_client, store_test_setup, store_test_teardown)
 {
 	struct store_test *test = *state;
