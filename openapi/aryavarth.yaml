@@ -5237,6 +5237,8 @@ components:
       headers:
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
+        Content-Encoding:
+          $ref: '#/components/headers/GzipEncoding'
         X-Accel-Buffering:
           $ref: '#/components/headers/AccelBuffering'
         X-Content-Type-Options:
@@ -5730,6 +5732,8 @@ components:
     ProbeOk:
       description: All checks passed.
       headers:
+        Content-Encoding:
+          $ref: '#/components/headers/GzipEncoding'
         Cache-Control:
           $ref: '#/components/headers/CacheControl'
         X-Content-Type-Options:

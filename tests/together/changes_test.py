@@ -99,6 +99,10 @@ class Changes(Case):
         self.assertEqual(summary(self.changes(f"at={first}").expect(200).lines()),
                          [("Set", "k"), ("Mark", "")])
 
+    def test_an_export_of_the_past_may_be_compressed(self):
+        reply = self.changes(f"at={self.put('k', b'x' * 2000)}", {"Accept-Encoding": "gzip"})
+        self.assertEqual(reply.expect(200).field("Content-Encoding"), "gzip")
+
     def test_undo_leads_back_and_spares_later_writes(self):
         for name in "changed", "removed", "raced":
             good = self.put(name, b"good")
