@@ -22,6 +22,7 @@ void ary_deadlines_init(struct ary_deadlines *deadlines, const struct ary_server
 	deadlines->queues[ARY_DEADLINE_BODY].length_ms = options->body_timeout_ms;
 	deadlines->queues[ARY_DEADLINE_REPLY].length_ms = options->reply_timeout_ms;
 	deadlines->queues[ARY_DEADLINE_IDLE].length_ms = options->idle_timeout_ms;
+	deadlines->opened_max = options->connections_max / 8 / options->loops;
 }
 
 void ary_deadline_init(struct ary_deadline *deadline, int fd)
@@ -135,8 +136,9 @@ static void drop_gone_of(struct ary_deadlines *deadlines, enum ary_deadline_kind
 
 void ary_deadlines_drop_gone(struct ary_deadlines *deadlines, uint64_t now_ms)
 {
-	if (now_ms < next_check_ms(deadlines))
+	if (now_ms < next_check_ms(deadlines) && deadlines->opened <= deadlines->opened_max)
 		return;
+	deadlines->opened = 0;
 	deadlines->checked_ms = now_ms;
 	for (size_t i = 0; i < sizeof(waiting_kinds) / sizeof(waiting_kinds[0]); i++)
 		drop_gone_of(deadlines, waiting_kinds[i]);

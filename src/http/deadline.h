@@ -41,6 +41,8 @@ struct ary_deadline_queue {
 struct ary_deadlines {
 	struct ary_deadline_queue queues[ARY_DEADLINE_KINDS];
 	uint64_t checked_ms; /* when the sockets were last checked for EOF */
+	unsigned opened;     /* the connections that have begun since then; the loop counts them */
+	unsigned opened_max; /* more of them make a check due */
 };
 
 /* Initializes DEADLINES: none is set, and the timeouts come from OPTIONS. */
@@ -71,8 +73,9 @@ bool ary_deadlines_abort_bodies(struct ary_deadlines *deadlines);
  * EOF, and clears their deadlines. A socket with unread bytes is not at EOF.
  *
  * This is needed because libmicrohttpd can miss an EOF that arrives together with the client's last
- * bytes. This function checks at most once a second, and acts if two checks in a row find EOF: by
- * then libmicrohttpd has finished its pending work.
+ * bytes. This function checks once a second, and acts if two checks in a row find EOF: by then
+ * libmicrohttpd has finished its pending work. It checks sooner after many new connections, so that
+ * those at EOF take only about a quarter of `connections_max`.
  *
  * A client that has only half-closed and waits for a reply is left alone here. libmicrohttpd may
  * still close the connection if it was suspended meanwhile. */

@@ -62,6 +62,7 @@ static struct exchange *create(struct ary_exchanges *shared, struct MHD_Connecti
 	exchange->shared = shared;
 	exchange->connection = connection;
 	ary_deadline_init(&exchange->deadline, info->connect_fd);
+	shared->deadlines.opened++;
 	set_deadline(exchange, ARY_DEADLINE_HEADER);
 	exchange->slot.fd = info->connect_fd;
 	ary_slot_open(&shared->slots, &exchange->slot, shared->now_ms);

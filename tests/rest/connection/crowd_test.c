@@ -4,6 +4,7 @@
  * again, and so is that of an idle connection. */
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #include "lib/http/rest.h"
 #include "lib/http/wire.h"
@@ -278,4 +279,26 @@ TEST(what_is_beyond_the_surplus_waits)
 	crowd.fds[1] = -1;
 	expect_served_soon(crowd.server->port);
 	end(&crowd);
+}
+
+/* libmicrohttpd misses an EOF that arrives with the request. The server does not wait for the
+ * second after which it would look for such connections. */
+TEST(clients_that_half_close_leave_their_slots)
+{
+	static const char *const options[] = {"--connections-max=100", "--threads=2", NULL};
+	struct server *server = server_start(options);
+
+	for (int i = 0; i < 1000; i++) {
+		int fd = wire_open(server->port);
+		struct wire_reply reply;
+
+		/* MSG_MORE holds the request back, so that it travels with the FIN. */
+		assert_int_equal(send(fd, get, strlen(get), MSG_MORE), strlen(get));
+		assert_int_equal(shutdown(fd, SHUT_WR), 0);
+		assert_int_equal(wire_receive(fd, true, WIRE_TIMEOUT_MS, &reply), 404);
+		wire_reply_release(&reply);
+		wire_close(fd);
+	}
+	assert_int_equal(server_stop(server), 0);
+	server_destroy(server);
 }

@@ -19,6 +19,7 @@ struct model {
 };
 
 static const struct ary_server_options lengths = {
+	.loops = 1,
 	.header_timeout_ms = 10,
 	.body_timeout_ms = 50,
 	.reply_timeout_ms = 30,
@@ -26,6 +27,7 @@ static const struct ary_server_options lengths = {
 };
 
 static const struct ary_server_options long_lengths = {
+	.loops = 1,
 	.header_timeout_ms = 60000,
 	.body_timeout_ms = 60000,
 	.reply_timeout_ms = 60000,
