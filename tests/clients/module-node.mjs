@@ -197,15 +197,15 @@ const cases = {
       token = other
       user.isOffline = false
       await until(name, () => store.user !== 'app.author' + i)
-      const by = store.user ?? undefined
+      const seconds = store.user ? [`${store.user}: second`] : []
       assert.deepEqual(valuesOf(store), [])
-      await store.add(prefix, 'second')
+      if (store.user) await store.add(prefix, 'second')
       await store.flush()
-      assert.deepEqual(await server.written(prefix), [`${by}: second`])
+      assert.deepEqual(await server.written(prefix), seconds)
       token = user.token
       await store.renewToken()
       await store.flush()
-      assert.deepEqual(await server.written(prefix), [`app.author${i}: first`, `${by}: second`])
+      assert.deepEqual(await server.written(prefix), [`app.author${i}: first`, ...seconds])
     }
     await Promise.all(Object.entries(others).map(waitFor))
   },
@@ -266,6 +266,22 @@ const cases = {
     }
   },
 
+  async 'no write enters the anonymous queue'() {
+    let token = () => jwtOf('gone')
+    const store = await openStore('shared/n/', () => token())
+    const isRejected = () => assert.rejects(store.add('shared/n/', 'typed'), /Nobody is signed in/)
+    token = () => null
+    await isRejected()
+    await isRejected()
+    token = () => Promise.reject(new Error('offline'))
+    await isRejected()
+    token = () => jwtOf('gone')
+    await store.renewToken()
+    await store.signOut()
+    await isRejected()
+    assert.deepEqual(store.list(), [])
+  },
+
   async 'a late answer of token() brings no earlier user back'() {
     let token = () => jwtOf('slow')
     const store = await openStore('users/{sub}/', () => token())
@@ -300,8 +316,6 @@ const cases = {
     const shared = await openStore('shared/v/', token)
     assert.deepEqual([own.status, own.user, shared.status], ['Signed out', null, 'Live'])
     await assert.rejects(own.add(own.prefix, 'nobody'), /Nobody is signed in/)
-    await shared.add('shared/v/', 'anonymous')
-    await assert.rejects(shared.flush(), /Not saved: /)
     await server.put('users/visitor/1', 'private')
     jwt = jwtOf('visitor')
     await shows(own, 'private')

@@ -427,6 +427,11 @@ class Store {
       return replica.write(target, value)
     }
     if (!this.#hasAppToken) return shown.write(target, value)
+    // All visitors of a browser share the anonymous queue, and no user could send it.
+    if (!shown.host.owner.label) {
+      this.#identify().catch(() => {}) // Somebody may have signed in.
+      throw this.#signedOut()
+    }
     const author = this.#authorOfWrite(shown)
     author.catch(() => {}) // write() may reject the value before it awaits the author.
     return shown.write(target, value, {author})
@@ -447,7 +452,7 @@ class Store {
       if (shown !== this.#replica) throw error
       return shown.host
     })
-    if (!owner.label && shown.host.owner.label) throw this.#signedOut()
+    if (!owner.label) throw this.#signedOut()
     const known = this.#replicas.get(owner.label)
     if (known) return known
     const replica = this.#newReplica(owner) // The store has closed, or has a later user.
