@@ -227,11 +227,10 @@ class AppCredentials {
 
   /**
    * Asks the app. Its errors lose their status, which is not the server's, and are the `cause`.
-   * @param {number} [ms]
    * @returns {Promise<Identity>}
    */
-  async identify(ms) {
-    const token = await within(this.#ask(), ms).catch(cause => {
+  async identify() {
+    const token = await within(this.#ask()).catch(cause => {
       const error = new Error(`token() has failed: ${cause?.message ?? cause}`, {cause})
       throw Object.assign(error, {needsBackoff: true, isOfApp: true})
     })

@@ -85,13 +85,12 @@ class Store {
 
   /** @param {AppCredentials} credentials */
   async #enterWithToken(credentials) {
-    const isOffline = globalThis.navigator?.onLine === false
-    const identify = () => this.#identify(isOffline ? PATIENCE_MS : undefined)
-    await identify()
-      .catch(error => (error.status === 401 ? identify() : Promise.reject(error)))
+    await this.#identify()
+      .catch(error => (error.status === 401 ? this.#identify() : Promise.reject(error)))
       .catch(error => {
         if (!error.isOfApp) throw error instanceof TypeError ? this.#unreachable(error) : error
-        if (!credentials.lastOwner) throw error.cause
+        // A token() that is only slow may yet name another user.
+        if (error.cause instanceof NoAnswer || !credentials.lastOwner) throw error.cause
         this.#follow(credentials.lastOwner)
       })
     if (globalThis.document) this.#users = new BroadcastChannel(`aryavarth ${this.url} users`)
@@ -205,13 +204,10 @@ class Store {
 
   // ---- Users and their tokens ----
 
-  /**
-   * Resolves to the token and its owner, and shows that owner's keys.
-   * @param {number} [ms]
-   */
-  async #identify(ms) {
+  /** Resolves to the token and its owner, and shows that owner's keys. */
+  async #identify() {
     const number = ++this.#questions.asked
-    const question = this.#credentials.identify(ms)
+    const question = this.#credentials.identify()
     this.#openQuestions.add(question)
     const identity = await question.finally(() => this.#openQuestions.delete(question))
     if (number < this.#questions.answered) return identity

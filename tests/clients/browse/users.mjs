@@ -198,6 +198,20 @@ await checkPage('a tab does not open offline as the user of another tab', async 
   await assert.rejects(open(first), /no provider/)
 })
 
+await checkPage('a slow token() does not open the store as the last user', async page => {
+  await setJwt(page, jwtOf('previous'))
+  await open(page)
+  await setJwt(page, 'hang')
+  await page.clock.install()
+  await page.reload()
+  for (const isOffline of [true, false]) {
+    await page.context().setOffline(isOffline)
+    await page.evaluate(() => void (window.opening = openStore({prefix: 'users/{sub}/'})))
+    await page.clock.fastForward(41000)
+    await assert.rejects(page.evaluate(() => window.opening), /No answer within 40 seconds/)
+  }
+})
+
 await checkPage('a write without an author survives a reload, and is not sent', async page => {
   await setJwt(page, jwtOf('drafter'))
   await open(page, 'shared/draft/')
