@@ -387,9 +387,10 @@ class Replica {
   // Notes the revision after which WRITE is first sent. A later attempt looks in the history of the
   // key: if the first change after that revision is WRITE, only the reply was lost.
   async #hasArrived(key, {id, value, seq, sentAfter}) {
-    const ask = (path, ...expected) => within(this.#ask(path, {}, 403, 409, 410, 500, ...expected))
+    const ask = (path, expected = [], options) =>
+      within(this.#ask(path, options, 403, 409, 410, 500, ...expected))
     if (sentAfter === undefined) {
-      const now = () => ask(`changes?after=now&prefix=${this.#store.encodeKey(key)}`, 429, 503)
+      const now = () => ask(`changes?after=now&prefix=${this.#store.encodeKey(key)}`, [429, 503])
       sentAfter = seq || (await (await now()).json()).seq
       await this.#edit(key, latest => (latest?.id === id ? {...latest, sentAfter} : latest))
       return false
@@ -398,7 +399,7 @@ class Replica {
     const first = versions.filter(version => version.seq > sentAfter).pop()
     if (first?.cmd !== 'Set') return first?.cmd === 'Rm' && value === undefined
     if (isFile(value)) return true
-    const reply = await ask(`${this.#path(key)}?at=${first.seq}`, 404)
+    const reply = await ask(`${this.#path(key)}?at=${first.seq}`, [404], {cache: 'no-store'})
     return reply.ok && isSame(value, await this.#store.decode(reply))
   }
 

@@ -187,6 +187,28 @@ await checkPage('a sign-out leaves no file, and no copy of an earlier user', asy
   assert.deepEqual(await page.evaluate(leave, [proxyUrl, key]), [false, false, []])
 })
 
+await checkPage('a lost reply leaves no value in the HTTP cache', async page => {
+  await setJwt(page, jwtOf('unlucky'))
+  await open(page)
+  const writeAndLeave = async () => {
+    const {fetch} = window
+    const urls = []
+    window.fetch = async (url, options) => {
+      urls.push(url)
+      const reply = await fetch(url, options)
+      return options.method === 'PUT' ? Promise.reject(new TypeError('lost')) : reply
+    }
+    await store.add(store.prefix, 'private')
+    await store.flush()
+    await store.signOut()
+    const read = url => fetch(url, {cache: 'force-cache'}).then(({status}) => status)
+    return [urls, await Promise.all(urls.map(read))]
+  }
+  const [urls, statuses] = await page.evaluate(writeAndLeave)
+  assert(urls.some(url => url.includes('?at=')))
+  assert.deepEqual(statuses, urls.map(() => 401))
+})
+
 await checkPage('a tab does not open offline as the user of another tab', async first => {
   await setJwt(first, jwtOf('left'))
   await open(first)
