@@ -203,14 +203,14 @@ class AppCredentials {
 
   /**
    * The user of the last token that a page of this origin has seen. Null if this tab has last had
-   * another user: either of the two may be at the keyboard.
+   * another user, or none: either of the two may be at the keyboard.
    * @type {Owner | null}
    */
   get lastOwner() {
     const name = `aryavarth ${this.#url} user`
     const owner = this.#settings.get(name)
-    const ofTab = globalThis.document && sessionStorage.getItem(name)
-    return ofTab && ofTab !== owner?.id ? null : owner
+    const ofTab = globalThis.document ? sessionStorage.getItem(name) : null
+    return ofTab !== null && ofTab !== owner?.id ? null : owner
   }
 
   set lastOwner(owner) {

@@ -209,16 +209,19 @@ await checkPage('a lost reply leaves no value in the HTTP cache', async page => 
   assert.deepEqual(statuses, urls.map(() => 401))
 })
 
-await checkPage('a tab does not open offline as the user of another tab', async first => {
-  await setJwt(first, jwtOf('left'))
-  await open(first)
-  await first.reload()
-  const second = await newTab(first.context())
-  await setJwt(second, jwtOf('right'))
-  await open(second)
-  await setJwt(first, 'reject')
-  await assert.rejects(open(first), /no provider/)
-})
+for (const signsOut of [false, true]) {
+  await checkPage(`a tab does not open as another tab's user (out: ${signsOut})`, async first => {
+    await setJwt(first, jwtOf('left'))
+    await open(first)
+    if (signsOut) await first.evaluate(() => store.signOut())
+    await first.reload()
+    const second = await newTab(first.context())
+    await setJwt(second, jwtOf('right'))
+    await open(second)
+    await setJwt(first, 'reject')
+    await assert.rejects(open(first), /no provider/)
+  })
+}
 
 await checkPage('a slow token() does not open the store as the last user', async page => {
   await setJwt(page, jwtOf('previous'))
