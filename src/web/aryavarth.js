@@ -74,6 +74,7 @@ class Replica {
   #outbox = new Map() // the writes that the server does not have yet
   #unkept = new Map() // this page's writes on their way into the outbox
   #turn // resolves when the writes so far know their authors
+  #writable // the percent-encoded prefixes that the app's token could last write, if known
   #looks = new Map() // without a copy: the prefix that each page of this browser shows
   #links = new FileLinks()
   #items = new WeakMap() // for each entry of the copy and each write
@@ -157,7 +158,7 @@ class Replica {
 
   #all() {
     const changes = [{cmd: 'Reset'}, ...this.#copy.values(), this.#mark]
-    return {isOnline: this.isOnline, changes, looks: [...this.#looks]}
+    return {isOnline: this.isOnline, changes, looks: [...this.#looks], writable: this.#writable}
   }
 
   #tell(news) {
@@ -165,7 +166,8 @@ class Replica {
     this.#take(news)
   }
 
-  #take({isOnline = this.isOnline, changes = [], outbox = [], looks = []}) {
+  #take({isOnline = this.isOnline, changes = [], outbox = [], looks = [], writable}) {
+    this.#writable = writable ?? this.#writable
     if (isOnline && this.failure) this.#sleeper.wake()
     if (isOnline) this.failure = undefined
     this.isOnline = isOnline
@@ -259,8 +261,8 @@ class Replica {
   }
 
   // TARGET is a key, or better the item that the user saw. Resolves when this browser keeps VALUE.
-  // AUTHOR resolves to the Replica that is to send it, if that may be another one.
-  async write(target, given, {kept, author} = {}) {
+  // CONFIRM rejects if the author is not the owner.
+  async write(target, given, {kept, confirm} = {}) {
     const key = target.key ?? target
     this.#checkKey(key)
     const value = this.#snapshot(given)
@@ -277,12 +279,10 @@ class Replica {
     this.#lists.invalidate()
     // React resets a controlled input, and so its caret, unless it hears of the text in the event.
     this.host.onChange(globalThis.event?.type === 'input')
-    const dropDraft = author && this.#tables.keepDraft(key, write)
+    const dropDraft = confirm && this.mayWrite(key) && this.#tables.keepDraft(key, write)
     try {
-      const turn = author && Promise.allSettled([this.#turn, author])
-      if (turn) this.#turn = turn.then(() => {})
-      const sender = turn ? await turn.then(() => author) : this
-      await sender.#enqueue(key, seen, value)
+      if (confirm) await this.#inTurn(confirm(key))
+      await this.#enqueue(key, seen, value)
     } catch (error) {
       setBase(item, seen.value)
       throw error
@@ -292,6 +292,18 @@ class Replica {
       this.#lists.invalidate()
       this.#take({})
     }
+  }
+
+  // Settles as ANSWER does, but after the answers for earlier writes.
+  #inTurn(answer) {
+    this.#turn = Promise.allSettled([this.#turn, answer]).then(() => {})
+    return this.#turn.then(() => answer)
+  }
+
+  // A write of an unknown author is kept only if this holds: KEY may be private to another user.
+  mayWrite(key) {
+    const bytes = unescape(encodeURIComponent(key))
+    return this.#writable?.some(prefix => bytes.startsWith(unescape(prefix))) ?? true
   }
 
   // A clash with the queued write of another page is a conflict, as if the server had that write.
@@ -494,9 +506,10 @@ class Replica {
 
   // Resolves to the prefixes that the app's token may read. Each new JWT may have other groups.
   async #readable(signal) {
-    const {name, read} = await within(this.#ask('whoami', {signal}).then(reply => reply.json()))
-    this.host.onName(name)
-    return JSON.stringify(read)
+    const me = await within(this.#ask('whoami', {signal}).then(reply => reply.json()))
+    this.host.onName(me.name)
+    this.#tell({writable: me.write})
+    return JSON.stringify(me.read)
   }
 
   // Asks for events, because they leave out long values. The server sends one every 15 seconds.

@@ -210,7 +210,7 @@ const cases = {
     await Promise.all(Object.entries(others).map(waitFor))
   },
 
-  async 'a write belongs to the user of its moment, or of its key'() {
+  async 'a write belongs to the user who is shown, or to that of its key'() {
     let sub = 'one'
     const token = () => jwtOf(sub)
     const shared = await openStore('shared/m/', token)
@@ -219,6 +219,7 @@ const cases = {
     sub = 'two' // The stores have not noticed yet.
     await assert.rejects(shared.incr('shared/m/n'), /user has changed/)
     sub = 'three'
+    await assert.rejects(shared.add('shared/m/', 'shown as two'), /user has changed/)
     await Promise.all([first, shared.add('shared/m/', 'by three'), own.renewToken()])
     await own.set('users/one/draft', 'saved late')
     await Promise.all([shared.flush(), own.flush()])
@@ -234,9 +235,21 @@ const cases = {
     const store = await openStore('shared/s/', () => token())
     const answer = new Promise(resolve => setTimeout(resolve, 3000, jwtOf('after')))
     token = () => answer
-    await store.add('shared/s/', 'typed')
-    await store.flush()
-    assert.deepEqual(await server.written('shared/s/'), ['app.after: typed'])
+    await assert.rejects(store.add('shared/s/', 'typed'), /user has changed/)
+    assert.deepEqual([store.user, store.list()], ['app.after', []])
+    token = () => jwtOf('before')
+    await store.renewToken()
+    assert.deepEqual([store.list(), await server.written('shared/s/')], [[], []])
+  },
+
+  async 'while token() rejects, a key of another user is not queued'() {
+    let token = () => jwtOf('host')
+    const store = await openStore('users/', () => token())
+    token = () => Promise.reject(new Error('offline'))
+    await assert.rejects(store.set('users/guest/1', 'private'), /offline/)
+    await store.set('users/host/1', 'own')
+    assert.deepEqual(valuesOf(store), ['own'])
+    store.close()
   },
 
   async 'a write is rejected if the app has disowned the last user'() {

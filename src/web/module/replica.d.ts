@@ -41,7 +41,12 @@ declare class Replica {
   list(prefix: string): ListedItem[]
   get(key: string): Promise<any>
   link(key: string): Promise<string>
-  write(target: WriteTarget, value: unknown, more?: {author?: Promise<Replica>}): Promise<void>
+  mayWrite(key: string): boolean
+  write(
+    target: WriteTarget,
+    value: unknown,
+    more?: {confirm?: (key: string) => Promise<void>}
+  ): Promise<void>
   revokeLinks(): void
   undo(key: string): Promise<void>
   incr(key: string, by: number): Promise<number>

@@ -409,7 +409,7 @@ class Store {
 
   /**
    * A key with a user's {sub} is that user's, even if the write comes after a change of user. Any
-   * other write belongs to the user whom the app names at this moment.
+   * other write belongs to the user who is shown, and is rejected if the app names another.
    * @param {WriteTarget} target
    * @param {unknown} value
    */
@@ -428,33 +428,28 @@ class Store {
       this.#identify().catch(() => {}) // Somebody may have signed in.
       throw this.#signedOut()
     }
-    const author = this.#authorOfWrite(shown)
-    author.catch(() => {}) // write() may reject the value before it awaits the author.
-    return shown.write(target, value, {author})
+    return shown.write(target, value, {confirm: key => this.#confirmAuthor(shown, key)})
   }
 
   /**
-   * Asks the app, however slow it is. If token() rejects, the app is offline, and the author is the
-   * user of SHOWN, unless a question that is still open names somebody else.
+   * Rejects unless the app names the user of SHOWN. If token() rejects, the app is offline. That
+   * user then counts as the author of a key that they may write, unless an open question names
+   * somebody else.
    * @param {Replica} shown
+   * @param {string} key
    */
-  async #authorOfWrite(shown) {
+  async #confirmAuthor(shown, key) {
     const earlier = [...this.#openQuestions]
+    const {label} = shown.host.owner
     const {owner} = await this.#identify().catch(async error => {
-      if (!error.isOfApp || error.cause instanceof NoAnswer) throw error
-      const {label} = shown.host.owner
+      if (!error.isOfApp || error.cause instanceof NoAnswer || !shown.mayWrite(key)) throw error
       for (const answer of await Promise.allSettled(earlier))
         if (answer.status === 'fulfilled' && answer.value.owner.label !== label) throw error
       if (shown !== this.#replica) throw error
       return shown.host
     })
     if (!owner.label) throw this.#signedOut()
-    const known = this.#replicas.get(owner.label)
-    if (known) return known
-    const replica = this.#newReplica(owner) // The store has closed, or has a later user.
-    this.#closing.signal.aborted ? replica.close() : replica.stop()
-    this.#replicas.set(owner.label, replica)
-    return replica
+    if (owner.label !== label) throw new Error('The user has changed')
   }
 
   /** @param {WriteTarget} target */

@@ -85,7 +85,13 @@ const checkPage = (name, work) =>
     await work(await newTab(context)).finally(() => context.close())
   })
 
-const setJwt = (page, jwt) => page.evaluate(jwt => (localStorage.jwt = jwt), jwt)
+// A change of localStorage may reach another tab later than a message of the module.
+async function setJwt(page, jwt) {
+  await page.evaluate(jwt => (localStorage.jwt = jwt), jwt)
+  for (const tab of page.context().pages())
+    await until('the JWT', () => tab.evaluate(jwt => localStorage.jwt === jwt, jwt))
+}
+
 const open = (page, prefix = 'users/{sub}/') => page.evaluate(openWith, [{prefix}, true])
 const openSession = (page, prefix) => page.evaluate(openWith, [{prefix}, false])
 const openWith = parameters => openStore(...parameters)
@@ -144,6 +150,7 @@ for (const hasLocks of [true, false]) {
     setNetwork('down')
     for (const [i, tab] of tabs.entries()) await add(tab, `hers ${i}`)
     await setJwt(first, jwtOf('bob'))
+    await assert.rejects(add(first, 'too early'), /user has changed/)
     await add(first, 'his')
     setNetwork('up')
     for (const tab of tabs) await shows(tab, 'his')
@@ -237,17 +244,46 @@ await checkPage('a slow token() does not open the store as the last user', async
   }
 })
 
+// Sets each key while token() hangs, and resolves when the browser has the draft of the last one.
+async function leaveDrafts(page, values) {
+  await setJwt(page, 'hang')
+  await page.evaluate(values => {
+    for (const [key, value] of Object.entries(values)) store.set(key, value)
+  }, values)
+  await isSaved(page, Object.values(values).at(-1))
+}
+
+// In a page: the values in the tables of all queues.
+async function savedValues() {
+  const resultOf = request => new Promise(done => (request.onsuccess = () => done(request.result)))
+  const valuesIn = async ({name}) => {
+    const database = await resultOf(indexedDB.open(name))
+    const rows = await resultOf(database.transaction('outbox').objectStore('outbox').getAll())
+    database.close()
+    return rows.map(([, {value}]) => value)
+  }
+  return (await Promise.all((await indexedDB.databases()).map(valuesIn))).flat()
+}
+
+const isSaved = (page, value) =>
+  until(value, async () => (await page.evaluate(savedValues)).includes(value))
+
+await checkPage("a write without an author leaves no other user's key behind", async page => {
+  await setJwt(page, jwtOf('host'))
+  await open(page, 'users/')
+  await leaveDrafts(page, {'users/guest/1': 'private', 'users/host/1': 'own'})
+  await page.reload()
+  await setJwt(page, jwtOf('host'))
+  await open(page, 'users/')
+  assert.deepEqual(await valuesOf(page), ['own'])
+})
+
 await checkPage('a write without an author survives a reload, and is not sent', async page => {
   await setJwt(page, jwtOf('drafter'))
   await open(page, 'shared/draft/')
   setNetwork('down')
   await page.evaluate(() => store.set('shared/draft/1', 'queued'))
-  await setJwt(page, 'hang')
-  await page.evaluate(async () => {
-    for (const n of [1, 2]) store.set('shared/draft/' + n, 'draft ' + n)
-    await new Promise(resolve => setTimeout(resolve))
-    await openStore({prefix: 'shared/other/', token: () => null}) // Gives IndexedDB its turn.
-  })
+  await leaveDrafts(page, {'shared/draft/1': 'draft 1', 'shared/draft/2': 'draft 2'})
   await page.reload()
   await setJwt(page, jwtOf('drafter'))
   setNetwork('up')
