@@ -235,9 +235,7 @@ class AppCredentials {
       throw Object.assign(error, {needsBackoff: true, isOfApp: true})
     })
     const owner = token ? await this.#ownerOf(token) : ANONYMOUS
-    // The user is the last owner again after a sign-in in another page.
-    const isRetired = owner.id && owner.id === this.#retired && owner.id !== this.lastOwner?.id
-    if (isRetired) return {owner: ANONYMOUS}
+    if (owner.id && owner.id === this.#retired) return {owner: ANONYMOUS}
     this.renew()
     return {token, owner}
   }

@@ -177,6 +177,19 @@ await checkPage('a sign-out empties all tabs, and leaves no last user', async fi
   await assert.rejects(open(first), /no provider/)
 })
 
+await checkPage('a sign-out holds when another store opens', async page => {
+  await setJwt(page, jwtOf('parting'))
+  await open(page)
+  const leaveAndOpen = async () => {
+    const left = store
+    await left.signOut()
+    await openStore({prefix: 'shared/news/'})
+    await left.fetch('whoami')
+    return [left.status, left.user]
+  }
+  assert.deepEqual(await page.evaluate(leaveAndOpen), ['Signed out', null])
+})
+
 await checkPage('a sign-out leaves no file, and no copy of an earlier user', async page => {
   const key = 'users/owner/file'
   await server.put(key, 'private')
