@@ -103,7 +103,7 @@ class Replica {
   }
 
   async #loadTables() {
-    await this.#tables.recoverDrafts(key => `${key}~${newName()}`)
+    await this.recoverDrafts()
     const {saved, writes} = await this.#tables.load()
     const outbox = writes.map(([key, write]) => [key, {...write, page: PAGE}])
     this.#take({...saved, isOnline: this.isOnline, outbox})
@@ -138,6 +138,7 @@ class Replica {
     this.#tables.listen(null)
   }
 
+  recoverDrafts = () => this.#tables.recoverDrafts((...row) => this.#tell({outbox: [row]}))
   erase = () => this.#tables.erase()
   revokeLinks = () => this.#links.revoke()
 
@@ -279,15 +280,14 @@ class Replica {
     this.#lists.invalidate()
     // React resets a controlled input, and so its caret, unless it hears of the text in the event.
     this.host.onChange(globalThis.event?.type === 'input')
-    const dropDraft = confirm && this.mayWrite(key) && this.#tables.keepDraft(key, write)
     try {
-      if (confirm) await this.#inTurn(confirm(key))
-      await this.#enqueue(key, seen, value)
+      const enqueue = () => this.#enqueue(key, seen, value)
+      const queuing = confirm ? this.#inTurn(confirm(key)).then(enqueue) : enqueue()
+      await (confirm && this.mayWrite(key) ? this.#tables.keepDraft(key, write, queuing) : queuing)
     } catch (error) {
       setBase(item, seen.value)
       throw error
     } finally {
-      if (dropDraft) await dropDraft()
       if (this.#unkept.get(key) === write) this.#unkept.delete(key)
       this.#lists.invalidate()
       this.#take({})

@@ -36,6 +36,8 @@ declare class Replica {
   stop(): void
   close(): void
   saveCopy(): Promise<void>
+  /** Resolves to whether any page has a queued write or a draft. */
+  recoverDrafts(): Promise<boolean>
   erase(): Promise<void>
   handOver(heir: Replica): Promise<unknown>
   list(prefix: string): ListedItem[]

@@ -181,9 +181,15 @@ class Store {
 
   async signOut({loseWrites = false} = {}) {
     const replica = this.#named ?? this.#replica
-    if (replica.queue.length && !loseWrites) throw new Error(replica.status)
-    const isIdle = (/** @type {Replica} */ {host, queue}) => host.owner.label && !queue.length
-    const leaving = new Set([replica, ...[...this.#replicas.values()].filter(isIdle)])
+    const named = [...this.#replicas.values()].filter(({host}) => host.owner.label)
+    const known = [...new Set([replica, ...named])]
+    // Another page may have erased the tables. A session ends at once, even if the page leaves.
+    const hasSaved = (/** @type {Replica} */ one) => one.recoverDrafts().catch(() => false)
+    const haveSaved = this.#hasAppToken ? await Promise.all(known.map(hasSaved)) : []
+    const idle = known.filter((one, i) => !haveSaved[i] && !one.queue.length)
+    if (!idle.includes(replica) && !loseWrites)
+      throw new Error(replica.queue.length ? replica.status : 'Another page has an unsaved write')
+    const leaving = new Set([replica, ...idle])
     for (const one of leaving) this.#drop(one)
     await Promise.all([...leaving].map(one => one.erase()))
     if (!this.#hasAppToken) globalThis.location?.reload()

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // A part of /aryavarth.js: where a cache and its queue of writes are kept. The pages of a browser
 // share them in IndexedDB. Node has them in memory.
-/* global isSame */
+/* global isSame, newName */
 /* exported SharedTables, MemoryTables */
 
-/** @typedef {{id: string, refused?: string}} QueuedWrite */
+/** @typedef {{id: string, page: string, refused?: string}} QueuedWrite */
 /** @typedef {(latest: QueuedWrite | undefined) => QueuedWrite | undefined} WriteDecision */
 
 /**
@@ -64,42 +64,70 @@ class SharedTables {
   }
 
   /**
-   * Saves WRITE beside the queue while its author is unknown, unless that ends at once. Returns the
-   * function that removes this draft.
+   * Saves WRITE beside the queue until QUEUING settles, unless it does so at once. Each page has
+   * its own draft of a key, and holds a lock on it.
    * @param {string} key
    * @param {QueuedWrite} write
+   * @param {Promise<unknown>} queuing
    */
-  keepDraft(key, write) {
-    const refused = 'the page was closed before token() named the author'
-    /** @param {WriteDecision} decide */
-    const edit = decide => this.edit(DRAFT + key, decide).catch(() => {})
-    /** @type {Promise<unknown> | undefined} */
-    let saving
-    const timer = setTimeout(() => (saving = edit(() => ({...write, refused}))))
-    return async () => {
-      clearTimeout(timer)
-      if (await saving) await edit(latest => (latest?.id === write.id ? undefined : latest))
+  async keepDraft(key, write, queuing) {
+    const name = `${DRAFT}${write.page} ${key}`
+    const refused = 'the page was closed before the write was queued'
+    const keep = async () => {
+      await this.edit(name, () => ({...write, refused}))
+      await queuing.catch(() => {})
+      await this.edit(name, latest => (latest?.id === write.id ? undefined : latest))
     }
+    /** @type {Promise<unknown> | undefined} */
+    let keeping
+    const timer = setTimeout(() => {
+      keeping = this.alone(name, {mode: 'shared'}, keep).catch(() => {})
+    })
+    await queuing.finally(() => {
+      clearTimeout(timer)
+      return keeping
+    })
   }
 
   /**
-   * Moves the drafts into the queue. They are refused, so only another set() sends them.
-   * @param {(key: string) => string} spareKeyOf for a draft whose key has a queued write
+   * Moves the drafts of closed pages into the queue. They are refused, so only another set() sends
+   * them. Without locks, every page counts as closed. Resolves to whether any page has a queued
+   * write or a draft.
+   * @param {(key: string, write: QueuedWrite) => void} onQueued
    */
-  async recoverDrafts(spareKeyOf) {
+  async recoverDrafts(onQueued) {
+    const transaction = (await this.#opening).transaction('outbox')
+    /** @type {string[]} */
+    const names = await resultOf(transaction.objectStore('outbox').getAllKeys())
+    for (const name of names.filter(name => name.startsWith(DRAFT))) {
+      /** @param {Lock | null} [lock] */
+      const recover = async lock => lock !== null && this.#recoverDraft(name, onQueued)
+      await this.alone(name, {ifAvailable: true}, recover)
+    }
+    return names.length > 0
+  }
+
+  /**
+   * A draft whose key has a queued write with another value goes to KEY~...
+   * @param {string} name
+   * @param {(key: string, write: QueuedWrite) => void} onQueued
+   */
+  async #recoverDraft(name, onQueued) {
     const transaction = (await this.#opening).transaction('outbox', 'readwrite')
     const rows = transaction.objectStore('outbox')
-    const queue = new Map(await resultOf(rows.getAll()))
-    for (const [name, draft] of queue) {
-      if (!name.startsWith(DRAFT)) continue
-      const key = name.slice(DRAFT.length)
-      const spare = queue.has(key) && spareKeyOf(key)
-      rows.delete(name)
-      if (!spare) rows.put([key, draft], key)
-      else if (draft.value !== undefined && !isSame(draft.value, queue.get(key).value))
-        rows.put([spare, {...draft, seq: undefined, earlier: [undefined]}], spare)
-    }
+    const read = async (/** @type {string} */ key) => (await resultOf(rows.get(key)))?.[1]
+    const draft = await read(name)
+    if (!draft) return
+    const key = name.slice(`${DRAFT}${draft.page} `.length)
+    const queued = await read(key)
+    const [target, write] = queued
+      ? [`${key}~${newName()}`, {...draft, seq: undefined, earlier: [undefined]}]
+      : [key, draft]
+    const isNeeded = !queued || (draft.value !== undefined && !isSame(draft.value, queued.value))
+    rows.delete(name)
+    if (isNeeded) rows.put([target, write], target)
     await resultOf(transaction)
+    if (isNeeded) onQueued(target, write)
   }
 
   /** @param {object} copy */
@@ -157,10 +185,12 @@ class MemoryTables {
   load = async () => ({writes: []})
   saveCopy = async () => {}
   erase = async () => this.#outbox.clear()
-  keepDraft() {}
-  recoverDrafts() {}
+  recoverDrafts = async () => this.#outbox.size > 0
   post() {}
   listen() {}
+
+  /** @type {SharedTables['keepDraft']} */
+  keepDraft = async (key, write, queuing) => void (await queuing)
 
   /** @type {SharedTables['edit']} */
   edit = async (key, decide) => {

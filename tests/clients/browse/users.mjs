@@ -26,12 +26,14 @@ const react = () => `window.process = {env: {}}
   })(loaded['${name}'] = {})`).join('\n')}`
 
 // The site has its own copy of the module, as a bundler makes it. Its app keeps the JWT in
-// localStorage, where "reject" makes token() reject, and "hang" makes it hang.
+// localStorage, where "reject" makes token() reject, and "hang" makes it wait for endHang().
 const html = () => `<!doctype html><link rel="icon" href="data:,"><script type="module">
   import {open} from '/aryavarth.js'
+  const hang = new Promise(resolve => (window.endHang = resolve))
   const token = async () => {
     if (localStorage.jwt === 'reject') throw new Error('no provider')
-    return localStorage.jwt === 'hang' ? new Promise(() => {}) : localStorage.jwt
+    if (localStorage.jwt === 'hang') await hang
+    return localStorage.jwt
   }
   window.openStore = async (options, hasToken = true) => {
     window.store = await open({url: '${proxyUrl}', ...(hasToken && {token}), ...options})
@@ -281,11 +283,19 @@ async function savedValues() {
 const isSaved = (page, value) =>
   until(value, async () => (await page.evaluate(savedValues)).includes(value))
 
+// A closed page gives up its locks a moment later.
+const hasNoDraftLock = page =>
+  until('the end of the locks', async () => {
+    const {held} = await page.evaluate(() => navigator.locks.query())
+    return !held.some(({name}) => name.includes('\0draft'))
+  })
+
 await checkPage("a write without an author leaves no other user's key behind", async page => {
   await setJwt(page, jwtOf('host'))
   await open(page, 'users/')
   await leaveDrafts(page, {'users/guest/1': 'private', 'users/host/1': 'own'})
   await page.reload()
+  await hasNoDraftLock(page)
   await setJwt(page, jwtOf('host'))
   await open(page, 'users/')
   assert.deepEqual(await valuesOf(page), ['own'])
@@ -298,14 +308,50 @@ await checkPage('a write without an author survives a reload, and is not sent', 
   await page.evaluate(() => store.set('shared/draft/1', 'queued'))
   await leaveDrafts(page, {'shared/draft/1': 'draft 1', 'shared/draft/2': 'draft 2'})
   await page.reload()
+  await hasNoDraftLock(page)
   await setJwt(page, jwtOf('drafter'))
   setNetwork('up')
   await open(page, 'shared/draft/')
-  await assert.rejects(page.evaluate(() => store.flush()), /named the author/)
+  await assert.rejects(page.evaluate(() => store.flush()), /page was closed/)
   assert.deepEqual(await valuesOf(page), ['queued', 'draft 1', 'draft 2'])
   assert.deepEqual(await server.written('shared/draft/'), ['app.drafter: queued'])
   await page.evaluate(() => store.set('shared/draft/2', 'again'))
   await stores('shared/draft/', 'app.drafter: queued', 'app.drafter: again')
+})
+
+await checkPage('the draft of an open page stays with that page', async first => {
+  const [prefix, jwt] = ['shared/live/', jwtOf('typist')]
+  await setJwt(first, jwt)
+  await open(first, prefix)
+  setNetwork('down')
+  await first.evaluate(key => store.set(key, 'hel'), prefix + 1)
+  await leaveDrafts(first, {[prefix + 1]: 'hello'})
+  const second = await newTab(first.context())
+  await second.evaluate(([prefix, token]) => openStore({prefix, token}), [prefix, jwt])
+  assert.deepEqual(await valuesOf(second), ['hel'])
+  await setJwt(first, jwt)
+  await first.evaluate(() => window.endHang())
+  await shows(second, 'hello')
+  setNetwork('up')
+  await stores(prefix, 'app.typist: hello')
+  await has(second, 'Live')
+})
+
+await checkPage('the drafts of other tabs are all kept, and stop a sign-out', async first => {
+  const [prefix, jwt] = ['shared/tabs/', jwtOf('juggler')]
+  const others = [await newTab(first.context()), await newTab(first.context())]
+  const watcher = await newTab(first.context())
+  await setJwt(first, jwt)
+  for (const tab of others) await open(tab, prefix)
+  for (const tab of [first, watcher])
+    await tab.evaluate(([prefix, token]) => openStore({prefix, token}), [prefix, jwt])
+  for (const [i, tab] of others.entries()) await leaveDrafts(tab, {[prefix + 1]: `tab ${i}`})
+  const signOut = () => first.evaluate(() => store.signOut())
+  await assert.rejects(signOut(), /Another page has an unsaved write/)
+  for (const tab of others) await tab.close()
+  await hasNoDraftLock(first)
+  await assert.rejects(signOut(), /page was closed/)
+  for (const tab of [first, watcher]) await shows(tab, 'tab 0', 'tab 1')
 })
 
 await checkPage('two offline tabs that set one item keep both values', async first => {
