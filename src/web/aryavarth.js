@@ -317,8 +317,9 @@ class Replica {
     this.#is.declined = false
     this.#send()
     if (!rival) return
-    const chosen = await this.#merge(key, newWrite(value, seen), rival.value)
-    if (!isSame(chosen, rival.value)) await this.#enqueue(key, rival, chosen)
+    const mine = newWrite(value, seen)
+    const enqueue = chosen => isSame(chosen, rival.value) || this.#enqueue(key, rival, chosen)
+    await this.#tables.keepDraft(key, mine, this.#merge(key, mine, rival.value).then(enqueue))
   }
 
   #checkKey(key) {

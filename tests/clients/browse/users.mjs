@@ -366,6 +366,25 @@ await checkPage('two offline tabs that set one item keep both values', async fir
   await stores('users/twice/', 'app.twice: 0', 'app.twice: 1')
 })
 
+await checkPage('a value survives a reload while conflict() decides', async first => {
+  await server.put('users/torn/n', 'base')
+  const second = await newTab(first.context())
+  await setJwt(first, jwtOf('torn'))
+  for (const tab of [first, second]) await open(tab)
+  await second.evaluate(() => (window.item = store.list()[0]))
+  setNetwork('down')
+  await first.evaluate(() => store.set(store.list()[0], 'first'))
+  await second.evaluate(() => {
+    store.conflict = () => new Promise(() => {})
+    store.set(window.item, 'second')
+  })
+  await isSaved(second, 'second')
+  await second.reload()
+  await hasNoDraftLock(second)
+  await open(second)
+  assert.deepEqual(await valuesOf(second), ['first', 'second'])
+})
+
 await checkPage('React renders each change, and keeps the caret of a field', async page => {
   const complaints = []
   page.on('console', message => message.type() === 'error' && complaints.push(message.text()))
