@@ -333,6 +333,7 @@ const cases = {
     jwt = jwtOf('visitor')
     await shows(own, 'private')
     await own.signOut()
+    await own.signOut() // A second click changes nothing.
     jwt = jwtOf('visitor') // The app still gives tokens, and a fresh one each time.
     await own.fetch('whoami')
     assert.deepEqual([own.status, own.sub, own.list()], ['Signed out', null, []])

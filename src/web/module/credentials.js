@@ -263,7 +263,7 @@ class AppCredentials {
    * @param {Owner} owner
    */
   forget(owner) {
-    this.#retired = owner.id
+    this.#retired = owner.id ?? this.#retired
     this.lastOwner = null
   }
 
