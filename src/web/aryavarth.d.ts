@@ -32,7 +32,8 @@ export interface Options {
   prefix?: string
   /**
    * Gives the user's token before each request, and nothing if nobody is signed in. A rejection
-   * means offline: the last user stays. The store follows a change of user.
+   * means offline: the last user stays. The store follows a change of user. It rejects a write
+   * without a user, or by another user than the one whom it shows.
    */
   token?: string | (() => Token | Promise<Token>)
   /**
