@@ -74,6 +74,7 @@ class Replica {
   #outbox = new Map() // the writes that the server does not have yet
   #unkept = new Map() // this page's writes on their way into the outbox
   #turn // resolves when the writes so far know their authors
+  #writable // the percent-encoded prefixes that the app's token could last write, if known
   #looks = new Map() // without a copy: the prefix that each page of this browser shows
   #links = new FileLinks()
   #items = new WeakMap() // for each entry of the copy and each write
@@ -102,7 +103,7 @@ class Replica {
   }
 
   async #loadTables() {
-    await this.#tables.recoverDrafts(key => `${key}~${newName()}`)
+    await this.recoverDrafts()
     const {saved, writes} = await this.#tables.load()
     const outbox = writes.map(([key, write]) => [key, {...write, page: PAGE}])
     this.#take({...saved, isOnline: this.isOnline, outbox})
@@ -137,6 +138,7 @@ class Replica {
     this.#tables.listen(null)
   }
 
+  recoverDrafts = () => this.#tables.recoverDrafts((...row) => this.#tell({outbox: [row]}))
   erase = () => this.#tables.erase()
   revokeLinks = () => this.#links.revoke()
 
@@ -157,7 +159,7 @@ class Replica {
 
   #all() {
     const changes = [{cmd: 'Reset'}, ...this.#copy.values(), this.#mark]
-    return {isOnline: this.isOnline, changes, looks: [...this.#looks]}
+    return {isOnline: this.isOnline, changes, looks: [...this.#looks], writable: this.#writable}
   }
 
   #tell(news) {
@@ -165,7 +167,8 @@ class Replica {
     this.#take(news)
   }
 
-  #take({isOnline = this.isOnline, changes = [], outbox = [], looks = []}) {
+  #take({isOnline = this.isOnline, changes = [], outbox = [], looks = [], writable}) {
+    this.#writable = writable ?? this.#writable
     if (isOnline && this.failure) this.#sleeper.wake()
     if (isOnline) this.failure = undefined
     this.isOnline = isOnline
@@ -259,8 +262,8 @@ class Replica {
   }
 
   // TARGET is a key, or better the item that the user saw. Resolves when this browser keeps VALUE.
-  // AUTHOR resolves to the Replica that is to send it, if that may be another one.
-  async write(target, given, {kept, author} = {}) {
+  // CONFIRM rejects if the author is not the owner.
+  async write(target, given, {kept, confirm} = {}) {
     const key = target.key ?? target
     this.#checkKey(key)
     const value = this.#snapshot(given)
@@ -277,21 +280,30 @@ class Replica {
     this.#lists.invalidate()
     // React resets a controlled input, and so its caret, unless it hears of the text in the event.
     this.host.onChange(globalThis.event?.type === 'input')
-    const dropDraft = author && this.#tables.keepDraft(key, write)
     try {
-      const turn = author && Promise.allSettled([this.#turn, author])
-      if (turn) this.#turn = turn.then(() => {})
-      const sender = turn ? await turn.then(() => author) : this
-      await sender.#enqueue(key, seen, value)
+      const enqueue = () => this.#enqueue(key, seen, value)
+      const queuing = confirm ? this.#inTurn(confirm(key)).then(enqueue) : enqueue()
+      await (confirm && this.mayWrite(key) ? this.#tables.keepDraft(key, write, queuing) : queuing)
     } catch (error) {
       setBase(item, seen.value)
       throw error
     } finally {
-      if (dropDraft) await dropDraft()
       if (this.#unkept.get(key) === write) this.#unkept.delete(key)
       this.#lists.invalidate()
       this.#take({})
     }
+  }
+
+  // Settles as ANSWER does, but after the answers for earlier writes.
+  #inTurn(answer) {
+    this.#turn = Promise.allSettled([this.#turn, answer]).then(() => {})
+    return this.#turn.then(() => answer)
+  }
+
+  // A write of an unknown author is kept only if this holds: KEY may be private to another user.
+  mayWrite(key) {
+    const bytes = unescape(encodeURIComponent(key))
+    return this.#writable?.some(prefix => bytes.startsWith(unescape(prefix))) ?? true
   }
 
   // A clash with the queued write of another page is a conflict, as if the server had that write.
@@ -305,8 +317,9 @@ class Replica {
     this.#is.declined = false
     this.#send()
     if (!rival) return
-    const chosen = await this.#merge(key, newWrite(value, seen), rival.value)
-    if (!isSame(chosen, rival.value)) await this.#enqueue(key, rival, chosen)
+    const mine = newWrite(value, seen)
+    const enqueue = chosen => isSame(chosen, rival.value) || this.#enqueue(key, rival, chosen)
+    await this.#tables.keepDraft(key, mine, this.#merge(key, mine, rival.value).then(enqueue))
   }
 
   #checkKey(key) {
@@ -387,9 +400,10 @@ class Replica {
   // Notes the revision after which WRITE is first sent. A later attempt looks in the history of the
   // key: if the first change after that revision is WRITE, only the reply was lost.
   async #hasArrived(key, {id, value, seq, sentAfter}) {
-    const ask = (path, ...expected) => within(this.#ask(path, {}, 403, 409, 410, 500, ...expected))
+    const ask = (path, expected = [], options) =>
+      within(this.#ask(path, options, 403, 409, 410, 500, ...expected))
     if (sentAfter === undefined) {
-      const now = () => ask(`changes?after=now&prefix=${this.#store.encodeKey(key)}`, 429, 503)
+      const now = () => ask(`changes?after=now&prefix=${this.#store.encodeKey(key)}`, [429, 503])
       sentAfter = seq || (await (await now()).json()).seq
       await this.#edit(key, latest => (latest?.id === id ? {...latest, sentAfter} : latest))
       return false
@@ -398,7 +412,7 @@ class Replica {
     const first = versions.filter(version => version.seq > sentAfter).pop()
     if (first?.cmd !== 'Set') return first?.cmd === 'Rm' && value === undefined
     if (isFile(value)) return true
-    const reply = await ask(`${this.#path(key)}?at=${first.seq}`, 404)
+    const reply = await ask(`${this.#path(key)}?at=${first.seq}`, [404], {cache: 'no-store'})
     return reply.ok && isSame(value, await this.#store.decode(reply))
   }
 
@@ -493,9 +507,10 @@ class Replica {
 
   // Resolves to the prefixes that the app's token may read. Each new JWT may have other groups.
   async #readable(signal) {
-    const {name, read} = await within(this.#ask('whoami', {signal}).then(reply => reply.json()))
-    this.host.onName(name)
-    return JSON.stringify(read)
+    const me = await within(this.#ask('whoami', {signal}).then(reply => reply.json()))
+    this.host.onName(me.name)
+    this.#tell({writable: me.write})
+    return JSON.stringify(me.read)
   }
 
   // Asks for events, because they leave out long values. The server sends one every 15 seconds.

@@ -197,20 +197,20 @@ const cases = {
       token = other
       user.isOffline = false
       await until(name, () => store.user !== 'app.author' + i)
-      const by = store.user ?? undefined
+      const seconds = store.user ? [`${store.user}: second`] : []
       assert.deepEqual(valuesOf(store), [])
-      await store.add(prefix, 'second')
+      if (store.user) await store.add(prefix, 'second')
       await store.flush()
-      assert.deepEqual(await server.written(prefix), [`${by}: second`])
+      assert.deepEqual(await server.written(prefix), seconds)
       token = user.token
       await store.renewToken()
       await store.flush()
-      assert.deepEqual(await server.written(prefix), [`app.author${i}: first`, `${by}: second`])
+      assert.deepEqual(await server.written(prefix), [`app.author${i}: first`, ...seconds])
     }
     await Promise.all(Object.entries(others).map(waitFor))
   },
 
-  async 'a write belongs to the user of its moment, or of its key'() {
+  async 'a write belongs to the user who is shown, or to that of its key'() {
     let sub = 'one'
     const token = () => jwtOf(sub)
     const shared = await openStore('shared/m/', token)
@@ -219,6 +219,7 @@ const cases = {
     sub = 'two' // The stores have not noticed yet.
     await assert.rejects(shared.incr('shared/m/n'), /user has changed/)
     sub = 'three'
+    await assert.rejects(shared.add('shared/m/', 'shown as two'), /user has changed/)
     await Promise.all([first, shared.add('shared/m/', 'by three'), own.renewToken()])
     await own.set('users/one/draft', 'saved late')
     await Promise.all([shared.flush(), own.flush()])
@@ -234,9 +235,21 @@ const cases = {
     const store = await openStore('shared/s/', () => token())
     const answer = new Promise(resolve => setTimeout(resolve, 3000, jwtOf('after')))
     token = () => answer
-    await store.add('shared/s/', 'typed')
-    await store.flush()
-    assert.deepEqual(await server.written('shared/s/'), ['app.after: typed'])
+    await assert.rejects(store.add('shared/s/', 'typed'), /user has changed/)
+    assert.deepEqual([store.user, store.list()], ['app.after', []])
+    token = () => jwtOf('before')
+    await store.renewToken()
+    assert.deepEqual([store.list(), await server.written('shared/s/')], [[], []])
+  },
+
+  async 'while token() rejects, a key of another user is not queued'() {
+    let token = () => jwtOf('host')
+    const store = await openStore('users/', () => token())
+    token = () => Promise.reject(new Error('offline'))
+    await assert.rejects(store.set('users/guest/1', 'private'), /offline/)
+    await store.set('users/host/1', 'own')
+    assert.deepEqual(valuesOf(store), ['own'])
+    store.close()
   },
 
   async 'a write is rejected if the app has disowned the last user'() {
@@ -264,6 +277,22 @@ const cases = {
       assert.deepEqual(store.list().filter(item => item.isWaiting).length, 1)
       store.close()
     }
+  },
+
+  async 'no write enters the anonymous queue'() {
+    let token = () => jwtOf('gone')
+    const store = await openStore('shared/n/', () => token())
+    const isRejected = () => assert.rejects(store.add('shared/n/', 'typed'), /Nobody is signed in/)
+    token = () => null
+    await isRejected()
+    await isRejected()
+    token = () => Promise.reject(new Error('offline'))
+    await isRejected()
+    token = () => jwtOf('gone')
+    await store.renewToken()
+    await store.signOut()
+    await isRejected()
+    assert.deepEqual(store.list(), [])
   },
 
   async 'a late answer of token() brings no earlier user back'() {
@@ -300,12 +329,11 @@ const cases = {
     const shared = await openStore('shared/v/', token)
     assert.deepEqual([own.status, own.user, shared.status], ['Signed out', null, 'Live'])
     await assert.rejects(own.add(own.prefix, 'nobody'), /Nobody is signed in/)
-    await shared.add('shared/v/', 'anonymous')
-    await assert.rejects(shared.flush(), /Not saved: /)
     await server.put('users/visitor/1', 'private')
     jwt = jwtOf('visitor')
     await shows(own, 'private')
     await own.signOut()
+    await own.signOut() // A second click changes nothing.
     jwt = jwtOf('visitor') // The app still gives tokens, and a fresh one each time.
     await own.fetch('whoami')
     assert.deepEqual([own.status, own.sub, own.list()], ['Signed out', null, []])

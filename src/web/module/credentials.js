@@ -203,14 +203,14 @@ class AppCredentials {
 
   /**
    * The user of the last token that a page of this origin has seen. Null if this tab has last had
-   * another user: either of the two may be at the keyboard.
+   * another user, or none: either of the two may be at the keyboard.
    * @type {Owner | null}
    */
   get lastOwner() {
     const name = `aryavarth ${this.#url} user`
     const owner = this.#settings.get(name)
-    const ofTab = globalThis.document && sessionStorage.getItem(name)
-    return ofTab && ofTab !== owner?.id ? null : owner
+    const ofTab = globalThis.document ? sessionStorage.getItem(name) : null
+    return ofTab !== null && ofTab !== owner?.id ? null : owner
   }
 
   set lastOwner(owner) {
@@ -227,18 +227,15 @@ class AppCredentials {
 
   /**
    * Asks the app. Its errors lose their status, which is not the server's, and are the `cause`.
-   * @param {number} [ms]
    * @returns {Promise<Identity>}
    */
-  async identify(ms) {
-    const token = await within(this.#ask(), ms).catch(cause => {
+  async identify() {
+    const token = await within(this.#ask()).catch(cause => {
       const error = new Error(`token() has failed: ${cause?.message ?? cause}`, {cause})
       throw Object.assign(error, {needsBackoff: true, isOfApp: true})
     })
     const owner = token ? await this.#ownerOf(token) : ANONYMOUS
-    // The user is the last owner again after a sign-in in another page.
-    const isRetired = owner.id && owner.id === this.#retired && owner.id !== this.lastOwner?.id
-    if (isRetired) return {owner: ANONYMOUS}
+    if (owner.id && owner.id === this.#retired) return {owner: ANONYMOUS}
     this.renew()
     return {token, owner}
   }
@@ -266,7 +263,7 @@ class AppCredentials {
    * @param {Owner} owner
    */
   forget(owner) {
-    this.#retired = owner.id
+    this.#retired = owner.id ?? this.#retired
     this.lastOwner = null
   }
 

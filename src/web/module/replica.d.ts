@@ -36,12 +36,19 @@ declare class Replica {
   stop(): void
   close(): void
   saveCopy(): Promise<void>
+  /** Resolves to whether any page has a queued write or a draft. */
+  recoverDrafts(): Promise<boolean>
   erase(): Promise<void>
   handOver(heir: Replica): Promise<unknown>
   list(prefix: string): ListedItem[]
   get(key: string): Promise<any>
   link(key: string): Promise<string>
-  write(target: WriteTarget, value: unknown, more?: {author?: Promise<Replica>}): Promise<void>
+  mayWrite(key: string): boolean
+  write(
+    target: WriteTarget,
+    value: unknown,
+    more?: {confirm?: (key: string) => Promise<void>}
+  ): Promise<void>
   revokeLinks(): void
   undo(key: string): Promise<void>
   incr(key: string, by: number): Promise<number>

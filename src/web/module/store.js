@@ -85,13 +85,12 @@ class Store {
 
   /** @param {AppCredentials} credentials */
   async #enterWithToken(credentials) {
-    const isOffline = globalThis.navigator?.onLine === false
-    const identify = () => this.#identify(isOffline ? PATIENCE_MS : undefined)
-    await identify()
-      .catch(error => (error.status === 401 ? identify() : Promise.reject(error)))
+    await this.#identify()
+      .catch(error => (error.status === 401 ? this.#identify() : Promise.reject(error)))
       .catch(error => {
         if (!error.isOfApp) throw error instanceof TypeError ? this.#unreachable(error) : error
-        if (!credentials.lastOwner) throw error.cause
+        // A token() that is only slow may yet name another user.
+        if (error.cause instanceof NoAnswer || !credentials.lastOwner) throw error.cause
         this.#follow(credentials.lastOwner)
       })
     if (globalThis.document) this.#users = new BroadcastChannel(`aryavarth ${this.url} users`)
@@ -182,9 +181,15 @@ class Store {
 
   async signOut({loseWrites = false} = {}) {
     const replica = this.#named ?? this.#replica
-    if (replica.queue.length && !loseWrites) throw new Error(replica.status)
-    const isIdle = (/** @type {Replica} */ {host, queue}) => host.owner.label && !queue.length
-    const leaving = new Set([replica, ...[...this.#replicas.values()].filter(isIdle)])
+    const named = [...this.#replicas.values()].filter(({host}) => host.owner.label)
+    const known = [...new Set([replica, ...named])]
+    // Another page may have erased the tables. A session ends at once, even if the page leaves.
+    const hasSaved = (/** @type {Replica} */ one) => one.recoverDrafts().catch(() => false)
+    const haveSaved = this.#hasAppToken ? await Promise.all(known.map(hasSaved)) : []
+    const idle = known.filter((one, i) => !haveSaved[i] && !one.queue.length)
+    if (!idle.includes(replica) && !loseWrites)
+      throw new Error(replica.queue.length ? replica.status : 'Another page has an unsaved write')
+    const leaving = new Set([replica, ...idle])
     for (const one of leaving) this.#drop(one)
     await Promise.all([...leaving].map(one => one.erase()))
     if (!this.#hasAppToken) globalThis.location?.reload()
@@ -205,13 +210,10 @@ class Store {
 
   // ---- Users and their tokens ----
 
-  /**
-   * Resolves to the token and its owner, and shows that owner's keys.
-   * @param {number} [ms]
-   */
-  async #identify(ms) {
+  /** Resolves to the token and its owner, and shows that owner's keys. */
+  async #identify() {
     const number = ++this.#questions.asked
-    const question = this.#credentials.identify(ms)
+    const question = this.#credentials.identify()
     this.#openQuestions.add(question)
     const identity = await question.finally(() => this.#openQuestions.delete(question))
     if (number < this.#questions.answered) return identity
@@ -413,7 +415,7 @@ class Store {
 
   /**
    * A key with a user's {sub} is that user's, even if the write comes after a change of user. Any
-   * other write belongs to the user whom the app names at this moment.
+   * other write belongs to the user who is shown, and is rejected if the app names another.
    * @param {WriteTarget} target
    * @param {unknown} value
    */
@@ -427,33 +429,33 @@ class Store {
       return replica.write(target, value)
     }
     if (!this.#hasAppToken) return shown.write(target, value)
-    const author = this.#authorOfWrite(shown)
-    author.catch(() => {}) // write() may reject the value before it awaits the author.
-    return shown.write(target, value, {author})
+    // All visitors of a browser share the anonymous queue, and no user could send it.
+    if (!shown.host.owner.label) {
+      this.#identify().catch(() => {}) // Somebody may have signed in.
+      throw this.#signedOut()
+    }
+    return shown.write(target, value, {confirm: key => this.#confirmAuthor(shown, key)})
   }
 
   /**
-   * Asks the app, however slow it is. If token() rejects, the app is offline, and the author is the
-   * user of SHOWN, unless a question that is still open names somebody else.
+   * Rejects unless the app names the user of SHOWN. If token() rejects, the app is offline. That
+   * user then counts as the author of a key that they may write, unless an open question names
+   * somebody else.
    * @param {Replica} shown
+   * @param {string} key
    */
-  async #authorOfWrite(shown) {
+  async #confirmAuthor(shown, key) {
     const earlier = [...this.#openQuestions]
+    const {label} = shown.host.owner
     const {owner} = await this.#identify().catch(async error => {
-      if (!error.isOfApp || error.cause instanceof NoAnswer) throw error
-      const {label} = shown.host.owner
+      if (!error.isOfApp || error.cause instanceof NoAnswer || !shown.mayWrite(key)) throw error
       for (const answer of await Promise.allSettled(earlier))
         if (answer.status === 'fulfilled' && answer.value.owner.label !== label) throw error
       if (shown !== this.#replica) throw error
       return shown.host
     })
-    if (!owner.label && shown.host.owner.label) throw this.#signedOut()
-    const known = this.#replicas.get(owner.label)
-    if (known) return known
-    const replica = this.#newReplica(owner) // The store has closed, or has a later user.
-    this.#closing.signal.aborted ? replica.close() : replica.stop()
-    this.#replicas.set(owner.label, replica)
-    return replica
+    if (!owner.label) throw this.#signedOut()
+    if (owner.label !== label) throw new Error('The user has changed')
   }
 
   /** @param {WriteTarget} target */

@@ -26,12 +26,14 @@ const react = () => `window.process = {env: {}}
   })(loaded['${name}'] = {})`).join('\n')}`
 
 // The site has its own copy of the module, as a bundler makes it. Its app keeps the JWT in
-// localStorage, where "reject" makes token() reject, and "hang" makes it hang.
+// localStorage, where "reject" makes token() reject, and "hang" makes it wait for endHang().
 const html = () => `<!doctype html><link rel="icon" href="data:,"><script type="module">
   import {open} from '/aryavarth.js'
+  const hang = new Promise(resolve => (window.endHang = resolve))
   const token = async () => {
     if (localStorage.jwt === 'reject') throw new Error('no provider')
-    return localStorage.jwt === 'hang' ? new Promise(() => {}) : localStorage.jwt
+    if (localStorage.jwt === 'hang') await hang
+    return localStorage.jwt
   }
   window.openStore = async (options, hasToken = true) => {
     window.store = await open({url: '${proxyUrl}', ...(hasToken && {token}), ...options})
@@ -85,7 +87,13 @@ const checkPage = (name, work) =>
     await work(await newTab(context)).finally(() => context.close())
   })
 
-const setJwt = (page, jwt) => page.evaluate(jwt => (localStorage.jwt = jwt), jwt)
+// A change of localStorage may reach another tab later than a message of the module.
+async function setJwt(page, jwt) {
+  await page.evaluate(jwt => (localStorage.jwt = jwt), jwt)
+  for (const tab of page.context().pages())
+    await until('the JWT', () => tab.evaluate(jwt => localStorage.jwt === jwt, jwt))
+}
+
 const open = (page, prefix = 'users/{sub}/') => page.evaluate(openWith, [{prefix}, true])
 const openSession = (page, prefix) => page.evaluate(openWith, [{prefix}, false])
 const openWith = parameters => openStore(...parameters)
@@ -144,6 +152,7 @@ for (const hasLocks of [true, false]) {
     setNetwork('down')
     for (const [i, tab] of tabs.entries()) await add(tab, `hers ${i}`)
     await setJwt(first, jwtOf('bob'))
+    await assert.rejects(add(first, 'too early'), /user has changed/)
     await add(first, 'his')
     setNetwork('up')
     for (const tab of tabs) await shows(tab, 'his')
@@ -170,6 +179,19 @@ await checkPage('a sign-out empties all tabs, and leaves no last user', async fi
   await assert.rejects(open(first), /no provider/)
 })
 
+await checkPage('a sign-out holds when another store opens', async page => {
+  await setJwt(page, jwtOf('parting'))
+  await open(page)
+  const leaveAndOpen = async () => {
+    const left = store
+    await left.signOut()
+    await openStore({prefix: 'shared/news/'})
+    await left.fetch('whoami')
+    return [left.status, left.user]
+  }
+  assert.deepEqual(await page.evaluate(leaveAndOpen), ['Signed out', null])
+})
+
 await checkPage('a sign-out leaves no file, and no copy of an earlier user', async page => {
   const key = 'users/owner/file'
   await server.put(key, 'private')
@@ -187,15 +209,96 @@ await checkPage('a sign-out leaves no file, and no copy of an earlier user', asy
   assert.deepEqual(await page.evaluate(leave, [proxyUrl, key]), [false, false, []])
 })
 
-await checkPage('a tab does not open offline as the user of another tab', async first => {
-  await setJwt(first, jwtOf('left'))
-  await open(first)
-  await first.reload()
-  const second = await newTab(first.context())
-  await setJwt(second, jwtOf('right'))
-  await open(second)
-  await setJwt(first, 'reject')
-  await assert.rejects(open(first), /no provider/)
+await checkPage('a lost reply leaves no value in the HTTP cache', async page => {
+  await setJwt(page, jwtOf('unlucky'))
+  await open(page)
+  const writeAndLeave = async () => {
+    const {fetch} = window
+    const urls = []
+    window.fetch = async (url, options) => {
+      urls.push(url)
+      const reply = await fetch(url, options)
+      return options.method === 'PUT' ? Promise.reject(new TypeError('lost')) : reply
+    }
+    await store.add(store.prefix, 'private')
+    await store.flush()
+    await store.signOut()
+    const read = url => fetch(url, {cache: 'force-cache'}).then(({status}) => status)
+    return [urls, await Promise.all(urls.map(read))]
+  }
+  const [urls, statuses] = await page.evaluate(writeAndLeave)
+  assert(urls.some(url => url.includes('?at=')))
+  assert.deepEqual(statuses, urls.map(() => 401))
+})
+
+for (const signsOut of [false, true]) {
+  await checkPage(`a tab does not open as another tab's user (out: ${signsOut})`, async first => {
+    await setJwt(first, jwtOf('left'))
+    await open(first)
+    if (signsOut) await first.evaluate(() => store.signOut())
+    await first.reload()
+    const second = await newTab(first.context())
+    await setJwt(second, jwtOf('right'))
+    await open(second)
+    await setJwt(first, 'reject')
+    await assert.rejects(open(first), /no provider/)
+  })
+}
+
+await checkPage('a slow token() does not open the store as the last user', async page => {
+  await setJwt(page, jwtOf('previous'))
+  await open(page)
+  await setJwt(page, 'hang')
+  await page.clock.install()
+  await page.reload()
+  for (const isOffline of [true, false]) {
+    await page.context().setOffline(isOffline)
+    await page.evaluate(() => void (window.opening = openStore({prefix: 'users/{sub}/'})))
+    await page.clock.fastForward(41000)
+    await assert.rejects(page.evaluate(() => window.opening), /No answer within 40 seconds/)
+  }
+})
+
+// Sets each key while token() hangs, and resolves when the browser has the draft of the last one.
+async function leaveDrafts(page, values) {
+  await setJwt(page, 'hang')
+  await page.evaluate(values => {
+    for (const [key, value] of Object.entries(values)) store.set(key, value)
+  }, values)
+  await isSaved(page, Object.values(values).at(-1))
+}
+
+// In a page: the values in the tables of all queues.
+async function savedValues() {
+  const resultOf = request => new Promise(done => (request.onsuccess = () => done(request.result)))
+  const valuesIn = async ({name}) => {
+    const database = await resultOf(indexedDB.open(name))
+    const rows = await resultOf(database.transaction('outbox').objectStore('outbox').getAll())
+    database.close()
+    return rows.map(([, {value}]) => value)
+  }
+  return (await Promise.all((await indexedDB.databases()).map(valuesIn))).flat()
+}
+
+const isSaved = (page, value) =>
+  until(value, async () => (await page.evaluate(savedValues)).includes(value))
+
+// A closed page gives up its locks a moment later.
+const hasNoDraftLock = page =>
+  until('the end of the locks', async () => {
+    const {held} = await page.evaluate(() => navigator.locks.query())
+    return !held.some(({name}) => name.includes('\0draft'))
+  })
+
+await checkPage("a write without an author leaves no other user's key behind", async page => {
+  await setJwt(page, jwtOf('host'))
+  await open(page, 'users/')
+  await leaveDrafts(page, {'users/guest/1': 'private', 'users/host/1': 'own'})
+  await page.reload()
+  await hasNoDraftLock(page)
+  await setJwt(page, jwtOf('host'))
+  await open(page, 'users/')
+  assert.deepEqual(await valuesOf(page), ['own'])
 })
 
 await checkPage('a write without an author survives a reload, and is not sent', async page => {
@@ -203,21 +306,52 @@ await checkPage('a write without an author survives a reload, and is not sent', 
   await open(page, 'shared/draft/')
   setNetwork('down')
   await page.evaluate(() => store.set('shared/draft/1', 'queued'))
-  await setJwt(page, 'hang')
-  await page.evaluate(async () => {
-    for (const n of [1, 2]) store.set('shared/draft/' + n, 'draft ' + n)
-    await new Promise(resolve => setTimeout(resolve))
-    await openStore({prefix: 'shared/other/', token: () => null}) // Gives IndexedDB its turn.
-  })
+  await leaveDrafts(page, {'shared/draft/1': 'draft 1', 'shared/draft/2': 'draft 2'})
   await page.reload()
+  await hasNoDraftLock(page)
   await setJwt(page, jwtOf('drafter'))
   setNetwork('up')
   await open(page, 'shared/draft/')
-  await assert.rejects(page.evaluate(() => store.flush()), /named the author/)
+  await assert.rejects(page.evaluate(() => store.flush()), /page was closed/)
   assert.deepEqual(await valuesOf(page), ['queued', 'draft 1', 'draft 2'])
   assert.deepEqual(await server.written('shared/draft/'), ['app.drafter: queued'])
   await page.evaluate(() => store.set('shared/draft/2', 'again'))
   await stores('shared/draft/', 'app.drafter: queued', 'app.drafter: again')
+})
+
+await checkPage('the draft of an open page stays with that page', async first => {
+  const [prefix, jwt] = ['shared/live/', jwtOf('typist')]
+  await setJwt(first, jwt)
+  await open(first, prefix)
+  setNetwork('down')
+  await first.evaluate(key => store.set(key, 'hel'), prefix + 1)
+  await leaveDrafts(first, {[prefix + 1]: 'hello'})
+  const second = await newTab(first.context())
+  await second.evaluate(([prefix, token]) => openStore({prefix, token}), [prefix, jwt])
+  assert.deepEqual(await valuesOf(second), ['hel'])
+  await setJwt(first, jwt)
+  await first.evaluate(() => window.endHang())
+  await shows(second, 'hello')
+  setNetwork('up')
+  await stores(prefix, 'app.typist: hello')
+  await has(second, 'Live')
+})
+
+await checkPage('the drafts of other tabs are all kept, and stop a sign-out', async first => {
+  const [prefix, jwt] = ['shared/tabs/', jwtOf('juggler')]
+  const others = [await newTab(first.context()), await newTab(first.context())]
+  const watcher = await newTab(first.context())
+  await setJwt(first, jwt)
+  for (const tab of others) await open(tab, prefix)
+  for (const tab of [first, watcher])
+    await tab.evaluate(([prefix, token]) => openStore({prefix, token}), [prefix, jwt])
+  for (const [i, tab] of others.entries()) await leaveDrafts(tab, {[prefix + 1]: `tab ${i}`})
+  const signOut = () => first.evaluate(() => store.signOut())
+  await assert.rejects(signOut(), /Another page has an unsaved write/)
+  for (const tab of others) await tab.close()
+  await hasNoDraftLock(first)
+  await assert.rejects(signOut(), /page was closed/)
+  for (const tab of [first, watcher]) await shows(tab, 'tab 0', 'tab 1')
 })
 
 await checkPage('two offline tabs that set one item keep both values', async first => {
@@ -230,6 +364,25 @@ await checkPage('two offline tabs that set one item keep both values', async fir
   for (const [i, tab] of tabs.entries()) await tab.evaluate(i => store.set(window.item, `${i}`), i)
   setNetwork('up')
   await stores('users/twice/', 'app.twice: 0', 'app.twice: 1')
+})
+
+await checkPage('a value survives a reload while conflict() decides', async first => {
+  await server.put('users/torn/n', 'base')
+  const second = await newTab(first.context())
+  await setJwt(first, jwtOf('torn'))
+  for (const tab of [first, second]) await open(tab)
+  await second.evaluate(() => (window.item = store.list()[0]))
+  setNetwork('down')
+  await first.evaluate(() => store.set(store.list()[0], 'first'))
+  await second.evaluate(() => {
+    store.conflict = () => new Promise(() => {})
+    store.set(window.item, 'second')
+  })
+  await isSaved(second, 'second')
+  await second.reload()
+  await hasNoDraftLock(second)
+  await open(second)
+  assert.deepEqual(await valuesOf(second), ['first', 'second'])
 })
 
 await checkPage('React renders each change, and keeps the caret of a field', async page => {
