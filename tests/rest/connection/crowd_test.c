@@ -2,6 +2,8 @@
 /* Promise: when --connections-max are open, a further one is told so at once and closed, on
  * whatever loop it lands, and probes are answered on it; a slot that becomes free is taken
  * again, and so is that of an idle connection. */
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -292,8 +294,9 @@ TEST(clients_that_half_close_leave_their_slots)
 		int fd = wire_open(server->port);
 		struct wire_reply reply;
 
-		/* MSG_MORE holds the request back, so that it travels with the FIN. */
-		assert_int_equal(send(fd, get, strlen(get), MSG_MORE), strlen(get));
+		/* TCP_CORK holds the request back, so that it travels with the FIN. */
+		assert_int_equal(setsockopt(fd, IPPROTO_TCP, TCP_CORK, &(int){1}, sizeof(int)), 0);
+		assert_true(wire_send(fd, get, strlen(get)));
 		assert_int_equal(shutdown(fd, SHUT_WR), 0);
 		assert_int_equal(wire_receive(fd, true, WIRE_TIMEOUT_MS, &reply), 404);
 		wire_reply_release(&reply);
