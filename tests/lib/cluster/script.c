@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/alloc.h"
 #include "base/number.h"
@@ -186,6 +187,13 @@ static bool is_beside(const struct sim_call *call)
 	return kind == ARY_FILENAME_TEMPORARY || kind == ARY_FILENAME_CACHE;
 }
 
+/* Whether CALL writes the archive, which only a compaction does. */
+static bool is_archiving(const struct sim_call *call)
+{
+	return !call->recovering && call->name != NULL &&
+	       strncmp(call->name, SIM_ARCHIVE, strlen(SIM_ARCHIVE)) == 0;
+}
+
 /* Something that happens during a compaction. */
 static bool go_on_beside(struct sim_node *node)
 {
@@ -205,7 +213,7 @@ static enum sim_verdict hook(void *context, struct sim_call *call)
 		node->store->options.snapshot_ratio = UINT32_MAX;
 	/* After a compaction's job, the commit thread may still be sealing a segment. The disk must
 	 * not change while its states are checked. */
-	if (!node->failed && is_beside(call) && call->op != SIM_OP_UNLINK)
+	if (!node->failed && (is_beside(call) || is_archiving(call)) && call->op != SIM_OP_UNLINK)
 		sim_node_wait_idle(node);
 	if (!node->failed && call->op != SIM_OP_OPEN && script->stats != NULL)
 		cut_power(script, call->disk);

@@ -52,3 +52,15 @@ TEST(power_failure_breaks_no_promise_to_other_nodes)
 	crash_set_release(&stats.images);
 	crash_set_release(&stats.checks);
 }
+
+/* In this script a compaction writes the archive while the commit thread seals a segment. */
+TEST(disk_stands_still_while_its_states_are_checked)
+{
+	struct cluster_script_stats stats = {.scripts = 0};
+	char why[MODEL_WHY_BYTES];
+
+	if (!cluster_script_run(UINT64_C(1798366543000003), NULL, &stats, why))
+		fail_msg("%s", why);
+	crash_set_release(&stats.images);
+	crash_set_release(&stats.checks);
+}
