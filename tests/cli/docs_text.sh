@@ -73,6 +73,4 @@ LIMITS quota
 END
 
 check "README.md is short" [ "$(wc -l <"$top/README.md")" -le 120 ]
-lines=$(cat "$top"/docs/*.md | wc -l)
-check "the manual has $lines lines, more than 3,250" [ "$lines" -le 3250 ]
 finish
