@@ -3,7 +3,8 @@
 #   docker build --target test .       runs the tests with the image's libraries
 FROM debian:trixie-slim AS build
 WORKDIR /src
-COPY script/bootstrap script/bootstrap
+COPY script/bootstrap script/
+COPY script/lib script/lib
 RUN script/bootstrap server
 COPY . .
 RUN autoreconf -i && mkdir /build

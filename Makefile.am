@@ -20,10 +20,9 @@ check_PROGRAMS =
 check_LIBRARIES =
 TESTS =
 TEST_EXTENSIONS = .sh
-# A test that hangs fails, says why in its log, and does not stop the others.
 TEST_SECONDS_MAX = 600
-LOG_COMPILER = timeout -v -k 10 $(TEST_SECONDS_MAX)
-SH_LOG_COMPILER = timeout -v -k 10 $(TEST_SECONDS_MAX) bash
+LOG_COMPILER = bash $(top_srcdir)/build-aux/run-test $(TEST_SECONDS_MAX)
+SH_LOG_COMPILER = bash $(top_srcdir)/build-aux/run-test $(TEST_SECONDS_MAX) bash
 EXTRA_DIST =
 
 include build-aux/dist.mk

@@ -79,6 +79,14 @@ AS_IF([test "$ary_fortify" = yes],
 	[ARY_CFLAGS="$ARY_CFLAGS -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2"])
 AC_MSG_RESULT([$ary_fortify])])
 
+# Sets ARY_TEST_LDFLAGS, which choose a quicker linker than the default one, if there is one.
+AC_DEFUN([ARY_TEST_LINKER],
+[ary_program_ldflags=$ARY_LDFLAGS
+AS_IF([test "$tests_state" = on], [ARY_ADD_LDFLAGS([-fuse-ld=gold])])
+ARY_TEST_LDFLAGS=${ARY_LDFLAGS#"$ary_program_ldflags"}
+ARY_LDFLAGS=$ary_program_ldflags
+AC_SUBST([ARY_TEST_LDFLAGS])])
+
 # Defines HAVE_XXH3_DISPATCH where libxxhash has functions that choose vectors when they run.
 AC_DEFUN([ARY_XXHASH_DISPATCH],
 [AC_MSG_CHECKING([whether libxxhash chooses vectors at run time])

@@ -9,6 +9,11 @@ AM_CPPFLAGS += -I$(top_srcdir)/%D%
 AM_CFLAGS += $(CMOCKA_CFLAGS)
 test_libs = $(JANSSON_LIBS) $(CURL_LIBS) $(CMOCKA_LIBS)
 
+# A test's own file runs once, so optimising it costs more time than it saves. Linking them all
+# takes as long as compiling them, so they get the quickest linker there is.
+%_test.o: CFLAGS += -O0 -U_FORTIFY_SOURCE
+%_test$(EXEEXT): LDFLAGS += $(ARY_TEST_LDFLAGS)
+
 # A fuzz target is a test with a main of ours, or a program of libFuzzer's (script/fuzz).
 if ENABLE_FUZZING
 fuzz_main =

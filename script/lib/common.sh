@@ -1,18 +1,31 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
-# What the scripts share: how to build a tree and how to run its tests. They begin with this,
-# because `sh script/test` starts a shell that may know nothing of what follows.
+# What the scripts share, above all how to build a tree. They begin with this, because
+# `sh script/test` starts a shell that may know nothing of what follows.
 [ -n "${BASH_VERSION-}" ] || exec bash "$0" "$@"
 set +o posix
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 configure_lock=$root/script/lib/common.sh
-jobs=$(nproc 2>/dev/null || echo 2)
+# shellcheck source=script/lib/progress.sh
+. "$root/script/lib/progress.sh"
+# shellcheck source=script/lib/packages.sh
+. "$root/script/lib/packages.sh"
+# shellcheck source=script/lib/suite.sh
+. "$root/script/lib/suite.sh"
 
-# Of the shell tests, those that look at the sources alone: they find the same in each build.
-# shellcheck disable=SC2034 # used by the scripts that begin with this
-source_tests='tests/tools/tidy_test.sh tests/tools/reach_test.sh tests/contract/generated.sh'
-source_tests+=' tests/contract/lint.sh tests/tools/calls_test.sh tests/tools/file_lists_test.sh'
+# Prints how many processors there are for us. A container may see all those of its host, and have
+# the time of only a few (docker run --cpus).
+count_processors() {
+	local count quota period
+	count=$(nproc 2>/dev/null || echo 2)
+	if read -r quota period 2>/dev/null </sys/fs/cgroup/cpu.max && [[ $quota != max ]] &&
+		((quota < count * period)); then
+		count=$(((quota + period - 1) / period))
+	fi
+	echo "$count"
+}
+jobs=$(count_processors)
 
 say() {
 	printf '==> %s\n' "$*"
@@ -67,27 +80,6 @@ in_turn() {
 	) 9<"$1"
 }
 
-# Installs those of the Debian packages that are missing.
-need_packages() {
-	local missing=() as_root=() package
-	for package; do
-		dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null |
-			grep -qx installed || missing+=("$package")
-	done
-	((${#missing[@]} > 0)) || return 0
-	command -v apt-get >/dev/null || die "please install ${missing[*]}"
-	(($(id -u) == 0)) || as_root=(sudo)
-	say "installing ${missing[*]}"
-	in_turn "$root/script/bootstrap" install_packages "${missing[@]}"
-}
-
-# For need_packages, which sets $as_root.
-install_packages() {
-	"${as_root[@]}" apt-get -qq update
-	"${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq -o=Dpkg::Use-Pty=0 \
-		install -y --no-install-recommends "$@"
-}
-
 # Makes ./configure when it is missing, or older than what it is made from.
 make_configure() {
 	[[ ! -e $root/config.status ]] ||
@@ -102,7 +94,8 @@ make_configure() {
 		-newer "$root/configure" -print -quit) ]]; then
 		need_folder "$root"
 		say "making configure"
-		(cd "$root" && autoreconf -i) || return
+		(cd "$root" && autoreconf -i 2>&1 | { grep -v ": installing '" || :; } >&2 &&
+			exit "${PIPESTATUS[0]}") || return
 		touch "$root/configure"
 	fi
 }
@@ -135,86 +128,31 @@ configure_tree() {
 	in_turn "$configure_lock" make_configure && in_turn "$1" configure_folder "$@"
 }
 
+# run_make DIR MAKE-ARGUMENT...: runs make in DIR, and shows its progress instead of each file.
+run_make() (
+	set -o pipefail
+	make=(make -s -C "$@")
+	total=$("${make[@]}" -n 2>/dev/null | grep -cE '^echo "  (CC|CCLD|AR|GEN) ') || :
+	"${make[@]}" -j"$jobs" 2>&1 | follow_make "$total"
+)
+
 # build_tree DIR CONFIGURE-ARGUMENT...: builds in DIR, configuring only when something changed.
 build_tree() {
 	configure_tree "$@" || return
 	say "building $1"
-	in_turn "$1" make -C "$1" -j"$jobs"
+	in_turn "$1" run_make "$1"
 }
 
-# Sums up the lines "# WORD: N" of file $1, for each WORD that follows.
-count_results() {
-	local file=$1 word
-	shift
-	for word; do
-		sed -n "s/^# $word: *\([0-9][0-9]*\).*/\1/p" "$file"
-	done | awk '{ sum += $1 } END { print sum + 0 }'
+# build_tests DIR CONFIGURE-ARGUMENT...: as build_tree, with the flags that build and run the
+# tests in the least time.
+build_tests() {
+	build_tree "$1" "CFLAGS=${CFLAGS:--O1 -g1}" "${@:2}"
 }
 
-# Prints how many tests of log $1 were skipped, passed and failed. $2 is 0 when make was content;
-# if it was not, and no test failed, then something else did, and counts as one. Answers whether
-# all went well; the last line is always "N passed, N failed".
-print_verdict() {
-	local log=$1 status=$2 passed=0 failed=0 skipped=0
-	if [[ -f $log ]]; then
-		passed=$(count_results "$log" PASS XFAIL)
-		failed=$(count_results "$log" FAIL XPASS ERROR)
-		skipped=$(count_results "$log" SKIP)
-	fi
-	if ((status != 0 && failed == 0)); then
-		failed=1
-	fi
-	if ((failed > 0)); then
-		say "FAILED"
-	elif ((passed == 0)); then
-		say "FAILED: no test ran"
-		failed=1
-	else
-		say "all tests passed"
-	fi
-	((skipped == 0)) || say "$skipped skipped"
-	printf '%d passed, %d failed\n' "$passed" "$failed"
-	((failed == 0))
-}
-
-# Ends a script whose tree could not be built.
-end_unbuilt() {
-	say "the build failed"
-	print_verdict /dev/null 1 || exit 1
-}
-
-# Prints which programs the tests of DIR need, with the MAKE-ARGUMENTs of check_tree.
-wanted_programs() {
-	local dir=$1
-	shift
-	# shellcheck disable=SC2016 # variables of make
-	make -s -C "$dir" --eval='wanted: ; @: $(info $(filter $(check_PROGRAMS),$(TESTS)))' \
-		wanted "$@"
-}
-
-# in_memory COMMAND...: the tests keep their files in memory, if there is room for them and TMPDIR
-# does not say otherwise. On a disk they would spend most of their time waiting for syncs.
-in_memory() {
-	local free_mib
-	free_mib=$(df --output=avail -BM /dev/shm 2>/dev/null | tail -n 1 | tr -dc 0-9)
-	if ((${free_mib:-0} >= 4096)); then
-		TMPDIR=${TMPDIR:-/dev/shm} "$@"
-	else
-		"$@"
-	fi
-}
-
-# check_tree DIR MAKE-ARGUMENT...: builds and runs the tests of DIR, or those that an argument
-# TESTS=... names. Shows the logs of those that fail, and ends with the verdict. It runs one more
-# at a time than there are processors, because some wait for deadlines, slow clients or syncs.
-check_tree() {
-	local dir=$1 status=0 programs
-	shift
-	programs=$(wanted_programs "$dir" "$@") || return
-	rm -f "$dir/test-suite.log" "$dir/tests/contract/recorded.log"
-	say "testing $dir"
-	in_memory make -C "$dir" -j"$((jobs + 1))" check VERBOSE=1 CONTRACT=required \
-		check_PROGRAMS="$programs" "$@" || status=$?
-	grep -s 'held against the description' "$dir/tests/contract/recorded.log" || :
-	print_verdict "$dir/test-suite.log" "$status"
+# Says which features the program in folder $1 lacks. The scripts do so last, where it is seen.
+tell_omissions() {
+	grep -qs '^#define ARY_HAS_CLUSTER' "$1/config.h" ||
+		say "built without clusters, which need libraft 0.22.1 (docs/INSTALL.md)"
+	grep -qs '^#define HAVE_JOSE' "$1/config.h" ||
+		say "built without JWTs, which need libjose 11 or later (docs/INSTALL.md)"
 }

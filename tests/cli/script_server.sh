@@ -9,7 +9,7 @@
 mkdir -p "$work/a project/script/lib"
 cd "$work/a project" || exit 1
 cp "$top/script/server" script
-cp "$top/script/lib/common.sh" script/lib
+cp "$top"/script/lib/*.sh script/lib
 echo 'exit 0' >script/bootstrap
 cat >configure <<'END'
 #!/bin/sh
@@ -57,8 +57,7 @@ start_script
 check "the store is not new any more" [ "$(grep -c 'is new' "$work/serve")" -eq 0 ]
 stop_server TERM
 
-# Root may write everywhere.
-if [ "$(id -u)" -ne 0 ]; then
+if obeys_permissions; then
 	chmod a-w build/server
 	refused 'copy the project to a folder of yours' script/server
 fi

@@ -9,6 +9,8 @@ BUILD_DIR=$(mktemp -d "${TMPDIR:-/tmp}/reach-test.XXXXXX")
 export BUILD_DIR
 trap 'rm -rf "$BUILD_DIR"' EXIT
 file=src/base/hash.c
+# shellcheck disable=SC2016 # for that shell
+jobs=$(bash -c '. "$0/script/lib/common.sh"; echo "$jobs"' "$top")
 cd "$BUILD_DIR"
 mkdir -p src/base tests reached
 
@@ -21,7 +23,7 @@ expect() {
 
 # note TEST MS LINE...: what the test ran of the file. MS is on one processor, and all are used.
 note() {
-	printf '%s %d\nsrc/base/alloc.c 1 2\n%s %s\n' "$1" $(($2 * $(nproc))) "$file" "${*:3}" \
+	printf '%s %d\nsrc/base/alloc.c 1 2\n%s %s\n' "$1" $(($2 * jobs)) "$file" "${*:3}" \
 		>"reached/${1//\//-}"
 }
 

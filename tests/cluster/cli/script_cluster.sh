@@ -10,7 +10,7 @@
 mkdir -p "$work/a project/script/lib"
 cd "$work/a project" || exit 1
 cp "$top/script/cluster" script
-cp "$top/script/lib/common.sh" script/lib
+cp "$top"/script/lib/*.sh script/lib
 echo 'exit 0' >script/bootstrap
 cat >configure <<'END'
 #!/bin/sh
