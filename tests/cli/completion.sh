@@ -43,7 +43,7 @@ for command in $("$aryavarth" help | sed -n '/^Commands:/,/^$/ s/^  \([a-z-]*\) 
 	check "bash knows the options of $command" diff -B "$work/wanted" "$work/bash"
 	check "zsh knows the options of $command" diff "$work/wanted" "$work/zsh"
 done
-if command -v zsh >/dev/null; then
+if has_command zsh; then
 	check "zsh reads its script" zsh -n "$work/_aryavarth"
 fi
 finish

@@ -41,7 +41,7 @@ cp "$work/out" "$work/aryavarth.1"
 for section in NAME SYNOPSIS DESCRIPTION COMMANDS OPTIONS 'EXIT STATUS' ENVIRONMENT FILES; do
 	check "the manual has $section" grep -q "^\.SH $section\$" "$work/aryavarth.1"
 done
-if command -v groff >/dev/null; then
+if has_command groff; then
 	groff -man -Tascii -ww "$work/aryavarth.1" >"$work/page" 2>"$work/groff"
 	check "groff has nothing to say: $(cat "$work/groff")" [ ! -s "$work/groff" ]
 	# Without bold and its overstrikes.

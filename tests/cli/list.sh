@@ -28,7 +28,7 @@ expect 0 set "$(printf '\377')" value
 expect 0 list --json
 check "a newline is escaped" grep -qF '{"key":"two\n\"lines\"",' "$work/out"
 check "bytes that are not text are base64" grep -qF '{"key_b64":"/w==",' "$work/out"
-if command -v jq >/dev/null; then
+if has_command jq; then
 	check "jq reads it" jq -ce . "$work/out" >/dev/null
 fi
 

@@ -54,7 +54,7 @@ printed 'new'
 mv "$work/moved" "$work/store"
 
 # A script may lock the outer folder itself, to wait for its turn.
-if command -v flock >/dev/null; then
+if has_command flock; then
 	check "flock(1) on the directory" \
 		flock "$work/store" "$aryavarth" set k v --dir "$work/store"
 fi

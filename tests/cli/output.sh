@@ -50,7 +50,7 @@ on_terminal() {
 	# As a terminal shows it: each return begins the line again.
 	tr '\r' '\n' <terminal | grep -q '%.\|[0-9] MiB.' && fail "$* prints behind its progress"
 }
-if command -v script >/dev/null; then
+if has_command script; then
 	head -c 60000000 /dev/zero | "$aryavarth" set --dir long --rotate-bytes 32MiB zeros - ||
 		fail "set zeros"
 	on_terminal verify --dir long

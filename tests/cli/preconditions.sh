@@ -91,7 +91,7 @@ printed 'p/other\n'
 on_terminal() {
 	script -qec "'$aryavarth' $*" /dev/null </dev/null >terminal
 }
-if command -v script >/dev/null; then
+if has_command script; then
 	on_terminal set --dir named k v
 	check "a named directory is no surprise" [ ! -s terminal ]
 	on_terminal set k v

@@ -139,7 +139,7 @@ expect 0 get --dir rest many2000
 printed '2000'
 
 # A store that only may be read.
-if [ "$(id -u)" -ne 0 ]; then
+if obeys_permissions; then
 	chmod -R a-w data
 	expect 1 salvage data other
 	chmod -R u+w data

@@ -29,7 +29,7 @@ last() {
 post() {
 	file=$1
 	shift
-	curl -qsS -o reply -X POST -T "$file" "$@" "$server_url/changes"
+	bulky curl -qsS -o reply -X POST -T "$file" "$@" "$server_url/changes"
 }
 
 # same WHAT FILE FILE: both are the same.
@@ -66,7 +66,7 @@ curl -qsS -X PUT --data-binary new "$server_url/keys/notes/new"
 curl -qsS -X PUT --data-binary changed "$server_url/keys/other"
 
 curl -qsSf -X POST "$server_url/compact" >/dev/null
-ask 200 "/changes?undo=$good&prefix=notes/"
+bulky ask 200 "/changes?undo=$good&prefix=notes/"
 mv reply back
 check "the way back is complete" sh -c 'tail -n 1 back | grep -q "\"cmd\":\"Mark\""'
 check "a removed key comes back" \
@@ -89,12 +89,12 @@ check "nothing happens twice: $(cat reply)" grep -q '"conflicts":20002,' reply
 : >paged
 next=
 while :; do
-	ask 200 "/changes?undo=$good&prefix=notes/&limit=7000&next=$next"
+	bulky ask 200 "/changes?undo=$good&prefix=notes/&limit=7000&next=$next"
 	grep -v '"cmd":"Mark"' reply >>paged
 	next=$(tail -n 1 reply | sed -n 's/.*"cmd":"Mark".*"next":"\([^"]*\)".*/\1/p')
 	[ -n "$next" ] || break
 done
-ask 200 "/changes?undo=$good&prefix=notes/"
+bulky ask 200 "/changes?undo=$good&prefix=notes/"
 grep -v '"cmd":"Mark"' reply >whole
 same "the pages are the whole" whole paged
 ask 400 "/changes?undo=$good&next=other"

@@ -129,7 +129,7 @@ said '^bad_history_files 1$'
 said '^verdict ok$'
 
 # A store that only may be read.
-if [ "$(id -u)" -ne 0 ]; then
+if obeys_permissions; then
 	chmod -R a-w data
 	verify 0
 	chmod -R u+w data

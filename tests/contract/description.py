@@ -66,7 +66,7 @@ class Description:
     @classmethod
     def load(cls, path):
         with open(path, encoding="utf-8") as file:
-            return cls(yaml.safe_load(file))
+            return cls(yaml.load(file, getattr(yaml, "CSafeLoader", yaml.SafeLoader)))
 
     def resolve(self, node):
         """NODE, or what it refers to."""

@@ -52,7 +52,7 @@ mv lost data/logs/1.log
 expect 0 get key1
 
 # A folder that cannot be read is not an empty store (root may read everything).
-if [ "$(id -u)" -ne 0 ]; then
+if obeys_permissions; then
 	chmod 0 data/logs
 	expect 3 get key1
 	expect 3 set key1 x

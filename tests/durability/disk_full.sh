@@ -77,7 +77,7 @@ check "again" [ "$(put again)" = 507 ]
 curl -sf "$server_url/keys/piece1" | cmp - piece || fail "reading goes on"
 check "what was refused is not there" \
 	[ "$(curl -s -o reply -w '%{http_code}' "$server_url/keys/again")" = 404 ]
-if command -v prlimit >/dev/null; then
+if has_command prlimit; then
 	prlimit --pid "$server_pid" --fsize=unlimited
 	check "writes go on when there is room" [ "$(put more)" = 201 ]
 	check "the server's log says so" wait_for told disk_has_room

@@ -46,7 +46,7 @@ TEST(kill_9_loses_no_acknowledged_write)
 {
 	static const char *const options[] = {"--rotate-bytes", "50000", "--compact-stale-bytes",
 					      "100000", NULL};
-	unsigned kills = (unsigned)number_from("ARYAVARTH_KILLS", KILLS_DEFAULT);
+	unsigned kills = (unsigned)number_from("ARYAVARTH_KILLS", sample_of(KILLS_DEFAULT));
 	unsigned seed = (unsigned)number_from("ARYAVARTH_SEED", (uint64_t)test_now_ms());
 	struct load *load = load_create(WRITERS, VALUE_BYTES_MAX, seed);
 	struct sim_random random = {seed};

@@ -8,16 +8,18 @@
 #
 # strace makes the calls fail: with EIO, ENOSPC and EINTR; and reads and writes transfer nothing
 # (ZERO). A limit on the size of files cuts writes at any of their bytes. Each call is a case; a run
-# tries each 61st from number ARYAVARTH_SEED (0) on, and with ARYAVARTH_FAULTS=all every one.
+# tries each 61st from number ARYAVARTH_SEED (0) on, or a sample of those. ARYAVARTH_FAULTS=all
+# tries every one.
 # Skipped (77) where processes cannot be traced.
 set -u
 
 # Looked at before shell.sh forgets them.
-stride=61
-[[ ${ARYAVARTH_FAULTS-} != all ]] || stride=1
+faults=${ARYAVARTH_FAULTS-}
 seed=${ARYAVARTH_SEED:-0}
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
+stride=$((61 * one_in_few))
+[[ $faults != all ]] || stride=1
 
 command -v strace >/dev/null || { echo "skipped: no strace here"; exit 77; }
 strace -o /dev/null true 2>/dev/null || { echo "skipped: no tracing here"; exit 77; }
@@ -328,7 +330,7 @@ try_server() {
 sweep_server() {
 	printf %s "$value" >"$work/value"
 	if ! trace_server; then
-		echo "no server can be traced here: $(cat "$work/attach")"
+		echo "skipped: no server can be traced here: $(cat "$work/attach")"
 		stop_server TERM
 		return
 	fi
@@ -371,7 +373,7 @@ sweep 5 torn compact "${small[@]}"
 base=nothing
 sweep 4 none set "${small[@]}" new "$value"
 sweep_server
-if command -v prlimit >/dev/null; then
+if has_command prlimit; then
 	sweep_sizes 400 900 set "${small[@]}" new "$value"
 	sweep_sizes 0 900 compact "${small[@]}"
 fi

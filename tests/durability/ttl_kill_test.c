@@ -312,7 +312,7 @@ TEST(kill_9_neither_prolongs_nor_shortens_a_value)
 	static const char *const options[] = {"--rotate-bytes", "20000", "--compact-stale-bytes",
 					      "40000", NULL};
 	static struct worker workers[WORKERS];
-	unsigned kills = (unsigned)number_from("ARYAVARTH_KILLS", KILLS_DEFAULT);
+	unsigned kills = (unsigned)number_from("ARYAVARTH_KILLS", sample_of(KILLS_DEFAULT));
 	unsigned random = (unsigned)number_from("ARYAVARTH_SEED", (uint64_t)test_now_ms());
 	unsigned long answered = 0;
 	unsigned long seen = 0;

@@ -8,12 +8,11 @@ need_python() {
 	local code
 	code="import importlib.util, sys
 sys.exit(any(importlib.util.find_spec(name) is None for name in sys.argv[1:]))"
-	for python in python3 /usr/bin/python3; do
+	for python in /usr/bin/python3 python3; do
 		"$python" -c "$code" "$@" 2>/dev/null && return
 	done
-	echo "there is no python3 with $*: script/bootstrap installs it"
+	echo "skipped: there is no python3 with $*; script/bootstrap installs it"
 	[[ ${CONTRACT-} = required ]] && exit 1
-	echo "SKIPPED: no answer was held against the description"
 	exit 77
 }
 

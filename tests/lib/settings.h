@@ -15,12 +15,24 @@ static inline uint64_t number_from(const char *name, uint64_t otherwise)
 }
 
 /* Returns N: a test with many cases tries one of every N. N is ARYAVARTH_ONE_IN, by default 1.
- * script/test tries all cases; builds with other options are checked with a sample. */
+ * script/test sets it to 25, and with --all to 1. */
 static inline unsigned one_in(void)
 {
 	uint64_t many = number_from("ARYAVARTH_ONE_IN", 1);
 
 	return many > 0 && many <= 1000 ? (unsigned)many : 1;
+}
+
+/* As one_in, for a test with few cases, which tries five times as many of them. */
+static inline unsigned one_in_few(void)
+{
+	return (one_in() + 4) / 5;
+}
+
+/* Returns how many of a test's few CASES are in the sample: at least one. */
+static inline unsigned sample_of(unsigned cases)
+{
+	return (cases + one_in_few() - 1) / one_in_few();
 }
 
 #endif

@@ -15,6 +15,10 @@ failures=0
 server_pid=
 server_url=
 
+# As in tests/lib/settings.h, for is_due.
+one_in_few=$(((${ARYAVARTH_ONE_IN:-1} + 4) / 5))
+case_number=${ARYAVARTH_SEED:-0}
+
 # The settings of whoever runs the tests are not part of them.
 for name in $(env | sed -n 's/^\(ARYAVARTH_[A-Z_]*\)=.*/\1/p'); do
 	unset "$name"
@@ -41,9 +45,17 @@ stop_all() {
 trap stop_all EXIT
 trap 'exit 1' INT TERM HUP
 
+# The file tells `finish` of a failure in a subshell, such as a part of a pipeline.
 fail() {
 	echo "FAILED: $*"
 	failures=$((failures + 1))
+	: >"$work/.failed"
+}
+
+# Whether the next of a test's few cases is in the sample. ARYAVARTH_SEED chooses another sample.
+is_due() {
+	case_number=$((case_number + 1))
+	[ $((case_number % one_in_few)) -eq 0 ]
 }
 
 # check WHAT COMMAND...: the command ends with 0.
@@ -136,11 +148,36 @@ curl() {
 	curl_count=$((${curl_count-0} + 1))
 	curl_trace=$curl_pid-$curl_count
 	curl_status=0
-	command curl --trace "$work/trace.$curl_trace" "$@" || curl_status=$?
+	command curl --trace "$work/trace.$curl_pid" "$@" || curl_status=$?
 	awk '/^[=<]/ { lines = 0; data = / data, / } !data || lines++ < 200' \
-		"$work/trace.$curl_trace" >"$EXCHANGES/${0##*/}.$curl_trace"
-	rm -f "$work/trace.$curl_trace"
+		"$work/trace.$curl_pid" >"$EXCHANGES/${0##*/}.$curl_trace"
 	return $curl_status
+}
+
+# bulky COMMAND...: runs a command whose requests or replies have megabytes. A sample does not
+# record them, as curl takes many times longer with a trace.
+bulky() {
+	[ $one_in_few -gt 1 ] || { "$@"; return; }
+	bulky_exchanges=${EXCHANGES-}
+	EXCHANGES=
+	bulky_status=0
+	"$@" || bulky_status=$?
+	EXCHANGES=$bulky_exchanges
+	return $bulky_status
+}
+
+# has_command NAME: whether the checks that need this command can run. script/test shows why not.
+has_command() {
+	command -v "$1" >/dev/null && return
+	echo "skipped: $1 is not installed"
+	return 1
+}
+
+# Whether the checks of file permissions can run.
+obeys_permissions() {
+	[ "$(id -u)" -ne 0 ] && return
+	echo "skipped: file permissions do not stop root"
+	return 1
 }
 
 # Whether the program was built so that machines can share a store.
@@ -168,6 +205,7 @@ log_bytes() {
 }
 
 finish() {
+	[ ! -e "$work/.failed" ] || failures=$((failures + 1))
 	[ $failures -eq 0 ] || exit 1
 	exit 0
 }

@@ -41,6 +41,12 @@ void test_skip(const char *reason)
 	exit(SKIPPED);
 }
 
+void test_skip_case(const char *reason)
+{
+	print_message("skipped: %s\n", reason);
+	skip();
+}
+
 int test_print_errors_only(void **state)
 {
 	(void)state;

@@ -52,6 +52,9 @@ void test_add(int line, const char *name, CMUnitTestFunction run, CMFixtureFunct
 /* Ends the program, which counts as skipped: for a setup that finds out that no test can run. */
 ARY_NORETURN void test_skip(const char *reason);
 
+/* Ends one test that cannot run on this host. script/test shows REASON. */
+void test_skip_case(const char *reason);
+
 /* A setup for GROUP that turns off all log messages except errors. */
 int test_print_errors_only(void **state);
 

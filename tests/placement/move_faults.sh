@@ -4,6 +4,7 @@
 # before any of them. It renews the pause of writes for a slow target, but not beyond --pause-max.
 # Of the faults, one in ARYAVARTH_ONE_IN is tried.
 one_in=${ARYAVARTH_ONE_IN:-3}
+[ "$one_in" -le 16 ] || one_in=16
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

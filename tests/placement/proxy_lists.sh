@@ -64,6 +64,7 @@ sed -n '/^m\/1\/003$/,/^m\/9\/002$/p' keys >middle
 grep ^m/ keys >below
 for url in "$url_a" "$url_b" "$url_c"; do
 	for limit in 1 5 1000; do
+		[ $limit = 1000 ] || is_due || continue
 		pages "$url" "limit=$limit"
 		gives keys "$limit keys a page from $url"
 		pages "$url" "limit=$limit&reverse"

@@ -13,7 +13,7 @@ need_jwts
 cd "$work" || exit 1
 unset http_proxy https_proxy
 
-python3 "$sign" jwks >app.jwks || exit 77
+python3 "$sign" jwks >app.jwks || { echo "skipped: there is no python3"; exit 77; }
 {
 	python3 "$sign" issuer
 	echo 'app write jwt u/{sub}/'

@@ -61,7 +61,7 @@ hooked() {
 	misroute "$d" q/ "$a"
 	misroute "$b" p/ "$a"
 }
-if command -v python3 >/dev/null; then
+if has_command python3; then
 	python3 -B "$top/tests/lib/hook_proxy.py" d "$d" 2>/dev/null &
 	pids="$pids $!"
 	check "the proxy listens" wait_for test -s d.urls

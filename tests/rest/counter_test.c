@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "lib/http/rest.h"
+#include "lib/settings.h"
 #include "lib/test.h"
 
 GROUP(rest_setup, rest_teardown);
@@ -16,9 +17,8 @@ GROUP(rest_setup, rest_teardown);
 enum {
 	CONNECTIONS = 64,
 	COUNTERS = 8,
-	/* Before the first kill, and in all. */
-	FIRST_INCREMENTS = 5000,
-	INCREMENTS = 10000,
+	/* Before the first kill, and after the second one. */
+	INCREMENTS = 5000,
 	/* Between them, until a kill in the middle of the work. */
 	MIDDLE_INCREMENTS = 500,
 	TARGET_BYTES = 32,
@@ -174,7 +174,7 @@ static void kill_and_restart(struct rest *rest)
 static long count_and_kill(struct rest *rest, long before)
 {
 	struct counter_client clients[CONNECTIONS];
-	struct work work = {.wanted = INCREMENTS};
+	struct work work = {.wanted = 2L * INCREMENTS};
 	long long end = test_now_ms() + GIVE_UP_MS;
 	long after;
 
@@ -196,15 +196,16 @@ static long count_and_kill(struct rest *rest, long before)
 TEST(counters_are_exact)
 {
 	struct rest *rest = *state;
+	long increments = sample_of(INCREMENTS);
 	long middle;
 
-	count(rest, FIRST_INCREMENTS);
-	assert_int_equal(sum(rest), FIRST_INCREMENTS);
+	count(rest, increments);
+	assert_int_equal(sum(rest), increments);
 	kill_and_restart(rest);
-	assert_int_equal(sum(rest), FIRST_INCREMENTS);
-	middle = count_and_kill(rest, FIRST_INCREMENTS);
-	count(rest, INCREMENTS - FIRST_INCREMENTS);
-	assert_int_equal(sum(rest), middle + INCREMENTS - FIRST_INCREMENTS);
+	assert_int_equal(sum(rest), increments);
+	middle = count_and_kill(rest, increments);
+	count(rest, increments);
+	assert_int_equal(sum(rest), middle + increments);
 	kill_and_restart(rest);
-	assert_int_equal(sum(rest), middle + INCREMENTS - FIRST_INCREMENTS);
+	assert_int_equal(sum(rest), middle + increments);
 }

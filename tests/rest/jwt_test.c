@@ -10,7 +10,6 @@
 
 #include "lib/http/changes.h"
 #include "lib/jwt.h"
-#include "lib/settings.h"
 #include "lib/test.h"
 
 #if !defined(HAVE_JOSE)
@@ -193,8 +192,6 @@ TEST(a_refused_token_file_is_applied_once_its_keys_are_there)
 {
 	struct app *app = *state;
 
-	if (one_in() > 1)
-		return;
 	jwt_write_file(&app->dir, "late.jwks", JWT_SECRET_SET);
 	await_put(app, "late", JWT_SECRET);
 	assert_int_equal(count_messages(app, "event=tokens_refused"), 1);

@@ -8,6 +8,7 @@
 
 #include "lib/http/rest.h"
 #include "lib/http/wire.h"
+#include "lib/settings.h"
 #include "lib/test.h"
 
 enum { KEYS = 40, STEPS = 4000 };
@@ -128,7 +129,7 @@ static void read_and_write(struct rest *rest)
 
 	assert_non_null(model);
 	model->random = 7;
-	for (unsigned step = 0; step < STEPS; step++) {
+	for (unsigned step = 0; step < sample_of(STEPS); step++) {
 		unsigned key = draw(model, KEYS);
 		unsigned what = draw(model, 10);
 		char target[32];

@@ -421,7 +421,7 @@ static void expect_found(struct scene *scene, struct location location)
 
 TEST(flipped_byte_of_a_log_is_found)
 {
-	uint64_t flips = number_from("ARYAVARTH_FLIPS", LOG_FLIPS);
+	uint64_t flips = number_from("ARYAVARTH_FLIPS", sample_of(LOG_FLIPS - 1) + 1);
 	struct scene *scene = start();
 	struct server *server = scene->rest->server;
 	char whole[SERVER_PATH_BYTES + 8];

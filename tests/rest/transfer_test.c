@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "lib/http/rest.h"
+#include "lib/settings.h"
 #include "lib/test.h"
 
 EACH(rest_setup, rest_teardown);
@@ -196,7 +197,7 @@ TEST(transfers_keep_the_sum)
 {
 	struct rest *rest = *state;
 	struct transfer_client clients[CLIENTS + 1];
-	struct work work = {.wanted = TRANSFERS};
+	struct work work = {.wanted = sample_of(TRANSFERS)};
 
 	open_accounts(rest->client);
 	for (unsigned i = 0; i <= CLIENTS; i++) {
@@ -217,7 +218,7 @@ TEST(transfers_keep_the_sum)
 	print_message("%ld transfers, %ld conflicts, %ld sums at a Mark\n", work.made,
 		      work.conflicts, work.marks);
 	assert_int_equal(work.wrong, 0);
-	assert_int_equal(work.made, TRANSFERS);
+	assert_int_equal(work.made, sample_of(TRANSFERS));
 	assert_true(work.marks > 0);
 	expect_sum(rest->client);
 	server_kill(rest->server);

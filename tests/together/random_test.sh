@@ -6,13 +6,14 @@
 # ARYAVARTH_SEED sets the choices, ARYAVARTH_WORLDS how many rounds there are.
 # ARYAVARTH_ONE_IN lets the users send fewer requests.
 seed=${ARYAVARTH_SEED:-$$}
-rounds=${ARYAVARTH_WORLDS:-3}
+rounds=${ARYAVARTH_WORLDS-}
 one_in=${ARYAVARTH_ONE_IN:-1}
 # shellcheck source=tests/lib/python.sh
 . "$(dirname "$0")/../lib/python.sh"
 need_python yaml jsonschema
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
+rounds=${rounds:-$((2 / one_in_few + 1))}
 
 build=single
 ! can_share || build=clusters

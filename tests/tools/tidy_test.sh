@@ -6,6 +6,7 @@ set -euo pipefail
 top=${abs_top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}
 work=$(mktemp -d "${TMPDIR:-/tmp}/tidy-test.XXXXXX")
 trap 'rm -rf "$work"' EXIT
+unset ARYAVARTH_ONE_IN
 failures=0
 sins=0
 wanted=()

@@ -145,8 +145,8 @@ script_page=tests/data/backup-script.md
 lines_page=tests/data/backup-lines.md
 for each in $script_page $lines_page; do
 	use "$each"
-	lose_disk_after begin
-	lose_disk_after 'begin hour'
+	! is_due || lose_disk_after begin
+	! is_due || lose_disk_after 'begin hour'
 	lose_disk_after 'begin hour night hour'
 done
 
@@ -185,6 +185,7 @@ for command in "$night" "$hour"; do
 	while [ "$rest" != "${rest#* && }" ]; do
 		begun="${begun:+$begun && }${rest%% && *}"
 		rest=${rest#* && }
+		is_due || continue
 		write
 		as_cron "$begun"
 		check "complete after: $begun" newest_is_complete
@@ -342,7 +343,8 @@ for action in begin full add; do
 	for step in $(seq 0 $((step_count - 1))); do
 		for kind in kill error overlap lost_disk; do
 			# `begin` takes whichever store it finds.
-			[ $action:$kind = begin:lost_disk ] || accident $kind $action "$step"
+			[ $action:$kind != begin:lost_disk ] || continue
+			! is_due || accident $kind $action "$step"
 		done
 	done
 done

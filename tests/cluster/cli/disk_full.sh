@@ -73,7 +73,7 @@ head -c 1000000 /dev/zero | tr '\\0' x >"$work/value"
 put() {
 	# A machine that had no room for long may have copied the store, and listen somewhere else.
 	find_url "$leader"
-	curl -s -f -m 30 -T "$work/value" "$(url_of "$leader")/keys/large"
+	bulky curl -s -f -m 30 -T "$work/value" "$(url_of "$leader")/keys/large"
 }
 for count in $(seq 100); do
 	put || wait_for put || { fail "write $count has no room"; break; }

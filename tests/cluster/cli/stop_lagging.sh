@@ -17,7 +17,7 @@ start_steady
 # the last write in its socket, and needs a leader that still runs.
 signal STOP "$follower"
 head -c 12000000 /dev/zero | tr '\0' v >"$work/large"
-check "a large write" ask 201 -T "$work/large" "$lead_url/keys/large"
+check "a large write" bulky ask 201 -T "$work/large" "$lead_url/keys/large"
 check "the last write" ask 201 -X PUT -d acknowledged "$lead_url/keys/last"
 
 signal TERM "$leader"

@@ -4,12 +4,13 @@
 # history stays linearizable. No list or watch has a key twice or lacks one, no old ETag matches,
 # and the routes heal. ARYAVARTH_SHARD_MOVES is the least number of moves. ARYAVARTH_ROUTES has
 # `balancer`, `relays` or both (moves.py). On a slow host, raise ARYAVARTH_ELECTION_MS.
-moves=${ARYAVARTH_SHARD_MOVES:-6}
+moves=${ARYAVARTH_SHARD_MOVES-}
 routes=${ARYAVARTH_ROUTES:-balancer}
 seed=${ARYAVARTH_SEED:-$$}
 election_ms=${ARYAVARTH_ELECTION_MS-}
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
+moves=${moves:-$((5 / one_in_few + 1))}
 
 command -v python3 >/dev/null || { echo "skipped: there is no python3"; exit 77; }
 can_share || { echo "skipped: this build has no clusters"; exit 77; }

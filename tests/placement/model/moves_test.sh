@@ -4,11 +4,12 @@
 # back behind an acknowledged write or an earlier read, and no key gets lost, or is missing in a
 # list or a stream. ARYAVARTH_MOVES says how often one moves to and fro, ARYAVARTH_CLUSTER_MOVES how
 # many leave a cluster. ARYAVARTH_SEED sets the choices.
-moves=${ARYAVARTH_MOVES:-4}
+moves=${ARYAVARTH_MOVES-}
 cluster_moves=${ARYAVARTH_CLUSTER_MOVES:-1}
 seed=${ARYAVARTH_SEED:-$$}
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
+moves=${moves:-$((3 / one_in_few + 1))}
 
 command -v python3 >/dev/null || { echo "skipped: there is no python3"; exit 77; }
 host=$(own_host)

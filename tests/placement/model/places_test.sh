@@ -10,12 +10,15 @@ set -euo pipefail
 need_python collections
 size=--small
 [[ ${ARYAVARTH_MODEL-} != all ]] || size=
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
 
 for model in places routes; do
 	model=$top/tests/placement/model/$model.py
 	# shellcheck disable=SC2086 # it may be no word at all
 	"$python" "$model" $size -
 	while read -r bug _; do
+		is_due || continue
 		status=0
 		# shellcheck disable=SC2086
 		"$python" "$model" $size "$bug" >/dev/null || status=$?

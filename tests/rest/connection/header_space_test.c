@@ -7,6 +7,7 @@
 
 #include "lib/http/rest.h"
 #include "lib/http/wire.h"
+#include "lib/settings.h"
 #include "lib/test.h"
 
 enum {
@@ -15,8 +16,10 @@ enum {
 	HEADER_MAX = 16384,
 	FIELDS_MAX = 80,
 	MEMORY = 32768,
-	STEP = 53,
 };
+
+/* By so many bytes a head grows from one request to the next. */
+#define STEP (53 * (size_t)one_in_few())
 
 #define ORIGIN "https://a-name-that-is-not-so-short.of-a-host.example:65535"
 

@@ -91,8 +91,8 @@ TEST(endless_chunked_body_is_cut_off)
 	int sent = 0;
 	int fd;
 
-	/* It takes a GiB. */
-	if (one_in() > 1)
+	/* It takes a GiB, so it is in no small sample. */
+	if (one_in_few() > 1)
 		skip();
 	chunk = make_text(CHUNK_BYTES + 9);
 	fd = wire_open(rest->server->port);

@@ -290,7 +290,7 @@ TEST(lease_of_another_process_is_waited_for)
 	create_empty(fixture, "f");
 	lessee = start_lessee(tmpdir_join(&fixture->tmpdir, "f", path));
 	if (lessee == 0)
-		skip();
+		test_skip_case("this file system has no leases");
 	assert_int_equal(ary_file_close(open_file(fixture, "f", ARY_OPEN_READ), NULL), ARY_OK);
 	assert_int_equal(ary_file_close(open_file(fixture, "f", ARY_OPEN_WRITE), NULL), ARY_OK);
 	assert_int_equal(waitpid(lessee, &status, 0), lessee);

@@ -211,7 +211,7 @@ TEST(ipv6_leaves_the_port_of_ipv4_alone)
 	int v6;
 
 	if (!has_ipv6())
-		skip();
+		test_skip_case("this host has no IPv6");
 	v4 = listen_on("0.0.0.0", 0, &other);
 	v6 = listen_on("::", other.port, &bound);
 	assert_string_equal(bound.host, "::");

@@ -33,13 +33,11 @@ TEST(each_bug_is_found)
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);
 	size_t count;
 	const struct crash_bug_row *rows = crash_bugs(&count);
+	size_t step = one_in() < count ? one_in() : count;
 	size_t missed = 0;
 
-	/* It would take long, and the calls are those of crash_test.c. */
-	if (SANITIZED || one_in() > 1)
-		skip();
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
-	for (size_t i = 0; i < count; i++) {
+	for (size_t i = seed % step; i < count; i += step) {
 		struct crash_stats stats = {.scripts = 0};
 		char why[ORACLE_WHY_BYTES];
 		uint64_t scripts = find(rows[i].bug, seed, &stats, why);

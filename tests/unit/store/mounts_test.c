@@ -139,7 +139,7 @@ TEST(sealed_logs_are_opened_for_reading)
 	(void)signal(SIGIO, SIG_IGN);
 	if (fcntl(fd, F_SETLEASE, F_RDLCK) != 0) {
 		close(fd);
-		skip();
+		test_skip_case("this file system has no leases");
 	}
 	store_test_open(test);
 	store_test_expect_filled(test, KEYS);

@@ -90,12 +90,11 @@ TEST(nodes_agree_and_catch_up)
 		{{.voters = 5, .learners = 1, .changes = true}, 1},
 	};
 	struct sim_cluster_stats stats = {.catch_up_ms_max = 0};
+	uint64_t wanted = number_from("ARYAVARTH_HISTORIES", sample_of(HISTORIES));
 	uint64_t total = 0;
 
 	for (size_t i = 0; i < sizeof(clusters) / sizeof(clusters[0]); i++) {
-		uint64_t histories =
-			(number_from("ARYAVARTH_HISTORIES", HISTORIES) * clusters[i].quarters + 3) /
-			4;
+		uint64_t histories = (wanted * clusters[i].quarters + 3) / 4;
 
 		run(clusters[i].options, histories, &stats);
 		total += histories;

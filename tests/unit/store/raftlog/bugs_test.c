@@ -124,9 +124,6 @@ TEST(each_bug_is_found)
 	uint64_t seed = number_from("ARYAVARTH_SEED", (uint64_t)time(NULL) * 1000000);
 	size_t missed = 0;
 
-	/* It would take long, and the calls are those of crash_test.c. */
-	if (SANITIZED || one_in() > 1)
-		skip();
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct cluster_script_stats stats = {.scripts = 0};
