@@ -181,15 +181,13 @@ static enum ary_status file_size(struct ary_file *file, uint64_t *out, struct ar
 }
 
 /* Reads from the memory map. False: the caller must use a system call. The map is never read beyond
- * the known end of the file. */
+ * the known end of the file.
+ *
+ * Only file systems without RWF_NOWAIT use the map. On the others a system call is cheap, and a
+ * page fault may map a whole folio of 2 MiB, which stays resident. */
 static bool read_mapped(struct posix_file *self, uint64_t offset, void *data, size_t size)
 {
-	if (self->map == NULL || size > MAPPED_READ_BYTES_MAX)
-		return false;
-	/* Do not use the map for a read that will miss the page cache: a page fault and the later
-	 * unmapping cost more than a system call. A miss is expected if `is_random` is set, because
-	 * event loops then read this file's cached pages with RWF_NOWAIT. */
-	if (atomic_load_explicit(&self->is_random, memory_order_relaxed) &&
+	if (self->map == NULL || size > MAPPED_READ_BYTES_MAX ||
 	    !atomic_load_explicit(&self->lacks_nowait, memory_order_relaxed))
 		return false;
 	uint64_t end = atomic_load_explicit(&self->mapped_size, memory_order_acquire);

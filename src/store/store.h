@@ -128,8 +128,8 @@ struct ary_store_options {
 	/* Preallocation: how many bytes (newlines) are written in advance after a segment's end, so
 	 * that the next fsyncs need not store a new file size. 0: none. */
 	uint64_t preallocate_bytes;
-	/* How much of each segment is memory-mapped, so that ary_store_get of a short value takes
-	 * no system call. 0: nothing. */
+	/* How much of each segment is memory-mapped, for short reads on file systems without
+	 * RWF_NOWAIT. 0: nothing. */
 	uint64_t map_bytes_max;
 	/* The file SNAPSHOT, a checkpoint of the index, is written only if the next open would
 	 * otherwise have to read at least this much of the log. 0: SNAPSHOT is neither written nor

@@ -5,11 +5,13 @@
  *
  * Each check runs in a process of its own, which says what it found by its exit status, as this one
  * has handlers of the test library for the signal that all is about. */
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -28,6 +30,14 @@ struct scene {
 	struct ary_dir *dir;
 	size_t page_bytes;
 };
+
+/* As on FUSE or NFS. Other file systems do not use the map. */
+ssize_t preadv2(int fd, const struct iovec *parts, int count, off_t offset, int flags)
+{
+	(void)fd, (void)parts, (void)count, (void)offset, (void)flags;
+	errno = EOPNOTSUPP;
+	return -1;
+}
 
 static int set_up(void **state)
 {
@@ -88,10 +98,15 @@ static bool fill(struct scene *scene, struct ary_file *file, size_t from, size_t
 static struct ary_file *make_file(struct scene *scene, const char *name)
 {
 	struct ary_file *file;
+	uint8_t byte;
+	size_t size;
 
 	if (ary_file_open(scene->dir, name, ARY_OPEN_CREATE_NEW, &file, NULL) != ARY_OK)
 		return NULL;
 	ary_file_map(file, PAGES * scene->page_bytes);
+	/* The first cached read finds that RWF_NOWAIT is refused. */
+	if (ary_file_read_cached(file, 0, &byte, 1, &size, NULL) != ARY_WOULD_BLOCK)
+		return NULL;
 	return fill(scene, file, 0, PAGES) ? file : NULL;
 }
 

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a mapped file is read as one that is not, as it grows and as it is cut. */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "env/env.h"
@@ -21,6 +23,14 @@ struct scene {
 	size_t page_bytes;
 	uint8_t *content; /* of PAGES pages */
 };
+
+/* As on FUSE or NFS. Other file systems do not use the map. */
+ssize_t preadv2(int fd, const struct iovec *parts, int count, off_t offset, int flags)
+{
+	(void)fd, (void)parts, (void)count, (void)offset, (void)flags;
+	errno = EOPNOTSUPP;
+	return -1;
+}
 
 static int set_up(void **state)
 {
@@ -52,9 +62,13 @@ GROUP(set_up, tear_down);
 static struct ary_file *make_file(struct scene *scene, const char *name, uint64_t map_bytes)
 {
 	struct ary_file *file;
+	uint8_t byte;
+	size_t size;
 
 	assert_int_equal(ary_file_open(scene->dir, name, ARY_OPEN_CREATE_NEW, &file, NULL), ARY_OK);
 	ary_file_map(file, map_bytes);
+	/* The first cached read finds that RWF_NOWAIT is refused. */
+	assert_int_equal(ary_file_read_cached(file, 0, &byte, 1, &size, NULL), ARY_WOULD_BLOCK);
 	return file;
 }
 
