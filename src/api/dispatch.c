@@ -86,6 +86,7 @@ void ary_api_release_call(struct ary_call *call)
 	free(call->match_seqs);
 	free(call->fence);
 	ary_grant_unref(call->grant);
+	ary_grant_unref(call->proxied_grant);
 	for (size_t i = 0; i < call->proxy_grant_count; i++)
 		ary_grant_unref(call->proxy_grants[i]);
 	ary_buf_release(&call->quota);

@@ -92,6 +92,6 @@ enum ary_step ary_proxied_body_send_lines(struct ary_api *api, struct ary_call *
 		return step;
 	struct ary_upstream_request *outgoing = call->work;
 
-	outgoing->grant = call->grant;
+	outgoing->grant = call->proxied_grant;
 	return ary_throttle_proxy(call, outgoing);
 }

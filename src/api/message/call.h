@@ -329,6 +329,8 @@ struct ary_call {
 	const struct ary_route *route; /* NULL: none was found, or the target is `*` */
 	const struct ary_action *action;
 	const struct ary_action *proxied_action; /* what `action` was before the call was proxied */
+	/* what `grant` was then, a reference; the upstream request borrows it */
+	struct ary_grant *proxied_grant;
 	enum ary_method method;
 	/* bit mask of the request's headers, by enum ary_field_id; set before the request is
 	 * checked */

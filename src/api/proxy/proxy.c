@@ -34,6 +34,8 @@ enum ary_step ary_proxy_to(struct ary_api *api, struct ary_call *call,
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	call->proxied_action = call->action;
+	ary_grant_unref(call->proxied_grant);
+	call->proxied_grant = call->grant != NULL ? ary_grant_ref(call->grant) : NULL;
 	call->action = &proxy_action;
 	call->chunk_bytes = ARY_CHUNK_PARTS * ary_upload_part_bytes(ary_api_store(api));
 	return ARY_STEP_GO_ON;
@@ -174,21 +176,25 @@ bool ary_proxy_is_active(const struct ary_call *call)
 
 /* ---- The proxy action ---- */
 
-/* Ends CALL if it uploads lines, and its grant has been revoked. The owner knows only the
- * permissions that the caller had at the start, and an upload may stay open for days. */
-static enum ary_step check_upload(struct ary_api *api, struct ary_call *call)
+/* Ends CALL if the grant with which it was proxied is revoked, and the caller is now refused. A
+ * FILTERED call ends in any case, because the owner filters by the permissions of that grant. */
+static enum ary_step check_grant(struct ary_api *api, struct ary_call *call)
 {
-	struct ary_upstream_request *outgoing = call->work;
+	const struct ary_upstream_request *outgoing = call->work;
+	struct ary_error err;
 
-	if (ary_proxy_is_read(call) || outgoing->grant == NULL ||
-	    (outgoing->grant == call->grant && !ary_grant_is_revoked(call->grant)))
+	if (!ary_grant_is_revoked(call->proxied_grant))
 		return ARY_STEP_GO_ON;
-	outgoing->grant = NULL;
 	if (ary_access_recheck(api, call) != ARY_STEP_GO_ON)
 		return ARY_STEP_RESPOND;
-	return ary_problem_respond(
-		call, ARY_PROBLEM_OUTCOME_UNKNOWN,
-		"the permissions of the caller have changed; some lines may be applied");
+	if (call->proxied_action->scope != ARY_SCOPE_FILTERED)
+		return ARY_STEP_GO_ON;
+	if (!ary_proxy_is_read(call) && outgoing->grant != NULL)
+		return ary_problem_respond(
+			call, ARY_PROBLEM_OUTCOME_UNKNOWN,
+			"the permissions of the caller have changed; some lines may be applied");
+	(void)ary_fail(&err, ARY_BUSY, "the permissions of the caller have just changed");
+	return ary_problem_respond_status(call, ARY_BUSY, &err);
 }
 
 /* Responds to CALL with the reply of the owner, or with the failure of the request. */
@@ -196,7 +202,7 @@ static void respond(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_upstream_request *outgoing = call->work;
 
-	if (outgoing->error.status == ARY_CANCELLED && check_upload(api, call) != ARY_STEP_GO_ON)
+	if (outgoing->error.status == ARY_CANCELLED && check_grant(api, call) != ARY_STEP_GO_ON)
 		return;
 	outgoing->grant = NULL;
 	ary_relay_respond(call, outgoing);
@@ -206,7 +212,7 @@ static enum ary_step begin_chunk(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_upstream_request *outgoing = call->work;
 
-	if (check_upload(api, call) != ARY_STEP_GO_ON)
+	if (check_grant(api, call) != ARY_STEP_GO_ON)
 		return ARY_STEP_RESPOND;
 	outgoing->chunk = ary_buf_view(&call->body);
 	return ARY_STEP_PARK;
@@ -247,23 +253,6 @@ static void launch(struct ary_api *api, struct ary_call *call)
 	outgoing->upstream->submit(outgoing);
 }
 
-/* Whether the caller may still get the reply to its proxied read. Its grant may have been revoked
- * while the request was under way. On false, CALL has an error response. */
-static bool may_read(struct ary_api *api, struct ary_call *call)
-{
-	struct ary_error err;
-
-	if (!ary_grant_is_revoked(call->grant))
-		return true;
-	if (ary_access_recheck(api, call) != ARY_STEP_GO_ON)
-		return false;
-	if (call->proxied_action->scope != ARY_SCOPE_FILTERED)
-		return true;
-	(void)ary_fail(&err, ARY_BUSY, "the permissions of the caller have just changed");
-	(void)ary_problem_respond_status(call, ARY_BUSY, &err);
-	return false;
-}
-
 static void finish(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_upstream_request *outgoing = call->work;
@@ -272,9 +261,9 @@ static void finish(struct ary_api *api, struct ary_call *call)
 		respond(api, call);
 		return;
 	}
-	/* The wait is over, and may_read may replace the grant. */
+	/* The wait is over, so a revocation must not cut off the reply. */
 	outgoing->grant = NULL;
-	if (!may_read(api, call))
+	if (check_grant(api, call) != ARY_STEP_GO_ON)
 		return;
 	if (outgoing->error.status == ARY_CANCELLED)
 		ary_compose_without_wait(call);

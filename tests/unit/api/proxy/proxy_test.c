@@ -454,6 +454,46 @@ TEST(a_write_needs_its_permission_when_its_body_has_arrived)
 	assert_int_equal(network.requests, 0);
 }
 
+TEST(an_upload_of_lines_ends_when_its_permissions_change)
+{
+	struct ary_bytes rest = ary_bytes_of("{\"cmd\":\"Rm\",\"key\":\"photos/1\"}\n");
+	struct api_request request;
+
+	begin(*state);
+	set_tokens("anyone write - photos/\n");
+	api_request_init(&request, "POST", "/changes");
+	request.call.request.has_body = true;
+	assert_int_equal(ary_api_admit(network.api, &request.call), ARY_STEP_GO_ON);
+	assert_int_equal(ary_api_take(network.api, &request.call, &rest), ARY_STEP_GO_ON);
+	assert_true(ary_proxy_is_active(&request.call));
+	set_tokens("anyone write - photos/a/\n");
+	assert_int_equal(ary_api_begin(network.api, &request.call), ARY_STEP_RESPOND);
+	api_request_expect_problem(&request, "outcome-unknown");
+	api_request_release(&request);
+}
+
+/* ary_api_begin replaces the grant of the call, and the upstream thread reads the old one. */
+TEST(a_wait_keeps_the_grant_with_which_it_was_proxied)
+{
+	const struct ary_field field = ary_field_of(ary_bytes_of("Prefer"), ary_bytes_of("wait=5"));
+	struct api_request request;
+	struct ary_call *call = &request.call;
+
+	begin(*state);
+	set_tokens("anyone read - photos/\n");
+	api_request_init(&request, "GET", "/keys/photos/a/1");
+	call->request.fields = &field;
+	call->request.field_count = 1;
+	assert_int_equal(ary_api_admit(network.api, call), ARY_STEP_GO_ON);
+	set_tokens("anyone read - photos/a/\n");
+	assert_int_equal(ary_api_begin(network.api, call), ARY_STEP_PARK);
+	const struct ary_upstream_request *outgoing = call->work;
+
+	assert_int_equal(atomic_load(&outgoing->grant->refs), 1);
+	assert_true(ary_grant_is_revoked(outgoing->grant));
+	api_request_release(&request);
+}
+
 TEST(a_list_of_all_keys_breaks_off_if_the_store_becomes_a_shard)
 {
 	struct api_fixture *fixture = *state;
