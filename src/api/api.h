@@ -131,7 +131,8 @@ ARY_COLD void ary_api_abort_body(struct ary_api *api, struct ary_call *call);
  * which has `chunk_bytes` bytes. Only one chunk of a body is in memory at a time. Returns:
  * - PARK: the caller must park CALL, call ary_api_launch, and call ary_api_finish_chunk after
  *   `wake`.
- * - RESPOND: the chunk is refused, and so is the rest of the body. */
+ * - RESPOND: the chunk is refused, and so is the rest of the body. One reason is that the caller
+ *   has lost its permission. */
 enum ary_step ary_api_begin_chunk(struct ary_api *api, struct ary_call *call);
 
 /* Finishes storing a chunk of the body; call this after `wake`. Returns GO_ON if the chunk is

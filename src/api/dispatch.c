@@ -246,7 +246,11 @@ void ary_api_refuse_watcher(struct ary_api *api, struct ary_call *call)
 
 enum ary_step ary_api_begin_chunk(struct ary_api *api, struct ary_call *call)
 {
-	return complete_if_final(api, call, call->action->begin_chunk(api, call));
+	enum ary_step step = ary_access_recheck(api, call);
+
+	if (step == ARY_STEP_GO_ON)
+		step = call->action->begin_chunk(api, call);
+	return complete_if_final(api, call, step);
 }
 
 enum ary_step ary_api_take(struct ary_api *api, struct ary_call *call, struct ary_bytes *data)

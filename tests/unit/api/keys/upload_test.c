@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/auth/tokens.h"
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/hash.h"
@@ -79,6 +80,47 @@ TEST(every_size_is_the_value_that_was_sent)
 		api_request_release(&put);
 		expect_bytes(*state, "/keys/k", sizes[i]);
 	}
+}
+
+struct reload {
+	struct ary_api *api;
+	const char *tokens;
+	unsigned count;
+};
+
+static void reload_tokens(void *context)
+{
+	struct reload *reload = context;
+	struct ary_tokens *tokens;
+
+	assert_int_equal(ary_tokens_parse(ary_bytes_of(reload->tokens), &tokens, NULL), ARY_OK);
+	ary_api_set_tokens(reload->api, tokens);
+	reload->count++;
+}
+
+/* Sends a PUT of three chunks. The token file becomes TOKENS during the first. Returns how many
+ * times the store was given something to write. */
+static unsigned put_during_reload(struct api_fixture *fixture, const char *tokens, unsigned status)
+{
+	struct reload reload = {.api = fixture->api, .tokens = "anyone write - k\n"};
+	struct api_request put;
+
+	reload_tokens(&reload);
+	reload = (struct reload){.api = fixture->api, .tokens = tokens};
+	begin(&put, "PUT", "/keys/key", 3 * CHUNK);
+	put.before_launch = reload_tokens;
+	put.before_launch_context = &reload;
+	assert_int_equal(api_request_send(fixture, &put), status);
+	api_request_release(&put);
+	return reload.count;
+}
+
+TEST(each_chunk_needs_the_permission)
+{
+	assert_int_equal(put_during_reload(*state, "anyone read - k\n", 401), 1);
+	assert_int_equal(api_send(*state, "GET", "/keys/key"), 404);
+	(void)put_during_reload(*state, "anyone write - ke\n", 201);
+	expect_bytes(*state, "/keys/key", 3 * CHUNK);
 }
 
 TEST(what_is_said_of_it_is_kept)
