@@ -22,8 +22,12 @@ static enum ary_status start_loop(struct ary_probe_port *port,
 				  const struct ary_server_options *options, struct ary_api *api,
 				  struct ary_error *err)
 {
+	struct ary_server_options own = *options;
+
+	own.loops = 1;
+	own.connections_max = CONNECTIONS_MAX;
 	const struct ary_loop_options loop = {
-		.server = options,
+		.server = &own,
 		.api = api,
 		.flight = &port->flight,
 		.slots = &port->slots,

@@ -16,8 +16,8 @@ enum { ARY_PROBE_CONNECTIONS_MAX = 64 };
 struct ary_probe_port;
 
 /* Starts a listener that answers only health probes, through API (borrowed until stop). OPTIONS has
- * its address and request limits. Sets *BOUND_OUT to the address in use. The caller owns *OUT.
- * Fails with IO, BUSY or NO_MEMORY. */
+ * its address and request limits; its loops, connection limit and TLS are ignored. Sets *BOUND_OUT
+ * to the address in use. The caller owns *OUT. Fails with IO, BUSY or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_probe_port_start(const struct ary_server_options *options,
 						    struct ary_api *api,
 						    struct ary_address *bound_out,

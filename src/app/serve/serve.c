@@ -185,9 +185,6 @@ static enum ary_status start_server(struct serve *serve, const struct ary_fd_lim
 	if (status != ARY_OK || *config->probe_listen.host == '\0')
 		return status;
 	options.listen = config->probe_listen;
-	options.credentials = NULL;
-	options.loops = 1;
-	options.connections_max = ARY_PROBE_CONNECTIONS_MAX;
 	return start_when_free(serve, true, &options, err);
 }
 
