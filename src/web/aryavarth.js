@@ -103,8 +103,7 @@ class Replica {
   }
 
   async #loadTables() {
-    await this.recoverDrafts()
-    const {saved, writes} = await this.#tables.load()
+    const {saved, writes} = await this.#tables.load(this.#tellQueued)
     const outbox = writes.map(([key, write]) => [key, {...write, page: PAGE}])
     this.#take({...saved, isOnline: this.isOnline, outbox})
     if (this.#is.closed) return
@@ -138,7 +137,9 @@ class Replica {
     this.#tables.listen(null)
   }
 
-  recoverDrafts = () => this.#tables.recoverDrafts((...row) => this.#tell({outbox: [row]}))
+  #tellQueued = (...row) => this.#tell({outbox: [row]})
+  recoverDrafts = () => this.#tables.recoverDrafts(this.#tellQueued)
+  hasSavedWrites = () => this.#tables.hasWrites()
   erase = () => this.#tables.erase()
   revokeLinks = () => this.#links.revoke()
 

@@ -36,8 +36,9 @@ declare class Replica {
   stop(): void
   close(): void
   saveCopy(): Promise<void>
+  recoverDrafts(): Promise<void>
   /** Resolves to whether any page has a queued write or a draft. */
-  recoverDrafts(): Promise<boolean>
+  hasSavedWrites(): Promise<boolean>
   erase(): Promise<void>
   handOver(heir: Replica): Promise<unknown>
   list(prefix: string): ListedItem[]

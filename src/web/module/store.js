@@ -183,12 +183,17 @@ class Store {
     const replica = this.#named ?? this.#replica
     const named = [...this.#replicas.values()].filter(({host}) => host.owner.label)
     const known = [...new Set([replica, ...named])]
-    // Another page may have erased the tables. A session ends at once, even if the page leaves.
-    const hasSaved = (/** @type {Replica} */ one) => one.recoverDrafts().catch(() => false)
-    const haveSaved = this.#hasAppToken ? await Promise.all(known.map(hasSaved)) : []
-    const idle = known.filter((one, i) => !haveSaved[i] && !one.queue.length)
+    /** @param {Replica} one resolves to the error that forbids erasing its tables, if any */
+    const findObstacle = one =>
+      one.recoverDrafts().then(one.hasSavedWrites).then(
+        hasWrites => hasWrites && new Error('Another page has an unsaved write'),
+        cause => new Error('Cannot check for unsaved writes; retry, or use loseWrites', {cause})
+      )
+    // A session ends at once, even if the page leaves.
+    const obstacles = this.#hasAppToken ? await Promise.all(known.map(findObstacle)) : []
+    const idle = known.filter((one, i) => !obstacles[i] && !one.queue.length)
     if (!idle.includes(replica) && !loseWrites)
-      throw new Error(replica.queue.length ? replica.status : 'Another page has an unsaved write')
+      throw replica.queue.length ? new Error(replica.status) : obstacles[0]
     const leaving = new Set([replica, ...idle])
     for (const one of leaving) this.#drop(one)
     await Promise.all([...leaving].map(one => one.erase()))

@@ -31,6 +31,7 @@ class SharedTables {
   /** @type {IDBDatabase | undefined} */
   #database
   #channel
+  #isErased = false
 
   /**
    * @param {string} name
@@ -43,7 +44,10 @@ class SharedTables {
     this.#name = name
     this.#channel = new BroadcastChannel(name + ' changes')
     this.#opening = resultOf(request).then(database => {
+      // The browser closes a database when the user clears the site's data.
+      database.onclose = () => (this.#isErased = true)
       database.onversionchange = () => {
+        this.#isErased = true
         database.close()
         onErased()
       }
@@ -51,8 +55,18 @@ class SharedTables {
     })
   }
 
-  /** Resolves to the cache as it was saved, and to the queue, oldest write first. */
-  async load() {
+  /**
+   * Recovers drafts. Resolves to the cache as it was saved, and to the queue, oldest write first.
+   * @param {(key: string, write: QueuedWrite) => void} onQueued
+   */
+  async load(onQueued) {
+    const tables = await this.#read()
+    if (!tables.hasDrafts) return tables
+    await this.recoverDrafts(onQueued)
+    return this.#read()
+  }
+
+  async #read() {
     const transaction = (await this.#opening).transaction(['copy', 'outbox'])
     /** @type {[object | undefined, [string, QueuedWrite][]]} */
     const [saved, writes] = await Promise.all([
@@ -60,8 +74,18 @@ class SharedTables {
       resultOf(transaction.objectStore('outbox').getAll())
     ])
     const queued = writes.filter(([key]) => !key.startsWith(DRAFT))
-    return {saved, writes: queued.sort(([, a], [, b]) => (a.id < b.id ? -1 : 1))}
+    queued.sort(([, a], [, b]) => (a.id < b.id ? -1 : 1))
+    return {saved, writes: queued, hasDrafts: queued.length < writes.length}
   }
+
+  /** @returns {Promise<string[]>} the names of the queued writes and drafts of all pages */
+  async #names() {
+    const database = await this.#opening
+    if (this.#isErased) return []
+    return resultOf(database.transaction('outbox').objectStore('outbox').getAllKeys())
+  }
+
+  hasWrites = async () => (await this.#names()).length > 0
 
   /**
    * Saves WRITE beside the queue until QUEUING settles, unless it does so at once. Each page has
@@ -91,20 +115,15 @@ class SharedTables {
 
   /**
    * Moves the drafts of closed pages into the queue. They are refused, so only another set() sends
-   * them. Without locks, every page counts as closed. Resolves to whether any page has a queued
-   * write or a draft.
+   * them. Without locks, every page counts as closed.
    * @param {(key: string, write: QueuedWrite) => void} onQueued
    */
   async recoverDrafts(onQueued) {
-    const transaction = (await this.#opening).transaction('outbox')
-    /** @type {string[]} */
-    const names = await resultOf(transaction.objectStore('outbox').getAllKeys())
-    for (const name of names.filter(name => name.startsWith(DRAFT))) {
+    for (const name of (await this.#names()).filter(name => name.startsWith(DRAFT))) {
       /** @param {Lock | null} [lock] */
       const recover = async lock => lock !== null && this.#recoverDraft(name, onQueued)
       await this.alone(name, {ifAvailable: true}, recover)
     }
-    return names.length > 0
   }
 
   /**
@@ -153,6 +172,7 @@ class SharedTables {
 
   async erase() {
     const database = await this.#opening
+    this.#isErased = true
     database.close()
     await resultOf(indexedDB.deleteDatabase(this.#name))
   }
@@ -185,7 +205,8 @@ class MemoryTables {
   load = async () => ({writes: []})
   saveCopy = async () => {}
   erase = async () => this.#outbox.clear()
-  recoverDrafts = async () => this.#outbox.size > 0
+  recoverDrafts = async () => {}
+  hasWrites = async () => this.#outbox.size > 0
   post() {}
   listen() {}
 

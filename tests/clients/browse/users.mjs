@@ -179,6 +179,21 @@ await checkPage('a sign-out empties all tabs, and leaves no last user', async fi
   await assert.rejects(open(first), /no provider/)
 })
 
+await checkPage('a sign-out keeps a queue that it cannot read, unless told', async page => {
+  await setJwt(page, jwtOf('unread'))
+  await open(page)
+  await page.evaluate(() => {
+    window.IDBObjectStore.prototype.getAllKeys = () => {
+      throw new DOMException('the disk fails', 'UnknownError')
+    }
+  })
+  const countTables = () => page.evaluate(async () => (await indexedDB.databases()).length)
+  await assert.rejects(page.evaluate(() => store.signOut()), /Cannot check for unsaved writes/)
+  assert.equal(await countTables(), 1)
+  await page.evaluate(() => store.signOut({loseWrites: true}))
+  assert.equal(await countTables(), 0)
+})
+
 await checkPage('a sign-out holds when another store opens', async page => {
   await setJwt(page, jwtOf('parting'))
   await open(page)
