@@ -1,13 +1,11 @@
 # SPDX-License-Identifier: MIT
 """Real servers for the tests in this folder. Every reply is checked against the API description."""
-import functools
 import hashlib
 import http.client
 import json
 import os
 import shutil
 import subprocess
-import tempfile
 import time
 
 import jwt_sign
@@ -57,17 +55,6 @@ def token_line(name: str, permission: str, rest: str) -> str:
     return f"{name} {permission} {hashlib.sha256(name.encode()).hexdigest()} {rest}\n"
 
 
-@functools.cache
-def verifies_jwts(program: str) -> bool:
-    """The server does not start in either case, because the issuer's keys are missing."""
-    with tempfile.TemporaryDirectory() as folder:
-        with open(os.path.join(folder, "tokens"), "w", encoding="ascii") as file:
-            print(jwt_sign.ISSUER_LINE, file=file)
-        done = subprocess.run([program, "serve", "--dir", folder, "--tokens", file.name],
-                              capture_output=True, timeout=PATIENCE_SECONDS)
-    return b"without libjose" not in done.stderr
-
-
 def wait_for(what, is_done):
     end = time.monotonic() + PATIENCE_SECONDS
     while not is_done():
@@ -107,7 +94,7 @@ class Site:
         self.port = 7000
         self.env = dict(os.environ)
         self.clock_offset = 0
-        self.has_jwts = verifies_jwts(program)
+        self.has_jwts = os.environ["HAS_JWTS"] == "yes"
         self.save(ISSUER + ".jwks", jwt_sign.jwks().encode())
         self.set_tokens("")
 

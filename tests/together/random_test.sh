@@ -17,6 +17,8 @@ rounds=${rounds:-$((2 / one_in_few + 1))}
 
 build=single
 ! can_share || build=clusters
+export HAS_JWTS=yes
+(need_jwts) >/dev/null || HAS_JWTS=no
 check "the stores do what the model says" env ONE_IN="$one_in" \
 	PYTHONPATH="$contract:$top/tests/lib" "$python" \
 	"$top/tests/together/random_test.py" "$aryavarth" "$(own_host)" "$work" $build \

@@ -14,6 +14,8 @@ need_python yaml jsonschema
 
 build=single
 ! can_share || build=clusters
+export HAS_JWTS=yes
+(need_jwts) >/dev/null || HAS_JWTS=no
 check "requests mean the same" env ONE_IN="$one_in" \
 	PYTHONPATH="$contract:$top/tests/lib" \
 	"$python" "$top/tests/together/suite.py" "$aryavarth" "$(own_host)" "$work" $build "$only"
