@@ -3978,7 +3978,9 @@ components:
     PreferWait:
       name: Prefer
       in: header
-      description: 'Long polling: with `wait=N`, wait up to N seconds for a change. N is at most 50.'
+      description: |
+        Long polling: with `wait=N`, wait up to N seconds for a change. N is at most 50. It may be written as a TTL is,
+        such as `1.5` or `30s`, and is rounded up.
       schema:
         type: string
       example: wait=30
@@ -7855,14 +7857,14 @@ components:
           description: The SHA-256 of the value in hexadecimal digits. If it does not match, nothing is changed.
     Lifetime:
       description: |
-        A TTL: the value expires after this time. Seconds, or a number with `s`, `m`, `h`, `d` or `w`; at most 100
-        years.
+        A TTL: the value expires after this time. Seconds, or a duration with the units `ms`, `s`, `m`, `h`, `d` and
+        `w`, such as `15m`, `1.5h` or `1h30m`; at most 100 years. It is rounded up to whole seconds.
       oneOf:
-        - type: integer
-          minimum: 1
+        - type: number
+          exclusiveMinimum: 0
           maximum: 3155760000
         - type: string
-          pattern: '^[1-9][0-9]*(ms|s|m|h|d|w)$'
+          pattern: '^([0-9]+(\.[0-9]+)?(ms|s|m|h|d|w))+$'
     TtlOrNone:
       oneOf:
         - $ref: '#/components/schemas/Lifetime'

@@ -89,7 +89,7 @@ static const struct ary_command commands[] = {
 	{ .name = "expire", .bit = ARY_FOR_EXPIRE, .arguments = "KEY TIME", .run = ary_cmd_expire,
 	  .arguments_min = 2, .arguments_max = 2,
 	  .help = "give KEY a new TTL, and keep its value",
-	  .more = "TIME is a number of seconds, a time such as 15m or 7d, or none, which removes "
+	  .more = "TIME is seconds, a duration such as 15m or 1h30m, or none, which removes "
 	    "the TTL. Prints nothing. The store writes the value again, with a new revision. So "
 	    "the value may have at most 1 MiB; for a longer one, use 'aryavarth set --ttl'.",
 	  .examples = "aryavarth expire session/7 30m\n"

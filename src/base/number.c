@@ -35,6 +35,42 @@ struct ary_bytes ary_cut_digits(struct ary_bytes text, struct ary_bytes *rest_ou
 	return (struct ary_bytes){text.data, size};
 }
 
+/* The digits of a number such as 1.5, before and after its point. */
+struct decimal {
+	struct ary_bytes whole;
+	struct ary_bytes fraction;
+};
+
+/* Takes a decimal number from the front of TEXT. A point without a digit after it stays in TEXT. */
+static struct decimal take_decimal(struct ary_bytes *text)
+{
+	struct decimal number = {.whole = ary_cut_digits(*text, text)};
+
+	if (text->size > 1 && text->data[0] == '.' && ary_byte_is_digit(text->data[1]))
+		number.fraction = ary_cut_digits(ary_bytes_skip(*text, 1), text);
+	return number;
+}
+
+/* Sets *OUT to NUMBER times FACTOR, rounded up. Long multiplication: unlike a double, it is exact
+ * for any number of digits. FACTOR is below 2^60. False: NUMBER is invalid, or *OUT overflows. */
+static bool scale(struct decimal number, uint64_t factor, uint64_t *out)
+{
+	uint64_t value;
+	uint64_t carry = 0;
+	bool is_inexact = false;
+
+	for (size_t i = number.fraction.size; i > 0; i--) {
+		carry += (uint64_t)(number.fraction.data[i - 1] - '0') * factor;
+		is_inexact = is_inexact || carry % 10 > 0;
+		carry /= 10;
+	}
+	if (!ary_parse_u64(number.whole, &value) || __builtin_mul_overflow(value, factor, &value) ||
+	    __builtin_add_overflow(value, carry + is_inexact, &value))
+		return false;
+	*out = value;
+	return true;
+}
+
 /* Turns an ASCII letter into lower case, whatever the locale is. */
 static uint8_t lower(uint8_t c)
 {
@@ -71,7 +107,7 @@ bool ary_parse_size(struct ary_bytes text, uint64_t *out)
 	return true;
 }
 
-/* The units of time. */
+/* The units of time. The first match counts, so ms precedes m. */
 static const struct {
 	const char *name;
 	uint64_t ms;
@@ -84,21 +120,47 @@ static const struct {
 	{"w", 7 * ARY_DAY_MS},
 };
 
+/* Takes a unit of time from the front of TEXT. Returns its milliseconds; 0: there is none. */
+static uint64_t take_time_unit(struct ary_bytes *text)
+{
+	for (size_t i = 0; i < sizeof(time_units) / sizeof(time_units[0]); i++) {
+		struct ary_bytes name = ary_bytes_of(time_units[i].name);
+
+		if (ary_bytes_start_with(*text, name)) {
+			*text = ary_bytes_skip(*text, name.size);
+			return time_units[i].ms;
+		}
+	}
+	return 0;
+}
+
+/* Takes a number and its unit from the front of TEXT. Leading zeros are allowed, as in 1h05m. */
+static bool take_term(struct ary_bytes *text, uint64_t *ms_out)
+{
+	while (text->size > 1 && text->data[0] == '0' && ary_byte_is_digit(text->data[1]))
+		*text = ary_bytes_skip(*text, 1);
+	struct decimal number = take_decimal(text);
+	uint64_t unit_ms = take_time_unit(text);
+
+	return unit_ms > 0 && scale(number, unit_ms, ms_out);
+}
+
 bool ary_parse_duration(struct ary_bytes text, uint64_t unit_ms, uint64_t *out)
 {
-	struct ary_bytes unit;
-	struct ary_bytes digits = ary_cut_digits(text, &unit);
-	uint64_t number;
-	uint64_t ms = unit.size == 0 ? unit_ms : 0;
+	struct ary_bytes rest = text;
+	struct decimal number = take_decimal(&rest);
+	uint64_t sum_ms = 0;
+
 	ARY_CHECK(unit_ms > 0);
-	for (size_t i = 0; i < sizeof(time_units) / sizeof(time_units[0]) && ms == 0; i++)
-		if (ary_bytes_equal(unit, ary_bytes_of(time_units[i].name)))
-			ms = time_units[i].ms;
-	if (ms == 0 || !ary_parse_u64(digits, &number))
-		return false;
-	if (ms != unit_ms && (__builtin_mul_overflow(number, ms, &number) || number % unit_ms != 0))
-		return false;
-	*out = ms == unit_ms ? number : number / unit_ms;
+	if (rest.size == 0)
+		return scale(number, 1, out);
+	while (text.size > 0) {
+		uint64_t ms;
+
+		if (!take_term(&text, &ms) || __builtin_add_overflow(sum_ms, ms, &sum_ms))
+			return false;
+	}
+	*out = sum_ms / unit_ms + (sum_ms % unit_ms > 0);
 	return true;
 }
 

@@ -23,9 +23,10 @@ ARY_MUST_CHECK bool ary_parse_size(struct ary_bytes text, uint64_t *out);
 
 #define ARY_DAY_MS UINT64_C(86400000)
 
-/* Parses a duration such as 90, 500ms, 30s, 15m, 12h, 7d or 2w. *OUT is the duration in units of
- * UNIT_MS milliseconds; a number without a suffix is in these units, too. False: TEXT is not a
- * duration, or not a whole number of units; OUT is untouched. */
+/* Parses a duration: a sum of numbers with the units ms, s, m, h, d or w, such as 30s, 1.5h or
+ * 1h30m. *OUT is the duration in units of UNIT_MS milliseconds, rounded up. A bare number, such as
+ * 90 or 1800.0, is in these units, too. False: TEXT is not a duration, or its milliseconds exceed
+ * 64 bits; OUT is untouched. */
 ARY_MUST_CHECK bool ary_parse_duration(struct ary_bytes text, uint64_t unit_ms, uint64_t *out);
 
 static inline uint64_t ary_min_u64(uint64_t a, uint64_t b)

@@ -11,12 +11,19 @@ static enum ary_status read_ttl(const struct ary_fields *fields, uint64_t *out)
 	const json_t *ttl = json_object_get(fields->object, "ttl");
 	struct ary_bytes text;
 
+	/* Round a fraction up. json_real_value is 0 for other types. */
+	double seconds = json_real_value(ttl);
+	if (seconds > 0 && seconds <= (double)ARY_SEQ_MAX) {
+		*out = (uint64_t)seconds;
+		*out += (double)*out < seconds;
+		return ARY_OK;
+	}
 	if (!json_is_string(ttl))
 		return ary_fields_number(fields, "ttl", 1, out);
 	text.data = (const uint8_t *)json_string_value(ttl);
 	text.size = json_string_length(ttl);
 	if (!ary_parse_duration(text, 1000, out) || *out == 0)
-		return ary_fields_refuse(fields, "ttl", "is not a time such as 90s, 15m or 12h");
+		return ary_fields_refuse(fields, "ttl", "is not a time such as 90s, 15m or 1h30m");
 	return ARY_OK;
 }
 

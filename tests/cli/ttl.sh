@@ -81,8 +81,11 @@ check "export says the type" \
 	grep -q '"key":"t","type":"text/html; charset=\\"x\\"","value":"<p>"' out
 check "and both" grep -q '"key":"t2","type":"a/b","expires":[0-9]*,"value":"v"' out
 
+expect 0 set t3 v --ttl 1.5h
+expect 0 expire t3 5m0s
+
 # What is no time, or no type.
-for words in '--ttl -1' '--ttl x' '--ttl 1.5' '--ttl 3155760001' '--ttl'; do
+for words in '--ttl -1' '--ttl x' '--ttl 1h30' '--ttl 3155760001' '--ttl'; do
 	# shellcheck disable=SC2086
 	expect 2 set k v $words
 done

@@ -122,7 +122,7 @@ static bool parse_ttl(struct ary_bytes text, uint64_t *out)
 	return ary_parse_duration(text, 1000, out) && *out > 0 && *out <= ARY_TTL_SECONDS_MAX;
 }
 
-#define TTL_RULE "must be 1 to %llu seconds, a time with a unit (90s, 15m, 12h, 7d), or none"
+#define TTL_RULE "must be 1 to %llu seconds, a time with a unit (90s, 15m, 1h30m, 7d), or none"
 
 /* Reads the parameter ttl of CALL. */
 static enum ary_step read_ttl_parameter(struct ary_call *call, uint64_t *out)

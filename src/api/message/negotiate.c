@@ -101,7 +101,7 @@ uint64_t ary_prefer_wait_ms(const struct ary_call *call)
 	uint64_t seconds = 0;
 
 	if (!ary_call_has(call, ARY_FIELD_PREFER) || !find(call, "wait", &text) ||
-	    !ary_parse_u64(text, &seconds))
+	    !ary_parse_duration(text, 1000, &seconds))
 		return 0;
 	return ary_min_u64(seconds, WAIT_SECONDS_MAX) * 1000;
 }

@@ -3,8 +3,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/number.h"
+#include "lib/settings.h"
 #include "lib/test.h"
 
 enum { UNTOUCHED = 12345 };
@@ -49,18 +51,47 @@ TEST(lengths_of_time_may_have_a_unit)
 		{"7d", 1000, 604800},
 		{"2w", 1000, 1209600},
 		{"5000ms", 1000, 5},
-		{"1500ms", 1000, 0},
+		{"1500ms", 1000, 2},
+		{"1ms", 1000, 1},
+		{"1800.0", 1000, 1800},
+		{"0.001", 1000, 1},
+		{"1.5", 1, 2},
+		{"1.1s", 1, 1100},
+		{"1.000000000000000000000000000001", 1000, 2},
+		{"1.000000000000000000000000000000s", 1000, 1},
+		{"5m0s", 1000, 300},
+		{"29m59.999876543s", 1000, 1800},
+		{"1m1ms", 1, 60001},
+		{"500ms500ms", 1000, 1},
+		{"18446744073709551615", 1000, UINT64_MAX},
+		{"18446744073709551614.1", 1000, UINT64_MAX},
+		{"18446744073709551615.1", 1000, 0},
+		{"18446744073709551615ms", 1000, UINT64_MAX / 1000 + 1},
+		{"18446744073709551.615s", 1, UINT64_MAX},
+		{"18446744073709551.6151s", 1, 0},
+		{"18446744073709551615ms1ms", 1, 0},
+		{"1.", 1000, 0},
+		{"1.s", 1000, 0},
+		{".5", 1000, 0},
+		{".5s", 1000, 0},
+		{"1,5", 1000, 0},
+		{"1.5.5s", 1000, 0},
+		{"1e3", 1000, 0},
+		{"1h30", 1000, 0},
+		{"1hm", 1000, 0},
+		{"1min", 1000, 0},
+		{"010", 1000, 0},
 		{"1500ms", 1, 1500},
 		{"5s", 1, 5000},
 		{"250", 1, 250},
 		{"1M", 1000, 0},
-		{"1.5h", 1000, 0},
+		{"1.5h", 1000, 5400},
 		{"-1s", 1000, 0},
 		{"h", 1000, 0},
 		{"", 1000, 0},
-		{"1h30m", 1000, 0},
+		{"1h30m", 1000, 5400},
 		{"1 h", 1000, 0},
-		{"01h", 1000, 0},
+		{"01h05m", 1000, 3900},
 		{"99999999999999999999s", 1000, 0},
 		{"18446744073709551615w", 1000, 0},
 	};
@@ -72,6 +103,40 @@ TEST(lengths_of_time_may_have_a_unit)
 
 		if (read != (rows[i].number > 0) || number != rows[i].number)
 			fail_msg("'%s' is %" PRIu64, rows[i].text, number);
+	}
+}
+
+static unsigned printed_seed(void)
+{
+	unsigned seed = (unsigned)number_from("ARYAVARTH_SEED", (uint64_t)time(NULL));
+
+	print_message("ARYAVARTH_SEED=%u\n", seed);
+	return seed;
+}
+
+/* Writes random nanoseconds as Go does, and as Python does for seconds. */
+TEST(random_durations_are_rounded_up)
+{
+	const uint64_t second_ns = 1000000000;
+	unsigned seed = printed_seed();
+
+	for (int i = 0; i < 20000; i++) {
+		unsigned s = (unsigned)rand_r(&seed) >> rand_r(&seed) % 31;
+		unsigned ns = i % 3 == 0 ? 0 : (unsigned)rand_r(&seed) % 1000000000 >> i % 30;
+		uint64_t all_ns = s * second_ns + ns;
+		uint64_t number = 0;
+		char text[64];
+
+		snprintf(text, sizeof(text), "%uh%um%u.%09us", s / 3600, s / 60 % 60, s % 60, ns);
+		if (!ary_parse_duration(ary_bytes_of(text), 1, &number) ||
+		    number != (all_ns + 999999) / 1000000 ||
+		    !ary_parse_duration(ary_bytes_of(text), 1000, &number) ||
+		    number != s + (ns > 0))
+			fail_msg("'%s' is %" PRIu64, text, number);
+		snprintf(text, sizeof(text), "%u.%09u", s, ns);
+		if (!ary_parse_duration(ary_bytes_of(text), 1000, &number) ||
+		    number != s + (ns > 0))
+			fail_msg("'%s' is %" PRIu64, text, number);
 	}
 }
 

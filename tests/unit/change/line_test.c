@@ -557,3 +557,30 @@ TEST(memory_that_is_out_is_never_a_bad_line)
 		assert_in_range(nth, 8, 100);
 	}
 }
+
+TEST(a_ttl_is_rounded_up)
+{
+	static const struct {
+		const char *json;
+		uint64_t seconds;
+	} ttls[] = {{"1800.0", 1800},
+		    {"1e-9", 1},
+		    {"1.5", 2},
+		    {"\"1500ms\"", 2},
+		    {"\"5m0s\"", 300}};
+	struct ary_buf text = {0};
+	struct ary_buf strings = {0};
+	struct ary_change change;
+
+	for (size_t i = 0; i < sizeof(ttls) / sizeof(ttls[0]); i++) {
+		text.size = 0;
+		assert_true(ary_buf_printf(
+			&text, "{\"cmd\":\"Set\",\"key\":\"k\",\"value\":\"\",\"ttl\":%s}\n",
+			ttls[i].json));
+		assert_int_equal(ary_change_decode(ary_buf_view(&text), &strings, &change, NULL),
+				 ARY_OK);
+		assert_int_equal(change.ttl_s, ttls[i].seconds);
+	}
+	ary_buf_release(&text);
+	ary_buf_release(&strings);
+}

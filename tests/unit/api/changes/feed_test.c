@@ -48,6 +48,8 @@ TEST(parameters_say_what_is_wanted)
 	assert_int_equal(changes.wait_ms, 0);
 	assert_int_equal(ask(fixture, "/changes", "Prefer", "wait=3").wait_ms, 3000);
 	assert_int_equal(ask(fixture, "/changes", "Prefer", "wait=300").wait_ms, 50000);
+	assert_int_equal(ask(fixture, "/changes", "Prefer", "wait=2.5").wait_ms, 3000);
+	assert_int_equal(ask(fixture, "/changes", "Prefer", "wait=30s").wait_ms, 30000);
 	assert_int_equal(ask(fixture, "/changes", "Prefer", "wait=soon").wait_ms, 0);
 }
 
