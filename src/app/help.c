@@ -261,6 +261,7 @@ static void man_options(FILE *out)
 	roff_line(out, "Options may appear anywhere, as --option=value or --option value; words "
 		       "after -- are not options. A size is a number of bytes, or one with k, M, "
 		       "G, T or P after it for powers of 1024 (KiB, MiB and so on mean the same). "
+		       "Sizes and durations may have a fraction, as in 1.5G. "
 		       "A duration may have the units ms, s, m, h, d and w, as in 90s, 1.5h or "
 		       "1h30m. It is rounded up to whole seconds, or to milliseconds for an option "
 		       "that ends in -ms.");

@@ -77,34 +77,48 @@ static uint8_t lower(uint8_t c)
 	return c >= 'A' && c <= 'Z' ? (uint8_t)(c | 0x20) : c;
 }
 
-/* Removes a size suffix such as "k" or "MiB" from TEXT. Returns the base-2 logarithm of its factor
- * (10 for "k"), or 0 if there is no suffix. */
-static unsigned take_suffix(struct ary_bytes *text)
+/* Takes the letter of a unit such as "k" from the front of TEXT. Returns its bytes; 1: none. */
+static uint64_t take_size_unit(struct ary_bytes *text)
 {
 	static const char letters[] = "kmgtp";
-	size_t size = text->size;
-	const char *found;
+	const char *found = text->size > 0 ? memchr(letters, lower(text->data[0]), strlen(letters))
+					   : NULL;
 
-	if (size > 2 && lower(text->data[size - 1]) == 'b' && lower(text->data[size - 2]) == 'i')
-		size -= 2;
-	if (size == 0)
-		return 0;
-	found = memchr(letters, lower(text->data[size - 1]), strlen(letters));
 	if (found == NULL)
-		return 0;
-	text->size = size - 1;
-	return 10 * (unsigned)(found - letters + 1);
+		return 1;
+	*text = ary_bytes_skip(*text, 1);
+	return UINT64_C(1) << 10 * (found - letters + 1);
+}
+
+static bool is_whole(struct decimal number)
+{
+	for (size_t i = 0; i < number.fraction.size; i++)
+		if (number.fraction.data[i] != '0')
+			return false;
+	return true;
 }
 
 bool ary_parse_size(struct ary_bytes text, uint64_t *out)
 {
-	unsigned shift = take_suffix(&text);
-	uint64_t value;
+	struct decimal number = take_decimal(&text);
+	uint64_t unit = take_size_unit(&text);
 
-	if (!ary_parse_u64(text, &value) || value > UINT64_MAX >> shift)
-		return false;
-	*out = value << shift;
-	return true;
+	/* A fraction of a byte is a mistake: the unit is missing. */
+	if (unit == 1)
+		return (text.size == 0 || ary_bytes_are_caseless(text, "b")) && is_whole(number) &&
+		       scale(number, 1, out);
+	return (text.size == 0 || ary_bytes_are_caseless(text, "i") ||
+		ary_bytes_are_caseless(text, "ib")) &&
+	       scale(number, unit, out);
+}
+
+bool ary_number_is_ambiguous_size(struct ary_bytes text)
+{
+	uint64_t bytes;
+	struct decimal number = take_decimal(&text);
+	uint64_t unit = take_size_unit(&text);
+
+	return unit > 1 && ary_bytes_are_caseless(text, "b") && scale(number, unit, &bytes);
 }
 
 /* The units of time. The first match counts, so ms precedes m. */

@@ -17,9 +17,15 @@ ARY_MUST_CHECK bool ary_parse_u64(struct ary_bytes text, uint64_t *out);
 /* Returns the digits at the front of TEXT. *REST_OUT is what follows. Both borrow from TEXT. */
 struct ary_bytes ary_cut_digits(struct ary_bytes text, struct ary_bytes *rest_out);
 
-/* As ary_parse_u64, with an optional suffix k, M, G, T or P (powers of 1024; case ignored), with or
- * without "iB" after it. */
+/* Parses a size: whole bytes, such as 512, 512B or 512.0, or a number with the unit k, M, G, T or
+ * P, such as 64k or 1.5G. The units are powers of 1024, and may have "i" or "iB" after them. Case
+ * is ignored. *OUT is in bytes, rounded up. False: TEXT is not a size, or exceeds 64 bits; OUT is
+ * untouched. */
 ARY_MUST_CHECK bool ary_parse_size(struct ary_bytes text, uint64_t *out);
+
+/* Whether TEXT is a size such as 10MB, which ary_parse_size refuses because programs disagree on
+ * its unit. Without its last letter, TEXT is a valid size. */
+bool ary_number_is_ambiguous_size(struct ary_bytes text);
 
 #define ARY_DAY_MS UINT64_C(86400000)
 

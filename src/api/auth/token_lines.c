@@ -189,6 +189,17 @@ static const char *read_prefix(struct ary_token_line *line, struct ary_bytes tex
 		       : "sha256sum has added a -, which must go; the prefix - is written as %2D";
 }
 
+/* Parses TEXT, the size after value=. Returns a message if it is invalid. */
+static const char *read_value_limit(struct ary_bytes text, uint64_t *out)
+{
+	if (ary_parse_size(text, out) && *out != ARY_UNLIMITED)
+		return NULL;
+	if (ary_number_is_ambiguous_size(text))
+		return "value= in kB, MB or GB is ambiguous; write 10M instead of 10MB for powers "
+		       "of 1024, or the number of bytes";
+	return "value= takes a size, such as 500, 64k or 1M";
+}
+
 /* Parses WORD, a limit such as keys=10, into LINE. Returns a message if it is invalid. */
 static const char *read_limit(struct ary_token_line *line, struct ary_bytes word)
 {
@@ -201,10 +212,7 @@ static const char *read_limit(struct ary_token_line *line, struct ary_bytes word
 			       : "keys= takes a number up to 100000";
 	if (ary_bytes_equal(name, ary_bytes_of("value")) &&
 	    limits->value_bytes_max == ARY_UNLIMITED)
-		return ary_parse_size(text, &limits->value_bytes_max) &&
-				       limits->value_bytes_max != ARY_UNLIMITED
-			       ? NULL
-			       : "value= takes a size, such as 500, 64k or 1M";
+		return read_value_limit(text, &limits->value_bytes_max);
 	if (ary_bytes_equal(name, ary_bytes_of("writes")) && line->writes_per_second == 0)
 		return ary_parse_u64(text, &line->writes_per_second) &&
 				       line->writes_per_second - 1 < WRITES_MAX

@@ -74,6 +74,11 @@ static enum ary_status assign(const struct ary_option *option, const char *name,
 
 	if (ary_option_parse(option, text, out))
 		return ARY_OK;
+	if (option->kind == ARY_KIND_SIZE && ary_number_is_ambiguous_size(ary_bytes_of(text)))
+		return ary_fail(err, ARY_INVALID,
+				"%s: '%.64s' is ambiguous; write %.*s for powers of 1024, or the "
+				"number of bytes",
+				name, text, (int)ary_min_u64(strlen(text) - 1, 64), text);
 	/* Do not echo a URL: it may contain a password, which must not appear on terminals or in
 	 * log messages. */
 	if (option->kind == ARY_KIND_URL)

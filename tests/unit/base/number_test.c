@@ -153,7 +153,8 @@ TEST(what_is_no_number_is_refused)
 		"00",
 		"0x10",
 		"1e3",
-		"1.0",
+		"1.5",
+		"1.",
 		"a",
 		"1a",
 		"18446744073709551616",
@@ -171,6 +172,7 @@ TEST(what_is_no_number_is_refused)
 		assert_false(ary_parse_u64(ary_bytes_of(texts[i]), &value));
 		assert_false(ary_parse_size(ary_bytes_of(texts[i]), &value));
 	}
+	assert_false(ary_parse_u64(ary_bytes_of("1.0"), &value));
 	assert_false(ary_parse_u64((struct ary_bytes){(const uint8_t *)"1\0", 2}, &value));
 	assert_int_equal(value, UNTOUCHED);
 }
@@ -197,6 +199,12 @@ TEST(sizes_have_suffixes)
 	assert_size("5P", UINT64_C(5) << 50);
 	assert_size("16383PiB", UINT64_C(16383) << 50);
 	assert_size("0G", 0);
+	assert_size("512B", 512);
+	assert_size("512.0", 512);
+	assert_size("10Mi", 10485760);
+	assert_size("1.5GiB", 1610612736);
+	assert_size("1.1k", 1127);
+	assert_size("16383.999999999999999P", UINT64_MAX);
 	assert_size("17179869183G", UINT64_C(17179869183) << 30);
 	assert_size("18014398509481983k", UINT64_C(18014398509481983) << 10);
 }
@@ -208,9 +216,13 @@ TEST(sizes_that_are_none_are_refused)
 		"kiB",
 		"iB",
 		"1iB",
-		"1B",
+		"1.5B",
+		"1i",
+		"1BB",
+		".5k",
+		"1.k",
+		"16383.9999999999999999P",
 		"1kB",
-		"1ki",
 		"1kk",
 		"1kMiB",
 		"1 k",
@@ -231,6 +243,26 @@ TEST(sizes_that_are_none_are_refused)
 		if (ary_parse_size(ary_bytes_of(texts[i]), &value))
 			fail_msg("'%s' is not refused", texts[i]);
 	assert_int_equal(value, UNTOUCHED);
+}
+
+TEST(random_sizes_are_rounded_up_and_never_in_mb)
+{
+	unsigned seed = printed_seed();
+
+	for (int i = 0; i < 20000; i++) {
+		unsigned thousandths = (unsigned)rand_r(&seed) % 10000000;
+		int unit = i % 4;
+		uint64_t bytes = (((uint64_t)thousandths << 10 * (unit + 1)) + 999) / 1000;
+		char text[32];
+		int size = snprintf(text, sizeof(text), "%u.%03u%cB", thousandths / 1000,
+				    thousandths % 1000, "kMGT"[unit]);
+
+		assert_false(ary_parse_size(ary_bytes_of(text), &bytes));
+		assert_true(ary_number_is_ambiguous_size(ary_bytes_of(text)));
+		text[size - 1] = '\0';
+		assert_false(ary_number_is_ambiguous_size(ary_bytes_of(text)));
+		assert_size(text, bytes);
+	}
 }
 
 TEST(hex_goes_there_and_back)

@@ -263,6 +263,7 @@ TEST(wrong_lines_are_refused)
 		{"anyone write jwt a/", "must be -"},
 		{"app write jwt a/ keys=100000 keys=1", "each once"},
 		{"app write jwt a/ value=1x", "value= takes"},
+		{"app write jwt a/ value=10MB", "write 10M instead"},
 		{"app write jwt a/ writes=0", "writes= takes"},
 		{"app write jwt a/ writes=1000001", "writes= takes"},
 		{"app write jwt a/ keys=1 # few", "a comment"},

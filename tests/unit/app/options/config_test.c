@@ -226,6 +226,8 @@ TEST(what_is_not_an_option_or_value_is_refused_by_name)
 	expect_refused(ARY_FOR_SET, "--rotate-bytes= k v", "--rotate-bytes");
 	expect_refused(ARY_FOR_SET, "--rotate-bytes -1 k v", "--rotate-bytes");
 	expect_refused(ARY_FOR_SET, "--rotate-bytes 12 k v", "512 to 1TiB");
+	expect_refused(ARY_FOR_SET, "--rotate-bytes 10MB k v",
+		       "'10MB' is ambiguous; write 10M for");
 	expect_refused(ARY_FOR_SET, "--durability soon k v", "always, interval or never");
 	expect_refused(ARY_FOR_SERVE, "--listen host:99999", "--listen");
 	expect_refused(ARY_FOR_SERVE, "--cors-origin a\r\nb", "--cors-origin");
