@@ -36,7 +36,7 @@ info:
 
     **Query parameters** are encoded as in forms: a plus is a space, and `%2B` is a plus. An unknown parameter gets 400
     `unknown-parameter`. Only `key` and `key_b64` may be repeated (otherwise 400 `repeated-parameter`). A flag such as
-    `count` is true if it has no value, or `true` or `1`.
+    `count` is true if it has no value, or `true` or `1`. The case of `true` and `false` is ignored.
 
     **Ignored parameters**: `_` is always ignored, because some clients add it to bypass caches. GET of a probe, of
     `/metrics`, `/stats` or `/cluster`, and of a help page ignores every parameter that it does not know. So do GET and

@@ -178,6 +178,17 @@ bool ary_parse_duration(struct ary_bytes text, uint64_t unit_ms, uint64_t *out)
 	return true;
 }
 
+bool ary_parse_bool(struct ary_bytes text, bool *out)
+{
+	bool is_true = ary_bytes_are_caseless(text, "true") || ary_bytes_are_caseless(text, "1");
+
+	if (!is_true && !ary_bytes_are_caseless(text, "false") &&
+	    !ary_bytes_are_caseless(text, "0"))
+		return false;
+	*out = is_true;
+	return true;
+}
+
 /* The digit pairs 00 to 99. Formatting two digits at a time halves the divisions, which matters
  * because each record has two long numbers (seq and time). */
 static const char two_digits[] =

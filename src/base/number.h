@@ -35,6 +35,9 @@ bool ary_number_is_ambiguous_size(struct ary_bytes text);
  * 64 bits; OUT is untouched. */
 ARY_MUST_CHECK bool ary_parse_duration(struct ary_bytes text, uint64_t unit_ms, uint64_t *out);
 
+/* Parses 1, 0, true or false; case is ignored. False: TEXT is none of them; OUT is untouched. */
+ARY_MUST_CHECK bool ary_parse_bool(struct ary_bytes text, bool *out);
+
 static inline uint64_t ary_min_u64(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;

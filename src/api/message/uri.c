@@ -256,20 +256,10 @@ enum ary_step ary_query_text(struct ary_call *call, const char *name, struct ary
 	return ARY_STEP_GO_ON;
 }
 
-static bool is_one_of(struct ary_bytes value, const char *a, const char *b)
-{
-	return ary_bytes_equal(value, ary_bytes_of(a)) || ary_bytes_equal(value, ary_bytes_of(b));
-}
-
 /* Parses VALUE as a boolean flag; empty means true. Returns false if VALUE is invalid. */
 static bool parse_flag(struct ary_bytes value, bool *out)
 {
-	bool yes = value.size == 0 || is_one_of(value, "1", "true");
-
-	if (!yes && !is_one_of(value, "0", "false"))
-		return false;
-	*out = yes;
-	return true;
+	return ary_parse_bool(value.size > 0 ? value : ary_bytes_of("true"), out);
 }
 
 enum ary_step ary_query_flag(struct ary_call *call, const char *name, bool *out)

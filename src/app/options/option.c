@@ -32,10 +32,6 @@ static const struct choice levels[] = {
 	{NULL, 0},
 };
 
-static const struct choice booleans[] = {
-	{"true", true}, {"false", false}, {"1", true}, {"0", false}, {NULL, 0},
-};
-
 /* Formats BYTES in the largest unit that divides it evenly. */
 static void format_size(uint64_t bytes, char *out, size_t size)
 {
@@ -206,9 +202,7 @@ bool ary_option_parse(const struct ary_option *option, const char *text, struct 
 		*(const char **)field = text;
 		return true;
 	case ARY_KIND_BOOLEAN:
-		valid = choose(booleans, text, &choice);
-		*(bool *)field = choice != 0;
-		return valid;
+		return ary_parse_bool(ary_bytes_of(text), field);
 	case ARY_KIND_DURABILITY:
 		valid = choose(durabilities, text, &choice);
 		*(enum ary_durability *)field = (enum ary_durability)choice;

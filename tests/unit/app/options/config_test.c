@@ -214,6 +214,9 @@ TEST(boolean_takes_a_value_only_behind_its_sign)
 	assert_int_equal(load(ARY_FOR_SERVE, "--insecure=false", &config, NULL), ARY_OK);
 	assert_false(config.insecure);
 	ary_config_release(&config);
+	assert_int_equal(load(ARY_FOR_SERVE, "--insecure=True", &config, NULL), ARY_OK);
+	assert_true(config.insecure);
+	ary_config_release(&config);
 }
 
 TEST(what_is_not_an_option_or_value_is_refused_by_name)
