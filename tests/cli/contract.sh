@@ -34,9 +34,10 @@ complained 'cannot create directory no/store: No such file or directory'
 # Set, get, overwrite, remove; each in a process of its own, so that everything went by the disk.
 expect 0 set key1 value1
 printed ''
-check "set says nothing" [ ! -s "$work/err" ]
+complained 'created a new store in ./data'
 check "the log is where the documentation says" [ -s data/logs/0.log ]
 expect 0 set key2 value2
+check "set says nothing" [ ! -s "$work/err" ]
 expect 0 get key1
 printed 'value1'
 expect 0 get key2

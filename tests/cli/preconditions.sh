@@ -87,16 +87,20 @@ complained 'rm takes one --prefix'
 expect 0 list --dir remote --prefix q --prefix p/
 printed 'p/other\n'
 
-# Only a person at a terminal who has named no directory is told of a new store.
-on_terminal() {
-	script -qec "'$aryavarth' $*" /dev/null </dev/null >terminal
-}
-if has_command script; then
-	on_terminal set --dir named k v
-	check "a named directory is no surprise" [ ! -s terminal ]
-	on_terminal set k v
-	check "a new ./data is told" grep -q 'created a new store in ./data' terminal
-	on_terminal set k v
-	check "an existing one is not" [ ! -s terminal ]
-fi
+# Whoever has named no directory is told of a new store, also in a script.
+expect 0 set --dir named k v
+check "a named directory is no surprise" [ ! -s err ]
+expect 0 backup --dir named saved
+echo '{"cmd":"Set","key":"k","value":"v"}' >lines
+for words in 'set k v' 'incr n' 'import lines' 'restore saved'; do
+	rm -rf data
+	# shellcheck disable=SC2086
+	expect 0 $words
+	complained 'created a new store in ./data; .*--server'
+done
+expect 0 set k v
+check "an existing store is no surprise" [ ! -s err ]
+rm -rf data/*
+expect 0 set k v
+complained 'created a new store'
 finish

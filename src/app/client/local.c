@@ -2,10 +2,10 @@
 #include "app/client/local.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "app/options/console.h"
 #include "base/diag.h"
-#include "env/input.h"
 #include "env/latch.h"
 #include "store/placement/placement.h"
 
@@ -63,16 +63,18 @@ static void warn_uncommitted(const struct ary_config *config, struct ary_store *
 			     config->dir, stats.recovered_uncommitted);
 }
 
-/* Whether a person at a terminal has named no store, and the default directory is missing. That
- * person may have meant a server, or the store in another folder. */
+/* Whether the user has named no store, and the default directory has none. The user may have meant
+ * a server, or the store in another folder. */
 static bool may_surprise(const struct ary_config *config)
 {
+	char logs[ARY_OPTION_TEXT_BYTES];
 	struct ary_dir *dir;
 	enum ary_status status;
 
-	if (config->is_set[ARY_OPTION_dir] || !ary_is_terminal(2))
+	if (config->is_set[ARY_OPTION_dir])
 		return false;
-	status = ary_dir_open(ary_env_posix(), config->dir, false, &dir, NULL);
+	snprintf(logs, sizeof(logs), "%s/logs", config->dir);
+	status = ary_dir_open(ary_env_posix(), logs, false, &dir, NULL);
 	if (status == ARY_OK)
 		ary_dir_close(dir);
 	return status == ARY_NOT_FOUND;

@@ -23,7 +23,7 @@ cat >article.log <<'END'
 END
 expect 0 import article.log
 printed 'files 1\nlines 4\nsets 3\nremoves 1\nskipped 0\n'
-check "it says nothing else" [ ! -s err ]
+check "it only tells of the new store" [ "$(grep -c -v 'created a new store' err)" -eq 0 ]
 expect 0 get username
 printed 'jane'
 expect 0 get email
