@@ -278,8 +278,10 @@ static void man_tail(FILE *out)
 	}
 	fputs(".SH ENVIRONMENT\n", out);
 	roff_line(out, "Options that have a variable take its value when they are not given on the "
-		       "command line. An empty variable counts as none. A command that works on a "
-		       "directory or on a server takes the one that a flag names; else the server "
+		       "command line. An empty variable counts as none. A carriage return at the "
+		       "end of a value is removed, unless a file or folder has exactly that name. "
+		       "A command that works on a directory or on a server takes the one that a "
+		       "flag names; else the server "
 		       "of ARYAVARTH_SERVER; else the directory. http_proxy, https_proxy and "
 		       "no_proxy mean what they mean to curl (not to health).");
 	fputs(".SH FILES\n.TP\n.I DIR/logs/N.log\n", out);

@@ -30,6 +30,24 @@ expect 0 set k ab
 expect 0 set k abc --max-value-bytes 3
 unset ARYAVARTH_MAX_VALUE_BYTES
 
+# A file with CRLF leaves a CR at the end of each value.
+cr=$(printf '\r')
+export ARYAVARTH_DIR="data$cr" ARYAVARTH_MAX_VALUE_BYTES="1k$cr" ARYAVARTH_SERVER="$cr"
+expect 0 set where crlf
+expect 0 get where --dir data
+printed 'crlf'
+serve
+export ARYAVARTH_SERVER="$server_url$cr" ARYAVARTH_TOKEN="$cr" ARYAVARTH_TOKEN_FILE="$cr"
+expect 0 get where
+printed 'crlf'
+stop_server TERM
+unset ARYAVARTH_SERVER ARYAVARTH_TOKEN ARYAVARTH_TOKEN_FILE ARYAVARTH_MAX_VALUE_BYTES
+# A store that has the CR in its name stays in use.
+expect 0 set where old --dir "data$cr"
+expect 0 get where
+printed 'old'
+unset ARYAVARTH_DIR
+
 export ARYAVARTH_LISTEN=0.0.0.0:0
 expect 2 serve --dir data
 complained 'insecure'

@@ -5,15 +5,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "env/variable.h"
+
 enum { PENDING_BYTES_MAX = 256 * 1024, NAME_BYTES = 40 };
 
 /* Writes the path of the temporary directory to OUT, followed by "/.". Without that suffix,
  * ary_dir_open would refuse a symbolic link. */
 static bool write_path(struct ary_buf *out)
 {
-	const char *path = getenv("TMPDIR"); /* NOLINT(concurrency-mt-unsafe): nobody changes it */
+	char *path = ary_variable_read("TMPDIR");
+	bool is_written = ary_buf_printf(out, "%s/.%c", path != NULL ? path : "/tmp", '\0');
 
-	return ary_buf_printf(out, "%s/.%c", path != NULL && *path ? path : "/tmp", '\0');
+	free(path);
+	return is_written;
 }
 
 /* Creates a file in DIR and unlinks it. */

@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "base/bytes.h"
 #include "env/input.h"
+#include "env/variable.h"
 
 #define VARIABLE "ARYAVARTH_TOKEN"
 
@@ -89,12 +90,16 @@ static enum ary_status load_file(const char *path, char **out, struct ary_error 
 
 enum ary_status ary_client_token_load(const char *path, char **out, struct ary_error *err)
 {
-	const char *text = getenv(VARIABLE); /* NOLINT(concurrency-mt-unsafe): nobody changes it */
+	enum ary_status status = ARY_OK;
+	char *text;
 
 	if (*path != '\0')
 		return load_file(path, out, err);
-	if (text != NULL && *text != '\0')
-		return extract(ary_bytes_of(text), VARIABLE, out, err);
-	*out = NULL;
-	return ARY_OK;
+	text = ary_variable_read(VARIABLE);
+	if (text != NULL)
+		status = extract(ary_bytes_of(text), VARIABLE, out, err);
+	else
+		*out = NULL;
+	free(text);
+	return status;
 }

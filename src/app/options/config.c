@@ -15,6 +15,7 @@
 #include "base/alloc.h"
 #include "base/bytes.h"
 #include "base/check.h"
+#include "env/variable.h"
 
 static const struct ary_option options[] = {
 /* NOLINTBEGIN(bugprone-macro-parentheses): each argument is all of an initializer */
@@ -207,18 +208,6 @@ static enum ary_status read_words(struct parser *parser, struct ary_error *err)
 	return ARY_OK;
 }
 
-/* Returns the value of OPTION's environment variable, or NULL if it is unset or empty. Writes the
- * variable's name to NAME. */
-static const char *variable_of(const struct ary_option *option, char name[ARY_OPTION_TEXT_BYTES])
-{
-	const char *text = NULL;
-
-	ary_option_environment(option, name);
-	if (name[0])
-		text = getenv(name); /* NOLINT(concurrency-mt-unsafe): nobody changes them */
-	return text != NULL && *text ? text : NULL;
-}
-
 /* Returns the index of the option --FLAG of the parser's command, or ARY_OPTION_COUNT if the
  * command has no such option. */
 static size_t option_of(const struct parser *parser, const char *flag)
@@ -278,7 +267,8 @@ static enum ary_status choose_store(struct parser *parser, struct ary_error *err
 				"FOLDER and the addresses of shards without those options");
 	parser->config->on_server =
 		names_shards || parser->given[server] ||
-		(!parser->given[dir] && variable_of(&options[server], name) != NULL);
+		(!parser->given[dir] &&
+		 ary_variable_is_set(ary_option_environment(&options[server], name)));
 	return check_flags(parser, err);
 }
 
@@ -291,14 +281,16 @@ static enum ary_status fill_defaults(struct parser *parser, struct ary_error *er
 	for (size_t i = 0; i < ARY_OPTION_COUNT && status == ARY_OK; i++) {
 		const struct ary_option *option = &options[i];
 		char name[ARY_OPTION_TEXT_BYTES] = "";
-		const char *text = NULL;
+		const char *text;
 
 		parser->config->is_set[i] = parser->given[i];
 		if (parser->given[i])
 			continue;
 		if (option->commands & parser->command &&
 		    !(option->commands & inapplicable_bit(parser)))
-			text = variable_of(option, name);
+			parser->config->variables[i] =
+				ary_variable_read(ary_option_environment(option, name));
+		text = parser->config->variables[i];
 		parser->config->is_set[i] = text != NULL;
 		if (text == NULL)
 			text = option->fallback;
@@ -356,6 +348,10 @@ enum ary_status ary_config_load(uint64_t command, int count, char *const *words,
 
 void ary_config_release(struct ary_config *config)
 {
+	for (size_t i = 0; i < ARY_OPTION_COUNT; i++) {
+		free(config->variables[i]);
+		config->variables[i] = NULL;
+	}
 	free(config->token);
 	config->token = NULL;
 	free(config->arguments);

@@ -127,6 +127,7 @@ struct ary_config {
 #include "app/options/config.def"
 #undef OPTION
 	bool is_set[ARY_OPTION_COUNT]; /* the option was set by a flag or environment variable */
+	char *variables[ARY_OPTION_COUNT]; /* the value of each variable in use; owned */
 	/* --help or -h was given. The rest of the command line is then not parsed, and neither
 	 * environment variables nor defaults are applied. */
 	bool help;
@@ -155,7 +156,7 @@ struct ary_option {
 /* Returns the option table, borrowed until the process ends. *COUNT_OUT is its number of rows. */
 const struct ary_option *ary_options(size_t *count_out);
 
-/* Fills OUT for COMMAND (one ARY_FOR_ bit) from WORDS and from the environment, both borrowed as
+/* Fills OUT for COMMAND (one ARY_FOR_ bit) from WORDS and from the environment. Borrows WORDS as
  * long as OUT is used. Release OUT only after OK.
  *
  * Some commands have two modes: they work on a directory or on a server. A flag, --dir or --server,
