@@ -283,7 +283,8 @@ static void man_tail(FILE *out)
 		       "A command that works on a directory or on a server takes the one that a "
 		       "flag names; else the server "
 		       "of ARYAVARTH_SERVER; else the directory. http_proxy, https_proxy and "
-		       "no_proxy mean what they mean to curl (not to health).");
+		       "no_proxy mean what they mean to curl (not to health). serve warns of a "
+		       "variable ARYAVARTH_* that it does not read.");
 	fputs(".SH FILES\n.TP\n.I DIR/logs/N.log\n", out);
 	roff_line(out, "the segments of the log, oldest first; every line is a JSON object");
 	fputs(".TP\n.I DIR/LOCK\n", out);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/alloc.h"
 
@@ -34,4 +35,11 @@ bool ary_variable_is_set(const char *name)
 
 	free(value);
 	return is_set;
+}
+
+char *const *ary_variable_list(void)
+{
+	static char *const none[] = {NULL};
+
+	return environ != NULL ? environ : none;
 }

@@ -14,4 +14,7 @@ char *ary_variable_read(const char *name);
 /* Whether ary_variable_read would return a value. */
 bool ary_variable_is_set(const char *name);
 
+/* Returns all variables as NAME=VALUE, then NULL. Returns borrowed until the process ends. */
+char *const *ary_variable_list(void);
+
 #endif

@@ -48,6 +48,53 @@ expect 0 get where
 printed 'old'
 unset ARYAVARTH_DIR
 
+# start_with NAME=VALUE...: starts a server outside the tests, which ends after its warnings.
+start_with() {
+	env -u ARYAVARTH "$@" "$aryavarth" serve --tls-cert missing 2>err
+	complained 'both --tls-cert and --tls-key'
+}
+# is_ignored NAME HINT: the server warns of the variable, and does not log its value.
+is_ignored() {
+	start_with "ARYAVARTH_$1=secret"
+	complained "level=warn event=variable_ignored name=\"ARYAVARTH_$1\" hint=\".*$2"
+	check "the value of $1 is not logged" [ "$(grep -c secret err)" -eq 0 ]
+}
+# are_fine NAME=VALUE...: the server warns of none of them.
+are_fine() {
+	start_with "$@"
+	check "no warning: $(cat err)" [ "$(grep -c variable_ignored err)" -eq 0 ]
+}
+for name in TOKNES TOKEN TOKEN_FILE TOKENS_FILE; do
+	is_ignored $name 'ARYAVARTH_TOKENS?'
+done
+is_ignored PORT 'ARYAVARTH_LISTEN?'
+is_ignored DATA_DIR 'ARYAVARTH_DIR?'
+is_ignored dir 'ARYAVARTH_DIR?'
+is_ignored BECOME_CACHE 'use the flag'
+is_ignored PASSWORD 'help serve'
+are_fine ARYAVARTH_DIR=data ARYAVARTH_TLS_CA=ca ARYAVARTH_TOKNES= ARYAVARTH_SERVER=http://a
+are_fine ARYAVARTH_TOKENS=tokens ARYAVARTH_TOKEN=secret ARYAVARTH_SEED=1 ARYAVARTH_ONE_IN=2
+for service in ARYAVARTH ARYAVARTH_PEER; do
+	are_fine ${service}_SERVICE_HOST=10.0.0.1 ${service}_SERVICE_PORT=80 \
+		${service}_SERVICE_PORT_HTTP=80 ${service}_PORT=tcp://10.0.0.1:80 \
+		${service}_PORT_80_TCP=tcp://10.0.0.1:80 ${service}_PORT_80_TCP_PORT=80 \
+		${service}_NAME=/web/aryavarth ${service}_ENV_LANG=C
+done
+are_fine ARYAVARTH="$aryavarth" ARYAVARTH_KILLS=1 ARYAVARTH_PAGE=docs/HTTP.md
+
+# Our own commands pass variables to their children.
+serve --dir data
+expect 0 set child v --server "$server_url" --type a/b --ttl 1h
+child="env -u ARYAVARTH '$aryavarth' serve --tls-cert missing || true"
+export ARYAVARTH_TOKEN=secret
+expect 0 watch child --after 0 --limit 1 --server "$server_url" --exec "$child"
+mv err watch.err
+expect 0 lock job --server "$server_url" -- sh -c "$child"
+check "both children have run" [ "$(cat watch.err err | grep -c 'both --tls-cert')" -eq 2 ]
+check "no child warns" [ "$(cat watch.err err | grep -c variable_ignored)" -eq 0 ]
+unset ARYAVARTH_TOKEN
+stop_server TERM
+
 export ARYAVARTH_LISTEN=0.0.0.0:0
 expect 2 serve --dir data
 complained 'insecure'

@@ -49,7 +49,7 @@ static const struct synonym option_synonyms[] = {
 	{ "cas", "if-match" }, { "if-seq", "if-match" }, { "seq", "if-match" },
 	{ "rev", "if-match" }, { "revision", "if-match" }, { "etag", "if-match" },
 	{ "r", "prefix" }, { "recursive", "prefix" }, { "recurse", "prefix" },
-	{ "consistency", "stale" }, { "token", "token-file" },
+	{ "consistency", "stale" }, { "token", "token-file" }, { "token-file", "tokens" },
 	{ "content-type", "type" }, { "mime", "type" },
 	{ "n", "limit" }, { "count", "limit" }, { "max", "limit" }, { "j", "json" },
 	{ "v", "log-level" }, { "verbose", "log-level" }, { "debug", "log-level" },

@@ -23,6 +23,7 @@
 #include "app/serve/cluster_options.h"
 #include "app/serve/exposure.h"
 #include "app/serve/fd_limits.h"
+#include "app/serve/ignored_variables.h"
 #include "app/serve/signals.h"
 #include "app/serve/token_file.h"
 #include "base/diag.h"
@@ -577,10 +578,11 @@ enum ary_exit ary_cmd_serve(const struct ary_config *config)
 	struct ary_error err;
 	bool again = false;
 
+	ary_diag_set_clock(format_time);
+	ary_ignored_variables_warn(config);
 	if (ary_exposure_check(&own, &err) != ARY_OK ||
 	    ary_cache_options_apply(&own, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_USAGE, "%s", err.text);
-	ary_diag_set_clock(format_time);
 	enum ary_exit code = serve_once(&own, &again);
 	while (again)
 		code = serve_once(&own, &again);
