@@ -53,6 +53,16 @@ struct ary_bytes ary_bytes_skip_bom(struct ary_bytes bytes)
 	return ary_bytes_start_with(bytes, bom) ? ary_bytes_skip(bytes, bom.size) : bytes;
 }
 
+bool ary_bytes_are_utf16(struct ary_bytes bytes)
+{
+	if (bytes.size < 2)
+		return false;
+	unsigned first = bytes.data[0], second = bytes.data[1];
+	if (first == 0 || second == 0)
+		return first + second > 0 && first + second < 0x80;
+	return (first == 0xff && second == 0xfe) || (first == 0xfe && second == 0xff);
+}
+
 struct ary_bytes ary_bytes_cut(struct ary_bytes bytes, char separator, struct ary_bytes *rest_out)
 {
 	const uint8_t *at;

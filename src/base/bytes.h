@@ -60,6 +60,11 @@ struct ary_bytes ary_bytes_skip_space(struct ary_bytes bytes);
  * The result borrows from BYTES. */
 struct ary_bytes ary_bytes_skip_bom(struct ary_bytes bytes);
 
+/* Whether BYTES begin as UTF-16 text does: with its byte order mark, or with an ASCII character. */
+bool ary_bytes_are_utf16(struct ary_bytes bytes);
+
+#define ARY_UTF16_HINT "convert it first with iconv -f UTF-16 -t UTF-8"
+
 /* Returns the part of BYTES before the first SEPARATOR, or all of BYTES if there is none. *REST_OUT
  * is the part after the SEPARATOR, or empty. Both borrow from BYTES. */
 struct ary_bytes ary_bytes_cut(struct ary_bytes bytes, char separator, struct ary_bytes *rest_out);

@@ -9,7 +9,7 @@ static const struct {
 } forms[] = {
 	{"[", "an array; jq -c '.[]' makes lines of it"},
 	{"\x1f\x8b", "compressed with gzip from here on; unpack it first with gzip -d"},
-	{"\xff\xfe", "UTF-16 from here on; convert it first with iconv -f UTF-16 -t UTF-8"},
+	{"\xff\xfe", "UTF-16 from here on; " ARY_UTF16_HINT},
 	{"\xfd"
 	 "7zXZ",
 	 "compressed; unpack it first with xz -d"},

@@ -148,6 +148,32 @@ enum ary_status ary_transcode_finish(const struct ary_transcoder *transcoder, st
 	return ARY_OK;
 }
 
+bool ary_transcode_utf16(struct ary_buf *text)
+{
+	struct ary_transcoder transcoder = {.form = ARY_TRANSCODE_UNKNOWN};
+	struct ary_bytes input = ary_buf_view(text);
+	struct ary_buf utf8 = {0};
+	enum ary_status status = ARY_OK;
+
+	if (!ary_bytes_are_utf16(input))
+		return true;
+	while (status == ARY_OK && input.size > 0) {
+		struct ary_bytes chunk;
+
+		status = take_text(&transcoder, &input, &chunk, NULL);
+		if (status == ARY_OK && !ary_buf_append(&utf8, chunk))
+			status = ARY_NO_MEMORY;
+	}
+	ary_transcode_release(&transcoder);
+	if (status != ARY_OK) {
+		ary_buf_release(&utf8);
+		return status != ARY_NO_MEMORY;
+	}
+	ary_buf_release(text);
+	*text = utf8;
+	return true;
+}
+
 void ary_transcode_release(struct ary_transcoder *transcoder)
 {
 	ary_gunzip_close(transcoder->gunzip);

@@ -55,6 +55,10 @@ ARY_MUST_CHECK enum ary_status ary_transcode_next(struct ary_transcoder *transco
 ARY_MUST_CHECK enum ary_status ary_transcode_finish(const struct ary_transcoder *transcoder,
 						    struct ary_error *err);
 
+/* Replaces TEXT, a whole file, by its UTF-8 form if it is valid UTF-16. Drops an incomplete last
+ * character. Any other TEXT stays as it is. False: no memory; TEXT is unchanged. */
+ARY_MUST_CHECK bool ary_transcode_utf16(struct ary_buf *text);
+
 /* Frees the memory of TRANSCODER, which can then be used for another text. */
 void ary_transcode_release(struct ary_transcoder *transcoder);
 

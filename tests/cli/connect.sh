@@ -59,6 +59,12 @@ for format in '%s' '%s\r\n' '\357\273\277%s\r\n' '\n %s \n\n'; do
 	printf "$format" "$token" >saved
 	expect 0 stats --token-file saved
 done
+for encoding in UTF-16LE UTF-16BE; do
+	printf '%8190s\r\n' "$token" | iconv -t $encoding >saved
+	expect 0 stats --token-file saved
+done
+printf '%8193s' "$token" | iconv -t UTF-16 >saved
+expect 2 stats --token-file saved
 iconv -t UTF-16 good >saved
 expect 0 set a/2 two --token-file saved
 got=$(echo "$token" | ARYAVARTH_TOKEN_FILE=/dev/stdin "$aryavarth" watch a/2 --after 0 --limit 1 \

@@ -20,6 +20,10 @@ refuses() {
 refuses 'line 1: .*etc/app.jwks'
 echo '<html>' >etc/app.jwks
 refuses 'etc/app.jwks: line 1, column 1: the JWK set is not valid JSON'
+python3 "$top/tests/lib/jwt_sign.py" jwks | iconv -t UTF-16 >etc/app.jwks
+serve --dir wide --tokens etc/tokens
+check "a JWK set may be UTF-16" grep -q 'event=jwks_read .* keys=[1-9]' serve
+stop_server TERM
 rm etc/app.jwks
 mkfifo etc/app.jwks
 refuses 'must be a regular file'

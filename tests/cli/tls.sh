@@ -58,6 +58,11 @@ expect 2 serve --dir data --tls-cert first/tls.crt --tls-key first/tls.key --tls
 complained 'ca.key: '
 check "nothing was created" [ ! -e data ]
 
+iconv -t UTF-16 first/tls.crt >wide.crt
+iconv -t UTF-16 first/tls.key >wide.key
+serve --dir wide --tls-cert wide.crt --tls-key wide.key
+stop_server TERM
+
 # What clients do.
 ln -s first now
 touch tokens

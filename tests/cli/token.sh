@@ -34,9 +34,20 @@ echo "web read $token" >wrong
 expect 2 serve --dir data --tokens wrong
 complained 'line 1: '
 check "no token is repeated" [ "$(grep -c -e "$token" err)" -eq 0 ]
+{ cat tokens && iconv -t UTF-16LE tokens; } >wrong
+expect 2 serve --dir data --tokens wrong
+complained 'line 3: UTF-16 from here on'
 expect 2 serve --dir data --listen 0.0.0.0:0
 complained 'add --tokens FILE, --tls-client-ca FILE, or --insecure'
 check "nothing was created" [ ! -e data ]
+
+# Windows PowerShell writes UTF-16.
+for encoding in UTF-16 UTF-16BE; do
+	sed 's/$/\r/' tokens | iconv -t $encoding >wide
+	serve --dir wide-data --tokens wide
+	expect 0 set --server "http://web:$token@${server_url#*//}" 'two words/#%a' v
+	stop_server TERM
+done
 
 # --tokens is enough beyond loopback, and --insecure does not switch it off.
 mkdir first second

@@ -66,6 +66,19 @@ static void decode(struct ary_bytes text, struct ary_buf *line, struct ary_buf *
 	ARY_CHECK(status == ARY_OK || err.text[0] != '\0');
 }
 
+/* Converted as a whole file, INPUT must become TEXT if it is UTF-16, and else stay unchanged. */
+static void check_whole(struct ary_bytes input, struct ary_bytes text, enum ary_status status)
+{
+	struct ary_buf whole = {0};
+
+	ARY_CHECK(ary_buf_append(&whole, input) && ary_transcode_utf16(&whole));
+	if (!ary_bytes_are_utf16(input))
+		ARY_CHECK(ary_bytes_equal(ary_buf_view(&whole), input));
+	else if (status == ARY_OK)
+		ARY_CHECK(ary_bytes_equal(ary_buf_view(&whole), text));
+	ary_buf_release(&whole);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct ary_bytes input = {data, size};
@@ -75,6 +88,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	enum ary_status status = recode(input, SIZE_MAX, &text);
 	ARY_CHECK(recode(input, chunk, &other) == status);
 	ARY_CHECK(status != ARY_OK || ary_bytes_equal(ary_buf_view(&text), ary_buf_view(&other)));
+	check_whole(input, ary_buf_view(&text), status);
 	struct ary_bytes rest = ary_buf_view(&text);
 	while (rest.size > 0) {
 		struct ary_object_scan whole, cut;

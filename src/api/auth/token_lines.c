@@ -332,7 +332,7 @@ static enum ary_status read_lines(struct ary_bytes text, struct ary_token_lines 
 		if (rest.size == 0 || rest.data[0] == '#')
 			continue;
 		/* The last line may be truncated, and a truncated prefix would grant more keys. */
-		if (is_cut)
+		if (is_cut && !ary_bytes_are_utf16(rest))
 			return ary_fail(err, ARY_INVALID,
 					"line %" PRIu64
 					": the newline at its end is missing, and maybe more",
@@ -341,7 +341,10 @@ static enum ary_status read_lines(struct ary_bytes text, struct ary_token_lines 
 		if (line == NULL)
 			return ary_fail(err, ARY_NO_MEMORY, "%s", no_memory);
 		line->number = number;
-		fault = read_line(line, rest);
+		/* PowerShell's >> appends UTF-16, also to a file in UTF-8. */
+		fault = ary_bytes_are_utf16(rest)
+				? "UTF-16 from here on; save the whole file as UTF-8"
+				: read_line(line, rest);
 		if (fault == no_memory)
 			return ary_fail(err, ARY_NO_MEMORY, "%s", no_memory);
 		if (fault != NULL)

@@ -7,43 +7,37 @@
 
 #include "base/alloc.h"
 #include "base/bytes.h"
+#include "change/transcode.h"
 #include "env/input.h"
 #include "env/variable.h"
 
 #define VARIABLE "ARYAVARTH_TOKEN"
 
-/* Reads the file PATH into DATA, and sets its size to the number of bytes that were read. */
-static enum ary_status read_file(const char *path, struct ary_span *data, struct ary_error *err)
+/* Enough bytes of UTF-16 to tell that a token is too long. */
+enum { FILE_BYTES_MAX = 2 * (ARY_CLIENT_TOKEN_BYTES_MAX + 2) };
+
+/* Reads at most FILE_BYTES_MAX of the file PATH into TEXT, as UTF-8. */
+static enum ary_status read_file(const char *path, struct ary_buf *text, struct ary_error *err)
 {
 	struct ary_input *input;
-	size_t size = 0;
 	size_t got = 1;
-	enum ary_status status = ary_input_open(path, &input, err);
+	enum ary_status status;
 
+	if (!ary_buf_reserve(text, FILE_BYTES_MAX))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for --token-file");
+	status = ary_input_open(path, &input, err);
 	if (status != ARY_OK)
 		return status;
-	while (status == ARY_OK && got > 0 && size < data->size) {
+	while (status == ARY_OK && got > 0 && text->size < FILE_BYTES_MAX) {
 		got = 0;
-		status = ary_input_read(input, data->data + size, data->size - size, &got, err);
-		size += got;
+		status = ary_input_read(input, text->data + text->size, FILE_BYTES_MAX - text->size,
+					&got, err);
+		text->size += got;
 	}
 	ary_input_close(input);
-	data->size = size;
+	if (status == ARY_OK && !ary_transcode_utf16(text))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for --token-file");
 	return status;
-}
-
-/* Converts TEXT to ASCII if it is UTF-16 with a byte order mark, as PowerShell writes files. */
-static struct ary_bytes narrow(struct ary_span text)
-{
-	size_t size = 0;
-
-	if (text.size < 2 ||
-	    (memcmp(text.data, "\xff\xfe", 2) != 0 && memcmp(text.data, "\xfe\xff", 2) != 0))
-		return (struct ary_bytes){text.data, text.size};
-	for (size_t i = 2; i < text.size; i++)
-		if (text.data[i] != 0)
-			text.data[size++] = text.data[i];
-	return (struct ary_bytes){text.data, size};
 }
 
 /* Copies the token in TEXT to *OUT. SOURCE is the name of the file or the variable. */
@@ -67,25 +61,25 @@ static enum ary_status extract(struct ary_bytes text, const char *source, char *
 	return ARY_OK;
 }
 
-static enum ary_status load_file(const char *path, char **out, struct ary_error *err)
+/* Copies the token in the file PATH to *OUT. TEXT is an empty buffer, which the caller releases. */
+static enum ary_status load_file(const char *path, struct ary_buf *text, char **out,
+				 struct ary_error *err)
 {
-	uint8_t data[ARY_CLIENT_TOKEN_BYTES_MAX + 1];
-	struct ary_span text = {data, sizeof(data)};
 	struct ary_error why;
 
 	/* Commands such as `set KEY -` need standard input for their data. */
 	if (strcmp(path, "-") == 0)
 		return ary_fail(err, ARY_INVALID, "--token-file takes a file, not standard input");
 	/* The message leaves PATH out: it may be the token itself, given by mistake. */
-	if (read_file(path, &text, &why) != ARY_OK) {
+	if (read_file(path, text, &why) != ARY_OK) {
 		if (why.os_errno != 0)
 			(void)ary_fail_errno(&why, why.os_errno, "cannot read --token-file");
 		return ary_fail(err, ARY_INVALID, "%s", why.text);
 	}
-	if (text.size > ARY_CLIENT_TOKEN_BYTES_MAX)
+	if (text->size > ARY_CLIENT_TOKEN_BYTES_MAX)
 		return ary_fail(err, ARY_INVALID, "%.100s has over %d bytes, too many for a token",
 				path, ARY_CLIENT_TOKEN_BYTES_MAX);
-	return extract(narrow(text), path, out, err);
+	return extract(ary_buf_view(text), path, out, err);
 }
 
 enum ary_status ary_client_token_load(const char *path, char **out, struct ary_error *err)
@@ -93,8 +87,13 @@ enum ary_status ary_client_token_load(const char *path, char **out, struct ary_e
 	enum ary_status status = ARY_OK;
 	char *text;
 
-	if (*path != '\0')
-		return load_file(path, out, err);
+	if (*path != '\0') {
+		struct ary_buf file = {0};
+
+		status = load_file(path, &file, out, err);
+		ary_buf_release(&file);
+		return status;
+	}
 	text = ary_variable_read(VARIABLE);
 	if (text != NULL)
 		status = extract(ary_bytes_of(text), VARIABLE, out, err);

@@ -11,8 +11,9 @@
 enum { ARY_CLIENT_TOKEN_BYTES_MAX = 8192 };
 
 /* Reads the token from the file PATH, or from the variable if PATH is empty. PATH may be a pipe.
- * Drops a byte order mark, and white space around the token. *OUT is owned; NULL: there is neither
- * a file nor the variable. Fails with INVALID; the text of ERR never has the token. */
+ * The file may be UTF-16. Drops a byte order mark, and white space around the token. *OUT is
+ * owned; NULL: there is neither a file nor the variable. Fails with INVALID; the text of ERR never
+ * has the token. */
 ARY_MUST_CHECK enum ary_status ary_client_token_load(const char *path, char **out,
 						     struct ary_error *err);
 

@@ -2,6 +2,7 @@
 #include "app/serve/file_watcher.h"
 
 #include "base/diag.h"
+#include "change/transcode.h"
 #include "env/input.h"
 
 enum {
@@ -38,6 +39,9 @@ static enum ary_status read_all(struct ary_input *input, const char *path, struc
 			return status;
 		out->size += got;
 	} while (got > 0);
+	/* Windows PowerShell writes files as UTF-16. */
+	if (!ary_transcode_utf16(out))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for %s", path);
 	return ARY_OK;
 }
 
