@@ -95,6 +95,8 @@ static enum ary_status go_to_next(struct ary_change_array *array, bool *end_out,
 	uint8_t next = peek(rest);
 
 	*end_out = false;
+	if (!array->has_begun && ary_bytes_are_utf16(*rest))
+		return ary_fail(err, ARY_CORRUPT, "the transaction is UTF-16; " ARY_UTF16_HINT);
 	if (!array->has_begun && next != '[')
 		return ary_fail(err, ARY_CORRUPT, "not a JSON array");
 	if (array->has_begun && next != ',' && next != ']')

@@ -7,7 +7,8 @@ static const struct {
 	const char *start;
 	const char *hint;
 } forms[] = {
-	{"[", "an array; jq -c '.[]' makes lines of it"},
+	{"[", "an array, which is a transaction only as the whole body of a POST in plain UTF-8; "
+	      "jq -c '.[]' makes lines of it, but their import is not atomic"},
 	{"\x1f\x8b", "compressed with gzip from here on; unpack it first with gzip -d"},
 	{"\xff\xfe", "UTF-16 from here on; " ARY_UTF16_HINT},
 	{"\xfd"

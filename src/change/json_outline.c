@@ -265,6 +265,9 @@ enum ary_status ary_json_outline_init(struct ary_json_outline *outline, struct a
 		return ary_fail(err, ARY_INVALID, "%s is not JSON: it is empty", subject);
 	if ((uint64_t)text.size >> 32 != 0)
 		return ary_fail(err, ARY_INVALID, "%s has 4 GiB or more", subject);
+	if (ary_bytes_are_utf16(text))
+		return ary_fail(err, ARY_INVALID,
+				"%s is not JSON in UTF-8, but UTF-16; " ARY_UTF16_HINT, subject);
 	if (!read_text(&reader)) {
 		ary_json_outline_release(&made);
 		return reader.status;

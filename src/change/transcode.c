@@ -139,6 +139,12 @@ enum ary_status ary_transcode_next(struct ary_transcoder *transcoder, struct ary
 	return status;
 }
 
+const char *ary_transcode_hint(const struct ary_transcoder *transcoder)
+{
+	return transcoder->gunzip != NULL ? "compressed; unpack it first with gzip -d"
+					  : "UTF-16; " ARY_UTF16_HINT;
+}
+
 enum ary_status ary_transcode_finish(const struct ary_transcoder *transcoder, struct ary_error *err)
 {
 	if (transcoder->gunzip != NULL && !ary_gunzip_is_complete(transcoder->gunzip))

@@ -43,6 +43,9 @@ static inline bool ary_transcode_is_plain(const struct ary_transcoder *transcode
 	return transcoder->form == ARY_TRANSCODE_PLAIN && transcoder->gunzip == NULL;
 }
 
+/* For a text that is not plain: names its form, and says how to make it plain. */
+const char *ary_transcode_hint(const struct ary_transcoder *transcoder);
+
 /* Converts bytes from the front of *INPUT, and advances *INPUT. *TEXT is the UTF-8 output. It
  * borrows from *INPUT, or from TRANSCODER until the next call. *TEXT is empty only if all of *INPUT
  * is consumed and no output is pending.

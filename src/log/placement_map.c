@@ -381,6 +381,8 @@ enum ary_status ary_placement_step_read(struct ary_bytes text, struct ary_placem
 	struct ary_placement_map map = {.count = 0};
 	enum ary_status status = ary_placement_map_read(text, &map, err);
 
+	if (status == ARY_CORRUPT && ary_bytes_are_utf16(text))
+		return ary_fail(err, status, "the placement map is UTF-16; " ARY_UTF16_HINT);
 	if (status != ARY_OK)
 		return status;
 	if (map.count == 0) {

@@ -64,6 +64,21 @@ check "a batch with a byte order mark is a batch" [ "$code" = 412 ]
 gzip -c changes >changes.gz
 code=$(curl -s -o answer -w '%{http_code}' --data-binary @changes.gz "$server_url/changes")
 check "a compressed batch is not taken for lines" [ "$code" = 400 ]
+check "and it says what to do" grep -q 'transaction .* gzip -d' answer
+# names_utf16 METHOD PATH JSON: JSON in UTF-16 is refused, and the response says why.
+names_utf16() {
+	for encoding in UTF-16 UTF-16LE UTF-16BE; do
+		echo "$3" | iconv -t $encoding >wide
+		curl -s -o answer -X "$1" -H 'Content-Type: application/json' --data-binary @wide \
+			"$server_url$2"
+		check "$1 $2 in $encoding: $(cat answer)" grep -q 'UTF-16; convert it' answer
+	done
+}
+names_utf16 POST /changes '[{"cmd":"Rm","key":"text"}]'
+names_utf16 PATCH /keys/text '{"a":1}'
+names_utf16 PUT /places '{"":{"state":"here"}}'
+"$aryavarth" patch text - --server "$server_url" <wide 2>err
+complained 'the patch .* UTF-16'
 stop_server TERM
 same sent-all "all over HTTP"
 
