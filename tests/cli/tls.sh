@@ -146,6 +146,11 @@ check "the log has the client" wait_for grep -q 'status=200 .* client=127.0.0.1$
 check "it says who was refused" \
 	grep -q 'event=refused client=127.0.0.1 error="Certificate is required' serve
 sign next-ca stranger
+for option in --tls-ca --client-cert --client-key; do
+	expect 3 get --server "$url" --client-cert client.crt --client-key client.key \
+		$option wide.crt greeting
+	complained 'wide.crt is UTF-16'
+done
 expect 3 get --server "$url" --client-cert stranger.crt --client-key stranger.key greeting
 check "and why" wait_for \
 	grep -q 'event=refused client=127.0.0.1 error=".*issuer is unknown' serve

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "env/input.h"
 
 /* Removes the first address of LIST, and returns it. */
 static struct ary_server_url take_first(struct ary_server_list *list)
@@ -120,6 +121,30 @@ enum ary_status ary_endpoint_sum_up(const struct ary_endpoint_failures *failures
 		return err->status;
 	return ary_fail(err, err->status, "%s; also failed:%s", failures->best.text,
 			failures->others);
+}
+
+static bool is_utf16_file(const char *path)
+{
+	struct ary_input *input;
+	uint8_t start[2];
+	uint64_t bytes;
+	size_t got = 0;
+
+	if (!ary_input_repeatable(path, &bytes) || ary_input_open(path, &input, NULL) != ARY_OK)
+		return false;
+	enum ary_status status = ary_input_read(input, start, sizeof(start), &got, NULL);
+	ary_input_close(input);
+	return status == ARY_OK && ary_bytes_are_utf16((struct ary_bytes){start, got});
+}
+
+const char *ary_endpoint_find_utf16_file(const struct ary_config *config)
+{
+	const char *const paths[] = {config->tls_ca, config->client_cert, config->client_key};
+
+	for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+		if (is_utf16_file(paths[i]))
+			return paths[i];
+	return NULL;
 }
 
 bool ary_endpoint_put_variables(const struct ary_config *config, struct ary_buf *text)

@@ -382,6 +382,13 @@ static enum ary_status map_curl_error(const struct ary_transfer *transfer, CURLc
 	bool may_be_done = is_write(transfer) && transfer->times_sent > 0 &&
 			   !transfer->source_failed;
 
+	if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE ||
+	    code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CONNECT_ERROR) {
+		const char *path = ary_endpoint_find_utf16_file(transfer->server->config);
+
+		if (path != NULL)
+			return ary_fail(err, ARY_IO, "%.100s is UTF-16; " ARY_UTF16_HINT, path);
+	}
 	/* CACERT_BADFILE: the system has no CA certificates, or --tls-ca names no valid file. */
 	if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)
 		return ary_fail(err, ARY_IO, "%s; --tls-ca FILE trusts other certificates", reason);
