@@ -22,11 +22,31 @@ static const struct {
 	{"id:", "a stream of events; ask for changes without Accept: text/event-stream"},
 };
 
+/* Whether LINE has a comma, semicolon or tab, and is no fragment of JSON. */
+static bool resembles_csv(struct ary_bytes line)
+{
+	for (size_t i = 0; i < line.size; i++) {
+		uint8_t byte = line.data[i];
+
+		/* pandas leaves the name of the first column empty. */
+		if (byte == ',' || byte == ';' || byte == '\t')
+			return i > 0 || memchr(line.data, '{', line.size) == NULL;
+		if (byte < ' ' || byte == '{' || byte == '}' || byte == ']' ||
+		    ary_bytes_start_with(ary_bytes_skip(line, i), ary_bytes_of("\":")))
+			return false;
+	}
+	return false;
+}
+
 const char *ary_format_hint(struct ary_bytes line)
 {
 	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
 		if (ary_bytes_start_with(line, ary_bytes_of(forms[i].start)))
 			return forms[i].hint;
 	}
+	/* Windows PowerShell's Export-Csv begins with #TYPE. */
+	if (resembles_csv(line) || ary_bytes_start_with(line, ary_bytes_of("#TYPE ")))
+		return "probably CSV; convert it first with the recipe 'A CSV file' in "
+		       "IMPORT.md of the docs";
 	return ary_utf8_valid(line) ? NULL : "text that is not UTF-8; convert it first with iconv";
 }

@@ -93,6 +93,8 @@ head -c 100 gzip >part
 refused part 'cut off'
 sed '$d' array >part
 refused part 'the array has no end'
+printf 'key,value\r\na,1\r\n' >table.csv
+refused table.csv 'line 1: .*A CSV file'
 printf 'PK\003\004' >zip
 refused zip 'line 1: .*zip'
 jq -c . plain | sed '2s/^{/{"note":"x" /' >edited
