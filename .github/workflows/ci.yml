@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: MIT
+name: CI
+on:
+  push:
+    branches: [main]
+  pull_request:
+permissions:
+  contents: read
+jobs:
+  ci:
+    strategy:
+      fail-fast: false
+      matrix:
+        debian: [12, 13]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container:
+      image: debian:${{ matrix.debian }}
+      # The steps make network namespaces, mounts and containers. Their images need a volume,
+      # because an overlay cannot lie on another one.
+      options: --privileged --init --tmpfs /dev/shm:exec,size=6g --volume /var/lib/containers
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the upgrade builds earlier releases
+      - run: git config --global --add safe.directory "$PWD" && bash .ci/run
