@@ -24,8 +24,9 @@ make_root() {
 	mkdir -p "$roots" || return
 	if [[ ! -e $base/made ]]; then
 		rm -rf --one-file-system "$base"
-		debootstrap --variant=minbase --include=systemd,curl "$1" "$base" \
-			http://deb.debian.org/debian >"$roots/$1.log" 2>&1 || return
+		say "making a system of Debian $1"
+		with_dots "$roots/$1.log" debootstrap --variant=minbase --include=systemd,curl \
+			"$1" "$base" http://deb.debian.org/debian || return
 		: >"$base/made"
 	fi
 	rm -rf --one-file-system "${roots:?}/$2"
@@ -53,8 +54,6 @@ make_arm64_root() {
 		return 0
 	say "making a system that builds for arm64"
 	make_root bookworm arm64 &&
-		in_root arm64 sh -ec "$install_for_arm64" >"$roots/arm64.log" 2>&1 &&
-		: >"$made" && return
-	tail -n 20 "$roots/arm64.log"
-	return 1
+		with_dots "$roots/arm64.log" in_root arm64 sh -ec "$install_for_arm64" &&
+		: >"$made"
 }

@@ -63,7 +63,8 @@ make_tarball() {
 	rm -rf "$dir"/aryavarth-*
 	configure_tree "$dir/build" --disable-tests --with-cluster --with-jose --prefix=/
 	say "building $name"
-	make -s -C "$dir/build" -j"$jobs" install-strip LDFLAGS="$rpath" DESTDIR="../$name"
+	run_make "$dir/build" LDFLAGS="$rpath"
+	make -s -C "$dir/build" install-strip LDFLAGS="$rpath" DESTDIR="../$name"
 	add_libraries "$tree"
 	tar -C "$dir" --owner=0 --group=0 --mode=u+w,go=rX --sort=name -czf "$tree.tar.gz" "$name"
 	say "it needs glibc $(least_glibc "$tree") or later"

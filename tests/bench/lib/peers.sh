@@ -81,7 +81,7 @@ build_tools() {
 
 # build_program TREE FOLDER: the program of that source tree, as FOLDER/aryavarth.
 build_program() {
-	root=$1 configure_tree "$2" 'CFLAGS=-O2 -g' && make -s -C "$2" -j"$jobs" aryavarth ||
+	root=$1 configure_tree "$2" 'CFLAGS=-O2 -g' && run_make "$2" aryavarth ||
 		fail "the build of $1 failed"
 }
 
