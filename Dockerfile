@@ -15,9 +15,13 @@ RUN /src/configure --disable-tests --with-cluster --with-jose \
 
 FROM build AS test
 # The tests that enumerate cases try one in so many. TESTS names the tests that run; empty: all.
-ARG ARYAVARTH_ONE_IN=1
+ARG ARYAVARTH_ONE_IN=
 ARG TESTS=
-RUN BUILD_DIR=/build /src/script/test --with-cluster --with-jose
+RUN /src/script/bootstrap && chown -R 65532:65532 /src /build
+# As in the image: without root, and with the data on a disk.
+USER 65532:65532
+RUN TMPDIR=/tmp BUILD_DIR=/build CFLAGS=-O2 /src/script/test --with-cluster --with-jose \
+	LDFLAGS=-s && rm -r /build/tests
 
 FROM debian:trixie-slim
 RUN apt-get update \

@@ -60,7 +60,9 @@ ARY_INSTRUMENT([tsan], [-fsanitize=thread -fno-omit-frame-pointer])
 ARY_INSTRUMENT([coverage], [--coverage -fprofile-update=atomic])
 ARY_INSTRUMENT([fuzzing], [-fsanitize=fuzzer-no-link])
 AS_IF([test "$enable_asan$enable_ubsan$enable_tsan$enable_coverage" = nononono],
-	[ary_instrumented=no], [ary_instrumented=yes])])
+	[ary_instrumented=no], [ary_instrumented=yes])
+dnl Reports name lines, also if CFLAGS has no -g.
+AS_IF([test "$ary_instrumented" = yes], [ARY_ADD_CFLAGS([-g1])])])
 
 # Hardening where the tools know it. _FORTIFY_SOURCE needs an optimising compiler, and hides from
 # the sanitizers what they are there to see.

@@ -132,7 +132,9 @@ configure_tree() {
 run_make() (
 	set -o pipefail
 	make=(make -s -C "$@")
-	total=$("${make[@]}" -n 2>/dev/null | grep -cE '^echo "  (CC|CCLD|AR|GEN) ') || :
+	# Without -o, a dry run takes config.h for new, and with it every object.
+	total=$("${make[@]}" -n -o config.h 2>/dev/null |
+		grep -cE '^echo "  (CC|CCLD|AR|GEN) ') || :
 	"${make[@]}" -j"$jobs" 2>&1 | follow_make "$total"
 )
 
@@ -146,7 +148,7 @@ build_tree() {
 # build_tests DIR CONFIGURE-ARGUMENT...: as build_tree, with the flags that build and run the
 # tests in the least time.
 build_tests() {
-	build_tree "$1" "CFLAGS=${CFLAGS:--O1 -g1}" "${@:2}"
+	build_tree "$1" "CFLAGS=${CFLAGS:--O1}" "${@:2}"
 }
 
 # Says which features the program in folder $1 lacks. The scripts do so last, where it is seen.

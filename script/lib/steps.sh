@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
 # What .ci/run and script/soak share: they run steps, each a function `step_NAME`, keep what each
-# printed, and add up the tests of all.
+# printed, and add up the tests of all. script/lib/shared-steps.sh has the steps that both know.
 
 # As in script/lib/common.sh.
 [ -n "${BASH_VERSION-}" ] || exec bash "$0" "$@"
 # shellcheck source=script/lib/common.sh
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
+# shellcheck source=script/lib/shared-steps.sh
+. "$root/script/lib/shared-steps.sh"
 passed=0
 failed=0
 verdicts=()
@@ -20,8 +22,9 @@ count_step() {
 	((status != 0 && f == 0)) && f=1
 	passed=$((passed + p))
 	failed=$((failed + f))
-	verdicts+=("$(printf '%-12s %-6s %4d passed, %d failed, %d s' "$name" \
-		"$( ((f == 0)) && echo ok || echo FAILED)" "$p" "$f" "$took")")
+	verdicts+=("$(printf '%-12s %-6s %4d passed, %d failed, %2d:%02d' "$name" \
+		"$( ((f == 0)) && echo ok || echo FAILED)" "$p" "$f" \
+		$((took / 60)) $((took % 60)))")
 }
 
 run_step() {
@@ -38,7 +41,8 @@ run_beside() {
 	for name; do
 		status=0
 		begin=$SECONDS
-		"step_$name" >"$logs/$name.log" 2>&1 </dev/null || status=$?
+		# In a subshell, so that a step that calls `die` does not end the others.
+		("step_$name") >"$logs/$name.log" 2>&1 </dev/null || status=$?
 		echo "$status $((SECONDS - begin))" >"$logs/$name.result"
 	done
 }
@@ -49,22 +53,9 @@ show_beside() {
 	for name; do
 		printf '\n######## %s (beside the others)\n' "$name"
 		cat "$logs/$name.log"
-		read -r status took <"$logs/$name.result"
+		read -r status took <"$logs/$name.result" || { status=1 took=0; }
 		count_step "$name" "$status" "$took"
 	done
-}
-
-# test_in NAME CONFIGURE-ARGUMENT...: runs the tests in build/NAME, except $left_out and those that
-# only read the sources, and $put_in. Less debug information makes these large programs quicker to
-# build. The replies are not recorded, as the step `test` has checked them.
-test_in() {
-	local dir=$root/build/$1 tests
-	tests="\$(filter-out $source_tests ${left_out-},\$(check_PROGRAMS) \$(shell_tests))"
-	shift
-	"$root/script/bootstrap" && build_tree "$dir" 'CFLAGS=-O1 -g1' "$@" &&
-		LARGE_TEST_MIB=6 ARYAVARTH_FLIPS=4 ARYAVARTH_HISTORIES=200 \
-			ARYAVARTH_CRASH_STATES=200 check_tree "$dir" TESTS="$tests ${put_in-}" \
-			TESTS_ENVIRONMENT='EXCHANGES=; export EXCHANGES;'
 }
 
 # Runs steps like run_beside, but only on processor time that nothing else wants.
@@ -84,6 +75,8 @@ run_steps() {
 	mkdir -p "$logs"
 	for name; do
 		declare -F "step_${name#[+-]}" >/dev/null || die "no such step: $name"
+		: >"$logs/${name#[+-]}.log"
+		: >"$logs/${name#[+-]}.result"
 		[[ $name != +* ]] || beside+=("${name#+}")
 		[[ $name != -* ]] || idle+=("${name#-}")
 	done

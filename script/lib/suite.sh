@@ -159,6 +159,7 @@ check_tree() {
 	(set -o pipefail && in_memory make -s -C "$dir" -j"$at_once" check "$@" 2>&1 |
 		follow_tests ${#tests[@]}) || status=$?
 	record_seconds "$dir" "${tests[@]}"
+	((status != 0)) || rm -rf "$dir/tests/exchanges"
 	grep -s 'held against the description' "$dir/tests/contract/recorded.log" || :
 	tell_results "$dir" "${tests[@]}"
 	print_verdict "$dir/test-suite.log" "$status" "$dir"

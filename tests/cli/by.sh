@@ -3,6 +3,7 @@
 # Promise: with --tokens, the line of each write names the token of its client, whichever way the
 # write came. What the client itself says of that does not count. Only clients that may write a key
 # learn who wrote it.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

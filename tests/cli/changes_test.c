@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: however the changes of a server break off, `watch` misses none, and `export` prints all
  * or nothing; and both say what is wrong. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

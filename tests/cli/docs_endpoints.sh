@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the table of endpoints in docs/HTTP.md has every method and path of the API description,
 # and no other. The table leaves out HEAD and OPTIONS, which every path answers.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

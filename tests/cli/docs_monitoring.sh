@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the tables of docs/MONITORING.md have exactly the metrics and log events of the sources,
 # and the alerts of docs/monitoring-rules.yaml.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

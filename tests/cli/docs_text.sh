@@ -3,6 +3,7 @@
 # Promise: the files and headings that the docs name are there, README.md leads to each page and has
 # the figures of docs/BENCHMARKS.md, INSTALL.md has the libraries of configure.ac, a search finds
 # the field's words, and the docs stay short.
+# Tier: plain
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/links.sh

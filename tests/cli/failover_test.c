@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: with several addresses in --server, a command goes on to the next one if a node fails.
  * It never repeats a write that may have arrived, input that it has read, or output. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the server does not start with a wrong JWK set. The timer of docs/JWT.md installs only a
 # whole set, wherever it is interrupted.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/recipe.sh

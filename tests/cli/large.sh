@@ -3,6 +3,7 @@
 # Promise: a value up to --max-value-bytes is set from standard input, comes back byte for byte from
 # the directory, from a server, and by way of an export and an import, and all of that in the memory
 # of a few parts; what is too long, or stops in the middle, leaves nothing but stale bytes.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the recipes for a rate limit, sessions, a job on one host and an optimistic transaction
 # do what docs/RECIPES.md says, also if the server is killed or loses its disk between their lines.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/recipe.sh

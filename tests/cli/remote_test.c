@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: whatever a server does, the data commands end, say in one line what is known, never say
  * that a write was done when it may not be, and never send a write twice. */
+/* Tier: tsan */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: compactions and imports on a server end with what came of them, whatever it answers
  * meanwhile. An import of files is sent again if the server was too busy. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: salvage copies what is intact to a new store, says what is lost, and never changes the
 # damaged one.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: serve listens, serves, ends with 0 on SIGTERM and SIGINT, keeps what it acknowledged,
 # and says what it cannot do; health tells whether it is ready.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: commands on a directory keep what its server would keep, and accept what its server would
 # accept, unless their own options say otherwise.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

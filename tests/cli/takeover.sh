@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a server that is started with --wait-lock takes over port and directory from the one that
 # has them, once that ends; what was acknowledged is there, and a signal ends the waiting at once.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

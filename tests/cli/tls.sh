@@ -3,6 +3,7 @@
 # Promise: with --tls-cert, everything that clients do over HTTP works over HTTPS. The server takes
 # a new certificate while it serves, and no request fails. It starts only with files that are right,
 # and says which one is not. The program's own commands check the certificate of a server.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

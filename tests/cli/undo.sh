@@ -3,6 +3,7 @@
 # Promise: after an accident, curl and the command `undo` bring back what was there, and nothing
 # that somebody has written meanwhile is lost. Earlier values can be listed and read, and a whole
 # earlier state can be exported. A token that may only read sees nothing of the past.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 
@@ -50,8 +51,9 @@ serve --dir store
 
 # ---- An accident, and the way back with curl ----
 # The reply is longer than sockets take at once, so the server makes it in many pieces.
-long=$(printf '%0300d' 0)
-seq 1 20000 |
+notes=$((20000 / one_in_few))
+long=$(printf "%0$((300 * one_in_few))d" 0)
+seq 1 $notes |
 	sed "s|.*|{'cmd':'Set','key':'notes/&','type':'text/plain','value':'good & $long'}|" |
 	tr "'" '"' >lines
 post lines
@@ -76,20 +78,21 @@ check "others stay" sh -c '! grep -q other back'
 # Somebody is faster.
 curl -qsS -X PUT --data-binary mine "$server_url/keys/notes/3"
 post back
-check "it is applied: $(cat reply)" grep -q '^{"sets":20001,"removes":1,"conflicts":1,"seq":' reply
+check "it is applied: $(cat reply)" \
+	grep -q '^{"sets":'$((notes + 1))',"removes":1,"conflicts":1,"seq":' reply
 ask 200 /keys/notes/3
 check "the newer value stays" grep -qx mine reply
 ask 200 /keys/notes/large
 same "the large value is back" large reply
 # Once more does no harm.
 post back
-check "nothing happens twice: $(cat reply)" grep -q '"conflicts":20002,' reply
+check "nothing happens twice: $(cat reply)" grep -q '"conflicts":'$((notes + 2)), reply
 
 # In pages, of which one may have no line.
 : >paged
 next=
 while :; do
-	bulky ask 200 "/changes?undo=$good&prefix=notes/&limit=7000&next=$next"
+	bulky ask 200 "/changes?undo=$good&prefix=notes/&limit=$((notes * 7 / 20))&next=$next"
 	grep -v '"cmd":"Mark"' reply >>paged
 	next=$(tail -n 1 reply | sed -n 's/.*"cmd":"Mark".*"next":"\([^"]*\)".*/\1/p')
 	[ -n "$next" ] || break
@@ -117,7 +120,7 @@ expect 0 get --server "$server_url" --at "$now" notes/3
 printed mine
 expect 0 get --server "$server_url" --versions notes/3
 sed 's/.*"cmd":\("[A-Z][a-z]*"\),\("size":[0-9]*\)\{0,1\}.*/\1 \2/' out | head -n 3 >earlier
-printf '"Set" "size":307\n"Set" "size":4\n"Rm" \n' >wanted
+printf '"Set" "size":%d\n"Set" "size":4\n"Rm" \n' $((${#long} + 7)) >wanted
 same "the versions, the newest first" wanted earlier
 expect 0 export --server "$server_url" --at "$good"
 without_uploads <out >earlier

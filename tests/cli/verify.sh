@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: verify reads every line and changes nothing; it says of each log what is wrong with it,
 # goes on with the others, and exits 3 where the store would not open, and 0 where it would.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

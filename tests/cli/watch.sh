@@ -3,6 +3,7 @@
 # Promise: an export of a running server is that of its directory, byte for byte; its changes are
 # those that the directory has; and `watch` sees every key change once, also while the server is
 # killed and started again.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

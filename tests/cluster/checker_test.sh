@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: what judges the histories of tests/cluster/run finds each kind of wrong answer, and takes
 # no right one for wrong.
+# Tier: plain
 set -euo pipefail
 
 # shellcheck source=tests/lib/python.sh

@@ -3,6 +3,7 @@
 # Promise: openapi/aryavarth.json and openapi/docs.html, which the server sends, say what
 # openapi/aryavarth.yaml says; all three have the version of configure.ac; and a difference would
 # be found.
+# Tier: plain
 set -euo pipefail
 
 # shellcheck source=tests/lib/python.sh

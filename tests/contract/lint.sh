@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the description has an example for everything, closed schemas, and just the problems that
 # the server has; and what it lacks would be found.
+# Tier: plain
 set -u
 
 # shellcheck source=tests/lib/python.sh

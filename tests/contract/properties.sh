@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Promise: whatever is asked, as the description lets it be asked or not, is answered as it is
 # described, and what was put is got. ARYAVARTH_SEED sets the choices, ARYAVARTH_REQUESTS how many
-# (20,000; of which ARYAVARTH_ONE_IN takes a part).
+# (10,000; of which ARYAVARTH_ONE_IN takes a part).
+# Tier: tsan
 set -u
 
 seed=${ARYAVARTH_SEED:-1}

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: every answer that a test saw is one that openapi/aryavarth.yaml describes. It runs after
 # all others (tests/local.mk), on what they recorded; and what it looks with is tested itself.
+# Tier: plain
 set -euo pipefail
 
 # shellcheck source=tests/lib/python.sh

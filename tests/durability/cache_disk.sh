@@ -1,6 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # Promise: a cache on a disk that is too small for it evicts sooner, and refuses no write.
+# Tier: tsan
 # shellcheck source=tests/lib/mounts.sh
 . "$(dirname "$0")/../lib/mounts.sh"
 # shellcheck source=tests/lib/shell.sh

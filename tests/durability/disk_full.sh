@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a full disk is answered, never acknowledged; what is there can be read, deletes are
 # taken from the reserve, and writes go on by themselves once there is room.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -7,6 +7,7 @@
  * and tombstones are purged after a second.
  * ARYAVARTH_RESUMPTIONS sets how often readers go on (400), ARYAVARTH_KILLS the number of kills
  * (8), and ARYAVARTH_SEED the random choices. */
+/* Tier: tsan */
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>

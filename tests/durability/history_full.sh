@@ -4,6 +4,7 @@
 # another program fills the disk, they go first, and writes go on by themselves. Deletes are taken
 # all the time.
 # Skipped (77) where nothing can be mounted.
+# Tier: tsan
 set -u
 
 # shellcheck source=tests/lib/mounts.sh

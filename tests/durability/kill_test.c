@@ -3,6 +3,7 @@
  * sequence number is used twice. Segments rotate, and a compaction runs nearly always.
  *
  * ARYAVARTH_KILLS sets the number of kills (8), and ARYAVARTH_SEED the random choices. */
+/* Tier: tsan */
 #include <dirent.h>
 #include <limits.h>
 #include <stdio.h>

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: if a whole line is gone from a log, the store does not open, and verify and salvage say
 # so. Revisions that a node has skipped after a crash are no loss.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -4,6 +4,7 @@
 # durable, with all parts of a large value, in whichever logs they are. After a failed fdatasync
 # the write is never acknowledged.
 # Watched from outside, at the system calls. Skipped (77) where processes cannot be traced.
+# Tier: tsan
 set -u
 : "${ARYAVARTH:?the program under test}"
 

@@ -7,6 +7,7 @@
  * answer against what they were told, by the time at which they asked and were answered: so it does
  * not matter how fast anything is. A request without an answer may have happened or not.
  * ARYAVARTH_KILLS sets the number of kills (6), and ARYAVARTH_SEED the random choices. */
+/* Tier: tsan */
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>

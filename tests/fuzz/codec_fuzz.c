@@ -3,6 +3,7 @@
  * gives the results of the standards, and stays inside its buffers.
  *
  * The first byte is the alignment; the rest is the input. */
+/* Tier: asan */
 #include "fuzz/fuzz.h"
 #include "lib/codec/check.h"
 

@@ -5,6 +5,7 @@
  *
  * The first byte is a set of enum option and the number of fragments; then one byte for the size of
  * each fragment; then what is sent. Its end is the end of the client's side. */
+/* Tier: tsan */
 #include <errno.h>
 #include <string.h>
 #include <strings.h>

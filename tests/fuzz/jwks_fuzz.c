@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: any bytes are a JWK set or are refused. Each key that is kept reads back unchanged, and
  * verifies no made-up signature. */
+/* Tier: asan */
 #include "api/jwt/jwk_set.h"
 #include "api/jwt/signature.h"
 #include "fuzz/fuzz.h"

@@ -3,6 +3,7 @@
  * signed, a user gets only whole, escaped segments below the prefixes of the issuer's lines.
  *
  * The input is tried as a token. It is also a header, a newline and claims, which are signed. */
+/* Tier: asan */
 #include <string.h>
 
 #include "api/auth/issuers.h"

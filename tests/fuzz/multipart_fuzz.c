@@ -3,6 +3,7 @@
  * the form, and has no boundary in it.
  *
  * The first byte sets the size of the chunks; the rest is the form, whose boundary is `b`. */
+/* Tier: asan */
 #include <string.h>
 
 #include "api/keys/multipart.h"

@@ -4,6 +4,7 @@
  * size is exact.
  *
  * The input is the target, a `|`, and the patch. */
+/* Tier: asan */
 #include <string.h>
 
 #include "change/merge_patch.h"

@@ -5,6 +5,7 @@
  *
  * The first byte says what the rest is: 0 a line as it is, 1 a line that still lacks its trailer,
  * 2 the parts of a record. */
+/* Tier: asan */
 #include <string.h>
 
 #include "base/status.h"

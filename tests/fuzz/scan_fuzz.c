@@ -5,6 +5,7 @@
  *
  * The first byte is the seq that all must be above. The second says which lines of the rest (the
  * n-th modulo eight) keep the checksum that they have; all others get the right one. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 

@@ -5,6 +5,7 @@
  *
  * The first byte says what the rest is: 0 a target, 1 If-Match and If-None-Match, one field a line,
  * 2 bytes to encode, 3 a path. */
+/* Tier: asan */
 #include <inttypes.h>
 #include <string.h>
 

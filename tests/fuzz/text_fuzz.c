@@ -3,6 +3,7 @@
  * is cut.
  *
  * The first byte says how long the chunks are; the rest is the text. */
+/* Tier: asan */
 #include <string.h>
 
 #include "change/change.h"

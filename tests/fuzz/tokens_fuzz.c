@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: any bytes are a token file, or are refused with a line number. A reload of the same text
  * revokes nothing. Only `anyone` can give a user the permission admin, or all keys. */
+/* Tier: asan */
 #include <string.h>
 
 #include "api/auth/issuers.h"

@@ -100,13 +100,14 @@ complained() {
 	fi
 }
 
-# Tries COMMAND up to about 20 seconds, until it ends with 0.
+# Tries COMMAND up to about 30 seconds, until it ends with 0. Each try starts processes, so later
+# tries are further apart.
 wait_for() {
 	wait_count=0
 	until "$@" >/dev/null 2>&1; do
 		wait_count=$((wait_count + 1))
-		[ $wait_count -lt 400 ] || return 1
-		sleep 0.05
+		[ $wait_count -lt 150 ] || return 1
+		if [ $wait_count -le 3 ]; then sleep 0.05; else sleep 0.2; fi
 	done
 }
 

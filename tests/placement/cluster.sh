@@ -3,6 +3,7 @@
 # Promise: a cluster gives a prefix away through any of its machines, and each of them passes
 # requests on. It takes its first place only if all machines know places. A cluster takes a
 # prefix from a single node or another cluster, and gives its keys higher revisions.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

@@ -3,6 +3,7 @@
 # Promise: a JWT of 8 KiB with the longest name works through a shard that proxies, as it does
 # directly. Its name stays whole in the feed, the history, the log and a backup. A move needs the
 # same issuers and keys on both shards.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

@@ -3,6 +3,7 @@
 # Promise: `move` brings a prefix to another server with everything that its values have. Whenever
 # the command or the servers are killed, running it again completes the move. Meanwhile each key has
 # one owner at most, and no acknowledged write is lost.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: no client takes a move for a removal. A stream ends and begins anew at the new store, a
 # request that waits is passed on, and an undo leaves moved keys alone.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

@@ -3,6 +3,7 @@
 # Promise: a move between clusters outlives a node that dies at any of its writes, and a repair
 # before any of them. It renews the pause of writes for a slow target, but not beyond --pause-max.
 # Of the faults, one in ARYAVARTH_ONE_IN is tried.
+# Tier: tsan
 one_in=${ARYAVARTH_ONE_IN:-3}
 [ "$one_in" -le 16 ] || one_in=16
 # shellcheck source=tests/lib/shell.sh

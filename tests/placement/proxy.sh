@@ -3,6 +3,7 @@
 # Promise: any store takes every request for a key, wherever that lives, and the client gets the
 # reply that the other store would give it. If that store is stopped, slow or gone, the client
 # learns whether its write may have been stored.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a proxied wait or stream ends at both stores when its client leaves. A client that has
 # only stopped sending gets the reply that the owner would give it.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a shard is served while any of its addresses works. An emptied or a foreign store at an
 # address is neither read nor written, and no write arrives twice.
+# Tier: tsan
 lib=$(cd "$(dirname "$0")/../lib" && pwd)
 # shellcheck source=tests/lib/shell.sh
 . "$lib/shell.sh"

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a large value goes through a store that passes it on, up and down, in the memory of a few
 # pieces, and also if the client reads slowly. ARYAVARTH_PASSED_MIB is its size (48).
+# Tier: tsan
 mib=${ARYAVARTH_PASSED_MIB:-48}
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"

@@ -3,6 +3,7 @@
 # Promise: a list that begins at any store has all keys of all stores, once and in order, forwards
 # and in reverse. What would have to happen in several stores at once is refused, and says where the
 # keys live. A token is good for its prefixes in every store.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh
@@ -64,7 +65,8 @@ sed -n '/^m\/1\/003$/,/^m\/9\/002$/p' keys >middle
 grep ^m/ keys >below
 for url in "$url_a" "$url_b" "$url_c"; do
 	for limit in 1 5 1000; do
-		[ $limit = 1000 ] || is_due || continue
+		# A page for each key takes hundreds of requests.
+		[ $limit != 1 ] || is_due || continue
 		pages "$url" "limit=$limit"
 		gives keys "$limit keys a page from $url"
 		pages "$url" "limit=$limit&reverse"

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: each user with a JWT has a quota of its own, and may undo but not restore. That holds
 # directly, and through a shard whose owner has no tokens.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: changes that are sent as lines are carried out as they arrive, for as long as lines keep
  * coming. Whatever ends them, the lines before that stay, and nothing is held in memory. */
+/* Tier: tsan */
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>

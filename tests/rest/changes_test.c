@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: GET /changes gives each change once and in order, as lines or as events, from the
  * position that the client names; every complete reply says up to where it goes. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

@@ -7,6 +7,7 @@
  * The server's clock is set by libfaketime. Without that it is skipped; so it is under a sanitizer,
  * which must be the first library of a process, as libfaketime must. ARYAVARTH_SEED sets the random
  * choices. */
+/* Tier: tsan */
 #include <glob.h>
 #include <jansson.h>
 #include <stdio.h>

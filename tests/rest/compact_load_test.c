@@ -5,6 +5,7 @@
  *
  * ARYAVARTH_LOAD_MIB sets the size of the store (48). With 2048 it took 3 minutes on two processors
  * and a virtual disk. VmRSS was 9.8 MB before the compaction, and at most 13.0 MB during it. */
+/* Tier: tsan */
 #include <jansson.h>
 #include <pthread.h>
 #include <stdatomic.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a compaction can be asked for, joined and watched over HTTP; it gives back space, and
  * nothing that is kept changes. */
+/* Tier: tsan */
 #include <jansson.h>
 #include <pthread.h>
 #include <stdio.h>

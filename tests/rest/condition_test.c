@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: if many clients create a key at once, each only if it has no value, one of them does. */
+/* Tier: tsan */
 #include <pthread.h>
 
 #include "lib/http/rest.h"

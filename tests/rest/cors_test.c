@@ -2,6 +2,7 @@
 /* Promise: a page of a configured origin can do all that curl can: the browser may send what it
  * asked for, and hands every answer to the page, whoever refused it and however early; pages of
  * other origins get none. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: counters that 64 connections count up with If-Match, all at once, are exact: no
  * increment is lost or counted twice, before a kill -9 and after it. */
+/* Tier: tsan */
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: over HTTP, on a server that leaves it to the system when a write reaches the disk, a
  * write that asks for more is synced before it is answered, and told so. */
+/* Tier: tsan */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: at any time in a running server under load, with rotation and compaction going on, every
  * complete line of every segment is one JSON object that any JSON reader takes. */
+/* Tier: tsan */
 #include <dirent.h>
 #include <fcntl.h>
 #include <jansson.h>

@@ -3,6 +3,7 @@
  * set without keys withdraws all. An idle stream ends when its JWT expires or loses its key, and
  * goes on if a key is added. A token file that names a missing JWK set is applied once that set is
  * there. No log message has a token. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,6 +3,7 @@
  * after a compaction and after the server was started again; a page that has no room beside the
  * bytes in flight is refused, as a value is; and new keys are in the order in which their values
  * had come. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a segment that loses its pages under a server costs the values in them and nothing else:
  * a client that asks for one gets an error, and the server goes on. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: any number of busy connections is served, exactly k x 128 of them too (where the
  * library's own event loop stalls), reads and writes mixed. */
+/* Tier: tsan */
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>

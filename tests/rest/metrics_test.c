@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a running server counts each request once, however it ends, and with --access-log it
  * writes a line for it, which has a time and no secrets. */
+/* Tier: tsan */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,6 +2,7 @@
 /* Promise: a multi-get is a snapshot. Transfers between accounts, made of a multi-get and a batch
  * with if_seq, keep their sum in every read, beside single writes and compactions. The limits of
  * keys and bytes are those that the docs name. */
+/* Tier: tsan */
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>

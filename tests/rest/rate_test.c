@@ -2,6 +2,7 @@
 /* Promise: a user with a JWT can hold only a few streams, requests and large bodies, and write only
  * at its rate. Beyond that it gets 429, and other users get no error. What it holds comes back when
  * its client leaves. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

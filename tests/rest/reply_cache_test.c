@@ -2,6 +2,7 @@
 /* Promise: an answer that is sent again is the one that would be made anew: a GET sees the last
  * acknowledged write whatever was asked for before, conditions and HEAD and CORS too, and all
  * fields are those of the first time. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

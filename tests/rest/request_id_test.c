@@ -2,6 +2,7 @@
 /* Promise: an id goes with the one request that it came with: not with the next one on the
  * connection, not with an answer that is sent again; what is refused before it is understood has
  * one too. */
+/* Tier: tsan */
 #include <string.h>
 
 #include "lib/http/rest.h"

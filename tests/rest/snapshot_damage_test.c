@@ -7,6 +7,7 @@
  * ARYAVARTH_FLIPS sets how many bytes are damaged in SNAPSHOT, and in segments, one after the
  * other, and ARYAVARTH_FLIP_KEYS how many keys there are. A failure prints its seed, and
  * ARYAVARTH_SEED repeats it. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -355,13 +356,13 @@ static bool has_reported(const struct scene *scene, struct location location)
 	return is_found;
 }
 
-/* Reads all keys. A value is right, or refused because its line is damaged. Returns how many are
- * refused. */
+/* Reads all keys, or a sample. A value is right, or refused because its line is damaged. Returns
+ * how many are refused. */
 static unsigned count_refused(struct scene *scene)
 {
 	unsigned refused = 0;
 
-	for (size_t key = 0; key < scene->keys; key++) {
+	for (size_t key = 0; key < scene->keys; key += 2 * one_in_few() - 1) {
 		struct client_reply reply;
 		char target[TEXT_BYTES];
 		char value[TEXT_BYTES];

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: times are of the one request that asked for them: no answer that is sent again has any,
  * and no answer with times is cached. */
+/* Tier: tsan */
 #include <string.h>
 
 #include "lib/http/rest.h"

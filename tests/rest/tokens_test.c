@@ -2,6 +2,7 @@
 /* Promise: with --tokens, each request that the description of the API has is open to exactly
  * those callers that the table below names. Whatever they ask, callers learn no key and no value
  * that they may not read, and no reply has a token. When a token is removed, its streams end. */
+/* Tier: tsan */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>

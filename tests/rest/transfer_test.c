@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: 32 clients transfer between the same accounts, 1,000 times, and the sum stays. Whoever
  * reads all changes meanwhile finds that sum at each Mark, and so does a server that was killed. */
+/* Tier: tsan */
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>

@@ -2,6 +2,7 @@
 /* Promise: while many clients write the same keys, an undo brings back the others, and takes no
  * acknowledged write back. A server that stops breaks off a long reply to a history query, so that
  * nobody takes it for complete. */
+/* Tier: tsan */
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: with `Prefer: wait`, a reply that would say "nothing new" comes when there is something
  * new, or when the time is over. Any other reply comes at once. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

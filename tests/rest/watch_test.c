@@ -2,6 +2,7 @@
 /* Promise: a client that watches GET /changes gets each change soon and from where it was, as lines
  * or as events for a browser. A client that reads nothing, a full table and a stop end its stream
  * as documented, and nothing is kept for it afterwards. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -5,6 +5,7 @@
 # prefixes can neither disturb that, nor learn or change each other's keys, nor pass a quota.
 # ARYAVARTH_SEED sets the choices, ARYAVARTH_WORLDS how many rounds there are.
 # ARYAVARTH_ONE_IN lets the users send fewer requests.
+# Tier: tsan
 seed=${ARYAVARTH_SEED:-$$}
 rounds=${ARYAVARTH_WORLDS-}
 one_in=${ARYAVARTH_ONE_IN:-1}

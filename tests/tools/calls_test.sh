@@ -4,6 +4,7 @@
 # of the header `hooks`, and no cycle of calls in api/ or store/ has more than 5 files. tidy sees
 # only includes, and a public header declares functions of all folders. So this test reads the
 # symbols of the objects. Both checks can fail.
+# Tier: plain
 set -euo pipefail
 export LC_ALL=C
 

@@ -2,18 +2,33 @@
 # SPDX-License-Identifier: MIT
 # Promise: build-aux/update-file-lists lists new files in any folder, leaves out those that make
 # cannot name, and does not touch a list that is up to date.
+# Tier: plain
 set -euo pipefail
 
 top=${abs_top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}
 work=$(mktemp -d "${TMPDIR:-/tmp}/file-lists-test.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 cd "$work"
-mkdir -p build-aux docs src/store/core tests/unit/store/core
+mkdir -p build-aux docs src/store/core tests/unit/store/core tests/new
 cp "$top/build-aux/LAYERS" build-aux
 touch docs/NEW.md 'docs/notes copy.md' docs/notes.md~ src/store/core/new.c \
 	tests/unit/store/core/new_test.c
+echo '/* Tier: asan */' >tests/new/other_test.c
+echo '# Tier: tsan' >tests/new/threads.sh
+echo '# Tier: plain' >tests/new/text.sh
+touch tests/new/helper.sh
 
 "$top/build-aux/update-file-lists" .
+# has_list VARIABLE WORDS
+has_list() {
+	local words
+	words=$(MAKEFLAGS='' make -s -f tests/sources.mk --eval="list: ; @echo \$($1)" list)
+	[[ ${words//%D%\//} = "$2" ]] || { echo "not ok: $1 is $words"; exit 1; }
+}
+has_list check_PROGRAMS 'unit/store/core/new_test new/other_test'
+has_list shell_tests 'new/text.sh new/threads.sh'
+has_list asan_tests 'new/other_test new/threads.sh'
+has_list tsan_tests new/threads.sh
 grep -F '%D%/store/core/new.c' src/sources.mk
 grep -xF 'check_PROGRAMS += %D%/unit/store/core/new_test' tests/sources.mk
 grep '^tests_unit_store_core_new_test_LDADD = .*(upto_store)' tests/sources.mk

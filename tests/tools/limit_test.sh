@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: a test that takes longer than it may is ended, and its log says so.
+# Tier: plain
 set -euo pipefail
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/limit-test.XXXXXX")

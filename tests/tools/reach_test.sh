@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: script/reach names the tests that run most of a file in the least time, as many as fit
 # into a minute, and the file's own test first.
+# Tier: plain
 set -euo pipefail
 
 top=${abs_top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}

@@ -4,6 +4,7 @@
 # of the system, also not by a macro, a header or the compiler's help: what was built is looked at,
 # in every layer's archive, under all names that the C library gives such a function (open64,
 # __open_2, __read_chk). And that this check can fail.
+# Tier: plain
 set -euo pipefail
 
 top=${abs_top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: build-aux/tidy lets a tidy tree pass, and finds each sin that it is there to find.
+# Tier: plain
 set -euo pipefail
 
 top=${abs_top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}
@@ -28,7 +29,8 @@ make_seed() {
 		>src/env/door.h
 	printf '%s\n' "$spdx" '#include <unistd.h>' '' 'int ary_door_sync(int fd)' '{' \
 		'	return fsync(fd);' '}' >src/env/door.c
-	printf '%s\n' "$spdx" '/* Promise: a room has a size. */' '#include "base/room.h"' '' \
+	printf '%s\n' "$spdx" '/* Promise: a room has a size. */' '/* Tier: asan */' \
+		'#include "base/room.h"' '' \
 		'static size_t (*const size)(void) = ary_room_size;' >tests/unit/base/room_test.c
 }
 
@@ -145,13 +147,37 @@ for name in malloc realloc strdup; do
 	sin "$name() belongs to base/" src/env/door.c 'void f(void)' '{' "	$name(x);" '}'
 done
 
+# write_script FILE LINE...
+write_script() {
+	mkdir -p "${1%/*}"
+	printf '%s\n' '#!/bin/sh' '# SPDX-License-Identifier: MIT' '# Promise: none.' "${@:2}" >"$1"
+}
+write_script tests/cli/forgotten.sh 'tests/cluster/behind'
+write_script tests/cluster/behind
+write_script tests/cluster/mentioned
+write_script tests/cli/odd.sh '# Tier: quick'
+write_script script/soak '# tests/cluster/mentioned' 'echo mentioned # forgotten.sh' \
+	'tests/other/forgotten.sh'
+printf '%s\n' "$spdx" '/* Promise: none. */' >tests/unit/base/bare_test.c
+printf '%s\n' "$spdx" 'TEST(a)' '{' '}' >tests/unit/base/misnamed_tests.c
+wanted+=('tests/cli/forgotten.sh nothing runs it' 'tests/cluster/behind nothing runs it'
+	'tests/cluster/mentioned nothing runs it' 'tests/cli/odd.sh its tier is not'
+	'tests/unit/base/bare_test.c has no tier'
+	'tests/unit/base/misnamed_tests.c nothing runs it')
+
 expect_findings
 
 plant_tree
+write_script tests/cli/listed.sh '# Tier: plain' 'python3 tests/cli/first_test.py'
+write_script tests/cli/first_test.py 'import second_test'
+write_script tests/cli/second_test.py
+write_script tests/cluster/long
+write_script script/soak '"$root/tests/cluster/long"'
 printf '%s\n' 'int f(struct x *x)' '{' '	return x->read(x->open(1));' '}' >>src/base/room.c
 echo 'const char *replace = "machine"; /* a place */' >>src/base/room.c
 if ! "$top/build-aux/tidy" "$work/tree" >"$work/out" 2>&1; then
-	echo "not ok: a member is no call of the system, and a text or part of a word is no name:"
+	echo "not ok: a member is no call of the system, a text or part of a word is no name," \
+		"and a test may be run by another one:"
 	cat "$work/out"
 	failures=$((failures + 1))
 fi

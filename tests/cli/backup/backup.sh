@@ -3,6 +3,7 @@
 # Promise: a backup that is taken under load has the store as it was at one moment. Restored
 # elsewhere, it equals that state byte for byte, with types, metadata, expiry times and large
 # values. So does a backup with the changes since then appended to it.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 
@@ -102,7 +103,8 @@ check "that is something" [ "$(wc -l <got)" -gt 50 ]
 
 # The later changes, for the copy and for a new store.
 serve_as copy
-check "the later changes are taken in" bulky curl -sf -o answer -X POST -T part "$server_url/changes"
+check "the later changes are taken in" \
+	bulky curl -sf -o answer -X POST -T part "$server_url/changes"
 stop_server TERM
 state_at "$later_seq"
 contents copy >got

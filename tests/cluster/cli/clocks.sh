@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a machine whose clock is wrong is reported everywhere, and does not lead. So values live
 # as long as they should. If no clocks agree, a machine leads all the same.
+# Tier: tsan
 
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: what a store on one machine does, three machines that share one do, whichever of them a
 # client asks: large values, batches, conditions, expiry, removals by prefix, changes, compaction.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

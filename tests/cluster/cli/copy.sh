@@ -3,6 +3,7 @@
 # Promise: the machine that has data begins a cluster with it, and the others copy it. A machine
 # that was away for too long copies it again. Whatever breaks off a copy, it is made anew, and it
 # does not hold up the end of either machine.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

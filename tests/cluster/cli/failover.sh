@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: with all nodes in --server, `watch` misses nothing and `lock` keeps its lock when the
 # node that they use is killed.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

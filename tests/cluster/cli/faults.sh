@@ -3,6 +3,7 @@
 # Promise: a machine of a cluster whose disk fails ends, so that it can be started again, and the
 # others go on. One that has no disk space for its vote waits until it has.
 # strace makes the calls fail. Skipped (77) where processes cannot be traced.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

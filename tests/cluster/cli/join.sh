@@ -3,6 +3,7 @@
 # Promise: a machine that waits for its cluster loses nothing that was written to its directory
 # meanwhile, and backups of that go on with the cluster. One that was away follows a member that has
 # come since, and leads.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

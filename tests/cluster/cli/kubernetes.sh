@@ -3,6 +3,7 @@
 # Promise: the commands of docker/kubernetes.yaml and docs/INSTALL.md start a cluster, add a node to
 # it, and bring back a pod that has lost its volume. Processes stand in for the pods, with the
 # arguments and variables of the StatefulSet; each has a loopback address in place of its name.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: `cluster lead` lets another machine lead, whichever machine is asked, and no write fails
 # because of it. What cannot lead is refused with the reason.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

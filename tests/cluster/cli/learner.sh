@@ -3,6 +3,7 @@
 # Promise: a machine that keeps a copy for reading has the same values and entity tags, passes
 # writes on, and answers stale reads when it is alone. Nobody waits for it, and it never leads. A
 # store that was on one machine can have one.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

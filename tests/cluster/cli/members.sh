@@ -3,6 +3,7 @@
 # Promise: three machines that share a store say who leads, who is missing and how far each is, to
 # people, probes and Prometheus. Each of them answers reads with all acknowledged writes, or says
 # that it cannot; only ?consistency=stale does without the others.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a multi-get on a follower is linearizable. Without a quorum it is refused, unless it asks
 # for consistency=stale.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

@@ -3,6 +3,7 @@
 # Promise: machines that share a store say once which others are lost and back, and for which ones
 # they wait if they are too few. One that was removed says so in its messages, in `cluster`, to
 # probes and when it ends.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

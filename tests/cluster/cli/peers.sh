@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: machines that are started with options that do not fit their cluster, or each other, say
 # which one is wrong and what to do, and serve nobody.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: all machines of a cluster can be replaced, one after the other, while clients write. In
 # the end none of the first ones is left, and no key is missing.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

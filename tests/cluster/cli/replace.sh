@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: machines join a cluster that serves, leave it, and replace others, also one that has lost
 # its disk. If most of them are gone for good, one that is left begins a new cluster.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

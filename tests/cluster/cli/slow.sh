@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a machine whose disk is slow keeps up with the leader. So if the other one is lost, it
 # can help to decide at once.
+# Tier: tsan
 
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a machine whose disk is slow answers its own clients while others write all the time,
 # also if it has just lost the leader and found it again.
+# Tier: tsan
 
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"

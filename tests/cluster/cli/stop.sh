@@ -4,6 +4,7 @@
 # write that was acknowledged before the node got its signal. It may lack writes that were
 # acknowledged during its shutdown. If a node was killed, commands that read its directory say that
 # the last writes are left out.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

@@ -3,6 +3,7 @@
 # Promise: a leader that stops lets a lagging follower catch up before it transfers leadership. So
 # the follower's directory has every acknowledged write, even if the next leader stops at once.
 # The leader waits no longer than --shutdown-timeout-ms, and warns if it gives up.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a machine of a cluster that gets SIGTERM finishes the uploads that are arriving, whether
 # it leads or follows. The others have the values.
+# Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

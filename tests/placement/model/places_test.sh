@@ -3,6 +3,7 @@
 # Promise: whatever happens while a prefix moves between stores, it has one owner at most, with the
 # last acknowledged value, and repairs leave no loop of routes. The models that show this find each
 # planted bug. ARYAVARTH_MODEL=all explores all cases.
+# Tier: plain
 set -euo pipefail
 
 # shellcheck source=tests/lib/python.sh
@@ -13,8 +14,8 @@ size=--small
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 
-for model in places routes; do
-	model=$top/tests/placement/model/$model.py
+for model in places.py routes.py; do
+	model=$top/tests/placement/model/$model
 	# shellcheck disable=SC2086 # it may be no word at all
 	"$python" "$model" $size -
 	while read -r bug _; do

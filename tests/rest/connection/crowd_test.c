@@ -2,6 +2,7 @@
 /* Promise: when --connections-max are open, a further one is told so at once and closed, on
  * whatever loop it lands, and probes are answered on it; a slot that becomes free is taken
  * again, and so is that of an idle connection. */
+/* Tier: tsan */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdio.h>

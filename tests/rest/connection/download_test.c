@@ -2,6 +2,7 @@
 /* Promise: the time for a reply is for each part of a large value: who takes one slowly, but goes
  * on taking it, gets all of it, however long that takes; who stops in the middle is cut off,
  * and nothing is held for him. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,6 +2,7 @@
 /* Promise: bodies being received and values being sent hold no more than --flight-bytes-max, to the
  * byte; what does not fit is told to come later, everything else goes on; and the room comes back
  * whatever becomes of a request. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

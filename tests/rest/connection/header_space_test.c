@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a write that was carried out is answered, however much of a connection's memory its head
  * takes, in any way that heads can be long; else it is refused, and nothing was changed. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,6 +2,7 @@
 /* Promise: SIGTERM under load ends the server with exit code 0 and in order, and every write that
  * it acknowledged is there when it is started again; from the signal on it is not ready. Uploads
  * that are arriving then are finished. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: who sends or takes a request byte by byte, or nothing at all, is cut off at the
  * deadline of what it is at, however steadily it drips; others are served meanwhile. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: every limit holds exactly, and is decided by the head where the head tells; a service
  * that stops serves what it can and closes; memory that runs out is answered, never guessed. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

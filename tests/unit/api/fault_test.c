@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: what the disk does wrong is answered as what it is: nothing is said to be stored that
  * may not be, reads go on, and readiness and statistics tell why. */
+/* Tier: tsan */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: GET and HEAD of a key, and its PUT on a cache, ignore the parameters that links and
  * tools add. A name that looks like a mistake is refused everywhere, with a hint. */
+/* Tier: tsan */
 #include <stdio.h>
 
 #include "api/message/context.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: tests can make exactly the N-th try for memory fail, or all from there on. */
+/* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: base64 goes there and back, and each byte string has exactly one text. */
+/* Tier: asan */
 #include <string.h>
 
 #include "base/alloc.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the bound holds to the unit, and what is given back is
  * there again. */
+/* Tier: asan */
 #include "base/budget.h"
 #include "lib/test.h"
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a byte is of a class exactly where the standards say so, wherever in a text it is. */
+/* Tier: asan */
 #include <string.h>
 
 #include "base/charclass.h"

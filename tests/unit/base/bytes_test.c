@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a buffer grows as needed in linear time, and is as it was when memory is out. */
+/* Tier: asan */
 #include <string.h>
 
 #include "base/alloc.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a check that holds does nothing; a broken one ends the process and says where. */
+/* Tier: asan */
 #include <signal.h>
 #include <string.h>
 #include <sys/resource.h>

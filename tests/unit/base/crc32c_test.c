@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the checksum is CRC-32C, the same by table, by instruction and in chunks. */
+/* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: each message is one line of logfmt, whole, and cut at its limit. */
+/* Tier: asan */
 #include <string.h>
 #include <unistd.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the number of an entity tag is found in every form that proxies make of the tag, and in
  * no other text. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: what is packed is unpacked to the same bytes by another's code, the same bytes are
  * packed the same, and memory that runs out meanwhile leaves the buffer as it was. */
+/* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the hash is XXH3, by whatever vectors, and depends on every byte of the key and on the
  * secret. */
+/* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
 

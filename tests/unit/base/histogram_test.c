@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: each duration counts in the bucket that Prometheus expects it in, and the text of each
  * bound is its number. */
+/* Tier: asan */
 #include <stdlib.h>
 
 #include "base/histogram.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a number is taken from its one spelling within its range, or not at all. */
+/* Tier: asan */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

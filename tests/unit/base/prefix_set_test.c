@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a set of prefixes answers as one looks at them one by one, whatever was added, in which
  * order, and also when memory runs out. */
+/* Tier: asan */
 #include <string.h>
 
 #include "base/alloc.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the digests are those of FIPS 180-4. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 

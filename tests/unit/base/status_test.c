@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: an error is a status and one line of UTF-8 that ends with the reason. */
+/* Tier: asan */
 #include <errno.h>
 #include <string.h>
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: what RFC 3629 calls UTF-8 is valid, and nothing else is. */
+/* Tier: asan */
 #include <string.h>
 
 #include "base/charclass.h"

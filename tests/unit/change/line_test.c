@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: every form of line that a store of this kind ever wrote is read for what it says, and
  * what is written is read back byte for byte. */
+/* Tier: asan */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,6 +3,7 @@
  * does not name. What is not JSON, is ambiguous or is past a limit is refused with its cause.
  *
  * ARYAVARTH_SEED draws the random documents. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: objects in a text are found wherever they end, however the text is cut. After a line
  * that is damaged, the next line begins a new object. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a line that says nothing clear is refused, and the reason names what is wrong. */
+/* Tier: asan */
 #include <string.h>
 
 #include "change/change.h"

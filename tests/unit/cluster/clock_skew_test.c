@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a node knows the skew between its clock and those of its peers as exactly as their
  * replies allow, and which clocks are wrong, as long as most agree. */
+/* Tier: asan */
 #include <stdlib.h>
 
 #include "base/alloc.h"

@@ -4,6 +4,7 @@
  * report may lack the skipped seqs.
  *
  * ARYAVARTH_SEED: the first random message. */
+/* Tier: tsan */
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>

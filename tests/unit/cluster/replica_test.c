@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a cluster of one node hands writes and compactions to its store. After its gate is
  * closed nothing enters, and a drain waits for what is inside. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

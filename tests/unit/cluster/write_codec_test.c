@@ -3,6 +3,7 @@
  * nodes get its results. Whatever else arrives is refused without harm.
  *
  * ARYAVARTH_SEED repeats a run. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

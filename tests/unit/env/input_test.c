@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: what a person names is read to its end, whatever kind of file it is; only what can be
  * read again counts as such; and a file that grows while it is read ends where it ended. */
+/* Tier: asan */
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>

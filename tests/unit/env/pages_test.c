@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: memory by the page is zero, begins at a large page, and is the taker's alone until he
  * gives it back; a try for it can be made to fail as any other. */
+/* Tier: asan */
 #include <string.h>
 #include <unistd.h>
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: directories are private, listed whole, changed atomically, and no link is followed. */
+/* Tier: asan */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

@@ -6,6 +6,7 @@
  * one that could wait, with RWF_NOWAIT or without it.
  *
  * The calls of the system are those of this file, which make the real ones, or do not. */
+/* Tier: asan */
 #undef _FORTIFY_SOURCE /* which would give the calls other names */
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: files are private, regular, read and written whole, and gone only when asked. */
+/* Tier: asan */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: one process at a time holds the lock, others learn which, and its end frees it. */
+/* Tier: asan */
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>

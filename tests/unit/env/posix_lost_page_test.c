@@ -5,6 +5,7 @@
  *
  * Each check runs in a process of its own, which says what it found by its exit status, as this one
  * has handlers of the test library for the signal that all is about. */
+/* Tier: asan */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a mapped file is read as one that is not, as it grows and as it is cut. */
+/* Tier: asan */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

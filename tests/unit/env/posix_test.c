@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: clocks run, and random bytes are not the same twice. */
+/* Tier: asan */
 #include <string.h>
 #include <time.h>
 

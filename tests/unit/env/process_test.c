@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a command of the user gets its input and its variables, inherits nothing else that
  * matters, and its exit status comes back. */
+/* Tier: asan */
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>

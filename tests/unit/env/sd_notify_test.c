@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the service manager gets each state as one message, and nobody gets one if there is no
  * service manager. */
+/* Tier: asan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

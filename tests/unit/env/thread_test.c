@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: threads exclude each other, wait for each other, and are out of the way of signals. */
+/* Tier: tsan */
 #include <signal.h>
 #include <stdatomic.h>
 #include <string.h>

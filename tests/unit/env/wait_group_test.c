@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: waiting ends when the last request leaves, whichever thread that is on, and not before
  * while there is time. */
+/* Tier: tsan */
 #include <stdlib.h>
 
 #include "env/thread.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: of a body no more is kept than a chunk, none of it is lost between chunks, its limit
  * holds to the byte, and what is not wanted is read away up to a bound; all memory comes back. */
+/* Tier: asan */
 #include <string.h>
 
 #include "http/body.h"

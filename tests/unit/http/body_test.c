@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a body's memory is counted to the byte, grows with what came in and not beyond what can
  * come, and what is refused leaves the body and the count as they were. */
+/* Tier: asan */
 #include <string.h>
 
 #include "base/alloc.h"

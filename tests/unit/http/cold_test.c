@@ -3,6 +3,7 @@
  * the reply that it would get otherwise, and other requests are served while it waits.
  *
  * The page cache here never keeps what was read, and the disk answers when the test lets it. */
+/* Tier: tsan */
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,6 +2,7 @@
 /* Promise: exactly the connections whose time is over are shut down, each once, in whatever order
  * deadlines were set, changed and cleared; so are those that wait for bytes which nobody will send;
  * and the loop is told when the next one is due. */
+/* Tier: asan */
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: an answer in the middle of a body is a whole one, says that the connection ends, and
  * ends it; one that cannot be sent is told, and its memory freed. */
+/* Tier: asan */
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>

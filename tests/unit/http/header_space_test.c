@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: heads at their limits leave room for the answers that may follow, in no more memory than
  * the library takes from the heap. */
+/* Tier: asan */
 #include "api/message/response.h"
 #include "http/header_space.h"
 #include "lib/test.h"

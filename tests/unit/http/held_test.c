@@ -2,6 +2,7 @@
 /* Promise: while a write waits for its commit, its loop serves others; and a write is carried out,
  * and holds nothing afterwards, whether or not its client is there to hear of it. So it is with the
  * HTTP library that is there, and in the way that goes with any. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>

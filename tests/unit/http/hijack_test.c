@@ -2,6 +2,7 @@
 /* Promise: a client of GET /changes gets its stream on its own connection, and the HTTP library has
  * no more part in it. If there is no descriptor or no memory for that, the client is told so. So it
  * is with the HTTP library that is there, and in the way that goes with any. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>

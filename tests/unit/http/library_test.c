@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: only versions of the HTTP library that were tested are trusted to work as those do, and
  * all from 1.0 on are told to be strict. */
+/* Tier: asan */
 #include <string.h>
 
 #include "http/loop.h"

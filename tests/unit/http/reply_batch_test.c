@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: GETs that arrive together each get their own value, although a busy loop sends most of
  * their replies one turn later. Clients may leave or half-close in between. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>

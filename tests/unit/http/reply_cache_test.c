@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: an answer is found by its own seq only, until another one takes its slot; there are no
  * more of them than the bytes given allow, and none is lost. */
+/* Tier: asan */
 #include "http/reply_cache.h"
 #include "lib/test.h"
 

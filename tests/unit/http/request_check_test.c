@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a head that is in order passes with its framing read; each kind of doubt about where a
  * message ends, or whom it is for, is refused with the status that names it. */
+/* Tier: asan */
 #include <string.h>
 
 #include "http/request_check.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the request that was given back last is taken first, without anything of the request
  * that had it; of those that are free, only so many are kept. */
+/* Tier: asan */
 #include "http/request.h"
 #include "lib/test.h"
 

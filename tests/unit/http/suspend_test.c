@@ -2,6 +2,7 @@
 /* Promise: a request that is held is answered as one that is suspended; it is suspended when that
  * takes long; a held one whose connection ends lives until its answer has come; and the loop waits
  * as long as it may, but not longer. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the arena never gives out overlapping blocks, and uses freed ones again. Space that was
  * reserved can be taken, whatever the sizes. */
+/* Tier: asan */
 #include <string.h>
 
 #include "base/alloc.h"

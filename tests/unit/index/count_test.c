@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the count of a range is exact after any puts and removals, although the tree caches the
  * sizes of its subtrees. */
+/* Tier: asan */
 #include <stdlib.h>
 
 #include "index/index.h"

@@ -3,6 +3,7 @@
  * however keys gain and lose a TTL, move, expire, and are taken and put back. A reserved timer
  * needs no more memory. A key with a TTL takes at most 80 bytes beside its name, and the memory of
  * expired keys is reused. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 

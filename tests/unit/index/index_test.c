@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the index answers like a sorted array of all keys. A put whose space was reserved never
  * fails. It takes at most 48 bytes per key, without the key itself. */
+/* Tier: asan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

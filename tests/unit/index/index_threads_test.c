@@ -2,6 +2,7 @@
 /* Promise: readers see whole entries and whole pages, in order, while a writer puts, removes and
  * moves them. They always find keys that stay. A value that one of them has found expired stays
  * expired. Build it with --enable-tsan to find most. */
+/* Tier: tsan */
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>

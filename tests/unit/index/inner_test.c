@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the words of an inner node are always those of its keys, whatever was inserted, removed
  * and built; they lead where the keys lead, and nearly always do without them. */
+/* Tier: asan */
 #include <stdlib.h>
 
 #include "index/btree_private.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the keys between two bounds are those that a sorted array has between them, forwards and
  * backwards and counted, whatever the keys and bounds are. */
+/* Tier: asan */
 #include <stdlib.h>
 
 #include "index/index.h"

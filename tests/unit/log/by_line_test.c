@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: who wrote a line is read in whatever form it is written, and as fast as other fields if
  * this program wrote it. */
+/* Tier: asan */
 #include "lib/store/lines.h"
 #include "lib/test.h"
 #include "log/record.h"

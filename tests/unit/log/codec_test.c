@@ -2,6 +2,7 @@
 /* Promise: every version of base64, UTF-8 validation, JSON escaping and CRC-32C that this processor
  * can run gives the results of the standards, and stays inside its buffers. script/check-codecs
  * runs the same cases on other processors. */
+/* Tier: asan */
 #include "lib/codec/cases.h"
 #include "lib/codec/check.h"
 #include "lib/test.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a value that is decoded into the caller's memory is the same value, and no byte outside
  * that memory is written. */
+/* Tier: asan */
 #include <string.h>
 
 #include "lib/test.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a line is read for exactly what it says, in whatever order and with whatever escapes it
  * says it; whatever is not a line is refused. */
+/* Tier: asan */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

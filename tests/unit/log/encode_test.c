@@ -2,6 +2,7 @@
 /* Promise: the writer's bytes are those of docs/FORMAT.md, whatever a key or a value holds comes
  * back as it was, and a write that cannot be made leaves no trace. The checksums in the table were
  * computed by another program. */
+/* Tier: asan */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the environment that fails on demand fails exactly the calls it was told to, and is
  * otherwise the one that it wraps: what tests prove with it is true. */
+/* Tier: asan */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: exactly the names that this program writes are its own, and every other one is foreign,
  * however much it looks like one. */
+/* Tier: asan */
 #include "lib/test.h"
 #include "log/filename.h"
 #include "log/record.h"

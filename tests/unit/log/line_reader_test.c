@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a file ends behind its last line for who reads it, however many newlines follow; an
  * empty line between others is one. */
+/* Tier: asan */
 #include <string.h>
 
 #include "lib/sim/env.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the members of a cluster are read as they were written. A text that names no nodes, or
  * one that this program does not understand, is refused. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 

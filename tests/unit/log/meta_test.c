@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: whatever the order in which metadata is given, it becomes the same bytes; what is walked
  * through is what was put in; and nothing else passes for it. */
+/* Tier: asan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

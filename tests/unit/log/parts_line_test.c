@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: Part lines, and Sets that name them, are read for what they say, in any form of JSON, up
  * to their limits; numbers that no value has are refused. */
+/* Tier: asan */
 #include <string.h>
 
 #include "lib/store/lines.h"

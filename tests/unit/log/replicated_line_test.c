@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the lines that only a replicated store has are read in whatever form they are
  * written. */
+/* Tier: asan */
 #include "lib/store/lines.h"
 #include "lib/test.h"
 #include "log/record.h"

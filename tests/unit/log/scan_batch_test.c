@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the lines of a batch count only together. If one of them is missing or damaged, the scan
  * ends before the first one, except in a merge, where the field means nothing. */
+/* Tier: asan */
 #include <string.h>
 
 #include "lib/sim/env.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a scan visits exactly the lines before the first bad one, calls an unfinished end torn,
  * and calls it damage only when a later line proves that what is bad was durable. */
+/* Tier: asan */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

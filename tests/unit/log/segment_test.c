@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a write that is refused leaves the file as it was, on disk too; and once nobody can know
  * what is on disk, the segment says so and writes no more. */
+/* Tier: tsan */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

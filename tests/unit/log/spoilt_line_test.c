@@ -2,6 +2,7 @@
 /* Promise: a line that ends too early, or has another character somewhere, means the same to both
  * readers: the quick one, which expects the form in which lines are written, and the JSON library.
  * Each such line has the right checksum, so that the readers have to look at what it says. */
+/* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
 

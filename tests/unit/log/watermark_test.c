@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: WATERMARK is read for what was written into it; whatever is not a watermark, be it one
  * bit away from one, is none. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: each client is known by its address, also one that comes through this program itself or
  * through a proxy on this host. Nobody else can say that he is somebody else. */
+/* Tier: asan */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <sys/socket.h>

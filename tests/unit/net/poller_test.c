@@ -2,6 +2,7 @@
 /* Promise: a thread hears once of each socket that has room again, or whose peer has ended or gone,
  * and of a wake-up. What it wants to know of a socket it hears as long as that lasts. A socket can
  * change hands without an end for its peer. */
+/* Tier: asan */
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>

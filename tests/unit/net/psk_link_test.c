@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a link between two nodes brings all that is sent, also after TLS has changed its keys.
  * One lost packet does not end it. An error blames the key only if that is wrong. */
+/* Tier: tsan */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <string.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: addresses mean one thing, and listening answers where. */
+/* Tier: asan */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>

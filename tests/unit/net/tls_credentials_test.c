@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a server's certificate, its key and the certificates that sign clients are taken if they
  * fit together. Otherwise the error names the file that is wrong, and says why. */
+/* Tier: asan */
 #include <string.h>
 #include <time.h>
 

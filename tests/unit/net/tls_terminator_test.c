@@ -2,6 +2,7 @@
 /* Promise: a plain server behind the thread that ends TLS gets what clients send, and they get what
  * it sends, all of it and with its end, however slowly each side reads. Clients that stop in the
  * middle of the handshake cost nothing, and keep nobody out. */
+/* Tier: tsan */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a wait ends by a wake-up, a descriptor or its time, and no wake-up is lost. */
+/* Tier: tsan */
 #include <errno.h>
 #include <poll.h>
 #include <unistd.h>

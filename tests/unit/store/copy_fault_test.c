@@ -2,6 +2,7 @@
 /* Promise: if memory runs out, or a call fails, while a damaged store is salvaged or changes come
  * in, the error says so. The damaged store stays as it is, and the same can be done again. If
  * SNAPSHOT cannot be written or used for such a reason, nothing is lost. */
+/* Tier: tsan */
 #include <unistd.h>
 
 #include "base/alloc.h"

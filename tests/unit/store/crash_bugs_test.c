@@ -3,6 +3,7 @@
  * it fail within a bounded number of scripts.
  *
  * ARYAVARTH_SEED repeats a run. */
+/* Tier: tsan */
 #include <stdlib.h>
 #include <time.h>
 

@@ -2,6 +2,7 @@
 /* Promise: a store works on a file system that does not sync directories, on one that updates its
  * free space late, and for readers without write permission. A segment that is only read is never
  * opened for writing, because some file systems would then copy it. */
+/* Tier: tsan */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>

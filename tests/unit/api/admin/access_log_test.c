@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: each request gets one line, which no request can break, and which holds no parameter
  * that the API does not know. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: compaction and statistics answer JSON that says what is the case, and a compaction can
  * be waited for or only started. */
+/* Tier: tsan */
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: live says only that the process answers; ready says whether requests are served, from
  * before the log is read until the server stops, and why not. */
+/* Tier: tsan */
 #include "lib/http/api_fixture.h"
 #include "lib/test.h"
 

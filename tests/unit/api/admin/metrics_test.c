@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: GET /metrics answers at any time in the format of Prometheus, has each series once, and
  * its statistics are correct, also if several threads answer requests. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the server explains itself: text for curl, pages for browsers that load nothing but
  * their style, the contract it was built with, and every problem. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 

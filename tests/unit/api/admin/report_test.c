@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a client reads out of an answer what the server wrote into it, and takes no harm from
  * answers that no server of ours gives. */
+/* Tier: tsan */
 #include <string.h>
 
 #include "api/admin/report.h"

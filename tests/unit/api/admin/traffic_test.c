@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: GET /stats?traffic has the requests for keys of the last five minutes, of all threads,
  * each in the step in which it ended. Older requests never come back when the ring wraps around. */
+/* Tier: tsan */
 #include "api/admin/traffic.h"
 
 #include <stdlib.h>

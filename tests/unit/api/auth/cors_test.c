@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: pages of the configured origins, and no others, may use the service; without an origin
  * configured nothing tells browsers anything. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 

@@ -2,6 +2,7 @@
 /* Promise: only a JWT that an issuer's key has signed, and whose claims are valid, gets a grant. A
  * refusal names the check. Claims give each user prefixes that no other claim reaches. A reload
  * revokes a user's grant only if its key or its lines have changed. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

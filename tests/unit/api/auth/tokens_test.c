@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the file of tokens is read as documented. A wrong line is refused with its number, and
  * nothing of it is repeated. When the file changes, only the grants that differ are revoked. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the cache of users finds a grant only by its whole key, never finds a revoked one,
  * keeps those in use, and has a bounded size whatever is added. */
+/* Tier: asan */
 #include "api/auth/user_cache.h"
 #include "lib/test.h"
 

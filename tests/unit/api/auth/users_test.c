@@ -2,6 +2,7 @@
 /* Promise: requests with a JWT are authenticated like those with a token of the file. The cache
  * keeps verified tokens across reloads and floods of forged ones, and never admits a token whose
  * grant has ended. Threads may verify while keys are rotated. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

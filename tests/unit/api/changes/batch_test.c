@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: POST /changes with an array makes all of its changes, or none and says which one is the
  * reason. What is mistyped is refused by its name. */
+/* Tier: tsan */
 #include <inttypes.h>
 #include <string.h>
 

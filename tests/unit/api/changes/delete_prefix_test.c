@@ -2,6 +2,7 @@
 /* Promise: DELETE /keys removes what begins with a prefix, each key once however many ask, and
  * nothing else: not what somebody put meanwhile; and where it fails in the middle it says how far
  * it came. */
+/* Tier: tsan */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: lines of a stream are lines of the log, with their checksum; events have the same lines,
  * an id from which a browser can go on, and no long values. */
+/* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a point in time can be named by a time ago, by a time of RFC 3339, and by a revision.
  * What is none of these, or is in the future, is refused. ARYAVARTH_SEED repeats a run. */
+/* Tier: asan */
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a JWK set keeps exactly the keys that are safe for RS256, ES256 or HS256, and says why
  * it skips each other key. What is no JWK set is refused, and no message repeats a secret. */
+/* Tier: asan */
 #include <string.h>
 
 #include "api/jwt/jwk_set.h"

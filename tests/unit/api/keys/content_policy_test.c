@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: browsers may play a stored film or sound, also a part of it; nothing that they could
  * take for a page may act on this origin. */
+/* Tier: tsan */
 #include "lib/http/api_fixture.h"
 #include "lib/test.h"
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: POST /keys stores a value under a key that nobody has, and says which; keys are in the
  * order of time, whatever the clock does; all else is as for a PUT. */
+/* Tier: tsan */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>

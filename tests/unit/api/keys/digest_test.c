@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a value whose digest is not what the client says is not stored, and who asks for a
  * digest of what is read gets the right one (RFC 9530). */
+/* Tier: tsan */
 #include <stdlib.h>
 #include <string.h>
 

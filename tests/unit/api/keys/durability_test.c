@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a write is as durable as its request asks, by parameter or by header, and the answer
  * says what it got; what is not understood stores nothing. */
+/* Tier: tsan */
 #include <string.h>
 
 #include "lib/http/api_fixture.h"

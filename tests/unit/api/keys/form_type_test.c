@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a value that is put with a form's Content-Type, as curl does it by itself, is text where
  * all its bytes are, and bytes otherwise; every answer says the same of it. */
+/* Tier: tsan */
 #include <string.h>
 
 #include "base/alloc.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: /keys-b64/ has the same keys as /keys/, any of them, in every method; and an answer that
  * was asked for by another path than the key's own says which that is. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

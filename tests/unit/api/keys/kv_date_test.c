@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: dates are conditions as RFC 9110 section 13.2.2 orders them, for reads and for writes; a
  * write that depends on one holds it against the value that it replaces, whoever else writes. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a key is a resource as HTTP knows it: what is put comes back byte for byte with its
  * type, entity tags tell versions apart, preconditions are honoured, and a miss is a miss. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

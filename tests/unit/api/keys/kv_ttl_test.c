@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a PUT can say how long its value lives, all who see it are told when that is over, and
  * then it is gone; who would rather be told what became of a PUT is. */
+/* Tier: tsan */
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>

@@ -4,6 +4,7 @@
  * one that is not complete.
  *
  * ARYAVARTH_SEED sets the random choices. */
+/* Tier: asan */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a value whose answer http has cached is not read again, and only a GET that anybody
  * could have made is answered so. */
+/* Tier: tsan */
 #include <stdlib.h>
 
 #include "base/alloc.h"

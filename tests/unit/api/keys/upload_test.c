@@ -2,6 +2,7 @@
 /* Promise: a body that comes in chunks is the same value as if it came at once, with all that its
  * request says of it; nothing is seen of it before, nor ever where it fails, wherever that is, and
  * its failure is told as what it is. */
+/* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

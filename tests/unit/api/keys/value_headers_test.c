@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: what a client says of a value comes back with it: coding, metadata, digest; what cannot
  * be kept is refused, not dropped. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

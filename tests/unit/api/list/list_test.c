@@ -2,6 +2,7 @@
 /* Promise: GET /keys lists the keys that its parameters ask for, in byte order, in the form that is
  * accepted; what it does not understand it says, and a line that cannot be read is not passed over
  * in silence. */
+/* Tier: tsan */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>

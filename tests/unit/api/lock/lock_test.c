@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: of many that take a lock one gets it, the others get its text, and nobody removes the
  * lock of another one by mistake. The key that is locked stays as it is. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

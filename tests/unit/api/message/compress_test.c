@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: who accepts gzip gets what the server composes packed, where that is worth it, and the
  * same as everybody else once it is unpacked; values go out as they were stored. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: If-Match and If-None-Match find our tags in any list, also those that a proxy has
  * changed. Foreign tags match nothing, and what is no list is refused, not ignored. */
+/* Tier: asan */
 #include <string.h>
 #include <strings.h>
 

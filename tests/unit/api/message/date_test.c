@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: dates are those of the calendar, in HTTP's form, over the whole range; they are read in
  * all three forms that HTTP has had, and nothing else is. */
+/* Tier: asan */
 #include <stdio.h>
 #include <time.h>
 

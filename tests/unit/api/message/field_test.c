@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a field is known by its whole name, in whatever case, and by nothing less. */
+/* Tier: asan */
 #include <ctype.h>
 #include <string.h>
 

@@ -2,6 +2,7 @@
 /* Promise: behind a proxy that puts the server below a path, and says so, links lead on; what is no
  * plain path is ignored; pages show the URL that was asked for, if it is safe to paste; and no
  * client's is in the answer to another. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

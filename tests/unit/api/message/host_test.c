@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the server is called by an address, as localhost, or by a name that it was given; every
  * other name, however it looks, is somebody else's. */
+/* Tier: asan */
 #include "api/message/host.h"
 #include "lib/test.h"
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a preference is found wherever RFC 7240 lets it stand and nowhere else; browsers get
  * HTML, and a client that takes anything gets text. */
+/* Tier: asan */
 #include "api/message/negotiate.h"
 #include "lib/test.h"
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the reply to a request that was probably meant otherwise has the command that does it,
  * with a URL that can be pasted. */
+/* Tier: tsan */
 #include <string.h>
 
 #include "lib/http/api_fixture.h"

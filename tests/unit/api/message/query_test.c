@@ -2,6 +2,7 @@
 /* Promise: a parameter of a query is found by its whole name and decoded once; what is no flag, no
  * number of the range, or badly escaped is a problem that names the parameter; and what was not
  * given leaves the default. */
+/* Tier: asan */
 #include <string.h>
 
 #include "api/message/uri.h"

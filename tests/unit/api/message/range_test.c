@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a range of bytes is the part of the value that RFC 9110 section 14 says, and what is no
  * single range of bytes is no range. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

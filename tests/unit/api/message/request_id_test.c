@@ -2,6 +2,7 @@
 /* Promise: the id that a request came with is in its answer, and in its problem; one that could do
  * harm there is replaced; every error has an id, no two the same; whoever runs the server is told
  * of a failure under that id. */
+/* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

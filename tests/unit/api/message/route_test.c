@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: every method of every target answers what the contract says: its own status, 405 with
  * the right Allow, 501 for what is no method of HTTP, 404 for what is no target. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: who prefers server-timing is told what the request's time went into, as far as it came;
  * nobody else costs a look at the clock. */
+/* Tier: tsan */
 #include <regex.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: every byte string is the key of some target, an escape is decoded exactly once and by
  * length, and what is no target is refused. */
+/* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
 

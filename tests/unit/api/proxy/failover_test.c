@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a request goes on to the next address of its shard whenever that is safe, and a write
  * that may have arrived is never sent again. */
+/* Tier: asan */
 #include "api/proxy/failover.h"
 
 #include <stdio.h>

@@ -2,6 +2,7 @@
 /* Promise: a request for a key that another shard owns is proxied there as the client sent it,
  * except for what is between the client and this shard. The reply comes back the same way, and an
  * error says what became of the request. */
+/* Tier: tsan */
 #include "api/proxy/proxy.h"
 
 #include <stdio.h>

@@ -2,6 +2,7 @@
 /* Promise: a caller with a rate gets a burst of 100 writes and then exactly its rate, by whichever
  * request it writes. No header and no new token lifts the limit, and other callers do not notice.
  * The clock stands still unless a test moves it. */
+/* Tier: tsan */
 #include "api/rate/rate.h"
 
 #include <stdio.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the table of subjects is bounded, however many subjects come. It never forgets a subject
  * with an open request, nor a high level in favour of lower ones. */
+/* Tier: asan */
 #include "api/rate/subjects.h"
 
 #include <stdio.h>

@@ -2,6 +2,7 @@
 /* Promise: after a power failure before any call, a folder of backups has an intact newest backup
  * with everything that was reported as saved, and takes further increments. That also holds if one
  * earlier call has failed. */
+/* Tier: asan */
 #include "app/backup/folder.h"
 
 #include "change/feed_line.h"

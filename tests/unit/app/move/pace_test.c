@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a move pauses writes only after a short round, or after two rounds that have not shrunk
  * the backlog. It gives up when the pause has lasted for longer than --pause-max. */
+/* Tier: asan */
 #include "app/move/pace.h"
 
 #include "lib/test.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a flag goes before the environment, and that before the default; every default is one
  * of its option's values; and what is not a value is refused with the name of what was wrong. */
+/* Tier: asan */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

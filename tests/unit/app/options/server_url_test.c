@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: an address is taken with a path, a port, IPv6 and credentials, and nothing else is; what
  * can be shown of it holds no credentials; and the path of a key has every byte of the key. */
+/* Tier: asan */
 #include <string.h>
 
 #include "api/message/uri.h"

@@ -3,6 +3,7 @@
  * whichever Jumps were appended and truncated. A seq in a gap never counts as a stored Jump.
  *
  * ARYAVARTH_SEED: the first random log. */
+/* Tier: asan */
 #include "cluster/raft/indexes.h"
 
 #include <inttypes.h>

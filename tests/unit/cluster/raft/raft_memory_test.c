@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: libraft gets the memory that it wants, or the process ends: it could not go on. It frees
  * nothing that is ours. */
+/* Tier: asan */
 #include <signal.h>
 #include <string.h>
 #include <sys/resource.h>

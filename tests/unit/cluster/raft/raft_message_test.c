@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: what libraft wants to say arrives at another node's libraft as it was said. */
+/* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
 

@@ -6,6 +6,7 @@
  * also finds mistakes in the translation of seqs.
  *
  * ARYAVARTH_HISTORIES: how many histories; ARYAVARTH_SEED: the first one. */
+/* Tier: asan */
 #include <inttypes.h>
 #include <stdio.h>
 

@@ -5,6 +5,7 @@
  * votes for them once the leader is silent, and becomes the leader in the end. A read replica
  * forgets a silent leader. A standby votes if a candidate asks for that. A leader that has
  * restarted sends a snapshot before it has committed anything. */
+/* Tier: asan */
 #include "cluster/raft/raft.h"
 #include "lib/test.h"
 

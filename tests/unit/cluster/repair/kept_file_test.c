@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a node whose segments are damaged keeps the records that the copy of another node's
  * segments may lack. It appends them to the copy only if they belong there. */
+/* Tier: asan */
 #include <string.h>
 
 #include "base/alloc.h"

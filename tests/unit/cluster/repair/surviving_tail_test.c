@@ -5,6 +5,7 @@
  *
  * ARYAVARTH_HEALINGS sets how many stores are damaged. A failure prints its seed, and
  * ARYAVARTH_SEED repeats it. */
+/* Tier: tsan */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>

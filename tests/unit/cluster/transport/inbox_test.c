@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: messages that wait together are handled as one if that means the same, and in their
  * order otherwise. */
+/* Tier: asan */
 #include <string.h>
 
 #include "base/alloc.h"

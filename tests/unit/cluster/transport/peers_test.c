@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a node receives every frame of a peer whole, up to the size limit of frames. Replies
  * survive if a connection is renewed, and a node hears of those that are lost. */
+/* Tier: tsan */
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: nodes understand what they send to each other, and refuse frames that are cut off or
  * that say something impossible. */
+/* Tier: asan */
 #include <string.h>
 
 #include "cluster/transport/wire.h"

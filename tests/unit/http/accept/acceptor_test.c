@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: connections are spread evenly over the loops, none is lost on the way, and there are
  * never more than there is room for. */
+/* Tier: asan */
 #include <poll.h>
 #include <unistd.h>
 

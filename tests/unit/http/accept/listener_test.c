@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a loop accepts what comes even if it never has time to wait, and one that cannot take
  * more connections lets them wait until it can. */
+/* Tier: asan */
 #include <poll.h>
 #include <sys/resource.h>
 

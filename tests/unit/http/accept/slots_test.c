@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: if no slot is free, a newcomer evicts the connection of any loop that has been idle for
  * longest, but none that is busy or has been idle for less than five seconds. */
+/* Tier: asan */
 #include "http/accept/slots.h"
 
 #include <sys/socket.h>

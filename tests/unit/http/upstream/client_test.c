@@ -2,6 +2,7 @@
 /* Promise: a request to another shard arrives as it was composed, and its reply comes back,
  * whatever their size. A write is sent once. If it fails, the result says whether it may have been
  * carried out. */
+/* Tier: tsan */
 #include "http/upstream/client.h"
 
 #include <dlfcn.h>

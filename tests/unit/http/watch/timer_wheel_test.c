@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: each timer fires once, never early and at most one slot late, in whatever order timers
  * were set, changed and cleared, also far ahead; and the thread is told how long it may wait. */
+/* Tier: asan */
 #include <stdbool.h>
 #include <stdlib.h>
 

@@ -2,6 +2,7 @@
 /* Promise: a change of a key finds each topic whose prefix the key has, and the topic of the key
  * itself, and no other; clients that want the same share a topic; a lack of memory changes
  * nothing. */
+/* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
 

@@ -5,6 +5,7 @@
  * request that waits for a key is woken by each change of it.
  *
  * What happens is drawn at random. The test prints the seed, and ARYAVARTH_SEED repeats it. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,6 +2,7 @@
 /* Promise: what a compaction drops is in the archive (the folder `history`), until it is too old or
  * has too many bytes. The store always knows since when it has every change, whatever happens to
  * that folder. After a full compaction nothing is left of values that were removed. */
+/* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: an archive file that is damaged or lacks a line counts as missing. Each answer to a
  * history query is right or FORGOTTEN, and the history after that file stays readable. */
+/* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a cache evicts the values that were not used for longest, but no lock. Its writers wait
  * for room instead of filling the directory, and are refused only if no room can be made. */
+/* Tier: tsan */
 #include "store/cache/cache.h"
 
 #include <stdio.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: all writes of a batch happen, or none, and others in its group go on. Conditions see the
  * writes before the batch. Nobody reads half of one. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: an acknowledged write is as durable as its mode promises. A write whose sync failed is
  * never acknowledged, shown or tried again. */
+/* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: if a sync is slow enough that it pays, a group waits for as many writes as the last one
  * had. It never waits longer than allowed, or while there is other work. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

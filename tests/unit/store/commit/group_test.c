@@ -2,6 +2,7 @@
 /* Promise: whether a write may happen depends only on its conditions and on the present seq of its
  * key. The writes of one group count before they are on disk: the latest write of a key is found,
  * also in a full group, and the next group begins without any. */
+/* Tier: asan */
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: parts that wait share a sync where nobody else writes; where somebody does, or did a
  * moment ago, few of them go at a time: the more the slower the disk is. */
+/* Tier: tsan */
 #include <string.h>
 
 #include "lib/sim/recorder.h"

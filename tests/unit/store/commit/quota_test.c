@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a quota of keys is exact, however the writes and batches fall into groups. Expired keys
  * do not count, and a write needs one rule of each of its sets. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: no seq is used twice, whatever a crash took back, and none is skipped if nothing can be
  * lost. */
+/* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

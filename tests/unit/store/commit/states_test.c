@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a store that begins to refuse writes reports that once, with what to do, and reports
  * once that it accepts them again. */
+/* Tier: tsan */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>

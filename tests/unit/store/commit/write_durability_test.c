@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a write is as durable as it asks for when that is more than its store gives, and no less
  * than that ever; what it asks for costs its group one sync, and others nothing. */
+/* Tier: tsan */
 #include "env/thread.h"
 #include "lib/sim/recorder.h"
 #include "lib/test.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a compaction frees what is stale and nothing else, during other requests. If it fails,
  * everything is as it was, and a later one can succeed. */
+/* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

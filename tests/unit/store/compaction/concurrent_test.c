@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: during a compaction, readers never see a wrong or missing value, and no write is lost. A
  * second request joins it, and a close ends it. */
+/* Tier: tsan */
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>

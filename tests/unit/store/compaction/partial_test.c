@@ -2,6 +2,7 @@
 /* Promise: a compaction rewrites only the segments that are worth it, one by one or with their
  * neighbours. Removed values do not come back, whichever segments are rewritten and whichever files
  * are left over. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

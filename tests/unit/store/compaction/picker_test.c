@@ -2,6 +2,7 @@
 /* Promise: a compaction merges the segments that are worth it, and leaves the others alone.
  * Tombstones count as freed only if they can go. Small segments become fewer. Segments that do not
  * fit on the disk wait. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: after a successful full compaction, no file has a value that was deleted before the
  * request. A full compaction that cannot drop such a value fails. */
+/* Tier: tsan */
 #include "lib/cluster/node.h"
 #include "lib/sim/hold.h"
 #include "lib/store/compaction.h"

@@ -2,6 +2,7 @@
 /* Promise: a requested compaction starts and ends, whoever cancels it, joins it or asks for more
  * in the meantime, and however little space the disk has. It does nothing if there is nothing to
  * do. */
+/* Tier: tsan */
 #include <errno.h>
 #include <string.h>
 

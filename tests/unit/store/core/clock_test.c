@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: when the clock is set back, what had expired stays expired, whatever is lost or cannot
  * be written; and then time goes on by the clock as it is. */
+/* Tier: tsan */
 #include <stdio.h>
 
 #include "env/thread.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: many threads can use one store. Each sees its own writes, conditions are decided one
  * after the other, and a full queue is reported. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

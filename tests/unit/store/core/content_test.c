@@ -3,6 +3,7 @@
  * back with it, byte for byte, after a restart and a compaction too; what cannot be said is
  * refused; and a value whose time is over is not there from that very millisecond on, whoever sets
  * the clock back. */
+/* Tier: tsan */
 #include <string.h>
 
 #include "lib/store/fixture.h"

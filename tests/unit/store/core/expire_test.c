@@ -2,6 +2,7 @@
 /* Promise: a value whose TTL is over gets an Expire line in the log, by itself or in the next group
  * of writes, and from its millisecond on counts as gone in every way: for reads, lists and
  * preconditions, before that line is there, when it cannot be written, and after a restart. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

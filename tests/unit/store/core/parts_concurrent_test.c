@@ -3,6 +3,7 @@
  * large value reads one that was written, whole, and at the end nothing stale is left behind.
  * Parts that wait neither hold small writes up nor take their room, and none is turned away. Of
  * parts that wait at a time none is stored without the one before it. */
+/* Tier: tsan */
 #include <errno.h>
 #include <stdatomic.h>
 #include <stdio.h>

@@ -2,6 +2,7 @@
 /* Promise: a large value comes back byte for byte, whole and in ranges, however its store ended;
  * nothing of it is seen before its Set; what no present Set names is stale, and goes. Who reads a
  * value reads that one to its end, whatever becomes of its key. */
+/* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a scan looks at a bounded number of keys, whether or not they are there for who asks,
  * tells where it stopped, and goes on from there to the end, in either direction. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

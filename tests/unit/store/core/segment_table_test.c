@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the segment table keeps the segments in order, finds them by slot, keeps each file open
  * while somebody may read it, and sums up their statistics. */
+/* Tier: asan */
 #include "base/alloc.h"
 #include "lib/test.h"
 #include "lib/tmpdir.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the inventory tells which segments are in use, whatever else is in the folder, and
  * changes nothing. Cleaning removes only what is left over. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a node in a cluster finds the vote and the identity that it stored last. It takes no
  * damaged file for an empty one, because it could vote twice then. */
+/* Tier: asan */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a line whose checksum is right is refused all the same where no log has such a line, in
  * words that say what is wrong; and a write that no line could hold is refused before it is one. */
+/* Tier: tsan */
 #include <string.h>
 
 #include "index/index.h"

@@ -3,6 +3,7 @@
  * and compact at full speed.
  *
  * The writes are drawn at random; ARYAVARTH_SEED repeats them, but not the order of the threads. */
+/* Tier: tsan */
 #include <time.h>
 
 #include "base/diag.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a store has the same id as long as its files are there, and another one if it is a new
  * store. So a backup or a copy never goes on with an emptied store. */
+/* Tier: tsan */
 #include <errno.h>
 #include <string.h>
 

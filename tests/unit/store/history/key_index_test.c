@@ -4,6 +4,7 @@
  * compactions.
  *
  * Everything runs on a simulated env. ARYAVARTH_SEED repeats a run. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

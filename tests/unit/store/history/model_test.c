@@ -3,6 +3,7 @@
  * for random points in time and prefixes, with compactions between any two steps of the reader.
  * What others write meanwhile stays. The lines of a whole state make a copy of it. What is not
  * known is never taken for nothing. ARYAVARTH_SEED repeats a run. */
+/* Tier: tsan */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the entries of a key index are sorted as qsort sorts them: few or many, whichever bits
  * differ, and also without memory. */
+/* Tier: asan */
 #include <stdlib.h>
 #include <string.h>
 

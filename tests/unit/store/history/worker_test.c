@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: callers take turns on the history thread, however many queries each has. */
+/* Tier: tsan */
 #include <string.h>
 
 #include "env/latch.h"

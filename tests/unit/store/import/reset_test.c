@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a Reset removes only what it should. If lines begin with one, they make a copy. One that
  * comes later removes nothing that the lines before it did not write. */
+/* Tier: tsan */
 #include <stdio.h>
 
 #include "lib/store/import.h"

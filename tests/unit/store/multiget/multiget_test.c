@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a multi-get gives the values of one point in time, in the order of its keys, whatever is
  * written, expires or is compacted while it runs. */
+/* Tier: tsan */
 #include "store/multiget/multiget.h"
 
 #include <pthread.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: if the power fails while a store gets its first placement, or gives a prefix away, it
  * opens again and knows which shard owns each key, with every step that was acknowledged. */
+/* Tier: tsan */
 #include <string.h>
 
 #include "lib/sim/crash.h"

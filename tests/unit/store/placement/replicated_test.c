@@ -2,6 +2,7 @@
 /* Promise: all nodes of a cluster have the same placements at the same seq, however they start, and
  * a new leader gives no prefix away whose last change the copy lacks. Older programs refuse the
  * directory from the first placement on. */
+/* Tier: tsan */
 #include "lib/cluster/node.h"
 #include "lib/store/files.h"
 #include "lib/test.h"

@@ -3,6 +3,7 @@
  * a bounded number of scripts.
  *
  * ARYAVARTH_SEED repeats a run. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: several nodes replicate one store. The followers have what the leader writes, nobody
  * sees what is not committed, and records that another leader does not have are cut off. */
+/* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a store that is large enough to be loaded by two threads is opened as any other: every
  * change in its order, all counted; and memory that runs out meanwhile is told as that. */
+/* Tier: tsan */
 #include <stdio.h>
 #include <string.h>
 

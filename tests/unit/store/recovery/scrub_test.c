@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the store verifies in the background the segments that an open with a SNAPSHOT did not
  * read. If they are damaged, that is logged, writing ends, and the next open refuses them. */
+/* Tier: tsan */
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>

@@ -6,6 +6,7 @@
  *
  * ARYAVARTH_ROUNDS sets how many processes there are. A failure prints its seed, and ARYAVARTH_SEED
  * repeats the choices, but not the timing. */
+/* Tier: tsan */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>

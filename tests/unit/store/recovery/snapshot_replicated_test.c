@@ -2,6 +2,7 @@
 /* Promise: a node with a replicated store starts the same with its SNAPSHOT as without one. Some of
  * the listed segments may have been merged since. The start reads these after it has taken the rest
  * from SNAPSHOT, so it meets records that are older than what it knows. */
+/* Tier: tsan */
 #include <errno.h>
 #include <string.h>
 

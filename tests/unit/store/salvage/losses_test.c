@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the list of a salvage says what a person needs to know: which batch is incomplete, which
  * segments are missing, and nothing of locations where no data can have been. */
+/* Tier: tsan */
 #include <string.h>
 
 #include "base/diag.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: updates of a key that wait together become one Set, and each gets its own result. None
  * is answered before that Set is stored, applied twice, or based on a value that is gone. */
+/* Tier: tsan */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: MIT
+# shellcheck shell=bash
+# The steps, and parts of steps, that both .ci/run and script/soak know. steps.sh sources this.
+# shellcheck disable=SC2154 # common.sh sets root and jobs
+
+# Builds build/test/aryavarth, as script/test does.
+build_program() {
+	"$root/script/bootstrap" && build_tests "$root/build/test"
+}
+
+# test_in NAME TIER MAKE-ARGUMENT...: runs the tests of a tier in build/NAME, with its sanitizers.
+# The replies are not recorded, as the step `test` has checked them.
+test_in() {
+	local dir=$root/build/$1 sanitizers=("--enable-$2")
+	[[ $2 != asan ]] || sanitizers+=(--enable-ubsan)
+	"$root/script/bootstrap" && build_tests "$dir" --enable-werror "${sanitizers[@]}" &&
+		LARGE_TEST_MIB=6 ARYAVARTH_CRASH_STATES=200 check_tree "$dir" \
+			TESTS="\$($2_tests)" TESTS_ENVIRONMENT='EXCHANGES=; export EXCHANGES;' \
+			"${@:3}"
+}
+
+# build_release COMMIT: builds build/release-COMMIT/aryavarth from the history of git.
+build_release() {
+	local dir=$root/build/release-$1
+	[[ ! -x $dir/aryavarth ]] || return 0
+	git -C "$root" cat-file -e "$1^{commit}" ||
+		die "this clone lacks release $1; run 'git fetch --unshallow' first"
+	say "building release $1"
+	mkdir -p "$dir" && git -C "$root" archive "$1" | tar -xC "$dir" || return
+	# shellcheck disable=SC2016 # for that shell
+	with_dots "$dir/build.log" sh -ec 'cd "$0"; autoreconf -i
+		./configure --disable-tests --disable-dependency-tracking CFLAGS=-O0
+		make -j"$1"' "$dir" "$jobs"
+}
+
+# Upgrades clusters of each commit in ARYAVARTH_RELEASE while clients write. The shards of 3133ebc
+# lack shard IDs and the entry Jump, and have tests of their own.
+upgrade_from_releases() (
+	new=$root/build/test/aryavarth passed=0 failed=0
+	need_packages iproute2 nftables python3 && build_program || exit
+	for commit in $ARYAVARTH_RELEASE; do
+		build_release "$commit" || exit
+		old=$root/build/release-$commit/aryavarth
+		check "a cluster of $commit is upgraded" \
+			in_memory "$root/tests/cluster/upgrade" "$old" "$new"
+		[[ $commit = 3133ebc* ]] || continue
+		ARYAVARTH=$new check "the routes of $commit are repaired" \
+			in_memory "$root/tests/placement/repair-released" "$old"
+		check "shards of $commit are upgraded" \
+			in_memory "$root/tests/placement/clusters/upgrade.py" "$old" "$new"
+	done
+	printf '%d passed, %d failed\n' "$passed" "$failed"
+	((failed == 0))
+)
+
+step_archive() {
+	"$root/script/check-dist"
+}
+
+step_pages() {
+	build_program && in_memory "$root/script/check-pages" "$root/build/test/aryavarth"
+}
+
+# Here the tests meet Debian 13's libraries, the optimiser of a release, a disk, and a user without
+# privileges. They try five times as many cases as in script/test.
+step_container() {
+	ARYAVARTH_ONE_IN=5 "$root/docker/check"
+}

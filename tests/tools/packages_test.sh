@@ -1,0 +1,86 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Promise: the scripts wait while another program holds a lock of apt or dpkg, finish an
+# installation that was interrupted, and show apt's progress, or else why it failed.
+# Tier: plain
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+
+# Stand-ins for the system's tools, with their messages. The files of this folder are their state.
+cd "$work" || exit 1
+mkdir bin updates
+export DPKG_ADMINDIR=$work
+cat >bin/apt-get <<'END'
+#!/bin/sh
+echo "apt-get $*" >>calls
+if [ -s locks ]; then
+	head -n 1 locks >&2
+	sed -i 1d locks
+	exit 100
+fi
+case $* in
+*update) exit 0 ;;
+*--fix-broken*) : >states ;;
+*unknown) echo 'E: Unable to locate package unknown' >&2 && exit 100 ;;
+esac
+[ ! -e updates/0000 ] && [ ! -s states ] || { echo 'E: dpkg was interrupted' >&2; exit 100; }
+echo 'Selecting previously unselected package jq.'
+echo 'pmstatus:jq:amd64:42.8571:Unpacking jq (amd64)'
+END
+cat >bin/dpkg <<'END'
+#!/bin/sh
+echo "dpkg $*" >>calls
+rm -f updates/0000
+sed -i '/^unpacked/d' states
+[ ! -s states ]
+END
+cat >bin/dpkg-query <<'END'
+#!/bin/sh
+case $* in
+*Eflag*) sed -n 's/^half-installed/reinstreq/p' states ;;
+*binary:Package*) cat states ;;
+esac
+END
+printf '#!/bin/sh\nexec "$@"\n' >bin/sudo
+printf '#!/bin/sh\n' >bin/sleep
+chmod +x bin/*
+touch locks states
+
+# install STATUS PACKAGE: need_packages ends so. It takes no turns with the real scripts.
+install() {
+	: >calls
+	status=0
+	# shellcheck disable=SC2016 # for that shell
+	PATH=$work/bin:$PATH bash -c '. "$0/script/lib/common.sh"; in_turn() { "${@:2}"; }
+		set -euo pipefail; need_packages "$1"' "$top" "$2" >out 2>err || status=$?
+	[ $status -eq "$1" ] || fail "installing $2 ends with $status: $(cat out err calls)"
+}
+
+install 0 jq
+printed '==> installing jq\n[42/100] Unpacking jq (amd64)\n'
+check "a sound system needs no repair" [ "$(grep -c 'dpkg \|fix-broken' calls)" -eq 0 ]
+
+cat >locks <<'END'
+E: Could not get lock /var/lib/apt/lists/lock. It is held by process 7 (apt-get)
+E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 8 (unattended-upgr)
+dpkg: error: dpkg frontend lock was locked by another process with pid 8
+END
+install 0 jq
+check "it says for whom it waits" grep -q 'waiting for .*process 7 (apt-get)' out
+check "a lock is no error" [ ! -s err ]
+check "it tries until the locks are free" [ "$(grep -c update calls)" -eq 4 ]
+
+install 100 unknown
+complained 'Unable to locate package unknown'
+check "another error is not tried again" [ "$(grep -c unknown calls)" -eq 1 ]
+
+touch updates/0000
+echo 'unpacked make' >states
+install 0 jq
+check "it says that it repairs" grep -q 'finishing an installation' out
+check "dpkg configures what was unpacked" grep -qx 'dpkg --configure -a' calls
+
+echo 'half-installed gcc' >states
+install 0 jq
+check "a package that was unpacked in part comes again" grep -q -e '--reinstall gcc$' calls
+finish

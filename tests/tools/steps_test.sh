@@ -1,0 +1,38 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Promise: .ci/run and script/soak add up their steps, and fail if any step fails, dies or does not
+# run, in whichever row it is and whatever an earlier run has left.
+# Tier: plain
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+
+cd "$work" || exit 1
+mkdir script
+cp -R "$top/script/lib" script
+cat >run <<'END'
+. script/lib/steps.sh
+set -uo pipefail
+step_good() { echo '2 passed, 0 failed'; }
+step_bad() {
+	case $HOW in
+	counts) echo '0 passed, 1 failed' ;;
+	fails) false ;;
+	dies) die "no root" ;;
+	esac
+}
+run_steps logs "$@"
+END
+
+# ends STATUS LAST-LINE STEP...
+ends() {
+	status=0
+	bash run "${@:3}" >out 2>&1 || status=$?
+	[[ $status = "$1" && $(tail -n 1 out) = "$2" ]] || fail "$HOW, ${*:3}: $(cat out)"
+}
+for row in '' + -; do
+	HOW=passes ends 0 '2 passed, 0 failed' "${row}bad" "${row}good"
+	for how in counts fails dies; do
+		HOW=$how ends 1 '2 passed, 1 failed' "${row}bad" "${row}good"
+	done
+done
+finish

@@ -1,0 +1,71 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Promise: script/test starts the slowest tests first, records their seconds, and shows progress. It
+# ends with the reasons for skips, the logs of failures, what the build lacks, and the count.
+# Tier: plain
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+
+# A project with our scripts, and with tests of every outcome.
+cd "$work" || exit 1
+unset MAKEFLAGS MAKELEVEL MFLAGS TESTS BUILD_DIR CFLAGS
+mkdir -p script build-aux m4 src tests
+cp -R "$top/script/lib" "$top/script/test" script
+cp "$top/build-aux/run-test" build-aux
+touch build-aux/dist.mk {src,tests}/{local,sources}.mk
+echo 'exit 0' >script/bootstrap
+chmod -R u+w . && chmod +x script/bootstrap
+cat >configure.ac <<'END'
+AC_INIT([small], [1])
+AC_CONFIG_AUX_DIR([build-aux])
+AM_INIT_AUTOMAKE([foreign])
+AC_CONFIG_FILES([Makefile])
+AC_OUTPUT
+END
+{
+	grep '^TEST_\|LOG_COMPILER' "$top/Makefile.am"
+	echo 'TESTS = tests/quick.sh tests/absent.sh tests/wrong.sh tests/slow.sh'
+	echo 'libtestary.a: ; @echo "  AR       $@"; touch $@'
+} >Makefile.am
+# shellcheck disable=SC2016 # for that shell
+echo 'echo "one in $ARYAVARTH_ONE_IN"; echo "skipped: no zsh"' >tests/quick.sh
+echo 'echo "skipped: no mounts"; exit 77' >tests/absent.sh
+echo 'echo "FAILED: the cause"; seq 1001 1100; exit 1' >tests/wrong.sh
+echo 'sleep 0.1' >tests/slow.sh
+printf '9 tests/slow.sh\n3 tests/wrong.sh\n' >tests/seconds
+
+# shellcheck disable=SC2016 # for that shell
+in_order() {
+	printf 'tests/%s.sh\n' quick absent wrong slow |
+		bash -c '. script/lib/common.sh; slowest_first build/test' | xargs
+}
+check "a new folder goes by tests/seconds" \
+	[ "$(in_order)" = 'tests/slow.sh tests/wrong.sh tests/quick.sh tests/absent.sh' ]
+
+script/test >err 2>&1 && fail "a failed test does not fail the script"
+complained '^\[[1-4]/4\] FAILED: tests/wrong.sh$'
+complained '^\[4/4\] '
+complained '^skipped tests/absent: no mounts$'
+complained '^skipped a part of tests/quick: no zsh$'
+complained '^FAILED: the cause$'
+complained '^1100$'
+check "only the end of a log is shown" [ "$(grep -c '^1001$' err)" -eq 0 ]
+check "make's own summary is not" [ "$(grep -c 'make\|TOTAL' err)" -eq 0 ]
+tail -n 4 err >out
+check "what the build lacks comes last" grep -q 'built without clusters' out
+check "the last line counts" [ "$(tail -n 1 err)" = '2 passed, 1 failed' ]
+check "the default is a sample" grep -qx 'one in 25' build/test/tests/quick.log
+check "each test's seconds are recorded" [ "$(grep -c '^[0-9.]* tests/' build/test/seconds)" -eq 4 ]
+check "they are its own" grep -q '^[0-9.]*[1-9][0-9.]* tests/slow.sh$' build/test/seconds
+
+printf '50 tests/absent.sh\n40 tests/quick.sh\n1 tests/slow.sh\n' >build/test/seconds
+check "the last run counts more than tests/seconds" \
+	[ "$(in_order)" = 'tests/absent.sh tests/quick.sh tests/wrong.sh tests/slow.sh' ]
+TESTS=tests/quick.sh script/test --all >err 2>&1 || fail "one test fails: $(cat err)"
+check "--all tries every case" grep -qx 'one in 1' build/test/tests/quick.log
+check "the others keep their seconds" grep -qx '50 tests/absent.sh' build/test/seconds
+
+# A failure in a subshell counts.
+printf '. "%s/tests/lib/shell.sh"\necho | fail piped\nfinish\n' "$top" >piped.sh
+ARYAVARTH=$aryavarth bash piped.sh >out && fail "a failure in a pipeline is lost"
+finish
