@@ -105,7 +105,7 @@ static void parse_object(struct ary_importer *importer)
 	const struct ary_bytes line = normalize_line(importer);
 	enum ary_status status = ary_change_decode(line, &importer->scratch, &change, &err);
 	/* The server takes an array for a transaction only if it is plain text. */
-	if (number == 1 && line.data[0] == '[' && !ary_transcode_is_plain(&importer->transcoder))
+	if (line.data[0] == '[' && !ary_transcode_is_plain(&importer->transcoder))
 		status = ary_fail(&err, ARY_CORRUPT,
 				  "a transaction must be plain UTF-8, but this array is %s",
 				  ary_transcode_hint(&importer->transcoder));

@@ -75,6 +75,7 @@ names_utf16() {
 		check "$1 $2 in $encoding: $(cat answer)" grep -q 'UTF-16; convert it' answer
 	done
 }
+names_utf16 POST /changes "$(printf '\r\n[{"cmd":"Rm","key":"text"}]')"
 names_utf16 POST /changes '[{"cmd":"Rm","key":"text"}]'
 names_utf16 PATCH /keys/text '{"a":1}'
 names_utf16 PUT /places '{"":{"state":"here"}}'
