@@ -68,6 +68,15 @@ are_fine() {
 for name in TOKNES TOKEN TOKEN_FILE TOKENS_FILE; do
 	is_ignored $name 'ARYAVARTH_TOKENS?'
 done
+is_ignored TLS_CERT_FILE 'ARYAVARTH_TLS_CERT?'
+is_ignored CERT_PATH 'ARYAVARTH_TLS_CERT?'
+is_ignored TTL 'ARYAVARTH_DEFAULT_TTL?'
+for name in aryavarth_tokens ARYAVRTH_TOKENS "$(printf '\357\273\277')ARYAVARTH_TOKENS"; do
+	start_with "$name=secret"
+	complained 'variable_ignored .*did you mean ARYAVARTH_TOKENS?'
+done
+complained 'byte order mark'
+are_fine ARYA_TOKENS=x ARYAVARTH_=
 is_ignored PORT 'ARYAVARTH_LISTEN?'
 is_ignored DATA_DIR 'ARYAVARTH_DIR?'
 is_ignored dir 'ARYAVARTH_DIR?'

@@ -55,6 +55,8 @@ static const struct synonym option_synonyms[] = {
 	{ "v", "log-level" }, { "verbose", "log-level" }, { "debug", "log-level" },
 	{ "q", "log-level" }, { "quiet", "log-level" },
 	{ "cors", "cors-origin" }, { "origin", "cors-origin" }, { "hosts", "host-names" },
+	{ "cert", "tls-cert" }, { "client-ca", "tls-client-ca" }, { "auth", "tokens" },
+	{ "ttl", "default-ttl" },
 	{ "fsync", "durability" }, { "sync", "durability" }, { "timeout", "timeout-ms" },
 	{ NULL, NULL },
 };

@@ -64,7 +64,7 @@ static bool is_for_client(const struct ary_config *config, const char *name)
 /* Returns the option of `serve` that the variable NAME is or resembles; NULL: none. */
 static const struct ary_option *find_nearest(const char *name)
 {
-	char *flag = ary_strdup(name + strlen(PREFIX));
+	char *flag = ary_strdup(strchr(name, '_') + 1);
 	size_t count;
 	const struct ary_option *options = ary_options(&count);
 	const char *meant;
@@ -72,6 +72,10 @@ static const struct ary_option *find_nearest(const char *name)
 	for (char *at = flag; *at != '\0'; at++)
 		*at = (char)(*at == '_' ? '-' : tolower((unsigned char)*at));
 	meant = ary_suggest_option(ARY_FOR_SERVE, ary_bytes_of(flag));
+	if (meant == NULL && (ends_with(flag, "-file") || ends_with(flag, "-path"))) {
+		*strrchr(flag, '-') = '\0';
+		meant = ary_suggest_option(ARY_FOR_SERVE, ary_bytes_of(flag));
+	}
 	free(flag);
 	for (size_t i = 0; i < count && meant != NULL; i++)
 		if (options[i].commands & ARY_FOR_SERVE && strcmp(options[i].flag, meant) == 0)
@@ -98,22 +102,42 @@ static void warn(const char *name)
 			 "name=%s hint=\"--%s has no variable; use the flag\"", quoted,
 			 option->flag);
 	} else if (strcmp(name, meant) != 0) {
-		ary_diag(ARY_DIAG_WARN, "variable_ignored", "name=%s hint=\"did you mean %s?\"",
-			 quoted, meant);
+		bool has_mark = ary_bytes_skip_bom(ary_bytes_of(name)).size < strlen(name);
+
+		ary_diag(ARY_DIAG_WARN, "variable_ignored", "name=%s hint=\"%sdid you mean %s?\"",
+			 quoted, has_mark ? "the name begins with a byte order mark; " : "", meant);
 	}
+}
+
+/* Whether NAME begins nearly as ours do: in lower case, with a typo, or after the byte order mark
+ * of a file. */
+static bool resembles_ours(const char *name)
+{
+	struct ary_bytes rest;
+	struct ary_bytes word = ary_bytes_cut(ary_bytes_skip_bom(ary_bytes_of(name)), '_', &rest);
+
+	return rest.size > 0 && word.size <= ARY_EDIT_BYTES_MAX &&
+	       (ary_bytes_are_caseless(word, "aryavarth") ||
+		ary_bytes_edit_distance(word, ary_bytes_of("ARYAVARTH")) <= 2);
+}
+
+/* Whether the variable NAME is meant for another program than `serve`. */
+static bool is_for_others(const struct ary_config *config, const char *name, const char *value)
+{
+	if (is_service_link(name, value))
+		return true;
+	return strncmp(name, PREFIX, strlen(PREFIX)) == 0 &&
+	       (is_for_client(config, name) || is_among(name, test_names));
 }
 
 void ary_ignored_variables_warn(const struct ary_config *config)
 {
 	for (char *const *entry = ary_variable_list(); *entry != NULL; entry++) {
-		if (strncmp(*entry, PREFIX, strlen(PREFIX)) != 0)
-			continue;
 		char *name = ary_strdup(*entry);
-		name[strcspn(name, "=")] = '\0';
-		char *value = ary_variable_read(name);
 
-		if (value != NULL && !is_service_link(name, value) &&
-		    !is_for_client(config, name) && !is_among(name, test_names))
+		name[strcspn(name, "=")] = '\0';
+		char *value = resembles_ours(name) ? ary_variable_read(name) : NULL;
+		if (value != NULL && !is_for_others(config, name, value))
 			warn(name);
 		free(value);
 		free(name);
