@@ -21,7 +21,7 @@ RUN /src/script/bootstrap && chown -R 65532:65532 /src /build
 # As in the image: without root, and with the data on a disk.
 USER 65532:65532
 RUN TMPDIR=/tmp BUILD_DIR=/build CFLAGS=-O2 /src/script/test --with-cluster --with-jose \
-	LDFLAGS=-s && rm -r /build/tests
+	--enable-werror LDFLAGS=-s && rm -r /build/tests
 
 FROM debian:trixie-slim
 RUN apt-get update \

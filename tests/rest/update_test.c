@@ -59,7 +59,7 @@ static const char *header(const char *name)
 static void expect_body(long status, const char *text)
 {
 	assert_int_equal(status, 200);
-	assert_string_equal(reply.body, text);
+	assert_string_equal((const char *)reply.body, text);
 }
 
 static void expect_problem(long status, long wanted, const char *slug)

@@ -14,7 +14,7 @@ enum { TIME_MS = 1234 };
 static void expect(struct ary_buf *text, const char *expected)
 {
 	assert_true(ary_buf_append(text, (struct ary_bytes){(const uint8_t *)"", 1}));
-	assert_string_equal(text->data, expected);
+	assert_string_equal((const char *)text->data, expected);
 	text->size = 0;
 }
 

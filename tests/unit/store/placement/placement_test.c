@@ -396,7 +396,8 @@ TEST(longest_prefix_counts)
 			 ARY_PLACEMENT_HERE);
 	assert_int_equal(ary_placements_find(placements, ary_bytes_of("p/z"))->state,
 			 ARY_PLACEMENT_AWAY);
-	assert_string_equal(ary_placements_find(placements, ary_bytes_of("r1"))->at.data, C);
+	assert_string_equal(
+		(const char *)ary_placements_find(placements, ary_bytes_of("r1"))->at.data, C);
 	assert_int_equal(ary_placements_find(NULL, ary_bytes_of("p/"))->state, ARY_PLACEMENT_HERE);
 	assert_false(ary_placements_have_one_owner(placements, ary_bytes_of("")));
 	assert_false(ary_placements_have_one_owner(placements, ary_bytes_of("p/x")));
