@@ -193,8 +193,8 @@ ARY_MUST_CHECK enum ary_status ary_file_truncate(struct ary_file *file, uint64_t
 ARY_MUST_CHECK enum ary_status ary_file_sync(struct ary_file *file, struct ary_error *err);
 
 /* Maps the first BYTES of FILE into memory if the system can, including those that the file does
- * not have yet. Once ary_file_read_cached has found that the file system lacks RWF_NOWAIT, short
- * reads copy from that map.
+ * not have yet. If the file system lacks RWF_NOWAIT, a short ary_file_read_cached copies from that
+ * map.
  * Nothing else changes: a read that would have failed still fails in the same way.
  * Call it at most once, right after the file was opened and before other threads use it. From then
  * on the file must be written only through FILE. */

@@ -183,12 +183,12 @@ static enum ary_status file_size(struct ary_file *file, uint64_t *out, struct ar
 /* Reads from the memory map. False: the caller must use a system call. The map is never read beyond
  * the known end of the file.
  *
- * Only file systems without RWF_NOWAIT use the map. On the others a system call is cheap, and a
- * page fault may map a whole folio of 2 MiB, which stays resident. */
+ * Only cached reads on file systems without RWF_NOWAIT use the map. A page fault may map a whole
+ * folio of 2 MiB, which stays resident. So scattered reads, such as those of the history's index,
+ * would make memory grow with the log. */
 static bool read_mapped(struct posix_file *self, uint64_t offset, void *data, size_t size)
 {
-	if (self->map == NULL || size > MAPPED_READ_BYTES_MAX ||
-	    !atomic_load_explicit(&self->lacks_nowait, memory_order_relaxed))
+	if (self->map == NULL || size > MAPPED_READ_BYTES_MAX)
 		return false;
 	uint64_t end = atomic_load_explicit(&self->mapped_size, memory_order_acquire);
 	return offset <= end && size <= end - offset &&
@@ -212,7 +212,7 @@ static enum ary_status file_read_at(struct ary_file *file, uint64_t offset, void
 {
 	struct posix_file *self = file_of(file);
 	unsigned tries = 0;
-	size_t done = read_mapped(self, offset, data, size) ? size : 0;
+	size_t done = 0;
 
 	if (size >= SEQUENTIAL_BYTES_MIN)
 		advise(self, false);
@@ -239,9 +239,8 @@ static bool is_nowait_refused(void)
 	return errno == EOPNOTSUPP || errno == ENOSYS || errno == EPERM || errno == EINVAL;
 }
 
-/* Reads only from the page cache. Does not use the memory map, where a page fault would block the
- * thread. Without RWF_NOWAIT, asks mincore first. The read can then block only if a page is evicted
- * between mincore and the read. */
+/* Reads only from the page cache. Without RWF_NOWAIT, asks mincore first. The read can then block
+ * only if a page is evicted between mincore and the read. */
 static enum ary_status file_read_cached(struct ary_file *file, uint64_t offset, void *data,
 					size_t size, size_t *read_out, struct ary_error *err)
 {
@@ -262,7 +261,10 @@ static enum ary_status file_read_cached(struct ary_file *file, uint64_t offset, 
 	}
 	if (!ary_posix_map_is_resident(self->map, self->fd, offset, size))
 		return ary_fail(err, ARY_WOULD_BLOCK, "not in the page cache");
-	return file_read_at(file, offset, data, size, read_out, err);
+	if (!read_mapped(self, offset, data, size))
+		return file_read_at(file, offset, data, size, read_out, err);
+	*read_out = size;
+	return ARY_OK;
 }
 
 /* Notes that the file has at least END bytes. Only one thread writes at a time. */

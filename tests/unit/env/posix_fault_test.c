@@ -233,7 +233,7 @@ TEST(cached_read_asks_mincore_without_nowait)
 }
 
 /* Pages that are read through the map stay resident. */
-TEST(only_a_file_system_without_nowait_uses_the_map)
+TEST(only_a_cached_read_without_nowait_uses_the_map)
 {
 	char byte;
 	size_t size;
@@ -245,8 +245,10 @@ TEST(only_a_file_system_without_nowait_uses_the_map)
 	plan = (struct plan){.failures = 1, .os_errno = EOPNOTSUPP};
 	assert_int_equal(read_cached(), ARY_OK);
 	plan = (struct plan){0};
-	assert_int_equal(ary_file_read_at(file, 0, &byte, 1, &size, NULL), ARY_OK);
+	assert_int_equal(read_cached(), ARY_OK);
 	assert_int_equal(plan.calls, 0);
+	assert_int_equal(ary_file_read_at(file, 0, &byte, 1, &size, NULL), ARY_OK);
+	assert_int_equal(plan.calls, 1);
 }
 
 TEST(only_long_reads_have_readahead)

@@ -32,12 +32,22 @@ struct scene {
 	size_t page_bytes;
 };
 
-/* As on FUSE or NFS. Other file systems do not use the map. */
+/* As on overlayfs, FUSE or NFS. Other file systems do not use the map. */
 ssize_t preadv2(int fd, const struct iovec *parts, int count, off_t offset, int flags)
 {
 	(void)fd, (void)parts, (void)count, (void)offset, (void)flags;
 	errno = EOPNOTSUPP;
 	return -1;
+}
+
+/* The pages seem to be in memory, also those that are lost a moment later. */
+int mincore(void *start, size_t bytes, unsigned char *pages)
+{
+	size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
+
+	(void)start;
+	memset(pages, 1, (bytes + page_bytes - 1) / page_bytes);
+	return 0;
 }
 
 static int set_up(void **state)
@@ -99,15 +109,10 @@ static bool fill(struct scene *scene, struct ary_file *file, size_t from, size_t
 static struct ary_file *make_file(struct scene *scene, const char *name)
 {
 	struct ary_file *file;
-	uint8_t byte;
-	size_t size;
 
 	if (ary_file_open(scene->dir, name, ARY_OPEN_CREATE_NEW, &file, NULL) != ARY_OK)
 		return NULL;
 	ary_file_map(file, PAGES * scene->page_bytes);
-	/* The first cached read finds that RWF_NOWAIT is refused. */
-	if (ary_file_read_cached(file, 0, &byte, 1, &size, NULL) != ARY_WOULD_BLOCK)
-		return NULL;
 	return fill(scene, file, 0, PAGES) ? file : NULL;
 }
 
@@ -125,7 +130,7 @@ static size_t read_bytes(struct ary_file *file, uint64_t offset)
 	uint8_t got[READ_BYTES] = {0};
 	size_t size = 0;
 
-	if (ary_file_read_at(file, offset, got, sizeof(got), &size, NULL) != ARY_OK)
+	if (ary_file_read_cached(file, offset, got, sizeof(got), &size, NULL) != ARY_OK)
 		return SIZE_MAX;
 	for (size_t i = 0; i < size; i++) {
 		if (got[i] != FILL)

@@ -25,12 +25,22 @@ struct scene {
 	uint8_t *content; /* of PAGES pages */
 };
 
-/* As on FUSE or NFS. Other file systems do not use the map. */
+/* As on overlayfs, FUSE or NFS. Other file systems do not use the map. */
 ssize_t preadv2(int fd, const struct iovec *parts, int count, off_t offset, int flags)
 {
 	(void)fd, (void)parts, (void)count, (void)offset, (void)flags;
 	errno = EOPNOTSUPP;
 	return -1;
+}
+
+/* The pages seem to be in memory, also those that are lost a moment later. */
+int mincore(void *start, size_t bytes, unsigned char *pages)
+{
+	size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
+
+	(void)start;
+	memset(pages, 1, (bytes + page_bytes - 1) / page_bytes);
+	return 0;
 }
 
 static int set_up(void **state)
@@ -63,13 +73,9 @@ GROUP(set_up, tear_down);
 static struct ary_file *make_file(struct scene *scene, const char *name, uint64_t map_bytes)
 {
 	struct ary_file *file;
-	uint8_t byte;
-	size_t size;
 
 	assert_int_equal(ary_file_open(scene->dir, name, ARY_OPEN_CREATE_NEW, &file, NULL), ARY_OK);
 	ary_file_map(file, map_bytes);
-	/* The first cached read finds that RWF_NOWAIT is refused. */
-	assert_int_equal(ary_file_read_cached(file, 0, &byte, 1, &size, NULL), ARY_WOULD_BLOCK);
 	return file;
 }
 
@@ -92,7 +98,7 @@ static void expect(struct scene *scene, struct ary_file *file, uint64_t offset, 
 
 	assert_true(size <= sizeof(got));
 	memset(got, 0xee, sizeof(got));
-	assert_int_equal(ary_file_read_at(file, offset, got, size, &got_bytes, NULL), ARY_OK);
+	assert_int_equal(ary_file_read_cached(file, offset, got, size, &got_bytes, NULL), ARY_OK);
 	assert_int_equal(got_bytes, expected);
 	assert_memory_equal(got, scene->content + offset, expected);
 }
