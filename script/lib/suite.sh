@@ -142,25 +142,25 @@ tell_results() {
 # TESTS=... names. Shows the logs of those that fail, and ends with the verdict. It runs three at a
 # time for each processor, because most wait for deadlines, slow clients or syncs.
 check_tree() {
-	local dir=$1 status=0 tests programs at_once=$((jobs < 8 ? 3 * jobs : 24))
+	local dir=$1 status=0 chosen programs at_once=$((jobs < 8 ? 3 * jobs : 24))
 	shift
 	# shellcheck disable=SC2016 # variables of make
-	mapfile -t tests < <(print_make "$dir" '$(TESTS)' "$@" | slowest_first "$dir")
+	mapfile -t chosen < <(print_make "$dir" '$(TESTS)' "$@" | slowest_first "$dir")
 	# shellcheck disable=SC2016
 	programs=$(print_make "$dir" '$(filter $(check_PROGRAMS),$(TESTS))' "$@" | xargs)
 	set -- CONTRACT=required AM_COLOR_TESTS=no VERBOSE= "$@" check_PROGRAMS="$programs" \
-		TESTS="${tests[*]}"
+		TESTS="${chosen[*]}"
 	rm -f "$dir/test-suite.log" "$dir/tests/contract/recorded.log"
 	say "building the tests"
 	# shellcheck disable=SC2086 # a list of words
 	in_turn "$dir" run_make "$dir" "$@" libtestary.a $programs ||
 		{ print_verdict /dev/null 1; return; }
-	say "running ${#tests[@]} tests in $dir"
+	say "running ${#chosen[@]} tests in $dir"
 	(set -o pipefail && in_memory make -s -C "$dir" -j"$at_once" check "$@" 2>&1 |
-		follow_tests ${#tests[@]}) || status=$?
-	record_seconds "$dir" "${tests[@]}"
+		follow_tests ${#chosen[@]}) || status=$?
+	record_seconds "$dir" "${chosen[@]}"
 	((status != 0)) || rm -rf "$dir/tests/exchanges"
 	grep -s 'held against the description' "$dir/tests/contract/recorded.log" || :
-	tell_results "$dir" "${tests[@]}"
+	tell_results "$dir" "${chosen[@]}"
 	print_verdict "$dir/test-suite.log" "$status" "$dir"
 }

@@ -29,7 +29,8 @@ export LC_ALL
 # What the servers said last says more than the checks that failed.
 show_logs() {
 	for log in "$work"/serve "$work"/log?; do
-		[ ! -s "$log" ] || { echo "${log##*/}:"; tail -n 30 "$log" | cut -c -600; }
+		[ ! -f "$log" ] || [ ! -s "$log" ] ||
+			{ echo "${log##*/}:"; tail -n 30 "$log" | cut -c -600; }
 	done
 }
 

@@ -22,7 +22,7 @@ touch tests/new/helper.sh
 # has_list VARIABLE WORDS
 has_list() {
 	local words
-	words=$(MAKEFLAGS='' make -s -f tests/sources.mk --eval="list: ; @echo \$($1)" list)
+	words=$(env -i PATH="$PATH" make -s -f tests/sources.mk --eval="list: ; @echo \$($1)" list)
 	[[ ${words//%D%\//} = "$2" ]] || { echo "not ok: $1 is $words"; exit 1; }
 }
 has_list check_PROGRAMS 'unit/store/core/new_test new/other_test'

@@ -42,7 +42,7 @@ in_order() {
 check "a new folder goes by tests/seconds" \
 	[ "$(in_order)" = 'tests/slow.sh tests/wrong.sh tests/quick.sh tests/absent.sh' ]
 
-script/test >err 2>&1 && fail "a failed test does not fail the script"
+bash script/test >err 2>&1 && fail "a failed test does not fail the script"
 complained '^\[[1-4]/4\] FAILED: tests/wrong.sh$'
 complained '^\[4/4\] '
 complained '^skipped tests/absent: no mounts$'
@@ -61,7 +61,7 @@ check "they are its own" grep -q '^[0-9.]*[1-9][0-9.]* tests/slow.sh$' build/tes
 printf '50 tests/absent.sh\n40 tests/quick.sh\n1 tests/slow.sh\n' >build/test/seconds
 check "the last run counts more than tests/seconds" \
 	[ "$(in_order)" = 'tests/absent.sh tests/quick.sh tests/wrong.sh tests/slow.sh' ]
-TESTS=tests/quick.sh script/test --all >err 2>&1 || fail "one test fails: $(cat err)"
+TESTS=tests/quick.sh bash script/test --all >err 2>&1 || fail "one test fails: $(cat err)"
 check "--all tries every case" grep -qx 'one in 1' build/test/tests/quick.log
 check "the others keep their seconds" grep -qx '50 tests/absent.sh' build/test/seconds
 
