@@ -50,8 +50,10 @@ with_lock() {
 	return $status
 }
 
+# The status needs a descriptor of its own, because apt closes it for the scripts of the packages.
+# sudo would not pass that descriptor on.
 apt_get() {
-	with_lock apt-get -qq -o Dpkg::Use-Pty=0 -o APT::Status-Fd=1 "$@"
+	with_lock sh -c 'exec apt-get -qq -o Dpkg::Use-Pty=0 -o APT::Status-Fd=3 "$@" 3>&1' sh "$@"
 }
 
 # Prints the packages that are unpacked or configured only in part.

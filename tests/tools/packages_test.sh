@@ -25,7 +25,10 @@ case $* in
 esac
 [ ! -e updates/0000 ] && [ ! -s states ] || { echo 'E: dpkg was interrupted' >&2; exit 100; }
 echo 'Selecting previously unselected package jq.'
-echo 'pmstatus:jq:amd64:42.8571:Unpacking jq (amd64)'
+# The scripts of packages would lose their output if the status went there.
+case $* in
+*Status-Fd=3*) echo 'pmstatus:jq:amd64:42.8571:Unpacking jq (amd64)' >&3 ;;
+esac
 END
 cat >bin/dpkg <<'END'
 #!/bin/sh
