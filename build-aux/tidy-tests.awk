@@ -10,35 +10,44 @@ function finding(file, what) {
 }
 
 # Notes that this file names each path or file name in TEXT.
-function note_names(text,   count, word, i) {
-	count = split(text, word, /[^A-Za-z0-9_.\/-]+/)
-	for (i = 1; i <= count; i++)
-		if (word[i] != "")
-			names[FILENAME] = names[FILENAME] " /" word[i]
+function note_names(text) {
+	gsub(/[^A-Za-z0-9_.\/-]+/, " ", text)
+	lines[FILENAME, ++line_count[FILENAME]] = text
 }
 
-# Whether the words of FILE name TEST: with its folder, alone, or after a variable. A file name
-# without an ending, such as `run`, is also a word of English, so its folder must come with it.
-function is_named(file, test,   count, part, name) {
-	count = split(test, part, "/")
-	name = part[count]
-	if (index(names[file] " ", "/" part[count - 1] "/" name " ") > 0)
-		return 1
-	return name ~ /\./ && (index(names[file] " ", " /" name " ") > 0 ||
-	    match(names[file] " ", " /(\\.|[a-z_]+)/" name " ") > 0)
+# Notes by which words a script may name this file: with its folder, or alone. A file name without
+# an ending, such as `run`, is also a word of English, so its folder must come with it.
+function note_file(   count, part) {
+	count = split(FILENAME, part, "/")
+	files[part[count - 1] "/" part[count]] = files[part[count - 1] "/" part[count]] " " FILENAME
+	if (part[count] ~ /\./)
+		files[part[count]] = files[part[count]] " " FILENAME
 }
 
-function reach(file,   other) {
+function reach_files(name,   count, file) {
+	if (name in files)
+		for (count = split(files[name], file, " "); count > 0; count--)
+			reach(file[count])
+}
+
+# Notes that FILE runs, and so do the files that it names. In $here/NAME, the name counts as alone.
+function reach(file,   line, word, i, part, count) {
 	if (file in reached)
 		return
 	reached[file]
-	for (other in names)
-		if (other ~ /^tests\// && !(other in reached) && is_named(file, other))
-			reach(other)
+	for (line = 1; line <= line_count[file]; line++)
+		for (i = split(lines[file, line], word, " "); i > 0; i--) {
+			count = split(word[i], part, "/")
+			if (count > 1)
+				reach_files(part[count - 1] "/" part[count])
+			if (count <= 2)
+				reach_files(part[count])
+		}
 }
 
 FNR == 1 {
-	names[FILENAME] = ""
+	line_count[FILENAME] = 0
+	note_file()
 	is_python = FILENAME ~ /\.py$/ || /^#!.*python/
 	in_docstring = 0
 	if (FILENAME ~ /^tests\// && FILENAME !~ /^tests\/(lib|bench)\// &&
@@ -63,7 +72,7 @@ is_python && /^(import|from) / { note_names($2 ".py") }
 }
 
 END {
-	for (file in names) {
+	for (file in line_count) {
 		if (file in tier ? file ~ /(\.sh|_test\.c|_fuzz\.c)$/ : file !~ /^tests\//)
 			reach(file)
 		if (file in tier && tier[file] !~ /^(plain|asan|tsan)$/)
