@@ -62,7 +62,7 @@ step_pages() {
 }
 
 # Here the tests meet Debian 13's libraries, the optimiser of a release, a disk, and a user without
-# privileges. They try five times as many cases as in script/test.
+# privileges. They try more cases than in script/test.
 step_container() {
 	ARYAVARTH_ONE_IN=5 "$root/docker/check"
 }

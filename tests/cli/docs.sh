@@ -119,6 +119,7 @@ for file in "$top"/README.md "$top"/docs/*.md; do
 	grep -q '^```sh$' "$file" || continue
 	page=${file#"$top/"}
 	[ "$page" = "${only_page:-$page}" ] || continue
+	[ "$page" = "${only_page:-README.md}" ] || is_due || continue
 	[ "$page" != docs/CLUSTER.md ] || can_share || continue
 	mkdir "$work/page"
 	cd "$work/page" || exit 1
@@ -157,5 +158,6 @@ for file in "$top"/README.md "$top"/docs/*.md; do
 	[ -z "$copy_pid" ] || wait $copy_pid
 	rm -r "$work/page"
 done
-[ -n "$only_page" ] || check "the pages show the program at work ($all commands)" [ "$all" -ge 110 ]
+[ -n "$only_page" ] || [ $one_in_few -gt 1 ] ||
+	check "the pages show the program at work ($all commands)" [ "$all" -ge 110 ]
 finish

@@ -112,7 +112,8 @@ is_stored k40 v40 --dir again
 expect 0 export --dir again
 sed 's/"upload":[0-9]*/"upload":N/' all.export >all.wanted
 sed 's/"upload":[0-9]*/"upload":N/' out | cmp -s - all.wanted || fail "exports differ"
-grep -v '"part":1,' all.export >lacking
+expect 0 export --prefix k5
+grep -v '"part":1,' out >lacking
 expect 3 import --dir lacking lacking
 complained 'nothing was applied'
 check "no store was made" [ ! -e lacking/logs ]

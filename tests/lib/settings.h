@@ -15,7 +15,7 @@ static inline uint64_t number_from(const char *name, uint64_t otherwise)
 }
 
 /* Returns N: a test with many cases tries one of every N. N is ARYAVARTH_ONE_IN, by default 1.
- * script/test sets it to 25, and with --all to 1. */
+ * script/test sets it to 45, and with --all to 1. */
 static inline unsigned one_in(void)
 {
 	uint64_t many = number_from("ARYAVARTH_ONE_IN", 1);

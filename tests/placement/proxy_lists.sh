@@ -64,6 +64,7 @@ printf 'a/\nm/\nn/\nt/\nz/\n' >folders
 sed -n '/^m\/1\/003$/,/^m\/9\/002$/p' keys >middle
 grep ^m/ keys >below
 for url in "$url_a" "$url_b" "$url_c"; do
+	[ "$url" = "$url_b" ] || is_due || continue
 	for limit in 1 5 1000; do
 		# A page for each key takes hundreds of requests.
 		[ $limit != 1 ] || is_due || continue

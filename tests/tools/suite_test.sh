@@ -54,7 +54,7 @@ check "make's own summary is not" [ "$(grep -c 'make\|TOTAL' err)" -eq 0 ]
 tail -n 4 err >out
 check "what the build lacks comes last" grep -q 'built without clusters' out
 check "the last line counts" [ "$(tail -n 1 err)" = '2 passed, 1 failed' ]
-check "the default is a sample" grep -qx 'one in 25' build/test/tests/quick.log
+check "the default is a sample" grep -qx 'one in 45' build/test/tests/quick.log
 check "each test's seconds are recorded" [ "$(grep -c '^[0-9.]* tests/' build/test/seconds)" -eq 4 ]
 check "they are its own" grep -q '^[0-9.]*[1-9][0-9.]* tests/slow.sh$' build/test/seconds
 

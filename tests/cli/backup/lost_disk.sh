@@ -224,6 +224,7 @@ restores_current() {
 
 # The script and the lines continue each other's files.
 for first in $script_page $lines_page; do
+	[ "$first" = $lines_page ] || is_due || continue
 	rm -r backup
 	mkdir backup
 	use "$first"
@@ -349,6 +350,7 @@ for action in begin full add; do
 		done
 	done
 done
+accident kill full 2
 check "killed runs leave folders" ls -d backup/.part.* >/dev/null
 touch -t 200001010000 backup/.part.*
 script add

@@ -42,6 +42,7 @@ for number in 1 2 3; do
 done
 
 for order in 'leader follower other' 'follower other leader' 'follower leader other'; do
+	[ "${order%% *}" = leader ] || is_due || continue
 	start_slowly
 	put "$order"
 	for role in $order; do
