@@ -13,6 +13,9 @@ build_program() {
 test_in() {
 	local dir=$root/build/$1 sanitizers=("--enable-$2")
 	[[ $2 != asan ]] || sanitizers+=(--enable-ubsan)
+	# These builds compute much longer. With more tests at once, the server's timeouts expire.
+	# shellcheck disable=SC2034 # for check_tree
+	local per_processor=2
 	"$root/script/bootstrap" && build_tests "$dir" --enable-werror "${sanitizers[@]}" &&
 		LARGE_TEST_MIB=6 ARYAVARTH_CRASH_STATES=200 check_tree "$dir" \
 			TESTS="\$($2_tests)" TESTS_ENVIRONMENT='EXCHANGES=; export EXCHANGES;' \

@@ -140,9 +140,10 @@ tell_results() {
 
 # check_tree DIR MAKE-ARGUMENT...: builds and runs the tests of DIR, or those that an argument
 # TESTS=... names. Shows the logs of those that fail, and ends with the verdict. It runs four at a
-# time for each processor, because most wait for deadlines, slow clients or syncs.
+# time for each processor, or $per_processor, because most wait for deadlines, clients or syncs.
 check_tree() {
-	local dir=$1 status=0 chosen programs at_once=$((jobs < 8 ? 4 * jobs : 32))
+	local dir=$1 status=0 chosen programs
+	local at_once=$((${per_processor:-4} * (jobs < 8 ? jobs : 8)))
 	shift
 	# shellcheck disable=SC2016 # variables of make
 	mapfile -t chosen < <(print_make "$dir" '$(TESTS)' "$@" | slowest_first "$dir")
