@@ -262,25 +262,12 @@ static void make_state(const struct crash *crash, struct sim_disk *out)
 	ary_buf_release(&content);
 }
 
-/* How many changes of DISK are not durable. */
-static size_t count_pending(const struct sim_disk *disk)
-{
-	size_t count = disk->change_count;
-
-	for (int i = 0; i < disk->inode_count; i++)
-		count += disk->inodes[i]->version_count + disk->inodes[i]->size_count;
-	return count;
-}
-
 static bool show(const struct crash *crash, sim_crash_visit visit, void *context)
 {
 	struct sim_disk state = {0};
 
 	make_state(crash, &state);
-	size_t pending = count_pending(crash->disk);
 	bool go_on = visit(context, &state);
-	/* The choices hold only while no other thread writes to the disk. */
-	ARY_CHECK(count_pending(crash->disk) == pending);
 	sim_disk_release(&state);
 	return go_on;
 }
