@@ -16,6 +16,7 @@ RUN /src/configure --disable-tests --with-cluster --with-jose \
 FROM build AS test
 # The tests that enumerate cases try one in so many. TESTS names the tests that run; empty: all.
 ARG ARYAVARTH_ONE_IN=
+ARG ARYAVARTH_SEED
 ARG TESTS=
 RUN /src/script/bootstrap && chown -R 65532:65532 /src /build
 # As in the image: without root, and with the data on a disk.
