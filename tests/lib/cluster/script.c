@@ -96,7 +96,7 @@ static bool visit_state(void *context, struct sim_disk *disk)
 	return !crash_set_add(&script->stats->checks, hash) || check_state(script, disk, hash);
 }
 
-static void cut_power(struct script *script, const struct sim_disk *disk)
+static void cut_power(struct script *script, struct sim_env *sim)
 {
 	const struct sim_crash_options options = {
 		.exhaustive_max = EXHAUSTIVE_MAX,
@@ -112,7 +112,7 @@ static void cut_power(struct script *script, const struct sim_disk *disk)
 		script->stats->own_jumps += script->node.is_leader;
 		script->stats->jump_cuts += script->node.work == SIM_NODE_CUTS;
 	}
-	(void)sim_crash_states(disk, &options, visit_state, script);
+	(void)sim_crash_states(sim, &options, visit_state, script);
 }
 
 /* ---- The steps ---- */
@@ -211,12 +211,12 @@ static enum sim_verdict hook(void *context, struct sim_call *call)
 
 	if (is_beside(call) && node->store != NULL)
 		node->store->options.snapshot_ratio = UINT32_MAX;
-	/* After a compaction's job, the commit thread may still be sealing a segment. The disk must
-	 * not change while its states are checked. */
+	/* After a compaction's job, the commit thread may still be sealing a segment. This hook and
+	 * the model are for one thread at a time. */
 	if (!node->failed && (is_beside(call) || is_archiving(call)) && call->op != SIM_OP_UNLINK)
 		sim_node_wait_idle(node);
 	if (!node->failed && call->op != SIM_OP_OPEN && script->stats != NULL)
-		cut_power(script, call->disk);
+		cut_power(script, call->sim);
 	if (node->failed)
 		node->sim.frozen = true;
 	if (node->sim.frozen)

@@ -296,7 +296,7 @@ static enum sim_verdict hook_recovery(void *context, struct sim_call *call)
 
 	/* What the store does by itself once it is open is not its recovery. */
 	if (call->op != SIM_OP_OPEN && call->recovering && !check->failed)
-		sim_crash_states(call->disk, &options, check_opens, check);
+		sim_crash_states(call->sim, &options, check_opens, check);
 	return check->bug != NULL ? check->bug(call) : SIM_DO;
 }
 
@@ -345,7 +345,7 @@ static bool visit_state(void *context, struct sim_disk *disk)
 	return !check->failed;
 }
 
-void crash_check_power(struct crash_check *check, const struct sim_disk *disk)
+void crash_check_power(struct crash_check *check, struct sim_env *sim)
 {
 	const struct sim_crash_options options = {
 		.exhaustive_max = EXHAUSTIVE_MAX,
@@ -354,19 +354,21 @@ void crash_check_power(struct crash_check *check, const struct sim_disk *disk)
 	};
 
 	check->stats->points++;
-	if (sim_crash_states(disk, &options, visit_state, check))
+	if (sim_crash_states(sim, &options, visit_state, check))
 		check->stats->exhaustive++;
 }
 
-void crash_check_kill(struct crash_check *check, const struct sim_disk *disk)
+void crash_check_kill(struct crash_check *check, struct sim_env *sim)
 {
 	struct sim_disk copy = {.inode_count = 0};
 
+	ary_mutex_lock(&sim->lock);
 	check->stats->kills++;
 	/* The power may fail while what the system has cached is recovered, too. */
 	if (sim_draw(&check->random, KILL_CUT_EVERY) == 0)
-		cut_recovery(check, disk);
-	sim_disk_copy(disk, &copy);
+		cut_recovery(check, &sim->disk);
+	sim_disk_copy(&sim->disk, &copy);
 	/* A write has the log synced, and so hides whether the recovery had. */
 	go_on(check, &copy, check->oracle->acked, sim_draw(&check->random, 2) == 0);
+	ary_mutex_unlock(&sim->lock);
 }

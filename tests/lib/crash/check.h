@@ -57,14 +57,14 @@ struct crash_check {
 /* Marks CHECK as failed. Only the first reason is kept. */
 void crash_check_fail(struct crash_check *check, const char *format, ...) ARY_PRINTF(2, 3);
 
-/* Checks the states that a power failure may leave of DISK. In each, the store must open, have all
- * durable writes and only issued ones, accept a new write, and keep that through a second power
- * failure. */
-void crash_check_power(struct crash_check *check, const struct sim_disk *disk);
+/* Checks the states that a power failure may leave of the disk of SIM. In each, the store must
+ * open, have all durable writes and only issued ones, accept a new write, and keep that through a
+ * second power failure. Other threads wait meanwhile if they use SIM. */
+void crash_check_power(struct crash_check *check, struct sim_env *sim);
 
-/* Checks DISK as after a kill -9: the store must open with all acknowledged writes, and the data
- * that it then serves must survive a power failure. */
-void crash_check_kill(struct crash_check *check, const struct sim_disk *disk);
+/* Checks the disk of SIM likewise, as after a kill -9: the store must open with all acknowledged
+ * writes, and the data that it then serves must survive a power failure. */
+void crash_check_kill(struct crash_check *check, struct sim_env *sim);
 
 /* Opens a store on SIM. False: it did not open, and CHECK has failed. CHECK also fails if the
  * store's id has changed. */

@@ -143,9 +143,9 @@ static enum sim_verdict fail_call(struct script *script, struct sim_call *call)
 
 static void cut_here(struct script *script, const struct sim_call *call)
 {
-	crash_check_power(&script->check, call->disk);
+	crash_check_power(&script->check, call->sim);
 	if (!script->check.failed && sim_draw(&script->random, 2) == 0)
-		crash_check_kill(&script->check, call->disk);
+		crash_check_kill(&script->check, call->sim);
 }
 
 static bool is_snapshot(const struct sim_call *call)

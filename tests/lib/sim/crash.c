@@ -262,12 +262,25 @@ static void make_state(const struct crash *crash, struct sim_disk *out)
 	ary_buf_release(&content);
 }
 
+/* How many changes of DISK are not durable. */
+static size_t count_pending(const struct sim_disk *disk)
+{
+	size_t count = disk->change_count;
+
+	for (int i = 0; i < disk->inode_count; i++)
+		count += disk->inodes[i]->version_count + disk->inodes[i]->size_count;
+	return count;
+}
+
 static bool show(const struct crash *crash, sim_crash_visit visit, void *context)
 {
 	struct sim_disk state = {0};
 
 	make_state(crash, &state);
+	size_t pending = count_pending(crash->disk);
 	bool go_on = visit(context, &state);
+	/* The choices hold only while no other thread writes to the disk. */
+	ARY_CHECK(count_pending(crash->disk) == pending);
 	sim_disk_release(&state);
 	return go_on;
 }
@@ -321,16 +334,18 @@ static void show_some(struct crash *crash, const struct sim_crash_options *optio
 	}
 }
 
-bool sim_crash_states(const struct sim_disk *disk, const struct sim_crash_options *options,
+bool sim_crash_states(struct sim_env *sim, const struct sim_crash_options *options,
 		      sim_crash_visit visit, void *context)
 {
-	struct crash *crash = new_crash(disk);
+	ary_mutex_lock(&sim->lock);
+	struct crash *crash = new_crash(&sim->disk);
 	bool all = vector_count(crash, options->exhaustive_max) <= options->exhaustive_max;
 
 	if (all)
 		show_all(crash, visit, context);
 	else
 		show_some(crash, options, visit, context);
+	ary_mutex_unlock(&sim->lock);
 	free(crash);
 	return all;
 }

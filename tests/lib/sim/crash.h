@@ -7,7 +7,7 @@
 #ifndef ARY_TESTS_LIB_SIM_CRASH_H
 #define ARY_TESTS_LIB_SIM_CRASH_H
 
-#include "lib/sim/disk.h"
+#include "lib/sim/env.h"
 
 /* A random number generator (splitmix64), so that a seed gives the same numbers on every
  * platform. */
@@ -28,9 +28,10 @@ struct sim_crash_options {
  * Returning false ends the enumeration. */
 typedef bool (*sim_crash_visit)(void *context, struct sim_disk *state);
 
-/* Calls VISIT for states that a power failure may leave of DISK. Equal states may be visited more
- * than once. Returns whether all possible states were visited. */
-bool sim_crash_states(const struct sim_disk *disk, const struct sim_crash_options *options,
+/* Calls VISIT for states that a power failure may leave of the disk of SIM. Equal states may be
+ * visited more than once. Returns whether all possible states were visited. Meanwhile the calls of
+ * other threads to SIM wait, so VISIT must not use SIM. */
+bool sim_crash_states(struct sim_env *sim, const struct sim_crash_options *options,
 		      sim_crash_visit visit, void *context);
 
 /* Makes OUT (all zero) a random one of the states that a power failure may leave of DISK. */

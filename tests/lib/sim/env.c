@@ -61,6 +61,7 @@ static enum sim_verdict judge(struct sim_env *sim, struct sim_call *call)
 {
 	if (sim->frozen)
 		return SIM_SKIP;
+	call->sim = sim;
 	call->disk = &sim->disk;
 	call->recovering = sim->recovering;
 	enum sim_verdict verdict = sim->hook != NULL ? sim->hook(sim->hook_context, call) : SIM_DO;

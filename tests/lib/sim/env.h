@@ -31,6 +31,7 @@ enum sim_op {
 /* A call that is about to be made. */
 struct sim_call {
 	enum sim_op op;
+	struct sim_env *sim;
 	struct sim_disk *disk; /* the hook may change the disk */
 	/* The file's name on the disk when it was opened. For DIR_SYNC the folder: "", SIM_OUTER or
 	 * SIM_ARCHIVE. */

@@ -54,3 +54,17 @@ TEST(power_failure_at_any_call_loses_nothing_acknowledged)
 	crash_set_release(&stats.images);
 	crash_set_release(&stats.checks);
 }
+
+/* In this script another thread of the store writes while a call's states are checked. */
+TEST(disk_stands_still_while_its_states_are_checked)
+{
+	struct crash_stats stats = {.scripts = 0};
+	char why[ORACLE_WHY_BYTES];
+
+	if (SANITIZED)
+		test_skip_case("only fibers take the same turns in each run");
+	if (!crash_script_run(UINT64_C(1798374942000022), NULL, &stats, why))
+		fail_msg("%s", why);
+	crash_set_release(&stats.images);
+	crash_set_release(&stats.checks);
+}

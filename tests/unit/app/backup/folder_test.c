@@ -111,7 +111,7 @@ static bool check_state(void *context, struct sim_disk *state)
 	return true;
 }
 
-static void cut_power(struct world *world, const struct sim_disk *disk)
+static void cut_power(struct world *world, struct sim_env *sim)
 {
 	const struct sim_crash_options options = {
 		.exhaustive_max = world->failing_call == 0 ? 50 : 0,
@@ -119,7 +119,7 @@ static void cut_power(struct world *world, const struct sim_disk *disk)
 		.random = &world->random,
 	};
 
-	(void)sim_crash_states(disk, &options, check_state, world);
+	(void)sim_crash_states(sim, &options, check_state, world);
 }
 
 static enum sim_verdict before_call(void *context, struct sim_call *call)
@@ -127,7 +127,7 @@ static enum sim_verdict before_call(void *context, struct sim_call *call)
 	struct world *world = context;
 
 	if (++world->calls > world->failing_call)
-		cut_power(world, call->disk);
+		cut_power(world, call->sim);
 	if (world->calls != world->failing_call)
 		return SIM_DO;
 	call->short_bytes = call->data.size / 2;
@@ -149,7 +149,7 @@ static void run(struct world *world)
 		else
 			assert_true(can_fail);
 	}
-	cut_power(world, &world->sim.disk);
+	cut_power(world, &world->sim);
 	sim_env_release(&world->sim);
 }
 

@@ -93,7 +93,7 @@ static enum sim_verdict cut_power(void *context, struct sim_call *call)
 		.random = &chance,
 	};
 
-	(void)sim_crash_states(call->disk, &options, check_state, context);
+	(void)sim_crash_states(call->sim, &options, check_state, context);
 	return SIM_DO;
 }
 
