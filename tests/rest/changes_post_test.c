@@ -216,7 +216,7 @@ TEST_WITH(a_client_that_takes_no_replies_is_cut_off, NULL, NULL)
 	struct rest *rest = rest_start(options);
 	size_t size = (size_t)CHANGES * CHANGE_BYTES + 1;
 	char *request = malloc(size + HEAD_BYTES_MAX);
-	int fd = wire_open(rest->server->port);
+	int fd = wire_open_narrow(rest->server->port);
 	int count = 0;
 
 	assert_true(fd >= 0 && request != NULL);

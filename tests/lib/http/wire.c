@@ -24,23 +24,39 @@ static long long now_ms(void)
 	return (long long)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-int wire_open(int port)
+/* The kernel sizes the buffers of both ends by the segment size, which is 64 KiB on loopback. */
+static int open_with(int port, bool is_narrow)
 {
 	struct sockaddr_in address = {.sin_family = AF_INET};
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	int on = 1;
+	int bytes = 1024;
 
 	address.sin_port = htons((unsigned short)port);
 	address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
 	if (fd < 0)
 		return -1;
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+	if (is_narrow) {
+		setsockopt(fd, IPPROTO_TCP, TCP_MAXSEG, &bytes, sizeof(bytes));
+		setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof(bytes));
+	}
 	if (connect(fd, (struct sockaddr *)&address, sizeof(address)) != 0) {
 		close(fd);
 		return -1;
 	}
 	exchange_opened(fd);
 	return fd;
+}
+
+int wire_open(int port)
+{
+	return open_with(port, false);
+}
+
+int wire_open_narrow(int port)
+{
+	return open_with(port, true);
 }
 
 void wire_close(int fd)

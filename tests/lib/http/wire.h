@@ -21,6 +21,8 @@ struct wire_reply {
 
 /* Connects to PORT. Returns the socket, or -1. */
 int wire_open(int port);
+/* As wire_open, for a client that does not read: the buffers hold kilobytes, not megabytes. */
+int wire_open_narrow(int port);
 void wire_close(int fd);
 
 /* Sends all of DATA. False: the peer does not take it. */

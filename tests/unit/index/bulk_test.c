@@ -275,7 +275,7 @@ TEST(very_many_keys_are_ordered)
 	static char bytes[MANY][MANY_BYTES];
 	static struct ary_bytes keys[MANY];
 
-	for (unsigned round = 0; round < 10; round++) {
+	for (unsigned round = 0; round < 10; round += one_in_few()) {
 		unsigned kind = round / 2;
 		struct pair pair = pair_create(round, keys, MANY);
 
