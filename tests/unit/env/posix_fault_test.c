@@ -7,6 +7,7 @@
  *
  * The calls of the system are those of this file, which make the real ones, or do not. */
 /* Tier: asan */
+/* NOLINTNEXTLINE(clang-diagnostic-reserved-macro-identifier): the C library reads it */
 #undef _FORTIFY_SOURCE /* which would give the calls other names */
 #include <errno.h>
 #include <fcntl.h>
