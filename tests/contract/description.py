@@ -60,7 +60,6 @@ class Description:
         self._validators = {}
         self._verdicts = {}
         self._headers = {}
-        self._field_verdicts = {}
         self._templates = [
             (pattern, path) for path in self._by_length() for pattern in self._patterns(path)]
 
@@ -156,10 +155,7 @@ class Description:
         response = self.resolve(place.responses.get(str(exchange.status)))
         if response is None:
             return [f"status {exchange.status} is not described for {place.name}"]
-        key = (id(response), exchange.target.partition("?")[2], tuple(exchange.fields))
-        if key not in self._field_verdicts:
-            self._field_verdicts[key] = self._check_fields(response, exchange)
-        findings = self._field_verdicts[key] + self._check_content(response, exchange)
+        findings = self._check_fields(response, exchange) + self._check_content(response, exchange)
         return [f"{place.name}, {exchange.status}: {finding}" for finding in findings]
 
     def _headers_of(self, response):
