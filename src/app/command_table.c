@@ -161,8 +161,8 @@ static const struct ary_command commands[] = {
 	    "creates the directory if there is none. It checks all files first: if a line is bad, "
 	    "it names the file and the line, and applies nothing. Standard input and pipes cannot "
 	    "be checked first; they are applied up to the bad line. If a write fails, the import "
-	    "ends, and the lines before it stay. Prints a summary, with one name and its number "
-	    "per line.",
+	    "ends, and the lines before it stay. An import is never atomic, not even that of a "
+	    "JSON array. Prints a summary, with one name and its number per line.",
 	  .examples = "aryavarth import users.jsonl\n"
 		      "aryavarth import --server 127.0.0.1:8080 users.jsonl\n",
 	  .if_missing = "To read standard input, type - as the file: aryavarth import -" },

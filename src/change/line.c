@@ -186,8 +186,8 @@ static enum ary_status decode_flat(const struct ary_fields *fields, struct ary_c
 	if (!find_command(name, &op) && ary_record_op_of(name) == ARY_OP_UNKNOWN)
 		return ary_fields_refuse(fields, "cmd",
 					 ary_bytes_equal(name, ary_bytes_of("Check"))
-						 ? "is a command that only a batch can have: put [ "
-						   "] around the changes"
+						 ? "is a command that only a batch can have: POST "
+						   "the changes to /changes as one JSON array"
 						 : "is an unknown command");
 	return decode_command(fields, op, out);
 }

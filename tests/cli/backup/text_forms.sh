@@ -97,6 +97,8 @@ sed '$d' array >part
 refused part 'the array has no end'
 printf 'key,value\r\na,1\r\n' >table.csv
 refused table.csv 'line 1: .*A CSV file'
+echo '[{"cmd":"Check","key":"k","if_seq":0}]' >checked
+refused checked 'line 1: .*only a batch.*POST the changes to /changes as one JSON array'
 printf 'PK\003\004' >zip
 refused zip 'line 1: .*zip'
 jq -c . plain | sed '2s/^{/{"note":"x" /' >edited
