@@ -13,48 +13,55 @@ passed=0
 failed=0
 verdicts=()
 
+# Runs step $1, and notes its status, its seconds and its processor's seconds for count_step. It is
+# a subshell, so that a step that calls `die` does not end the others.
+time_step() (
+	status=0
+	TIMEFORMAT='%0R %0U %0S'
+	{ took=$({ time ("step_$1" >&3 2>&1 3>&- </dev/null); } 2>&1) || status=$?; } 3>&1
+	echo "$status ${took##*$'\n'}" >"$logs/$1.result"
+)
+
+as_minutes() {
+	printf '%d:%02d' $(($1 / 60)) $(($1 % 60))
+}
+
 # Adds up what step $1 said last in its log. A step that failed without a count counts as one.
 count_step() {
-	local name=$1 status=$2 took=$3 line p=0 f=0
+	local name=$1 status took user system line p=0 f=0
+	read -r status took user system <"$logs/$name.result" || status=1
 	line=$(grep -E '^[0-9]+ passed, [0-9]+ failed$' "$logs/$name.log" | tail -n 1)
 	[[ $line =~ ^([0-9]+)\ passed,\ ([0-9]+)\ failed$ ]] &&
 		p=${BASH_REMATCH[1]} f=${BASH_REMATCH[2]}
 	((status != 0 && f == 0)) && f=1
 	passed=$((passed + p))
 	failed=$((failed + f))
-	verdicts+=("$(printf '%-12s %-6s %4d passed, %d failed, %2d:%02d' "$name" \
+	verdicts+=("$(printf '%-12s %-6s %4d passed, %d failed, %5s, processor %5s' "$name" \
 		"$( ((f == 0)) && echo ok || echo FAILED)" "$p" "$f" \
-		$((took / 60)) $((took % 60)))")
+		"$(as_minutes $((took)))" "$(as_minutes $((user + system)))")")
 }
 
 run_step() {
-	local name=$1 status=0 begin=$SECONDS
-	printf '\n######## %s (%d:%02d after the start)\n' "$name" $((SECONDS / 60)) \
-		$((SECONDS % 60))
-	"step_$name" 2>&1 </dev/null | tee "$logs/$name.log" || status=$?
-	count_step "$name" "$status" $((SECONDS - begin))
+	printf '\n######## %s (%s after the start)\n' "$1" "$(as_minutes $SECONDS)"
+	time_step "$1" | tee "$logs/$1.log"
+	count_step "$1"
 }
 
 # Runs steps one after the other in silence, for show_beside.
 run_beside() {
-	local name status begin
+	local name
 	for name; do
-		status=0
-		begin=$SECONDS
-		# In a subshell, so that a step that calls `die` does not end the others.
-		("step_$name") >"$logs/$name.log" 2>&1 </dev/null || status=$?
-		echo "$status $((SECONDS - begin))" >"$logs/$name.result"
+		time_step "$name" >"$logs/$name.log"
 	done
 }
 
 # Shows what steps printed that ran in the background.
 show_beside() {
-	local name status took
+	local name
 	for name; do
 		printf '\n######## %s (beside the others)\n' "$name"
 		cat "$logs/$name.log"
-		read -r status took <"$logs/$name.result" || { status=1 took=0; }
-		count_step "$name" "$status" "$took"
+		count_step "$name"
 	done
 }
 
@@ -92,7 +99,7 @@ run_steps() {
 	done
 	wait "$idle_row" ${row:+"$row"}
 	show_beside "${beside[@]}" "${idle[@]}"
-	printf '\n######## %d:%02d after the start\n' $((SECONDS / 60)) $((SECONDS % 60))
+	printf '\n######## %s after the start\n' "$(as_minutes $SECONDS)"
 	printf '%s\n' "${verdicts[@]}"
 	printf '%d passed, %d failed\n' "$passed" "$failed"
 	((failed == 0))
