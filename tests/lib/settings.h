@@ -23,10 +23,11 @@ static inline unsigned one_in(void)
 	return many > 0 && many <= 1000 ? (unsigned)many : 1;
 }
 
-/* As one_in, for a test with few cases, which tries five times as many of them. */
+/* As one_in, for a test with few cases, which tries five times as many of them. Up to an N of 15,
+ * it tries all. */
 static inline unsigned one_in_few(void)
 {
-	return (one_in() + 4) / 5;
+	return one_in() > 15 ? one_in() / 5 : 1;
 }
 
 /* Returns how many of a test's few CASES are in the sample: at least one. */

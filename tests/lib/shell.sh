@@ -11,12 +11,11 @@ aryavarth=${ARYAVARTH:-$PWD/aryavarth}
 }
 top=${abs_top_srcdir:-$(cd "$(dirname "$0")" && echo "${PWD%/tests/*}")}
 work=$(mktemp -d "${TMPDIR:-/tmp}/aryavarth-cli.XXXXXX")
-failures=0
 server_pid=
 server_url=
 
 # As in tests/lib/settings.h, for is_due.
-one_in_few=$(((${ARYAVARTH_ONE_IN:-1} + 4) / 5))
+one_in_few=$((${ARYAVARTH_ONE_IN:-1} > 15 ? ${ARYAVARTH_ONE_IN:-1} / 5 : 1))
 case_number=${ARYAVARTH_SEED:-0}
 
 # The settings of whoever runs the tests are not part of them.
@@ -35,7 +34,7 @@ show_logs() {
 }
 
 stop_all() {
-	[ $failures -eq 0 ] || show_logs
+	! has_failed || show_logs
 	if [ -n "$server_pid" ]; then
 		kill -9 "$server_pid" 2>/dev/null
 		wait "$server_pid" 2>/dev/null
@@ -46,11 +45,14 @@ stop_all() {
 trap stop_all EXIT
 trap 'exit 1' INT TERM HUP
 
-# The file tells `finish` of a failure in a subshell, such as a part of a pipeline.
+# Failures are lines of a file, so that those in a subshell or a pipeline count too.
 fail() {
 	echo "FAILED: $*"
-	failures=$((failures + 1))
-	: >"$work/.failed"
+	echo >>"$work/.failed"
+}
+
+has_failed() {
+	[ -e "$work/.failed" ]
 }
 
 # Whether the next of a test's few cases is in the sample. ARYAVARTH_SEED chooses another sample.
@@ -187,11 +189,19 @@ can_share() {
 	! "$aryavarth" serve --peers none 2>&1 | grep -q 'built without clusters'
 }
 
-# Skips the test if the program was built without libjose. With it, the missing JWK set is refused.
-need_jwts() {
+# Sets HAS_JWTS to yes if the program was built with libjose, and else to no. With libjose, the
+# missing JWK set is refused.
+detect_jwts() {
 	echo 'issuer app https://id.example/ audience none.jwks' >"$work/issuer"
 	run serve --dir "$work/none" --listen 127.0.0.1:0 --tokens "$work/issuer"
-	grep -q "without libjose" "$work/err" || return 0
+	export HAS_JWTS=yes
+	! grep -q "without libjose" "$work/err" || HAS_JWTS=no
+}
+
+# Skips the test if the program was built without libjose.
+need_jwts() {
+	detect_jwts
+	[ "$HAS_JWTS" = no ] || return 0
 	echo "skipped: built without libjose"
 	exit 77
 }
@@ -207,7 +217,6 @@ log_bytes() {
 }
 
 finish() {
-	[ ! -e "$work/.failed" ] || failures=$((failures + 1))
-	[ $failures -eq 0 ] || exit 1
+	! has_failed || exit 1
 	exit 0
 }

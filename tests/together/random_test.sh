@@ -18,8 +18,7 @@ rounds=${rounds:-$((2 / one_in_few + 1))}
 
 build=single
 ! can_share || build=clusters
-export HAS_JWTS=yes
-(need_jwts) >/dev/null || HAS_JWTS=no
+detect_jwts
 check "the stores do what the model says" env ONE_IN="$one_in" \
 	PYTHONPATH="$contract:$top/tests/lib" "$python" \
 	"$top/tests/together/random_test.py" "$aryavarth" "$(own_host)" "$work" $build \

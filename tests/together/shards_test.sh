@@ -11,8 +11,7 @@ need_python yaml jsonschema
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 
-export HAS_JWTS=yes
-(need_jwts) >/dev/null || HAS_JWTS=no
+detect_jwts
 check "requests and commands span shards" env PYTHONPATH="$contract:$top/tests/lib" \
 	"$python" "$top/tests/together/shards.py" "$aryavarth" "$(own_host)" "$work" "$only"
 finish

@@ -15,8 +15,7 @@ need_python yaml jsonschema
 
 build=single
 ! can_share || build=clusters
-export HAS_JWTS=yes
-(need_jwts) >/dev/null || HAS_JWTS=no
+detect_jwts
 check "requests mean the same" env ONE_IN="$one_in" \
 	PYTHONPATH="$contract:$top/tests/lib" \
 	"$python" "$top/tests/together/suite.py" "$aryavarth" "$(own_host)" "$work" $build "$only"
