@@ -9,7 +9,7 @@ RUN script/bootstrap server
 COPY . .
 RUN autoreconf -i && mkdir /build
 WORKDIR /build
-RUN /src/configure --disable-tests --with-cluster --with-jose \
+RUN /src/configure --disable-tests --with-cluster --with-jose CFLAGS=-O2 \
 	&& make -j"$(nproc)" && make install-strip DESTDIR=/image \
 	&& cp /src/debian/copyright /image/usr/local/share/doc/aryavarth
 

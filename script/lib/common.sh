@@ -84,7 +84,6 @@ in_turn() {
 make_configure() {
 	[[ ! -e $root/config.status ]] ||
 		die "the source folder itself is configured; run 'make distclean' in it first"
-	# script/bench also builds old commits, which have their lists in git.
 	if [[ -w $root && -e $root/build-aux/update-file-lists ]]; then
 		"$root/build-aux/update-file-lists" >/dev/null || return
 	fi
@@ -149,6 +148,19 @@ build_tree() {
 # tests in the least time.
 build_tests() {
 	build_tree "$1" "CFLAGS=${CFLAGS:--O1}" "${@:2}"
+}
+
+# build_commit COMMIT DIR CFLAGS: builds DIR/aryavarth from the history of git, unless it is there.
+build_commit() {
+	[[ ! -x $2/aryavarth ]] || return 0
+	git -C "$root" cat-file -e "$1^{commit}" ||
+		die "this clone lacks commit $1; run 'git fetch --unshallow' first"
+	say "building commit $1"
+	mkdir -p "$2" && git -C "$root" archive "$1" | tar -xC "$2" || return
+	# shellcheck disable=SC2016 # for that shell
+	with_dots "$2/build.log" sh -ec 'cd "$0"; autoreconf -i
+		./configure --disable-tests --disable-dependency-tracking CFLAGS="$1"
+		make -j"$2"' "$2" "$3" "$jobs"
 }
 
 # Says which features the program in folder $1 lacks. The scripts do so last, where it is seen.

@@ -11,29 +11,17 @@ build_program() {
 # test_in NAME TIER MAKE-ARGUMENT...: runs the tests of a tier in build/NAME, with its sanitizers.
 # The replies are not recorded, as the step `test` has checked them.
 test_in() {
-	local dir=$root/build/$1 sanitizers=("--enable-$2")
-	[[ $2 != asan ]] || sanitizers+=(--enable-ubsan)
+	local dir=$root/build/$1 options=(--enable-asan --enable-ubsan)
+	if [[ $2 = tsan ]]; then
+		# clang's runtime for TSan needs a quarter less time than that of gcc 12.
+		options=(--enable-tsan CC=clang)
+		need_packages clang libclang-rt-dev || return
+	fi
 	# These builds compute much longer. With more tests at once, the server's timeouts expire.
-	# shellcheck disable=SC2034 # for check_tree
-	local per_processor=2
-	"$root/script/bootstrap" && build_tests "$dir" --enable-werror "${sanitizers[@]}" &&
-		LARGE_TEST_MIB=6 ARYAVARTH_CRASH_STATES=200 check_tree "$dir" \
-			TESTS="\$($2_tests)" TESTS_ENVIRONMENT='EXCHANGES=; export EXCHANGES;' \
-			"${@:3}"
-}
-
-# build_release COMMIT: builds build/release-COMMIT/aryavarth from the history of git.
-build_release() {
-	local dir=$root/build/release-$1
-	[[ ! -x $dir/aryavarth ]] || return 0
-	git -C "$root" cat-file -e "$1^{commit}" ||
-		die "this clone lacks release $1; run 'git fetch --unshallow' first"
-	say "building release $1"
-	mkdir -p "$dir" && git -C "$root" archive "$1" | tar -xC "$dir" || return
-	# shellcheck disable=SC2016 # for that shell
-	with_dots "$dir/build.log" sh -ec 'cd "$0"; autoreconf -i
-		./configure --disable-tests --disable-dependency-tracking CFLAGS=-O0
-		make -j"$1"' "$dir" "$jobs"
+	"$root/script/bootstrap" && build_tests "$dir" --enable-werror "${options[@]}" &&
+		LARGE_TEST_MIB=6 ARYAVARTH_CRASH_STATES=200 TESTS_PER_PROCESSOR=2 \
+			check_tree "$dir" TESTS="\$($2_tests)" \
+			TESTS_ENVIRONMENT='EXCHANGES=; export EXCHANGES;' "${@:3}"
 }
 
 # Upgrades clusters of each commit in ARYAVARTH_RELEASE while clients write. The shards of 3133ebc
@@ -42,8 +30,8 @@ upgrade_from_releases() (
 	new=$root/build/test/aryavarth passed=0 failed=0
 	need_packages iproute2 nftables python3 && build_program || exit
 	for commit in $ARYAVARTH_RELEASE; do
-		build_release "$commit" || exit
 		old=$root/build/release-$commit/aryavarth
+		build_commit "$commit" "${old%/*}" -O0 || exit
 		check "a cluster of $commit is upgraded" \
 			in_memory "$root/tests/cluster/upgrade" "$old" "$new"
 		[[ $commit = 3133ebc* ]] || continue
@@ -65,7 +53,7 @@ step_pages() {
 }
 
 # Here the tests meet Debian 13's libraries, the optimiser of a release, a disk, and a user without
-# privileges. They try more cases than in script/test.
+# privileges. They try more cases than in script/test, and those with few cases try all.
 step_container() {
-	ARYAVARTH_ONE_IN=5 "$root/docker/check"
+	ARYAVARTH_ONE_IN=15 "$root/docker/check"
 }

@@ -139,16 +139,15 @@ tell_results() {
 }
 
 # check_tree DIR MAKE-ARGUMENT...: builds and runs the tests of DIR, or those that an argument
-# TESTS=... names. Shows the logs of those that fail, and ends with the verdict. It runs four at a
-# time for each processor, or $per_processor, because most wait for deadlines, clients or syncs.
+# TESTS=... names. Shows the logs of those that fail, and ends with the verdict. It runs several
+# for each processor (TESTS_PER_PROCESSOR, 4), because most wait for deadlines, clients or syncs.
 check_tree() {
 	local dir=$1 status=0 chosen programs
-	local at_once=$((${per_processor:-4} * (jobs < 8 ? jobs : 8)))
+	local at_once=$((${TESTS_PER_PROCESSOR:-4} * (jobs < 8 ? jobs : 8)))
 	shift
 	# shellcheck disable=SC2016 # variables of make
 	mapfile -t chosen < <(print_make "$dir" '$(TESTS)' "$@" | slowest_first "$dir")
-	# shellcheck disable=SC2016
-	programs=$(print_make "$dir" '$(filter $(check_PROGRAMS),$(TESTS))' "$@" | xargs)
+	programs=$(printf '%s\n' "${chosen[@]}" | grep -E '_(test|fuzz)$' | xargs) || :
 	set -- CONTRACT=required AM_COLOR_TESTS=no VERBOSE= "$@" check_PROGRAMS="$programs" \
 		TESTS="${chosen[*]}"
 	rm -f "$dir/test-suite.log" "$dir/tests/contract/recorded.log"

@@ -79,17 +79,12 @@ build_tools() {
 	! has libfuse3-dev || build_tool slow_disk fuse3 "$root/tests/bench/slow_disk.c"
 }
 
-# build_program TREE FOLDER: the program of that source tree, as FOLDER/aryavarth.
-build_program() {
-	root=$1 configure_tree "$2" 'CFLAGS=-O2 -g' && run_make "$2" aryavarth ||
-		fail "the build of $1 failed"
-}
-
 # Sets the programs that are measured. --before may name a commit, which is built once.
 find_programs() {
-	local hash tree
+	local hash flags='-O2 -g'
 	if [[ -z $program ]]; then
-		build_program "$root" "$root_of_build"
+		configure_tree "$root_of_build" "CFLAGS=$flags" &&
+			run_make "$root_of_build" aryavarth || fail "the build failed"
 		program=$root_of_build/aryavarth
 		origin="commit $(git -C "$root" describe --always --dirty || echo unknown)"
 	fi
@@ -98,11 +93,8 @@ find_programs() {
 	if [[ ! -f $before ]]; then
 		hash=$(git -C "$root" rev-parse -q --verify "$before^{commit}") ||
 			fail "$before is neither a program nor a commit"
-		tree=$root_of_build/before/$hash
-		mkdir -p "$tree"
-		[[ -e $tree/configure ]] || git -C "$root" archive "$hash" | tar -x -C "$tree"
-		build_program "$tree" "$tree/build"
-		before=$tree/build/aryavarth
+		before=$root_of_build/before/$hash/aryavarth
+		build_commit "$hash" "${before%/*}" "$flags" || fail "the build of $hash failed"
 	fi
 	program_of[before]=$(realpath "$before")
 	ours+=(before)
