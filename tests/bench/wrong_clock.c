@@ -4,9 +4,12 @@
  *   LD_PRELOAD=.../wrong_clock.so WRONG_CLOCK_FILE=FILE PROGRAM...
  *
  * FILE says by how many seconds the wall clock is ahead. It is read at each look, so it can change
- * at any time. The monotonic clock stays right. It is much faster than libfaketime, so the program
- * keeps its speed. Limits: only clock_gettime is seen. */
+ * at any time. The monotonic clock stays right. Limits: only clock_gettime and time are seen.
+ *
+ * libfaketime cannot take its place. It slows the program down, and a killed program leaves files
+ * in /dev/shm that make the clock of the next process with that pid late by some milliseconds. */
 #include <fcntl.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -25,12 +28,30 @@ static time_t read_seconds(const char *path)
 	return size > 0 ? (time_t)strtoll(text, NULL, 10) : 0;
 }
 
-int clock_gettime(clockid_t clock, struct timespec *out)
+static int read_clock(clockid_t clock, struct timespec *out)
 {
-	const char *path = clock == CLOCK_REALTIME ? getenv("WRONG_CLOCK_FILE") : NULL;
+	bool is_wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
+	const char *path = is_wall ? getenv("WRONG_CLOCK_FILE") : NULL;
 	int result = (int)syscall(SYS_clock_gettime, clock, out);
 
 	if (result == 0 && path != NULL)
 		out->tv_sec += read_seconds(path);
 	return result;
+}
+
+int clock_gettime(clockid_t clock, struct timespec *out)
+{
+	return read_clock(clock, out);
+}
+
+/* libmicrohttpd takes the Date header from it. */
+time_t time(time_t *out)
+{
+	struct timespec now;
+
+	if (read_clock(CLOCK_REALTIME_COARSE, &now) != 0)
+		return -1;
+	if (out != NULL)
+		*out = now.tv_sec;
+	return now.tv_sec;
 }

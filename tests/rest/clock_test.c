@@ -4,22 +4,19 @@
  * next has its time and its expiry by the clock as it is then; and nobody's connection ends for
  * that.
  *
- * The server's clock is set by libfaketime. Without that it is skipped; so it is under a sanitizer,
- * which must be the first library of a process, as libfaketime must. ARYAVARTH_SEED sets the random
- * choices. */
+ * The server's clock is set by tests/bench/wrong_clock.c. ARYAVARTH_SEED sets the random choices. */
 /* Tier: tsan */
-#include <glob.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+#include <time.h>
 
 #include "lib/http/rest.h"
 #include "lib/http/ttl.h"
-#include "lib/sanitizer.h"
 #include "lib/settings.h"
 #include "lib/test.h"
+#include "lib/tmpdir.h"
 
 enum {
 	KEYS = 12,
@@ -32,18 +29,17 @@ enum {
 	TEXT_BYTES = 96,
 };
 
-static char offset_path[SERVER_PATH_BYTES];
+static struct tmpdir folder; /* for the library and its file */
+static char offset_path[TMPDIR_PATH_BYTES];
 static long offset_s; /* of the server's clock */
 
 /* Sets the server's clock ahead of the host's by OFFSET, which may be negative. */
 static void set_clock(long offset)
 {
-	char path[SERVER_PATH_BYTES + 4];
-	FILE *file;
-
+	char path[TMPDIR_PATH_BYTES];
 	/* It is read at each look at the clock, and must be whole then. */
-	(void)snprintf(path, sizeof(path), "%s.new", offset_path);
-	file = fopen(path, "w");
+	FILE *file = fopen(tmpdir_join(&folder, "clock.new", path), "w");
+
 	assert_non_null(file);
 	assert_true(fprintf(file, "%+ld\n", offset) > 0);
 	assert_int_equal(fclose(file), 0);
@@ -122,6 +118,25 @@ TEST(a_clock_that_is_set_reaches_the_server)
 	before_ms = server_now_ms();
 	expires_ms = put(rest, "/keys/k", "v", HOUR);
 	assert_in_range(expires_ms, before_ms + HOUR * 1000, server_now_ms() + HOUR * 1000);
+}
+
+/* The HTTP library reads the clock by another call than the store does. */
+TEST(a_clock_that_is_set_reaches_the_http_library)
+{
+	struct rest *rest = *state;
+	struct client_reply reply;
+	char date[CLIENT_HEADER_BYTES];
+	struct tm day = {.tm_isdst = 0};
+
+	set_clock(5 * HOUR);
+	unsigned long long before_s = server_now_ms() / 1000;
+
+	assert_int_equal(client_ask(rest->client, "GET", "/livez", NULL, &reply), 200);
+	assert_non_null(client_header(&reply, "Date", date));
+	client_reply_release(&reply);
+	assert_non_null(strptime(date, "%a, %d %b %Y %T GMT", &day));
+	/* Date comes of a coarse clock, which may still be in the second before. */
+	assert_in_range(timegm(&day), before_s - 1, server_now_ms() / 1000);
 }
 
 /* No line says yet that the value is over when the clock is set back. */
@@ -373,38 +388,28 @@ static int setup(void **state)
 
 EACH(setup, rest_teardown);
 
-/* Everything that is started from here on has the clock of libfaketime. */
-static int use_faketime(void **state)
+/* Everything that is started from here on has the clock of set_clock. */
+static int preload_clock(void **state)
 {
-	static const char pattern[] = "/usr/{lib,lib/*,local/lib}/faketime/libfaketimeMT.so.1";
-	const char *base = getenv("TMPDIR");
-	glob_t found;
+	static const char build[] = "${CC:-cc} -shared -fPIC -o \"$WRONG_CLOCK_FILE.so\" "
+				    "\"${srcdir:-.}/tests/bench/wrong_clock.c\"";
+	char library[TMPDIR_PATH_BYTES];
 
 	(void)state;
-	if (SANITIZED)
-		test_skip("a sanitizer and libfaketime do not go together");
-	if (glob(pattern, GLOB_BRACE, NULL, &found) != 0)
-		test_skip("no libfaketime here: script/bootstrap installs it");
-	(void)snprintf(offset_path, sizeof(offset_path), "%s/aryavarth-clock.%ld",
-		       base != NULL && *base != '\0' ? base : "/tmp", (long)getpid());
-	/* Timed waits and the times of files stay real. */
-	setenv("FAKETIME_TIMESTAMP_FILE", offset_path, 1);
-	setenv("FAKETIME_NO_CACHE", "1", 1);
-	setenv("FAKETIME_DONT_FAKE_MONOTONIC", "1", 1);
-	setenv("DONT_FAKE_MONOTONIC", "1", 1);
-	/* With this fix every timed wait ends at once, and threads spin. */
-	setenv("FAKETIME_FORCE_MONOTONIC_FIX", "0", 1);
-	setenv("NO_FAKE_STAT", "1", 1);
-	setenv("LD_PRELOAD", found.gl_pathv[0], 1);
-	globfree(&found);
+	tmpdir_create(&folder);
+	setenv("WRONG_CLOCK_FILE", tmpdir_join(&folder, "clock", offset_path), 1);
+	/* NOLINTNEXTLINE(cert-env33-c): CC may have several words, which the shell splits. */
+	assert_int_equal(system(build), 0);
+	setenv("LD_PRELOAD", tmpdir_join(&folder, "clock.so", library), 1);
+	setenv("ASAN_OPTIONS", "verify_asan_link_order=0", 1);
 	return 0;
 }
 
-static int remove_offset(void **state)
+static int remove_clock(void **state)
 {
 	(void)state;
-	(void)remove(offset_path);
+	tmpdir_remove(&folder);
 	return 0;
 }
 
-GROUP(use_faketime, remove_offset);
+GROUP(preload_clock, remove_clock);

@@ -10,14 +10,11 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-# Only the wall clock is set. The file says how, and is read at each look at the clock.
-# libfaketime's "monotonic fix" is off: it ends every timed wait at once. Threads then spin with
-# their mutexes, and on a busy machine they starve the heartbeats for seconds.
-library=$(find /usr/lib /usr/local/lib -name libfaketimeMT.so.1 2>/dev/null | head -n 1)
+# Only the wall clock is set. A file says how, and is read at each look at the clock.
+${CC:-cc} -shared -fPIC -o "$work/clock.so" "$top/tests/bench/wrong_clock.c" || exit 1
 cat >"$work/clocked" <<END
 #!/bin/sh
-exec env LD_PRELOAD="$library" FAKETIME_NO_CACHE=1 FAKETIME_DONT_FAKE_MONOTONIC=1 \\
-	DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1 FAKETIME_FORCE_MONOTONIC_FIX=0 "$aryavarth" "\$@"
+exec env LD_PRELOAD="$work/clock.so" ASAN_OPTIONS=verify_asan_link_order=0 "$aryavarth" "\$@"
 END
 chmod +x "$work/clocked"
 
@@ -28,23 +25,18 @@ set_clock() {
 }
 
 begin() {
-	FAKETIME_TIMESTAMP_FILE=$work/clock$1
-	export FAKETIME_TIMESTAMP_FILE
+	WRONG_CLOCK_FILE=$work/clock$1
+	export WRONG_CLOCK_FILE
 	plain=$aryavarth
 	aryavarth=$work/clocked
 	start "$@" --peer-election-ms 1000
 	aryavarth=$plain
-	unset FAKETIME_TIMESTAMP_FILE
+	unset WRONG_CLOCK_FILE
 }
 
 for number in 1 2 3; do
 	set_clock $number 0
 done
-if [ -z "$library" ] ||
-	! FAKETIME_TIMESTAMP_FILE=$work/clock1 "$work/clocked" --version >/dev/null 2>&1; then
-	echo "skipped: no libfaketime here, or it does not go with this build"
-	exit 77
-fi
 
 # answers PATTERN URL: the body has a line that matches.
 answers() {
