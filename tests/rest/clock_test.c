@@ -4,13 +4,15 @@
  * next has its time and its expiry by the clock as it is then; and nobody's connection ends for
  * that.
  *
- * The server's clock is set by tests/bench/wrong_clock.c. ARYAVARTH_SEED sets the random choices. */
+ * tests/bench/wrong_clock.c sets the server's clock. ARYAVARTH_SEED sets the random choices. */
 /* Tier: tsan */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "lib/http/rest.h"
 #include "lib/http/ttl.h"
@@ -388,19 +390,33 @@ static int setup(void **state)
 
 EACH(setup, rest_teardown);
 
+/* The shell splits CC, which may have several words. */
+static void build_library(const char *path)
+{
+	static const char line[] =
+		"${CC:-cc} -shared -fPIC -o \"$0\" \"${srcdir:-.}/tests/bench/wrong_clock.c\"";
+	int status = -1;
+	pid_t pid = fork();
+
+	assert_true(pid >= 0);
+	if (pid == 0) {
+		execl("/bin/sh", "sh", "-c", line, path, (char *)NULL);
+		_exit(127);
+	}
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_int_equal(status, 0);
+}
+
 /* Everything that is started from here on has the clock of set_clock. */
 static int preload_clock(void **state)
 {
-	static const char build[] = "${CC:-cc} -shared -fPIC -o \"$WRONG_CLOCK_FILE.so\" "
-				    "\"${srcdir:-.}/tests/bench/wrong_clock.c\"";
 	char library[TMPDIR_PATH_BYTES];
 
 	(void)state;
 	tmpdir_create(&folder);
+	build_library(tmpdir_join(&folder, "clock.so", library));
+	setenv("LD_PRELOAD", library, 1);
 	setenv("WRONG_CLOCK_FILE", tmpdir_join(&folder, "clock", offset_path), 1);
-	/* NOLINTNEXTLINE(cert-env33-c): CC may have several words, which the shell splits. */
-	assert_int_equal(system(build), 0);
-	setenv("LD_PRELOAD", tmpdir_join(&folder, "clock.so", library), 1);
 	setenv("ASAN_OPTIONS", "verify_asan_link_order=0", 1);
 	return 0;
 }
