@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: MIT
 # Promise: a move between clusters outlives a node that dies at any of its writes, and a repair
 # before any of them. It renews the pause of writes for a slow target, but not beyond --pause-max.
-# Of the faults, one in ARYAVARTH_ONE_IN is tried.
+# Of the faults, one in ARYAVARTH_ONE_IN is tried. ARYAVARTH_SEED chooses the sample.
 # Tier: tsan
+seed=${ARYAVARTH_SEED:-$$}
 one_in=${ARYAVARTH_ONE_IN:-3}
 [ "$one_in" -le 16 ] || one_in=16
 # shellcheck source=tests/lib/shell.sh
@@ -46,8 +47,9 @@ moves() {
 }
 
 # ---- A node dies before or after each write of the command, of which a move has eight ----
+echo "ARYAVARTH_SEED=$seed"
 moves 0
-for event in $(seq $(($$ % one_in + 1)) "$one_in" 16); do
+for event in $(seq $((seed % one_in + 1)) "$one_in" 16); do
 	ask 204 -X PUT -d "$event" "$url_a/keys/p/1"
 	: >events
 	hook <<-EOF
