@@ -27,7 +27,19 @@ include %D%/sources.mk
 
 TESTS += $(check_PROGRAMS) $(shell_tests) build-aux/tidy
 
+# Each file of lib/preload is a library for LD_PRELOAD. They get none of the program's flags: a
+# sanitizer's runtime calls them before it is ready, and shells load them too. They are built with
+# the program, because scripts such as cluster/run are started without make.
+noinst_DATA = $(preloads)
+CLEANFILES += $(preloads)
+$(TEST_LOGS): $(preloads)
+%D%/lib/preload/%.so: $(top_srcdir)/%D%/lib/preload/%.c
+	$(AM_V_CC)$(MKDIR_P) $(@D) && $(CC) -O2 -Wall -Wextra -shared -fPIC -o $@ $<
+
+# Without its option, ASan refuses to start after a preloaded library.
 AM_TESTS_ENVIRONMENT = \
+	ASAN_OPTIONS="verify_asan_link_order=0$${ASAN_OPTIONS:+:$$ASAN_OPTIONS}"; \
+	export ASAN_OPTIONS; \
 	ARYAVARTH='$(abs_top_builddir)/aryavarth$(EXEEXT)'; export ARYAVARTH; \
 	srcdir='$(srcdir)'; export srcdir; \
 	abs_top_srcdir='$(abs_top_srcdir)'; export abs_top_srcdir; \

@@ -79,7 +79,7 @@ fi
 # Some file systems say only at the close that a disk is full.
 if strace -o trace true 2>/dev/null; then
 	status=0
-	ASAN_OPTIONS=detect_leaks=0 strace -qq -o trace -P "$work/full" \
+	LSAN_OPTIONS=detect_leaks=0 strace -qq -o trace -P "$work/full" \
 		-e inject=close:error=ENOSPC "$aryavarth" get key >full 2>err || status=$?
 	check "a disk that is full at the close ends with 3, not $status" [ $status -eq 3 ]
 	complained 'cannot write to standard output'

@@ -7,9 +7,13 @@ import os
 import re
 import signal
 import subprocess
+import sys
 import time
 
 from network import command_in, enter, in_thread
+
+sys.path.append(os.path.join(os.path.dirname(__file__), "../lib"))
+from preloads import link_preload  # noqa: E402
 
 HTTP_PORT = 8080
 PEER_PORT = 7070
@@ -17,15 +21,9 @@ END_BYTES = 256 * 1024
 
 
 
-def build_faults(folder):
+def link_faults(program, folder):
     """The libraries with which a server has a slow disk or a wrong clock; see their sources."""
-    libraries = []
-    for name in ("slow_sync", "wrong_clock"):
-        libraries.append(os.path.join(folder, name + ".so"))
-        source = os.path.join(os.path.dirname(__file__), f"../bench/{name}.c")
-        subprocess.run([os.environ.get("CC", "cc"), "-O2", "-shared", "-fPIC", "-o", libraries[-1],
-                        source], check=True)
-    return libraries
+    return [link_preload(name, program, folder) for name in ("slow_sync", "wrong_clock")]
 
 
 class Machine:

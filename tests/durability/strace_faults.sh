@@ -27,7 +27,7 @@ strace -o /dev/null true 2>/dev/null || { echo "skipped: no tracing here"; exit 
 # What is read from memory makes no call that could fail; tests of the environment lose its pages.
 export ARYAVARTH_MAP_BYTES_MAX=0
 # A leak checker traces too, and two tracers are one too many.
-export ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0"
+export LSAN_OPTIONS=detect_leaks=0
 
 # EINTR is one interruption, EINTR+ interrupts for ever; the other kinds are answered in the same
 # way once and for ever. A call that has no row fails the test.

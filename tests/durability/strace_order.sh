@@ -11,8 +11,7 @@ set -u
 command -v strace >/dev/null 2>&1 || { echo "skipped: no strace here"; exit 77; }
 strace -o /dev/null true 2>/dev/null || { echo "skipped: no tracing here"; exit 77; }
 # A leak checker traces too, and two tracers are one too many.
-ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0"
-export ASAN_OPTIONS
+export LSAN_OPTIONS=detect_leaks=0
 
 home=$(mktemp -d "${TMPDIR:-/tmp}/strace-order.XXXXXX") || exit 1
 tracer=

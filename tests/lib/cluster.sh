@@ -46,7 +46,7 @@ make_slow() {
 	cat >"$work/slow" <<-END
 		#!/bin/sh
 		# A leak checker traces too, and two tracers are one too many.
-		export ASAN_OPTIONS=detect_leaks=0
+		export LSAN_OPTIONS=detect_leaks=0
 		exec strace -D -f -qq -o /dev/null -e trace=fdatasync \
 			-e inject=fdatasync:delay_enter=${1}000 "$aryavarth" "\$@"
 	END

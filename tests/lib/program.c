@@ -5,6 +5,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -114,4 +115,22 @@ void program_release(struct program *program)
 {
 	free(program->out);
 	free(program->err);
+}
+
+void program_link_preload(const char *name, const char *link)
+{
+	const char *program = getenv("ARYAVARTH");
+	char *path = NULL;
+
+	assert_non_null(program);
+	const char *slash = strrchr(program, '/');
+	int folder_size = slash != NULL ? (int)(slash + 1 - program) : 0;
+	assert_true(asprintf(&path, "%.*stests/lib/preload/%s.so", folder_size, program, name) > 0);
+	char *library = realpath(path, NULL);
+	if (library == NULL)
+		fail_msg("%s is not built; run script/test first", path);
+	else
+		assert_int_equal(symlink(library, link), 0);
+	free(library);
+	free(path);
 }

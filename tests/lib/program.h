@@ -28,4 +28,8 @@ void program_run_silent(struct program *program, const char *const *words);
 
 void program_release(struct program *program);
 
+/* Makes LINK a link to the library of tests/lib/preload/NAME.c in the program's build folder, as
+ * LD_PRELOAD cannot name a path with blanks. */
+void program_link_preload(const char *name, const char *link);
+
 #endif

@@ -81,7 +81,7 @@ is_killed() {
 	killed_when=$2
 	shift 2
 	status=0
-	ASAN_OPTIONS=detect_leaks=0 strace -o /dev/null -e trace="$killed_call" \
+	LSAN_OPTIONS=detect_leaks=0 strace -o /dev/null -e trace="$killed_call" \
 		-e inject="$killed_call:signal=KILL:when=$killed_when" \
 		"$aryavarth" "$@" >out 2>err || status=$?
 	[ $status -eq 137 ]

@@ -61,6 +61,15 @@ is_due() {
 	[ $((case_number % one_in_few)) -eq 0 ]
 }
 
+# link_preload NAME: links the library of tests/lib/preload/NAME.c to $work/NAME.so, as LD_PRELOAD
+# cannot name a path with blanks.
+link_preload() {
+	preload=$(dirname "$aryavarth")/tests/lib/preload/$1.so
+	[ -e "$preload" ] || preload=${abs_top_builddir:-$top/build/test}/tests/lib/preload/$1.so
+	[ -e "$preload" ] || { echo "$1.so is not built; run script/test first"; exit 1; }
+	ln -s "$(realpath "$preload")" "$work/$1.so"
+}
+
 # check WHAT COMMAND...: the command ends with 0.
 check() {
 	check_what=$1

@@ -4,18 +4,18 @@
  * next has its time and its expiry by the clock as it is then; and nobody's connection ends for
  * that.
  *
- * tests/bench/wrong_clock.c sets the server's clock. ARYAVARTH_SEED sets the random choices. */
+ * tests/lib/preload/wrong_clock.c sets the server's clock. ARYAVARTH_SEED sets the choices. */
 /* Tier: tsan */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "lib/http/rest.h"
 #include "lib/http/ttl.h"
+#include "lib/program.h"
 #include "lib/settings.h"
 #include "lib/test.h"
 #include "lib/tmpdir.h"
@@ -390,23 +390,6 @@ static int setup(void **state)
 
 EACH(setup, rest_teardown);
 
-/* The shell splits CC, which may have several words. */
-static void build_library(const char *path)
-{
-	static const char line[] =
-		"${CC:-cc} -shared -fPIC -o \"$0\" \"${srcdir:-.}/tests/bench/wrong_clock.c\"";
-	int status = -1;
-	pid_t pid = fork();
-
-	assert_true(pid >= 0);
-	if (pid == 0) {
-		execl("/bin/sh", "sh", "-c", line, path, (char *)NULL);
-		_exit(127);
-	}
-	assert_int_equal(waitpid(pid, &status, 0), pid);
-	assert_int_equal(status, 0);
-}
-
 /* Everything that is started from here on has the clock of set_clock. */
 static int preload_clock(void **state)
 {
@@ -414,10 +397,9 @@ static int preload_clock(void **state)
 
 	(void)state;
 	tmpdir_create(&folder);
-	build_library(tmpdir_join(&folder, "clock.so", library));
+	program_link_preload("wrong_clock", tmpdir_join(&folder, "wrong_clock.so", library));
 	setenv("LD_PRELOAD", library, 1);
 	setenv("WRONG_CLOCK_FILE", tmpdir_join(&folder, "clock", offset_path), 1);
-	setenv("ASAN_OPTIONS", "verify_asan_link_order=0", 1);
 	return 0;
 }
 

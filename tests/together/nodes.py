@@ -12,6 +12,7 @@ import jwt_sign
 from client import Client, Request
 from description import Description
 from exchanges import Exchange
+from preloads import link_preload
 
 TOP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 # ARYAVARTH_ONE_IN, which the scripts pass by another name, because servers read such variables.
@@ -131,11 +132,8 @@ class Site:
 
     def control_clock(self):
         """From here on, programs start with the clock of step_clock()."""
-        library = os.path.join(self.folder, "wrong_clock.so")
-        subprocess.run([*os.environ.get("CC", "cc").split(), "-shared", "-fPIC", "-o", library,
-                        os.path.join(TOP, "tests", "bench", "wrong_clock.c")], check=True)
-        self.env.update(LD_PRELOAD=library, WRONG_CLOCK_FILE=self.save("clock", b"0"),
-                        ASAN_OPTIONS="verify_asan_link_order=0")
+        self.env.update(LD_PRELOAD=link_preload("wrong_clock", self.program, self.folder),
+                        WRONG_CLOCK_FILE=self.save("clock", b"0"))
 
     def step_clock(self, seconds):
         self.clock_offset += seconds

@@ -269,7 +269,7 @@ if [ -n "$can_trace" ]; then
 	put daily 1
 	young=$(newest)
 	dated 2001-01-01
-	ASAN_OPTIONS=detect_leaks=0 strace -o trace -e inject=pwrite64:error=ENOSPC:when=4 \
+	LSAN_OPTIONS=detect_leaks=0 strace -o trace -e inject=pwrite64:error=ENOSPC:when=4 \
 		"$aryavarth" backup --server "$url_a" --keep 1 b 2>err && fail "no full disk"
 	complained 'No space.*changes are saved'
 	remember seventh
@@ -284,7 +284,7 @@ restores seventh b
 back 0
 put small 1
 if [ -n "$can_trace" ]; then
-	ASAN_OPTIONS=detect_leaks=0 strace -o trace -e trace=pread64,pwrite64 \
+	LSAN_OPTIONS=detect_leaks=0 strace -o trace -e trace=pread64,pwrite64 \
 		"$aryavarth" backup --server "$url_a" b
 	bytes=$(awk '{ sum += $NF } END { print sum }' trace)
 	check "the trace has the reads" [ "$bytes" -gt 0 ]
@@ -302,12 +302,12 @@ done
 
 # ---- The scrub of a large file, and a clock that jumps ----
 stop a
-${CC:-cc} -shared -fPIC -o clock.so "$top/tests/bench/wrong_clock.c"
+link_preload wrong_clock
 # back_at SECONDS: backs the directory up, with a clock that is ahead by so much.
 back_at() {
 	echo "$1" >clock
-	check "a backup at $1" env LD_PRELOAD="$work/clock.so" WRONG_CLOCK_FILE=clock \
-		ASAN_OPTIONS=verify_asan_link_order=0 "$aryavarth" backup --dir storea b 2>>err
+	check "a backup at $1" env LD_PRELOAD="$work/wrong_clock.so" WRONG_CLOCK_FILE=clock \
+		"$aryavarth" backup --dir storea b 2>>err
 }
 flip "$(newest)" '"part":20,'
 : >err

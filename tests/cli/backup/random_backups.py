@@ -174,7 +174,7 @@ class World:
         intents = set(glob.glob("folder/*.append-*"))
         done = subprocess.run(
             ["strace", "-o", "trace", "-e", f"inject={call}:signal=KILL:when={when}", PROGRAM,
-             *self.backup], env={**os.environ, "ASAN_OPTIONS": "detect_leaks=0"},
+             *self.backup], env={**os.environ, "LSAN_OPTIONS": "detect_leaks=0"},
             timeout=TIMEOUT_SECONDS)
         assert done.returncode in (0, -9), f"a backup ends with {done.returncode}"
         counts["backups that were killed"] += done.returncode != 0

@@ -254,7 +254,7 @@ expect 0 backup --server "$url_a" replaced
 asks_e() {
 	asks_max=$1
 	shift
-	check "$1 succeeds" env ASAN_OPTIONS=detect_leaks=0 strace -f -o connects -e trace=connect \
+	check "$1 succeeds" env LSAN_OPTIONS=detect_leaks=0 strace -f -o connects -e trace=connect \
 		"$aryavarth" "$@" >out
 	asked=$(grep -c "htons(${url_e##*:})" connects)
 	check "$1 has asked the failed node $asked times" [ "$asked" -le "$asks_max" ]

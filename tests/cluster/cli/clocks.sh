@@ -11,10 +11,10 @@
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
 # Only the wall clock is set. A file says how, and is read at each look at the clock.
-${CC:-cc} -shared -fPIC -o "$work/clock.so" "$top/tests/bench/wrong_clock.c" || exit 1
+link_preload wrong_clock
 cat >"$work/clocked" <<END
 #!/bin/sh
-exec env LD_PRELOAD="$work/clock.so" ASAN_OPTIONS=verify_asan_link_order=0 "$aryavarth" "\$@"
+exec env LD_PRELOAD="$work/wrong_clock.so" "$aryavarth" "\$@"
 END
 chmod +x "$work/clocked"
 

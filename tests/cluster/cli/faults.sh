@@ -13,8 +13,7 @@
 command -v strace >/dev/null || { echo "skipped: no strace here"; exit 77; }
 strace -o /dev/null true 2>/dev/null || { echo "skipped: no tracing here"; exit 77; }
 # A leak checker traces too, and two tracers are one too many.
-ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0"
-export ASAN_OPTIONS
+export LSAN_OPTIONS=detect_leaks=0
 
 # inject N ARGUMENT...: calls of machine N fail from now on, as the arguments say.
 inject() {
