@@ -83,8 +83,7 @@ static enum ary_status save_shard(struct attempt *attempt, size_t i, struct ary_
 		.store = shard->store,
 		.needs_map = true,
 		.pinned = last != NULL ? (const char *)last->file.data : NULL,
-		/* Until there is a manifest, only the earlier backups have all keys. */
-		.earlier = last != NULL ? attempt->folder : NULL,
+		.earlier = attempt->folder,
 	};
 	struct ary_buf path = {.size = 0};
 	enum ary_status status = ary_backup_shard_open(discovery->config, shard, true, &path,

@@ -36,7 +36,7 @@ struct ary_backup_file {
 	uint64_t number;   /* from the name; 0: the command backup did not make the file */
 	uint64_t begun_ms; /* from the name: when the full backup was made, or 0 */
 	uint64_t store;	   /* from the name, or else from `last`; 0: unknown */
-	bool is_extra;	   /* from the name: a move made the full backup necessary */
+	bool is_extra;	   /* from the name: the full backup was not the daily one */
 	uint64_t size;	   /* without the rest of an interrupted append */
 	struct ary_backup_state last; /* at the end of the file; none if the end is damaged */
 };

@@ -4,7 +4,8 @@
  *
  *   backup-NUMBER-TIME-STORE.jsonl  a backup (file.h). NUMBER orders the backups, whatever clocks
  *                                   and file dates say. TIME is that of the full backup, in UTC.
- *   backup-...-STORE-move.jsonl     an extra backup, which a move has made necessary
+ *   backup-...-STORE-move.jsonl     an extra full backup, whatever its reason. Released versions
+ *                                   read no other suffix.
  *   NAME.append-OFFSET              an intent record, empty: an append to NAME has begun at OFFSET,
  *                                   so NAME may have a torn tail. Any other torn tail is damage.
  *   .incoming                       the download in progress
@@ -61,7 +62,7 @@ void ary_backup_folder_close(struct ary_backup_folder *folder);
 bool ary_backup_folder_is_of_shard(const struct ary_backup_folder *folder);
 
 /* Makes INCOMING, the open file ARY_BACKUP_INCOMING, the newest backup, durably. STORE is the ID in
- * its Mark. IS_EXTRA: a move is the reason. Call this at most once for an open FOLDER; its `files`
+ * its Mark. IS_EXTRA: it is not the daily one. Call this at most once for an open FOLDER; its `files`
  * do not change. */
 ARY_MUST_CHECK enum ary_status ary_backup_folder_add(struct ary_backup_folder *folder,
 						     struct ary_file *incoming, uint64_t store,

@@ -109,7 +109,7 @@ static enum ary_status give_up_file(const struct ary_error *err)
 	return ARY_FORGOTTEN;
 }
 
-/* Returns MOVING unless the placement map NOW leaves a shard the keys that FILE has. */
+/* Returns FORGOTTEN unless the placement map NOW leaves a shard the keys that FILE has. */
 static enum ary_status check_map(struct ary_dir *dir, const struct ary_backup_file *file,
 				 struct ary_bytes now, struct ary_error *err)
 {
@@ -122,11 +122,10 @@ static enum ary_status check_map(struct ary_dir *dir, const struct ary_backup_fi
 
 	ary_placement_map_free(&before);
 	ary_placement_map_free(&after);
-	return is_same ? ARY_OK : ary_fail(err, ARY_MOVING, "keys have changed their owner");
+	return is_same ? ARY_OK : ary_fail(err, ARY_FORGOTTEN, "keys have changed their owner");
 }
 
-/* Appends the store's latest changes to FILE. FORGOTTEN: only a full backup can save them.
- * MOVING: the same, because of a move. */
+/* Appends the store's latest changes to FILE. FORGOTTEN: only a full backup can save them. */
 static enum ary_status add_increment(struct ary_backup_save *backup, struct ary_backup_file *file)
 {
 	struct ary_backup_download download = {
@@ -143,9 +142,6 @@ static enum ary_status add_increment(struct ary_backup_save *backup, struct ary_
 		return give_up_file(err);
 	}
 	enum ary_status status = fetch(backup, &download);
-	/* The feed of a move's target begins again when the target takes the keys over. */
-	if (status == ARY_FORGOTTEN && file->last.is_of_shard)
-		status = ARY_MOVING;
 	if (status == ARY_OK && download.state.is_of_shard && download.has_map_line)
 		status = check_map(download.dir, file, ary_buf_view(&download.map), err);
 	if (status == ARY_OK && scrub(download.dir, file, download.state.time_ms, err) != ARY_OK)
@@ -161,20 +157,36 @@ static enum ary_status add_increment(struct ary_backup_save *backup, struct ary_
 
 /* ---- Full backups ---- */
 
-/* Whether the newest daily backup is a day old. One from the future counts too: a clock was
- * wrong. */
-static bool is_full_due(const struct ary_backup_folder *folder)
+/* Whether FILE takes part in the rotation. The files of scripts and of other stores do not. */
+static bool rotates(const struct ary_backup_save *backup, const struct ary_backup_file *file)
+{
+	return file->number > 0 && file->store == backup->store;
+}
+
+/* Returns the newest daily backup in FOLDER, or NULL. Skips those from a day after NOW_MS or later:
+ * a clock was wrong, and one that jumps back and forth must not begin a day with each jump. */
+static const struct ary_backup_file *find_daily(const struct ary_backup_save *backup,
+						const struct ary_backup_folder *folder,
+						uint64_t now_ms)
+{
+	for (size_t i = 0; folder != NULL && i < folder->count; i++) {
+		const struct ary_backup_file *file = &folder->files[i];
+
+		if (rotates(backup, file) && !file->is_extra &&
+		    file->begun_ms < now_ms + FULL_PERIOD_MS)
+			return file;
+	}
+	return NULL;
+}
+
+static bool is_daily_due(const struct ary_backup_save *backup)
 {
 	uint64_t now_ms = ary_wall_ms(ary_env_posix());
+	const struct ary_backup_file *daily = find_daily(backup, &backup->folder, now_ms);
 
-	for (size_t i = 0; i < folder->count; i++) {
-		uint64_t begun_ms = folder->files[i].begun_ms;
-
-		if (!folder->files[i].is_extra)
-			return ary_max_u64(now_ms, begun_ms) - ary_min_u64(now_ms, begun_ms) >=
-			       FULL_PERIOD_MS;
-	}
-	return true;
+	if (daily == NULL)
+		daily = find_daily(backup, backup->earlier, now_ms);
+	return daily == NULL || daily->begun_ms + FULL_PERIOD_MS <= now_ms;
 }
 
 static enum ary_status add_full(struct ary_backup_save *backup, bool is_extra)
@@ -193,12 +205,6 @@ static enum ary_status add_full(struct ary_backup_save *backup, bool is_extra)
 		note_saved(backup, "all keys", backup->folder.added, &download);
 	ary_backup_download_release(&download);
 	return status;
-}
-
-/* Whether FILE takes part in the rotation. The files of scripts and of other stores do not. */
-static bool rotates(const struct ary_backup_save *backup, const struct ary_backup_file *file)
-{
-	return file->number > 0 && file->store == backup->store;
 }
 
 /* How many more backups of each kind stay. */
@@ -242,7 +248,8 @@ static enum ary_status prune(struct ary_backup_save *backup, bool is_extra)
 {
 	uint64_t keep = backup->source.config->keep;
 	struct quota quota = {.daily = keep - !is_extra, .extra = keep - is_extra};
-	const struct ary_backup_folder *earlier = backup->earlier;
+	/* Until there is a manifest, only the earlier backups have all keys. */
+	const struct ary_backup_folder *earlier = backup->pinned != NULL ? backup->earlier : NULL;
 
 	if (backup->folder.count + (earlier != NULL ? earlier->count : 0) < keep)
 		return ARY_OK;
@@ -260,12 +267,12 @@ enum ary_status ary_backup_save_run(struct ary_backup_save *backup)
 
 	if (status == ARY_OK && backup->folder.count > 0 && newest->number > 0) {
 		status = add_increment(backup, newest);
-		if (status == ARY_OK && !is_full_due(&backup->folder))
+		if (status == ARY_OK && !is_daily_due(backup))
 			return ARY_OK;
 	}
-	if (status != ARY_OK && status != ARY_FORGOTTEN && status != ARY_MOVING)
+	if (status != ARY_OK && status != ARY_FORGOTTEN)
 		return status;
-	bool is_extra = status == ARY_MOVING && !is_full_due(&backup->folder);
+	bool is_extra = !is_daily_due(backup);
 	status = add_full(backup, is_extra);
 	return status == ARY_OK ? prune(backup, is_extra) : status;
 }

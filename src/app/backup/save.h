@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Saves one store, or one shard, into one folder. A call appends an increment to the newest backup.
- * It makes a full backup if that is not possible, or if the newest is a day old, and then removes
- * the oldest backups.
+ * Once a day it makes a full backup, and then removes the oldest backups.
  *
- * A move needs a full backup too, which is without the keys that the shard has given away. Such
- * extra backups are counted apart, so that a day of many moves does not replace the daily ones.
+ * If no increment is possible, as after a crash, damage or a move, the call makes an extra full
+ * backup. Extra backups are counted apart, so that a day with many does not replace the daily ones.
  *
  * Threads: one. */
 #ifndef ARY_APP_BACKUP_SAVE_H
@@ -20,8 +19,9 @@ struct ary_backup_save {
 	uint64_t store;	     /* the ID that the store must have; 0: that of the folder */
 	bool needs_all_keys; /* save nothing if other shards own some keys */
 	bool needs_map;	     /* set `map` even if the store owns all keys */
-	const char *pinned;  /* a file of `folder` that the rotation spares; may be NULL */
-	/* A folder with older backups of the store, which rotate with these; may be NULL. */
+	const char *pinned;  /* the manifest's file, which the rotation spares; may be NULL */
+	/* A folder with older backups of the store; may be NULL. They rotate with these if there is
+	 * a `pinned`. */
 	const struct ary_backup_folder *earlier;
 	/* Results. Those after `saved` describe the state that was saved last. */
 	struct ary_error err;

@@ -33,9 +33,9 @@ has() {
 	check "the backups are $*, not $got" [ "$got" = "$*" ]
 }
 
-# dated DATE: the newest backup was begun on that day.
+# dated DATE: the newest backup was the daily one of that day.
 dated() {
-	mv "$(newest)" "$(newest | sed "s/-[0-9]*-[0-9]*-[0-9]*T/-$1T/")"
+	mv "$(newest)" "$(newest | sed "s/-[0-9]*-[0-9]*-[0-9]*T/-$1T/; s/-move//")"
 }
 
 # flip FILE TEXT: damages the last TEXT in FILE.
@@ -155,7 +155,7 @@ check "foreign files stay" [ "$(cat b/notes.jsonl b/README | xargs)" = 'notes no
 expect 0 rm --server "$url_a" two
 expect 0 compact --server "$url_a" --full
 back 0 --keep 2
-has 3 4
+has 2 3 4
 remember fourth
 restores fourth b
 
@@ -185,11 +185,11 @@ cp "$damaged" broken
 back 0 --keep 2
 complained 'newest backup is damaged'
 complained 'does not count'
-has 3 4 5
+has 2 3 4 5
 check "nothing is added to a damaged backup" cmp broken "$damaged"
 : >"$(newest)"
 back 0 --keep 2
-has 3 4 5 6
+has 2 3 4 5 6
 dated 2001-01-01
 back 0 --keep 2
 has 6 7
