@@ -19,10 +19,10 @@ ARG ARYAVARTH_ONE_IN=
 ARG ARYAVARTH_SEED
 ARG TESTS=
 RUN /src/script/bootstrap && chown -R 65532:65532 /src /build
-# As in the image: without root, and with the data on a disk.
+# As in the image: without root, without debug checks, and with the data on a disk.
 USER 65532:65532
 RUN TMPDIR=/tmp BUILD_DIR=/build CFLAGS=-O2 /src/script/test --with-cluster --with-jose \
-	--enable-werror LDFLAGS=-s && rm -r /build/tests
+	--enable-werror --disable-dchecks LDFLAGS=-s && rm -r /build/tests
 
 FROM debian:trixie-slim
 RUN apt-get update \

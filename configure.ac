@@ -29,6 +29,7 @@ AC_SUBST([ARFLAGS])
 ARY_ENABLE([asan], [find memory errors (AddressSanitizer)])
 ARY_ENABLE([ubsan], [find undefined behaviour (UndefinedBehaviorSanitizer)])
 ARY_ENABLE([tsan], [find data races (ThreadSanitizer)])
+ARY_ENABLE([dchecks], [run the debug checks, which cost time; script/test does])
 ARY_ENABLE([werror], [make every compiler warning an error])
 ARY_ENABLE([coverage], [count which lines run (gcov)])
 ARY_ENABLE([fuzzing], [build the fuzz targets for libFuzzer (clang); script/fuzz does])
@@ -70,6 +71,7 @@ ARY_WARNINGS
 ARY_INSTRUMENTATION
 ARY_HARDENING
 ARY_TEST_LINKER
+AS_IF([test "$enable_dchecks" = yes], [ARY_CFLAGS="$ARY_CFLAGS -DARY_HAS_DCHECKS=1"])
 AS_IF([test "$enable_werror" = yes], [ARY_CFLAGS="$ARY_CFLAGS -Werror"])
 AC_SUBST([ARY_CFLAGS])
 AC_SUBST([ARY_LDFLAGS])
@@ -81,6 +83,7 @@ AC_MSG_NOTICE([
   Aryavarth $PACKAGE_VERSION
     compiler        $CC $CFLAGS
     sanitizers      asan=$enable_asan ubsan=$enable_ubsan tsan=$enable_tsan
+    debug checks    $enable_dchecks
     coverage        $enable_coverage
     warnings fatal  $enable_werror
     cluster         $cluster_state

@@ -115,6 +115,9 @@ configure_folder() {
 	if [[ ! -e $dir/config.status || $root/configure -nt $dir/config.status ||
 		$(cat "$dir/configured-with" 2>/dev/null) != "$*" ]]; then
 		say "configuring $dir $*"
+		# Options that only change flags leave config.h as it is, and with it the objects.
+		[[ ! -e $dir/configured-with || $(<"$dir/configured-with") = "$*" ]] ||
+			rm -f "$dir/config.h"
 		(cd "$dir" && run_configure "$@") || return
 		printf '%s\n' "$*" >"$dir/configured-with"
 	fi
@@ -144,10 +147,10 @@ build_tree() {
 	in_turn "$1" run_make "$1"
 }
 
-# build_tests DIR CONFIGURE-ARGUMENT...: as build_tree, with the flags that build and run the
-# tests in the least time.
+# build_tests DIR CONFIGURE-ARGUMENT...: as build_tree, with the debug checks, and with the flags
+# that build and run the tests in the least time.
 build_tests() {
-	build_tree "$1" "CFLAGS=${CFLAGS:--O1}" "${@:2}"
+	build_tree "$1" "CFLAGS=${CFLAGS:--O1}" --enable-dchecks "${@:2}"
 }
 
 # build_commit COMMIT DIR CFLAGS: builds DIR/aryavarth from the history of git, unless it is there.

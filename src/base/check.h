@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Assertions of contracts and invariants, checked in every build. A failed assertion is a bug in
- * our code, and aborts the process before it can damage data. Never use this for input, disk
- * contents or network data. */
+/* Assertions of contracts and invariants. A failed assertion is a bug in our code, and aborts the
+ * process before it can damage data. ARY_CHECK is on in every build. So it must never depend on a
+ * request, a peer's message, stored content, a clock or a failing disk. */
 #ifndef ARY_BASE_CHECK_H
 #define ARY_BASE_CHECK_H
 
@@ -12,5 +12,16 @@
 
 /* Prints EXPRESSION, FILE and LINE to standard error, and aborts. */
 ARY_COLD ARY_NORETURN void ary_check_failed(const char *expression, const char *file, int line);
+
+/* 1 with `configure --enable-dchecks`, as in the builds of the tests. */
+#ifndef ARY_HAS_DCHECKS
+#define ARY_HAS_DCHECKS 0
+#endif
+
+/* A debug check: an assertion that costs time, or that trusts peers and stored content. Other
+ * builds compile EXPRESSION but do not evaluate it, so it must have no side effects. */
+#define ARY_DCHECK(expression) \
+	(!ARY_HAS_DCHECKS || (expression) ? (void)0 \
+					  : ary_check_failed(#expression, __FILE__, __LINE__))
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a check that holds does nothing; a broken one ends the process and says where. */
+/* Promise: a check that holds does nothing; a broken one ends the process and says where.
+ * A debug check does so only in a build with debug checks. */
 /* Tier: asan */
 #include <signal.h>
 #include <string.h>
@@ -10,8 +11,18 @@
 #include "base/check.h"
 #include "lib/test.h"
 
-/* Checks that NUMBER is 2 in a child process. Answers how the child ended, and what it said. */
-static int check_in_child(int number, char *said, size_t size)
+static void check(int number)
+{
+	ARY_CHECK(number == 2);
+}
+
+static void debug_check(int number)
+{
+	ARY_DCHECK(number == 2);
+}
+
+/* Calls RUN with NUMBER in a child process. Answers how the child ended, and what it said. */
+static int check_in_child(void (*run)(int), int number, char *said, size_t size)
 {
 	int ends[2];
 	int status;
@@ -27,7 +38,7 @@ static int check_in_child(int number, char *said, size_t size)
 		(void)setrlimit(RLIMIT_CORE, &no_core);
 		signal(SIGABRT, SIG_DFL);
 		dup2(ends[1], STDERR_FILENO);
-		ARY_CHECK(number == 2);
+		run(number);
 		_exit(0);
 	}
 	close(ends[1]);
@@ -42,7 +53,7 @@ static int check_in_child(int number, char *said, size_t size)
 TEST(check_that_holds_does_nothing)
 {
 	char said[1024];
-	int status = check_in_child(2, said, sizeof(said));
+	int status = check_in_child(check, 2, said, sizeof(said));
 
 	assert_true(WIFEXITED(status));
 	assert_int_equal(WEXITSTATUS(status), 0);
@@ -52,10 +63,20 @@ TEST(check_that_holds_does_nothing)
 TEST(broken_check_aborts_and_names_the_location)
 {
 	char said[1024];
-	int status = check_in_child(3, said, sizeof(said));
+	int status = check_in_child(check, 3, said, sizeof(said));
 
 	assert_true(WIFSIGNALED(status));
 	assert_int_equal(WTERMSIG(status), SIGABRT);
 	assert_non_null(strstr(said, "number == 2"));
 	assert_non_null(strstr(said, "check_test.c:"));
+}
+
+TEST(broken_debug_check_aborts_only_if_debug_checks_are_on)
+{
+	char said[1024];
+	int status = check_in_child(debug_check, 3, said, sizeof(said));
+
+	assert_int_equal(WIFSIGNALED(status), ARY_HAS_DCHECKS);
+	assert_int_equal(strstr(said, "number == 2") != NULL, ARY_HAS_DCHECKS);
+	assert_int_equal(check_in_child(debug_check, 2, said, sizeof(said)), 0);
 }
