@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/number.h"
 #include "index/expiry_queue.h"
 #include "store/archive/archive.h"
@@ -17,6 +18,7 @@
 #include "store/commit/group.h"
 #include "store/commit/pending.h"
 #include "store/commit/watermark_file.h"
+#include "store/compaction/audit.h"
 #include "store/compaction/compactor.h"
 #include "store/core/state.h"
 #include "store/feed/store_id.h"
@@ -221,6 +223,8 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err)
 		free_store(store);
 		return ARY_OK;
 	}
+	ARY_DCHECK(ary_audit_segments(store));
+	ARY_DCHECK(ary_audit_live_bytes(store));
 	ary_snapshot_seal_active(store);
 	/* The log already ends with the Mark of a clean close if the last close was clean and
 	 * nothing was written since. */

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/check.h"
 #include "base/diag.h"
 #include "base/number.h"
 #include "store/commit/watermark_file.h"
@@ -96,6 +97,8 @@ static bool is_full(const struct ary_store *store, uint64_t bytes)
 void ary_append_rotate(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
+	/* Recovery refuses a store in which a segment follows one without a durable Seal. */
+	ARY_CHECK(committer->next != NULL && ary_append_is_durable(store));
 	committer->active->sealed = true;
 	committer->active = ary_segment_table_append(&store->segments, committer->next);
 	committer->next = NULL;
@@ -226,6 +229,9 @@ enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *app
 		.seq_last = ary_max_u64(committer->seq_stored, atomic_load(&store->visibility.seq)),
 		.durability = store->options.durability,
 	};
+	/* No seq is used twice. In a cluster, both seqs come from the log. */
+	ARY_CHECK(store->is_replicated || committer->seq >= append->seq_last);
+	ARY_DCHECK(committer->seq >= append->seq_last);
 	committer->lines.size = 0;
 	if (append->offset == 0)
 		status = put_mode(store, append, ARY_OP_LOG);
@@ -261,6 +267,8 @@ enum ary_status ary_append_line(struct ary_store *store, struct ary_append *appe
 	bool is_local = ary_record_is_local(record->op);
 	/* In a replicated store, node-local records use up no seq: they repeat the previous one. */
 	bool repeats_seq = store->is_replicated && is_local && committer->seq > 0;
+	/* The followers get the last `data_bytes` of the group. */
+	ARY_CHECK(!repeats_seq || append->data_bytes == 0);
 	record->seq = committer->seq + (repeats_seq ? 0 : 1);
 	if (record->time_ms == 0)
 		record->time_ms = append->time_ms;
@@ -307,6 +315,7 @@ void ary_append_account(struct ary_store *store, const struct ary_append *append
 	/* Raise `bytes` before the other counters, so that other threads never count too few dead
 	 * bytes (segment_table.h). */
 	atomic_fetch_add(&active->bytes, size);
+	ARY_DCHECK(atomic_load(&active->bytes) == ary_segment_bytes(active->segment));
 	atomic_fetch_add(&active->tombstone_bytes, append->tombstone_bytes);
 	if (append->tombstone_bytes > 0)
 		atomic_store(&active->removed_ms,
@@ -360,6 +369,13 @@ enum ary_status ary_append_sync(struct ary_store *store, struct ary_error *err)
 	return ARY_OK;
 }
 
+bool ary_append_is_durable(const struct ary_store *store)
+{
+	const struct ary_segment_entry *active = store->committer.active;
+	return active == NULL ||
+	       ary_segment_durable_bytes(active->segment) == ary_segment_bytes(active->segment);
+}
+
 enum ary_status ary_append_make_durable(struct ary_store *store, struct ary_error *err)
 {
 	enum ary_status status = atomic_load(&store->read_only) ? ary_store_ready(store, err)
@@ -368,6 +384,7 @@ enum ary_status ary_append_make_durable(struct ary_store *store, struct ary_erro
 		status = ary_append_sync(store, err);
 	if (status == ARY_OK && store->is_replicated)
 		status = ary_raft_log_persist_commit(store, err);
+	ARY_CHECK(status != ARY_OK || ary_append_is_durable(store));
 	/* Write and sync the file WATERMARK, so that later damage to the records just synced cannot
 	 * be mistaken for a torn tail. */
 	if (status == ARY_OK)
@@ -413,6 +430,9 @@ enum ary_status ary_append_write(struct ary_store *store, const struct ary_appen
 				 struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
+	/* The locations of the group's records were computed from this segment and offset. */
+	ARY_CHECK(append->active == committer->active && !append->active->sealed);
+	ARY_CHECK(append->offset == ary_segment_bytes(append->active->segment));
 	enum ary_status status =
 		ary_segment_append(append->active->segment, ary_buf_view(&committer->lines), err);
 	if (status != ARY_OK) {

@@ -124,6 +124,9 @@ void ary_append_discard(struct ary_store *store, const struct ary_append *append
 /* Fsyncs everything appended so far. UNCERTAIN if the fsync fails; the store is read-only then. */
 ARY_MUST_CHECK enum ary_status ary_append_sync(struct ary_store *store, struct ary_error *err);
 
+/* Whether everything appended is synced. After a failed fsync it never is. */
+bool ary_append_is_durable(const struct ary_store *store);
+
 /* Makes every record that is in the index durable, so that recovery will find it. Call this before
  * installing a file that omits stale records, such as a merged segment: the records that replace
  * them must not get lost. Fails as ary_append_sync does, or with READ_ONLY. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/commit/expire.h"
 
+#include "base/check.h"
 #include "base/number.h"
 #include "index/expiry_queue.h"
 #include "store/core/apply.h"
@@ -60,11 +61,20 @@ void ary_expire_append(struct ary_store *store, struct ary_append *append)
 	}
 }
 
+/* Whether the key of EXPIRED still has the value that has expired, and no later one. */
+static bool is_current(struct ary_store *store, const struct ary_expired *expired)
+{
+	struct ary_entry entry;
+	return ary_index_get(store->index, expired->key, &entry) && entry.seq == expired->seq;
+}
+
 void ary_expire_apply(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;
-	for (size_t i = 0; i < committer->expired_count; i++)
+	for (size_t i = 0; i < committer->expired_count; i++) {
+		ARY_DCHECK(is_current(store, &committer->expired[i]));
 		ary_apply_remove_key(store, committer->expired[i].key);
+	}
 	atomic_fetch_add(&store->counters.expired, committer->expired_count);
 	committer->expired_count = 0;
 }

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/commit/group.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
 #include "base/check.h"
 #include "store/commit/append.h"
 #include "store/commit/expire.h"
@@ -10,6 +14,48 @@
 #include "store/core/apply.h"
 #include "store/core/hooks.h"
 #include "store/core/visibility.h"
+
+/* ---- Invariants of a group ---- */
+
+/* Whether the location of PENDING is exactly the line with its seq in the group APPEND. */
+static bool has_line(const struct ary_store *store, const struct ary_append *append,
+		     const struct ary_pending *pending)
+{
+	const struct ary_bytes lines = ary_buf_view(&store->committer.lines);
+	const struct ary_location *location = &pending->location;
+	uint64_t at = location->offset - append->offset;
+	char start[32];
+	if (location->slot != ary_segment_slot(append->active->segment) || at >= lines.size ||
+	    location->size > lines.size - at)
+		return false;
+	const struct ary_bytes line = {lines.data + at, location->size};
+	(void)snprintf(start, sizeof(start), "{\"seq\":%" PRIu64 ",", pending->seq);
+	return ary_bytes_start_with(line, ary_bytes_of(start)) &&
+	       memchr(line.data, '\n', line.size) == line.data + line.size - 1;
+}
+
+static bool has_all_lines(const struct ary_store *store, const struct ary_append *append)
+{
+	const struct ary_group *group = store->committer.group;
+	size_t i = 0;
+	while (i < group->count && has_line(store, append, &group->pending[i]))
+		i++;
+	return i == group->count;
+}
+
+/* Whether the first and the last pending write have seqs of the group APPEND. */
+static bool has_own_seqs(const struct ary_group *group, const struct ary_append *append)
+{
+	return group->count == 0 || (group->pending[0].seq > append->seq_before &&
+				     group->pending[group->count - 1].seq <= append->seq_last);
+}
+
+/* Whether the written group APPEND is as durable as it must be before a reader sees it. */
+static bool is_committed(const struct ary_store *store, const struct ary_append *append)
+{
+	bool needs_sync = append->durability == ARY_DURABILITY_ALWAYS || store->is_replicated;
+	return !needs_sync || ary_segment_durable_bytes(append->active->segment) > append->offset;
+}
 
 /* ---- Applying the group to the index ---- */
 
@@ -30,6 +76,8 @@ static void flush(struct ary_store *store, struct ary_segment_entry *active, str
 	atomic_fetch_add(&store->counters.sets, sets->count);
 	/* This cannot fail: the index memory was reserved when the writes were accepted. */
 	ARY_CHECK(ary_apply_put_keys(store, sets->puts, sets->count) == ARY_OK);
+	for (size_t i = 0; i < sets->count; i++)
+		ARY_DCHECK(!sets->puts[i].had || sets->puts[i].old.seq < sets->puts[i].entry.seq);
 	sets->count = 0;
 }
 
@@ -89,6 +137,8 @@ static bool apply_writes(struct ary_store *store, struct ary_segment_entry *acti
 /* Makes the stored group of APPEND visible to readers, and fills in the results of its writes. */
 static void apply(struct ary_store *store, const struct ary_append *append)
 {
+	ARY_CHECK(is_committed(store, append));
+	ARY_CHECK(has_own_seqs(store->committer.group, append));
 	ary_expire_apply(store);
 	ary_placements_apply(store);
 	if (append->has_batch)
@@ -177,7 +227,10 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 	}
 	if (status != ARY_OK)
 		return status;
+	ARY_DCHECK(has_all_lines(store, &append));
 	if (append.data_bytes == 0) {
+		/* An accepted write would be acknowledged without a record. */
+		ARY_CHECK(ary_group_is_empty(committer->group));
 		ary_append_discard(store, &append);
 		/* A batch that changes nothing still promises that the state it checked is durable.
 		 * That state may come from an earlier write that was not synced, so sync now. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/number.h"
 #include "log/placement_map.h"
 #include "store/commit/pending_private.h"
@@ -547,6 +548,8 @@ static enum ary_status try_batch(struct ary_store *store, struct ary_append *app
 			return status;
 		}
 	}
+	/* Recovery would take a batch that ends at another seq for a torn tail. */
+	ARY_CHECK(last == 0 || committer->seq == last);
 	raise_durability(store, append, first);
 	append->has_batch = append->has_batch || records > 1;
 	return ARY_OK;

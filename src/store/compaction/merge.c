@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/diag.h"
 #include "base/hash.h"
 #include "base/number.h"
@@ -276,6 +277,10 @@ static enum ary_status write_seal(struct work *work, struct ary_error *err)
 static void sync_active(struct ary_store *store, struct ary_job *job)
 {
 	struct work *work = job->context;
+	const struct ary_merge *merge = work->merge;
+	ARY_CHECK(merge->inputs[merge->count - 1] != store->committer.active);
+	ARY_CHECK(merge->is_lowest == (merge->inputs[0] == store->segments.ordered[0]));
+	ARY_DCHECK(merge->clean_seq <= merge->seq && merge->seq <= store->committer.seq_stored);
 	work->needed_seq = store->committer.seq_stored;
 	work->needed_ms = atomic_load(&store->last_ms);
 	work->status = ary_append_make_durable(store, work->err);
@@ -299,6 +304,8 @@ static enum ary_status commit_output(struct work *work, struct ary_error *err)
 	ary_filename_temporary(newest_number(work), from);
 	ary_filename_segment(newest_number(work), to);
 	struct ary_dir *dir = work->store->dir;
+	ARY_CHECK(work->buffer.size == 0 &&
+		  ary_segment_durable_bytes(work->output) == ary_segment_bytes(work->output));
 	enum ary_status status = ary_dir_rename(dir, from, to, err);
 	/* After these two errors the rename has changed nothing. So do not make the store
 	 * read-only: a full disk needs deletes and compactions. */

@@ -4,9 +4,11 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/number.h"
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
+#include "store/compaction/audit.h"
 #include "store/compaction/compactor_private.h"
 #include "store/compaction/merge.h"
 #include "store/compaction/picker.h"
@@ -156,6 +158,8 @@ static void choose(struct ary_store *store, struct ary_job *job)
 	run->status = atomic_load(&store->read_only) ? ary_store_ready(store, run->err) : ARY_OK;
 	if (run->status != ARY_OK)
 		return;
+	ARY_DCHECK(ary_audit_segments(store));
+	ARY_DCHECK(ary_audit_live_bytes(store));
 	pick_segments(run);
 	if (picks_active(run))
 		run->status = ary_append_seal(store, run->err);
@@ -234,6 +238,8 @@ static enum ary_status run_merges(struct run *run, struct ary_error *err)
 	for (size_t i = 0; i < run->pick.count && status == ARY_OK && unreadable == NULL; i++) {
 		const struct ary_pick_step *step = &run->pick.steps[i];
 		size_t end = step->first + step->count;
+		/* An earlier merge has freed the candidates before `next`. */
+		ARY_CHECK(step->first >= next && step->count > 0 && end <= run->count);
 		lower_clean(run, next, step->first, &clean);
 		const struct ary_merge merge = {
 			.inputs = run->candidates + step->first,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/core/visibility.h"
 
+#include "base/check.h"
 #include "store/core/state.h"
 
 uint64_t ary_visibility_seq(struct ary_store *store)
@@ -49,6 +50,10 @@ void ary_visibility_jump(struct ary_store *store, uint64_t seq)
 void ary_visibility_publish(struct ary_store *store)
 {
 	struct ary_visibility *visibility = &store->visibility;
+	/* With durability `always` a crash causes no seq jump, so no client may see an unsynced
+	 * seq. In a cluster, the unsynced records are uncommitted ones. */
+	ARY_CHECK(!store->committer.dirty || store->is_replicated ||
+		  store->options.durability != ARY_DURABILITY_ALWAYS);
 	ary_visibility_announce(store);
 	/* A feed that is behind a seq jump must get RESET: its consumer may have records that this
 	 * store never had, or has lost. */

@@ -305,6 +305,8 @@ enum ary_status ary_raft_log_commit(struct ary_store *store, uint64_t seq, struc
 		ary_store_set_read_only(store, err);
 		return status;
 	}
+	ARY_DCHECK(committer->seq_stored <= committer->seq);
+	ARY_DCHECK(!ary_raft_log_is_committed(store) || committer->seq_stored == committer->seq);
 	if (!atomic_load(&store->is_follower) && ary_raft_log_is_committed(store))
 		abandon_uploads(store);
 	store->callbacks.consider_compaction(store);

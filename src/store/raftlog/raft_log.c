@@ -199,7 +199,10 @@ enum ary_status ary_raft_log_put_members(struct ary_store *store, const struct a
 
 enum ary_status ary_raft_log_sync(struct ary_store *store, struct ary_error *err)
 {
-	return store->committer.dirty ? ary_append_sync(store, err) : ARY_OK;
+	if (store->committer.dirty)
+		return ary_append_sync(store, err);
+	ARY_CHECK(ary_append_is_durable(store) || atomic_load(&store->read_only));
+	return ARY_OK;
 }
 
 /* Replicates the group APPEND, which is already in the local log: sends it to the followers, syncs
@@ -230,9 +233,13 @@ enum ary_status ary_raft_log_commit_group(struct ary_store *store, struct ary_ap
 					  struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
-	/* The log can have uncommitted entries here only while the store is being closed. The group
-	 * then has only the closing Mark record. */
+	/* Only a group of Mark records may follow uncommitted entries. A sealed segment could be
+	 * neither truncated nor applied. */
 	bool had_uncommitted = !ary_raft_log_is_committed(store);
+	ARY_CHECK(!had_uncommitted || !append->has_seal);
+	ARY_DCHECK(!had_uncommitted || append->data_bytes == 0);
+	/* Every node would refuse a log that skips seqs without a Jump. */
+	ARY_CHECK(append->has_jump || committer->seq - append->seq_before <= append->lines);
 	enum ary_status status = write_uncommitted(store, append, err);
 	if (status != ARY_OK)
 		return status;
