@@ -11,6 +11,7 @@
 #include "base/diag.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
+#include "cluster/invariants.h"
 #include "store/feed/feed.h"
 #include "store/raftlog/raft_log.h"
 
@@ -42,6 +43,7 @@ static enum ary_status store_vote(void *context, uint64_t term, uint64_t vote,
 {
 	struct ary_cluster *cluster = context;
 
+	ARY_DCHECK(ary_invariants_may_vote(cluster, term, vote));
 	cluster->vote = (struct ary_vote){.term = term, .voted_for = vote};
 	enum ary_status status = ary_vote_write(cluster->root, &cluster->vote, err);
 	if (status == ARY_OK)
@@ -67,6 +69,7 @@ static enum ary_status append_entries(void *context, const struct ary_raft_messa
 	struct ary_store *store = store_of(cluster);
 	struct ary_bytes lines = ary_buf_view(&cluster->inbound->lines);
 
+	ARY_DCHECK(store->committer.seq + 1 == first);
 	for (uint64_t seq = message->seq + 1; seq < first; seq++) {
 		const uint8_t *end = memchr(lines.data, '\n', lines.size);
 		size_t size = (size_t)(end - lines.data) + 1;
@@ -99,7 +102,7 @@ static enum ary_status begin_term(void *context, uint64_t term, uint64_t seq, st
 static enum ary_status put_members(void *context, const struct ary_members *members, uint64_t seq,
 				   struct ary_error *err)
 {
-	(void)seq;
+	ARY_DCHECK(store_of(context)->committer.seq + 1 == seq);
 	return ary_raft_log_put_members(store_of(context), members, err);
 }
 
@@ -526,6 +529,7 @@ static enum ary_status wait_for_quorum(void *context, struct ary_error *err)
 	bool is_committed = ary_raft_group_state(raft) == ARY_GROUP_COMMITTED;
 	ary_raft_close_group(raft);
 	if (is_committed) {
+		ARY_DCHECK(ary_invariants_has_quorum(cluster));
 		atomic_store(&cluster->uncommitted_ms, 0);
 		return ARY_OK;
 	}

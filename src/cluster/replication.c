@@ -8,9 +8,11 @@
  * is served from the log on disk, in fewer and larger messages. */
 #include <string.h>
 
+#include "base/check.h"
 #include "base/diag.h"
 #include "base/number.h"
 #include "cluster/cluster_private.h"
+#include "cluster/invariants.h"
 #include "store/raftlog/raft_log.h"
 
 enum {
@@ -251,6 +253,7 @@ static void send_message(struct ary_cluster *cluster, const struct ary_raft_mess
 	uint64_t connection = to != SIZE_MAX ? ary_peers_connection(cluster->peers, to) : 0;
 	struct ary_raft_message copy = *message;
 
+	ARY_DCHECK(ary_invariants_may_send(cluster, message));
 	if (connection == 0)
 		return;
 	copy.time_ms = ary_raft_log_now_ms(store_of(cluster));
