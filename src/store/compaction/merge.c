@@ -31,6 +31,7 @@ struct work {
 	struct ary_segment *output;
 	struct ary_buf buffer;	  /* lines that are not yet in the output */
 	uint64_t lines;		  /* number of lines in the output and the buffer */
+	uint64_t live_bytes;	  /* bytes of the copied Set and Part records */
 	uint64_t tombstone_bytes; /* bytes of tombstones in the output and the buffer */
 	uint64_t removed_ms;	  /* time of the latest tombstone in the output */
 	/* seq of the last tombstone that was dropped although a change feed may need it; 0: none */
@@ -222,6 +223,8 @@ static enum ary_status copy_line(void *context, const struct ary_scan_line *line
 	}
 	atomic_fetch_add_explicit(&compactor->records_kept, 1, memory_order_relaxed);
 	work->lines++;
+	if (line->record->op == ARY_OP_SET || line->record->op == ARY_OP_PART)
+		work->live_bytes += line->line.size;
 	if (is_tombstone(line->record)) {
 		work->tombstone_bytes += line->line.size;
 		work->removed_ms = ary_max_u64(work->removed_ms, line->record->time_ms);
@@ -271,6 +274,20 @@ static enum ary_status write_seal(struct work *work, struct ary_error *err)
 	return status == ARY_OK ? flush_and_sync(work, err) : status;
 }
 
+/* Fails with CORRUPT if the inputs have more live bytes than the merge has FOUND in them. The index
+ * then points to records that the inputs lack, as when a segment was edited that SNAPSHOT lists. */
+static enum ary_status check_found(const struct work *work, uint64_t found_bytes)
+{
+	uint64_t live_bytes = 0;
+	for (size_t i = 0; i < work->merge->count; i++)
+		live_bytes += atomic_load(&work->merge->inputs[i]->live_bytes);
+	if (live_bytes <= found_bytes)
+		return ARY_OK;
+	work->store->callbacks.give_up_snapshot(work->store);
+	return ary_fail(work->err, ARY_CORRUPT,
+			"the segments lack values that the index has; restart to rebuild it");
+}
+
 /* Commit thread job: syncs the active segment. The merge may have dropped old values because writes
  * in that segment superseded them. If a power failure lost those writes, their keys would have
  * neither the old nor the new value. */
@@ -284,6 +301,8 @@ static void sync_active(struct ary_store *store, struct ary_job *job)
 	work->needed_seq = store->committer.seq_stored;
 	work->needed_ms = atomic_load(&store->last_ms);
 	work->status = ary_append_make_durable(store, work->err);
+	if (work->status == ARY_OK)
+		work->status = check_found(work, work->live_bytes);
 }
 
 static void drop_output(struct work *work)
@@ -409,12 +428,17 @@ static void relocate(struct ary_store *store, struct ary_job *job)
 }
 
 /* Runs on the commit thread: replaces the merge's input segments by the new segment in the segment
- * table. By now no index entry points to an input segment. */
+ * table, unless an index entry still points to an input segment. */
 static void replace(struct ary_store *store, struct ary_job *job)
 {
 	const struct move *move = job->context;
 	const struct ary_merge *merge = move->work->merge;
-	ary_segment_table_replace(&store->segments, merge->inputs[0], merge->count, move->entry);
+	uint64_t moved_bytes = atomic_load(&move->entry->live_bytes) +
+			       atomic_load(&store->segments.staged_stale_bytes);
+	move->work->status = check_found(move->work, moved_bytes);
+	if (move->work->status == ARY_OK)
+		ary_segment_table_replace(&store->segments, merge->inputs[0], merge->count,
+					  move->entry);
 }
 
 static void run_job(struct move *move, void (*run)(struct ary_store *, struct ary_job *))
@@ -462,6 +486,7 @@ static enum ary_status move_index(struct work *work, struct ary_error *err)
 	if (status == ARY_OK) {
 		run_job(&move, relocate);
 		run_job(&move, replace);
+		status = work->status;
 	}
 	ary_buf_release(&move.keys);
 	return status;

@@ -48,8 +48,8 @@ struct ary_merge {
 
 /* Replaces the input segments of MERGE by one new segment.
  * NO_SPACE, IO, NO_MEMORY, BUSY, CORRUPT, CANCELLED: the store's contents and files are unchanged.
- * There is one exception: the new segment was committed, but reading it back failed. Then the old
- * segments and the new one stay open, the segment table is `broken`, and no further merge may run.
+ * There is one exception: the new segment was committed, but the index could not be pointed to it.
+ * Then all these segments stay open, the segment table is `broken`, and no further merge may run.
  * READ_ONLY, UNCERTAIN: the store is read-only, or has become so.
  * If the merge failed because a segment cannot be read, *UNREADABLE_OUT is set to that segment. */
 ARY_MUST_CHECK enum ary_status ary_merge_run(struct ary_store *store, const struct ary_merge *merge,

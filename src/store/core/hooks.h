@@ -51,7 +51,7 @@ ARY_MUST_CHECK enum ary_status ary_raft_log_commit_group(struct ary_store *store
 							 struct ary_error *err);
 
 /* Call this if a group with records of UPLOAD has an unknown outcome. Keeps the parts of UPLOAD
- * until these records are committed, or a new term begins. */
+ * until these records are committed, or a new term begins. UPLOAD takes no more writes. */
 void ary_raft_log_keep_upload(struct ary_store *store, struct ary_upload *upload);
 
 /* Queues a Drop record for this node's abandoned upload, whose first part has SEQ. The other nodes

@@ -43,6 +43,8 @@ struct ary_upload_state {
 	uint64_t size;	  /* the total size of the parts so far, in bytes */
 	bool is_complete; /* no part may follow: the upload has its Set, or a short last part */
 	bool has_set;	  /* a Set record refers to the upload */
+	/* a write of the upload had an unknown outcome, so the log may have more than this says */
+	bool is_uncertain;
 };
 
 struct ary_upload {
@@ -190,7 +192,7 @@ ARY_MUST_CHECK enum ary_status ary_parts_finalize_held(struct ary_store *store,
  * upload, including those in the current group. Fails with:
  * - INVALID if the upload is already complete, or if parts are missing (there are none, or an
  *   earlier one failed).
- * - BUSY if, in a cluster, a new term has begun since the first part.
+ * - BUSY if, in a cluster, a new term has begun since the first part, or a write was UNCERTAIN.
  * - TOO_LARGE. */
 ARY_MUST_CHECK enum ary_status ary_upload_check(const struct ary_store *store,
 						const struct ary_write *write,

@@ -205,9 +205,10 @@ static enum ary_status read_current_part(struct ary_value *value, uint64_t numbe
 {
 	struct ary_location location;
 	struct ary_segment *segment;
-	/* This cannot fail: opening the store has checked that all parts exist, and they stay as
-	 * long as VALUE is held. */
-	ARY_CHECK(ary_parts_open(value->upload, number, &location, &segment));
+	/* The parts stay as long as VALUE is held. But the Set that was just read may name other
+	 * parts than SNAPSHOT did, or than the leader has sent. */
+	if (!ary_parts_open(value->upload, number, &location, &segment))
+		return ary_fail(err, ARY_CORRUPT, "the part is missing");
 	enum ary_status status =
 		ary_store_read_line(segment, &location, may_block, &value->part_line, err);
 	if (status == ARY_OK)

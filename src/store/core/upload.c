@@ -84,6 +84,8 @@ enum ary_status ary_upload_check(const struct ary_store *store, const struct ary
 	 * holds even if this node was elected again. */
 	if (state->count > 0 && state->upload < atomic_load(&store->term_seq))
 		return ary_fail(err, ARY_BUSY, "the leader has changed; send the value again");
+	if (state->is_uncertain)
+		return ary_fail(err, ARY_BUSY, "no quorum stored a part; send the value again");
 	if (write->op == ARY_WRITE_PART)
 		return check_part(store, write, err);
 	if (state->has_set)

@@ -132,6 +132,7 @@ void ary_raft_log_keep_upload(struct ary_store *store, struct ary_upload *upload
 {
 	struct ary_raft_log *raft_log = store->committer.raft_log;
 	const struct ary_upload *held = raft_log->uploads;
+	upload->stored.is_uncertain = upload->accepted.is_uncertain = true;
 	while (held != NULL && held != upload)
 		held = held->due_next;
 	/* There is nothing to do if UPLOAD is already in the list, or has no stored part yet. In

@@ -379,8 +379,15 @@ static enum ary_status truncate_file(struct ary_store *store, uint64_t seq, stru
 enum ary_status ary_raft_log_truncate(struct ary_store *store, uint64_t seq, struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
-	ARY_CHECK(seq > committer->seq_stored && seq <= committer->seq && committer->active);
-	enum ary_status status = truncate_file(store, seq, err);
+	/* After a restart libraft has a lower commit index than the store. It then obeys a leader
+	 * whose log has diverged, as after a rollback of that leader's disk. */
+	enum ary_status status =
+		seq > committer->seq_stored && seq <= committer->seq
+			? truncate_file(store, seq, err)
+			: ary_fail(err, ARY_CORRUPT,
+				   "the leader's log differs from seq %" PRIu64
+				   " on, but this node has committed up to seq %" PRIu64,
+				   seq, committer->seq_stored);
 	if (status != ARY_OK) {
 		ary_store_set_read_only(store, err);
 		return status;

@@ -60,7 +60,8 @@ void ary_raft_log_note_jump(struct ary_store *store, uint64_t prev, uint64_t seq
 /* Makes everything appended durable. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_sync(struct ary_store *store, struct ary_error *err);
 
-/* Durably truncates the log: removes all records from SEQ on. They must be uncommitted. */
+/* Durably truncates the log: removes all records from SEQ on. Fails with CORRUPT, and makes the
+ * store read-only, unless SEQ is an uncommitted entry. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_truncate(struct ary_store *store, uint64_t seq,
 						     struct ary_error *err);
 

@@ -354,7 +354,8 @@ static enum ary_status load_parts(const struct ary_snapshot *snapshot,
 	*found_out = 0;
 	for (uint64_t i = 0; i < item->part_count; i++) {
 		const struct ary_snapshot_part *part = consume(rest, sizeof(*part));
-		if (part == NULL || part->segment_index >= snapshot->head.listed_count)
+		if (part == NULL || part->segment_index >= snapshot->head.listed_count ||
+		    part->number >= ARY_RECORD_PARTS_MAX)
 			return fail_keys(err);
 		struct ary_segment_entry *entry = snapshot->entries[part->segment_index];
 		if (entry == NULL)

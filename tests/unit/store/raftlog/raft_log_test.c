@@ -126,6 +126,18 @@ TEST(a_start_shows_nothing_that_may_be_cut)
 	store_test_expect(&other.test, "b", "3");
 }
 
+TEST(a_leader_cannot_cut_a_committed_entry)
+{
+	found();
+	uint64_t seq = store_test_set(&leader.test, "a", "1");
+	node_deliver(&leader, &other);
+	node_commit(&other, seq);
+	assert_int_equal(node_try_cut(&other, seq), ARY_CORRUPT);
+	assert_non_null(strstr(other.error.text, "committed"));
+	assert_true(store_test_stats(&other.test).read_only);
+	store_test_expect(&other.test, "a", "1");
+}
+
 TEST(a_leader_that_was_replaced_goes_on_with_its_uncommitted_entries)
 {
 	found();
@@ -286,6 +298,26 @@ TEST(an_upload_in_a_group_that_took_too_long_is_dropped)
 	node_deliver(&leader, &other);
 	node_commit(&other, UINT64_MAX);
 	expect_same();
+}
+
+TEST(an_upload_takes_no_write_after_one_with_an_unknown_outcome)
+{
+	leader.test.options.part_bytes = 5;
+	found();
+	struct ary_upload *upload = upload_part(ary_bytes_of("first"));
+	struct ary_write write = {.op = ARY_WRITE_PART,
+				  .value = ary_bytes_of("next"),
+				  .upload = upload,
+				  .part = 1};
+	leader.loses = true;
+	assert_int_equal(ary_store_write(leader.test.store, &write), ARY_UNCERTAIN);
+	leader.loses = false;
+	node_commit(&leader, UINT64_MAX);
+	/* A peer that forwards the part again would put it into the log twice. */
+	assert_int_equal(ary_store_write(leader.test.store, &write), ARY_BUSY);
+	assert_int_equal(large_name(leader.test.store, upload, "large"), ARY_BUSY);
+	ary_upload_close(upload);
+	node_reopen(&leader);
 }
 
 TEST(a_drop_that_had_no_space_comes_later)
