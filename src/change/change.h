@@ -26,6 +26,7 @@
 
 #include "base/bytes.h"
 #include "base/status.h"
+#include "change/feed_line.h"
 #include "log/record.h"
 
 enum ary_change_op {
@@ -57,6 +58,7 @@ struct ary_change {
 	uint64_t part;	/* in a Part line: the part's number within its large value, from 0 */
 	bool expired;	/* Rm: the line was an Expire record of our own log */
 	uint64_t store; /* Mark: identifies the store of the feed; 0: not stated */
+	struct ary_feed_position position; /* Mark: where it stands in a backup folder */
 	bool partial;	/* Mark: the feed omits keys that its client may not read */
 	bool elsewhere; /* Mark: the feed lacks keys that other shards own */
 };

@@ -2,9 +2,13 @@
 #include "change/feed_line.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "base/hash.h"
 #include "log/json_string.h"
+#include "log/record.h"
+
+#define MARK_COMMAND ",\"cmd\":\"Mark\""
 
 static bool begin(struct ary_buf *out, uint64_t seq, uint64_t time_ms)
 {
@@ -14,6 +18,14 @@ static bool begin(struct ary_buf *out, uint64_t seq, uint64_t time_ms)
 static bool put_flag(struct ary_buf *out, const char *name, bool is_set)
 {
 	return !is_set || ary_buf_printf(out, ",\"%s\":true", name);
+}
+
+static bool put_position(struct ary_buf *out, struct ary_feed_position position)
+{
+	return (position.series == 0 ||
+		ary_buf_printf(out, ",\"series\":%" PRIu64, position.series)) &&
+	       (position.offset == 0 ||
+		ary_buf_printf(out, ",\"offset\":%" PRIu64, position.offset));
 }
 
 /* Ends the line that begins at offset START of OUT with its checksum. IS_WHOLE says whether the
@@ -40,7 +52,8 @@ bool ary_feed_line_mark(const struct ary_feed_mark *mark, struct ary_buf *out)
 		   begin(out, mark->seq, mark->time_ms) &&
 			   put_flag(out, "elsewhere",
 				    mark->has_elsewhere && !mark->has_old_order) &&
-			   ary_buf_append(out, ary_bytes_of(",\"cmd\":\"Mark\"")) &&
+			   put_position(out, mark->position) &&
+			   ary_buf_append(out, ary_bytes_of(MARK_COMMAND)) &&
 			   (mark->store == 0 ||
 			    ary_buf_printf(out, ",\"store\":%" PRIu64, mark->store)) &&
 			   put_flag(out, "partial", mark->is_partial) &&
@@ -48,6 +61,22 @@ bool ary_feed_line_mark(const struct ary_feed_mark *mark, struct ary_buf *out)
 			   (mark->next.size == 0 ||
 			    ary_buf_printf(out, ",\"next\":\"%.*s\"", (int)mark->next.size,
 					   (const char *)mark->next.data)));
+}
+
+bool ary_feed_line_add_position(struct ary_bytes line, struct ary_feed_position position,
+				struct ary_buf *out)
+{
+	const struct ary_bytes fields = {line.data, line.size - ARY_RECORD_TRAILER_BYTES};
+	const uint8_t *command =
+		memmem(fields.data, fields.size, MARK_COMMAND, strlen(MARK_COMMAND));
+	const struct ary_bytes before = {fields.data, command != NULL
+							      ? (size_t)(command - fields.data)
+							      : fields.size};
+	size_t start = out->size;
+
+	return end(out, start,
+		   ary_buf_append(out, before) && put_position(out, position) &&
+			   ary_buf_append(out, ary_bytes_skip(fields, before.size)));
 }
 
 bool ary_feed_line_reset(struct ary_bytes prefix, uint64_t time_ms, struct ary_buf *out)

@@ -13,6 +13,12 @@
 #include "base/attr.h"
 #include "base/bytes.h"
 
+/* What the command backup adds to a Mark that it saves. 0: omitted from the line. */
+struct ary_feed_position {
+	uint64_t series; /* the random ID of the folder's series of backups */
+	uint64_t offset; /* of the Mark in its file, so that a missing line shows */
+};
+
 /* The Mark of a feed: says that the client now has the state of the store at `seq`. */
 struct ary_feed_mark {
 	uint64_t seq; /* 0: the store is empty; a Mark in the log never has seq 0 */
@@ -24,10 +30,17 @@ struct ary_feed_mark {
 	/* in a paged undo: the cursor of the next page, written without JSON escaping. Empty: there
 	 * is no next page */
 	struct ary_bytes next;
+	struct ary_feed_position position;
 };
 
 /* Appends the line of MARK to OUT, newline included. False: out of memory, and OUT is unchanged. */
 ARY_MUST_CHECK bool ary_feed_line_mark(const struct ary_feed_mark *mark, struct ary_buf *out);
+
+/* Appends LINE to OUT, with POSITION and a new checksum. LINE is an intact Mark of a feed. Keeps
+ * all its fields, also those of a later version. False: out of memory, and OUT is unchanged. */
+ARY_MUST_CHECK bool ary_feed_line_add_position(struct ary_bytes line,
+					       struct ary_feed_position position,
+					       struct ary_buf *out);
 
 /* Appends a Reset line for PREFIX to OUT, newline included. PREFIX may be any bytes, or empty.
  * False: out of memory, and OUT is unchanged. */

@@ -116,6 +116,10 @@ static enum ary_status decode_mark(const struct ary_fields *fields, struct ary_c
 		status = read_optional(fields, "time", &change.time_ms);
 	if (status == ARY_OK)
 		status = read_optional(fields, "store", &change.store);
+	if (status == ARY_OK)
+		status = read_optional(fields, "series", &change.position.series);
+	if (status == ARY_OK)
+		status = read_optional(fields, "offset", &change.position.offset);
 	if (status == ARY_OK && partial != NULL && !json_is_boolean(partial))
 		status = ary_fields_refuse(fields, "partial", "is neither true nor false");
 	change.partial = json_is_true(partial);
@@ -239,6 +243,7 @@ static enum ary_status rewrite_feed_line(const struct ary_fields *fields, struct
 		status = ary_fields_number(fields, "seq", 0, &mark.seq);
 	if (status != ARY_OK)
 		return status;
+	mark.position = out->position;
 	mark.store = out->store;
 	mark.is_partial = out->partial;
 	mark.has_elsewhere = out->elsewhere;

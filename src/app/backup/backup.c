@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "app/backup/backup_shards.h"
+#include "app/backup/choice.h"
 #include "app/backup/save.h"
 #include "app/client/local.h"
 #include "app/options/console.h"
@@ -115,7 +116,13 @@ enum ary_exit ary_cmd_backup(const struct ary_config *config)
 	enum ary_status status = ary_backup_folder_open(&options, &backup.folder, &backup.err);
 	if (status != ARY_OK)
 		return report(&backup, status);
-	enum ary_exit code = save_any(&backup);
+	/* The rotation would remove the series with the lower numbers, which may be the newer. */
+	enum ary_exit code =
+		ary_backup_series_is_single(&backup.folder, options.path)
+			? save_any(&backup)
+			: ary_complain(ARY_EXIT_STORE,
+				       "nothing was saved or removed; " ARY_BACKUP_SERIES_HINT
+				       ", or use a new folder");
 	ary_backup_folder_close(&backup.folder);
 	ary_buf_release(&failed);
 	return code;

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "app/backup/choice.h"
 #include "app/backup/discovery.h"
 #include "app/backup/owners.h"
 #include "app/backup/save.h"
@@ -90,7 +91,11 @@ static enum ary_status save_shard(struct attempt *attempt, size_t i, struct ary_
 						       &backup.folder, &backup.err);
 
 	if (status == ARY_OK) {
-		status = save_unless_stale(attempt, i, &backup);
+		status = ary_backup_series_is_single(&backup.folder, (const char *)path.data)
+				 ? save_unless_stale(attempt, i, &backup)
+				 : ary_fail(&backup.err, ARY_CONFLICT,
+					    "nothing was saved or removed; " ARY_BACKUP_SERIES_HINT
+					    ", or use a new folder");
 		ary_backup_folder_close(&backup.folder);
 	}
 	if (status != ARY_OK &&

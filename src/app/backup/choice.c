@@ -7,6 +7,136 @@
 #include "app/options/console.h"
 #include "base/number.h"
 
+/* ---- The series ---- */
+
+enum { SERIES_MAX = 16 }; /* how many series a message names */
+
+/* The files of a series that were found so far, by falling numbers. */
+struct series {
+	const struct ary_backup_file *newest;
+	const struct ary_backup_file *oldest;
+	const struct ary_backup_file *oldest_intact; /* with a `last`; NULL: none */
+	uint64_t id;				     /* 0: no file has one */
+};
+
+/* Whether FILE can be the next older backup of SERIES. Within a series, numbers are unique,
+ * revisions rise with them, and all series IDs are the same. Released versions write no ID. A clock
+ * may be wrong, so it counts only if there is another reason for doubt: FILE is of another store,
+ * or has an ID that the newer files lack. */
+static bool fits(const struct series *series, const struct ary_backup_file *file)
+{
+	const struct ary_backup_file *intact = series->oldest_intact;
+	uint64_t id = file->last.series;
+
+	if (file->number == series->oldest->number)
+		return false;
+	if (intact != NULL && intact->store == file->store && intact->last.seq < file->last.seq)
+		return false;
+	if (id != 0 && series->id != 0)
+		return id == series->id;
+	bool is_in_doubt = file->store != series->oldest->store || (id != 0 && intact != NULL);
+	return !is_in_doubt || file->begun_ms <= series->oldest->begun_ms;
+}
+
+static void add(struct series *series, const struct ary_backup_file *file)
+{
+	if (series->newest == NULL)
+		series->newest = file;
+	series->oldest = file;
+	if (file->last.end > 0)
+		series->oldest_intact = file;
+	if (series->id == 0)
+		series->id = file->last.series;
+}
+
+static void announce(const char *path, size_t count)
+{
+	(void)ary_complain(ARY_EXIT_STORE,
+			   "%s has %zu series of backups, so their numbers do not say which is the "
+			   "newest. Each series ends with one of these files:",
+			   path, count);
+}
+
+static void show(const char *path, const char *name)
+{
+	(void)ary_complain(ARY_EXIT_STORE, "  %s/%s", path, name);
+}
+
+bool ary_backup_series_is_single(const struct ary_backup_folder *folder, const char *path)
+{
+	struct series all[SERIES_MAX] = {{.id = 0}};
+	size_t count = 0;
+
+	for (size_t i = 0; i < folder->count; i++) {
+		const struct ary_backup_file *file = &folder->files[i];
+		size_t at = 0;
+
+		if (file->number == 0)
+			continue;
+		while (at < count && !fits(&all[at], file))
+			at++;
+		if (at == SERIES_MAX)
+			continue;
+		add(&all[at], file);
+		count += at == count;
+	}
+	if (count <= 1)
+		return true;
+	announce(path, count);
+	for (size_t i = 0; i < count; i++)
+		show(path, all[i].newest->name);
+	return false;
+}
+
+/* Whether FILE was saved after the shards of MANIFEST. */
+static bool is_later(const struct ary_config *config, const struct ary_backup_file *file,
+		     const struct ary_backup_manifest *manifest)
+{
+	struct ary_backup_folder first;
+	struct ary_buf path = {.size = 0};
+	struct ary_error err;
+	bool has_later_time = false;
+
+	for (size_t i = 0; i < manifest->count; i++) {
+		const struct ary_backup_shard *shard = &manifest->shards[i];
+
+		if (shard->store == file->store)
+			return file->last.seq > shard->seq;
+		if (shard->id == file->store)
+			return false;
+	}
+	/* The restore reports a folder that it needs and cannot open. */
+	if (ary_backup_shard_open(config, manifest->shards, false, &path, &first, &err) == ARY_OK) {
+		has_later_time = first.count > 0 && first.files->last.end > 0 &&
+				 file->last.time_ms > first.files->last.time_ms;
+		ary_backup_folder_close(&first);
+	}
+	ary_buf_release(&path);
+	return has_later_time;
+}
+
+bool ary_backup_series_ends_with(const struct ary_config *config,
+				 const struct ary_backup_folder *folder,
+				 const struct ary_backup_manifest *manifest)
+{
+	const char *path = config->arguments[0];
+	size_t i = 0;
+
+	if (!ary_backup_series_is_single(folder, path))
+		return false;
+	while (i < folder->count &&
+	       (folder->files[i].number == 0 || folder->files[i].last.end == 0))
+		i++;
+	if (i == folder->count || !is_later(config, &folder->files[i], manifest))
+		return true;
+	announce(path, 2);
+	show(path, folder->files[i].name);
+	show(path, ARY_BACKUP_MANIFEST);
+	return false;
+}
+
+/* ---- The state ---- */
+
 /* The search in one file. */
 struct search {
 	const struct ary_point_in_time *at; /* NULL: the newest state */
@@ -87,6 +217,9 @@ enum ary_exit ary_backup_choice_make(const struct ary_backup_folder *folder, con
 {
 	struct ary_error err;
 
+	if (!ary_backup_series_is_single(folder, path))
+		return ary_complain(ARY_EXIT_STORE, "nothing was restored; " ARY_BACKUP_SERIES_HINT
+						    ", or restore one file");
 	for (size_t i = 0; i < folder->count; i++) {
 		struct search search = {.at = at};
 

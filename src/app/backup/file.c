@@ -65,39 +65,76 @@ struct ary_backup_state ary_backup_state_of(const struct ary_change *mark, uint6
 		.seq = mark->seq,
 		.time_ms = mark->time_ms,
 		.store = mark->store,
+		.series = mark->position.series,
 		.is_of_shard = mark->elsewhere,
+		.has_offset = mark->position.offset != 0,
 		.end = end,
 	};
 }
 
-/* Returns the state at the end of the first SIZE bytes of HANDLE, if they end with a Mark. */
-static struct ary_backup_state read_last(struct ary_file *handle, uint64_t size)
-{
-	const struct ary_backup_state none = {.end = 0};
-	uint8_t tail[ARY_BACKUP_MARK_BYTES_MAX];
-	size_t wanted = (size_t)ary_min_u64(size, sizeof(tail));
+/* The last line of a file, which is a Mark. */
+struct tail {
+	uint8_t bytes[ARY_BACKUP_MARK_BYTES_MAX];
+	uint64_t file_size;
+	struct ary_bytes line; /* within `bytes` */
 	struct ary_change mark;
-	size_t got;
+};
 
-	if (ary_file_read_at(handle, size - wanted, tail, wanted, &got, NULL) != ARY_OK || got < 2)
-		return none;
-	const uint8_t *newline = memrchr(tail, '\n', got - 1);
-	struct ary_bytes line = {tail, got};
+/* Reads the end of HANDLE into OUT, which is zeroed. Sets `file_size` even if there is no Mark. */
+static enum ary_status read_tail(struct ary_file *handle, struct tail *out, struct ary_error *err)
+{
+	enum ary_status status = ary_file_size(handle, &out->file_size, err);
+	size_t wanted = (size_t)ary_min_u64(out->file_size, sizeof(out->bytes));
+	size_t got = 0;
+
+	if (status == ARY_OK)
+		status = ary_file_read_at(handle, out->file_size - wanted, out->bytes, wanted, &got,
+					  err);
+	if (status != ARY_OK)
+		return status;
+	const uint8_t *newline = got > 0 ? memrchr(out->bytes, '\n', got - 1) : NULL;
+	out->line = (struct ary_bytes){out->bytes, got};
 	if (newline != NULL)
-		line = ary_bytes_skip(line, (size_t)(newline - tail) + 1);
-	if (ary_backup_line_read(line, &mark, NULL) != ARY_OK || mark.op != ARY_CHANGE_MARK)
-		return none;
-	return ary_backup_state_of(&mark, size);
+		out->line = ary_bytes_skip(out->line, (size_t)(newline - out->bytes) + 1);
+	status = ary_backup_line_read(out->line, &out->mark, err);
+	if (status == ARY_OK && out->mark.op != ARY_CHANGE_MARK)
+		return ary_fail(err, ARY_CORRUPT, "the file ends without a Mark");
+	return status;
+}
+
+enum ary_status ary_backup_file_add_position(struct ary_file *incoming,
+					     struct ary_feed_position start,
+					     struct ary_backup_state *out, struct ary_error *err)
+{
+	struct tail tail = {.file_size = 0};
+	struct ary_buf line = {.size = 0};
+	size_t written;
+	enum ary_status status = read_tail(incoming, &tail, err);
+
+	if (status != ARY_OK)
+		return status;
+	uint64_t offset = tail.file_size - tail.line.size;
+	tail.mark.position = start;
+	tail.mark.position.offset += offset;
+	status = ary_feed_line_add_position(tail.line, tail.mark.position, &line)
+			 ? ary_file_write_at(incoming, offset, line.data, line.size, &written, err)
+			 : ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
+	if (status == ARY_OK)
+		*out = ary_backup_state_of(&tail.mark, offset + line.size);
+	ary_buf_release(&line);
+	return status;
 }
 
 void ary_backup_file_load(struct ary_dir *dir, struct ary_backup_file *file)
 {
+	struct tail tail = {.file_size = 0};
 	struct ary_file *handle;
 
 	if (ary_file_open(dir, file->name, ARY_OPEN_READ, &handle, NULL) != ARY_OK)
 		return;
-	if (ary_file_size(handle, &file->size, NULL) == ARY_OK)
-		file->last = read_last(handle, file->size);
+	if (read_tail(handle, &tail, NULL) == ARY_OK)
+		file->last = ary_backup_state_of(&tail.mark, tail.file_size);
+	file->size = tail.file_size;
 	(void)ary_file_close(handle, NULL);
 	if (file->store == 0)
 		file->store = file->last.store;
@@ -164,6 +201,12 @@ static enum ary_status verify_line(struct cursor *cursor, const struct ary_line 
 	if (file->number > 0 && change.store != file->store)
 		return ary_fail(err, ARY_CORRUPT, "the Mark is from another store");
 	struct ary_backup_state state = ary_backup_state_of(&change, end);
+	if (state.has_offset && change.position.offset != line->offset)
+		return ary_fail(err, ARY_CORRUPT,
+				"this Mark was saved at byte %" PRIu64 ", so lines before it %s",
+				change.position.offset,
+				change.position.offset > line->offset ? "are missing"
+								      : "were added");
 	state.begin = cursor->state.begin;
 	state.lines_before = cursor->state.lines_before;
 	cursor->state = state;

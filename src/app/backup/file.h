@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* One backup file: the change feed of a store from its beginning (the full backup), and then the
  * increments, each of which ends with a Mark. The lines up to any Mark are the store at one moment.
- * Each line has a checksum.
+ * Each line has a checksum. A Mark that the command backup has saved states its own offset, so a
+ * line that is missing or doubled before it shows. Marks of scripts and released versions do not.
  *
  * Threads: one. Limits: memory for the longest line. */
 #ifndef ARY_APP_BACKUP_FILE_H
@@ -23,7 +24,9 @@ struct ary_backup_state {
 	uint64_t seq;
 	uint64_t time_ms; /* by the store's clock */
 	uint64_t store;	  /* 0: the store had no ID */
+	uint64_t series;  /* the ID of the folder's series (folder.h); 0: not stated */
 	bool is_of_shard;
+	bool has_offset; /* the Mark states its offset, and so has ended a download */
 	/* The offset after the last Reset, which makes all earlier lines obsolete, and the number
 	 * of those lines. Valid only if the file was read from its beginning. */
 	uint64_t begin;
@@ -59,6 +62,14 @@ struct ary_backup_state ary_backup_state_of(const struct ary_change *mark, uint6
  * read has no `last`; ary_backup_file_verify says why. */
 void ary_backup_file_load(struct ary_dir *dir, struct ary_backup_file *file);
 
+/* Adds a position to the Mark that ends INCOMING, a download. START has the series, and the offset
+ * that the download's first line will have in its backup. Sets OUT to the state at the new end of
+ * INCOMING. NO_MEMORY, or the error of a file operation. */
+ARY_MUST_CHECK enum ary_status ary_backup_file_add_position(struct ary_file *incoming,
+							    struct ary_feed_position start,
+							    struct ary_backup_state *out,
+							    struct ary_error *err);
+
 /* If FILE, which is in DIR, begins like another kind of file than a backup, returns what it is and
  * what to do, as the words after its name. Otherwise returns NULL. */
 const char *ary_backup_file_diagnose(struct ary_dir *dir, const struct ary_backup_file *file);
@@ -74,8 +85,9 @@ struct ary_backup_scan {
 };
 
 /* Verifies the lines that SCAN selects of FILE, which is in DIR. If they include the last line, it
- * must be a Mark. Shows progress. Fails at the first bad line: as ary_backup_line_read does, or
- * with the error of a read. The text of ERR names the file. */
+ * must be a Mark. Shows progress. Fails at the first bad line: as ary_backup_line_read does, with
+ * CORRUPT at a Mark that is not at its offset, or with the error of a read. The text of ERR names
+ * the file. */
 ARY_MUST_CHECK enum ary_status ary_backup_file_verify(struct ary_dir *dir,
 						      const struct ary_backup_file *file,
 						      const struct ary_backup_scan *scan,

@@ -90,8 +90,17 @@ static bool is_name_of_script(const char *name)
 
 /* ---- The order of the backups ---- */
 
-/* Sorts by falling numbers. The scripts' files have none, and come last. Among those, a damaged one
- * comes first, because it could be the newest. */
+static int compare_names(const void *a, const void *b)
+{
+	const struct ary_backup_file *one = a;
+	const struct ary_backup_file *other = b;
+
+	return strcmp(one->name, other->name);
+}
+
+/* Sorts by falling numbers, and the same number of two series by falling revisions. The scripts'
+ * files have no number, and come last. Among those, a damaged one comes first, because it could be
+ * the newest. */
 static int compare(const void *a, const void *b)
 {
 	const struct ary_backup_file *one = a;
@@ -99,9 +108,11 @@ static int compare(const void *a, const void *b)
 
 	if (one->number != other->number)
 		return one->number > other->number ? -1 : 1;
+	if (one->number > 0 && one->last.seq != other->last.seq)
+		return one->last.seq > other->last.seq ? -1 : 1;
 	if ((one->last.end == 0) != (other->last.end == 0))
 		return one->last.end == 0 ? -1 : 1;
-	return strcmp(other->name, one->name);
+	return compare_names(other, one);
 }
 
 /* Whether the Marks say that ONE is newer than OTHER. Revisions count before clocks. */
@@ -114,24 +125,47 @@ static bool is_newer(const struct ary_backup_state *one, const struct ary_backup
 	return one->time_ms > other->time_ms;
 }
 
-/* Sorts the files of FOLDER. Only its last Mark says where a script's file belongs. */
-static void sort(struct ary_backup_folder *folder)
+/* Sorts the COUNT intact FILES of scripts by their Marks. This is an insertion sort, because
+ * is_newer is no total order. It takes linear time, as the names have nearly sorted them. */
+static void sort_by_marks(struct ary_backup_file *files, size_t count)
 {
-	struct ary_backup_file *files = folder->files;
-
-	if (folder->count > 0)
-		qsort(files, folder->count, sizeof(*files), compare);
-	for (size_t i = 0; i < folder->count; i++) {
+	for (size_t i = 1; i < count; i++) {
 		const struct ary_backup_file file = files[i];
-		size_t to = 0;
+		size_t to = i;
 
-		if (file.number > 0)
-			continue;
-		while (to < i && !is_newer(&file.last, &files[to].last))
-			to++;
-		memmove(files + to + 1, files + to, (i - to) * sizeof(*files));
+		for (; to > 0 && is_newer(&file.last, &files[to - 1].last); to--)
+			files[to] = files[to - 1];
 		files[to] = file;
 	}
+}
+
+/* Sorts the files of FOLDER. Only its last Mark says where a script's file belongs. */
+static enum ary_status sort(struct ary_backup_folder *folder, struct ary_error *err)
+{
+	struct ary_backup_file *files = folder->files;
+	size_t count = folder->count;
+	size_t others = 0; /* how many files come before the intact ones of scripts */
+
+	if (count == 0)
+		return ARY_OK;
+	qsort(files, count, sizeof(*files), compare);
+	while (others < count && (files[others].number > 0 || files[others].last.end == 0))
+		others++;
+	sort_by_marks(files + others, count - others);
+	struct ary_backup_file *merged = ary_try_alloc(count * sizeof(*merged));
+	if (merged == NULL)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the backups");
+	for (size_t i = 0, other = 0, script = others; i < count; i++) {
+		bool takes_script =
+			script < count &&
+			(other == others || is_newer(&files[script].last, &files[other].last));
+
+		merged[i] = files[takes_script ? script++ : other++];
+	}
+	free(files);
+	folder->files = merged;
+	folder->capacity = count;
+	return ARY_OK;
 }
 
 /* ---- Torn tails ---- */
@@ -154,32 +188,43 @@ static enum ary_status end_append(struct ary_dir *dir, const struct ary_backup_f
 	return status == ARY_OK ? ary_dir_sync_if_able(dir, err) : status;
 }
 
+/* What a scan finds of the append that began at `offset`. */
+struct append {
+	uint64_t offset;
+	struct ary_backup_state last;
+	bool has_ended;
+};
+
 static void note_state(void *context, const struct ary_backup_state *state)
 {
-	*(struct ary_backup_state *)context = *state;
+	struct append *append = context;
+
+	append->last = *state;
+	append->has_ended = append->has_ended || (state->end > append->offset && state->has_offset);
 }
 
 /* Leaves the torn tail of an append that began at OFFSET out of FILE's `size` and `last`. */
 static enum ary_status skip_torn_tail(struct ary_dir *dir, struct ary_backup_file *file,
 				      uint64_t offset, struct ary_error *err)
 {
-	struct ary_backup_state last = {.end = 0};
+	struct append append = {.offset = offset};
 	/* The scan begins with the Mark before OFFSET. */
 	const struct ary_backup_scan scan = {
 		.from = offset - ary_min_u64(offset, ARY_BACKUP_MARK_BYTES_MAX),
 		.to = UINT64_MAX,
 		.found = note_state,
-		.context = &last,
+		.context = &append,
 	};
 	enum ary_status status = ary_backup_file_verify(dir, file, &scan, err);
 
 	/* After an error of a read, it is unknown whether the tail is torn. */
 	if (status != ARY_OK && status != ARY_CORRUPT)
 		return status;
-	/* Damage before OFFSET is not from the append, and must stay visible. */
-	if (last.end >= offset) {
-		file->size = last.end;
-		file->last = last;
+	/* Damage before or after the append must stay visible. A copy of the folder that never
+	 * deletes keeps the intent records of appends that have ended. */
+	if (append.last.end >= offset && !append.has_ended) {
+		file->size = append.last.end;
+		file->last = append.last;
 	}
 	return ARY_OK;
 }
@@ -223,26 +268,26 @@ static bool add_file(void *context, const char *name)
 	return true;
 }
 
-/* If NAME is the intent record of a backup, deals with that backup's torn tail. */
+/* If NAME is the intent record of a backup, deals with that backup's torn tail. The folder's files
+ * are sorted by compare_names. */
 static bool recover(void *context, const char *name)
 {
 	struct listing *listing = context;
 	struct ary_backup_folder *folder = listing->folder;
 	const char *rest = strstr(name, INTENT);
+	struct ary_backup_file wanted;
 	uint64_t offset;
 
 	if (rest == NULL || !ary_parse_u64(ary_bytes_of(rest + strlen(INTENT)), &offset))
 		return true;
-	const struct ary_bytes file_name = {(const uint8_t *)name, (size_t)(rest - name)};
-	for (size_t i = 0; i < folder->count; i++) {
-		struct ary_backup_file *file = &folder->files[i];
-
-		if (file->number == 0 || !ary_bytes_equal(file_name, ary_bytes_of(file->name)))
-			continue;
-		listing->status = skip_torn_tail(folder->dir, file, offset, listing->err);
-		if (listing->status == ARY_OK && listing->options->is_for_writing)
-			listing->status = end_append(folder->dir, file, name, listing->err);
-	}
+	snprintf(wanted.name, sizeof(wanted.name), "%.*s", (int)(rest - name), name);
+	struct ary_backup_file *file =
+		bsearch(&wanted, folder->files, folder->count, sizeof(wanted), compare_names);
+	if (file == NULL || file->number == 0)
+		return true;
+	listing->status = skip_torn_tail(folder->dir, file, offset, listing->err);
+	if (listing->status == ARY_OK && listing->options->is_for_writing)
+		listing->status = end_append(folder->dir, file, name, listing->err);
 	return listing->status == ARY_OK;
 }
 
@@ -299,15 +344,18 @@ enum ary_status ary_backup_folder_open(const struct ary_backup_folder_options *o
 		status = lock(options, &folder, err);
 	if (status == ARY_OK)
 		status = ary_dir_list(folder.dir, add_file, &listing, err);
-	if (status == ARY_OK && listing.status == ARY_OK)
+	if (status == ARY_OK && listing.status == ARY_OK && folder.count > 0) {
+		qsort(folder.files, folder.count, sizeof(*folder.files), compare_names);
 		status = ary_dir_list(folder.dir, recover, &listing, err);
+	}
 	if (status == ARY_OK)
 		status = listing.status;
+	if (status == ARY_OK)
+		status = sort(&folder, err);
 	if (status != ARY_OK) {
 		ary_backup_folder_close(&folder);
 		return status;
 	}
-	sort(&folder);
 	*out = folder;
 	return ARY_OK;
 }
@@ -329,10 +377,33 @@ bool ary_backup_folder_is_of_shard(const struct ary_backup_folder *folder)
 
 /* ---- Writing ---- */
 
+/* Returns the ID of the series in FOLDER; 0: no backup states one. */
+static uint64_t find_series(const struct ary_backup_folder *folder)
+{
+	for (size_t i = 0; i < folder->count; i++)
+		if (folder->files[i].number > 0 && folder->files[i].last.series != 0)
+			return folder->files[i].last.series;
+	return 0;
+}
+
+/* Only the first backup draws an ID. A later draw could give one series two IDs in a copy of the
+ * folder. */
+static enum ary_status draw_series(struct ary_env *env, uint64_t *out, struct ary_error *err)
+{
+	uint32_t bits;
+	enum ary_status status = ary_random(env, &bits, sizeof(bits), err);
+
+	if (status == ARY_OK)
+		*out = (uint64_t)bits + 1;
+	return status;
+}
+
 enum ary_status ary_backup_folder_add(struct ary_backup_folder *folder, struct ary_file *incoming,
 				      uint64_t store, bool is_extra, struct ary_error *err)
 {
 	char date[ARY_DATE_RFC3339_BYTES];
+	struct ary_feed_position start = {.series = find_series(folder)};
+	struct ary_backup_state state;
 	uint64_t number = 0;
 
 	for (size_t i = 0; i < folder->count; i++)
@@ -341,7 +412,12 @@ enum ary_status ary_backup_folder_add(struct ary_backup_folder *folder, struct a
 	snprintf(folder->added, sizeof(folder->added),
 		 NAME_START "%06" PRIu64 "-%.13s%.2s%.2sZ-%" PRIu64 "%s" NAME_END, number + 1, date,
 		 date + 14, date + 17, store, is_extra ? NAME_EXTRA : "");
-	enum ary_status status = ary_file_sync(incoming, err);
+	enum ary_status status = number == 0 ? draw_series(folder->dir->env, &start.series, err)
+					     : ARY_OK;
+	if (status == ARY_OK)
+		status = ary_backup_file_add_position(incoming, start, &state, err);
+	if (status == ARY_OK)
+		status = ary_file_sync(incoming, err);
 	if (status == ARY_OK)
 		status = ary_dir_rename(folder->dir, ARY_BACKUP_INCOMING, folder->added, err);
 	return status == ARY_OK ? ary_dir_sync_if_able(folder->dir, err) : status;
@@ -380,20 +456,23 @@ static enum ary_status copy(struct ary_file *from, uint64_t size, struct ary_fil
 
 enum ary_status ary_backup_folder_append(struct ary_backup_folder *folder,
 					 struct ary_backup_file *file, struct ary_file *incoming,
-					 const struct ary_backup_state *state,
 					 struct ary_error *err)
 {
 	char intent_name[INTENT_NAME_BYTES];
+	const struct ary_feed_position start = {.series = find_series(folder),
+						.offset = file->size};
+	struct ary_backup_state state;
 	struct ary_file *handle;
-	enum ary_status status =
-		ary_file_open(folder->dir, file->name, ARY_OPEN_WRITE, &handle, err);
+	enum ary_status status = ary_backup_file_add_position(incoming, start, &state, err);
 
+	if (status == ARY_OK)
+		status = ary_file_open(folder->dir, file->name, ARY_OPEN_WRITE, &handle, err);
 	if (status != ARY_OK)
 		return status;
 	snprintf(intent_name, sizeof(intent_name), "%s" INTENT "%" PRIu64, file->name, file->size);
 	status = begin_append(folder->dir, intent_name, err);
 	if (status == ARY_OK)
-		status = copy(incoming, state->end, handle, file->size, err);
+		status = copy(incoming, state.end, handle, file->size, err);
 	(void)ary_file_close(handle, NULL);
 	if (status != ARY_OK) {
 		/* Roll back. After a failed fsync, the next call could read lines from the page
@@ -401,8 +480,8 @@ enum ary_status ary_backup_folder_append(struct ary_backup_folder *folder,
 		(void)end_append(folder->dir, file, intent_name, NULL);
 		return status;
 	}
-	file->size += state->end;
-	file->last = *state;
+	file->size += state.end;
+	file->last = state;
 	file->last.end = file->size;
 	/* The removal need not be durable: an intent record does no harm to a complete append. */
 	return ary_dir_unlink(folder->dir, intent_name, err);

@@ -15,6 +15,9 @@
  *
  * All other files are ignored.
  *
+ * A series is the backups that one folder has numbered from 1 on. A copy that never deletes gets a
+ * second series when its original begins anew. Then the numbers do not say which is the newest.
+ *
  * Invariants: lines enter a backup only after their download has ended with a Mark. A full backup
  * gets its name only when it is durable. Bytes before an intact Mark never change. So after a kill
  * or a power failure, each file has the state from before or from after the call.
@@ -62,17 +65,16 @@ void ary_backup_folder_close(struct ary_backup_folder *folder);
 bool ary_backup_folder_is_of_shard(const struct ary_backup_folder *folder);
 
 /* Makes INCOMING, the open file ARY_BACKUP_INCOMING, the newest backup, durably. STORE is the ID in
- * its Mark. IS_EXTRA: it is not the daily one. Call this at most once for an open FOLDER; its `files`
- * do not change. */
+ * its Mark. IS_EXTRA: it is not the daily one. Call this at most once for an open FOLDER; its
+ * `files` do not change. */
 ARY_MUST_CHECK enum ary_status ary_backup_folder_add(struct ary_backup_folder *folder,
 						     struct ary_file *incoming, uint64_t store,
 						     bool is_extra, struct ary_error *err);
 
-/* Appends the increment STATE, whose lines are in INCOMING, to FILE, durably. Updates FILE. */
+/* Appends the increment in INCOMING, which ends with a Mark, to FILE, durably. Updates FILE. */
 ARY_MUST_CHECK enum ary_status ary_backup_folder_append(struct ary_backup_folder *folder,
 							struct ary_backup_file *file,
 							struct ary_file *incoming,
-							const struct ary_backup_state *state,
 							struct ary_error *err);
 
 #endif

@@ -36,8 +36,32 @@ static bool take_string(struct ary_bytes *rest, const char *before, struct ary_b
 	       ary_buf_append_nul(out) && take_text(rest, "\"");
 }
 
-/* Adds the shard of LINE to MANIFEST, even after a failure. */
-static enum ary_status read_shard(struct ary_bytes line, struct ary_backup_manifest *manifest)
+/* Takes a JSON array that no other array follows in *REST. */
+static bool take_array(struct ary_bytes *rest, const char *before, struct ary_buf *out)
+{
+	const uint8_t *end = take_text(rest, before) ? memrchr(rest->data, ']', rest->size) : NULL;
+
+	if (end == NULL)
+		return false;
+	const struct ary_bytes array = {rest->data, (size_t)(end - rest->data) + 1};
+	*rest = ary_bytes_skip(*rest, array.size);
+	return ary_buf_append(out, array) && ary_buf_append_nul(out);
+}
+
+/* Reads REST, the end of line LINE, which counts from 1. Sets *LINES_OUT if REST states it. */
+static bool take_numbering(struct ary_bytes rest, size_t line, uint64_t *lines_out)
+{
+	uint64_t stated;
+
+	return rest.size == 0 ||
+	       (take_number(&rest, ",\"line\":", &stated) && stated == line &&
+		take_number(&rest, ",\"lines\":", lines_out) && *lines_out >= line);
+}
+
+/* Adds the shard of LINE to MANIFEST, even after a failure. Sets *LINES_OUT if LINE says how many
+ * lines the manifest has. */
+static enum ary_status read_shard(struct ary_bytes line, struct ary_backup_manifest *manifest,
+				  uint64_t *lines_out)
 {
 	if (manifest->count == ARY_SURVEY_SHARDS_MAX || !ary_record_intact(line))
 		return ARY_CORRUPT;
@@ -52,21 +76,34 @@ static enum ary_status read_shard(struct ary_bytes line, struct ary_backup_manif
 			take_number(&rest, ",\"seq\":", &shard->seq) &&
 			take_string(&rest, ",\"file\":\"", &shard->file) &&
 			take_string(&rest, ",\"urls\":\"", &shard->urls) &&
-			take_text(&rest, ",\"owns\":") && ary_buf_append(&shard->owns, rest) &&
-			ary_buf_append_nul(&shard->owns);
+			take_array(&rest, ",\"owns\":", &shard->owns) &&
+			take_numbering(rest, manifest->count, lines_out);
 	return is_valid ? ARY_OK : ARY_CORRUPT;
+}
+
+/* Whether MANIFEST lacks no line. LINES is the number that it states; 0: none. The lines without
+ * that number are those of released versions, and those of shards without keys. */
+static bool is_complete(const struct ary_backup_manifest *manifest, uint64_t lines)
+{
+	for (size_t i = 0; i < manifest->count; i++)
+		if (ary_backup_shard_owns_keys(&manifest->shards[i]))
+			return lines == 0 || lines == manifest->count;
+	return false;
 }
 
 static enum ary_status read_shards(struct ary_line_reader *reader, struct ary_backup_manifest *out,
 				   struct ary_error *err)
 {
+	uint64_t lines = 0;
+
 	for (;;) {
 		struct ary_line line;
 		enum ary_status status = ary_line_reader_next(reader, &line, err);
 
-		if (status != ARY_OK || (line.kind == ARY_LINE_NONE && out->count > 0))
+		if (status != ARY_OK || (line.kind == ARY_LINE_NONE && is_complete(out, lines)))
 			return status;
-		status = line.kind == ARY_LINE_WHOLE ? read_shard(line.bytes, out) : ARY_CORRUPT;
+		status = line.kind == ARY_LINE_WHOLE ? read_shard(line.bytes, out, &lines)
+						     : ARY_CORRUPT;
 		if (status != ARY_OK)
 			return ary_fail(err, status,
 					status == ARY_CORRUPT ? "%s is damaged"
@@ -100,8 +137,11 @@ enum ary_status ary_backup_manifest_read(struct ary_dir *dir, struct ary_backup_
 
 /* ---- Writing ---- */
 
-static bool append_shard(const struct ary_backup_shard *shard, struct ary_buf *out)
+/* Released versions take all that follows "owns" as its value. They only print it, and compare it
+ * with "[]". So the numbering stands last, and a shard without keys has none. */
+static bool append_shard(const struct ary_backup_manifest *manifest, size_t i, struct ary_buf *out)
 {
+	const struct ary_backup_shard *shard = &manifest->shards[i];
 	size_t start = out->size;
 
 	if (!ary_buf_printf(out,
@@ -111,6 +151,8 @@ static bool append_shard(const struct ary_backup_shard *shard, struct ary_buf *o
 	    !ary_json_string_append_member(out, "urls",
 					   ary_bytes_of((const char *)shard->urls.data)) ||
 	    !ary_buf_printf(out, ",\"owns\":%s", (const char *)shard->owns.data) ||
+	    (ary_backup_shard_owns_keys(shard) &&
+	     !ary_buf_printf(out, ",\"line\":%zu,\"lines\":%zu", i + 1, manifest->count)) ||
 	    !ary_buf_reserve(out, ARY_RECORD_TRAILER_BYTES))
 		return false;
 	(void)ary_record_put_trailer(out->data + out->size, out->data + start);
@@ -144,7 +186,7 @@ enum ary_status ary_backup_manifest_write(struct ary_dir *dir,
 	bool done = true;
 
 	for (size_t i = 0; done && i < manifest->count; i++)
-		done = append_shard(&manifest->shards[i], &text);
+		done = append_shard(manifest, i, &text);
 	enum ary_status status =
 		done ? replace(dir, ary_buf_view(&text), err)
 		     : ary_fail(err, ARY_NO_MEMORY, "no memory for " ARY_BACKUP_MANIFEST);
@@ -190,6 +232,11 @@ enum ary_status ary_backup_shard_open(const struct ary_config *config,
 		.wait_ms = config->timeout_ms,
 	};
 	return ary_backup_folder_open(&options, out, err);
+}
+
+bool ary_backup_shard_owns_keys(const struct ary_backup_shard *shard)
+{
+	return strcmp((const char *)shard->owns.data, "[]") != 0;
 }
 
 bool ary_backup_shard_was_at(const struct ary_backup_shard *shard, const char *urls)

@@ -3,7 +3,7 @@
  * (folder.h) beside the manifest, and one line in it:
  *
  *     {"shard":85,"store":85,"seq":1200,"file":"backup-000003-...jsonl",
- *      "urls":"http://b1:8080,http://b2:8080","owns":["photos/"],"crc":"..."}
+ *      "urls":"http://b1:8080,http://b2:8080","owns":["photos/"],"line":2,"lines":3,"crc":"..."}
  *
  * The folder is shard-85. A restored shard has another store ID, such as 97, and so gets another
  * folder, shard-85-97: its rotation never removes the backups from before the loss.
@@ -39,7 +39,8 @@ struct ary_backup_manifest {
 };
 
 /* Reads the manifest in DIR into OUT, which is empty, and stays so after a failure. NOT_FOUND if
- * there is none. CORRUPT if it is damaged. NO_MEMORY, or the error of a file operation. */
+ * there is none. CORRUPT if it is damaged, or if its numbering shows a missing, doubled or moved
+ * line. NO_MEMORY, or the error of a file operation. */
 ARY_MUST_CHECK enum ary_status ary_backup_manifest_read(struct ary_dir *dir,
 							struct ary_backup_manifest *out,
 							struct ary_error *err);
@@ -70,6 +71,8 @@ ARY_MUST_CHECK enum ary_status ary_backup_shard_open(const struct ary_config *co
 ARY_MUST_CHECK enum ary_status ary_backup_shard_find_successor(
 	const struct ary_config *config, struct ary_dir *dir, const struct ary_backup_shard *shard,
 	const struct ary_backup_folder *own, uint64_t *store_out, struct ary_error *err);
+
+bool ary_backup_shard_owns_keys(const struct ary_backup_shard *shard);
 
 /* Whether URLS is a valid list of addresses, of which SHARD had one. */
 bool ary_backup_shard_was_at(const struct ary_backup_shard *shard, const char *urls);

@@ -160,7 +160,10 @@ static enum ary_exit restore_any(const struct ary_config *config,
 				    "%s has no " ARY_BACKUP_MANIFEST ", so it is no backup of all "
 				    "shards; restore it with --server or --dir",
 				    config->arguments[0]);
-	if (config->argument_count > 1)
+	if (status == ARY_OK && !ary_backup_series_ends_with(config, folder, &manifest))
+		code = ary_complain(ARY_EXIT_STORE, "nothing was restored; " ARY_BACKUP_SERIES_HINT
+						    ", or restore one file");
+	else if (config->argument_count > 1)
 		code = ary_backup_restore_shards(config, folder->dir, &manifest, at);
 	else if (status == ARY_OK)
 		code = restore_first_shard(config, &manifest, at);

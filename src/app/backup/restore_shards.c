@@ -142,7 +142,7 @@ static bool is_missing(const struct restore *restore, size_t i)
 	if (restore->targets[i].state != ARY_BACKUP_TARGET_MISSING)
 		return false;
 	if (restore->at == NULL)
-		return strcmp((const char *)restore->manifest->shards[i].owns.data, "[]") != 0;
+		return ary_backup_shard_owns_keys(&restore->manifest->shards[i]);
 	return restore->parts[i].choice.file != NULL &&
 	       ary_backup_owners_has_any(&restore->maps[i]);
 }

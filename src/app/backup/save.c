@@ -147,8 +147,7 @@ static enum ary_status add_increment(struct ary_backup_save *backup, struct ary_
 	if (status == ARY_OK && scrub(download.dir, file, download.state.time_ms, err) != ARY_OK)
 		status = give_up_file(err);
 	if (status == ARY_OK)
-		status = ary_backup_folder_append(&backup->folder, file, download.file,
-						  &download.state, err);
+		status = ary_backup_folder_append(&backup->folder, file, download.file, err);
 	if (status == ARY_OK)
 		note_saved(backup, "the changes", file->name, &download);
 	ary_backup_download_release(&download);

@@ -269,7 +269,7 @@ if [ -n "$can_trace" ]; then
 	put daily 1
 	young=$(newest)
 	dated 2001-01-01
-	LSAN_OPTIONS=detect_leaks=0 strace -o trace -e inject=pwrite64:error=ENOSPC:when=4 \
+	LSAN_OPTIONS=detect_leaks=0 strace -o trace -e inject=pwrite64:error=ENOSPC:when=5 \
 		"$aryavarth" backup --server "$url_a" --keep 1 b 2>err && fail "no full disk"
 	complained 'No space.*changes are saved'
 	remember seventh

@@ -14,9 +14,11 @@ drop_tombstone() {
 	expect 0 rm --dir store scratch
 	expect 0 compact --dir store --full --tombstone-seconds 0 --history 0
 }
+# shellcheck disable=SC2317 # called as an event
 damage() {
 	truncate -s -9 "$(newest f)"
 }
+# shellcheck disable=SC2317
 run_script() {
 	expect 0 set --dir store scratch 1
 	"$aryavarth" export --changes --dir store >f/1.jsonl

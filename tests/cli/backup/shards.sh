@@ -73,6 +73,7 @@ put own 2
 spread
 back 0 --keep 1
 check "a backup is silent" [ ! -s err ]
+check "the first backup as a shard begins no day" ls "f/shard-$id_a"/backup-*-move.jsonl
 remember spread
 has_saved spread
 check "the manifest names the owner" \
@@ -173,6 +174,12 @@ if [ -n "$can_trace" ]; then
 	has_saved moved
 	check "the backups from before the shards rotate too" [ "$(files f -maxdepth 1)" -eq 0 ]
 fi
+
+# ---- Two series in the folder of a shard ----
+second=f/shard-$id_b/backup-999999-2001-01-01T000000Z-1.jsonl
+: >"$second"
+fails "shard-$id_b has 2 series"
+rm "$second"
 
 # ---- A damaged manifest ----
 remember last

@@ -78,7 +78,20 @@ refuses 3 checksum damaged "$@"
 rm "damaged/shard-$id_c"/*.jsonl
 refuses 3 'is missing' damaged "$@"
 sed -i "/\"shard\":$id_c/d" damaged/manifest.jsonl
-refuses 3 "owner of 'p/in/' is missing" damaged "$1" "$2"
+refuses 3 'manifest.jsonl is damaged' damaged "$1" "$2"
+sed 1d f/manifest.jsonl >damaged/manifest.jsonl
+refuses 3 'manifest.jsonl is damaged' damaged --server "$url_a"
+# A second series in the folder of a shard, and one beside the manifest.
+cp -R f mixed
+for file in "mixed/shard-$id_a"/backup-000001-*; do
+	cp "$file" "$(echo "$file" | sed 's/-[0-9]*-[0-9]*-[0-9]*T/-2001-01-01T/')"
+done
+refuses 3 "shard-$id_a has 2 series" mixed "$@" --at "$early"
+refuses 3 "shard-$id_a has 2 series" mixed --server "$url_a"
+expect 0 backup --server "$url_b" unsharded
+cp -R f/. unsharded
+refuses 3 'unsharded has 2 series' unsharded --server "$url_a"
+complained 'unsharded/manifest.jsonl'
 expect 0 set --server "$url_c" mine 1
 refuses 3 "shard $id_c: the store has keys" f "$@"
 expect 0 rm --server "$url_c" mine

@@ -35,9 +35,8 @@ static enum ary_status open_folder(struct sim_env *sim, bool is_for_writing,
 	return ary_backup_folder_open(&options, out, &err);
 }
 
-/* Writes lines that fill several sectors and end with the Mark of SEQ. Sets *OUT to their state. */
-static enum ary_status write_lines(struct ary_file *file, uint64_t seq,
-				   struct ary_backup_state *out)
+/* Writes lines that fill several sectors and end with the Mark of SEQ. */
+static enum ary_status write_lines(struct ary_file *file, uint64_t seq)
 {
 	const struct ary_feed_mark mark = {.seq = seq, .time_ms = 1, .store = STORE};
 	struct ary_buf lines = {.size = 0};
@@ -46,7 +45,6 @@ static enum ary_status write_lines(struct ary_file *file, uint64_t seq,
 	for (int i = 0; i < RESETS; i++)
 		assert_true(ary_feed_line_reset(ary_bytes_of(""), 1, &lines));
 	assert_true(ary_feed_line_mark(&mark, &lines));
-	*out = (struct ary_backup_state){.seq = seq, .store = STORE, .end = lines.size};
 	enum ary_status status = ary_file_write_at(file, 0, lines.data, lines.size, &written, NULL);
 	ary_buf_release(&lines);
 	return status;
@@ -56,7 +54,6 @@ static enum ary_status write_lines(struct ary_file *file, uint64_t seq,
 static bool save(struct sim_env *sim, uint64_t seq, bool is_full)
 {
 	struct ary_backup_folder folder;
-	struct ary_backup_state lines;
 	struct ary_file *incoming = NULL;
 	struct ary_error err;
 
@@ -67,11 +64,11 @@ static bool save(struct sim_env *sim, uint64_t seq, bool is_full)
 		status = ary_file_open(folder.dir, ARY_BACKUP_INCOMING, ARY_OPEN_CREATE_NEW,
 				       &incoming, &err);
 	if (status == ARY_OK)
-		status = write_lines(incoming, seq, &lines);
+		status = write_lines(incoming, seq);
 	if (status == ARY_OK && (is_full || folder.count == 0))
 		status = ary_backup_folder_add(&folder, incoming, STORE, false, &err);
 	else if (status == ARY_OK)
-		status = ary_backup_folder_append(&folder, folder.files, incoming, &lines, &err);
+		status = ary_backup_folder_append(&folder, folder.files, incoming, &err);
 	(void)ary_file_close(incoming, NULL);
 	ary_backup_folder_close(&folder);
 	return status == ARY_OK;
