@@ -12,7 +12,7 @@
 #include "log/record.h"
 
 const char fuzz_name[] = "manifest";
-const unsigned long fuzz_runs = 2000;
+const unsigned long fuzz_runs = 20000;
 
 static void add_checksums(struct ary_bytes rest, struct ary_buf *out)
 {

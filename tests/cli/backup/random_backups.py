@@ -231,7 +231,7 @@ class World:
     def restore_earlier(self):
         """A revision within a batch, or between two calls, gives the last state before it."""
         with open(self.files()[-1], "rb") as file:
-            marks = [int(seq) for seq in re.findall(rb'"seq":(\d+),[^\n]{0,40}"Mark"', file.read())]
+            marks = [int(seq) for seq in re.findall(rb'"seq":(\d+),[^\n]*"Mark"', file.read())]
         at = self.choice.randint(marks[0], marks[-1])
         self.restore("--at", str(at), "folder")
         assert f"seq {max(seq for seq in marks if seq <= at)}\n" in self.summary
