@@ -155,6 +155,40 @@ enum ary_status ary_input_read(struct ary_input *input, void *data, size_t size,
 	return ARY_OK;
 }
 
+static enum ary_status read_rest(struct ary_input *input, size_t bytes_max, struct ary_buf *out,
+				 struct ary_error *err)
+{
+	enum { BLOCK_BYTES = 16 * 1024 };
+	size_t got = 0;
+
+	do {
+		if (out->size > bytes_max)
+			return ary_fail(err, ARY_TOO_LARGE, "%s has more than %zu bytes",
+					input->path, bytes_max);
+		if (!ary_buf_reserve(out, BLOCK_BYTES))
+			return ary_fail(err, ARY_NO_MEMORY, "no memory for %s", input->path);
+		enum ary_status status =
+			ary_input_read(input, out->data + out->size, BLOCK_BYTES, &got, err);
+		if (status != ARY_OK)
+			return status;
+		out->size += got;
+	} while (got > 0);
+	return ARY_OK;
+}
+
+enum ary_status ary_input_read_all(const char *path, size_t bytes_max, struct ary_buf *out,
+				   struct ary_error *err)
+{
+	struct ary_input *input;
+	enum ary_status status = ary_input_open(path, &input, err);
+
+	if (status != ARY_OK)
+		return status;
+	status = read_rest(input, bytes_max, out, err);
+	ary_input_close(input);
+	return status;
+}
+
 bool ary_input_has_more(const struct ary_input *input, int wait_ms)
 {
 	struct pollfd entry = {.fd = input->fd, .events = POLLIN};

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/attr.h"
+#include "base/bytes.h"
 #include "base/status.h"
 
 /* Whether descriptor FD is a terminal. */
@@ -51,6 +52,11 @@ ARY_MUST_CHECK enum ary_status ary_input_open(const char *path, struct ary_input
  * it was opened are not read. IO. */
 ARY_MUST_CHECK enum ary_status ary_input_read(struct ary_input *input, void *data, size_t size,
 					      size_t *got_out, struct ary_error *err);
+
+/* Appends all of PATH to OUT, which the caller also releases after a failure. TOO_LARGE if OUT then
+ * has more than BYTES_MAX. NOT_FOUND, IO, NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_input_read_all(const char *path, size_t bytes_max,
+						  struct ary_buf *out, struct ary_error *err);
 
 /* Whether INPUT becomes readable (data or EOF) within WAIT_MS. Always true for a regular file. */
 bool ary_input_has_more(const struct ary_input *input, int wait_ms);

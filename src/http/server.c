@@ -102,6 +102,11 @@ void ary_server_set_credentials(struct ary_server *server, struct ary_tls_creden
 	ary_tls_terminator_set_credentials(server->tls, credentials);
 }
 
+bool ary_server_set_ca(struct ary_server *server, struct ary_bytes pem)
+{
+	return ary_upstream_set_ca(server->upstream, pem);
+}
+
 /* ---- Start and stop ---- */
 
 enum ary_status ary_server_start(const struct ary_server_options *options, struct ary_api *api,
@@ -130,7 +135,7 @@ enum ary_status ary_server_start(const struct ary_server_options *options, struc
 	loop_options.acceptor = server->acceptor;
 	loop_options.connections_max = connections_max;
 	loop_options.library_version = MHD_get_version();
-	status = ary_upstream_start(options->tls_ca, &server->upstream, err);
+	status = ary_upstream_start(&server->upstream, err);
 	ary_api_set_upstream(api, server->upstream);
 	if (status == ARY_OK)
 		status = start_loops(server, &loop_options, err);

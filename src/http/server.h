@@ -58,7 +58,6 @@ struct ary_server_options {
 	/* The TLS certificate and key; borrowed until ary_server_start returns. NULL: HTTP without
 	 * TLS. */
 	struct ary_tls_credentials *credentials;
-	const char *tls_ca;	      /* CA file to verify other shards; borrowed until stop */
 	unsigned handshakes_max;      /* with TLS: most clients in a handshake at once */
 	unsigned tls_connections_max; /* with TLS: most open connections, including watchers */
 };
@@ -70,6 +69,9 @@ ARY_MUST_CHECK enum ary_status ary_server_start(const struct ary_server_options 
 
 /* New TLS connections use CREDENTIALS (taken). The server must have been started with TLS. */
 void ary_server_set_credentials(struct ary_server *server, struct ary_tls_credentials *credentials);
+
+/* The proxy verifies other shards with the CAs in PEM, as ary_upstream_set_ca describes. */
+ARY_MUST_CHECK bool ary_server_set_ca(struct ary_server *server, struct ary_bytes pem);
 
 /* Accepts no further connection; requests on open ones are still answered. */
 void ary_server_quiesce(struct ary_server *server);

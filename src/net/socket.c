@@ -8,6 +8,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -329,6 +330,20 @@ bool ary_net_is_at_eof(int fd)
 	if (got < 0)
 		return errno != EAGAIN && errno != EINTR;
 	return got == 0;
+}
+
+bool ary_net_is_readable(int fd)
+{
+	struct pollfd state = {.fd = fd, .events = POLLIN};
+
+	return poll(&state, 1, 0) > 0;
+}
+
+uint16_t ary_net_local_port(int fd)
+{
+	struct ary_address bound = {.port = 0};
+
+	return bound_address(fd, &bound, NULL) == ARY_OK ? bound.port : 0;
 }
 
 /* ---- Streams and hijacked sockets ---- */

@@ -90,6 +90,12 @@ ARY_MUST_CHECK enum ary_status ary_net_open_dead(int *fd_out, struct ary_error *
  * the connection is broken. Does not block. */
 bool ary_net_is_at_eof(int fd);
 
+/* Whether a read of socket FD would return at once: with data, EOF or an error. */
+bool ary_net_is_readable(int fd);
+
+/* Returns the local port of socket FD; 0: it has none. */
+uint16_t ary_net_local_port(int fd);
+
 /* Raises the limit of file descriptors of this process to the hard limit, and returns the limit
  * that it then has. */
 uint64_t ary_net_raise_fd_limit(void);

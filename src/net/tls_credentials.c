@@ -28,15 +28,6 @@ struct ary_tls_credentials {
 
 /* ---- Files ---- */
 
-/* Wraps BYTES for GnuTLS. GnuTLS only reads them, but its pointer type is not const. */
-static gnutls_datum_t datum_of(struct ary_bytes bytes)
-{
-	gnutls_datum_t datum = {.size = (unsigned)bytes.size};
-
-	memcpy(&datum.data, &bytes.data, sizeof(datum.data));
-	return datum;
-}
-
 static enum ary_status refuse(const struct ary_tls_file *file, const char *what, int code,
 			      struct ary_error *err)
 {
@@ -47,7 +38,7 @@ static enum ary_status refuse(const struct ary_tls_file *file, const char *what,
 static enum ary_status read_key(const struct ary_tls_file *file, gnutls_x509_privkey_t key,
 				struct ary_error *err)
 {
-	const gnutls_datum_t text = datum_of(file->text);
+	const gnutls_datum_t text = ary_tls_datum_of(file->text);
 	int code = gnutls_x509_privkey_import2(key, &text, GNUTLS_X509_FMT_PEM, NULL, 0);
 
 	if (code == GNUTLS_E_DECRYPTION_FAILED)
@@ -88,7 +79,7 @@ static enum ary_status set_certificates(struct ary_tls_credentials *credentials,
 static enum ary_status read_certificates(struct ary_tls_credentials *credentials,
 					 const struct ary_tls_files *files, struct ary_error *err)
 {
-	const gnutls_datum_t text = datum_of(files->certificate.text);
+	const gnutls_datum_t text = ary_tls_datum_of(files->certificate.text);
 	gnutls_x509_crt_t *list;
 	unsigned count;
 	int code = gnutls_x509_crt_list_import2(&list, &count, &text, GNUTLS_X509_FMT_PEM,
@@ -106,7 +97,7 @@ static enum ary_status read_certificates(struct ary_tls_credentials *credentials
 static enum ary_status read_client_ca(struct ary_tls_credentials *credentials,
 				      const struct ary_tls_file *file, struct ary_error *err)
 {
-	const gnutls_datum_t text = datum_of(file->text);
+	const gnutls_datum_t text = ary_tls_datum_of(file->text);
 	int code;
 
 	if (file->name == NULL)
@@ -130,7 +121,7 @@ enum ary_status ary_tls_credentials_create(const struct ary_tls_files *files,
 	atomic_init(&credentials->refs, 1);
 	credentials->purpose = (gnutls_typed_vdata_st){
 		.type = GNUTLS_DT_KEY_PURPOSE_OID,
-		.data = datum_of(ary_bytes_of(GNUTLS_KP_TLS_WWW_CLIENT)).data,
+		.data = ary_tls_datum_of(ary_bytes_of(GNUTLS_KP_TLS_WWW_CLIENT)).data,
 	};
 	code = gnutls_priority_init(&credentials->priorities, priority, NULL);
 	if (code == 0)
@@ -180,8 +171,8 @@ uint64_t ary_tls_credentials_expires_ms(const struct ary_tls_credentials *creden
 static int set_up(struct ary_tls_credentials *credentials, gnutls_session_t session)
 {
 	const gnutls_datum_t protocols[] = {
-		datum_of(ary_bytes_of("http/1.1")),
-		datum_of(ary_bytes_of("http/1.0")),
+		ary_tls_datum_of(ary_bytes_of("http/1.1")),
+		ary_tls_datum_of(ary_bytes_of("http/1.0")),
 	};
 	int code = gnutls_priority_set(session, credentials->priorities);
 

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 #include <sys/queue.h>
 
 #include "base/attr.h"
@@ -14,6 +15,15 @@
 #include "net/client_address.h"
 #include "net/poller.h"
 #include "net/tls_credentials.h"
+
+/* Wraps BYTES for GnuTLS. GnuTLS only reads them, but its pointer type is not const. */
+static inline gnutls_datum_t ary_tls_datum_of(struct ary_bytes bytes)
+{
+	gnutls_datum_t datum = {.size = (unsigned)bytes.size};
+
+	memcpy(&datum.data, &bytes.data, sizeof(datum.data));
+	return datum;
+}
 
 /* Makes a session for a client. Returns 0 and *OUT (owned), or an error of GnuTLS. CREDENTIALS must
  * live as long as the session. */

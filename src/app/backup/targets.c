@@ -78,6 +78,7 @@ static void take_token(struct ary_config *config, const char *urls)
 	if (list.urls->password != NULL) {
 		free(config->token);
 		config->token = ary_strdup(list.urls->password);
+		config->token_file = "";
 	}
 	ary_server_list_release(&list);
 }

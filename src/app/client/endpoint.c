@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "app/options/client_token.h"
 #include "base/alloc.h"
 #include "env/input.h"
 
@@ -147,12 +148,12 @@ const char *ary_endpoint_find_utf16_file(const struct ary_config *config)
 	return NULL;
 }
 
-bool ary_endpoint_put_variables(const struct ary_config *config, struct ary_buf *text)
+static bool put_variables(const struct ary_config *config, const char *token, struct ary_buf *text)
 {
 	const char *const variables[ARY_ENDPOINT_VARIABLES][2] = {
 		{"SERVER", config->running_server},
 		/* The token itself, because its file may be a pipe that has been read. */
-		{"TOKEN", config->token != NULL ? config->token : ""},
+		{"TOKEN", token},
 		{"TOKEN_FILE", ""},
 		{"TLS_CA", config->tls_ca},
 		{"CLIENT_CERT", config->client_cert},
@@ -164,4 +165,14 @@ bool ary_endpoint_put_variables(const struct ary_config *config, struct ary_buf 
 				    '\0'))
 			return false;
 	return true;
+}
+
+bool ary_endpoint_put_variables(const struct ary_config *config, struct ary_buf *text)
+{
+	char *token = ary_strdup(config->token != NULL ? config->token : "");
+
+	ary_client_token_reload(config->token_file, &token);
+	bool fits = put_variables(config, token, text);
+	free(token);
+	return fits;
 }

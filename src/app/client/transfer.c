@@ -12,6 +12,7 @@
 #include "base/etag.h"
 #include "base/number.h"
 #include "env/env.h"
+#include "net/socket.h"
 
 enum {
 	ANSWER_BYTES_MAX = 64 * 1024,
@@ -243,24 +244,6 @@ static void set_timeout(struct ary_transfer *transfer)
 	curl_easy_setopt(transfer->curl, CURLOPT_XFERINFODATA, transfer);
 }
 
-/* Sets the CA and the client certificate. libcurl verifies the server's certificate and host name
- * by default. */
-static void set_tls(const struct ary_transfer *transfer)
-{
-	const struct ary_config *config = transfer->server->config;
-	CURL *curl = transfer->curl;
-
-	if (*config->tls_ca) {
-		curl_easy_setopt(curl, CURLOPT_CAINFO, config->tls_ca);
-		/* Otherwise libcurl would also trust the system's CA directory. */
-		curl_easy_setopt(curl, CURLOPT_CAPATH, (const char *)NULL);
-	}
-	if (*config->client_cert)
-		curl_easy_setopt(curl, CURLOPT_SSLCERT, config->client_cert);
-	if (*config->client_key)
-		curl_easy_setopt(curl, CURLOPT_SSLKEY, config->client_key);
-}
-
 static void set_common_options(struct ary_transfer *transfer)
 {
 	const struct ary_endpoint *server = transfer->server;
@@ -272,18 +255,28 @@ static void set_common_options(struct ary_transfer *transfer)
 	set_timeout(transfer);
 	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, (long)IDLE_SECONDS_MAX);
+	/* has_sound_connection sees only the last connection, so keep no other. */
+	curl_easy_setopt(curl, CURLOPT_MAXCONNECTS, 1L);
+	/* A server may come back under its name with another IP address, as a pod does. */
+	curl_easy_setopt(curl, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
 	if (server->direct)
 		curl_easy_setopt(curl, CURLOPT_PROXY, "");
-	if (server->url.user != NULL)
-		curl_easy_setopt(curl, CURLOPT_USERNAME, server->url.user);
-	if (server->url.password != NULL)
-		curl_easy_setopt(curl, CURLOPT_PASSWORD, server->url.password);
 	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, transfer->reason);
 	curl_easy_setopt(curl, CURLOPT_HTTPHEADER, transfer->fields);
 	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive_body);
 	curl_easy_setopt(curl, CURLOPT_WRITEDATA, transfer);
 	curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, count_attempt);
 	curl_easy_setopt(curl, CURLOPT_PREREQDATA, transfer);
+}
+
+/* Whether CURL has a keep-alive connection that the server has neither closed nor written to.
+ * libcurl's own check misses a closed TLS connection (http/upstream/pool.h). */
+static bool has_sound_connection(CURL *curl)
+{
+	curl_socket_t fd = CURL_SOCKET_BAD;
+
+	curl_easy_getinfo(curl, CURLINFO_ACTIVESOCKET, &fd);
+	return fd != CURL_SOCKET_BAD && !ary_net_is_readable(fd);
 }
 
 /* Clears the state of the last request. The handle keeps its connection. */
@@ -319,12 +312,12 @@ static enum ary_status begin(struct ary_transfer *transfer, const struct ary_end
 	transfer->server = server;
 	transfer->request = *request;
 	if (transfer->curl == NULL || !add_fields(transfer) || !set_url(transfer) ||
+	    !ary_credentials_apply(&transfer->credentials, server, transfer->curl) ||
 	    curl_easy_setopt(transfer->curl, CURLOPT_USERAGENT, "aryavarth/" PACKAGE_VERSION) !=
 		    CURLE_OK)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for an HTTP request");
 	set_method(transfer);
 	set_common_options(transfer);
-	set_tls(transfer);
 	return ARY_OK;
 }
 
@@ -452,6 +445,8 @@ static enum ary_status attempt(struct ary_transfer *transfer, const struct ary_e
 	if (has_next)
 		curl_easy_setopt(transfer->curl, CURLOPT_CONNECTTIMEOUT_MS,
 				 (long)ary_min_u64(server->timeout_ms, FAILOVER_CONNECT_MS_MAX));
+	if (!has_sound_connection(transfer->curl))
+		curl_easy_setopt(transfer->curl, CURLOPT_FRESH_CONNECT, 1L);
 	transfer->result = curl_easy_perform(transfer->curl);
 	return finish(transfer, err);
 }
@@ -589,4 +584,5 @@ void ary_transfer_release(struct ary_transfer *transfer)
 	curl_slist_free_all(transfer->fields);
 	transfer->fields = NULL;
 	ary_buf_release(&transfer->body);
+	ary_credentials_release(&transfer->credentials);
 }

@@ -3,7 +3,7 @@
  *
  * A write is sent at most once. If a keep-alive connection turns out to be dead, libcurl would
  * resend the write, although the server may have applied it. A transfer reports an unknown outcome
- * instead.
+ * instead. A connection that is closed before the request begins is not used.
  *
  * Failover: if the endpoint has several addresses, a request that fails at one is sent to the next,
  * to each at most once. A read goes on after no reply, or after a server error (5xx). A write
@@ -24,6 +24,7 @@
 #include <stdint.h>
 
 #include "api/message/call.h"
+#include "app/client/credentials.h"
 #include "app/client/endpoint.h"
 #include "base/bytes.h"
 #include "base/status.h"
@@ -77,6 +78,7 @@ struct ary_transfer {
 	bool was_reset;	  /* receiving failed, as it does after a TCP reset */
 	bool has_stalled; /* the inactivity timeout has ended the request */
 	/* Private. */
+	struct ary_credentials credentials;
 	CURLcode result;
 	uint64_t progress_bytes; /* sent plus received, at the last progress check */
 	/* The inactivity timeout counts from this time: when bytes last moved, or when a callback

@@ -102,3 +102,15 @@ enum ary_status ary_client_token_load(const char *path, char **out, struct ary_e
 	free(text);
 	return status;
 }
+
+void ary_client_token_reload(const char *path, char **token)
+{
+	char *renewed = NULL;
+	uint64_t bytes;
+
+	if (*path == '\0' || !ary_input_repeatable(path, &bytes) ||
+	    ary_client_token_load(path, &renewed, NULL) != ARY_OK)
+		return;
+	free(*token);
+	*token = renewed;
+}

@@ -17,4 +17,8 @@ enum { ARY_CLIENT_TOKEN_BYTES_MAX = 8192 };
 ARY_MUST_CHECK enum ary_status ary_client_token_load(const char *path, char **out,
 						     struct ary_error *err);
 
+/* Reads the file PATH again, and replaces *TOKEN (owned, may be NULL) by its token. Keeps *TOKEN if
+ * PATH is empty or a pipe, cannot be read, or has no token. */
+void ary_client_token_reload(const char *path, char **token);
+
 #endif

@@ -5,9 +5,12 @@
 #include "base/diag.h"
 #include "base/number.h"
 #include "env/env.h"
+#include "net/ca_bundle.h"
 
 /* The index of each file in the file watcher. */
 enum { CERTIFICATE, KEY, CLIENT_CA };
+
+/* ---- The server's certificate ---- */
 
 static struct ary_tls_file file_of(const struct ary_certificate *certificate,
 				   const struct ary_file_contents *contents, unsigned index)
@@ -60,6 +63,64 @@ static bool reload(void *context, const struct ary_file_contents *contents)
 	return true;
 }
 
+/* ---- The CAs that verify other shards ---- */
+
+static bool check_ca(const struct ary_certificate *certificate, struct ary_bytes pem,
+		     size_t *count_out, struct ary_error *err)
+{
+	const struct ary_tls_file file = {certificate->ca_path, pem};
+
+	if (ary_ca_bundle_check(&file, count_out, err) == ARY_OK)
+		return true;
+	ary_diag_failure(ARY_DIAG_ERROR, "ca_refused", err);
+	return false;
+}
+
+static void log_ca_loaded(const struct ary_certificate *certificate, size_t count)
+{
+	char quoted[ARY_DIAG_QUOTED_BYTES];
+
+	ary_diag(ARY_DIAG_INFO, "ca_read", "file=%s certificates=%zu",
+		 ary_diag_quote(certificate->ca_path, quoted), count);
+}
+
+static bool reload_ca(void *context, const struct ary_file_contents *contents)
+{
+	struct ary_certificate *certificate = context;
+	struct ary_bytes pem = ary_buf_view(&contents->bytes[0]);
+	struct ary_error err;
+	size_t count;
+
+	if (!check_ca(certificate, pem, &count, &err))
+		return err.status != ARY_NO_MEMORY;
+	if (!ary_server_set_ca(certificate->server, pem))
+		return false;
+	log_ca_loaded(certificate, count);
+	return true;
+}
+
+/* At the start there are no earlier CAs to keep. So the proxy gets even a file that is refused,
+ * and trusts what libcurl finds in it. Without a file, the proxy trusts no CA. */
+static enum ary_status watch_ca(struct ary_certificate *certificate, struct ary_error *err)
+{
+	const char *const paths[ARY_WATCHED_FILES_MAX] = {certificate->ca_path};
+	const struct ary_file_listener listener = {"ca", "ca_not_read", reload_ca, certificate,
+						   NULL};
+	struct ary_file_watcher *watcher = &certificate->ca_watcher;
+	struct ary_error why;
+	size_t count;
+
+	if (ary_file_watcher_open(watcher, paths, &why) != ARY_OK)
+		ary_diag_failure(ARY_DIAG_ERROR, listener.error_event, &why);
+	else if (check_ca(certificate, ary_buf_view(&watcher->known.bytes[0]), &count, &why))
+		log_ca_loaded(certificate, count);
+	if (!ary_server_set_ca(certificate->server, ary_buf_view(&watcher->known.bytes[0])))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for %s", certificate->ca_path);
+	return ary_file_watcher_start(watcher, &listener, err);
+}
+
+/* ---- Open, watch and close ---- */
+
 enum ary_status ary_certificate_open(struct ary_certificate *certificate,
 				     const struct ary_config *config, struct ary_error *err)
 {
@@ -70,6 +131,7 @@ enum ary_status ary_certificate_open(struct ary_certificate *certificate,
 	};
 	enum ary_status status;
 
+	certificate->ca_path = config->tls_ca;
 	if (*config->tls_cert == '\0' && *config->tls_key == '\0' && paths[CLIENT_CA] == NULL)
 		return ARY_OK;
 	if (*config->tls_cert == '\0' || *config->tls_key == '\0')
@@ -90,16 +152,19 @@ enum ary_status ary_certificate_watch(struct ary_certificate *certificate,
 	const struct ary_file_listener listener = {"certificate", "certificate_not_read", reload,
 						   certificate, NULL};
 
-	if (certificate->identity == NULL)
-		return ARY_OK;
-	log_loaded(certificate, certificate->identity);
 	certificate->server = server;
+	enum ary_status status = *certificate->ca_path != '\0' ? watch_ca(certificate, err)
+							       : ARY_OK;
+	if (status != ARY_OK || certificate->identity == NULL)
+		return status;
+	log_loaded(certificate, certificate->identity);
 	return ary_file_watcher_start(&certificate->watcher, &listener, err);
 }
 
 void ary_certificate_close(struct ary_certificate *certificate)
 {
 	ary_file_watcher_close(&certificate->watcher);
+	ary_file_watcher_close(&certificate->ca_watcher);
 	ary_tls_credentials_unref(certificate->identity);
 	certificate->identity = NULL;
 }

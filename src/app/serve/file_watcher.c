@@ -13,7 +13,6 @@ enum {
 	QUIET_POLLS = 4,
 	DEBOUNCE_POLLS_MAX = 5,
 	LAST_POLLS = 2,
-	BLOCK_BYTES = 16 * 1024,
 	/* The size limit of a watched file. A token file of this size has some ten thousand
 	 * tokens. */
 	FILE_BYTES_MAX = 4 * 1024 * 1024,
@@ -21,28 +20,14 @@ enum {
 
 /* ---- Reading ---- */
 
-static enum ary_status read_all(struct ary_input *input, const char *path, struct ary_buf *out,
-				struct ary_error *err)
+static enum ary_status read_file(const char *path, struct ary_buf *out, struct ary_error *err)
 {
-	size_t got = 0;
+	enum ary_status status = ary_input_read_all(path, FILE_BYTES_MAX, out, err);
 
-	do {
-		enum ary_status status;
-
-		if (out->size > FILE_BYTES_MAX)
-			return ary_fail(err, ARY_TOO_LARGE, "%s has more than %d bytes", path,
-					FILE_BYTES_MAX);
-		if (!ary_buf_reserve(out, BLOCK_BYTES))
-			return ary_fail(err, ARY_NO_MEMORY, "no memory for %s", path);
-		status = ary_input_read(input, out->data + out->size, BLOCK_BYTES, &got, err);
-		if (status != ARY_OK)
-			return status;
-		out->size += got;
-	} while (got > 0);
 	/* Windows PowerShell writes files as UTF-16. */
-	if (!ary_transcode_utf16(out))
+	if (status == ARY_OK && !ary_transcode_utf16(out))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for %s", path);
-	return ARY_OK;
+	return status;
 }
 
 static void release(struct ary_file_contents *contents)
@@ -59,15 +44,8 @@ static enum ary_status read_files(const struct ary_file_watcher *watcher,
 
 	*out = (struct ary_file_contents){{{.size = 0}}};
 	for (unsigned i = 0;
-	     i < ARY_WATCHED_FILES_MAX && watcher->paths[i] != NULL && status == ARY_OK; i++) {
-		struct ary_input *input;
-
-		status = ary_input_open(watcher->paths[i], &input, err);
-		if (status != ARY_OK)
-			break;
-		status = read_all(input, watcher->paths[i], &out->bytes[i], err);
-		ary_input_close(input);
-	}
+	     i < ARY_WATCHED_FILES_MAX && watcher->paths[i] != NULL && status == ARY_OK; i++)
+		status = read_file(watcher->paths[i], &out->bytes[i], err);
 	return status;
 }
 
@@ -178,6 +156,7 @@ enum ary_status ary_file_watcher_open(struct ary_file_watcher *watcher,
 	for (unsigned i = 0; i < ARY_WATCHED_FILES_MAX; i++)
 		watcher->paths[i] = paths[i];
 	enum ary_status status = read_files(watcher, &watcher->known, err);
+	watcher->is_unreadable = status != ARY_OK;
 	if (status != ARY_OK)
 		ary_file_watcher_close(watcher);
 	return status;

@@ -51,8 +51,8 @@ struct ary_file_watcher {
 };
 
 /* Initializes WATCHER, and reads the files at PATHS. Unused entries at the end of PATHS are NULL.
- * The strings are borrowed until WATCHER is closed. An error text names the file. Close WATCHER
- * only if this returned OK. */
+ * The strings are borrowed until WATCHER is closed. An error text names the file. After a failure,
+ * WATCHER needs no close, and `known` is empty. It may still be started, to wait for the files. */
 ARY_MUST_CHECK enum ary_status ary_file_watcher_open(struct ary_file_watcher *watcher,
 						     const char *const paths[ARY_WATCHED_FILES_MAX],
 						     struct ary_error *err);

@@ -58,7 +58,7 @@ struct serve {
 	struct ary_server *server;
 	struct ary_probe_port *probe_port;  /* NULL without --probe-listen */
 	struct ary_token_file token_file;   /* all zero without --tokens */
-	struct ary_certificate certificate; /* all zero: no TLS */
+	struct ary_certificate certificate; /* the TLS files */
 	struct ary_thread opener;
 	enum ary_status opened; /* result of the `opener` thread, once that has finished */
 	struct ary_error open_error;
@@ -176,7 +176,6 @@ static enum ary_status start_server(struct serve *serve, const struct ary_fd_lim
 		.header_fields_max = config->max_header_fields,
 		.has_access_log = config->access_log,
 		.credentials = serve->certificate.identity,
-		.tls_ca = *config->tls_ca != '\0' ? config->tls_ca : NULL,
 		.handshakes_max = limits->handshakes,
 		.tls_connections_max = (unsigned)(limits->connections + limits->watchers) +
 				       limits->surplus,

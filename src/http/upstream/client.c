@@ -139,8 +139,8 @@ static uint64_t timeout_ms(const struct ary_upstream_transfer *transfer)
 	return transfer->has_begun ? ary_max_u64(limit_ms, IDLE_MS) : limit_ms;
 }
 
-/* Ends the transfers that have timed out, whose client's permissions were revoked, or that a
- * shutdown cancels. */
+/* Ends the transfers that have timed out, whose client's permissions were revoked, whose CA was
+ * withdrawn, or that a shutdown cancels. */
 static void expire(struct ary_upstream_loop *loop, bool wants_drain, bool wants_abort)
 {
 	struct ary_upstream_transfer *next;
@@ -155,6 +155,8 @@ static void expire(struct ary_upstream_loop *loop, bool wants_drain, bool wants_
 			 ary_grant_is_revoked(transfer->request.grant))
 			ary_upstream_transfer_end(transfer, ARY_CANCELLED,
 						  "the client's permissions have changed");
+		else if (ary_upstream_transfer_is_untrusted(transfer))
+			ary_upstream_transfer_end(transfer, ARY_IO, "the trusted CAs have changed");
 		else if (transfer->turn == ARY_TURN_UPSTREAM &&
 			 transfer->active_ms + timeout_ms(transfer) <= loop->now_ms)
 			ary_upstream_transfer_end(transfer, ARY_IO, "the shard does not respond");
@@ -187,11 +189,15 @@ static bool turn(struct ary_upstream_loop *loop)
 	struct ary_upstream_transfer *queued = loop->queued;
 	bool wants_drain = loop->wants_drain, wants_abort = loop->wants_abort;
 	bool wants_stop = loop->wants_stop;
+	struct ary_buf next_ca = loop->next_ca;
+	loop->next_ca = (struct ary_buf){0};
 	loop->queued = NULL;
 	loop->is_waiting = false;
 	ary_mutex_unlock(&loop->lock);
 
 	loop->now_ms = ary_monotonic_ms(ary_env_posix());
+	if (next_ca.size > 0)
+		ary_upstream_replace_ca(loop, next_ca);
 	for (size_t i = 0; i < count; i++)
 		handle_event(loop, &events[i]);
 	handle_queued(queued);
@@ -278,8 +284,7 @@ static void destroy(struct ary_upstream_request *request)
 		free_transfer(transfer);
 }
 
-enum ary_status ary_upstream_start(const char *tls_ca, struct ary_upstream **out,
-				   struct ary_error *err)
+enum ary_status ary_upstream_start(struct ary_upstream **out, struct ary_error *err)
 {
 	struct ary_upstream_loop *loop = ARY_NEW(struct ary_upstream_loop);
 	enum ary_status status = ary_poller_init(&loop->poller, err);
@@ -289,11 +294,27 @@ enum ary_status ary_upstream_start(const char *tls_ca, struct ary_upstream **out
 		return status;
 	}
 	loop->ops = (struct ary_upstream){create, submit, destroy};
-	loop->tls_ca = tls_ca;
 	loop->curl_ms = UINT64_MAX;
 	ary_mutex_init(&loop->lock);
 	*out = &loop->ops;
 	return ARY_OK;
+}
+
+bool ary_upstream_set_ca(struct ary_upstream *upstream, struct ary_bytes pem)
+{
+	struct ary_upstream_loop *loop = loop_of(upstream);
+	struct ary_buf copy = {0};
+
+	/* The newline tells an empty PEM from the system's CAs. */
+	if (!ary_buf_append(&copy, pem) || !ary_buf_append(&copy, ary_bytes_of("\n"))) {
+		ary_buf_release(&copy);
+		return false;
+	}
+	ary_mutex_lock(&loop->lock);
+	ary_buf_release(&loop->next_ca);
+	loop->next_ca = copy;
+	ary_mutex_unlock(&loop->lock);
+	return true;
 }
 
 void ary_upstream_cancel(struct ary_upstream *upstream, bool everything)
@@ -321,5 +342,7 @@ void ary_upstream_stop(struct ary_upstream *upstream)
 		ary_thread_join(&loop->thread);
 	ary_mutex_release(&loop->lock);
 	ary_poller_release(&loop->poller);
+	ary_buf_release(&loop->next_ca);
+	ary_buf_release(&loop->ca);
 	free(loop);
 }

@@ -8,16 +8,21 @@
  *
  * By itself, libcurl retries a request if a reused keep-alive connection turns out to be dead. This
  * client prevents that for writes, because the other shard may have received the first attempt.
+ * If the connection is closed before a byte is sent, any request takes another one (pool.h).
  * Threads: any may submit requests; the functions below belong to one thread. */
 #ifndef ARY_HTTP_UPSTREAM_CLIENT_H
 #define ARY_HTTP_UPSTREAM_CLIENT_H
 
 #include "api/proxy/upstream.h"
 
-/* Creates the upstream client. Returns owned. TLS_CA: the CA file that verifies other shards
- * (borrowed until stop); NULL: the system's CAs. BUSY if out of descriptors. */
-ARY_MUST_CHECK enum ary_status ary_upstream_start(const char *tls_ca, struct ary_upstream **out,
-						  struct ary_error *err);
+/* Creates the upstream client. It trusts the system's CAs. Returns owned. BUSY if out of
+ * descriptors. */
+ARY_MUST_CHECK enum ary_status ary_upstream_start(struct ary_upstream **out, struct ary_error *err);
+
+/* Later requests trust only the CAs in PEM (copied), which may have none. They use no connection
+ * and no TLS session that other CAs have verified. Watches over such a connection are cancelled,
+ * unless PEM has only added text at its beginning or end. False: out of memory. Threads: any. */
+ARY_MUST_CHECK bool ary_upstream_set_ca(struct ary_upstream *upstream, struct ary_bytes pem);
 
 /* Cancels all endless requests (watches and long polls), including those submitted later. With
  * EVERYTHING, cancels all other requests too. */

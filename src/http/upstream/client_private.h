@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Internals of the upstream client. No other part of src/http includes <curl/curl.h>.
+/* Internals of the upstream client. No other folder of src/http includes <curl/curl.h>.
  *
  * A transfer is one proxied request with its libcurl state. Only the upstream thread uses the
  * private fields of a transfer and of the loop, unless a comment says otherwise. */
@@ -11,6 +11,7 @@
 
 #include "env/thread.h"
 #include "http/upstream/client.h"
+#include "http/upstream/pool.h"
 #include "net/poller.h"
 
 enum ary_upstream_turn {
@@ -44,13 +45,15 @@ struct ary_upstream_transfer {
 	/* The socket of the client whose request is proxied. Polled while `client.transfer` is
 	 * set. */
 	struct ary_upstream_socket client;
-	CURL *curl; /* NULL: the transfer has ended */
+	CURL *curl;	     /* NULL: the transfer has ended */
+	uint64_t ca_version; /* the loop's, when the transfer got `curl` */
 	/* the request headers for libcurl, allocated as one array; the texts are in
 	 * `request.fields` */
 	struct curl_slist *headers;
 	struct ary_bytes chunk; /* request body bytes that libcurl has not read yet */
 	bool is_last;
 	unsigned times_sent;
+	bool must_restart;  /* libcurl has chosen a stale connection, and has sent nothing */
 	uint64_t active_ms; /* when the other shard last received or sent something */
 	bool is_paused;	    /* libcurl is paused until the api layer calls `submit` again */
 	bool is_short;	    /* the reply is small enough to be buffered whole */
@@ -65,7 +68,6 @@ enum { ARY_UPSTREAM_SPARE_MAX = 64 };
 
 struct ary_upstream_loop {
 	struct ary_upstream ops; /* must be first */
-	const char *tls_ca;
 	struct ary_poller poller;
 	struct ary_thread thread;
 
@@ -75,9 +77,14 @@ struct ary_upstream_loop {
 	bool wants_drain;
 	bool wants_abort;
 	bool wants_stop;
+	struct ary_buf next_ca; /* replaces `ca`; empty: no change */
 	struct ary_upstream_transfer *queued;
 
+	struct ary_buf ca;   /* the trusted CAs in PEM, and a newline; empty: the system's */
+	uint64_t ca_version; /* counts the changes of `ca` */
+	uint64_t trusted_version_min; /* earlier versions may have a CA that `ca` lacks */
 	CURLM *multi;
+	struct ary_pool pool;
 	/* Idle libcurl handles. They are reused, because they are expensive to create. */
 	CURL *spare[ARY_UPSTREAM_SPARE_MAX];
 	size_t spare_count;
@@ -103,6 +110,12 @@ void ary_upstream_transfer_detach(struct ary_upstream_transfer *transfer);
 /* Ends TRANSFER with STATUS. REASON is the error text if STATUS is not OK. */
 void ary_upstream_transfer_end(struct ary_upstream_transfer *transfer, enum ary_status status,
 			       const char *reason);
+
+/* Whether TRANSFER is a change feed from a shard whose CA may have been withdrawn since. */
+bool ary_upstream_transfer_is_untrusted(const struct ary_upstream_transfer *transfer);
+
+/* Takes CA, and makes it the `ca` of LOOP. */
+void ary_upstream_replace_ca(struct ary_upstream_loop *loop, struct ary_buf ca);
 
 /* Prepares libcurl for LOOP. */
 void ary_upstream_open_curl(struct ary_upstream_loop *loop);

@@ -5,9 +5,12 @@
 #include <string.h>
 
 #include "api/message/route.h"
+#include "api/proxy/identity.h"
+#include "api/proxy/proxy_headers.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "http/upstream/client_private.h"
+#include "http/upstream/trust.h"
 
 enum {
 	SHORT_BYTES_MAX = 64 * 1024,
@@ -22,6 +25,11 @@ enum {
 	/* Do not reuse a keep-alive connection that was idle for longer: the other shard may have
 	 * closed it. */
 	IDLE_SECONDS_MAX = 30,
+	/* A shard may come back under its name with another IP address, as a pod does. Without any
+	 * DNS cache, each request for a shard that is down would cost a lookup. */
+	DNS_CACHE_SECONDS = 1,
+	/* Only a new connection looks up the name, so a busy connection must end too. */
+	CONNECTION_SECONDS_MAX = 60,
 };
 
 /* ---- libcurl's callbacks ---- */
@@ -55,6 +63,14 @@ static size_t read_body(char *out, size_t size, size_t count, void *context)
 	return copied;
 }
 
+/* Whether another server than the shard has replied, as when it has got the shard's IP address. */
+static bool is_misdirected(const struct ary_upstream_request *request)
+{
+	return request->status == 421 ||
+	       (request->status >= 400 &&
+		ary_proxy_headers_find(&request->head, ARY_IDENTITY_MISMATCH).size > 0);
+}
+
 /* Called when the head of a reply is complete. Discards interim (1xx) replies. */
 static void end_head(struct ary_upstream_transfer *transfer)
 {
@@ -68,6 +84,9 @@ static void end_head(struct ary_upstream_transfer *transfer)
 		request->status = (unsigned)status;
 	else
 		request->head.size = 0;
+	/* A new connection looks up the shard's name again. */
+	if (is_misdirected(request))
+		curl_easy_setopt(transfer->curl, CURLOPT_FORBID_REUSE, 1L);
 	transfer->is_short = request->method == ARY_HEAD ||
 			     (length >= 0 && length <= SHORT_BYTES_MAX);
 }
@@ -111,7 +130,8 @@ static bool is_write(const struct ary_upstream_transfer *transfer)
 }
 
 /* libcurl calls this before each attempt to send the request. Aborts a second attempt to send a
- * write, because the first may have been applied. */
+ * write, because the first may have been applied. Also aborts a first attempt on a stale
+ * connection, which libcurl then closes. */
 static int count_sending(void *context, char *their_address, char *our_address, int their_port,
 			 int our_port)
 {
@@ -120,8 +140,9 @@ static int count_sending(void *context, char *their_address, char *our_address, 
 	(void)their_address;
 	(void)our_address;
 	(void)their_port;
-	(void)our_port;
-	if (is_write(transfer) && transfer->times_sent > 0)
+	transfer->must_restart = transfer->times_sent == 0 &&
+				 ary_pool_is_stale(&transfer->loop->pool, transfer->curl, our_port);
+	if (transfer->must_restart || (is_write(transfer) && transfer->times_sent > 0))
 		return CURL_PREREQFUNC_ABORT;
 	transfer->times_sent++;
 	return CURL_PREREQFUNC_OK;
@@ -168,7 +189,7 @@ static int set_timer(CURLM *multi, long delay_ms, void *context)
 /* Creates a libcurl handle with the options common to all transfers. It ignores environment
  * variables such as http_proxy, which are meant for the command-line client. Returns NULL if out of
  * memory. */
-static CURL *make_handle(const struct ary_upstream_loop *loop)
+static CURL *make_handle(struct ary_upstream_loop *loop)
 {
 	CURL *curl = curl_easy_init();
 
@@ -184,17 +205,18 @@ static CURL *make_handle(const struct ary_upstream_loop *loop)
 	curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);
 	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
 	curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, (long)IDLE_SECONDS_MAX);
+	curl_easy_setopt(curl, CURLOPT_MAXLIFETIME_CONN, (long)CONNECTION_SECONDS_MAX);
+	curl_easy_setopt(curl, CURLOPT_DNS_CACHE_TIMEOUT, (long)DNS_CACHE_SECONDS);
 	curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, (long)BUFFER_BYTES);
-	if (loop->tls_ca != NULL) {
-		curl_easy_setopt(curl, CURLOPT_CAINFO, loop->tls_ca);
-		/* Otherwise libcurl would also trust the system's CA directory. */
-		curl_easy_setopt(curl, CURLOPT_CAPATH, (const char *)NULL);
-	}
 	curl_easy_setopt(curl, CURLOPT_READFUNCTION, read_body);
 	curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, write_header);
 	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, write_body);
 	curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, count_sending);
-	return curl;
+	ary_pool_attach(&loop->pool, curl);
+	if (loop->ca.size == 0 || ary_trust_set(curl, &loop->ca))
+		return curl;
+	curl_easy_cleanup(curl);
+	return NULL;
 }
 
 static void set_method(CURL *curl, const struct ary_upstream_request *request)
@@ -233,14 +255,16 @@ static bool list_headers(struct ary_upstream_transfer *transfer)
 	return transfer->headers != NULL;
 }
 
-bool ary_upstream_transfer_start(struct ary_upstream_transfer *transfer)
+/* Gives TRANSFER a libcurl handle, and starts that. False: out of memory. */
+static bool add_handle(struct ary_upstream_transfer *transfer)
 {
 	const struct ary_upstream_request *request = &transfer->request;
 	struct ary_upstream_loop *loop = transfer->loop;
 	CURL *curl = loop->spare_count > 0 ? loop->spare[--loop->spare_count] : make_handle(loop);
 
 	transfer->curl = curl;
-	if (curl == NULL || !list_headers(transfer))
+	transfer->ca_version = loop->ca_version;
+	if (curl == NULL)
 		return false;
 	set_method(curl, request);
 	curl_easy_setopt(curl, CURLOPT_HTTPHEADER, transfer->headers);
@@ -256,29 +280,40 @@ bool ary_upstream_transfer_start(struct ary_upstream_transfer *transfer)
 	       curl_multi_add_handle(loop->multi, curl) == CURLM_OK;
 }
 
+bool ary_upstream_transfer_start(struct ary_upstream_transfer *transfer)
+{
+	return list_headers(transfer) && add_handle(transfer);
+}
+
 /* Whether the handle of TRANSFER may serve another request. libcurl keeps state from a transfer
  * that failed or was retried. With libcurl 8.14, every request after a broken upload would fail. */
 static bool is_reusable(const struct ary_upstream_transfer *transfer)
 {
-	return transfer->has_succeeded && transfer->times_sent == 1;
+	return transfer->has_succeeded && transfer->times_sent == 1 &&
+	       !is_misdirected(&transfer->request) &&
+	       transfer->ca_version == transfer->loop->ca_version;
+}
+
+static void remove_handle(struct ary_upstream_transfer *transfer)
+{
+	struct ary_upstream_loop *loop = transfer->loop;
+
+	curl_multi_remove_handle(loop->multi, transfer->curl);
+	curl_easy_setopt(transfer->curl, CURLOPT_ERRORBUFFER, NULL);
+	if (is_reusable(transfer) && loop->spare_count < ARY_UPSTREAM_SPARE_MAX)
+		loop->spare[loop->spare_count++] = transfer->curl;
+	else
+		curl_easy_cleanup(transfer->curl);
+	transfer->curl = NULL;
 }
 
 void ary_upstream_transfer_detach(struct ary_upstream_transfer *transfer)
 {
-	struct ary_upstream_loop *loop = transfer->loop;
-
 	if (transfer->is_listed)
 		LIST_REMOVE(transfer, link);
 	transfer->is_listed = false;
-	if (transfer->curl != NULL) {
-		curl_multi_remove_handle(loop->multi, transfer->curl);
-		curl_easy_setopt(transfer->curl, CURLOPT_ERRORBUFFER, NULL);
-		if (is_reusable(transfer) && loop->spare_count < ARY_UPSTREAM_SPARE_MAX)
-			loop->spare[loop->spare_count++] = transfer->curl;
-		else
-			curl_easy_cleanup(transfer->curl);
-		transfer->curl = NULL;
-	}
+	if (transfer->curl != NULL)
+		remove_handle(transfer);
 }
 
 /* A failed write becomes UNCERTAIN if its whole body was sent: the other shard may have applied
@@ -296,6 +331,47 @@ void ary_upstream_transfer_end(struct ary_upstream_transfer *transfer, enum ary_
 		(void)ary_fail(&transfer->error, may_be_done ? ARY_UNCERTAIN : status, "%s: %s",
 			       (const char *)transfer->request.url.data, reason);
 	ary_upstream_transfer_touch(transfer);
+}
+
+/* Starts TRANSFER again on another connection. Each restart has closed a connection of the pool,
+ * and a new connection causes none, so the restarts end. */
+static void restart(struct ary_upstream_transfer *transfer)
+{
+	transfer->must_restart = false;
+	transfer->reason[0] = '\0';
+	remove_handle(transfer);
+	if (!add_handle(transfer))
+		ary_upstream_transfer_end(transfer, ARY_NO_MEMORY, "no memory for a request");
+}
+
+/* ---- Changes of the trusted CAs ---- */
+
+bool ary_upstream_transfer_is_untrusted(const struct ary_upstream_transfer *transfer)
+{
+	const struct ary_upstream_request *request = &transfer->request;
+
+	return transfer->ca_version < transfer->loop->trusted_version_min && request->is_endless &&
+	       transfer->has_begun && !is_write(transfer) &&
+	       ary_trust_is_needed((const char *)request->url.data);
+}
+
+static void free_spare(struct ary_upstream_loop *loop)
+{
+	while (loop->spare_count > 0)
+		curl_easy_cleanup(loop->spare[--loop->spare_count]);
+}
+
+void ary_upstream_replace_ca(struct ary_upstream_loop *loop, struct ary_buf ca)
+{
+	const struct ary_buf *old = &loop->ca;
+
+	loop->ca_version++;
+	/* The search leaves out the newline that ary_upstream_set_ca has added. */
+	if (old->size == 0 || memmem(ca.data, ca.size, old->data, old->size - 1) == NULL)
+		loop->trusted_version_min = loop->ca_version;
+	ary_buf_release(&loop->ca);
+	loop->ca = ca;
+	free_spare(loop);
 }
 
 /* ---- Driving libcurl ---- */
@@ -351,7 +427,9 @@ void ary_upstream_run_curl(struct ary_upstream_loop *loop)
 		CURLcode code = message->data.result;
 
 		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &transfer);
-		if (code == CURLE_OK)
+		if (transfer->must_restart)
+			restart(transfer);
+		else if (code == CURLE_OK)
 			ary_upstream_transfer_end(transfer, ARY_OK, NULL);
 		else
 			ary_upstream_transfer_end(
@@ -363,8 +441,7 @@ void ary_upstream_run_curl(struct ary_upstream_loop *loop)
 
 void ary_upstream_close_curl(struct ary_upstream_loop *loop)
 {
-	while (loop->spare_count > 0)
-		curl_easy_cleanup(loop->spare[--loop->spare_count]);
+	free_spare(loop);
 	curl_multi_cleanup(loop->multi);
 	free_gone(loop);
 	curl_global_cleanup();

@@ -8,9 +8,12 @@
 #include <dlfcn.h>
 #include <netdb.h>
 #include <semaphore.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "api/proxy/identity.h"
+#include "env/env.h"
 #include "env/thread.h"
 #include "lib/http/stub.h"
 #include "lib/test.h"
@@ -49,7 +52,7 @@ static void begin(struct scene *scene)
 	ary_mutex_init(&scene->lock);
 	ary_cond_init(&scene->woken);
 	scene->stub = stub_start(answer, scene);
-	assert_int_equal(ary_upstream_start(NULL, &scene->upstream, NULL), ARY_OK);
+	assert_int_equal(ary_upstream_start(&scene->upstream, NULL), ARY_OK);
 }
 
 static void end(struct scene *scene)
@@ -319,8 +322,10 @@ TEST(silence_ends)
 }
 
 #define SLOW_NAME "slow.invalid"
+#define MOVING_NAME "moving.invalid"
 
 static sem_t lookup_begun, lookup_released;
+static atomic_uint moving_lookups;
 
 /* Replaces the resolver of the C library. A lookup of SLOW_NAME lasts until the test ends it. */
 int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
@@ -332,6 +337,10 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
 			    struct addrinfo **);
 	} real = {.symbol = dlsym(RTLD_NEXT, "getaddrinfo")};
 
+	if (name != NULL && strcmp(name, MOVING_NAME) == 0) {
+		atomic_fetch_add(&moving_lookups, 1);
+		return real.call("127.0.0.1", service, hints, out);
+	}
 	if (name == NULL || strcmp(name, SLOW_NAME) != 0)
 		return real.call(name, service, hints, out);
 	sem_post(&lookup_begun);
@@ -360,4 +369,27 @@ TEST(a_slow_host_name_holds_up_no_other_request)
 	/* The stop does not wait for the lookup either. */
 	end(&scene);
 	sem_post(&lookup_released);
+}
+
+/* The stub keeps its connection open, and libcurl would keep the address for a minute. */
+TEST(a_name_is_looked_up_again_if_another_store_answers)
+{
+	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + TIMEOUT_MS;
+	struct scene scene;
+
+	begin(&scene);
+	stub_respond(&scene.reply, "503 Service Unavailable", ARY_IDENTITY_MISMATCH ": 85\r\n", "");
+	while (atomic_load(&moving_lookups) < 2) {
+		struct ary_upstream_request *outgoing = compose(&scene, ARY_GET);
+
+		outgoing->url.size = 0;
+		assert_true(ary_buf_printf(&outgoing->url, "http://" MOVING_NAME ":%d%c",
+					   stub_port(scene.stub), '\0'));
+		carry(&scene, outgoing);
+		assert_int_equal(outgoing->status, 503);
+		scene.upstream->destroy(outgoing);
+		assert_true(ary_monotonic_ms(ary_env_posix()) < end_ms);
+		ary_thread_sleep(100);
+	}
+	end(&scene);
 }

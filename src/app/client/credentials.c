@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/client/credentials.h"
+
+#include <stdlib.h>
+
+#include "app/options/client_token.h"
+#include "env/input.h"
+#include "http/upstream/trust.h"
+#include "net/ca_bundle.h"
+
+enum { CA_BYTES_MAX = 4 * 1024 * 1024 };
+
+static void set_login(struct ary_credentials *credentials, const struct ary_endpoint *server,
+		      CURL *curl)
+{
+	const struct ary_server_url *url = &server->url;
+	const char *password = url->password;
+
+	if (url->has_default_token) {
+		ary_client_token_reload(server->config->token_file, &credentials->token);
+		if (credentials->token != NULL)
+			password = credentials->token;
+	}
+	if (url->user != NULL)
+		curl_easy_setopt(curl, CURLOPT_USERNAME, url->user);
+	if (password != NULL)
+		curl_easy_setopt(curl, CURLOPT_PASSWORD, password);
+}
+
+/* Replaces CA by the contents of PATH, if they are valid. */
+static void reload_ca(const char *path, struct ary_buf *ca)
+{
+	struct ary_buf text = {0};
+	uint64_t bytes;
+	size_t count;
+
+	if (ary_input_repeatable(path, &bytes) &&
+	    ary_input_read_all(path, CA_BYTES_MAX, &text, NULL) == ARY_OK &&
+	    !ary_bytes_equal(ary_buf_view(&text), ary_buf_view(ca)) &&
+	    ary_ca_bundle_check(&(struct ary_tls_file){path, ary_buf_view(&text)}, &count, NULL) ==
+		    ARY_OK) {
+		ary_buf_release(ca);
+		*ca = text;
+	} else {
+		ary_buf_release(&text);
+	}
+}
+
+/* libcurl verifies the server's certificate and host name by default. */
+static bool set_ca(struct ary_credentials *credentials, const struct ary_endpoint *server,
+		   CURL *curl)
+{
+	const char *path = server->config->tls_ca;
+
+	if (*path == '\0' || !ary_trust_is_needed(server->url.base))
+		return true;
+	reload_ca(path, &credentials->ca);
+	if (credentials->ca.size > 0)
+		return ary_trust_set(curl, &credentials->ca);
+	/* libcurl reads a pipe itself, and says what is wrong with a bad file. Without an empty
+	 * CAPATH, it would also trust the system's CA directory. */
+	curl_easy_setopt(curl, CURLOPT_CAPATH, (const char *)NULL);
+	return curl_easy_setopt(curl, CURLOPT_CAINFO, path) == CURLE_OK;
+}
+
+bool ary_credentials_apply(struct ary_credentials *credentials, const struct ary_endpoint *server,
+			   CURL *curl)
+{
+	const struct ary_config *config = server->config;
+
+	set_login(credentials, server, curl);
+	if (*config->client_cert)
+		curl_easy_setopt(curl, CURLOPT_SSLCERT, config->client_cert);
+	if (*config->client_key)
+		curl_easy_setopt(curl, CURLOPT_SSLKEY, config->client_key);
+	return set_ca(credentials, server, curl);
+}
+
+void ary_credentials_release(struct ary_credentials *credentials)
+{
+	free(credentials->token);
+	credentials->token = NULL;
+	ary_buf_release(&credentials->ca);
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT */
+/* Tells libcurl which CAs verify a server, for the proxy and for commands.
+ *
+ * libcurl gets the text of the CAs, not the name of their file. It reuses a connection or a TLS
+ * session only for the same text, so a withdrawn CA counts for neither. Given a name, libcurl would
+ * keep the file's contents for a day.
+ * Threads: any. */
+#ifndef ARY_HTTP_UPSTREAM_TRUST_H
+#define ARY_HTTP_UPSTREAM_TRUST_H
+
+#include <curl/curl.h>
+#include <strings.h>
+
+#include "base/attr.h"
+#include "base/bytes.h"
+
+/* Whether a request to URL uses TLS. */
+static inline bool ary_trust_is_needed(const char *url)
+{
+	return strncasecmp(url, "https:", sizeof("https:") - 1) == 0;
+}
+
+/* Makes CURL trust only the CAs in PEM, which is copied and not empty. False: out of memory. */
+ARY_MUST_CHECK static inline bool ary_trust_set(CURL *curl, const struct ary_buf *pem)
+{
+	struct curl_blob blob = {pem->data, pem->size, CURL_BLOB_COPY};
+
+	/* Otherwise libcurl would also trust the system's CAs. */
+	curl_easy_setopt(curl, CURLOPT_CAINFO, (const char *)NULL);
+	curl_easy_setopt(curl, CURLOPT_CAPATH, (const char *)NULL);
+	return curl_easy_setopt(curl, CURLOPT_CAINFO_BLOB, &blob) == CURLE_OK;
+}
+
+#endif

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a command looks up the server's name for each new connection. It sends no write on a
+ * connection that the server has closed. */
+/* Tier: tsan */
+#include "app/client/transfer.h"
+
+#include <dlfcn.h>
+#include <netdb.h>
+#include <poll.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/http/stub.h"
+#include "lib/test.h"
+
+#define NAME "server.invalid"
+
+enum { TIMEOUT_MS = 20000 };
+
+static const struct ary_config config = {.tls_ca = "", .client_cert = "", .client_key = ""};
+static atomic_uint lookups;
+
+/* Replaces the resolver of the C library, and counts the lookups of NAME. */
+int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
+		struct addrinfo **out)
+{
+	union {
+		void *symbol;
+		int (*call)(const char *, const char *, const struct addrinfo *,
+			    struct addrinfo **);
+	} real = {.symbol = dlsym(RTLD_NEXT, "getaddrinfo")};
+
+	if (name == NULL || strcmp(name, NAME) != 0)
+		return real.call(name, service, hints, out);
+	atomic_fetch_add(&lookups, 1);
+	return real.call("127.0.0.1", service, hints, out);
+}
+
+/* Closes each connection after its second request. */
+static void answer(void *context, const struct stub_request *request, struct stub_reply *reply)
+{
+	(void)context;
+	stub_respond(reply, "200 OK", request->on_connection == 2 ? "Connection: close\r\n" : "",
+		     "");
+}
+
+TEST(each_new_connection_looks_up_the_name)
+{
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/"};
+	struct stub *stub = stub_start(answer, NULL);
+	struct ary_transfer transfer = {.curl = NULL};
+	struct ary_endpoint server;
+	char url[64];
+
+	snprintf(url, sizeof(url), "http://" NAME ":%d", stub_port(stub));
+	assert_int_equal(ary_endpoint_open(&config, url, TIMEOUT_MS, &server, NULL), ARY_OK);
+	server.direct = true;
+	for (unsigned i = 0; i < 6; i++) {
+		assert_int_equal(ary_transfer_run(&transfer, &server, &request, NULL), ARY_OK);
+		assert_int_equal(atomic_load(&lookups), i / 2 + 1);
+	}
+	ary_transfer_release(&transfer);
+	ary_endpoint_close(&server);
+	stub_end(stub);
+}
+
+/* Closes the idle connection with last words, as TLS does with its close_notify. */
+static void answer_and_close(void *context, const struct stub_request *request,
+			     struct stub_reply *reply)
+{
+	(void)context;
+	(void)request;
+	stub_respond(reply, "204 No Content", "", "");
+	reply->drips = 1;
+	reply->drip_ms = 100;
+	reply->closes = true;
+}
+
+TEST(a_write_avoids_a_closed_connection)
+{
+	const struct ary_transfer_request request = {.method = ARY_DELETE, .path = "/"};
+	struct stub *stub = stub_start(answer_and_close, NULL);
+	struct ary_transfer transfer = {.curl = NULL};
+	struct pollfd idle = {.events = POLLRDHUP};
+	struct ary_endpoint server;
+	char url[64];
+
+	snprintf(url, sizeof(url), "http://127.0.0.1:%d", stub_port(stub));
+	assert_int_equal(ary_endpoint_open(&config, url, TIMEOUT_MS, &server, NULL), ARY_OK);
+	server.direct = true;
+	assert_int_equal(ary_transfer_run(&transfer, &server, &request, NULL), ARY_OK);
+	/* If the last words came with the reply, libcurl may have closed the connection itself. */
+	curl_easy_getinfo(transfer.curl, CURLINFO_ACTIVESOCKET, &idle.fd);
+	assert_true(idle.fd == CURL_SOCKET_BAD || poll(&idle, 1, TIMEOUT_MS) == 1);
+	assert_int_equal(ary_transfer_run(&transfer, &server, &request, NULL), ARY_OK);
+	assert_int_equal(stub_requests(stub), 2);
+	ary_transfer_release(&transfer);
+	ary_endpoint_close(&server);
+	stub_end(stub);
+}
