@@ -29,7 +29,7 @@ enum {
 	 * DNS cache, each request for a shard that is down would cost a lookup. */
 	DNS_CACHE_SECONDS = 1,
 	/* Only a new connection looks up the name, so a busy connection must end too. */
-	CONNECTION_SECONDS_MAX = 60,
+	CONNECTION_SECONDS_MAX = 300,
 };
 
 /* ---- libcurl's callbacks ---- */
