@@ -196,15 +196,6 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 		 * install is done. */
 		message->kind = ARY_RAFT_APPEND_ENTRIES;
 	}
-	/* Entries up to our log's base (libraft's snapshot index) are committed, so they match the
-	 * leader's. But libraft no longer knows their terms. It would reject a message from before
-	 * the base, and the leader would try ever lower seqs. So turn such a message into a
-	 * heartbeat at the base. */
-	if (message->kind == ARY_RAFT_APPEND_ENTRIES && message->seq < log.base) {
-		message->seq = log.base;
-		message->seq_term = ary_replicator_term_of(log.terms, log.term_count, log.base);
-		message->count = 0;
-	}
 	/* A commit hint is a heartbeat that read_index.c made on this node. Drop the hint if the
 	 * entries up to its seq have not arrived yet: Raft would reject it, and the leader would
 	 * then resend them. */
@@ -214,10 +205,6 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 	 * again. */
 	if (message->count > 0 && !ary_raft_log_has_room(store, inbound->lines.size))
 		message->count = 0;
-	/* Cap the commit index at the last entry of this message. Any later entries in this node's
-	 * log may be from an earlier leader. */
-	if (message->kind == ARY_RAFT_APPEND_ENTRIES)
-		message->committed = ary_min_u64(message->committed, message->seq + message->count);
 	message->terms = (const void *)inbound->terms.data;
 	if (message->count == 0)
 		message->members = NULL;
@@ -403,8 +390,10 @@ static enum ary_status process_events(struct ary_cluster *cluster, bool *has_mor
 	if (status != ARY_OK || *has_more_out)
 		return status;
 	status = ary_raft_tick(raft, now_ms(cluster), err);
-	if (status == ARY_OK && cluster->trim_seq > 0)
-		status = ary_raft_trim(raft, now_ms(cluster), cluster->trim_seq, err);
+	uint64_t trim_seq =
+		ary_max_u64(cluster->trim_seq, ary_raft_log_trim_terms(store_of(cluster)));
+	if (status == ARY_OK)
+		status = ary_raft_trim(raft, now_ms(cluster), trim_seq, err);
 	cluster->trim_seq = 0;
 	ary_mutex_lock(&cluster->lock);
 	bool is_stepping_down = cluster->is_stepping_down;

@@ -289,7 +289,9 @@ void ary_cluster_send_commit(struct ary_cluster *cluster, size_t peer)
 		.seq_term = ary_replicator_term_of(log.terms, log.term_count, seq),
 		.committed = log.committed,
 	};
-	send_message(cluster, &message);
+	/* The follower may lag so far that the log has forgotten the term. */
+	if (message.seq_term != 0)
+		send_message(cluster, &message);
 }
 
 void ary_cluster_broadcast_commit(struct ary_cluster *cluster)

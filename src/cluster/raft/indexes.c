@@ -76,6 +76,18 @@ void ary_indexes_truncate(struct ary_indexes *indexes, uint64_t seq)
 		indexes->count--;
 }
 
+void ary_indexes_trim(struct ary_indexes *indexes, uint64_t index)
+{
+	/* Two stay: the last one translates INDEX, and the one before it caps the earlier seqs. */
+	size_t before = count_up_to(indexes, index, false);
+
+	if (before <= 2)
+		return;
+	indexes->count -= before - 2;
+	memmove(indexes->jumps, indexes->jumps + before - 2,
+		indexes->count * sizeof(*indexes->jumps));
+}
+
 struct ary_raft_message ary_indexes_to_lib(const struct ary_indexes *indexes,
 					   const struct ary_raft_message *message)
 {

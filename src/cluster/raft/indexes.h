@@ -3,8 +3,7 @@
  * a gap before each Jump entry. An index has a meaning only for the libraft of this process. It is
  * never stored or sent, and two nodes may have different indexes for the same entry.
  *
- * Threads: one. Memory: up to 32 bytes for each Jump after the base that the log had at the
- * start. */
+ * Threads: one. Memory: up to 32 bytes for each Jump, until ary_indexes_trim passes it. */
 #ifndef ARY_CLUSTER_RAFT_INDEXES_H
 #define ARY_CLUSTER_RAFT_INDEXES_H
 
@@ -33,6 +32,10 @@ void ary_indexes_add(struct ary_indexes *indexes, uint64_t prev, uint64_t seq);
 
 /* Notes that the entries from SEQ on were truncated. */
 void ary_indexes_truncate(struct ary_indexes *indexes, uint64_t seq);
+
+/* Forgets the Jump entries that no translation from INDEX on needs. Earlier seqs may then get wrong
+ * indexes, but these stay below INDEX. */
+void ary_indexes_trim(struct ary_indexes *indexes, uint64_t index);
 
 /* Returns the received MESSAGE with indexes in place of seqs. If the sender has an entry in a gap
  * of this log, libraft compares that entry with the Jump. Their terms differ, because no leader

@@ -19,6 +19,7 @@
 #include "cluster/raft/raft_message.h"
 #include "cluster/raft/raft_private.h"
 #include "cluster/raft/standby_vote.h"
+#include "cluster/raft/trail.h"
 
 #if RAFT_VERSION_NUMBER != 2201
 #error "this file was written for libraft 0.22.1"
@@ -57,10 +58,9 @@ static void send_all(struct ary_raft *raft, const struct raft_update *update,
 		if (message.kind == ARY_RAFT_APPEND_ENTRIES_RESULT && received != NULL &&
 		    received->term < message.term)
 			message.seq = raft->last;
-		/* Send `raft->committed`, as libraft's commit index is lower after a restart. A
-		 * follower must learn that a membership change is committed before it gets the
-		 * next. During a group commit, send only the applied seq. Otherwise a client could
-		 * read a new value on a follower, and then the old value on this leader. */
+		/* libraft's results have no commit index. During a group commit, send only the
+		 * applied seq. Otherwise a client could read a new value on a follower, and then the
+		 * old value on this leader. */
 		message.committed = ary_max_u64(message.committed, raft->committed);
 		if (raft->has_group)
 			message.committed = raft->applied;
@@ -135,6 +135,8 @@ static enum ary_status do_step(struct ary_raft *raft, struct ary_raft_step *step
 	if (code != 0)
 		return ary_fail(err, code == RAFT_NOMEM ? ARY_NO_MEMORY : ARY_CORRUPT,
 				"libraft cannot go on: %s", raft_strerror(code));
+	if (step->log != NULL)
+		ary_trail_fill(&raft->lib.trail, step->log, &raft->indexes, raft->trail_max);
 	/* The term and the vote must be durable before any message of that term is sent. */
 	if ((update.flags & ((RAFT_UPDATE_CURRENT_TERM) | (RAFT_UPDATE_VOTED_FOR))) != 0)
 		status = driver->store_vote(driver->context, raft_current_term(&raft->lib),
@@ -162,21 +164,36 @@ static enum ary_status commit_members(struct ary_raft *raft, struct ary_error *e
 	return do_step(raft, &step, &is_synced, err);
 }
 
-/* Advances the commit index. Has the driver apply the committed entries, unless a group commit is
- * in progress. */
+/* Makes libraft forget the entries up to INDEX, which are committed. */
+static enum ary_status trim(struct ary_raft *raft, uint64_t index, struct ary_error *err)
+{
+	/* The snapshot needs no members, as libraft has the committed ones. */
+	struct ary_raft_step step = {
+		.event = {.type = RAFT_SNAPSHOT, .snapshot.metadata.index = index}};
+	bool is_synced = false;
+
+	if (index <= raft->lib.trail.offset)
+		return ARY_OK;
+	ary_indexes_trim(&raft->indexes, index);
+	return do_step(raft, &step, &is_synced, err);
+}
+
+/* Advances the commit index, and keeps the trail short. Has the driver apply the committed entries,
+ * unless a group commit is in progress. */
 static enum ary_status apply_committed(struct ary_raft *raft, struct ary_error *err)
 {
 	const struct ary_raft_driver *driver = raft->driver;
 	uint64_t seq = ary_min_u64(seq_of(raft, raft_commit_index(&raft->lib)), raft->last);
+	enum ary_status status = ARY_OK;
 
 	raft->committed = ary_max_u64(raft->committed, seq);
-	if (raft->change_seq != 0 && raft->committed >= raft->change_seq) {
-		enum ary_status status = commit_members(raft, err);
-		if (status != ARY_OK)
-			return status;
-	}
-	if (raft->has_group || raft->committed <= raft->applied)
-		return ARY_OK;
+	uint64_t index = index_of(raft, raft->committed);
+	if (raft->change_seq != 0 && raft->committed >= raft->change_seq)
+		status = commit_members(raft, err);
+	if (status == ARY_OK && index - raft->lib.trail.offset > raft->trail_max)
+		status = trim(raft, index - raft->trail_max / 2, err);
+	if (status != ARY_OK || raft->has_group || raft->committed <= raft->applied)
+		return status;
 	raft->applied = raft->committed;
 	return driver->apply(driver->context, raft->committed, err);
 }
@@ -226,9 +243,35 @@ enum ary_status ary_raft_tick(struct ary_raft *raft, uint64_t now_ms, struct ary
 	return ary_raft_run_steps(raft, &step, err);
 }
 
-static enum ary_status receive(struct ary_raft *raft, const struct ary_raft_message *message,
+/* Returns the received MESSAGE in the form that libraft needs. */
+static struct ary_raft_message adapt(const struct ary_raft *raft,
+				     const struct ary_raft_message *message)
+{
+	const struct raft_trail *trail = &raft->lib.trail;
+	struct ary_raft_message out = *message;
+
+	if (message->kind != ARY_RAFT_APPEND_ENTRIES)
+		return out;
+	/* The entries before the trail are committed, so they match the leader's. But libraft does
+	 * not know their terms. It would reject the message, and the leader would try ever lower
+	 * seqs. So turn the message into a heartbeat at the trail's beginning. */
+	if (message->seq < seq_of(raft, trail->offset)) {
+		out.seq = seq_of(raft, trail->offset);
+		out.seq_term = trail->snapshot.term;
+		out.count = 0;
+		out.members = NULL;
+	}
+	/* Entries after this message may be from an earlier leader, so it cannot commit them.
+	 * libraft sees to that too, but may then lower its commit index. */
+	out.committed = ary_min_u64(out.committed, out.seq + out.count);
+	return out;
+}
+
+static enum ary_status receive(struct ary_raft *raft, const struct ary_raft_message *received,
 			       struct ary_error *err)
 {
+	const struct ary_raft_message adapted = adapt(raft, received);
+	const struct ary_raft_message *message = &adapted;
 	const struct ary_member *sender = ary_members_find(&raft->members, message->peer_id);
 	struct raft_message given = {.type = (enum raft_message_type)message->kind,
 				     .server_id = message->peer_id};
@@ -402,26 +445,8 @@ void ary_raft_defer_election(struct ary_raft *raft, bool defers)
 enum ary_status ary_raft_trim(struct ary_raft *raft, uint64_t now_ms, uint64_t seq,
 			      struct ary_error *err)
 {
-	struct ary_raft_step step = {.event = {.type = RAFT_SNAPSHOT}};
-	struct raft_snapshot_metadata *metadata = &step.event.snapshot.metadata;
-	uint64_t index = index_of(raft, seq);
-
 	raft->now_ms = ary_max_u64(raft->now_ms, now_ms);
-	if (!is_leader(raft) || seq > raft->committed)
-		return ARY_OK;
-	/* After a start, libraft's commit index is the base until a new entry is committed. That
-	 * may need the very follower that waits for InstallSnapshot. So raise the index directly,
-	 * as libraft has no function for this. */
-	if (index > raft_commit_index(&raft->lib))
-		raft->lib.commit_index = index;
-	uint64_t committed = raft_commit_index(&raft->lib);
-	if (!ary_raft_fill_members(&raft->committed_members, &metadata->configuration))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
-	metadata->index = committed;
-	metadata->term = raft->leader_term;
-	metadata->configuration_index = raft_commit_index(&raft->lib);
-	step.event.snapshot.trailing = (unsigned)ary_min_u64(committed - index, UINT32_MAX);
-	return ary_raft_run_steps(raft, &step, err);
+	return trim(raft, index_of(raft, ary_min_u64(seq, raft->committed)), err);
 }
 
 void ary_raft_view(const struct ary_raft *raft, struct ary_raft_view *out)

@@ -22,7 +22,8 @@
  * - A leader begins its term with a no-op entry, the Term record.
  * - A leader appends a new group or configuration only when its whole log is committed.
  *
- * Threads: one. Memory: during ary_raft_start, 40 bytes for each entry after the log's base. */
+ * Threads: one. Memory: up to 32 bytes for each term and each Jump, until ary_raft_trim passes it.
+ * During ary_raft_start, 40 bytes for each uncommitted entry. */
 #ifndef ARY_CLUSTER_RAFT_RAFT_H
 #define ARY_CLUSTER_RAFT_RAFT_H
 
@@ -119,6 +120,9 @@ struct ary_raft_options {
 	/* randomizes the election timeout; equal seeds can cause repeated split votes */
 	uint32_t seed;
 	uint64_t now_ms;
+	/* The most committed entries that libraft remembers (trail.h). Beyond that it forgets the
+	 * older half, as by ary_raft_trim. 0: 2^31. Only tests set it. */
+	uint64_t trail_max;
 };
 
 /* Starts Raft from the persistent state: TERM, the VOTE in it, and LOG. Fails with NO_MEMORY, or
@@ -201,8 +205,8 @@ ARY_MUST_CHECK enum ary_status ary_raft_transfer_leadership(struct ary_raft *raf
  * election first. */
 void ary_raft_defer_election(struct ary_raft *raft, bool defers);
 
-/* Raft's log compaction: tells libraft that the entries up to SEQ cannot be sent any more, because
- * the log no longer has each of them. A follower that needs them gets InstallSnapshot. */
+/* Raft's log compaction, in any role: makes libraft forget the committed entries up to SEQ. A
+ * follower that needs them gets InstallSnapshot. Does nothing if they are forgotten already. */
 ARY_MUST_CHECK enum ary_status ary_raft_trim(struct ary_raft *raft, uint64_t now_ms, uint64_t seq,
 					     struct ary_error *err);
 
@@ -218,8 +222,8 @@ struct ary_raft_view {
 
 void ary_raft_view(const struct ary_raft *raft, struct ary_raft_view *out);
 
-/* Returns the match index of member ID. 0: unknown, as it is on a follower for all other
- * members. */
+/* Returns the match index of member ID. 0: unknown, as it is on a follower for all other members.
+ * It may be too low for a member that lacks trimmed entries. */
 uint64_t ary_raft_match_seq(const struct ary_raft *raft, uint64_t id);
 
 /* Returns how many seqs after the entry SEQ belong to no entry, because a Jump has skipped them. */

@@ -21,8 +21,9 @@ struct ary_raft {
 	uint64_t change_seq; /* seq of the uncommitted entry that set `members`; 0: none */
 	uint64_t id;
 	uint64_t now_ms;
+	uint64_t trail_max;   /* see struct ary_raft_options */
 	uint64_t last;	      /* the seq of the last entry in the log */
-	uint64_t committed;   /* the commit index; libraft's own can fall after a restart */
+	uint64_t committed;   /* the commit index */
 	uint64_t applied;     /* the driver has applied the entries up to this seq */
 	uint64_t leader_term; /* the last term that this node began as the leader */
 	uint64_t barrier_seq; /* the seq of the no-op entry that began `leader_term` */
@@ -36,6 +37,7 @@ struct ary_raft_step {
 	struct raft_event event;
 	const struct ary_raft_message *received; /* the received message, or NULL */
 	const struct ary_members *change;	 /* the proposed members, or NULL */
+	const struct ary_replicated_log *log;	 /* the log at the start, or NULL */
 	bool is_group; /* a group commit: its entries are in the log already */
 };
 

@@ -16,6 +16,10 @@
  * size of the largest batch. */
 enum { INFLIGHT_ENTRIES_MAX = 1 << 15 };
 
+/* Half of what libraft can count, which leaves room for any number of uncommitted entries. A long
+ * trail costs no memory. */
+static const uint64_t TRAIL_MAX = UINT64_C(1) << 31;
+
 static bool is_only_voter(const struct ary_raft *raft)
 {
 	const struct ary_member *self = ary_members_find(&raft->members, raft->id);
@@ -26,31 +30,29 @@ static bool is_only_voter(const struct ary_raft *raft)
 	return voters == 1 && self != NULL && self->role == ARY_MEMBER_VOTER;
 }
 
-/* Fills EVENT, which starts libraft. libraft sees the entries of LOG up to the seq `base` as its
- * snapshot, described by METADATA, and the later entries as its log. */
+/* Fills EVENT, which starts libraft. libraft sees the committed entries of LOG as its snapshot,
+ * described by METADATA, and the later entries as its log. */
 static enum ary_status fill_start(const struct ary_indexes *indexes,
 				  const struct ary_replicated_log *log,
 				  struct raft_snapshot_metadata *metadata, struct raft_event *event,
 				  struct ary_error *err)
 {
-	size_t count = (size_t)(ary_indexes_index(indexes, log->last) - log->base);
+	uint64_t committed = ary_indexes_index(indexes, log->committed);
+	size_t count = (size_t)(ary_indexes_index(indexes, log->last) - committed);
 	struct raft_entry *entries = ary_try_alloc_zeroed((count + 1) * sizeof(*entries));
 
 	if (entries == NULL || !ary_raft_fill_members(log->members, &metadata->configuration)) {
 		free(entries);
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to start");
 	}
-	metadata->index = log->base;
-	metadata->term = ary_replicator_term_of(log->terms, log->term_count, log->base);
-	metadata->configuration_index = log->base;
-	size_t run = 0;
+	metadata->index = committed;
+	metadata->term = ary_replicator_term_of(log->terms, log->term_count, log->committed);
+	metadata->configuration_index = committed;
 	for (size_t i = 0; i < count; i++) {
-		uint64_t seq = ary_indexes_seq(indexes, log->base + 1 + i);
+		uint64_t seq = ary_indexes_seq(indexes, committed + 1 + i);
 
-		while (run + 1 < log->term_count && log->terms[run + 1].first <= seq)
-			run++;
-		entries[i] =
-			(struct raft_entry){.term = log->terms[run].term, .type = RAFT_COMMAND};
+		entries[i].term = ary_replicator_term_of(log->terms, log->term_count, seq);
+		entries[i].type = RAFT_COMMAND;
 		if (seq == log->next_seq && !ary_raft_fill_change(log->next, &entries[i])) {
 			raft_configuration_close(&metadata->configuration);
 			free(entries);
@@ -58,7 +60,7 @@ static enum ary_status fill_start(const struct ary_indexes *indexes,
 		}
 	}
 	event->start.metadata = metadata;
-	event->start.start_index = log->base + 1;
+	event->start.start_index = committed + 1;
 	event->start.entries = entries;
 	event->start.n_entries = (unsigned)count;
 	return ARY_OK;
@@ -79,7 +81,7 @@ static enum ary_status start(struct ary_raft *raft, uint64_t term, uint64_t vote
 {
 	const struct ary_raft_driver *driver = raft->driver;
 	struct raft_snapshot_metadata metadata = {.index = 0};
-	struct ary_raft_step step = {.event = {.type = RAFT_START}};
+	struct ary_raft_step step = {.event = {.type = RAFT_START}, .log = log};
 	enum ary_status status = ARY_OK;
 
 	add_jumps(&raft->indexes, log);
@@ -100,7 +102,7 @@ static enum ary_status start(struct ary_raft *raft, uint64_t term, uint64_t vote
 	if (log->next_seq > 0) {
 		uint64_t index = ary_indexes_index(&raft->indexes, log->next_seq);
 
-		raft_free(step.event.start.entries[index - log->base - 1].buf.base);
+		raft_free(step.event.start.entries[index - step.event.start.start_index].buf.base);
 	}
 	free(step.event.start.entries);
 	return status;
@@ -127,6 +129,7 @@ enum ary_status ary_raft_start(const struct ary_raft_options *options, uint64_t 
 	raft->change_seq = log->next_seq;
 	raft->id = options->id;
 	raft->now_ms = options->now_ms;
+	raft->trail_max = options->trail_max > 0 ? options->trail_max : TRAIL_MAX;
 	raft->last = log->last;
 	raft->committed = log->committed;
 	raft->applied = log->committed;
@@ -141,6 +144,9 @@ enum ary_status ary_raft_start(const struct ary_raft_options *options, uint64_t 
 	raft_set_max_inflight_entries(&raft->lib, INFLIGHT_ENTRIES_MAX);
 	raft_set_election_timeout(&raft->lib, (unsigned)options->election_ms);
 	raft_set_heartbeat_timeout(&raft->lib, (unsigned)options->heartbeat_ms);
+	/* After a further trim, libraft ignores the follower until it repeats its InstallSnapshot.
+	 * That message has no data, so repeating it soon costs nothing. */
+	raft_set_install_snapshot_timeout(&raft->lib, (unsigned)options->election_ms);
 	*out = raft;
 	enum ary_status status = start(raft, term, vote, log, err);
 	if (status != ARY_OK) {

@@ -60,6 +60,29 @@ void ary_raft_log_note_jump(struct ary_store *store, uint64_t prev, uint64_t seq
 	ary_raft_log_note_term(store, seq, term);
 }
 
+uint64_t ary_raft_log_trim_terms(struct ary_store *store)
+{
+	/* A merge may have kept all entries of its last terms, and a follower can still get them. */
+	enum { RUNS_KEPT = 8 };
+	struct ary_term_run *runs = terms_of(store);
+	size_t count = term_count(store);
+	size_t dropped = 0;
+	struct ary_replicated_log log;
+
+	if (count <= RUNS_KEPT)
+		return count > 0 ? runs[0].first : 0;
+	ary_raft_log_describe(store, &log);
+	while (dropped + RUNS_KEPT < count && runs[dropped + RUNS_KEPT].first <= log.base)
+		dropped++;
+	/* The first run must not be a gap. */
+	if (dropped > 0 && runs[dropped].term == 0)
+		dropped--;
+	if (dropped > 0)
+		memmove(runs, runs + dropped, (count - dropped) * sizeof(*runs));
+	store->committer.raft_log->terms.size -= dropped * sizeof(*runs);
+	return runs[0].first;
+}
+
 static void truncate_terms(struct ary_store *store, uint64_t seq)
 {
 	size_t count = term_count(store);

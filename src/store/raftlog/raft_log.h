@@ -57,6 +57,10 @@ void ary_raft_log_note_term(struct ary_store *store, uint64_t seq, uint64_t term
  * ary_raft_log_note_term for such an entry. */
 void ary_raft_log_note_jump(struct ary_store *store, uint64_t prev, uint64_t seq);
 
+/* Forgets all but the last few terms and Jump entries before the log's base. Returns the first seq
+ * whose term is still known. The entries up to that seq cannot be read any more. */
+uint64_t ary_raft_log_trim_terms(struct ary_store *store);
+
 /* Makes everything appended durable. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_sync(struct ary_store *store, struct ary_error *err);
 

@@ -78,6 +78,11 @@ enum ary_status ary_raft_log_read(struct ary_store *store, struct ary_raft_log_r
 				  struct ary_error *err)
 {
 	uint64_t announced_seq;
+	struct ary_replicated_log log;
+
+	ary_raft_log_describe(store, &log);
+	if (ary_replicator_term_of(log.terms, log.term_count, seq) == 0)
+		return fail_gone(seq + 1, err);
 	/* If this read does not continue where the last read for this follower ended, the cursor
 	 * must seek. */
 	if (reader->seq != seq)
@@ -90,8 +95,6 @@ enum ary_status ary_raft_log_read(struct ary_store *store, struct ary_raft_log_r
 	/* If a compaction has dropped the last entries of the log, the read finds no gap, only the
 	 * end. */
 	if (status == ARY_OK && chunk->count == 0) {
-		struct ary_replicated_log log;
-
 		ary_raft_log_describe(store, &log);
 		if (seq < log.base)
 			status = fail_gone(seq + 1, err);

@@ -23,7 +23,7 @@ struct ary_raft_log_chunk {
 
 /* Appends the entries after SEQ to the lines of CHUNK: whole batches only, but at least one entry
  * if there is any. A Members or Jump entry is the only one of its chunk. NOT_FOUND if the next
- * entry has been compacted away. Also CORRUPT, IO, NO_MEMORY. */
+ * entry has been compacted away, or the term of SEQ is forgotten. Also CORRUPT, IO, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_read(struct ary_store *store,
 						 struct ary_raft_log_reader *reader, uint64_t seq,
 						 struct ary_raft_log_chunk *chunk,

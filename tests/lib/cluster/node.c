@@ -155,6 +155,13 @@ static void do_describe(struct ary_store *store, struct ary_job *job)
 	ary_raft_log_describe(store, task->log);
 }
 
+static void do_trim(struct ary_store *store, struct ary_job *job)
+{
+	struct task *task = job->context;
+
+	task->seq = ary_raft_log_trim_terms(store);
+}
+
 /* ---- For tests ---- */
 
 void node_begin(struct node *node)
@@ -298,6 +305,14 @@ enum ary_status node_try_read(struct node *node, uint64_t seq)
 	struct task task = {.seq = seq};
 
 	return do_task(node, do_read, &task);
+}
+
+uint64_t node_trim_terms(struct node *node)
+{
+	struct task task = {.status = ARY_OK};
+
+	must_work(node, do_task(node, do_trim, &task));
+	return task.seq;
 }
 
 void node_describe(struct node *node, struct ary_replicated_log *out)

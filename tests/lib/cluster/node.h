@@ -45,6 +45,9 @@ void node_deliver(struct node *node, struct node *other);
 void node_commit(struct node *node, uint64_t seq);
 void node_cut(struct node *node, uint64_t seq);
 
+/* Returns what ary_raft_log_trim_terms does. */
+uint64_t node_trim_terms(struct node *node);
+
 /* Fills OUT with the state of the Raft log of NODE. */
 void node_describe(struct node *node, struct ary_replicated_log *out);
 

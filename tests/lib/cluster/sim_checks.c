@@ -63,6 +63,24 @@ void sim_checks_count(struct sim_cluster *cluster, const struct sim_message *mes
 		counts[SIM_RESULTS_IN_GAP] += is_in_gap(node, head->seq);
 }
 
+/* Returns the position of the last record that the libraft of NODE may have forgotten. */
+static uint64_t trimmed_max(const struct sim_cluster *cluster, const struct sim_raft_node *node)
+{
+	uint64_t kept = cluster->options->trail_max / 2;
+
+	return kept > 0 && node->last > node->base + kept ? node->last - kept : node->base;
+}
+
+void sim_checks_copy(struct sim_cluster *cluster, const struct sim_message *message)
+{
+	const struct sim_raft_node *leader = &cluster->nodes[message->from];
+	uint64_t at = sim_driver_position(leader, message->head.seq);
+
+	if (at > trimmed_max(cluster, leader) && cluster->options->fault == SIM_NO_FAULT)
+		sim_cluster_fail(cluster, "a follower that lags only a little copies the store");
+	cluster->stats->counts[SIM_TRIMMED_COPIES] += at > leader->base;
+}
+
 void sim_checks_match(struct sim_cluster *cluster, const struct sim_message *message)
 {
 	const struct sim_raft_node *node = &cluster->nodes[message->to];
@@ -74,6 +92,10 @@ void sim_checks_match(struct sim_cluster *cluster, const struct sim_message *mes
 		return;
 	uint64_t seq = ary_raft_match_seq(node->consensus, message->from);
 	uint64_t at = sim_driver_position(node, seq);
+	/* Before the trail, a match index is only a lower bound. */
+	if (seq < node->log[trimmed_max(cluster, node)].seq &&
+	    seq <= follower->log[follower->synced].seq)
+		return;
 	if (seq > 0 && (at == 0 || at > follower->synced ||
 			!sim_record_is_same(node->log[at], follower->log[at])))
 		sim_cluster_fail(cluster, "the leader counts a record that the follower lacks");

@@ -14,6 +14,9 @@ bool sim_checks_sent(struct sim_cluster *cluster, const struct ary_raft_message 
 /* Counts the hard cases that MESSAGE brings to its receiver. Call this before Raft gets it. */
 void sim_checks_count(struct sim_cluster *cluster, const struct sim_message *message);
 
+/* Checks that the receiver of the InstallSnapshot MESSAGE cannot get the entries instead. */
+void sim_checks_copy(struct sim_cluster *cluster, const struct sim_message *message);
+
 /* Checks that the receiver of MESSAGE, if it leads, counts only a record that the sender has. Call
  * this after Raft has got MESSAGE. */
 void sim_checks_match(struct sim_cluster *cluster, const struct sim_message *message);

@@ -46,6 +46,8 @@ struct sim_cluster_options {
 	bool heals;    /* some nodes restart with a damaged log, and repair it */
 	bool jumps;    /* some groups are a Jump */
 	bool compacts; /* nodes raise the base of their log, so that others may need a copy */
+	/* Not 0: the `trail_max` of each node, and nodes trim as soon as they have compacted. */
+	uint64_t trail_max;
 	enum sim_cluster_fault fault;
 };
 
@@ -59,7 +61,8 @@ enum sim_cluster_count {
 	SIM_READS,
 	SIM_MEMBERSHIP_CHANGES,
 	SIM_REPAIRS,
-	SIM_COPIES, /* snapshot installs */
+	SIM_COPIES,	    /* snapshot installs */
+	SIM_TRIMMED_COPIES, /* snapshot installs that only `trail_max` has caused */
 	SIM_JUMPS,
 	SIM_JUMPS_CUT,
 	SIM_JUMPS_REPLACING, /* a follower cut records off to append a Jump */

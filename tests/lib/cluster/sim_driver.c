@@ -310,6 +310,7 @@ void sim_driver_start(struct sim_cluster *cluster, unsigned id)
 		.heartbeat_ms = 100,
 		.seed = (uint32_t)sim_draw(&cluster->random, 1 << 30),
 		.now_ms = cluster->now_ms,
+		.trail_max = cluster->options->trail_max,
 	};
 	uint64_t term = node->term;
 	if (cluster->options->heals && sim_cluster_happens(cluster, 4))
@@ -339,6 +340,8 @@ void sim_driver_compact(struct sim_cluster *cluster, unsigned id)
 
 	if (node->committed > node->base)
 		node->base += 1 + sim_draw(&cluster->random, node->committed - node->base);
+	if (cluster->options->trail_max > 0)
+		node->trim_seq = node->log[node->base].seq;
 }
 
 /* A group is committed: its writes are acknowledged. */
@@ -472,6 +475,7 @@ static void install_copy(struct sim_cluster *cluster, const struct sim_message *
 
 	if (!leader->is_leader || leader->term != message->head.term)
 		return;
+	sim_checks_copy(cluster, message);
 	sim_driver_crash(cluster, message->to);
 	if (node->term < leader->term)
 		node->vote = 0;
@@ -479,20 +483,6 @@ static void install_copy(struct sim_cluster *cluster, const struct sim_message *
 	copy_log(cluster, node, leader);
 	cluster->stats->counts[SIM_COPIES]++;
 	sim_driver_start(cluster, message->to);
-}
-
-/* Prepares the AppendEntries MESSAGE for Raft, as `receive` in cluster/raft_driver.c does. */
-static void adapt_append(const struct sim_raft_node *node, struct sim_message *message)
-{
-	const struct sim_record *base = &node->log[node->base];
-	struct ary_raft_message *head = &message->head;
-
-	if (head->seq < base->seq) {
-		head->seq = base->seq;
-		head->seq_term = base->term;
-		head->count = message->count = 0;
-	}
-	head->committed = ary_min_u64(head->committed, head->seq + head->count);
 }
 
 void sim_driver_receive(struct sim_cluster *cluster, struct sim_message *message)
@@ -512,11 +502,9 @@ void sim_driver_receive(struct sim_cluster *cluster, struct sim_message *message
 		}
 		head->kind = ARY_RAFT_APPEND_ENTRIES;
 	}
-	if (head->kind == ARY_RAFT_APPEND_ENTRIES) {
-		/* The real program gives its group up before it takes records of another leader. */
+	/* The real program gives its group up before it takes records of another leader. */
+	if (head->kind == ARY_RAFT_APPEND_ENTRIES)
 		look_at_group(cluster, message->to, true);
-		adapt_append(node, message);
-	}
 	sim_checks_count(cluster, message);
 	for (size_t i = 0; i < message->count; i++)
 		terms[i] = message->records[i].term;

@@ -170,3 +170,23 @@ TEST(random_logs_have_dense_indexes)
 		ary_indexes_release(&log.indexes);
 	}
 }
+
+TEST(trim_forgets_old_jumps_and_keeps_their_seqs_below_the_rest)
+{
+	enum { JUMPS = 50 };
+	struct ary_indexes indexes = {.count = 0};
+
+	/* Each Jump follows the one before it, so Jump I has the index I + 1. */
+	for (uint64_t i = 1; i <= JUMPS; i++) {
+		uint64_t seq = 1 + i * ARY_SEQ_JUMP_MIN;
+
+		ary_indexes_add(&indexes, seq - ARY_SEQ_JUMP_MIN, seq);
+		ary_indexes_trim(&indexes, i + 1);
+		assert_in_range(indexes.count, 1, 2);
+		assert_int_equal(ary_indexes_index(&indexes, seq), i + 1);
+		assert_int_equal(ary_indexes_seq(&indexes, i + 2), seq + 1);
+		for (uint64_t older = 1; older < seq; older += ARY_SEQ_JUMP_MIN)
+			assert_in_range(ary_indexes_index(&indexes, older), 1, i);
+	}
+	ary_indexes_release(&indexes);
+}

@@ -86,11 +86,16 @@ plant "the lag of a follower leaves out the gaps that it has passed, too" raft/r
 plant "a membership change is committed by its seq" raft/raft.c \
 	'index_of(raft, raft->change_seq)' 'raft->change_seq'
 plant "the log is trimmed by a seq" raft/raft.c \
-	'uint64_t index = index_of(raft, seq);' 'uint64_t index = seq;'
+	'index_of(raft, ary_min_u64(seq, raft->committed))' 'ary_min_u64(seq, raft->committed)'
+plant "a trim keeps only one Jump before the trail" raft/indexes.c \
+	'size_t before = count_up_to(indexes, index, false);' \
+	'size_t before = count_up_to(indexes, index, false) + 1;'
+plant "a start ends a term at a seq" raft/trail.c \
+	'ary_indexes_index(indexes, last)' 'last'
 plant "a start counts the Jumps before its base" raft/raft_start.c \
 	' && log->terms[i].first > log->base' ''
-plant "a start takes the term of an entry by its index" raft/raft_start.c \
-	'ary_indexes_seq(indexes, log->base + 1 + i)' 'log->base + 1 + i'
+plant "a start takes the term of an entry by its index" raft/trail.c \
+	'ary_indexes_seq(indexes, offset)' 'offset'
 plant "a Jump is coalesced with the next message" transport/inbox.c \
 	'ary_raft_message_is_jump(message)' 'false'
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: nodes that crash, and whose messages are lost, delayed and duplicated, agree on one log.
  * What is committed stays, and is the same on all. That also holds if seqs jump, and if the nodes
- * have different bases. Once the faults stop, every member catches up. The simulation finds each
- * mistake that the program around Raft could make. mutants.sh in this folder shows that it
- * also finds mistakes in the translation of seqs.
+ * have different bases or trim their trails. Once the faults stop, every member catches up. The
+ * simulation finds each mistake that the program around Raft could make. mutants.sh in this folder
+ * shows that it also finds mistakes in the translation of seqs.
  *
  * ARYAVARTH_HISTORIES: how many histories; ARYAVARTH_SEED: the first one. */
 /* Tier: asan */
@@ -37,6 +37,7 @@ static const struct {
 	[SIM_MEMBERSHIP_CHANGES] = {"membership changes", 2},
 	[SIM_REPAIRS] = {"repairs", 2},
 	[SIM_COPIES] = {"snapshot installs", 10},
+	[SIM_TRIMMED_COPIES] = {"snapshot installs after a short trail", 100},
 	[SIM_JUMPS] = {"Jumps", 1},
 	[SIM_JUMPS_CUT] = {"Jumps cut", 4},
 	[SIM_JUMPS_REPLACING] = {"Jumps that replace records", 300},
@@ -60,6 +61,7 @@ static void run(struct sim_cluster_options options, uint64_t histories,
 		options.heals = options.seed % 2 == 0;
 		options.jumps = options.seed % 5 != 0;
 		options.compacts = options.seed % 3 != 0;
+		options.trail_max = options.seed % 7 < 3 ? 2 << options.seed % 7 : 0;
 		const char *wrong = sim_cluster_run(&options, stats);
 
 		if (wrong != NULL)

@@ -464,6 +464,43 @@ TEST(a_jump_that_is_cut_gives_its_gap_back)
 	assert_int_equal(ary_replicator_term_of(log.terms, log.term_count, prev + 1), 3);
 }
 
+/* Expects that the leader knows the terms from FIRST on, and only a few before its base. */
+static void expect_few_terms(uint64_t first)
+{
+	struct ary_replicated_log log;
+
+	node_describe(&leader, &log);
+	assert_in_range(log.term_count, 1, 10);
+	assert_int_equal(log.terms[0].first, first);
+	assert_int_not_equal(log.terms[0].term, 0);
+	assert_int_equal(node_try_read(&leader, first - 1), ARY_NOT_FOUND);
+	assert_int_equal(node_try_read(&leader, log.base), ARY_OK);
+}
+
+TEST(terms_and_jumps_are_forgotten_after_a_merge)
+{
+	uint64_t term = 2;
+
+	found();
+	for (int terms = 20; terms < 23; terms++) {
+		uint64_t begin = store_test_set(&leader.test, "k1", "new");
+
+		for (int i = 0; i < terms; i++) {
+			uint64_t seq = store_test_set(&leader.test, "k1", "new");
+
+			node_become_leader(&leader, ++term);
+			if (i % 2 == 0)
+				assert_int_equal(node_try_restore(&leader, "a", seq + 9), ARY_OK);
+		}
+		assert_true(node_trim_terms(&leader) <= begin);
+		assert_int_equal(node_try_read(&leader, begin), ARY_OK);
+		assert_int_equal(store_test_compact_full(&leader.test).status, ARY_OK);
+		expect_few_terms(node_trim_terms(&leader));
+	}
+	node_reopen(&leader);
+	expect_few_terms(node_trim_terms(&leader));
+}
+
 TEST(only_the_cluster_may_write)
 {
 	struct ary_error err;
