@@ -78,6 +78,7 @@ tmp=$(mktemp -d "$folder/.part.XXXXXX") || fail "cannot write to $folder"
 trap 'rm -rf "$tmp"' EXIT
 trap 'fail interrupted' HUP INT TERM
 
+timeline=
 case $action in
 begin) file=$folder/$(date +%Y-%m-%d-%H%M%S).jsonl ;;
 full) file=$folder/$(date +%u).jsonl ;;
@@ -90,12 +91,19 @@ add)
 	read_mark "$tmp/all" || fail "$file is incomplete; run 'full'"
 	[ "$id" = "$store" ] || fail "$file is from store $id, not $store; see BACKUP.md"
 	url="$url&after=$seq"
+	timeline=$(tail -n 1 "$tmp/all" | sed -n 's/.*,"timeline":\([0-9]*\),.*/\&timeline=\1/p')
 	;;
 esac
 
 # A transfer that stalls for ten minutes fails.
-status=$(curl -sS --speed-limit 1 --speed-time 600 -o "$tmp/new" -w '%{http_code}' "$@" "$url") ||
-	fail "the download failed; nothing was saved"
+download() {
+	status=$(curl -sS --speed-limit 1 --speed-time 600 -o "$tmp/new" -w '%{http_code}' "$@") ||
+		fail "the download failed; nothing was saved"
+}
+
+download "$@" "$url$timeline"
+# An older server refuses the parameter timeline.
+[ "$status" != 400 ] || [ -z "$timeline" ] || download "$@" "$url"
 [ "$status" = 200 ] || fail "status $status; nothing was saved: $(head -n 1 "$tmp/new")"
 read_mark "$tmp/new" ||
 	fail "the response is incomplete, or the token may not read all keys; nothing was saved"

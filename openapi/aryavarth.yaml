@@ -1716,6 +1716,7 @@ paths:
         - $ref: '#/components/parameters/Prefix'
         - $ref: '#/components/parameters/Follow'
         - $ref: '#/components/parameters/ExpectedStore'
+        - $ref: '#/components/parameters/ExpectedTimeline'
         - $ref: '#/components/parameters/LastEventId'
         - $ref: '#/components/parameters/LastEventIdInUrl'
         - $ref: '#/components/parameters/PreferWait'
@@ -3967,6 +3968,19 @@ components:
         minimum: 1
         maximum: 9007199254740991
       example: 2617428344422096
+    ExpectedTimeline:
+      name: timeline
+      in: query
+      required: false
+      description: |
+        The `timeline` of the `Mark` whose `seq` is `after`. It reveals a disk that was rolled back to a snapshot, and
+        has used that revision again. The response is then 409 `changes-forgotten` with `store`, and otherwise a
+        `Reset` and all keys. Ignored with `Last-Event-ID`.
+      schema:
+        type: integer
+        minimum: 1
+        maximum: 9007199254740991
+      example: 5161852333811861
     LastEventId:
       name: Last-Event-ID
       in: header
@@ -7679,6 +7693,11 @@ components:
           description: |
             `Mark`: the store ID, for the parameter `store`. A new or emptied server has another store ID. Absent if the
             file `NODE` could not be written.
+        timeline:
+          $ref: '#/components/schemas/Count'
+          description: |
+            `Mark`: the timeline that has this revision, for the parameter `timeline`. Each start of a single node and
+            each leader of a cluster begins a new one. Absent if it is unknown.
         partial:
           type: boolean
           description: |

@@ -55,7 +55,7 @@ static const char *const run_parameters[] = {"run", NULL};
 static const char *const lines_parameters[] = {"durability", "move", NULL};
 static const char *const changes_parameters[] = {"after", "prefix",	 "follow",	"store",
 						 "undo",  "at",		 "lastEventId", "limit",
-						 "next",  "consistency", NULL};
+						 "next",  "consistency", "timeline",	NULL};
 static const char *const whoami_parameters[] = {"required", NULL};
 static const char *const history_parameters[] = {"history",	"limit", "next",
 						 "consistency", "fence", NULL};

@@ -50,6 +50,8 @@ bool ary_feed_line_mark(const struct ary_feed_mark *mark, struct ary_buf *out)
 
 	return end(out, start,
 		   begin(out, mark->seq, mark->time_ms) &&
+			   (mark->timeline == 0 ||
+			    ary_buf_printf(out, ",\"timeline\":%" PRIu64, mark->timeline)) &&
 			   put_flag(out, "elsewhere",
 				    mark->has_elsewhere && !mark->has_old_order) &&
 			   put_position(out, mark->position) &&

@@ -23,6 +23,7 @@ struct ary_feed_position {
 struct ary_feed_mark {
 	uint64_t seq; /* 0: the store is empty; a Mark in the log never has seq 0 */
 	uint64_t time_ms;
+	uint64_t timeline;  /* the ID of the timeline that has `seq`; 0: omitted */
 	uint64_t store;	    /* the store's id; 0: omitted from the line */
 	bool is_partial;    /* the feed omits keys that the client may not read */
 	bool has_elsewhere; /* the feed omits keys that other shards own */

@@ -117,6 +117,8 @@ static enum ary_status decode_mark(const struct ary_fields *fields, struct ary_c
 	if (status == ARY_OK)
 		status = read_optional(fields, "store", &change.store);
 	if (status == ARY_OK)
+		status = read_optional(fields, "timeline", &change.timeline);
+	if (status == ARY_OK)
 		status = read_optional(fields, "series", &change.position.series);
 	if (status == ARY_OK)
 		status = read_optional(fields, "offset", &change.position.offset);
@@ -245,6 +247,7 @@ static enum ary_status rewrite_feed_line(const struct ary_fields *fields, struct
 		return status;
 	mark.position = out->position;
 	mark.store = out->store;
+	mark.timeline = out->timeline;
 	mark.is_partial = out->partial;
 	mark.has_elsewhere = out->elsewhere;
 	bool done = out->op == ARY_CHANGE_RESET ? ary_feed_line_reset(out->key, mark.time_ms, own)

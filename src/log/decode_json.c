@@ -499,6 +499,19 @@ static enum ary_status read_jump(const struct ary_fields *fields, struct ary_rec
 		       : status;
 }
 
+/* Reads a Term or a Members record. */
+static enum ary_status read_raft_record(const struct ary_fields *fields, struct ary_record *record)
+{
+	enum ary_status status = ARY_OK;
+
+	if (ary_fields_has(fields, "timelines"))
+		status = read_word(fields, "timelines", SIZE_MAX, &record->timelines);
+	if (status != ARY_OK)
+		return status;
+	return record->op == ARY_OP_TERM ? ary_fields_number(fields, "term", 1, &record->term)
+					 : read_members(fields, record);
+}
+
 /* Reads the fields that are specific to the record's op. */
 static enum ary_status read_op_fields(const struct ary_fields *fields, bool with_value,
 				      struct ary_record *record)
@@ -519,9 +532,8 @@ static enum ary_status read_op_fields(const struct ary_fields *fields, bool with
 	case ARY_OP_PART:
 		return read_part(fields, with_value, record);
 	case ARY_OP_TERM:
-		return ary_fields_number(fields, "term", 1, &record->term);
 	case ARY_OP_MEMBERS:
-		return read_members(fields, record);
+		return read_raft_record(fields, record);
 	case ARY_OP_DROP:
 		return ary_fields_number(fields, "upload", 1, &record->upload);
 	case ARY_OP_JUMP:

@@ -283,6 +283,21 @@ static uint8_t *put_merged(uint8_t *out, const struct ary_record *record)
 	return put_number_field(out, ",\"others\":", record->others);
 }
 
+static uint8_t *put_timelines(uint8_t *out, const struct ary_record *record)
+{
+	if (record->timelines.size == 0)
+		return out;
+	out = put_text(out, ",\"timelines\":\"");
+	for (size_t i = 0; i < record->timelines.size; i++) {
+		uint8_t byte = record->timelines.data[i];
+
+		if (byte == '"' || byte == '\\')
+			*out++ = '\\';
+		*out++ = byte;
+	}
+	return put_text(out, "\"");
+}
+
 static uint8_t *put_members(uint8_t *out, struct ary_bytes members)
 {
 	out = put_text(out, ",\"members\":");
@@ -360,9 +375,9 @@ static uint8_t *put_op_fields(uint8_t *out, const struct ary_record *record)
 	case ARY_OP_PART:
 		return put_part(out, record);
 	case ARY_OP_TERM:
-		return put_number_field(out, ",\"term\":", record->term);
+		return put_timelines(put_number_field(out, ",\"term\":", record->term), record);
 	case ARY_OP_MEMBERS:
-		return put_members(out, record->members);
+		return put_timelines(put_members(out, record->members), record);
 	case ARY_OP_DROP:
 		return put_number_field(out, ",\"upload\":", record->upload);
 	case ARY_OP_JUMP:
@@ -405,7 +420,8 @@ static uint64_t value_bytes_max(uint64_t size)
 
 uint64_t ary_record_line_bytes_max(const struct ary_record *record)
 {
-	uint64_t texts = (uint64_t)record->key.size + record->durability.size + record->by.size;
+	uint64_t texts = (uint64_t)record->key.size + record->durability.size + record->by.size +
+			 record->timelines.size;
 
 	return FRAME_BYTES + texts * ARY_JSON_ESCAPE_BYTES_MAX +
 	       ary_attributes_bytes_max(&record->attributes) + record->members.size +

@@ -2,8 +2,8 @@
 /* The names of a store's files; no other code knows them. docs/FORMAT.md, "Files", describes each.
  * - The folder `logs` has the segments `N.log` (decimal, no leading zero), `N.log.tmp` while a
  *   compaction writes one, and `SNAPSHOT`.
- * - Next to that folder are `LOCK`, `NODE`, `OPTIONS` and `WATERMARK`, in a cluster `TERM` and
- *   `KEPT`, and in a cache `CACHE`.
+ * - Next to that folder are `LOCK`, `NODE`, `OPTIONS`, `TIMELINES` and `WATERMARK`, in a cluster
+ *   `TERM` and `KEPT`, and in a cache `CACHE`.
  * - The folder `history` has the archive files `SEQ-ID.log` (ID: eight hexadecimal digits), and
  *   `NEW.tmp` while a compaction writes one. It also has the key indexes: `N.keys` for a segment,
  *   and `SEQ-ID.keys` for an archive file. */
@@ -23,6 +23,7 @@
 #define ARY_FILENAME_CHECKPOINT "CHECKPOINT" /* obsolete file; removed at startup */
 #define ARY_FILENAME_NODE "NODE"
 #define ARY_FILENAME_TERM "TERM"
+#define ARY_FILENAME_TIMELINES "TIMELINES"
 #define ARY_FILENAME_OPTIONS "OPTIONS"
 #define ARY_FILENAME_CACHE_MARKER "CACHE"
 #define ARY_FILENAME_KEPT "KEPT"

@@ -186,6 +186,8 @@ struct ary_record {
 	uint64_t term;
 	/* Members: the Raft configuration as a JSON array; see members.h */
 	struct ary_bytes members;
+	/* Term, Members: printable ASCII (store/timeline/timeline.h); empty: absent */
+	struct ary_bytes timelines;
 	uint64_t base; /* Base, Merge: the lowest segment that was merged */
 	/* Base, Merge: this segment has no Set that was overwritten or removed at this seq or
 	 * before. 0 if the record lacks this field */

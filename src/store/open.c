@@ -28,6 +28,7 @@
 #include "store/recovery/recover.h"
 #include "store/recovery/scrub.h"
 #include "store/recovery/snapshot.h"
+#include "store/timeline/timeline.h"
 
 void ary_store_options_default(struct ary_store_options *out)
 {
@@ -92,6 +93,7 @@ static struct ary_store *new_store(const struct ary_store_options *options)
 	ary_cond_init(&store->queue.job_done);
 	ary_read_pool_init(&store->read_pool);
 	ary_mutex_init(&store->fault_lock);
+	ary_mutex_init(&store->timelines.lock);
 	ary_mutex_init(&store->visibility.lock);
 	store->committer.raft_log = ary_raft_log_create();
 	store->placements = ary_placements_state_create();
@@ -131,6 +133,7 @@ static void free_store(struct ary_store *store)
 	ary_archive_table_destroy(store->archive);
 	ary_scrubber_destroy(store->scrubber);
 	ary_mutex_release(&store->fault_lock);
+	ary_mutex_release(&store->timelines.lock);
 	ary_mutex_release(&store->visibility.lock);
 	free(store);
 }
@@ -165,6 +168,8 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 		status = ary_marker_update(store, err);
 	if (status == ARY_OK)
 		ary_store_id_ensure(store, &node);
+	if (status == ARY_OK)
+		status = ary_timeline_open(store, err);
 	if (status == ARY_OK && options->replicator != NULL)
 		status = ary_raft_log_join(store, err);
 	if (status == ARY_OK) {
@@ -225,6 +230,7 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err)
 	}
 	ARY_DCHECK(ary_audit_segments(store));
 	ARY_DCHECK(ary_audit_live_bytes(store));
+	ary_timeline_close(store);
 	ary_snapshot_seal_active(store);
 	/* The log already ends with the Mark of a clean close if the last close was clean and
 	 * nothing was written since. */

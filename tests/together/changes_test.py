@@ -55,6 +55,9 @@ class Changes(Case):
         self.assertEqual(summary(lines), [("Set", "2"), ("Rm", "1"), ("Mark", "")])
         self.changes("consistency=stale").expect(200)
         self.changes(f"after={mark['seq']}&store={mark['store'] ^ 1}").expect("409 other-store")
+        resume = f"after={mark['seq']}&store={mark['store']}&timeline="
+        self.changes(f"{resume}{mark['timeline']}").expect(200)
+        self.changes(f"{resume}{mark['timeline'] ^ 1}").expect("409 changes-forgotten")
         self.ask("HEAD", f"/changes?prefix={self.prefix}").expect(200)
 
     def test_a_watch_gets_each_write(self):

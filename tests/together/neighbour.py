@@ -213,7 +213,7 @@ class Neighbour:
             return self.number()
         if name in ("at", "undo"):
             return self.pick(self.number(), max(self.known.revision - 40, 0), "1h")
-        if name in ("move", "store", "Aryavarth-Store"):
+        if name in ("move", "store", "timeline", "Aryavarth-Store"):
             return self.pick(1, *self.known.numbers * 2)
         if name in ("If-Match", "If-None-Match", "If-Range"):
             return self.pick("*", f'"{self.number()}"')

@@ -49,6 +49,8 @@ static void begin_after_id(struct ary_changes *changes, struct ary_bytes id)
 	if (id.size == 0)
 		return;
 	changes->begins_now = false;
+	/* The timeline in the URL belongs to the revision in the URL. */
+	changes->timeline = 0;
 	if (!ary_parse_u64(id, &changes->after) || changes->after > ARY_SEQ_MAX)
 		changes->after = ARY_SEQ_MAX;
 }
@@ -95,7 +97,10 @@ enum ary_step ary_changes_check(struct ary_api *api, struct ary_call *call)
 		if (step != ARY_STEP_GO_ON)
 			return step;
 	}
-	step = read_last_id(call);
+	if (ary_query_has(call, "timeline"))
+		step = ary_query_number(call, "timeline", 1, ARY_SEQ_MAX, &changes->timeline);
+	if (step == ARY_STEP_GO_ON)
+		step = read_last_id(call);
 	if (step != ARY_STEP_GO_ON)
 		return step;
 	changes->wants_all = changes->after == 0 || changes->after == ARY_SEQ_MAX;
@@ -117,18 +122,26 @@ static void compose_head(struct ary_call *call)
 
 /* Checks the query parameter `store`, the store ID of the changes that the client has so far.
  * Returns RESPOND if the client cannot resume its feed: this store has another ID, or no longer has
- * all changes after the client's seq. */
+ * all changes after the client's seq, or has that seq in another timeline. A client without
+ * `store` gets a full resync instead. */
 static enum ary_step check_store(struct ary_call *call)
 {
-	const struct ary_changes *changes = &call->changes;
+	struct ary_changes *changes = &call->changes;
 	struct ary_error err;
 	enum ary_status status = ARY_OK;
 
 	if (changes->store_id > 0)
 		status = ary_store_check_resume(changes->store, changes->store_id, changes->after,
 						changes->prefix, &err);
+	if (status == ARY_OK && !changes->begins_now)
+		status = ary_store_check_timeline(changes->store, changes->timeline, changes->after,
+						  &err);
 	if (status == ARY_OK)
 		return ARY_STEP_GO_ON;
+	if (changes->store_id == 0) {
+		changes->after = ARY_SEQ_MAX;
+		return ARY_STEP_GO_ON;
+	}
 	return ary_problem_respond(call,
 				   status == ARY_CONFLICT ? ARY_PROBLEM_OTHER_STORE
 							  : ARY_PROBLEM_CHANGES_PURGED,

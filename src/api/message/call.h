@@ -213,6 +213,7 @@ struct ary_changes {
 	 * none. A client that gave an ID gets an error instead of a full resync (Reset) if it
 	 * cannot resume. */
 	uint64_t store_id;
+	uint64_t timeline;	 /* private to api: that of the Mark with `after`; 0: not given */
 	struct ary_bytes prefix; /* key prefix filter; borrows from the call */
 	bool follows;		 /* the stream stays open after it has caught up */
 	bool is_sse;		 /* the client wants Server-Sent Events */

@@ -161,7 +161,7 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"changes-forgotten", 409, 0, "Changes no longer available",
 		"The store ID in store= matches, but the store no longer has all changes after "
 		"that revision. A compaction has purged tombstones older than --tombstone-seconds, "
-		"or a power failure lost the last changes.",
+		"a power failure lost the last changes, or the disk was rolled back.",
 		"Keep your backup, and start a new full backup: omit the parameter after."},
 	[ARY_PROBLEM_MEMBERS_UNCHANGED] = {
 		"members-unchanged", 409, 0, "Membership change refused",

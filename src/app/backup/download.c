@@ -103,6 +103,7 @@ enum ary_status ary_backup_download_run(struct ary_backup_download *download,
 	const struct ary_change_query query = {
 		.after = download->is_increment ? download->seq_min : 0,
 		.store_id = download->store,
+		.timeline = download->timeline,
 	};
 	enum ary_status status = ary_dir_unlink_if_there(download->dir, ARY_BACKUP_INCOMING, err);
 

@@ -16,6 +16,7 @@ struct ary_backup_download {
 	struct ary_dir *dir;
 	uint64_t store;	   /* the ID that the store must have; 0: any */
 	uint64_t seq_min;  /* the revision that the store must have reached */
+	uint64_t timeline; /* the timeline that `seq_min` must have for an increment; 0: any */
 	bool is_increment; /* get only the changes after `seq_min` */
 	bool needs_map;	   /* `map` is wanted even if the feed has none */
 	/* Results. */

@@ -65,6 +65,7 @@ struct ary_backup_state ary_backup_state_of(const struct ary_change *mark, uint6
 		.seq = mark->seq,
 		.time_ms = mark->time_ms,
 		.store = mark->store,
+		.timeline = mark->timeline,
 		.series = mark->position.series,
 		.is_of_shard = mark->elsewhere,
 		.has_offset = mark->position.offset != 0,

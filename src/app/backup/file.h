@@ -22,9 +22,10 @@ enum { ARY_BACKUP_NAME_BYTES = 256, ARY_BACKUP_MARK_BYTES_MAX = 256 };
 /* A state of the store that a file has: what a Mark says, and where the state's lines are. */
 struct ary_backup_state {
 	uint64_t seq;
-	uint64_t time_ms; /* by the store's clock */
-	uint64_t store;	  /* 0: the store had no ID */
-	uint64_t series;  /* the ID of the folder's series (folder.h); 0: not stated */
+	uint64_t time_ms;  /* by the store's clock */
+	uint64_t store;	   /* 0: the store had no ID */
+	uint64_t series;   /* the ID of the folder's series (folder.h); 0: not stated */
+	uint64_t timeline; /* 0: the store has stated none */
 	bool is_of_shard;
 	bool has_offset; /* the Mark states its offset, and so has ended a download */
 	/* The offset after the last Reset, which makes all earlier lines obsolete, and the number

@@ -8,6 +8,7 @@
 #include "app/backup/owners.h"
 #include "app/options/console.h"
 #include "base/number.h"
+#include "store/feed/store_id.h"
 
 /* The age at which a full backup is due. It is a little less than a day, so that the same cron job
  * makes it each day. */
@@ -132,6 +133,7 @@ static enum ary_status add_increment(struct ary_backup_save *backup, struct ary_
 		.dir = backup->folder.dir,
 		.store = backup->store,
 		.seq_min = file->last.seq,
+		.timeline = file->last.timeline,
 		.is_increment = true,
 		.needs_map = file->last.is_of_shard || backup->needs_map,
 	};
@@ -142,6 +144,11 @@ static enum ary_status add_increment(struct ary_backup_save *backup, struct ary_
 		return give_up_file(err);
 	}
 	enum ary_status status = fetch(backup, &download);
+	if (status == ARY_FORGOTTEN && strstr(err->text, ARY_OTHER_TIMELINE) != NULL)
+		(void)ary_complain(ARY_EXIT_OK,
+				   "%s So a full backup is due. If writes are lost, copy %s away "
+				   "before --keep removes it",
+				   err->text, file->name);
 	if (status == ARY_OK && download.state.is_of_shard && download.has_map_line)
 		status = check_map(download.dir, file, ary_buf_view(&download.map), err);
 	if (status == ARY_OK && scrub(download.dir, file, download.state.time_ms, err) != ARY_OK)

@@ -48,6 +48,8 @@ static bool make_path(const struct ary_change_query *query, struct ary_buf *out)
 	       (query->prefix.size == 0 || (ary_buf_append(out, ary_bytes_of("&prefix=")) &&
 					    ary_percent_encode(query->prefix, out))) &&
 	       (query->store_id == 0 || ary_buf_printf(out, "&store=%" PRIu64, query->store_id)) &&
+	       (query->timeline == 0 ||
+		ary_buf_printf(out, "&timeline=%" PRIu64, query->timeline)) &&
 	       (!query->follow || ary_buf_append(out, ary_bytes_of("&follow"))) &&
 	       ary_buf_append_nul(out);
 }
@@ -147,9 +149,8 @@ static enum ary_status stop_error(const struct ary_change_stream *changes, struc
 	}
 }
 
-enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
-				      const struct ary_change_query *query, ary_change_visit visit,
-				      void *context, struct ary_error *err)
+static enum ary_status get(struct ary_change_stream *changes, const struct ary_change_query *query,
+			   ary_change_visit visit, void *context, struct ary_error *err)
 {
 	struct ary_transfer_request request = {
 		.method = ARY_GET,
@@ -185,6 +186,21 @@ enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
 		return ary_fail(err, changes->lines > 0 ? ARY_IO : ARY_CORRUPT,
 				"%.100s: the response broke off", changes->server.url.base);
 	return status;
+}
+
+enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
+				      const struct ary_change_query *query, ary_change_visit visit,
+				      void *context, struct ary_error *err)
+{
+	struct ary_change_query older = *query;
+	enum ary_status status = get(changes, query, visit, context, err);
+
+	/* An older server refuses the parameter timeline. */
+	if (status == ARY_OK || query->timeline == 0 || changes->lines > 0 ||
+	    changes->transfer.status != 400)
+		return status;
+	older.timeline = 0;
+	return get(changes, &older, visit, context, err);
 }
 
 static bool is_undo(const struct ary_change_query *query)

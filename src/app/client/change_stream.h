@@ -27,7 +27,9 @@ struct ary_change_query {
 	/* get the changes after this revision; 0: all changes; ARY_CHANGE_NOW: only future ones */
 	uint64_t after;
 	uint64_t store_id; /* ID of the store that `after` belongs to; 0: any */
-	bool follow;	   /* watch: keep streaming new changes */
+	/* That of the Mark with the revision `after`; 0: any. An older server does not check it. */
+	uint64_t timeline;
+	bool follow; /* watch: keep streaming new changes */
 	/* Polled about once a second; returns true to cancel the request. May be NULL. */
 	bool (*should_stop)(void);
 	/* NULL for an ordinary change feed. For a history query, the name of its query parameter:

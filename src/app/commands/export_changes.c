@@ -5,6 +5,7 @@
 #include "app/client/local.h"
 #include "app/options/console.h"
 #include "env/input.h"
+#include "store/timeline/timeline.h"
 #include "store/feed/feed.h"
 #include "store/feed/store_id.h"
 #include "store/placement/placement.h"
@@ -25,6 +26,7 @@ static bool write_item(struct ary_store *store, struct ary_bytes prefix,
 	case ARY_FEED_RESET:
 		return ary_changes_format_reset(false, prefix, time_ms, out);
 	case ARY_FEED_MARK:
+		mark.timeline = ary_timeline_of(store, item->seq);
 		placements = ary_placements_hold(store);
 		mark.has_elsewhere = !ary_placements_are_local(placements, prefix);
 		ary_placements_release(placements);
@@ -44,6 +46,8 @@ enum ary_status ary_export_feed(struct ary_store *store, const struct ary_change
 
 	if (query->store_id > 0)
 		status = ary_store_check_resume(store, query->store_id, after, query->prefix, err);
+	if (status == ARY_OK)
+		status = ary_store_check_timeline(store, query->timeline, after, err);
 	if (status != ARY_OK)
 		return status;
 	struct ary_feed *feed = ary_feed_open(store, after, query->prefix, true);

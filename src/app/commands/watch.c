@@ -26,6 +26,7 @@ struct watch {
 	struct ary_buf scratch; /* backs the decoded fields of the current line */
 	struct ary_buf text;
 	uint64_t after;		/* revision of the last change handled; the resume point */
+	uint64_t timeline;	/* that of `after`, if the resume point is a Mark; otherwise 0 */
 	uint64_t left;		/* changes left until --limit */
 	bool has_mark;		/* a Mark has arrived, so the initial state is complete */
 	bool connected;		/* the current connection has delivered a line */
@@ -105,8 +106,10 @@ static bool handle_line(void *context, struct ary_bytes line)
 	if (watch->status != ARY_OK)
 		return false;
 	watch->has_mark = watch->has_mark || change.op == ARY_CHANGE_MARK;
-	if (is_resume_point(watch, &change))
+	if (is_resume_point(watch, &change)) {
 		watch->after = change.seq;
+		watch->timeline = change.timeline;
+	}
 	if (is_change(&change))
 		watch->left--;
 	return watch->left > 0;
@@ -155,6 +158,7 @@ static enum ary_status follow(struct watch *watch, struct ary_error *err)
 		query.prefix = ary_bytes_of(watch->config->arguments[0]);
 	for (;;) {
 		query.after = watch->after;
+		query.timeline = watch->timeline;
 		watch->connected = false;
 		status = ary_change_stream_get(&watch->changes, &query, handle_line, watch, err);
 		if (status == ARY_CANCELLED)

@@ -8,6 +8,7 @@
 #include "base/number.h"
 #include "env/env.h"
 #include "http/watch/watchers_private.h"
+#include "store/timeline/timeline.h"
 #include "store/feed/store_id.h"
 #include "store/placement/placement.h"
 
@@ -100,6 +101,7 @@ struct ary_feed_mark ary_watchers_mark(const struct ary_watchers *watchers,
 	return (struct ary_feed_mark){
 		.seq = seq,
 		.time_ms = wall_ms(),
+		.timeline = ary_timeline_of(watchers->store, seq),
 		.store = ary_store_id(watchers->store, NULL),
 		.is_partial = keys != NULL && !ary_prefixes_contain(keys, ary_topic_name(topic)),
 		.has_elsewhere = !are_here,

@@ -176,6 +176,21 @@ struct ary_store_callbacks {
 	void (*upload_closed)(struct ary_upload *upload);
 };
 
+enum { ARY_TIMELINES_MAX = 1000, ARY_TIMELINES_REPLICATED_MAX = 64 };
+
+struct ary_timeline {
+	uint64_t after;
+	uint64_t id; /* 0: the writer has stated none */
+};
+
+/* The latest timelines of a store; see store/timeline/timeline.h. */
+struct ary_timelines {
+	struct ary_mutex lock;			    /* guards `all` and `count` */
+	struct ary_timeline all[ARY_TIMELINES_MAX]; /* `after` rises */
+	size_t count;
+	bool is_unsaved; /* TIMELINES could not be written */
+};
+
 struct ary_counters {
 	_Atomic uint64_t reads;
 	_Atomic uint64_t sets;
@@ -265,6 +280,7 @@ struct ary_store {
 	_Atomic bool read_only;
 	struct ary_mutex fault_lock;
 	struct ary_error fault; /* under fault_lock: why read_only is set */
+	struct ary_timelines timelines;
 };
 
 /* Opens `root` and `dir` of STORE, as its options say, and takes the lock in `lock_file`. With

@@ -12,14 +12,19 @@ enum ary_status ary_small_file_replace(struct ary_dir *root, const char *name,
 				       char line[ARY_SMALL_FILE_BYTES_MAX], int printed,
 				       struct ary_error *err)
 {
-	uint8_t *end = (uint8_t *)line + printed;
-	size_t size = (size_t)printed + ARY_RECORD_TRAILER_BYTES;
+	ARY_CHECK(printed > 0 && printed + ARY_RECORD_TRAILER_BYTES < ARY_SMALL_FILE_BYTES_MAX);
+	return ary_small_file_replace_from(root, name, (uint8_t *)line, (size_t)printed, err);
+}
+
+enum ary_status ary_small_file_replace_from(struct ary_dir *root, const char *name, uint8_t *line,
+					    size_t printed, struct ary_error *err)
+{
+	size_t size = printed + ARY_RECORD_TRAILER_BYTES;
 	char temporary[ARY_FILENAME_BYTES];
 	struct ary_file *file;
 	size_t written;
 
-	ARY_CHECK(printed > 0 && size < ARY_SMALL_FILE_BYTES_MAX);
-	(void)ary_record_put_trailer(end, (uint8_t *)line);
+	(void)ary_record_put_trailer(line + printed, line);
 	snprintf(temporary, sizeof(temporary), "%s.tmp", name);
 	/* A killed process may have left a temporary file. */
 	enum ary_status status = ary_dir_unlink(root, temporary, err);
@@ -42,6 +47,15 @@ enum ary_status ary_small_file_read(struct ary_dir *root, const char *name,
 				    uint8_t out[ARY_SMALL_FILE_BYTES_MAX], size_t *size_out,
 				    struct ary_error *err)
 {
+	return ary_small_file_read_into(root, name,
+					(struct ary_span){out, ARY_SMALL_FILE_BYTES_MAX}, size_out,
+					err);
+}
+
+enum ary_status ary_small_file_read_into(struct ary_dir *root, const char *name,
+					 struct ary_span out, size_t *size_out,
+					 struct ary_error *err)
+{
 	struct ary_file *file;
 
 	*size_out = 0;
@@ -50,11 +64,11 @@ enum ary_status ary_small_file_read(struct ary_dir *root, const char *name,
 		return ARY_OK;
 	if (status != ARY_OK)
 		return status;
-	status = ary_file_read_at(file, 0, out, ARY_SMALL_FILE_BYTES_MAX, size_out, err);
+	status = ary_file_read_at(file, 0, out.data, out.size, size_out, err);
 	(void)ary_file_close(file, NULL);
 	if (status == ARY_OK && *size_out == 0)
 		return ary_fail(err, ARY_CORRUPT, "it is empty");
-	if (status == ARY_OK && !ary_record_intact((struct ary_bytes){out, *size_out}))
+	if (status == ARY_OK && !ary_record_intact((struct ary_bytes){out.data, *size_out}))
 		return ary_fail(err, ARY_CORRUPT, "the checksum does not match");
 	return status;
 }

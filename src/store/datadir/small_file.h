@@ -28,6 +28,15 @@ ARY_MUST_CHECK enum ary_status ary_small_file_read(struct ary_dir *root, const c
 						   uint8_t out[ARY_SMALL_FILE_BYTES_MAX],
 						   size_t *size_out, struct ary_error *err);
 
+/* As the two functions above, for a line of any length. For the first, LINE has room for
+ * ARY_RECORD_TRAILER_BYTES after its PRINTED bytes. */
+ARY_MUST_CHECK enum ary_status ary_small_file_replace_from(struct ary_dir *root, const char *name,
+							   uint8_t *line, size_t printed,
+							   struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_small_file_read_into(struct ary_dir *root, const char *name,
+							struct ary_span out, size_t *size_out,
+							struct ary_error *err);
+
 /* Finds the value of the JSON member NAME in LINE, whose checksum was verified. A plain text search
  * is enough: no version writes a name twice, or inside a string. *OUT borrows from LINE. */
 bool ary_small_file_find(struct ary_bytes line, const char *name, struct ary_bytes *out);

@@ -7,6 +7,7 @@
 #include "store/core/state.h"
 #include "store/feed/feed.h"
 #include "store/placement/placement.h"
+#include "store/timeline/timeline.h"
 
 uint64_t ary_store_id(const struct ary_store *store, struct ary_error *err)
 {
@@ -47,6 +48,15 @@ enum ary_status ary_store_check_resume(struct ary_store *store, uint64_t id, uin
 	return ary_fail(err, ARY_NOT_FOUND,
 			"the store has dropped tombstones that came after revision %" PRIu64,
 			after);
+}
+
+enum ary_status ary_store_check_timeline(struct ary_store *store, uint64_t timeline, uint64_t after,
+					 struct ary_error *err)
+{
+	if (timeline == 0 || after == 0 || after > ary_visibility_seq(store) ||
+	    ary_timeline_of(store, after) == timeline)
+		return ARY_OK;
+	return ary_fail(err, ARY_NOT_FOUND, "revision %" PRIu64 " " ARY_OTHER_TIMELINE, after);
 }
 
 enum ary_status ary_store_id_read(struct ary_store *store, struct ary_node *out,

@@ -3,7 +3,7 @@
  * new ID. Change feeds send the ID with each Mark, so that a client that backs up or copies one
  * store never resumes from another. The ID is kept in the file NODE.
  *
- * Threads: any for the first two functions. The others are called only while the store is opened,
+ * Threads: any for the first three functions. The others are called only while the store is opened,
  * or a cluster starts. */
 #ifndef ARY_STORE_FEED_STORE_ID_H
 #define ARY_STORE_FEED_STORE_ID_H
@@ -26,6 +26,15 @@ uint64_t ary_store_id(const struct ary_store *store, struct ary_error *err);
 ARY_MUST_CHECK enum ary_status ary_store_check_resume(struct ary_store *store, uint64_t id,
 						      uint64_t after, struct ary_bytes prefix,
 						      struct ary_error *err);
+
+/* Ends the text of the error below. The command backup looks for these words, to warn. */
+#define ARY_OTHER_TIMELINE "is of another timeline here; was the disk rolled back?"
+
+/* Checks that STORE has the same changes up to revision AFTER as the feed whose Mark had AFTER and
+ * TIMELINE. Fails with NOT_FOUND if it has not, or cannot tell. Checks nothing if TIMELINE is 0, or
+ * if AFTER is 0 or a revision that STORE has not reached. Threads: any. */
+ARY_MUST_CHECK enum ary_status ary_store_check_timeline(struct ary_store *store, uint64_t timeline,
+							uint64_t after, struct ary_error *err);
 
 /* Reads the file NODE, which holds the store ID, into OUT. Fails with INVALID if the directory has
  * an incomplete copy of a store, or with IO or NO_MEMORY. Returns OK if NODE is damaged: that

@@ -13,6 +13,7 @@
 #include "store/datadir/validate.h"
 #include "store/placement/write_guard.h"
 #include "store/raftlog/raft_log_private.h"
+#include "store/timeline/timeline.h"
 
 /* ---- Measuring the newly committed entries ---- */
 
@@ -228,10 +229,12 @@ static enum ary_status apply_record(struct ary_store *store, const struct ary_re
 		return apply_part(store, record, location);
 	case ARY_OP_TERM:
 		atomic_store(&store->term_seq, record->seq);
+		ary_timeline_apply(store, record);
 		release_all_uploads(store);
 		return ARY_OK;
 	case ARY_OP_MEMBERS:
 		atomic_store(&store->members_seq, record->seq);
+		ary_timeline_apply(store, record);
 		return ary_members_read(record->members, &raft_log->members, err);
 	case ARY_OP_DROP:
 		release_upload(store, ary_parts_find(&store->parts, record->upload));

@@ -8,6 +8,7 @@
 #include "store/commit/append.h"
 #include "store/core/visibility.h"
 #include "store/raftlog/raft_log_private.h"
+#include "store/timeline/timeline.h"
 
 /* ---- Finding the commit index ---- */
 
@@ -179,9 +180,17 @@ static enum ary_status bootstrap_cluster(struct ary_store *store, const struct a
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
 	}
 	struct ary_record record = {.op = ARY_OP_MEMBERS, .members = ary_buf_view(&text)};
-	status = ary_append_begin(store, &append, err);
+	/* The other nodes get the timelines from this record, and any of them may be elected. */
+	struct ary_buf timelines = {0};
+	status = ary_timeline_propose(store, &timelines, err);
+	record.timelines = ary_buf_view(&timelines);
+	if (status == ARY_OK)
+		status = ary_append_begin(store, &append, err);
 	if (status == ARY_OK && ary_append_line(store, &append, &record) != ARY_OK)
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
+	if (status == ARY_OK)
+		ary_timeline_apply(store, &record);
+	ary_buf_release(&timelines);
 	ary_buf_release(&text);
 	if (status == ARY_OK)
 		status = commit_locally(store, &append, err);

@@ -14,6 +14,7 @@
 #include "store/commit/append.h"
 #include "store/commit/watermark_file.h"
 #include "store/raftlog/raft_log_private.h"
+#include "store/timeline/timeline.h"
 
 /* ---- Terms ---- */
 
@@ -199,8 +200,14 @@ static enum ary_status append_raft_record(struct ary_store *store, struct ary_re
 enum ary_status ary_raft_log_begin_term(struct ary_store *store, uint64_t term,
 					struct ary_error *err)
 {
-	struct ary_record record = {.op = ARY_OP_TERM, .term = term};
-	enum ary_status status = append_raft_record(store, &record, err);
+	struct ary_buf timelines = {0};
+	enum ary_status status = ary_timeline_propose(store, &timelines, err);
+	struct ary_record record = {.op = ARY_OP_TERM,
+				    .term = term,
+				    .timelines = ary_buf_view(&timelines)};
+	if (status == ARY_OK)
+		status = append_raft_record(store, &record, err);
+	ary_buf_release(&timelines);
 	if (status == ARY_OK)
 		ary_raft_log_note_term(store, record.seq, term);
 	return status;

@@ -28,7 +28,7 @@ check "they wait for it" wait_for grep -q "address=$host:7073" "$work/log2"
 expect 0 set --dir "$work/store3" own 1
 expect 0 export --changes --dir "$work/store3"
 backup=$(tail -n 1 "$work/out" |
-	sed 's/{"seq":\([0-9]*\).*"store":\([0-9]*\).*/after=\1\&store=\2/')
+	jq -r '"after=\(.seq)&store=\(.store)&timeline=\(.timeline)"')
 start 3
 check "they begin with its data" wait_for has_value 1 own 1
 for machine in 1 2 3; do

@@ -166,11 +166,11 @@ TEST(full_disk_holds_the_clock)
 	struct ary_write write = {.op = ARY_WRITE_SET, .key = ary_bytes_of("new")};
 
 	make_ahead(test);
-	/* The first write is the open's, the second is that of the lines, which are tried again a
+	/* Two writes are the open's, the third is that of the lines, which are tried again a
 	 * second later. */
 	fault_env_hold_clock(test->faults, true);
 	fault_env_fail(test->faults,
-		       (struct fault){.kind = FAULT_FILE_WRITE, .nth = 2, .os_errno = 28});
+		       (struct fault){.kind = FAULT_FILE_WRITE, .nth = 3, .os_errno = 28});
 	store_test_open(test);
 	store_test_remove(test, "ahead");
 	assert_int_equal(store_test_stats(test).expired, 0);

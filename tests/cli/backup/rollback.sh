@@ -1,0 +1,82 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: after a disk is rolled back, no backup gets an increment, although the revision has
+# caught up. A restart and a compaction cost no full backup.
+# Tier: tsan
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck disable=SC2154 # set by shell.sh
+
+cd "$work" || exit 1
+
+# put PREFIX COUNT
+put() {
+	curl -fsS -o /dev/null -X PUT -d x "$server_url/keys/$1[1-$2]" >/dev/null || fail "put $1"
+}
+
+# saves COUNT [OPTION...]: a backup succeeds, and the folder then has COUNT files.
+saves() {
+	count=$1
+	shift
+	[ $# -gt 0 ] || set -- --server "$server_url"
+	expect 0 backup "$@" backups
+	set -- backups/backup-*.jsonl
+	[ $# -eq "$count" ] || fail "$# backups instead of $count"
+}
+
+roll_back() {
+	stop_server TERM
+	rm -r data
+	cp -R snapshot data
+	serve --dir data
+}
+
+serve --dir data
+put base 2
+saves 1
+stop_server TERM
+expect 0 compact --dir data
+saves 1 --dir data
+serve --dir data
+put more 2
+saves 1
+
+# The snapshot of a running server, in the middle of a timeline.
+cp -R data snapshot
+put lost 3
+saves 1
+mkdir script
+check "backup.sh begins" sh "$top/docs/backup.sh" begin script "$server_url"
+check "backup.sh adds" sh "$top/docs/backup.sh" add script "$server_url"
+resume=$(tail -n 1 script/*.jsonl |
+	sed 's/{"seq":\([0-9]*\),.*"timeline":\([0-9]*\),.*/after=\1\&timeline=\2/')
+roll_back
+expect 3 backup --server "$server_url" backups
+put new 6
+saves 2
+complained 'rolled back'
+sh "$top/docs/backup.sh" add script "$server_url" 2>err && fail "backup.sh has appended"
+complained 'status 409'
+curl -fsS "$server_url/changes?$resume" >feed
+check "a mirror begins again" grep -q '"cmd":"Reset"' feed
+
+# The same snapshot again, and a backup of the directory.
+roll_back
+put other 9
+stop_server TERM
+saves 3 --dir data
+complained 'rolled back'
+expect 0 restore --dir restored backups
+expect 0 list --dir data
+mv out keys
+expect 0 list --dir restored
+check "the restored keys are those of the store" cmp keys out
+
+# Damage costs one full backup.
+echo damage >data/TIMELINES
+serve --dir data
+saves 4
+put last 1
+saves 4
+stop_server TERM
+finish

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a revision keeps its timeline over restarts. A new revision never gets an earlier
+ * timeline, also if the disk is full at the start. The list of timelines is bounded. */
+/* Tier: tsan */
+#include "store/timeline/timeline.h"
+
+#include <errno.h>
+
+#include "lib/store/fixture.h"
+#include "lib/test.h"
+#include "store/core/state.h"
+
+EACH(store_test_setup, store_test_teardown);
+
+/* Writes a revision into *SEQ_OUT, and opens the store again on a full disk. Returns the timeline
+ * of that revision. */
+static uint64_t restart_on_full_disk(struct store_test *test, uint64_t *seq_out)
+{
+	store_test_open(test);
+	*seq_out = store_test_set(test, "a", "1");
+	uint64_t id = ary_timeline_of(test->store, *seq_out);
+	assert_int_not_equal(id, 0);
+	store_test_close(test);
+	fault_env_fail(test->faults,
+		       (struct fault){.kind = FAULT_FILE_WRITE, .nth = 2, .os_errno = ENOSPC});
+	store_test_open(test);
+	assert_true(test->store->timelines.is_unsaved);
+	return id;
+}
+
+TEST(full_disk_and_a_crash_extend_no_timeline)
+{
+	struct store_test *test = *state;
+	uint64_t seq;
+	uint64_t first = restart_on_full_disk(test, &seq);
+
+	seq = store_test_set(test, "b", "2");
+	assert_int_not_equal(ary_timeline_of(test->store, seq), first);
+	store_test_kill(test);
+	store_test_open(test);
+	assert_int_not_equal(ary_timeline_of(test->store, seq), first);
+}
+
+TEST(close_saves_what_a_full_disk_has_refused)
+{
+	struct store_test *test = *state;
+	uint64_t seq;
+	uint64_t first = restart_on_full_disk(test, &seq);
+
+	store_test_close(test);
+	store_test_open(test);
+	assert_int_equal(ary_timeline_of(test->store, seq), first);
+}
+
+TEST(restarts_without_a_write_take_no_room)
+{
+	struct store_test *test = *state;
+
+	store_test_open(test);
+	store_test_set(test, "a", "1");
+	for (int i = 0; i < 3; i++) {
+		store_test_close(test);
+		store_test_open(test);
+	}
+	assert_int_equal(test->store->timelines.count, 2);
+}
+
+TEST(oldest_timeline_is_forgotten)
+{
+	struct store_test *test = *state;
+	struct ary_buf text = {.size = 0};
+
+	store_test_open(test);
+	for (int i = 0; i <= ARY_TIMELINES_MAX; i++)
+		assert_true(ary_buf_printf(&text, "%s%d:%d", i > 0 ? " " : "", i, i + 100));
+	ary_timeline_apply(test->store, &(struct ary_record){.op = ARY_OP_TERM,
+							     .timelines = ary_buf_view(&text)});
+	assert_int_equal(ary_timeline_of(test->store, 1), 0);
+	assert_int_equal(ary_timeline_of(test->store, 2), 101);
+	assert_int_equal(ary_timeline_of(test->store, ARY_SEQ_MAX), ARY_TIMELINES_MAX + 100);
+	ary_buf_release(&text);
+}
