@@ -111,7 +111,7 @@ static enum ary_status watch_ca(struct ary_certificate *certificate, struct ary_
 	size_t count;
 
 	if (ary_file_watcher_open(watcher, paths, &why) != ARY_OK)
-		ary_diag_failure(ARY_DIAG_ERROR, listener.error_event, &why);
+		ary_diag_failure(ARY_DIAG_ERROR, "ca_not_read", &why);
 	else if (check_ca(certificate, ary_buf_view(&watcher->known.bytes[0]), &count, &why))
 		log_ca_loaded(certificate, count);
 	if (!ary_server_set_ca(certificate->server, ary_buf_view(&watcher->known.bytes[0])))
