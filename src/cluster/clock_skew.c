@@ -88,6 +88,18 @@ int64_t ary_clock_skew_ahead_ms(const struct ary_cluster *cluster, size_t peer)
 		       : 0;
 }
 
+void ary_clock_skew_forget(struct ary_cluster *cluster, size_t peer)
+{
+	struct ary_clock_skew *clocks = &cluster->clocks;
+	uint32_t others = ~(UINT32_C(1) << peer);
+
+	ary_mutex_lock(&cluster->lock);
+	clocks->known &= others;
+	ary_mutex_unlock(&cluster->lock);
+	clocks->reported &= others;
+	clocks->wrong &= others;
+}
+
 /* ---- Finding wrong clocks ---- */
 
 /* Returns how many clocks of VOTERS differ by more than a minute from the clock of PEER. */

@@ -45,6 +45,9 @@ void ary_clock_skew_tick(struct ary_cluster *cluster, uint64_t now_ms);
 bool ary_clock_skew_handle_probe(struct ary_cluster *cluster, size_t from, struct ary_bytes body);
 bool ary_clock_skew_handle_reply(struct ary_cluster *cluster, size_t from, struct ary_bytes body);
 
+/* Drops what is known about the clock of PEER. Threads: the commit thread. */
+void ary_clock_skew_forget(struct ary_cluster *cluster, size_t peer);
+
 /* Returns how far the clock of PEER is ahead of this node's; 0 if unknown. The caller holds the
  * cluster's lock. */
 int64_t ary_clock_skew_ahead_ms(const struct ary_cluster *cluster, size_t peer);

@@ -243,6 +243,24 @@ static void handle_lost(void *context, size_t to)
 	ary_forwards_peer_lost(&cluster->forwards, to);
 }
 
+/* Resets everything that is indexed by PEER, a former member, because another node may get that
+ * index. Threads: the commit thread, or the thread that opens the store. */
+static void forget_peer(void *context, size_t peer)
+{
+	struct ary_cluster *cluster = context;
+
+	ary_mutex_lock(&cluster->lock);
+	cluster->hellos[peer] = (struct ary_hello){.is_known = false};
+	ary_mutex_unlock(&cluster->lock);
+	ary_clock_skew_forget(cluster, peer);
+	ary_forwards_forget(&cluster->forwards, peer);
+	ary_read_index_forget(&cluster->read_index, peer);
+	cluster->readers[peer] = (struct ary_raft_log_reader){.seq = 0};
+	cluster->pipelines[peer] = (struct ary_pipeline){.connection = 0};
+	cluster->replies[peer] = (struct ary_follower_reply){.heard_ms = 0};
+	cluster->goals[peer] = (struct ary_lag_goal){.seq = 0};
+}
+
 /* ---- Start and stop ---- */
 
 /* Reads this node's identity (the file NODE), and its term and vote. */
@@ -290,6 +308,7 @@ enum ary_status ary_cluster_start(const struct ary_cluster_options *options,
 		.on_frame = handle_frame,
 		.serve_copy = ary_cluster_serve_copy,
 		.on_lost = handle_lost,
+		.on_forget = forget_peer,
 	};
 	cluster->peers_hash = ary_cluster_hash_peers(&options->peers);
 	ary_mutex_init(&cluster->lock);

@@ -72,6 +72,9 @@ void ary_forwards_tick(struct ary_forwards *forwards, uint64_t now_ms);
 /* Closes the forwarded uploads that have been idle for too long. */
 void ary_forwards_close_idle_uploads(struct ary_forwards *forwards, uint64_t now_ms);
 
+/* Closes the uploads that PEER, a former member, has forwarded. */
+void ary_forwards_forget(struct ary_forwards *forwards, size_t peer);
+
 /* Closes all forwarded uploads. Call this before the store is closed. */
 void ary_forwards_close_uploads(struct ary_forwards *forwards);
 

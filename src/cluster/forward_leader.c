@@ -118,8 +118,8 @@ bool ary_forwards_handle_upload_end(struct ary_forwards *forwards, size_t peer,
 	return !wire.is_bad;
 }
 
-/* Closes the uploads that have been idle since BEFORE_MS. */
-static void close_uploads(struct ary_forwards *forwards, uint64_t before_ms)
+/* Closes the uploads of PEER, and the uploads that have been idle since BEFORE_MS. */
+static void close_uploads(struct ary_forwards *forwards, size_t peer, uint64_t before_ms)
 {
 	struct ary_forwarded_upload *next;
 
@@ -127,7 +127,8 @@ static void close_uploads(struct ary_forwards *forwards, uint64_t before_ms)
 	for (struct ary_forwarded_upload *upload = SLIST_FIRST(&forwards->uploads); upload != NULL;
 	     upload = next) {
 		next = SLIST_NEXT(upload, link);
-		upload->is_closed = upload->is_closed || upload->used_ms <= before_ms;
+		upload->is_closed = upload->is_closed || upload->from == peer ||
+				    upload->used_ms <= before_ms;
 		free_if_unused_locked(forwards, upload);
 	}
 	ary_mutex_unlock(&forwards->lock);
@@ -136,12 +137,17 @@ static void close_uploads(struct ary_forwards *forwards, uint64_t before_ms)
 void ary_forwards_close_idle_uploads(struct ary_forwards *forwards, uint64_t now_ms)
 {
 	if (now_ms > UPLOAD_IDLE_MS)
-		close_uploads(forwards, now_ms - UPLOAD_IDLE_MS);
+		close_uploads(forwards, SIZE_MAX, now_ms - UPLOAD_IDLE_MS);
 }
 
 void ary_forwards_close_uploads(struct ary_forwards *forwards)
 {
-	close_uploads(forwards, UINT64_MAX);
+	close_uploads(forwards, SIZE_MAX, UINT64_MAX);
+}
+
+void ary_forwards_forget(struct ary_forwards *forwards, size_t peer)
+{
+	close_uploads(forwards, peer, 0);
 }
 
 /* ---- Forwarded writes ---- */

@@ -315,6 +315,22 @@ static void report_not_member_locked(const struct ary_cluster *cluster, size_t m
 			 self);
 }
 
+/* Forgets the admitted peers that have disconnected. A node may wait for a long time, while members
+ * come and go. Releases the lock meanwhile. */
+static void forget_departed_locked(struct ary_cluster *cluster) ARY_REQUIRES(&cluster->lock)
+{
+	struct ary_peers *peers = cluster->peers;
+
+	for (size_t peer = cluster->options.peers.count; peer < ary_peers_count(peers); peer++) {
+		if (cluster->view.ids[peer] != 0)
+			continue;
+		ary_mutex_unlock(&cluster->lock);
+		ary_peers_pause(peers, peer, !ary_peers_has_incoming(peers, peer));
+		ary_peers_forget(peers, peer);
+		ary_mutex_lock(&cluster->lock);
+	}
+}
+
 /* Waits until this node knows where its store comes from. On OK, *FROM_OUT is the peer to copy
  * from. It is this node's own index if the node has its store already, or bootstraps the
  * cluster. */
@@ -347,6 +363,7 @@ static enum ary_status await_cluster(struct ary_cluster *cluster, size_t *from_o
 		else if (polls == QUIET_POLLS)
 			report_not_member_locked(cluster, census.member);
 		(void)ary_cond_wait_ms(&cluster->changed, &cluster->lock, POLL_MS);
+		forget_departed_locked(cluster);
 	}
 	/* Stay up briefly, so that the peers get our HELLO and report the problem, too. */
 	for (unsigned i = 0; status == ARY_INVALID && i < LINGER_POLLS; i++)

@@ -265,10 +265,14 @@ static enum ary_status check_new_node(struct attempt *attempt, const char *addre
 	struct ary_membership *membership = attempt->membership;
 	struct ary_cluster *cluster = membership->cluster;
 	struct ary_error *err = &attempt->request->write->error;
+	size_t peer;
 
-	size_t peer = ary_peers_add(cluster->peers, address);
-	if (peer == SIZE_MAX)
-		return ary_fail(err, ARY_INVALID, "%s is not HOST:PORT", address);
+	enum ary_status status = ary_peers_add(cluster->peers, address, &peer, err);
+	/* Wait if no peer index is free: a former member may be about to give one back. */
+	if (status != ARY_OK)
+		return status == ARY_BUSY && attempt->now_ms < attempt->request->deadline_ms
+			       ? ARY_OK
+			       : status;
 	membership->adding = peer;
 	bool is_reachable = ary_cluster_is_reachable(cluster, peer);
 	ary_mutex_lock(&cluster->lock);

@@ -138,6 +138,10 @@ void ary_peer_health_check(struct ary_cluster *cluster, uint64_t now_ms)
 		}
 		health->seen_ms[peer] = 0;
 		health->is_lost[peer] = false;
+		health->is_too_old[peer] = false;
+		/* A node that is being added may still be paused from an earlier membership. */
+		if (!ary_membership_is_adding(&cluster->membership, peer))
+			ary_peers_forget(cluster->peers, peer);
 	}
 	check_quorum(cluster, &view);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Logs changes in the health of the cluster, once each: a member is lost or back, a member is too
- * old for the log, the quorum is lost, or this node was removed.
+ * old for the log, the quorum is lost, or this node was removed. Also forgets the former members
+ * that have disconnected, so that their peer indexes can be reused.
  *
  * Threads: the commit thread. */
 #ifndef ARY_CLUSTER_PEER_HEALTH_H

@@ -270,6 +270,13 @@ bool ary_read_index_handle_confirmed(struct ary_read_index *reads, size_t peer,
 	return !wire.is_bad;
 }
 
+void ary_read_index_forget(struct ary_read_index *reads, size_t peer)
+{
+	ary_mutex_lock(&reads->lock);
+	reads->round.acks &= ~(1U << peer);
+	ary_mutex_unlock(&reads->lock);
+}
+
 /* ---- Reads on followers ---- */
 
 /* A follower's ReadIndex request, which this node answers as the leader. */

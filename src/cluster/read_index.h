@@ -68,6 +68,9 @@ void ary_read_index_leader_changed(struct ary_read_index *reads);
 /* This node has applied all entries up to SEQ. Completes the reads that waited for them. */
 void ary_read_index_applied(struct ary_read_index *reads, uint64_t seq);
 
+/* Drops the confirmation of PEER, whose index another node may get. */
+void ary_read_index_forget(struct ary_read_index *reads, size_t peer);
+
 /* Resends the request of an unanswered ReadIndex round, and fails the reads that have timed out. */
 void ary_read_index_tick(struct ary_read_index *reads, uint64_t now_ms);
 

@@ -219,6 +219,9 @@ static void add_member_locked(struct ary_cluster *cluster, size_t peer,
 	const struct ary_view *view = &cluster->view;
 	uint64_t id = view->ids[peer];
 
+	/* Under the lock, because the index of a former member is reused. */
+	snprintf(member->address, sizeof(member->address), "%s",
+		 ary_peers_name(cluster->peers, peer));
 	member->is_voter = (view->voters >> peer & 1) != 0;
 	member->is_learner = (view->learners >> peer & 1) != 0;
 	member->has_lost_data = has_lost_data_locked(cluster, peer);
@@ -278,14 +281,9 @@ void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state 
 		add_member_locked(cluster, peer, out);
 	}
 	ary_mutex_unlock(&cluster->lock);
-	for (size_t i = 0; i < out->count; i++) {
-		struct ary_cluster_member *member = &out->members[i];
-
-		snprintf(member->address, sizeof(member->address), "%s",
-			 ary_peers_name(cluster->peers, member_peers[i]));
-		member->is_connected = i == out->self ||
-				       ary_peers_is_connected(cluster->peers, member_peers[i]);
-	}
+	for (size_t i = 0; i < out->count; i++)
+		out->members[i].is_connected =
+			i == out->self || ary_peers_is_connected(cluster->peers, member_peers[i]);
 }
 
 const char *ary_cluster_unavailable_reason(struct ary_cluster *cluster)

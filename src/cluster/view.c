@@ -79,17 +79,18 @@ static void fill_members(struct ary_cluster *cluster, struct ary_view *view)
 	ary_raft_log_describe(atomic_load(&cluster->store), &log);
 	view->committed = log.committed;
 	for (size_t i = 0; i < log.members->count; i++) {
-		size_t peer = ary_peers_add(cluster->peers, log.members->all[i].address);
+		size_t peer;
 
-		if (peer != SIZE_MAX)
+		if (ary_peers_add(cluster->peers, log.members->all[i].address, &peer, NULL) ==
+		    ARY_OK)
 			view->ids[peer] = log.members->all[i].id;
 	}
 	for (size_t i = 0; i < members->count; i++) {
 		const struct ary_member *member = &members->all[i];
-		size_t peer = ary_peers_add(cluster->peers, member->address);
+		size_t peer;
 
 		view->voter_count += member->role == ARY_MEMBER_VOTER;
-		if (peer == SIZE_MAX)
+		if (ary_peers_add(cluster->peers, member->address, &peer, NULL) != ARY_OK)
 			continue;
 		view->ids[peer] = member->id;
 		view->match_seqs[peer] = ary_raft_match_seq(cluster->raft, member->id);
@@ -133,9 +134,11 @@ static void update_connections(struct ary_cluster *cluster, const struct ary_vie
 			       const struct ary_view *view)
 {
 	for (size_t peer = 0; peer < ary_peers_count(cluster->peers); peer++) {
-		/* Also connect to a non-member that knows this node as a member of its cluster.
-		 * That peer may have joined while this node was down. */
-		bool is_wanted = view->ids[peer] != 0 || is_known_at(cluster, peer) ||
+		/* Also answer a non-member that knows this node as a member of its cluster. That
+		 * peer may have joined while this node was down, or must learn of its removal. */
+		bool is_wanted = view->ids[peer] != 0 ||
+				 (is_known_at(cluster, peer) &&
+				  ary_peers_has_incoming(cluster->peers, peer)) ||
 				 ary_membership_is_adding(&cluster->membership, peer);
 
 		if (peer == cluster->options.peers.self)

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "base/check.h"
 #include "base/number.h"
 
 enum {
@@ -78,7 +79,7 @@ static void open_link(struct ary_peer_sender *sender)
 	sender->is_reconnecting = false;
 	uint64_t pause_ms = ary_max_u64(sender->retry_ms, RETRY_MS);
 	sender->retry_ms = link == NULL ? ary_min_u64(2 * pause_ms, RETRY_MS_MAX) : 0;
-	if (link == NULL && !sender->stopping)
+	if (link == NULL && !sender->is_paused && !sender->stopping)
 		(void)ary_cond_wait_ms(&sender->changed, &sender->lock, pause_ms);
 	ary_mutex_unlock(&sender->lock);
 }
@@ -103,12 +104,17 @@ static void close_link(struct ary_peer_sender *sender, bool is_broken)
 	handler->on_lost(handler->context, sender->to);
 }
 
+static bool must_close_locked(const struct ary_peer_sender *sender) ARY_REQUIRES(&sender->lock)
+{
+	return sender->must_reconnect || sender->is_paused || sender->stopping;
+}
+
 /* Waits for queued frames, and moves them to FRAMES, which must be empty. Returns false if the
  * caller must close the connection after it has sent FRAMES. */
 static bool take_pending(struct ary_peer_sender *sender, struct ary_outbox *frames)
 {
 	ary_mutex_lock(&sender->lock);
-	while (sender->pending.size == 0 && !sender->must_reconnect && !sender->stopping) {
+	while (sender->pending.size == 0 && !must_close_locked(sender)) {
 		if (!ary_cond_wait_ms(&sender->changed, &sender->lock, POLL_MS))
 			sender->must_reconnect = sender->must_reconnect ||
 						 ary_link_is_closed(sender->link);
@@ -116,18 +122,24 @@ static bool take_pending(struct ary_peer_sender *sender, struct ary_outbox *fram
 	struct ary_outbox empty = *frames;
 	*frames = sender->pending;
 	sender->pending = empty;
-	bool goes_on = !sender->must_reconnect && !sender->stopping;
+	bool goes_on = !must_close_locked(sender);
 	ary_mutex_unlock(&sender->lock);
 	return goes_on;
 }
 
-/* Waits while the sender is paused. False: the sender is stopping. */
+/* False: the sender is paused or stopping. The thread must then end, and not take the lock
+ * again. */
 static bool may_connect(struct ary_peer_sender *sender)
 {
 	ary_mutex_lock(&sender->lock);
-	while (sender->is_paused && !sender->stopping)
-		ary_cond_wait(&sender->changed, &sender->lock);
-	bool goes_on = !sender->stopping;
+	bool goes_on = !sender->is_paused && !sender->stopping;
+	if (!goes_on) {
+		lose_pending_locked(sender);
+		ary_outbox_release(&sender->pending);
+		sender->is_reconnecting = false;
+		sender->has_ended = true;
+		ary_cond_signal(&sender->changed);
+	}
 	ary_mutex_unlock(&sender->lock);
 	return goes_on;
 }
@@ -151,10 +163,6 @@ static void run_sender(void *context)
 		ary_outbox_clear(&frames);
 	}
 	ary_outbox_release(&frames);
-	ary_mutex_lock(&sender->lock);
-	sender->has_ended = true;
-	ary_cond_signal(&sender->changed);
-	ary_mutex_unlock(&sender->lock);
 }
 
 bool ary_peer_sender_send(struct ary_peer_sender *sender, struct ary_bytes frames,
@@ -198,15 +206,37 @@ void ary_peer_sender_resend_hello(struct ary_peer_sender *sender)
 	ary_mutex_unlock(&sender->lock);
 }
 
+static enum ary_status start_thread_locked(struct ary_peer_sender *sender, struct ary_error *err)
+	ARY_REQUIRES(&sender->lock)
+{
+	sender->has_ended = false;
+	sender->retry_ms = 0;
+	return ary_thread_start(&sender->thread, "peer-out", run_sender, sender, err);
+}
+
 void ary_peer_sender_pause(struct ary_peer_sender *sender, bool is_paused)
 {
 	ary_mutex_lock(&sender->lock);
 	if (sender->is_paused != is_paused) {
 		sender->is_paused = is_paused;
-		sender->must_reconnect = is_paused && sender->link != NULL;
 		ary_cond_signal(&sender->changed);
 	}
+	if (sender->has_ended)
+		ary_thread_join(&sender->thread);
+	/* If the thread cannot start, the peer is unreachable until the next call. */
+	if (!is_paused && !sender->thread.running)
+		(void)start_thread_locked(sender, NULL);
 	ary_mutex_unlock(&sender->lock);
+}
+
+bool ary_peer_sender_is_idle(struct ary_peer_sender *sender)
+{
+	ary_mutex_lock(&sender->lock);
+	if (sender->has_ended)
+		ary_thread_join(&sender->thread);
+	bool is_idle = sender->is_paused && !sender->thread.running;
+	ary_mutex_unlock(&sender->lock);
+	return is_idle;
 }
 
 void ary_peer_sender_check(struct ary_peer_sender *sender)
@@ -220,29 +250,34 @@ void ary_peer_sender_check(struct ary_peer_sender *sender)
 	ary_mutex_unlock(&sender->lock);
 }
 
-enum ary_status ary_peer_sender_start(struct ary_peer_sender *sender,
-				      const struct ary_peers_options *options, size_t to,
-				      const char *name, const struct ary_address *address,
-				      struct ary_error *err)
+void ary_peer_sender_init(struct ary_peer_sender *sender, const struct ary_peers_options *options,
+			  size_t to)
 {
-	sender->options = options;
-	sender->to = to;
-	sender->address = *address;
-	snprintf(sender->name, sizeof(sender->name), "%s", name);
+	*sender = (struct ary_peer_sender){.options = options, .to = to, .is_paused = true};
 	ary_mutex_init(&sender->lock);
 	ary_cond_init(&sender->changed);
-	if (to == options->self)
-		return ARY_OK;
-	enum ary_status status =
-		ary_thread_start(&sender->thread, "peer-out", run_sender, sender, err);
-	if (status != ARY_OK) {
-		ary_cond_release(&sender->changed);
-		ary_mutex_release(&sender->lock);
+}
+
+enum ary_status ary_peer_sender_start(struct ary_peer_sender *sender, const char *name,
+				      const struct ary_address *address, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+
+	ary_mutex_lock(&sender->lock);
+	ARY_CHECK(!sender->thread.running);
+	sender->address = *address;
+	sender->has_lost_frames = false;
+	if (sender->to != sender->options->self)
+		status = start_thread_locked(sender, err);
+	if (status == ARY_OK) {
+		snprintf(sender->name, sizeof(sender->name), "%s", name);
+		sender->is_paused = false;
 	}
+	ary_mutex_unlock(&sender->lock);
 	return status;
 }
 
-void ary_peer_sender_stop(struct ary_peer_sender *sender)
+void ary_peer_sender_release(struct ary_peer_sender *sender)
 {
 	ary_mutex_lock(&sender->lock);
 	sender->stopping = true;

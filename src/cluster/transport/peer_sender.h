@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* The outgoing connection to one peer, and the thread that sends on it. The thread reconnects
- * whenever the connection breaks.
+ * whenever the connection breaks. A paused sender gives back its thread, socket and buffers, and
+ * can then be started for another peer.
  *
- * Threads: any, after the start and before the stop. */
+ * Threads: any, between the init and the release. */
 #ifndef ARY_CLUSTER_TRANSPORT_PEER_SENDER_H
 #define ARY_CLUSTER_TRANSPORT_PEER_SENDER_H
 
@@ -12,11 +13,11 @@
 
 struct ary_peer_sender {
 	const struct ary_peers_options *options;
-	size_t to; /* the peer's index */
-	char name[ARY_MEMBER_ADDRESS_BYTES];
+	size_t to;			     /* the peer's index */
+	char name[ARY_MEMBER_ADDRESS_BYTES]; /* empty: no peer has this index */
 	struct ary_address address;
-	struct ary_thread thread;
 	struct ary_mutex lock; /* guards the fields below */
+	struct ary_thread thread;
 	struct ary_cond changed;
 	struct ary_outbox pending;
 	struct ary_link *link; /* NULL: not connected */
@@ -30,17 +31,24 @@ struct ary_peer_sender {
 	bool has_lost_frames; /* frames were lost, and the peer has not been told yet */
 	bool is_paused;	      /* do not connect to the peer for now */
 	bool stopping;
-	bool has_ended; /* the thread has finished */
+	bool has_ended; /* the thread has finished, so joining it does not wait */
 };
 
-/* Starts the thread that connects to peer TO, unless TO is this node. SENDER must be all zero.
- * Borrows OPTIONS. After a failure, there is nothing to stop. */
+/* Makes SENDER the idle sender of the peer index TO. Borrows OPTIONS. */
+void ary_peer_sender_init(struct ary_peer_sender *sender, const struct ary_peers_options *options,
+			  size_t to);
+/* Waits for the thread, which may first send its last frames. */
+void ary_peer_sender_release(struct ary_peer_sender *sender);
+
+/* Gives the idle SENDER to the node NAME, and starts to connect, unless that is this node. After a
+ * failure, SENDER is still idle. */
 ARY_MUST_CHECK enum ary_status ary_peer_sender_start(struct ary_peer_sender *sender,
-						     const struct ary_peers_options *options,
-						     size_t to, const char *name,
+						     const char *name,
 						     const struct ary_address *address,
 						     struct ary_error *err);
-void ary_peer_sender_stop(struct ary_peer_sender *sender);
+
+/* Whether SENDER is paused, and its thread has ended. Does not wait for the network. */
+bool ary_peer_sender_is_idle(struct ary_peer_sender *sender);
 
 /* Queues frames for the peer: SHARED, or the bytes FRAMES if SHARED is NULL. See ary_peers_send. */
 bool ary_peer_sender_send(struct ary_peer_sender *sender, struct ary_bytes frames,

@@ -41,14 +41,14 @@ struct incoming {
 struct ary_peers {
 	struct ary_peers_options options;
 	struct ary_peer_sender outgoing[ARY_PEERS_MAX];
-	_Atomic size_t count; /* number of known peers; their names and addresses never change */
+	_Atomic size_t count; /* above the highest peer index that was ever in use */
 	int listen_fd;
 	struct ary_poller sockets;
 	struct ary_thread acceptor;
 	/* Serializes the handling of HELLO frames, so that the HELLO of a peer's newest connection
-	 * wins. */
+	 * wins. Also keeps a peer from connecting while it is being forgotten. */
 	struct ary_mutex hello_lock;
-	struct ary_mutex lock; /* guards the rest */
+	struct ary_mutex lock; /* guards the rest, and changes of the names in `outgoing` */
 	struct incoming *incoming;
 	size_t incoming_count;
 	uint64_t incoming_number;
@@ -59,6 +59,18 @@ struct ary_peers {
 static const struct ary_link_key *key_of(const struct ary_peers *peers)
 {
 	return peers->options.has_key ? &peers->options.key : NULL;
+}
+
+/* Returns the peer index of the node NAME; SIZE_MAX if it has none. The empty NAME finds a free
+ * index. */
+static size_t find_locked(const struct ary_peers *peers, const char *name)
+	ARY_REQUIRES(&peers->lock)
+{
+	for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++) {
+		if (strcmp(peers->outgoing[peer].name, name) == 0)
+			return peer;
+	}
+	return SIZE_MAX;
 }
 
 /* ---- Receiving ---- */
@@ -82,9 +94,9 @@ static bool read_frame(struct ary_link *link, uint32_t bytes_max, struct ary_fra
 	return true;
 }
 
-/* Logs that the unknown node NAME was refused, unless the previous refusal was for the same
- * name. */
-static void report_stranger(struct ary_peers *peers, const char *name)
+/* Logs that the unknown node NAME was refused, unless the previous refusal was for the same name.
+ * ERR says why the node got no peer index; NULL: the handler did not admit it. */
+static void report_stranger(struct ary_peers *peers, const char *name, const struct ary_error *err)
 {
 	char quoted[ARY_DIAG_QUOTED_BYTES];
 
@@ -92,7 +104,11 @@ static void report_stranger(struct ary_peers *peers, const char *name)
 	bool is_reported = strcmp(peers->stranger, name) == 0;
 	snprintf(peers->stranger, sizeof(peers->stranger), "%s", name);
 	ary_mutex_unlock(&peers->lock);
-	if (!is_reported)
+	if (is_reported)
+		return;
+	if (err != NULL)
+		ary_diag_failure(ARY_DIAG_WARN, "peer_refused", err);
+	else
 		ary_diag(ARY_DIAG_WARN, "stranger",
 			 "name=%s hint=\"that node is not a member; see 'aryavarth help cluster'\"",
 			 ary_diag_quote(name, quoted));
@@ -105,21 +121,20 @@ static size_t find_sender(struct ary_peers *peers, struct ary_wire *wire)
 	const struct ary_peers_handler *handler = &peers->options.handler;
 	struct ary_bytes name = ary_wire_text(wire);
 	char text[ARY_MEMBER_ADDRESS_BYTES];
-	size_t count = ary_peers_count(peers);
-	size_t from = 0;
+	struct ary_error err;
 
-	if (wire->is_bad || name.size >= sizeof(text))
+	if (wire->is_bad || name.size == 0 || name.size >= sizeof(text) || name.data[0] == '\0')
 		return SIZE_MAX;
 	memcpy(text, name.data, name.size);
 	text[name.size] = '\0';
-	while (from < count && strcmp(text, peers->outgoing[from].name) != 0)
-		from++;
-	if (from == count)
-		from = handler->admit(handler->context, wire->rest) ? ary_peers_add(peers, text)
-								    : SIZE_MAX;
+	ary_mutex_lock(&peers->lock);
+	size_t from = find_locked(peers, text);
+	ary_mutex_unlock(&peers->lock);
+	bool has_failed = from == SIZE_MAX && handler->admit(handler->context, wire->rest) &&
+			  ary_peers_add(peers, text, &from, &err) != ARY_OK;
 	if (from != SIZE_MAX && from != peers->options.self)
 		return from;
-	report_stranger(peers, text);
+	report_stranger(peers, text, has_failed ? &err : NULL);
 	return SIZE_MAX;
 }
 
@@ -133,14 +148,15 @@ static bool is_current(struct incoming *incoming)
 
 /* Handles BODY, the body of a HELLO frame: identifies the peer, and marks the peer's older
  * connections as superseded. Those stay open, because their last replies may still be in flight. */
-static bool handle_hello(struct incoming *incoming, struct ary_bytes body)
+static bool handle_hello_locked(struct incoming *incoming, struct ary_bytes body)
+	ARY_REQUIRES(&incoming->peers->hello_lock)
 {
 	struct ary_peers *peers = incoming->peers;
 	const struct ary_peers_handler *handler = &peers->options.handler;
 	struct ary_wire wire = {.rest = body};
 	size_t from = find_sender(peers, &wire);
 
-	if (wire.is_bad || from == SIZE_MAX)
+	if (from == SIZE_MAX)
 		return false;
 	ary_mutex_lock(&peers->lock);
 	for (struct incoming *other = peers->incoming; other != NULL; other = other->next) {
@@ -156,14 +172,20 @@ static bool handle_hello(struct incoming *incoming, struct ary_bytes body)
 	incoming->from = from;
 	ary_mutex_unlock(&peers->lock);
 	ary_peer_sender_check(&peers->outgoing[from]);
-	ary_mutex_lock(&peers->hello_lock);
 	bool is_newest = is_current(incoming);
 	bool goes_on = !is_newest ||
 		       handler->on_frame(handler->context, from, ARY_FRAME_HELLO, wire.rest);
 	ary_mutex_lock(&peers->lock);
 	incoming->has_hello = is_newest && goes_on;
 	ary_mutex_unlock(&peers->lock);
-	ary_mutex_unlock(&peers->hello_lock);
+	return goes_on;
+}
+
+static bool handle_hello(struct incoming *incoming, struct ary_bytes body)
+{
+	ary_mutex_lock(&incoming->peers->hello_lock);
+	bool goes_on = handle_hello_locked(incoming, body);
+	ary_mutex_unlock(&incoming->peers->hello_lock);
 	return goes_on;
 }
 
@@ -225,6 +247,8 @@ static void run_receiver(void *context)
 	incoming->has_ended = true;
 	ary_mutex_unlock(&peers->lock);
 	ary_link_close(link);
+	/* The acceptor joins this thread, which frees its stack. */
+	ary_wake_signal(&peers->sockets.wake);
 }
 
 /* Frees the incoming connections that have ended. With ALL, waits for the others and frees them,
@@ -360,41 +384,74 @@ const char *ary_peers_name(const struct ary_peers *peers, size_t peer)
 	return peers->outgoing[peer].name;
 }
 
-/* Gives the node NAME the next peer index, and starts its sender. */
-static enum ary_status add_peer(struct ary_peers *peers, const char *name,
-				const struct ary_address *address, struct ary_error *err)
+/* Gives the free index PEER to the node NAME, and starts its sender. */
+static enum ary_status start_peer(struct ary_peers *peers, size_t peer, const char *name,
+				  const struct ary_address *address, struct ary_error *err)
 {
-	size_t peer = ary_peers_count(peers);
-	enum ary_status status = ary_peer_sender_start(&peers->outgoing[peer], &peers->options,
-						       peer, name, address, err);
+	enum ary_status status = ary_peer_sender_start(&peers->outgoing[peer], name, address, err);
 
-	if (status == ARY_OK)
+	if (status == ARY_OK && peer >= ary_peers_count(peers))
 		atomic_store(&peers->count, peer + 1);
 	return status;
 }
 
-static size_t add_locked(struct ary_peers *peers, const char *name) ARY_REQUIRES(&peers->lock)
+/* Gives the lowest free index to the node NAME, which has none. */
+static enum ary_status add_locked(struct ary_peers *peers, const char *name, size_t *peer_out,
+				  struct ary_error *err) ARY_REQUIRES(&peers->lock)
 {
-	size_t count = ary_peers_count(peers);
+	size_t peer = find_locked(peers, "");
 	struct ary_address address;
 
-	for (size_t peer = 0; peer < count; peer++) {
-		if (strcmp(peers->outgoing[peer].name, name) == 0)
-			return peer;
-	}
-	if (count == ARY_PEERS_MAX || strlen(name) >= ARY_MEMBER_ADDRESS_BYTES ||
-	    ary_address_parse(name, &address, NULL) != ARY_OK || address.port == 0 ||
-	    add_peer(peers, name, &address, NULL) != ARY_OK)
-		return SIZE_MAX;
-	return count;
+	if (strlen(name) >= ARY_MEMBER_ADDRESS_BYTES ||
+	    ary_address_parse(name, &address, NULL) != ARY_OK || address.port == 0)
+		return ary_fail(err, ARY_INVALID, "%s is not HOST:PORT", name);
+	if (peer == SIZE_MAX)
+		return ary_fail(err, ARY_BUSY,
+				"no room for %s: a node has at most %d peers, including removed "
+				"nodes that still run; stop those",
+				name, ARY_PEERS_MAX - 1);
+	*peer_out = peer;
+	return start_peer(peers, peer, name, &address, err);
 }
 
-size_t ary_peers_add(struct ary_peers *peers, const char *name)
+enum ary_status ary_peers_add(struct ary_peers *peers, const char *name, size_t *peer_out,
+			      struct ary_error *err)
 {
 	ary_mutex_lock(&peers->lock);
-	size_t peer = add_locked(peers, name);
+	size_t peer = *name != '\0' ? find_locked(peers, name) : SIZE_MAX;
+	enum ary_status status = peer != SIZE_MAX ? ARY_OK : add_locked(peers, name, &peer, err);
 	ary_mutex_unlock(&peers->lock);
-	return peer;
+	if (status == ARY_OK)
+		*peer_out = peer;
+	return status;
+}
+
+/* Whether PEER is a node for which no thread sends or receives. */
+static bool has_left(struct ary_peers *peers, size_t peer)
+{
+	ary_mutex_lock(&peers->lock);
+	bool has_left = peers->outgoing[peer].name[0] != '\0' &&
+			ary_peer_sender_is_idle(&peers->outgoing[peer]);
+	for (const struct incoming *incoming = peers->incoming; incoming != NULL && has_left;
+	     incoming = incoming->next)
+		has_left = incoming->from != peer || incoming->has_ended;
+	ary_mutex_unlock(&peers->lock);
+	return has_left;
+}
+
+void ary_peers_forget(struct ary_peers *peers, size_t peer)
+{
+	const struct ary_peers_handler *handler = &peers->options.handler;
+
+	ary_mutex_lock(&peers->hello_lock);
+	if (has_left(peers, peer)) {
+		handler->on_forget(handler->context, peer);
+		ary_mutex_lock(&peers->lock);
+		if (peer >= peers->options.count)
+			peers->outgoing[peer].name[0] = '\0';
+		ary_mutex_unlock(&peers->lock);
+	}
+	ary_mutex_unlock(&peers->hello_lock);
 }
 
 /* ---- Start and stop ---- */
@@ -418,7 +475,7 @@ static enum ary_status start_threads(struct ary_peers *peers, struct ary_error *
 	enum ary_status status = ARY_OK;
 
 	for (size_t i = 0; status == ARY_OK && i < options->count; i++)
-		status = add_peer(peers, options->names[i], &options->addresses[i], err);
+		status = start_peer(peers, i, options->names[i], &options->addresses[i], err);
 	return status == ARY_OK
 		       ? ary_thread_start(&peers->acceptor, "peers", run_acceptor, peers, err)
 		       : status;
@@ -432,6 +489,8 @@ enum ary_status ary_peers_start(const struct ary_peers_options *options, struct 
 	peers->options = *options;
 	ary_mutex_init(&peers->lock);
 	ary_mutex_init(&peers->hello_lock);
+	for (size_t i = 0; i < ARY_PEERS_MAX; i++)
+		ary_peer_sender_init(&peers->outgoing[i], &peers->options, i);
 	enum ary_status status = listen_to_all(peers, err);
 	if (status != ARY_OK) {
 		peers->listen_fd = -1;
@@ -497,8 +556,8 @@ void ary_peers_stop(struct ary_peers *peers)
 	ary_thread_join(&peers->acceptor);
 	/* The receiving threads queue replies, so stop them before the senders. */
 	reap(peers, true);
-	for (size_t i = 0; i < ary_peers_count(peers); i++)
-		ary_peer_sender_stop(&peers->outgoing[i]);
+	for (size_t i = 0; i < ARY_PEERS_MAX; i++)
+		ary_peer_sender_release(&peers->outgoing[i]);
 	if (peers->sockets.fd >= 0)
 		ary_poller_release(&peers->sockets);
 	ary_net_close(peers->listen_fd);

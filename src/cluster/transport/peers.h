@@ -8,11 +8,11 @@
  * - Frames on one connection arrive in order. Frames can be lost when a connection breaks, and the
  *   transport never resends them.
  * - Sending only queues a frame, and never waits for the network.
- * - Each node, this one included, has a *peer index*. It keeps that index as long as this process
- *   runs, even after it has left the cluster.
+ * - Each node, this one included, has a *peer index*. A node of --peers keeps its index as long as
+ *   this process runs. The index of any other node is free for reuse after ary_peers_forget.
  *
  * Threads: any may send. The handler's functions are called on the threads of the connections.
- * Limits: ARY_PEERS_MAX. Up to 96 MiB are queued for each peer. */
+ * Limits: ARY_PEERS_MAX peers at a time. Up to 96 MiB are queued for each peer. */
 #ifndef ARY_CLUSTER_TRANSPORT_PEERS_H
 #define ARY_CLUSTER_TRANSPORT_PEERS_H
 
@@ -46,6 +46,9 @@ struct ary_peers_handler {
 	void (*serve_copy)(void *context, struct ary_link *link, struct ary_bytes body);
 	/* A connection to or from peer TO has closed, so frames may have been lost. */
 	void (*on_lost)(void *context, size_t to);
+	/* Called by ary_peers_forget, on its thread: drops all state about PEER. No other function
+	 * of the handler runs for PEER meanwhile. */
+	void (*on_forget)(void *context, size_t peer);
 };
 
 struct ary_peers_options {
@@ -80,21 +83,27 @@ bool ary_peers_send(struct ary_peers *peers, size_t to, struct ary_bytes frames)
 /* As ary_peers_send, but takes a reference to SHARED instead of copying large frames. */
 bool ary_peers_send_shared(struct ary_peers *peers, size_t to, struct ary_shared_frames *shared);
 
-/* Returns how many peer indexes are in use. */
+/* Returns a number above all peer indexes that are in use. A lower index may be free: it then
+ * behaves as a paused peer with an empty name. */
 size_t ary_peers_count(const struct ary_peers *peers);
 
-/* Each returns the address of PEER: parsed, or as the text HOST:PORT. Borrowed as long as PEERS
- * lives. */
+/* Each returns the address of PEER: parsed, or as the text HOST:PORT. Borrowed until PEER is
+ * forgotten. */
 const struct ary_address *ary_peers_address(const struct ary_peers *peers, size_t peer);
 const char *ary_peers_name(const struct ary_peers *peers, size_t peer);
 
-/* Returns the peer index of the node NAME, and assigns one if it has none yet. SIZE_MAX if NAME is
- * not HOST:PORT, or there are too many peers. */
-size_t ary_peers_add(struct ary_peers *peers, const char *name);
+/* Sets *PEER_OUT to the peer index of the node NAME, and assigns one if it has none yet. INVALID:
+ * NAME is not HOST:PORT. BUSY: no index is free. Also the errors of ary_thread_start. */
+ARY_MUST_CHECK enum ary_status ary_peers_add(struct ary_peers *peers, const char *name,
+					     size_t *peer_out, struct ary_error *err);
 
-/* With IS_PAUSED, closes the outgoing connection to PEER and stops reconnecting; without it,
- * resumes. PEER can still connect to this node. */
+/* With IS_PAUSED, closes the outgoing connection to PEER and ends its thread; without it, resumes.
+ * PEER can still connect to this node, and must not be this node. */
 void ary_peers_pause(struct ary_peers *peers, size_t peer, bool is_paused);
+
+/* If PEER is paused and all its connections have ended, calls `on_forget` and frees the index.
+ * Otherwise does nothing, so call it again later. Threads: the one that adds and pauses peers. */
+void ary_peers_forget(struct ary_peers *peers, size_t peer);
 
 /* Call this if a reply to peer TO could not be sent. Reconnects and tells the peer, so that it does
  * not wait for the reply. */

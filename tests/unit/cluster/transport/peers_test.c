@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a node receives every frame of a peer whole, up to the size limit of frames. Replies
- * survive if a connection is renewed, and a node hears of those that are lost. */
+ * survive if a connection is renewed, and a node hears of those that are lost. The index of a
+ * peer that has left is reused. */
 /* Tier: tsan */
 #include <stdatomic.h>
 #include <stdio.h>
@@ -22,6 +23,7 @@ struct node {
 	_Atomic size_t bytes;  /* of the last frame that came */
 	_Atomic size_t losses; /* how often it heard that replies are lost */
 	_Atomic size_t replies;
+	size_t forgotten;  /* how many peers it has forgotten */
 	_Atomic int stage; /* see replies_end_before_the_connections */
 };
 
@@ -87,13 +89,21 @@ static void lost(void *context, size_t to)
 	(void)to;
 }
 
+static void forget(void *context, size_t peer)
+{
+	struct node *node = context;
+
+	(void)peer;
+	node->forgotten++;
+}
+
 /* The options of node SELF. Each process has addresses of its own. */
 static struct ary_peers_options options_of(struct node *node, size_t self)
 {
 	struct ary_peers_options options = {
 		.count = NODES,
 		.self = self,
-		.handler = {node, make_hello, welcome, take, copy, lost},
+		.handler = {node, make_hello, welcome, take, copy, lost, forget},
 	};
 	unsigned id = (unsigned)getpid();
 
@@ -306,4 +316,78 @@ TEST(a_peer_that_fails_is_retried_with_backoff)
 	assert_true(ary_monotonic_ms(ary_env_posix()) - begun_ms >= PAUSES_MS);
 	ary_peers_stop(node.peers);
 	ary_net_close(listen_fd);
+}
+
+/* ---- Peers that come and go ---- */
+
+/* Adds the peer NUMBER, which does not run. */
+static enum ary_status add_absent(struct node *node, unsigned number, size_t *peer_out,
+				  struct ary_error *err)
+{
+	char name[ARY_MEMBER_ADDRESS_BYTES];
+
+	snprintf(name, sizeof(name), "%.64s:%u", ary_peers_address(node->peers, 0)->host,
+		 7100 + number);
+	return ary_peers_add(node->peers, name, peer_out, err);
+}
+
+static void pause_and_forget(struct node *node, size_t peer)
+{
+	size_t before = node->forgotten;
+
+	ary_peers_pause(node->peers, peer, true);
+	for (int i = 0; i < PAUSE_MS * TRIES_MAX && node->forgotten == before; i++) {
+		ary_thread_sleep(1);
+		ary_peers_forget(node->peers, peer);
+	}
+	assert_int_equal(node->forgotten, before + 1);
+}
+
+TEST(a_full_table_says_so_until_a_peer_is_forgotten)
+{
+	struct node node = {.stage = STAGE_NONE};
+	struct ary_error err;
+	size_t peer;
+
+	start(&node, 0);
+	for (unsigned i = NODES; i < ARY_PEERS_MAX; i++)
+		assert_int_equal(add_absent(&node, i, &peer, NULL), ARY_OK);
+	for (unsigned i = ARY_PEERS_MAX; i < 3 * ARY_PEERS_MAX; i++) {
+		size_t former = NODES + i % (ARY_PEERS_MAX - NODES);
+
+		assert_int_equal(add_absent(&node, i, &peer, &err), ARY_BUSY);
+		assert_non_null(strstr(err.text, "at most 31 peers"));
+		pause_and_forget(&node, former);
+		assert_int_equal(ary_peers_add(node.peers, "", &peer, NULL), ARY_INVALID);
+		assert_int_equal(add_absent(&node, i, &peer, NULL), ARY_OK);
+		assert_int_equal(peer, former);
+	}
+	assert_int_equal(ary_peers_add(node.peers, "nowhere", &peer, &err), ARY_INVALID);
+	assert_non_null(strstr(err.text, "is not HOST:PORT"));
+	ary_peers_stop(node.peers);
+}
+
+TEST(a_peer_is_forgotten_only_when_paused_and_disconnected)
+{
+	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_NONE}};
+
+	start_both(nodes);
+	wait_for(&nodes[0].hellos, 1);
+	ary_peers_pause(nodes[0].peers, 1, true);
+	for (int i = 0; i < TRIES_MAX && ary_peers_has_incoming(nodes[1].peers, 0); i++)
+		ary_thread_sleep(PAUSE_MS);
+	assert_false(ary_peers_is_connected(nodes[0].peers, 1));
+	ary_peers_forget(nodes[0].peers, 1);
+	ary_peers_forget(nodes[1].peers, 0);
+	assert_int_equal(nodes[0].forgotten + nodes[1].forgotten, 0);
+	ary_peers_pause(nodes[1].peers, 0, true);
+	pause_and_forget(&nodes[0], 1);
+
+	/* A node of --peers keeps its index, and can come back. */
+	ary_peers_pause(nodes[0].peers, 1, false);
+	for (int i = 0; i < TRIES_MAX && !ary_peers_is_connected(nodes[0].peers, 1); i++)
+		ary_thread_sleep(PAUSE_MS);
+	send_frame(nodes, 100);
+	for (size_t i = 0; i < NODES; i++)
+		ary_peers_stop(nodes[i].peers);
 }
