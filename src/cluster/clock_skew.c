@@ -70,10 +70,14 @@ bool ary_clock_skew_handle_reply(struct ary_cluster *cluster, size_t from, struc
 	 * harm, and no skew is assumed before it is certain. */
 	if ((clocks->known >> from & 1) == 0)
 		*offset_ms = clocks->offsets_ms[cluster->options.peers.self];
+	int64_t before_ms = *offset_ms;
 	if (*offset_ms < min_ms)
 		*offset_ms = min_ms;
 	if (*offset_ms > max_ms)
 		*offset_ms = max_ms;
+	if ((clocks->known >> from & 1) != 0 && llabs(*offset_ms - before_ms) >= ARY_CLOCK_OFF_MS)
+		clocks->stepped_ms[from] = now_ms;
+	clocks->sampled_ms[from] = sent_ms;
 	clocks->known |= UINT32_C(1) << from;
 	ary_mutex_unlock(&cluster->lock);
 	return true;
@@ -95,6 +99,7 @@ void ary_clock_skew_forget(struct ary_cluster *cluster, size_t peer)
 
 	ary_mutex_lock(&cluster->lock);
 	clocks->known &= others;
+	clocks->stepped_ms[peer] = 0;
 	ary_mutex_unlock(&cluster->lock);
 	clocks->reported &= others;
 	clocks->wrong &= others;
@@ -149,31 +154,60 @@ static void sample_own_clock(struct ary_cluster *cluster)
 			 !is_step(wall_ms - after_ms, clocks->offsets_ms[self])))
 		return;
 	ary_mutex_lock(&cluster->lock);
+	if (is_known && llabs(wall_ms - after_ms - clocks->offsets_ms[self]) >= ARY_CLOCK_OFF_MS)
+		clocks->stepped_ms[self] = (uint64_t)after_ms;
+	clocks->sampled_ms[self] = UINT64_MAX;
 	clocks->offsets_ms[self] = wall_ms - after_ms;
 	clocks->known |= UINT32_C(1) << self;
 	ary_mutex_unlock(&cluster->lock);
 }
 
-/* Finds out which nodes have a wrong clock, and chooses the clock that the store uses. That is this
- * node's own clock. If it is wrong, the store follows a voter whose clock is right. */
-static void choose_store_clock(struct ary_cluster *cluster, const struct ary_view *view)
+static bool agree(int64_t a_ms, int64_t b_ms)
+{
+	return llabs(a_ms - b_ms) <= SKEW_MS_MAX;
+}
+
+/* Returns the peers whose samples count. A sample does not count if it agrees with a clock that has
+ * stepped since: the sampled clock may have changed too, so it cannot confirm that step. */
+static uint32_t find_usable(const struct ary_clock_skew *clocks)
+{
+	uint32_t usable = clocks->known;
+
+	for (size_t stepped = 0; stepped < ARY_PEERS_MAX; stepped++) {
+		for (size_t peer = 0; clocks->stepped_ms[stepped] != 0 && peer < ARY_PEERS_MAX;
+		     peer++) {
+			if (peer != stepped &&
+			    clocks->sampled_ms[peer] <= clocks->stepped_ms[stepped] &&
+			    agree(clocks->offsets_ms[peer], clocks->offsets_ms[stepped]))
+				usable &= ~(UINT32_C(1) << peer);
+		}
+	}
+	return usable;
+}
+
+int64_t ary_clock_skew_choose(struct ary_cluster *cluster, uint32_t voters, int voter_count)
 {
 	struct ary_clock_skew *clocks = &cluster->clocks;
-	size_t peer = cluster->options.peers.self;
+	size_t self = cluster->options.peers.self;
+	size_t peer = self;
 
+	sample_own_clock(cluster);
 	ary_mutex_lock(&cluster->lock);
-	clocks->wrong = ary_clock_skew_find_wrong(clocks->offsets_ms, clocks->known, view->voters,
-						  view->voter_count);
-	uint32_t good = clocks->known & view->voters & ~clocks->wrong;
-	if ((clocks->wrong >> peer & 1) != 0 && good != 0) {
-		for (peer = 0; (good >> peer & 1) == 0;)
-			peer++;
-	}
+	uint32_t usable = find_usable(clocks) & voters;
+	clocks->wrong = ary_clock_skew_find_wrong(clocks->offsets_ms, usable, voters, voter_count);
+	uint32_t good = usable & ~clocks->wrong;
+	if ((clocks->wrong >> self & 1) != 0 && good != 0)
+		peer = (size_t)__builtin_ctz(good);
 	int64_t offset_ms = clocks->offsets_ms[peer];
+	int agreeing = __builtin_popcount(usable) - count_apart(clocks->offsets_ms, usable, peer);
 	ary_mutex_unlock(&cluster->lock);
-	if (is_step(offset_ms, clocks->store_offset_ms))
+	bool has_quorum = 2 * agreeing > voter_count;
+	bool is_unconfirmed_step = peer == self && clocks->had_quorum && !has_quorum &&
+				   !agree(offset_ms, clocks->store_offset_ms);
+	clocks->had_quorum = clocks->had_quorum || has_quorum;
+	if (!is_unconfirmed_step && is_step(offset_ms, clocks->store_offset_ms))
 		clocks->store_offset_ms = offset_ms;
-	ary_raft_log_set_clock(atomic_load(&cluster->store), (uint64_t)clocks->store_offset_ms);
+	return clocks->store_offset_ms;
 }
 
 /* ---- Log messages ---- */
@@ -220,8 +254,10 @@ void ary_clock_skew_tick(struct ary_cluster *cluster, uint64_t now_ms)
 	if (now_ms < clocks->due_ms)
 		return;
 	clocks->due_ms = now_ms + PROBE_MS;
-	sample_own_clock(cluster);
 	ary_cluster_view(cluster, &view);
+	ary_raft_log_set_clock(atomic_load(&cluster->store),
+			       (uint64_t)ary_clock_skew_choose(cluster, view.voters,
+							       view.voter_count));
 	for (size_t peer = 0; peer < ary_peers_count(cluster->peers); peer++) {
 		if (view.ids[peer] == 0 || peer == cluster->options.peers.self)
 			continue;
@@ -230,6 +266,5 @@ void ary_clock_skew_tick(struct ary_cluster *cluster, uint64_t now_ms)
 		if (ary_cluster_is_reachable(cluster, peer))
 			send_probe(cluster, peer, now_ms);
 	}
-	choose_store_clock(cluster, &view);
 	report_own(cluster, before);
 }

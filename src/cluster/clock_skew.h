@@ -7,7 +7,8 @@
  * the round-trip time. Earlier program versions do not reply.
  *
  * All offsets are relative to this node's monotonic clock, which cannot be set. So the node notices
- * at once if its own wall clock was set wrong, and the store does not use that time.
+ * at once if its own wall clock was set wrong, and the store does not use that time. A step is
+ * confirmed only by samples that are newer than the step.
  *
  * Threads: any, except ary_clock_skew_tick. */
 #ifndef ARY_CLUSTER_CLOCK_SKEW_H
@@ -25,6 +26,10 @@ struct ary_clock_skew {
 	/* Guarded by the cluster's lock: */
 	/* for each peer: the peer's wall clock minus this node's monotonic clock */
 	int64_t offsets_ms[ARY_PEERS_MAX];
+	/* for each peer, by this node's monotonic clock: when its last answered probe was sent */
+	uint64_t sampled_ms[ARY_PEERS_MAX];
+	/* likewise: when its clock was last seen to step by a second or more; 0: never */
+	uint64_t stepped_ms[ARY_PEERS_MAX];
 	uint32_t known; /* bit mask of the peers whose offset is known */
 	/* Commit thread only: */
 	uint64_t due_ms; /* when to probe again */
@@ -34,11 +39,18 @@ struct ary_clock_skew {
 	int64_t store_offset_ms; /* the store's time minus our monotonic clock */
 	uint32_t reported;	 /* bit mask of the peers whose skew was logged */
 	uint32_t wrong;		 /* bit mask of the voters whose clock is wrong */
+	bool had_quorum;	 /* a quorum of clocks has once agreed with the store's time */
 };
 
 /* Probes the other nodes, finds out which clocks are wrong, and logs any change. Threads: the
  * commit thread. */
 void ary_clock_skew_tick(struct ary_cluster *cluster, uint64_t now_ms);
+
+/* Finds the wrong clocks among VOTERS, and returns the store's time minus the monotonic clock. That
+ * time is this node's, or a correct voter's if this node's clock is wrong. If this node's clock has
+ * stepped by over a minute, and no quorum confirms the step, the store's time goes on as before.
+ * Threads: the commit thread. */
+int64_t ary_clock_skew_choose(struct ary_cluster *cluster, uint32_t voters, int voter_count);
 
 /* Each handles the BODY of a frame from peer FROM: a clock probe, or the reply to one. False: BODY
  * is invalid. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a node knows the skew between its clock and those of its peers as exactly as their
- * replies allow, and which clocks are wrong, as long as most agree. */
+ * replies allow, and which clocks are wrong, as long as most agree. No sample confirms a later
+ * step of a clock. */
 /* Tier: asan */
 #include <stdlib.h>
 
@@ -120,6 +121,100 @@ TEST(impossible_replies_change_nothing)
 		expect_ahead(node, 0, 0);
 		assert_int_equal(node->cluster->clocks.known, 1);
 	}
+}
+
+/* ---- Steps ---- */
+
+enum { THIRD = 2, PROBE_MS = 200 };
+
+/* The true time is this far from the monotonic clock. */
+static const int64_t EPOCH_MS = INT64_C(1800000000000);
+
+static uint64_t time_at(struct node *node, int hours)
+{
+	return ary_monotonic_ms(&node->sim.env) + (uint64_t)(EPOCH_MS + (int64_t)hours * HOUR_MS);
+}
+
+/* PEER answers a probe with a clock that is HOURS ahead of the true time. */
+static void hear(struct node *node, size_t peer, int hours)
+{
+	struct ary_buf body = {0};
+
+	assert_true(ary_wire_put_number(&body, ary_monotonic_ms(&node->sim.env)) &&
+		    ary_wire_put_number(&body, time_at(node, hours)));
+	assert_true(ary_clock_skew_handle_reply(node->cluster, peer, ary_buf_view(&body)));
+	ary_buf_release(&body);
+}
+
+/* A tick among three voters, with this node's clock HOURS ahead. Returns by how many hours the
+ * store's time is ahead. */
+static int64_t tick(struct node *node, int hours)
+{
+	atomic_fetch_add(&node->sim.monotonic_ns, (uint64_t)PROBE_MS * 1000000);
+	atomic_store(&node->sim.wall_ms, time_at(node, hours));
+	return (ary_clock_skew_choose(node->cluster, 7, 3) - EPOCH_MS + 1000) / HOUR_MS;
+}
+
+/* Only the clock of OTHER is wrong, by HOURS. */
+static void begin_with_wrong_peer(struct node *node, int hours)
+{
+	node->cluster->clocks.known = 0;
+	assert_int_equal(tick(node, 0), 0);
+	hear(node, OTHER, hours);
+	hear(node, THIRD, 0);
+	assert_int_equal(tick(node, 0), 0);
+	assert_int_equal(node->cluster->clocks.wrong, 1 << OTHER);
+}
+
+/* OTHER is silent: dead, cut off, or corrected a moment ago. */
+TEST(an_old_sample_does_not_confirm_a_step)
+{
+	struct node *node = *state;
+
+	begin_with_wrong_peer(node, 5);
+	for (int i = 0; i < 3; i++) {
+		assert_int_equal(tick(node, 5), 0);
+		assert_int_equal(node->cluster->clocks.wrong, 0);
+		hear(node, THIRD, 0);
+	}
+	hear(node, OTHER, 0);
+	assert_int_equal(tick(node, 5), 0);
+	/* The correction of OTHER is a step too, which a newer sample must confirm. */
+	hear(node, THIRD, 0);
+	assert_int_equal(tick(node, 5), 0);
+	assert_int_equal(node->cluster->clocks.wrong, 1);
+}
+
+TEST(an_old_sample_does_not_confirm_the_step_of_a_peer)
+{
+	struct node *node = *state;
+
+	begin_with_wrong_peer(node, 5);
+	hear(node, THIRD, 5);
+	assert_int_equal(tick(node, 0), 0);
+	assert_int_equal(node->cluster->clocks.wrong, 0);
+}
+
+TEST(a_step_waits_for_a_quorum_of_new_samples)
+{
+	struct node *node = *state;
+
+	begin_with_wrong_peer(node, 10);
+	assert_int_equal(tick(node, 5), 0);
+	assert_int_equal(tick(node, 5), 0);
+	hear(node, OTHER, 5);
+	assert_int_equal(tick(node, 5), 5);
+}
+
+TEST(the_sample_of_a_former_member_is_dropped)
+{
+	struct node *node = *state;
+
+	begin_with_wrong_peer(node, 5);
+	ary_clock_skew_forget(node->cluster, OTHER);
+	assert_int_equal(tick(node, 0), 0);
+	assert_int_equal(node->cluster->clocks.wrong, 0);
+	expect_ahead(node, 0, 0);
 }
 
 /* ---- Who is right ---- */
