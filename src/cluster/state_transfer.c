@@ -423,8 +423,8 @@ enum ary_status ary_cluster_copy_from(struct ary_cluster *cluster, size_t from, 
 	struct copy copy = {.cluster = cluster, .err = err};
 	uint64_t begun_ms = ary_monotonic_ms(cluster->options.env);
 	enum ary_status status = ary_link_connect(ary_peers_address(cluster->peers, from),
-						  peers->has_key ? &peers->key : NULL,
-						  CONNECT_TIMEOUT_MS, &copy.link, err);
+						  &peers->keys, CONNECT_TIMEOUT_MS, &copy.link,
+						  err);
 
 	if (status != ARY_OK)
 		return status;

@@ -13,6 +13,7 @@
 #include <sys/time.h>
 
 #include "base/alloc.h"
+#include "base/bytes.h"
 #include "base/check.h"
 
 #ifdef ARY_HAS_CLUSTER
@@ -35,6 +36,7 @@ enum { PAUSE_MS_MAX = 30000 };
 
 struct ary_link {
 	int fd;
+	bool has_timed_out; /* in the handshake */
 #ifdef ARY_HAS_CLUSTER
 	gnutls_session_t session; /* NULL: not encrypted */
 	gnutls_psk_client_credentials_t client;
@@ -161,8 +163,8 @@ static int set_credentials(struct ary_link *link, bool is_client)
 			 : code;
 }
 
-static enum ary_status begin_encryption(struct ary_link *link, const struct ary_link_key *key,
-					bool is_client, uint64_t timeout_ms, struct ary_error *err)
+/* Prepares the TLS session of LINK, without a transport. Returns a code of GnuTLS. */
+static int open_session(struct ary_link *link, const struct ary_link_key *key, bool is_client)
 {
 	unsigned role = is_client ? GNUTLS_CLIENT : GNUTLS_SERVER;
 	int code = gnutls_init(&link->session, role | GNUTLS_NO_TICKETS | GNUTLS_NO_SIGNAL);
@@ -172,9 +174,18 @@ static enum ary_status begin_encryption(struct ary_link *link, const struct ary_
 		code = gnutls_priority_set_direct(link->session, priority, NULL);
 	if (code == 0)
 		code = set_credentials(link, is_client);
+	if (code == 0)
+		gnutls_session_set_ptr(link->session, link);
+	return code;
+}
+
+static enum ary_status begin_encryption(struct ary_link *link, const struct ary_link_key *key,
+					bool is_client, uint64_t timeout_ms, struct ary_error *err)
+{
+	int code = open_session(link, key, is_client);
+
 	if (code != 0)
 		return ary_fail(err, ARY_NO_MEMORY, "cannot encrypt: %s", gnutls_strerror(code));
-	gnutls_session_set_ptr(link->session, link);
 	gnutls_transport_set_int(link->session, link->fd);
 	gnutls_handshake_set_timeout(link->session, (unsigned)timeout_ms);
 	do
@@ -182,6 +193,7 @@ static enum ary_status begin_encryption(struct ary_link *link, const struct ary_
 	while (code < 0 && gnutls_error_is_fatal(code) == 0);
 	if (code == 0)
 		return ARY_OK;
+	link->has_timed_out = code == GNUTLS_E_TIMEDOUT;
 	/* Report a timeout or a closed connection as IO, not as a wrong key. To detect a close, ask
 	 * the socket, because GnuTLS has many different error codes for a truncated message. */
 	if (code == GNUTLS_E_TIMEDOUT || ary_link_is_closed(link))
@@ -201,6 +213,54 @@ static void release(struct ary_link *link)
 		gnutls_psk_free_client_credentials(link->client);
 	if (link->server != NULL)
 		gnutls_psk_free_server_credentials(link->server);
+}
+
+/* The transport of a trial handshake, which reads the bytes at CONTEXT, and cannot answer. */
+static ssize_t pull_peeked(gnutls_transport_ptr_t context, void *data, size_t size)
+{
+	struct ary_bytes *rest = context;
+
+	size = size < rest->size ? size : rest->size;
+	memcpy(data, rest->data, size);
+	*rest = ary_bytes_skip(*rest, size);
+	return (ssize_t)size;
+}
+
+static ssize_t refuse_push(gnutls_transport_ptr_t context, const void *data, size_t size)
+{
+	(void)context;
+	(void)data;
+	(void)size;
+	errno = EIO;
+	return -1;
+}
+
+/* Whether the client at FD has begun a handshake with KEY. Consumes no bytes. The PSK identity is
+ * the same for all keys, so only the binder in the ClientHello tells them apart. GnuTLS verifies
+ * the binder before it answers, so a trial handshake that tries to answer has the right key. */
+static bool offers_key(int fd, const struct ary_link_key *key)
+{
+	enum { HEAD_BYTES = 5, BODY_BYTES_MAX = 16384, HANDSHAKE = 22, MAJOR_VERSION = 3 };
+	uint8_t record[HEAD_BYTES + BODY_BYTES_MAX];
+	struct ary_link trial = {.fd = -1};
+
+	if (recv(fd, record, HEAD_BYTES, MSG_PEEK | MSG_WAITALL) != HEAD_BYTES ||
+	    record[0] != HANDSHAKE || record[1] != MAJOR_VERSION || record[2] == 0)
+		return false;
+	struct ary_bytes rest = {record, HEAD_BYTES + ((size_t)record[3] << 8 | record[4])};
+	if (rest.size > sizeof(record) ||
+	    recv(fd, record, rest.size, MSG_PEEK | MSG_WAITALL) != (ssize_t)rest.size)
+		return false;
+	int code = open_session(&trial, key, false);
+	if (code == 0) {
+		gnutls_transport_set_ptr(trial.session, &rest);
+		gnutls_transport_set_pull_function(trial.session, pull_peeked);
+		gnutls_transport_set_push_function(trial.session, refuse_push);
+		gnutls_handshake_set_timeout(trial.session, 0);
+		code = gnutls_handshake(trial.session);
+	}
+	release(&trial);
+	return code == GNUTLS_E_PUSH_ERROR;
 }
 
 /* Whether RESULT only means that GnuTLS wants to be called again. After a TLS key update, GnuTLS
@@ -258,6 +318,13 @@ static void release(struct ary_link *link)
 	(void)link;
 }
 
+static bool offers_key(int fd, const struct ary_link_key *key)
+{
+	(void)fd;
+	(void)key;
+	return false;
+}
+
 static ssize_t send_some(struct ary_link *link, const void *data, size_t size)
 {
 	return send(link->fd, data, size, MSG_NOSIGNAL);
@@ -272,40 +339,71 @@ static ssize_t receive_some(struct ary_link *link, void *data, size_t size)
 
 /* ---- Links ---- */
 
-static enum ary_status make_link(int fd, const struct ary_link_key *key, bool is_client,
-				 uint64_t timeout_ms, struct ary_link **out, struct ary_error *err)
+/* Returns an unencrypted link, owned. Takes FD. */
+static struct ary_link *create_link(int fd)
 {
 	struct ary_link *link = ARY_NEW(struct ary_link);
-	enum ary_status status = ARY_OK;
 
 	link->fd = fd;
 	set_options(fd);
-	if (key != NULL)
-		status = begin_encryption(link, key, is_client, timeout_ms, err);
+	return link;
+}
+
+/* Hands LINK (taken) to *OUT if STATUS, the result of its handshake, is OK. Returns STATUS. */
+static enum ary_status finish_link(struct ary_link *link, enum ary_status status,
+				   struct ary_link **out)
+{
 	if (status != ARY_OK) {
 		ary_link_close(link);
 		return status;
 	}
-	set_timeout(fd, SO_SNDTIMEO, SEND_TIMEOUT_MS);
+	set_timeout(link->fd, SO_SNDTIMEO, SEND_TIMEOUT_MS);
 	*out = link;
 	return ARY_OK;
 }
 
-enum ary_status ary_link_connect(const struct ary_address *address, const struct ary_link_key *key,
-				 uint64_t timeout_ms, struct ary_link **out, struct ary_error *err)
+enum ary_status ary_link_connect(const struct ary_address *address,
+				 const struct ary_link_keys *keys, uint64_t timeout_ms,
+				 struct ary_link **out, struct ary_error *err)
 {
-	int fd = -1;
-	enum ary_status status = open_socket(address, timeout_ms, &fd, err);
+	/* No encryption comes last, because it has no handshake that could show a refusal. */
+	const struct ary_link_key *choices[2] = {NULL, NULL};
+	size_t count = 0;
 
-	return status == ARY_OK ? make_link(fd, key, true, timeout_ms, out, err) : status;
+	if (keys->has_key)
+		choices[count++] = &keys->key;
+	if (keys->has_also)
+		choices[count++] = &keys->also;
+	count += !keys->has_key;
+	for (size_t i = 0;; i++) {
+		int fd = -1;
+		enum ary_status status = open_socket(address, timeout_ms, &fd, err);
+
+		if (status != ARY_OK)
+			return status;
+		struct ary_link *link = create_link(fd);
+		if (choices[i] != NULL)
+			status = begin_encryption(link, choices[i], true, timeout_ms, err);
+		if (status == ARY_OK || link->has_timed_out || i + 1 == count)
+			return finish_link(link, status, out);
+		ary_link_close(link);
+	}
 }
 
-enum ary_status ary_link_accept(int fd, const struct ary_link_key *key, uint64_t timeout_ms,
+enum ary_status ary_link_accept(int fd, const struct ary_link_keys *keys, uint64_t timeout_ms,
 				struct ary_link **out, struct ary_error *err)
 {
+	const struct ary_link_key *key = keys->has_key ? &keys->key : NULL;
+	struct ary_link *link = create_link(fd);
+
 	ary_net_set_blocking(fd);
 	set_timeout(fd, SO_RCVTIMEO, timeout_ms);
-	return make_link(fd, key, false, timeout_ms, out, err);
+	if (keys->has_also && offers_key(fd, &keys->also))
+		key = &keys->also;
+	return finish_link(link,
+			   key != NULL ? begin_encryption(link, key, false, timeout_ms, err)
+				       : ARY_OK,
+			   out);
 }
 
 enum ary_status ary_link_send(struct ary_link *link, const void *data, size_t size,

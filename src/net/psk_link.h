@@ -19,19 +19,30 @@ struct ary_link_key {
 	uint8_t bytes[ARY_LINK_KEY_BYTES];
 };
 
+/* The keys of a node. Two nodes connect if they have a key in common. Without `key`, a node also
+ * makes unencrypted links. */
+struct ary_link_keys {
+	bool has_key;
+	bool has_also;
+	struct ary_link_key key;
+	struct ary_link_key also; /* a second key, for a key rotation */
+};
+
 struct ary_link;
 
-/* Connects to ADDRESS. If KEY is NULL, the link is not encrypted. TIMEOUT_MS limits each attempt to
- * connect, and the handshake. The caller owns *OUT.
+/* Connects to ADDRESS. Tries `key` of KEYS, and `also` if the other side refuses that. Without
+ * `key`, tries `also`, and then no encryption. TIMEOUT_MS limits each attempt to connect, and each
+ * handshake. The caller owns *OUT.
  * After IO, the error text names the address and the reason. Fails with DENIED if the other side
  * has another key, or none. Fails with UNSUPPORTED if this program was built without GnuTLS. */
 ARY_MUST_CHECK enum ary_status ary_link_connect(const struct ary_address *address,
-						const struct ary_link_key *key, uint64_t timeout_ms,
-						struct ary_link **out, struct ary_error *err);
+						const struct ary_link_keys *keys,
+						uint64_t timeout_ms, struct ary_link **out,
+						struct ary_error *err);
 
 /* Makes a link of FD (taken, also after a failure), which ary_net_accept returned. Receives time
  * out after TIMEOUT_MS, until ary_link_clear_timeout. */
-ARY_MUST_CHECK enum ary_status ary_link_accept(int fd, const struct ary_link_key *key,
+ARY_MUST_CHECK enum ary_status ary_link_accept(int fd, const struct ary_link_keys *keys,
 					       uint64_t timeout_ms, struct ary_link **out,
 					       struct ary_error *err);
 

@@ -92,9 +92,9 @@ static enum ary_status read_text(const char *path, uint8_t *out, size_t *size_ou
 	return status;
 }
 
-/* Derives the cluster's shared key from the file PATH: the SHA-256 of its content. Leading and
+/* Derives a shared key from the file PATH of OPTION: the SHA-256 of its content. Leading and
  * trailing white space is ignored, because an editor or a secret store may add a newline. */
-static enum ary_status read_key(const char *path, struct ary_peers_options *peers,
+static enum ary_status read_key(const char *option, const char *path, struct ary_link_key *out,
 				struct ary_error *err)
 {
 	uint8_t text[KEY_TEXT_BYTES_MAX];
@@ -102,7 +102,7 @@ static enum ary_status read_key(const char *path, struct ary_peers_options *peer
 	enum ary_status status = read_text(path, text, &key.size, err);
 
 	if (status != ARY_OK)
-		return ary_error_wrap(err, status, "--peer-key %s", path);
+		return ary_error_wrap(err, status, "%s %s", option, path);
 	bool is_whole = key.size < KEY_TEXT_BYTES_MAX;
 	while (key.size > 0 && key.data[key.size - 1] <= ' ')
 		key.size--;
@@ -110,12 +110,11 @@ static enum ary_status read_key(const char *path, struct ary_peers_options *peer
 		key = ary_bytes_skip(key, 1);
 	if (!is_whole || key.size < KEY_TEXT_BYTES_MIN)
 		return ary_fail(err, ARY_INVALID,
-				"--peer-key %s: the file must have %d to %d characters; 'aryavarth "
+				"%s %s: the file must have %d to %d characters; 'aryavarth "
 				"cluster-key' makes one",
-				path, KEY_TEXT_BYTES_MIN, KEY_TEXT_BYTES_MAX - 1);
+				option, path, KEY_TEXT_BYTES_MIN, KEY_TEXT_BYTES_MAX - 1);
 	_Static_assert((int)ARY_LINK_KEY_BYTES == (int)ARY_SHA256_BYTES, "one hash is one key");
-	ary_sha256(key, peers->key.bytes);
-	peers->has_key = true;
+	ary_sha256(key, out->bytes);
 	return ARY_OK;
 }
 
@@ -170,9 +169,14 @@ enum ary_status ary_cluster_options_read(const struct ary_config *config,
 	enum ary_status status = read_names(config->peers, peers, err);
 	if (status == ARY_OK)
 		status = find_self(config->peer_address, peers, err);
+	peers->keys.has_key = *config->peer_key != '\0';
+	peers->keys.has_also = *config->peer_key_also != '\0';
+	if (status == ARY_OK && peers->keys.has_also)
+		status = read_key("--peer-key-also", config->peer_key_also, &peers->keys.also, err);
 	if (status == ARY_OK)
-		status = *config->peer_key != '\0' ? read_key(config->peer_key, peers, err)
-						   : check_loopback(peers, err);
+		status = peers->keys.has_key
+				 ? read_key("--peer-key", config->peer_key, &peers->keys.key, err)
+				 : check_loopback(peers, err);
 	if (status == ARY_OK)
 		*out = options;
 	return status;

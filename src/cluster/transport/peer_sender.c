@@ -59,9 +59,8 @@ static void open_link(struct ary_peer_sender *sender)
 	struct ary_buf hello = {0};
 	struct ary_error err;
 	bool tells_loss = false;
-	enum ary_status status = ary_link_connect(&sender->address,
-						  options->has_key ? &options->key : NULL,
-						  OPEN_TIMEOUT_MS, &link, &err);
+	enum ary_status status =
+		ary_link_connect(&sender->address, &options->keys, OPEN_TIMEOUT_MS, &link, &err);
 
 	if (status == ARY_OK && (!put_hello(sender, &hello, &tells_loss) ||
 				 ary_link_send(link, hello.data, hello.size, &err) != ARY_OK)) {

@@ -56,11 +56,6 @@ struct ary_peers {
 	bool stopping;
 };
 
-static const struct ary_link_key *key_of(const struct ary_peers *peers)
-{
-	return peers->options.has_key ? &peers->options.key : NULL;
-}
-
 /* Returns the peer index of the node NAME; SIZE_MAX if it has none. The empty NAME finds a free
  * index. */
 static size_t find_locked(const struct ary_peers *peers, const char *name)
@@ -229,7 +224,8 @@ static void run_receiver(void *context)
 	struct ary_link *link = NULL;
 	struct ary_error err;
 
-	if (ary_link_accept(incoming->fd, key_of(peers), OPEN_TIMEOUT_MS, &link, &err) != ARY_OK) {
+	if (ary_link_accept(incoming->fd, &peers->options.keys, OPEN_TIMEOUT_MS, &link, &err) !=
+	    ARY_OK) {
 		/* Log an I/O error only at debug level. An unreachable node is reported once
 		 * elsewhere, and should not cause a warning for each failed connection. */
 		ary_diag_failure(err.status == ARY_IO ? ARY_DIAG_DEBUG : ARY_DIAG_WARN,

@@ -57,8 +57,7 @@ struct ary_peers_options {
 	struct ary_address addresses[ARY_MEMBERS_MAX];
 	size_t count;
 	size_t self; /* this node's index */
-	bool has_key;
-	struct ary_link_key key;
+	struct ary_link_keys keys;
 	struct ary_peers_handler handler;
 };
 

@@ -19,7 +19,7 @@
 
 enum { TIMEOUT_MS = 20000 };
 
-static const struct ary_link_key key = {{1, 2, 3}};
+static const struct ary_link_keys keys = {true, true, {{4, 5, 6}}, {{1, 2, 3}}};
 
 /* The peer, which uses GnuTLS directly. */
 struct other {
@@ -73,9 +73,9 @@ TEST(a_link_goes_on_with_new_keys)
 
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
 	other.fd = fds[0];
-	open_session(&other, &key);
+	open_session(&other, &keys.also);
 	assert_int_equal(ary_thread_start(&thread, "other", run_other, &other, NULL), ARY_OK);
-	assert_int_equal(ary_link_accept(fds[1], &key, TIMEOUT_MS, &link, NULL), ARY_OK);
+	assert_int_equal(ary_link_accept(fds[1], &keys, TIMEOUT_MS, &link, NULL), ARY_OK);
 	assert_int_equal(ary_link_receive(link, words, 8, NULL), ARY_OK);
 	assert_string_equal(words, "old keys");
 	ary_thread_join(&thread);
@@ -99,7 +99,7 @@ TEST(another_key_is_refused)
 	other.fd = fds[0];
 	open_session(&other, &other_key);
 	assert_int_equal(ary_thread_start(&thread, "other", run_other, &other, NULL), ARY_OK);
-	assert_int_equal(ary_link_accept(fds[1], &key, TIMEOUT_MS, &link, &err), ARY_DENIED);
+	assert_int_equal(ary_link_accept(fds[1], &keys, TIMEOUT_MS, &link, &err), ARY_DENIED);
 	assert_non_null(strstr(err.text, "--peer-key"));
 	ary_thread_join(&thread);
 	assert_int_not_equal(other.code, 0);
@@ -118,7 +118,7 @@ static void expect_broken(const char *begin, size_t size)
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
 	assert_int_equal(write(fds[0], begin, size), size);
 	ary_net_close(fds[0]);
-	assert_int_equal(ary_link_accept(fds[1], &key, TIMEOUT_MS, &link, &err), ARY_IO);
+	assert_int_equal(ary_link_accept(fds[1], &keys, TIMEOUT_MS, &link, &err), ARY_IO);
 	assert_non_null(strstr(err.text, "broke off"));
 	assert_null(strstr(err.text, "--peer-key"));
 }
@@ -156,7 +156,9 @@ TEST(an_idle_link_survives_a_lost_packet)
 	int same_fd = dup(fd);
 	struct ary_link *link;
 
-	assert_int_equal(ary_link_accept(fd, NULL, TIMEOUT_MS, &link, NULL), ARY_OK);
+	assert_int_equal(ary_link_accept(fd, &(struct ary_link_keys){.has_key = false}, TIMEOUT_MS,
+					 &link, NULL),
+			 ARY_OK);
 	expect_second_keepalive(same_fd);
 	ary_link_allow_pauses(link);
 	expect_second_keepalive(same_fd);

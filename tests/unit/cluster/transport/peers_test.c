@@ -244,7 +244,8 @@ static struct ary_link *connect_by_hand(const struct ary_peers_options *options)
 {
 	struct ary_link *link;
 
-	assert_int_equal(ary_link_connect(&options->addresses[1], NULL, TRIES_MAX, &link, NULL),
+	assert_int_equal(ary_link_connect(&options->addresses[1], &options->keys, TRIES_MAX, &link,
+					  NULL),
 			 ARY_OK);
 	return link;
 }
@@ -304,7 +305,7 @@ TEST(a_peer_that_fails_is_retried_with_backoff)
 	int fd;
 
 	/* The peer behaves like a node without the key: it closes each connection. */
-	options.has_key = true;
+	options.keys.has_key = true;
 	assert_int_equal(ary_net_listen(&options.addresses[1], &listen_fd, &bound, NULL), ARY_OK);
 	ary_net_set_blocking(listen_fd);
 	assert_int_equal(ary_peers_start(&options, &node.peers, NULL), ARY_OK);

@@ -1,0 +1,63 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: by the manual's steps, a cluster gets its first peer key and then another, node by node
+# and under writes. A node may be killed or join between the steps. At the end the old key is
+# refused.
+# Tier: tsan
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck disable=SC2154 # set by shell.sh and cluster.sh
+
+old=$work/old.key
+new=$work/new.key
+"$aryavarth" cluster-key >"$old"
+"$aryavarth" cluster-key >"$new"
+writes=0
+
+write_at() {
+	writes=$((writes + 1))
+	check "write $writes" ask 201 -X PUT -d 1 "$(url_of "$1")/keys/k$writes"
+}
+
+# restart SIGNAL N ARGUMENT...: the other nodes take writes while node N is down. Then it does.
+restart() {
+	node=$2
+	stop "$1" "$node"
+	shift 2
+	write_at $((node % 3 + 1))
+	start "$node" "$@"
+	await_health
+	write_at "$node"
+}
+
+has_all() {
+	[ "$(curl -s "$1/keys/k[1-$writes]")" = "$(printf "%${writes}s" | tr ' ' 1)" ]
+}
+
+expect 2 serve --dir "$work/x" --peers "$peers" --peer-address "$host:7071" \
+	--peer-key-also /dev/null
+complained 'peer-key-also /dev/null: the file must have'
+
+start_all
+await_health
+for n in 1 2 3; do restart TERM $n --peer-key-also "$old"; done
+for n in 1 2 3; do restart TERM $n --peer-key "$old"; done
+
+for n in 1 2 3; do restart TERM $n --peer-key "$new" --peer-key-also "$old"; done
+restart KILL 2 --peer-key "$new" --peer-key-also "$old"
+# This node has only the second key of the others, and copies the store with it.
+start 4 --peers "$peers,$host:7074" --peer-key "$old"
+check "a node joins" wait_for change_members add "$host:7074" --copy --server "$url1"
+check "and has every write" wait_for has_all "$(url_of 4)"
+check "and leaves" wait_for change_members remove "$host:7074" --server "$url1"
+stop KILL 4
+for n in 1 2 3; do restart TERM $n --peer-key "$new"; done
+check "no write is lost" wait_for has_all "$url1"
+
+stop TERM 3
+start 3 --peer-key "$old"
+check "the old key is refused" wait_for grep -q event=peer_refused "$work/log1"
+check "its node cannot read" [ "$(curl -s -o /dev/null -w '%{http_code}' "$url3/keys/k1")" = 503 ]
+finish
