@@ -316,12 +316,14 @@ static void report_not_member_locked(const struct ary_cluster *cluster, size_t m
 }
 
 /* Forgets the admitted peers that have disconnected. A node may wait for a long time, while members
- * come and go. Releases the lock meanwhile. */
+ * come and go. The first ARY_MEMBERS_MAX stay: such a peer may come back without its data, and
+ * would not be admitted again. Releases the lock meanwhile. */
 static void forget_departed_locked(struct ary_cluster *cluster) ARY_REQUIRES(&cluster->lock)
 {
 	struct ary_peers *peers = cluster->peers;
+	size_t first = cluster->options.peers.count + ARY_MEMBERS_MAX;
 
-	for (size_t peer = cluster->options.peers.count; peer < ary_peers_count(peers); peer++) {
+	for (size_t peer = first; peer < ary_peers_count(peers); peer++) {
 		if (cluster->view.ids[peer] != 0)
 			continue;
 		ary_mutex_unlock(&cluster->lock);
