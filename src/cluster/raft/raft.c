@@ -59,8 +59,8 @@ static void send_all(struct ary_raft *raft, const struct raft_update *update,
 		    received->term < message.term)
 			message.seq = raft->last;
 		/* libraft's results have no commit index. During a group commit, send only the
-		 * applied seq. Otherwise a client could read a new value on a follower, and then the
-		 * old value on this leader. */
+		 * applied seq. Otherwise a client could read a new value on a follower, and then
+		 * the old value on this leader. */
 		message.committed = ary_max_u64(message.committed, raft->committed);
 		if (raft->has_group)
 			message.committed = raft->applied;

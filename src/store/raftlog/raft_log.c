@@ -63,7 +63,7 @@ void ary_raft_log_note_jump(struct ary_store *store, uint64_t prev, uint64_t seq
 
 uint64_t ary_raft_log_trim_terms(struct ary_store *store)
 {
-	/* A merge may have kept all entries of its last terms, and a follower can still get them. */
+	/* A merge may have kept all entries of its last terms, which followers can still get. */
 	enum { RUNS_KEPT = 8 };
 	struct ary_term_run *runs = terms_of(store);
 	size_t count = term_count(store);

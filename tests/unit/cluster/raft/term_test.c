@@ -190,8 +190,8 @@ TEST(standby_that_is_asked_votes_and_stays_a_standby)
 	ary_raft_stop(consensus);
 }
 
-/* A compaction has raised the base since the start, and the quorum needs STUB_OTHER, which lacks the
- * records before that base. */
+/* A compaction has raised the base since the start, and the quorum needs STUB_OTHER, which lacks
+ * the records before that base. */
 TEST(restarted_leader_sends_a_snapshot_before_it_commits)
 {
 	struct stub_node node = {.term = 1, .last = 5, .committed = 5};
