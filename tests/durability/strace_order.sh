@@ -106,8 +106,8 @@ awk '
 
 rm -rf "$home/data"
 options=
-# The first group syncs once; then the disk fails, for ever.
-start -e inject=fdatasync:error=EIO:when=2+
+# The first group syncs once; then the segment's disk fails, for ever.
+start -P "$(cd "$home" && pwd -P)/data/logs/0.log" -e inject=fdatasync:error=EIO:when=2+
 status=$(put before)
 [ "$status" = 201 ] || fail "PUT before the failure answered $status"
 status=$(put during)

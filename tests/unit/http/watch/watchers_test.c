@@ -138,13 +138,15 @@ static void apply(struct fixture *fixture, struct client *client, const char *li
 {
 	unsigned long long seq;
 	char command[16];
+	const char *named = strstr(line, "\"cmd\":\"");
 	const char *at = strstr(line, "\"key\":\"");
 	int key;
 
 	if (!*line) /* a heartbeat */
 		return;
-	assert_int_equal(
-		sscanf(line, "{\"seq\":%llu,\"time\":%*u,\"cmd\":\"%15[A-Za-z]", &seq, command), 2);
+	assert_int_equal(sscanf(line, "{\"seq\":%llu,", &seq), 1);
+	assert_non_null(named);
+	assert_int_equal(sscanf(named, "\"cmd\":\"%15[A-Za-z]", command), 1);
 	if (strcmp(command, "Reset") == 0) {
 		memset(client->values, 0, sizeof(client->values));
 		client->mark = 0;
