@@ -155,10 +155,12 @@ eval "others=\"\$pid$leader \$pid$other\""
 kill -STOP $others
 start "$follower"
 check "its store is open" wait_for grep -q event=serving "$work/log$follower"
+# A process that waited for the old file could wake only after the node has locked it again.
+rm "$work/store$follower/LOCK"
 flock -o "$work/store$follower/LOCK" sleep 60 &
 holder=$!
 pids="$pids $holder"
-check "a process waits for it" wait_for grep -q -e "-> FLOCK .* $holder " /proc/locks
+check "a process has the lock" wait_for grep -q -e ": FLOCK .* $holder " /proc/locks
 # shellcheck disable=SC2086 # these are words
 kill -CONT $others
 check "it must copy again" wait_for grep -q event=too_far_behind "$work/log$follower"
