@@ -61,7 +61,7 @@ static void run(struct sim_cluster_options options, uint64_t histories,
 		options.heals = options.seed % 2 == 0;
 		options.jumps = options.seed % 5 != 0;
 		options.compacts = options.seed % 3 != 0;
-		options.trail_max = options.seed % 7 < 3 ? 2 << options.seed % 7 : 0;
+		options.trail_max = options.seed % 7 < 3 ? 2U << options.seed % 7 : 0;
 		const char *wrong = sim_cluster_run(&options, stats);
 
 		if (wrong != NULL)
