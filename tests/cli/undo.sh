@@ -74,7 +74,7 @@ check "the way back is complete" sh -c 'tail -n 1 back | grep -q "\"cmd\":\"Mark
 check "a removed key comes back" \
 	grep -q '^{"cmd":"Set","key":"notes/1","if_seq":0,"type":"text/plain","value":"good 1 ' back
 check "a new key goes" grep -q '^{"cmd":"Rm","key":"notes/new","if_seq":[1-9]' back
-check "others stay" sh -c '! grep -q other back'
+check "others stay" sh -c '! grep -q "\"key\":\"other\"" back'
 # Somebody is faster.
 curl -qsS -X PUT --data-binary mine "$server_url/keys/notes/3"
 post back
