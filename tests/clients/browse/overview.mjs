@@ -221,11 +221,17 @@ await check('overview: a full disk', async () => {
   const child = spawn(program, ['serve', ...server.options], {stdio: 'ignore'})
   try {
     const write = () => send(server, 'PUT', 'keys/a', 'v').catch(() => ({}))
-    await until('the refusal', async () => (await write()).status === 507)
+    // While the store opens, a write gets 503, which is an error too.
+    const statuses = []
+    await until('the refusal', async () => {
+      statuses.push((await write()).status)
+      return statuses.includes(507)
+    })
+    const errors = statuses.filter(status => status >= 500).length
     await visit(server, {mayFail: FAILING}, async page => {
       await says(page, 'Disk full')
       await shows(page, 'findings', 'The disk is full; deletes are still accepted.')
-      await shows(page, 'requests', /errors 1$/)
+      await shows(page, 'requests', new RegExp(`errors ${errors}$`))
       assert.equal(await oldParts(page), 0)
     })
   } finally {
