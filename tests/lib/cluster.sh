@@ -11,7 +11,7 @@ url2=
 url3=
 end_machines() {
 	# shellcheck disable=SC2086 # these are words
-	[ -z "$pids" ] || kill -9 $pids 2>/dev/null
+	signal_children KILL $pids
 	stop_all
 }
 trap end_machines EXIT

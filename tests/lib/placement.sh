@@ -13,7 +13,7 @@ pid_b=
 pid_c=
 end_stores() {
 	# shellcheck disable=SC2086 # these are words
-	[ -z "$pids" ] || kill -9 $pids 2>/dev/null
+	signal_children KILL $pids
 	stop_all
 }
 trap end_stores EXIT

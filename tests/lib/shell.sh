@@ -33,6 +33,17 @@ show_logs() {
 	done
 }
 
+# signal_children SIGNAL PID...: skips each PID that is no child of this shell any more. It may by
+# now be that of another test's process.
+signal_children() {
+	child_signal=$1
+	shift
+	for child; do
+		! grep -qs "^PPid:.$$\$" "/proc/$child/status" ||
+			kill -s "$child_signal" "$child" 2>/dev/null
+	done
+}
+
 stop_all() {
 	! has_failed || show_logs
 	if [ -n "$server_pid" ]; then

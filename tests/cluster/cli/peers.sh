@@ -14,7 +14,7 @@ a=$net.1:7070
 b=$net.2:7070
 c=$net.3:7070
 pids=
-trap 'kill -9 $pids 2>/dev/null; stop_all' EXIT
+trap 'signal_children KILL $pids; stop_all' EXIT
 
 # start NAME PEERS ADDRESS: starts a machine in folder NAME; its messages are in NAME.log.
 start() {
@@ -34,7 +34,7 @@ says() {
 
 stop() {
 	# shellcheck disable=SC2086 # one word a process
-	kill $pids 2>/dev/null
+	signal_children TERM $pids
 	wait
 	pids=
 }
