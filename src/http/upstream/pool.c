@@ -12,20 +12,8 @@ struct ary_pool_socket {
 	uint16_t port; /* the local port; 0: not known yet, as a socket gets it when it connects */
 };
 
-static int add_socket(void *context, curl_socket_t fd, curlsocktype purpose)
+static void forget_socket(struct ary_pool *pool, int fd)
 {
-	struct ary_pool *pool = context;
-	struct ary_pool_socket *socket = ARY_NEW(struct ary_pool_socket);
-
-	(void)purpose;
-	socket->fd = fd;
-	LIST_INSERT_HEAD(&pool->sockets, socket, link);
-	return CURL_SOCKOPT_OK;
-}
-
-static int close_socket(void *context, curl_socket_t fd)
-{
-	struct ary_pool *pool = context;
 	struct ary_pool_socket *socket = LIST_FIRST(&pool->sockets);
 
 	while (socket != NULL && socket->fd != fd)
@@ -33,8 +21,38 @@ static int close_socket(void *context, curl_socket_t fd)
 	if (socket != NULL)
 		LIST_REMOVE(socket, link);
 	free(socket);
+}
+
+static int add_socket(void *context, curl_socket_t fd, curlsocktype purpose)
+{
+	struct ary_pool *pool = context;
+	struct ary_pool_socket *socket = ARY_NEW(struct ary_pool_socket);
+
+	(void)purpose;
+	/* libcurl 7.88 closes a socket that is still connecting without calling close_socket. */
+	forget_socket(pool, fd);
+	socket->fd = fd;
+	LIST_INSERT_HEAD(&pool->sockets, socket, link);
+	return CURL_SOCKOPT_OK;
+}
+
+static int close_socket(void *context, curl_socket_t fd)
+{
+	forget_socket(context, fd);
 	ary_net_close(fd);
 	return 0;
+}
+
+void ary_pool_release(struct ary_pool *pool)
+{
+	struct ary_pool_socket *next;
+
+	for (struct ary_pool_socket *socket = LIST_FIRST(&pool->sockets); socket != NULL;
+	     socket = next) {
+		next = LIST_NEXT(socket, link);
+		free(socket);
+	}
+	LIST_INIT(&pool->sockets);
 }
 
 void ary_pool_attach(struct ary_pool *pool, CURL *curl)

@@ -13,10 +13,13 @@
 #include <stdbool.h>
 #include <sys/queue.h>
 
-/* The caller allocates this, zeroed. It is empty again once libcurl has closed its connections. */
+/* The caller allocates this, zeroed. It has at most one socket for each descriptor. */
 struct ary_pool {
 	LIST_HEAD(ary_pool_socket_list, ary_pool_socket) sockets;
 };
+
+/* Call this after libcurl has closed its connections. */
+void ary_pool_release(struct ary_pool *pool);
 
 /* Makes CURL report its sockets to POOL, which is borrowed until they are closed. */
 void ary_pool_attach(struct ary_pool *pool, CURL *curl);

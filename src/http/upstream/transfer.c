@@ -443,6 +443,7 @@ void ary_upstream_close_curl(struct ary_upstream_loop *loop)
 {
 	free_spare(loop);
 	curl_multi_cleanup(loop->multi);
+	ary_pool_release(&loop->pool);
 	free_gone(loop);
 	curl_global_cleanup();
 }
