@@ -107,7 +107,8 @@ CFLAGS=$ary_save_cflags
 LIBS=$ary_save_libs])
 
 # Clusters replicate through libraft, of exactly the version that was tested: Debian's package
-# libraft-dev 0.22.1. Later sources also call themselves 0.22.1, but change who frees what.
+# libraft-dev 0.22.1. Later sources also call themselves 0.22.1, but change who frees what, which
+# libraft-probe.c notices. A cross build cannot run that probe, and trusts the number.
 # --with-cluster fails without it; otherwise the program is built without. libraft is linked
 # statically, as its shared object keeps its name when its interface changes.
 AC_DEFUN([ARY_CLUSTER],
@@ -126,6 +127,9 @@ AS_IF([test "$with_cluster" != no],
 #error another version
 #endif
 ]], [[return raft_step(0, 0, 0);]])], [ary_raft=yes], [ary_raft=no])
+	AS_IF([test "$ary_raft" = yes],
+		[AC_RUN_IFELSE([AC_LANG_SOURCE([[#include "$srcdir/build-aux/libraft-probe.c"]])],
+			[], [ary_raft='no, its rules for memory differ'], [:])])
 	LIBS=$ary_save_libs
 	AC_MSG_RESULT([$ary_raft])
 	AS_IF([test "$ary_raft" = yes],
