@@ -125,9 +125,10 @@ struct ary_raft_options {
 	uint64_t trail_max;
 };
 
-/* Starts Raft from the persistent state: TERM, the VOTE in it, and LOG. Fails with NO_MEMORY, or
- * with UNSUPPORTED if this program was built without libraft. Returns owned; *OUT is NULL after a
- * failure. *OUT is set before the first callback, because a sole voter already sends here. */
+/* Starts Raft from the persistent state: TERM, the VOTE in it, and LOG. Fails with CORRUPT or
+ * NO_MEMORY, or with UNSUPPORTED if this program was built without libraft. Returns owned; *OUT is
+ * NULL after a failure. *OUT is set before the first callback, because a sole voter already sends
+ * here. */
 ARY_MUST_CHECK enum ary_status ary_raft_start(const struct ary_raft_options *options, uint64_t term,
 					      uint64_t vote, const struct ary_replicated_log *log,
 					      const struct ary_raft_driver *driver,

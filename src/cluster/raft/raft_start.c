@@ -7,7 +7,6 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
-#include "base/check.h"
 #include "cluster/raft/raft_memory.h"
 #include "cluster/raft/raft_message.h"
 #include "cluster/raft/raft_private.h"
@@ -108,19 +107,28 @@ static enum ary_status start(struct ary_raft *raft, uint64_t term, uint64_t vote
 	return status;
 }
 
+/* Whether libraft can start from LOG, whose numbers come from files. */
+static bool is_consistent(const struct ary_replicated_log *log)
+{
+	return log->base <= log->committed && log->committed <= log->last &&
+	       ary_replicator_term_of(log->terms, log->term_count, log->base) != 0 &&
+	       (log->next_seq == 0 ||
+		(log->next_seq > log->committed && log->next_seq <= log->last));
+}
+
 enum ary_status ary_raft_start(const struct ary_raft_options *options, uint64_t term, uint64_t vote,
 			       const struct ary_replicated_log *log,
 			       const struct ary_raft_driver *driver, struct ary_raft **out,
 			       struct ary_error *err)
 {
-	struct ary_raft *raft = ARY_NEW(struct ary_raft);
 	const struct ary_members *members = log->next_seq > 0 ? log->next : log->members;
 	const struct ary_member *self = ary_members_find(members, options->id);
 
-	ARY_CHECK(log->base <= log->committed && log->committed <= log->last);
-	ARY_CHECK(log->term_count > 0 && log->terms[0].first <= log->base);
-	ARY_CHECK(log->next_seq == 0 || log->next_seq > log->committed);
 	*out = NULL;
+	if (!is_consistent(log))
+		return ary_fail(err, ARY_CORRUPT,
+				"the terms or the commit index of the log do not fit its records");
+	struct ary_raft *raft = ARY_NEW(struct ary_raft);
 	ary_raft_memory_init();
 	raft->driver_copy = *driver;
 	raft->driver = &raft->driver_copy;

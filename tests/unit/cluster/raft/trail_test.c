@@ -120,6 +120,33 @@ TEST(only_a_follower_that_lacks_a_trimmed_entry_gets_a_snapshot)
 	assert_true(gets_snapshot(1000, 500, 499));
 }
 
+TEST(start_refuses_a_log_whose_numbers_contradict_each_other)
+{
+	static const struct ary_term_run run = {.first = 2, .term = 1};
+	static const struct ary_replicated_log logs[] = {
+		{.base = 3, .committed = 2, .last = 5},
+		{.base = 2, .committed = 6, .last = 5},
+		{.base = 1, .committed = 2, .last = 5},
+		{.base = 2, .committed = 3, .last = 5, .next_seq = 3},
+		{.base = 2, .committed = 3, .last = 5, .next_seq = 6},
+	};
+	const struct ary_members members = stub_driver_three_voters();
+	const struct ary_raft_options options = {.id = STUB_SELF};
+	const struct ary_raft_driver driver = {.context = NULL};
+
+	for (size_t i = 0; i < sizeof(logs) / sizeof(logs[0]); i++) {
+		struct ary_replicated_log log = logs[i];
+		struct ary_raft *consensus;
+
+		log.members = log.next = &members;
+		log.terms = &run;
+		log.term_count = 1;
+		assert_int_equal(ary_raft_start(&options, 1, 0, &log, &driver, &consensus, NULL),
+				 ARY_CORRUPT);
+		assert_null(consensus);
+	}
+}
+
 TEST(follower_acknowledges_what_it_has_trimmed)
 {
 	struct stub_node node = {.term = 1, .last = 1000, .committed = 900};
