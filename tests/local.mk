@@ -27,6 +27,13 @@ include %D%/sources.mk
 
 TESTS += $(check_PROGRAMS) $(shell_tests) build-aux/tidy
 
+# The program with a low threshold for trimming libraft's trail, for cluster/trail.
+EXTRA_PROGRAMS += %D%/cluster/short_trail
+CLEANFILES += %D%/cluster/short_trail$(EXEEXT)
+%C%_cluster_short_trail_SOURCES = %D%/cluster/short_trail.c $(aryavarth_SOURCES)
+%C%_cluster_short_trail_LDADD = $(aryavarth_LDADD)
+%C%_cluster_short_trail_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ary_raft_start,--wrap=raft_step
+
 # Each file of lib/preload is a library for LD_PRELOAD. They get none of the program's flags: a
 # sanitizer's runtime calls them before it is ready, and shells load them too. They are built with
 # the program, because scripts such as cluster/run are started without make.
