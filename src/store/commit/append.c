@@ -20,8 +20,9 @@
 enum { SEGMENT_SPACE_DIVISOR = 4 };
 static const uint64_t SEGMENT_BYTES_MIN = 1 << 20;
 
-/* Returns the slot (the ID in the segment table) for the next segment. Slots are limited, and never
- * reused. So if the segment cannot be created, its slot is kept for the next attempt. */
+/* Returns the slot (the ID in the segment table) for the next segment. If the segment cannot be
+ * created, its slot is kept for the next attempt. Otherwise a full disk would use up a slot for
+ * each write, and old slots would recur within hours. */
 static uint32_t next_slot(struct ary_store *store)
 {
 	struct ary_committer *committer = &store->committer;

@@ -8,10 +8,58 @@
 #include "base/check.h"
 #include "base/number.h"
 
+enum { CAPACITY_MIN = 16 };
+
+/* Just below the wrap, so that every store with a few segments crosses it. */
+static const uint32_t SLOT_FIRST = UINT32_MAX - 1;
+
+/* Fibonacci hashing: the slots that survive merges may have any stride. */
+static struct ary_segment_entry **bucket_of(const struct ary_segment_table *table, uint32_t slot)
+{
+	uint32_t hash = slot * UINT32_C(2654435769);
+	return &table->buckets[(uint64_t)hash * table->capacity >> 32];
+}
+
+static void link_locked(struct ary_segment_table *table, struct ary_segment_entry *entry)
+{
+	entry->slot = ary_segment_slot(entry->segment);
+	struct ary_segment_entry **bucket = bucket_of(table, entry->slot);
+	entry->bucket_next = *bucket;
+	*bucket = entry;
+}
+
+static void unlink_locked(struct ary_segment_table *table, const struct ary_segment_entry *entry)
+{
+	struct ary_segment_entry **at = bucket_of(table, entry->slot);
+	while (*at != entry)
+		at = &(*at)->bucket_next;
+	*at = entry->bucket_next;
+}
+
+/* Gives `ordered` and `buckets` room for twice as many segments as there are. Aborts if memory is
+ * out, which is acceptable because the program, not a client, controls the number of segments. */
+static void resize_locked(struct ary_segment_table *table)
+{
+	struct ary_segment_entry **old = table->ordered;
+	table->capacity = ary_max_u64(2 * table->count, CAPACITY_MIN);
+	table->ordered = ary_alloc(table->capacity * sizeof(*table->ordered));
+	free(table->buckets);
+	table->buckets = ary_alloc(table->capacity * sizeof(*table->buckets));
+	for (size_t i = 0; i < table->count; i++) {
+		table->ordered[i] = old[i];
+		link_locked(table, old[i]);
+	}
+	if (table->staged != NULL)
+		link_locked(table, table->staged);
+	free(old);
+}
+
 void ary_segment_table_init(struct ary_segment_table *table)
 {
 	memset(table, 0, sizeof(*table));
 	ary_rwlock_init(&table->lock);
+	atomic_store(&table->slot_next, SLOT_FIRST);
+	resize_locked(table);
 }
 
 static void release_entry(struct ary_segment_entry *entry)
@@ -22,44 +70,24 @@ static void release_entry(struct ary_segment_entry *entry)
 
 void ary_segment_table_release(struct ary_segment_table *table)
 {
-	for (size_t i = 0; i < table->slot_count; i++) {
-		if (table->by_slot[i] != NULL)
-			release_entry(table->by_slot[i]);
-	}
+	for (size_t i = 0; i < table->count; i++)
+		release_entry(table->ordered[i]);
+	if (table->staged != NULL)
+		release_entry(table->staged);
 	free(table->ordered);
-	free(table->by_slot);
+	free(table->buckets);
 	ary_rwlock_release(&table->lock);
 }
 
 uint32_t ary_segment_table_new_slot(struct ary_segment_table *table)
 {
-	return atomic_fetch_add(&table->slot_next, 1);
-}
-
-/* Makes room for COUNT pointers in *ARRAY. Aborts if memory is out, which is acceptable because the
- * program, not a client, controls the number of segments. */
-static void grow(struct ary_segment_entry ***array, size_t *capacity, size_t count)
-{
-	if (count <= *capacity)
-		return;
-	size_t wanted = *capacity == 0 ? 16 : *capacity * 2;
-	while (wanted < count)
-		wanted *= 2;
-	struct ary_segment_entry **bigger = ary_alloc(wanted * sizeof(*bigger));
-	if (*capacity > 0)
-		memcpy(bigger, *array, *capacity * sizeof(*bigger));
-	free(*array);
-	*array = bigger;
-	*capacity = wanted;
-}
-
-static void set_slot_locked(struct ary_segment_table *table, struct ary_segment_entry *entry)
-{
-	size_t slot = ary_segment_slot(entry->segment);
-	grow(&table->by_slot, &table->slot_capacity, slot + 1);
-	if (table->slot_count < slot + 1)
-		table->slot_count = slot + 1;
-	table->by_slot[slot] = entry;
+	uint32_t slot;
+	ary_rwlock_read(&table->lock);
+	do
+		slot = atomic_fetch_add(&table->slot_next, 1);
+	while (ary_segment_table_find(table, slot) != NULL);
+	ary_rwlock_unlock(&table->lock);
+	return slot;
 }
 
 struct ary_segment_entry *ary_segment_table_append(struct ary_segment_table *table,
@@ -69,16 +97,20 @@ struct ary_segment_entry *ary_segment_table_append(struct ary_segment_table *tab
 	entry->segment = segment;
 	entry->base = ary_segment_number(segment);
 	ary_rwlock_write(&table->lock);
-	grow(&table->ordered, &table->ordered_capacity, table->count + 1);
+	if (table->count == table->capacity)
+		resize_locked(table);
 	table->ordered[table->count++] = entry;
-	set_slot_locked(table, entry);
+	link_locked(table, entry);
 	ary_rwlock_unlock(&table->lock);
 	return entry;
 }
 
 struct ary_segment_entry *ary_segment_table_find(struct ary_segment_table *table, uint32_t slot)
 {
-	return slot < table->slot_count ? table->by_slot[slot] : NULL;
+	struct ary_segment_entry *entry = *bucket_of(table, slot);
+	while (entry != NULL && entry->slot != slot)
+		entry = entry->bucket_next;
+	return entry;
 }
 
 void ary_segment_table_count_stale(struct ary_segment_table *table, uint32_t slot, uint32_t size)
@@ -97,10 +129,9 @@ struct ary_segment_entry *ary_segment_table_last(struct ary_segment_table *table
 
 struct ary_segment *ary_segment_table_ref(struct ary_segment_table *table, uint32_t slot)
 {
-	struct ary_segment *segment = NULL;
 	ary_rwlock_read(&table->lock);
-	if (slot < table->slot_count && table->by_slot[slot] != NULL)
-		segment = ary_segment_ref(table->by_slot[slot]->segment);
+	const struct ary_segment_entry *entry = ary_segment_table_find(table, slot);
+	struct ary_segment *segment = entry != NULL ? ary_segment_ref(entry->segment) : NULL;
 	ary_rwlock_unlock(&table->lock);
 	return segment;
 }
@@ -108,14 +139,9 @@ struct ary_segment *ary_segment_table_ref(struct ary_segment_table *table, uint3
 void ary_segment_table_stage(struct ary_segment_table *table, struct ary_segment_entry *entry)
 {
 	ary_rwlock_write(&table->lock);
-	set_slot_locked(table, entry);
+	link_locked(table, entry);
 	table->staged = entry;
 	ary_rwlock_unlock(&table->lock);
-}
-
-static void clear_slot_locked(struct ary_segment_table *table, struct ary_segment_entry *entry)
-{
-	table->by_slot[ary_segment_slot(entry->segment)] = NULL;
 }
 
 /* Returns the index of ENTRY in `ordered`. */
@@ -137,7 +163,7 @@ void ary_segment_table_replace(struct ary_segment_table *table,
 	ary_rwlock_write(&table->lock);
 	memcpy(gone, table->ordered + at, count * sizeof(*gone));
 	for (size_t i = 0; i < count; i++) {
-		clear_slot_locked(table, gone[i]);
+		unlink_locked(table, gone[i]);
 		atomic_fetch_add(&table->replaced_bytes, atomic_load(&gone[i]->bytes));
 	}
 	table->ordered[at] = entry;
@@ -146,6 +172,8 @@ void ary_segment_table_replace(struct ary_segment_table *table,
 	memmove(table->ordered + at + 1, table->ordered + at + count,
 		(table->count - at - count) * sizeof(*table->ordered));
 	table->count -= count - 1;
+	if (table->capacity > CAPACITY_MIN && table->count < table->capacity / 4)
+		resize_locked(table);
 	ary_rwlock_unlock(&table->lock);
 	for (size_t i = 0; i < count; i++)
 		release_entry(gone[i]);

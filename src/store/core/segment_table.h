@@ -2,6 +2,11 @@
 /* The segment table: the store's segments in order, and how many bytes of each are live. A
  * segment's slot is its ID in memory, by which index entries refer to it.
  *
+ * Slots are handed out like process IDs: in ascending order, modulo 2^32, and never one that is in
+ * the table. So the slot of a replaced segment finds nothing during the next four billion rotations
+ * and merges, and a reader may keep a slot without a reference. A hash table maps slots to
+ * segments, so memory follows the segments that exist.
+ *
  * Threads: only the commit thread changes the table (or recovery, before that thread starts), so it
  * reads the table without the lock. Any thread may get a segment by its slot, or the sums. Both
  * hold the read lock briefly, and do no I/O.
@@ -26,7 +31,9 @@
 /* One segment in the segment table. A byte of its file counts as stale unless it is in
  * `live_bytes`, in `overhead_bytes`, or in a tombstone that is retained for change feeds. */
 struct ary_segment_entry {
-	struct ary_segment *segment; /* holds one reference */
+	struct ary_segment *segment;	       /* holds one reference */
+	uint32_t slot;			       /* of `segment`; set by the table */
+	struct ary_segment_entry *bucket_next; /* the next entry in its chain of `buckets` */
 	bool sealed;
 	/* the segment is the output of a merge, and begins with a Base or Merge record */
 	bool merged;
@@ -58,16 +65,13 @@ struct ary_segment_table {
 	struct ary_rwlock lock;
 	struct ary_segment_entry **ordered; /* by segment number; the last may be active */
 	size_t count;
-	size_t ordered_capacity;
-	/* Indexed by slot, the id by which index entries refer to a segment. An item is NULL if its
-	 * segment is gone. Slots are never reused. */
-	struct ary_segment_entry **by_slot;
-	size_t slot_count;
-	size_t slot_capacity;
+	/* A hash table with chaining, by slot. It has the entries of `ordered`, and `staged`. */
+	struct ary_segment_entry **buckets;
+	size_t capacity; /* of `ordered` and of `buckets` */
 	_Atomic uint32_t slot_next;
 	/* A new merged segment that is not in `ordered` yet, or NULL. Records that have moved to it
 	 * still count as live in the merge's input segments. */
-	const struct ary_segment_entry *staged;
+	struct ary_segment_entry *staged;
 	/* Bytes that became stale in `staged`. They, too, count as live in the input segments. */
 	_Atomic uint64_t staged_stale_bytes;
 	/* The size of the segments that the last merge has replaced, until the compaction thread
@@ -92,7 +96,7 @@ void ary_segment_table_init(struct ary_segment_table *table);
 /* Releases the reference to every segment. */
 void ary_segment_table_release(struct ary_segment_table *table);
 
-/* Returns a new slot: an ID in memory that no segment has had before. Threads: any. */
+/* Returns the slot for a new segment. Threads: any. */
 uint32_t ary_segment_table_new_slot(struct ary_segment_table *table);
 
 /* Adds SEGMENT (takes the reference) at the end. Returns its entry, borrowed until it is

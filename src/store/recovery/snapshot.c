@@ -21,6 +21,11 @@ enum { PAGE_KEYS = 256, BLOCK_BYTES = 1 << 16 };
  * store closes, that threshold is divided by this number. */
 enum { CLOSING_DIVISOR = 8 };
 
+struct listed_slot {
+	uint32_t slot;
+	uint32_t position; /* of the segment in SNAPSHOT, plus 1 */
+};
+
 struct writer {
 	struct ary_store *store;
 	bool is_closing; /* no other thread runs; `pacer` and `cancelled` are NULL */
@@ -32,10 +37,7 @@ struct writer {
 	struct ary_buf slots;	 /* array of uint32_t: the table slot of each segment */
 	struct ary_buf terms;
 	struct ary_buf uploads;
-	/* Indexed by a segment's slot in the segment table: its position in SNAPSHOT, plus 1. 0:
-	 * SNAPSHOT does not list the segment. */
-	uint32_t *positions;
-	uint32_t slot_count;
+	struct listed_slot *positions; /* `head.listed_count` of them, sorted by slot */
 	uint64_t seq_last; /* the last seq of the segments whose keys go into SNAPSHOT */
 	struct ary_buf block;
 	struct ary_buf last; /* the key that was visited last */
@@ -121,6 +123,12 @@ static void add_segment(struct writer *writer, const struct ary_segment_entry *e
 	writer->head.segment_count++;
 }
 
+static int compare_slots(const void *a, const void *b)
+{
+	const struct listed_slot *left = a, *right = b;
+	return (left->slot > right->slot) - (left->slot < right->slot);
+}
+
 /* Chooses the segments whose keys go into a new hint file, if one is worth writing. Runs as a job
  * of the commit thread. */
 static void choose_segments(struct ary_store *store, struct ary_job *job)
@@ -134,13 +142,14 @@ static void choose_segments(struct ary_store *store, struct ary_job *job)
 	    atomic_load(&store->is_damaged) ||
 	    !is_worth_writing(store, unlisted_bytes(store, count), writer->is_closing))
 		return;
-	writer->slot_count = atomic_load(&table->slot_next);
-	writer->positions = ary_alloc(writer->slot_count * sizeof(*writer->positions));
+	writer->positions = ary_alloc(count * sizeof(*writer->positions));
 	for (size_t i = 0; i < count; i++) {
 		writer->seq_last = table->ordered[i + 1]->seq_first - 1;
-		writer->positions[ary_segment_slot(table->ordered[i]->segment)] = (uint32_t)i + 1;
+		writer->positions[i] =
+			(struct listed_slot){table->ordered[i]->slot, (uint32_t)i + 1};
 		add_segment(writer, table->ordered[i], writer->seq_last);
 	}
+	qsort(writer->positions, count, sizeof(*writer->positions), compare_slots);
 	writer->head.listed_count = count;
 }
 
@@ -148,7 +157,11 @@ static void choose_segments(struct ary_store *store, struct ary_job *job)
  * Returns 0 if the segment is not listed. */
 static uint32_t position_of(const struct writer *writer, uint32_t slot)
 {
-	return slot < writer->slot_count ? writer->positions[slot] : 0;
+	const struct listed_slot wanted = {.slot = slot};
+	const struct listed_slot *found = bsearch(&wanted, writer->positions,
+						  writer->head.listed_count, sizeof(wanted),
+						  compare_slots);
+	return found != NULL ? found->position : 0;
 }
 
 /* ---- Keys ---- */

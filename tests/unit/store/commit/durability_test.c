@@ -371,14 +371,15 @@ TEST(log_goes_on_when_the_next_one_cannot_be_created)
 	store.options.rotate_bytes = 500;
 	store_test_open(&store);
 	store_test_set(&store, "k", "v");
+	uint32_t slot = atomic_load(&store.store->segments.slot_next);
 	fail_calls(FAULT_FILE_CREATE, EMFILE, true);
 	for (int i = 0; i < 20; i++)
 		store_test_set(&store, "k", "v");
 	assert_true(file_bytes(store.path, "0.log") > 1000);
 	assert_int_equal(store_count(store.path), 1);
 	assert_int_equal(store_test_compact(&store).status, ARY_BUSY);
-	/* Repeated tries use up no slots, each of which would need an entry in a table. */
-	assert_int_equal(atomic_load(&store.store->segments.slot_next), 2);
+	/* Repeated tries share one slot, so they do not make old slots recur sooner. */
+	assert_int_equal(atomic_load(&store.store->segments.slot_next), (uint32_t)(slot + 1));
 	fault_env_reset(store.faults);
 	store_test_set(&store, "k", "w");
 	assert_true(file_exists(store.path, "1.log"));

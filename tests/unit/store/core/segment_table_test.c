@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: the segment table keeps the segments in order, finds them by slot, keeps each file open
- * while somebody may read it, and sums up their statistics. */
+ * while somebody may read it, and sums up their statistics. Its memory follows the segments that
+ * exist. */
 /* Tier: asan */
 #include "base/alloc.h"
 #include "lib/test.h"
@@ -98,6 +99,54 @@ TEST(merge_replaces_a_prefix)
 	assert_null(ary_segment_table_find(&logs, old_slot));
 	assert_null(ary_segment_table_ref(&logs, old_slot));
 	assert_ptr_equal(ary_segment_table_find(&logs, new_slot), merge);
+}
+
+/* Merges the COUNT segments from position AT on into a new segment with NUMBER. */
+static void merge_into(size_t at, size_t count, uint64_t number)
+{
+	struct ary_segment_entry *merge = ARY_NEW(struct ary_segment_entry);
+
+	merge->segment = make_segment(number);
+	ary_segment_table_stage(&logs, merge);
+	ary_segment_table_replace(&logs, logs.ordered[at], count, merge);
+}
+
+TEST(table_follows_the_segments_that_exist)
+{
+	enum { ROUNDS = 10 };
+	uint32_t gone[ROUNDS];
+	uint64_t number = 0;
+	const struct ary_segment_entry *oldest = append(number++);
+	size_t capacity = logs.capacity;
+
+	for (size_t round = 0; round < ROUNDS; round++) {
+		for (size_t i = 0; i < MANY; i++)
+			append(number++);
+		for (size_t i = 0; i < round; i++)
+			assert_null(ary_segment_table_ref(&logs, gone[i]));
+		gone[round] = logs.ordered[1]->slot;
+		merge_into(1, logs.count - 1, number++);
+		assert_int_equal(logs.capacity, capacity);
+		assert_ptr_equal(ary_segment_table_find(&logs, oldest->slot), oldest);
+	}
+}
+
+TEST(slots_wrap_and_skip_those_in_use)
+{
+	const struct ary_segment_entry *first = append(0);
+	struct ary_segment_entry *merge = ARY_NEW(struct ary_segment_entry);
+
+	merge->segment = make_segment(100);
+	ary_segment_table_stage(&logs, merge);
+	for (uint64_t i = 1; i < MANY; i++)
+		append(i);
+	uint32_t last = ary_segment_table_last(&logs)->slot;
+
+	assert_true(last < first->slot);
+	assert_ptr_equal(ary_segment_table_find(&logs, merge->slot), merge);
+	/* As after 2^32 segments. */
+	atomic_store(&logs.slot_next, first->slot);
+	assert_int_equal(ary_segment_table_new_slot(&logs), last + 1);
 }
 
 /* A cache evicts until the live bytes fall, so they must fall during a merge too. */
