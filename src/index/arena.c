@@ -6,11 +6,37 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/number.h"
 #include "env/pages.h"
 
 /* Up to this many units, each size has its own size class, so keys of up to 1 KiB waste only the
  * rounding to 8 bytes. Above, each class is an eighth larger than the one before. */
 enum { EXACT_UNITS_MAX = 160 };
+
+/* The beginning of a chunk that is USED or a VICTIM. Each chunk has its own free lists, so that the
+ * free blocks of a victim can be withdrawn without reading them. */
+struct header {
+	uint32_t live_units;
+	uint32_t free_blocks[ARY_ARENA_CLASSES_MAX]; /* the first handle of each list; 0: empty */
+	uint16_t next_chunks[ARY_ARENA_CLASSES_MAX]; /* the links of the lists `class_chunks` */
+};
+
+enum {
+	/* No block begins at unit 0, so 0 is free to be the null handle. */
+	HEADER_UNITS = (sizeof(struct header) + ARY_ARENA_UNIT_BYTES - 1) / ARY_ARENA_UNIT_BYTES,
+	/* Evacuation begins when the free units exceed the live units divided by this. */
+	WASTE_DIVISOR = 4,
+	/* One evacuation moves at most the live units divided by this, or one chunk. The victims
+	 * are freed only at its end, so that much memory may be needed twice. */
+	MOVED_DIVISOR = 16,
+};
+
+_Static_assert(ARY_ARENA_CHUNKS_MAX <= UINT16_MAX, "a link to a chunk has 16 bits");
+
+static struct header *header_of(const struct ary_arena *arena, uint32_t number)
+{
+	return (struct header *)arena->chunks[number];
+}
 
 static uint32_t next_class_units(uint32_t units)
 {
@@ -59,8 +85,10 @@ void ary_arena_free_chunk(uint32_t number, void *chunk)
 
 void ary_arena_release(struct ary_arena *arena)
 {
-	for (uint32_t i = 0; i < arena->chunk_count; i++)
-		ary_arena_free_chunk(i, arena->chunks[i]);
+	for (uint32_t i = 0; i < arena->chunk_end; i++) {
+		if (arena->states[i] != ARY_CHUNK_VACANT)
+			ary_arena_free_chunk(i, arena->chunks[i]);
+	}
 	free(arena->chunks);
 	*arena = (struct ary_arena){0};
 }
@@ -101,20 +129,36 @@ uint32_t ary_arena_block_units(const struct ary_arena *arena, size_t size)
 
 static void push(struct ary_arena *arena, uint32_t class, uint32_t handle)
 {
-	*(uint32_t *)ary_arena_at(arena, handle) = arena->class_head[class];
-	arena->class_head[class] = handle;
-	arena->class_bits[class / 64] |= UINT64_C(1) << (class % 64);
+	uint32_t number = handle >> ARY_ARENA_CHUNK_SHIFT;
+	struct header *header = header_of(arena, number);
+
+	if (header->free_blocks[class] == 0) {
+		header->next_chunks[class] = arena->class_chunks[class];
+		arena->class_chunks[class] = (uint16_t)(number + 1);
+		arena->class_bits[class / 64] |= UINT64_C(1) << (class % 64);
+	}
+	*(uint32_t *)ary_arena_at(arena, handle) = header->free_blocks[class];
+	header->free_blocks[class] = handle;
+}
+
+/* Removes the chunk that LINK names from the list of the chunks with a free block of CLASS. */
+static void unlink_chunk(struct ary_arena *arena, uint32_t class, uint16_t *link)
+{
+	*link = header_of(arena, *link - 1U)->next_chunks[class];
+	if (arena->class_chunks[class] == 0)
+		arena->class_bits[class / 64] &= ~(UINT64_C(1) << (class % 64));
 }
 
 static uint32_t pop(struct ary_arena *arena, uint32_t class)
 {
-	uint32_t handle = arena->class_head[class];
-
-	if (handle == 0)
+	if (arena->class_chunks[class] == 0)
 		return 0;
-	arena->class_head[class] = *(const uint32_t *)ary_arena_at(arena, handle);
-	if (arena->class_head[class] == 0)
-		arena->class_bits[class / 64] &= ~(UINT64_C(1) << (class % 64));
+	struct header *header = header_of(arena, arena->class_chunks[class] - 1U);
+	uint32_t handle = header->free_blocks[class];
+
+	header->free_blocks[class] = *(const uint32_t *)ary_arena_at(arena, handle);
+	if (header->free_blocks[class] == 0)
+		unlink_chunk(arena, class, &arena->class_chunks[class]);
 	return handle;
 }
 
@@ -155,37 +199,56 @@ static uint32_t cut_larger(struct ary_arena *arena, uint32_t units)
 	return handle;
 }
 
-static bool add_chunk(struct ary_arena *arena)
+/* The lowest number of a chunk in STATE; ARY_ARENA_CHUNKS_MAX if there is none. */
+static uint32_t find_chunk(const struct ary_arena *arena, enum ary_chunk_state state)
 {
-	uint32_t count = atomic_load_explicit(&arena->chunk_count, memory_order_relaxed);
+	const uint8_t *found = memchr(arena->states, (int)state, sizeof(arena->states));
 
-	if (count == ARY_ARENA_CHUNKS_MAX)
+	return found != NULL ? (uint32_t)(found - arena->states) : ARY_ARENA_CHUNKS_MAX;
+}
+
+static bool add_spare(struct ary_arena *arena)
+{
+	uint32_t number = find_chunk(arena, ARY_CHUNK_VACANT);
+
+	if (number == ARY_ARENA_CHUNKS_MAX)
 		return false;
-	arena->chunks[count] = ary_arena_try_alloc_chunk(count);
-	if (arena->chunks[count] == NULL)
+	arena->chunks[number] = ary_arena_try_alloc_chunk(number);
+	if (arena->chunks[number] == NULL)
 		return false;
-	atomic_store_explicit(&arena->chunk_count, count + 1, memory_order_relaxed);
+	arena->states[number] = ARY_CHUNK_SPARE;
+	arena->spare_count++;
+	if (arena->chunk_end <= number)
+		arena->chunk_end = number + 1;
+	atomic_fetch_add_explicit(&arena->chunk_count, 1, memory_order_relaxed);
 	return true;
 }
 
+static void remove_chunk(struct ary_arena *arena, uint32_t number)
+{
+	ary_arena_free_chunk(number, arena->chunks[number]);
+	arena->chunks[number] = NULL;
+	arena->states[number] = ARY_CHUNK_VACANT;
+	atomic_fetch_sub_explicit(&arena->chunk_count, 1, memory_order_relaxed);
+}
+
+/* Frees all spare chunks but KEEP. */
 static void trim_to(struct ary_arena *arena, uint32_t keep)
 {
-	uint32_t count = atomic_load_explicit(&arena->chunk_count, memory_order_relaxed);
-
-	while (count > keep) {
-		count--;
-		ary_arena_free_chunk(count, arena->chunks[count]);
-		arena->chunks[count] = NULL;
+	for (uint32_t end = arena->chunk_end; arena->spare_count > keep; end--) {
+		if (arena->states[end - 1] != ARY_CHUNK_SPARE)
+			continue;
+		remove_chunk(arena, end - 1);
+		arena->spare_count--;
 	}
-	atomic_store_explicit(&arena->chunk_count, count, memory_order_relaxed);
 }
 
 /* A lower bound for the units that can still be allocated, whatever the block sizes. The end of
  * each chunk may be wasted, by up to the size of the largest block. Free lists are not counted. */
 static uint64_t units_available(const struct ary_arena *arena)
 {
-	uint64_t spare = arena->chunk_count - arena->chunk_used;
-	uint64_t units = spare * (ARY_ARENA_CHUNK_UNITS - ARY_ARENA_BLOCK_UNITS_MAX);
+	uint64_t spare = arena->spare_count;
+	uint64_t units = spare * (ARY_ARENA_CHUNK_UNITS - HEADER_UNITS - ARY_ARENA_BLOCK_UNITS_MAX);
 
 	if (arena->units_left > ARY_ARENA_BLOCK_UNITS_MAX)
 		units += arena->units_left - ARY_ARENA_BLOCK_UNITS_MAX;
@@ -194,10 +257,10 @@ static uint64_t units_available(const struct ary_arena *arena)
 
 bool ary_arena_ensure(struct ary_arena *arena, uint64_t units)
 {
-	uint32_t before = arena->chunk_count;
+	uint32_t before = arena->spare_count;
 
 	while (units_available(arena) < units) {
-		if (!add_chunk(arena)) {
+		if (!add_spare(arena)) {
 			trim_to(arena, before);
 			return false;
 		}
@@ -207,21 +270,32 @@ bool ary_arena_ensure(struct ary_arena *arena, uint64_t units)
 
 void ary_arena_trim(struct ary_arena *arena)
 {
-	if (arena->chunk_count > arena->chunk_used + 1)
-		trim_to(arena, arena->chunk_used + 1);
+	trim_to(arena, 1);
 }
 
 static void begin_chunk(struct ary_arena *arena)
 {
+	uint32_t number = find_chunk(arena, ARY_CHUNK_SPARE);
+
+	ARY_CHECK(number < ARY_ARENA_CHUNKS_MAX);
 	push_span(arena, arena->next_unit, arena->units_left);
-	arena->next_unit = arena->chunk_used << ARY_ARENA_CHUNK_SHIFT;
-	arena->units_left = ARY_ARENA_CHUNK_UNITS;
-	if (arena->chunk_used == 0) {
-		/* Skip unit 0, because 0 is the null handle. */
-		arena->next_unit++;
-		arena->units_left--;
-	}
-	arena->chunk_used++;
+	memset(header_of(arena, number), 0, sizeof(struct header));
+	arena->states[number] = ARY_CHUNK_USED;
+	arena->spare_count--;
+	arena->next_unit = (number << ARY_ARENA_CHUNK_SHIFT) + HEADER_UNITS;
+	arena->units_left = ARY_ARENA_CHUNK_UNITS - HEADER_UNITS;
+}
+
+/* Takes UNITS at the bump pointer. */
+static uint32_t bump(struct ary_arena *arena, uint32_t units)
+{
+	if (arena->units_left < units)
+		begin_chunk(arena);
+	uint32_t handle = arena->next_unit;
+
+	arena->next_unit += units;
+	arena->units_left -= units;
+	return handle;
 }
 
 uint32_t ary_arena_alloc(struct ary_arena *arena, size_t size)
@@ -232,21 +306,106 @@ uint32_t ary_arena_alloc(struct ary_arena *arena, size_t size)
 
 	if (handle == 0 && arena->units_left < units)
 		handle = cut_larger(arena, units);
-	if (handle != 0)
-		return handle;
-	if (arena->units_left < units) {
-		ARY_CHECK(arena->chunk_used < arena->chunk_count);
-		begin_chunk(arena);
-	}
-	handle = arena->next_unit;
-	arena->next_unit += units;
-	arena->units_left -= units;
+	if (handle == 0)
+		handle = bump(arena, units);
+	header_of(arena, handle >> ARY_ARENA_CHUNK_SHIFT)->live_units += units;
+	arena->live_units += units;
 	return handle;
 }
 
 void ary_arena_free(struct ary_arena *arena, uint32_t handle, size_t size)
 {
-	push(arena, class_of_size(arena, size), handle);
+	uint32_t class = class_of_size(arena, size);
+	uint32_t units = arena->class_units[class];
+
+	header_of(arena, handle >> ARY_ARENA_CHUNK_SHIFT)->live_units -= units;
+	arena->live_units -= units;
+	if (ary_arena_is_in_victim(arena, handle))
+		arena->victim_units -= units;
+	else
+		push(arena, class, handle);
+}
+
+/* ---- Evacuation ---- */
+
+static bool is_wasteful(const struct ary_arena *arena)
+{
+	uint64_t chunks = arena->chunk_count - arena->spare_count;
+	uint64_t free_units = chunks * ARY_ARENA_CHUNK_UNITS - arena->units_left -
+			      arena->live_units;
+
+	return free_units > arena->live_units / WASTE_DIVISOR + ARY_ARENA_CHUNK_UNITS;
+}
+
+/* Picks chunks with at most UNITS_MAX live units as victims, as long as all victims have at most
+ * MOVED_MAX. Leaves out the chunk of the bump pointer. Returns how many it has picked. */
+static uint32_t pick_below(struct ary_arena *arena, uint32_t units_max, uint64_t moved_max)
+{
+	uint32_t current = (arena->next_unit - 1) >> ARY_ARENA_CHUNK_SHIFT;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < arena->chunk_end; i++) {
+		if (arena->states[i] != ARY_CHUNK_USED || i == current)
+			continue;
+		uint32_t units = header_of(arena, i)->live_units;
+
+		if (units > units_max || arena->victim_units + units > moved_max)
+			continue;
+		arena->states[i] = ARY_CHUNK_VICTIM;
+		arena->victim_units += units;
+		count++;
+	}
+	return count;
+}
+
+static void withdraw_victims(struct ary_arena *arena, uint32_t class)
+{
+	uint16_t *link = &arena->class_chunks[class];
+
+	while (*link != 0) {
+		if (arena->states[*link - 1] == ARY_CHUNK_VICTIM)
+			unlink_chunk(arena, class, link);
+		else
+			link = &header_of(arena, *link - 1U)->next_chunks[class];
+	}
+}
+
+/* Picks the sparsest chunks first, in steps of a tenth of a chunk. A wasteful arena has a chunk
+ * that is at most eight tenths full. */
+static void pick_victims(struct ary_arena *arena)
+{
+	uint64_t moved_max = ary_max_u64(arena->live_units / MOVED_DIVISOR, ARY_ARENA_CHUNK_UNITS);
+
+	for (uint32_t tenths = 0; tenths <= 10 * WASTE_DIVISOR / (WASTE_DIVISOR + 1); tenths++)
+		arena->victim_count +=
+			pick_below(arena, ARY_ARENA_CHUNK_UNITS * tenths / 10, moved_max);
+	for (uint32_t class = 0; class < arena->class_count; class ++)
+		withdraw_victims(arena, class);
+}
+
+static void free_victims_if_empty(struct ary_arena *arena)
+{
+	for (; arena->victim_units == 0 && arena->victim_count > 0; arena->victim_count--)
+		remove_chunk(arena, find_chunk(arena, ARY_CHUNK_VICTIM));
+}
+
+bool ary_arena_evacuate(struct ary_arena *arena)
+{
+	free_victims_if_empty(arena);
+	if (arena->victim_count == 0 && is_wasteful(arena)) {
+		pick_victims(arena);
+		free_victims_if_empty(arena);
+	}
+	return arena->victim_count > 0;
+}
+
+uint32_t ary_arena_move(struct ary_arena *arena, uint32_t handle, size_t size)
+{
+	uint32_t moved = ary_arena_alloc(arena, size);
+
+	memcpy(ary_arena_at(arena, moved), ary_arena_at(arena, handle), size);
+	ary_arena_free(arena, handle, size);
+	return moved;
 }
 
 uint64_t ary_arena_memory_bytes(const struct ary_arena *arena)

@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /* The arena allocator of an index. Blocks are addressed by 32-bit handles, which are half the size
- * of a pointer. A block never moves. Blocks hold the nodes of the B+-tree, and the index entries.
+ * of a pointer. Blocks hold the nodes of the B+-tree, and the index entries.
  * An entry's block is called a "blob": a header of 24 bytes, and then the key.
  *
  * A handle is an offset in units of 8 bytes, across chunks of 2 MiB; 0 is the null handle. A freed
  * block goes to the free list of its size class and is used again. If that list is empty, a larger
  * free block is split before a new chunk is begun.
+ *
+ * Free blocks are not coalesced. Memory returns to the system by evacuation, as in a garbage
+ * collector with regions: the arena picks sparse chunks as victims, and allocates nothing more in
+ * them. The owner of the blocks moves them out (reclaim.c), and then the victims are freed.
  * Threads: one writer. Any thread may call ary_arena_memory_bytes, and ary_arena_at for a handle
  * that it got under a lock.
- * Limits: 32 GiB; a block has at most ARY_ARENA_BLOCK_BYTES_MAX. Free blocks are not coalesced.
- * Only ary_arena_release frees chunks that were used. */
+ * Limits: 32 GiB; a block has at most ARY_ARENA_BLOCK_BYTES_MAX. */
 #ifndef ARY_INDEX_ARENA_H
 #define ARY_INDEX_ARENA_H
 
@@ -33,16 +36,30 @@ enum {
 	ARY_ARENA_CLASSES_MAX = 256,
 };
 
+enum ary_chunk_state {
+	ARY_CHUNK_VACANT, /* not allocated */
+	ARY_CHUNK_SPARE,  /* allocated for a reservation, and untouched */
+	ARY_CHUNK_USED,
+	ARY_CHUNK_VICTIM, /* is being evacuated */
+};
+
 struct ary_arena {
 	uint64_t **chunks;	      /* ARY_ARENA_CHUNKS_MAX pointers; NULL: not allocated */
-	_Atomic uint32_t chunk_count; /* chunks allocated; the first `chunk_used` are in use */
-	uint32_t chunk_used;
-	uint32_t next_unit;  /* bump pointer: the first unused unit of the last used chunk */
-	uint32_t units_left; /* from `next_unit` to the end of its chunk */
+	_Atomic uint32_t chunk_count; /* chunks that are not VACANT */
+	uint32_t chunk_end;	      /* all chunks from this number on are VACANT */
+	uint32_t spare_count;
+	uint32_t victim_count;
+	uint32_t next_unit;    /* bump pointer: the first unused unit of the newest chunk */
+	uint32_t units_left;   /* from `next_unit` to the end of its chunk */
+	uint64_t live_units;   /* of all allocated blocks */
+	uint64_t victim_units; /* of the allocated blocks in victims */
 	uint32_t class_count;
-	uint32_t class_units[ARY_ARENA_CLASSES_MAX];	 /* block sizes, ascending */
-	uint32_t class_head[ARY_ARENA_CLASSES_MAX];	 /* free lists; 0: empty */
-	uint64_t class_bits[ARY_ARENA_CLASSES_MAX / 64]; /* a bit for each non-empty free list */
+	uint32_t class_units[ARY_ARENA_CLASSES_MAX]; /* block sizes, ascending */
+	/* For each size class, the list of the USED chunks that have a free block of it: the number
+	 * of the first chunk, plus 1. 0: empty. */
+	uint16_t class_chunks[ARY_ARENA_CLASSES_MAX];
+	uint64_t class_bits[ARY_ARENA_CLASSES_MAX / 64]; /* a bit for each non-empty list */
+	uint8_t states[ARY_ARENA_CHUNKS_MAX];		 /* enum ary_chunk_state */
 };
 
 /* Initializes an empty ARENA. Aborts if there is no memory for the fixed-size list of chunks. */
@@ -67,6 +84,21 @@ uint32_t ary_arena_alloc(struct ary_arena *arena, size_t size);
 void ary_arena_free(struct ary_arena *arena, uint32_t handle, size_t size);
 
 uint64_t ary_arena_memory_bytes(const struct ary_arena *arena);
+
+/* Advances the evacuation: frees the victims once all are empty. Then picks new victims, if the
+ * free blocks exceed a quarter of the allocated ones by more than a chunk. Returns whether victims
+ * have blocks that the caller must move. */
+bool ary_arena_evacuate(struct ary_arena *arena);
+
+static inline bool ary_arena_is_in_victim(const struct ary_arena *arena, uint32_t handle)
+{
+	return arena->states[handle >> ARY_ARENA_CHUNK_SHIFT] == ARY_CHUNK_VICTIM;
+}
+
+/* Copies the block HANDLE of SIZE bytes to a new block, and frees the old one. Returns the new
+ * handle. The caller must have reserved room, and must keep readers out until it has replaced every
+ * use of HANDLE. */
+uint32_t ary_arena_move(struct ary_arena *arena, uint32_t handle, size_t size);
 
 /* Allocates ARY_ARENA_CHUNK_BYTES, not zeroed, for the NUMBER-th chunk of an arena or an expiry
  * queue. Returns NULL if out of memory. The caller owns the chunk, and must free it with

@@ -63,6 +63,16 @@ struct ary_inner {
 	uint32_t children[ARY_RUN_KEYS_MAX + 1];
 };
 
+/* The inner nodes from the root down to a leaf, and which child was taken. */
+struct ary_tree_path {
+	struct ary_inner *nodes[ARY_TREE_LEVELS_MAX];
+	unsigned children[ARY_TREE_LEVELS_MAX];
+};
+
+/* Returns the leaf that has KEY, or would hold it, and fills PATH. TREE must have a root. */
+uint32_t ary_tree_descend(const struct ary_tree *tree, struct ary_bytes key,
+			  struct ary_tree_path *path);
+
 /* Allocates an empty leaf. The caller must have reserved room with ary_arena_ensure. */
 uint32_t ary_tree_new_leaf(struct ary_tree *tree);
 

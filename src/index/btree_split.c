@@ -249,12 +249,6 @@ uint32_t ary_tree_insert(struct ary_tree *tree, uint32_t handle)
 
 /* ---- Removing ---- */
 
-/* The inner nodes from the root down to a leaf, and which child was taken. */
-struct path {
-	struct ary_inner *nodes[ARY_TREE_LEVELS_MAX];
-	unsigned children[ARY_TREE_LEVELS_MAX];
-};
-
 /* Two adjacent siblings, and the separator between them in `parent`. */
 struct pair {
 	struct ary_inner *parent;
@@ -264,8 +258,8 @@ struct pair {
 	struct ary_run *right_run;
 };
 
-/* Finds the leaf of KEY, which is about to be removed. */
-static uint32_t walk_down(const struct ary_tree *tree, struct ary_bytes key, struct path *path)
+uint32_t ary_tree_descend(const struct ary_tree *tree, struct ary_bytes key,
+			  struct ary_tree_path *path)
 {
 	uint32_t handle = tree->root;
 	size_t shared = 0;
@@ -273,7 +267,6 @@ static uint32_t walk_down(const struct ary_tree *tree, struct ary_bytes key, str
 	ARY_CHECK(tree->height <= ARY_TREE_LEVELS_MAX);
 	for (uint32_t i = 0; i < tree->height; i++) {
 		path->nodes[i] = ary_arena_at(tree->arena, handle);
-		path->nodes[i]->keys = 0;
 		path->children[i] = ary_inner_child_of(tree, path->nodes[i], key, &shared);
 		handle = path->nodes[i]->children[path->children[i]];
 	}
@@ -290,7 +283,8 @@ static void replace_key(const struct ary_tree *tree, struct ary_inner *node, uns
 
 /* Updates the separator of the leaf at the end of PATH, whose lowest key is now FIRST. The
  * separator is in the lowest node where PATH does not take the first child. */
-static void replace_first(const struct ary_tree *tree, const struct path *path, uint32_t first)
+static void replace_first(const struct ary_tree *tree, const struct ary_tree_path *path,
+			  uint32_t first)
 {
 	for (uint32_t i = tree->height; i-- > 0;) {
 		if (path->children[i] == 0)
@@ -463,16 +457,18 @@ static void shrink_root(struct ary_tree *tree)
 void ary_tree_remove(struct ary_tree *tree, uint32_t handle)
 {
 	struct ary_bytes key = ary_blob_key(tree->arena, handle);
-	struct path path = {0};
+	struct ary_tree_path path = {0};
 	struct ary_run_slot slot;
-	struct ary_leaf *leaf = ary_arena_at(tree->arena, walk_down(tree, key, &path));
+	struct ary_leaf *leaf = ary_arena_at(tree->arena, ary_tree_descend(tree, key, &path));
 
 	ary_run_find(tree->arena, &leaf->run, key, &slot);
 	ARY_CHECK(slot.found && leaf->run.handles[slot.index] == handle);
 	remove_from_run(&leaf->run, slot.index);
 	if (slot.index == 0 && leaf->run.count > 0)
 		replace_first(tree, &path, leaf->run.handles[0]);
-	for (uint32_t i = tree->height; i-- > 0;)
+	for (uint32_t i = tree->height; i-- > 0;) {
+		path.nodes[i]->keys = 0;
 		rebalance(tree, path.nodes[i], path.children[i], i + 1 == tree->height);
+	}
 	shrink_root(tree);
 }

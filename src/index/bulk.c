@@ -174,15 +174,13 @@ static void expect_keys(struct ary_index *index, uint64_t keys)
 	}
 }
 
-/* Shrinks each stripe (a separately locked part of the hash table) that uses less than half of its
- * slots. Best effort: stops if there is no memory for the rehash. */
-static void shrink_stripes(struct ary_index *index)
+void ary_index_shrink_stripes(struct ary_index *index, uint32_t slots_per_key)
 {
 	for (unsigned i = 0; i < ARY_INDEX_STRIPES; i++) {
 		struct ary_stripe *stripe = &index->stripes[i];
 		uint32_t needed = stripe->count + stripe->count / 2 + SPARE_SLOTS;
 
-		if (stripe->capacity / 2 <= stripe->count || needed >= stripe->capacity)
+		if (stripe->capacity / slots_per_key <= stripe->count || needed >= stripe->capacity)
 			continue;
 		if (!ary_index_resize(index, stripe, needed))
 			return;
@@ -275,7 +273,7 @@ enum ary_status ary_index_bulk_end(struct ary_index *index)
 	if (!built && !insert_all(index))
 		return ARY_NO_MEMORY;
 	ary_arena_trim(&index->arena);
-	shrink_stripes(index);
+	ary_index_shrink_stripes(index, 2);
 	index->bulk = false;
 	return ARY_OK;
 }

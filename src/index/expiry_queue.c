@@ -9,7 +9,11 @@
 #include "base/number.h"
 #include "index/arena.h"
 
-enum { BLOCK_TIMERS = 32 };
+enum {
+	BLOCK_TIMERS = 32,
+	/* Up to this many free timers wait for reuse, so that steady turnover moves no timer. */
+	FREE_TIMERS_MAX = 4096,
+};
 
 /* A timer is stored as two 64-bit words, one for each clock, and the handle of its index entry. The
  * high bits of each word hold the expiry by that clock. The 32-bit size of the entry's record is
@@ -240,10 +244,10 @@ static bool add_chunk(struct ary_expiry_queue *queue)
 	return true;
 }
 
-static bool double_tree(struct ary_expiry_queue *queue)
+/* Gives the tree LEAVES leaves, a power of two that covers all blocks in use. */
+static bool resize_tree(struct ary_expiry_queue *queue, size_t leaves)
 {
 	size_t before = queue->leaf_count;
-	size_t leaves = before > 0 ? 2 * before : 1;
 	struct ary_instant *old = queue->tree;
 	struct ary_instant *tree = ary_try_alloc(2 * leaves * sizeof(*tree));
 
@@ -270,7 +274,7 @@ bool ary_expiry_queue_ensure(struct ary_expiry_queue *queue, uint64_t more)
 			return false;
 	}
 	while ((uint64_t)queue->leaf_count * BLOCK_TIMERS < wanted) {
-		if (!double_tree(queue))
+		if (!resize_tree(queue, ary_max_u64(UINT64_C(2) * queue->leaf_count, 1)))
 			return false;
 	}
 	return true;
@@ -291,6 +295,69 @@ static uint32_t allocate_locked(struct ary_expiry_queue *queue) ARY_REQUIRES(&qu
 	if (number % BLOCK_TIMERS == 0)
 		block_at(queue, number / BLOCK_TIMERS)->queued = 0;
 	return number;
+}
+
+/* ---- Shrinking ---- */
+
+void ary_expiry_queue_move(struct ary_expiry_queue *queue, uint32_t from, uint32_t to)
+{
+	ary_mutex_lock(&queue->lock);
+	const struct ary_expiry_timer timer = ary_expiry_queue_read(queue, from);
+
+	dequeue(queue, from);
+	*handle_at(queue, to) = *handle_at(queue, from);
+	write_timer(queue, to, &timer);
+	enqueue(queue, to);
+	ary_mutex_unlock(&queue->lock);
+}
+
+/* Makes the timers in use the first `count`: each free timer among these gets a later one. */
+static void fill_gaps(struct ary_expiry_queue *queue, ary_expiry_queue_mover mover, void *context)
+{
+	uint32_t gap = queue->first_free;
+	uint32_t last = queue->used - 1;
+
+	for (uint32_t left = queue->used - queue->count; left > 0; left--) {
+		uint32_t next = *handle_at(queue, gap);
+
+		if (gap < queue->count) {
+			while (!is_queued(queue, last))
+				last--;
+			mover(context, *handle_at(queue, last), gap);
+		}
+		gap = next;
+	}
+	ary_mutex_lock(&queue->lock);
+	queue->used = queue->count;
+	ary_mutex_unlock(&queue->lock);
+}
+
+/* Frees the chunks and leaves that are unused, but for some room to grow again. */
+static void free_unused(struct ary_expiry_queue *queue)
+{
+	size_t leaves = queue->leaf_count;
+
+	while (queue->chunk_count > (queue->used + CHUNK_TIMERS / 2) / CHUNK_TIMERS + 1) {
+		ary_mutex_lock(&queue->lock);
+		uint32_t number = --queue->chunk_count;
+
+		ary_mutex_unlock(&queue->lock);
+		ary_arena_free_chunk(number, queue->chunks[number]);
+	}
+	while (leaves * BLOCK_TIMERS / 4 > queue->used + FREE_TIMERS_MAX)
+		leaves /= 2;
+	/* Without memory for a smaller tree, the larger one serves. */
+	if (leaves < queue->leaf_count)
+		(void)resize_tree(queue, leaves);
+}
+
+void ary_expiry_queue_shrink(struct ary_expiry_queue *queue, ary_expiry_queue_mover mover,
+			     void *context)
+{
+	if (queue->used - queue->count <= FREE_TIMERS_MAX)
+		return;
+	fill_gaps(queue, mover, context);
+	free_unused(queue);
 }
 
 /* ---- Timers ---- */
@@ -325,6 +392,11 @@ void ary_expiry_queue_set_size(struct ary_expiry_queue *queue, uint32_t number,
 
 	write_timer(queue, number, &timer);
 	ary_mutex_unlock(&queue->lock);
+}
+
+void ary_expiry_queue_set_handle(struct ary_expiry_queue *queue, uint32_t number, uint32_t handle)
+{
+	*handle_at(queue, number) = handle;
 }
 
 void ary_expiry_queue_remove(struct ary_expiry_queue *queue, uint32_t number)

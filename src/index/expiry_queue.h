@@ -2,17 +2,16 @@
 /* The expiry queue of an index: a priority queue with one timer for each entry that has a TTL.
  *
  * A timer has its expiry by two clocks, the store's time and the monotonic clock (instant.h). It
- * expires when either is reached. Timers are stored in blocks of 32 and never move, so an entry
+ * expires when either is reached. Timers are stored in blocks of 32, and an entry
  * refers to its timer by a number. A tournament tree finds the timer that expires first. A leaf has
  * the earliest expiry of one block, by each clock; an inner node has the earlier of its two
  * children. A binary heap for each clock would cost 16 more bytes a timer.
  *
  * Threads: one writer, that of the index. Any thread may call the functions that say so. Reading a
  * timer takes no lock.
- * Limits: a timer takes 20 bytes, and 1 to 2 bytes of the tree. A removed timer is reused; only
- * ary_expiry_queue_release frees memory. An expiry by the store's time is clamped to 2^53 - 1, the
- * largest number in a record. One by the monotonic clock is clamped to 2^43 - 1, which is 278
- * years. */
+ * Limits: a timer takes 20 bytes, and 1 to 2 bytes of the tree. A removed timer is reused, or freed
+ * by ary_expiry_queue_shrink. An expiry by the store's time is clamped to 2^53 - 1, the largest
+ * number in a record. One by the monotonic clock is clamped to 2^43 - 1, which is 278 years. */
 #ifndef ARY_INDEX_EXPIRY_QUEUE_H
 #define ARY_INDEX_EXPIRY_QUEUE_H
 
@@ -45,7 +44,7 @@ struct ary_expiry_queue {
 	uint32_t leaf_count; /* a power of two, or 0 */
 	uint32_t count;	     /* timers in use: queued, or dequeued but not yet removed */
 	uint32_t taken;	     /* timers in use that ary_expiry_queue_take has dequeued */
-	uint32_t used;	     /* high-water mark: timers from this number on were never allocated */
+	uint32_t used; /* timers from this number on are neither in use nor in the free list */
 	uint32_t first_free; /* head of the free list; valid if `count` is below `used` */
 };
 
@@ -92,6 +91,20 @@ bool ary_expiry_queue_expire(struct ary_expiry_queue *queue, uint32_t number,
 bool ary_expiry_queue_take(struct ary_expiry_queue *queue, struct ary_instant now,
 			   uint32_t *number_out);
 void ary_expiry_queue_put_back(struct ary_expiry_queue *queue, uint32_t number);
+
+/* Moves the timer of the entry HANDLE to the free timer NUMBER, by ary_expiry_queue_move. */
+typedef void (*ary_expiry_queue_mover)(void *context, uint32_t handle, uint32_t number);
+
+/* If some thousand timers are free, lets MOVER fill the gaps with the last timers, and frees the
+ * memory behind the rest. No timer may be reserved or taken. */
+void ary_expiry_queue_shrink(struct ary_expiry_queue *queue, ary_expiry_queue_mover mover,
+			     void *context);
+
+/* For an ary_expiry_queue_mover: moves timer FROM to TO. No reader may see FROM. */
+void ary_expiry_queue_move(struct ary_expiry_queue *queue, uint32_t from, uint32_t to);
+
+/* Notes that the entry of timer NUMBER has moved to HANDLE. */
+void ary_expiry_queue_set_handle(struct ary_expiry_queue *queue, uint32_t number, uint32_t handle);
 
 /* Whether ary_expiry_queue_rebase should recompute the timer of the entry HANDLE. Runs under the
  * queue's lock. */

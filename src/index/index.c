@@ -41,6 +41,7 @@ void ary_index_destroy(struct ary_index *index)
 	ary_expiry_queue_release(&index->expiry_queue);
 	ary_rwlock_release(&index->tree_lock);
 	ary_bulk_keys_drop(&index->gather);
+	ary_buf_release(&index->reclaim_key);
 	for (unsigned i = 0; i < ARY_INDEX_STRIPES; i++) {
 		ary_rwlock_release(&index->stripes[i].lock);
 		free(index->stripes[i].handles);
@@ -53,11 +54,6 @@ uint64_t ary_index_hash(const struct ary_index *index, struct ary_bytes key)
 {
 	ARY_CHECK(key.size <= ARY_INDEX_KEY_BYTES_MAX);
 	return ary_hash(&index->secret, key);
-}
-
-static struct ary_stripe *stripe_of(struct ary_index *index, uint64_t hash)
-{
-	return &index->stripes[hash >> 58];
 }
 
 /* The home slot of HASH, where probing starts: its low 32 bits, scaled to CAPACITY. CAPACITY need
@@ -111,6 +107,16 @@ static uint32_t find(const struct ary_index *index, struct ary_bytes key, uint64
 	return slot < stripe->capacity ? stripe->handles[slot] : 0;
 }
 
+uint32_t *ary_index_find_handle(struct ary_index *index, uint32_t handle, uint64_t hash)
+{
+	struct ary_stripe *stripe = ary_index_stripe_of(index, hash);
+	uint32_t slot = home_of(hash, stripe->capacity);
+
+	while (stripe->handles[slot] != handle)
+		slot = slot_after(slot, stripe->capacity);
+	return &stripe->handles[slot];
+}
+
 void ary_index_prefetch(const struct ary_index *index, uint64_t hash)
 {
 	const struct ary_stripe *stripe = &index->stripes[hash >> 58];
@@ -157,7 +163,7 @@ bool ary_index_get(struct ary_index *index, struct ary_bytes key, struct ary_ent
 	if (key.size > ARY_INDEX_KEY_BYTES_MAX)
 		return false;
 	uint64_t hash = ary_index_hash(index, key);
-	struct ary_stripe *stripe = stripe_of(index, hash);
+	struct ary_stripe *stripe = ary_index_stripe_of(index, hash);
 
 	ary_rwlock_read(&stripe->lock);
 	bool found = ary_index_get_unlocked(index, key, hash, out);
@@ -169,7 +175,7 @@ bool ary_index_get(struct ary_index *index, struct ary_bytes key, struct ary_ent
 void ary_index_read(struct ary_index *index, uint32_t handle, struct ary_bytes key,
 		    struct ary_entry *out)
 {
-	struct ary_stripe *stripe = stripe_of(index, ary_hash(&index->secret, key));
+	struct ary_stripe *stripe = ary_index_stripe_of(index, ary_hash(&index->secret, key));
 
 	ary_rwlock_read(&stripe->lock);
 	ary_index_copy(index, handle, out);
@@ -252,7 +258,8 @@ static bool ensure(struct ary_index *index, struct ary_bytes key, uint64_t hash)
 
 	if (!index->bulk)
 		units += ary_tree_insert_units(&index->tree, index->reserved_keys + 1);
-	return ensure_slot(index, stripe_of(index, hash)) && ary_arena_ensure(&index->arena, units);
+	return ensure_slot(index, ary_index_stripe_of(index, hash)) &&
+	       ary_arena_ensure(&index->arena, units);
 }
 
 enum ary_status ary_index_reserve(struct ary_index *index, struct ary_bytes key, uint64_t hash)
@@ -260,7 +267,7 @@ enum ary_status ary_index_reserve(struct ary_index *index, struct ary_bytes key,
 	ARY_CHECK(!index->bulk);
 	if (!ensure(index, key, hash))
 		return ARY_NO_MEMORY;
-	stripe_of(index, hash)->reserved++;
+	ary_index_stripe_of(index, hash)->reserved++;
 	index->reserved_units += ary_arena_block_units(&index->arena, ary_blob_bytes(key.size));
 	index->reserved_keys++;
 	index->unused_keys++;
@@ -320,7 +327,7 @@ static void insert(struct ary_index *index, const struct ary_index_put *put,
 		   struct ary_tree_hint *hint, size_t left)
 {
 	uint32_t handle = ary_blob_create(&index->arena, put->key, &put->entry);
-	struct ary_stripe *stripe = stripe_of(index, put->hash);
+	struct ary_stripe *stripe = ary_index_stripe_of(index, put->hash);
 
 	count_by(index, 1);
 	add_timer(index, handle, &put->entry);
@@ -351,7 +358,7 @@ static uint32_t write_around_timer(struct ary_blob *blob, const struct ary_entry
  * that is overwritten. */
 static void overwrite(struct ary_index *index, uint32_t handle, const struct ary_index_put *put)
 {
-	struct ary_stripe *stripe = stripe_of(index, put->hash);
+	struct ary_stripe *stripe = ary_index_stripe_of(index, put->hash);
 	struct ary_blob *blob = ary_blob_at(&index->arena, handle);
 
 	ary_rwlock_write(&stripe->lock);
@@ -485,7 +492,7 @@ static void remove_from_stripe(const struct ary_index *index, struct ary_stripe 
 bool ary_index_remove(struct ary_index *index, struct ary_bytes key, struct ary_entry *old_out)
 {
 	uint64_t hash = ary_index_hash(index, key);
-	struct ary_stripe *stripe = stripe_of(index, hash);
+	struct ary_stripe *stripe = ary_index_stripe_of(index, hash);
 	uint32_t slot = find_slot(index, key, hash);
 
 	if (slot == stripe->capacity)
@@ -506,6 +513,7 @@ bool ary_index_remove(struct ary_index *index, struct ary_bytes key, struct ary_
 		ary_expiry_queue_remove(&index->expiry_queue,
 					ary_blob_at(&index->arena, handle)->size);
 	ary_blob_destroy(&index->arena, handle);
+	index->removed_units += ary_blob_bytes(key.size) / ARY_ARENA_UNIT_BYTES;
 	count_by(index, UINT64_MAX);
 	return true;
 }
@@ -519,7 +527,7 @@ bool ary_index_relocate(struct ary_index *index, struct ary_bytes key, uint64_t 
 
 	if (handle == 0)
 		return false;
-	struct ary_stripe *stripe = stripe_of(index, hash);
+	struct ary_stripe *stripe = ary_index_stripe_of(index, hash);
 	struct ary_blob *blob = ary_blob_at(&index->arena, handle);
 
 	ary_blob_read(blob, &entry);
@@ -543,7 +551,7 @@ bool ary_index_relocate(struct ary_index *index, struct ary_bytes key, uint64_t 
 bool ary_index_swap_referenced(struct ary_index *index, struct ary_bytes key, bool is_referenced)
 {
 	uint64_t hash = ary_index_hash(index, key);
-	struct ary_stripe *stripe = stripe_of(index, hash);
+	struct ary_stripe *stripe = ary_index_stripe_of(index, hash);
 
 	ary_rwlock_read(&stripe->lock);
 	uint32_t handle = find(index, key, hash);
@@ -563,7 +571,7 @@ enum ary_ttl_state ary_index_expire(struct ary_index *index, struct ary_bytes ke
 				    struct ary_instant now)
 {
 	uint64_t hash = ary_index_hash(index, key);
-	struct ary_stripe *stripe = stripe_of(index, hash);
+	struct ary_stripe *stripe = ary_index_stripe_of(index, hash);
 	enum ary_ttl_state state = ARY_TTL_SUPERSEDED;
 
 	ary_rwlock_read(&stripe->lock);

@@ -15,7 +15,8 @@
  * Memory: a key takes its own bytes, 24 bytes of entry, a 4-byte handle and a byte of hash in the
  * table, and a 4-byte handle and 2 bytes in the tree. Free room in table and tree comes on top.
  * With a million keys, the overhead is about 42 bytes a key. A key with a TTL also takes a timer
- * (expiry_queue.h), about 22 bytes. */
+ * (expiry_queue.h), about 22 bytes. Removals leave gaps, which ary_index_reclaim limits to about a
+ * quarter of the rest. */
 #ifndef ARY_INDEX_INDEX_H
 #define ARY_INDEX_INDEX_H
 
@@ -120,6 +121,12 @@ void ary_index_prefetch(const struct ary_index *index, uint64_t hash);
 /* Removes KEY. Returns whether it existed; if so, its entry is copied to *OLD_OUT. Never fails. */
 bool ary_index_remove(struct ary_index *index, struct ary_bytes key, struct ary_entry *old_out);
 
+/* Returns the memory of removed keys and timers to the system (reclaim.c). The writer calls this
+ * after each series of changes. The work is proportional to the removals since the last call.
+ * Entries and timers may move, so no key may be borrowed. Does nothing while memory is reserved, or
+ * while an entry of ary_index_take_expired is neither removed nor put back. Never fails. */
+void ary_index_reclaim(struct ary_index *index);
+
 /* Compare-and-swap for compaction: moves KEY's entry to LOCATION if the entry still has SEQ.
  * Returns whether it was moved. */
 bool ary_index_relocate(struct ary_index *index, struct ary_bytes key, uint64_t seq,
@@ -181,7 +188,7 @@ enum ary_ttl_state ary_index_expire(struct ary_index *index, struct ary_bytes ke
 struct ary_expiry_queue *ary_index_expiry_queue(struct ary_index *index);
 
 struct ary_expired {
-	struct ary_bytes key; /* borrowed until the key is removed */
+	struct ary_bytes key; /* borrowed until the key is removed or the timer put back */
 	uint64_t seq;
 	uint32_t timer;
 };

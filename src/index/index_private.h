@@ -58,9 +58,20 @@ struct ary_index {
 	uint64_t reserved_units; /* arena units for the entries of the reserved keys */
 	uint64_t unused_keys; /* how many of `reserved_keys` have not been put into the index yet */
 	uint64_t reserved_timers;
+	uint64_t
+		removed_units; /* of the entries that were removed since ary_index_reclaim worked */
+	struct ary_buf reclaim_key; /* where the evacuation continues its walk through the tree */
 	bool bulk; /* a bulk load runs: the tree is empty until ary_index_bulk_end */
 	struct ary_bulk_keys gather; /* in use while `bulk` is set */
 };
+
+static inline struct ary_stripe *ary_index_stripe_of(struct ary_index *index, uint64_t hash)
+{
+	return &index->stripes[hash >> 58];
+}
+
+/* Returns the slot of the hash table that has HANDLE, whose key has HASH. */
+uint32_t *ary_index_find_handle(struct ary_index *index, uint32_t handle, uint64_t hash);
 
 /* Copies the index entry with HANDLE to OUT. The caller must be the index's writer thread, or hold
  * the lock of the entry's hash table stripe. */
@@ -86,6 +97,10 @@ void ary_index_read(struct ary_index *index, uint32_t handle, struct ary_bytes k
  * meanwhile. False: out of memory, nothing changed. */
 ARY_MUST_CHECK bool ary_index_resize(struct ary_index *index, struct ary_stripe *stripe,
 				     uint32_t capacity);
+
+/* Shrinks each stripe that has more than SLOTS_PER_KEY slots for each key. Best effort: stops if
+ * there is no memory for the rehash. Nothing may be reserved. */
+void ary_index_shrink_stripes(struct ary_index *index, uint32_t slots_per_key);
 
 /* During a bulk load, adds the new entry HANDLE, whose key is KEY, to the keys that will be sorted
  * to build the tree. If memory runs out, drops all collected keys and stops collecting. */

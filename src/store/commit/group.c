@@ -253,6 +253,7 @@ enum ary_status ary_group_try(struct ary_store *store, struct ary_write *writes,
 		}
 	}
 	ary_index_unreserve(store->index);
+	ary_index_reclaim(store->index);
 	return status;
 }
 

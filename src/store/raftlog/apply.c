@@ -289,6 +289,7 @@ static enum ary_status apply(struct ary_store *store, const struct extent *exten
 	store->committer.raft_log->offset = extent->end;
 	ary_placements_mark_changed(store);
 	ary_visibility_publish(store);
+	ary_index_reclaim(store->index);
 	return status;
 }
 

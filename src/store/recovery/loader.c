@@ -80,6 +80,7 @@ static enum ary_status apply(struct ary_store *store, struct ary_load_chunk *chu
 		ary_apply_remove_key(store, key_of(chunk, &chunk->changes[i]));
 		done = 1;
 	}
+	ary_index_reclaim(store->index);
 	chunk->count = 0;
 	chunk->keys.size = 0;
 	return status;

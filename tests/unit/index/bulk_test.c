@@ -342,7 +342,7 @@ static void put_number(struct ary_index *index, uint64_t number)
 /* The tree of so many keys needs more than what is left of the last chunk. */
 TEST(bulk_end_without_memory_says_so)
 {
-	enum { KEYS = 260000 };
+	enum { KEYS = 250000 };
 	struct ary_hash_secret secret = fixed_secret();
 	struct ary_index *index = ary_index_create(&secret);
 	struct ary_entry entry;
