@@ -27,7 +27,7 @@ struct ary_group *ary_group_create(size_t writes_max)
 	*group = (struct ary_group){
 		.slots = slots,
 		.slot_mask = (uint32_t)(slot_count - 1),
-		.generation = 1,
+		.generation = UINT32_MAX - 2, /* so that every store crosses the wrap */
 		.writes_max = writes_max,
 	};
 	return group;

@@ -48,7 +48,7 @@ struct ary_history_files {
 	/* Says whether to give up a long scan; see ary_history_set_abandon_check. May be NULL. */
 	bool (*is_abandoned)(void *context);
 	void *abandoned_context;
-	unsigned lines_read;
+	uint64_t lines_read;
 };
 
 /* Opens the files that history queries read: takes references to the segments of STORE, and lists
