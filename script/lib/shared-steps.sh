@@ -60,3 +60,9 @@ step_pages() {
 step_container() {
 	ARYAVARTH_ONE_IN=15 "$root/docker/check"
 }
+
+# age_servers SCALE: runs the ageing test, with SCALE times its steps.
+age_servers() {
+	build_program &&
+		ARYAVARTH=$root/build/test/aryavarth in_memory "$root/tests/ageing/run" "$1"
+}

@@ -66,6 +66,13 @@ class Client:
         self.socket = None
         self.file = None
         self.count = 0
+        self.tls = None  # an SSLContext, for HTTPS
+
+    def connect(self):
+        """A new connection, which the caller closes."""
+        connection = socket.create_connection(self.address, self.timeout)
+        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        return self.tls.wrap_socket(connection) if self.tls else connection
 
     def close(self):
         if self.socket:
@@ -76,8 +83,7 @@ class Client:
     def send(self, request):
         """The answer to REQUEST, as an Exchange."""
         if not self.socket:
-            self.socket = socket.create_connection(self.address, self.timeout)
-            self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            self.socket = self.connect()
             self.file = self.socket.makefile("rb")
         self.count += 1
         try:

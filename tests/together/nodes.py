@@ -157,6 +157,7 @@ class Node:
         self.admin_url = f"http://x:{ADMIN}@{self.address}"
         self.dir = os.path.join(site.folder, name)
         self.process = None
+        self.env = {}  # besides the variables of the site
         self.client = Client(site.port, site.host, PATIENCE_SECONDS)
 
     def start(self):
@@ -167,7 +168,7 @@ class Node:
                 [self.site.program, "serve", "--dir", self.dir, "--listen", self.address,
                  "--tokens", self.site.tokens, "--threads", "1", "--idle-timeout-ms", "1h",
                  *USER_RATES, *self.options],
-                env=self.site.env, stdin=subprocess.DEVNULL, stderr=messages)
+                env={**self.site.env, **self.env}, stdin=subprocess.DEVNULL, stderr=messages)
         return self
 
     def wait_for_event(self, event):
