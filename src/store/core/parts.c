@@ -12,6 +12,9 @@
 
 enum { BUCKETS_MIN = 16, LOCATIONS_MIN = 4 };
 
+/* The hash table shrinks when it has more than this many buckets for each link. */
+enum { BUCKETS_PER_LINK_MAX = 8 };
+
 void ary_parts_init(struct ary_parts *parts)
 {
 	ary_mutex_init(&parts->lock);
@@ -23,16 +26,6 @@ static void free_upload(struct ary_upload *upload)
 {
 	free(upload->locations);
 	free(upload);
-}
-
-/* Returns any upload in the table, or NULL. */
-static struct ary_upload *any_locked(const struct ary_parts *parts) ARY_REQUIRES(&parts->lock)
-{
-	for (uint64_t i = 0; i < parts->bucket_count; i++) {
-		if (parts->buckets[i] != NULL)
-			return parts->buckets[i]->upload;
-	}
-	return NULL;
 }
 
 /* Returns the bucket of NUMBER. The low bits of a seq are a good enough hash. */
@@ -70,11 +63,10 @@ static void push_locked(struct ary_parts *parts, struct ary_parts_link *link)
 	*bucket = link;
 }
 
-/* Doubles the number of buckets. If memory is out, the chains just grow longer. */
-static void grow_locked(struct ary_parts *parts) ARY_REQUIRES(&parts->lock)
+/* Rehashes into COUNT buckets, a power of two. If memory is out, the old buckets stay. */
+static void resize_locked(struct ary_parts *parts, uint64_t count) ARY_REQUIRES(&parts->lock)
 {
 	struct ary_parts old = {.buckets = parts->buckets, .bucket_count = parts->bucket_count};
-	uint64_t count = old.bucket_count * 2;
 	struct ary_parts_link **buckets = ary_try_alloc((size_t)count * sizeof(*buckets));
 	if (buckets == NULL)
 		return;
@@ -96,7 +88,7 @@ static void add_locked(struct ary_parts *parts, struct ary_upload *upload,
 		       struct ary_parts_link *link, uint64_t number) ARY_REQUIRES(&parts->lock)
 {
 	if (atomic_load(&parts->link_count) >= parts->bucket_count)
-		grow_locked(parts);
+		resize_locked(parts, parts->bucket_count * 2);
 	link->number = number;
 	link->upload = upload;
 	push_locked(parts, link);
@@ -121,6 +113,9 @@ static void unlink_locked(struct ary_parts *parts, struct ary_upload *upload)
 {
 	remove_locked(parts, &upload->by_upload);
 	remove_locked(parts, &upload->by_set);
+	if (parts->bucket_count > BUCKETS_MIN &&
+	    parts->bucket_count / BUCKETS_PER_LINK_MAX > atomic_load(&parts->link_count))
+		resize_locked(parts, parts->bucket_count / 2);
 }
 
 void ary_parts_release(struct ary_parts *parts)
@@ -133,9 +128,14 @@ void ary_parts_release(struct ary_parts *parts)
 		unlink_locked(parts, upload);
 		free_upload(upload);
 	}
-	while ((upload = any_locked(parts)) != NULL) {
-		unlink_locked(parts, upload);
-		free_upload(upload);
+	for (uint64_t i = 0; i < parts->bucket_count; i++) {
+		while (parts->buckets[i] != NULL) {
+			upload = parts->buckets[i]->upload;
+			/* Not unlink_locked, which may rehash. */
+			remove_locked(parts, &upload->by_upload);
+			remove_locked(parts, &upload->by_set);
+			free_upload(upload);
+		}
 	}
 	ary_mutex_unlock(&parts->lock);
 	free(parts->buckets);
@@ -446,6 +446,11 @@ struct ary_upload *ary_parts_hold_new(struct ary_store *store, struct ary_upload
 void ary_parts_abort_held(struct ary_upload **held, uint64_t first, uint64_t last)
 {
 	struct ary_upload **at = held;
+	/* HELD has every large value of the log, newest first. So the search for a single upload
+	 * must not go through the whole list. */
+	bool is_single = first == last;
+	if (is_single && *held != NULL && ary_parts_find(&(*held)->store->parts, first) == NULL)
+		return;
 	while (*at != NULL) {
 		struct ary_upload *upload = *at;
 		uint64_t seq = upload->by_upload.number;
@@ -456,6 +461,8 @@ void ary_parts_abort_held(struct ary_upload **held, uint64_t first, uint64_t las
 		*at = upload->due_next;
 		upload->due_next = NULL;
 		ary_parts_unref_now(upload);
+		if (is_single)
+			return;
 	}
 }
 
