@@ -61,13 +61,10 @@ static enum ary_status verify_file(const struct ary_archive_file *listed, struct
 /* Marks the archive file REF as verified, so that later readers skip the check. */
 static void mark_verified(struct ary_store *store, struct ary_archive_ref ref)
 {
-	struct ary_archive_table *table = store->archive;
 	ary_archive_table_lock(store);
-	for (size_t i = 0; i < table->count; i++) {
-		struct ary_archive_entry *entry = &table->entries[i];
-		if (entry->ref.seq == ref.seq && entry->ref.id == ref.id)
-			entry->has_all_lines = true;
-	}
+	struct ary_archive_entry *entry = ary_archive_table_find_locked(store, ref.seq, ref.id);
+	if (entry != NULL)
+		entry->has_all_lines = true;
 	ary_mutex_unlock(&store->archive->lock);
 }
 

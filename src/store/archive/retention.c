@@ -29,11 +29,8 @@ struct sweep {
 /* Whether the archive table has the file with SEQ and ID. */
 static bool is_listed(struct ary_store *store, uint64_t seq, uint32_t id)
 {
-	const struct ary_archive_table *table = store->archive;
-	bool is_found = false;
 	ary_archive_table_lock(store);
-	for (size_t i = 0; i < table->count && !is_found; i++)
-		is_found = table->entries[i].ref.seq == seq && table->entries[i].ref.id == id;
+	bool is_found = ary_archive_table_find_locked(store, seq, id) != NULL;
 	ary_mutex_unlock(&store->archive->lock);
 	return is_found;
 }

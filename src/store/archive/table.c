@@ -66,10 +66,11 @@ static void raise_since_locked(struct ary_store *store, uint64_t seq, uint64_t t
 	 * a write in between have the same seq, so a new entry may lie exactly at the horizon. */
 	while (gone < table->count && table->entries[gone].ref.seq <= table->since)
 		gone++;
-	table->has_leftovers = table->has_leftovers || gone > 0;
+	if (gone == 0)
+		return;
+	table->has_leftovers = true;
 	table->count -= gone;
-	for (size_t i = 0; i < table->count; i++)
-		table->entries[i] = table->entries[i + gone];
+	memmove(table->entries, table->entries + gone, table->count * sizeof(*table->entries));
 }
 
 static void reverse(struct ary_archive_entry *entries, size_t count)
@@ -257,6 +258,25 @@ void ary_archive_table_lock(struct ary_store *store)
 	if (!store->archive->is_loaded)
 		load_locked(store);
 	store->archive->is_loaded = true;
+}
+
+struct ary_archive_entry *ary_archive_table_find_locked(struct ary_store *store, uint64_t seq,
+							uint32_t id)
+{
+	const struct ary_archive_table *table = store->archive;
+	size_t low = 0;
+	for (size_t high = table->count; low < high;) {
+		size_t middle = low + (high - low) / 2;
+		if (table->entries[middle].ref.seq < seq)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	for (; low < table->count && table->entries[low].ref.seq == seq; low++) {
+		if (table->entries[low].ref.id == id)
+			return &table->entries[low];
+	}
+	return NULL;
 }
 
 struct ary_archive_ref ary_archive_table_newest(struct ary_store *store)

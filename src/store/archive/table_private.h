@@ -34,6 +34,11 @@ struct ary_archive_table {
 /* Locks the table, and loads it on first use. */
 void ary_archive_table_lock(struct ary_store *store) ARY_ACQUIRES(&store->archive->lock);
 
+/* Returns the entry of the file with SEQ and ID, borrowed until the table is unlocked; or NULL. */
+struct ary_archive_entry *ary_archive_table_find_locked(struct ary_store *store, uint64_t seq,
+							uint32_t id)
+	ARY_REQUIRES(&store->archive->lock);
+
 /* Returns the newest archive file. Its seq is 0 if there is none. */
 struct ary_archive_ref ary_archive_table_newest(struct ary_store *store);
 

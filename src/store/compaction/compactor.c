@@ -511,25 +511,24 @@ static void run_compaction(struct ary_store *store)
 	ary_commit_run_job(store, &job);
 }
 
-/* Builds key index tables until none is missing, or the thread has other work. */
-static void build_key_indexes(struct ary_store *store)
+/* Whether the compaction thread has more urgent work than key indexes. */
+static bool has_other_work(struct ary_store *store)
 {
 	struct ary_compactor *compactor = store->compactor;
-	bool should_continue = true;
-	while (should_continue && ary_key_index_builder_step(store, &compactor->pacer)) {
-		ary_mutex_lock(&compactor->lock);
-		should_continue = compactor->report.state != ARY_COMPACTION_RUNNING &&
-				  !compactor->stopping && !atomic_load(&store->snapshot_due);
-		ary_mutex_unlock(&compactor->lock);
-	}
+	ary_mutex_lock(&compactor->lock);
+	bool has_work = compactor->report.state == ARY_COMPACTION_RUNNING || compactor->stopping ||
+			atomic_load(&store->snapshot_due);
+	ary_mutex_unlock(&compactor->lock);
+	return has_work;
 }
 
 static void run(void *context)
 {
 	struct ary_store *store = context;
 	struct ary_compactor *compactor = store->compactor;
+	struct ary_key_index_builder builder = {.count = 0};
 	bool is_run;
-	build_key_indexes(store);
+	(void)ary_key_index_builder_run(&builder, store, &compactor->pacer, has_other_work);
 	while (wait_for_work(store, &is_run)) {
 		if (is_run)
 			run_compaction(store);
@@ -540,8 +539,9 @@ static void run(void *context)
 			ary_archive_trim(store);
 		if (!atomic_load(&store->disk_full))
 			ary_snapshot_write_if_due(store, &compactor->pacer, &compactor->stopping);
-		build_key_indexes(store);
+		(void)ary_key_index_builder_run(&builder, store, &compactor->pacer, has_other_work);
 	}
+	ary_key_index_builder_release(&builder);
 	ary_store_compact_refuse(store);
 }
 

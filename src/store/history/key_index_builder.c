@@ -22,12 +22,28 @@ enum { PARTIAL_BLOCK_DIVISOR = 16 };
  * files to index. That is enough, because the key indexes take at most an eighth of that size. */
 enum { FREE_DIVISOR = 4 };
 
+/* A pass asks whether to yield once in this many key indexes that it reads. Asking after each one
+ * could starve the building, because every pass reads the key index of the active segment. */
+enum { READS_PER_YIELD = 64 };
+
 /* How much of a segment or archive file already has a key index: the number of its indexed blocks,
  * the total size of their tables, and the offset of the last indexed line. */
 struct progress {
 	size_t count;
 	uint64_t bytes;
 	uint64_t last;
+};
+
+/* What the builder knows of one segment or archive file. */
+struct ary_key_index_note {
+	char name[ARY_FILENAME_BYTES]; /* of the file's key index */
+	/* A merged segment has the name of a segment that it replaces, but another slot. */
+	uint32_t slot;
+	uint64_t end;	 /* the size of the file's lines */
+	size_t number;	 /* the file's position among the files of the current pass */
+	bool is_present; /* the folder has a key index with `name`, which may be invalid */
+	bool is_known;	 /* `done` is true of the key index */
+	struct progress done;
 };
 
 /* ---- Building the table for one block of a file ---- */
@@ -115,9 +131,9 @@ static enum ary_status write_table(struct build *build, struct ary_error *err)
 }
 
 /* Extends the key index of file NUMBER: builds the table for the file's first block that has none
- * yet. The caller must have pinned the file, so that it stays open. */
+ * yet, and advances DONE. The caller must have pinned the file, so that it stays open. */
 static enum ary_status build_next(struct ary_history_files *files, struct ary_pacer *pacer,
-				  size_t number, const struct progress *done, struct ary_error *err)
+				  size_t number, struct progress *done, struct ary_error *err)
 {
 	struct ary_store *store = files->store;
 	const struct ary_history_source *file = &files->files[number];
@@ -149,6 +165,11 @@ static enum ary_status build_next(struct ary_history_files *files, struct ary_pa
 		ary_key_index_header_sign(&build.header);
 		status = write_table(&build, err);
 	}
+	if (status == ARY_OK) {
+		done->count++;
+		done->bytes += sizeof(build.header) + build.entries.size;
+		done->last = build.header.last;
+	}
 	ary_buf_release(&build.entries);
 	return status;
 }
@@ -169,39 +190,90 @@ static bool lacks_table(const struct ary_store *store, const struct ary_history_
 	       (file->seq_end != UINT64_MAX && rest >= bytes / PARTIAL_BLOCK_DIVISOR);
 }
 
+static int compare_names(const void *a, const void *b)
+{
+	const struct ary_key_index_note *one = a;
+	const struct ary_key_index_note *other = b;
+	return strcmp(one->name, other->name);
+}
+
+static int compare_name(const void *name, const void *element)
+{
+	const struct ary_key_index_note *note = element;
+	return strcmp(name, note->name);
+}
+
+/* Returns the note of the key index with NAME, or NULL. */
+static struct ary_key_index_note *find_note(const struct ary_key_index_builder *builder,
+					    const char *name)
+{
+	if (builder->count == 0)
+		return NULL;
+	return bsearch(name, builder->notes, builder->count, sizeof(*builder->notes), compare_name);
+}
+
+/* Gives BUILDER one note for each of FILES that is long enough for a key index. A file that has not
+ * changed keeps its progress. Returns false if out of memory. */
+static bool renew_notes(struct ary_key_index_builder *builder,
+			const struct ary_history_files *files)
+{
+	struct ary_key_index_note *notes = ary_try_alloc((files->count + 1) * sizeof(*notes));
+	uint64_t bytes_min = files->store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR;
+	size_t count = 0;
+	if (notes == NULL)
+		return false;
+	for (size_t i = 0; i < files->count; i++) {
+		const struct ary_history_source *file = &files->files[i];
+		if (file->lines.end < bytes_min)
+			continue;
+		struct ary_key_index_note *note = &notes[count++];
+		*note = (struct ary_key_index_note){.slot = file->slot,
+						    .end = file->lines.end,
+						    .number = i};
+		ary_filename_key_index(file->name, note->name);
+		const struct ary_key_index_note *old = find_note(builder, note->name);
+		if (old != NULL && old->slot == note->slot && old->end == note->end) {
+			note->is_known = old->is_known;
+			note->done = old->done;
+		}
+	}
+	qsort(notes, count, sizeof(*notes), compare_names);
+	free(builder->notes);
+	*builder = (struct ary_key_index_builder){.notes = notes, .count = count};
+	return true;
+}
+
 struct sweep {
 	struct ary_dir *dir;
-	const struct ary_history_files *files; /* files whose key indexes stay; NULL: none */
-	const struct progress *done;	       /* for each of `files`, how much of it is indexed */
+	const struct ary_key_index_builder *builder;
 };
 
 static bool sweep_file(void *context, const char *name)
 {
 	const struct sweep *sweep = context;
-	char keys[ARY_FILENAME_BYTES];
 	if (!ary_filename_is_key_index(name))
 		return true;
-	for (size_t i = 0; sweep->files != NULL && i < sweep->files->count; i++) {
-		if (sweep->done[i].count == 0)
-			continue;
-		ary_filename_key_index(sweep->files->files[i].name, keys);
-		if (strcmp(name, keys) == 0)
-			return true;
-	}
-	(void)ary_dir_unlink_if_there(sweep->dir, name, NULL);
+	struct ary_key_index_note *note = find_note(sweep->builder, name);
+	if (note != NULL)
+		note->is_present = true;
+	else
+		(void)ary_dir_unlink_if_there(sweep->dir, name, NULL);
 	return true;
 }
 
-/* Removes the key index files whose segment or archive file is not among FILES, such as those of
- * segments that a merge has replaced. */
-static void sweep_tables(struct ary_store *store, const struct ary_history_files *files,
-			 const struct progress *done)
+/* Removes the key indexes that BUILDER has no note of, such as those of segments that a merge has
+ * replaced. Marks the others as present. Returns false if the folder cannot be listed. */
+static bool sweep_tables(struct ary_store *store, const struct ary_key_index_builder *builder)
 {
-	struct sweep sweep = {.files = files, .done = done};
+	struct sweep sweep = {.builder = builder};
 	struct ary_error err;
-	if (ary_archive_dir(store, false, &sweep.dir, NULL) == ARY_OK &&
-	    ary_dir_list(sweep.dir, sweep_file, &sweep, &err) != ARY_OK)
-		ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
+	enum ary_status status = ary_archive_dir(store, false, &sweep.dir, NULL);
+	if (status != ARY_OK)
+		return status == ARY_NOT_FOUND;
+	if (ary_dir_list(sweep.dir, sweep_file, &sweep, &err) == ARY_OK)
+		return true;
+	ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
+	return false;
 }
 
 /* A cache without history has no room for key indexes in the bound of its directory. */
@@ -218,89 +290,137 @@ bool ary_key_index_builder_is_needed(struct ary_store *store)
 	       sum.bytes >= store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR;
 }
 
-/* Whether the store is large enough for a key index, and the disk has room for it. */
-static bool may_build(struct ary_store *store)
+/* One pass over all files. */
+struct pass {
+	struct ary_store *store;
+	struct ary_pacer *pacer;
+	ary_key_index_yield should_yield;
+	uint64_t bytes; /* size of all segments and archive files */
+	struct ary_history_files *files;
+	size_t built; /* tables */
+};
+
+static uint64_t measure_store(struct ary_store *store)
 {
 	struct ary_segment_table_sum sum;
 	struct ary_stats stats = {.history_bytes = 0};
-	uint64_t free_bytes;
-	uint64_t total_bytes;
 	ary_segment_table_sum(&store->segments, UINT64_MAX, &sum);
 	ary_archive_stats(store, &stats);
-	uint64_t bytes = sum.bytes + stats.history_bytes;
-	return is_wanted(store) &&
-	       bytes >= store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR &&
-	       (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK ||
-		free_bytes >= bytes / FREE_DIVISOR);
+	return sum.bytes + stats.history_bytes;
 }
 
-/* Fills DONE with how far each of FILES is indexed. Returns false if a file cannot be opened
- * now. */
-static bool find_progress(struct ary_history_files *files, struct progress *done)
+/* Whether the store is writable and large enough for a key index, and the disk has room for it. */
+static bool may_build(const struct pass *pass)
 {
-	for (size_t i = 0; i < files->count; i++) {
-		const struct ary_line_file *lines = &files->files[i].lines;
-		struct ary_key_index key_index;
-		/* A file this short gets no key index. */
-		if (lines->end <
-		    files->store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR)
+	struct ary_store *store = pass->store;
+	uint64_t free_bytes;
+	uint64_t total_bytes;
+	return is_wanted(store) && !atomic_load(&store->read_only) &&
+	       !atomic_load(&store->disk_full) &&
+	       pass->bytes >= store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR &&
+	       (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK ||
+		free_bytes >= pass->bytes / FREE_DIVISOR);
+}
+
+static bool must_yield(const struct pass *pass)
+{
+	return ary_pacer_is_stopped(pass->pacer) ||
+	       (pass->should_yield != NULL && pass->should_yield(pass->store));
+}
+
+/* Reads how far the key index of NOTE reaches, and removes the key index if it is invalid. NOTE
+ * stays unknown if its file cannot be opened now. */
+static void read_progress(struct pass *pass, struct ary_key_index_note *note)
+{
+	struct ary_key_index key_index;
+	struct ary_dir *dir;
+	if (ary_history_files_pin(pass->files, note->number, NULL) != ARY_OK)
+		return;
+	ary_key_index_open(pass->store, &pass->files->files[note->number].lines, &key_index);
+	note->done = (struct progress){key_index.count, key_index.bytes, key_index.last};
+	note->is_known = true;
+	ary_key_index_close(&key_index);
+	ary_history_files_unpin(pass->files, note->number);
+	if (note->done.count == 0 && ary_archive_dir(pass->store, false, &dir, NULL) == ARY_OK)
+		(void)ary_dir_unlink_if_there(dir, note->name, NULL);
+}
+
+/* Finds how far each file is indexed. Opens only the files that are new or have changed. Returns
+ * false if the pass must end. */
+static bool find_progress(struct pass *pass, const struct ary_key_index_builder *builder)
+{
+	size_t reads = 0;
+	for (size_t i = 0; i < builder->count; i++) {
+		struct ary_key_index_note *note = &builder->notes[i];
+		if (!note->is_present) {
+			note->done = (struct progress){.count = 0};
+			note->is_known = true;
+		}
+		if (note->is_known)
 			continue;
-		if (ary_history_files_pin(files, i, NULL) != ARY_OK)
+		read_progress(pass, note);
+		if (++reads % READS_PER_YIELD == 0 && must_yield(pass))
 			return false;
-		ary_key_index_open(files->store, lines, &key_index);
-		done[i] = (struct progress){key_index.count, key_index.bytes, key_index.last};
-		ary_key_index_close(&key_index);
-		ary_history_files_unpin(files, i);
 	}
 	return true;
 }
 
-/* Builds the key index table of one block, in the first of FILES that lacks a table. DONE says for
- * each file how far its key index reaches. Returns whether a table was built. */
-static bool build_table(struct ary_history_files *files, struct ary_pacer *pacer,
-			const struct progress *done)
+/* Builds the tables that the file of NOTE lacks. Returns false if the pass must end. */
+static bool build_tables(struct pass *pass, struct ary_key_index_note *note)
 {
+	struct ary_history_files *files = pass->files;
+	const struct ary_history_source *file = &files->files[note->number];
 	struct ary_error err = {.status = ARY_OK};
-	for (size_t i = 0; i < files->count; i++) {
-		if (!lacks_table(files->store, &files->files[i], &done[i]) ||
-		    ary_history_files_pin(files, i, NULL) != ARY_OK)
-			continue;
+	while (note->is_known && lacks_table(pass->store, file, &note->done) &&
+	       ary_history_files_pin(files, note->number, NULL) == ARY_OK) {
 		/* If the file was removed meanwhile, `lines.end` is 0, and there is nothing to
 		 * build. */
-		enum ary_status status = files->files[i].lines.end > 0
-						 ? build_next(files, pacer, i, &done[i], &err)
-						 : ARY_OK;
-		ary_history_files_unpin(files, i);
-		if (status == ARY_OK || status == ARY_SHUTDOWN)
-			return status == ARY_OK;
-		/* This file may be damaged. Continue, so that the other files get their key
-		 * indexes. */
-		ary_diag_failure(ARY_DIAG_WARN, "table_not_made", &err);
+		bool is_gone = file->lines.end == 0;
+		enum ary_status status =
+			is_gone ? ARY_NOT_FOUND
+				: build_next(files, pass->pacer, note->number, &note->done, &err);
+		ary_history_files_unpin(files, note->number);
+		/* After a failure, the next pass reads what the key index has. This pass goes on
+		 * with the other files. */
+		note->is_known = status == ARY_OK;
+		pass->built += status == ARY_OK;
+		if (!is_gone && status != ARY_OK && status != ARY_SHUTDOWN)
+			ary_diag_failure(ARY_DIAG_WARN, "table_not_made", &err);
+		if (!may_build(pass) || (status == ARY_OK && must_yield(pass)))
+			return false;
 	}
-	return false;
+	return !ary_pacer_is_stopped(pass->pacer);
 }
 
-bool ary_key_index_builder_step(struct ary_store *store, struct ary_pacer *pacer)
+size_t ary_key_index_builder_run(struct ary_key_index_builder *builder, struct ary_store *store,
+				 struct ary_pacer *pacer, ary_key_index_yield should_yield)
 {
-	struct ary_history_files *files;
+	struct pass pass = {.store = store, .pacer = pacer, .should_yield = should_yield};
 	if (!store->options.scrub || atomic_load(&store->read_only))
-		return false;
+		return 0;
 	/* On a full disk, remove all key indexes: they are only caches. */
-	if (atomic_load(&store->disk_full))
-		sweep_tables(store, NULL, NULL);
-	if (atomic_load(&store->disk_full) || !may_build(store) ||
-	    ary_history_files_open(store, &pacer->stopped, &files, NULL) != ARY_OK)
-		return false;
+	if (atomic_load(&store->disk_full)) {
+		ary_key_index_builder_release(builder);
+		(void)sweep_tables(store, builder);
+		return 0;
+	}
+	pass.bytes = measure_store(store);
+	if (!may_build(&pass) ||
+	    ary_history_files_open(store, &pacer->stopped, &pass.files, NULL) != ARY_OK)
+		return 0;
 	/* Lift the limit on the seqs to read. It is not needed, because a block of a file is
 	 * indexed only once it no longer grows, and all its lines are committed then. */
-	files->last = UINT64_MAX;
-	struct progress *done = ary_try_alloc_zeroed((files->count + 1) * sizeof(*done));
-	bool is_built = false;
-	if (done != NULL && find_progress(files, done)) {
-		sweep_tables(store, files, done);
-		is_built = build_table(files, pacer, done);
-	}
-	free(done);
-	ary_history_files_unref(files);
-	return is_built;
+	pass.files->last = UINT64_MAX;
+	bool should_continue = renew_notes(builder, pass.files) && sweep_tables(store, builder) &&
+			       find_progress(&pass, builder);
+	for (size_t i = 0; should_continue && i < builder->count; i++)
+		should_continue = build_tables(&pass, &builder->notes[i]);
+	ary_history_files_unref(pass.files);
+	return pass.built;
+}
+
+void ary_key_index_builder_release(struct ary_key_index_builder *builder)
+{
+	free(builder->notes);
+	*builder = (struct ary_key_index_builder){.count = 0};
 }

@@ -3,21 +3,35 @@
  * segment or archive file is gone.
  *
  * Threads: only the compaction thread. Memory: files are indexed block by block, which takes 8
- * bytes for each line of one block. */
+ * bytes for each line of one block. The builder keeps about 100 bytes for each file. */
 #ifndef ARY_STORE_HISTORY_KEY_INDEX_BUILDER_H
 #define ARY_STORE_HISTORY_KEY_INDEX_BUILDER_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 struct ary_pacer;
 struct ary_store;
 
+/* Remembers how far each file is indexed, so that a pass opens only new and changed files. All
+ * zero: the builder knows no file. */
+struct ary_key_index_builder {
+	struct ary_key_index_note *notes; /* sorted by name; owned */
+	size_t count;
+};
+
+/* Whether the compaction thread has more urgent work. */
+typedef bool (*ary_key_index_yield)(struct ary_store *store);
+
 /* Whether the store is large enough to need a key index. Threads: any. */
 bool ary_key_index_builder_is_needed(struct ary_store *store);
 
-/* Builds the key index table for one block of a segment or archive file, at the rate that PACER
- * allows. Returns false if every complete block has its table already, if no table can be built
- * now, or if PACER was stopped. Failures are logged. */
-bool ary_key_index_builder_step(struct ary_store *store, struct ary_pacer *pacer);
+/* Makes one pass over all files, and builds the missing tables at the rate that PACER allows. Ends
+ * early if PACER is stopped. Also ends after a table if SHOULD_YIELD, which may be NULL, says so.
+ * Returns how many tables it has built. Failures are logged. */
+size_t ary_key_index_builder_run(struct ary_key_index_builder *builder, struct ary_store *store,
+				 struct ary_pacer *pacer, ary_key_index_yield should_yield);
+
+void ary_key_index_builder_release(struct ary_key_index_builder *builder);
 
 #endif

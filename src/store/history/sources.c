@@ -37,6 +37,7 @@ static void add_segments(struct ary_history_files *files)
 		file->lines = (struct ary_line_file){.file = ary_segment_file(pinned->segment),
 						     .name = file->name,
 						     .end = pinned->bytes};
+		file->slot = ary_segment_slot(pinned->segment);
 		file->seq_first = pinned->seq_first;
 		file->seq_end = pinned->seq_end;
 	}

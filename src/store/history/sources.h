@@ -30,6 +30,7 @@ struct ary_history_source {
 	/* the file's lines; `lines.file` is open only while `pins` is above 0 */
 	struct ary_line_file lines;
 	char name[ARY_FILENAME_BYTES];
+	uint32_t slot;	    /* of a segment: its slot in the segment table */
 	unsigned pins;	    /* how many users need the file to stay open */
 	uint64_t seq_first; /* no line of the file has a lower seq */
 	uint64_t seq_end;   /* no line of the file has a higher seq; UINT64_MAX: not known */

@@ -222,6 +222,18 @@ static bool count_version(void *context, const struct ary_record *record)
 	return true;
 }
 
+/* Returns how many tables of key indexes it has built. */
+static size_t build_tables(struct ary_store *store)
+{
+	struct ary_key_index_builder builder = {.count = 0};
+
+	store->options.scrub = true;
+	ary_pacer_start(&store->compactor->pacer);
+	size_t count = ary_key_index_builder_run(&builder, store, &store->compactor->pacer, NULL);
+	ary_key_index_builder_release(&builder);
+	return count;
+}
+
 /* With a table, a reader goes straight to the damaged line. */
 TEST(later_versions_are_listed)
 {
@@ -234,13 +246,7 @@ TEST(later_versions_are_listed)
 		struct ary_history *history;
 		struct ary_error err;
 		size_t count = 0;
-		test->store->options.scrub = true;
-		ary_pacer_start(&test->store->compactor->pacer);
-		while (has_table &&
-		       ary_key_index_builder_step(test->store, &test->store->compactor->pacer))
-			count++;
-		assert_true(!has_table || count > 0);
-		count = 0;
+		assert_true(!has_table || build_tables(test->store) > 0);
 		flip_in_line(test, &story, 1);
 		assert_int_equal(ary_history_open(test->store, NULL, &history, &err), ARY_OK);
 		assert_int_equal(ary_history_versions(history, ary_bytes_of("k"), &page,
@@ -260,12 +266,8 @@ TEST(a_damaged_file_gets_no_table)
 	test->options.key_index_block_bytes = 2048;
 	struct story story = tell_story(test);
 	flip_in_line(test, &story, 1);
-	test->store->options.scrub = true;
-	ary_pacer_start(&test->store->compactor->pacer);
-	while (store_test_stats(test).history_since == 0)
-		assert_true(
-			ary_key_index_builder_step(test->store, &test->store->compactor->pacer) ||
-			store_test_stats(test).history_since > 0);
+	(void)build_tables(test->store);
+	assert_true(store_test_stats(test).history_since > 0);
 	store_test_reopen(test);
 	expect_missing(test, &story);
 }
