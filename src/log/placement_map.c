@@ -338,12 +338,29 @@ void ary_placement_map_free(struct ary_placement_map *map)
 const struct ary_placement *ary_placement_map_find(const struct ary_placement_map *map,
 						   struct ary_bytes key)
 {
-	size_t i = map->count;
+	for (size_t end = map->count;;) {
+		size_t low = 0;
 
-	/* Search backwards: a longer prefix of KEY sorts after a shorter one. */
-	while (i > 0 && !ary_bytes_start_with(key, map->all[i - 1].prefix))
-		i--;
-	return i > 0 ? &map->all[i - 1] : NULL;
+		while (low < end) {
+			size_t middle = low + (end - low) / 2;
+
+			if (ary_bytes_compare(map->all[middle].prefix, key) <= 0)
+				low = middle + 1;
+			else
+				end = middle;
+		}
+		if (end == 0)
+			return NULL;
+		const struct ary_placement *last = &map->all[--end];
+		if (ary_bytes_start_with(key, last->prefix))
+			return last;
+		/* LAST sorts between the match and KEY, so it begins with the match too. Search
+		 * again for the bytes that LAST and KEY share. */
+		size_t shared = 0;
+		while (key.data[shared] == last->prefix.data[shared])
+			shared++;
+		key.size = shared;
+	}
 }
 
 const struct ary_placement *ary_placement_map_lookup(const struct ary_placement_map *map,

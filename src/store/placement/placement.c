@@ -16,9 +16,57 @@ static void free_table(struct ary_placements *table)
 	for (size_t i = 0; table->notes != NULL && i < table->map.count; i++)
 		ary_buf_release(&table->notes[i].range_end);
 	free(table->notes);
+	free(table->ranges);
 	ary_placement_map_free(&table->takeovers);
 	ary_placement_map_free(&table->map);
 	free(table);
+}
+
+/* Whether placements A and B have the same owner. */
+static bool have_same_owner(const struct ary_placement *a, const struct ary_placement *b)
+{
+	if (a->state == ARY_PLACEMENT_HERE || b->state == ARY_PLACEMENT_HERE)
+		return a->state == b->state;
+	return ary_placement_have_same_shard(a, b);
+}
+
+static int compare_firsts(const void *a, const void *b)
+{
+	const struct ary_placement_range *left = a;
+	const struct ary_placement_range *right = b;
+
+	return ary_bytes_compare(left->first, right->first);
+}
+
+/* Divides all keys into the `ranges` of TABLE. False: no memory. */
+static bool find_ranges(struct ary_placements *table)
+{
+	size_t count = 2 * table->map.count + 1;
+	struct ary_placement_range *ranges = ary_try_alloc_zeroed(count * sizeof(*ranges));
+	size_t last = 0;
+
+	if (ranges == NULL)
+		return false;
+	/* The owner can change only where the keys of a prefix begin or end. */
+	for (size_t i = 0; i < table->map.count; i++) {
+		ranges[2 * i + 1].first = table->map.all[i].prefix;
+		ranges[2 * i + 2].first = ary_buf_view(&table->notes[i].range_end);
+	}
+	qsort(ranges + 1, count - 1, sizeof(*ranges), compare_firsts);
+	ranges[0].placement = ary_placement_map_lookup(&table->map, ary_bytes_of(""));
+	for (size_t i = 1; i < count; i++) {
+		struct ary_bytes first = ranges[i].first;
+		const struct ary_placement *placement =
+			ary_placement_map_lookup(&table->map, first);
+
+		if (first.size == 0 || have_same_owner(ranges[last].placement, placement))
+			continue;
+		ranges[last++].end = first;
+		ranges[last] = (struct ary_placement_range){.placement = placement, .first = first};
+	}
+	table->ranges = ranges;
+	table->range_count = last + 1;
+	return true;
 }
 
 enum ary_status ary_placements_parse(struct ary_bytes text, uint64_t seq,
@@ -37,7 +85,7 @@ enum ary_status ary_placements_parse(struct ary_bytes text, uint64_t seq,
 	bool done = table->notes != NULL;
 	for (size_t i = 0; done && i < count; i++)
 		done = ary_bytes_prefix_end(table->map.all[i].prefix, &table->notes[i].range_end);
-	if (status == ARY_OK && !done)
+	if (status == ARY_OK && !(done && find_ranges(table)))
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory for the placement map");
 	if (status != ARY_OK) {
 		free_table(table);
@@ -172,14 +220,6 @@ enum ary_status ary_placements_check(struct ary_store *store, struct ary_bytes k
 	return state == ARY_PLACEMENT_UNKNOWN ? ARY_UNPLACED : ARY_MOVING;
 }
 
-/* Whether placements A and B have the same owner. */
-static bool have_same_owner(const struct ary_placement *a, const struct ary_placement *b)
-{
-	if (a->state == ARY_PLACEMENT_HERE || b->state == ARY_PLACEMENT_HERE)
-		return a->state == b->state;
-	return ary_placement_have_same_shard(a, b);
-}
-
 bool ary_placements_have_one_owner(const struct ary_placements *table, struct ary_bytes prefix)
 {
 	const struct ary_placement *match = find(table, prefix);
@@ -235,45 +275,28 @@ bool ary_placements_were_missed(struct ary_store *store, struct ary_bytes prefix
 	return is_missed;
 }
 
-/* Returns the first key after FROM at which the range of a prefix begins or ends; empty if there is
- * none. */
-static struct ary_bytes next_boundary(const struct ary_placements *table, struct ary_bytes from)
-{
-	struct ary_bytes next = {NULL, 0};
-
-	for (size_t i = 0; table != NULL && i < 2 * table->map.count; i++) {
-		struct ary_bytes boundary = i % 2 == 0
-						    ? table->map.all[i / 2].prefix
-						    : ary_buf_view(&table->notes[i / 2].range_end);
-
-		if (ary_bytes_compare(boundary, from) > 0 &&
-		    (next.size == 0 || ary_bytes_compare(boundary, next) < 0))
-			next = boundary;
-	}
-	return next;
-}
-
 void ary_placements_range(const struct ary_placements *table, struct ary_bytes key, bool is_before,
 			  struct ary_placement_range *out)
 {
-	struct ary_placement_range range = {.end = {NULL, 0}};
-	bool is_found;
+	if (table == NULL) {
+		*out = (struct ary_placement_range){.placement = find(table, key)};
+		return;
+	}
+	size_t high = table->range_count - 1;
+	/* IS_BEFORE asks for the range of the keys just before KEY. An empty KEY then stands for
+	 * the end of all keys, so only the last range matches. */
+	size_t low = is_before && key.size == 0 ? high : 0;
 
-	do {
-		range.first = range.end;
-		range.placement = find(table, range.first);
-		do
-			range.end = next_boundary(table, range.end);
-		while (range.end.size > 0 &&
-		       have_same_owner(range.placement, find(table, range.end)));
-		int order = ary_bytes_compare(key, range.end);
-		is_found = range.end.size == 0 || order < 0 || (is_before && order == 0);
-		/* IS_BEFORE asks for the range of the keys just before KEY. An empty KEY then
-		 * stands for the end of all keys, so only the last range matches. */
-		if (is_before && key.size == 0)
-			is_found = range.end.size == 0;
-	} while (!is_found);
-	*out = range;
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+		int order = ary_bytes_compare(key, table->ranges[middle].end);
+
+		if (order < 0 || (is_before && order == 0))
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	*out = table->ranges[low];
 }
 
 const struct ary_placement *ary_placements_at(const struct ary_placements *table, size_t i)

@@ -23,6 +23,9 @@ struct ary_placements {
 	struct ary_placement_map takeovers; /* constant: `map.takeovers`, parsed */
 	uint64_t seq; /* constant: of the Set that has stored the map; 0: there is none */
 	struct ary_placement_note *notes; /* one for each placement; owned */
+	/* constant: the ranges of all keys, ascending; at least one; owned */
+	struct ary_placement_range *ranges;
+	size_t range_count;
 };
 
 /* The sharding state of a store; see write_guard.h. */
