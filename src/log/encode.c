@@ -429,21 +429,26 @@ uint64_t ary_record_line_bytes_max(const struct ary_record *record)
 }
 
 /* Without these checks, a bug in a caller would write a line that recovery takes for damage. */
+/* Whether a reader accepts the numbers of RECORD. Most continue numbers from the log or from a
+ * peer, so a forged line can drive them out of range. */
+static bool has_valid_numbers(const struct ary_record *record)
+{
+	uint64_t bits = record->seq | record->durable_bytes | record->prev | record->log |
+			record->base | record->cleaned | record->purged_seq | record->merges |
+			record->others | record->needs | record->batch | record->version |
+			record->lines | record->term | record->committed |
+			record->attributes.expires_ms;
+
+	if (record->archive != NULL)
+		bits |= record->archive->since | record->archive->newest.seq;
+	return bits <= ARY_SEQ_MAX; /* which has no zero bit below its highest */
+}
+
 static void check_record(const struct ary_record *record)
 {
 	ARY_CHECK(record->op < ARY_OP_UNKNOWN);
-	ARY_CHECK(record->seq > 0 && record->seq <= ARY_SEQ_MAX);
-	ARY_CHECK(record->durable_bytes <= ARY_SEQ_MAX && record->prev <= ARY_SEQ_MAX);
-	ARY_CHECK(record->log <= ARY_SEQ_MAX && record->base <= ARY_SEQ_MAX);
-	ARY_CHECK(record->cleaned <= ARY_SEQ_MAX && record->purged_seq <= ARY_SEQ_MAX);
-	ARY_CHECK(record->merges <= ARY_SEQ_MAX && record->others <= ARY_SEQ_MAX);
-	ARY_CHECK(record->needs <= ARY_SEQ_MAX);
-	ARY_CHECK(record->archive == NULL || (record->archive->since <= ARY_SEQ_MAX &&
-					      record->archive->newest.seq <= ARY_SEQ_MAX));
-	ARY_CHECK(record->batch == 0 ||
-		  (record->batch >= record->seq && record->batch <= ARY_SEQ_MAX));
-	ARY_CHECK(record->version <= ARY_SEQ_MAX && record->lines <= ARY_SEQ_MAX);
-	ARY_CHECK(record->term <= ARY_SEQ_MAX && record->committed <= ARY_SEQ_MAX);
+	ARY_CHECK(record->seq > 0);
+	ARY_CHECK(record->batch == 0 || record->batch >= record->seq);
 	ARY_CHECK(record->members.size > 0 || record->op != ARY_OP_MEMBERS);
 	ARY_CHECK(record->term > 0 || (record->op != ARY_OP_TERM &&
 				       (record->op != ARY_OP_LOG ||
@@ -451,7 +456,6 @@ static void check_record(const struct ary_record *record)
 	ARY_CHECK(record->upload > 0 || record->op != ARY_OP_DROP);
 	ARY_CHECK(ary_record_type_valid(record->durability));
 	ARY_CHECK(ary_attributes_check(&record->attributes, NULL) == ARY_OK);
-	ARY_CHECK(record->attributes.expires_ms <= ARY_SEQ_MAX);
 	ARY_CHECK(record->key.size > 0 || record->op > ARY_OP_EXPIRE);
 	ARY_CHECK(record->prev > 0 || (record->op != ARY_OP_EXPIRE && record->op != ARY_OP_JUMP));
 	ARY_CHECK(record->durability.size > 0 || record->op != ARY_OP_LOG);
@@ -462,6 +466,8 @@ static void check_record(const struct ary_record *record)
 
 enum ary_status ary_record_encode(const struct ary_record *record, struct ary_buf *out)
 {
+	if (!has_valid_numbers(record))
+		return ARY_CORRUPT;
 	check_record(record);
 	if (record->key.size > ARY_RECORD_LINE_BYTES_MAX ||
 	    record->value.size > ARY_RECORD_LINE_BYTES_MAX)

@@ -219,8 +219,8 @@ struct ary_record {
 };
 
 /* Appends the line of RECORD to OUT. Keys and values may be any bytes. RECORD must be valid, or the
- * process aborts: the caller checks sizes, ary_attributes_check and ary_record_large_valid. Numbers
- * must be at most ARY_SEQ_MAX, except `time_ms`, which is clamped to it.
+ * process aborts: the caller checks sizes, ary_attributes_check and ary_record_large_valid.
+ * CORRUPT if a number is above ARY_SEQ_MAX, except `time_ms`, which is clamped to it.
  * TOO_LARGE if the line is longer than ARY_RECORD_LINE_BYTES_MAX. NO_MEMORY. On failure OUT is
  * unchanged. */
 ARY_MUST_CHECK enum ary_status ary_record_encode(const struct ary_record *record,

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "log/record.h"
+
 static void write_little(uint8_t *out, uint64_t number, size_t size)
 {
 	for (size_t i = 0; i < size; i++)
@@ -151,6 +153,9 @@ bool ary_wire_read_message(struct ary_bytes body, struct ary_raft_message *out,
 	for (size_t i = 0; i < NUMBERS; i++)
 		numbers[i] = ary_wire_number(&wire);
 	if (wire.is_bad || numbers[0] == 0 || numbers[0] >= ARY_RAFT_MESSAGE_KINDS)
+		return false;
+	/* The node would store such a term, and could not read it at its next start. */
+	if (numbers[1] > ARY_SEQ_MAX || numbers[3] > ARY_SEQ_MAX)
 		return false;
 	*out = (struct ary_raft_message){
 		.kind = (enum ary_raft_message_kind)numbers[0],

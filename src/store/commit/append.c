@@ -208,6 +208,14 @@ static enum ary_status put_latest_time(struct ary_store *store, struct ary_appen
 	return ary_append_line(store, append, &record);
 }
 
+/* Explains STATUS, with which ary_append_line has failed for the records of WHAT. */
+static enum ary_status fail_encoding(enum ary_status status, const char *what,
+				     struct ary_error *err)
+{
+	return ary_fail(err, status, "%s for %s",
+			status == ARY_CORRUPT ? "no seq left" : "no memory", what);
+}
+
 enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *append,
 				 struct ary_error *err)
 {
@@ -246,7 +254,7 @@ enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *app
 	if (status == ARY_OK)
 		return ARY_OK;
 	ary_append_discard(store, append);
-	return ary_fail(err, status, "no memory for a group of writes");
+	return fail_encoding(status, "a group of writes", err);
 }
 
 /* Adds SIZE to the group's byte count for OP: tombstones, Marks or overhead. Records of values are
@@ -494,8 +502,9 @@ enum ary_status ary_append_close(struct ary_store *store, bool *marked_out, stru
 	status = ary_append_begin(store, &append, err);
 	if (status != ARY_OK)
 		return status;
-	if (ary_append_line(store, &append, &record) != ARY_OK)
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for a closing mark");
+	status = ary_append_line(store, &append, &record);
+	if (status != ARY_OK)
+		return fail_encoding(status, "a closing mark", err);
 	append.sync = true;
 	append.is_last = true;
 	status = ary_append_commit(store, &append, err);

@@ -6,6 +6,7 @@
 
 #include "cluster/transport/wire.h"
 #include "lib/test.h"
+#include "log/record.h"
 
 /* Begins a frame that was made, after its head. */
 static struct ary_bytes body_of(const struct ary_buf *frame)
@@ -127,6 +128,24 @@ TEST(unknown_kinds_are_refused)
 		assert_false(ary_wire_read_message(ary_buf_view(&body), &message, &lines));
 		ary_buf_release(&body);
 	}
+}
+
+TEST(a_term_that_cannot_be_stored_is_refused)
+{
+	struct ary_buf frame = {0};
+	struct ary_raft_message message;
+	struct ary_bytes lines;
+
+	for (uint64_t i = 0; i < 3; i++) {
+		struct ary_raft_message sent = full_message;
+
+		sent.term = ARY_SEQ_MAX + (i == 1);
+		sent.seq_term = ARY_SEQ_MAX + (i == 2);
+		frame.size = 0;
+		assert_true(ary_wire_put_message(&frame, &sent, (struct ary_bytes){NULL, 0}));
+		assert_int_equal(ary_wire_read_message(body_of(&frame), &message, &lines), i == 0);
+	}
+	ary_buf_release(&frame);
 }
 
 /* After something is missing, nothing is read any more. */

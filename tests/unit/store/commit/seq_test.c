@@ -268,6 +268,31 @@ TEST(forged_seq_is_restored_with_one_jump_that_leaves_room)
 }
 
 /* A refused write has no effect, on the numbers neither. */
+TEST(a_log_that_has_used_the_last_seq_refuses_writes)
+{
+	struct store_test *test = *state;
+	struct ary_buf line = {0};
+
+	store_test_open(test);
+	store_test_set(test, "a", "1");
+	store_test_kill(test);
+	lines_sealf(&line, "{\"seq\":%llu,\"time\":1,\"cmd\":\"Mark\",\"durability\":\"always\"",
+		    (unsigned long long)ARY_SEQ_MAX - 3);
+	file_append(test->path, "0.log", ary_buf_view(&line));
+	ary_buf_release(&line);
+	store_test_open(test);
+	enum ary_status status = ARY_OK;
+	for (int i = 0; i < 4 && status == ARY_OK; i++)
+		status = store_test_write(test, "b", "2");
+	assert_int_equal(status, ARY_CORRUPT);
+	store_test_kill(test);
+	store_test_open(test);
+	store_test_expect(test, "a", "1");
+	store_test_expect(test, "b", "2");
+	assert_int_equal(store_test_write(test, "b", "3"), ARY_CORRUPT);
+	store_test_kill(test);
+}
+
 TEST(seq_stays_if_a_condition_refuses_the_restored_write)
 {
 	struct store_test *test = *state;
