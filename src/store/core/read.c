@@ -86,6 +86,18 @@ struct read_options {
 	void *context;
 };
 
+/* Sets the `upload` of VALUE, a large value of KEY. It stays NULL if KEY has changed meanwhile. */
+static enum ary_status acquire_parts(struct ary_store *store, struct ary_bytes key,
+				     struct ary_value *value, struct ary_error *err)
+{
+	value->upload = ary_parts_acquire(&store->parts, value->seq);
+	/* A value leaves the index before it loses its parts. */
+	if (value->upload == NULL && ary_store_seq_of(store, key) == value->seq)
+		return ary_fail(err, ARY_CORRUPT, "seq %" PRIu64 " names parts that it never had",
+				value->seq);
+	return ARY_OK;
+}
+
 /* Reads the value of KEY. Sets *GONE_OUT if the caller must retry: the value is large or has a TTL,
  * and KEY was overwritten or removed during the read. */
 static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
@@ -119,7 +131,7 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 	if (ttl_state == ARY_TTL_EXPIRED)
 		status = ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	if (status == ARY_OK && value.large.count > 0)
-		value.upload = ary_parts_acquire(&store->parts, value.seq);
+		status = acquire_parts(store, key, &value, err);
 	bool gone = status == ARY_OK && (ttl_state == ARY_TTL_SUPERSEDED ||
 					 (value.large.count > 0 && value.upload == NULL));
 	if (status != ARY_OK || gone)

@@ -144,6 +144,35 @@ TEST(a_line_for_parts_of_a_listed_value_is_refused)
 	large_expect(test->store, "a", 1, 500);
 }
 
+/* The line keeps its place, size, seq and key, and has a valid checksum. */
+TEST(a_line_that_was_edited_into_a_large_value_is_damage)
+{
+	struct store_test *test = *state;
+	struct ary_buf line = {0};
+	struct ary_value value;
+	char text[PART];
+
+	memset(text, 'v', sizeof(text) - 1);
+	text[sizeof(text) - 1] = '\0';
+	uint64_t seq = store_test_set(test, "k", text);
+	struct ary_buf log = file_read(test->path, "0.log");
+	size_t offset = (size_t)line_start(ary_buf_view(&log), line_count(ary_buf_view(&log)) - 1);
+	for (int spaces = 0; line.size < log.size - offset; spaces++) {
+		line.size = 0;
+		lines_sealf(&line,
+			    "{\"seq\":%llu,\"time\":1,\"cmd\":\"Set\",\"key\":\"k\",%*s\"parts\":"
+			    "{\"upload\":1,\"count\":1,\"part_bytes\":9,\"size\":9}",
+			    (unsigned long long)seq, spaces, "");
+	}
+	memcpy(log.data + offset, line.data, log.size - offset);
+	file_write(test->path, "0.log", ary_buf_view(&log));
+	struct ary_error err;
+	assert_int_equal(ary_store_get(test->store, ary_bytes_of("k"), &value, &err), ARY_CORRUPT);
+	assert_non_null(strstr(err.text, "names parts that it never had"));
+	ary_buf_release(&log);
+	ary_buf_release(&line);
+}
+
 TEST(a_range_reads_its_parts_only)
 {
 	struct store_test *test = *state;
