@@ -172,6 +172,7 @@ void ary_segment_table_replace(struct ary_segment_table *table,
 	memmove(table->ordered + at + 1, table->ordered + at + count,
 		(table->count - at - count) * sizeof(*table->ordered));
 	table->count -= count - 1;
+	table->replacements++;
 	if (table->capacity > CAPACITY_MIN && table->count < table->capacity / 4)
 		resize_locked(table);
 	ary_rwlock_unlock(&table->lock);

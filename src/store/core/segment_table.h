@@ -69,6 +69,7 @@ struct ary_segment_table {
 	struct ary_segment_entry **buckets;
 	size_t capacity; /* of `ordered` and of `buckets` */
 	_Atomic uint32_t slot_next;
+	uint64_t replacements; /* calls of ary_segment_table_replace */
 	/* A new merged segment that is not in `ordered` yet, or NULL. Records that have moved to it
 	 * still count as live in the merge's input segments. */
 	struct ary_segment_entry *staged;

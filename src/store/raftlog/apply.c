@@ -199,7 +199,7 @@ static enum ary_status apply_set(struct ary_store *store, const struct ary_recor
 	};
 	if (record->large.count > 0) {
 		upload = ary_parts_find(&store->parts, record->large.upload);
-		if (upload == NULL)
+		if (upload == NULL || upload->large.count > 0)
 			return ARY_CORRUPT;
 		ary_parts_attach(upload, record->seq, &record->large);
 	}

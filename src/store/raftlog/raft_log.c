@@ -101,11 +101,36 @@ bool ary_raft_log_is_committed(const struct ary_store *store)
 	       committer->raft_log->offset == ary_segment_bytes(committer->active->segment);
 }
 
+/* Returns the seq after which the log still has every Raft entry. Merged segments lack entries, and
+ * so do segments from before the store was replicated. So that seq lies just before the first
+ * segment that follows all of those. Each group asks, so the segments are walked once per merge. */
+static uint64_t find_base(const struct ary_store *store)
+{
+	const struct ary_segment_table *table = &store->segments;
+	struct ary_raft_log *raft_log = store->committer.raft_log;
+	if (raft_log->whole_replacements != table->replacements) {
+		raft_log->whole_replacements = table->replacements;
+		raft_log->whole_seq = 0;
+	}
+	if (raft_log->whole_seq > 0)
+		return raft_log->whole_seq - 1;
+	for (size_t i = table->count; i > 0; i--) {
+		const struct ary_segment_entry *entry = table->ordered[i - 1];
+		/* The first record of the active segment may be uncommitted still. */
+		if (i == table->count && entry->seq_first == 0)
+			continue;
+		if (entry->merged || !entry->is_replicated)
+			break;
+		raft_log->whole_seq = entry->seq_first;
+	}
+	return raft_log->whole_seq > 0 ? raft_log->whole_seq - 1 : store->committer.seq_stored;
+}
+
 void ary_raft_log_describe(const struct ary_store *store, struct ary_replicated_log *out)
 {
 	const struct ary_committer *committer = &store->committer;
-	const struct ary_segment_table *table = &store->segments;
 	*out = (struct ary_replicated_log){
+		.base = find_base(store),
 		.committed = committer->seq_stored,
 		.last = committer->seq,
 		.members = &committer->raft_log->members,
@@ -114,13 +139,6 @@ void ary_raft_log_describe(const struct ary_store *store, struct ary_replicated_
 		.terms = terms_of(store),
 		.term_count = term_count(store),
 	};
-	/* Find `base`, the seq after which the log still has every Raft entry. Merged segments lack
-	 * entries, and so do segments from before the store was replicated. So `base` lies just
-	 * before the first segment that follows all of those. */
-	size_t i = table->count;
-	while (i > 0 && !table->ordered[i - 1]->merged && table->ordered[i - 1]->is_replicated)
-		i--;
-	out->base = i == table->count ? out->committed : table->ordered[i]->seq_first - 1;
 	if (out->term_count > 0)
 		out->base = ary_max_u64(out->base, out->terms[0].first);
 }

@@ -9,6 +9,7 @@
 #include "lib/cluster/node.h"
 #include "lib/store/files.h"
 #include "lib/store/large.h"
+#include "lib/store/lines.h"
 #include "lib/test.h"
 #include "store/core/upload.h"
 #include "store/raftlog/raft_log.h"
@@ -275,6 +276,30 @@ TEST(a_new_term_ends_uploads)
 	store_test_expect(&leader.test, "large", NULL);
 }
 
+TEST(a_second_set_for_the_same_parts_is_refused)
+{
+	struct ary_buf line = {0};
+
+	found();
+	struct ary_write write = {.op = ARY_WRITE_SET,
+				  .key = ary_bytes_of("large"),
+				  .upload = upload_part(ary_bytes_of("all"))};
+	unsigned long long upload = leader.sent_last;
+	assert_int_equal(ary_store_write(leader.test.store, &write), ARY_OK);
+	ary_upload_close(write.upload);
+	node_deliver(&leader, &other);
+	lines_sealf(&line,
+		    "{\"seq\":%llu,\"time\":1,\"cmd\":\"Set\",\"key\":\"twin\",\"parts\":"
+		    "{\"upload\":%llu,\"count\":1,\"part_bytes\":3,\"size\":3}",
+		    (unsigned long long)write.seq + 1, upload);
+	assert_int_equal(node_try_append(&other, ary_buf_view(&line), write.seq + 1), ARY_OK);
+	ary_buf_release(&line);
+	node_commit(&other, write.seq);
+	assert_int_equal(node_try_commit(&other, write.seq + 1), ARY_CORRUPT);
+	assert_non_null(strstr(other.error.text, "cannot be applied"));
+	store_test_expect(&other.test, "twin", NULL);
+}
+
 TEST(an_upload_in_a_group_that_took_too_long_is_dropped)
 {
 	static const char drop[] = "\"cmd\":\"Drop\"";
@@ -499,6 +524,24 @@ TEST(terms_and_jumps_are_forgotten_after_a_merge)
 	}
 	node_reopen(&leader);
 	expect_few_terms(node_trim_terms(&leader));
+}
+
+TEST(a_new_segment_with_only_uncommitted_entries_keeps_the_base)
+{
+	struct ary_replicated_log before;
+	struct ary_replicated_log log;
+
+	other.test.options.rotate_bytes = 1000;
+	found();
+	for (int i = 0; i < 30; i++) {
+		uint64_t seq = store_test_set(&leader.test, "k", "v");
+
+		node_deliver(&leader, &other);
+		node_describe(&other, i == 0 ? &before : &log);
+		assert_true(i == 0 || log.base == before.base);
+		node_commit(&other, seq);
+	}
+	assert_true(store_count(other.test.path) > 3);
 }
 
 TEST(only_the_cluster_may_write)
