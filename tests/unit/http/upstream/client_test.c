@@ -371,6 +371,18 @@ TEST(a_slow_host_name_holds_up_no_other_request)
 	sem_post(&lookup_released);
 }
 
+TEST(a_connection_to_the_wrong_server_is_not_reused)
+{
+	struct scene scene;
+
+	begin(&scene);
+	scene.closes_reused = true;
+	stub_respond(&scene.reply, "421 Misdirected Request", "", "");
+	ask(&scene, ARY_PUT, "1", ARY_OK);
+	ask(&scene, ARY_PUT, "2", ARY_OK);
+	end(&scene);
+}
+
 /* The stub keeps its connection open, and libcurl would keep the address for a minute. */
 TEST(a_name_is_looked_up_again_if_another_store_answers)
 {

@@ -4,6 +4,7 @@
 /* Tier: tsan */
 #include <stdio.h>
 
+#include "lib/cluster/node.h"
 #include "lib/store/fixture.h"
 #include "lib/test.h"
 
@@ -18,6 +19,14 @@ static const char *key_of(int number)
 
 	(void)snprintf(key, sizeof(key), "%-*d", KEY_BYTES, number);
 	return key;
+}
+
+static void remove_most(struct store_test *test)
+{
+	for (int i = 0; i < KEYS; i++) {
+		if (i % STRIDE != 0)
+			store_test_remove(test, key_of(i));
+	}
 }
 
 static void expect_survivors(struct store_test *test, uint64_t index_bytes_max)
@@ -37,11 +46,35 @@ TEST(memory_follows_the_keys_that_exist)
 		store_test_set(test, key_of(i), "v");
 	uint64_t full_bytes = store_test_stats(test).index_bytes;
 
-	for (int i = 0; i < KEYS; i++) {
-		if (i % STRIDE != 0)
-			store_test_remove(test, key_of(i));
-	}
+	remove_most(test);
 	expect_survivors(test, full_bytes * 2 / 3);
 	store_test_reopen(test);
 	expect_survivors(test, full_bytes * 2 / 3);
+}
+
+TEST(memory_follows_the_keys_on_a_follower)
+{
+	static struct node leader;
+	static struct node follower;
+
+	node_begin(&leader);
+	node_begin(&follower);
+	node_open(&leader);
+	store_test_close(&leader.test);
+	node_copy(&leader, &follower);
+	node_open(&leader);
+	node_open(&follower);
+	node_become_leader(&leader, 2);
+	for (int i = 0; i < KEYS; i++)
+		store_test_set(&leader.test, key_of(i), "v");
+	node_deliver(&leader, &follower);
+	node_commit(&follower, UINT64_MAX);
+	uint64_t full_bytes = store_test_stats(&follower.test).index_bytes;
+
+	remove_most(&leader.test);
+	node_deliver(&leader, &follower);
+	node_commit(&follower, UINT64_MAX);
+	expect_survivors(&follower.test, full_bytes * 2 / 3);
+	node_end(&leader);
+	node_end(&follower);
 }
