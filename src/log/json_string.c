@@ -289,6 +289,18 @@ bool ary_json_string_unescape(struct ary_bytes text, uint8_t *out, size_t *size_
 	return true;
 }
 
+bool ary_json_string_append(struct ary_buf *out, struct ary_bytes text)
+{
+	if (!ary_buf_reserve(out, text.size * ARY_JSON_ESCAPE_BYTES_MAX + 2))
+		return false;
+	uint8_t *at = out->data + out->size;
+	*at++ = '"';
+	at = ary_json_string_escape(text, at);
+	*at++ = '"';
+	out->size = (size_t)(at - out->data);
+	return true;
+}
+
 bool ary_json_string_append_member(struct ary_buf *out, const char *name, struct ary_bytes bytes)
 {
 	bool text = ary_json_string_valid(bytes);

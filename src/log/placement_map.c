@@ -36,21 +36,10 @@ bool ary_placement_have_same_shard(const struct ary_placement *a, const struct a
 
 /* ---- Writing ---- */
 
-static bool write_string(struct ary_buf *out, struct ary_bytes text)
-{
-	if (!ary_buf_reserve(out, text.size * ARY_JSON_ESCAPE_BYTES_MAX + 2))
-		return false;
-	uint8_t *at = out->data + out->size;
-	*at++ = '"';
-	at = ary_json_string_escape(text, at);
-	*at++ = '"';
-	out->size = (size_t)(at - out->data);
-	return true;
-}
-
 static bool write_text(struct ary_buf *out, const char *name, struct ary_bytes text)
 {
-	return text.size == 0 || (ary_buf_printf(out, ",\"%s\":", name) && write_string(out, text));
+	return text.size == 0 ||
+	       (ary_buf_printf(out, ",\"%s\":", name) && ary_json_string_append(out, text));
 }
 
 static bool write_also(struct ary_buf *out, struct ary_bytes also)
@@ -58,7 +47,7 @@ static bool write_also(struct ary_buf *out, struct ary_bytes also)
 	bool done = also.size == 0 || ary_buf_append(out, ary_bytes_of(",\"also\":["));
 
 	while (done && also.size > 0)
-		done = write_string(out, ary_bytes_cut(also, '\0', &also)) &&
+		done = ary_json_string_append(out, ary_bytes_cut(also, '\0', &also)) &&
 		       ary_buf_append(out, ary_bytes_of(also.size > 0 ? "," : "]"));
 	return done;
 }
@@ -76,7 +65,7 @@ bool ary_placement_map_write(const struct ary_placement_map *map, struct ary_buf
 		const struct ary_placement *placement = &map->all[i];
 
 		done = (i == 0 || ary_buf_append(out, ary_bytes_of(","))) &&
-		       write_string(out, placement->prefix) &&
+		       ary_json_string_append(out, placement->prefix) &&
 		       ary_buf_printf(out, ":{\"state\":\"%s\"", state_names[placement->state]) &&
 		       write_text(out, "at", placement->at) &&
 		       write_text(out, "to", placement->to) && write_also(out, placement->also) &&

@@ -8,6 +8,7 @@
 #include "app/backup/discovery.h"
 #include "app/backup/owners.h"
 #include "app/backup/save.h"
+#include "app/client/shard.h"
 #include "app/options/console.h"
 #include "env/input.h"
 #include "env/thread.h"
@@ -99,7 +100,7 @@ static enum ary_status save_shard(struct attempt *attempt, size_t i, struct ary_
 		ary_backup_folder_close(&backup.folder);
 	}
 	if (status != ARY_OK &&
-	    (backup.saved != NULL || attempt->is_last || !ary_backup_source_may_recover(status))) {
+	    (backup.saved != NULL || attempt->is_last || !ary_shard_is_outage(status))) {
 		attempt->has_failed = true;
 		(void)ary_complain(
 			ARY_EXIT_STORE, "shard %" PRIu64 ": %s%s", shard->id, backup.err.text,

@@ -3,9 +3,9 @@
 
 #include <inttypes.h>
 
-#include "app/client/address_list.h"
 #include "app/backup/owners.h"
 #include "app/backup/source.h"
+#include "app/client/address_list.h"
 #include "base/number.h"
 
 static enum ary_status no_memory(struct ary_error *err)

@@ -74,15 +74,6 @@ bool ary_backup_owners_has_any(const struct ary_placement_map *map)
 	return false;
 }
 
-static bool append_string(struct ary_buf *out, const char *before, struct ary_bytes text)
-{
-	if (!ary_buf_printf(out, "%s\"", before) ||
-	    !ary_buf_reserve(out, ARY_JSON_ESCAPE_BYTES_MAX * text.size))
-		return false;
-	out->size = (size_t)(ary_json_string_escape(text, out->data + out->size) - out->data);
-	return ary_buf_printf(out, "\"");
-}
-
 bool ary_backup_owners_write(const struct ary_placement_map *map, struct ary_buf *out)
 {
 	bool done = ary_buf_printf(out, "[");
@@ -92,7 +83,8 @@ bool ary_backup_owners_write(const struct ary_placement_map *map, struct ary_buf
 		struct ary_bytes prefix = prefix_at(map, i);
 
 		if (share_of(map, prefix) == OWNED && (i == 0 || prefix.size > 0))
-			done = append_string(out, out->size > start ? "," : "", prefix);
+			done = (out->size == start || ary_buf_printf(out, ",")) &&
+			       ary_json_string_append(out, prefix);
 	}
 	return done && ary_buf_printf(out, "]");
 }

@@ -9,9 +9,9 @@
 
 #include "api/history/point_in_time.h"
 #include "app/backup/manifest.h"
-#include "app/client/address_list.h"
 #include "app/backup/replay.h"
 #include "app/backup/restore_shards.h"
+#include "app/client/address_list.h"
 #include "app/client/local.h"
 #include "app/options/console.h"
 #include "env/input.h"

@@ -6,8 +6,8 @@
 
 #include "app/backup/owners.h"
 #include "app/backup/replay.h"
-#include "app/backup/source.h"
 #include "app/backup/targets.h"
+#include "app/client/shard.h"
 #include "app/options/console.h"
 #include "app/shards/repair.h"
 #include "base/alloc.h"
@@ -335,7 +335,7 @@ static enum ary_exit send_shard(const struct restore *restore, size_t i)
 			ary_backup_replay_print(&restore->parts[i].choice, &report);
 			return ARY_EXIT_OK;
 		}
-		if (attempt == ATTEMPTS || !ary_backup_source_may_recover(report.error.status))
+		if (attempt == ATTEMPTS || !ary_shard_is_outage(report.error.status))
 			return ary_complain(ARY_EXIT_STORE,
 					    "the restore of shard %" PRIu64
 					    " is incomplete; remove "

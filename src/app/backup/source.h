@@ -33,14 +33,6 @@ ARY_MUST_CHECK enum ary_status ary_backup_source_read_mark(const struct ary_back
 							   struct ary_change *out,
 							   struct ary_error *err);
 
-/* Whether a request that has failed with STATUS may succeed in a moment, at another node or under
- * another leader. */
-static inline bool ary_backup_source_may_recover(enum ary_status status)
-{
-	return status == ARY_IO || status == ARY_UNCERTAIN || status == ARY_BUSY ||
-	       status == ARY_SHUTDOWN || status == ARY_NOT_LEADER;
-}
-
 /* Appends the value of ARY_PLACEMENT_KEY to OUT, or nothing if the store lacks that key. Unlike GET
  * /places, this needs only the permission read. Fails like ary_transfer_run or ary_store_get. */
 ARY_MUST_CHECK enum ary_status ary_backup_source_read_map(const struct ary_backup_source *source,

@@ -4,9 +4,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "app/client/address_list.h"
 #include "app/backup/replay.h"
 #include "app/backup/source.h"
+#include "app/client/address_list.h"
 #include "app/client/shard.h"
 #include "app/options/console.h"
 #include "base/alloc.h"

@@ -8,9 +8,9 @@
 #include "base/number.h"
 #include "env/env.h"
 #include "http/watch/watchers_private.h"
-#include "store/timeline/timeline.h"
 #include "store/feed/store_id.h"
 #include "store/placement/placement.h"
+#include "store/timeline/timeline.h"
 
 enum {
 	/* Catch-up reads and sends the log in chunks of about this size. A chunk ends only after a
