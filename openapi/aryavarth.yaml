@@ -8211,6 +8211,11 @@ components:
         copied:
           $ref: '#/components/schemas/Count'
           description: The target has all changes of the source shard up to this revision.
+        timeline:
+          $ref: '#/components/schemas/Count'
+          description: |
+            Only in the step that gives a prefix away: the `timeline` of the `Mark` whose `seq` is `copied`. The source
+            refuses the step if that revision is of another timeline, as after a rollback of its disk.
         since:
           $ref: '#/components/schemas/Count'
           description: The revision at which this shard took over the prefix. The history of its keys begins there.

@@ -72,6 +72,7 @@ bool ary_placement_map_write(const struct ary_placement_map *map, struct ary_buf
 		       write_number(out, "store", placement->store) &&
 		       write_number(out, "move", placement->move) &&
 		       write_number(out, "copied", placement->copied) &&
+		       write_number(out, "timeline", placement->timeline) &&
 		       write_number(out, "since", placement->since) &&
 		       write_number(out, "claimed", placement->claimed) &&
 		       (i > 0 || (write_number(out, "self", map->self) &&
@@ -224,6 +225,8 @@ static enum ary_status read_placement(const struct ary_fields *fields, struct ar
 		status = read_number(fields, "move", &out->move);
 	if (status == ARY_OK)
 		status = read_number(fields, "copied", &out->copied);
+	if (status == ARY_OK)
+		status = read_number(fields, "timeline", &out->timeline);
 	if (status == ARY_OK)
 		status = read_number(fields, "since", &out->since);
 	if (status == ARY_OK)

@@ -64,6 +64,8 @@ struct ary_placement {
 	 * - AWAY: the new owner had copied up to this seq at the handover, and the old data is
 	 *   still here. 0: the old data is gone or being removed. */
 	uint64_t copied;
+	/* Only in the step that hands the prefix over: the timeline of `copied`. 0: not stated. */
+	uint64_t timeline;
 	/* the seq at which this shard became the owner of the prefix. It has no history of these
 	 * keys before that seq. 0: it always owned them */
 	uint64_t since;

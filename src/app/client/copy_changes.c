@@ -7,6 +7,7 @@
 #include "app/client/change_stream.h"
 #include "app/options/console.h"
 #include "base/number.h"
+#include "change/change.h"
 #include "env/thread.h"
 
 enum {
@@ -53,12 +54,25 @@ static void track_line(struct ary_copy *copy, struct ary_bytes line)
 	atomic_fetch_add(&copy->sets, memmem(line.data, head, set, strlen(set)) != NULL);
 }
 
+/* Returns the timeline that MARK, a line of the change feed, states. 0: none. */
+static uint64_t timeline_of(struct ary_bytes mark)
+{
+	struct ary_buf scratch = {.size = 0};
+	struct ary_change change;
+	bool is_valid = ary_change_decode(mark, &scratch, &change, NULL) == ARY_OK;
+
+	ary_buf_release(&scratch);
+	return is_valid ? change.timeline : 0;
+}
+
 static bool enqueue_line(void *context, struct ary_bytes line)
 {
 	struct pipeline *pipeline = context;
 	bool is_queued;
 
 	track_line(pipeline->copy, line);
+	if (pipeline->changes.complete)
+		pipeline->copy->timeline = timeline_of(line);
 	ary_mutex_lock(&pipeline->lock);
 	while (pipeline->lines.size >= BUFFER_BYTES_MAX && !pipeline->is_cancelled)
 		ary_cond_wait(&pipeline->changed, &pipeline->lock);
@@ -74,6 +88,7 @@ static void read_changes(void *context)
 	const struct ary_change_query query = {
 		.prefix = pipeline->copy->prefix,
 		.after = pipeline->copy->after,
+		.timeline = pipeline->copy->timeline,
 	};
 	struct ary_error err = {.status = ARY_OK};
 	enum ary_status status =

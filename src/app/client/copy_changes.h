@@ -15,6 +15,9 @@ struct ary_copy {
 	/* Copy the changes after this revision. ARY_SEQ_MAX: copy everything, and replace what the
 	 * target has. */
 	uint64_t after;
+	/* The timeline of `after`; 0: unknown. If the source has another one, it sends everything.
+	 * ary_copy_changes sets this to the timeline of `upto`. */
+	uint64_t timeline;
 	struct ary_endpoint *to;
 	const char *path; /* request path of the POST to the server `to` */
 	/* Results of ary_copy_changes, which another thread may read meanwhile. The counts add up

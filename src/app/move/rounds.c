@@ -43,12 +43,13 @@ static enum ary_status copy_backlog(struct ary_move *move, struct ary_copy *copy
 static enum ary_status give_away(struct rounds *rounds)
 {
 	struct ary_move *move = rounds->move;
+	struct ary_placement step =
+		ary_move_step(move, ARY_PLACEMENT_AWAY, &move->target, move->copied);
 
+	step.timeline = rounds->copy.timeline;
 	if (move->held_ms == 0)
 		move->held_ms = now_ms();
-	enum ary_status status =
-		ary_move_send(move, move->source,
-			      ary_move_step(move, ARY_PLACEMENT_AWAY, &move->target, move->copied));
+	enum ary_status status = ary_move_send(move, move->source, step);
 	atomic_store(&rounds->monitor.hold_until_ms,
 		     status == ARY_MOVING ? move->held_ms + rounds->pace.pause_ms_max : 0);
 	return status;

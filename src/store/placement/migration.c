@@ -10,6 +10,7 @@
 #include "store/commit/append.h"
 #include "store/commit/pending.h"
 #include "store/placement/placement_private.h"
+#include "store/timeline/timeline.h"
 
 /* If the handoff of a prefix fails because the target shard's copy is behind, the source shard
  * refuses writes to that prefix for this long. The copy can catch up meanwhile. */
@@ -154,6 +155,14 @@ static bool is_target(const struct ary_placement *begun, const struct ary_placem
 	return ary_placement_have_same_shard(&target, route);
 }
 
+/* Whether STORE lacks changes that the copy of HANDOVER has, as after a rollback of its disk. */
+static bool has_lost_copied(struct ary_store *store, const struct ary_placement *handover)
+{
+	return handover->copied > store->committer.seq ||
+	       (handover->timeline != 0 &&
+		handover->timeline != ary_timeline_of(store, handover->copied));
+}
+
 /* On the source shard: gives up the ownership of the prefix (the handoff). Fails with CONFLICT if
  * the target shard has not copied all changes of the prefix yet. Writes to the prefix are then
  * blocked for WRITE_BLOCK_NS, so that the target can catch up. */
@@ -161,7 +170,7 @@ static enum ary_status step_give_away(const struct step *step)
 {
 	if (!is_at(step, ARY_PLACEMENT_HERE) || !is_target(step->exact, step->wanted))
 		return refuse(step, "has another move");
-	if (step->wanted->copied > step->store->committer.seq)
+	if (has_lost_copied(step->store, step->wanted))
 		return refuse(step, "has a copy of changes that this store has lost");
 	struct ary_placement_note *note = note_of(latest_table(step->store), step->exact);
 	if (note->changed_seq <= step->wanted->copied)
@@ -354,6 +363,7 @@ static struct ary_placement placement_after(const struct ary_placements *table,
 	const struct ary_placement *match = ary_placements_find(table, wanted->prefix);
 	struct ary_placement after = *wanted;
 
+	after.timeline = 0;
 	after.since = wanted->to.size > 0 ? ary_placements_since(table, wanted->prefix)
 					  : match->since;
 	/* `claimed` is the seq at which the migration to this shard began. It is unknown (0) if
