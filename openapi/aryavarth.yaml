@@ -3974,8 +3974,8 @@ components:
       required: false
       description: |
         The `timeline` of the `Mark` whose `seq` is `after`. It reveals a disk that was rolled back to a snapshot, and
-        has used that revision again. The response is then 409 `changes-forgotten` with `store`, and otherwise a
-        `Reset` and all keys. Ignored with `Last-Event-ID`.
+        has used that revision again. With `store`, the response is then 409 `changes-forgotten`, whose problem has
+        the member `timeline`. Otherwise it is a `Reset` and all keys. Ignored with `Last-Event-ID`.
       schema:
         type: integer
         minimum: 1
@@ -7673,6 +7673,11 @@ components:
           type: string
           format: date-time
           description: The time from which the history is complete.
+        timeline:
+          $ref: '#/components/schemas/Count'
+          description: |
+            Only if the parameter `timeline` does not match, as after a rollback of the disk: the timeline that has
+            the revision `after` in this store. 0 if it is unknown.
     Change:
       type: object
       description: A line of the change feed, in the format of a log record. docs/FORMAT.md explains every field.

@@ -13,8 +13,8 @@
 
 #include "base/attr.h"
 
-/* One row per status: name, short text. The numeric codes are never stored, and never leave the
- * process. */
+/* One row per status: name, short text. Add a row only at the end: the nodes of a cluster send each
+ * other the numeric codes of a write's result (cluster/write_codec.h). No code is ever stored. */
 #define ARY_STATUS_TABLE(row) \
 	row(OK, "ok") \
 	row(NOT_FOUND, "not found") \
@@ -39,7 +39,8 @@
 	row(MOVING, "the key is moving to another shard") \
 	row(UNPLACED, "this shard does not know which keys it owns") \
 	row(OVER_QUOTA, "the quota of keys is used up") \
-	row(WOULD_BLOCK, "the read would wait for the disk")
+	row(WOULD_BLOCK, "the read would wait for the disk") \
+	row(DIVERGED, "the revision is of another timeline")
 
 enum ary_status {
 #define ARY_STATUS_ROW(name, text) ARY_##name,

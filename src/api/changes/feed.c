@@ -11,6 +11,7 @@
 #include "base/number.h"
 #include "store/core/visibility.h"
 #include "store/feed/store_id.h"
+#include "store/timeline/timeline.h"
 
 #define TYPE_LINES "application/x-ndjson"
 #define TYPE_EVENTS "text/event-stream"
@@ -127,21 +128,25 @@ static void compose_head(struct ary_call *call)
 static enum ary_step check_store(struct ary_call *call)
 {
 	struct ary_changes *changes = &call->changes;
+	const struct ary_resume_point point = {
+		.after = changes->after,
+		.store = changes->store_id,
+		.timeline = changes->begins_now ? 0 : changes->timeline,
+		.prefix = changes->prefix,
+	};
 	struct ary_error err;
-	enum ary_status status = ARY_OK;
+	enum ary_status status = ary_store_check_resume(changes->store, &point, &err);
 
-	if (changes->store_id > 0)
-		status = ary_store_check_resume(changes->store, changes->store_id, changes->after,
-						changes->prefix, &err);
-	if (status == ARY_OK && !changes->begins_now)
-		status = ary_store_check_timeline(changes->store, changes->timeline, changes->after,
-						  &err);
 	if (status == ARY_OK)
 		return ARY_STEP_GO_ON;
 	if (changes->store_id == 0) {
 		changes->after = ARY_SEQ_MAX;
 		return ARY_STEP_GO_ON;
 	}
+	if (status == ARY_DIVERGED)
+		return ary_problem_respond_diverged(call,
+						    ary_timeline_of(changes->store, changes->after),
+						    err.text);
 	return ary_problem_respond(call,
 				   status == ARY_CONFLICT ? ARY_PROBLEM_OTHER_STORE
 							  : ARY_PROBLEM_CHANGES_PURGED,

@@ -157,6 +157,17 @@ enum ary_step ary_problem_respond_history(struct ary_call *call, uint64_t since_
 	return ARY_STEP_RESPOND;
 }
 
+enum ary_step ary_problem_respond_diverged(struct ary_call *call, uint64_t timeline,
+					   const char *detail)
+{
+	const struct ary_problem *problem = ary_problem(ary_problem_of(ARY_DIVERGED));
+	json_t *root = make(call, problem, detail);
+
+	ary_json_number(&root, "timeline", timeline);
+	respond(call, problem, root);
+	return ARY_STEP_RESPOND;
+}
+
 enum ary_step ary_problem_respond_deleted(struct ary_call *call, enum ary_status status,
 					  uint64_t deleted, const struct ary_error *err)
 {

@@ -145,6 +145,11 @@ enum ary_step ary_problem_respond_key(struct ary_call *call, enum ary_status sta
 enum ary_step ary_problem_respond_history(struct ary_call *call, uint64_t since_ms,
 					  const char *detail);
 
+/* Refuses to resume a change feed, with 409 and DETAIL, because the client's revision belongs to
+ * TIMELINE in this store. 0: that timeline is unknown. */
+enum ary_step ary_problem_respond_diverged(struct ary_call *call, uint64_t timeline,
+					   const char *detail);
+
 /* As ary_problem_respond_status, for a prefix delete that failed after it had removed DELETED
  * keys. */
 enum ary_step ary_problem_respond_deleted(struct ary_call *call, enum ary_status status,

@@ -446,6 +446,8 @@ enum ary_problem_kind ary_problem_of(enum ary_status status)
 		return ARY_PROBLEM_NOT_ALLOWED;
 	case ARY_FORGOTTEN:
 		return ARY_PROBLEM_HISTORY_NOT_RETAINED;
+	case ARY_DIVERGED:
+		return ARY_PROBLEM_CHANGES_PURGED;
 	case ARY_MOVING:
 		return ARY_PROBLEM_KEY_MOVING;
 	case ARY_UNPLACED:

@@ -11,7 +11,7 @@
 #include "app/backup/folder.h"
 #include "app/backup/source.h"
 
-/* The caller sets the first five fields, and zeroes the others. */
+/* The caller sets the fields before the results, and zeroes the others. */
 struct ary_backup_download {
 	struct ary_dir *dir;
 	uint64_t store;	   /* the ID that the store must have; 0: any */
@@ -31,8 +31,8 @@ struct ary_backup_download {
 };
 
 /* Runs DOWNLOAD from SOURCE, and shows progress. Release DOWNLOAD in any case. OK: `file` has
- * intact lines of all keys but those of other shards, and ends with a Mark. CONFLICT
- * if the store is another one, or is behind `seq_min`. FORGOTTEN if an increment is not possible.
+ * intact lines of all keys but those of other shards, and ends with a Mark. CONFLICT if the store
+ * is another one, or is behind `seq_min`. FORGOTTEN or DIVERGED if an increment is not possible.
  * DENIED if the token may not read all keys. Other errors are those of SOURCE and of the file. */
 ARY_MUST_CHECK enum ary_status ary_backup_download_run(struct ary_backup_download *download,
 						       const struct ary_backup_source *source,

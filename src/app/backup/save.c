@@ -8,7 +8,6 @@
 #include "app/backup/owners.h"
 #include "app/options/console.h"
 #include "base/number.h"
-#include "store/feed/store_id.h"
 
 /* The age at which a full backup is due. It is a little less than a day, so that the same cron job
  * makes it each day. */
@@ -110,6 +109,19 @@ static enum ary_status give_up_file(const struct ary_error *err)
 	return ARY_FORGOTTEN;
 }
 
+/* Warns that the store was rolled back, so only FILE may have its lost writes. Returns FORGOTTEN,
+ * which asks for a full backup. */
+static enum ary_status leave_timeline(struct ary_backup_save *backup,
+				      const struct ary_backup_file *file)
+{
+	backup->diverged = file;
+	(void)ary_complain(ARY_EXIT_OK,
+			   "%s So a full backup is due. If writes are lost, copy %s away before "
+			   "--keep removes it",
+			   backup->err.text, file->name);
+	return ARY_FORGOTTEN;
+}
+
 /* Returns FORGOTTEN unless the placement map NOW leaves a shard the keys that FILE has. */
 static enum ary_status check_map(struct ary_dir *dir, const struct ary_backup_file *file,
 				 struct ary_bytes now, struct ary_error *err)
@@ -144,11 +156,8 @@ static enum ary_status add_increment(struct ary_backup_save *backup, struct ary_
 		return give_up_file(err);
 	}
 	enum ary_status status = fetch(backup, &download);
-	if (status == ARY_FORGOTTEN && strstr(err->text, ARY_OTHER_TIMELINE) != NULL)
-		(void)ary_complain(ARY_EXIT_OK,
-				   "%s So a full backup is due. If writes are lost, copy %s away "
-				   "before --keep removes it",
-				   err->text, file->name);
+	if (status == ARY_DIVERGED)
+		status = leave_timeline(backup, file);
 	if (status == ARY_OK && download.state.is_of_shard && download.has_map_line)
 		status = check_map(download.dir, file, ary_buf_view(&download.map), err);
 	if (status == ARY_OK && scrub(download.dir, file, download.state.time_ms, err) != ARY_OK)
@@ -213,6 +222,14 @@ static enum ary_status add_full(struct ary_backup_save *backup, bool is_extra)
 	return status;
 }
 
+/* Whether FILE stays although it is beyond --keep. */
+static bool is_spared(const struct ary_backup_save *backup, const struct ary_backup_folder *folder,
+		      const struct ary_backup_file *file)
+{
+	return file == backup->diverged || (folder == &backup->folder && backup->pinned != NULL &&
+					    strcmp(file->name, backup->pinned) == 0);
+}
+
 /* How many more backups of each kind stay. */
 struct quota {
 	uint64_t daily;
@@ -230,10 +247,8 @@ static enum ary_status prune_folder(struct ary_backup_save *backup,
 		const struct ary_backup_file *file = &folder->files[i];
 		uint64_t *wanted = file->is_extra ? &quota->extra : &quota->daily;
 		bool is_obsolete = quota->daily == 0 || *wanted == 0;
-		bool is_pinned = folder == &backup->folder && backup->pinned != NULL &&
-				 strcmp(file->name, backup->pinned) == 0;
 
-		if (!rotates(backup, file) || (is_obsolete && is_pinned))
+		if (!rotates(backup, file) || (is_obsolete && is_spared(backup, folder, file)))
 			continue;
 		if (is_obsolete)
 			status = ary_dir_unlink_if_there(folder->dir, file->name, &backup->err);

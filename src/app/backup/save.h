@@ -30,6 +30,9 @@ struct ary_backup_save {
 	uint64_t seq;
 	bool is_of_shard;
 	struct ary_buf map; /* the text of the placement map, or empty; the caller releases it */
+	/* Private. The newest backup, if the store has left its timeline. This call's rotation
+	 * spares it, so that the operator can act on the warning. */
+	const struct ary_backup_file *diverged;
 };
 
 /* Runs BACKUP, once. After an error, `saved` says whether an increment was saved first. CANCELLED

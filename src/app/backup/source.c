@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/backup/source.h"
 
-#include <string.h>
-
 #include "app/backup/file.h"
 #include "app/client/address_list.h"
 #include "app/commands/export.h"
 #include "log/placement_map.h"
 
-static bool is_problem(const struct ary_transfer *transfer, const char *type)
+/* Returns why the server has refused to resume a feed, with the 409 in TRANSFER. */
+static enum ary_status explain_conflict(const struct ary_transfer *transfer)
 {
-	return transfer->status == 409 && transfer->body.size > 0 &&
-	       memmem(transfer->body.data, transfer->body.size, type, strlen(type)) != NULL;
+	if (!ary_transfer_find(transfer, "\"/problems/changes-forgotten\"", NULL))
+		return ARY_CONFLICT;
+	return ary_transfer_find(transfer, "\"timeline\":", NULL) ? ARY_DIVERGED : ARY_FORGOTTEN;
 }
 
 static enum ary_status open_server(const struct ary_backup_source *source, struct ary_endpoint *out,
@@ -45,10 +45,8 @@ enum ary_status ary_backup_source_read(const struct ary_backup_source *source,
 	const char *first = changes.server.url.base;
 	status = ary_change_stream_get(&changes, query, visit, context, err);
 	ary_address_list_note(source->failed, &changes.server, first);
-	if (is_problem(&changes.transfer, "\"/problems/changes-forgotten\""))
-		status = ARY_FORGOTTEN;
-	if (is_problem(&changes.transfer, "\"/problems/other-store\""))
-		status = ARY_CONFLICT;
+	if (status == ARY_CONFLICT)
+		status = explain_conflict(&changes.transfer);
 	ary_change_stream_close(&changes);
 	return status;
 }

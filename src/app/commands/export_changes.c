@@ -5,10 +5,10 @@
 #include "app/client/local.h"
 #include "app/options/console.h"
 #include "env/input.h"
-#include "store/timeline/timeline.h"
 #include "store/feed/feed.h"
 #include "store/feed/store_id.h"
 #include "store/placement/placement.h"
+#include "store/timeline/timeline.h"
 
 /* Appends the line of ITEM to OUT, as a server sends it for PREFIX. */
 static bool write_item(struct ary_store *store, struct ary_bytes prefix,
@@ -42,12 +42,10 @@ enum ary_status ary_export_feed(struct ary_store *store, const struct ary_change
 	uint64_t after = query->after == ARY_CHANGE_NOW ? ary_visibility_seq(store) : query->after;
 	struct ary_feed_item item = {.kind = ARY_FEED_PAUSE};
 	struct ary_buf line = {.size = 0};
-	enum ary_status status = ARY_OK;
+	const struct ary_resume_point point = {after, query->store_id, query->timeline,
+					       query->prefix};
+	enum ary_status status = ary_store_check_resume(store, &point, err);
 
-	if (query->store_id > 0)
-		status = ary_store_check_resume(store, query->store_id, after, query->prefix, err);
-	if (status == ARY_OK)
-		status = ary_store_check_timeline(store, query->timeline, after, err);
 	if (status != ARY_OK)
 		return status;
 	struct ary_feed *feed = ary_feed_open(store, after, query->prefix, true);

@@ -17,8 +17,7 @@ uint64_t ary_store_id(const struct ary_store *store, struct ary_error *err)
 	return id;
 }
 
-enum ary_status ary_store_check_resume(struct ary_store *store, uint64_t id, uint64_t after,
-				       struct ary_bytes prefix, struct ary_error *err)
+static enum ary_status check_id(const struct ary_store *store, uint64_t id, struct ary_error *err)
 {
 	struct ary_error why;
 	uint64_t own = ary_store_id(store, &why);
@@ -32,6 +31,25 @@ enum ary_status ary_store_check_resume(struct ary_store *store, uint64_t id, uin
 				"this is store %" PRIu64 ", and not store %" PRIu64
 				"; was its disk lost, or emptied?",
 				own, id);
+	return ARY_OK;
+}
+
+static enum ary_status check_timeline(struct ary_store *store, uint64_t timeline, uint64_t after,
+				      struct ary_error *err)
+{
+	if (after == 0 || after > ary_visibility_seq(store) ||
+	    ary_timeline_of(store, after) == timeline)
+		return ARY_OK;
+	/* A released version of the command backup looks for these words. */
+	return ary_fail(err, ARY_DIVERGED,
+			"revision %" PRIu64
+			" is of another timeline here; was the disk rolled back?",
+			after);
+}
+
+static enum ary_status check_changes(struct ary_store *store, uint64_t after,
+				     struct ary_bytes prefix, struct ary_error *err)
+{
 	if (after == ARY_SEQ_MAX || ary_feed_has_all_after(store, after, prefix))
 		return ARY_OK;
 	uint64_t last = ary_visibility_seq(store);
@@ -50,13 +68,15 @@ enum ary_status ary_store_check_resume(struct ary_store *store, uint64_t id, uin
 			after);
 }
 
-enum ary_status ary_store_check_timeline(struct ary_store *store, uint64_t timeline, uint64_t after,
-					 struct ary_error *err)
+enum ary_status ary_store_check_resume(struct ary_store *store,
+				       const struct ary_resume_point *point, struct ary_error *err)
 {
-	if (timeline == 0 || after == 0 || after > ary_visibility_seq(store) ||
-	    ary_timeline_of(store, after) == timeline)
-		return ARY_OK;
-	return ary_fail(err, ARY_NOT_FOUND, "revision %" PRIu64 " " ARY_OTHER_TIMELINE, after);
+	enum ary_status status = point->store != 0 ? check_id(store, point->store, err) : ARY_OK;
+	if (status == ARY_OK && point->timeline != 0)
+		status = check_timeline(store, point->timeline, point->after, err);
+	if (status == ARY_OK && point->store != 0)
+		status = check_changes(store, point->after, point->prefix, err);
+	return status;
 }
 
 enum ary_status ary_store_id_read(struct ary_store *store, struct ary_node *out,

@@ -3,7 +3,7 @@
  * new ID. Change feeds send the ID with each Mark, so that a client that backs up or copies one
  * store never resumes from another. The ID is kept in the file NODE.
  *
- * Threads: any for the first three functions. The others are called only while the store is opened,
+ * Threads: any for the first two functions. The others are called only while the store is opened,
  * or a cluster starts. */
 #ifndef ARY_STORE_FEED_STORE_ID_H
 #define ARY_STORE_FEED_STORE_ID_H
@@ -17,24 +17,22 @@
 /* Returns the ID of STORE. 0: it has none, and ERR (may be NULL) gets the reason. */
 uint64_t ary_store_id(const struct ary_store *store, struct ary_error *err);
 
-/* Checks that a change feed consumer can resume from STORE without a RESET. The consumer has read
- * the keys with PREFIX up to seq AFTER, from the store whose store ID is ID. If AFTER is 0 or
- * ARY_SEQ_MAX, the consumer wants everything, so only ID is checked.
- *
- * Fails with CONFLICT if STORE has another ID, or none. Fails with NOT_FOUND if it is the same
- * store, but does not have all changes after AFTER. The text of ERR is for users. Threads: any. */
-ARY_MUST_CHECK enum ary_status ary_store_check_resume(struct ary_store *store, uint64_t id,
-						      uint64_t after, struct ary_bytes prefix,
+/* Where a consumer of a change feed has stopped. */
+struct ary_resume_point {
+	uint64_t after;		 /* its last revision; 0 or ARY_SEQ_MAX: it wants everything */
+	uint64_t store;		 /* the store ID of its feed; 0: not given */
+	uint64_t timeline;	 /* that of the Mark with the revision `after`; 0: not given */
+	struct ary_bytes prefix; /* of the keys that it reads; borrowed */
+};
+
+/* Checks that a consumer can resume from POINT in STORE without a RESET. Fails with the first of:
+ * - CONFLICT, only with `store`: STORE has another ID, or none.
+ * - DIVERGED, only with `timeline`: STORE has the revision in another timeline, or cannot tell.
+ * - NOT_FOUND, only with `store`: STORE does not have all changes after the revision.
+ * The text of ERR is for users. Threads: any. */
+ARY_MUST_CHECK enum ary_status ary_store_check_resume(struct ary_store *store,
+						      const struct ary_resume_point *point,
 						      struct ary_error *err);
-
-/* Ends the text of the error below. The command backup looks for these words, to warn. */
-#define ARY_OTHER_TIMELINE "is of another timeline here; was the disk rolled back?"
-
-/* Checks that STORE has the same changes up to revision AFTER as the feed whose Mark had AFTER and
- * TIMELINE. Fails with NOT_FOUND if it has not, or cannot tell. Checks nothing if TIMELINE is 0, or
- * if AFTER is 0 or a revision that STORE has not reached. Threads: any. */
-ARY_MUST_CHECK enum ary_status ary_store_check_timeline(struct ary_store *store, uint64_t timeline,
-							uint64_t after, struct ary_error *err);
 
 /* Reads the file NODE, which holds the store ID, into OUT. Fails with INVALID if the directory has
  * an incomplete copy of a store, or with IO or NO_MEMORY. Returns OK if NODE is damaged: that

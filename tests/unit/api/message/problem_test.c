@@ -85,6 +85,7 @@ TEST(every_status_has_its_problem)
 		{ARY_UNPLACED, 503, "place-unknown"},
 		{ARY_OVER_QUOTA, 403, "quota-exceeded"},
 		{ARY_WOULD_BLOCK, 500, "internal-error"},
+		{ARY_DIVERGED, 409, "changes-forgotten"},
 	};
 	enum {
 #define COUNT_ROW(name, text) COUNTED_##name,

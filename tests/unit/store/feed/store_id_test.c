@@ -11,16 +11,19 @@
 #include "lib/test.h"
 #include "store/feed/feed.h"
 #include "store/feed/store_id.h"
+#include "store/timeline/timeline.h"
 
 EACH(store_test_setup, store_test_teardown);
 
 static void expect(struct store_test *test, uint64_t id, uint64_t after, enum ary_status status,
 		   const char *words)
 {
+	const struct ary_resume_point point = {.after = after,
+					       .store = id,
+					       .prefix = ary_bytes_of("")};
 	struct ary_error err = {.text = ""};
 
-	assert_int_equal(ary_store_check_resume(test->store, id, after, ary_bytes_of(""), &err),
-			 status);
+	assert_int_equal(ary_store_check_resume(test->store, &point, &err), status);
 	if (strstr(err.text, words) == NULL)
 		fail_msg("no \"%s\" in: %s", words, err.text);
 }
@@ -166,4 +169,23 @@ TEST(changes_that_are_missing_are_told)
 	/* With these, a reader asks for everything. */
 	expect(test, id, 0, ARY_OK, "");
 	expect(test, id, ARY_SEQ_MAX, ARY_OK, "");
+}
+
+TEST(other_timeline_is_told_before_missing_changes)
+{
+	struct store_test *test = *state;
+
+	test->options.tombstone_ms = 0;
+	store_test_open(test);
+	struct ary_resume_point point = {.after = store_test_set(test, "k", "v"),
+					 .store = ary_store_id(test->store, NULL),
+					 .prefix = ary_bytes_of("")};
+	store_test_remove(test, "k");
+	store_test_compact_full(test);
+	point.timeline = ary_timeline_of(test->store, point.after);
+	assert_int_equal(ary_store_check_resume(test->store, &point, NULL), ARY_NOT_FOUND);
+	point.timeline++;
+	assert_int_equal(ary_store_check_resume(test->store, &point, NULL), ARY_DIVERGED);
+	point.store++;
+	assert_int_equal(ary_store_check_resume(test->store, &point, NULL), ARY_CONFLICT);
 }
