@@ -501,8 +501,9 @@ void ary_snapshot_seal_active(struct ary_store *store)
 	const struct ary_segment_entry *active = store->committer.active;
 	struct ary_error err;
 	/* A replicated store writes no SNAPSHOT when it closes, so its active segment need not be
-	 * sealed. */
-	if (active == NULL || store->is_replicated || atomic_load(&store->read_only) ||
+	 * sealed. A command that only reads has begun no timeline, so it must use no revision. */
+	if (active == NULL || store->is_replicated || store->options.no_expiry_writes ||
+	    atomic_load(&store->read_only) ||
 	    atomic_load(&active->bytes) < store->options.checkpoint_bytes_min ||
 	    !is_worth_writing(store, unlisted_bytes(store, store->segments.count), true))
 		return;

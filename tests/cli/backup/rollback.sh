@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # Promise: after a disk is rolled back, no backup gets an increment, although the revision has
-# caught up. A restart and a compaction cost no full backup.
+# caught up. Nor does one after a salvage. A restart and a compaction cost no full backup.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -24,11 +24,21 @@ saves() {
 	[ $# -eq "$count" ] || fail "$# backups instead of $count"
 }
 
-roll_back() {
+put_back() {
 	stop_server TERM
 	rm -r data
 	cp -R snapshot data
+}
+
+roll_back() {
+	put_back
 	serve --dir data
+}
+
+# archive: runs archive.sh, with a folder as its bucket.
+archive() {
+	sed "s|^server=.*|server=$server_url|; s|^bucket=.*|bucket=file://\$PWD/bucket|" \
+		"$top/docs/archive.sh" | S3_USER=a:b sh 2>err
 }
 
 serve --dir data
@@ -48,6 +58,11 @@ saves 1
 mkdir script
 check "backup.sh begins" sh "$top/docs/backup.sh" begin script "$server_url"
 check "backup.sh adds" sh "$top/docs/backup.sh" add script "$server_url"
+mkdir bucket
+sed -n '$s/.*"store":\([0-9]*\).*/\1/p' script/*.jsonl >store
+echo 0 >seq
+check "archive.sh begins" archive
+check "archive.sh adds" archive
 resume=$(tail -n 1 script/*.jsonl |
 	sed 's/{"seq":\([0-9]*\),.*"timeline":\([0-9]*\),.*/after=\1\&timeline=\2/')
 roll_back
@@ -57,6 +72,12 @@ saves 2
 complained 'rolled back'
 sh "$top/docs/backup.sh" add script "$server_url" 2>err && fail "backup.sh has appended"
 complained 'status 409'
+archive && fail "archive.sh has appended"
+complained 409
+curl -sS "$server_url/changes?$resume&store=$(cat store)" >problem
+check "the problem names the timeline" grep -q 'changes-forgotten.*"timeline":[1-9]' problem
+check "it has the words that a released backup looks for" \
+	grep -q 'is of another timeline here; was the disk rolled back?' problem
 curl -fsS "$server_url/changes?$resume" >feed
 check "a mirror begins again" grep -q '"cmd":"Reset"' feed
 
@@ -78,5 +99,31 @@ serve --dir data
 saves 4
 put last 1
 saves 4
+
+# A command that only reads must not use up the lost revision, although a hint file is due. The call
+# that warns spares the file with the lost write.
+head -c 3000000 /dev/zero >large
+bulky curl -fsS -T large "$server_url/keys/large" || fail "put large"
+rm -r snapshot
+cp -R data snapshot
+put gone 1
+saves 4
+put_back
+expect 0 list --dir data --checkpoint-bytes-min 1
+serve --dir data
+put kept 1
+saves 3 --server "$server_url" --keep 1
+complained 'rolled back'
+check "the lost write is still there" grep -q '"key":"gone1"' backups/backup-000004-*
+
+# A salvage drops a write, and makes another store.
+put damaged 1
+saves 3
+stop_server TERM
+sed -i 's/"damaged1"/"damaged2"/' data/logs/*.log
+run salvage data salvaged
+serve --dir salvaged
+expect 3 backup --server "$server_url" backups
+complained 'and not store'
 stop_server TERM
 finish

@@ -154,9 +154,11 @@ TEST(expired_value_waits_for_its_record)
 
 	test->options.no_expiry_writes = true;
 	test->options.checkpoint_bytes_min = LISTED_BYTES_MIN;
+	/* This close seals no segment, so the value must be in an earlier one. */
+	test->options.rotate_bytes = LISTED_BYTES_MIN;
 	store_test_open(test);
-	store_test_fill(test, KEYS);
 	set_until(test, "ends", now_ms + FAR_MS);
+	store_test_fill(test, KEYS);
 	fault_env_set_wall_ms(test->faults, now_ms + 2 * FAR_MS);
 	/* From now on it has expired, whatever the clock says. */
 	store_test_expect(test, "ends", NULL);
