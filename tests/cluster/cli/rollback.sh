@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # Promise: a backup goes on at any node, also after compactions and elections. After the disks of
-# all nodes are rolled back, it gets no increment, although the revision has caught up.
+# all nodes are rolled back, it gets no increment, although the revision has caught up. Nor does
+# it after `cluster recover` at a node that lagged.
 # Tier: tsan
 # shellcheck disable=SC2119 # start_all needs no arguments
 # shellcheck source=tests/lib/shell.sh
@@ -46,10 +47,20 @@ saves 3 1
 
 stop_nodes
 rm -r store1 store2 store3
-mv snapshot/* .
+cp -R snapshot/* .
 start_all
 put new 12
 saves 1 2
 complained 'rolled back'
 saves 2 2
+
+stop_nodes
+rm -r store1
+mv snapshot/store1 .
+expect 0 cluster recover store1
+peers=$host:7071
+start 1
+put recovered 20
+expect 3 backup --server "$url1" backups
+complained 'and not store'
 finish
