@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Linked into the program for tests/cluster/trail. $TRAIL_MAX is the `trail_max` of its Raft. The
- * program reports each new greatest length of libraft's trail on standard error. */
+ * program reports on standard error where libraft's trail begins, and its greatest length. */
 #include <raft.h>
+#include <stdint.h>
 #include <stdio.h>
 
 #include "cluster/raft/raft.h"
@@ -27,9 +28,14 @@ enum ary_status start_short(const struct ary_raft_options *options, uint64_t ter
 int step_and_report(struct raft *raft, struct raft_event *event, struct raft_update *update)
 {
 	static raft_index longest;
+	static raft_index offset = UINT64_MAX;
 	int code = real_step(raft, event, update);
 	raft_index length = raft_last_index(raft) - raft->trail.offset;
 
+	if (raft->trail.offset != offset) {
+		offset = raft->trail.offset;
+		fprintf(stderr, "trail_offset=%llu\n", offset);
+	}
 	if (length > longest) {
 		longest = length;
 		fprintf(stderr, "trail_entries=%llu\n", length);
