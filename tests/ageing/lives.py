@@ -4,13 +4,12 @@
 A life is a series of phases in one process. Each phase repeats one step, and is one test."""
 import itertools
 import os
-import ssl
 import sys
 import traceback
 
 import traffic
-from level import MIB, find_growth
-from nodes import ADMIN, Site, json_lines, wait_for
+from level import HOLDINGS, MIB, SLACK, find_growth
+from nodes import Site, json_lines, wait_for
 from probed import Probed
 from topologies import ELECTION
 from traffic import DAY_SECONDS, SEGMENT_BYTES, compact, expect_value, put, serials
@@ -22,23 +21,28 @@ SMALL_SEGMENTS = ("--rotate-bytes", str(SEGMENT_BYTES), "--preallocate-bytes", "
 NO_HISTORY = ("--history", "0", "--tombstone-seconds", "0")
 # So that each run compacts at the same moments.
 NO_AUTOMATIC_COMPACTION = ("--compact-stale-bytes", "0")
+STEADY = (*UNMAPPED, *SMALL_SEGMENTS, *NO_HISTORY, *NO_AUTOMATIC_COMPACTION)
 RESTART_SLACK_BYTES = 4 * MIB
 # The steps of the warm-up for moves, and the limit of store/placement/takeovers.c.
-MOVES, TAKEOVERS_MAX = 8, 100
+MOVES, TAKEOVERS_MAX = 10, 100
 
 
 class Life:
     def __init__(self, kind, site, scale):
         self.kind, self.site, self.scale = kind, site, scale
         self.verdicts = []
+        self.credentials, self.certificate = traffic.Credentials(site), traffic.Certificate(site)
+
+    def server(self, name, *options):
+        return self.certificate.secure(Probed(self.site, name, *options))
 
     def judge(self, phase, findings):
         self.verdicts.append(not findings)
         print(f"{'FAILED' if findings else 'ok'} {self.kind}: {phase}", *findings, sep="\n    ",
               flush=True)
 
-    def repeat(self, phase, nodes, step, warm_up):
-        self.judge(phase, find_growth(nodes, step, warm_up * self.scale))
+    def repeat(self, phase, nodes, step, warm_up, measures=SLACK):
+        self.judge(phase, find_growth(nodes, step, warm_up * self.scale, measures))
 
     def restart(self, node):
         key = "kept/" + next(serials)
@@ -51,12 +55,24 @@ class Life:
         print(" ", peaks)
         self.judge("restart", [peaks] * (starting > running + RESTART_SLACK_BYTES))
 
-    def back_up(self, node, *options):
+    def back_up(self, node):
         """Each day has a full backup, and an incremental one."""
         folder = os.path.join(self.site.folder, "backups")
         for _ in range(2):
             traffic.use_keys(node, "saved/")
-            self.site.run("backup", folder, "--server", node.admin_url, *options)
+            self.site.run("backup", folder, "--server", node.admin_url)
+
+    def serve_people(self, nodes, clean_up):
+        """The phase of operators and users. They ask the first of NODES."""
+        def step():
+            self.certificate.renew(*nodes)
+            for _ in range(3):
+                self.credentials.visit(nodes[0])
+            self.credentials.renew(*nodes)
+            self.back_up(nodes[0])
+            clean_up()
+
+        self.repeat("reloads, users and backups", nodes, step, 10)
 
 
 def pass_day(node):
@@ -70,14 +86,8 @@ def pass_day(node):
 
 
 def live_as_node(life):
-    site = life.site
-    site.control_clock()
-    credentials, certificate = traffic.Credentials(site), traffic.Certificate(site)
-    node = Probed(site, "node", *certificate.options, *SMALL_SEGMENTS, *NO_AUTOMATIC_COMPACTION,
-                  "--history", "3d")
-    node.admin_url = f"https://x:{ADMIN}@{node.address}"
-    node.client.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    node.client.tls.check_hostname, node.client.tls.verify_mode = False, ssl.CERT_NONE
+    life.site.control_clock()
+    node = life.server("node", *SMALL_SEGMENTS, *NO_AUTOMATIC_COMPACTION, "--history", "3d")
     traffic.warm_index(node.serve())
 
     def rotations():
@@ -90,30 +100,14 @@ def live_as_node(life):
         traffic.use_large_value(node, "")
         pass_day(node)
 
-    def reloads():
-        certificate.renew(node)
-        credentials.renew(node)
-
-    def users():
-        for _ in range(10):
-            credentials.visit(node)
-        credentials.renew(node)
-        pass_day(node)
-
-    def backups():
-        life.back_up(node, "--tls-ca", certificate.path)
-        pass_day(node)
-
     life.repeat("rotations and compactions", [node], rotations, 30)
     life.repeat("keys, large values and watchers", [node], keys, 10)
-    life.repeat("reloads", [node], reloads, 10)
-    life.repeat("users", [node], users, 10)
-    life.repeat("backups", [node], backups, 8)
+    life.serve_people([node], lambda: pass_day(node))
     life.restart(node)
 
 
 def live_as_cache(life):
-    node = Probed(life.site, "cache", "--cache-bytes", "1MiB", *UNMAPPED).serve()
+    node = life.server("cache", "--cache-bytes", "1MiB", *UNMAPPED).serve()
     traffic.warm_index(node)
 
     def evictions():
@@ -127,22 +121,25 @@ def live_as_cache(life):
         compact(node)
 
     life.repeat("evictions", [node], evictions, 20)
+    # An eviction would take keys from the users.
+    node.ask("DELETE", "/keys?prefix=0").expect(200)
+    life.serve_people([node], lambda: compact(node))
     life.restart(node)
 
 
 class Cluster:
     """Two voters. No timeout starts an election, so the test knows the leader."""
 
-    def __init__(self, site):
-        self.site, self.peers = site, []
+    def __init__(self, life):
+        self.life, self.site, self.peers = life, life.site, []
         self.leader = self.member("first").serve().wait_until_ready()
         self.follower = self.add("second")
         self.voters = [self.leader, self.follower]
 
     def member(self, name):
         peer = self.site.next_address()
-        node = Probed(self.site, name, "--peers", ",".join([*self.peers[:2], peer]),
-                      "--peer-address", peer, *ELECTION, *NO_HISTORY, *UNMAPPED)
+        node = self.life.server(name, "--peers", ",".join([*self.peers[:2], peer]),
+                                "--peer-address", peer, *ELECTION, *STEADY)
         node.peer = peer
         self.peers.append(peer)
         return node
@@ -189,13 +186,14 @@ class Cluster:
 
 
 def live_as_cluster(life):
-    cluster = Cluster(life.site)
+    cluster = Cluster(life)
     traffic.warm_index(cluster.leader)
 
     def keys():
         for node in cluster.voters:
             traffic.use_keys(node, "")
         traffic.use_large_value(cluster.follower, "")
+        traffic.rotate(cluster.follower, 10)
         cluster.compact()
 
     def elections():
@@ -209,27 +207,31 @@ def live_as_cluster(life):
         cluster.host_replica()
         cluster.compact()
 
-    life.repeat("keys, large values and watchers", cluster.voters, keys, 8)
+    life.repeat("keys, large values, watchers and rotations", cluster.voters, keys, 8)
     life.repeat("elections", cluster.voters, elections, 10)
+    life.repeat("members", cluster.voters, members, 20)
+    life.serve_people([cluster.follower, cluster.leader], cluster.compact)
     # Half a million entries, which no compaction has merged. Small posts keep the peak low.
     lines = json_lines([{"cmd": "Set", "key": "busy", "value": "1"}]) * 2000
     for _ in range(250):
         cluster.leader.ask("POST", "/changes", lines).expect(200)
     life.restart(cluster.follower)
-    cluster.compact()
-    life.repeat("members", cluster.voters, members, 10)
 
 
 def live_as_shard(life):
-    home, other = shards = [Probed(life.site, name, *NO_HISTORY, *UNMAPPED).serve()
-                            for name in ("home", "other")]
-    put(home, "away/first", "1")
-    home.move("away/", other)
+    home, other = shards = [life.server(name, *STEADY).serve() for name in ("home", "other")]
+    for prefix in "away/", "users/":
+        put(home, prefix + "first", "1")
+        home.move(prefix, other)
     for prefix in "", "away/":
         traffic.warm_index(home, prefix)
     # New prefixes add to the map until the warm-up is long enough to fill its list of takeovers.
     prefixes = serials if MOVES * life.scale > TAKEOVERS_MAX else itertools.cycle("abc")
     key_sizes = itertools.cycle(range(200, 1000, 24))
+
+    def compact_both():
+        for node in shards:
+            compact(node)
 
     def moves():
         prefix = f"moving/{next(prefixes)}/"
@@ -239,29 +241,24 @@ def live_as_shard(life):
             source.move(prefix, target)
             expect_value(source, key, key.encode())
         traffic.delete_prefix(home, prefix, 1)
-        for node in shards:
-            compact(node)
+        compact_both()
 
     def proxy():
         traffic.use_keys(home, "away/")
         traffic.use_large_value(home, "away/")
-        for node in shards:
-            compact(node)
-
-    def backups():
-        life.back_up(home)
-        for node in shards:
-            compact(node)
+        traffic.rotate(home, 10)
+        compact_both()
 
     def key_lengths():
         key_bytes = next(key_sizes)
         traffic.replace_keys(home, "", key_bytes, MIB // key_bytes)
         compact(home)
 
-    life.repeat("proxied keys, large values and watchers", shards, proxy, 8)
+    life.repeat("proxied keys, large values, watchers and rotations", shards, proxy, 8)
     life.repeat("moves", shards, moves, MOVES)
-    life.repeat("backups", shards, backups, 5)
-    life.repeat("keys of changing lengths", [home], key_lengths, 4)
+    life.serve_people(shards, compact_both)
+    # The work of this step follows the length.
+    life.repeat("keys of changing lengths", [home], key_lengths, 4, HOLDINGS)
     life.restart(home)
 
 

@@ -17,8 +17,8 @@ SIZES = 4096
 # A reload needs five polls: one that finds the change, and four for the debounce.
 POLLS_PER_RELOAD = 8
 # The table of rate limits remembers idle users, up to a limit (api/rate/subjects.h). A user takes
-# one block, of at most this size.
-SUBJECTS_MAX, SUBJECT_BYTES = 65536, 112
+# one block, of this size.
+SUBJECTS_MAX, SUBJECT_BYTES = 65536, 104
 # A mapping without a name in /proc/PID/smaps, and its resident KiB.
 ANONYMOUS = re.compile(r" 00:00 0 *\n(?:.*\n)*?Rss: *(\d+)")
 
@@ -71,6 +71,7 @@ class Probed(Node):
             "heap bytes": self.counters[HEAP_BYTES] - subjects * SUBJECT_BYTES,
             "heap blocks": self.counters[HEAP_BLOCKS] - subjects,
             "anonymous bytes": 1024 * sum(map(int, ANONYMOUS.findall(smaps))),
+            "resident bytes": self.status_bytes("RssAnon") - subjects * SUBJECT_BYTES,
             "mappings": smaps.count("\nRss:"),
             "descriptors": len(os.listdir(self.proc("fd"))),
             "threads": len(os.listdir(self.proc("task"))),
@@ -96,6 +97,9 @@ class Probed(Node):
     def blocks_by_size(self):
         return collections.Counter(dict(enumerate(self.counters[BLOCKS_OF:])))
 
+    def status_bytes(self, name):
+        return 1024 * int(re.search(rf"{name}:\s*(\d+)", self.proc("status").read_text())[1])
+
     def peak_bytes(self):
         """Of the resident memory."""
-        return 1024 * int(re.search(r"VmHWM:\s*(\d+)", self.proc("status").read_text())[1])
+        return self.status_bytes("VmHWM")

@@ -134,7 +134,7 @@ class Credentials:
         self.jwts.append(jwt_sign.token(user, {"exp": expiry}, self.secret))
         return self.jwts[-1]
 
-    def renew(self, node):
+    def renew(self, *nodes):
         """Replaces a token and the issuer's key. The server caches 32,768 JWTs, and drops a
         revoked one when it refuses it. So each old JWT is sent again."""
         old, self.jwts = [self.token, *self.jwts], []
@@ -142,11 +142,12 @@ class Credentials:
         self.secret = self.token.ljust(32, ".")
         self.site.set_tokens(USER_LINE + token_line(self.token, "read", self.token))
         self.site.save(ISSUER + ".jwks", jwt_sign.jwks(self.secret).encode())
-        node.allow_reload()
-        for token in self.token, self.jwt("somebody"):
+        for node in nodes:
+            node.allow_reload()
+        for node, token in itertools.product(nodes, (self.token, self.jwt("somebody"))):
             wait_for(f"{node.name} accepts {token}",
                      lambda: node.ask("GET", "/whoami", token=token).status == 200)
-        for token in old:
+        for node, token in itertools.product(nodes, old):
             node.ask("GET", "/whoami", token=token).expect(401)
 
     def visit(self, node):
@@ -162,27 +163,50 @@ class Credentials:
         delete_prefix(node, prefix, USER_KEYS_MAX)
 
 
+def make_certificate(*options):
+    """Returns a new key and its certificate, in PEM."""
+    return subprocess.run(
+        ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-days", "90000", "-subj",
+         "/CN=" + next(serials), "-keyout", "-", *options], check=True, capture_output=True).stdout
+
+
 class Certificate:
-    """A self-signed certificate for the host of a site."""
+    """A certificate for the host of a site, and its CA, which the commands and proxies trust."""
 
     def __init__(self, site):
-        self.site = site
-        self.path = self.make()
-        self.options = ("--tls-cert", self.path, "--tls-key", self.path)
+        self.site, ca = site, make_certificate()
+        self.ca_path = site.save("signer", ca)
+        # A proxy keeps the connections of each text of its CAs for 30 seconds. With ever new texts,
+        # their number would follow the speed of the test.
+        self.ca_texts = itertools.cycle([ca, ca + b"\n"])
+        self.replace_files()
 
-    def make(self):
-        """The key is in the same file."""
-        self.pem = subprocess.run(
-            ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-days", "90000",
-             "-subj", "/CN=" + next(serials), "-addext", "subjectAltName=IP:" + self.site.host,
-             "-keyout", "-"], check=True, capture_output=True, text=True).stdout
-        return self.site.save("certificate", self.pem.encode())
+    def secure(self, node):
+        """Makes NODE, which has not started, serve HTTPS."""
+        node.options += ("--tls-cert", self.path, "--tls-key", self.path)
+        node.admin_url = f"https://x:{ADMIN}@{node.address}"
+        node.client.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        node.client.tls.check_hostname, node.client.tls.verify_mode = False, ssl.CERT_NONE
+        return node
 
-    def renew(self, node):
-        def is_served():
+    def replace_files(self):
+        self.pem = make_certificate("-CA", self.ca_path, "-CAkey", self.ca_path,
+                                    "-addext", "subjectAltName=IP:" + self.site.host).decode()
+        self.path = self.site.save("certificate", self.pem.encode())
+        self.site.env["ARYAVARTH_TLS_CA"] = self.site.save("ca", next(self.ca_texts))
+
+    def renew(self, *nodes):
+        def is_served(node):
             with node.client.connect() as connection:
                 return ssl.DER_cert_to_PEM_cert(connection.getpeercert(True)) in self.pem
 
-        self.make()
-        node.allow_reload()
-        wait_for(f"{node.name} has the new certificate", is_served)
+        def ca_reads(node):
+            return node.messages().count("event=ca_read ")
+
+        before = {node: ca_reads(node) for node in nodes}
+        self.replace_files()
+        for node in nodes:
+            node.allow_reload()
+        for node in nodes:
+            wait_for(f"{node.name} has the new certificate and CA",
+                     lambda: ca_reads(node) > before[node] and is_served(node))

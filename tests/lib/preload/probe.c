@@ -188,7 +188,7 @@ static bool is_file_watcher(void)
 
 	(void)prctl(PR_GET_NAME, name);
 	return strcmp(name, "tokens") == 0 || strcmp(name, "jwks") == 0 ||
-	       strcmp(name, "certificate") == 0;
+	       strcmp(name, "certificate") == 0 || strcmp(name, "ca") == 0;
 }
 
 /* A file watcher polls after a timeout, and waits again after a spurious wakeup. */
