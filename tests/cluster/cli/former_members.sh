@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # Promise: more nodes come and go than a node can have peers at a time. Each former member gives
-# back its threads and sockets, on the leader and on a follower.
+# back its threads and sockets, on the leader and on a follower. The leader drops its uploads.
 # Tier: tsan
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
@@ -24,15 +24,29 @@ has_no_more_sockets() {
 	[ "$(sockets "$1")" -le "$2" ]
 }
 
-# visit ADDRESS: a read replica joins, reads through the leader, is removed, and is killed.
-visit() {
+# join ADDRESS: a read replica joins, and reads through the leader.
+join() {
 	rm -rf "$work/store4"
 	start 4 --peers "$peers,$1" --peer-address "$1"
 	expect 0 cluster add "$1" --copy --server "$url1" --timeout-ms 20000
 	check "$1 reads" wait_for ask 200 "$url4/keys/a"
+}
+
+# visit ADDRESS: a read replica joins, is removed, and is killed.
+visit() {
+	join "$1"
 	expect 0 cluster remove "$1" --server "$url1" --timeout-ms 20000
 	stop KILL 4
 	pids="$pid1 $pid2 $pid3"
+}
+
+# The upload repeats one line, which the log has in base64.
+leader_has_upload() {
+	grep -q YWIKYWIKYWIK "$work"/store1/logs/*
+}
+
+compaction_drops_upload() {
+	curl -s -X POST -H 'Prefer: wait=20' "$url1/compact" && ! leader_has_upload
 }
 
 start_steady
@@ -40,8 +54,23 @@ check "a value" ask 201 -X PUT -d 1 "$url1/keys/a"
 sockets1=$(sockets "$pid1")
 sockets2=$(sockets "$pid2")
 
-for port in $(seq 7101 7131); do
-	visit "$host:$port"
+# A read replica is killed while it forwards a large value, so it cannot end the upload.
+join "$host:7101"
+mkfifo "$work/value"
+command curl -s -o /dev/null -H Expect: -T - "$url4/keys/large" <"$work/value" &
+client=$!
+exec 9>"$work/value"
+yes ab | head -c 2500000 >&9
+check "the leader stores a part" wait_for leader_has_upload
+stop KILL 4
+exec 9>&-
+wait "$client" || :
+expect 0 cluster remove "$host:7101" --server "$url1" --timeout-ms 20000
+check "the leader drops the upload" wait_for compaction_drops_upload
+
+# Only a run with all cases overfills the table of peers. tests/ageing does so in each run.
+for port in $(seq 7102 7131); do
+	if is_due; then visit "$host:$port"; fi
 done
 # An address that was forgotten comes back.
 visit "$host:7101"
