@@ -16,6 +16,18 @@ static bool has_plausible_counters(const struct ary_segment_entry *entry)
 	return classified <= bytes && bytes <= ary_segment_bytes(entry->segment);
 }
 
+/* Whether the table's cached sum, if it has one, has followed the counters. */
+static bool has_exact_usage(struct ary_segment_table *table)
+{
+	uint64_t retain_ms = table->older.retain_ms_max;
+	struct ary_segment_table_sum sum;
+	if (!table->older.is_valid)
+		return true;
+	const struct ary_segment_table_usage usage = ary_segment_table_usage(table, retain_ms);
+	ary_segment_table_sum(table, retain_ms, &sum);
+	return usage.bytes == sum.bytes && usage.stale_bytes == sum.stale_bytes;
+}
+
 bool ary_audit_segments(struct ary_store *store)
 {
 	const struct ary_segment_table *table = &store->segments;
@@ -27,7 +39,7 @@ bool ary_audit_segments(struct ary_store *store)
 		    !has_plausible_counters(entry))
 			return false;
 	}
-	return true;
+	return !is_exact(store) || has_exact_usage(&store->segments);
 }
 
 /* A checksum of the live bytes by segment. Each segment's bytes are weighted by its address, so

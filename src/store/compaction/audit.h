@@ -9,8 +9,8 @@
 
 #include "store/core/state.h"
 
-/* Whether the segments are in order, only the active one is unsealed, and no segment's counters
- * exceed its size. */
+/* Whether the segments are in order, only the active one is unsealed, no segment's counters exceed
+ * its size, and the table's cached sum agrees with the counters. */
 bool ary_audit_segments(struct ary_store *store);
 
 /* Whether each key and each part is in a segment of the table, and `live_bytes` of each segment is

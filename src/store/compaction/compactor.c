@@ -58,10 +58,11 @@ static void sum_segments(struct ary_store *store, struct ary_segment_table_sum *
 static bool is_due(struct ary_store *store, uint64_t *stale_bytes_out)
 {
 	uint64_t threshold = store->options.compact_stale_bytes;
-	struct ary_segment_table_sum sum;
 	if (threshold == 0)
 		return false;
-	sum_segments(store, &sum);
+	const struct ary_segment_table_usage sum =
+		ary_segment_table_usage(&store->segments,
+					ary_compactor_retain_ms(store, ARY_EFFORT_AUTOMATIC));
 	*stale_bytes_out = sum.stale_bytes;
 	if (sum.stale_bytes >= threshold)
 		return true;

@@ -100,6 +100,7 @@ struct ary_segment_entry *ary_segment_table_append(struct ary_segment_table *tab
 	if (table->count == table->capacity)
 		resize_locked(table);
 	table->ordered[table->count++] = entry;
+	table->older.is_valid = false;
 	link_locked(table, entry);
 	ary_rwlock_unlock(&table->lock);
 	return entry;
@@ -120,6 +121,8 @@ void ary_segment_table_count_stale(struct ary_segment_table *table, uint32_t slo
 	atomic_fetch_sub(&entry->live_bytes, size);
 	if (entry == table->staged)
 		atomic_fetch_add(&table->staged_stale_bytes, size);
+	else if (table->older.is_valid && entry != ary_segment_table_last(table))
+		table->older.usage.stale_bytes += size;
 }
 
 struct ary_segment_entry *ary_segment_table_last(struct ary_segment_table *table)
@@ -173,6 +176,7 @@ void ary_segment_table_replace(struct ary_segment_table *table,
 		(table->count - at - count) * sizeof(*table->ordered));
 	table->count -= count - 1;
 	table->replacements++;
+	table->older.is_valid = false;
 	if (table->capacity > CAPACITY_MIN && table->count < table->capacity / 4)
 		resize_locked(table);
 	ary_rwlock_unlock(&table->lock);
@@ -226,4 +230,38 @@ void ary_segment_table_sum(struct ary_segment_table *table, uint64_t retain_ms,
 	}
 	out->live_bytes -= ary_min_u64(out->live_bytes, atomic_load(&table->staged_stale_bytes));
 	ary_rwlock_unlock(&table->lock);
+}
+
+static void add_usage(struct ary_segment_table_usage *usage, const struct ary_segment_entry *entry,
+		      uint64_t retain_ms)
+{
+	usage->bytes += atomic_load(&entry->bytes);
+	usage->stale_bytes += ary_segment_entry_stale_bytes(entry, retain_ms);
+}
+
+static void sum_older(struct ary_segment_table *table, uint64_t retain_ms)
+{
+	struct ary_segment_table_older older = {.is_valid = true, .retain_ms_max = UINT64_MAX};
+	for (size_t i = 0; i + 1 < table->count; i++) {
+		uint64_t removed_ms = atomic_load(&table->ordered[i]->removed_ms);
+		add_usage(&older.usage, table->ordered[i], retain_ms);
+		if (removed_ms >= retain_ms)
+			older.retain_ms_max = ary_min_u64(older.retain_ms_max, removed_ms);
+		else
+			older.retain_ms_min = ary_max_u64(older.retain_ms_min, removed_ms + 1);
+	}
+	table->older = older;
+}
+
+struct ary_segment_table_usage ary_segment_table_usage(struct ary_segment_table *table,
+						       uint64_t retain_ms)
+{
+	const struct ary_segment_table_older *older = &table->older;
+	if (!older->is_valid || retain_ms < older->retain_ms_min ||
+	    retain_ms > older->retain_ms_max)
+		sum_older(table, retain_ms);
+	struct ary_segment_table_usage usage = older->usage;
+	if (table->count > 0)
+		add_usage(&usage, ary_segment_table_last(table), retain_ms);
+	return usage;
 }

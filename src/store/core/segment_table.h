@@ -61,6 +61,22 @@ struct ary_segment_entry {
 	_Atomic uint64_t bytes; /* size of the committed part of the file */
 };
 
+/* The size of some segments, and their stale bytes. */
+struct ary_segment_table_usage {
+	uint64_t bytes;
+	uint64_t stale_bytes;
+};
+
+/* A cached sum over all segments but the last. Only the last one grows, so the sum lasts until the
+ * list of segments changes, or until the tombstones of a segment begin or cease to be retained. */
+struct ary_segment_table_older {
+	bool is_valid;
+	/* The sum holds for each RETAIN_MS (see ary_segment_table_sum) within these bounds. */
+	uint64_t retain_ms_min;
+	uint64_t retain_ms_max;
+	struct ary_segment_table_usage usage;
+};
+
 struct ary_segment_table {
 	struct ary_rwlock lock;
 	struct ary_segment_entry **ordered; /* by segment number; the last may be active */
@@ -78,6 +94,7 @@ struct ary_segment_table {
 	/* The size of the segments that the last merge has replaced, until the compaction thread
 	 * has removed their files. */
 	_Atomic uint64_t replaced_bytes;
+	struct ary_segment_table_older older; /* only for the thread that changes the table */
 	/* The next two fields are changed without the lock, and only while the store opens or by
 	 * the compaction thread. */
 	uint64_t merges; /* how many merges this store has made */
@@ -137,6 +154,11 @@ void ary_segment_table_replace(struct ary_segment_table *table,
  * retained. */
 void ary_segment_table_sum(struct ary_segment_table *table, uint64_t retain_ms,
 			   struct ary_segment_table_sum *out);
+
+/* Returns the `bytes` and `stale_bytes` of ary_segment_table_sum, in amortized constant time. Only
+ * for the thread that changes the table. */
+struct ary_segment_table_usage ary_segment_table_usage(struct ary_segment_table *table,
+						       uint64_t retain_ms);
 
 uint64_t ary_segment_entry_stale_bytes(const struct ary_segment_entry *entry, uint64_t retain_ms);
 

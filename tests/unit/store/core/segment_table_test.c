@@ -218,3 +218,52 @@ TEST(stale_is_what_is_neither_live_nor_overhead)
 	atomic_store(&second->live_bytes, 20);
 	assert_int_equal(ary_segment_entry_stale_bytes(second, UINT64_MAX), 0);
 }
+
+static void expect_usage(uint64_t retain_ms)
+{
+	const struct ary_segment_table_usage usage = ary_segment_table_usage(&logs, retain_ms);
+	struct ary_segment_table_sum sum;
+
+	ary_segment_table_sum(&logs, retain_ms, &sum);
+	assert_int_equal(usage.bytes, sum.bytes);
+	assert_int_equal(usage.stale_bytes, sum.stale_bytes);
+}
+
+/* Writes a value, and at the time REMOVED_MS a tombstone. */
+static void fill(struct ary_segment_entry *entry, uint64_t removed_ms)
+{
+	entry->bytes += 1000;
+	entry->live_bytes += 500;
+	entry->tombstone_bytes += 100;
+	entry->removed_ms = removed_ms;
+}
+
+TEST(cached_usage_follows_each_change)
+{
+	struct ary_segment_entry *merge = ARY_NEW(struct ary_segment_entry);
+
+	expect_usage(0);
+	for (uint64_t i = 0; i < 4; i++) {
+		fill(append(i), 1);
+		expect_usage(0);
+		fill(logs.ordered[i], 2 * i + 1);
+		expect_usage(0);
+	}
+	for (size_t i = 0; i < logs.count; i++) {
+		ary_segment_table_count_stale(&logs, logs.ordered[i]->slot, 7);
+		expect_usage(0);
+	}
+	for (uint64_t retain_ms = 0; retain_ms < 9; retain_ms++)
+		expect_usage(retain_ms);
+	expect_usage(UINT64_MAX);
+	/* The clock goes back. */
+	for (uint64_t retain_ms = 9; retain_ms-- > 0;)
+		expect_usage(retain_ms);
+	merge->segment = make_segment(100);
+	fill(merge, 1);
+	ary_segment_table_stage(&logs, merge);
+	ary_segment_table_count_stale(&logs, merge->slot, 7);
+	expect_usage(0);
+	ary_segment_table_replace(&logs, logs.ordered[0], 2, merge);
+	expect_usage(0);
+}
