@@ -124,11 +124,12 @@ static void find_blocking(struct picker *picker)
 	/* size of the older segments whose dead values keep newer tombstones from being dropped;
 	 * `blocked` is the size of those tombstones */
 	uint64_t blocking = 0;
+	size_t below = 0; /* `blocks` is final for the segments before this one */
 	for (size_t i = 0; i < picker->count; i++) {
 		const struct ary_picker_segment *segment = &picker->segments[i];
 		const struct score *score = &picker->scores[i];
 		blocked += blocking > 0 ? blocked_bytes(picker, segment) : 0;
-		for (size_t below = 0; blocked > blocking && below < i; below++)
+		for (; blocked > blocking && below < i; below++)
 			picker->scores[below].blocks = picker->segments[below].dead > 0;
 		if (blocked > blocking)
 			blocked = blocking = 0;

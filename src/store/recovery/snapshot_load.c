@@ -144,15 +144,13 @@ static struct ary_segment *open_same(const struct validation *work, size_t posit
 
 /* Checks the I-th segment that SNAPSHOT describes against the files on disk. The segment must be
  * unchanged, or replaced by a merge that took all records up to SNAPSHOT's last seq into account.
- * Anything else, such as an older copy of the file, makes SNAPSHOT unusable. */
-static enum ary_status match_segment(struct validation *work, size_t i)
+ * Anything else, such as an older copy of the file, makes SNAPSHOT unusable. POSITION is that of
+ * the inventory's first segment whose number is not lower. */
+static enum ary_status match_segment(struct validation *work, size_t i, size_t position)
 {
 	const struct ary_inventory *inventory = work->inventory;
 	const struct ary_snapshot_segment *info = &segments_of(work->snapshot)[i];
 	bool is_listed = i < work->snapshot->head.listed_count;
-	size_t position = 0;
-	while (position < inventory->segment_count && inventory->segments[position] < info->number)
-		position++;
 	if (position == inventory->segment_count)
 		return fail(work, "one of its segments is missing");
 	struct ary_segment *segment = open_same(work, position, info, is_listed);
@@ -179,8 +177,15 @@ static enum ary_status match_segments(struct validation *work)
 	struct ary_store *store = work->store;
 	const struct ary_inventory *inventory = work->inventory;
 	enum ary_status status = ARY_OK;
-	for (size_t i = 0; status == ARY_OK && i < work->snapshot->head.segment_count; i++)
-		status = match_segment(work, i);
+	size_t position = 0;
+	/* Both lists ascend by number. */
+	for (size_t i = 0; status == ARY_OK && i < work->snapshot->head.segment_count; i++) {
+		uint64_t number = segments_of(work->snapshot)[i].number;
+		while (position < inventory->segment_count &&
+		       inventory->segments[position] < number)
+			position++;
+		status = match_segment(work, i, position);
+	}
 	for (size_t i = 0; status == ARY_OK && i < work->skipped_end; i++) {
 		if (work->segments[i] == NULL)
 			status = ary_segment_open(store->dir, inventory->segments[i],
