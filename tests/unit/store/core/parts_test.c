@@ -14,6 +14,7 @@
 #include "lib/store/large.h"
 #include "lib/store/lines.h"
 #include "lib/test.h"
+#include "store/core/state.h"
 
 enum { PART = 100 };
 
@@ -339,6 +340,29 @@ TEST(a_large_value_replaces_a_large_one)
 	large_expect(test->store, "k", 2, 333);
 	store_test_reopen(test);
 	large_expect(test->store, "k", 2, 333);
+}
+
+TEST(the_table_shrinks_and_finds_the_values_that_remain)
+{
+	enum { VALUES = 200, KEPT = 3 };
+	struct store_test *test = *state;
+	char key[16];
+
+	for (int i = 0; i < VALUES; i++) {
+		snprintf(key, sizeof(key), "k%d", i);
+		large_set(test->store, key, 1, PART + 1);
+	}
+	assert_true(test->store->parts.bucket_count >= VALUES);
+	for (int i = KEPT; i < VALUES; i++) {
+		snprintf(key, sizeof(key), "k%d", i);
+		assert_int_equal(store_test_write(test, key, NULL), ARY_OK);
+	}
+	wait_for_drops(test);
+	assert_true(test->store->parts.bucket_count < VALUES / 4);
+	for (int i = 0; i < KEPT; i++) {
+		snprintf(key, sizeof(key), "k%d", i);
+		large_expect(test->store, key, 1, PART + 1);
+	}
 }
 
 /* However far an upload was when the process ended, nothing of it is left but stale bytes. */
