@@ -327,23 +327,41 @@ void ary_placement_map_free(struct ary_placement_map *map)
 	*map = (struct ary_placement_map){.count = 0};
 }
 
+/* Returns how many placements of MAP sort before KEY, or are equal to it. */
+static size_t count_up_to(const struct ary_placement_map *map, struct ary_bytes key)
+{
+	size_t low = 0;
+
+	for (size_t high = map->count; low < high;) {
+		size_t middle = low + (high - low) / 2;
+
+		if (ary_bytes_compare(map->all[middle].prefix, key) <= 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+const struct ary_placement *ary_placement_map_next_inside(const struct ary_placement_map *map,
+							  struct ary_bytes prefix,
+							  const struct ary_placement *previous)
+{
+	size_t i = previous == NULL ? count_up_to(map, prefix) : (size_t)(previous - map->all) + 1;
+
+	return i < map->count && ary_placement_is_inside(&map->all[i], prefix) ? &map->all[i]
+									       : NULL;
+}
+
 const struct ary_placement *ary_placement_map_find(const struct ary_placement_map *map,
 						   struct ary_bytes key)
 {
-	for (size_t end = map->count;;) {
-		size_t low = 0;
+	for (;;) {
+		size_t end = count_up_to(map, key);
 
-		while (low < end) {
-			size_t middle = low + (end - low) / 2;
-
-			if (ary_bytes_compare(map->all[middle].prefix, key) <= 0)
-				low = middle + 1;
-			else
-				end = middle;
-		}
 		if (end == 0)
 			return NULL;
-		const struct ary_placement *last = &map->all[--end];
+		const struct ary_placement *last = &map->all[end - 1];
 		if (ary_bytes_start_with(key, last->prefix))
 			return last;
 		/* LAST sorts between the match and KEY, so it begins with the match too. Search

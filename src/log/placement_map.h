@@ -154,6 +154,12 @@ const struct ary_placement *ary_placement_map_find(const struct ary_placement_ma
 const struct ary_placement *ary_placement_map_lookup(const struct ary_placement_map *map,
 						     struct ary_bytes key);
 
+/* Iterates over the placements that are inside PREFIX (ary_placement_is_inside), in order. PREVIOUS
+ * is the last result, or NULL. Returns the next one, borrowed from MAP, or NULL. */
+const struct ary_placement *ary_placement_map_next_inside(const struct ary_placement_map *map,
+							  struct ary_bytes prefix,
+							  const struct ary_placement *previous);
+
 /* Returns the placement of exactly PREFIX, borrowed from MAP, or NULL. */
 const struct ary_placement *ary_placement_map_find_exact(const struct ary_placement_map *map,
 							 struct ary_bytes prefix);

@@ -92,6 +92,8 @@ enum ary_status ary_placements_parse(struct ary_bytes text, uint64_t seq,
 		return status;
 	}
 	table->seq = seq;
+	for (size_t i = 0; i < count; i++)
+		table->has_unknown |= table->map.all[i].state == ARY_PLACEMENT_UNKNOWN;
 	atomic_init(&table->refs, 1);
 	*out = table;
 	return ARY_OK;
@@ -141,10 +143,7 @@ struct ary_placements *ary_placements_hold(struct ary_store *store)
 
 static bool has_unknown(const struct ary_placements *table)
 {
-	for (size_t i = 0; table != NULL && i < table->map.count; i++)
-		if (table->map.all[i].state == ARY_PLACEMENT_UNKNOWN)
-			return true;
-	return false;
+	return table != NULL && table->has_unknown;
 }
 
 bool ary_placements_are_known(struct ary_store *store)
@@ -220,13 +219,25 @@ enum ary_status ary_placements_check(struct ary_store *store, struct ary_bytes k
 	return state == ARY_PLACEMENT_UNKNOWN ? ARY_UNPLACED : ARY_MOVING;
 }
 
+/* Iterates over the placements of the keys with PREFIX: first the one that applies to PREFIX, then
+ * those inside. PREVIOUS is the last result, or NULL. Returns NULL at the end. */
+static const struct ary_placement *next_for(const struct ary_placements *table,
+					    struct ary_bytes prefix,
+					    const struct ary_placement *previous)
+{
+	if (previous == NULL)
+		return find(table, prefix);
+	return ary_placement_map_next_inside(ary_placements_map(table), prefix,
+					     previous->prefix.size > prefix.size ? previous : NULL);
+}
+
 bool ary_placements_have_one_owner(const struct ary_placements *table, struct ary_bytes prefix)
 {
 	const struct ary_placement *match = find(table, prefix);
+	const struct ary_placement *placement = match;
 
-	for (size_t i = 0; table != NULL && i < table->map.count; i++)
-		if (ary_bytes_start_with(table->map.all[i].prefix, prefix) &&
-		    !have_same_owner(match, &table->map.all[i]))
+	while ((placement = next_for(table, prefix, placement)) != NULL)
+		if (!have_same_owner(match, placement))
 			return false;
 	return true;
 }
@@ -239,13 +250,11 @@ bool ary_placements_are_local(const struct ary_placements *table, struct ary_byt
 
 uint64_t ary_placements_since(const struct ary_placements *table, struct ary_bytes prefix)
 {
-	const struct ary_placement *match = find(table, prefix);
-	const struct ary_placement *placement;
+	const struct ary_placement *placement = NULL;
 	uint64_t since = 0;
 
-	for (size_t i = 0; (placement = ary_placements_at(table, i)) != NULL; i++)
-		if (placement->state == ARY_PLACEMENT_HERE && placement->since > since &&
-		    (placement == match || ary_bytes_start_with(placement->prefix, prefix)))
+	while ((placement = next_for(table, prefix, placement)) != NULL)
+		if (placement->state == ARY_PLACEMENT_HERE && placement->since > since)
 			since = placement->since;
 	return since;
 }
@@ -263,14 +272,12 @@ bool ary_placements_were_missed(struct ary_store *store, struct ary_bytes prefix
 				uint64_t after, uint64_t upto)
 {
 	struct ary_placements *table = ary_placements_hold(store);
-	const struct ary_placement *match = find(table, prefix);
-	const struct ary_placement *placement;
+	const struct ary_placement *placement = NULL;
 	bool is_missed = false;
 
-	for (size_t i = 0; !is_missed && (placement = ary_placements_at(table, i)) != NULL; i++)
+	while (!is_missed && (placement = next_for(table, prefix, placement)) != NULL)
 		is_missed = placement->since > after && placement->since <= upto &&
-			    placement->claimed < read &&
-			    (placement == match || ary_bytes_start_with(placement->prefix, prefix));
+			    placement->claimed < read;
 	ary_placements_release(table);
 	return is_missed;
 }
