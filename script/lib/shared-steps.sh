@@ -66,3 +66,12 @@ age_servers() {
 	build_program &&
 		ARYAVARTH=$root/build/test/aryavarth in_memory "$root/tests/ageing/run" "$1"
 }
+
+# grow_stores SCALE: runs the growth test, with SCALE times its sizes. Only the smallest stores are
+# sure to fit into memory.
+grow_stores() {
+	local place=()
+	(($1 > 1)) || place=(in_memory)
+	need_packages valgrind && build_program &&
+		ARYAVARTH=$root/build/test/aryavarth "${place[@]}" "$root/tests/growth/run" "$1"
+}

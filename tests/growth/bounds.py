@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: MIT
+"""Decides whether a cost has grown faster than its job, between two sizes.
+
+Each function is compared with itself. So the constant costs of the others hide nothing, and a
+failure names the function."""
+TIMES = 10  # the larger size, in units of the smaller
+# By which factor a cost may grow. Both leave room for a logarithm, and for a table that doubles or
+# a search that halves at some size. A square grows by 100.
+LEVEL, LINEAR = 3, 2 * TIMES
+# What one function may cost beyond that, at the scale 1. Timers, such as the poll of the token
+# file, work each second. So each second of a job adds this slack again, and a slow host fails no
+# test.
+SLACK_INSTRUCTIONS, SLACK_FILES = 100000, 4
+
+
+def find_excess(small, large, scale, instructions_bound, files_bound):
+    """SMALL and LARGE are the Costs of one job. Returns a text for each bound that is exceeded."""
+    slack = SLACK_INSTRUCTIONS * scale * (1 + int(large.seconds))
+    findings = [f"{name}: {small.instructions[name]} instructions became {count}"
+                for name, count in large.instructions.most_common()
+                if count > instructions_bound * small.instructions[name] + slack]
+    if large.opened_files > files_bound * small.opened_files + SLACK_FILES:
+        findings.append(f"{small.opened_files} opened files became {large.opened_files}")
+    return findings

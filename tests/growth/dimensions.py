@@ -1,0 +1,292 @@
+# SPDX-License-Identifier: MIT
+"""The ways in which a store gets large: dimensions.py PROGRAM HOST FOLDER SCALE [DIMENSION...]
+
+A dimension is a function that builds a store of a given size, and counts the cost of some jobs. It
+runs with two sizes. Each job is one test."""
+import contextlib
+import json
+import pathlib
+import shutil
+import sys
+import tempfile
+import traceback
+
+from bounds import LEVEL, LINEAR, TIMES, find_excess
+from counted import Counted, CountingSite
+from lives import NO_AUTOMATIC_COMPACTION, SMALL_SEGMENTS, UNMAPPED
+from nodes import ADMIN, json_lines, token_line
+from traffic import SEGMENT_BYTES, begin, expect_value, put, read_until
+
+# How each job may grow: its instructions, and its opened files. All other jobs must stay level.
+BOUNDS = {
+    **dict.fromkeys(["start", "start without a hint file", "history", "backup", "daily backup",
+                     "restore"], (LINEAR, LINEAR)),
+    **dict.fromkeys(["stop", "stop that writes a hint file", "compaction", "first put", "metrics",
+                     "connect", "put for all watchers"], (LINEAR, LEVEL))}
+REQUESTS = 30  # of each kind
+# No timer ends a job.
+COMMON = (*UNMAPPED, "--gather-us-max", "0", "--shutdown-timeout-ms", "10m",
+          "--connections-max", "10000")
+# By default, the size of a store decides whether it gets a hint file.
+OPTIONS = (*COMMON, "--checkpoint-bytes-min", "1T")
+WITH_HINT_FILE = (*COMMON, "--checkpoint-bytes-min", "1")
+PREFIXES_MAX = 1000
+# A segment or an archive file gets a key index from 1 MiB on. Two such values are enough.
+HALF_MIB = b"x" * 530000
+RADIX_LINES = 512
+
+
+def post(node, changes):
+    node.ask("POST", "/changes", json_lines(changes)).expect(200)
+
+
+def compact(node):
+    """Unlike polls, one long wait has the same cost on a slow host."""
+    report = node.ask("POST", "/compact", b"", {"Prefer": "wait=120"}).expect(200).json()
+    assert report["result"] == "ok" and report["bytes_after"] < report["bytes_before"], report
+
+
+def add_ballast(node):
+    """So that a small store takes the paths of a large one: it gets a hint file and key indexes,
+    which have enough lines for radix sort."""
+    post(node, [{"cmd": "Set", "key": f"ballast/{i}", "value": ""} for i in range(RADIX_LINES)] * 2)
+    for key in "abab":
+        node.ask("PUT", "/keys/ballast/" + key, HALF_MIB).expect(200, 201, 204)
+
+
+def count_both_starts(node):
+    """The first start reads the log, and the second one the hint file."""
+    node.stop()
+    options, node.options = node.options, WITH_HINT_FILE
+    node.count_start("start without a hint file")
+    node.count_stop("stop that writes a hint file")
+    node.options = options
+    node.count_start()
+    assert "event=snapshot_used " in node.messages(), "the start has used no hint file"
+
+
+def count_requests(node, token=ADMIN):
+    """The requests are the same at each size."""
+    keys = [f"mine/{i:02}" for i in range(REQUESTS)]
+
+    def get(target):
+        return node.ask("GET", target, token=token).expect(200)
+
+    # The first write begins a segment, and then the builder of key indexes looks at each file.
+    with node.count("first put"):
+        put(node, "mine/first", "1", token=token)
+    with node.count("put"):
+        revisions = [put(node, key, key * 10, "?ttl=1d", token) for key in keys]
+    with node.count("get"):
+        for key in keys:
+            expect_value(node, key, key.encode() * 10, token)
+    with node.count("list"):
+        for key in keys:
+            assert len(get("/keys?prefix=" + key).json()["keys"]) == 1
+            assert get("/keys?count&prefix=" + key).json()["count"] == 1
+    with node.count("changes"):
+        for _ in keys:
+            assert len(get(f"/changes?prefix=mine/&after={revisions[-2]}").lines()) == 2
+    with node.count("history"):
+        assert len(get(f"/keys/{keys[0]}?history").json()["versions"]) == 1
+    with node.count("delete"):
+        for key in keys:
+            node.ask("DELETE", "/keys/" + key, token=token).expect(200, 204)
+    with node.count("probe"):
+        for _ in keys:
+            get("/readyz")
+    with node.count("metrics"):
+        node.ask("GET", "/metrics").expect(200)
+
+
+def count_service(node, token=ADMIN):
+    count_requests(node, token)
+    with node.count("compaction"):
+        compact(node)
+    node.count_stop()
+
+
+def keys(site, size):
+    """Each key has a prefix of its own, and an older version."""
+    node = Counted(site, *OPTIONS, *NO_AUTOMATIC_COMPACTION).serve()
+    add_ballast(node)
+    post(node, [{"cmd": "Set", "key": f"{i:08}/key", "value": "1"} for i in range(size)] * 2)
+    count_both_starts(node)
+    with node.count("list of prefixes"):
+        for _ in range(REQUESTS):
+            assert len(node.ask("GET", "/keys?delimiter=/&limit=5").json()["prefixes"]) == 5
+    count_service(node)
+
+
+def large_values(site, size):
+    """An import keeps a value in parts, however short it is. Half of the values are replaced."""
+    node = Counted(site, *OPTIONS, *NO_AUTOMATIC_COMPACTION).serve()
+    add_ballast(node)
+    post(node, [change for i in range(1, size * 3 // 2) for change in (
+        {"cmd": "Part", "upload": i, "part": 0, "value_b64": "MQ=="},
+        {"cmd": "Set", "key": f"large/{i % size:08}",
+         "parts": {"upload": i, "count": 1, "part_bytes": 1, "size": 1}})])
+    count_both_starts(node)
+    with node.count("get of a large value"):
+        for i in range(REQUESTS):
+            expect_value(node, f"large/{i:08}", b"1")
+    count_service(node)
+
+
+def segments(site, size):
+    """Each segment has one value, and half of them are replaced."""
+    node = Counted(site, *OPTIONS, *SMALL_SEGMENTS).serve()
+    add_ballast(node)
+    for i in range(size):
+        node.ask("PUT", f"/keys/{i // 2:08}", b"x" * SEGMENT_BYTES).expect(200, 201, 204)
+    assert node.ask("GET", "/stats").json()["logs"] >= size
+    node.options = OPTIONS
+    count_both_starts(node)
+    count_service(node)
+
+
+def archive_files(site, size):
+    """The compaction that is counted adds one more file, with its key index."""
+    def overwrite():
+        for value in HALF_MIB, HALF_MIB, b"1":
+            node.ask("PUT", "/keys/hot", value).expect(200, 201, 204)
+
+    def count_key_indexes():
+        return len(list(pathlib.Path(node.dir, "history").glob("*-*.keys")))
+
+    node = Counted(site, *OPTIONS, *NO_AUTOMATIC_COMPACTION, "--history-bytes-max", "1T").serve()
+    for _ in range(size):
+        overwrite()
+        compact(node)
+    node.stop()
+    assert count_key_indexes() == size, f"the disk needs {3 * size} MiB of free space"
+    node.count_start()
+    overwrite()
+    count_service(node)
+    assert count_key_indexes() == size + 1
+
+
+def prefixes(site, size):
+    """A shard's placement map, in which neighbours have different owners."""
+    node, other = Counted(site, *OPTIONS).serve(), site.node("other").serve()
+    put(node, "away/key", "1")
+    node.move("away/", other)
+    old = node.ask("GET", "/places").expect(200)
+    owners = [f"http://{site.next_address()}" for _ in range(2)]
+    more = {f"away/{i:04}/": {"state": "away", "at": owners[i % 2]} for i in range(1, size)}
+    node.ask("PUT", "/places", json.dumps({**old.json(), **more}),
+             {"If-Match": old.field("ETag")}).expect(204)
+    assert len(node.ask("GET", "/places").json()) == size
+    node.stop()
+    node.count_start()
+    with node.count("proxied get"):
+        for _ in range(REQUESTS):
+            expect_value(node, "away/key", b"1")
+    count_service(node)
+
+
+def tokens(site, size):
+    """Each token has a prefix and limits. The one that is used stands in the middle."""
+    lines = [token_line(f"user{i:08}", "write", f"{i:08}/ keys=100 writes=100000")
+             for i in range(size)]
+    lines[size // 2] = token_line("me", "write", "mine/ keys=100 writes=100000")
+    site.set_tokens("".join(lines))
+    node = Counted(site, *OPTIONS)
+    node.count_start()
+    count_service(node, "me")
+
+
+def watchers(site, size):
+    """Each user watches a common prefix and an own one, and waits for a key, until the stop."""
+    def connect(target, *fields):
+        return stack.enter_context(begin(node, "GET", target, fields))
+
+    def watch(prefix):
+        connection = connect("/changes?follow&prefix=" + prefix)
+        read_until(connection, b'"Mark"')
+        return connection
+
+    node = Counted(site, *OPTIONS)
+    node.count_start()
+    with contextlib.ExitStack() as stack:
+        with node.count("connect"):
+            common = [watch("common/") for _ in range(size)]
+            own = [watch(f"{i:08}/") for i in range(size)]
+            for i in range(size):
+                connect(f"/keys/{i:08}/never", ("Prefer", "wait=3600"))
+        with node.count("put for all watchers"):
+            put(node, "common/key", "1")
+            for connection in common:
+                read_until(connection, b'"common/key"')
+        with node.count("put for one watcher"):
+            for i in range(REQUESTS):
+                put(node, f"{i:08}/key", "1")
+                read_until(own[i], b'/key"')
+        count_service(node)
+
+
+def backups(site, size):
+    """The folder has a full backup for each day. They are copies of one."""
+    site.control_clock()
+    node = site.node("saved").serve()
+    folder = pathlib.Path(site.folder, "backups")
+    backup = ("backup", str(folder), "--server", node.admin_url, "--keep", str(size))
+    put(node, "first", "1")
+    site.run(*backup)
+    first, = folder.glob("backup-000001-*")
+    for number in range(2, size + 1):
+        shutil.copy(first, folder / first.name.replace("000001", f"{number:06}", 1))
+    put(node, "second", "2")
+    site.count_command("backup", *backup)
+    site.step_clock(86400)
+    site.count_command("daily backup", *backup)
+    assert len(list(folder.glob("backup-*"))) == size and not first.exists()
+    site.count_command("restore", "restore", str(folder), "--dir", site.folder + "/restored")
+    assert site.run("get", "second", "--dir", site.folder + "/restored").stdout == b"2"
+
+
+# The smaller size of each dimension.
+SIZES = {keys: 1000, large_values: 600, segments: 60, archive_files: 30, prefixes: 100,
+         tokens: 200, watchers: 30, backups: 40}
+
+
+def measure(dimension, size, program, host, folder):
+    with tempfile.TemporaryDirectory(dir=folder) as own, CountingSite(program, host, own) as site:
+        dimension(site, size)
+        return site.costs
+
+
+def judge(name, findings):
+    print(f"{'FAILED' if findings else 'ok'} {name}", *findings, sep="\n    ", flush=True)
+    return not findings
+
+
+def compare(dimension, scale, *where):
+    """Returns a verdict for each job."""
+    if dimension is prefixes:
+        scale = min(scale, PREFIXES_MAX // TIMES // SIZES[prefixes])
+    size = SIZES[dimension] * scale
+    name = f"{size} and {size * TIMES} {dimension.__name__}"
+    try:
+        small, large = (measure(dimension, one, *where) for one in (size, size * TIMES))
+    except (AssertionError, OSError) as error:
+        traceback.print_exc(file=sys.stdout)
+        return [judge(name, [str(error)])]
+    return [judge(f"{name}, {job}: {small[job].instructions.total()} and "
+                  f"{large[job].instructions.total()} instructions, {small[job].opened_files} and "
+                  f"{large[job].opened_files} opened files",
+                  find_excess(small[job], large[job], scale, *BOUNDS.get(job, (LEVEL, LEVEL))))
+            for job in small]
+
+
+def main(program, host, folder, scale, *names):
+    by_name = {dimension.__name__: dimension for dimension in SIZES}
+    verdicts = []
+    for dimension in [by_name[name] for name in names] or SIZES:
+        verdicts += compare(dimension, int(scale), program, host, folder)
+    print(f"{sum(verdicts)} passed, {verdicts.count(False)} failed")
+    return not all(verdicts)
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))
