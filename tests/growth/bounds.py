@@ -7,15 +7,16 @@ TIMES = 10  # the larger size, in units of the smaller
 # By which factor a cost may grow. Both leave room for a logarithm, and for a table that doubles or
 # a search that halves at some size. A square grows by 100.
 LEVEL, LINEAR = 3, 2 * TIMES
-# What one function may cost beyond that, at the scale 1. Timers, such as the poll of the token
-# file, work each second. So each second of a job adds this slack again, and a slow host fails no
-# test.
+# What one function may cost beyond that, at the scale 1.
 SLACK_INSTRUCTIONS, SLACK_FILES = 100000, 4
+# On a slow host, more timers fall into a job. At the scale 1, the dearest function of an idle
+# server costs half of this: it looks for revoked tokens among the watchers.
+TIMER_INSTRUCTIONS_PER_SECOND = 32000
 
 
 def find_excess(small, large, scale, instructions_bound, files_bound):
     """SMALL and LARGE are the Costs of one job. Returns a text for each bound that is exceeded."""
-    slack = SLACK_INSTRUCTIONS * scale * (1 + int(large.seconds))
+    slack = scale * (SLACK_INSTRUCTIONS + TIMER_INSTRUCTIONS_PER_SECOND * large.seconds)
     findings = [f"{name}: {small.instructions[name]} instructions became {count}"
                 for name, count in large.instructions.most_common()
                 if count > instructions_bound * small.instructions[name] + slack]

@@ -12,10 +12,14 @@ from nodes import Node, Site, wait_for
 Cost = collections.namedtuple("Cost", "instructions opened_files seconds")
 
 # callgrind writes its counts, and begins at 0, when the server answers GET /livez.
-CALLGRIND = ("valgrind", "--quiet", "--tool=callgrind", "--vgdb=no", "--compress-strings=no",
-             "--separate-recs=1", "--dump-before=ary_admin_livez")
+CUT = "ary_admin_livez"
+# Heartbeats are not counted, because the speed of the host decides in which job they come.
+HEARTBEAT = "ary_watcher_on_timer"
 # All files of stores and backups are opened by this function.
 OPEN = "ary_file_open"
+CALLGRIND = ("valgrind", "--quiet", "--tool=callgrind", "--vgdb=no", "--compress-strings=no",
+             "--separate-recs=1", "--dump-before=" + CUT, "--toggle-collect=" + HEARTBEAT,
+             "--collect-atstart=yes")
 # These count as one function, because the state of the heap decides which of them has the work.
 ALLOCATOR = re.compile(r"_int_|(sys)?malloc|calloc|realloc|free$|unlink_chunk|tcache")
 
@@ -44,6 +48,9 @@ def read_cost(path, begun):
 class CountingSite(Site):
     def __init__(self, program, host, folder):
         super().__init__(program, host, folder)
+        code = pathlib.Path(program).read_bytes()
+        for symbol in CUT, HEARTBEAT, OPEN:
+            assert symbol.encode() + b"\0" in code, f"the program has no symbol {symbol}"
         self.costs = {}  # by the name of the job
         self.counts = pathlib.Path(folder, "counts")
         command = shlex.join([*CALLGRIND, f"--callgrind-out-file={self.counts}", program])
@@ -105,7 +112,7 @@ class Counted(Node):
         with self.site.counting():
             self.serve()
         self.site.costs[job] = self.take_cost()
-        assert self.site.costs[job].opened_files > 0, f"the program has no symbol {OPEN}"
+        assert self.site.costs[job].opened_files > 0, "callgrind has seen no file opened"
 
     def stop(self):
         self.wait_until_idle()

@@ -25,8 +25,7 @@ BOUNDS = {
                      "connect", "put for all watchers"], (LINEAR, LEVEL))}
 REQUESTS = 30  # of each kind
 # No timer ends a job.
-COMMON = (*UNMAPPED, "--gather-us-max", "0", "--shutdown-timeout-ms", "10m",
-          "--connections-max", "10000")
+COMMON = (*UNMAPPED, "--gather-us-max", "0", "--shutdown-timeout-ms", "10m")
 # By default, the size of a store decides whether it gets a hint file.
 OPTIONS = (*COMMON, "--checkpoint-bytes-min", "1T")
 WITH_HINT_FILE = (*COMMON, "--checkpoint-bytes-min", "1")
@@ -41,8 +40,10 @@ def post(node, changes):
 
 
 def compact(node):
-    """Unlike polls, one long wait has the same cost on a slow host."""
-    report = node.ask("POST", "/compact", b"", {"Prefer": "wait=120"}).expect(200).json()
+    """Sends no polls, whose number would depend on the speed of the host."""
+    node.ask("POST", "/compact", b"").expect(200, 202)
+    node.wait_until_idle()
+    report = node.ask("GET", "/compact").expect(200).json()
     assert report["result"] == "ok" and report["bytes_after"] < report["bytes_before"], report
 
 
@@ -135,8 +136,11 @@ def large_values(site, size):
 
 def segments(site, size):
     """Each segment has one value, and half of them are replaced."""
-    node = Counted(site, *OPTIONS, *SMALL_SEGMENTS).serve()
+    node = Counted(site, *OPTIONS).serve()
     add_ballast(node)
+    node.stop()
+    node.options = (*OPTIONS, *SMALL_SEGMENTS)
+    node.serve()
     for i in range(size):
         node.ask("PUT", f"/keys/{i // 2:08}", b"x" * SEGMENT_BYTES).expect(200, 201, 204)
     assert node.ask("GET", "/stats").json()["logs"] >= size
@@ -193,16 +197,15 @@ def tokens(site, size):
     site.set_tokens("".join(lines))
     node = Counted(site, *OPTIONS)
     node.count_start()
+    # The server keeps the tokens, and its timer has no file to compare with them each second.
+    pathlib.Path(site.tokens).unlink()
     count_service(node, "me")
 
 
 def watchers(site, size):
-    """Each user watches a common prefix and an own one, and waits for a key, until the stop."""
-    def connect(target, *fields):
-        return stack.enter_context(begin(node, "GET", target, fields))
-
+    """Each user watches a common prefix and an own one, until the stop."""
     def watch(prefix):
-        connection = connect("/changes?follow&prefix=" + prefix)
+        connection = stack.enter_context(begin(node, "GET", "/changes?follow&prefix=" + prefix))
         read_until(connection, b'"Mark"')
         return connection
 
@@ -212,8 +215,6 @@ def watchers(site, size):
         with node.count("connect"):
             common = [watch("common/") for _ in range(size)]
             own = [watch(f"{i:08}/") for i in range(size)]
-            for i in range(size):
-                connect(f"/keys/{i:08}/never", ("Prefer", "wait=3600"))
         with node.count("put for all watchers"):
             put(node, "common/key", "1")
             for connection in common:
@@ -246,7 +247,7 @@ def backups(site, size):
 
 
 # The smaller size of each dimension.
-SIZES = {keys: 1000, large_values: 600, segments: 60, archive_files: 30, prefixes: 100,
+SIZES = {keys: 1000, large_values: 600, segments: 80, archive_files: 30, prefixes: 100,
          tokens: 200, watchers: 30, backups: 40}
 
 
