@@ -140,6 +140,9 @@ static enum ary_status save_shards(struct attempt *attempt, struct ary_error *er
 	/* A second owner must not win because the first has failed. */
 	if (status == ARY_OK && attempt->saved.count < wanted)
 		return ary_fail(err, ARY_NOT_FOUND, "a shard was not saved");
+	/* The owner runs, and its backup has said what is wrong. The routes are not to blame. */
+	if (status == ARY_NOT_FOUND && attempt->has_failed && attempt->saved.count < wanted)
+		return ary_fail(err, ARY_CONFLICT, "a shard was not saved");
 	return status;
 }
 

@@ -290,7 +290,7 @@ static enum ary_exit recover(const struct ary_config *config)
 		       report.committed);
 	printf("Later writes may have been acknowledged, and are lost then.\nStart it with "
 	       "'aryavarth serve --peers ...'. The other nodes of --peers need empty "
-	       "directories.\n");
+	       "directories.\nThe store has a new store ID, so its backups need a new folder.\n");
 	/* A node that has missed the first move has no map, and cannot know that it is a shard. */
 	printf("If the store is a shard, its placement map may be older than a move. Before "
 	       "clients use it, run 'aryavarth places --server URL' with its address, and with "

@@ -37,14 +37,18 @@ static enum ary_status check_id(const struct ary_store *store, uint64_t id, stru
 static enum ary_status check_timeline(struct ary_store *store, uint64_t timeline, uint64_t after,
 				      struct ary_error *err)
 {
-	if (after == 0 || after > ary_visibility_seq(store) ||
-	    ary_timeline_of(store, after) == timeline)
+	if (after == 0 || after > ary_visibility_seq(store))
 		return ARY_OK;
-	/* A released version of the command backup looks for these words. */
-	return ary_fail(err, ARY_DIVERGED,
-			"revision %" PRIu64
-			" is of another timeline here; was the disk rolled back?",
-			after);
+	uint64_t own = ary_timeline_of(store, after);
+	if (own == timeline)
+		return ARY_OK;
+	/* A released version of the command backup looks for the words up to the question mark. */
+	return ary_fail(
+		err, ARY_DIVERGED,
+		"revision %" PRIu64 " is of another timeline here; was the disk rolled back?%s",
+		after,
+		own == 0 ? " Or the store has forgotten it, after many restarts or elections."
+			 : "");
 }
 
 static enum ary_status check_changes(struct ary_store *store, uint64_t after,

@@ -47,6 +47,7 @@ back 0 3
 stop b
 replace_b snapshot
 refused "shard $id_b: .*older copy" 3
+complained 'a shard was not saved; .*restored$'
 put p/new 1
 back 0 4
 complained "rolled back.*-$id_b.jsonl"

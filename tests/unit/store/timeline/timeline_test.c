@@ -5,10 +5,12 @@
 #include "store/timeline/timeline.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "lib/store/fixture.h"
 #include "lib/test.h"
 #include "store/core/state.h"
+#include "store/feed/store_id.h"
 
 EACH(store_test_setup, store_test_teardown);
 
@@ -71,6 +73,7 @@ TEST(oldest_timeline_is_forgotten)
 	struct ary_buf text = {.size = 0};
 
 	store_test_open(test);
+	store_test_set(test, "a", "1");
 	for (int i = 0; i <= ARY_TIMELINES_MAX; i++)
 		assert_true(ary_buf_printf(&text, "%s%d:%d", i > 0 ? " " : "", i, i + 100));
 	ary_timeline_apply(test->store, &(struct ary_record){.op = ARY_OP_TERM,
@@ -79,4 +82,8 @@ TEST(oldest_timeline_is_forgotten)
 	assert_int_equal(ary_timeline_of(test->store, 2), 101);
 	assert_int_equal(ary_timeline_of(test->store, ARY_SEQ_MAX), ARY_TIMELINES_MAX + 100);
 	ary_buf_release(&text);
+	const struct ary_resume_point point = {.after = 1, .timeline = 100};
+	struct ary_error err;
+	assert_int_equal(ary_store_check_resume(test->store, &point, &err), ARY_DIVERGED);
+	assert_non_null(strstr(err.text, "has forgotten"));
 }
