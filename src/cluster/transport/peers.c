@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 #include "base/diag.h"
 #include "cluster/transport/peer_sender.h"
+#include "net/client_address.h"
 #include "net/poller.h"
 
 enum {
@@ -223,9 +224,12 @@ static void run_receiver(void *context)
 	struct ary_peers *peers = incoming->peers;
 	struct ary_link *link = NULL;
 	struct ary_error err;
+	char address[ARY_CLIENT_ADDRESS_BYTES];
 
+	ary_client_address_get(incoming->fd, (struct ary_bytes){NULL, 0}, address);
 	if (ary_link_accept(incoming->fd, &peers->options.keys, OPEN_TIMEOUT_MS, &link, &err) !=
 	    ARY_OK) {
+		(void)ary_error_wrap(&err, err.status, "from %s", address);
 		/* Log an I/O error only at debug level. An unreachable node is reported once
 		 * elsewhere, and should not cause a warning for each failed connection. */
 		ary_diag_failure(err.status == ARY_IO ? ARY_DIAG_DEBUG : ARY_DIAG_WARN,

@@ -58,6 +58,6 @@ check "no write is lost" wait_for has_all "$url1"
 
 stop TERM 3
 start 3 --peer-key "$old"
-check "the old key is refused" wait_for grep -q event=peer_refused "$work/log1"
+check "the old key is refused" wait_for grep -q 'event=peer_refused.*from 127\.' "$work/log1"
 check "its node cannot read" [ "$(curl -s -o /dev/null -w '%{http_code}' "$url3/keys/k1")" = 503 ]
 finish
