@@ -132,6 +132,8 @@ static enum ary_status do_step(struct ary_raft *raft, struct ary_raft_step *step
 
 	step->event.time = raft->now_ms;
 	int code = ary_standby_vote_step(&raft->lib, &step->event, &update);
+	if (code == RAFT_SHUTDOWN)
+		return ary_fail(err, ARY_DIVERGED, ARY_RAFT_DIVERGED_TEXT);
 	if (code != 0)
 		return ary_fail(err, code == RAFT_NOMEM ? ARY_NO_MEMORY : ARY_CORRUPT,
 				"libraft cannot go on: %s", raft_strerror(code));

@@ -68,6 +68,8 @@ struct ary_raft_message {
 	uint64_t capacity;
 	uint64_t version;
 	uint64_t time_ms; /* AppendEntries: the leader's clock; not used by this module */
+	/* AppendEntries: the timeline of entry `seq`; 0: unknown; not used by this module */
+	uint64_t timeline;
 	bool is_granted;  /* RequestVote result: the vote is granted */
 	bool is_pre_vote; /* RequestVote and its result: a pre-vote, which changes no term */
 	bool is_transfer; /* RequestVote: for a leadership transfer, so it may depose the leader */
@@ -85,6 +87,10 @@ static inline bool ary_raft_message_is_jump(const struct ary_raft_message *messa
 {
 	return message->count >= ARY_SEQ_JUMP_MIN;
 }
+
+/* The text of the error DIVERGED. */
+#define ARY_RAFT_DIVERGED_TEXT \
+	"this node has committed other entries than the leader; was a disk rolled back?"
 
 /* The callbacks through which Raft stores and sends. Each gets `context`. If a callback fails, the
  * Raft instance is broken, and must not be used any more. */

@@ -32,6 +32,17 @@ static bool cannot_start(const struct ary_store *store, const struct ary_error *
 	return fault->status == ARY_CORRUPT && store->options.replicator == NULL;
 }
 
+/* Returns what to do about FAULT, which has made STORE read-only. */
+static const char *advise(const struct ary_store *store, const struct ary_error *fault)
+{
+	if (fault->status == ARY_DIVERGED)
+		return "keep this directory, which may have lost writes, and replace the node";
+	if (cannot_start(store, fault))
+		return "reads still work, but the next start will refuse the damaged store; "
+		       "'aryavarth help salvage' says how to get what is intact";
+	return "check the disk, then restart";
+}
+
 void ary_store_set_read_only(struct ary_store *store, const struct ary_error *err)
 {
 	ary_mutex_lock(&store->fault_lock);
@@ -44,11 +55,7 @@ void ary_store_set_read_only(struct ary_store *store, const struct ary_error *er
 	if (first)
 		ary_diag(ARY_DIAG_ERROR, "read_only",
 			 "error=%s hint=\"no more writes are accepted; %s\"",
-			 ary_diag_quote(err->text, quoted),
-			 cannot_start(store, err)
-				 ? "reads still work, but the next start will refuse the damaged "
-				   "store; 'aryavarth help salvage' says how to get what is intact"
-				 : "check the disk, then restart");
+			 ary_diag_quote(err->text, quoted), advise(store, err));
 }
 
 enum ary_status ary_store_sync_dir(struct ary_store *store, struct ary_dir *dir,

@@ -134,16 +134,20 @@ enum ary_status ary_timeline_propose(struct ary_store *store, struct ary_buf *ou
 	return status;
 }
 
-/* Reads the last Term record, or the Members record of a cluster that has had no leader yet. Merges
- * keep both. If the read fails, the list stays empty. */
-static void load_record(struct ary_store *store)
+/* Reads the last Term record, and a later Members record, which may be that of a bootstrap. Merges
+ * keep both. If a read fails, the list is empty. */
+static void load_records(struct ary_store *store)
 {
 	struct ary_error err;
-	uint64_t seq = atomic_load(&store->term_seq);
-	if (seq == 0)
-		seq = atomic_load(&store->members_seq);
-	if (note_records(store, seq, seq, &store->timelines, &err) != ARY_OK)
-		ary_diag_failure(ARY_DIAG_WARN, "timelines_lost", &err);
+	uint64_t term_seq = atomic_load(&store->term_seq);
+	uint64_t members_seq = atomic_load(&store->members_seq);
+	enum ary_status status = note_records(store, term_seq, term_seq, &store->timelines, &err);
+	if (status == ARY_OK && members_seq > term_seq)
+		status = note_records(store, members_seq, members_seq, &store->timelines, &err);
+	if (status == ARY_OK)
+		return;
+	store->timelines.count = 0;
+	ary_diag_failure(ARY_DIAG_WARN, "timelines_lost", &err);
 }
 
 /* ---- A single node ---- */
@@ -197,7 +201,7 @@ enum ary_status ary_timeline_open(struct ary_store *store, struct ary_error *err
 {
 	struct ary_timeline next = {.after = 0};
 	if (store->is_replicated) {
-		load_record(store);
+		load_records(store);
 		return ARY_OK;
 	}
 	load_file(store);

@@ -13,6 +13,7 @@
 #include "lib/test.h"
 #include "store/core/upload.h"
 #include "store/raftlog/raft_log.h"
+#include "store/timeline/timeline.h"
 
 static struct node leader;
 static struct node other;
@@ -208,6 +209,10 @@ TEST(a_node_that_is_left_founds_a_new_cluster)
 	node_describe(&other, &log);
 	assert_int_equal(log.members->count, 1);
 	assert_int_equal(log.committed, log.last);
+	/* A copy of this node must know the timeline of the bootstrap too. */
+	uint64_t timeline = ary_timeline_of(other.test.store, log.last);
+	node_reopen(&other);
+	assert_int_equal(ary_timeline_of(other.test.store, log.last), timeline);
 	node_become_leader(&other, 5);
 	store_test_set(&other.test, "new", "1");
 	node_reopen(&other);
