@@ -271,7 +271,7 @@ static enum ary_status rewrite_log_line(const struct ary_fields *fields, struct 
 
 	if (status == ARY_OK)
 		status = read_record(&record, out, fields->err);
-	return status == ARY_OK ? ary_record_encode(&record, own) : status;
+	return status == ARY_OK ? ary_record_encode(&record, own, fields->err) : status;
 }
 
 /* Decodes LINE, whose checksum does not match its bytes. Another program may have reformatted a

@@ -428,7 +428,6 @@ uint64_t ary_record_line_bytes_max(const struct ary_record *record)
 	       value_bytes_max(record->value.size);
 }
 
-/* Without these checks, a bug in a caller would write a line that recovery takes for damage. */
 /* Whether a reader accepts the numbers of RECORD. Most continue numbers from the log or from a
  * peer, so a forged line can drive them out of range. */
 static bool has_valid_numbers(const struct ary_record *record)
@@ -444,6 +443,7 @@ static bool has_valid_numbers(const struct ary_record *record)
 	return bits <= ARY_SEQ_MAX; /* which has no zero bit below its highest */
 }
 
+/* Without these checks, a bug in a caller would write a line that recovery takes for damage. */
 static void check_record(const struct ary_record *record)
 {
 	ARY_CHECK(record->op < ARY_OP_UNKNOWN);
@@ -464,20 +464,28 @@ static void check_record(const struct ary_record *record)
 	ARY_CHECK(record->op != ARY_OP_PART || record->value.size <= ARY_RECORD_PART_BYTES_MAX);
 }
 
-enum ary_status ary_record_encode(const struct ary_record *record, struct ary_buf *out)
+static enum ary_status fail_too_long(struct ary_error *err)
+{
+	return ary_fail(err, ARY_TOO_LARGE, "the record is too long for a line of the log");
+}
+
+enum ary_status ary_record_encode(const struct ary_record *record, struct ary_buf *out,
+				  struct ary_error *err)
 {
 	if (!has_valid_numbers(record))
-		return ARY_CORRUPT;
+		return ary_fail(err, ARY_CORRUPT,
+				"the log has no revision or term left: a line with a number near "
+				"2^53 was forged");
 	check_record(record);
 	if (record->key.size > ARY_RECORD_LINE_BYTES_MAX ||
 	    record->value.size > ARY_RECORD_LINE_BYTES_MAX)
-		return ARY_TOO_LARGE;
+		return fail_too_long(err);
 	if (!ary_buf_reserve(out, (size_t)ary_record_line_bytes_max(record)))
-		return ARY_NO_MEMORY;
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a line of the log");
 	uint8_t *line = out->data + out->size;
 	size_t line_bytes = (size_t)(put_line(line, record) - line);
 	if (line_bytes > ARY_RECORD_LINE_BYTES_MAX)
-		return ARY_TOO_LARGE;
+		return fail_too_long(err);
 	out->size += line_bytes;
 	return ARY_OK;
 }

@@ -224,7 +224,7 @@ struct ary_record {
  * TOO_LARGE if the line is longer than ARY_RECORD_LINE_BYTES_MAX. NO_MEMORY. On failure OUT is
  * unchanged. */
 ARY_MUST_CHECK enum ary_status ary_record_encode(const struct ary_record *record,
-						 struct ary_buf *out);
+						 struct ary_buf *out, struct ary_error *err);
 
 /* Returns an upper bound for the length of RECORD's encoded line, newline included. The bound
  * depends only on the sizes of RECORD's byte strings. */

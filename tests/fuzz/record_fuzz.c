@@ -109,7 +109,7 @@ static void check_written(const struct ary_record *record)
 	struct ary_buf line = {0}, scratch = {0}, json_scratch = {0}, again = {0};
 	struct ary_record read, json;
 
-	ARY_CHECK(ary_record_encode(record, &line) == ARY_OK);
+	ARY_CHECK(ary_record_encode(record, &line, NULL) == ARY_OK);
 	struct ary_bytes view = ary_buf_view(&line);
 	ARY_CHECK(ary_record_intact(view));
 	ARY_CHECK(memchr(view.data, '\n', view.size) == view.data + view.size - 1);
@@ -118,7 +118,7 @@ static void check_written(const struct ary_record *record)
 	check_same(record, &read);
 	ARY_CHECK(ary_record_decode_json(view, true, &json_scratch, &json, NULL) == ARY_OK);
 	check_same(record, &json);
-	ARY_CHECK(ary_record_encode(&read, &again) == ARY_OK);
+	ARY_CHECK(ary_record_encode(&read, &again, NULL) == ARY_OK);
 	ARY_CHECK(same_bytes(view, ary_buf_view(&again)));
 	ary_buf_release(&line);
 	ary_buf_release(&scratch);

@@ -46,7 +46,7 @@ static bool put_without_value(const struct ary_record *record, struct ary_buf *o
 
 	bare.value = (struct ary_bytes){NULL, 0};
 	bare.large = (struct ary_record_large){0};
-	if (ary_record_encode(&bare, out) != ARY_OK)
+	if (ary_record_encode(&bare, out, NULL) != ARY_OK)
 		return false;
 	out->size -= ARY_RECORD_TRAILER_BYTES + strlen(last_field);
 	return put(out, "}\n");
@@ -86,7 +86,7 @@ static bool put_anonymous(bool as_event, struct ary_bytes line, struct ary_buf *
 
 	if (fits) {
 		record.by = (struct ary_bytes){NULL, 0};
-		fits = ary_record_encode(&record, &anonymous) == ARY_OK &&
+		fits = ary_record_encode(&record, &anonymous, NULL) == ARY_OK &&
 		       put_line(as_event, ary_buf_view(&anonymous), &record, out);
 	}
 	ary_buf_release(&scratch);

@@ -235,9 +235,7 @@ static enum ary_status put_local_line(const struct copy_end *end, struct ary_buf
 		record.has_committed = true;
 		record.committed = end->seq;
 	}
-	return ary_record_encode(&record, buffer) == ARY_OK
-		       ? ARY_OK
-		       : ary_fail(err, ARY_NO_MEMORY, "no memory for a segment");
+	return ary_record_encode(&record, buffer, err);
 }
 
 /* Opens the copy's last segment for appending. If that is sealed, creates the next segment. */

@@ -192,9 +192,8 @@ static enum ary_status add_seal(struct keeper *keeper, struct ary_error *err)
 				"the record with seq %" PRIu64 " cannot be read any more",
 				keeper->next);
 	seal.seq = keeper->last;
-	if (ary_record_encode(&seal, &keeper->buffer) != ARY_OK)
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to keep the last records");
-	return flush(keeper, err);
+	enum ary_status status = ary_record_encode(&seal, &keeper->buffer, err);
+	return status == ARY_OK ? flush(keeper, err) : status;
 }
 
 enum ary_status ary_surviving_tail_keep(struct ary_dir *root, struct ary_dir *logs,

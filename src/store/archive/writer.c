@@ -154,8 +154,8 @@ static enum ary_status finish_file(struct ary_archive_writer *writer,
 	entry->has_all_lines = true;
 	entry->end = entry->bytes;
 	entry->created_ms = seal.time_ms;
-	if (status == ARY_OK && ary_record_encode(&seal, &writer->buffer) != ARY_OK)
-		status = ary_fail(err, ARY_NO_MEMORY, "no memory for a compaction");
+	if (status == ARY_OK)
+		status = ary_record_encode(&seal, &writer->buffer, err);
 	if (status == ARY_OK)
 		status = flush(writer, err);
 	if (status == ARY_OK)

@@ -74,10 +74,11 @@ static enum ary_status prepare_next(struct ary_store *store, struct ary_error *e
 	return status;
 }
 
-static enum ary_status put_seal(struct ary_store *store, struct ary_append *append)
+static enum ary_status put_seal(struct ary_store *store, struct ary_append *append,
+				struct ary_error *err)
 {
 	struct ary_record record = ary_segment_seal(NULL, append->active->lines + append->lines, 0);
-	enum ary_status status = ary_append_line(store, append, &record);
+	enum ary_status status = ary_append_line(store, append, &record, err);
 	if (status == ARY_OK)
 		append->sync = append->is_last = append->has_seal = true;
 	return status;
@@ -118,10 +119,10 @@ enum ary_status ary_append_seal(struct ary_store *store, struct ary_error *err)
 	status = ary_append_begin(store, &append, err);
 	if (status != ARY_OK)
 		return status;
-	status = put_seal(store, &append);
+	status = put_seal(store, &append, err);
 	if (status != ARY_OK) {
 		ary_append_discard(store, &append);
-		return ary_fail(err, status, "cannot seal the segment");
+		return ary_error_wrap(err, status, "cannot seal the segment");
 	}
 	status = ary_append_commit(store, &append, err);
 	/* The group with the Seal may contain a seq jump. Advance the visible seq, because a merge
@@ -152,7 +153,8 @@ void ary_append_seal_if_full(struct ary_store *store)
 /* Adds a record to the group that stores the current durability mode. OP is ARY_OP_LOG for the
  * first record of a segment, or ARY_OP_MARK after an open or a seq jump. The group is then fsynced,
  * whatever the mode is. */
-static enum ary_status put_mode(struct ary_store *store, struct ary_append *append, enum ary_op op)
+static enum ary_status put_mode(struct ary_store *store, struct ary_append *append, enum ary_op op,
+				struct ary_error *err)
 {
 	struct ary_record record = {
 		.op = op,
@@ -160,15 +162,15 @@ static enum ary_status put_mode(struct ary_store *store, struct ary_append *appe
 	};
 	append->sync = true;
 	if (op != ARY_OP_LOG)
-		return ary_append_line(store, append, &record);
+		return ary_append_line(store, append, &record, err);
 	record.version = ary_store_version(store);
 	record.log = ary_segment_number(append->active->segment);
-	return store->is_replicated ? ary_raft_log_put_first_line(store, append, &record)
-				    : ary_append_line(store, append, &record);
+	return store->is_replicated ? ary_raft_log_put_first_line(store, append, &record, err)
+				    : ary_append_line(store, append, &record, err);
 }
 
 enum ary_status ary_append_jump_beyond(struct ary_store *store, struct ary_append *append,
-				       uint64_t source_seq)
+				       uint64_t source_seq, struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
 	uint64_t before = committer->seq;
@@ -177,7 +179,7 @@ enum ary_status ary_append_jump_beyond(struct ary_store *store, struct ary_appen
 		return ARY_OK;
 	/* Jump by a random amount, so that two stores restored from the same backup use different
 	 * seqs: a client or feed reader of one store may later connect to the other. */
-	enum ary_status status = ary_random(store->options.env, &jitter, sizeof(jitter), NULL);
+	enum ary_status status = ary_random(store->options.env, &jitter, sizeof(jitter), err);
 	if (status != ARY_OK)
 		return status;
 	/* History queries tell a restore from a crash by the size of the seq gap. So avoid the
@@ -187,8 +189,8 @@ enum ary_status ary_append_jump_beyond(struct ary_store *store, struct ary_appen
 		jitter ^= (uint32_t)ARY_SEQ_JUMP_MIN;
 	committer->seq = source_seq + ARY_SEQ_JUMP + jitter - 1;
 	struct ary_record jump = {.op = ARY_OP_JUMP, .prev = before};
-	status = store->is_replicated ? ary_append_line(store, append, &jump)
-				      : put_mode(store, append, ARY_OP_MARK);
+	status = store->is_replicated ? ary_append_line(store, append, &jump, err)
+				      : put_mode(store, append, ARY_OP_MARK, err);
 	if (status != ARY_OK)
 		committer->seq = before;
 	append->has_jump = status == ARY_OK && store->is_replicated;
@@ -198,22 +200,15 @@ enum ary_status ary_append_jump_beyond(struct ary_store *store, struct ary_appen
 /* Adds a Mark record with `latest_ms`, the latest time that the store has used, so that this time
  * survives a restart. Usually another record has that time. None has it if the server generated a
  * time-ordered key and the clock was then set back. */
-static enum ary_status put_latest_time(struct ary_store *store, struct ary_append *append)
+static enum ary_status put_latest_time(struct ary_store *store, struct ary_append *append,
+				       struct ary_error *err)
 {
 	struct ary_record record = {
 		.op = ARY_OP_MARK,
 		.time_ms = atomic_load(&store->latest_ms),
 	};
 	append->latest_ms = record.time_ms;
-	return ary_append_line(store, append, &record);
-}
-
-/* Explains STATUS, with which ary_append_line has failed for the records of WHAT. */
-static enum ary_status fail_encoding(enum ary_status status, const char *what,
-				     struct ary_error *err)
-{
-	return ary_fail(err, status, "%s for %s",
-			status == ARY_CORRUPT ? "no seq left" : "no memory", what);
+	return ary_append_line(store, append, &record, err);
 }
 
 enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *append,
@@ -243,18 +238,17 @@ enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *app
 	ARY_DCHECK(committer->seq >= append->seq_last);
 	committer->lines.size = 0;
 	if (append->offset == 0)
-		status = put_mode(store, append, ARY_OP_LOG);
+		status = put_mode(store, append, ARY_OP_LOG, err);
 	if (status == ARY_OK && committer->mark_due)
-		status = put_mode(store, append, ARY_OP_MARK);
+		status = put_mode(store, append, ARY_OP_MARK, err);
 	if (status == ARY_OK &&
 	    atomic_load(&store->latest_ms) > ary_max_u64(committer->max_record_ms, append->time_ms))
-		status = put_latest_time(store, append);
+		status = put_latest_time(store, append, err);
 	if (status == ARY_OK && store->is_replicated && append->lines == 0)
-		status = ary_raft_log_put_mark(store, append);
-	if (status == ARY_OK)
-		return ARY_OK;
-	ary_append_discard(store, append);
-	return fail_encoding(status, "a group of writes", err);
+		status = ary_raft_log_put_mark(store, append, err);
+	if (status != ARY_OK)
+		ary_append_discard(store, append);
+	return status;
 }
 
 /* Adds SIZE to the group's byte count for OP: tombstones, Marks or overhead. Records of values are
@@ -270,7 +264,7 @@ static void count_line(struct ary_append *append, enum ary_op op, uint64_t size)
 }
 
 enum ary_status ary_append_line(struct ary_store *store, struct ary_append *append,
-				struct ary_record *record)
+				struct ary_record *record, struct ary_error *err)
 {
 	struct ary_committer *committer = &store->committer;
 	bool is_local = ary_record_is_local(record->op);
@@ -289,7 +283,7 @@ enum ary_status ary_append_line(struct ary_store *store, struct ary_append *appe
 	record->has_committed = store->is_replicated && record->op == ARY_OP_MARK;
 	record->committed = record->has_committed ? committer->seq_stored : 0;
 	size_t before = committer->lines.size;
-	enum ary_status status = ary_record_encode(record, &committer->lines);
+	enum ary_status status = ary_record_encode(record, &committer->lines, err);
 	if (status != ARY_OK)
 		return status;
 	count_line(append, record->op, committer->lines.size - before);
@@ -466,7 +460,7 @@ enum ary_status ary_append_commit(struct ary_store *store, struct ary_append *ap
 	/* If the next segment cannot be created, or memory is out, the active one keeps growing. */
 	if (!append->is_last && is_full(store, append->offset + committer->lines.size) &&
 	    prepare_next(store, &ignored) == ARY_OK)
-		(void)put_seal(store, append);
+		(void)put_seal(store, append, NULL);
 	enum ary_status status = ary_append_write(store, append, err);
 	/* After NO_SPACE, nothing was written. Roll the store's seq back, so that a seq jump in
 	 * this group is made again by the next group. */
@@ -502,9 +496,9 @@ enum ary_status ary_append_close(struct ary_store *store, bool *marked_out, stru
 	status = ary_append_begin(store, &append, err);
 	if (status != ARY_OK)
 		return status;
-	status = ary_append_line(store, &append, &record);
+	status = ary_append_line(store, &append, &record, err);
 	if (status != ARY_OK)
-		return fail_encoding(status, "a closing mark", err);
+		return status;
 	append.sync = true;
 	append.is_last = true;
 	status = ary_append_commit(store, &append, err);

@@ -68,25 +68,25 @@ struct ary_append {
 
 /* Begins a group for the active segment, and creates that segment if there is none. In an empty
  * segment, the group begins with the Log record. A Mark record follows if one is due.
- * Fails with NO_MEMORY, or with the errors of file creation. READ_ONLY if the directory could not
- * be synced; the store is read-only then. */
+ * Fails as ary_append_line does, or with the errors of file creation. READ_ONLY if the directory
+ * could not be synced; the store is read-only then. */
 ARY_MUST_CHECK enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *append,
 						struct ary_error *err);
 
 /* Encodes RECORD into the group. Sets its seq, and its time if it has none. The group's first
- * record also gets `durable_bytes`: how much of the segment is synced. After NO_MEMORY or
- * TOO_LARGE, RECORD was not added. */
+ * record also gets `durable_bytes`: how much of the segment is synced. Fails as ary_record_encode
+ * does, and RECORD is then not added. */
 ARY_MUST_CHECK enum ary_status ary_append_line(struct ary_store *store, struct ary_append *append,
-					       struct ary_record *record);
+					       struct ary_record *record, struct ary_error *err);
 
 /* Call this before restoring a record that had SOURCE_SEQ (at most ARY_SOURCE_SEQ_MAX) in another
  * store. Makes a seq jump far beyond SOURCE_SEQ (see ARY_SEQ_JUMP), and adds a Mark record with the
  * new seq to the group. A replicated store adds a Jump record instead, which must be the group's
- * only data record. Does nothing if the store's seq is that far ahead already. After NO_MEMORY
+ * only data record. Does nothing if the store's seq is that far ahead already. After a failure
  * nothing has changed. */
 ARY_MUST_CHECK enum ary_status ary_append_jump_beyond(struct ary_store *store,
 						      struct ary_append *append,
-						      uint64_t source_seq);
+						      uint64_t source_seq, struct ary_error *err);
 
 /* Writes the group to the active segment, and makes it as durable as APPEND asks. If the segment is
  * full then, seals it and rotates to the next one.

@@ -17,7 +17,7 @@ static const uint64_t GATHER_NS = 100000000;
 /* The commit thread polls the wall clock at least this often, because the clock may be set. */
 static const uint64_t POLL_MS = 1000;
 
-/* Adds the Expire record of EXPIRED. Returns false if out of memory. */
+/* Adds the Expire record of EXPIRED. Returns false if it cannot be encoded. */
 static bool append_record(struct ary_store *store, struct ary_append *append,
 			  const struct ary_expired *expired)
 {
@@ -26,7 +26,7 @@ static bool append_record(struct ary_store *store, struct ary_append *append,
 		.key = expired->key,
 		.prev = expired->seq,
 	};
-	return ary_append_line(store, append, &record) == ARY_OK;
+	return ary_append_line(store, append, &record, NULL) == ARY_OK;
 }
 
 void ary_expire_append(struct ary_store *store, struct ary_append *append)

@@ -249,14 +249,15 @@ static struct ary_record record_of(const struct ary_append *append, const struct
 }
 
 static enum ary_status append_record(struct ary_store *store, struct ary_append *append,
-				     const struct ary_write *write, struct ary_record *record)
+				     const struct ary_write *write, struct ary_record *record,
+				     struct ary_error *err)
 {
 	if (write->upload == NULL)
-		return ary_append_line(store, append, record);
+		return ary_append_line(store, append, record, err);
 	uint64_t seq = store->committer.seq + 1;
-	enum ary_status status = ary_upload_fill(store, write, seq, record);
-	if (status == ARY_OK)
-		status = ary_append_line(store, append, record);
+	if (ary_upload_fill(store, write, seq, record) != ARY_OK)
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the parts of a value");
+	enum ary_status status = ary_append_line(store, append, record, err);
 	if (status == ARY_OK)
 		ary_upload_note_accepted(store, write, seq);
 	return status;
@@ -265,14 +266,15 @@ static enum ary_status append_record(struct ary_store *store, struct ary_append 
 /* Reserves the index memory that applying WRITE will need, and then appends its RECORD. So a lack
  * of memory cannot lose a write that is already in the log. */
 static enum ary_status reserve_and_append(struct ary_store *store, struct ary_append *append,
-					  const struct ary_write *write, struct ary_record *record)
+					  const struct ary_write *write, struct ary_record *record,
+					  struct ary_error *err)
 {
 	if (record->op == ARY_OP_SET &&
 	    ary_index_reserve(store->index, write->key, write->key_hash) != ARY_OK)
-		return ARY_NO_MEMORY;
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for another key");
 	if (record->attributes.expires_ms != 0 && ary_index_reserve_timer(store->index) != ARY_OK)
-		return ARY_NO_MEMORY;
-	return append_record(store, append, write, record);
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for another TTL");
+	return append_record(store, append, write, record, err);
 }
 
 /* A write gets the durability that it asks for, or the store's if that is stronger. The whole group
@@ -297,10 +299,9 @@ static enum ary_status put_write(struct ary_store *store, struct ary_append *app
 	struct ary_record record = record_of(append, write);
 	record.batch = batch;
 	size_t before = committer->lines.size;
-	enum ary_status status = reserve_and_append(store, append, write, &record);
+	enum ary_status status = reserve_and_append(store, append, write, &record, err);
 	if (status != ARY_OK)
-		return ary_fail(err, status, "the write cannot become a line of the log: %s",
-				ary_status_text(status));
+		return status;
 	const struct ary_pending pending = {
 		.write = write,
 		.seq = committer->seq,

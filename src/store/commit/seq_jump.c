@@ -25,21 +25,13 @@ static uint64_t jump_base(const struct ary_write *write)
 	return RESTORED_MAX / 2;
 }
 
-static enum ary_status add_jump(struct ary_store *store, struct ary_append *append, uint64_t base,
-				struct ary_error *err)
-{
-	return ary_append_jump_beyond(store, append, base) == ARY_OK
-		       ? ARY_OK
-		       : ary_fail(err, ARY_NO_MEMORY, "no memory for a jump of the seq");
-}
-
 enum ary_status ary_seq_jump_before(struct ary_store *store, struct ary_append *append,
 				    const struct ary_write *write, struct ary_error *err)
 {
 	uint64_t seq = store->committer.seq;
 	uint64_t base = jump_base(write);
 	if (!store->is_replicated)
-		return add_jump(store, append, base, err);
+		return ary_append_jump_beyond(store, append, base, err);
 	if (seq > base + ARY_SEQ_JUMP_MIN)
 		return ARY_OK;
 	const char *old_member = ary_replicator_old_member(store);
@@ -61,7 +53,7 @@ enum ary_status ary_seq_jump_commit(struct ary_store *store, uint64_t base, stru
 	enum ary_status status = ary_append_begin(store, &append, err);
 	if (status != ARY_OK)
 		return status;
-	status = add_jump(store, &append, base, err);
+	status = ary_append_jump_beyond(store, &append, base, err);
 	if (status != ARY_OK) {
 		ary_append_discard(store, &append);
 		return status;

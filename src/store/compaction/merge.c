@@ -99,8 +99,9 @@ static enum ary_status put_control_line(struct work *work, const struct ary_reco
 					struct ary_error *err)
 {
 	size_t before = work->buffer.size;
-	if (ary_record_encode(record, &work->buffer) != ARY_OK)
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for a compaction");
+	enum ary_status status = ary_record_encode(record, &work->buffer, err);
+	if (status != ARY_OK)
+		return status;
 	work->overhead_bytes += work->buffer.size - before;
 	work->lines++;
 	return ARY_OK;

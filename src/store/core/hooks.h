@@ -26,16 +26,18 @@ struct ary_write;
 /* Whether the active segment has no uncommitted records. */
 bool ary_raft_log_is_committed(const struct ary_store *store);
 
-/* Adds RECORD, the first record of a segment, to APPEND, and sets its Raft term. Fails with
- * NO_MEMORY. */
+/* Adds RECORD, the first record of a segment, to APPEND, and sets its Raft term. Fails as
+ * ary_append_line does. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_put_first_line(struct ary_store *store,
 							   struct ary_append *append,
-							   struct ary_record *record);
+							   struct ary_record *record,
+							   struct ary_error *err);
 
 /* Adds a Mark record with the Raft commit index to APPEND. Such a Mark precedes the data records of
- * each group. Fails with NO_MEMORY. */
+ * each group. Fails as ary_append_line does. */
 ARY_MUST_CHECK enum ary_status ary_raft_log_put_mark(struct ary_store *store,
-						     struct ary_append *append);
+						     struct ary_append *append,
+						     struct ary_error *err);
 
 /* Persists the Raft commit index in a Mark record. The next open then treats all records that are
  * now applied to the in-memory index as committed. A full disk is no error: the node may then have

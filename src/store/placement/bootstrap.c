@@ -17,9 +17,10 @@ static enum ary_status replicate_enable(struct ary_store *store, struct ary_erro
 		status = ary_append_begin(store, &append, err);
 	if (status != ARY_OK)
 		return status;
-	if (ary_append_line(store, &append, &record) != ARY_OK) {
+	status = ary_append_line(store, &append, &record, err);
+	if (status != ARY_OK) {
 		ary_append_discard(store, &append);
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for the placement map");
+		return status;
 	}
 	status = ary_append_commit(store, &append, err);
 	if (status != ARY_OK)

@@ -186,8 +186,8 @@ static enum ary_status bootstrap_cluster(struct ary_store *store, const struct a
 	record.timelines = ary_buf_view(&timelines);
 	if (status == ARY_OK)
 		status = ary_append_begin(store, &append, err);
-	if (status == ARY_OK && ary_append_line(store, &append, &record) != ARY_OK)
-		status = ary_fail(err, ARY_NO_MEMORY, "no memory for the members");
+	if (status == ARY_OK)
+		status = ary_append_line(store, &append, &record, err);
 	if (status == ARY_OK)
 		ary_timeline_apply(store, &record);
 	ary_buf_release(&timelines);

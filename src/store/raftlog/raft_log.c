@@ -155,17 +155,18 @@ uint64_t ary_raft_log_timeline_of(struct ary_store *store, uint64_t seq, uint64_
 /* ---- Appending ---- */
 
 enum ary_status ary_raft_log_put_first_line(struct ary_store *store, struct ary_append *append,
-					    struct ary_record *record)
+					    struct ary_record *record, struct ary_error *err)
 {
 	record->term = ary_replicator_term_of(terms_of(store), term_count(store),
 					      ary_max_u64(store->committer.seq, 1));
-	return ary_append_line(store, append, record);
+	return ary_append_line(store, append, record, err);
 }
 
-enum ary_status ary_raft_log_put_mark(struct ary_store *store, struct ary_append *append)
+enum ary_status ary_raft_log_put_mark(struct ary_store *store, struct ary_append *append,
+				      struct ary_error *err)
 {
 	struct ary_record record = {.op = ARY_OP_MARK};
-	return ary_append_line(store, append, &record);
+	return ary_append_line(store, append, &record, err);
 }
 
 /* Writes the group in APPEND as uncommitted entries. Does not sync. */
@@ -217,9 +218,10 @@ static enum ary_status append_raft_record(struct ary_store *store, struct ary_re
 	enum ary_status status = ary_append_begin(store, &append, err);
 	if (status != ARY_OK)
 		return status;
-	if (ary_append_line(store, &append, record) != ARY_OK) {
+	status = ary_append_line(store, &append, record, err);
+	if (status != ARY_OK) {
 		ary_append_discard(store, &append);
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to become the leader");
+		return status;
 	}
 	return write_uncommitted(store, &append, err);
 }
@@ -334,7 +336,7 @@ void ary_raft_log_put_drops(struct ary_store *store, struct ary_append *append)
 	enum ary_status status = ARY_OK;
 	for (size_t i = 0; status == ARY_OK && i < count; i++) {
 		struct ary_record record = {.op = ARY_OP_DROP, .upload = seqs[i]};
-		status = ary_append_line(store, append, &record);
+		status = ary_append_line(store, append, &record, NULL);
 	}
 	store->committer.raft_log->dropped_in_group = dropped->size;
 }

@@ -17,8 +17,9 @@ static enum ary_status flush(struct ary_salvage_output *output, struct ary_error
 static enum ary_status put_record(struct ary_salvage_output *output,
 				  const struct ary_record *record, struct ary_error *err)
 {
-	if (ary_record_encode(record, &output->buffer) != ARY_OK)
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for a segment");
+	enum ary_status status = ary_record_encode(record, &output->buffer, err);
+	if (status != ARY_OK)
+		return status;
 	output->lines++;
 	output->seq = record->seq;
 	return ARY_OK;

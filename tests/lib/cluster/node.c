@@ -221,7 +221,7 @@ static void send_term(struct node *node, uint64_t seq, uint64_t term)
 {
 	struct ary_record record = {.op = ARY_OP_TERM, .seq = seq, .time_ms = 1, .term = term};
 
-	assert_int_equal(ary_record_encode(&record, &node->sent), ARY_OK);
+	assert_int_equal(ary_record_encode(&record, &node->sent, NULL), ARY_OK);
 	node->sent_last = seq;
 }
 

@@ -40,7 +40,7 @@ static void put(struct maker *maker, struct ary_record *record)
 {
 	record->seq = ++maker->seq;
 	record->time_ms = 1000;
-	ARY_CHECK(ary_record_encode(record, maker->out) == ARY_OK);
+	ARY_CHECK(ary_record_encode(record, maker->out, NULL) == ARY_OK);
 }
 
 /* Draws an expiry time. The clocks of this node never reach it, so only another leader writes

@@ -163,7 +163,7 @@ static enum sim_verdict merge_without_base(struct sim_call *call)
 	ARY_CHECK(ary_record_decode(line, &scratch, &record, NULL) == ARY_OK);
 	record.op = ARY_OP_LOG;
 	record.durability = ary_bytes_of("always");
-	ARY_CHECK(ary_record_encode(&record, &made) == ARY_OK);
+	ARY_CHECK(ary_record_encode(&record, &made, NULL) == ARY_OK);
 	ARY_CHECK(ary_buf_append(&made, rest));
 	replace_contents(inode, &made);
 	ary_buf_release(&scratch);
@@ -202,7 +202,7 @@ static enum sim_verdict merge_without(struct sim_call *call, enum ary_op op)
 			continue;
 		record.lines = lines++;
 		if (record.op == ARY_OP_SEAL)
-			ARY_CHECK(ary_record_encode(&record, &made) == ARY_OK);
+			ARY_CHECK(ary_record_encode(&record, &made, NULL) == ARY_OK);
 		else
 			ARY_CHECK(ary_buf_append(&made, line));
 	}

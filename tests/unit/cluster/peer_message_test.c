@@ -70,7 +70,7 @@ static void put_entry(struct ary_buf *lines, uint64_t seq, uint64_t jump_prev)
 		record.op = ARY_OP_RM;
 		record.key = ary_bytes_of("k");
 	}
-	assert_int_equal(ary_record_encode(&record, lines), ARY_OK);
+	assert_int_equal(ary_record_encode(&record, lines, NULL), ARY_OK);
 }
 
 /* Whether the node accepts an AppendEntries with LINES (released) that says it has the seqs after

@@ -22,7 +22,7 @@ static bool lands_in_target(struct ary_bytes value, size_t target_bytes)
 	struct ary_record got;
 
 	memset(memory, GUARD, sizeof(memory));
-	assert_int_equal(ary_record_encode(&record, &line), ARY_OK);
+	assert_int_equal(ary_record_encode(&record, &line, NULL), ARY_OK);
 	assert_int_equal(ary_record_decode_into(ary_buf_view(&line),
 						(struct ary_span){memory, target_bytes}, &scratch,
 						&got, NULL),

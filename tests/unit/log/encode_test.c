@@ -229,7 +229,7 @@ static void assert_round_trip(const struct ary_record *record)
 	struct ary_record head;
 
 	assert_true(ary_buf_append(&buf, BYTES("before\n")));
-	assert_int_equal(ary_record_encode(record, &buf), ARY_OK);
+	assert_int_equal(ary_record_encode(record, &buf, NULL), ARY_OK);
 	assert_memory_equal(buf.data, "before\n", 7);
 	struct ary_bytes line = {buf.data + 7, buf.size - 7};
 	assert_true(line.size <= ary_record_line_bytes_max(record));
@@ -259,7 +259,7 @@ TEST(lines_are_the_documented_bytes)
 {
 	for (size_t i = 0; i < sizeof(goldens) / sizeof(goldens[0]); i++) {
 		struct ary_buf buf = {0};
-		assert_int_equal(ary_record_encode(&goldens[i].record, &buf), ARY_OK);
+		assert_int_equal(ary_record_encode(&goldens[i].record, &buf, NULL), ARY_OK);
 		assert_bytes(ary_buf_view(&buf), ary_bytes_of(goldens[i].line));
 		assert_round_trip(&goldens[i].record);
 		ary_buf_release(&buf);
@@ -314,7 +314,7 @@ static void assert_value_field(struct ary_bytes value, const char *field, size_t
 				    .value = value};
 	struct ary_buf buf = {0};
 
-	assert_int_equal(ary_record_encode(&record, &buf), ARY_OK);
+	assert_int_equal(ary_record_encode(&record, &buf, NULL), ARY_OK);
 	size_t field_bytes = strlen(field);
 	/* The closing quote and the trailer: 20 bytes. */
 	assert_true(buf.size > 20 + encoded_bytes + field_bytes);
@@ -410,14 +410,14 @@ TEST(no_memory_leaves_the_buffer)
 	size_t capacity = buf.capacity;
 	for (size_t i = 0; i < sizeof(goldens) / sizeof(goldens[0]); i++) {
 		ary_alloc_fail_at(1, 1);
-		enum ary_status status = ary_record_encode(&goldens[i].record, &buf);
+		enum ary_status status = ary_record_encode(&goldens[i].record, &buf, NULL);
 		ary_alloc_fail_at(0, 0);
 		assert_int_equal(status, ARY_NO_MEMORY);
 		assert_ptr_equal(buf.data, data);
 		assert_int_equal(buf.capacity, capacity);
 		assert_bytes(ary_buf_view(&buf), BYTES("kept"));
 	}
-	assert_int_equal(ary_record_encode(&goldens[0].record, &buf), ARY_OK);
+	assert_int_equal(ary_record_encode(&goldens[0].record, &buf, NULL), ARY_OK);
 	ary_buf_release(&buf);
 }
 
@@ -433,7 +433,7 @@ TEST(line_that_could_not_be_read_is_not_written)
 	const size_t too_large[] = {size + 1, size, size / 4 * 3};
 	for (size_t i = 0; i < 3; i++) {
 		record.value = (struct ary_bytes){data, too_large[i]};
-		assert_int_equal(ary_record_encode(&record, &buf), ARY_TOO_LARGE);
+		assert_int_equal(ary_record_encode(&record, &buf, NULL), ARY_TOO_LARGE);
 		assert_bytes(ary_buf_view(&buf), BYTES("kept"));
 	}
 	record.value = (struct ary_bytes){data, size / 4 * 3 - 96};

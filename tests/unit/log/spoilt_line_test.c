@@ -52,8 +52,8 @@ static void assert_same(const struct ary_record *a, const struct ary_record *b)
 	assert_int_equal(a->op, b->op);
 	if (a->op == ARY_OP_UNKNOWN)
 		return;
-	assert_int_equal(ary_record_encode(a, &line), ARY_OK);
-	assert_int_equal(ary_record_encode(b, &other), ARY_OK);
+	assert_int_equal(ary_record_encode(a, &line, NULL), ARY_OK);
+	assert_int_equal(ary_record_encode(b, &other, NULL), ARY_OK);
 	assert_true(ary_bytes_equal(ary_buf_view(&line), ary_buf_view(&other)));
 	ary_buf_release(&line);
 	ary_buf_release(&other);

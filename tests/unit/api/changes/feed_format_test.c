@@ -23,7 +23,7 @@ static void write_event(const struct ary_record *record, struct ary_buf *line,
 			struct ary_buf *event)
 {
 	line->size = 0;
-	assert_int_equal(ary_record_encode(record, line), ARY_OK);
+	assert_int_equal(ary_record_encode(record, line, NULL), ARY_OK);
 	assert_true(ary_changes_format_line(true, true, ary_buf_view(line), record, event));
 }
 
@@ -86,7 +86,7 @@ TEST(who_wrote_is_only_for_those_who_may_know)
 	struct ary_buf line = {0}, text = {0};
 
 	record.by = ary_bytes_of("alice");
-	assert_int_equal(ary_record_encode(&record, &line), ARY_OK);
+	assert_int_equal(ary_record_encode(&record, &line, NULL), ARY_OK);
 	assert_true(ary_changes_format_line(false, true, ary_buf_view(&line), &record, &text));
 	assert_true(ary_bytes_equal(ary_buf_view(&text), ary_buf_view(&line)));
 	text.size = 0;

@@ -267,7 +267,6 @@ TEST(forged_seq_is_restored_with_one_jump_that_leaves_room)
 	assert_int_equal(restore(test, "c", last), last + 1);
 }
 
-/* A refused write has no effect, on the numbers neither. */
 TEST(a_log_that_has_used_the_last_seq_refuses_writes)
 {
 	struct store_test *test = *state;
@@ -293,6 +292,7 @@ TEST(a_log_that_has_used_the_last_seq_refuses_writes)
 	store_test_kill(test);
 }
 
+/* A refused write has no effect, on the numbers neither. */
 TEST(seq_stays_if_a_condition_refuses_the_restored_write)
 {
 	struct store_test *test = *state;

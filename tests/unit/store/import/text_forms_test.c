@@ -213,7 +213,7 @@ TEST(all_forms_make_the_same_changes)
 				.key = ary_bytes_of(key),
 				.value = ary_bytes_of(values[i]),
 			};
-			assert_int_equal(ary_record_encode(&record, &lines), ARY_OK);
+			assert_int_equal(ary_record_encode(&record, &lines, NULL), ARY_OK);
 		}
 		enum structure structure = (enum structure)draw(STRUCTURES);
 		enum packing packing = (enum packing)draw(PACKINGS);

@@ -563,3 +563,12 @@ TEST(only_the_cluster_may_write)
 	store_test_expect_filled(&leader.test, 10);
 	assert_int_equal(store_test_write(&leader.test, "x", "1"), ARY_READ_ONLY);
 }
+
+/* A node would retry NO_MEMORY for ever. */
+TEST(a_term_that_no_reader_accepts_is_no_lack_of_memory)
+{
+	found();
+	assert_int_equal(node_try_become_leader(&other, ARY_SEQ_MAX + 1), ARY_CORRUPT);
+	node_deliver(&leader, &other);
+	node_become_leader(&other, ARY_SEQ_MAX);
+}

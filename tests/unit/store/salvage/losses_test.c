@@ -165,7 +165,7 @@ TEST(a_time_ahead_ends_nothing)
 		.time_ms = now_ms + 2 * day_ms,
 		.op = ARY_OP_MARK,
 	};
-	assert_int_equal(ary_record_encode(&mark, &line), ARY_OK);
+	assert_int_equal(ary_record_encode(&mark, &line, NULL), ARY_OK);
 	file_append(test->path, "0.log", ary_buf_view(&line));
 	ary_buf_release(&line);
 	salvage(test);
