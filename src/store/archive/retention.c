@@ -105,9 +105,7 @@ struct room {
 static uint64_t default_bytes_max(struct ary_store *store, uint64_t total_bytes)
 {
 	const struct ary_archive_table *table = store->archive;
-	struct ary_segment_table_sum sum;
-	ary_segment_table_sum(&store->segments, UINT64_MAX, &sum);
-	uint64_t bytes = sum.bytes;
+	uint64_t bytes = ary_segment_table_sum(&store->segments).bytes;
 	ary_archive_table_lock(store);
 	for (size_t i = 0; i < table->count; i++)
 		bytes = ary_max_u64(bytes, table->entries[i].log_bytes);

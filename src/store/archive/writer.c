@@ -93,13 +93,12 @@ void ary_archive_writer_begin(struct ary_archive_writer *writer, struct ary_stor
 			      struct ary_pacer *pacer, bool is_wanted,
 			      struct ary_archive_estimate estimate)
 {
-	struct ary_segment_table_sum sum;
-	ary_segment_table_sum(&store->segments, UINT64_MAX, &sum);
-	*writer = (struct ary_archive_writer){.store = store,
-					      .pacer = pacer,
-					      .is_wanted = is_wanted,
-					      .reason = ARY_EARLY_DROP_FREE_SPACE,
-					      .entry.log_bytes = sum.bytes};
+	*writer = (struct ary_archive_writer){
+		.store = store,
+		.pacer = pacer,
+		.is_wanted = is_wanted,
+		.reason = ARY_EARLY_DROP_FREE_SPACE,
+		.entry.log_bytes = ary_segment_table_sum(&store->segments).bytes};
 	if (!writer->is_wanted || atomic_load(&store->disk_full))
 		return;
 	writer->is_archiving = ary_archive_trim_for_merge(store, estimate.dropped_bytes,

@@ -123,10 +123,9 @@ bool ary_cache_lacks_room_locked(const struct ary_store *store)
 void ary_cache_measure_locked(struct ary_store *store)
 {
 	struct ary_cache *cache = store->cache;
-	struct ary_segment_table_sum sum;
 	/* The queue comes first: a write leaves it only after the log has grown. */
 	cache->queued_bytes = ary_commit_queue_bytes(store);
-	ary_segment_table_sum(&store->segments, UINT64_MAX, &sum);
+	const struct ary_segment_table_sum sum = ary_segment_table_sum(&store->segments);
 	uint64_t size_bytes =
 		ary_min_u64(store->options.cache_bytes, cache->capacity_bytes / 3 * 2);
 	/* Evicting a short value appends a tombstone of about its size. */

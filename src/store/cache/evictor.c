@@ -58,12 +58,11 @@ void ary_cache_measure_disk(struct ary_store *store)
 {
 	struct ary_cache *cache = store->cache;
 	struct ary_compaction_report before, after;
-	struct ary_segment_table_sum sum;
 	uint64_t free_bytes, total_bytes;
 	ary_store_compaction_report(store, &before);
 	if (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)
 		return;
-	ary_segment_table_sum(&store->segments, UINT64_MAX, &sum);
+	const struct ary_segment_table_sum sum = ary_segment_table_sum(&store->segments);
 	ary_store_compaction_report(store, &after);
 	bool may_fall = (before.state == ARY_COMPACTION_IDLE && before.run == after.run) ||
 			atomic_load(&store->disk_full);

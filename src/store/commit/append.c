@@ -317,7 +317,7 @@ void ary_append_account(struct ary_store *store, const struct ary_append *append
 	active->lines += append->lines;
 	/* Raise `bytes` before the other counters, so that other threads never count too few dead
 	 * bytes (segment_table.h). */
-	atomic_fetch_add(&active->bytes, size);
+	ary_segment_table_count_written(&store->segments, active, size);
 	ARY_DCHECK(atomic_load(&active->bytes) == ary_segment_bytes(active->segment));
 	atomic_fetch_add(&active->tombstone_bytes, append->tombstone_bytes);
 	if (append->tombstone_bytes > 0)

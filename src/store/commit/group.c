@@ -72,7 +72,7 @@ static void flush(struct ary_store *store, struct ary_segment_entry *active, str
 		bytes += sets->puts[i].entry.location.size;
 	/* Add all Sets to `live_bytes` before they go into the index. Updating the index subtracts
 	 * the values that are replaced, and one of these Sets may replace another. */
-	atomic_fetch_add(&active->live_bytes, bytes);
+	ary_segment_table_count_live(&store->segments, active, bytes);
 	atomic_fetch_add(&store->counters.sets, sets->count);
 	/* This cannot fail: the index memory was reserved when the writes were accepted. */
 	ARY_CHECK(ary_apply_put_keys(store, sets->puts, sets->count) == ARY_OK);
@@ -106,7 +106,7 @@ static void apply_write(struct ary_store *store, struct ary_segment_entry *activ
 	if (!is_set || sets->count == ARY_INDEX_PUTS_MAX)
 		flush(store, active, sets);
 	if (write->op == ARY_WRITE_PART)
-		atomic_fetch_add(&active->live_bytes, pending->location.size);
+		ary_segment_table_count_live(&store->segments, active, pending->location.size);
 	/* Update the upload before a reader can find the Set that refers to it. */
 	if (write->upload != NULL)
 		ary_upload_note_stored(store, write, pending->seq, &pending->location);

@@ -16,16 +16,20 @@ static bool has_plausible_counters(const struct ary_segment_entry *entry)
 	return classified <= bytes && bytes <= ary_segment_bytes(entry->segment);
 }
 
-/* Whether the table's cached sum, if it has one, has followed the counters. */
-static bool has_exact_usage(struct ary_segment_table *table)
+/* Whether the table's totals, and its cached sum if it has one, have followed the counters. */
+static bool has_exact_sums(struct ary_segment_table *table)
 {
 	uint64_t retain_ms = table->older.retain_ms_max;
-	struct ary_segment_table_sum sum;
-	if (!table->older.is_valid)
-		return true;
-	const struct ary_segment_table_usage usage = ary_segment_table_usage(table, retain_ms);
-	ary_segment_table_sum(table, retain_ms, &sum);
-	return usage.bytes == sum.bytes && usage.stale_bytes == sum.stale_bytes;
+	struct ary_segment_table_sum rest = ary_segment_table_sum(table);
+	for (size_t i = 0; i < table->count; i++) {
+		rest.bytes -= atomic_load(&table->ordered[i]->bytes);
+		rest.live_bytes -= atomic_load(&table->ordered[i]->live_bytes);
+	}
+	if (rest.bytes != 0 || rest.live_bytes != 0)
+		return false;
+	return table->older.generation != table->generation ||
+	       ary_segment_table_cached_stale_bytes(table, retain_ms) ==
+		       ary_segment_table_stale_bytes(table, retain_ms);
 }
 
 bool ary_audit_segments(struct ary_store *store)
@@ -39,7 +43,7 @@ bool ary_audit_segments(struct ary_store *store)
 		    !has_plausible_counters(entry))
 			return false;
 	}
-	return !is_exact(store) || has_exact_usage(&store->segments);
+	return !is_exact(store) || has_exact_sums(&store->segments);
 }
 
 /* A checksum of the live bytes by segment. Each segment's bytes are weighted by its address, so

@@ -48,10 +48,11 @@ void ary_compactor_constrain(struct ary_store *store, uint64_t merge_bytes_max, 
 	atomic_store(&store->compactor->lacks_room, lacks_room);
 }
 
-static void sum_segments(struct ary_store *store, struct ary_segment_table_sum *out)
+/* Only for the commit thread. */
+static uint64_t count_stale_bytes(struct ary_store *store)
 {
-	ary_segment_table_sum(&store->segments,
-			      ary_compactor_retain_ms(store, ARY_EFFORT_AUTOMATIC), out);
+	uint64_t retain_ms = ary_compactor_retain_ms(store, ARY_EFFORT_AUTOMATIC);
+	return ary_segment_table_cached_stale_bytes(&store->segments, retain_ms);
 }
 
 /* Whether there are enough stale bytes for a compaction. */
@@ -60,15 +61,14 @@ static bool is_due(struct ary_store *store, uint64_t *stale_bytes_out)
 	uint64_t threshold = store->options.compact_stale_bytes;
 	if (threshold == 0)
 		return false;
-	const struct ary_segment_table_usage sum =
-		ary_segment_table_usage(&store->segments,
-					ary_compactor_retain_ms(store, ARY_EFFORT_AUTOMATIC));
-	*stale_bytes_out = sum.stale_bytes;
-	if (sum.stale_bytes >= threshold)
+	uint64_t stale_bytes = count_stale_bytes(store);
+	*stale_bytes_out = stale_bytes;
+	if (stale_bytes >= threshold)
 		return true;
-	if (atomic_load(&store->disk_full) && sum.stale_bytes >= FULL_STALE_BYTES_MIN)
+	if (atomic_load(&store->disk_full) && stale_bytes >= FULL_STALE_BYTES_MIN)
 		return true;
-	return sum.stale_bytes >= HALF_STALE_BYTES_MIN && sum.stale_bytes >= sum.bytes / 2;
+	return stale_bytes >= HALF_STALE_BYTES_MIN &&
+	       stale_bytes >= ary_segment_table_sum(&store->segments).bytes / 2;
 }
 
 static enum ary_compaction_effort effort_of(bool full)
@@ -133,8 +133,7 @@ static uint64_t request_run_locked(struct ary_store *store, enum ary_compaction_
 
 static uint64_t request_run(struct ary_store *store, enum ary_compaction_effort effort)
 {
-	struct ary_segment_table_sum sum;
-	sum_segments(store, &sum);
+	const struct ary_segment_table_sum sum = ary_segment_table_sum(&store->segments);
 	ary_mutex_lock(&store->compactor->lock);
 	uint64_t number = request_run_locked(store, effort, &sum);
 	ary_mutex_unlock(&store->compactor->lock);
@@ -207,8 +206,7 @@ static void answer_shutdown(struct ary_compaction_request *requests)
 void ary_store_compact(struct ary_store *store, struct ary_compaction_request *request)
 {
 	struct ary_compactor *compactor = store->compactor;
-	struct ary_segment_table_sum sum;
-	sum_segments(store, &sum);
+	const struct ary_segment_table_sum sum = ary_segment_table_sum(&store->segments);
 	ary_mutex_lock(&store->compactor->lock);
 	bool stopping = compactor->stopping;
 	bool has_too_many = compactor->waiting_count >= WAITING_MAX;
@@ -406,8 +404,7 @@ static void answer_all(struct ary_compaction_request *answered,
 static void finish_run(struct ary_store *store, const struct ary_error *err)
 {
 	struct ary_compactor *compactor = store->compactor;
-	struct ary_segment_table_sum sum;
-	sum_segments(store, &sum);
+	const struct ary_segment_table_sum sum = ary_segment_table_sum(&store->segments);
 	ary_mutex_lock(&store->compactor->lock);
 	finish_report_locked(store, &sum, err);
 	struct ary_compaction_report copy = compactor->report;
@@ -473,13 +470,8 @@ void ary_compactor_wake(struct ary_store *store)
  * more bytes are stale. Otherwise it would start at once, and pick nothing again. */
 static void consider_again(struct ary_store *store, struct ary_job *job)
 {
-	struct ary_segment_table_sum sum;
 	const bool *selected = job->context;
-	store->committer.quiet_stale_bytes = 0;
-	if (!*selected) {
-		sum_segments(store, &sum);
-		store->committer.quiet_stale_bytes = sum.stale_bytes;
-	}
+	store->committer.quiet_stale_bytes = *selected ? 0 : count_stale_bytes(store);
 	ary_compactor_consider(store);
 }
 

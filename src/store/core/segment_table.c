@@ -100,7 +100,7 @@ struct ary_segment_entry *ary_segment_table_append(struct ary_segment_table *tab
 	if (table->count == table->capacity)
 		resize_locked(table);
 	table->ordered[table->count++] = entry;
-	table->older.is_valid = false;
+	table->generation++;
 	link_locked(table, entry);
 	ary_rwlock_unlock(&table->lock);
 	return entry;
@@ -119,10 +119,12 @@ void ary_segment_table_count_stale(struct ary_segment_table *table, uint32_t slo
 	struct ary_segment_entry *entry = ary_segment_table_find(table, slot);
 	ARY_CHECK(entry != NULL);
 	atomic_fetch_sub(&entry->live_bytes, size);
+	atomic_fetch_sub(&table->live_bytes, size);
 	if (entry == table->staged)
 		atomic_fetch_add(&table->staged_stale_bytes, size);
-	else if (table->older.is_valid && entry != ary_segment_table_last(table))
-		table->older.usage.stale_bytes += size;
+	else if (table->older.generation == table->generation &&
+		 entry != ary_segment_table_last(table))
+		table->older.stale_bytes += size;
 }
 
 struct ary_segment_entry *ary_segment_table_last(struct ary_segment_table *table)
@@ -168,15 +170,16 @@ void ary_segment_table_replace(struct ary_segment_table *table,
 	for (size_t i = 0; i < count; i++) {
 		unlink_locked(table, gone[i]);
 		atomic_fetch_add(&table->replaced_bytes, atomic_load(&gone[i]->bytes));
+		atomic_fetch_sub(&table->bytes, atomic_load(&gone[i]->bytes));
 	}
+	atomic_fetch_add(&table->bytes, atomic_load(&entry->bytes));
 	table->ordered[at] = entry;
 	table->staged = NULL;
 	atomic_store(&table->staged_stale_bytes, 0);
 	memmove(table->ordered + at + 1, table->ordered + at + count,
 		(table->count - at - count) * sizeof(*table->ordered));
 	table->count -= count - 1;
-	table->replacements++;
-	table->older.is_valid = false;
+	table->generation++;
 	if (table->capacity > CAPACITY_MIN && table->count < table->capacity / 4)
 		resize_locked(table);
 	ary_rwlock_unlock(&table->lock);
@@ -215,53 +218,66 @@ uint64_t ary_segment_entry_dead_bytes(const struct ary_segment_entry *entry)
 					    atomic_load(&entry->mark_bytes));
 }
 
-void ary_segment_table_sum(struct ary_segment_table *table, uint64_t retain_ms,
-			   struct ary_segment_table_sum *out)
+void ary_segment_table_recount(struct ary_segment_table *table)
 {
-	*out = (struct ary_segment_table_sum){0};
-	ary_rwlock_read(&table->lock);
-	out->segments = table->count;
-	out->replaced_bytes = atomic_load(&table->replaced_bytes);
+	uint64_t bytes = 0, live_bytes = 0;
 	for (size_t i = 0; i < table->count; i++) {
-		const struct ary_segment_entry *entry = table->ordered[i];
-		out->bytes += atomic_load(&entry->bytes);
-		out->live_bytes += atomic_load(&entry->live_bytes);
-		out->stale_bytes += ary_segment_entry_stale_bytes(entry, retain_ms);
+		bytes += atomic_load(&table->ordered[i]->bytes);
+		live_bytes += atomic_load(&table->ordered[i]->live_bytes);
 	}
-	out->live_bytes -= ary_min_u64(out->live_bytes, atomic_load(&table->staged_stale_bytes));
+	atomic_store(&table->bytes, bytes);
+	atomic_store(&table->live_bytes, live_bytes);
+}
+
+struct ary_segment_table_sum ary_segment_table_sum(struct ary_segment_table *table)
+{
+	ary_rwlock_read(&table->lock);
+	const struct ary_segment_table_sum sum = {
+		.segments = table->count,
+		.bytes = atomic_load(&table->bytes),
+		.live_bytes = atomic_load(&table->live_bytes),
+		.replaced_bytes = atomic_load(&table->replaced_bytes),
+	};
 	ary_rwlock_unlock(&table->lock);
+	return sum;
 }
 
-static void add_usage(struct ary_segment_table_usage *usage, const struct ary_segment_entry *entry,
-		      uint64_t retain_ms)
+static struct ary_segment_table_older sum_older(const struct ary_segment_table *table,
+						uint64_t retain_ms)
 {
-	usage->bytes += atomic_load(&entry->bytes);
-	usage->stale_bytes += ary_segment_entry_stale_bytes(entry, retain_ms);
-}
-
-static void sum_older(struct ary_segment_table *table, uint64_t retain_ms)
-{
-	struct ary_segment_table_older older = {.is_valid = true, .retain_ms_max = UINT64_MAX};
+	struct ary_segment_table_older older = {.generation = table->generation,
+						.retain_ms_max = UINT64_MAX};
 	for (size_t i = 0; i + 1 < table->count; i++) {
 		uint64_t removed_ms = atomic_load(&table->ordered[i]->removed_ms);
-		add_usage(&older.usage, table->ordered[i], retain_ms);
+		older.stale_bytes += ary_segment_entry_stale_bytes(table->ordered[i], retain_ms);
 		if (removed_ms >= retain_ms)
 			older.retain_ms_max = ary_min_u64(older.retain_ms_max, removed_ms);
 		else
 			older.retain_ms_min = ary_max_u64(older.retain_ms_min, removed_ms + 1);
 	}
-	table->older = older;
+	return older;
 }
 
-struct ary_segment_table_usage ary_segment_table_usage(struct ary_segment_table *table,
-						       uint64_t retain_ms)
+static uint64_t last_stale_bytes(struct ary_segment_table *table, uint64_t retain_ms)
 {
-	const struct ary_segment_table_older *older = &table->older;
-	if (!older->is_valid || retain_ms < older->retain_ms_min ||
+	const struct ary_segment_entry *last = ary_segment_table_last(table);
+	return last != NULL ? ary_segment_entry_stale_bytes(last, retain_ms) : 0;
+}
+
+uint64_t ary_segment_table_stale_bytes(struct ary_segment_table *table, uint64_t retain_ms)
+{
+	ary_rwlock_read(&table->lock);
+	uint64_t bytes = sum_older(table, retain_ms).stale_bytes +
+			 last_stale_bytes(table, retain_ms);
+	ary_rwlock_unlock(&table->lock);
+	return bytes;
+}
+
+uint64_t ary_segment_table_cached_stale_bytes(struct ary_segment_table *table, uint64_t retain_ms)
+{
+	struct ary_segment_table_older *older = &table->older;
+	if (older->generation != table->generation || retain_ms < older->retain_ms_min ||
 	    retain_ms > older->retain_ms_max)
-		sum_older(table, retain_ms);
-	struct ary_segment_table_usage usage = older->usage;
-	if (table->count > 0)
-		add_usage(&usage, ary_segment_table_last(table), retain_ms);
-	return usage;
+		*older = sum_older(table, retain_ms);
+	return older->stale_bytes + last_stale_bytes(table, retain_ms);
 }

@@ -61,20 +61,15 @@ struct ary_segment_entry {
 	_Atomic uint64_t bytes; /* size of the committed part of the file */
 };
 
-/* The size of some segments, and their stale bytes. */
-struct ary_segment_table_usage {
-	uint64_t bytes;
-	uint64_t stale_bytes;
-};
-
-/* A cached sum over all segments but the last. Only the last one grows, so the sum lasts until the
- * list of segments changes, or until the tombstones of a segment begin or cease to be retained. */
+/* The cached stale bytes of all segments but the last. Only the last one grows, so the sum lasts
+ * until the list of segments changes, or until the tombstones of a segment begin or cease to be
+ * retained. */
 struct ary_segment_table_older {
-	bool is_valid;
-	/* The sum holds for each RETAIN_MS (see ary_segment_table_sum) within these bounds. */
+	uint64_t generation; /* of the table */
+	/* The sum holds for each RETAIN_MS within these bounds. */
 	uint64_t retain_ms_min;
 	uint64_t retain_ms_max;
-	struct ary_segment_table_usage usage;
+	uint64_t stale_bytes;
 };
 
 struct ary_segment_table {
@@ -85,7 +80,10 @@ struct ary_segment_table {
 	struct ary_segment_entry **buckets;
 	size_t capacity; /* of `ordered` and of `buckets` */
 	_Atomic uint32_t slot_next;
-	uint64_t replacements; /* calls of ary_segment_table_replace */
+	uint64_t generation;	/* counts the changes of `ordered`, for caches of what it has */
+	_Atomic uint64_t bytes; /* of the segments in `ordered` */
+	/* Of all segments. A record that a merge has copied counts once. */
+	_Atomic uint64_t live_bytes;
 	/* A new merged segment that is not in `ordered` yet, or NULL. Records that have moved to it
 	 * still count as live in the merge's input segments. */
 	struct ary_segment_entry *staged;
@@ -106,7 +104,6 @@ struct ary_segment_table_sum {
 	uint64_t segments;
 	uint64_t bytes;
 	uint64_t live_bytes;
-	uint64_t stale_bytes;
 	uint64_t replaced_bytes; /* still on the disk, but not in `bytes` */
 };
 
@@ -125,6 +122,25 @@ struct ary_segment_entry *ary_segment_table_append(struct ary_segment_table *tab
 /* Returns the entry of the segment with SLOT, borrowed, or NULL. Only for the thread that changes
  * the table. */
 struct ary_segment_entry *ary_segment_table_find(struct ary_segment_table *table, uint32_t slot);
+
+/* Adds BYTES to the size of ENTRY, and to the total. Only for the thread that changes the table. */
+static inline void ary_segment_table_count_written(struct ary_segment_table *table,
+						   struct ary_segment_entry *entry, uint64_t bytes)
+{
+	atomic_fetch_add(&entry->bytes, bytes);
+	atomic_fetch_add(&table->bytes, bytes);
+}
+
+/* As ary_segment_table_count_written, for the live bytes. */
+static inline void ary_segment_table_count_live(struct ary_segment_table *table,
+						struct ary_segment_entry *entry, uint64_t bytes)
+{
+	atomic_fetch_add(&entry->live_bytes, bytes);
+	atomic_fetch_add(&table->live_bytes, bytes);
+}
+
+/* Computes the totals from the entries. For recovery, which sets their counters directly. */
+void ary_segment_table_recount(struct ary_segment_table *table);
 
 /* Moves SIZE bytes from the live to the stale bytes of the segment with the id SLOT, which must
  * exist. Only for the thread that changes the table. */
@@ -148,17 +164,18 @@ void ary_segment_table_replace(struct ary_segment_table *table,
 			       const struct ary_segment_entry *first, size_t count,
 			       struct ary_segment_entry *entry);
 
-/* Sums up the counters of all segments into OUT. Threads: any.
+/* Returns the totals, in constant time. Threads: any. */
+struct ary_segment_table_sum ary_segment_table_sum(struct ary_segment_table *table);
+
+/* Returns the stale bytes of all segments, in linear time. Threads: any.
  * RETAIN_MS, here and in the next functions, is a time. Tombstones written at that time or later
  * are retained for change feeds, and so do not count as stale. If it is UINT64_MAX, none are
  * retained. */
-void ary_segment_table_sum(struct ary_segment_table *table, uint64_t retain_ms,
-			   struct ary_segment_table_sum *out);
+uint64_t ary_segment_table_stale_bytes(struct ary_segment_table *table, uint64_t retain_ms);
 
-/* Returns the `bytes` and `stale_bytes` of ary_segment_table_sum, in amortized constant time. Only
- * for the thread that changes the table. */
-struct ary_segment_table_usage ary_segment_table_usage(struct ary_segment_table *table,
-						       uint64_t retain_ms);
+/* As ary_segment_table_stale_bytes, in amortized constant time. Only for the thread that changes
+ * the table. */
+uint64_t ary_segment_table_cached_stale_bytes(struct ary_segment_table *table, uint64_t retain_ms);
 
 uint64_t ary_segment_entry_stale_bytes(const struct ary_segment_entry *entry, uint64_t retain_ms);
 

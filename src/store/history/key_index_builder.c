@@ -284,10 +284,9 @@ static bool is_wanted(const struct ary_store *store)
 
 bool ary_key_index_builder_is_needed(struct ary_store *store)
 {
-	struct ary_segment_table_sum sum;
-	ary_segment_table_sum(&store->segments, UINT64_MAX, &sum);
 	return is_wanted(store) &&
-	       sum.bytes >= store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR;
+	       ary_segment_table_sum(&store->segments).bytes >=
+		       store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR;
 }
 
 /* One pass over all files. */
@@ -302,11 +301,9 @@ struct pass {
 
 static uint64_t measure_store(struct ary_store *store)
 {
-	struct ary_segment_table_sum sum;
 	struct ary_stats stats = {.history_bytes = 0};
-	ary_segment_table_sum(&store->segments, UINT64_MAX, &sum);
 	ary_archive_stats(store, &stats);
-	return sum.bytes + stats.history_bytes;
+	return ary_segment_table_sum(&store->segments).bytes + stats.history_bytes;
 }
 
 /* Whether the store is writable and large enough for a key index, and the disk has room for it. */

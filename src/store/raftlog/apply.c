@@ -97,7 +97,8 @@ static void account(struct ary_store *store, const struct extent *extent)
 	}
 	active->is_replicated = true;
 	active->lines += extent->lines;
-	atomic_fetch_add(&active->bytes, extent->end - committer->raft_log->offset);
+	ary_segment_table_count_written(&store->segments, active,
+					extent->end - committer->raft_log->offset);
 	atomic_fetch_add(&active->tombstone_bytes, extent->tombstone_bytes);
 	atomic_store(&active->removed_ms,
 		     ary_max_u64(atomic_load(&active->removed_ms), extent->removed_ms));
@@ -178,7 +179,7 @@ static enum ary_status apply_part(struct ary_store *store, const struct ary_reco
 	}
 	if (ary_parts_reserve(upload, record->part) != ARY_OK)
 		return ARY_NO_MEMORY;
-	atomic_fetch_add(&store->committer.active->live_bytes, location->size);
+	ary_segment_table_count_live(&store->segments, store->committer.active, location->size);
 	return ary_parts_put(upload, record->upload, record->part, location) ? ARY_OK : ARY_CORRUPT;
 }
 
@@ -203,7 +204,7 @@ static enum ary_status apply_set(struct ary_store *store, const struct ary_recor
 			return ARY_CORRUPT;
 		ary_parts_attach(upload, record->seq, &record->large);
 	}
-	atomic_fetch_add(&store->committer.active->live_bytes, location->size);
+	ary_segment_table_count_live(&store->segments, store->committer.active, location->size);
 	atomic_fetch_add(&store->counters.sets, 1);
 	enum ary_status status = ary_apply_put_keys(store, &put, 1);
 	release_upload(store, upload);

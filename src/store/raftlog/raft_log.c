@@ -103,13 +103,13 @@ bool ary_raft_log_is_committed(const struct ary_store *store)
 
 /* Returns the seq after which the log still has every Raft entry. Merged segments lack entries, and
  * so do segments from before the store was replicated. So that seq lies just before the first
- * segment that follows all of those. Each group asks, so the segments are walked once per merge. */
+ * segment that follows all of those. Each group asks, so the result is cached. */
 static uint64_t find_base(const struct ary_store *store)
 {
 	const struct ary_segment_table *table = &store->segments;
 	struct ary_raft_log *raft_log = store->committer.raft_log;
-	if (raft_log->whole_replacements != table->replacements) {
-		raft_log->whole_replacements = table->replacements;
+	if (raft_log->whole_generation != table->generation) {
+		raft_log->whole_generation = table->generation;
 		raft_log->whole_seq = 0;
 	}
 	if (raft_log->whole_seq > 0)

@@ -11,9 +11,9 @@ struct ary_raft_log {
 	uint64_t offset;
 	struct ary_buf terms; /* array of struct ary_term_run, in order */
 	/* The first seq of the segments that have every entry; 0: not known. It is valid while the
-	 * segment table's `replacements` equals `whole_replacements`. */
+	 * segment table's `generation` equals `whole_generation`. */
 	uint64_t whole_seq;
-	uint64_t whole_replacements;
+	uint64_t whole_generation;
 	struct ary_members members;
 	/* the uncommitted Members record with `next_seq`, found when the store was opened */
 	struct ary_members next;

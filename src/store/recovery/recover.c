@@ -368,6 +368,7 @@ static enum ary_status replay(struct recovery *recovery, struct ary_error *err)
 	if (status == ARY_OK)
 		status = ary_log_reader_read_all(reader, err);
 	ary_loader_stop(&recovery->loader);
+	ary_segment_table_recount(&store->segments);
 	ary_log_reader_release(reader);
 	if (status == ARY_OK && ary_index_bulk_end(store->index) != ARY_OK)
 		return fail_memory(err);

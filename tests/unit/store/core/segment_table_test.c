@@ -56,9 +56,9 @@ TEST(empty_table_has_no_last_log)
 	assert_null(ary_segment_table_last(&logs));
 	assert_null(ary_segment_table_find(&logs, 0));
 	assert_null(ary_segment_table_ref(&logs, 0));
-	ary_segment_table_sum(&logs, UINT64_MAX, &sum);
+	sum = ary_segment_table_sum(&logs);
 	assert_int_equal(sum.segments, 0);
-	assert_int_equal(sum.stale_bytes, 0);
+	assert_int_equal(ary_segment_table_stale_bytes(&logs, UINT64_MAX), 0);
 }
 
 TEST(logs_are_found_by_slot)
@@ -159,12 +159,13 @@ TEST(removal_of_a_moved_record_counts_before_the_merge_ends)
 	merge->segment = make_segment(100);
 	input->bytes = 1000;
 	input->live_bytes = merge->bytes = merge->live_bytes = 300;
+	ary_segment_table_recount(&logs);
 	ary_segment_table_stage(&logs, merge);
 	ary_segment_table_count_stale(&logs, ary_segment_slot(merge->segment), 100);
-	ary_segment_table_sum(&logs, UINT64_MAX, &sum);
+	sum = ary_segment_table_sum(&logs);
 	assert_int_equal(sum.live_bytes, 200);
 	ary_segment_table_replace(&logs, input, 1, merge);
-	ary_segment_table_sum(&logs, UINT64_MAX, &sum);
+	sum = ary_segment_table_sum(&logs);
 	assert_int_equal(sum.live_bytes, 200);
 	assert_int_equal(sum.replaced_bytes, 1000);
 }
@@ -200,70 +201,73 @@ TEST(stale_is_what_is_neither_live_nor_overhead)
 	atomic_store(&first->overhead_bytes, 100);
 	atomic_store(&second->bytes, 50);
 	atomic_store(&second->overhead_bytes, 50);
+	ary_segment_table_recount(&logs);
 	assert_int_equal(ary_segment_entry_stale_bytes(first, UINT64_MAX), 600);
 	assert_int_equal(ary_segment_entry_stale_bytes(second, UINT64_MAX), 0);
-	ary_segment_table_sum(&logs, UINT64_MAX, &sum);
+	sum = ary_segment_table_sum(&logs);
 	assert_int_equal(sum.segments, 2);
 	assert_int_equal(sum.bytes, 1050);
 	assert_int_equal(sum.live_bytes, 300);
-	assert_int_equal(sum.stale_bytes, 600);
+	assert_int_equal(ary_segment_table_stale_bytes(&logs, UINT64_MAX), 600);
 	/* Tombstones since a given time may be retained: all of a segment's, or none. */
 	atomic_store(&first->tombstone_bytes, 200);
 	atomic_store(&first->removed_ms, 77);
 	assert_int_equal(ary_segment_entry_stale_bytes(first, 77), 400);
 	assert_int_equal(ary_segment_entry_stale_bytes(first, 78), 600);
-	ary_segment_table_sum(&logs, 77, &sum);
-	assert_int_equal(sum.stale_bytes, 400);
+	assert_int_equal(ary_segment_table_stale_bytes(&logs, 77), 400);
 	/* A reader of statistics may come between the updates of two counters. */
 	atomic_store(&second->live_bytes, 20);
 	assert_int_equal(ary_segment_entry_stale_bytes(second, UINT64_MAX), 0);
 }
 
-static void expect_usage(uint64_t retain_ms)
+static void expect_cached(uint64_t retain_ms)
 {
-	const struct ary_segment_table_usage usage = ary_segment_table_usage(&logs, retain_ms);
-	struct ary_segment_table_sum sum;
+	uint64_t bytes = 0, stale_bytes = 0;
 
-	ary_segment_table_sum(&logs, retain_ms, &sum);
-	assert_int_equal(usage.bytes, sum.bytes);
-	assert_int_equal(usage.stale_bytes, sum.stale_bytes);
+	for (size_t i = 0; i < logs.count; i++) {
+		bytes += logs.ordered[i]->bytes;
+		stale_bytes += ary_segment_entry_stale_bytes(logs.ordered[i], retain_ms);
+	}
+	assert_int_equal(ary_segment_table_sum(&logs).bytes, bytes);
+	assert_int_equal(ary_segment_table_cached_stale_bytes(&logs, retain_ms), stale_bytes);
 }
 
 /* Writes a value, and at the time REMOVED_MS a tombstone. */
 static void fill(struct ary_segment_entry *entry, uint64_t removed_ms)
 {
-	entry->bytes += 1000;
-	entry->live_bytes += 500;
+	ary_segment_table_count_written(&logs, entry, 1000);
+	ary_segment_table_count_live(&logs, entry, 500);
 	entry->tombstone_bytes += 100;
 	entry->removed_ms = removed_ms;
 }
 
-TEST(cached_usage_follows_each_change)
+TEST(cached_sums_follow_each_change)
 {
 	struct ary_segment_entry *merge = ARY_NEW(struct ary_segment_entry);
 
-	expect_usage(0);
+	expect_cached(0);
 	for (uint64_t i = 0; i < 4; i++) {
 		fill(append(i), 1);
-		expect_usage(0);
+		expect_cached(0);
 		fill(logs.ordered[i], 2 * i + 1);
-		expect_usage(0);
+		expect_cached(0);
 	}
 	for (size_t i = 0; i < logs.count; i++) {
 		ary_segment_table_count_stale(&logs, logs.ordered[i]->slot, 7);
-		expect_usage(0);
+		expect_cached(0);
 	}
 	for (uint64_t retain_ms = 0; retain_ms < 9; retain_ms++)
-		expect_usage(retain_ms);
-	expect_usage(UINT64_MAX);
+		expect_cached(retain_ms);
+	expect_cached(UINT64_MAX);
 	/* The clock goes back. */
 	for (uint64_t retain_ms = 9; retain_ms-- > 0;)
-		expect_usage(retain_ms);
+		expect_cached(retain_ms);
 	merge->segment = make_segment(100);
-	fill(merge, 1);
+	merge->bytes = 2500;
+	merge->live_bytes = 2 * (1000 - 7);
 	ary_segment_table_stage(&logs, merge);
 	ary_segment_table_count_stale(&logs, merge->slot, 7);
-	expect_usage(0);
+	expect_cached(0);
 	ary_segment_table_replace(&logs, logs.ordered[0], 2, merge);
-	expect_usage(0);
+	expect_cached(0);
 }
