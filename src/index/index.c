@@ -83,7 +83,7 @@ static uint64_t hash_of(const struct ary_index *index, uint32_t handle)
 /* The slot of KEY; the stripe's capacity if KEY does not exist. */
 static uint32_t find_slot(const struct ary_index *index, struct ary_bytes key, uint64_t hash)
 {
-	const struct ary_stripe *stripe = &index->stripes[hash >> 58];
+	const struct ary_stripe *stripe = &index->stripes[ary_index_stripe_number(hash)];
 	uint8_t tag = tag_of(hash);
 
 	if (stripe->capacity == 0)
@@ -101,7 +101,7 @@ static uint32_t find_slot(const struct ary_index *index, struct ary_bytes key, u
 /* The handle of KEY's entry; 0 if KEY does not exist. */
 static uint32_t find(const struct ary_index *index, struct ary_bytes key, uint64_t hash)
 {
-	const struct ary_stripe *stripe = &index->stripes[hash >> 58];
+	const struct ary_stripe *stripe = &index->stripes[ary_index_stripe_number(hash)];
 	uint32_t slot = find_slot(index, key, hash);
 
 	return slot < stripe->capacity ? stripe->handles[slot] : 0;
@@ -119,7 +119,7 @@ uint32_t *ary_index_find_handle(struct ary_index *index, uint32_t handle, uint64
 
 void ary_index_prefetch(const struct ary_index *index, uint64_t hash)
 {
-	const struct ary_stripe *stripe = &index->stripes[hash >> 58];
+	const struct ary_stripe *stripe = &index->stripes[ary_index_stripe_number(hash)];
 
 	__asm__ volatile(""); /* gcc drops calls of functions that only prefetch */
 	if (stripe->capacity == 0)
@@ -132,7 +132,7 @@ void ary_index_prefetch(const struct ary_index *index, uint64_t hash)
  * slots have had time to reach the cache. */
 static void prefetch_entry(const struct ary_index *index, uint64_t hash)
 {
-	const struct ary_stripe *stripe = &index->stripes[hash >> 58];
+	const struct ary_stripe *stripe = &index->stripes[ary_index_stripe_number(hash)];
 	uint8_t tag = tag_of(hash);
 
 	__asm__ volatile(""); /* gcc drops calls of functions that only prefetch */

@@ -65,9 +65,15 @@ struct ary_index {
 	struct ary_bulk_keys gather; /* in use while `bulk` is set */
 };
 
+/* The highest bits of a key's HASH choose its stripe. */
+static inline size_t ary_index_stripe_number(uint64_t hash)
+{
+	return hash / (UINT64_MAX / ARY_INDEX_STRIPES + 1);
+}
+
 static inline struct ary_stripe *ary_index_stripe_of(struct ary_index *index, uint64_t hash)
 {
-	return &index->stripes[hash >> 58];
+	return &index->stripes[ary_index_stripe_number(hash)];
 }
 
 /* Returns the slot of the hash table that has HANDLE, whose key has HASH. */

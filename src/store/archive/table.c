@@ -232,7 +232,7 @@ void ary_archive_table_find_root(struct ary_store *store, const struct ary_inven
 			  ary_inventory_crc_others(inventory, last) ==
 				  inventory->merges[last].others;
 	if (table->has_seal)
-		table->seal_slot = ary_segment_slot(store->segments.ordered[last]->segment);
+		table->seal_slot = store->segments.ordered[last]->slot;
 	table->opened_seq = atomic_load(&store->counters.seq);
 	table->opened_ms = atomic_load(&store->last_ms);
 }

@@ -25,7 +25,7 @@ static bool has_line(const struct ary_store *store, const struct ary_append *app
 	const struct ary_location *location = &pending->location;
 	uint64_t at = location->offset - append->offset;
 	char start[32];
-	if (location->slot != ary_segment_slot(append->active->segment) || at >= lines.size ||
+	if (location->slot != append->active->slot || at >= lines.size ||
 	    location->size > lines.size - at)
 		return false;
 	const struct ary_bytes line = {lines.data + at, location->size};

@@ -310,7 +310,7 @@ static enum ary_status put_write(struct ary_store *store, struct ary_append *app
 				.offset = append->offset + before,
 				/* cppcheck-suppress duplicateExpression ; `lines` has grown */
 				.size = (uint32_t)(committer->lines.size - before),
-				.slot = ary_segment_slot(append->active->segment),
+				.slot = append->active->slot,
 			},
 		.expiry = ary_clock_expiry(store, record.attributes.expires_ms, append->time_ms),
 		.replaced = write->replaced,

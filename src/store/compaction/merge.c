@@ -465,7 +465,7 @@ static enum ary_status move_line(void *context, const struct ary_scan_line *line
 		.key_size = record->key.size,
 		.location = {.offset = line->offset,
 			     .size = (uint32_t)line->line.size,
-			     .slot = ary_segment_slot(move->entry->segment)},
+			     .slot = move->entry->slot},
 	};
 	if (!ary_buf_append(&move->keys, record->key))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to apply a compaction to the index");

@@ -60,7 +60,7 @@ static bool was_unreadable(const struct ary_compactor *compactor,
 			   const struct ary_segment_entry *entry)
 {
 	for (size_t i = 0; i < compactor->unreadable_count; i++) {
-		if (compactor->unreadable[i] == ary_segment_slot(entry->segment))
+		if (compactor->unreadable[i] == entry->slot)
 			return true;
 	}
 	return false;
@@ -71,8 +71,7 @@ static bool was_unreadable(const struct ary_compactor *compactor,
 static void note_unreadable(struct ary_compactor *compactor, const struct ary_segment_entry *entry)
 {
 	if (!was_unreadable(compactor, entry) && compactor->unreadable_count < ARY_UNREADABLE_MAX)
-		compactor->unreadable[compactor->unreadable_count++] =
-			ary_segment_slot(entry->segment);
+		compactor->unreadable[compactor->unreadable_count++] = entry->slot;
 }
 
 /* In a cluster, compaction skips at least this many bytes at the end of the log, so that other

@@ -22,7 +22,6 @@ static struct ary_segment_entry **bucket_of(const struct ary_segment_table *tabl
 
 static void link_locked(struct ary_segment_table *table, struct ary_segment_entry *entry)
 {
-	entry->slot = ary_segment_slot(entry->segment);
 	struct ary_segment_entry **bucket = bucket_of(table, entry->slot);
 	entry->bucket_next = *bucket;
 	*bucket = entry;
@@ -95,6 +94,7 @@ struct ary_segment_entry *ary_segment_table_append(struct ary_segment_table *tab
 {
 	struct ary_segment_entry *entry = ARY_NEW(struct ary_segment_entry);
 	entry->segment = segment;
+	entry->slot = ary_segment_slot(segment);
 	entry->base = ary_segment_number(segment);
 	ary_rwlock_write(&table->lock);
 	if (table->count == table->capacity)
@@ -143,6 +143,7 @@ struct ary_segment *ary_segment_table_ref(struct ary_segment_table *table, uint3
 
 void ary_segment_table_stage(struct ary_segment_table *table, struct ary_segment_entry *entry)
 {
+	entry->slot = ary_segment_slot(entry->segment);
 	ary_rwlock_write(&table->lock);
 	link_locked(table, entry);
 	table->staged = entry;

@@ -264,7 +264,7 @@ static enum ary_status apply_line(void *context, const struct ary_scan_line *lin
 	const struct ary_location location = {
 		.offset = line->offset,
 		.size = (uint32_t)line->line.size,
-		.slot = ary_segment_slot(store->committer.active->segment),
+		.slot = store->committer.active->slot,
 	};
 	enum ary_status status = ary_placements_apply_line(store, line, err);
 	if (status == ARY_OK)

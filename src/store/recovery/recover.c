@@ -113,7 +113,7 @@ static struct ary_location location_of(const struct recovery *recovery,
 	return (struct ary_location){
 		.offset = line->offset,
 		.size = (uint32_t)line->line.size,
-		.slot = ary_segment_slot(recovery->current->segment),
+		.slot = recovery->current->slot,
 	};
 }
 

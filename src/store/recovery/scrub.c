@@ -115,7 +115,7 @@ void ary_scrub_start(struct ary_store *store)
 		if (!entry->in_snapshot)
 			continue;
 		scrubber->segments[scrubber->segment_count++] = (struct ary_scrub_segment){
-			.slot = ary_segment_slot(entry->segment),
+			.slot = entry->slot,
 			.seq_first = entry->seq_first,
 			.bytes = atomic_load(&entry->bytes),
 			.lines = entry->lines,

@@ -102,7 +102,6 @@ static uint64_t unlisted_bytes(const struct ary_store *store, size_t count)
 static void add_segment(struct writer *writer, const struct ary_segment_entry *entry,
 			uint64_t seq_last)
 {
-	const uint32_t slot = ary_segment_slot(entry->segment);
 	const struct ary_snapshot_segment info = {
 		.number = ary_segment_number(entry->segment),
 		.base = entry->base,
@@ -119,7 +118,7 @@ static void add_segment(struct writer *writer, const struct ary_segment_entry *e
 		.is_replicated = entry->is_replicated,
 	};
 	append(writer, &writer->segments, &info, sizeof(info));
-	append(writer, &writer->slots, &slot, sizeof(slot));
+	append(writer, &writer->slots, &entry->slot, sizeof(entry->slot));
 	writer->head.segment_count++;
 }
 

@@ -322,8 +322,7 @@ static enum ary_status load_key(const struct ary_snapshot *snapshot, struct ary_
 		return ARY_OK;
 	const struct ary_entry entry = {
 		.seq = item.seq_and_flag >> 1,
-		.location = {item.offset_key_bytes >> 16, item.size,
-			     ary_segment_slot(segment_entry->segment)},
+		.location = {item.offset_key_bytes >> 16, item.size, segment_entry->slot},
 		.has_ttl = has_ttl,
 		.expiry.ms[ARY_CLOCK_STORE] = expires_ms,
 	};
@@ -365,8 +364,7 @@ static enum ary_status load_parts(const struct ary_snapshot *snapshot,
 		struct ary_segment_entry *entry = snapshot->entries[part->segment_index];
 		if (entry == NULL)
 			continue;
-		const struct ary_location location = {part->offset, part->size,
-						      ary_segment_slot(entry->segment)};
+		const struct ary_location location = {part->offset, part->size, entry->slot};
 		if (ary_parts_reserve(upload, part->number) != ARY_OK)
 			return fail_memory(err);
 		atomic_fetch_add(&entry->live_bytes, part->size);
