@@ -177,17 +177,24 @@ static enum ary_status build_next(struct ary_history_files *files, struct ary_pa
 /* ---- The key indexes of all files ---- */
 
 /* Whether FILE has a block that is not in its key index yet, and that no longer grows, so that it
- * can be indexed now. DONE says how far FILE is indexed. */
+ * can be indexed now. FILE has COUNT tables. */
 static bool lacks_table(const struct ary_store *store, const struct ary_history_source *file,
-			const struct progress *done)
+			size_t count)
 {
 	uint64_t bytes = store->options.key_index_block_bytes;
-	uint64_t start = done->count * bytes;
+	uint64_t start = count * bytes;
 	uint64_t rest = file->lines.end - ary_min_u64(file->lines.end, start);
 	/* A full block is final. A partial block is final unless FILE is the last segment, which
 	 * still grows and has no `seq_end` yet. */
 	return rest >= bytes ||
 	       (file->seq_end != UINT64_MAX && rest >= bytes / PARTIAL_BLOCK_DIVISOR);
+}
+
+void ary_key_index_builder_report(struct ary_store *store, const struct ary_history_source *file,
+				  size_t count)
+{
+	if (lacks_table(store, file, count))
+		atomic_store(&store->suspect_file, ary_key_index_hash(ary_bytes_of(file->name)));
 }
 
 static int compare_names(const void *a, const void *b)
@@ -213,7 +220,7 @@ static struct ary_key_index_note *find_note(const struct ary_key_index_builder *
 }
 
 /* Gives BUILDER one note for each of FILES that is long enough for a key index. A file that has not
- * changed keeps its progress. Returns false if out of memory. */
+ * changed keeps its progress, unless a query has reported it. Returns false if out of memory. */
 static bool renew_notes(struct ary_key_index_builder *builder,
 			const struct ary_history_files *files)
 {
@@ -222,6 +229,7 @@ static bool renew_notes(struct ary_key_index_builder *builder,
 	size_t count = 0;
 	if (notes == NULL)
 		return false;
+	uint64_t suspect = atomic_exchange(&files->store->suspect_file, 0);
 	for (size_t i = 0; i < files->count; i++) {
 		const struct ary_history_source *file = &files->files[i];
 		if (file->lines.end < bytes_min)
@@ -232,7 +240,8 @@ static bool renew_notes(struct ary_key_index_builder *builder,
 						    .number = i};
 		ary_filename_key_index(file->name, note->name);
 		const struct ary_key_index_note *old = find_note(builder, note->name);
-		if (old != NULL && old->slot == note->slot && old->end == note->end) {
+		if (old != NULL && old->slot == note->slot && old->end == note->end &&
+		    ary_key_index_hash(ary_bytes_of(file->name)) != suspect) {
 			note->is_known = old->is_known;
 			note->done = old->done;
 		}
@@ -368,7 +377,7 @@ static bool build_tables(struct pass *pass, struct ary_key_index_note *note)
 	struct ary_history_files *files = pass->files;
 	const struct ary_history_source *file = &files->files[note->number];
 	struct ary_error err = {.status = ARY_OK};
-	while (note->is_known && lacks_table(pass->store, file, &note->done) &&
+	while (note->is_known && lacks_table(pass->store, file, note->done.count) &&
 	       ary_history_files_pin(files, note->number, NULL) == ARY_OK) {
 		/* If the file was removed meanwhile, `lines.end` is 0, and there is nothing to
 		 * build. */

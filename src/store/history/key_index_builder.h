@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+struct ary_history_source;
 struct ary_pacer;
 struct ary_store;
 
@@ -25,6 +26,12 @@ typedef bool (*ary_key_index_yield)(struct ary_store *store);
 
 /* Whether the store is large enough to need a key index. Threads: any. */
 bool ary_key_index_builder_is_needed(struct ary_store *store);
+
+/* Reports that a query has found COUNT tables in the key index of FILE. If those are too few, the
+ * key index may be damaged, and the next pass reads it again. A pass does that only for the file
+ * that was reported last. Threads: any. */
+void ary_key_index_builder_report(struct ary_store *store, const struct ary_history_source *file,
+				  size_t count);
 
 /* Makes one pass over all files, and builds the missing tables at the rate that PACER allows. Ends
  * early if PACER is stopped. Also ends after a table if SHOULD_YIELD, which may be NULL, says so.

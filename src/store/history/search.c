@@ -7,15 +7,18 @@
 #include "base/number.h"
 #include "store/core/state.h"
 #include "store/history/key_index.h"
+#include "store/history/key_index_builder.h"
 
 /* Makes file NUMBER of FILES readable until `unpin`, and opens its key index. */
 static enum ary_status pin(struct ary_history_files *files, size_t number,
 			   struct ary_key_index *key_index, struct ary_error *err)
 {
 	enum ary_status status = ary_history_files_pin(files, number, err);
-	if (status == ARY_OK)
-		ary_key_index_open(files->store, &files->files[number].lines, key_index);
-	return status;
+	if (status != ARY_OK)
+		return status;
+	ary_key_index_open(files->store, &files->files[number].lines, key_index);
+	ary_key_index_builder_report(files->store, &files->files[number], key_index->count);
+	return ARY_OK;
 }
 
 static void unpin(struct ary_history_files *files, size_t number, struct ary_key_index *key_index)

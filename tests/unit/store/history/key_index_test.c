@@ -21,8 +21,10 @@
 #include "lib/test.h"
 #include "log/filename.h"
 #include "store/compaction/compactor.h"
+#include "store/core/rate_limit.h"
 #include "store/history/history.h"
 #include "store/history/key_index.h"
+#include "store/history/key_index_builder.h"
 #include "store/history/sources.h"
 
 enum { KEYS = 10, RUNS = 100, CHECKS = 15, OLDER_MAX = 8 };
@@ -328,6 +330,16 @@ TEST(tables_change_no_answer)
 	assert_true(tables > RUNS / one_in() && spoiled > 0);
 }
 
+static void write_three_keys(void)
+{
+	for (int i = 0; i < 100; i++) {
+		struct ary_write write = {.op = ARY_WRITE_SET,
+					  .key = ary_bytes_of(names[i % 3]),
+					  .value = ary_bytes_of(names[i % KEYS])};
+		assert_int_equal(ary_store_write(store, &write), ARY_OK);
+	}
+}
+
 /* A reader that searches all lines would find the damage. */
 TEST(only_the_lines_of_the_key_are_read)
 {
@@ -339,12 +351,7 @@ TEST(only_the_lines_of_the_key_are_read)
 
 	options.rotate_bytes = 1 << 20;
 	open_store();
-	for (int i = 0; i < 100; i++) {
-		struct ary_write write = {.op = ARY_WRITE_SET,
-					  .key = ary_bytes_of(names[i % 3]),
-					  .value = ary_bytes_of(names[i % KEYS])};
-		assert_int_equal(ary_store_write(store, &write), ARY_OK);
-	}
+	write_three_keys();
 	assert_true(await_tables() > 3);
 	/* The compaction thread would find the damage, and make the tables anew. */
 	ary_compactor_stop(store);
@@ -368,4 +375,36 @@ TEST(only_the_lines_of_the_key_are_read)
 	line[10] ^= 1;
 	assert_int_equal(ary_compactor_start(store, NULL), ARY_OK);
 	assert_int_equal(ary_store_close(store, &err), ARY_OK);
+}
+
+TEST(tables_that_a_query_misses_are_built_again)
+{
+	struct ary_key_index_builder builder = {.count = 0};
+	struct ary_pacer pacer = {.due_ns = 0};
+	char name[ARY_FILENAME_BYTES], path[2 * ARY_FILENAME_BYTES];
+
+	choices.state = 1;
+	open_store();
+	write_three_keys();
+	ary_compactor_stop(store);
+	ary_pacer_init(&pacer);
+	(void)ary_key_index_builder_run(&builder, store, &pacer, NULL);
+	ary_filename_key_index("0.log", name);
+	snprintf(path, sizeof(path), SIM_ARCHIVE "%s", name);
+	size_t whole_bytes = sim_disk_find(&sim.disk, path).bytes->size;
+	for (int is_cut = 0; is_cut < 2; is_cut++) {
+		struct ary_buf *bytes = sim_disk_find(&sim.disk, path).bytes;
+
+		if (is_cut)
+			bytes->size /= 2;
+		else
+			bytes->data[0] ^= 1;
+		check_history();
+		assert_true(ary_key_index_builder_run(&builder, store, &pacer, NULL) > 0);
+		assert_int_equal(sim_disk_find(&sim.disk, path).bytes->size, whole_bytes);
+	}
+	ary_key_index_builder_release(&builder);
+	ary_pacer_release(&pacer);
+	assert_int_equal(ary_compactor_start(store, NULL), ARY_OK);
+	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
 }
