@@ -161,6 +161,7 @@ static enum ary_status read_option(struct parser *parser, const char *word, stru
 	/* The last one would win, and the user would believe that both prefixes are deleted. */
 	if (parser->given[at] && at == ARY_OPTION_prefix && parser->command == ARY_FOR_RM)
 		return ary_fail(err, ARY_INVALID, "rm takes one --prefix; run it once for each");
+	parser->config->is_repeated[at] = parser->given[at];
 	parser->given[at] = true;
 	return assign(&options[at], flag, value, parser->config, err);
 }

@@ -127,7 +127,8 @@ struct ary_config {
 #include "app/options/config.def"
 #undef OPTION
 	bool is_set[ARY_OPTION_COUNT]; /* the option was set by a flag or environment variable */
-	char *variables[ARY_OPTION_COUNT]; /* the value of each variable in use; owned */
+	bool is_repeated[ARY_OPTION_COUNT]; /* the flag was given again; its last value counts */
+	char *variables[ARY_OPTION_COUNT];  /* the value of each variable in use; owned */
 	/* --help or -h was given. The rest of the command line is then not parsed, and neither
 	 * environment variables nor defaults are applied. */
 	bool help;

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/diag.h"
 #include "base/hash.h"
 #include "base/number.h"
 #include "env/input.h"
@@ -133,6 +134,30 @@ static enum ary_status check_loopback(const struct ary_peers_options *peers, str
 	return ARY_OK;
 }
 
+/* ---- All options ---- */
+
+static void warn_ignored(size_t option, const char *hint)
+{
+	size_t count;
+
+	ary_diag(ARY_DIAG_WARN, "option_ignored", "name=--%s hint=\"%s\"",
+		 ary_options(&count)[option].flag, hint);
+}
+
+void ary_cluster_options_warn(const struct ary_config *config)
+{
+	static const size_t options[] = {ARY_OPTION_peer_address, ARY_OPTION_peer_key,
+					 ARY_OPTION_peer_key_also};
+
+	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
+		if (config->is_set[options[i]] && *config->peers == '\0')
+			warn_ignored(options[i], "without --peers, this server is in no cluster");
+		else if (config->is_repeated[options[i]])
+			warn_ignored(options[i],
+				     "the flag is repeated, and only the last one counts");
+	}
+}
+
 #ifdef ARY_HAS_CLUSTER
 static const bool HAS_CLUSTER = true;
 #else
@@ -177,7 +202,11 @@ enum ary_status ary_cluster_options_read(const struct ary_config *config,
 		status = peers->keys.has_key
 				 ? read_key("--peer-key", config->peer_key, &peers->keys.key, err)
 				 : check_loopback(peers, err);
-	if (status == ARY_OK)
-		*out = options;
-	return status;
+	if (status != ARY_OK)
+		return status;
+	if (peers->keys.has_key && peers->keys.has_also &&
+	    memcmp(peers->keys.key.bytes, peers->keys.also.bytes, ARY_LINK_KEY_BYTES) == 0)
+		warn_ignored(ARY_OPTION_peer_key_also, "the file has the same key as --peer-key");
+	*out = options;
+	return ARY_OK;
 }

@@ -8,6 +8,9 @@
 #include "app/options/config.h"
 #include "cluster/cluster.h"
 
+/* Logs a warning if a peer address or key is given without --peers, or more than once. */
+void ary_cluster_options_warn(const struct ary_config *config);
+
 /* Fills OUT from --peers and the --peer-* options. The caller still has to set `env`, `version` and
  * the callbacks. Fails with INVALID; the text of ERR names the option and says what is wrong. */
 ARY_MUST_CHECK enum ary_status ary_cluster_options_read(const struct ary_config *config,

@@ -579,6 +579,7 @@ enum ary_exit ary_cmd_serve(const struct ary_config *config)
 
 	ary_diag_set_clock(format_time);
 	ary_ignored_variables_warn(config);
+	ary_cluster_options_warn(config);
 	if (ary_exposure_check(&own, &err) != ARY_OK ||
 	    ary_cache_options_apply(&own, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_USAGE, "%s", err.text);

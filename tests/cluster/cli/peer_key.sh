@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: by the manual's steps, a cluster gets its first peer key and then another, node by node
 # and under writes. A node may be killed or join between the steps. At the end the old key is
-# refused.
+# refused. A key that has no effect gets a warning.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -40,6 +40,13 @@ expect 2 serve --dir "$work/x" --peers "$peers" --peer-address "$host:7071" \
 	--peer-key-also /dev/null
 complained 'peer-key-also /dev/null: the file must have'
 
+for flag in --peer-address --peer-key --peer-key-also; do
+	expect 2 serve --dir "$work/x" --tls-cert missing $flag "$old"
+	complained "event=option_ignored name=$flag hint=.without --peers"
+	expect 2 serve --dir "$work/x" --tls-cert missing --peers "$peers" $flag "$old" $flag "$new"
+	complained "event=option_ignored name=$flag hint=.*only the last one"
+done
+
 start_all
 await_health
 for n in 1 2 3; do restart TERM $n --peer-key-also "$old"; done
@@ -56,8 +63,12 @@ stop KILL 4
 for n in 1 2 3; do restart TERM $n --peer-key "$new"; done
 check "no write is lost" wait_for has_all "$url1"
 
+check "the manual's steps cause no warning" [ "$(grep -c option_ignored "$work/log3")" -eq 0 ]
+
 stop TERM 3
-start 3 --peer-key "$old"
+cp "$old" "$work/same.key"
+start 3 --peer-key "$old" --peer-key-also "$work/same.key"
+check "two equal keys do" wait_for grep -q 'option_ignored.*the same key' "$work/log3"
 check "the old key is refused" wait_for grep -q 'event=peer_refused.*from 127\.' "$work/log1"
 check "its node cannot read" [ "$(curl -s -o /dev/null -w '%{http_code}' "$url3/keys/k1")" = 503 ]
 finish
