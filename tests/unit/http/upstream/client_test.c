@@ -11,6 +11,9 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
 
 #include "api/proxy/identity.h"
 #include "env/env.h"
@@ -30,6 +33,7 @@ struct scene {
 	struct stub_reply reply;
 	unsigned closes_from; /* request number from which there is no reply; 0: there always is */
 	bool closes_reused;   /* only the first request of each connection gets a reply */
+	unsigned connections;
 	char head[STUB_HEAD_BYTES];
 	char body[100]; /* its beginning */
 };
@@ -39,6 +43,7 @@ static void answer(void *context, const struct stub_request *request, struct stu
 	struct scene *scene = context;
 
 	*reply = scene->reply;
+	scene->connections += request->on_connection == 1;
 	if ((scene->closes_from > 0 && request->number >= scene->closes_from) ||
 	    (scene->closes_reused && request->on_connection > 1))
 		*reply = (struct stub_reply){.closes = true};
@@ -404,4 +409,34 @@ TEST(a_name_is_looked_up_again_if_another_store_answers)
 		ary_thread_sleep(100);
 	}
 	end(&scene);
+}
+
+static atomic_int skipped_seconds;
+
+/* Replaces the clocks of the C library, by which libcurl finds the age of a connection. */
+int clock_gettime(clockid_t clock, struct timespec *out)
+{
+	int result = (int)syscall(SYS_clock_gettime, clock, out);
+
+	if (result == 0)
+		out->tv_sec += atomic_load(&skipped_seconds);
+	return result;
+}
+
+/* Each step is too short for the connection to count as idle. */
+TEST(a_busy_connection_is_renewed_after_five_minutes)
+{
+	enum { STEP_SECONDS = 5 };
+	struct scene scene;
+
+	begin(&scene);
+	stub_respond(&scene.reply, "200 OK", "", "");
+	for (int seconds = 0; seconds <= 310; seconds += STEP_SECONDS) {
+		ask(&scene, ARY_PUT, "1", ARY_OK);
+		assert_true(scene.connections == 1 || seconds > 200);
+		atomic_fetch_add(&skipped_seconds, STEP_SECONDS);
+	}
+	assert_int_equal(scene.connections, 2);
+	end(&scene);
+	atomic_store(&skipped_seconds, 0);
 }
