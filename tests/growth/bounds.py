@@ -14,9 +14,10 @@ SLACK_INSTRUCTIONS, SLACK_FILES = 100000, 4
 TIMER_INSTRUCTIONS_PER_SECOND = 32000
 
 
-def find_excess(small, large, scale, instructions_bound, files_bound):
-    """SMALL and LARGE are the Costs of one job. Returns a text for each bound that is exceeded."""
-    slack = scale * (SLACK_INSTRUCTIONS + TIMER_INSTRUCTIONS_PER_SECOND * large.seconds)
+def find_excess(small, large, scale, timers, instructions_bound, files_bound):
+    """SMALL and LARGE are the Costs of one job. TIMERS multiplies the slack for timers. Returns a
+    text for each bound that is exceeded."""
+    slack = scale * (SLACK_INSTRUCTIONS + timers * TIMER_INSTRUCTIONS_PER_SECOND * large.seconds)
     findings = [f"{name}: {small.instructions[name]} instructions became {count}"
                 for name, count in large.instructions.most_common()
                 if count > instructions_bound * small.instructions[name] + slack]

@@ -74,11 +74,16 @@ class CountingSite(Site):
 class Counted(Node):
     """A server that is filled at full speed, and then restarted under callgrind."""
 
-    def __init__(self, site, *options):
-        super().__init__(site, "counted", options)
+    def __init__(self, site, *options, name="counted", role=()):
+        super().__init__(site, name, options)
         site.nodes.append(self)
+        self.role = role  # options that stay when a test replaces `options`
+        self.is_settled = lambda: True  # whether other nodes have ended their part of a job
         self.dumps = 0
         self.begun = 0  # no count that is still to be taken is older
+
+    def start(self):
+        return super().start(*self.role)
 
     def thread_states(self):
         """Each thread's state, and how often it has left the processor."""
@@ -101,6 +106,7 @@ class Counted(Node):
 
     def take_cost(self):
         """Returns the cost since the last call."""
+        wait_for(f"{self.name} is settled", self.is_settled)
         self.wait_until_idle()
         begun, self.begun = self.begun, time.monotonic()
         self.ask("GET", "/livez").expect(200)

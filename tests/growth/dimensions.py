@@ -15,6 +15,7 @@ from bounds import LEVEL, LINEAR, TIMES, find_excess
 from counted import Counted, CountingSite
 from lives import NO_AUTOMATIC_COMPACTION, SMALL_SEGMENTS, UNMAPPED
 from nodes import ADMIN, json_lines, token_line
+from topologies import ELECTION
 from traffic import SEGMENT_BYTES, begin, expect_value, put, read_until
 
 # How each job may grow: its instructions, and its opened files. All other jobs must stay level.
@@ -29,10 +30,15 @@ COMMON = (*UNMAPPED, "--gather-us-max", "0", "--shutdown-timeout-ms", "10m")
 # By default, the size of a store decides whether it gets a hint file.
 OPTIONS = (*COMMON, "--checkpoint-bytes-min", "1T")
 WITH_HINT_FILE = (*COMMON, "--checkpoint-bytes-min", "1")
+# Heartbeats are counted, so they are rare. But a node that starts waits for the next one.
+CLUSTER = (*ELECTION, "--peer-heartbeat-ms", "200", *NO_AUTOMATIC_COMPACTION)
+KEYS_PER_SEGMENT = 5
 PREFIXES_MAX = 1000
 # A segment or an archive file gets a key index from 1 MiB on. Two such values are enough.
 HALF_MIB = b"x" * 530000
 RADIX_LINES = 512
+# From 8 MiB of log on, a start uses a second thread. Both sizes of a cluster stay below that.
+CLUSTER_SCALE_MAX = 2
 
 
 def post(node, changes):
@@ -53,6 +59,23 @@ def add_ballast(node):
     post(node, [{"cmd": "Set", "key": f"ballast/{i}", "value": ""} for i in range(RADIX_LINES)] * 2)
     for key in "abab":
         node.ask("PUT", "/keys/ballast/" + key, HALF_MIB).expect(200, 201, 204)
+
+
+def add_keys(node, size):
+    """Each key has a prefix of its own, and an older version."""
+    post(node, [{"cmd": "Set", "key": f"{i:08}/key", "value": "1"} for i in range(size)] * 2)
+
+
+def add_segments(node, size):
+    """Each segment has one value, and half of them are replaced."""
+    add_ballast(node)
+    node.stop()
+    node.options = (*OPTIONS, *SMALL_SEGMENTS)
+    node.serve().wait_until_ready()
+    for i in range(size):
+        node.ask("PUT", f"/keys/{i // 2:08}", b"x" * SEGMENT_BYTES).expect(200, 201, 204)
+    assert node.ask("GET", "/stats").json()["logs"] >= size
+    node.options = OPTIONS
 
 
 def count_both_starts(node):
@@ -108,10 +131,9 @@ def count_service(node, token=ADMIN):
 
 
 def keys(site, size):
-    """Each key has a prefix of its own, and an older version."""
     node = Counted(site, *OPTIONS, *NO_AUTOMATIC_COMPACTION).serve()
     add_ballast(node)
-    post(node, [{"cmd": "Set", "key": f"{i:08}/key", "value": "1"} for i in range(size)] * 2)
+    add_keys(node, size)
     count_both_starts(node)
     with node.count("list of prefixes"):
         for _ in range(REQUESTS):
@@ -135,18 +157,49 @@ def large_values(site, size):
 
 
 def segments(site, size):
-    """Each segment has one value, and half of them are replaced."""
     node = Counted(site, *OPTIONS).serve()
-    add_ballast(node)
-    node.stop()
-    node.options = (*OPTIONS, *SMALL_SEGMENTS)
-    node.serve()
-    for i in range(size):
-        node.ask("PUT", f"/keys/{i // 2:08}", b"x" * SEGMENT_BYTES).expect(200, 201, 204)
-    assert node.ask("GET", "/stats").json()["logs"] >= size
-    node.options = OPTIONS
+    add_segments(node, size)
     count_both_starts(node)
     count_service(node)
+
+
+def start_cluster(site, size):
+    """Returns a leader and a read replica. The only voter needs no timeout to win its election,
+    and the replica runs the code of a follower. Keys and Raft entries grow with the segments."""
+    peers = [site.next_address() for _ in range(2)]
+    leader, replica = (
+        Counted(site, *OPTIONS, name=name, role=(
+            "--peers", ",".join(peers[:i + 1]), "--peer-address", peers[i], *CLUSTER))
+        for i, name in enumerate(["leader", "replica"]))
+    add_keys(leader.serve().wait_until_ready(), KEYS_PER_SEGMENT * size)
+    add_segments(leader, size)
+    leader.stop()
+    leader.serve().wait_until_ready()
+    replica.start().wait_for_event("listening")
+    site.run("cluster", "add", peers[1], "--copy", "--server", leader.admin_url)
+    replica.wait_for_event("serving").wait_until_ready()
+    assert replica.ask("GET", "/stats").json()["logs"] >= size
+    return leader, replica
+
+
+def count_member(node, replica):
+    def has_replicated():
+        """A linearizable read waits until the replica has applied all writes."""
+        return replica.ask("GET", "/keys/none").expect(404, 503).status == 404
+
+    node.stop()
+    node.count_start()
+    node.is_settled = has_replicated
+    count_service(node)
+
+
+def leader_segments(site, size):
+    count_member(*start_cluster(site, size))
+
+
+def replica_segments(site, size):
+    _, replica = start_cluster(site, size)
+    count_member(replica, replica)
 
 
 def archive_files(site, size):
@@ -248,7 +301,9 @@ def backups(site, size):
 
 # The smaller size of each dimension.
 SIZES = {keys: 1000, large_values: 600, segments: 80, archive_files: 30, prefixes: 100,
-         tokens: 200, watchers: 30, backups: 40}
+         tokens: 200, watchers: 30, backups: 40, leader_segments: 80, replica_segments: 80}
+# The dimensions whose timers cost more, in units of TIMER_INSTRUCTIONS_PER_SECOND.
+TIMERS = {leader_segments: 3, replica_segments: 3}
 
 
 def measure(dimension, size, program, host, folder):
@@ -266,7 +321,10 @@ def compare(dimension, scale, *where):
     """Returns a verdict for each job."""
     if dimension is prefixes:
         scale = min(scale, PREFIXES_MAX // TIMES // SIZES[prefixes])
+    if dimension in (leader_segments, replica_segments):
+        scale = min(scale, CLUSTER_SCALE_MAX)
     size = SIZES[dimension] * scale
+    timers = TIMERS.get(dimension, 1)
     name = f"{size} and {size * TIMES} {dimension.__name__}"
     try:
         small, large = (measure(dimension, one, *where) for one in (size, size * TIMES))
@@ -276,7 +334,8 @@ def compare(dimension, scale, *where):
     return [judge(f"{name}, {job}: {small[job].instructions.total()} and "
                   f"{large[job].instructions.total()} instructions, {small[job].opened_files} and "
                   f"{large[job].opened_files} opened files",
-                  find_excess(small[job], large[job], scale, *BOUNDS.get(job, (LEVEL, LEVEL))))
+                  find_excess(small[job], large[job], scale, timers,
+                              *BOUNDS.get(job, (LEVEL, LEVEL))))
             for job in small]
 
 

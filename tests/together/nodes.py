@@ -160,14 +160,14 @@ class Node:
         self.env = {}  # besides the variables of the site
         self.client = Client(site.port, site.host, PATIENCE_SECONDS)
 
-    def start(self):
+    def start(self, *more_options):
         """Returns when the store is open."""
         self.client.close()
         with open(self.dir + ".messages", "wb") as messages:
             self.process = subprocess.Popen(
                 [self.site.program, "serve", "--dir", self.dir, "--listen", self.address,
                  "--tokens", self.site.tokens, "--threads", "1", "--idle-timeout-ms", "1h",
-                 *USER_RATES, *self.options],
+                 *USER_RATES, *self.options, *more_options],
                 env={**self.site.env, **self.env}, stdin=subprocess.DEVNULL, stderr=messages)
         return self
 
