@@ -17,7 +17,9 @@
  * A suspended connection does not end when its client disconnects. A held connection may end. Its
  * waiter is then orphaned (ARY_WAITER_ORPHANED), and must live until the reply is ready. This also
  * applies to a request that was held first and suspended later.
- * Threads: the loop's, except for ary_waiters_wake. */
+ * Threads: the loop's, except for ary_waiters_wake.
+ * Limits: in each turn that resumes a connection, libmicrohttpd walks over all suspended
+ * connections of the loop, such as long polls. */
 #ifndef ARY_HTTP_SUSPEND_H
 #define ARY_HTTP_SUSPEND_H
 

@@ -70,6 +70,12 @@ class CountingSite(Site):
             self.run(*words)
         self.costs[job] = read_cost(self.counts, begun)
 
+    def ignore_functions(self, *prefixes):
+        """In the jobs counted so far. A function without a symbol has its address as its name."""
+        for cost in self.costs.values():
+            for name in [name for name in cost.instructions if name.startswith(prefixes)]:
+                del cost.instructions[name]
+
 
 class Counted(Node):
     """A server that is filled at full speed, and then restarted under callgrind."""

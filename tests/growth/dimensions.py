@@ -6,9 +6,11 @@ runs with two sizes. Each job is one test."""
 import contextlib
 import json
 import pathlib
+import select
 import shutil
 import sys
 import tempfile
+import time
 import traceback
 
 from bounds import LEVEL, LINEAR, TIMES, find_excess
@@ -33,12 +35,28 @@ WITH_HINT_FILE = (*COMMON, "--checkpoint-bytes-min", "1")
 # Heartbeats are counted, so they are rare. But a node that starts waits for the next one.
 CLUSTER = (*ELECTION, "--peer-heartbeat-ms", "200", *NO_AUTOMATIC_COMPACTION)
 KEYS_PER_SEGMENT = 5
+# The server ends a long poll after this time at the latest.
+LONG_POLL_SECONDS = 50
 PREFIXES_MAX = 1000
 # A segment or an archive file gets a key index from 1 MiB on. Two such values are enough.
 HALF_MIB = b"x" * 530000
 RADIX_LINES = 512
 # From 8 MiB of log on, a start uses a second thread. Both sizes of a cluster stay below that.
 CLUSTER_SCALE_MAX = 2
+
+
+class HostTooSlow(Exception):
+    """A timeout of the server may have fallen into a job, so the counts prove nothing."""
+
+
+@contextlib.contextmanager
+def within(seconds):
+    end = time.monotonic() + seconds
+    try:
+        yield
+    finally:
+        if time.monotonic() >= end:
+            raise HostTooSlow(f"the jobs took more than {seconds} seconds")
 
 
 def post(node, changes):
@@ -279,6 +297,41 @@ def watchers(site, size):
         count_service(node)
 
 
+def long_polls(site, size):
+    """Each user waits for a common key, for an own key, and for a change below an own prefix."""
+    def poll(target):
+        return stack.enter_context(
+            begin(node, "GET", target, [("Prefer", f"wait={LONG_POLL_SECONDS}")]))
+
+    node = Counted(site, *OPTIONS, "--connections-max", str(4 * size + REQUESTS))
+    node.count_start()
+    with within(LONG_POLL_SECONDS), contextlib.ExitStack() as stack:
+        # Not counted, because the speed of the host decides how many share a turn of the loop.
+        common = [poll("/keys/common") for _ in range(size)]
+        own = [poll(f"/keys/{i:08}") for i in range(size + REQUESTS)]
+        feeds = [poll(f"/changes?after=now&prefix={i:08}/") for i in range(size)]
+        for connection in feeds:
+            read_until(connection, b"\r\n\r\n")
+        count_requests(node)
+        with node.count("put for one watcher"):
+            for i in range(REQUESTS):
+                put(node, f"{i:08}", "changed")
+                read_until(own.pop(0), b"changed")
+        with node.count("put for all watchers"):
+            put(node, "common", "changed")
+            for connection in common:
+                read_until(connection, b"changed")
+        responses = select.poll()
+        for connection in own + feeds:
+            responses.register(connection, select.POLLIN)
+        assert not responses.poll(0), "a long poll has ended before the stop"
+        node.count_stop()
+    # To resume a connection, libmicrohttpd walks over all that are suspended: see http/suspend.h.
+    site.ignore_functions("0x", "resume_suspended_connections")
+    # The cost of a call is bounded, but the speed of the host decides the number of calls.
+    site.ignore_functions("ary_timer_wheel_wait_ms")
+
+
 def backups(site, size):
     """The folder has a full backup for each day. They are copies of one."""
     site.control_clock()
@@ -301,9 +354,10 @@ def backups(site, size):
 
 # The smaller size of each dimension.
 SIZES = {keys: 1000, large_values: 600, segments: 80, archive_files: 30, prefixes: 100,
-         tokens: 200, watchers: 30, backups: 40, leader_segments: 80, replica_segments: 80}
+         tokens: 200, watchers: 30, backups: 40, leader_segments: 80, replica_segments: 80,
+         long_polls: 50}
 # The dimensions whose timers cost more, in units of TIMER_INSTRUCTIONS_PER_SECOND.
-TIMERS = {leader_segments: 3, replica_segments: 3}
+TIMERS = {leader_segments: 3, replica_segments: 3, long_polls: 3}
 
 
 def measure(dimension, size, program, host, folder):
@@ -328,6 +382,9 @@ def compare(dimension, scale, *where):
     name = f"{size} and {size * TIMES} {dimension.__name__}"
     try:
         small, large = (measure(dimension, one, *where) for one in (size, size * TIMES))
+    except HostTooSlow as error:
+        print(f"skipped {name}: {error}", flush=True)
+        return []
     except (AssertionError, OSError) as error:
         traceback.print_exc(file=sys.stdout)
         return [judge(name, [str(error)])]
