@@ -32,6 +32,8 @@ COMMON = (*UNMAPPED, "--gather-us-max", "0", "--shutdown-timeout-ms", "10m")
 # By default, the size of a store decides whether it gets a hint file.
 OPTIONS = (*COMMON, "--checkpoint-bytes-min", "1T")
 WITH_HINT_FILE = (*COMMON, "--checkpoint-bytes-min", "1")
+# By default, a cache syncs on a timer.
+CACHE = ("--cache-bytes", "2GiB", "--durability", "always")
 # Heartbeats are counted, so they are rare. But a node that starts waits for the next one.
 CLUSTER = (*ELECTION, "--peer-heartbeat-ms", "200", *NO_AUTOMATIC_COMPACTION)
 KEYS_PER_SEGMENT = 5
@@ -178,6 +180,15 @@ def segments(site, size):
     node = Counted(site, *OPTIONS).serve()
     add_segments(node, size)
     count_both_starts(node)
+    count_service(node)
+
+
+def cache_segments(site, size):
+    """The cache is far from full, so it neither evicts nor compacts by itself."""
+    node = Counted(site, *OPTIONS, role=CACHE).serve()
+    add_segments(node, size)
+    node.stop()
+    node.count_start()
     count_service(node)
 
 
@@ -355,7 +366,7 @@ def backups(site, size):
 # The smaller size of each dimension.
 SIZES = {keys: 1000, large_values: 600, segments: 80, archive_files: 30, prefixes: 100,
          tokens: 200, watchers: 30, backups: 40, leader_segments: 80, replica_segments: 80,
-         long_polls: 50}
+         long_polls: 50, cache_segments: 80}
 # The dimensions whose timers cost more, in units of TIMER_INSTRUCTIONS_PER_SECOND.
 TIMERS = {leader_segments: 3, replica_segments: 3, long_polls: 3}
 
