@@ -139,6 +139,9 @@ struct ary_cluster_state {
 /* Fills OUT with the state of the cluster, as this node sees it. Threads: any. */
 void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state *out);
 
+/* Whether the disk of the node that has reported STATE is full. */
+bool ary_cluster_has_full_disk(const struct ary_cluster_state *state);
+
 /* Leadership transfer for a shutdown: if this node is the leader, lets its followers catch up, and
  * then makes another voter the leader. Waits at most TIMEOUT_MS for the new leader. */
 void ary_cluster_transfer_leadership(struct ary_cluster *cluster, uint64_t timeout_ms);

@@ -122,7 +122,39 @@ static bool is_only_a_read(const struct ary_write *write)
 	return write == NULL;
 }
 
-static void finalize(struct ary_forward *forward);
+static uint64_t leader_timeout_ms(const struct ary_forwards *forwards)
+{
+	return TIMEOUT_ELECTIONS * forwards->cluster->options.election_ms;
+}
+
+static void fail_unavailable(struct ary_forward *forward)
+{
+	fail(forward, ARY_NOT_LEADER, ary_cluster_unavailable_reason(forward->forwards->cluster));
+}
+
+/* Queues FORWARD, which has stored nothing, for the next leader.
+ * The writes of an upload, and writes with `is_bounded` (such as an import's), fail with BUSY
+ * instead. Their client may have sent later writes, which a retry would reorder. */
+static void retry(struct ary_forward *forward)
+{
+	struct ary_forwards *forwards = forward->forwards;
+
+	if (forward->write->upload != NULL || forward->write->is_bounded) {
+		fail(forward, ARY_BUSY, "the leader has changed; nothing was stored");
+		return;
+	}
+	/* A late retry could overwrite what was written long after its client has left. */
+	bool is_late = now_ms(forwards) >=
+		       forward->begun_ms + leader_timeout_ms(forwards) + REPLY_TIMEOUT_MS;
+	/* A failed node empties the queue once, under this lock, and gets no more ticks. */
+	ary_mutex_lock(&forwards->lock);
+	bool is_queued = !is_late && !atomic_load(&forwards->cluster->is_broken);
+	if (is_queued)
+		TAILQ_INSERT_HEAD(&forwards->waiting, forward, link);
+	ary_mutex_unlock(&forwards->lock);
+	if (!is_queued)
+		fail_unavailable(forward);
+}
 
 static void end_confirmation(struct ary_read *read)
 {
@@ -130,18 +162,15 @@ static void end_confirmation(struct ary_read *read)
 	struct ary_view view;
 
 	ary_cluster_view(forward->forwards->cluster, &view);
-	if (read->status == ARY_OK && view.term == forward->term) {
+	if (read->status != ARY_OK)
+		fail_unavailable(forward);
+	else if (view.term != forward->term)
+		retry(forward);
+	else
 		finish(forward);
-		return;
-	}
-	forward->write->status = ARY_NOT_LEADER;
-	finalize(forward);
 }
 
-/* Handles the result of the write in FORWARD. If the write was refused because the node that got it
- * is no longer the leader, it is queued again for the next leader.
- * The writes of an upload, and writes with `is_bounded` (such as an import's), fail with BUSY
- * instead. Their client may have sent later writes, which a retry would reorder. */
+/* Handles the result of the write in FORWARD. */
 static void finalize(struct ary_forward *forward)
 {
 	struct ary_forwards *forwards = forward->forwards;
@@ -155,12 +184,8 @@ static void finalize(struct ary_forward *forward)
 		ary_read_index_begin(&forwards->cluster->read_index, &forward->confirmation);
 	} else if (write->status != ARY_NOT_LEADER && write->status != ARY_CANCELLED) {
 		finish(forward);
-	} else if (write->upload != NULL || write->is_bounded) {
-		fail(forward, ARY_BUSY, "the leader has changed; nothing was stored");
 	} else {
-		ary_mutex_lock(&forwards->lock);
-		TAILQ_INSERT_HEAD(&forwards->waiting, forward, link);
-		ary_mutex_unlock(&forwards->lock);
+		retry(forward);
 	}
 }
 
@@ -384,7 +409,7 @@ void ary_forwards_peer_lost(struct ary_forwards *forwards, size_t peer)
  * another write. */
 static void expire_waiting(struct ary_forwards *forwards, uint64_t now_ms)
 {
-	uint64_t timeout_ms = TIMEOUT_ELECTIONS * forwards->cluster->options.election_ms;
+	uint64_t timeout_ms = leader_timeout_ms(forwards);
 	struct ary_forward_list late = TAILQ_HEAD_INITIALIZER(late);
 	struct ary_forward *forward, *next;
 
@@ -474,8 +499,6 @@ bool ary_forwards_handle_result(struct ary_forwards *forwards, size_t peer, stru
 	/* Do not resend a refused write at once; the next tick does that. */
 	if (!is_refused)
 		pump(forwards);
-	if (atomic_load(&forwards->cluster->is_broken))
-		ary_forwards_tick(forwards, UINT64_MAX);
 	return true;
 }
 

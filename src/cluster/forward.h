@@ -8,6 +8,7 @@
  *
  * A write that changes nothing, such as a failed compare-and-swap, is a read, and a deposed leader
  * could decide it by outdated values. So its result waits until ReadIndex has confirmed the term.
+ * If ReadIndex times out, the write fails with NOT_LEADER, as a read does.
  *
  * Threads: any. Memory: the writes in progress, and the uploads that peers have forwarded. */
 #ifndef ARY_CLUSTER_FORWARD_H

@@ -286,6 +286,11 @@ void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state 
 			i == out->self || ary_peers_is_connected(cluster->peers, member_peers[i]);
 }
 
+bool ary_cluster_has_full_disk(const struct ary_cluster_state *state)
+{
+	return state->self < state->count && state->members[state->self].is_full;
+}
+
 const char *ary_cluster_unavailable_reason(struct ary_cluster *cluster)
 {
 	struct ary_cluster_state state;
@@ -296,5 +301,7 @@ const char *ary_cluster_unavailable_reason(struct ary_cluster *cluster)
 	if (state.leader != SIZE_MAX && state.stall == ARY_STALL_NO_QUORUM)
 		return "no quorum acknowledges writes; check the nodes for full disks; nothing was "
 		       "stored";
+	if (state.leader != state.self && ary_cluster_has_full_disk(&state))
+		return "this node's disk is full; ask another node; nothing was stored";
 	return "no leader, or no quorum is connected; nothing was stored";
 }

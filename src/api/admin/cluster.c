@@ -135,11 +135,6 @@ static enum ary_status fail_with_nodes(const struct ary_cluster_state *state, co
 	return ary_fail(err, ARY_BUSY, "%s%s%s", text, size > 0 ? label : "", names);
 }
 
-static bool has_full_disk(const struct ary_cluster_state *state)
-{
-	return state->self < state->count && state->members[state->self].is_full;
-}
-
 /* BUSY if this node cannot accept a write now, or cannot answer a read in time. */
 static enum ary_status check_can_serve(const struct ary_cluster_state *state, struct ary_error *err)
 {
@@ -151,7 +146,7 @@ static enum ary_status check_can_serve(const struct ary_cluster_state *state, st
 				state->members[state->leader].address);
 	/* A follower with a full disk is not ready: it cannot store the next write, and its
 	 * linearizable reads would then time out. */
-	if (has_full_disk(state) && state->leader != state->self)
+	if (ary_cluster_has_full_disk(state) && state->leader != state->self)
 		return ary_fail(err, ARY_BUSY,
 				"this node's disk is full, so it replicates no more writes");
 	if (state->lag_ms > LAG_MS_MAX)
@@ -185,7 +180,7 @@ enum ary_status ary_admin_cluster_ready(struct ary_api *api, struct ary_error *e
 	if (state.leader == SIZE_MAX)
 		return fail_with_nodes(
 			&state,
-			has_full_disk(&state)
+			ary_cluster_has_full_disk(&state)
 				? "no leader, and this node cannot vote, because its disk is full"
 				: "no leader",
 			false, err);

@@ -11,6 +11,7 @@
 #include "api/message/route.h"
 #include "api/message/uri.h"
 #include "base/number.h"
+#include "cluster/cluster.h"
 #include "cluster/replica.h"
 #include "store/core/visibility.h"
 
@@ -102,15 +103,18 @@ bool ary_consistency_wait_again(struct ary_api *api, struct ary_call *call)
 enum ary_step ary_consistency_finish(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = ary_access_recheck(api, call);
+	struct ary_cluster_state state;
 	struct ary_error err;
 
 	call->awaits_read_index = false;
 	call->is_brief = call->is_second_read_index;
 	if (step != ARY_STEP_GO_ON || call->read.status == ARY_OK)
 		return step;
+	ary_cluster_describe(api->cluster, &state);
 	(void)ary_fail(&err, call->read.status,
-		       "this node cannot confirm that it has the latest writes; ?consistency=stale "
-		       "%s what it has",
+		       "this node cannot confirm that it has the latest writes%s; "
+		       "?consistency=stale %s what it has",
+		       ary_cluster_has_full_disk(&state) ? ", and its disk is full" : "",
 		       call->compaction.full ? "compacts" : "reads");
 	return ary_problem_respond_status(call, call->read.status, &err);
 }

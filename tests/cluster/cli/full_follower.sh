@@ -1,0 +1,88 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: a follower with a full disk cannot confirm the result of a write that changes nothing.
+# It answers 503, and never repeats the write. Such a write does not keep the node from reopening
+# or stopping.
+# Skipped (77) where nothing can be mounted.
+# Tier: tsan
+
+# shellcheck source=tests/lib/mounts.sh
+. "$(dirname "$0")/../../lib/mounts.sh"
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck disable=SC2154 # set by shell.sh and cluster.sh
+
+for number in 1 2 3; do
+	mkdir "$work/store$number"
+	mount -t tmpfs -o size=16m tmpfs "$work/store$number" || exit 1
+done
+# The full node fails at an election, so none may happen by chance.
+start_all --peer-election-ms 3000
+await_health
+know_roles
+
+# Prints how many writes the follower has forwarded.
+forwarded() {
+	curl -s "$follow_url/metrics" | sed -n 's/^aryavarth_cluster_forwarded_writes_total //p'
+}
+has_forwarded() {
+	[ "$(forwarded)" -ge "$1" ]
+}
+is_full() {
+	curl -s "$follow_url/readyz" | grep -q "this node's disk is full"
+}
+# begin METHOD KEY: sends a request to the follower in the background. The response goes to
+# $work/KEY.
+begin() {
+	curl -s -m 60 -X "$1" "$follow_url/keys/$2" >"$work/$2" &
+}
+
+cat /dev/zero >"$work/store$follower/filler" 2>/dev/null
+check "the follower finds its disk full" wait_for is_full
+check "the others go on" ask 201 -X PUT -d 1 "$lead_url/keys/missed"
+
+count=$(forwarded)
+begin GET missed
+reader=$!
+begin DELETE absent
+deleter=$!
+check "the delete is forwarded" wait_for has_forwarded $((count + 1))
+# The leader handles a node's writes in order, so the delete precedes these. Their replies must not
+# extend its timeout.
+check "the key is written" ask 201 -X PUT -d kept "$follow_url/keys/absent"
+is_answered() {
+	curl -s -X PUT -d 1 "$follow_url/keys/busy"
+	[ -s "$work/absent" ]
+}
+check "the delete is answered" wait_for is_answered
+wait "$reader" "$deleter"
+check "its answer names the cause" has absent '"status":503' 'disk is full.*nothing was stored'
+check "so does that of a read" has missed '"status":503' 'disk is full'
+check "the later value stays" ask 200 "$lead_url/keys/absent"
+
+count=$(forwarded)
+begin DELETE pending
+deleter=$!
+check "another delete is forwarded" wait_for has_forwarded $((count + 1))
+check "and the leader has decided it" ask 204 -X PUT -d 1 "$follow_url/keys/busy"
+cat /dev/zero >>"$work/store$follower/filler" 2>/dev/null
+check "the leader changes" wait_for change_members lead "$host:707$other" --server "$lead_url"
+check "the follower cannot store the term" \
+	wait_for grep -q event=cluster_failed "$work/log$follower"
+wait "$deleter"
+check "the pending delete is refused" has pending '"status":503'
+rm "$work/store$follower/filler"
+has_caught_up() {
+	find_url "$follower"
+	[ "$(curl -s -m 5 "$(url_of "$follower")/keys/absent")" = kept ]
+}
+wait_for has_caught_up || { fail "the follower reopens" && signal KILL "$follower"; }
+
+for number in 1 2 3; do
+	signal TERM "$number"
+	ends_cleanly "$number"
+	umount "$work/store$number"
+done
+finish
