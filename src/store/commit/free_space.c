@@ -13,6 +13,9 @@ static const uint64_t SPACE_AGE_NS_MAX = 50000000;
  * systems count written bytes late. */
 static const uint64_t UNCOUNTED_BYTES_MAX = UINT64_C(1) << 30;
 
+/* How much free space the estimate may miss on a nearly full disk. */
+static const uint64_t MISSED_BYTES_MAX = 64 << 10;
+
 /* Returns how much of FREE_BYTES writes may use. The rest is reserved for deletes and
  * compaction. */
 static uint64_t usable(const struct ary_store *store, uint64_t free_bytes)
@@ -27,7 +30,8 @@ static uint64_t usable(const struct ary_store *store, uint64_t free_bytes)
  * An exact count (ary_dir_space_exact) is slow. So the space is estimated: the last exact count,
  * less the bytes appended since. A new exact count is taken if the estimate leaves less than half
  * as much usable space as FREE_BYTES does. It is also taken if FREE_BYTES has room for one group,
- * but the estimate has not. */
+ * but the estimate has not. From there on the estimate must stay close to FREE_BYTES, because a
+ * follower replicates into the reserve, and stops when the estimate says that it is used up. */
 static uint64_t correct_space(struct ary_store *store, uint64_t free_bytes)
 {
 	struct ary_committer *committer = &store->committer;
@@ -40,7 +44,8 @@ static uint64_t correct_space(struct ary_store *store, uint64_t free_bytes)
 	uint64_t left = committer->space_exact_bytes;
 	left -= ary_min_u64(left, appended - committer->space_exact_at);
 	uint64_t usable_bytes = usable(store, free_bytes);
-	bool is_too_little = usable(store, left) < more && usable_bytes >= more;
+	bool is_too_little = usable(store, left) < more &&
+			     (usable_bytes >= more || free_bytes > left + MISSED_BYTES_MAX);
 	if (usable(store, left) >= usable_bytes / 2 && !is_too_little)
 		return ary_min_u64(left, free_bytes);
 	if (ary_dir_space_exact(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK)

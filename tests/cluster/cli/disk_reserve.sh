@@ -1,0 +1,55 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: nodes that start with less free space than the disk reserve still elect a leader and
+# replicate. So reads and backups work, and deletes and a compaction make room again.
+# Skipped (77) where nothing can be mounted.
+# Tier: tsan
+
+# shellcheck source=tests/lib/mounts.sh
+. "$(dirname "$0")/../../lib/mounts.sh"
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck disable=SC2154 # set by shell.sh and cluster.sh
+
+for number in 1 2 3; do
+	mkdir "$work/store$number"
+	mount -t tmpfs -o size=16m tmpfs "$work/store$number" || exit 1
+done
+start_all
+await_health
+head -c 3000000 /dev/zero | tr '\0' x >"$work/value"
+check "a large value" ask 201 -T "$work/value" "$url1/keys/large"
+check "a small one" ask 201 -X PUT -d 1 "$url1/keys/small"
+for number in 1 2 3; do
+	check "node $number has both" ask 200 "$(url_of "$number")/keys/small"
+done
+for number in 1 2 3; do
+	stop TERM "$number"
+	cat /dev/zero >"$work/store$number/filler" 2>/dev/null
+	truncate -s -7M "$work/store$number/filler"
+done
+
+start_all
+wait_for find_leader || { fail "a node leads" && finish; }
+for url in "$url1" "$url2" "$url3"; do
+	check "$url reads" ask 200 "$url/keys/small"
+done
+check "a write is refused" ask 507 -X PUT -d 2 "$url1/keys/small"
+check "a backup works" wait_for "$aryavarth" backup --server "$url2" "$work/backup"
+check "a delete works" ask 204 -X DELETE "$url3/keys/large"
+has_room() {
+	for url in "$url1" "$url2" "$url3"; do
+		"$aryavarth" compact --server "$url"
+	done
+	curl -s -f -X PUT -d 2 "$url1/keys/small"
+}
+check "compaction makes room for writes" wait_for has_room
+
+for number in 1 2 3; do
+	signal TERM "$number"
+	ends_cleanly "$number"
+	umount "$work/store$number"
+done
+finish
