@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a write that a leader has refused is retried, but neither for ever nor on a node that
+ * has failed. */
+/* Tier: tsan */
+#include "cluster/forward.h"
+
+#include "cluster/cluster_private.h"
+#include "lib/sim/fault_env.h"
+#include "lib/test.h"
+#include "lib/tmpdir.h"
+
+static const uint64_t ELECTION_MS = 3600000;
+
+static struct tmpdir dir;
+static struct fault_env *faults;
+static struct ary_cluster *cluster;
+static struct ary_write change;
+static int answers;
+
+static void count_answer(struct ary_write *write)
+{
+	(void)write;
+	answers++;
+}
+
+/* Makes a leader without a store, and proposes a membership change, which waits in its queue. */
+static int setup(void **state)
+{
+	static struct ary_membership_request request;
+
+	(void)state;
+	tmpdir_create(&dir);
+	faults = fault_env_create(ary_env_posix());
+	struct ary_cluster_options options = {
+		.env = fault_env_env(faults),
+		.path = dir.path,
+		.peers = {.names = {"127.0.0.1:0"}, .count = 1},
+		.election_ms = ELECTION_MS,
+	};
+	assert_int_equal(ary_address_parse("127.0.0.1:0", &options.peers.addresses[0], NULL),
+			 ARY_OK);
+	assert_int_equal(ary_cluster_start(&options, &cluster, NULL), ARY_OK);
+	cluster->view = (struct ary_view){.term = 1, .is_leader = true};
+	change = (struct ary_write){.op = ARY_WRITE_MEMBERS,
+				    .membership = &request,
+				    .done = count_answer};
+	answers = 0;
+	ary_forwards_propose(&cluster->forwards, &change);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	ary_cluster_stop(cluster);
+	fault_env_destroy(faults);
+	tmpdir_remove(&dir);
+	return 0;
+}
+
+EACH(setup, teardown);
+
+/* No tick ever finds the write waiting, as on a busy node. */
+TEST(retries_have_a_deadline)
+{
+	for (int elections = 1; elections <= 5; elections++) {
+		assert_int_equal(answers, 0);
+		fault_env_pass_time(faults, ELECTION_MS * 900000);
+		ary_membership_abort_all(&cluster->membership);
+		ary_forwards_leader_changed(&cluster->forwards);
+	}
+	assert_int_equal(answers, 1);
+	assert_int_equal(change.status, ARY_NOT_LEADER);
+}
+
+TEST(failed_node_queues_no_retry)
+{
+	atomic_store(&cluster->is_broken, true);
+	ary_membership_abort_all(&cluster->membership);
+	assert_int_equal(answers, 1);
+	assert_int_equal(change.status, ARY_NOT_LEADER);
+}
