@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # Promise: if the source's disk is rolled back during a move, the target ends with the keys that the
-# source has then, although the revision has caught up. A mere restart costs nothing.
+# source has then, although the revision has caught up. A mere restart of the source costs nothing.
+# If the target's disk is rolled back before the takeover, no key is lost.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -14,13 +15,19 @@ unset http_proxy https_proxy
 
 start a
 start b
-python3 -B "$top/tests/lib/hook_proxy.py" a "$url_a" 2>logp &
-pids="$pids $!"
-check "the proxy listens" wait_for test -s a.urls
 mkfifo resumed
-cat >a.hook <<'EOF'
+
+# hook NAME URL: puts a proxy before a shard, which pauses at the request in the file `pattern`.
+hook() {
+	python3 -B "$top/tests/lib/hook_proxy.py" "$1" "$2" 2>"logp$1" &
+	pids="$pids $!"
+	check "the proxy listens" wait_for test -s "$1.urls"
+	cat >"$1.hook" <<'EOF'
 [ -e pattern ] && echo "$1 $(cat)" | grep -q -f pattern && mv pattern paused && cat resumed
 EOF
+}
+hook a "$url_a"
+hook b "$url_b"
 
 # put KEY...: at the source.
 put() {
@@ -34,21 +41,27 @@ await_pause() {
 	rm paused
 }
 
-# begin PREFIX: begins a move. After its first step, takes a snapshot and writes the key `late`.
-# Returns just before the handover.
-begin() {
-	echo 'after.*"to"' >pattern
-	"$aryavarth" move "$1" --server "$(cat a.urls)" --to "$url_b" --pause-max 1h >moved 2>&1 &
+# snapshot NAME PATTERN PREFIX: begins a move, and takes a snapshot of a shard when a request
+# matches. Then writes the key `late`.
+snapshot() {
+	echo "$2" >pattern
+	"$aryavarth" move "$3" --server "$(cat a.urls)" --to "$(cat b.urls)" --pause-max 1h \
+		>moved 2>&1 &
 	move_pid=$!
 	pids="$pids $!"
 	await_pause
 	rm -rf snapshot
-	cp -R storea snapshot
-	put "$1late"
+	cp -R "store$1" snapshot
+	put "$3late"
+}
+
+# begin PREFIX: with a snapshot of the source after the first step. Returns before the handover.
+begin() {
+	snapshot a 'after.*"to"' "$1"
 	run_until 'before.*"away"'
 }
 
-# run_until PATTERN: lets the move run until a request to the source matches.
+# run_until PATTERN: lets the move run until a request matches.
 run_until() {
 	echo "$1" >pattern
 	: >resumed
@@ -63,11 +76,12 @@ ends() {
 	check "the move exits with $1, not $status: $(cat moved)" [ "$status" = "$1" ]
 }
 
+# roll_back NAME URL
 roll_back() {
-	stop a
-	rm -r storea
-	mv snapshot storea
-	start a --listen "${url_a#http://}"
+	stop "$1"
+	rm -r "store$1"
+	mv snapshot "store$1"
+	start "$1" --listen "${2#http://}"
 }
 
 # has_moved PREFIX KEYS
@@ -80,7 +94,7 @@ has_moved() {
 
 # ---- Before the handover, which the source refuses ----
 begin p/
-roll_back
+roll_back a "$url_a"
 put p/new
 ends 3
 check "the move says why" grep -q 'changes that this store has lost' moved
@@ -91,7 +105,7 @@ has_moved p/ p/new
 begin q/
 put q/backlog
 run_until 'after.*"away"'
-roll_back
+roll_back a "$url_a"
 put q/new1 q/new2
 ends 0
 has_moved q/ 'q/new1 q/new2'
@@ -104,4 +118,31 @@ put r/new
 ends 0
 check "each value is copied once: $(cat moved)" grep -q 'copied 2 values' moved
 has_moved r/ 'r/late r/new'
+
+# ---- The target, between a copy and the step that records it ----
+snapshot b 'after.*"copying"' s/
+run_until 'before.*"copying".*"copied"'
+roll_back b "$url_b"
+ends 0
+check "the move says why it starts over" grep -q 'rolled back; trying again' moved
+has_moved s/ s/late
+
+# ---- The target, between two rounds ----
+snapshot b 'after.*"copying"' t/
+run_until 'before.*"away"'
+put t/backlog
+roll_back b "$url_b"
+ends 0
+has_moved t/ 't/backlog t/late'
+
+# ---- The target, after the last round, so that it refuses the takeover ----
+snapshot b 'after.*"copying"' u/
+run_until 'before.*"away"'
+roll_back b "$url_b"
+ends 3
+expect 3 move u/ --server "$url_a" --to "$url_b"
+complained take-back
+expect 0 move u/ --take-back --server "$url_a"
+move u/ "$url_a" "$url_b"
+has_moved u/ u/late
 finish

@@ -190,3 +190,32 @@ enum ary_status ary_copy_changes(struct ary_copy *copy, struct ary_error *err)
 	ary_mutex_release(&pipeline.lock);
 	return status;
 }
+
+/* ---- The target's timeline ---- */
+
+/* The feed ends with a Mark, so the last call counts. */
+static bool note_timeline(void *context, struct ary_bytes line)
+{
+	uint64_t *timeline = context;
+
+	*timeline = timeline_of(line);
+	return true;
+}
+
+enum ary_status ary_copy_target_timeline(const struct ary_copy *copy, uint64_t *out,
+					 struct ary_error *err)
+{
+	/* Without a prefix, because the target would proxy the request to the prefix's owner. */
+	const struct ary_change_query query = {.after = ARY_CHANGE_NOW};
+	struct ary_change_stream changes;
+	uint64_t timeline = 0;
+	enum ary_status status = ary_change_stream_open_at(copy->to, &changes, err);
+
+	if (status != ARY_OK)
+		return status;
+	status = ary_change_stream_get(&changes, &query, note_timeline, &timeline, err);
+	ary_change_stream_close(&changes);
+	if (status == ARY_OK)
+		*out = timeline;
+	return status;
+}

@@ -32,4 +32,9 @@ struct ary_copy {
  * then. */
 ARY_MUST_CHECK enum ary_status ary_copy_changes(struct ary_copy *copy, struct ary_error *err);
 
+/* Sets *OUT to the timeline of the latest revision of COPY's target. 0: the target states none.
+ * Fails like ary_change_stream_get. */
+ARY_MUST_CHECK enum ary_status ary_copy_target_timeline(const struct ary_copy *copy, uint64_t *out,
+							struct ary_error *err);
+
 #endif

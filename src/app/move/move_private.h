@@ -34,7 +34,7 @@ struct ary_move {
 	uint64_t copied;  /* the target has all changes up to this seq of the source */
 	uint64_t held_ms; /* when the source began to refuse writes; 0: it has not */
 	bool has_cluster; /* a shard is a cluster, which outlives one of its nodes */
-	bool is_raced;	  /* a late step or a repair may have changed a map since it was read */
+	bool is_raced;	  /* a late step, a repair or a rollback may have changed a map */
 	/* The target's routes lead to the source's store ID, but at another address. */
 	bool may_have_twin;
 	/* The addresses of the last copy's source (app/client/address_list.h). After a lost reply

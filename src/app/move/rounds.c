@@ -18,6 +18,7 @@ struct rounds {
 	struct ary_copy copy;
 	struct ary_pace pace;
 	struct ary_monitor monitor;
+	uint64_t target_timeline; /* before the first round */
 };
 
 static uint64_t now_ms(void)
@@ -37,6 +38,24 @@ static enum ary_status copy_backlog(struct ary_move *move, struct ary_copy *copy
 	return ary_move_send(move, &move->target,
 			     ary_move_step(move, ARY_PLACEMENT_COPYING, move->source,
 					   move->copied));
+}
+
+/* Fails with CONFLICT if the target may have lost a part of the copy. Each round ends with a write
+ * to the target, and a write after a rollback has a new timeline. After a rollback that follows the
+ * last round, the target refuses the takeover, because its `copied` differs. */
+static enum ary_status check_target(struct rounds *rounds)
+{
+	struct ary_move *move = rounds->move;
+	uint64_t timeline;
+	enum ary_status status = ary_copy_target_timeline(&rounds->copy, &timeline, &move->err);
+
+	if (status != ARY_OK || timeline == rounds->target_timeline)
+		return status;
+	move->is_raced = true;
+	return ary_fail(
+		&move->err, ARY_CONFLICT,
+		"the target has restarted or elected a leader during the copy, and may have "
+		"been rolled back");
 }
 
 /* Fails with MOVING if the copy is behind. Writes are then paused, for at most --pause-max. */
@@ -70,13 +89,19 @@ static enum ary_status give_up(struct ary_move *move)
 static enum ary_status run_rounds(struct rounds *rounds)
 {
 	struct ary_move *move = rounds->move;
+	enum ary_status status =
+		ary_copy_target_timeline(&rounds->copy, &rounds->target_timeline, &move->err);
 
+	if (status != ARY_OK)
+		return status;
 	for (unsigned round = 1; round <= ROUNDS_MAX; round++) {
 		uint64_t begun_ms = now_ms();
 		uint64_t bytes = atomic_load(&rounds->copy.bytes);
 
 		atomic_store(&rounds->monitor.round, round);
-		enum ary_status status = copy_backlog(move, &rounds->copy);
+		status = copy_backlog(move, &rounds->copy);
+		if (status == ARY_OK)
+			status = check_target(rounds);
 		if (status != ARY_OK)
 			return status;
 		enum ary_pace_choice choice =
