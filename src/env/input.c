@@ -63,6 +63,13 @@ static bool is_standard(const char *path)
 	return strcmp(path, "-") == 0;
 }
 
+bool ary_input_exists(const char *path)
+{
+	struct stat status;
+
+	return lstat(path, &status) == 0;
+}
+
 bool ary_input_repeatable(const char *path, uint64_t *bytes_out)
 {
 	struct stat status;

@@ -35,6 +35,9 @@ void ary_standard_streams_secure(void);
 
 struct ary_input;
 
+/* Whether PATH names a file, a folder or a symbolic link. */
+bool ary_input_exists(const char *path);
+
 /* Whether PATH can be opened and read more than once. "-", a pipe and a terminal cannot. A PATH
  * that does not exist counts as repeatable: opening it reports the error. *BYTES_OUT is the size of
  * a regular file, otherwise 0. */

@@ -152,6 +152,16 @@ for option in --tls-ca --client-cert --client-key; do
 		$option wide.crt greeting
 	complained 'wide.crt is UTF-16'
 done
+# A secret in place of the name of its file is not shown.
+for option in --client-cert --client-key --token-file --tls-cert --tls-key --tokens; do
+	case $option in
+	--tls-* | --tokens) set -- serve --dir unused --tls-cert client.crt --tls-key client.key ;;
+	*) set -- get greeting --server "$url" --client-cert client.crt --client-key client.key ;;
+	esac
+	run "$@" $option "$(cat client.key)"
+	complained ".$option"
+	check "$option hides the key" [ "$(grep -c -F -f client.key "$work/err")" -eq 0 ]
+done
 expect 3 get --server "$url" --client-cert stranger.crt --client-key stranger.key greeting
 check "and why" wait_for \
 	grep -q 'event=refused client=127.0.0.1 error=".*issuer is unknown' serve

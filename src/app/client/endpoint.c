@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "app/options/client_token.h"
+#include "app/options/secret_file.h"
 #include "base/alloc.h"
 #include "env/input.h"
 
@@ -138,14 +139,17 @@ static bool is_utf16_file(const char *path)
 	return status == ARY_OK && ary_bytes_are_utf16((struct ary_bytes){start, got});
 }
 
-const char *ary_endpoint_find_utf16_file(const struct ary_config *config)
+enum ary_status ary_endpoint_check_tls_files(const struct ary_config *config, struct ary_error *err)
 {
 	const char *const paths[] = {config->tls_ca, config->client_cert, config->client_key};
 
 	for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
 		if (is_utf16_file(paths[i]))
-			return paths[i];
-	return NULL;
+			return ary_fail(err, ARY_INVALID, "%.100s is UTF-16; " ARY_UTF16_HINT,
+					paths[i]);
+	enum ary_status status = ary_secret_file_check("--client-cert", config->client_cert, err);
+	return status == ARY_OK ? ary_secret_file_check("--client-key", config->client_key, err)
+				: status;
 }
 
 static bool put_variables(const struct ary_config *config, const char *token, struct ary_buf *text)

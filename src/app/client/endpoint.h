@@ -69,9 +69,10 @@ void ary_endpoint_note_failure(const struct ary_endpoint *server, unsigned http_
 enum ary_status ary_endpoint_sum_up(const struct ary_endpoint_failures *failures,
 				    struct ary_error *err);
 
-/* Returns the path of a TLS file of CONFIG that is UTF-16, which libcurl cannot read; NULL: none.
- * The path is borrowed from CONFIG. */
-const char *ary_endpoint_find_utf16_file(const struct ary_config *config);
+/* Explains a failure of TLS. Fails with INVALID if a TLS file of CONFIG is UTF-16, or if its name
+ * may be the private key itself, which libcurl's message would show. */
+ARY_MUST_CHECK enum ary_status ary_endpoint_check_tls_files(const struct ary_config *config,
+							    struct ary_error *err);
 
 enum { ARY_ENDPOINT_VARIABLES = 6 };
 

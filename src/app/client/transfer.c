@@ -376,11 +376,12 @@ static enum ary_status map_curl_error(const struct ary_transfer *transfer, CURLc
 			   !transfer->source_failed;
 
 	if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE ||
-	    code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CONNECT_ERROR) {
-		const char *path = ary_endpoint_find_utf16_file(transfer->server->config);
+	    code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CONNECT_ERROR ||
+	    code == CURLE_BAD_FUNCTION_ARGUMENT) {
+		struct ary_error why;
 
-		if (path != NULL)
-			return ary_fail(err, ARY_IO, "%.100s is UTF-16; " ARY_UTF16_HINT, path);
+		if (ary_endpoint_check_tls_files(transfer->server->config, &why) != ARY_OK)
+			return ary_fail(err, ARY_IO, "%s", why.text);
 	}
 	/* CACERT_BADFILE: the system has no CA certificates, or --tls-ca names no valid file. */
 	if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)

@@ -2,6 +2,7 @@
 #include "app/serve/certificate.h"
 
 #include "api/message/date.h"
+#include "app/options/secret_file.h"
 #include "base/diag.h"
 #include "base/number.h"
 #include "env/env.h"
@@ -136,7 +137,12 @@ enum ary_status ary_certificate_open(struct ary_certificate *certificate,
 		return ARY_OK;
 	if (*config->tls_cert == '\0' || *config->tls_key == '\0')
 		return ary_fail(err, ARY_INVALID, "HTTPS needs both --tls-cert and --tls-key");
-	status = ary_file_watcher_open(&certificate->watcher, paths, err);
+	/* The file of the certificate may have the key too. */
+	status = ary_secret_file_check("--tls-cert", config->tls_cert, err);
+	if (status == ARY_OK)
+		status = ary_secret_file_check("--tls-key", config->tls_key, err);
+	if (status == ARY_OK)
+		status = ary_file_watcher_open(&certificate->watcher, paths, err);
 	if (status != ARY_OK)
 		return status;
 	status = read_identity(certificate, &certificate->watcher.known, &certificate->identity,

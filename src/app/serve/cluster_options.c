@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "app/options/secret_file.h"
 #include "base/diag.h"
 #include "base/hash.h"
 #include "base/number.h"
@@ -100,8 +101,11 @@ static enum ary_status read_key(const char *option, const char *path, struct ary
 {
 	uint8_t text[KEY_TEXT_BYTES_MAX];
 	struct ary_bytes key = {text, 0};
-	enum ary_status status = read_text(path, text, &key.size, err);
+	enum ary_status status = ary_secret_file_check(option, path, err);
 
+	if (status != ARY_OK)
+		return status;
+	status = read_text(path, text, &key.size, err);
 	if (status != ARY_OK)
 		return ary_error_wrap(err, status, "%s %s", option, path);
 	bool is_whole = key.size < KEY_TEXT_BYTES_MAX;
@@ -136,6 +140,8 @@ static enum ary_status check_loopback(const struct ary_peers_options *peers, str
 
 /* ---- All options ---- */
 
+#define REPEATED "the flag is repeated, and only the last one counts"
+
 static void warn_ignored(size_t option, const char *hint)
 {
 	size_t count;
@@ -152,9 +158,10 @@ void ary_cluster_options_warn(const struct ary_config *config)
 	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
 		if (config->is_set[options[i]] && *config->peers == '\0')
 			warn_ignored(options[i], "without --peers, this server is in no cluster");
+		else if (config->is_repeated[options[i]] && options[i] == ARY_OPTION_peer_key)
+			warn_ignored(options[i], REPEATED "; --peer-key-also adds a second key");
 		else if (config->is_repeated[options[i]])
-			warn_ignored(options[i],
-				     "the flag is repeated, and only the last one counts");
+			warn_ignored(options[i], REPEATED);
 	}
 }
 

@@ -16,6 +16,7 @@
 #include "app/client/local.h"
 #include "app/command.h"
 #include "app/options/console.h"
+#include "app/options/secret_file.h"
 #include "app/options/served_options.h"
 #include "app/serve/api_options.h"
 #include "app/serve/cache_options.h"
@@ -531,7 +532,8 @@ static enum ary_status open_files(struct serve *serve, struct ary_error *err)
 
 	if (status != ARY_OK)
 		return status;
-	if (*config->tokens != '\0' &&
+	status = ary_secret_file_check("--tokens", config->tokens, err);
+	if (status == ARY_OK && *config->tokens != '\0' &&
 	    ary_token_file_open(&serve->token_file, config->tokens, err) != ARY_OK)
 		status = ary_error_wrap(err, ARY_INVALID, "--tokens %s", config->tokens);
 	if (status == ARY_OK && *config->peers != '\0')

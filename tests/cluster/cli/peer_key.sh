@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: by the manual's steps, a cluster gets its first peer key and then another, node by node
 # and under writes. A node may be killed or join between the steps. At the end the old key is
-# refused. A key that has no effect gets a warning.
+# refused. A key that has no effect gets a warning. No error shows a key.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -45,6 +45,20 @@ for flag in --peer-address --peer-key --peer-key-also; do
 	complained "event=option_ignored name=$flag hint=.without --peers"
 	expect 2 serve --dir "$work/x" --tls-cert missing --peers "$peers" $flag "$old" $flag "$new"
 	complained "event=option_ignored name=$flag hint=.*only the last one"
+	[ $flag != --peer-key ] || complained 'peer-key-also adds'
+done
+
+for flag in --peer-key --peer-key-also; do
+	set -- serve --dir "$work/x" --peers "$peers" --peer-address "$host:7071" $flag
+	for key in "$(cat "$old")" "//$(cat "$old")/="; do
+		expect 2 "$@" "$key"
+		complained "$flag: .*not its content"
+		check "$flag hides the key" [ "$(grep -c -F -f "$old" "$work/err")" -eq 0 ]
+	done
+	for path in mistyped "$work/a-folder-that-is-not-mounted/peer.key"; do
+		expect 2 "$@" "$path"
+		complained "$flag $path: "
+	done
 done
 
 start_all
@@ -53,6 +67,7 @@ for n in 1 2 3; do restart TERM $n --peer-key-also "$old"; done
 for n in 1 2 3; do restart TERM $n --peer-key "$old"; done
 
 for n in 1 2 3; do restart TERM $n --peer-key "$new" --peer-key-also "$old"; done
+check "two keys cause no warning" [ "$(cat "$work"/log[123] | grep -c option_ignored)" -eq 0 ]
 restart KILL 2 --peer-key "$new" --peer-key-also "$old"
 # This node has only the second key of the others, and copies the store with it.
 start 4 --peers "$peers,$host:7074" --peer-key "$old"
@@ -62,8 +77,6 @@ check "and leaves" wait_for change_members remove "$host:7074" --server "$url1"
 stop KILL 4
 for n in 1 2 3; do restart TERM $n --peer-key "$new"; done
 check "no write is lost" wait_for has_all "$url1"
-
-check "the manual's steps cause no warning" [ "$(grep -c option_ignored "$work/log3")" -eq 0 ]
 
 stop TERM 3
 cp "$old" "$work/same.key"
