@@ -39,6 +39,8 @@ CLUSTER = (*ELECTION, "--peer-heartbeat-ms", "200", *NO_AUTOMATIC_COMPACTION)
 KEYS_PER_SEGMENT = 5
 # The server ends a long poll after this time at the latest.
 LONG_POLL_SECONDS = 50
+# A long poll that is silent for this long after its write has not been woken.
+WAKE_SECONDS = 15
 PREFIXES_MAX = 1000
 # A segment or an archive file gets a key index from 1 MiB on. Two such values are enough.
 HALF_MIB = b"x" * 530000
@@ -49,16 +51,6 @@ CLUSTER_SCALE_MAX = 2
 
 class HostTooSlow(Exception):
     """A timeout of the server may have fallen into a job, so the counts prove nothing."""
-
-
-@contextlib.contextmanager
-def within(seconds):
-    end = time.monotonic() + seconds
-    try:
-        yield
-    finally:
-        if time.monotonic() >= end:
-            raise HostTooSlow(f"the jobs took more than {seconds} seconds")
 
 
 def post(node, changes):
@@ -314,9 +306,22 @@ def long_polls(site, size):
         return stack.enter_context(
             begin(node, "GET", target, [("Prefer", f"wait={LONG_POLL_SECONDS}")]))
 
+    def need_time(seconds):
+        """Skips the dimension if a long poll may time out within SECONDS."""
+        limit = LONG_POLL_SECONDS - seconds
+        if time.monotonic() - begun >= limit:
+            raise HostTooSlow(f"the jobs took more than {limit} seconds")
+
+    def expect_woken(connection):
+        """Gives up before the server's timeout, whose response could have the value too."""
+        need_time(WAKE_SECONDS)
+        connection.settimeout(WAKE_SECONDS)
+        read_until(connection, b"changed")
+
     node = Counted(site, *OPTIONS, "--connections-max", str(4 * size + REQUESTS))
     node.count_start()
-    with within(LONG_POLL_SECONDS), contextlib.ExitStack() as stack:
+    begun = time.monotonic()
+    with contextlib.ExitStack() as stack:
         # Not counted, because the speed of the host decides how many share a turn of the loop.
         common = [poll("/keys/common") for _ in range(size)]
         own = [poll(f"/keys/{i:08}") for i in range(size + REQUESTS)]
@@ -327,16 +332,19 @@ def long_polls(site, size):
         with node.count("put for one watcher"):
             for i in range(REQUESTS):
                 put(node, f"{i:08}", "changed")
-                read_until(own.pop(0), b"changed")
+                expect_woken(own.pop(0))
         with node.count("put for all watchers"):
             put(node, "common", "changed")
             for connection in common:
-                read_until(connection, b"changed")
+                expect_woken(connection)
         responses = select.poll()
         for connection in own + feeds:
             responses.register(connection, select.POLLIN)
-        assert not responses.poll(0), "a long poll has ended before the stop"
+        ended = responses.poll(0)
+        need_time(0)
+        assert not ended, "a long poll has ended before the stop"
         node.count_stop()
+        need_time(0)
     # To resume a connection, libmicrohttpd walks over all that are suspended: see http/suspend.h.
     site.ignore_functions("0x", "resume_suspended_connections")
     # The cost of a call is bounded, but the speed of the host decides the number of calls.
