@@ -274,8 +274,8 @@ struct ary_store {
 	_Atomic bool has_snapshot;   /* SNAPSHOT may exist */
 	_Atomic bool is_damaged;     /* a damaged line was read, so there must be no SNAPSHOT */
 	_Atomic bool snapshot_due;   /* a segment was sealed since SNAPSHOT was last considered */
-	/* the hash of the name of a file in whose key index a query has missed a table; 0: none */
-	_Atomic uint64_t suspect_file;
+	/* a Bloom filter of the files in whose key index a query has missed a table */
+	_Atomic uint64_t suspect_files;
 	/* the file system cannot fsync directories; that was logged */
 	_Atomic bool dir_sync_unsupported;
 	_Atomic bool disk_full;

@@ -190,11 +190,17 @@ static bool lacks_table(const struct ary_store *store, const struct ary_history_
 	       (file->seq_end != UINT64_MAX && rest >= bytes / PARTIAL_BLOCK_DIVISOR);
 }
 
+/* Returns the bit of FILE in `suspect_files`. A false positive costs one read of a key index. */
+static uint64_t suspect_bit(const struct ary_history_source *file)
+{
+	return UINT64_C(1) << (ary_key_index_hash(ary_bytes_of(file->name)) >> 58);
+}
+
 void ary_key_index_builder_report(struct ary_store *store, const struct ary_history_source *file,
 				  size_t count)
 {
 	if (lacks_table(store, file, count))
-		atomic_store(&store->suspect_file, ary_key_index_hash(ary_bytes_of(file->name)));
+		atomic_fetch_or(&store->suspect_files, suspect_bit(file));
 }
 
 static int compare_names(const void *a, const void *b)
@@ -229,7 +235,7 @@ static bool renew_notes(struct ary_key_index_builder *builder,
 	size_t count = 0;
 	if (notes == NULL)
 		return false;
-	uint64_t suspect = atomic_exchange(&files->store->suspect_file, 0);
+	uint64_t suspects = atomic_exchange(&files->store->suspect_files, 0);
 	for (size_t i = 0; i < files->count; i++) {
 		const struct ary_history_source *file = &files->files[i];
 		if (file->lines.end < bytes_min)
@@ -241,7 +247,7 @@ static bool renew_notes(struct ary_key_index_builder *builder,
 		ary_filename_key_index(file->name, note->name);
 		const struct ary_key_index_note *old = find_note(builder, note->name);
 		if (old != NULL && old->slot == note->slot && old->end == note->end &&
-		    ary_key_index_hash(ary_bytes_of(file->name)) != suspect) {
+		    (suspects & suspect_bit(file)) == 0) {
 			note->is_known = old->is_known;
 			note->done = old->done;
 		}

@@ -28,8 +28,8 @@ typedef bool (*ary_key_index_yield)(struct ary_store *store);
 bool ary_key_index_builder_is_needed(struct ary_store *store);
 
 /* Reports that a query has found COUNT tables in the key index of FILE. If those are too few, the
- * key index may be damaged, and the next pass reads it again. A pass does that only for the file
- * that was reported last. Threads: any. */
+ * key index may be damaged, and the next pass reads it again. The query must not drop the key
+ * index, because the builder may just not have finished it. Threads: any. */
 void ary_key_index_builder_report(struct ary_store *store, const struct ary_history_source *file,
 				  size_t count);
 

@@ -408,3 +408,33 @@ TEST(tables_that_a_query_misses_are_built_again)
 	assert_int_equal(ary_compactor_start(store, NULL), ARY_OK);
 	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
 }
+
+TEST(one_pass_rebuilds_the_tables_of_all_reported_files)
+{
+	static const char *const segments[] = {"0.log", "1.log"};
+	struct ary_key_index_builder builder = {.count = 0};
+	struct ary_pacer pacer = {.due_ns = 0};
+	char name[ARY_FILENAME_BYTES], path[2 * ARY_FILENAME_BYTES];
+
+	choices.state = 1;
+	options.rotate_bytes = 4096;
+	open_store();
+	write_three_keys();
+	ary_compactor_stop(store);
+	ary_pacer_init(&pacer);
+	(void)ary_key_index_builder_run(&builder, store, &pacer, NULL);
+	for (size_t i = 0; i < 2; i++) {
+		ary_filename_key_index(segments[i], name);
+		snprintf(path, sizeof(path), SIM_ARCHIVE "%s", name);
+		sim_disk_find(&sim.disk, path).bytes->data[0] ^= 1;
+	}
+	check_history();
+	assert_true(ary_key_index_builder_run(&builder, store, &pacer, NULL) > 0);
+	/* Without its notes, the builder reads every key index. */
+	ary_key_index_builder_release(&builder);
+	assert_int_equal(ary_key_index_builder_run(&builder, store, &pacer, NULL), 0);
+	ary_key_index_builder_release(&builder);
+	ary_pacer_release(&pacer);
+	assert_int_equal(ary_compactor_start(store, NULL), ARY_OK);
+	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
+}
