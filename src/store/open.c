@@ -248,8 +248,9 @@ enum ary_status ary_store_close(struct ary_store *store, struct ary_error *err)
 
 void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 {
-	const struct ary_segment_table_sum sum = ary_segment_table_sum(&store->segments);
+	struct ary_segment_table_sum sum;
 	uint64_t retain_ms = ary_compactor_retain_ms(store, ARY_EFFORT_AUTOMATIC);
+	uint64_t stale_bytes = ary_segment_table_stale_bytes(&store->segments, retain_ms, &sum);
 	uint64_t free_bytes = 0;
 	uint64_t total_bytes;
 	/* If the free space is unknown, report 0. */
@@ -267,7 +268,7 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 		.logs = sum.segments,
 		.log_bytes = sum.bytes,
 		.live_bytes = sum.live_bytes,
-		.stale_bytes = ary_segment_table_stale_bytes(&store->segments, retain_ms),
+		.stale_bytes = stale_bytes,
 		.seq = atomic_load(&store->counters.seq),
 		.keys_with_expiry = keys_with_expiry - expired,
 		.index_bytes = ary_index_memory_bytes(store->index) +

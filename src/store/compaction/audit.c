@@ -29,7 +29,7 @@ static bool has_exact_sums(struct ary_segment_table *table)
 		return false;
 	return table->older.generation != table->generation ||
 	       ary_segment_table_cached_stale_bytes(table, retain_ms) ==
-		       ary_segment_table_stale_bytes(table, retain_ms);
+		       ary_segment_table_stale_bytes(table, retain_ms, NULL);
 }
 
 bool ary_audit_segments(struct ary_store *store)

@@ -68,7 +68,7 @@ static bool is_due(struct ary_store *store, uint64_t *stale_bytes_out)
 	if (atomic_load(&store->disk_full) && stale_bytes >= FULL_STALE_BYTES_MIN)
 		return true;
 	return stale_bytes >= HALF_STALE_BYTES_MIN &&
-	       stale_bytes >= ary_segment_table_sum(&store->segments).bytes / 2;
+	       stale_bytes >= atomic_load(&store->segments.bytes) / 2;
 }
 
 static enum ary_compaction_effort effort_of(bool full)

@@ -230,15 +230,20 @@ void ary_segment_table_recount(struct ary_segment_table *table)
 	atomic_store(&table->live_bytes, live_bytes);
 }
 
-struct ary_segment_table_sum ary_segment_table_sum(struct ary_segment_table *table)
+static struct ary_segment_table_sum sum_locked(const struct ary_segment_table *table)
 {
-	ary_rwlock_read(&table->lock);
-	const struct ary_segment_table_sum sum = {
+	return (struct ary_segment_table_sum){
 		.segments = table->count,
 		.bytes = atomic_load(&table->bytes),
 		.live_bytes = atomic_load(&table->live_bytes),
 		.replaced_bytes = atomic_load(&table->replaced_bytes),
 	};
+}
+
+struct ary_segment_table_sum ary_segment_table_sum(struct ary_segment_table *table)
+{
+	ary_rwlock_read(&table->lock);
+	const struct ary_segment_table_sum sum = sum_locked(table);
 	ary_rwlock_unlock(&table->lock);
 	return sum;
 }
@@ -265,11 +270,14 @@ static uint64_t last_stale_bytes(struct ary_segment_table *table, uint64_t retai
 	return last != NULL ? ary_segment_entry_stale_bytes(last, retain_ms) : 0;
 }
 
-uint64_t ary_segment_table_stale_bytes(struct ary_segment_table *table, uint64_t retain_ms)
+uint64_t ary_segment_table_stale_bytes(struct ary_segment_table *table, uint64_t retain_ms,
+				       struct ary_segment_table_sum *sum_out)
 {
 	ary_rwlock_read(&table->lock);
 	uint64_t bytes = sum_older(table, retain_ms).stale_bytes +
 			 last_stale_bytes(table, retain_ms);
+	if (sum_out != NULL)
+		*sum_out = sum_locked(table);
 	ary_rwlock_unlock(&table->lock);
 	return bytes;
 }

@@ -167,11 +167,13 @@ void ary_segment_table_replace(struct ary_segment_table *table,
 /* Returns the totals, in constant time. Threads: any. */
 struct ary_segment_table_sum ary_segment_table_sum(struct ary_segment_table *table);
 
-/* Returns the stale bytes of all segments, in linear time. Threads: any.
+/* Returns the stale bytes of all segments, in linear time. Sets *SUM_OUT, unless that is NULL, to
+ * the totals of the same segments. Threads: any.
  * RETAIN_MS, here and in the next functions, is a time. Tombstones written at that time or later
  * are retained for change feeds, and so do not count as stale. If it is UINT64_MAX, none are
  * retained. */
-uint64_t ary_segment_table_stale_bytes(struct ary_segment_table *table, uint64_t retain_ms);
+uint64_t ary_segment_table_stale_bytes(struct ary_segment_table *table, uint64_t retain_ms,
+				       struct ary_segment_table_sum *sum_out);
 
 /* As ary_segment_table_stale_bytes, in amortized constant time. Only for the thread that changes
  * the table. */

@@ -58,7 +58,7 @@ TEST(empty_table_has_no_last_log)
 	assert_null(ary_segment_table_ref(&logs, 0));
 	sum = ary_segment_table_sum(&logs);
 	assert_int_equal(sum.segments, 0);
-	assert_int_equal(ary_segment_table_stale_bytes(&logs, UINT64_MAX), 0);
+	assert_int_equal(ary_segment_table_stale_bytes(&logs, UINT64_MAX, NULL), 0);
 }
 
 TEST(logs_are_found_by_slot)
@@ -204,17 +204,16 @@ TEST(stale_is_what_is_neither_live_nor_overhead)
 	ary_segment_table_recount(&logs);
 	assert_int_equal(ary_segment_entry_stale_bytes(first, UINT64_MAX), 600);
 	assert_int_equal(ary_segment_entry_stale_bytes(second, UINT64_MAX), 0);
-	sum = ary_segment_table_sum(&logs);
+	assert_int_equal(ary_segment_table_stale_bytes(&logs, UINT64_MAX, &sum), 600);
 	assert_int_equal(sum.segments, 2);
 	assert_int_equal(sum.bytes, 1050);
 	assert_int_equal(sum.live_bytes, 300);
-	assert_int_equal(ary_segment_table_stale_bytes(&logs, UINT64_MAX), 600);
 	/* Tombstones since a given time may be retained: all of a segment's, or none. */
 	atomic_store(&first->tombstone_bytes, 200);
 	atomic_store(&first->removed_ms, 77);
 	assert_int_equal(ary_segment_entry_stale_bytes(first, 77), 400);
 	assert_int_equal(ary_segment_entry_stale_bytes(first, 78), 600);
-	assert_int_equal(ary_segment_table_stale_bytes(&logs, 77), 400);
+	assert_int_equal(ary_segment_table_stale_bytes(&logs, 77, NULL), 400);
 	/* A reader of statistics may come between the updates of two counters. */
 	atomic_store(&second->live_bytes, 20);
 	assert_int_equal(ary_segment_entry_stale_bytes(second, UINT64_MAX), 0);
