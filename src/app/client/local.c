@@ -59,7 +59,8 @@ static void warn_uncommitted(const struct ary_config *config, struct ary_store *
 		ary_complain(ARY_EXIT_OK,
 			     "the last writes in %s are left out (%" PRIu64
 			     "): this node does not know whether its cluster has committed them; "
-			     "start the cluster, and use --server",
+			     "use --server with the running cluster; if that is gone or was rolled "
+			     "back, 'aryavarth salvage' makes a new store that has them",
 			     config->dir, stats.recovered_uncommitted);
 }
 

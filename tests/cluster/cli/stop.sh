@@ -78,4 +78,11 @@ printed before
 expect 0 export --dir "$work/store$follower"
 complained 'are left out'
 check "the value is the one before" has out '"key":"last".*"value":"before"'
+
+# The advice for a node whose cluster is gone.
+complained 'aryavarth salvage'
+expect 0 salvage "$work/store$follower" "$work/copy"
+expect 0 export --dir "$work/copy"
+check "the copy has the last write" has out '"key":"last".*"value":"after"'
+check "and causes no warning" [ ! -s "$work/err" ]
 finish
