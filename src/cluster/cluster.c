@@ -222,6 +222,8 @@ static bool handle_frame(void *context, size_t from, enum ary_frame_kind kind,
 		return ary_clock_skew_handle_probe(cluster, from, body);
 	case ARY_FRAME_CLOCK_DONE:
 		return ary_clock_skew_handle_reply(cluster, from, body);
+	case ARY_FRAME_TIMELINES:
+		return ary_divergence_handle_timelines(cluster, body);
 	case ARY_FRAME_LOST:
 		ary_forwards_peer_lost(&cluster->forwards, from);
 		return true;

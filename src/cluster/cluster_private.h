@@ -8,6 +8,7 @@
 
 #include "cluster/clock_skew.h"
 #include "cluster/cluster.h"
+#include "cluster/divergence.h"
 #include "cluster/forward.h"
 #include "cluster/membership.h"
 #include "cluster/peer_health.h"
@@ -172,6 +173,7 @@ struct ary_cluster {
 	struct ary_forwards forwards;
 	struct ary_read_index read_index;
 	struct ary_membership membership;
+	struct ary_divergence divergence;
 
 	/* Commit thread only: */
 	struct ary_raft *raft;

@@ -169,17 +169,6 @@ static uint64_t leader_time_ms(const struct ary_raft_message *message)
 	return is_ready_leader ? message->time_ms : 0;
 }
 
-/* Whether MESSAGE shows that the leader has another entry than this node with the same seq and
- * term. Raft rules that out, unless the disks of a quorum were rolled back. */
-static bool has_diverged(struct ary_cluster *cluster, const struct ary_raft_message *message)
-{
-	if (message->timeline == 0 || message->term < cluster->vote.term)
-		return false;
-	uint64_t own = ary_raft_log_timeline_of(store_of(cluster), message->seq, message->seq_term);
-
-	return own != 0 && own != message->timeline;
-}
-
 static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_message *inbound,
 			       struct ary_error *err)
 {
@@ -191,7 +180,8 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 	 * entries. */
 	if (cluster->node.is_copying)
 		return ARY_OK;
-	if (has_diverged(cluster, message))
+	message->terms = (const void *)inbound->terms.data;
+	if (ary_divergence_is_shown(cluster, message))
 		return ary_fail(err, ARY_DIVERGED, ARY_RAFT_DIVERGED_TEXT);
 	ary_raft_log_describe(store, &log);
 	if (message->kind == ARY_RAFT_INSTALL_SNAPSHOT) {
@@ -218,7 +208,6 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 	 * again. */
 	if (message->count > 0 && !ary_raft_log_has_room(store, inbound->lines.size))
 		message->count = 0;
-	message->terms = (const void *)inbound->terms.data;
 	if (message->count == 0)
 		message->members = NULL;
 	if (message->kind == ARY_RAFT_APPEND_ENTRIES && message->term >= cluster->vote.term)

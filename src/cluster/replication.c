@@ -70,18 +70,6 @@ static bool is_in_flight(const struct ary_cluster *cluster, const struct ary_pip
 
 /* ---- Entries ---- */
 
-/* Appends MESSAGE with the entries LINES to OUT, as a frame. False: no memory. */
-static bool put_message(struct ary_cluster *cluster, struct ary_buf *out,
-			const struct ary_raft_message *message, struct ary_bytes lines)
-{
-	struct ary_raft_message copy = *message;
-
-	if (copy.kind == ARY_RAFT_APPEND_ENTRIES)
-		copy.timeline =
-			ary_raft_log_timeline_of(store_of(cluster), copy.seq, copy.seq_term);
-	return ary_wire_put_message(out, &copy, lines);
-}
-
 /* Returns how many bytes of LINES go into one message. Sets *COUNT to the number of those lines. */
 static size_t chunk_bytes(struct ary_bytes lines, uint64_t *count)
 {
@@ -110,7 +98,7 @@ static struct ary_shared_frames *pack_group(struct ary_cluster *cluster,
 		message->count = cluster->group.last - message->seq;
 		if (size > MESSAGE_BYTES && !cluster->group.has_batch)
 			size = chunk_bytes(rest, &message->count);
-		if (!put_message(cluster, &frames, message, (struct ary_bytes){rest.data, size})) {
+		if (!ary_wire_put_message(&frames, message, (struct ary_bytes){rest.data, size})) {
 			ary_buf_release(&frames);
 			return NULL;
 		}
@@ -160,7 +148,7 @@ static struct ary_shared_frames *pack_entries(struct ary_cluster *cluster, size_
 	bool done = read_entries(cluster, to, message->seq, &chunk);
 
 	message->count = chunk.count;
-	done = done && put_message(cluster, &frame, message, ary_buf_view(&chunk.lines));
+	done = done && ary_wire_put_message(&frame, message, ary_buf_view(&chunk.lines));
 	ary_buf_release(&chunk.lines);
 	if (!done)
 		return NULL;
@@ -209,7 +197,7 @@ static void send_without_entries(struct ary_cluster *cluster, size_t to,
 	struct ary_buf *frame = &cluster->frame;
 
 	frame->size = 0;
-	if (put_message(cluster, frame, message, (struct ary_bytes){NULL, 0}))
+	if (ary_wire_put_message(frame, message, (struct ary_bytes){NULL, 0}))
 		(void)ary_peers_send(cluster->peers, to, ary_buf_view(frame));
 }
 
@@ -267,6 +255,9 @@ static void send_message(struct ary_cluster *cluster, const struct ary_raft_mess
 
 	ARY_DCHECK(ary_invariants_may_send(cluster, message));
 	if (connection == 0)
+		return;
+	if (ary_raft_message_replicates(message) &&
+	    !ary_divergence_send_timelines(cluster, to, connection))
 		return;
 	copy.time_ms = ary_raft_log_now_ms(store_of(cluster));
 	copy.is_full = message->kind == ARY_RAFT_APPEND_ENTRIES_RESULT &&

@@ -68,8 +68,6 @@ struct ary_raft_message {
 	uint64_t capacity;
 	uint64_t version;
 	uint64_t time_ms; /* AppendEntries: the leader's clock; not used by this module */
-	/* AppendEntries: the timeline of entry `seq`; 0: unknown; not used by this module */
-	uint64_t timeline;
 	bool is_granted;  /* RequestVote result: the vote is granted */
 	bool is_pre_vote; /* RequestVote and its result: a pre-vote, which changes no term */
 	bool is_transfer; /* RequestVote: for a leadership transfer, so it may depose the leader */
@@ -86,6 +84,13 @@ struct ary_raft_message {
 static inline bool ary_raft_message_is_jump(const struct ary_raft_message *message)
 {
 	return message->count >= ARY_SEQ_JUMP_MIN;
+}
+
+/* Whether MESSAGE is one by which a leader replicates its log. */
+static inline bool ary_raft_message_replicates(const struct ary_raft_message *message)
+{
+	return message->kind == ARY_RAFT_APPEND_ENTRIES ||
+	       message->kind == ARY_RAFT_INSTALL_SNAPSHOT;
 }
 
 /* The text of the error DIVERGED. */

@@ -102,13 +102,6 @@ enum { FLAG_GRANTED = 1, FLAG_PRE_VOTE = 2, FLAG_TRANSFER = 4, FLAG_FULL = 8 };
 /* How many numbers a Raft message has. list_numbers defines their order on the wire. */
 enum { NUMBERS = 12 };
 
-/* Whether a message of KIND has `timeline` in the place of `features`. Released nodes send 0 there,
- * and ignore what they get. */
-static bool has_timeline(uint64_t kind)
-{
-	return kind == ARY_RAFT_APPEND_ENTRIES;
-}
-
 static void list_numbers(const struct ary_raft_message *message, uint64_t out[NUMBERS])
 {
 	const uint64_t flags = (message->is_granted ? FLAG_GRANTED : 0) |
@@ -123,7 +116,7 @@ static void list_numbers(const struct ary_raft_message *message, uint64_t out[NU
 		message->committed,
 		message->count,
 		message->rejected,
-		has_timeline(message->kind) ? message->timeline : message->features,
+		message->features,
 		message->capacity,
 		message->version,
 		flags,
@@ -172,8 +165,7 @@ bool ary_wire_read_message(struct ary_bytes body, struct ary_raft_message *out,
 		.committed = numbers[4],
 		.count = numbers[5],
 		.rejected = numbers[6],
-		.features = has_timeline(numbers[0]) ? 0 : numbers[7],
-		.timeline = has_timeline(numbers[0]) ? numbers[7] : 0,
+		.features = numbers[7],
 		.capacity = numbers[8],
 		.version = numbers[9],
 		.is_granted = (numbers[10] & FLAG_GRANTED) != 0,

@@ -38,6 +38,7 @@ enum ary_frame_kind {
 	ARY_FRAME_LOST,
 	ARY_FRAME_CLOCK, /* a clock probe: asks for the receiver's wall clock */
 	ARY_FRAME_CLOCK_DONE,
+	ARY_FRAME_TIMELINES, /* the leader's timelines (cluster/divergence.h) */
 };
 
 enum {

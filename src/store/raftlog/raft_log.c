@@ -143,15 +143,6 @@ void ary_raft_log_describe(const struct ary_store *store, struct ary_replicated_
 		out->base = ary_max_u64(out->base, out->terms[0].first);
 }
 
-uint64_t ary_raft_log_timeline_of(struct ary_store *store, uint64_t seq, uint64_t term)
-{
-	uint64_t committed = ary_min_u64(seq, store->committer.seq_stored);
-	if (term == 0 || ary_replicator_term_of(terms_of(store), term_count(store), seq) != term ||
-	    ary_replicator_term_of(terms_of(store), term_count(store), committed) != term)
-		return 0;
-	return ary_timeline_of(store, committed);
-}
-
 /* ---- Appending ---- */
 
 enum ary_status ary_raft_log_put_first_line(struct ary_store *store, struct ary_append *append,

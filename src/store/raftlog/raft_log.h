@@ -32,11 +32,6 @@ void ary_raft_log_destroy(struct ary_raft_log *raft_log);
  * log changes. */
 void ary_raft_log_describe(const struct ary_store *store, struct ary_replicated_log *out);
 
-/* Returns the timeline (store/timeline/timeline.h) of the entry SEQ of TERM, which may lie beyond
- * the end of the log. 0: the log has another term there, no entry of TERM is committed yet, or the
- * timeline is unknown. */
-uint64_t ary_raft_log_timeline_of(struct ary_store *store, uint64_t seq, uint64_t term);
-
 /* AppendEntries on a follower: appends LINES, the data records from the leader, without an fsync.
  * LINES must be intact, follow the last record of the log, and have only whole batches. LAST is the
  * seq of their last record. COMMITTED is the commit index; all records up to COMMITTED must already

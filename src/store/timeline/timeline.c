@@ -63,14 +63,18 @@ static enum ary_status print(const struct ary_timelines *list, size_t count, str
 	return ARY_OK;
 }
 
+uint64_t ary_timeline_find(const struct ary_timeline *all, size_t count, uint64_t seq)
+{
+	while (count > 0 && all[count - 1].after >= seq)
+		count--;
+	return count > 0 ? all[count - 1].id : 0;
+}
+
 uint64_t ary_timeline_of(struct ary_store *store, uint64_t seq)
 {
 	struct ary_timelines *list = &store->timelines;
 	ary_mutex_lock(&list->lock);
-	size_t i = list->count;
-	while (i > 0 && list->all[i - 1].after >= seq)
-		i--;
-	uint64_t id = i > 0 ? list->all[i - 1].id : 0;
+	uint64_t id = ary_timeline_find(list->all, list->count, seq);
 	ary_mutex_unlock(&list->lock);
 	return id;
 }
@@ -113,17 +117,42 @@ static enum ary_status note_records(struct ary_store *store, uint64_t first, uin
 	return status;
 }
 
+/* Sets LIST to the timelines that STORE has once its entries up to LAST are committed. */
+static enum ary_status read_up_to(struct ary_store *store, uint64_t last,
+				  struct ary_timelines *list, struct ary_error *err)
+{
+	list->count = store->timelines.count;
+	memcpy(list->all, store->timelines.all, list->count * sizeof(*list->all));
+	return note_records(store, store->committer.seq_stored + 1, last, list, err);
+}
+
+static void copy_latest(const struct ary_timelines *list, struct ary_log_timelines *out)
+{
+	out->count = (size_t)ary_min_u64(list->count, ARY_TIMELINES_REPLICATED_MAX);
+	memcpy(out->all, list->all + list->count - out->count, out->count * sizeof(*out->all));
+}
+
+void ary_timeline_list(struct ary_store *store, uint64_t last, struct ary_log_timelines *out)
+{
+	if (last <= store->committer.seq_stored) {
+		copy_latest(&store->timelines, out);
+		return;
+	}
+	struct ary_timelines *list = ARY_NEW(struct ary_timelines);
+	if (read_up_to(store, last, list, NULL) != ARY_OK)
+		list->count = 0;
+	copy_latest(list, out);
+	free(list);
+}
+
 enum ary_status ary_timeline_propose(struct ary_store *store, struct ary_buf *out,
 				     struct ary_error *err)
 {
 	const struct ary_committer *committer = &store->committer;
 	struct ary_timeline next = {.after = committer->seq};
 	struct ary_timelines *list = ARY_NEW(struct ary_timelines);
-	list->count = store->timelines.count;
-	memcpy(list->all, store->timelines.all, sizeof(list->all));
 	/* The new entry commits all earlier ones, and some of those may be Term records. */
-	enum ary_status status =
-		note_records(store, committer->seq_stored + 1, committer->seq, list, err);
+	enum ary_status status = read_up_to(store, committer->seq, list, err);
 	if (status == ARY_OK)
 		status = ary_node_random_id(store->options.env, &next.id, err);
 	if (status == ARY_OK) {

@@ -19,9 +19,16 @@
 
 #include "base/bytes.h"
 #include "base/status.h"
+#include "store/core/state.h"
 
-struct ary_record;
-struct ary_store;
+/* The latest timelines of a cluster's log, oldest first. */
+struct ary_log_timelines {
+	struct ary_timeline all[ARY_TIMELINES_REPLICATED_MAX];
+	size_t count;
+};
+
+/* Returns the ID of the timeline that has revision SEQ, among the COUNT in ALL. 0: unknown. */
+uint64_t ary_timeline_find(const struct ary_timeline *all, size_t count, uint64_t seq);
 
 /* Returns the ID of the timeline that has revision SEQ of STORE. 0: it is unknown. */
 uint64_t ary_timeline_of(struct ary_store *store, uint64_t seq);
@@ -34,6 +41,10 @@ void ary_timeline_close(struct ary_store *store);
 
 /* Takes the timelines from RECORD, a Term or Members record that is committed. */
 void ary_timeline_apply(struct ary_store *store, const struct ary_record *record);
+
+/* Sets OUT to the timelines of the committed entries, and of the uncommitted ones up to LAST. Those
+ * are read from the log. If that fails, OUT is empty. */
+void ary_timeline_list(struct ary_store *store, uint64_t last, struct ary_log_timelines *out);
 
 /* Appends to OUT the field `timelines` for the next entry of a cluster's log, with which a new
  * timeline begins. Fails with NO_MEMORY, or with the error of a read of the log. */

@@ -3,7 +3,7 @@
 # Promise: a backup goes on at any node, also after compactions and elections. After the disks of
 # all nodes are rolled back, it gets no increment, although the revision has caught up. Nor does
 # it after `cluster recover` at a node that lagged. A node that was not rolled back stops, and keeps
-# the lost writes.
+# the lost writes. It takes no entry and no copy from the leader.
 # Tier: tsan
 # shellcheck disable=SC2119 # start_all needs no arguments
 # shellcheck source=tests/lib/shell.sh
@@ -41,7 +41,8 @@ replica_stops() {
 	await_end 2
 	check "node 2 exits with 3, not with $status" [ "$status" -eq 3 ]
 	check "it says what to do" grep -q 'replace the node' log2
-	expect 0 get --dir store2 gone1
+	check "it has the lost write" grep -rq '"key":"gone1"' store2/logs
+	grep -rq '"key":"other' store2/logs && fail "node 2 has writes of both timelines"
 }
 
 start_all
@@ -86,20 +87,45 @@ start 1
 put gone 1
 ask 200 "$url2/keys/gone1" || fail "the replica has the write"
 stop TERM 2
+mv store2 replica
+
+# diverge: rolls node 1 back, and gives node 2 the lost write.
+diverge() {
+	stop TERM 1
+	rm -rf store1 store2
+	cp -R snapshot/store1 .
+	cp -R replica store2
+	start 1
+}
 
 # A sole voter leads at once. So its next term has the same number as in its lost life, and only
-# the timeline tells the entries apart. After a second start, the terms differ.
-for starts in 1 2; do
-	stop TERM 1
-	rm -r store1
-	cp -R snapshot/store1 .
-	start 1
-	if [ $starts = 2 ]; then
-		check "node 1 leads" wait_for knows_leader 1
-		stop TERM 1
-		start 1
-	fi
-	put other 5
-	replica_stops
-done
+# the timeline tells the entries apart.
+diverge
+put other 5
+replica_stops
+expect 0 get --dir store2 gone1
+
+# The replica has crashed before it recorded any entry of the lost term as committed.
+diverge
+rm -f store2/WATERMARK store2/SNAPSHOT
+segment=$(grep -l '"key":"gone1"' store2/logs/*.log)
+line=$(grep -n '"cmd":"Term"' "$segment" | tail -n 1 | cut -d : -f 1)
+sed -i "$line,\${/\"cmd\":\"Mark\"/d}" "$segment"
+put other 5
+replica_stops
+
+# After a second start, the terms differ.
+diverge
+check "node 1 leads" wait_for knows_leader 1
+stop TERM 1
+start 1
+put other 5
+replica_stops
+
+# The leader can offer only a copy of its store.
+diverge
+put other 5
+ask 204 -X DELETE "$url1/keys/other1" || fail "delete"
+expect 0 compact --server "$url1"
+replica_stops
 finish

@@ -69,7 +69,6 @@ static void assert_same(const struct ary_raft_message *a, const struct ary_raft_
 	assert_int_equal(a->capacity, b->capacity);
 	assert_int_equal(a->version, b->version);
 	assert_int_equal(a->time_ms, b->time_ms);
-	assert_int_equal(a->timeline, b->timeline);
 	assert_int_equal(a->is_granted, b->is_granted);
 	assert_int_equal(a->is_pre_vote, b->is_pre_vote);
 	assert_int_equal(a->is_transfer, b->is_transfer);
@@ -89,8 +88,6 @@ TEST(messages_come_back)
 
 		sent.kind = (enum ary_raft_message_kind)kind;
 		sent.is_pre_vote = kind % 2 == 0;
-		sent.features = kind == ARY_RAFT_APPEND_ENTRIES ? 0 : 7;
-		sent.timeline = kind == ARY_RAFT_APPEND_ENTRIES ? ARY_SEQ_MAX : 0;
 		frame.size = 0;
 		assert_true(ary_wire_put_message(&frame, &sent, ary_bytes_of("a line\n")));
 		assert_true(ary_wire_read_message(body_of(&frame), &message, &lines));
