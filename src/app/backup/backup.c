@@ -107,7 +107,8 @@ enum ary_exit ary_cmd_backup(const struct ary_config *config)
 		.wait_ms = config->timeout_ms,
 	};
 	struct ary_buf failed = {.size = 0};
-	struct ary_backup_save backup = {.source = {.config = config, .failed = &failed}};
+	struct ary_backup_save backup = {.source = {.config = config, .failed = &failed},
+					 .path = config->arguments[0]};
 
 	if (strcmp(options.path, "-") == 0)
 		return ary_complain(ARY_EXIT_USAGE,

@@ -92,7 +92,8 @@ static enum ary_status save_shard(struct attempt *attempt, size_t i, struct ary_
 						       &backup.folder, &backup.err);
 
 	if (status == ARY_OK) {
-		status = ary_backup_series_is_single(&backup.folder, (const char *)path.data)
+		backup.path = (const char *)path.data;
+		status = ary_backup_series_is_single(&backup.folder, backup.path)
 				 ? save_unless_stale(attempt, i, &backup)
 				 : ary_fail(&backup.err, ARY_CONFLICT,
 					    "nothing was saved or removed; " ARY_BACKUP_SERIES_HINT

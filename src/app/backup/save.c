@@ -116,9 +116,9 @@ static enum ary_status leave_timeline(struct ary_backup_save *backup,
 {
 	backup->diverged = file;
 	(void)ary_complain(ARY_EXIT_OK,
-			   "%s So a full backup is due. If writes are lost, copy %s away before "
+			   "%s So a full backup is due. If writes are lost, copy %s/%s away before "
 			   "--keep removes it",
-			   backup->err.text, file->name);
+			   backup->err.text, backup->path, file->name);
 	return ARY_FORGOTTEN;
 }
 

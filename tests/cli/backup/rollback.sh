@@ -69,7 +69,7 @@ roll_back
 expect 3 backup --server "$server_url" backups
 put new 6
 saves 2
-complained 'rolled back'
+complained 'rolled back.* backups/backup-000001-'
 sh "$top/docs/backup.sh" add script "$server_url" 2>err && fail "backup.sh has appended"
 complained 'status 409'
 archive && fail "archive.sh has appended"

@@ -50,7 +50,7 @@ refused "shard $id_b: .*older copy" 3
 complained 'a shard was not saved; .*restored$'
 put p/new 1
 back 0 4
-complained "rolled back.*-$id_b.jsonl"
+complained "rolled back.* f/shard-$id_b/backup-.*-$id_b.jsonl"
 put p/damaged 1
 back 0 4
 check "the next backup is silent" [ ! -s err ]
