@@ -271,7 +271,8 @@ void ary_cluster_broadcast_commit(struct ary_cluster *cluster);
 
 /* Both handle RESULT, a follower's AppendEntries result. Call ary_cluster_note_result before Raft
  * receives RESULT. Call ary_cluster_send_more afterwards: it sends the entries that waited for room
- * in the pipeline. Threads: the commit thread. */
+ * in the pipeline, or InstallSnapshot if the follower has lost entries. Threads: the commit
+ * thread. */
 void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_raft_message *result);
 void ary_cluster_send_more(struct ary_cluster *cluster, const struct ary_raft_message *result);
 

@@ -341,6 +341,33 @@ void ary_cluster_note_result(struct ary_cluster *cluster, const struct ary_raft_
 		pipeline->is_rejected = true;
 }
 
+/* Sends InstallSnapshot if RESULT shows that a follower lacks entries that it has acknowledged, as
+ * after a rollback of its disk. libraft never lowers a match index, so it would not resend them in
+ * this term. A stale RESULT is harmless: a follower that has the entries makes no copy. */
+static void restore_lost_entries(struct ary_cluster *cluster, const struct ary_raft_message *result)
+{
+	struct ary_replicated_log log;
+
+	if (result->rejected == 0 || result->term != cluster->vote.term)
+		return;
+	ary_raft_log_describe(store_of(cluster), &log);
+	/* A copy has only committed entries. */
+	uint64_t acked =
+		ary_min_u64(ary_raft_match_seq(cluster->raft, result->peer_id), log.committed);
+	if (result->seq >= acked)
+		return;
+	/* The log may have forgotten the terms before its base. */
+	uint64_t seq = ary_max_u64(acked, log.base);
+	const struct ary_raft_message message = {
+		.kind = ARY_RAFT_INSTALL_SNAPSHOT,
+		.peer_id = result->peer_id,
+		.term = result->term,
+		.seq = seq,
+		.seq_term = ary_replicator_term_of(log.terms, log.term_count, seq),
+	};
+	send_message(cluster, &message);
+}
+
 void ary_cluster_send_more(struct ary_cluster *cluster, const struct ary_raft_message *result)
 {
 	size_t to;
@@ -348,4 +375,5 @@ void ary_cluster_send_more(struct ary_cluster *cluster, const struct ary_raft_me
 
 	if (pipeline != NULL && pipeline->connection == ary_peers_connection(cluster->peers, to))
 		(void)send_wanted(cluster, to);
+	restore_lost_entries(cluster, result);
 }

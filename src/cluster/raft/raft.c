@@ -269,6 +269,22 @@ static struct ary_raft_message adapt(const struct ary_raft *raft,
 	return out;
 }
 
+/* Keeps MESSAGE, which has libraft's indexes, from rejecting entries that its sender has
+ * acknowledged. Such a rejection is stale, or the sender's disk was rolled back. libraft would
+ * lower its next index to the match index or below, and then never send entries again. False:
+ * MESSAGE must be dropped. */
+static bool limit_rejection(const struct ary_raft *raft, struct ary_raft_message *message)
+{
+	raft_index match = 0;
+
+	if (message->kind != ARY_RAFT_APPEND_ENTRIES_RESULT || message->rejected == 0 ||
+	    !is_leader(raft) || message->term != raft_current_term(&raft->lib) ||
+	    raft_match_index(&raft->lib, message->peer_id, &match) != 0)
+		return true;
+	message->seq = ary_max_u64(message->seq, match);
+	return message->rejected > match;
+}
+
 static enum ary_status receive(struct ary_raft *raft, const struct ary_raft_message *received,
 			       struct ary_error *err)
 {
@@ -289,7 +305,9 @@ static enum ary_status receive(struct ary_raft *raft, const struct ary_raft_mess
 	/* An unknown sender may be a leader that joined while this node was behind. This node will
 	 * learn of that member from the log. */
 	given.server_address = sender != NULL ? sender->address : "?";
-	const struct ary_raft_message indexed = ary_indexes_to_lib(&raft->indexes, message);
+	struct ary_raft_message indexed = ary_indexes_to_lib(&raft->indexes, message);
+	if (!limit_rejection(raft, &indexed))
+		return ARY_OK;
 	if (message->kind != ARY_RAFT_APPEND_ENTRIES)
 		ary_raft_message_to_lib(&indexed, &given);
 	else if (!ary_raft_entries_to_lib(&indexed, &ary_raft_batch, &given.append_entries))

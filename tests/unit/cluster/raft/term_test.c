@@ -4,7 +4,8 @@
  * earlier leader learns where the log ends. Late votes begin no term. A node that defers to others
  * votes for them once the leader is silent, and becomes the leader in the end. A read replica
  * forgets a silent leader. A standby votes if a candidate asks for that. A leader that has
- * restarted sends a snapshot before it has committed anything. */
+ * restarted sends a snapshot before it has committed anything. A follower that rejects what it has
+ * acknowledged still gets later entries. */
 /* Tier: asan */
 #include "cluster/raft/raft.h"
 #include "lib/cluster/stub_driver.h"
@@ -211,5 +212,26 @@ TEST(restarted_leader_sends_a_snapshot_before_it_commits)
 	result.seq = 6;
 	assert_int_equal(ary_raft_receive(consensus, now_ms + 200, &result, NULL), ARY_OK);
 	assert_int_equal(node.committed, 6);
+	ary_raft_stop(consensus);
+}
+
+TEST(rolled_back_follower_still_gets_entries)
+{
+	struct stub_node node = {.term = 1, .last = 5, .committed = 5};
+	struct ary_raft *consensus = start(&node);
+	uint64_t now_ms = stub_driver_elect(&node, consensus);
+	struct ary_raft_message result = {.kind = ARY_RAFT_APPEND_ENTRIES_RESULT,
+					  .peer_id = STUB_OTHER,
+					  .term = node.term,
+					  .seq = 6};
+
+	assert_int_equal(ary_raft_receive(consensus, now_ms, &result, NULL), ARY_OK);
+	assert_int_equal(ary_raft_open_group(consensus, now_ms, 7, NULL), ARY_OK);
+	result.seq = 3;
+	for (result.rejected = 7; result.rejected >= 6; result.rejected--)
+		assert_int_equal(ary_raft_receive(consensus, now_ms, &result, NULL), ARY_OK);
+	assert_int_equal(ary_raft_tick(consensus, now_ms + 200, NULL), ARY_OK);
+	assert_int_equal(node.append.seq, 6);
+	assert_int_equal(node.append.count, 1);
 	ary_raft_stop(consensus);
 }

@@ -1,0 +1,50 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: a follower whose disk was rolled back catches up without an election, and counts for the
+# quorum again.
+# Tier: tsan
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/cluster.sh
+. "$top/tests/lib/cluster.sh"
+
+cd "$work" || exit 1
+
+# put KEY: node 3 is down, so the write needs the acknowledgement of node 2.
+put() {
+	ask 201 -X PUT -d x "$url1/keys/$1" || fail "put $1"
+}
+
+# catches_up KEY: node 2, which is stopped, starts from the snapshot, and gets KEY.
+catches_up() {
+	rm -r store2
+	cp -R snapshot store2
+	start 2
+	wait_for grep -q event=store_copied log2 || { fail "node 2 is stuck"; finish; }
+	check "node 2 has $1" wait_for has_key "$1"
+}
+
+# shellcheck disable=SC2317 # wait_for calls it
+has_key() {
+	find_url 2
+	curl -fsS "$url2/keys/$1"
+}
+
+start_steady
+stop KILL 3
+stop KILL 2
+cp -R store2 snapshot
+start 2
+check "node 2 follows" wait_for grep -q event=leader log2
+put first
+grep -q too_far_behind log2 && fail "a restart costs a copy"
+stop KILL 2
+catches_up first
+
+put second
+stop KILL 2
+expect 0 compact --server "$url1"
+catches_up second
+put third
+check "there was no election" [ "$(grep -c event=leader log1)" -eq 1 ]
+finish
