@@ -256,8 +256,6 @@ static void fail(struct ary_cluster *cluster, const struct ary_error *err)
 	ary_mutex_unlock(&cluster->lock);
 	if (atomic_exchange(&cluster->is_broken, true))
 		return;
-	/* The order matters. Aborting a membership request queues it in `forwards` for the next
-	 * leader. ary_forwards_tick with UINT64_MAX then fails everything in that queue. */
 	ary_membership_abort_all(&cluster->membership);
 	ary_forwards_tick(&cluster->forwards, UINT64_MAX);
 	ary_read_index_tick(&cluster->read_index, UINT64_MAX);
