@@ -86,6 +86,14 @@ await_health() {
 	done
 }
 
+# Waits until all three nodes have the committed entries, by a linearizable read at each. A follower
+# that lacks entries which the leader compacts would copy the store, and listen on another port.
+catch_up() {
+	for catch_up_url in "$url1" "$url2" "$url3"; do
+		check "$catch_up_url has caught up" ask 200 "$catch_up_url/keys?count"
+	done
+}
+
 # signal SIGNAL N: sends it to node N.
 signal() {
 	eval "kill -s $1 \$pid$2"

@@ -99,9 +99,8 @@ check "everywhere" ask 200 "$follow_url/keys?prefix=many/&count"
 check "none is left" has body '{"count":0}'
 
 # Each machine compacts its own logs, and knows when it has done that.
+catch_up
 for url in "$url1" "$url2" "$url3"; do
-	# A certain answer shows that the machine knows all writes as committed.
-	check "it has all" ask 200 "$url/keys?count"
 	check "a compaction" ask 200 -X POST "$url/compact?full"
 	check "works" has body '"result":"ok"'
 	check "another one" ask 200 -X POST "$url/compact?full"

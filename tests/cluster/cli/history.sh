@@ -42,6 +42,7 @@ while read -r what machine key; do
 		;;
 	DELETE) command curl -s -o /dev/null -X DELETE "$url/keys/$key" ;;
 	POST)
+		catch_up
 		for machine in 1 2 3; do
 			check "compaction $n" ask 200 -X POST "$(url_of "$machine")/compact"
 		done

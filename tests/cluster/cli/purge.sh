@@ -20,11 +20,7 @@ start_steady
 for node in "$follower" "$other" "$leader"; do
 	check "a secret" ask 201 -X PUT -d "hunter-$node" "$lead_url/keys/password"
 	check "it is deleted" ask 204 -X DELETE "$lead_url/keys/password"
-	# A follower that lacks records which the leader compacts would copy the store again.
-	if [ "$node" = "$leader" ]; then
-		check "one follower has the delete" ask 404 "$follow_url/keys/password"
-		check "and the other" ask 404 "$other_url/keys/password"
-	fi
+	[ "$node" != "$leader" ] || catch_up
 	check "node $node compacts" ask 200 -X POST "$(url_of "$node")/compact?full"
 	check "and has dropped it" lacks "$node" "hunter-$node"
 done

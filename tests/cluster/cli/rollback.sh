@@ -53,6 +53,7 @@ mkdir snapshot
 cp -R store1 store2 store3 snapshot
 start_all
 put lost 3
+catch_up
 expect 0 compact --server "$url2"
 saves 2 1
 saves 3 1
