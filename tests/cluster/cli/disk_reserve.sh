@@ -17,20 +17,19 @@ for number in 1 2 3; do
 	mkdir "$work/store$number"
 	mount -t tmpfs -o size=16m tmpfs "$work/store$number" || exit 1
 done
-start_all
-await_health
+# An election would leave the parts of an aborted upload, and compacting those would make room.
+start_steady
 head -c 3000000 /dev/zero | tr '\0' x >"$work/value"
 check "a large value" ask 201 -T "$work/value" "$url1/keys/large"
 check "a small one" ask 201 -X PUT -d 1 "$url1/keys/small"
-for number in 1 2 3; do
-	check "node $number has both" ask 200 "$(url_of "$number")/keys/small"
-done
+catch_up
 for number in 1 2 3; do
 	stop TERM "$number"
 	cat /dev/zero >"$work/store$number/filler" 2>/dev/null
 	truncate -s -7M "$work/store$number/filler"
 done
 
+election_ms=3000
 start_all
 wait_for find_leader || { fail "a node leads" && finish; }
 for url in "$url1" "$url2" "$url3"; do
@@ -38,14 +37,25 @@ for url in "$url1" "$url2" "$url3"; do
 done
 check "a write is refused" ask 507 -X PUT -d 2 "$url1/keys/small"
 check "a backup works" wait_for "$aryavarth" backup --server "$url2" "$work/backup"
-check "a delete works" ask 204 -X DELETE "$url3/keys/large"
+
+# The full leader compacts at once. A follower that lacks the delete then copies the store, and
+# listens on another port.
+check "a delete works" ask 204 -X DELETE "$(url_of "$leader")/keys/large"
 has_room() {
-	for url in "$url1" "$url2" "$url3"; do
-		"$aryavarth" compact --server "$url"
+	for number in 1 2 3; do
+		find_url "$number"
+		"$aryavarth" compact --server "$(url_of "$number")"
 	done
 	curl -s -f -X PUT -d 2 "$url1/keys/small"
 }
 check "compaction makes room for writes" wait_for has_room
+has_write() {
+	find_url "$1"
+	[ "$(curl -s "$(url_of "$1")/keys/small")" = 2 ]
+}
+for number in 1 2 3; do
+	check "node $number has the write" wait_for has_write "$number"
+done
 
 for number in 1 2 3; do
 	signal TERM "$number"
