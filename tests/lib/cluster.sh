@@ -16,29 +16,26 @@ end_machines() {
 }
 trap end_machines EXIT
 
+unset http_proxy https_proxy all_proxy
 host=$(own_host)
 peers=$host:7071,$host:7072,$host:7073
 election_ms=
 
-# start N ARGUMENT...: starts machine N, whose directory is $work/storeN.
+# start N ARGUMENT...: starts node N, whose directory is $work/storeN, and sets $urlN. The port is
+# fixed, because port 0 would change whenever the node reopens or copies its store. This waits only
+# until the node listens: it answers 503 until it has opened the store and knows a leader.
 start() {
 	number=$1
 	shift
 	: >"$work/log$number"
-	"$aryavarth" serve --dir "$work/store$number" --listen 127.0.0.1:0 --threads 1 \
+	"$aryavarth" serve --dir "$work/store$number" --listen "$host:717$number" --threads 1 \
 		--peers "$peers" --peer-address "$host:707$number" \
 		${election_ms:+--peer-election-ms "$election_ms"} "$@" \
 		2>"$work/log$number" >/dev/null </dev/null &
 	eval "pid$number=$!"
 	pids="$pids $!"
 	check "machine $number listens" wait_for grep -q event=listening "$work/log$number"
-	find_url "$number"
-}
-
-# find_url N: sets $url1, $url2 or $url3. A machine that copies the store again may have another.
-find_url() {
-	eval "url$1=http://$(sed -n 's/.*event=listening address=\([^ ]*\).*/\1/p' \
-		"$work/log$1" | tail -n 1)"
+	eval "url$number=http://$host:717$number"
 }
 
 # make_slow MS: makes $work/slow, which runs the program. Each sync of its takes so much longer.
@@ -87,11 +84,16 @@ await_health() {
 }
 
 # Waits until all three nodes have the committed entries, by a linearizable read at each. A follower
-# that lacks entries which the leader compacts would copy the store, and listen on another port.
+# that lacks entries which the leader compacts would copy the store, and lose its history.
 catch_up() {
 	for catch_up_url in "$url1" "$url2" "$url3"; do
 		check "$catch_up_url has caught up" ask 200 "$catch_up_url/keys?count"
 	done
+}
+
+# has_value N KEY VALUE: a linearizable read at node N gets this value.
+has_value() {
+	[ "$(curl -s -m 5 "$(url_of "$1")/keys/$2")" = "$3" ]
 }
 
 # signal SIGNAL N: sends it to node N.
@@ -179,7 +181,7 @@ show() {
 # ask STATUS ARGUMENT...: curl gets this status; the body is in $work/body, the head in $work/head.
 # On a busy machine another one may have to lead first, so 503 is tried again. So is a write if
 # nobody knows whether it was stored. If it was, the next answer to a PUT is 204, and to a DELETE
-# 404.
+# 404. A refused connection is also tried again, as a node that reopens its store closes its port.
 ask() {
 	ask_status=$1
 	shift
@@ -187,10 +189,11 @@ ask() {
 	ask_maybe=
 	while :; do
 		ask_got=$(curl -s -o "$work/body" -D "$work/head" -w '%{http_code}' "$@")
+		[ $? -ne 7 ] || ask_got=refused
 		case $ask_got:$ask_status$ask_maybe in
 		"$ask_status:$ask_status"*) return ;;
 		204:201maybe | 404:204maybe) return ;;
-		503:*) ;;
+		503:* | refused:*) ;;
 		500:*) grep -q outcome-unknown "$work/body" && ask_maybe=maybe || break ;;
 		*) break ;;
 		esac

@@ -10,8 +10,6 @@
 . "$(dirname "$0")/../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-unset http_proxy https_proxy
-
 # refuses PATTERN ARGUMENT...: the command move fails, and says so.
 refuses() {
 	refusal=$1
@@ -27,7 +25,6 @@ gets() {
 
 are_ready() {
 	for machine; do
-		find_url "$machine"
 		curl -sf -o /dev/null "$(url_of "$machine")/readyz" || return
 	done
 }

@@ -9,8 +9,6 @@
 . "$(dirname "$0")/../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-unset http_proxy https_proxy
-
 # has_greetings: the leader has heard the versions of all three.
 has_greetings() {
 	[ "$(curl -s "$url1/cluster" | grep -o '"version":"[^"]' | wc -l)" -eq 3 ]

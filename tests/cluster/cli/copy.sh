@@ -79,7 +79,6 @@ check "all keys" ask 200 "$url1/keys?limit=1000"
 cp "$work/body" "$work/list"
 start 3
 check "the third one copies again" wait_for grep -q event=store_copied "$work/log3"
-find_url 3
 check "and is ready" wait_for are_ready 3
 check "all have all again" lists_equal 1 2 3
 check "the large value" bulky ask 200 "$url3/keys/large"
@@ -95,7 +94,6 @@ check "all keys" ask 200 "$url1/keys?limit=1000"
 cp "$work/body" "$work/list"
 start 3
 check "the third one copies once more" wait_for grep -q event=store_copied "$work/log3"
-find_url 3
 check "and is ready again" wait_for are_ready 3
 check "all have all in the end" lists_equal 1 2 3
 
@@ -124,7 +122,6 @@ stop KILL 3
 start 3
 check "it copies without a leader" wait_for grep -q event=store_copied "$work/log3"
 left=$((3 - leader))
-find_url 3
 check "the two are ready" wait_for are_ready "$left" 3
 check "both have all" lists_equal "$left" 3
 check "a write" ask 204 -X PUT -d 9 "$url3/keys/d"

@@ -48,10 +48,7 @@ check "a refused write names the same reason" has body 'no-leader' 'no quorum ac
 check "reads still work" ask 200 "$lead_url/keys/one?consistency=stale"
 
 rm "$work/store$follower/filler" "$work/store$other/filler"
-has_value() {
-	[ "$(curl -s "$lead_url/keys/$1")" = "$2" ]
-}
-check "the write is stored when there is space" wait_for has_value two 2
+check "the write is stored when there is space" wait_for has_value "$leader" two 2
 check "others, too" ask 201 -X PUT --data-binary 3 "$lead_url/keys/three"
 check "the machine says that it has space" \
 	wait_for grep -q event=disk_has_room "$work/log$follower"
@@ -72,15 +69,12 @@ check "all are ready" wait_for "$aryavarth" health --server "$follow_url"
 # One key is written again and again. Compactions must make room for it, on all machines.
 head -c 1000000 /dev/zero | tr '\\0' x >"$work/value"
 put() {
-	# A machine that had no room for long may have copied the store, and listen somewhere else.
-	find_url "$leader"
-	bulky curl -s -f -m 30 -T "$work/value" "$(url_of "$leader")/keys/large"
+	bulky curl -s -f -m 30 -T "$work/value" "$lead_url/keys/large"
 }
 for count in $(seq 100); do
 	put || wait_for put || { fail "write $count has no room"; break; }
 done
 has_large() {
-	find_url "$1"
 	curl -s -f "$(url_of "$1")/keys/large" | cmp -s - "$work/value"
 }
 check "a machine that follows has it" wait_for has_large "$follower"

@@ -22,7 +22,9 @@ start_steady
 head -c 3000000 /dev/zero | tr '\0' x >"$work/value"
 check "a large value" ask 201 -T "$work/value" "$url1/keys/large"
 check "a small one" ask 201 -X PUT -d 1 "$url1/keys/small"
-catch_up
+for number in 1 2 3; do
+	check "node $number has both" ask 200 "$(url_of "$number")/keys/small"
+done
 for number in 1 2 3; do
 	stop TERM "$number"
 	cat /dev/zero >"$work/store$number/filler" 2>/dev/null
@@ -38,23 +40,18 @@ done
 check "a write is refused" ask 507 -X PUT -d 2 "$url1/keys/small"
 check "a backup works" wait_for "$aryavarth" backup --server "$url2" "$work/backup"
 
-# The full leader compacts at once. A follower that lacks the delete then copies the store, and
-# listens on another port.
-check "a delete works" ask 204 -X DELETE "$(url_of "$leader")/keys/large"
+# The full leader compacts at once. A follower that lacks the delete then copies the store.
+know_roles
+check "a follower forwards a delete" ask 204 -X DELETE "$follow_url/keys/large"
 has_room() {
-	for number in 1 2 3; do
-		find_url "$number"
-		"$aryavarth" compact --server "$(url_of "$number")"
+	for url in "$url1" "$url2" "$url3"; do
+		"$aryavarth" compact --server "$url"
 	done
 	curl -s -f -X PUT -d 2 "$url1/keys/small"
 }
 check "compaction makes room for writes" wait_for has_room
-has_write() {
-	find_url "$1"
-	[ "$(curl -s "$(url_of "$1")/keys/small")" = 2 ]
-}
 for number in 1 2 3; do
-	check "node $number has the write" wait_for has_write "$number"
+	check "node $number has the write" wait_for has_value "$number" small 2
 done
 
 for number in 1 2 3; do

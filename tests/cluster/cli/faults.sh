@@ -38,12 +38,6 @@ put() {
 	curl -s -f -o "$work/body" -X PUT --data-binary "$3" "$(url_of "$1")/keys/$2"
 }
 
-# has_value N KEY VALUE: machine N has it. It may have begun anew, and listen somewhere else.
-has_value() {
-	find_url "$1"
-	[ "$(curl -s "$(url_of "$1")/keys/$2")" = "$3" ]
-}
-
 start_all
 know_roles
 check "a write" ask 201 -X PUT --data-binary 1 "$lead_url/keys/one"

@@ -74,11 +74,8 @@ check "the follower cannot store the term" \
 wait "$deleter"
 check "the pending delete is refused" has pending '"status":503'
 rm "$work/store$follower/filler"
-has_caught_up() {
-	find_url "$follower"
-	[ "$(curl -s -m 5 "$(url_of "$follower")/keys/absent")" = kept ]
-}
-wait_for has_caught_up || { fail "the follower reopens" && signal KILL "$follower"; }
+wait_for has_value "$follower" absent kept ||
+	{ fail "the follower reopens" && signal KILL "$follower"; }
 
 for number in 1 2 3; do
 	signal TERM "$number"

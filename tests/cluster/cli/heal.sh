@@ -14,10 +14,8 @@ fill() {
 	check "keys $1 to $2" wait_for "$aryavarth" import --server "$url1" "$work/lines"
 }
 
-# has_all N COUNT: machine N has that many keys, with their values. It may have begun anew, and
-# listen somewhere else.
+# has_all N COUNT: machine N has that many keys, with their values.
 has_all() {
-	find_url "$1"
 	"$aryavarth" export --server "$(url_of "$1")" 2>/dev/null |
 		sed -n 's/.*"key":"key\([0-9]*\)".*"value":"\([0-9]*\)".*/\1 \2/p' |
 		awk -v count="$2" '$1 != $2 { exit 1 } END { exit NR != count }'

@@ -10,7 +10,6 @@
 
 # has KEY: machine 3 has its value.
 has() {
-	find_url 3
 	curl -s "$url3/keys/$1?consistency=stale" | grep -q "^$1 "
 }
 

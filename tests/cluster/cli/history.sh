@@ -81,7 +81,6 @@ start 3 $options
 check "machine 3 copies the store" wait_for grep -q event=store_copied "$work/log3"
 check "its old history is gone" [ -z "$(ls "$work/store3/history")" ]
 says_since() {
-	find_url 3
 	ask 200 "$url3/stats" && grep -q '"history_since":"20' "$work/body"
 }
 check "it says since when it knows all" wait_for says_since

@@ -10,10 +10,6 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-has_value() {
-	[ "$(curl -s "$(url_of "$1")/keys/$2")" = "$3" ]
-}
-
 # One of a new cluster is stopped before all are there, and gets data then. The others must not
 # begin without it.
 start 1

@@ -20,7 +20,6 @@ revision() {
 }
 
 is_ready() {
-	find_url "$1"
 	curl -sf -o /dev/null "$(url_of "$1")/readyz"
 }
 

@@ -118,8 +118,8 @@ run_block() {
 	run_lines block
 }
 
-# has_value N: pod N has the value in its own store, and all nodes are healthy.
-has_value() {
+# pod_has_value N: pod N has the value in its own store, and all nodes are healthy.
+pod_has_value() {
 	wait_for aryavarth cluster --check --server "http://admin:$token@$host:808$1" &&
 		ask 200 -u "admin:$token" "http://$host:808$1/keys/kept?consistency=stale"
 }
@@ -134,15 +134,15 @@ sed -i 's/replicas: 3/replicas: 4/; s/aryavarth-2\(.*:7070\)"/aryavarth-2\1,arya
 	docker/kubernetes.yaml
 run_block 1
 roll_out
-check "the new pod has the value" has_value 3
+check "the new pod has the value" pod_has_value 3
 expect 0 cluster --server "http://admin:$token@$host:8080"
 check "four nodes vote" [ "$(grep -c -e ' leader ' -e ' follower ' out)" -eq 4 ]
 
 run_block 2
 check "the pod gets ready on its new volume" wait_for is_ready 2
-check "and has the value" has_value 2
+check "and has the value" pod_has_value 2
 
 check "the last pod can be removed" cluster remove aryavarth-3.aryavarth-peers:7070
 stop TERM 3
-check "the others are healthy without it" has_value 0
+check "the others are healthy without it" pod_has_value 0
 finish

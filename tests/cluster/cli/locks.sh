@@ -9,7 +9,6 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 
 cd "$work" || exit 1
-unset http_proxy https_proxy
 # An election would end the upload below.
 start_steady
 there=$other_url/keys/state

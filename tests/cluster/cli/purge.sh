@@ -20,7 +20,11 @@ start_steady
 for node in "$follower" "$other" "$leader"; do
 	check "a secret" ask 201 -X PUT -d "hunter-$node" "$lead_url/keys/password"
 	check "it is deleted" ask 204 -X DELETE "$lead_url/keys/password"
-	[ "$node" != "$leader" ] || catch_up
+	# A follower that lacks records which the leader compacts would copy the store again.
+	if [ "$node" = "$leader" ]; then
+		check "one follower has the delete" ask 404 "$follow_url/keys/password"
+		check "and the other" ask 404 "$other_url/keys/password"
+	fi
 	check "node $node compacts" ask 200 -X POST "$(url_of "$node")/compact?full"
 	check "and has dropped it" lacks "$node" "hunter-$node"
 done
@@ -43,8 +47,6 @@ check "the leader compacts" ask 200 -X POST "$lead_url/compact?full"
 start "$follower"
 check "the follower copies the store" wait_for grep -q event=too_far_behind "$work/log$follower"
 has_caught_up() {
-	find_url "$follower"
-	follow_url=$(url_of "$follower")
 	curl -s "$follow_url/keys/last?consistency=stale" | grep -q '"status":404'
 }
 check "and has the delete" wait_for has_caught_up
@@ -55,7 +57,6 @@ check "and serves" wait_for "$aryavarth" health --server "$follow_url"
 stop TERM "$follower"
 election_ms=200
 start "$follower"
-follow_url=$(url_of "$follower")
 check "the follower is back" wait_for "$aryavarth" health --server "$follow_url"
 stop KILL "$leader"
 stop KILL "$other"

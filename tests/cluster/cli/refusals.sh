@@ -9,7 +9,6 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 
 cd "$work" || exit 1
-unset http_proxy https_proxy
 start_steady
 
 # each COMMAND URL: runs COMMAND with the status and the arguments of each such write.

@@ -15,19 +15,13 @@ put() {
 	ask 201 -X PUT -d x "$url1/keys/$1" || fail "put $1"
 }
 
-# catches_up KEY: node 2, which is stopped, starts from the snapshot, and gets KEY.
-catches_up() {
+# roll_back KEY: node 2, which is stopped, starts from the snapshot, and gets KEY.
+roll_back() {
 	rm -r store2
 	cp -R snapshot store2
 	start 2
 	wait_for grep -q event=store_copied log2 || { fail "node 2 is stuck"; finish; }
-	check "node 2 has $1" wait_for has_key "$1"
-}
-
-# shellcheck disable=SC2317 # wait_for calls it
-has_key() {
-	find_url 2
-	curl -fsS "$url2/keys/$1"
+	check "node 2 has $1" wait_for has_value 2 "$1" x
 }
 
 start_steady
@@ -39,12 +33,12 @@ check "node 2 follows" wait_for grep -q event=leader log2
 put first
 grep -q too_far_behind log2 && fail "a restart costs a copy"
 stop KILL 2
-catches_up first
+roll_back first
 
 put second
 stop KILL 2
 expect 0 compact --server "$url1"
-catches_up second
+roll_back second
 put third
 check "there was no election" [ "$(grep -c event=leader log1)" -eq 1 ]
 finish
