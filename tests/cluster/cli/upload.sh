@@ -9,31 +9,39 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-head -c 3000000 /dev/urandom >"$work/value"
-start_all
-know_roles
+size=3000000
+head -c $size /dev/urandom >"$work/value"
+mkfifo "$work/arriving"
+export ARYAVARTH_SHUTDOWN_TIMEOUT_MS=60000
+# An election would abort the upload.
+start_steady
 
-# upload KEY MACHINE: stops MACHINE while it receives a large value.
+is_copied() {
+	curl -s -f "$other_url/keys/$1" | cmp -s - "$work/value"
+}
+
+# upload KEY N: node N gets SIGTERM between the two halves of a large value.
 upload() {
 	: >"$work/upload"
-	curl -s -v -o "$work/body" -w '%{http_code}' --limit-rate 1500k -T "$work/value" \
-		"$(url_of "$2")/keys/$1" 2>"$work/upload" >"$work/status" &
+	curl -s -v -o "$work/body" -w '%{http_code}' -T - -H "Content-Length: $size" \
+		-H Transfer-Encoding: "$(url_of "$2")/keys/$1" \
+		2>"$work/upload" >"$work/status" <"$work/arriving" &
 	client=$!
+	exec 3>"$work/arriving"
+	head -c $((size / 2)) "$work/value" >&3
 	check "the upload of $1 begins" wait_for grep -q '100 Continue' "$work/upload"
-	stop TERM "$2"
-	check "the machine ends in order" [ "$status" -eq 0 ]
+	signal TERM "$2"
+	check "node $2 stops" wait_for grep -q event=stopping "$work/log$2"
+	tail -c $((size / 2)) "$work/value" >&3
+	exec 3>&-
 	wait "$client"
 	check "$1 is stored" [ "$(cat "$work/status")" = 201 ]
+	ends_cleanly "$2"
+	check "another node has $1" wait_for is_copied "$1"
 }
 
-has_value() {
-	curl -s -f "$(url_of "$other")/keys/$1" | cmp -s - "$work/value"
-}
-
-upload from-leader "$leader"
-check "another machine has it" wait_for has_value from-leader
-start "$leader"
-know_roles
 upload from-follower "$follower"
-check "another machine has it" wait_for has_value from-follower
+start "$follower"
+await_health
+upload from-leader "$leader"
 finish
