@@ -26,6 +26,11 @@ as_minutes() {
 	printf '%d:%02d' $(($1 / 60)) $(($1 % 60))
 }
 
+# Prints the first failures in log $1 for the summary, as a long log is often read only at its end.
+name_failures() {
+	grep -aoE '==> (FAILED|NOT OK): [^;]*' "$1" | head -n 5 | cut -c -200 | sed 's/^==>/   /'
+}
+
 # Adds up what step $1 said last in its log. A step that failed without a count counts as one.
 count_step() {
 	local name=$1 status took user system line p=0 f=0
@@ -39,6 +44,7 @@ count_step() {
 	verdicts+=("$(printf '%-12s %-6s %4d passed, %d failed, %5s, processor %5s' "$name" \
 		"$( ((f == 0)) && echo ok || echo FAILED)" "$p" "$f" \
 		"$(as_minutes $((took)))" "$(as_minutes $((user + system)))")")
+	((f == 0)) || mapfile -t -O ${#verdicts[@]} verdicts < <(name_failures "$logs/$name.log")
 }
 
 run_step() {

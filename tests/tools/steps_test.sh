@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Promise: .ci/run and script/soak add up their steps, and fail if any step fails, dies or does not
-# run, in whichever row it is and whatever an earlier run has left.
+# run, in whichever row it is and whatever an earlier run has left. The summary names failed tests.
 # Tier: plain
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -15,7 +15,7 @@ set -uo pipefail
 step_good() { echo '2 passed, 0 failed'; }
 step_bad() {
 	case $HOW in
-	counts) echo '0 passed, 1 failed' ;;
+	counts) say 'FAILED: a_test; its log is a.log' && echo '0 passed, 1 failed' ;;
 	fails) false ;;
 	dies) die "no root" ;;
 	esac
@@ -34,5 +34,7 @@ for row in '' + -; do
 	for how in counts fails dies; do
 		HOW=$how ends 1 '2 passed, 1 failed' "${row}bad" "${row}good"
 	done
+	HOW=counts ends 1 '0 passed, 1 failed' "${row}bad"
+	check "the summary names the test" [ "$(tail -n 2 out | head -n 1)" = '    FAILED: a_test' ]
 done
 finish
