@@ -38,6 +38,15 @@ start() {
 	eval "url$number=http://$host:717$number"
 }
 
+# start_through SCRIPT N ARGUMENT...: as start, but runs $work/SCRIPT in place of the program.
+start_through() {
+	plain=$aryavarth
+	aryavarth=$work/$1
+	shift
+	start "$@"
+	aryavarth=$plain
+}
+
 # make_slow MS: makes $work/slow, which runs the program. Each sync of its takes so much longer.
 make_slow() {
 	cat >"$work/slow" <<-END

@@ -40,10 +40,7 @@ answers() {
 make_slow 50
 start_steady
 stop TERM 2
-fast=$aryavarth
-aryavarth=$work/slow
-start 2
-aryavarth=$fast
+start_through slow 2
 await_health
 check "the leader has heard all nodes" wait_for has_greetings
 copying='"state":"copying","at":"http://127.0.0.1:1"'

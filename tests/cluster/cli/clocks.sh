@@ -27,10 +27,7 @@ set_clock() {
 begin() {
 	WRONG_CLOCK_FILE=$work/clock$1
 	export WRONG_CLOCK_FILE
-	plain=$aryavarth
-	aryavarth=$work/clocked
-	start "$@" --peer-election-ms 1000
-	aryavarth=$plain
+	start_through clocked "$@" --peer-election-ms 1000
 	unset WRONG_CLOCK_FILE
 }
 

@@ -18,11 +18,8 @@ know_roles
 ask 201 -X PUT --data-binary first "$lead_url/keys/first"
 stop TERM "$follower"
 slow=$follower
-fast=$aryavarth
-aryavarth=$work/slow
 # shellcheck disable=SC2086
-start "$slow" $patient
-aryavarth=$fast
+start_through slow "$slow" $patient
 check "the slow one is ready" wait_for curl -sf "$(url_of "$slow")/readyz"
 # One sync for each would take a minute.
 curl -sf -X PUT --data-binary value "$lead_url/keys/[1-600]" >"$work/body" ||

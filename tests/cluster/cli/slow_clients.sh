@@ -14,10 +14,7 @@ start_all --peer-election-ms 500
 know_roles
 ask 201 -X PUT --data-binary first "$lead_url/keys/first"
 stop TERM "$follower"
-fast=$aryavarth
-aryavarth=$work/slow
-start "$follower" --peer-election-ms 500
-aryavarth=$fast
+start_through slow "$follower" --peer-election-ms 500
 check "the slow one is ready" wait_for curl -sf "$(url_of "$follower")/readyz"
 # Each of these writes brings it a record while it still stores those before. `curl` alone would run
 # below a shell, and only that would end with the test.

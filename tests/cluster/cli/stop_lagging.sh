@@ -10,13 +10,29 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
+link_preload slow_sync
+cat >"$work/stalling" <<END
+#!/bin/sh
+exec env LD_PRELOAD="$work/slow_sync.so" SLOW_SYNC_FILE="$work/sync_ms" "$aryavarth" "\$@"
+END
+chmod +x "$work/stalling"
+
+# Starts a cluster in which the follower's syncs hang until $work/sync_ms is removed. SIGSTOP would
+# not do: the leader drops the connection once the follower's socket has been full for 3 seconds.
+start_stalled() {
+	start_steady
+	stop TERM "$follower"
+	start_through stalling "$follower"
+	await_health
+	echo 600000 >"$work/sync_ms"
+}
+
 # With these timeouts, the leader's wait for its followers outlasts the test.
 export ARYAVARTH_SHUTDOWN_TIMEOUT_MS=60000
-start_steady
+start_stalled
 
-# The value is larger than what the leader may have in flight. So the paused follower cannot find
-# the last write in its socket, and needs a leader that still runs.
-signal STOP "$follower"
+# The value is larger than what the leader may have in flight. So the follower has not been sent the
+# last write, and needs a leader that still runs.
 head -c 12000000 /dev/zero | tr '\0' v >"$work/large"
 check "a large write" bulky ask 201 -T "$work/large" "$lead_url/keys/large"
 check "the last write" ask 201 -X PUT -d acknowledged "$lead_url/keys/last"
@@ -27,7 +43,7 @@ check "the other voter still reads" ask 200 "$other_url/keys/last"
 signal TERM "$other"
 ends_cleanly "$other"
 signal TERM "$follower"
-signal CONT "$follower"
+rm "$work/sync_ms"
 ends_cleanly "$follower"
 ends_cleanly "$leader"
 
@@ -38,11 +54,10 @@ for number in 1 2 3; do
 done
 check "the leader does not warn" [ "$(grep -c follower_behind "$work/log$leader")" -eq 0 ]
 
-# The follower stays paused.
+# The follower stays stalled.
 rm -r "$work"/store?
 export ARYAVARTH_SHUTDOWN_TIMEOUT_MS=300
-start_steady
-signal STOP "$follower"
+start_stalled
 check "a write" ask 201 -X PUT -d acknowledged "$lead_url/keys/last"
 signal TERM "$leader"
 ends_cleanly "$leader"

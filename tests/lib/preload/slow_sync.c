@@ -5,14 +5,16 @@
  *   LD_PRELOAD=.../slow_sync.so SLOW_SYNC_FILE=FILE PROGRAM...
  *
  * fdatasync and fsync wait for so many milliseconds, and then do what they are asked for. FILE has
- * their number, which can change at any time. Without a variable they wait for nothing, so that
- * programs with and without delay are otherwise the same. Limits: a sync that the system is asked
- * for in another way is not seen. */
+ * their number, which can change at any time, also for a sync that waits already. Without a
+ * variable they wait for nothing, so that programs with and without delay are otherwise the same.
+ * Limits: a sync that the system is asked for in another way is not seen. */
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
+
+enum { POLL_MS = 50 };
 
 /* A file that cannot be read says 0. */
 static long read_ms(const char *path)
@@ -28,15 +30,25 @@ static long read_ms(const char *path)
 }
 
 /* All is read each time: that costs nothing beside a sync, and needs no start. */
-static void wait_first(void)
+static long delay_ms(void)
 {
 	const char *path = getenv("SLOW_SYNC_FILE");
 	const char *text = getenv("SLOW_SYNC_MS");
-	long ms = path != NULL ? read_ms(path) : text != NULL ? strtol(text, NULL, 10) : 0;
-	struct timespec left = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
 
-	while (ms > 0 && nanosleep(&left, &left) != 0)
-		continue;
+	return path != NULL ? read_ms(path) : text != NULL ? strtol(text, NULL, 10) : 0;
+}
+
+static void wait_first(void)
+{
+	for (long waited_ms = 0;; waited_ms += POLL_MS) {
+		long ms = delay_ms() - waited_ms;
+		struct timespec left = {.tv_nsec = (ms < POLL_MS ? ms : POLL_MS) * 1000000};
+
+		while (ms > 0 && nanosleep(&left, &left) != 0)
+			continue;
+		if (ms <= POLL_MS)
+			return;
+	}
 }
 
 int fdatasync(int fd)
