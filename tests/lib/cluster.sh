@@ -67,17 +67,18 @@ start_all() {
 	start 3 "$@"
 }
 
-# start_steady: as start_all and know_roles, for tests that are not about elections. Node 1 leads
-# from its start, as the only voter, and adds the others. No election timeout ends during a test,
-# also in nodes that are started later. So only a leadership transfer changes the leader.
+# start_steady ARGUMENT...: as start_all and know_roles, for tests that are not about elections.
+# Node 1 leads from its start, as the only voter, and adds the others. No election timeout ends
+# during a test, also in nodes that are started later. So only a leadership transfer changes the
+# leader.
 start_steady() {
 	election_ms=60000
 	peers=$host:7071
-	start 1
+	start 1 "$@"
 	check "node 1 leads" wait_for knows_leader 1
 	for joining in 2 3; do
 		peers=$peers,$host:707$joining
-		start $joining
+		start $joining "$@"
 		expect 0 cluster add "$host:707$joining" --server "$url1" --timeout-ms 20000
 	done
 	await_health

@@ -11,8 +11,7 @@
 # One token has a name. Everybody else may do everything, too.
 "$aryavarth" token alice write >"$work/tokens" 2>"$work/alice"
 echo 'anyone admin -' >>"$work/tokens"
-start_all --tokens "$work/tokens"
-know_roles
+start_steady --tokens "$work/tokens"
 
 # same_everywhere KEY FILE
 same_everywhere() {
@@ -38,14 +37,11 @@ check "it is not there yet" ask 412 -H 'If-None-Match: *' -T "$work/large" "$oth
 
 # Many at once are more than the connection to the leader takes.
 head -c 400000 "$work/large" >"$work/medium"
-# If another machine begins to lead meanwhile, clients have to try again.
 many() {
 	seq 60 | sed "s|.*|url = \"$follow_url/keys/many/&\"\nupload-file = \"$work/medium\"|" \
 		>"$work/many"
-	until before=$(elections) && command curl -s -Z --parallel-max 60 -K "$work/many" \
-		>"$work/body" 2>"$work/err" && [ ! -s "$work/body" ]; do
-		[ "$(elections)" -ne "$before" ] || return 1
-	done
+	command curl -s -Z --parallel-max 60 -K "$work/many" >"$work/body" 2>"$work/err" &&
+		[ ! -s "$work/body" ]
 }
 check "many values at once" many
 check "all are there" ask 200 "$other_url/keys?prefix=many/&count"

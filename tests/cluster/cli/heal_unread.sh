@@ -17,7 +17,7 @@ has() {
 padding=$(head -c 15000 /dev/zero | tr '\0' 'p')
 seq 2000 | sed "s/.*/{\"cmd\":\"Set\",\"key\":\"key&\",\"value\":\"key& $padding\"}/" \
 	>"$work/lines"
-start_all --checkpoint-bytes-min 1 --rotate-bytes 4MiB
+start_steady --checkpoint-bytes-min 1 --rotate-bytes 4MiB
 check "all keys" wait_for "$aryavarth" import --server "$url1" "$work/lines"
 rm "$work/lines"
 check "there is a SNAPSHOT" wait_for [ -e "$work/store3/logs/SNAPSHOT" ]

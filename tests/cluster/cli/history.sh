@@ -15,7 +15,7 @@ echo "ARYAVARTH_SEED=$seed"
 
 options="--rotate-bytes 16k --compact-stale-bytes 0 --tombstone-seconds 0"
 # shellcheck disable=SC2086 # these are words
-start_all $options
+start_steady $options
 check "a first value" ask 201 -X PUT -d 0 "$url1/keys/first"
 
 # Which machine is asked for what: PUT, DELETE or a compaction.
