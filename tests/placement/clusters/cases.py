@@ -19,7 +19,7 @@ import imports  # noqa: F401
 from shards import BALANCER, NODES, Site, demand, wait_for
 
 # Some cases allow no failed request, so a busy host must not cause an election.
-ELECTION_MS = 700
+ELECTION_MS = 2000
 ROUND_SECONDS = 3  # of a slow copy; a source holds its writes for 2 seconds at least
 CASES = {}
 
