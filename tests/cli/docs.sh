@@ -78,6 +78,7 @@ serve_cluster() {
 		copy_pid="$copy_pid $!"
 	done
 	for i in 1 2 3; do
+		wait_for grep -q 'event=serving' "$i.log" || fail "machine $i does not serve"
 		wait_for grep -q 'event=leader' "$i.log" || fail "machine $i knows no leader"
 	done
 	copy_url=$(url_in 1.log)

@@ -61,10 +61,12 @@ make_slow() {
 		{ echo "skipped: strace cannot delay syncs"; exit 77; }
 }
 
+# start_all ARGUMENT...: starts the three nodes, and waits until they are healthy.
 start_all() {
 	start 1 "$@"
 	start 2 "$@"
 	start 3 "$@"
+	await_health
 }
 
 # start_steady ARGUMENT...: as start_all and know_roles, for tests that are not about elections.
@@ -75,7 +77,7 @@ start_steady() {
 	election_ms=60000
 	peers=$host:7071
 	start 1 "$@"
-	check "node 1 leads" wait_for knows_leader 1
+	check "node 1 is ready" wait_for "$aryavarth" health --server "$url1"
 	for joining in 2 3; do
 		peers=$peers,$host:707$joining
 		start $joining "$@"

@@ -133,7 +133,6 @@ done
 # All others are lost before the next copy begins, because another process has the store then. What
 # would be replaced is still there.
 start_all
-check "all are ready" wait_for are_ready 1 2 3
 know_roles
 check "the large value goes" ask 204 -X DELETE "$lead_url/keys/large"
 check "a compaction" ask 200 -X POST "$follow_url/compact?full"

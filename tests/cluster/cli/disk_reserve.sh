@@ -32,7 +32,9 @@ for number in 1 2 3; do
 done
 
 election_ms=3000
-start_all
+for number in 1 2 3; do
+	start "$number"
+done
 wait_for find_leader || { fail "a node leads" && finish; }
 for url in "$url1" "$url2" "$url3"; do
 	check "$url reads" ask 200 "$url/keys/small"

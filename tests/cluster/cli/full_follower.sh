@@ -20,7 +20,6 @@ for number in 1 2 3; do
 done
 # The full node fails at an election, so none may happen by chance.
 start_all --peer-election-ms 3000
-await_health
 know_roles
 
 # Prints how many writes the follower has forwarded.

@@ -54,7 +54,7 @@ stop_server TERM
 "$aryavarth" token alice write p/ >tokens 2>secret
 peers=$host:7071
 start 1
-check "node 1 leads" wait_for knows_leader 1
+check "node 1 is ready" wait_for is_ready 1
 peers=$peers,$host:7072,$host:7073
 start 2
 start 3 --tokens tokens

@@ -62,7 +62,6 @@ for flag in --peer-key --peer-key-also; do
 done
 
 start_all
-await_health
 for n in 1 2 3; do restart TERM $n --peer-key-also "$old"; done
 for n in 1 2 3; do restart TERM $n --peer-key "$old"; done
 

@@ -14,7 +14,6 @@
 # The others mostly hear what is committed with the next sign of the leader, which comes late here.
 start_slowly() {
 	start_all --peer-election-ms 2000 --peer-heartbeat-ms 1000
-	await_health
 	know_roles
 }
 
