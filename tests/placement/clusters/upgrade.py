@@ -73,14 +73,19 @@ class Upgrade:
         self.load.let_work()
 
     def let_lead(self, shard, node):
-        """The old program cannot hand the leadership over, so other leaders are killed."""
+        """Kills other leaders. A follower keeps its random election timeout, so one with a long
+        timeout would lose every election. A restart gives NODE a new one."""
         def leads():
-            if (leader := shard.leader()) is not node:
-                leader.end()
-                self.site.revive()
-            return leader is node
+            if shard.leader() is not node:
+                self.restart(node)
+                self.restart(shard.leader())
+            return shard.leader() is node
 
         wait_for(f"{node.url} leads", leads)
+
+    def restart(self, node):
+        node.end()
+        self.site.revive()
 
     def replace(self, node):
         node.end(signal.SIGTERM)
