@@ -76,18 +76,7 @@ is_gone() {
 }
 check "the new one votes" wait_for is_gone
 stop TERM 1
-leads() {
-	"$aryavarth" cluster --server "$url4" 2>/dev/null | grep -q "^$host:707$1 *leader "
-}
-# Each restart of machine 2 lets the other one lead.
-for attempt in 1 2 3 4 5; do
-	leads 4 && break
-	echo "restart $attempt of machine 2"
-	stop TERM 2
-	start 2
-	check "a machine leads" wait_for ask 204 -X PUT -d 1 "$url4/keys/a"
-done
-check "the new one leads" leads 4
+check "the new one leads" wait_for change_members lead "$host:7074" --server "$url4"
 check "a write" wait_for ask 204 -X PUT -d 2 "$url4/keys/a"
 peers=$old_peers
 start 3
