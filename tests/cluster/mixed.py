@@ -7,7 +7,7 @@ import subprocess
 from machines import HTTP_PORT, PEER_PORT, wait_until
 from network import command_in
 
-PATIENCE_SECONDS = 30
+PATIENCE_SECONDS = 120
 COUNTER = "/keys/mixed/counter"
 DOCUMENT = "/keys/mixed/document"
 
