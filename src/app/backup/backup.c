@@ -107,8 +107,7 @@ enum ary_exit ary_cmd_backup(const struct ary_config *config)
 		.wait_ms = config->timeout_ms,
 	};
 	struct ary_buf failed = {.size = 0};
-	struct ary_backup_save backup = {.source = {.config = config, .failed = &failed},
-					 .path = config->arguments[0]};
+	struct ary_backup_save backup = {.source = {.config = config, .failed = &failed}};
 
 	if (strcmp(options.path, "-") == 0)
 		return ary_complain(ARY_EXIT_USAGE,
@@ -119,7 +118,7 @@ enum ary_exit ary_cmd_backup(const struct ary_config *config)
 		return report(&backup, status);
 	/* The rotation would remove the series with the lower numbers, which may be the newer. */
 	enum ary_exit code =
-		ary_backup_series_is_single(&backup.folder, options.path)
+		ary_backup_series_is_single(&backup.folder)
 			? save_any(&backup)
 			: ary_complain(ARY_EXIT_STORE,
 				       "nothing was saved or removed; " ARY_BACKUP_SERIES_HINT

@@ -87,13 +87,11 @@ static enum ary_status save_shard(struct attempt *attempt, size_t i, struct ary_
 		.pinned = last != NULL ? (const char *)last->file.data : NULL,
 		.earlier = attempt->folder,
 	};
-	struct ary_buf path = {.size = 0};
-	enum ary_status status = ary_backup_shard_open(discovery->config, shard, true, &path,
-						       &backup.folder, &backup.err);
+	enum ary_status status =
+		ary_backup_shard_open(discovery->config, shard, true, &backup.folder, &backup.err);
 
 	if (status == ARY_OK) {
-		backup.path = (const char *)path.data;
-		status = ary_backup_series_is_single(&backup.folder, backup.path)
+		status = ary_backup_series_is_single(&backup.folder)
 				 ? save_unless_stale(attempt, i, &backup)
 				 : ary_fail(&backup.err, ARY_CONFLICT,
 					    "nothing was saved or removed; " ARY_BACKUP_SERIES_HINT
@@ -113,7 +111,6 @@ static enum ary_status save_shard(struct attempt *attempt, size_t i, struct ary_
 	status = backup.saved != NULL ? add_state(attempt, shard, &backup) : ARY_OK;
 	*err = backup.err;
 	ary_buf_release(&backup.map);
-	ary_buf_release(&path);
 	return status;
 }
 

@@ -49,20 +49,20 @@ static void add(struct series *series, const struct ary_backup_file *file)
 		series->id = file->last.series;
 }
 
-static void announce(const char *path, size_t count)
+static void announce(const struct ary_backup_folder *folder, size_t count)
 {
 	(void)ary_complain(ARY_EXIT_STORE,
 			   "%s has %zu series of backups, so their numbers do not say which is the "
 			   "newest. Each series ends with one of these files:",
-			   path, count);
+			   folder->path, count);
 }
 
-static void show(const char *path, const char *name)
+static void show(const struct ary_backup_folder *folder, const char *name)
 {
-	(void)ary_complain(ARY_EXIT_STORE, "  %s/%s", path, name);
+	(void)ary_complain(ARY_EXIT_STORE, "  %s/%s", folder->path, name);
 }
 
-bool ary_backup_series_is_single(const struct ary_backup_folder *folder, const char *path)
+bool ary_backup_series_is_single(const struct ary_backup_folder *folder)
 {
 	struct series all[SERIES_MAX] = {{.id = 0}};
 	size_t count = 0;
@@ -82,9 +82,9 @@ bool ary_backup_series_is_single(const struct ary_backup_folder *folder, const c
 	}
 	if (count <= 1)
 		return true;
-	announce(path, count);
+	announce(folder, count);
 	for (size_t i = 0; i < count; i++)
-		show(path, all[i].newest->name);
+		show(folder, all[i].newest->name);
 	return false;
 }
 
@@ -93,7 +93,6 @@ static bool is_later(const struct ary_config *config, const struct ary_backup_fi
 		     const struct ary_backup_manifest *manifest)
 {
 	struct ary_backup_folder first;
-	struct ary_buf path = {.size = 0};
 	struct ary_error err;
 	bool has_later_time = false;
 
@@ -106,12 +105,11 @@ static bool is_later(const struct ary_config *config, const struct ary_backup_fi
 			return false;
 	}
 	/* The restore reports a folder that it needs and cannot open. */
-	if (ary_backup_shard_open(config, manifest->shards, false, &path, &first, &err) == ARY_OK) {
+	if (ary_backup_shard_open(config, manifest->shards, false, &first, &err) == ARY_OK) {
 		has_later_time = first.count > 0 && first.files->last.end > 0 &&
 				 file->last.time_ms > first.files->last.time_ms;
 		ary_backup_folder_close(&first);
 	}
-	ary_buf_release(&path);
 	return has_later_time;
 }
 
@@ -119,19 +117,18 @@ bool ary_backup_series_ends_with(const struct ary_config *config,
 				 const struct ary_backup_folder *folder,
 				 const struct ary_backup_manifest *manifest)
 {
-	const char *path = config->arguments[0];
 	size_t i = 0;
 
-	if (!ary_backup_series_is_single(folder, path))
+	if (!ary_backup_series_is_single(folder))
 		return false;
 	while (i < folder->count &&
 	       (folder->files[i].number == 0 || folder->files[i].last.end == 0))
 		i++;
 	if (i == folder->count || !is_later(config, &folder->files[i], manifest))
 		return true;
-	announce(path, 2);
-	show(path, folder->files[i].name);
-	show(path, ARY_BACKUP_MANIFEST);
+	announce(folder, 2);
+	show(folder, folder->files[i].name);
+	show(folder, ARY_BACKUP_MANIFEST);
 	return false;
 }
 
@@ -172,7 +169,7 @@ static enum ary_status search_file(struct ary_dir *dir, const struct ary_backup_
 }
 
 /* Says how to restore the newest intact state of the files from FIRST on. False: there is none. */
-static bool suggest(const struct ary_backup_folder *folder, const char *path, size_t first,
+static bool suggest(const struct ary_backup_folder *folder, size_t first,
 		    const struct ary_point_in_time *at)
 {
 	char date[ARY_DATE_RFC3339_BYTES];
@@ -187,14 +184,14 @@ static bool suggest(const struct ary_backup_folder *folder, const char *path, si
 		(void)ary_complain(ARY_EXIT_STORE,
 				   "the last intact state before the damage is from %s; to get it, "
 				   "restore --at %" PRIu64 " %s/%s",
-				   date, search.found.seq, path, folder->files[i].name);
+				   date, search.found.seq, folder->path, folder->files[i].name);
 		return true;
 	}
 	return false;
 }
 
 /* Says why the file at INDEX cannot be restored, and what to do. ERR is from its search. */
-static enum ary_exit explain(const struct ary_backup_folder *folder, const char *path, size_t index,
+static enum ary_exit explain(const struct ary_backup_folder *folder, size_t index,
 			     const struct ary_point_in_time *at, const struct ary_error *err)
 {
 	const struct ary_backup_file *file = &folder->files[index];
@@ -204,27 +201,27 @@ static enum ary_exit explain(const struct ary_backup_folder *folder, const char 
 		return ary_complain(ARY_EXIT_STORE, "%s %s; nothing was restored", file->name,
 				    kind);
 	(void)ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err->text);
-	if (suggest(folder, path, index, at) || err->status != ARY_CORRUPT || file->size == 0)
+	if (suggest(folder, index, at) || err->status != ARY_CORRUPT || file->size == 0)
 		return ARY_EXIT_STORE;
 	return ary_complain(ARY_EXIT_STORE,
 			    "no state before the damage is intact; 'aryavarth import' takes the "
 			    "file if you delete its damaged lines, but keys may then be missing");
 }
 
-enum ary_exit ary_backup_choice_make(const struct ary_backup_folder *folder, const char *path,
+enum ary_exit ary_backup_choice_make(const struct ary_backup_folder *folder,
 				     const struct ary_point_in_time *at,
 				     struct ary_backup_choice *out)
 {
 	struct ary_error err;
 
-	if (!ary_backup_series_is_single(folder, path))
+	if (!ary_backup_series_is_single(folder))
 		return ary_complain(ARY_EXIT_STORE, "nothing was restored; " ARY_BACKUP_SERIES_HINT
 						    ", or restore one file");
 	for (size_t i = 0; i < folder->count; i++) {
 		struct search search = {.at = at};
 
 		if (search_file(folder->dir, &folder->files[i], &search, &err) != ARY_OK)
-			return explain(folder, path, i, at, &err);
+			return explain(folder, i, at, &err);
 		if (i == 0 && at != NULL && at->is_seq && !search.has_reached)
 			return ary_complain(ARY_EXIT_STORE,
 					    "--at %" PRIu64 " is a revision, and the newest backup "

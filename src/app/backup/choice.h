@@ -18,9 +18,8 @@ struct ary_backup_choice {
 	struct ary_backup_state state;
 };
 
-/* Whether FOLDER has at most one series. If not, names the newest file of each on standard error.
- * PATH is the folder's. */
-bool ary_backup_series_is_single(const struct ary_backup_folder *folder, const char *path);
+/* Whether FOLDER has at most one series. If not, prints the name of each one's newest file. */
+bool ary_backup_series_is_single(const struct ary_backup_folder *folder);
 
 /* Whether MANIFEST goes on from the backups beside it, which are then from before the store had
  * shards. If not, names both on standard error. FOLDER is the one that CONFIG names. */
@@ -29,10 +28,10 @@ bool ary_backup_series_ends_with(const struct ary_config *config,
 				 const struct ary_backup_manifest *manifest);
 
 /* Sets OUT to the last state in FOLDER that was saved at or before AT, or to the newest if AT is
- * NULL. The checksums of that state's lines are verified. PATH is the folder's, for messages.
- * `file` of OUT is NULL if all states are later than AT. Refuses a revision above that of the
- * newest state, and a folder with several series. Prints errors. */
-enum ary_exit ary_backup_choice_make(const struct ary_backup_folder *folder, const char *path,
+ * NULL. The checksums of that state's lines are verified. `file` of OUT is NULL if all states are
+ * later than AT. Refuses a revision above that of the newest state, and a folder with several
+ * series. Prints errors. */
+enum ary_exit ary_backup_choice_make(const struct ary_backup_folder *folder,
 				     const struct ary_point_in_time *at,
 				     struct ary_backup_choice *out);
 

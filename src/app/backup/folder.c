@@ -336,7 +336,7 @@ static enum ary_status open_dir(const struct ary_backup_folder_options *options,
 enum ary_status ary_backup_folder_open(const struct ary_backup_folder_options *options,
 				       struct ary_backup_folder *out, struct ary_error *err)
 {
-	struct ary_backup_folder folder = {.count = 0};
+	struct ary_backup_folder folder = {.path = ary_strdup(options->path)};
 	struct listing listing = {.options = options, .folder = &folder, .err = err};
 	enum ary_status status = open_dir(options, &folder.dir, err);
 
@@ -365,6 +365,7 @@ void ary_backup_folder_close(struct ary_backup_folder *folder)
 	(void)ary_file_close(folder->lock, NULL);
 	ary_dir_close(folder->dir);
 	free(folder->files);
+	free(folder->path);
 }
 
 bool ary_backup_folder_is_of_shard(const struct ary_backup_folder *folder)

@@ -36,6 +36,7 @@
 
 struct ary_backup_folder {
 	struct ary_dir *dir;
+	char *path;		       /* for messages; owned */
 	struct ary_backup_file *files; /* as they were at the open, the newest first */
 	size_t count;
 	char added[ARY_BACKUP_NAME_BYTES]; /* the name that ary_backup_folder_add has given */

@@ -218,20 +218,24 @@ void ary_backup_manifest_release(struct ary_backup_manifest *manifest)
 
 enum ary_status ary_backup_shard_open(const struct ary_config *config,
 				      const struct ary_backup_shard *shard, bool is_for_writing,
-				      struct ary_buf *path, struct ary_backup_folder *out,
-				      struct ary_error *err)
+				      struct ary_backup_folder *out, struct ary_error *err)
 {
-	if (!ary_buf_printf(path, "%s/shard-%" PRIu64, config->arguments[0], shard->id) ||
-	    (shard->store != shard->id && !ary_buf_printf(path, "-%" PRIu64, shard->store)) ||
-	    !ary_buf_append_nul(path))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for a path");
+	struct ary_buf path = {.size = 0};
+	bool has_path =
+		ary_buf_printf(&path, "%s/shard-%" PRIu64, config->arguments[0], shard->id) &&
+		(shard->store == shard->id || ary_buf_printf(&path, "-%" PRIu64, shard->store)) &&
+		ary_buf_append_nul(&path);
 	const struct ary_backup_folder_options options = {
 		.env = ary_env_posix(),
-		.path = (const char *)path->data,
+		.path = (const char *)path.data,
 		.is_for_writing = is_for_writing,
 		.wait_ms = config->timeout_ms,
 	};
-	return ary_backup_folder_open(&options, out, err);
+	enum ary_status status = has_path ? ary_backup_folder_open(&options, out, err)
+					  : ary_fail(err, ARY_NO_MEMORY, "no memory for a path");
+
+	ary_buf_release(&path);
+	return status;
 }
 
 bool ary_backup_shard_owns_keys(const struct ary_backup_shard *shard)
@@ -299,16 +303,13 @@ static bool consider(void *context, const char *name)
 	struct ary_backup_shard other = {.id = search->shard->id};
 	char start[sizeof("shard--") + ARY_U64_DIGITS_MAX];
 	size_t size = (size_t)snprintf(start, sizeof(start), "shard-%" PRIu64 "-", other.id);
-	struct ary_buf path = {.size = 0};
 	struct ary_backup_folder folder;
 
 	if (strncmp(name, start, size) != 0 ||
 	    !ary_parse_u64(ary_bytes_of(name + size), &other.store) ||
 	    other.store == search->shard->store)
 		return true;
-	search->status =
-		ary_backup_shard_open(search->config, &other, false, &path, &folder, search->err);
-	ary_buf_release(&path);
+	search->status = ary_backup_shard_open(search->config, &other, false, &folder, search->err);
 	if (search->status != ARY_OK)
 		return false;
 	if (is_successor(search, &folder))

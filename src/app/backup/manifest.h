@@ -57,11 +57,10 @@ const struct ary_backup_shard *ary_backup_manifest_find(const struct ary_backup_
 /* Leaves MANIFEST empty. */
 void ary_backup_manifest_release(struct ary_backup_manifest *manifest);
 
-/* Opens the folder of SHARD, within the folder that CONFIG names, as ary_backup_folder_open does.
- * Appends its path and a NUL to PATH, which is empty. */
+/* Opens the folder of SHARD, within the one that CONFIG names, as ary_backup_folder_open does. */
 ARY_MUST_CHECK enum ary_status ary_backup_shard_open(const struct ary_config *config,
 						     const struct ary_backup_shard *shard,
-						     bool is_for_writing, struct ary_buf *path,
+						     bool is_for_writing,
 						     struct ary_backup_folder *out,
 						     struct ary_error *err);
 

@@ -89,10 +89,9 @@ static enum ary_exit restore(const struct ary_config *config, struct ary_dir *di
 	return code;
 }
 
-/* Restores the last state up to AT in FOLDER, which is at PATH. If all are later, returns MISS
- * without a message. */
+/* Restores the last state up to AT in FOLDER. If all are later, returns MISS without a message. */
 static enum ary_exit restore_folder(const struct ary_config *config,
-				    const struct ary_backup_folder *folder, const char *path,
+				    const struct ary_backup_folder *folder,
 				    const struct ary_point_in_time *at)
 {
 	struct ary_backup_choice choice;
@@ -101,8 +100,8 @@ static enum ary_exit restore_folder(const struct ary_config *config,
 		return ary_complain(ARY_EXIT_STORE,
 				    "%s has no backup; to restore a file with another name, give "
 				    "that file",
-				    path);
-	enum ary_exit code = ary_backup_choice_make(folder, path, at, &choice);
+				    folder->path);
+	enum ary_exit code = ary_backup_choice_make(folder, at, &choice);
 	if (code != ARY_EXIT_OK)
 		return code;
 	return choice.file != NULL ? restore(config, folder->dir, &choice) : ARY_EXIT_MISS;
@@ -114,18 +113,15 @@ static enum ary_exit restore_first_shard(const struct ary_config *config,
 					 const struct ary_point_in_time *at)
 {
 	struct ary_backup_folder folder;
-	struct ary_buf path = {.size = 0};
 	struct ary_error err;
 	enum ary_exit code;
 
-	if (ary_backup_shard_open(config, manifest->shards, false, &path, &folder, &err) ==
-	    ARY_OK) {
-		code = restore_folder(config, &folder, (const char *)path.data, at);
+	if (ary_backup_shard_open(config, manifest->shards, false, &folder, &err) == ARY_OK) {
+		code = restore_folder(config, &folder, at);
 		ary_backup_folder_close(&folder);
 	} else {
 		code = ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	}
-	ary_buf_release(&path);
 	if (code != ARY_EXIT_OK || manifest->count == 1)
 		return code;
 	(void)ary_complain(code,
@@ -169,7 +165,7 @@ static enum ary_exit restore_any(const struct ary_config *config,
 		code = restore_first_shard(config, &manifest, at);
 	/* Beside a manifest, the folder's own files are from before the store had shards. */
 	if (code == ARY_EXIT_MISS && (status != ARY_OK || folder->count > 0))
-		code = restore_folder(config, folder, options->path, at);
+		code = restore_folder(config, folder, at);
 	ary_backup_manifest_release(&manifest);
 	return code != ARY_EXIT_MISS
 		       ? code

@@ -18,7 +18,6 @@ enum { ATTEMPTS = 3 };
 /* The backup of one shard. */
 struct part {
 	struct ary_backup_folder folder;
-	struct ary_buf path; /* of `folder` */
 	struct ary_backup_choice choice;
 	struct ary_import_slice lines; /* `file` is NULL unless the shard is to be restored */
 };
@@ -51,9 +50,8 @@ static bool is_due(const struct restore *restore, const struct ary_backup_target
 static enum ary_exit choose_named(const struct ary_backup_shard *shard, struct part *part)
 {
 	const struct ary_point_in_time at = {.is_seq = true, .number = shard->seq};
-	const char *path = (const char *)part->path.data;
 	const char *name = (const char *)shard->file.data;
-	struct ary_backup_folder only = {.dir = part->folder.dir};
+	struct ary_backup_folder only = {.dir = part->folder.dir, .path = part->folder.path};
 
 	for (size_t i = 0; i < part->folder.count; i++) {
 		only.files = &part->folder.files[i];
@@ -63,18 +61,18 @@ static enum ary_exit choose_named(const struct ary_backup_shard *shard, struct p
 	}
 	if (only.count > 0 && only.files->last.end > 0 && only.files->last.seq < shard->seq)
 		only.count = 0;
-	enum ary_exit code = ary_backup_choice_make(&only, path, &at, &part->choice);
+	enum ary_exit code = ary_backup_choice_make(&only, &at, &part->choice);
 	if (code == ARY_EXIT_OK &&
 	    (part->choice.file == NULL || part->choice.state.seq != at.number))
 		return ary_complain(ARY_EXIT_STORE,
 				    "%s/%s is missing, or lacks revision %" PRIu64
 				    "; nothing was restored",
-				    path, name, shard->seq);
+				    only.path, name, shard->seq);
 	if (code == ARY_EXIT_OK && part->folder.files->last.seq > shard->seq)
 		(void)ary_complain(code,
 				   "%s has later changes than the manifest, from a backup that "
 				   "did not save all shards; they are left out",
-				   path);
+				   only.path);
 	return code;
 }
 
@@ -88,8 +86,8 @@ static enum ary_status open_part(const struct restore *restore,
 	uint64_t successor = 0;
 
 	for (;;) {
-		enum ary_status status = ary_backup_shard_open(&restore->config, &store, false,
-							       &part->path, &part->folder, err);
+		enum ary_status status =
+			ary_backup_shard_open(&restore->config, &store, false, &part->folder, err);
 
 		if (status == ARY_OK)
 			status = ary_backup_shard_find_successor(&restore->config, restore->dir,
@@ -101,7 +99,6 @@ static enum ary_status open_part(const struct restore *restore,
 			break;
 		ary_backup_folder_close(&part->folder);
 		part->folder = (struct ary_backup_folder){.count = 0};
-		part->path.size = 0;
 		store.store = successor;
 	}
 	(void)ary_complain(ARY_EXIT_OK,
@@ -124,9 +121,7 @@ static enum ary_exit choose(struct restore *restore, size_t i)
 	if (open_part(restore, shard, is_alone && restore->at == NULL, part, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
 	enum ary_exit code = restore->at != NULL || (is_alone && part->folder.count > 0)
-				     ? ary_backup_choice_make(&part->folder,
-							      (const char *)part->path.data,
-							      restore->at, choice)
+				     ? ary_backup_choice_make(&part->folder, restore->at, choice)
 				     : choose_named(shard, part);
 	if (code != ARY_EXIT_OK || choice->file == NULL)
 		return code;
@@ -446,7 +441,6 @@ enum ary_exit ary_backup_restore_shards(const struct ary_config *config, struct 
 	for (size_t i = 0; i < manifest->count; i++) {
 		(void)ary_file_close(restore->parts[i].lines.file, NULL);
 		ary_backup_folder_close(&restore->parts[i].folder);
-		ary_buf_release(&restore->parts[i].path);
 		ary_placement_map_free(&restore->maps[i]);
 		free(restore->targets[i].urls);
 	}

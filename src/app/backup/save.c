@@ -118,7 +118,7 @@ static enum ary_status leave_timeline(struct ary_backup_save *backup,
 	(void)ary_complain(ARY_EXIT_OK,
 			   "%s So a full backup is due. If writes are lost, copy %s/%s away before "
 			   "--keep removes it",
-			   backup->err.text, backup->path, file->name);
+			   backup->err.text, backup->folder.path, file->name);
 	return ARY_FORGOTTEN;
 }
 

@@ -16,7 +16,6 @@
 struct ary_backup_save {
 	struct ary_backup_source source;
 	struct ary_backup_folder folder; /* open for writing */
-	const char *path;		 /* of `folder`, for messages */
 	uint64_t store;	     /* the ID that the store must have; 0: that of the folder */
 	bool needs_all_keys; /* save nothing if other shards own some keys */
 	bool needs_map;	     /* set `map` even if the store owns all keys */
