@@ -7,11 +7,6 @@
 #include "cluster/cluster_private.h"
 #include "store/raftlog/raft_log.h"
 
-static uint64_t term_of(const struct ary_replicated_log *log, uint64_t seq)
-{
-	return ary_replicator_term_of(log->terms, log->term_count, seq);
-}
-
 /* Sets LOG to this node's log, and TIMELINES to those of all its entries. */
 static void describe(struct ary_cluster *cluster, struct ary_replicated_log *log,
 		     struct ary_log_timelines *timelines)
@@ -20,7 +15,8 @@ static void describe(struct ary_cluster *cluster, struct ary_replicated_log *log
 
 	ary_raft_log_describe(store, log);
 	/* Uncommitted entries are read only if a term begins among them. */
-	bool begins_term = term_of(log, log->last) != term_of(log, log->committed);
+	bool begins_term = ary_replicator_log_term(log, log->last) !=
+			   ary_replicator_log_term(log, log->committed);
 	ary_timeline_list(store, begins_term ? log->last : log->committed, timelines);
 }
 
@@ -36,7 +32,7 @@ bool ary_divergence_send_timelines(struct ary_cluster *cluster, size_t to, uint6
 	describe(cluster, &log, &own);
 	/* libraft may send a heartbeat before the Term record is appended. A list without that
 	 * record's timeline would give the new term's entries to the previous timeline. */
-	if (term_of(&log, log.last) != cluster->vote.term)
+	if (ary_replicator_log_term(&log, log.last) != cluster->vote.term)
 		return true;
 	uint64_t numbers[2 + 2 * ARY_TIMELINES_REPLICATED_MAX] = {cluster->vote.term, own.count};
 	size_t count = 2;
@@ -89,7 +85,7 @@ static uint64_t find_last_match(const struct ary_replicated_log *log,
 	     seq > log->committed && seq >= message->seq; seq--) {
 		uint64_t term = seq == message->seq ? message->seq_term
 						    : message->terms[seq - message->seq - 1];
-		if (term == term_of(log, seq))
+		if (term == ary_replicator_log_term(log, seq))
 			return seq;
 	}
 	return log->committed;

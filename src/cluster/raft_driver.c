@@ -190,8 +190,8 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 		/* A copy is also needed if this node has an uncommitted entry at the snapshot's
 		 * seq, but with another term than the leader's entry. */
 		bool has_conflict = message->seq > log.committed &&
-				    ary_replicator_term_of(log.terms, log.term_count,
-							   message->seq) != message->seq_term;
+				    ary_replicator_log_term(&log, message->seq) !=
+					    message->seq_term;
 		if (log.last < message->seq || has_conflict)
 			return begin_copy(cluster, message->term, err);
 		/* This node already has the entries that the InstallSnapshot offers, so it needs no
@@ -295,7 +295,7 @@ static enum ary_status start_raft(struct ary_cluster *cluster, struct ary_error 
 		return status;
 	/* After a snapshot install, the log may have a later term than the file TERM. Adopt that
 	 * later term, in which this node has not voted. */
-	uint64_t term = ary_replicator_term_of(log.terms, log.term_count, log.last);
+	uint64_t term = ary_replicator_log_term(&log, log.last);
 	if (cluster->vote.term < term)
 		cluster->vote = (struct ary_vote){.term = term};
 	atomic_store(&cluster->stored_term, cluster->vote.term);

@@ -154,7 +154,7 @@ static struct ary_shared_frames *pack_entries(struct ary_cluster *cluster, size_
 		return NULL;
 	ary_raft_log_describe(store_of(cluster), &log);
 	message->seq += chunk.count;
-	message->seq_term = ary_replicator_term_of(log.terms, log.term_count, message->seq);
+	message->seq_term = ary_replicator_log_term(&log, message->seq);
 	return ary_shared_frames_create(&frame);
 }
 
@@ -289,7 +289,7 @@ void ary_cluster_send_commit(struct ary_cluster *cluster, size_t peer)
 		.peer_id = id,
 		.term = view.term,
 		.seq = seq,
-		.seq_term = ary_replicator_term_of(log.terms, log.term_count, seq),
+		.seq_term = ary_replicator_log_term(&log, seq),
 		.committed = log.committed,
 	};
 	/* The follower may lag so far that the log has forgotten the term. */
@@ -363,7 +363,7 @@ static void restore_lost_entries(struct ary_cluster *cluster, const struct ary_r
 		.peer_id = result->peer_id,
 		.term = result->term,
 		.seq = seq,
-		.seq_term = ary_replicator_term_of(log.terms, log.term_count, seq),
+		.seq_term = ary_replicator_log_term(&log, seq),
 	};
 	send_message(cluster, &message);
 }

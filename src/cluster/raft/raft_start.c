@@ -45,12 +45,12 @@ static enum ary_status fill_start(const struct ary_indexes *indexes,
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to start");
 	}
 	metadata->index = committed;
-	metadata->term = ary_replicator_term_of(log->terms, log->term_count, log->committed);
+	metadata->term = ary_replicator_log_term(log, log->committed);
 	metadata->configuration_index = committed;
 	for (size_t i = 0; i < count; i++) {
 		uint64_t seq = ary_indexes_seq(indexes, committed + 1 + i);
 
-		entries[i].term = ary_replicator_term_of(log->terms, log->term_count, seq);
+		entries[i].term = ary_replicator_log_term(log, seq);
 		entries[i].type = RAFT_COMMAND;
 		if (seq == log->next_seq && !ary_raft_fill_change(log->next, &entries[i])) {
 			raft_configuration_close(&metadata->configuration);
@@ -111,7 +111,7 @@ static enum ary_status start(struct ary_raft *raft, uint64_t term, uint64_t vote
 static bool is_consistent(const struct ary_replicated_log *log)
 {
 	return log->base <= log->committed && log->committed <= log->last &&
-	       ary_replicator_term_of(log->terms, log->term_count, log->base) != 0 &&
+	       ary_replicator_log_term(log, log->base) != 0 &&
 	       (log->next_seq == 0 ||
 		(log->next_seq > log->committed && log->next_seq <= log->last));
 }

@@ -29,8 +29,7 @@ void ary_trail_fill(struct raft_trail *trail, const struct ary_replicated_log *l
 		.size = (unsigned)log->term_count + 1,
 		.offset = offset,
 		.snapshot.index = offset,
-		.snapshot.term = ary_replicator_term_of(log->terms, log->term_count,
-							ary_indexes_seq(indexes, offset)),
+		.snapshot.term = ary_replicator_log_term(log, ary_indexes_seq(indexes, offset)),
 	};
 	for (size_t i = 0; i < log->term_count; i++) {
 		uint64_t last = i + 1 < log->term_count ? log->terms[i + 1].first - 1 : log->last;

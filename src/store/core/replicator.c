@@ -18,6 +18,11 @@ uint64_t ary_replicator_term_of(const struct ary_term_run *terms, size_t count, 
 	return low == 0 ? 0 : terms[low - 1].term;
 }
 
+uint64_t ary_replicator_log_term(const struct ary_replicated_log *log, uint64_t seq)
+{
+	return ary_replicator_term_of(log->terms, log->term_count, seq);
+}
+
 bool ary_replicator_may_write(const struct ary_store *store)
 {
 	const struct ary_replicator *replicator = store->options.replicator;

@@ -56,6 +56,9 @@ struct ary_replicated_log {
 /* Returns the term of the record with SEQ; 0: not known. */
 uint64_t ary_replicator_term_of(const struct ary_term_run *terms, size_t count, uint64_t seq);
 
+/* The same, for the terms of LOG. */
+uint64_t ary_replicator_log_term(const struct ary_replicated_log *log, uint64_t seq);
+
 /* A group of records that this node appends as the leader. */
 struct ary_replicator_group {
 	uint64_t last;		/* the seq of the group's last record */

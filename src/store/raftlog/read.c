@@ -81,7 +81,7 @@ enum ary_status ary_raft_log_read(struct ary_store *store, struct ary_raft_log_r
 	struct ary_replicated_log log;
 
 	ary_raft_log_describe(store, &log);
-	if (ary_replicator_term_of(log.terms, log.term_count, seq) == 0)
+	if (ary_replicator_log_term(&log, seq) == 0)
 		return fail_gone(seq + 1, err);
 	/* If this read does not continue where the last read for this follower ended, the cursor
 	 * must seek. */

@@ -274,10 +274,9 @@ static bool check_lines(const struct model *model, const struct ary_replicated_l
 			return differ(why, *seq, "is there, and was cut or never written");
 		if (!ary_bytes_equal(line, model_line(model, record)))
 			return differ(why, *seq, "has other contents");
-		if (ary_replicator_term_of(log->terms, log->term_count, *seq) != record->term)
+		if (ary_replicator_log_term(log, *seq) != record->term)
 			return differ(why, *seq, "has another term");
-		if (record->op == ARY_OP_JUMP &&
-		    ary_replicator_term_of(log->terms, log->term_count, before + 1) != 0)
+		if (record->op == ARY_OP_JUMP && ary_replicator_log_term(log, before + 1) != 0)
 			return differ(why, *seq, "is a Jump, and the table of terms has no gap");
 	}
 	return true;

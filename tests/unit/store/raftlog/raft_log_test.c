@@ -481,7 +481,7 @@ TEST(a_jump_that_is_cut_gives_its_gap_back)
 	(void)lose_lead_in_jump();
 	node_describe(&leader, &log);
 	uint64_t prev = log.committed;
-	assert_int_equal(ary_replicator_term_of(log.terms, log.term_count, prev + 1), 0);
+	assert_int_equal(ary_replicator_log_term(&log, prev + 1), 0);
 	node_cut(&leader, prev + 1);
 	node_describe(&leader, &log);
 	assert_int_equal(log.last, prev);
@@ -491,7 +491,7 @@ TEST(a_jump_that_is_cut_gives_its_gap_back)
 	node_reopen(&leader);
 	node_describe(&leader, &log);
 	assert_int_equal(log.last, prev + 2);
-	assert_int_equal(ary_replicator_term_of(log.terms, log.term_count, prev + 1), 3);
+	assert_int_equal(ary_replicator_log_term(&log, prev + 1), 3);
 }
 
 /* Expects that the leader knows the terms from FIRST on, and only a few before its base. */
