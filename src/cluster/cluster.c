@@ -182,6 +182,7 @@ static bool handle_raft_message(struct ary_cluster *cluster, size_t from, struct
 		       ary_buf_append(&inbound->lines, lines) && check_records(inbound);
 
 	if (is_good) {
+		inbound->from = from;
 		inbound->message.peer_id = ary_cluster_id_at(cluster, from);
 		ary_cluster_enqueue(cluster, inbound);
 		return true;
@@ -223,7 +224,7 @@ static bool handle_frame(void *context, size_t from, enum ary_frame_kind kind,
 	case ARY_FRAME_CLOCK_DONE:
 		return ary_clock_skew_handle_reply(cluster, from, body);
 	case ARY_FRAME_TIMELINES:
-		return ary_divergence_handle_timelines(cluster, body);
+		return ary_divergence_handle_timelines(cluster, from, body);
 	case ARY_FRAME_LOST:
 		ary_forwards_peer_lost(&cluster->forwards, from);
 		return true;
@@ -253,6 +254,7 @@ static void forget_peer(void *context, size_t peer)
 
 	ary_mutex_lock(&cluster->lock);
 	cluster->hellos[peer] = (struct ary_hello){.is_known = false};
+	cluster->divergence.received[peer].term = 0;
 	ary_mutex_unlock(&cluster->lock);
 	ary_clock_skew_forget(cluster, peer);
 	ary_forwards_forget(&cluster->forwards, peer);

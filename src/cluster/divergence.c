@@ -7,17 +7,16 @@
 #include "cluster/cluster_private.h"
 #include "store/raftlog/raft_log.h"
 
-/* Sets LOG to this node's log, and TIMELINES to those of all its entries. */
-static void describe(struct ary_cluster *cluster, struct ary_replicated_log *log,
-		     struct ary_log_timelines *timelines)
+/* Sets OUT to the timelines of all entries in LOG, which is this node's. */
+static void list_timelines(struct ary_cluster *cluster, const struct ary_replicated_log *log,
+			   struct ary_log_timelines *out)
 {
-	struct ary_store *store = atomic_load(&cluster->store);
-
-	ary_raft_log_describe(store, log);
 	/* Uncommitted entries are read only if a term begins among them. */
 	bool begins_term = ary_replicator_log_term(log, log->last) !=
 			   ary_replicator_log_term(log, log->committed);
-	ary_timeline_list(store, begins_term ? log->last : log->committed, timelines);
+
+	ary_timeline_list(atomic_load(&cluster->store), begins_term ? log->last : log->committed,
+			  out);
 }
 
 bool ary_divergence_send_timelines(struct ary_cluster *cluster, size_t to, uint64_t connection)
@@ -29,11 +28,12 @@ bool ary_divergence_send_timelines(struct ary_cluster *cluster, size_t to, uint6
 
 	if (state->sent[to].term == cluster->vote.term && state->sent[to].connection == connection)
 		return true;
-	describe(cluster, &log, &own);
+	ary_raft_log_describe(atomic_load(&cluster->store), &log);
 	/* libraft may send a heartbeat before the Term record is appended. A list without that
 	 * record's timeline would give the new term's entries to the previous timeline. */
 	if (ary_replicator_log_term(&log, log.last) != cluster->vote.term)
 		return true;
+	list_timelines(cluster, &log, &own);
 	uint64_t numbers[2 + 2 * ARY_TIMELINES_REPLICATED_MAX] = {cluster->vote.term, own.count};
 	size_t count = 2;
 	for (size_t i = 0; i < own.count; i++) {
@@ -49,7 +49,8 @@ bool ary_divergence_send_timelines(struct ary_cluster *cluster, size_t to, uint6
 	return true;
 }
 
-bool ary_divergence_handle_timelines(struct ary_cluster *cluster, struct ary_bytes body)
+bool ary_divergence_handle_timelines(struct ary_cluster *cluster, size_t from,
+				     struct ary_bytes body)
 {
 	struct ary_wire wire = {.rest = body};
 	uint64_t term = ary_wire_number(&wire);
@@ -65,10 +66,8 @@ bool ary_divergence_handle_timelines(struct ary_cluster *cluster, struct ary_byt
 	if (wire.is_bad)
 		return false;
 	ary_mutex_lock(&cluster->lock);
-	if (term >= cluster->divergence.term) {
-		cluster->divergence.term = term;
-		cluster->divergence.timelines = timelines;
-	}
+	cluster->divergence.received[from].term = term;
+	cluster->divergence.received[from].timelines = timelines;
 	ary_mutex_unlock(&cluster->lock);
 	return true;
 }
@@ -100,18 +99,19 @@ static bool differ_at(const struct ary_log_timelines *a, const struct ary_log_ti
 	return id_a != 0 && id_b != 0 && id_a != id_b;
 }
 
-bool ary_divergence_is_shown(struct ary_cluster *cluster, const struct ary_raft_message *message)
+bool ary_divergence_is_shown(struct ary_cluster *cluster, const struct ary_replicated_log *log,
+			     size_t from, const struct ary_raft_message *message)
 {
-	const struct ary_divergence *leader = &cluster->divergence;
-	struct ary_replicated_log log;
+	const struct ary_divergence *state = &cluster->divergence;
 	struct ary_log_timelines own;
 
 	if (!ary_raft_message_replicates(message) || message->term < cluster->vote.term)
 		return false;
-	describe(cluster, &log, &own);
-	uint64_t seq = find_last_match(&log, message);
+	list_timelines(cluster, log, &own);
+	uint64_t seq = find_last_match(log, message);
 	ary_mutex_lock(&cluster->lock);
-	bool is_shown = leader->term == message->term && differ_at(&own, &leader->timelines, seq);
+	bool is_shown = state->received[from].term == message->term &&
+			differ_at(&own, &state->received[from].timelines, seq);
 	ary_mutex_unlock(&cluster->lock);
 	return is_shown;
 }

@@ -19,9 +19,12 @@
 struct ary_cluster;
 
 struct ary_divergence {
-	/* The latest leader's term and timelines. The cluster's `lock` guards both. */
-	uint64_t term;
-	struct ary_log_timelines timelines;
+	/* What each peer last sent as the leader. The cluster's `lock` guards it. The highest term
+	 * alone would not do: after a rollback, the current leader may have a lower one. */
+	struct {
+		uint64_t term;
+		struct ary_log_timelines timelines;
+	} received[ARY_PEERS_MAX];
 	/* When this node last sent its timelines, by peer. */
 	struct {
 		uint64_t term;
@@ -33,10 +36,13 @@ struct ary_divergence {
  * False: they could not be queued, so no entries may follow yet. */
 bool ary_divergence_send_timelines(struct ary_cluster *cluster, size_t to, uint64_t connection);
 
-/* Handles BODY, a TIMELINES frame, also while the store is not open. False: BODY is invalid. */
-bool ary_divergence_handle_timelines(struct ary_cluster *cluster, struct ary_bytes body);
+/* Handles BODY, a TIMELINES frame of peer FROM, also while the store is not open. False: BODY is
+ * invalid. */
+bool ary_divergence_handle_timelines(struct ary_cluster *cluster, size_t from,
+				     struct ary_bytes body);
 
-/* Whether MESSAGE, which was received, is from a leader whose log has diverged from this node's. */
-bool ary_divergence_is_shown(struct ary_cluster *cluster, const struct ary_raft_message *message);
+/* Whether MESSAGE shows that peer FROM is a leader whose log has diverged from this node's LOG. */
+bool ary_divergence_is_shown(struct ary_cluster *cluster, const struct ary_replicated_log *log,
+			     size_t from, const struct ary_raft_message *message);
 
 #endif

@@ -181,9 +181,9 @@ static enum ary_status receive(struct ary_cluster *cluster, struct ary_inbound_m
 	if (cluster->node.is_copying)
 		return ARY_OK;
 	message->terms = (const void *)inbound->terms.data;
-	if (ary_divergence_is_shown(cluster, message))
-		return ary_fail(err, ARY_DIVERGED, ARY_RAFT_DIVERGED_TEXT);
 	ary_raft_log_describe(store, &log);
+	if (ary_divergence_is_shown(cluster, &log, inbound->from, message))
+		return ary_fail(err, ARY_DIVERGED, ARY_RAFT_DIVERGED_TEXT);
 	if (message->kind == ARY_RAFT_INSTALL_SNAPSHOT) {
 		if (message->term < cluster->vote.term)
 			return ARY_OK;

@@ -344,6 +344,7 @@ static void push_commit_hint(struct ary_cluster *cluster, size_t peer, uint64_t 
 {
 	struct ary_inbound_message *inbound = ARY_NEW(struct ary_inbound_message);
 
+	inbound->from = peer;
 	inbound->is_commit_hint = true;
 	inbound->message = (struct ary_raft_message){
 		.kind = ARY_RAFT_APPEND_ENTRIES,

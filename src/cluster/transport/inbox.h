@@ -15,6 +15,7 @@
 
 struct ary_inbound_message {
 	STAILQ_ENTRY(ary_inbound_message) link;
+	size_t from; /* the peer */
 	struct ary_raft_message message;
 	struct ary_buf lines; /* the Raft entries of the message, as lines of the log */
 	struct ary_buf terms; /* the term of each entry, as uint64_t */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a node accepts an AppendEntries only if no entry is missing in it, and if a Jump is its
  * only entry. A peer counts as able to store a Jump only if its HELLO says so. A progress
- * report may lack the skipped seqs. A node keeps the latest leader's timelines, if they are whole.
+ * report may lack the skipped seqs. A node keeps each leader's timelines, if they are whole.
  *
  * ARYAVARTH_SEED: the first random message. */
 /* Tier: tsan */
@@ -191,27 +191,35 @@ TEST(a_progress_report_has_skipped_seqs_or_none)
 	ary_buf_release(&body);
 }
 
-/* Whether the node accepts the timelines of TERM, which says that it has STATED, and has COUNT. */
-static bool accepts_timelines(uint64_t term, uint64_t stated, uint64_t count)
+/* Whether the node accepts COUNT timelines of TERM from peer FROM, which says that they are
+ * STATED. */
+static bool accepts_timelines(size_t from, uint64_t term, uint64_t stated, uint64_t count)
 {
 	struct ary_buf body = {0};
 
 	put_pair(&body, term, stated);
 	for (uint64_t i = 0; i < count; i++)
 		put_pair(&body, i, term);
-	bool is_accepted = ary_divergence_handle_timelines(cluster, ary_buf_view(&body));
+	bool is_accepted = ary_divergence_handle_timelines(cluster, from, ary_buf_view(&body));
 	ary_buf_release(&body);
 	return is_accepted;
 }
 
-TEST(only_whole_timelines_of_the_latest_leader_are_kept)
+TEST(only_whole_timelines_are_kept)
 {
 	enum { MOST = ARY_TIMELINES_REPLICATED_MAX };
 
-	assert_true(accepts_timelines(3, MOST, MOST));
-	assert_true(accepts_timelines(2, 1, 1));
-	assert_false(accepts_timelines(4, 2, 1));
-	assert_false(accepts_timelines(4, MOST + 1, MOST + 1));
-	assert_int_equal(cluster->divergence.term, 3);
-	assert_int_equal(cluster->divergence.timelines.count, MOST);
+	assert_true(accepts_timelines(PEER, 3, MOST, MOST));
+	assert_false(accepts_timelines(PEER, 4, 2, 1));
+	assert_false(accepts_timelines(PEER, 4, MOST + 1, MOST + 1));
+	assert_int_equal(cluster->divergence.received[PEER].term, 3);
+	assert_int_equal(cluster->divergence.received[PEER].timelines.count, MOST);
+}
+
+TEST(timelines_of_a_lower_term_are_kept_beside_those_of_a_higher_one)
+{
+	assert_true(accepts_timelines(PEER, 3, 1, 1));
+	assert_true(accepts_timelines(PEER + 1, 2, 1, 1));
+	assert_int_equal(cluster->divergence.received[PEER].timelines.all[0].id, 3);
+	assert_int_equal(cluster->divergence.received[PEER + 1].timelines.all[0].id, 2);
 }
