@@ -63,8 +63,9 @@ enum ary_step ary_admin_membership(struct ary_api *api, struct ary_call *call)
 	if (api->cluster == NULL)
 		return ary_admin_cluster(api, call);
 	if (atomic_load(&api->replica) == NULL)
-		return ary_problem_respond(call, ARY_PROBLEM_NO_LEADER,
-					   "this node has not joined a cluster yet");
+		return ary_problem_respond(
+			call, ARY_PROBLEM_NO_LEADER,
+			"this node is starting, or has not joined a cluster yet");
 	if (kind == ARY_MEMBER_OPS)
 		return ary_problem_respond(
 			call, ARY_PROBLEM_INVALID_PARAMETER,
