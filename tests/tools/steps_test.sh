@@ -16,6 +16,7 @@ step_good() { echo '2 passed, 0 failed'; }
 step_bad() {
 	case $HOW in
 	counts) say 'FAILED: a_test; its log is a.log' && echo '0 passed, 1 failed' ;;
+	prints) echo 'seed 1 FAILED: a_test; its files are in a' && false ;;
 	fails) false ;;
 	dies) die "no root" ;;
 	esac
@@ -37,4 +38,6 @@ for row in '' + -; do
 	HOW=counts ends 1 '0 passed, 1 failed' "${row}bad"
 	check "the summary names the test" [ "$(tail -n 2 out | head -n 1)" = '    FAILED: a_test' ]
 done
+HOW=prints ends 1 '0 passed, 1 failed' bad
+check "also that of another suite" [ "$(tail -n 2 out | head -n 1)" = '    seed 1 FAILED: a_test' ]
 finish
