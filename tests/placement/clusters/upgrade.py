@@ -73,19 +73,11 @@ class Upgrade:
         self.load.let_work()
 
     def let_lead(self, shard, node):
-        """Kills other leaders. A follower keeps its random election timeout, so one with a long
-        timeout would lose every election. A restart gives NODE a new one."""
         def leads():
-            if shard.leader() is not node:
-                self.restart(node)
-                self.restart(shard.leader())
+            self.site.run("cluster", "lead", node.peer, "--server", node.url)
             return shard.leader() is node
 
         wait_for(f"{node.url} leads", leads)
-
-    def restart(self, node):
-        node.end()
-        self.site.revive()
 
     def replace(self, node):
         node.end(signal.SIGTERM)
