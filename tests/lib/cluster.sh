@@ -35,7 +35,7 @@ start() {
 	eval "pid$number=$!"
 	pids="$pids $!"
 	check "machine $number listens" wait_for grep -q event=listening "$work/log$number"
-	eval "url$number=http://$host:717$number"
+	eval "url$number=$(url_of "$number")"
 }
 
 # start_through SCRIPT N ARGUMENT...: as start, but runs $work/SCRIPT in place of the program.
@@ -45,6 +45,16 @@ start_through() {
 	shift
 	start "$@"
 	aryavarth=$plain
+}
+
+# make_preloading NAME: makes $work/NAME, which runs the program with tests/lib/preload/NAME.c.
+make_preloading() {
+	link_preload "$1"
+	cat >"$work/$1" <<-END
+		#!/bin/sh
+		exec env LD_PRELOAD="$work/$1.so" "$aryavarth" "\$@"
+	END
+	chmod +x "$work/$1"
 }
 
 # make_slow MS: makes $work/slow, which runs the program. Each sync of its takes so much longer.
@@ -77,7 +87,7 @@ start_steady() {
 	election_ms=60000
 	peers=$host:7071
 	start 1 "$@"
-	check "node 1 is ready" wait_for "$aryavarth" health --server "$url1"
+	check "node 1 is ready" wait_for are_ready 1
 	for joining in 2 3; do
 		peers=$peers,$host:707$joining
 		start $joining "$@"
@@ -87,10 +97,17 @@ start_steady() {
 	know_roles
 }
 
+# are_ready N...: these nodes pass /readyz.
+are_ready() {
+	for ready_number; do
+		"$aryavarth" health --server "$(url_of "$ready_number")" || return 1
+	done
+}
+
 # Waits until all three nodes vote, are ready, and are connected to each other.
 await_health() {
+	check "all nodes are ready" wait_for are_ready 1 2 3
 	for url in "$url1" "$url2" "$url3"; do
-		check "$url is ready" wait_for "$aryavarth" health --server "$url"
 		check "$url finds all healthy" wait_for "$aryavarth" cluster --check --server "$url"
 	done
 }
@@ -106,6 +123,11 @@ catch_up() {
 # has_value N KEY VALUE: a linearizable read at node N gets this value.
 has_value() {
 	[ "$(curl -s -m 5 "$(url_of "$1")/keys/$2")" = "$3" ]
+}
+
+# has_file N KEY FILE: as has_value, with the value in $work/FILE.
+has_file() {
+	curl -s -f "$(url_of "$1")/keys/$2" | cmp -s - "$work/$3"
 }
 
 # signal SIGNAL N: sends it to node N.
@@ -132,9 +154,21 @@ ends_cleanly() {
 	check "node $1 exits with 0, not with $status" [ "$status" -eq 0 ]
 }
 
-# How often a machine has heard of a new leader, or has lost one.
-elections() {
-	cat "$work"/log? | grep -c -e event=leader -e event=no_leader
+# mount_stores SIZE: gives each of the three nodes a disk of its own. Needs mounts.sh.
+mount_stores() {
+	for number in 1 2 3; do
+		mkdir "$work/store$number"
+		mount -t tmpfs -o "size=$1" tmpfs "$work/store$number" || exit 1
+	done
+}
+
+# Stops the three nodes, which must exit with 0, and unmounts their disks.
+unmount_stores() {
+	for number in 1 2 3; do
+		signal TERM "$number"
+		ends_cleanly "$number"
+		umount "$work/store$number"
+	done
 }
 
 # flip N PATTERN: changes the third letter of the last text like PATTERN in the logs of machine N.
@@ -146,7 +180,7 @@ flip() {
 }
 
 url_of() {
-	eval "echo \$url$1"
+	echo "http://$host:717$1"
 }
 
 knows_leader() {
@@ -182,6 +216,12 @@ change_members() {
 	"$aryavarth" cluster "$@" --timeout-ms 20000 >"$work/said" 2>&1 ||
 		grep -q -e 'is a member already' -e 'is not a member' \
 			-e 'is running and has its data' "$work/said"
+}
+
+# transfer_leadership N URL: asks the node at URL to make node N the leader.
+transfer_leadership() {
+	check "node $1 becomes the leader" \
+		wait_for "$aryavarth" cluster lead "$host:707$1" --server "$2" --timeout-ms 20000
 }
 
 # Prints the beginning of $work/$1, which may be a large value.
@@ -220,12 +260,12 @@ ask() {
 
 # has FILE PATTERN...: each pattern matches a line of $work/FILE.
 has() {
-	has_file=$work/$1
+	has_path=$work/$1
 	shift
 	for pattern in "$@"; do
-		grep -q -i -e "$pattern" "$has_file" && continue
+		grep -q -i -e "$pattern" "$has_path" && continue
 		echo "no '$pattern' in"
-		show "${has_file##*/}"
+		show "${has_path##*/}"
 		return 1
 	done
 }

@@ -23,12 +23,6 @@ gets() {
 	check "status $*" ask "$@"
 }
 
-are_ready() {
-	for machine; do
-		curl -sf -o /dev/null "$(url_of "$machine")/readyz" || return
-	done
-}
-
 # has_greetings URL: that node has heard the versions of all three.
 has_greetings() {
 	[ "$(curl -s "$1/cluster" | grep -o '"version":"[^"]' | wc -l)" -eq 3 ]

@@ -11,12 +11,7 @@
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
 # Only the wall clock is set. A file says how, and is read at each look at the clock.
-link_preload wrong_clock
-cat >"$work/clocked" <<END
-#!/bin/sh
-exec env LD_PRELOAD="$work/wrong_clock.so" "$aryavarth" "\$@"
-END
-chmod +x "$work/clocked"
+make_preloading wrong_clock
 
 # set_clock N SECONDS: the clock of machine N is ahead by so much.
 set_clock() {
@@ -27,7 +22,7 @@ set_clock() {
 begin() {
 	WRONG_CLOCK_FILE=$work/clock$1
 	export WRONG_CLOCK_FILE
-	start_through clocked "$@" --peer-election-ms 1000
+	start_through wrong_clock "$@" --peer-election-ms 1000
 	unset WRONG_CLOCK_FILE
 }
 

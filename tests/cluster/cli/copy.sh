@@ -9,12 +9,6 @@
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
 
-# are_ready N...
-are_ready() {
-	for machine in "$@"; do
-		"$aryavarth" health --server "$(url_of "$machine")" || return 1
-	done
-}
 # lists_equal N...: these machines have the keys and ETags of $work/list.
 lists_equal() {
 	for machine in "$@"; do

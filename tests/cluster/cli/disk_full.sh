@@ -14,10 +14,7 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-for number in 1 2 3; do
-	mkdir "$work/store$number"
-	mount -t tmpfs -o size=40m tmpfs "$work/store$number" || exit 1
-done
+mount_stores 40m
 # Another machine cannot begin to lead with a full disk, so none must try to.
 start_all --disk-reserve-bytes 4MiB --peer-election-ms 3000
 know_roles
@@ -53,8 +50,8 @@ check "others, too" ask 201 -X PUT --data-binary 3 "$lead_url/keys/three"
 check "the machine says that it has space" \
 	wait_for grep -q event=disk_has_room "$work/log$follower"
 
-check "the leader is ready" wait_for "$aryavarth" health --server "$lead_url"
-check "so is the other" wait_for "$aryavarth" health --server "$follow_url"
+check "the leader is ready" wait_for are_ready "$leader"
+check "so is the other" wait_for are_ready "$follower"
 
 # Only the leader's disk is full.
 head -c 100000000 /dev/zero >"$work/store$leader/filler" 2>/dev/null
@@ -64,7 +61,7 @@ check "no write" ask 507 -X PUT --data-binary 4 "$follow_url/keys/four"
 check "so does another" wait_for not_ready "$follow_url" "disk of the leader, .*707$leader, is full"
 rm "$work/store$leader/filler"
 check "a write after that" wait_for ask 201 -X PUT --data-binary 4 "$follow_url/keys/four"
-check "all are ready" wait_for "$aryavarth" health --server "$follow_url"
+check "all are ready" wait_for are_ready "$follower"
 
 # One key is written again and again. Compactions must make room for it, on all machines.
 head -c 1000000 /dev/zero | tr '\\0' x >"$work/value"
@@ -74,15 +71,8 @@ put() {
 for count in $(seq 100); do
 	put || wait_for put || { fail "write $count has no room"; break; }
 done
-has_large() {
-	curl -s -f "$(url_of "$1")/keys/large" | cmp -s - "$work/value"
-}
-check "a machine that follows has it" wait_for has_large "$follower"
-check "the other one, too" wait_for has_large "$other"
+check "a machine that follows has it" wait_for has_file "$follower" large value
+check "the other one, too" wait_for has_file "$other" large value
 
-for number in 1 2 3; do
-	stop TERM "$number"
-	check "machine $number ends in order" [ "$status" -eq 0 ]
-	umount "$work/store$number"
-done
+unmount_stores
 finish

@@ -13,10 +13,7 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-for number in 1 2 3; do
-	mkdir "$work/store$number"
-	mount -t tmpfs -o size=16m tmpfs "$work/store$number" || exit 1
-done
+mount_stores 16m
 # An election would leave the parts of an aborted upload, and compacting those would make room.
 start_steady
 head -c 3000000 /dev/zero | tr '\0' x >"$work/value"
@@ -56,9 +53,5 @@ for number in 1 2 3; do
 	check "node $number has the write" wait_for has_value "$number" small 2
 done
 
-for number in 1 2 3; do
-	signal TERM "$number"
-	ends_cleanly "$number"
-	umount "$work/store$number"
-done
+unmount_stores
 finish

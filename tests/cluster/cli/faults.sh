@@ -50,6 +50,11 @@ check "the machine ends" ends "$failing"
 start "$failing"
 check "it has everything after a new start" wait_for has_value "$failing" two 2
 
+# How often a node has heard of a new leader, or has lost one.
+elections() {
+	cat "$work"/log? | grep -c -e event=leader -e event=no_leader
+}
+
 # The disk of the machine that leads.
 fail_leader() {
 	know_roles

@@ -14,10 +14,7 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-for number in 1 2 3; do
-	mkdir "$work/store$number"
-	mount -t tmpfs -o size=16m tmpfs "$work/store$number" || exit 1
-done
+mount_stores 16m
 # The full node fails at an election, so none may happen by chance.
 start_all --peer-election-ms 3000
 know_roles
@@ -67,7 +64,7 @@ deleter=$!
 check "another delete is forwarded" wait_for has_forwarded $((count + 1))
 check "and the leader has decided it" ask 204 -X PUT -d 1 "$follow_url/keys/busy"
 cat /dev/zero >>"$work/store$follower/filler" 2>/dev/null
-check "the leader changes" wait_for change_members lead "$host:707$other" --server "$lead_url"
+transfer_leadership "$other" "$lead_url"
 check "the follower cannot store the term" \
 	wait_for grep -q event=cluster_failed "$work/log$follower"
 wait "$deleter"
@@ -76,9 +73,5 @@ rm "$work/store$follower/filler"
 wait_for has_value "$follower" absent kept ||
 	{ fail "the follower reopens" && signal KILL "$follower"; }
 
-for number in 1 2 3; do
-	signal TERM "$number"
-	ends_cleanly "$number"
-	umount "$work/store$number"
-done
+unmount_stores
 finish

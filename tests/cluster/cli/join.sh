@@ -76,7 +76,8 @@ is_gone() {
 }
 check "the new one votes" wait_for is_gone
 stop TERM 1
-check "the new one leads" wait_for change_members lead "$host:7074" --server "$url4"
+transfer_leadership 4 "$url4"
+check "it says so" wait_for grep -q "event=leader .*this=true" "$work/log4"
 check "a write" wait_for ask 204 -X PUT -d 2 "$url4/keys/a"
 peers=$old_peers
 start 3

@@ -19,13 +19,9 @@ revision() {
 	curl -sf -o /dev/null -D - "$1" | sed -n 's/^etag: "\(.*\)".*/\1/ip'
 }
 
-is_ready() {
-	curl -sf -o /dev/null "$(url_of "$1")/readyz"
-}
-
 # has_jumped N: node N knows no revision of the other store, nor a feed position before the jump.
 has_jumped() {
-	check "node $1 is ready" wait_for is_ready "$1"
+	check "node $1 is ready" wait_for are_ready "$1"
 	url=$(url_of "$1")
 	check "node $1 refuses the old ETag" \
 		ask 412 -X PUT -d stale -H "If-Match: \"$old\"" "$url/keys/p/50"
@@ -54,13 +50,13 @@ stop_server TERM
 "$aryavarth" token alice write p/ >tokens 2>secret
 peers=$host:7071
 start 1
-check "node 1 is ready" wait_for is_ready 1
+check "node 1 is ready" wait_for are_ready 1
 peers=$peers,$host:7072,$host:7073
 start 2
 start 3 --tokens tokens
 for joining in 2 3; do
 	expect 0 cluster add "$host:707$joining" --copy --server "$url1" --timeout-ms 20000
-	check "node $joining is ready" wait_for is_ready $joining
+	check "node $joining is ready" wait_for are_ready $joining
 done
 
 check "a limited token imports" \

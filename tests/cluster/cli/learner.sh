@@ -57,7 +57,7 @@ check "the metrics know no leader" ask 200 "$url2/metrics"
 check "for alerts" has body '^aryavarth_cluster_has_leader 0$' '^aryavarth_ready 0$'
 peers=$host:7071
 start 1
-check "it is ready again" wait_for "$aryavarth" health --server "$url2"
+check "it is ready again" wait_for are_ready 2
 check "the store goes on" ask 204 -X PUT -d 3 "$url1/keys/a"
 check "and so does the copy" wait_for sh -c "curl -s '$url2/keys/a' | grep -qx 3"
 
@@ -73,7 +73,7 @@ flock 9
 start 1 --wait-lock 60 9<&-
 check "the replica is connected first" wait_for is_connected yes
 exec 9<&-
-check "the voter starts" wait_for "$aryavarth" health --server "$url1"
+check "the voter starts" wait_for are_ready 1
 check "with its last write" ask 200 "$url2/keys/a"
 check "which the replica reads" has body '^3$'
 

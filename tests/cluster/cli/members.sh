@@ -153,7 +153,7 @@ check "its figures" answers 200 "$url3/stats"
 check "the cluster" answers 200 "$url3/cluster"
 check "has no leader" has body '"leader":null'
 kill -s CONT "$pid1" "$pid2"
-check "all is well again" wait_for "$aryavarth" health --server "$url3"
+check "all is well again" wait_for are_ready 3
 check "nothing was stored" wait_for answers 404 "$url3/keys/lost"
 
 # A store on one machine has no cluster.

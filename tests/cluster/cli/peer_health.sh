@@ -38,11 +38,11 @@ check "it says for which others it waits" \
 expect 1 health --server "$url1"
 complained "no leader; missing: $host:7072 $host:7073"
 start 2
-check "two are enough" wait_for "$aryavarth" health --server "$url1"
+check "two are enough" wait_for are_ready 1
 start 3
 
 # One is removed.
-check "three again" wait_for "$aryavarth" health --server "$url3"
+check "three again" wait_for are_ready 3
 check "one goes" wait_for change_members remove "$host:7073" --server "$url1"
 check "it says so" says 3 removed
 expect 0 cluster --server "$url3"

@@ -50,14 +50,14 @@ has_caught_up() {
 	curl -s "$follow_url/keys/last?consistency=stale" | grep -q '"status":404'
 }
 check "and has the delete" wait_for has_caught_up
-check "and serves" wait_for "$aryavarth" health --server "$follow_url"
+check "and serves" wait_for are_ready "$follower"
 
 # A request waits some election timeouts for a leader. The follower gets a short one while the
 # others still run, so that it loses a leader that it has known.
 stop TERM "$follower"
 election_ms=200
 start "$follower"
-check "the follower is back" wait_for "$aryavarth" health --server "$follow_url"
+check "the follower is back" wait_for are_ready "$follower"
 stop KILL "$leader"
 stop KILL "$other"
 check "alone, a node refuses" \

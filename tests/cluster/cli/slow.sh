@@ -17,10 +17,9 @@ start_all $patient
 know_roles
 ask 201 -X PUT --data-binary first "$lead_url/keys/first"
 stop TERM "$follower"
-slow=$follower
 # shellcheck disable=SC2086
-start_through slow "$slow" $patient
-check "the slow one is ready" wait_for curl -sf "$(url_of "$slow")/readyz"
+start_through slow "$follower" $patient
+check "the slow one is ready" wait_for are_ready "$follower"
 # One sync for each would take a minute.
 curl -sf -X PUT --data-binary value "$lead_url/keys/[1-600]" >"$work/body" ||
 	fail "a write failed while all were there"

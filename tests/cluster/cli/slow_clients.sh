@@ -15,7 +15,7 @@ know_roles
 ask 201 -X PUT --data-binary first "$lead_url/keys/first"
 stop TERM "$follower"
 start_through slow "$follower" --peer-election-ms 500
-check "the slow one is ready" wait_for curl -sf "$(url_of "$follower")/readyz"
+check "the slow one is ready" wait_for are_ready "$follower"
 # Each of these writes brings it a record while it still stores those before. `curl` alone would run
 # below a shell, and only that would end with the test.
 for writer in 1 2 3 4; do

@@ -69,7 +69,7 @@ attempts=1
 until leaves_out || [ $attempts -eq 5 ]; do
 	attempts=$((attempts + 1))
 	start "$follower" --peer-election-ms 2000 --peer-heartbeat-ms 1000
-	check "it is ready" wait_for "$aryavarth" health --server "$(url_of "$follower")"
+	check "it is ready" wait_for are_ready "$follower"
 done
 complained 'the last writes in .* are left out'
 check "it ends as ever, and not with $status" [ "$status" -eq 0 ]

@@ -10,19 +10,15 @@
 . "$(dirname "$0")/../../lib/cluster.sh"
 # shellcheck disable=SC2154 # set by shell.sh and cluster.sh
 
-link_preload slow_sync
-cat >"$work/stalling" <<END
-#!/bin/sh
-exec env LD_PRELOAD="$work/slow_sync.so" SLOW_SYNC_FILE="$work/sync_ms" "$aryavarth" "\$@"
-END
-chmod +x "$work/stalling"
+make_preloading slow_sync
+export SLOW_SYNC_FILE="$work/sync_ms"
 
 # Starts a cluster in which the follower's syncs hang until $work/sync_ms is removed. SIGSTOP would
 # not do: the leader drops the connection once the follower's socket has been full for 3 seconds.
 start_stalled() {
 	start_steady
 	stop TERM "$follower"
-	start_through stalling "$follower"
+	start_through slow_sync "$follower"
 	await_health
 	echo 600000 >"$work/sync_ms"
 }

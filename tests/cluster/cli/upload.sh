@@ -16,10 +16,6 @@ export ARYAVARTH_SHUTDOWN_TIMEOUT_MS=60000
 # An election would abort the upload.
 start_steady
 
-is_copied() {
-	curl -s -f "$other_url/keys/$1" | cmp -s - "$work/value"
-}
-
 # upload KEY N: node N gets SIGTERM between the two halves of a large value.
 upload() {
 	: >"$work/upload"
@@ -37,7 +33,7 @@ upload() {
 	wait "$client"
 	check "$1 is stored" [ "$(cat "$work/status")" = 201 ]
 	ends_cleanly "$2"
-	check "another node has $1" wait_for is_copied "$1"
+	check "another node has $1" wait_for has_file "$other" "$1" value
 }
 
 upload from-follower "$follower"
