@@ -78,6 +78,7 @@ struct ary_progress {
 	bool are_full[ARY_MEMBERS_MAX]; /* whether each member's disk is full */
 	bool are_lagging[ARY_MEMBERS_MAX];
 	enum ary_cluster_stall stall;
+	uint64_t leader; /* the id of the report's sender */
 	/* To measure this node's lag: the leader had applied the seq `goal_seq` at the time
 	 * `goal_ms`. Until this node has applied that seq too, its lag is the time since
 	 * `goal_ms`. */

@@ -159,6 +159,7 @@ bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struc
 	memcpy(progress->are_full, received.are_full, sizeof(received.are_full));
 	memcpy(progress->are_lagging, received.are_lagging, sizeof(received.are_lagging));
 	progress->stall = received.stall;
+	progress->leader = leader;
 	/* `goal_seq` is a seq that the leader had applied at `goal_ms`. Keep both until this node
 	 * has applied that seq too, so that the age of `goal_ms` is this node's lag. */
 	if (seq >= progress->goal_seq) {
@@ -167,6 +168,16 @@ bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struc
 	}
 	ary_mutex_unlock(&cluster->lock);
 	return true;
+}
+
+/* On a follower: returns the stall that the current leader has reported. A former leader's report
+ * stays until the next one comes, but its stall has ended with its term. */
+static enum ary_cluster_stall reported_stall_locked(const struct ary_cluster *cluster)
+	ARY_REQUIRES(&cluster->lock)
+{
+	const struct ary_progress *progress = &cluster->progress;
+
+	return progress->leader == cluster->view.leader ? progress->stall : ARY_STALL_NONE;
 }
 
 /* Fills OUT with the match index of PEER, and whether it lags or has a full disk, as far as this
@@ -190,7 +201,7 @@ static void add_progress_locked(const struct ary_cluster *cluster, size_t peer,
 		if (peer != cluster->options.peers.self)
 			out->is_full = progress->are_full[position] ||
 				       (view->ids[peer] == view->leader &&
-					progress->stall == ARY_STALL_LEADER_FULL);
+					reported_stall_locked(cluster) == ARY_STALL_LEADER_FULL);
 	}
 }
 
@@ -268,7 +279,7 @@ void ary_cluster_describe(struct ary_cluster *cluster, struct ary_cluster_state 
 	out->is_copying = cluster->node.is_copying;
 	out->is_forming = cluster->node.cluster == 0 && !out->is_copying;
 	out->is_removed = cluster->is_removed;
-	out->stall = cluster->view.is_leader ? own : progress->stall;
+	out->stall = cluster->view.is_leader ? own : reported_stall_locked(cluster);
 	out->elections = cluster->elections;
 	if (!cluster->view.is_leader && out->seq < progress->goal_seq)
 		out->lag_ms = now_ms - progress->goal_ms;

@@ -63,6 +63,16 @@ rm "$work/store$leader/filler"
 check "a write after that" wait_for ask 201 -X PUT --data-binary 4 "$follow_url/keys/four"
 check "all are ready" wait_for are_ready "$follower"
 
+# A leadership transfer is the other way out for a full leader.
+head -c 100000000 /dev/zero >"$work/store$leader/filler" 2>/dev/null
+check "the leader is full again" wait_for not_ready "$lead_url" 'disk is full'
+transfer_leadership "$other" "$follow_url"
+check "a write under the new leader" ask 201 -X PUT --data-binary 5 "$follow_url/keys/five"
+rm "$work/store$leader/filler"
+check "the former leader catches up" wait_for has_value "$leader" five 5
+await_health
+know_roles
+
 # One key is written again and again. Compactions must make room for it, on all machines.
 head -c 1000000 /dev/zero | tr '\\0' x >"$work/value"
 put() {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a node accepts an AppendEntries only if no entry is missing in it, and if a Jump is its
  * only entry. A peer counts as able to store a Jump only if its HELLO says so. A progress
- * report may lack the skipped seqs. A node keeps each leader's timelines, if they are whole.
+ * report may lack the skipped seqs, and its stall ends with its leader. A node keeps each leader's
+ * timelines, if they are whole.
  *
  * ARYAVARTH_SEED: the first random message. */
 /* Tier: tsan */
@@ -188,6 +189,26 @@ TEST(a_progress_report_has_skipped_seqs_or_none)
 				 body.size % 16 == 0);
 	assert_true(ary_cluster_handle_progress(cluster, PEER, ary_buf_view(&body)));
 	assert_int_equal(cluster->progress.skipped[0], 0);
+	ary_buf_release(&body);
+}
+
+static enum ary_cluster_stall stall_under(uint64_t leader)
+{
+	struct ary_cluster_state state;
+
+	cluster->view.leader = leader;
+	ary_cluster_describe(cluster, &state);
+	return state.stall;
+}
+
+TEST(a_new_leader_does_not_inherit_the_full_disk_of_the_old_one)
+{
+	struct ary_buf body = {0};
+
+	put_pair(&body, 0, ARY_STALL_LEADER_FULL);
+	assert_true(ary_cluster_handle_progress(cluster, 0, ary_buf_view(&body)));
+	assert_int_equal(stall_under(cluster->node.id), ARY_STALL_LEADER_FULL);
+	assert_int_equal(stall_under(cluster->node.id + 1), ARY_STALL_NONE);
 	ary_buf_release(&body);
 }
 
