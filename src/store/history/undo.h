@@ -5,8 +5,8 @@
  *
  * An undo has a line for each key that differs from the earlier state: a Set with the old value, or
  * an Rm. Each line is a compare-and-swap: its `if_seq` is the key's revision when the reading
- * began, or 0 if the key had no value. So a line does nothing if its key was written since. Locks
- * (log/lock_mark.h) are left out.
+ * began, or 0 if the key had no value. So a line does nothing if its key was written since, unless
+ * the key was created and deleted again. Locks (log/lock_mark.h) are left out.
  *
  * An export reads the whole state in two phases, while writes continue. First come the values that
  * have not changed since the point in time, in log order. Then come the old values of the keys that

@@ -156,6 +156,7 @@ static void must_have(struct ary_store *store, unsigned key, const char *text)
 static bool read_lines(struct store_test *test, const struct ary_history_changes_options *options,
 		       bool written[KEYS], struct ary_buf *out)
 {
+	const struct point_in_time *begun = &points[count - 1];
 	struct ary_history_changes *changes;
 	struct ary_history *history;
 	struct ary_error err;
@@ -172,9 +173,11 @@ static bool read_lines(struct store_test *test, const struct ary_history_changes
 	while (status == ARY_OK && !is_end) {
 		unsigned key = pick(KEYS);
 
-		/* A page undoes what was written after the one before it. */
+		/* A page undoes what was written after the one before it. A compare-and-swap cannot
+		 * notice a key that was created and deleted again. */
 		if (!options->is_page && pick(3) == 0 && write_key(test, key))
-			written[key] = true;
+			written[key] = exists(&begun->keys[key], now_ms) ||
+				       exists(&points[count - 1].keys[key], now_ms);
 		if (pick(10) == 0)
 			compact(test);
 		status = ary_history_changes_next(changes, out, &is_end, &err);
