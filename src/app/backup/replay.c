@@ -84,7 +84,7 @@ void ary_backup_replay_warn_if_cache(const struct ary_config *config)
 
 enum ary_exit ary_backup_replay_open(const struct ary_config *config, struct ary_dir *dir,
 				     const struct ary_backup_choice *choice,
-				     struct ary_import_slice *out)
+				     struct ary_import_slice *out, struct ary_buf *map_line)
 {
 	const struct ary_import_source lines = {.config = config, .slice = out};
 	struct ary_error err;
@@ -97,7 +97,7 @@ enum ary_exit ary_backup_replay_open(const struct ary_config *config, struct ary
 	};
 	if (ary_file_open(dir, out->path, ARY_OPEN_READ, &out->file, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	return ary_import_check(&lines);
+	return ary_import_check(&lines, map_line);
 }
 
 void ary_backup_replay_print(const struct ary_backup_choice *choice,

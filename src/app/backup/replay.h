@@ -9,10 +9,10 @@
 #include "app/commands/import.h"
 
 /* Sets OUT to the lines of CHOICE, whose file is in DIR, and validates them. Close `file` of OUT in
- * any case. Prints errors. */
+ * any case. MAP_LINE is as for ary_import_check. Prints errors. */
 enum ary_exit ary_backup_replay_open(const struct ary_config *config, struct ary_dir *dir,
 				     const struct ary_backup_choice *choice,
-				     struct ary_import_slice *out);
+				     struct ary_import_slice *out, struct ary_buf *map_line);
 
 /* Returns why STORE, or CONFIG's server if STORE is NULL, must not get a backup, or would take only
  * some of its lines. The text may be that of ERR. NULL: there is no reason. FAILED is as

@@ -53,7 +53,9 @@ static enum ary_exit apply(const struct ary_import_source *lines, struct ary_sto
 			   struct ary_importer_report *report)
 {
 	struct ary_config config = *lines->config;
-	const struct ary_import_source same = {.config = &config, .slice = lines->slice};
+	const struct ary_import_source same = {.config = &config,
+					       .slice = lines->slice,
+					       .map_line = lines->map_line};
 	struct ary_buf failed = {.size = 0};
 	struct ary_error err;
 	const char *refusal = ary_backup_replay_refusal(&config, store, &failed, &err);
@@ -73,10 +75,13 @@ static enum ary_exit restore(const struct ary_config *config, struct ary_dir *di
 			     const struct ary_backup_choice *choice)
 {
 	struct ary_import_slice slice;
-	const struct ary_import_source lines = {.config = config, .slice = &slice};
+	struct ary_buf map_line = {.size = 0};
 	struct ary_importer_report report = {.lines = 0};
 	struct ary_store *store = NULL;
-	enum ary_exit code = ary_backup_replay_open(config, dir, choice, &slice);
+	enum ary_exit code = ary_backup_replay_open(config, dir, choice, &slice, &map_line);
+	const struct ary_import_source lines = {.config = config,
+						.slice = &slice,
+						.map_line = ary_buf_view(&map_line)};
 
 	if (code == ARY_EXIT_OK)
 		code = ary_local_open(config, ARY_LOCAL_CREATE, &store);
@@ -84,6 +89,7 @@ static enum ary_exit restore(const struct ary_config *config, struct ary_dir *di
 		code = apply(&lines, store, &report);
 	code = ary_local_close(store, code);
 	(void)ary_file_close(slice.file, NULL);
+	ary_buf_release(&map_line);
 	if (code == ARY_EXIT_OK)
 		ary_backup_replay_print(choice, &report);
 	return code;

@@ -240,7 +240,7 @@ static enum ary_exit check(struct restore *restore)
 			cancel_moves(&restore->maps[i]);
 		if (is_due(restore, &restore->targets[i]))
 			code = ary_backup_replay_open(config, part->folder.dir, &part->choice,
-						      &part->lines);
+						      &part->lines, NULL);
 	}
 	return code;
 }

@@ -108,15 +108,16 @@ static enum ary_importer_state feed(struct ary_import_source *source, struct ary
 	return state;
 }
 
-enum ary_exit ary_import_check(const struct ary_import_source *inputs)
+enum ary_exit ary_import_check(const struct ary_import_source *inputs, struct ary_buf *map_line)
 {
-	const struct ary_importer_options options = ary_import_options(inputs->config);
+	struct ary_importer_options options = ary_import_options(inputs->config);
 	struct ary_import_source source = *inputs;
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_importer_report report;
 	struct ary_importer *importer;
 
 	source.is_for_check = true;
+	options.map_line = map_line;
 	if (ary_importer_open(&options, &importer, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	if (feed(&source, importer, "checking", &err) == ARY_IMPORTER_FAILED &&
@@ -132,8 +133,8 @@ enum ary_exit ary_import_check(const struct ary_import_source *inputs)
 	return ary_complain(ARY_EXIT_STORE, "%s; nothing was applied", err.text);
 }
 
-enum ary_exit ary_import_lines(const struct ary_import_source *inputs, struct ary_store *store,
-			       struct ary_importer_report *report)
+static enum ary_exit apply(const struct ary_import_source *inputs, struct ary_store *store,
+			   struct ary_importer_report *report)
 {
 	const struct ary_config *config = inputs->config;
 	struct ary_importer_options options = ary_import_options(config);
@@ -162,6 +163,27 @@ enum ary_exit ary_import_lines(const struct ary_import_source *inputs, struct ar
 				    report->applied);
 	ary_local_compact_if_due(store, config);
 	return ARY_EXIT_OK;
+}
+
+enum ary_exit ary_import_lines(const struct ary_import_source *inputs, struct ary_store *store,
+			       struct ary_importer_report *report)
+{
+	const struct ary_import_source map = {.config = inputs->config,
+					      .map_line = inputs->map_line,
+					      .is_only_map = true};
+
+	if (inputs->map_line.size == 0)
+		return apply(inputs, store, report);
+	/* A shard's map may be its last line. An import that failed before that line would leave a
+	 * store that serves as the owner of all keys. */
+	enum ary_exit code = apply(&map, store, report);
+	if (code != ARY_EXIT_OK)
+		return code;
+	bool is_of_shard = report->is_of_shard;
+	*report = (struct ary_importer_report){.lines = 0};
+	code = apply(inputs, store, report);
+	report->is_of_shard = report->is_of_shard || is_of_shard;
+	return code;
 }
 
 void ary_import_warn_shard(const struct ary_config *config, struct ary_store *store)
@@ -225,15 +247,18 @@ static bool can_spread(const struct ary_config *config)
 
 enum ary_exit ary_cmd_import(const struct ary_config *config)
 {
-	const struct ary_import_source inputs = {.config = config};
+	struct ary_import_source inputs = {.config = config};
+	struct ary_buf map_line = {.size = 0};
 	struct ary_importer_report report = {.lines = 0};
 	enum ary_exit code = check_order(config);
 
 	if (code == ARY_EXIT_OK)
-		code = ary_import_check(&inputs);
+		code = ary_import_check(&inputs, &map_line);
+	inputs.map_line = ary_buf_view(&map_line);
 	if (code == ARY_EXIT_OK)
 		code = can_spread(config) ? ary_import_shards(&inputs, &report)
 					  : import(&inputs, &report);
+	ary_buf_release(&map_line);
 	if (code != ARY_EXIT_OK)
 		return code;
 	if (report.is_partial)

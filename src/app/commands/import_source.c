@@ -124,13 +124,27 @@ static enum ary_status read_slice(const struct ary_import_source *source, void *
 	return status;
 }
 
+/* Copies the next bytes of `source->map_line` to OUT, and returns their number. */
+static size_t read_map_line(const struct ary_import_source *source, void *out, size_t size)
+{
+	size = (size_t)ary_min_u64(source->map_line.size - source->bytes, size);
+	memcpy(out, source->map_line.data + source->bytes, size);
+	return size;
+}
+
+/* Whether SOURCE reads the inputs that its config names. */
+static bool reads_arguments(const struct ary_import_source *source)
+{
+	return source->lines == NULL && source->slice == NULL && !source->is_only_map;
+}
+
 bool ary_import_source_can_repeat(const struct ary_import_source *source)
 {
 	const struct ary_config *config = source->config;
 	uint64_t bytes;
 
-	if (source->lines != NULL || source->slice != NULL)
-		return source->slice != NULL || source->is_repeatable;
+	if (!reads_arguments(source))
+		return source->lines == NULL || source->is_repeatable;
 	for (size_t i = 0; i < config->argument_count; i++) {
 		if (!ary_input_repeatable(config->arguments[i], &bytes))
 			return false;
@@ -154,6 +168,8 @@ uint64_t ary_import_source_size(const struct ary_import_source *source)
 		return source->slice->size;
 	if (source->lines != NULL)
 		return source->lines->size;
+	if (source->is_only_map)
+		return source->map_line.size;
 	for (size_t i = 0; i < config->argument_count; i++) {
 		if (ary_input_repeatable(config->arguments[i], &bytes))
 			total += bytes;
@@ -165,12 +181,14 @@ enum ary_status ary_import_source_read(struct ary_import_source *source, void *o
 				       size_t *got_out, struct ary_error *err)
 {
 	size_t got = 0;
-	enum ary_status status;
+	enum ary_status status = ARY_OK;
 
 	if (source->slice != NULL)
 		status = read_slice(source, out, size, &got, err);
 	else if (source->lines != NULL)
 		status = read_lines(source, out, size, &got, err);
+	else if (source->is_only_map)
+		got = read_map_line(source, out, size);
 	else
 		status = read_next(source, out, size, &got, err);
 	if (status != ARY_OK)
@@ -201,7 +219,7 @@ enum ary_status ary_import_source_read_live(struct ary_import_source *source, vo
 	enum ary_status status = ARY_OK;
 
 	*got_out = 0;
-	if (source->lines != NULL || source->slice != NULL)
+	if (!reads_arguments(source))
 		return ary_import_source_read(source, out, size, got_out, err);
 	if (source->input == NULL)
 		status = open_next(source, err);
@@ -227,6 +245,8 @@ void ary_import_source_locate(const struct ary_import_source *source, uint64_t s
 	if (source->slice != NULL)
 		ary_error_wrap(err, err->status, "%s, line %" PRIu64, source->slice->path,
 			       source->slice->lines_before + stream_line);
+	if (source->is_only_map)
+		ary_error_wrap(err, err->status, "the shard's placement map");
 	while (i > 0 && source->spans[i - 1].stream_line > stream_line)
 		i--;
 	if (i == 0)
@@ -244,6 +264,8 @@ void ary_import_source_close(struct ary_import_source *source)
 		.config = source->config,
 		.lines = source->lines,
 		.slice = source->slice,
+		.map_line = source->map_line,
+		.is_only_map = source->is_only_map,
 		.is_repeatable = source->is_repeatable,
 		.is_for_check = source->is_for_check,
 	};

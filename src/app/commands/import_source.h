@@ -35,13 +35,15 @@ struct ary_import_slice {
 	uint64_t lines_before; /* how many lines of the file come before `offset` */
 };
 
-/* Reads the inputs of an import as one stream of lines. The caller sets `config`, `lines`, `slice`,
- * `is_repeatable` and `is_for_check`, and zeroes the other fields. */
+/* Reads the inputs of an import as one stream of lines. The caller sets the fields up to
+ * `is_for_check`, and zeroes the others. */
 struct ary_import_source {
 	const struct ary_config *config;
 	/* if not NULL, this file is read instead of the inputs that `config` names */
 	struct ary_temp_file *lines;
 	const struct ary_import_slice *slice; /* the same; at most one of the two is set */
+	struct ary_bytes map_line;	      /* from ary_import_check; may be empty */
+	bool is_only_map;		      /* read `map_line` instead of the inputs */
 	bool is_repeatable;		      /* it does no harm to apply `lines` twice */
 	bool is_for_check; /* validation pass: skip inputs that can be read only once */
 	uint64_t bytes;	   /* read so far */

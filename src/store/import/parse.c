@@ -93,6 +93,20 @@ static struct ary_bytes normalize_line(struct ary_importer *importer)
 	return text.size > 0 ? text : ary_bytes_of("\n");
 }
 
+/* Applies CHANGE, which was decoded from LINE, the line with NUMBER. */
+static void apply_line(struct ary_importer *importer, struct ary_bytes line,
+		       const struct ary_change *change, uint64_t number)
+{
+	struct ary_buf *map_line = importer->options.map_line;
+	struct ary_error err;
+
+	ary_importer_apply(importer, change, number);
+	if (map_line != NULL && map_line->size == 0 && importer->report.is_of_shard &&
+	    !ary_buf_append(map_line, line))
+		ary_importer_fail(importer, number,
+				  ary_fail(&err, ARY_NO_MEMORY, "no memory for a line"), &err);
+}
+
 /* Decodes and applies the JSON object in the importer's `line` buffer, which is now complete. */
 static void parse_object(struct ary_importer *importer)
 {
@@ -110,7 +124,7 @@ static void parse_object(struct ary_importer *importer)
 				  "a transaction must be plain UTF-8, but this array is %s",
 				  ary_transcode_hint(&importer->transcoder));
 	if (status == ARY_OK)
-		ary_importer_apply(importer, &change, number);
+		apply_line(importer, line, &change, number);
 	else
 		ary_importer_fail(importer, number, status, &err);
 	if (importer->pending != ARY_IMPORTER_FAIL)
@@ -131,7 +145,7 @@ static bool parse_whole_line(struct ary_importer *importer, struct ary_bytes *te
 	const struct ary_bytes line = {text->data, (size_t)(newline - text->data) + 1};
 	if (ary_change_decode(line, &importer->scratch, &change, NULL) != ARY_OK)
 		return false;
-	ary_importer_apply(importer, &change, importer->report.lines + 1);
+	apply_line(importer, line, &change, importer->report.lines + 1);
 	clear_line(importer);
 	*text = ary_bytes_skip(*text, line.size);
 	return true;
