@@ -126,6 +126,17 @@ static enum ary_status read_vote(struct ary_bytes line, struct ary_vote *out, st
 	return status;
 }
 
+enum ary_status ary_node_check_whole(const struct ary_node *node, const char *path,
+				     struct ary_error *err)
+{
+	if (!node->is_copying || node->has_own_log)
+		return ARY_OK;
+	return ary_fail(err, ARY_INVALID,
+			"%s has only a part of a store, because a copy from another node was not "
+			"finished; start it with --peers, so that it is copied again, or empty it",
+			path);
+}
+
 enum ary_status ary_vote_read(struct ary_dir *root, struct ary_vote *out, struct ary_error *err)
 {
 	uint8_t bytes[ARY_SMALL_FILE_BYTES_MAX];

@@ -48,6 +48,11 @@ ARY_MUST_CHECK enum ary_status ary_node_read(struct ary_dir *root, struct ary_no
 ARY_MUST_CHECK enum ary_status ary_vote_read(struct ary_dir *root, struct ary_vote *out,
 					     struct ary_error *err);
 
+/* Fails with INVALID if NODE, that of the directory PATH, says that a copy from another node was
+ * interrupted. PATH then has only some of the segments, but may look like a whole store. */
+ARY_MUST_CHECK enum ary_status ary_node_check_whole(const struct ary_node *node, const char *path,
+						    struct ary_error *err);
+
 /* Generates a random id for a node or a cluster. IO. */
 ARY_MUST_CHECK enum ary_status ary_node_random_id(struct ary_env *env, uint64_t *out,
 						  struct ary_error *err);

@@ -100,15 +100,7 @@ enum ary_status ary_store_id_read(struct ary_store *store, struct ary_node *out,
 	if (status != ARY_OK)
 		return status;
 	*why = (struct ary_error){.status = ARY_OK};
-	/* An interrupted copy from another node has only some of the segments, but they may look
-	 * like a complete store. */
-	if (out->is_copying && !out->has_own_log)
-		return ary_fail(
-			err, ARY_INVALID,
-			"%s has only a part of a store, because a copy from another node was not "
-			"finished; start it with --peers, so that it is copied again, or empty it",
-			store->options.path);
-	return ARY_OK;
+	return ary_node_check_whole(out, store->options.path, err);
 }
 
 /* Generates and persists the ID of a store that was never in a cluster. */

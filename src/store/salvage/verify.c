@@ -5,6 +5,7 @@
 #include "store/archive/check.h"
 #include "store/archive/table.h"
 #include "store/core/state.h"
+#include "store/datadir/node_file.h"
 
 struct verify {
 	const struct ary_verify_options *options;
@@ -131,6 +132,16 @@ static enum ary_status check_alone(struct verify *verify, struct ary_error *err)
 			verify->options->path);
 }
 
+/* An unreadable NODE is no damage of the records, so it does not end the verification. */
+static enum ary_status check_whole(const struct verify *verify, struct ary_error *err)
+{
+	struct ary_node node;
+
+	return ary_node_read(verify->store.root, &node, NULL) == ARY_OK
+		       ? ary_node_check_whole(&node, verify->options->path, err)
+		       : ARY_OK;
+}
+
 enum ary_status ary_verify_store(const struct ary_verify_options *options,
 				 struct ary_verify_report *out, struct ary_error *err)
 {
@@ -140,6 +151,8 @@ enum ary_status ary_verify_store(const struct ary_verify_options *options,
 			  .opened_read_only = true},
 	};
 	enum ary_status status = ary_store_open_dirs(&verify.store, err);
+	if (status == ARY_OK)
+		status = check_whole(&verify, err);
 	if (status == ARY_OK)
 		status = read_segments(&verify, err);
 	if (status == ARY_OK)

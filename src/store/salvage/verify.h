@@ -50,6 +50,7 @@ struct ary_verify_options {
 /* Verifies the store. OK: all of it was read; OUT says whether it is damaged.
  * NOT_FOUND if the directory is missing, or holds no store.
  * LOCKED if a process has the store open, or opened it meanwhile.
+ * INVALID if it has an unfinished copy of another node's store.
  * IO if the files could not be listed. NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_verify_store(const struct ary_verify_options *options,
 						struct ary_verify_report *out,

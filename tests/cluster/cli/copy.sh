@@ -46,8 +46,10 @@ start 3
 ulimit -S -f unlimited
 await_end 3
 check "ends without room, not with $status" [ "$status" -eq 3 ]
-expect 3 list --dir "$work/store3"
-complained 'only a part of a store'
+for command in list verify; do
+	expect 3 $command --dir "$work/store3"
+	complained 'only a part of a store'
+done
 
 # It is killed at the beginning of the next attempt, most often before it has all.
 rm "$work/store3/logs/0.log"
