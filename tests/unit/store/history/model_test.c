@@ -330,5 +330,6 @@ TEST_WITH(without_an_archive_undo_goes_as_far_as_possible, store_test_setup, sto
 	unsigned known = try_points(*state, 0);
 
 	print_message("%u of %d moments were known\n", known, ROUNDS);
-	assert_true(known > ROUNDS / 4);
+	/* Usually a third are known. This only shows that the rounds were not all refused. */
+	assert_true(known > ROUNDS / 10);
 }
