@@ -148,15 +148,21 @@ static void send_frame(struct node *nodes, size_t size)
 	ary_buf_release(&frame);
 }
 
-static void start_both(struct node *nodes)
+/* Node 1 may get the HELLO before node 0 counts the connection as open, so wait for both. */
+static void await_connection(struct node *nodes)
 {
-	for (size_t i = 0; i < NODES; i++)
-		start(&nodes[i], i);
 	for (int i = 0; i < TRIES_MAX && (atomic_load(&nodes[1].hellos) == 0 ||
 					  !ary_peers_is_connected(nodes[0].peers, 1));
 	     i++)
 		ary_thread_sleep(PAUSE_MS);
 	assert_true(ary_peers_is_connected(nodes[0].peers, 1));
+}
+
+static void start_both(struct node *nodes)
+{
+	for (size_t i = 0; i < NODES; i++)
+		start(&nodes[i], i);
+	await_connection(nodes);
 }
 
 TEST(frames_of_any_size_arrive)
@@ -208,7 +214,7 @@ TEST(a_node_hears_of_lost_replies)
 	for (int i = 0; i < TRIES_MAX && atomic_load(&nodes[1].losses) == 0; i++)
 		ary_thread_sleep(PAUSE_MS);
 	assert_int_equal(atomic_load(&nodes[1].losses), 1);
-	assert_true(ary_peers_connection(nodes[0].peers, 1) > 0);
+	await_connection(nodes);
 	send_frame(nodes, 100);
 	for (size_t i = 0; i < NODES; i++)
 		ary_peers_stop(nodes[i].peers);
