@@ -10,8 +10,6 @@
 #include "base/number.h"
 #include "log/decode_json.h"
 
-#define PROBLEMS_PATH "/problems/"
-
 /* A bound for durations: longer than any server runs, and still exact in a double. */
 static const double MS_MAX = 1e15;
 
@@ -201,63 +199,6 @@ static const char *text_of(const json_t *root, const char *name)
 	const char *text = json_string_value(json_object_get(root, name));
 
 	return text != NULL ? text : "";
-}
-
-static bool find_problem(const char *type, enum ary_problem_kind *out)
-{
-	if (strncmp(type, PROBLEMS_PATH, strlen(PROBLEMS_PATH)) != 0)
-		return false;
-	return ary_problem_find(ary_bytes_of(type + strlen(PROBLEMS_PATH)), out);
-}
-
-/* Returns the status for an error response that came from a proxy or another server, not from
- * Aryavarth. */
-static enum ary_status status_of_number(unsigned http_status, bool is_write)
-{
-	if (http_status == 503 || http_status == 429)
-		return ARY_BUSY;
-	return is_write && http_status >= 500 ? ARY_UNCERTAIN : ARY_IO;
-}
-
-enum ary_status ary_report_read_failure(unsigned http_status, struct ary_bytes body, bool is_write,
-					struct ary_error *err)
-{
-	json_t *root = load(body);
-	const char *title = text_of(root, "title");
-	const char *detail = text_of(root, "detail");
-	enum ary_status status = status_of_number(http_status, is_write);
-	enum ary_problem_kind kind;
-
-	if (find_problem(text_of(root, "type"), &kind))
-		status = ary_problem_status(kind);
-	if (*title == '\0')
-		(void)ary_fail(err, status, "the response has status %u, and no reason",
-			       http_status);
-	else
-		(void)ary_fail(err, status, "%s%s%s", title, *detail ? ": " : "", detail);
-	json_decref(root);
-	return status;
-}
-
-uint64_t ary_report_failed_line(struct ary_bytes body)
-{
-	json_t *root = load(body);
-	uint64_t line = number_of(root, "line");
-
-	json_decref(root);
-	return line;
-}
-
-bool ary_report_is_import(struct ary_bytes body, uint64_t *conflicts_out)
-{
-	json_t *root = load(body);
-	bool is_import = json_is_integer(json_object_get(root, "sets")) &&
-			 json_is_integer(json_object_get(root, "removes")) &&
-			 json_is_integer(json_object_get(root, "seq"));
-
-	*conflicts_out = number_of(root, "conflicts");
-	json_decref(root);
-	return is_import;
 }
 
 /* Reads the result of the compaction that ROOT reports. A running compaction has no result. */

@@ -44,24 +44,6 @@ bool ary_report_has_clock_skew(const struct ary_cluster_member *member);
 /* Writes the cluster's STATE as the JSON body of RESPONSE. */
 void ary_report_write_cluster(struct ary_response *response, const struct ary_cluster_state *state);
 
-/* Parses the error response to a failed request. Fills ERR with the title and the detail of the
- * problem (RFC 9457), or with the HTTP status if there is no title. Returns a status that is never
- * OK:
- * - for a problem that Aryavarth defines: the result of ary_problem_status
- * - for any other 503: BUSY
- * - for any other 5xx, if IS_WRITE: UNCERTAIN, because a proxy may have lost only the response
- * - otherwise: IO */
-enum ary_status ary_report_read_failure(unsigned http_status, struct ary_bytes body, bool is_write,
-					struct ary_error *err);
-
-/* BODY is the error response to an import. Returns the number of the input line that failed, or 0
- * if BODY names no line. */
-uint64_t ary_report_failed_line(struct ary_bytes body);
-
-/* Whether BODY is the summary of an import by POST /changes. Sets *CONFLICTS_OUT to the number of
- * lines that were skipped because their `if_seq` did not match. */
-bool ary_report_is_import(struct ary_bytes body, uint64_t *conflicts_out);
-
 /* Parses the response to POST or GET /compact. CORRUPT if BODY is not a JSON object, or has no
  * state. */
 ARY_MUST_CHECK enum ary_status ary_report_read_compaction(struct ary_bytes body,

@@ -15,6 +15,7 @@
 #include "api/proxy/failover.h"
 #include "api/proxy/proxy.h"
 #include "api/proxy/proxy_headers.h"
+#include "api/reply/reply.h"
 #include "base/alloc.h"
 
 /* An owner sends nothing while it deletes a range. */
@@ -245,20 +246,15 @@ static enum ary_step ask_older_owner(struct ary_walk *walk)
 	return ask_owner(walk);
 }
 
-/* Handles REPLY, which has no result and may be NULL. */
-static enum ary_step take_failure(struct ary_walk *walk, const json_t *reply)
+/* Handles REPLY, which has no result. */
+static enum ary_step take_failure(struct ary_walk *walk, const struct ary_reply *reply)
 {
-	static const char folder[] = "/problems/";
-	const char *type = json_string_value(json_object_get(reply, "type"));
-	const char *detail = json_string_value(json_object_get(reply, "detail"));
-	enum ary_problem_kind kind;
 	struct ary_error err;
 
-	if (type != NULL && strncmp(type, folder, strlen(folder)) == 0 &&
-	    ary_problem_find(ary_bytes_of(type + strlen(folder)), &kind))
-		return kind == ARY_PROBLEM_UNKNOWN_PARAMETER
-			       ? ask_older_owner(walk)
-			       : fail(walk, kind, detail != NULL ? detail : "");
+	if (ary_reply_is(reply, ARY_PROBLEM_UNKNOWN_PARAMETER))
+		return ask_older_owner(walk);
+	if (reply->is_known)
+		return fail(walk, reply->problem, ary_reply_text(reply, "detail", ""));
 	(void)ary_fail(&err, ARY_IO, "%s: the response has status %u, and no result",
 		       (const char *)walk->outgoing->url.data, walk->outgoing->status);
 	return fail(walk,
@@ -280,9 +276,8 @@ static enum ary_step take_reply(struct ary_walk *walk)
 {
 	const struct ary_upstream_request *outgoing = walk->outgoing;
 	const struct ary_error *err = &outgoing->error;
-	const json_t *keys;
+	uint64_t keys = 0;
 	enum ary_step step;
-	json_t *reply;
 
 	if (err->status != ARY_OK) {
 		const char *detail = err->text;
@@ -292,18 +287,19 @@ static enum ary_step take_reply(struct ary_walk *walk)
 
 		return fail(walk, kind, detail);
 	}
-	reply = json_loadb((const char *)outgoing->body.data, outgoing->body.size, 0, NULL);
-	keys = json_object_get(reply, is_delete(walk) ? "deleted" : "count");
-	walk->keys += (uint64_t)json_integer_value(keys);
-	if (outgoing->status == 200 && json_is_integer(keys)) {
-		walk->is_partial = walk->is_partial || json_object_get(reply, "partial") != NULL;
+	struct ary_reply reply = ary_reply_parse(ary_buf_view(&outgoing->body));
+	bool has_keys = ary_reply_number(&reply, is_delete(walk) ? "deleted" : "count", &keys);
+
+	walk->keys += keys;
+	if (outgoing->status == 200 && has_keys) {
+		walk->is_partial = walk->is_partial || ary_reply_has(&reply, "partial");
 		take_durability(walk);
 		end_request(walk);
 		step = leave_range(walk);
 	} else {
-		step = take_failure(walk, reply);
+		step = take_failure(walk, &reply);
 	}
-	json_decref(reply);
+	ary_reply_release(&reply);
 	return step;
 }
 

@@ -11,6 +11,7 @@
 #include "api/proxy/failover.h"
 #include "api/proxy/proxy_headers.h"
 #include "api/quota/proxy_limits.h"
+#include "api/reply/released.h"
 #include "base/diag.h"
 
 struct ary_bytes ary_proxy_reply_field(const struct ary_upstream_request *outgoing,
@@ -88,29 +89,26 @@ static void set_body(struct ary_call *call, struct ary_upstream_request *outgoin
 	call->work = NULL;
 }
 
-static bool is_bad_request(const struct ary_upstream_request *outgoing, const char *text)
+/* Fails ERR if the reply in OUTGOING, a 400, shows that the owning shard is too old for the quota or
+ * the permissions of CALL. */
+static void explain_bad_request(const struct ary_call *call,
+				const struct ary_upstream_request *outgoing, const char *url,
+				struct ary_error *err)
 {
-	return outgoing->status == 400 && outgoing->body.size > 0 &&
-	       memmem(outgoing->body.data, outgoing->body.size, text, strlen(text)) != NULL;
-}
+	struct ary_reply reply = ary_reply_parse(ary_buf_view(&outgoing->body));
+	/* An unknown parameter must be `limited` (ARY_PROXY_LIMITED), unless this shard has left
+	 * another parameter to the owner, which may be a cache. */
+	bool lacks_limits = !call->has_unknown_parameter &&
+			    ary_reply_is(&reply, ARY_PROBLEM_UNKNOWN_PARAMETER);
 
-/* Whether the owning shard has refused the query parameter `limited` (ARY_PROXY_LIMITED), and so
- * cannot filter by permissions. An unknown-parameter error must be about `limited`, unless this
- * shard has left another parameter to the owner, which may be a cache. */
-static bool has_refused_limit(const struct ary_call *call,
-			      const struct ary_upstream_request *outgoing)
-{
-	return !call->has_unknown_parameter &&
-	       is_bad_request(outgoing, "/problems/unknown-parameter");
-}
-
-/* Whether the owning shard has refused the caller's quota, because its version lacks quotas. */
-static bool has_refused_quota(const struct ary_call *call,
-			      const struct ary_upstream_request *outgoing)
-{
-	return (has_refused_limit(call, outgoing) ||
-		is_bad_request(outgoing, "PERMISSION=PREFIX")) &&
-	       ary_proxy_limits_exist(call);
+	if ((lacks_limits || ary_released_says(&reply, ARY_RELEASED_NO_QUOTAS)) &&
+	    ary_proxy_limits_exist(call))
+		(void)ary_fail(err, ARY_IO, "%s lacks quotas; upgrade it", url);
+	else if (lacks_limits && ary_proxy_access_is_limited(call))
+		(void)ary_fail(err, ARY_IO,
+			       "%s cannot limit a request to the prefixes of a token; upgrade it",
+			       url);
+	ary_reply_release(&reply);
 }
 
 void ary_relay_respond(struct ary_call *call, struct ary_upstream_request *outgoing)
@@ -121,12 +119,8 @@ void ary_relay_respond(struct ary_call *call, struct ary_upstream_request *outgo
 	const char *url = outgoing->url.size > 0 ? (const char *)outgoing->url.data : "";
 
 	ary_response_release(response);
-	if (has_refused_quota(call, outgoing))
-		(void)ary_fail(&err, ARY_IO, "%s lacks quotas; upgrade it", url);
-	else if (has_refused_limit(call, outgoing) && ary_proxy_access_is_limited(call))
-		(void)ary_fail(&err, ARY_IO,
-			       "%s cannot limit a request to the prefixes of a token; upgrade it",
-			       url);
+	if (outgoing->status == 400)
+		explain_bad_request(call, outgoing, url, &err);
 	else if (outgoing->status == 405 && ary_proxy_is_update(call))
 		(void)ary_fail(&err, ARY_IO, "%s lacks increments and patches; upgrade it", url);
 	/* The owning shard has replied, so it may have carried out the request. If that is a write,

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/proxy/verdict.h"
 
-#include <jansson.h>
-
 #include "api/proxy/identity.h"
 #include "api/proxy/proxy_headers.h"
+#include "api/reply/reply.h"
 
 static bool is_read(const struct ary_upstream_request *attempt)
 {
@@ -35,21 +34,16 @@ static bool is_of_one_node(const struct ary_upstream_request *attempt, enum ary_
 /* Judges a 503 that has a problem in its body. */
 static void judge_problem(const struct ary_upstream_request *attempt, struct ary_verdict *out)
 {
-	json_t *root = json_loadb((const char *)attempt->body.data, attempt->body.size, 0, NULL);
-	const char *type = json_string_value(json_object_get(root, "type"));
-	struct ary_bytes path = ary_bytes_of(type != NULL ? type : "");
-	struct ary_bytes folder = ary_bytes_of("/problems/");
+	struct ary_reply reply = ary_reply_parse(ary_buf_view(&attempt->body));
 
-	out->has_failed = ary_bytes_start_with(path, folder) &&
-			  ary_problem_find(ary_bytes_skip(path, folder.size), &out->problem) &&
-			  is_of_one_node(attempt, out->problem);
-	/* An import that has failed halfway has `line`, and a removal by prefix has `deleted`. */
-	out->may_repeat = json_object_get(root, "line") == NULL &&
-			  json_object_get(root, "deleted") == NULL;
+	if (reply.is_known)
+		out->problem = reply.problem;
+	out->has_failed = reply.is_known && is_of_one_node(attempt, reply.problem);
+	out->may_repeat = ary_reply_is_refusal(&reply);
 	if (out->has_failed)
 		(void)ary_fail(&out->error, ARY_IO, "%s: %s", (const char *)attempt->url.data,
 			       ary_problem(out->problem)->slug);
-	json_decref(root);
+	ary_reply_release(&reply);
 }
 
 static bool is_problem(const struct ary_upstream_request *attempt)

@@ -9,9 +9,9 @@
 /* Returns why the server has refused to resume a feed, with the 409 in TRANSFER. */
 static enum ary_status explain_conflict(const struct ary_transfer *transfer)
 {
-	if (!ary_transfer_find(transfer, "\"/problems/changes-forgotten\"", NULL))
+	if (!ary_reply_is(&transfer->reply, ARY_PROBLEM_CHANGES_PURGED))
 		return ARY_CONFLICT;
-	return ary_transfer_find(transfer, "\"timeline\":", NULL) ? ARY_DIVERGED : ARY_FORGOTTEN;
+	return ary_reply_has(&transfer->reply, "timeline") ? ARY_DIVERGED : ARY_FORGOTTEN;
 }
 
 static enum ary_status open_server(const struct ary_backup_source *source, struct ary_endpoint *out,

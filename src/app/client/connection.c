@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "api/admin/reply.h"
 #include "api/message/uri.h"
 #include "app/client/local.h"
 #include "app/options/console.h"
@@ -99,7 +98,7 @@ void ary_connection_collect(struct ary_connection *connection, struct ary_transf
 
 bool ary_connection_got(const struct ary_connection *connection, enum ary_problem_kind kind)
 {
-	return ary_reply_is_problem(ary_buf_view(&connection->transfer.body), kind);
+	return ary_reply_is(&connection->transfer.reply, kind);
 }
 
 enum ary_exit ary_connection_report(const struct ary_connection *connection, const char *feature,

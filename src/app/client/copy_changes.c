@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "api/admin/report.h"
 #include "app/client/change_stream.h"
 #include "app/options/console.h"
 #include "base/number.h"
@@ -153,7 +152,7 @@ static enum ary_status send_changes(struct pipeline *pipeline, struct ary_error 
 	uint64_t conflicts;
 
 	ary_console_clear_progress();
-	if (status == ARY_OK && !ary_report_is_import(ary_buf_view(&transfer.body), &conflicts))
+	if (status == ARY_OK && !ary_reply_is_import(&transfer.reply, &conflicts))
 		status = ary_fail(err, ARY_CORRUPT, "%.100s: " ARY_OTHER_SERVER, to->url.base);
 	ary_transfer_release(&transfer);
 	ary_mutex_lock(&pipeline->lock);

@@ -4,9 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "api/admin/reply.h"
 #include "base/check.h"
-#include "base/number.h"
 #include "env/env.h"
 #include "log/lock_mark.h"
 
@@ -71,15 +69,13 @@ static enum ary_status request_lock(struct ary_lease *lease, const char *query,
 	return ary_transfer_run(&lease->transfer, &lease->server, &request, err);
 }
 
-/* Sends the lock's text with METHOD and QUERY. Sets *NUMBER_OUT to the number that follows MEMBER
- * in the reply. */
+/* Sends the lock's text with METHOD and QUERY. Sets *NUMBER_OUT to MEMBER of the reply. */
 static enum ary_status write_lock(struct ary_lease *lease, enum ary_method method,
 				  const char *query, const char *member, uint64_t *number_out,
 				  struct ary_error *err)
 {
 	const struct ary_transfer *transfer = &lease->transfer;
 	struct ary_transfer_request request = {.method = method};
-	struct ary_bytes rest;
 	char text[TEXT_BYTES];
 
 	snprintf(text, sizeof(text), "{\"ID\":\"%s\"}", lease->id);
@@ -90,10 +86,10 @@ static enum ary_status write_lock(struct ary_lease *lease, enum ary_method metho
 
 	if (transfer->status == 423)
 		return ary_fail(err, ARY_LOCKED, "%.100s: another client holds the lock", base);
-	if (transfer->status == 409 && ary_transfer_find(transfer, "/problems/lock-lost\"", NULL))
+	if (ary_reply_is(&transfer->reply, ARY_PROBLEM_LOCK_LOST))
 		return ary_fail(err, ARY_LOCKED, "%.100s: the lock has expired, or was released",
 				base);
-	if (ary_reply_is_problem(ary_buf_view(&transfer->body), ARY_PROBLEM_UNKNOWN_PARAMETER))
+	if (ary_reply_is(&transfer->reply, ARY_PROBLEM_UNKNOWN_PARAMETER))
 		return ary_fail(err, ARY_UNSUPPORTED,
 				"%.100s: the server lacks renewable locks, which this command "
 				"needs; upgrade the server",
@@ -103,8 +99,7 @@ static enum ary_status write_lock(struct ary_lease *lease, enum ary_method metho
 		(void)ary_transfer_note_foreign(transfer, err);
 		return status;
 	}
-	if (!ary_transfer_find(transfer, member, &rest) ||
-	    !ary_parse_u64(ary_cut_digits(rest, &rest), number_out))
+	if (!ary_reply_number(&transfer->reply, member, number_out))
 		return ary_fail(err, ARY_CORRUPT, "%.100s: " ARY_OTHER_SERVER, base);
 	return ARY_OK;
 }
@@ -117,7 +112,7 @@ static enum ary_status put_lock(struct ary_lease *lease, bool is_renewal, struct
 	 * `renew=false` makes a server that cannot renew refuse the acquisition. */
 	snprintf(query, sizeof(query), "?lock%s&ttl=%" PRIu64 "&durability=always",
 		 is_renewal ? "&renew" : "&renew=false", lease->ttl_seconds);
-	return write_lock(lease, ARY_PUT, query, "\"seq\":", &lease->seq, err);
+	return write_lock(lease, ARY_PUT, query, "seq", &lease->seq, err);
 }
 
 enum ary_status ary_lease_acquire(struct ary_lease *lease, struct ary_error *err)
@@ -133,8 +128,7 @@ enum ary_status ary_lease_renew(struct ary_lease *lease, struct ary_error *err)
 enum ary_status ary_lease_release(struct ary_lease *lease, struct ary_error *err)
 {
 	uint64_t deleted = 0;
-	enum ary_status status =
-		write_lock(lease, ARY_DELETE, "?lock", "\"deleted\":", &deleted, err);
+	enum ary_status status = write_lock(lease, ARY_DELETE, "?lock", "deleted", &deleted, err);
 
 	if (status == ARY_OK && deleted == 0)
 		return ary_fail(err, ARY_LOCKED, "%.100s: the lock has expired, or was released",

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/admin/reply.h"
 #include "api/admin/report.h"
+#include "api/reply/released.h"
 #include "app/client/connection.h"
 #include "app/client/local.h"
 #include "app/options/console.h"
@@ -38,7 +38,7 @@ static enum ary_exit report_failed_read(const struct ary_connection *remote, con
 					struct ary_error *err)
 {
 	if (!remote->server.config->stale &&
-	    ary_transfer_find(&remote->transfer, ARY_STALE_HINT, NULL))
+	    ary_released_says(&remote->transfer.reply, ARY_RELEASED_STALE_HINT))
 		return ary_complain(ARY_EXIT_STORE, "%s; --stale reads without a quorum",
 				    err->text);
 	return ary_connection_report(remote, feature, err);
@@ -233,16 +233,14 @@ enum ary_exit ary_remote_remove_prefix(const struct ary_config *config, uint64_t
 		ary_connection_add(&remote, "shards", ary_bytes_of("all"));
 		status = send_prefix_delete(&remote, &err);
 	}
-	struct ary_bytes body = ary_buf_view(&remote.transfer.body);
-
 	/* The count in the body, not the status, shows that Aryavarth has deleted the keys. An
 	 * error has the count too, if the delete had begun. */
-	if (!ary_reply_number(body, "deleted", deleted_out))
+	if (!ary_reply_number(&remote.transfer.reply, "deleted", deleted_out))
 		code = status == ARY_OK ? ary_connection_report_foreign(&remote)
 					: ary_connection_report(&remote, "rm --prefix", &err);
 	else if (remote.transfer.status != 200)
 		code = ary_local_removed_some(*deleted_out, &err);
-	else if (ary_reply_has(body, "partial"))
+	else if (ary_reply_has(&remote.transfer.reply, "partial"))
 		code = ary_complain(ARY_EXIT_STORE,
 				    "keys with this prefix may be left: the token may write only "
 				    "some of them; keys deleted: %" PRIu64,

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/admin/report.h"
+#include "api/reply/released.h"
 #include "app/command.h"
 #include "base/etag.h"
 #include "base/number.h"
@@ -290,6 +290,7 @@ static void reset(struct ary_transfer *transfer)
 	transfer->status = 0;
 	transfer->retry_after_seconds = 0;
 	transfer->body.size = 0;
+	ary_reply_release(&transfer->reply);
 	transfer->sink_bytes = 0;
 	transfer->times_sent = 0;
 	transfer->body_sent = 0;
@@ -342,13 +343,10 @@ static bool is_success(const struct ary_transfer *transfer)
 /* Reads an error reply, but not its hint to add a query parameter, which no command takes. */
 static enum ary_status read_failure(const struct ary_transfer *transfer, struct ary_error *err)
 {
-	enum ary_status status = ary_report_read_failure(transfer->status,
-							 ary_buf_view(&transfer->body),
-							 is_write(transfer), err);
-	char *hint = strstr(err->text, ARY_STALE_HINT);
+	enum ary_status status =
+		ary_reply_failure(&transfer->reply, transfer->status, is_write(transfer), err);
 
-	if (hint != NULL)
-		*hint = '\0';
+	(void)ary_released_cut(err, ARY_RELEASED_STALE_HINT);
 	return status;
 }
 
@@ -411,6 +409,7 @@ static enum ary_status finish(struct ary_transfer *transfer, struct ary_error *e
 	long os_errno = 0;
 
 	transfer->status = status_so_far(transfer);
+	transfer->reply = ary_reply_parse(ary_buf_view(&transfer->body));
 	transfer->was_reset = code == CURLE_RECV_ERROR;
 	curl_easy_getinfo(transfer->curl, CURLINFO_RETRY_AFTER, &retry_after);
 	transfer->retry_after_seconds = retry_after > 0 ? (uint64_t)retry_after : 0;
@@ -464,13 +463,11 @@ static bool has_node_failed(const struct ary_transfer *transfer)
 }
 
 /* Whether the reply to a write says that nothing was stored. A gateway's 503 does not: some send it
- * when they lose the connection to the server. An import that fails halfway has `line` in its
- * reply, and a DELETE of a prefix has `deleted`. */
+ * when they lose the connection to the server. */
 static bool has_stored_nothing(const struct ary_transfer *transfer)
 {
 	return (transfer->status == 503 || transfer->status == 507) &&
-	       ary_transfer_is_ours(transfer) && !ary_transfer_find(transfer, "\"line\":", NULL) &&
-	       !ary_transfer_find(transfer, "\"deleted\":", NULL);
+	       ary_reply_is_refusal(&transfer->reply);
 }
 
 static bool may_repeat(const struct ary_transfer *transfer)
@@ -517,18 +514,6 @@ const char *ary_transfer_header(const struct ary_transfer *transfer, const char 
 	return header->value;
 }
 
-bool ary_transfer_find(const struct ary_transfer *transfer, const char *text,
-		       struct ary_bytes *rest_out)
-{
-	struct ary_bytes body = ary_buf_view(&transfer->body);
-	const uint8_t *found = body.size > 0 ? memmem(body.data, body.size, text, strlen(text))
-					     : NULL;
-
-	if (found != NULL && rest_out != NULL)
-		*rest_out = ary_bytes_skip(body, (size_t)(found - body.data) + strlen(text));
-	return found != NULL;
-}
-
 /* Whether the reply's ETag has our format, a quoted number. Sets *NUMBER_OUT to that number, or to
  * 0. */
 static bool read_etag(const struct ary_transfer *transfer, uint64_t *number_out)
@@ -550,7 +535,7 @@ bool ary_transfer_is_ours(const struct ary_transfer *transfer)
 	/* Aryavarth sends this header with values, and it survives a proxy that strips the ETag. */
 	if (strcmp(ary_transfer_header(transfer, "Content-Security-Policy"), "sandbox") == 0)
 		return true;
-	return ary_transfer_find(transfer, "\"/problems/", NULL);
+	return transfer->reply.is_problem;
 }
 
 uint64_t ary_transfer_etag(const struct ary_transfer *transfer)
@@ -585,5 +570,6 @@ void ary_transfer_release(struct ary_transfer *transfer)
 	curl_slist_free_all(transfer->fields);
 	transfer->fields = NULL;
 	ary_buf_release(&transfer->body);
+	ary_reply_release(&transfer->reply);
 	ary_credentials_release(&transfer->credentials);
 }

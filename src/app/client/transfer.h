@@ -24,6 +24,7 @@
 #include <stdint.h>
 
 #include "api/message/call.h"
+#include "api/reply/reply.h"
 #include "app/client/credentials.h"
 #include "app/client/endpoint.h"
 #include "base/bytes.h"
@@ -71,6 +72,7 @@ struct ary_transfer {
 	uint64_t retry_after_seconds; /* from Retry-After; 0: none */
 	/* the start of the reply body, unless the request's `sink` callback got the body */
 	struct ary_buf body;
+	struct ary_reply reply; /* `body`, parsed */
 	uint64_t sink_bytes;
 	/* the callback that supplies the request body failed, so a PUT stored nothing */
 	bool source_failed;
@@ -94,7 +96,7 @@ struct ary_transfer {
 
 /* Sends REQUEST to SERVER (borrowed until release) and waits for the reply. Returns:
  * - OK for a success reply.
- * - For an error reply, the status that ary_report_read_failure derives from it.
+ * - For an error reply, the status that ary_reply_failure derives from it.
  * - UNCERTAIN or IO if there is no reply, or one that Aryavarth never sends. UNCERTAIN means that a
  *   write may have been applied.
  * - NO_MEMORY, which means that nothing was sent.
@@ -118,14 +120,6 @@ bool ary_transfer_is_from_cluster(const struct ary_transfer *transfer);
 
 /* The header NAME of the reply, or "". Returns borrowed until the next request. */
 const char *ary_transfer_header(const struct ary_transfer *transfer, const char *name);
-
-/* Whether `body` has TEXT. If so, *REST_OUT (may be NULL) borrows the bytes that follow TEXT. */
-bool ary_transfer_find(const struct ary_transfer *transfer, const char *text,
-		       struct ary_bytes *rest_out);
-
-/* How the hint begins in the error reply of a node that could answer a stale read. The hint
- * stays in `body`, and is left out of the error's text. */
-#define ARY_STALE_HINT "; ?consistency=stale"
 
 #define ARY_OTHER_SERVER "another web server answers at this address, not Aryavarth"
 

@@ -3,9 +3,9 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "api/admin/reply.h"
+#include "api/message/response.h"
+#include "api/reply/released.h"
 #include "app/client/connection.h"
 #include "app/client/local.h"
 #include "app/options/console.h"
@@ -19,14 +19,13 @@ static const struct {
 	[ARY_UPDATE_NOT_JSON] = {ARY_PROBLEM_NOT_JSON, "Not JSON"},
 };
 
-static enum ary_exit report_refusal(enum ary_update_refusal refusal, struct ary_bytes detail,
+static enum ary_exit report_refusal(enum ary_update_refusal refusal, const char *detail,
 				    struct ary_bytes key)
 {
 	struct ary_error what;
 
 	/* ary_fail makes a server's text safe to print on a terminal. */
-	(void)ary_fail(&what, ARY_INVALID, "%s (%.*s)", refusals[refusal].text, (int)detail.size,
-		       detail.size > 0 ? (const char *)detail.data : "");
+	(void)ary_fail(&what, ARY_INVALID, "%s (%s)", refusals[refusal].text, detail);
 	return ary_console_miss(what.text, key);
 }
 
@@ -54,12 +53,9 @@ static bool print_result(enum ary_update_kind kind, struct ary_bytes result)
 /* Replaces the store's hint in ERR, which is for HTTP clients. */
 static void suggest_set(struct ary_error *err)
 {
-	char *hint = strstr(err->text, "; PUT it again");
-
-	if (hint == NULL)
-		return;
-	*hint = '\0';
-	(void)ary_fail(err, err->status, "%s; store it again with 'aryavarth set'", err->text);
+	if (ary_released_cut(err, ARY_RELEASED_PUT_HINT))
+		(void)ary_fail(err, err->status, "%s; store it again with 'aryavarth set'",
+			       err->text);
 }
 
 /* ---- On a directory ---- */
@@ -67,8 +63,7 @@ static void suggest_set(struct ary_error *err)
 static enum ary_exit report_local(const struct ary_change *change, struct ary_write *write)
 {
 	if (write->update->refusal != ARY_UPDATE_NOT_REFUSED)
-		return report_refusal(write->update->refusal, ary_bytes_of(write->error.text),
-				      change->key);
+		return report_refusal(write->update->refusal, write->error.text, change->key);
 	suggest_set(&write->error);
 	return ary_local_report_change(change, write->status, &write->error);
 }
@@ -132,17 +127,12 @@ static enum ary_exit report_remote(const struct ary_connection *remote,
 		[ARY_UPDATE_MERGE] = "patch",
 	};
 	enum ary_update_refusal refusal = refusal_of(remote);
-	struct ary_buf detail = {.size = 0};
-	enum ary_exit code;
 
 	suggest_set(err);
 	if (refusal == ARY_UPDATE_NOT_REFUSED)
 		return ary_connection_report_change(remote, change, commands[kind], err);
-	bool has_detail = ary_reply_text(ary_buf_view(&remote->transfer.body), "detail", &detail);
-	code = report_refusal(refusal, has_detail ? ary_buf_view(&detail) : ary_bytes_of(err->text),
+	return report_refusal(refusal, ary_reply_text(&remote->transfer.reply, "detail", err->text),
 			      change->key);
-	ary_buf_release(&detail);
-	return code;
 }
 
 static enum ary_exit apply_remotely(const struct ary_config *config,
@@ -161,7 +151,7 @@ static enum ary_exit apply_remotely(const struct ary_config *config,
 	if (code != ARY_EXIT_OK)
 		return code;
 	if (update->kind == ARY_UPDATE_MERGE)
-		request.type = ary_bytes_of("application/merge-patch+json");
+		request.type = ary_bytes_of(ARY_TYPE_MERGE_PATCH);
 	if (change->has_if_seq)
 		request.fields[0] = ary_connection_condition(change->if_seq, condition);
 	add_parameters(&remote, change, update);

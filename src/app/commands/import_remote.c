@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 
-#include "api/admin/report.h"
 #include "app/client/transfer.h"
 #include "app/options/console.h"
 #include "env/env.h"
@@ -110,14 +109,13 @@ static bool wait_to_retry(struct sender *sender, const struct ary_transfer *tran
 
 static bool is_elsewhere(const struct ary_transfer *transfer)
 {
-	return transfer->status == 409 &&
-	       ary_transfer_find(transfer, "\"/problems/lives-elsewhere\"", NULL);
+	return ary_reply_is(&transfer->reply, ARY_PROBLEM_CROSS_SHARD);
 }
 
 /* Whether the failed import has certainly applied no line. */
 static bool is_untouched(const struct sender *sender, const struct ary_transfer *transfer)
 {
-	uint64_t line = ary_report_failed_line(ary_buf_view(&transfer->body));
+	uint64_t line = ary_reply_failed_line(&transfer->reply);
 
 	if (sender->may_have_applied)
 		return false;
@@ -158,7 +156,7 @@ static const char *describe_owner(const struct sender *sender, const struct ary_
 static enum ary_exit report_failure(const struct sender *sender,
 				    const struct ary_transfer *transfer, struct ary_error *err)
 {
-	uint64_t line = ary_report_failed_line(ary_buf_view(&transfer->body));
+	uint64_t line = ary_reply_failed_line(&transfer->reply);
 
 	if (sender->error.status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s; the lines before it were applied",
@@ -203,7 +201,7 @@ static enum ary_status transmit(struct sender *sender, struct ary_endpoint *serv
 	ary_console_clear_progress();
 	if (status != ARY_OK)
 		return status;
-	if (!ary_report_is_import(ary_buf_view(&transfer->body), &conflicts))
+	if (!ary_reply_is_import(&transfer->reply, &conflicts))
 		return ary_fail(err, ARY_CORRUPT, "%.100s: " ARY_OTHER_SERVER, server->url.base);
 	ary_importer_report(sender->tally, report);
 	report->conflicts = conflicts;
@@ -226,7 +224,7 @@ enum ary_status ary_import_send(const struct ary_import_source *inputs, struct a
 
 	if (sender.error.status != ARY_OK)
 		report->error = sender.error;
-	report->line = ary_report_failed_line(ary_buf_view(&transfer.body));
+	report->line = ary_reply_failed_line(&transfer.reply);
 	release(&sender, &transfer);
 	return status;
 }

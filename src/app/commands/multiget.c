@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "api/admin/reply.h"
 #include "api/admin/report.h"
 #include "api/list/list_writer.h"
+#include "api/reply/reply.h"
 #include "app/client/local.h"
 #include "app/client/remote.h"
 #include "app/options/console.h"
@@ -156,8 +156,12 @@ static enum ary_exit print_json(struct ary_bytes key, struct ary_bytes line)
 
 static enum ary_exit print_json_with_value(struct ary_bytes key, struct ary_bytes line)
 {
+	struct ary_reply item = ary_reply_parse(line);
+	bool has_value = ary_reply_has(&item, "value") || ary_reply_has(&item, "value_b64");
+
+	ary_reply_release(&item);
 	(void)print_json(key, line);
-	if (ary_reply_has(line, "value") || ary_reply_has(line, "value_b64"))
+	if (has_value)
 		return ARY_EXIT_OK;
 	(void)ary_console_flush();
 	(void)ary_console_miss("Value left out for its size (get it alone, without --json)", key);
@@ -168,21 +172,19 @@ static enum ary_exit print_attributes(struct ary_bytes key, struct ary_bytes lin
 {
 	static const char *const numbers[] = {"seq", "size"};
 	static const char *const texts[] = {"type", "encoding", "modified", "expires"};
-	struct ary_buf text = {.size = 0};
+	struct ary_reply item = ary_reply_parse(line);
 	uint64_t number;
 
 	(void)key;
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
-		if (ary_reply_number(line, numbers[i], &number))
+		if (ary_reply_number(&item, numbers[i], &number))
 			printf("%s %" PRIu64 "\n", numbers[i], number);
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
-		bool has = ary_reply_text(line, texts[i], &text);
-
 		printf("%s ", texts[i]);
-		ary_console_show(has ? ary_buf_view(&text) : ary_bytes_of("none"));
+		ary_console_show(ary_bytes_of(ary_reply_text(&item, texts[i], "none")));
 		ary_console_write(ary_bytes_of("\n"));
 	}
-	ary_buf_release(&text);
+	ary_reply_release(&item);
 	return ARY_EXIT_OK;
 }
 

@@ -48,7 +48,6 @@ static uint64_t count_keys(struct ary_monitor *monitor)
 {
 	struct ary_endpoint *server = &monitor->source.server;
 	struct ary_buf path = {.size = 0};
-	struct ary_bytes rest;
 	uint64_t keys = 0;
 
 	/* A count takes time in proportion to the keys. The first round has no hold to renew. */
@@ -56,8 +55,7 @@ static uint64_t count_keys(struct ary_monitor *monitor)
 	if (!ary_buf_printf(&path, "/keys?count&prefix=") ||
 	    !ary_percent_encode(monitor->copy->prefix, &path) || !ary_buf_append_nul(&path) ||
 	    !fetch(monitor, (const char *)path.data) ||
-	    !ary_transfer_find(&monitor->source.transfer, "\"count\":", &rest) ||
-	    !ary_parse_u64(ary_cut_digits(rest, &rest), &keys))
+	    !ary_reply_number(&monitor->source.transfer.reply, "count", &keys))
 		keys = 0;
 	server->timeout_ms = REQUEST_MS_MAX;
 	ary_buf_release(&path);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The steps before and after the copy. docs/ARCHITECTURE.md, "Sharding", numbers them. */
-#include <string.h>
-
+#include "api/reply/released.h"
 #include "app/move/move_private.h"
 #include "app/options/console.h"
 #include "app/shards/requests.h"
@@ -154,11 +153,12 @@ static enum ary_status claim(struct ary_move *move)
 	enum ary_status status =
 		ary_move_send(move, target,
 			      ary_move_step(move, ARY_PLACEMENT_COPYING, move->source, 0));
+	bool lacks_jump = ary_released_says(&target->transfer.reply, ARY_RELEASED_NO_JUMP);
 
 	if (status == ARY_CONFLICT && ary_shard_refresh(target, NULL) == ARY_OK)
 		move->is_raced |= known_number(move) >= move->number;
 	/* A leader of a release without jumps advises a single server, and not an upgrade. */
-	if (status == ARY_CONFLICT && strstr(move->err.text, "a cluster cannot jump") != NULL)
+	if (status == ARY_CONFLICT && lacks_jump)
 		move->hint = "or upgrade all nodes of the target";
 	/* A node of a released version refuses the copy until it has applied the step. A
 	 * linearizable read waits for that. */

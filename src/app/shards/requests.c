@@ -58,7 +58,7 @@ enum ary_status ary_shards_check_route(struct ary_shard_client *shard,
 	 * and BUSY that SHARD cannot reach the other shard. */
 	if (status == ARY_UNSUPPORTED ||
 	    (status == ARY_BUSY &&
-	     !ary_transfer_find(&shard->transfer, "/problems/place-unreachable", NULL)))
+	     !ary_reply_is(&shard->transfer.reply, ARY_PROBLEM_SHARD_UNREACHABLE)))
 		return ARY_IO;
 	return status;
 }

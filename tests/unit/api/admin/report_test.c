@@ -9,65 +9,6 @@
 #include "lib/http/api_fixture.h"
 #include "lib/test.h"
 
-static enum ary_status failure(unsigned http_status, const char *body, bool is_write,
-			       struct ary_error *err)
-{
-	enum ary_status status =
-		ary_report_read_failure(http_status, ary_bytes_of(body), is_write, err);
-
-	assert_int_equal(err->status, status);
-	return status;
-}
-
-TEST(a_problem_gives_its_status_title_and_detail)
-{
-	struct ary_error err;
-
-	assert_int_equal(failure(507,
-				 "{\"type\":\"/problems/no-space\",\"status\":507,"
-				 "\"title\":\"No space left\",\"detail\":\"1 byte is free\"}",
-				 true, &err),
-			 ARY_NO_SPACE);
-	assert_string_equal(err.text, "No space left: 1 byte is free");
-	assert_int_equal(failure(404, "{\"type\":\"/problems/key-not-found\",\"title\":\"T\"}",
-				 false, &err),
-			 ARY_NOT_FOUND);
-	assert_string_equal(err.text, "T");
-	/* One line, whatever a server sends. */
-	failure(400, "{\"title\":\"a\\nb\\u001b[2J\",\"detail\":\"c\\r\"}", true, &err);
-	assert_string_equal(err.text, "a b [2J: c ");
-}
-
-TEST(what_is_no_problem_of_ours_goes_by_its_number)
-{
-	static const char *const bodies[] = {
-		"",
-		"<html>",
-		"[",
-		"[]",
-		"null",
-		"17",
-		"\"text\"",
-		"{}",
-		"{\"type\":17,\"title\":1}",
-		"{\"type\":\"about:blank\"}",
-		"{\"type\":\"/problems/\"}",
-		"{\"type\":\"/problems/none-of-ours\"}",
-		"{\"type\":\"key-not-found\"}",
-		"{\"type\":\"/problems/no-space\",\"type\":\"/problems/no-space\"}",
-	};
-	struct ary_error err;
-
-	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
-		assert_int_equal(failure(404, bodies[i], false, &err), ARY_IO);
-		assert_string_equal(err.text, "the response has status 404, and no reason");
-		assert_int_equal(failure(404, bodies[i], true, &err), ARY_IO);
-		assert_int_equal(failure(502, bodies[i], false, &err), ARY_IO);
-		assert_int_equal(failure(502, bodies[i], true, &err), ARY_UNCERTAIN);
-		assert_int_equal(failure(503, bodies[i], true, &err), ARY_BUSY);
-	}
-}
-
 TEST(every_problem_is_something_to_a_client)
 {
 	static const enum ary_status statuses[] = {

@@ -376,11 +376,12 @@ TEST(only_writes_with_limits_carry_them)
 	assert_int_equal(api_send(*state, "DELETE", "/keys/photos/1"), 200);
 	assert_null(strstr(network.fields, "Aryavarth-Permissions"));
 	network.status = 400;
-	network.body = "Aryavarth-Permissions must be one list of PERMISSION=PREFIX";
+	network.body = "{\"type\":\"/problems/bad-request\",\"detail\":"
+		       "\"Aryavarth-Permissions must be one list of PERMISSION=PREFIX\"}";
 	assert_int_equal(api_send(*state, "PUT", "/keys/photos/1"), 503);
 	assert_string_equal(network.target, "http://b:1/kv /kv/keys/photos/1?limited&");
 	assert_non_null(strstr(network.fields, "Permissions: write=,limit=0:2::photos/\n"));
-	network.body = "/problems/unknown-parameter";
+	network.body = "{\"type\":\"/problems/unknown-parameter\"}";
 	assert_int_equal(api_send(*state, "PUT", "/keys/photos/1"), 503);
 }
 
