@@ -90,3 +90,16 @@ bool ary_feed_line_reset(struct ary_bytes prefix, uint64_t time_ms, struct ary_b
 			   ary_buf_append(out, ary_bytes_of(",\"cmd\":\"Reset\",")) &&
 			   ary_json_string_append_member(out, "prefix", prefix));
 }
+
+bool ary_feed_line_is(struct ary_bytes line, const char *name)
+{
+	/* Only numbers and flags precede the command. */
+	static const char member[] = "\"cmd\":\"";
+	const uint8_t *found = memmem(line.data, line.size, member, strlen(member));
+	struct ary_bytes rest;
+
+	if (found == NULL)
+		return false;
+	rest = ary_bytes_skip(line, (size_t)(found - line.data) + strlen(member));
+	return ary_bytes_equal(ary_bytes_cut(rest, '"', &rest), ary_bytes_of(name));
+}

@@ -14,6 +14,8 @@
 	      "\"expires\":1,\"value\":\"gone\",\"crc\":\"f26503ce\"}\n"
 #define SET_F "{\"seq\":6,\"time\":1,\"cmd\":\"Set\",\"key\":\"f\",\"type\":\"text/plain\"," \
 	      "\"expires\":2,\"value\":\"here\",\"crc\":\"74ffc23d\"}\n"
+#define SET_LIKE_MARK "{\"seq\":3,\"time\":1,\"cmd\":\"Set\",\"key\":\"m\"," \
+		      "\"meta\":{\"a\":\"b\",\"cmd\":\"Mark\"},\"value\":\"v\",\"crc\":\"28b83eda\"}\n"
 #define RM_C "{\"seq\":6,\"time\":1,\"cmd\":\"Rm\",\"key\":\"c\",\"crc\":\"e8796ace\"}\n"
 #define EXPIRE_D "{\"seq\":7,\"time\":1,\"cmd\":\"Expire\",\"key\":\"d\",\"prev\":4," \
 		 "\"crc\":\"ad4ea459\"}\n"
@@ -186,6 +188,17 @@ TEST(an_export_leaves_out_what_has_expired)
 	RUN(&play.script, &program, NULL, "export", play.script.url);
 	expect_output(&program, "{\"cmd\":\"Set\",\"key\":\"f\",\"type\":\"text/plain\","
 				"\"expires\":2,\"value\":\"here\"}\n");
+	script_end(&play.script);
+}
+
+TEST(metadata_cannot_end_a_feed)
+{
+	struct program program;
+	struct play play;
+
+	START(&play, SET_LIKE_MARK);
+	RUN(&play.script, &program, NULL, "export", "--changes", play.script.url);
+	script_expect(&program, 3, SET_LIKE_MARK, "the response broke off");
 	script_end(&play.script);
 }
 

@@ -9,11 +9,13 @@
 #include "log/line_reader.h"
 #include "log/record.h"
 
-static bool has_in_head(struct ary_bytes line, const char *text)
+/* A cheap test that is true for each line of the placement map, and for few others. */
+static bool may_be_map(struct ary_bytes line)
 {
+	static const char key[] = "\"key\":\"" ARY_PLACEMENT_KEY "\"";
 	size_t size = (size_t)ary_min_u64(line.size, ARY_BACKUP_MARK_BYTES_MAX);
 
-	return memmem(line.data, size, text, strlen(text)) != NULL;
+	return memmem(line.data, size, key, strlen(key)) != NULL;
 }
 
 enum ary_status ary_backup_line_read(struct ary_bytes line, struct ary_change *out,
@@ -26,7 +28,7 @@ enum ary_status ary_backup_line_read(struct ary_bytes line, struct ary_change *o
 	/* An empty line is a heartbeat of the feed, which curl has saved. */
 	if (line.size > 1 && !ary_record_intact(line))
 		return ary_fail(err, ARY_CORRUPT, "the line's checksum is wrong or missing");
-	if (has_in_head(line, "\"cmd\":\"Mark\"") || has_in_head(line, "\"cmd\":\"Reset\""))
+	if (ary_feed_line_is(line, "Mark") || ary_feed_line_is(line, "Reset"))
 		status = ary_change_decode(line, &scratch, &change, err);
 	ary_buf_release(&scratch);
 	if (status != ARY_OK)
@@ -44,7 +46,7 @@ enum ary_status ary_backup_line_read_map(struct ary_bytes line, struct ary_buf *
 	struct ary_buf scratch = {.size = 0};
 	struct ary_change change;
 
-	if (!has_in_head(line, "\"key\":\"" ARY_PLACEMENT_KEY "\""))
+	if (!may_be_map(line))
 		return ARY_NOT_FOUND;
 	enum ary_status status = ary_change_decode(line, &scratch, &change, err);
 	if (status == ARY_OK &&

@@ -54,19 +54,18 @@ static bool make_path(const struct ary_change_query *query, struct ary_buf *out)
 	       ary_buf_append_nul(out);
 }
 
-/* Whether LINE is a Mark, the kind of line that ends a complete reply. */
-static bool is_mark(struct ary_bytes line)
+/* Notes whether LINE is a Mark, the kind of line that ends a complete reply. */
+static void read_mark(struct ary_change_stream *changes, struct ary_bytes line)
 {
-	static const char text[] = ",\"cmd\":\"Mark\"";
+	struct ary_buf scratch = {.size = 0};
 
-	return line.size < 200 && memmem(line.data, line.size, text, strlen(text)) != NULL;
+	changes->complete = ary_feed_line_is(line, "Mark") &&
+			    ary_change_decode(line, &scratch, &changes->mark, NULL) == ARY_OK;
+	ary_buf_release(&scratch);
 }
 
 static bool handle_line(struct ary_change_stream *changes, struct ary_bytes line)
 {
-	static const char partial[] = ",\"partial\":true";
-	static const char elsewhere[] = ",\"elsewhere\":true";
-
 	/* An empty line is a heartbeat: the server has found no change for a long time. */
 	if (line.size == 1)
 		return true;
@@ -79,12 +78,8 @@ static bool handle_line(struct ary_change_stream *changes, struct ary_bytes line
 		return false;
 	}
 	changes->lines++;
-	changes->complete = is_mark(line);
-	changes->is_partial = changes->complete &&
-			      memmem(line.data, line.size, partial, strlen(partial)) != NULL;
-	changes->has_elsewhere = changes->complete &&
-				 memmem(line.data, line.size, elsewhere, strlen(elsewhere)) != NULL;
-	if (!changes->visit(changes->context, line))
+	read_mark(changes, line);
+	if (changes->visit != NULL && !changes->visit(changes->context, line))
 		changes->stopped = ARY_CANCELLED;
 	return changes->stopped == ARY_OK;
 }
@@ -220,11 +215,11 @@ enum ary_exit ary_change_stream_read(const struct ary_config *config,
 	if (status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	status = ary_change_stream_get(&changes, query, visit, context, &err);
-	if (status == ARY_OK && changes.is_partial)
+	if (status == ARY_OK && changes.mark.partial)
 		(void)ary_complain(
 			ARY_EXIT_OK,
 			"the output is incomplete: the token may not read all of these keys");
-	if (status == ARY_OK && changes.has_elsewhere)
+	if (status == ARY_OK && changes.mark.elsewhere)
 		(void)ary_complain(ARY_EXIT_OK, ARY_SHARD_WARNING "%s",
 				   is_undo(query)
 					   ? ". Their keys are not undone; that needs a time in "

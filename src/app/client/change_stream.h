@@ -13,6 +13,7 @@
 #include "app/command.h"
 #include "base/bytes.h"
 #include "base/status.h"
+#include "change/change.h"
 
 /* A special value for `after` in struct ary_change_query: asks only for the changes that are made
  * after the request. */
@@ -43,6 +44,7 @@ struct ary_change_query {
 struct ary_change_stream {
 	struct ary_endpoint server;
 	struct ary_transfer transfer;
+	struct ary_change mark; /* the last line, after a request has succeeded */
 	/* Private. */
 	struct ary_buf path;
 	struct ary_buf pending; /* the start of a line whose newline has not arrived yet */
@@ -52,8 +54,6 @@ struct ary_change_stream {
 	bool is_history;	 /* the request is a history query */
 	uint64_t lines;		 /* lines received in this reply */
 	bool complete;		 /* the last line was a Mark */
-	bool is_partial;	 /* the last Mark says: the token may not read some keys */
-	bool has_elsewhere;	 /* the last Mark says: other shards own some keys */
 	enum ary_status stopped; /* why this client aborted the reply; OK: it did not */
 };
 
@@ -68,10 +68,10 @@ ARY_MUST_CHECK enum ary_status ary_change_stream_open_at(const struct ary_endpoi
 							 struct ary_change_stream *out,
 							 struct ary_error *err);
 
-/* Requests the changes that QUERY selects, and calls VISIT for each line. Returns OK if the reply
- * ended properly, with a Mark line. CANCELLED if VISIT or `should_stop` stopped the reply. CORRUPT
- * if the reply is not from Aryavarth. CONFLICT if the server's store ID is not that of QUERY. IO if
- * the reply broke off. Other errors are those of ary_transfer_run. */
+/* Requests the changes that QUERY selects, and calls VISIT (may be NULL) for each line. Returns OK
+ * if the reply ended properly, with a Mark line. CANCELLED if VISIT or `should_stop` stopped the
+ * reply. CORRUPT if the reply is not from Aryavarth. CONFLICT if the server's store ID is not that
+ * of QUERY. IO if the reply broke off. Other errors are those of ary_transfer_run. */
 ARY_MUST_CHECK enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
 						     const struct ary_change_query *query,
 						     ary_change_visit visit, void *context,

@@ -41,8 +41,6 @@ struct pipeline {
 static void track_line(struct ary_copy *copy, struct ary_bytes line)
 {
 	static const char start[] = "{\"seq\":";
-	static const char set[] = ",\"cmd\":\"Set\",";
-	size_t head = ary_min_u64(line.size, 100);
 	struct ary_bytes rest;
 	uint64_t seq;
 
@@ -50,18 +48,7 @@ static void track_line(struct ary_copy *copy, struct ary_bytes line)
 	    !ary_parse_u64(ary_bytes_cut(ary_bytes_skip(line, strlen(start)), ',', &rest), &seq))
 		return;
 	atomic_store(&copy->upto, seq);
-	atomic_fetch_add(&copy->sets, memmem(line.data, head, set, strlen(set)) != NULL);
-}
-
-/* Returns the timeline that MARK, a line of the change feed, states. 0: none. */
-static uint64_t timeline_of(struct ary_bytes mark)
-{
-	struct ary_buf scratch = {.size = 0};
-	struct ary_change change;
-	bool is_valid = ary_change_decode(mark, &scratch, &change, NULL) == ARY_OK;
-
-	ary_buf_release(&scratch);
-	return is_valid ? change.timeline : 0;
+	atomic_fetch_add(&copy->sets, ary_feed_line_is(line, "Set"));
 }
 
 static bool enqueue_line(void *context, struct ary_bytes line)
@@ -70,8 +57,6 @@ static bool enqueue_line(void *context, struct ary_bytes line)
 	bool is_queued;
 
 	track_line(pipeline->copy, line);
-	if (pipeline->changes.complete)
-		pipeline->copy->timeline = timeline_of(line);
 	ary_mutex_lock(&pipeline->lock);
 	while (pipeline->lines.size >= BUFFER_BYTES_MAX && !pipeline->is_cancelled)
 		ary_cond_wait(&pipeline->changed, &pipeline->lock);
@@ -93,7 +78,9 @@ static void read_changes(void *context)
 	enum ary_status status =
 		ary_change_stream_get(&pipeline->changes, &query, enqueue_line, pipeline, &err);
 
-	if (status == ARY_OK && pipeline->changes.is_partial)
+	if (status == ARY_OK)
+		pipeline->copy->timeline = pipeline->changes.mark.timeline;
+	if (status == ARY_OK && pipeline->changes.mark.partial)
 		status = ary_fail(&err, ARY_DENIED,
 				  "%.100s: the token may not read all of these keys",
 				  pipeline->copy->from->url.base);
@@ -192,29 +179,19 @@ enum ary_status ary_copy_changes(struct ary_copy *copy, struct ary_error *err)
 
 /* ---- The target's timeline ---- */
 
-/* The feed ends with a Mark, so the last call counts. */
-static bool note_timeline(void *context, struct ary_bytes line)
-{
-	uint64_t *timeline = context;
-
-	*timeline = timeline_of(line);
-	return true;
-}
-
 enum ary_status ary_copy_target_timeline(const struct ary_copy *copy, uint64_t *out,
 					 struct ary_error *err)
 {
 	/* Without a prefix, because the target would proxy the request to the prefix's owner. */
 	const struct ary_change_query query = {.after = ARY_CHANGE_NOW};
 	struct ary_change_stream changes;
-	uint64_t timeline = 0;
 	enum ary_status status = ary_change_stream_open_at(copy->to, &changes, err);
 
 	if (status != ARY_OK)
 		return status;
-	status = ary_change_stream_get(&changes, &query, note_timeline, &timeline, err);
+	status = ary_change_stream_get(&changes, &query, NULL, NULL, err);
 	ary_change_stream_close(&changes);
 	if (status == ARY_OK)
-		*out = timeline;
+		*out = changes.mark.timeline;
 	return status;
 }

@@ -179,7 +179,7 @@ static enum ary_status read_shard(struct sharded *sharded, struct ary_shard_clie
 	status = ary_change_stream_get(&changes, &query, visit, &sharded->undo, err);
 	if (status == ARY_CANCELLED)
 		*err = sharded->undo.err;
-	if (status == ARY_OK && changes.is_partial)
+	if (status == ARY_OK && changes.mark.partial)
 		(void)ary_complain(ARY_EXIT_OK, "%.100s: the token may write only some of the keys",
 				   ary_spread_name(shard));
 	ary_change_stream_close(&changes);
