@@ -30,7 +30,7 @@ static const struct ary_command *resolve(const char *word)
 
 static enum ary_exit usage_error(const struct ary_command *command, const char *text)
 {
-	ary_complain(ARY_EXIT_USAGE, "%s: %s", command->name, text);
+	ary_warn("%s: %s", command->name, text);
 	fprintf(stderr,
 		"Usage: aryavarth %s%s%s [OPTION...]\n"
 		"'aryavarth help %s' explains it.\n",
@@ -60,9 +60,9 @@ enum ary_exit ary_command_unknown(const char *word)
 	/* ary_fail makes the word safe to print on a terminal. */
 	(void)ary_fail(&err, ARY_INVALID, "unknown command '%.64s'", word);
 	if (meant != NULL)
-		ary_complain(ARY_EXIT_USAGE, "%s; did you mean '%s'?", err.text, meant);
+		ary_warn("%s; did you mean '%s'?", err.text, meant);
 	else
-		ary_complain(ARY_EXIT_USAGE, "%s", err.text);
+		ary_warn("%s", err.text);
 	fputs("'aryavarth help' lists the commands.\n", stderr);
 	return ARY_EXIT_USAGE;
 }
@@ -133,7 +133,7 @@ enum ary_exit ary_command_run(int count, char *const *words)
 		return ARY_EXIT_USAGE;
 	}
 	if (!find_command(count, words, &at, &err)) {
-		ary_complain(ARY_EXIT_USAGE, "%s", err.text);
+		ary_warn("%s", err.text);
 		fputs("'aryavarth help' lists the commands.\n", stderr);
 		return ARY_EXIT_USAGE;
 	}

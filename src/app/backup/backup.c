@@ -62,9 +62,8 @@ static enum ary_exit save_store(struct ary_backup_save *backup)
 	if (status == ARY_CANCELLED)
 		return ary_backup_shards_run(&backup->source, &backup->folder, &none);
 	if (backup->is_of_shard && !is_one_shard)
-		(void)ary_complain(ARY_EXIT_OK,
-				   "this store is a shard, and the backup has only its keys; to "
-				   "back up all shards, use --server and a new folder");
+		ary_warn("this store is a shard, and the backup has only its keys; to "
+			 "back up all shards, use --server and a new folder");
 	return report(backup, status);
 }
 
@@ -90,8 +89,7 @@ static enum ary_exit save_any(struct ary_backup_save *backup)
 				    config->arguments[0]);
 	} else {
 		if (status == ARY_CORRUPT)
-			(void)ary_complain(ARY_EXIT_OK, "%s, so a new one is due",
-					   backup->err.text);
+			ary_warn("%s, so a new one is due", backup->err.text);
 		code = ary_backup_shards_run(&backup->source, &backup->folder, &last);
 	}
 	ary_backup_manifest_release(&last);

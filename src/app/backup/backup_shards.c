@@ -101,12 +101,11 @@ static enum ary_status save_shard(struct attempt *attempt, size_t i, struct ary_
 	if (status != ARY_OK &&
 	    (backup.saved != NULL || attempt->is_last || !ary_shard_is_outage(status))) {
 		attempt->has_failed = true;
-		(void)ary_complain(
-			ARY_EXIT_STORE, "shard %" PRIu64 ": %s%s", shard->id, backup.err.text,
-			backup.saved != NULL
-				? "; its changes are saved, but the daily full backup or "
-				  "the removal of old backups has failed"
-				: "");
+		ary_warn("shard %" PRIu64 ": %s%s", shard->id, backup.err.text,
+			 backup.saved != NULL
+				 ? "; its changes are saved, but the daily full backup or "
+				   "the removal of old backups has failed"
+				 : "");
 	}
 	status = backup.saved != NULL ? add_state(attempt, shard, &backup) : ARY_OK;
 	*err = backup.err;
@@ -151,8 +150,7 @@ static void show_failures(const struct ary_backup_discovery *discovery, bool all
 
 	for (bool is_due = all || discovery->has_first_failed; is_due && rest.size > 0;
 	     is_due = all)
-		(void)ary_complain(ARY_EXIT_OK, "%s",
-				   (const char *)ary_bytes_cut(rest, '\0', &rest).data);
+		ary_warn("%s", (const char *)ary_bytes_cut(rest, '\0', &rest).data);
 }
 
 /* Returns BUSY, without a message, if another attempt is due. */

@@ -51,15 +51,14 @@ static void add(struct series *series, const struct ary_backup_file *file)
 
 static void announce(const struct ary_backup_folder *folder, size_t count)
 {
-	(void)ary_complain(ARY_EXIT_STORE,
-			   "%s has %zu series of backups, so their numbers do not say which is the "
-			   "newest. Each series ends with one of these files:",
-			   folder->path, count);
+	ary_warn("%s has %zu series of backups, so their numbers do not say which is the "
+		 "newest. Each series ends with one of these files:",
+		 folder->path, count);
 }
 
 static void show(const struct ary_backup_folder *folder, const char *name)
 {
-	(void)ary_complain(ARY_EXIT_STORE, "  %s/%s", folder->path, name);
+	ary_warn("  %s/%s", folder->path, name);
 }
 
 bool ary_backup_series_is_single(const struct ary_backup_folder *folder)
@@ -181,10 +180,9 @@ static bool suggest(const struct ary_backup_folder *folder, size_t first,
 		if (search.found.end == 0)
 			continue;
 		ary_date_format_rfc3339(ary_min_u64(search.found.time_ms, ARY_DATE_MS_MAX), date);
-		(void)ary_complain(ARY_EXIT_STORE,
-				   "the last intact state before the damage is from %s; to get it, "
-				   "restore --at %" PRIu64 " %s/%s",
-				   date, search.found.seq, folder->path, folder->files[i].name);
+		ary_warn("the last intact state before the damage is from %s; to get it, "
+			 "restore --at %" PRIu64 " %s/%s",
+			 date, search.found.seq, folder->path, folder->files[i].name);
 		return true;
 	}
 	return false;
@@ -200,7 +198,7 @@ static enum ary_exit explain(const struct ary_backup_folder *folder, size_t inde
 	if (kind != NULL)
 		return ary_complain(ARY_EXIT_STORE, "%s %s; nothing was restored", file->name,
 				    kind);
-	(void)ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err->text);
+	ary_warn("%s; nothing was restored", err->text);
 	if (suggest(folder, index, at) || err->status != ARY_CORRUPT || file->size == 0)
 		return ARY_EXIT_STORE;
 	return ary_complain(ARY_EXIT_STORE,

@@ -265,7 +265,7 @@ void ary_backup_shard_show(const struct ary_backup_shard *shard)
 	/* ary_fail makes the text safe to print on a terminal. */
 	(void)ary_fail(&line, ARY_NOT_FOUND, "shard %" PRIu64 " was at %s, and owned %s", shard->id,
 		       (const char *)shard->urls.data, (const char *)shard->owns.data);
-	(void)ary_complain(ARY_EXIT_OK, "%s", line.text);
+	ary_warn("%s", line.text);
 }
 
 /* ---- Successors ---- */

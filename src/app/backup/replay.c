@@ -73,10 +73,9 @@ void ary_backup_replay_warn_if_cache(const struct ary_config *config)
 		return;
 	uint64_t cache_bytes = ary_cache_size_get(&server);
 	if (cache_bytes > 0)
-		(void)ary_complain(ARY_EXIT_OK,
-				   "%s is a cache of %" PRIu64 " bytes and evicts keys, so it may "
-				   "not keep all that are restored",
-				   server.url.base, cache_bytes);
+		ary_warn("%s is a cache of %" PRIu64 " bytes and evicts keys, so it may "
+			 "not keep all that are restored",
+			 server.url.base, cache_bytes);
 	ary_endpoint_close(&server);
 }
 

@@ -130,10 +130,9 @@ static enum ary_exit restore_first_shard(const struct ary_config *config,
 	}
 	if (code != ARY_EXIT_OK || manifest->count == 1)
 		return code;
-	(void)ary_complain(code,
-			   "only the first of these shards was restored; to restore all and repair "
-			   "their routes, run 'aryavarth restore %s ID=URLS...'",
-			   config->arguments[0]);
+	ary_warn("only the first of these shards was restored; to restore all and repair "
+		 "their routes, run 'aryavarth restore %s ID=URLS...'",
+		 config->arguments[0]);
 	for (size_t i = 0; i < manifest->count; i++)
 		ary_backup_shard_show(&manifest->shards[i]);
 	return code;

@@ -69,10 +69,9 @@ static enum ary_exit choose_named(const struct ary_backup_shard *shard, struct p
 				    "; nothing was restored",
 				    only.path, name, shard->seq);
 	if (code == ARY_EXIT_OK && part->folder.files->last.seq > shard->seq)
-		(void)ary_complain(code,
-				   "%s has later changes than the manifest, from a backup that "
-				   "did not save all shards; they are left out",
-				   only.path);
+		ary_warn("%s has later changes than the manifest, from a backup that "
+			 "did not save all shards; they are left out",
+			 only.path);
 	return code;
 }
 
@@ -101,11 +100,9 @@ static enum ary_status open_part(const struct restore *restore,
 		part->folder = (struct ary_backup_folder){.count = 0};
 		store.store = successor;
 	}
-	(void)ary_complain(ARY_EXIT_OK,
-			   "shard-%" PRIu64 "-%" PRIu64
-			   " has later changes than the manifest, from a "
-			   "backup that did not save all shards; they are left out",
-			   shard->id, successor);
+	ary_warn("shard-%" PRIu64 "-%" PRIu64 " has later changes than the manifest, from a "
+		 "backup that did not save all shards; they are left out",
+		 shard->id, successor);
 	return ARY_OK;
 }
 
@@ -311,7 +308,7 @@ static bool try_shard(const struct restore *restore, size_t i, const struct ary_
 	if (status == ARY_OK)
 		status = send_map(config, restore->maps[i], id, true, &report->error);
 	if (status != ARY_OK)
-		(void)ary_complain(ARY_EXIT_STORE, "%s", report->error.text);
+		ary_warn("%s", report->error.text);
 	return status == ARY_OK;
 }
 
@@ -336,7 +333,7 @@ static enum ary_exit send_shard(const struct restore *restore, size_t i)
 					    " is incomplete; remove "
 					    "the cause, and run the same command again",
 					    id);
-		(void)ary_complain(ARY_EXIT_OK, "sending shard %" PRIu64 " again", id);
+		ary_warn("sending shard %" PRIu64 " again", id);
 	}
 }
 
@@ -398,10 +395,9 @@ static enum ary_exit send_all(const struct restore *restore)
 			continue;
 		}
 		if (!is_due(restore, target))
-			(void)ary_complain(ARY_EXIT_OK,
-					   "shard %" PRIu64 " serves already, and keeps its keys; "
-					   "--merge would replay its backup over them",
-					   id);
+			ary_warn("shard %" PRIu64 " serves already, and keeps its keys; "
+				 "--merge would replay its backup over them",
+				 id);
 		else if (send_shard(restore, i) != ARY_EXIT_OK)
 			return ARY_EXIT_STORE;
 		ary_repair_add(&repair, target->urls, id);

@@ -104,8 +104,7 @@ static enum ary_status scrub(struct ary_dir *dir, const struct ary_backup_file *
 /* Warns of the damage in ERR. Returns FORGOTTEN, which asks for a full backup. */
 static enum ary_status give_up_file(const struct ary_error *err)
 {
-	(void)ary_complain(ARY_EXIT_OK, "the newest backup is damaged, so a full backup is due: %s",
-			   err->text);
+	ary_warn("the newest backup is damaged, so a full backup is due: %s", err->text);
 	return ARY_FORGOTTEN;
 }
 
@@ -115,10 +114,9 @@ static enum ary_status leave_timeline(struct ary_backup_save *backup,
 				      const struct ary_backup_file *file)
 {
 	backup->diverged = file;
-	(void)ary_complain(ARY_EXIT_OK,
-			   "%s So a full backup is due. If writes are lost, copy %s/%s away before "
-			   "--keep removes it",
-			   backup->err.text, backup->folder.path, file->name);
+	ary_warn("%s So a full backup is due. If writes are lost, copy %s/%s away before "
+		 "--keep removes it",
+		 backup->err.text, backup->folder.path, file->name);
 	return ARY_FORGOTTEN;
 }
 
@@ -255,9 +253,7 @@ static enum ary_status prune_folder(struct ary_backup_save *backup,
 		else if (ary_backup_file_verify_all(folder->dir, file, &damage) == ARY_OK)
 			(*wanted)--;
 		else
-			(void)ary_complain(ARY_EXIT_OK,
-					   "a damaged backup does not count for --keep: %s",
-					   damage.text);
+			ary_warn("a damaged backup does not count for --keep: %s", damage.text);
 	}
 	return status;
 }

@@ -268,7 +268,7 @@ enum ary_exit ary_backup_targets_find(struct ary_config *config,
 		if ((reason = assign(manifest, config->arguments[i], out, &err)) == NULL)
 			continue;
 		/* The argument itself may have a password. */
-		(void)ary_complain(ARY_EXIT_USAGE, "argument %zu after the folder: %s", i, reason);
+		ary_warn("argument %zu after the folder: %s", i, reason);
 		for (size_t j = 0; j < manifest->count; j++)
 			ary_backup_shard_show(&manifest->shards[j]);
 		return ARY_EXIT_USAGE;

@@ -216,15 +216,12 @@ enum ary_exit ary_change_stream_read(const struct ary_config *config,
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	status = ary_change_stream_get(&changes, query, visit, context, &err);
 	if (status == ARY_OK && changes.mark.partial)
-		(void)ary_complain(
-			ARY_EXIT_OK,
-			"the output is incomplete: the token may not read all of these keys");
+		ary_warn("the output is incomplete: the token may not read all of these keys");
 	if (status == ARY_OK && changes.mark.elsewhere)
-		(void)ary_complain(ARY_EXIT_OK, ARY_SHARD_WARNING "%s",
-				   is_undo(query)
-					   ? ". Their keys are not undone; that needs a time in "
-					     "--at, and the permission stats"
-					   : "");
+		ary_warn(ARY_SHARD_WARNING "%s",
+			 is_undo(query) ? ". Their keys are not undone; that needs a time in "
+					  "--at, and the permission stats"
+					: "");
 	ary_change_stream_close(&changes);
 	if (status == ARY_CANCELLED)
 		return ARY_EXIT_STORE;

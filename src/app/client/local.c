@@ -56,12 +56,11 @@ static void warn_uncommitted(const struct ary_config *config, struct ary_store *
 
 	ary_store_stats(store, &stats);
 	if (stats.recovered_uncommitted > 0)
-		ary_complain(ARY_EXIT_OK,
-			     "the last writes in %s are left out (%" PRIu64
-			     "): this node does not know whether its cluster has committed them; "
-			     "use --server with the running cluster; if that is gone or was rolled "
-			     "back, 'aryavarth salvage' makes a new store that has them",
-			     config->dir, stats.recovered_uncommitted);
+		ary_warn("the last writes in %s are left out (%" PRIu64
+			 "): this node does not know whether its cluster has committed them; "
+			 "use --server with the running cluster; if that is gone or was rolled "
+			 "back, 'aryavarth salvage' makes a new store that has them",
+			 config->dir, stats.recovered_uncommitted);
 }
 
 /* Whether the user has named no store, and the default directory has none. The user may have meant
@@ -104,11 +103,9 @@ enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use
 	switch (ary_store_open(&options, out, &err)) {
 	case ARY_OK:
 		if (tells_creation)
-			ary_complain(
-				ARY_EXIT_OK,
-				"created a new store in %s; --dir names another directory, and "
-				"--server a running server",
-				config->dir);
+			ary_warn("created a new store in %s; --dir names another directory, and "
+				 "--server a running server",
+				 config->dir);
 		warn_uncommitted(config, *out);
 		return ARY_EXIT_OK;
 	case ARY_NOT_FOUND:
@@ -153,7 +150,7 @@ bool ary_local_check_owner(struct ary_store *store, struct ary_bytes prefix)
 	bool is_owner = ary_local_owns(store, prefix);
 
 	if (!is_owner)
-		(void)ary_complain(ARY_EXIT_OK, ARY_SHARD_WARNING);
+		ary_warn(ARY_SHARD_WARNING);
 	return is_owner;
 }
 

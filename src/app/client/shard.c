@@ -215,7 +215,7 @@ enum ary_status ary_shard_check_urls(struct ary_shard_client *shard, struct ary_
 		enum ary_status status = check_url(shard, known, err);
 
 		if (ary_shard_is_outage(status))
-			ary_complain(ARY_EXIT_OK, "%s; this address was not checked", err->text);
+			ary_warn("%s; this address was not checked", err->text);
 		else if (status != ARY_OK)
 			return status;
 		if (status != ARY_OK && err->os_errno == ETIMEDOUT)

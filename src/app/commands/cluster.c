@@ -112,14 +112,13 @@ static bool report_full_disks(const struct ary_cluster_state *state)
 		full += member->is_voter && member->is_full;
 		is_any = is_any || member->is_full;
 		if (member->is_full)
-			ary_complain(ARY_EXIT_OK, "the disk of %s is full%s", member->address,
-				     peer != state->leader
-					     ? ""
-					     : "; it is the leader, so only deletes are accepted");
+			ary_warn("the disk of %s is full%s", member->address,
+				 peer != state->leader
+					 ? ""
+					 : "; it is the leader, so only deletes are accepted");
 	}
 	if (full > 0 && 2 * full >= voters)
-		ary_complain(ARY_EXIT_OK,
-			     "no quorum has free disk space, so nothing can be written");
+		ary_warn("no quorum has free disk space, so nothing can be written");
 	return is_any;
 }
 
@@ -132,10 +131,9 @@ static bool report_member(const struct ary_cluster_state *state, size_t peer, bo
 	const char *problem = NULL;
 
 	if (member->has_lost_data) {
-		ary_complain(ARY_EXIT_OK,
-			     "%s has lost its data and does not count toward the quorum; run "
-			     "'aryavarth cluster replace %s %s'",
-			     address, address, address);
+		ary_warn("%s has lost its data and does not count toward the quorum; run "
+			 "'aryavarth cluster replace %s %s'",
+			 address, address, address);
 		return true;
 	}
 	if (!member->is_connected)
@@ -147,7 +145,7 @@ static bool report_member(const struct ary_cluster_state *state, size_t peer, bo
 	else if (is_check && ary_report_has_clock_skew(member))
 		problem = "has a clock that differs from that of the node that has answered";
 	if (problem != NULL)
-		ary_complain(ARY_EXIT_OK, "%s %s", address, problem);
+		ary_warn("%s %s", address, problem);
 	return problem != NULL;
 }
 
@@ -158,15 +156,15 @@ static bool report_problems(const struct ary_cluster_state *state, bool is_check
 	bool has_problem = false;
 
 	if (state->is_removed) {
-		ary_complain(ARY_EXIT_OK, "%s was removed from the cluster; ask another node",
-			     state->members[state->self].address);
+		ary_warn("%s was removed from the cluster; ask another node",
+			 state->members[state->self].address);
 		return true;
 	}
 	for (size_t peer = 0; peer < state->count; peer++)
 		has_problem = report_member(state, peer, is_check) || has_problem;
 	if (state->leader != SIZE_MAX)
 		return report_full_disks(state) || has_problem;
-	ary_complain(ARY_EXIT_OK, "no leader, so nothing can be written");
+	ary_warn("no leader, so nothing can be written");
 	return true;
 }
 
@@ -262,7 +260,7 @@ static enum ary_exit change_membership(const struct ary_config *config)
 	    (!config->cluster_copy || ary_buf_printf(&path, "&copy")) && ary_buf_append_nul(&path))
 		code = send_request(config, ARY_POST, (const char *)path.data);
 	else
-		ary_complain(code, "no memory for an address");
+		ary_warn("no memory for an address");
 	ary_buf_release(&path);
 	return code;
 }

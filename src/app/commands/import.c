@@ -199,18 +199,14 @@ void ary_import_warn_shard(const struct ary_config *config, struct ary_store *st
 		ary_shard_close(&shard);
 	}
 	if (is_unknown)
-		ary_complain(
-			ARY_EXIT_OK,
-			"a shard was restored, and answers 503 until it knows which keys it owns. "
-			"To replace a lost shard, run 'aryavarth places --repair'. Only to merge "
-			"all "
-			"shards into this store, send PUT /places with "
-			"{\"\":{\"state\":\"here\"}}");
+		ary_warn("a shard was restored, and answers 503 until it knows which keys it owns. "
+			 "To replace a lost shard, run 'aryavarth places --repair'. Only to merge "
+			 "all "
+			 "shards into this store, send PUT /places with "
+			 "{\"\":{\"state\":\"here\"}}");
 	else if (!has_placements)
-		ary_complain(
-			ARY_EXIT_OK,
-			"the export of a shard was merged into this store, which owns all keys; "
-			"to restore the shard instead, import into an empty store");
+		ary_warn("the export of a shard was merged into this store, which owns all keys; "
+			 "to restore the shard instead, import into an empty store");
 }
 
 static enum ary_exit import(const struct ary_import_source *inputs,
@@ -237,8 +233,7 @@ static bool can_spread(const struct ary_config *config)
 	if (!ary_spread_exists(config, ary_bytes_of("")))
 		return false;
 	if (ary_temp_file_open(&file, &err) != ARY_OK) {
-		(void)ary_complain(ARY_EXIT_OK, "%s; so the lines can reach only one shard",
-				   err.text);
+		ary_warn("%s; so the lines can reach only one shard", err.text);
 		return false;
 	}
 	ary_temp_file_close(&file);
@@ -262,8 +257,8 @@ enum ary_exit ary_cmd_import(const struct ary_config *config)
 	if (code != ARY_EXIT_OK)
 		return code;
 	if (report.is_partial)
-		(void)ary_complain(code, "this backup is not complete: it was made without "
-					 "permission to read all keys, so some keys are missing");
+		ary_warn("this backup is not complete: it was made without "
+			 "permission to read all keys, so some keys are missing");
 	/* Do not count the empty lines that the import source puts between files. */
 	report.lines -= config->argument_count - 1;
 	report.skipped -= config->argument_count - 1;

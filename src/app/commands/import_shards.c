@@ -70,10 +70,9 @@ static void send_share(struct importing *importing, size_t i)
 	number = ary_split_number(share, report.line);
 	if (number > 0)
 		ary_import_source_locate(&importing->source, number, &report.error);
-	(void)ary_complain(ARY_EXIT_MISS,
-			   "%s; this shard has not got all its lines, and it does no harm to run "
-			   "the command again",
-			   report.error.text);
+	ary_warn("%s; this shard has not got all its lines, and it does no harm to run "
+		 "the command again",
+		 report.error.text);
 }
 
 static enum ary_status end_round(struct importing *importing, struct ary_error *err)
@@ -279,7 +278,7 @@ enum ary_exit ary_import_shards(const struct ary_import_source *inputs,
 	importing->split.is_finite = ary_import_source_can_repeat(inputs);
 	ary_survey_run(config, config->server, &importing->survey);
 	if (ary_importer_open(&options, &importing->tally, &err) != ARY_OK)
-		(void)ary_complain(code, "%s", err.text);
+		ary_warn("%s", err.text);
 	else if (importing->survey.count > 0)
 		code = import_all(importing, report);
 	ary_importer_close(importing->tally);

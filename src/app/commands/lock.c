@@ -141,7 +141,7 @@ static enum ary_status try_acquire(struct lock *lock, uint64_t until_ms, bool is
 		if (!is_temporary(lock) || is_first || !back_off(lock))
 			return status;
 		if (retries == 0)
-			(void)ary_complain(ARY_EXIT_OK, "%s; trying again", lock->err.text);
+			ary_warn("%s; trying again", lock->err.text);
 	}
 }
 
@@ -152,7 +152,7 @@ static enum ary_status acquire(struct lock *lock)
 	enum ary_status status = try_acquire(lock, until_ms, true);
 
 	if (status == ARY_LOCKED && ms_until(until_ms) > 0 && ary_is_terminal(2))
-		(void)ary_complain(ARY_EXIT_OK, "%s; waiting", lock->err.text);
+		ary_warn("%s; waiting", lock->err.text);
 	while (status == ARY_LOCKED && ms_until(until_ms) > 0) {
 		await_release(lock, until_ms);
 		if (should_stop(lock))
@@ -222,8 +222,7 @@ static bool release(struct lock *lock)
 	if (status == ARY_LOCKED)
 		return may_be_released || ms_until(time_at(lock, DEADLINE_PERCENT)) == 0;
 	if (status != ARY_OK)
-		(void)ary_complain(ARY_EXIT_OK, "the lock may stay until its TTL ends: %s",
-				   lock->err.text);
+		ary_warn("the lock may stay until its TTL ends: %s", lock->err.text);
 	return true;
 }
 
@@ -246,7 +245,7 @@ static enum ary_exit hold(struct lock *lock, const char *name)
 				    "the lock stays until its TTL ends");
 	if (result.end == ARY_SUPERVISOR_NOT_STARTED) {
 		(void)ary_fail_errno(&lock->err, result.os_errno, "cannot run '%.100s'", name);
-		(void)ary_complain(ARY_EXIT_OK, "%s", lock->err.text);
+		ary_warn("%s", lock->err.text);
 	}
 	if (!release(lock))
 		return ary_complain(ARY_EXIT_STORE, "lock lost while the command ran: %s",

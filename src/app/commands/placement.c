@@ -21,24 +21,22 @@ static bool check_map(const struct ary_survey *survey, const struct ary_shard_cl
 	bool is_fine = shard->map.count > 0 || survey->count == 1;
 
 	if (!is_fine)
-		ary_complain(ARY_EXIT_MISS, "%s " ARY_SURVEY_NO_MAP, shard->server.url.base);
+		ary_warn("%s " ARY_SURVEY_NO_MAP, shard->server.url.base);
 	for (size_t i = 0; i < shard->map.count; i++) {
 		const struct ary_placement *placement = &shard->map.all[i];
 
 		if (ary_placement_url(placement, 0).size > 0)
 			is_fine = ary_survey_report_route(survey, placement) && is_fine;
 		if (placement->state == ARY_PLACEMENT_AWAY && placement->copied > 0)
-			ary_complain(ARY_EXIT_OK,
-				     "%s still has its old copy of '%s'; if no move is running, "
-				     "run it again with this --server",
-				     shard->server.url.base, (const char *)placement->prefix.data);
+			ary_warn("%s still has its old copy of '%s'; if no move is running, "
+				 "run it again with this --server",
+				 shard->server.url.base, (const char *)placement->prefix.data);
 		if (placement->state != ARY_PLACEMENT_UNKNOWN)
 			continue;
 		is_fine = false;
-		ary_complain(ARY_EXIT_MISS,
-			     "%s was restored, and does not know which keys it owns; run "
-			     "places --repair",
-			     shard->server.url.base);
+		ary_warn("%s was restored, and does not know which keys it owns; run "
+			 "places --repair",
+			 shard->server.url.base);
 	}
 	return is_fine;
 }
@@ -138,13 +136,11 @@ static bool print_owners(const struct ary_survey *survey, struct ary_bytes prefi
 	if (owners == 1)
 		return true;
 	(void)ary_console_flush();
-	ary_complain(ARY_EXIT_MISS,
-		     owners == 0
-			     ? "no shard owns '%.*s'; if its shard has lost its disk, restore it; "
+	ary_warn(owners == 0 ? "no shard owns '%.*s'; if its shard has lost its disk, restore it; "
 			       "if a move was interrupted, run it again; after a restore, run "
 			       "places --repair"
 			     : "several shards own '%.*s'; was one of them restored from a backup?",
-		     (int)prefix.size, (const char *)prefix.data);
+		 (int)prefix.size, (const char *)prefix.data);
 	return false;
 }
 
@@ -198,7 +194,7 @@ static bool check_survey(const struct ary_survey *survey)
 	bool is_fine = ary_ownership_check_ids(survey, &err) == ARY_OK;
 
 	if (!is_fine)
-		ary_complain(ARY_EXIT_MISS, "%s", err.text);
+		ary_warn("%s", err.text);
 	for (size_t i = 0; i < survey->count; i++)
 		is_fine = check_map(survey, survey->shards[i]) && is_fine;
 	is_fine = print_table(survey) && is_fine;

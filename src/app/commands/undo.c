@@ -55,7 +55,7 @@ static void print_way_back(const char *at)
 	if (!ary_is_terminal(2))
 		return;
 	(void)fflush(stdout);
-	(void)ary_complain(ARY_EXIT_OK, "to undo this, run the same command with --at %s", at);
+	ary_warn("to undo this, run the same command with --at %s", at);
 }
 
 static void print_revert_hint(const struct undo *undo)
@@ -130,10 +130,9 @@ static bool note_owner(void *context, struct ary_shard_client *owner, struct ary
 	bool *is_owner = &sharded->is_owner[ary_spread_index(&sharded->survey, owner)];
 
 	if (owner == NULL)
-		(void)ary_complain(ARY_EXIT_MISS,
-				   "the keys below '%.*s' are left out, because their owner is not "
-				   "known; see 'aryavarth places'",
-				   (int)prefix.size, (const char *)prefix.data);
+		ary_warn("the keys below '%.*s' are left out, because their owner is not "
+			 "known; see 'aryavarth places'",
+			 (int)prefix.size, (const char *)prefix.data);
 	sharded->owner_count += !*is_owner;
 	*is_owner = true;
 	return true;
@@ -180,8 +179,8 @@ static enum ary_status read_shard(struct sharded *sharded, struct ary_shard_clie
 	if (status == ARY_CANCELLED)
 		*err = sharded->undo.err;
 	if (status == ARY_OK && changes.mark.partial)
-		(void)ary_complain(ARY_EXIT_OK, "%.100s: the token may write only some of the keys",
-				   ary_spread_name(shard));
+		ary_warn("%.100s: the token may write only some of the keys",
+			 ary_spread_name(shard));
 	ary_change_stream_close(&changes);
 	return status == ARY_OK ? check_unmoved(shard, err) : status;
 }
@@ -213,7 +212,7 @@ static bool run_shard(struct sharded *sharded, struct ary_shard_client *shard)
 					: apply_shard(sharded, shard, &report);
 
 	if (status != ARY_OK && ary_console_good())
-		(void)ary_complain(ARY_EXIT_MISS, "%s", report.error.text);
+		ary_warn("%s", report.error.text);
 	if (status != ARY_OK && !is_dry)
 		printf("shard %s failed\n", ary_spread_name(shard));
 	if (status != ARY_OK || is_dry)

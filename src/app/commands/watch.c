@@ -172,7 +172,7 @@ static enum ary_status follow(struct watch *watch, struct ary_error *err)
 		/* A server resets the feed of a token that has ended. The next attempt says why. */
 		if (status != ARY_OK && !reported &&
 		    !(watch->connected && watch->changes.transfer.was_reset)) {
-			(void)ary_complain(ARY_EXIT_STORE, "%s; trying again", err->text);
+			ary_warn("%s; trying again", err->text);
 			reported = true;
 		}
 		back_off(&watch->changes, &pause_ms);

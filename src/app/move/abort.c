@@ -194,7 +194,7 @@ static enum ary_status take_from_target(struct ary_move *move)
 	if (status == ARY_OK)
 		status = own_again(move);
 	if (status == ARY_OK && ary_move_abandon(move, &move->target, move->number + 1) != ARY_OK)
-		ary_complain(ARY_EXIT_OK, "%s; its copy stays, and is never shown", move->err.text);
+		ary_warn("%s; its copy stays, and is never shown", move->err.text);
 	return status;
 }
 
@@ -220,8 +220,7 @@ enum ary_status ary_move_take_back(struct ary_move *move)
 			"use --force";
 		return status;
 	}
-	ary_complain(ARY_EXIT_OK,
-		     "%s; never start that server with its old directory, or both may own the keys",
-		     move->err.text);
+	ary_warn("%s; never start that server with its old directory, or both may own the keys",
+		 move->err.text);
 	return own_again(move);
 }

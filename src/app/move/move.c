@@ -34,7 +34,7 @@ static bool await_retry(struct ary_move *move, enum ary_status status)
 		return false;
 	if (move->retry_until_ms == 0) {
 		move->retry_until_ms = now_ms() + RETRY_MS_MAX;
-		ary_complain(ARY_EXIT_OK, "%s; trying again", move->err.text);
+		ary_warn("%s; trying again", move->err.text);
 	}
 	if (now_ms() >= move->retry_until_ms)
 		return false;
@@ -84,8 +84,7 @@ static enum ary_status check_owner(struct ary_move *move)
 		ary_shard_learn_urls(move->source, &move->target.map);
 	if (status == ARY_OK || !move->config->force)
 		return status;
-	ary_complain(ARY_EXIT_OK, "%s; stop that store, or the keys have two owners",
-		     move->err.text);
+	ary_warn("%s; stop that store, or the keys have two owners", move->err.text);
 	move->hint = NULL;
 	return ARY_OK;
 }
@@ -180,10 +179,9 @@ static enum ary_status transfer(struct ary_move *move)
 		return migrate(move);
 	const struct ary_placement route = ary_shard_route(&move->target);
 	if (!owner->is_cluster && !ary_shard_shares_url(owner, &route))
-		ary_complain(ARY_EXIT_OK,
-			     "%s and %s have the same store ID, so they count as one shard; a new "
-			     "shard needs an empty directory, not a copy",
-			     owner->server.url.base, move->target.server.url.base);
+		ary_warn("%s and %s have the same store ID, so they count as one shard; a new "
+			 "shard needs an empty directory, not a copy",
+			 owner->server.url.base, move->target.server.url.base);
 	if (move->count > 1 && has_just_given(move, move->path[move->count - 2],
 					      ary_shard_lookup(owner, move->prefix))) {
 		move->source = move->path[move->count - 2];
@@ -243,9 +241,8 @@ static bool drop_old_copies(struct ary_move *move)
 		while (await_retry(move, status));
 		if (status == ARY_OK)
 			continue;
-		ary_complain(ARY_EXIT_OK,
-			     "%s; to remove the old copy, run the command again with --server %s",
-			     move->err.text, (const char *)shard->urls.data);
+		ary_warn("%s; to remove the old copy, run the command again with --server %s",
+			 move->err.text, (const char *)shard->urls.data);
 		/* The other shards are not known to have a copy. */
 		are_gone = are_gone && number == 0;
 	}

@@ -99,9 +99,8 @@ enum ary_status ary_move_check_cache(const struct ary_shard_client *source,
 
 	if (cache_bytes == 0)
 		return ARY_OK;
-	(void)ary_complain(ARY_EXIT_OK,
-			   "%s is a cache of %" PRIu64 " bytes, so the keys can be evicted there",
-			   target->server.url.base, cache_bytes);
+	ary_warn("%s is a cache of %" PRIu64 " bytes, so the keys can be evicted there",
+		 target->server.url.base, cache_bytes);
 	if (force)
 		return ARY_OK;
 	enum ary_status status = ary_change_stream_open_at(&source->server, &changes, err);
@@ -252,10 +251,9 @@ enum ary_status ary_move_check_tokens(struct ary_shard_client *source,
 				"use --force",
 				source->server.url.base, target->server.url.base);
 	if (!are_known && source->server.url.password != NULL)
-		(void)ary_complain(ARY_EXIT_OK,
-				   "only this token was compared, because %s is older than this "
-				   "command, or the token lacks the permission admin; check that "
-				   "both servers have the same --tokens",
-				   (*source->tokens == '\0' ? source : target)->server.url.base);
+		ary_warn("only this token was compared, because %s is older than this "
+			 "command, or the token lacks the permission admin; check that "
+			 "both servers have the same --tokens",
+			 (*source->tokens == '\0' ? source : target)->server.url.base);
 	return ARY_OK;
 }

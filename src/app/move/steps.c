@@ -116,10 +116,9 @@ void ary_move_abandon_target(struct ary_move *move, const struct ary_placement *
 		ary_shard_close(&target);
 	}
 	if (status != ARY_OK)
-		ary_complain(ARY_EXIT_OK,
-			     "%s; its copy stays, and is never shown. To remove it, use --cancel "
-			     "--server %s",
-			     move->err.text, (const char *)begun->to.data);
+		ary_warn("%s; its copy stays, and is never shown. To remove it, use --cancel "
+			 "--server %s",
+			 move->err.text, (const char *)begun->to.data);
 }
 
 /* ---- The beginning ---- */
@@ -187,15 +186,14 @@ static enum ary_status probe_both(struct ary_move *move)
 	enum ary_status status = probe(move, move->source, ARY_PLACEMENT_COPYING);
 
 	if (status == ARY_UNSUPPORTED)
-		ary_complain(ARY_EXIT_OK, "%s; check that it reaches the target", move->err.text);
+		ary_warn("%s; check that it reaches the target", move->err.text);
 	else if (status != ARY_OK)
 		return ary_error_wrap(&move->err, status, "the source cannot reach the target");
 	status = probe(move, &move->target, ARY_PLACEMENT_HERE);
 	if (status != ARY_OK && status != ARY_UNSUPPORTED)
-		ary_complain(ARY_EXIT_OK,
-			     "the target cannot reach the source, so it will serve only its own "
-			     "keys: %s",
-			     move->err.text);
+		ary_warn("the target cannot reach the source, so it will serve only its own "
+			 "keys: %s",
+			 move->err.text);
 	return ARY_OK;
 }
 

@@ -31,18 +31,32 @@ static struct meter {
  * stdio only remembers that a write failed. */
 static int write_errno;
 
-enum ary_exit ary_complain(enum ary_exit code, const char *format, ...)
+static ARY_PRINTF(1, 0) void print_message(const char *format, va_list values)
 {
-	va_list values;
-
 	ary_console_clear_progress();
 	/* Keep the order of output if stdout and stderr go to the same file. */
 	fflush(stdout);
 	fputs("aryavarth: ", stderr);
-	va_start(values, format);
 	vfprintf(stderr, format, values);
-	va_end(values);
 	fputc('\n', stderr);
+}
+
+void ary_warn(const char *format, ...)
+{
+	va_list values;
+
+	va_start(values, format);
+	print_message(format, values);
+	va_end(values);
+}
+
+enum ary_exit ary_complain(enum ary_exit code, const char *format, ...)
+{
+	va_list values;
+
+	va_start(values, format);
+	print_message(format, values);
+	va_end(values);
 	return code;
 }
 

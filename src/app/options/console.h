@@ -15,8 +15,12 @@
 #include "base/status.h"
 
 /* Prints `aryavarth: ` and a line made from FORMAT to standard error, after erasing the progress
- * meter. Returns CODE. */
-enum ary_exit ary_complain(enum ary_exit code, const char *format, ...) ARY_PRINTF(2, 3);
+ * meter. */
+void ary_warn(const char *format, ...) ARY_PRINTF(1, 2);
+
+/* As ary_warn, for the failure that ends a command. Returns CODE. */
+ARY_MUST_CHECK enum ary_exit ary_complain(enum ary_exit code, const char *format, ...)
+	ARY_PRINTF(2, 3);
 
 /* Reports a miss: prints the message WHAT, a colon and KEY to standard error. Bytes that could
  * control a terminal are shown as \xNN. Returns ARY_EXIT_MISS. */

@@ -139,8 +139,8 @@ static void remove_left_overs(const struct ary_install *install,
 			ary_shards_remove_copy(shard, entry->prefix, entry->move, &err);
 		/* MOVING: a later move has the prefix, and removes the keys itself. */
 		if (status != ARY_OK && status != ARY_MOVING)
-			ary_complain(ARY_EXIT_OK, "%s; old keys of '%s' may stay there, hidden",
-				     err.text, (const char *)entry->prefix.data);
+			ary_warn("%s; old keys of '%s' may stay there, hidden", err.text,
+				 (const char *)entry->prefix.data);
 	}
 }
 
@@ -170,10 +170,9 @@ static bool reaches(const struct ary_install *install, const struct ary_ownershi
 	if (status == ARY_OK || status == ARY_UNSUPPORTED ||
 	    (status == ARY_DENIED && survey->config->force && survey->config->to != NULL))
 		return true;
-	ary_complain(ARY_EXIT_MISS,
-		     "%s; requests for '%s' keep their route there, which may take an extra proxy "
-		     "hop. If the owner has another address, use places --set %" PRIu64 " URL",
-		     err.text, (const char *)range->prefix.data, owner->id);
+	ary_warn("%s; requests for '%s' keep their route there, which may take an extra proxy "
+		 "hop. If the owner has another address, use places --set %" PRIu64 " URL",
+		 err.text, (const char *)range->prefix.data, owner->id);
 	return false;
 }
 

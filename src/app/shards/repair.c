@@ -39,7 +39,7 @@ void ary_repair_add(struct ary_repair *repair, const char *urls, uint64_t old_id
 
 static bool fail(const struct ary_error *err)
 {
-	ary_complain(ARY_EXIT_MISS, "the routes are not repaired: %s", err->text);
+	ary_warn("the routes are not repaired: %s", err->text);
 	return false;
 }
 
@@ -117,8 +117,8 @@ static enum ary_status handle_losses(struct run *run, struct ary_error *err)
 		outer = range;
 		run->has_lost = !run->repair->accepts_loss;
 		if (run->has_lost)
-			ary_complain(ARY_EXIT_MISS, "'%.*s' " ARY_OWNERSHIP_LOST,
-				     (int)range->prefix.size, (const char *)range->prefix.data);
+			ary_warn("'%.*s' " ARY_OWNERSHIP_LOST, (int)range->prefix.size,
+				 (const char *)range->prefix.data);
 		else
 			status = take_over(run, ary_ownership_find_successor(&run->survey, range),
 					   range->prefix, err);
@@ -169,7 +169,7 @@ static void install_at(struct run *run, size_t i)
 	run->is_changed[i] = run->is_changed[i] || (install.has_written && !install.has_bad_route);
 	run->is_outdated = run->is_outdated || install.is_outdated;
 	if (status != ARY_OK && !install.is_outdated)
-		ary_complain(ARY_EXIT_MISS, "%s; its routes are not repaired", err.text);
+		ary_warn("%s; its routes are not repaired", err.text);
 	run->has_failed[i] = install.has_bad_route || (status != ARY_OK && !install.is_outdated);
 }
 
@@ -223,12 +223,10 @@ static void report_handovers(struct run *run)
 		if (range->holder == run->survey.count)
 			continue;
 		run->has_failed[range->holder] = true;
-		ary_complain(
-			ARY_EXIT_MISS,
-			"%s has given '%s' away, and no shard that replies owns it; if no move is "
-			"running, run it again, or use move --take-back",
-			run->survey.shards[range->holder]->server.url.base,
-			(const char *)range->prefix.data);
+		ary_warn("%s has given '%s' away, and no shard that replies owns it; if no move is "
+			 "running, run it again, or use move --take-back",
+			 run->survey.shards[range->holder]->server.url.base,
+			 (const char *)range->prefix.data);
 	}
 }
 
@@ -281,7 +279,7 @@ static bool report_shard(const struct run *run, size_t i)
 	const char *base = shard->server.url.base;
 
 	if (shard->map.count == 0 && run->survey.count > 1) {
-		ary_complain(ARY_EXIT_MISS, "%s " ARY_SURVEY_NO_MAP, base);
+		ary_warn("%s " ARY_SURVEY_NO_MAP, base);
 		return false;
 	}
 	if (!ary_ownership_is_restored(shard))
@@ -289,11 +287,9 @@ static bool report_shard(const struct run *run, size_t i)
 	for (size_t j = 0; j < backup->count; j++)
 		if (ary_survey_find(&run->survey, &backup->all[j]) == run->survey.count)
 			(void)ary_survey_report_route(&run->survey, &backup->all[j]);
-	ary_complain(ARY_EXIT_MISS, "%s was restored, and does not know which keys it owns; %s",
-		     base,
-		     find_obstacle(shard) != NULL
-			     ? find_obstacle(shard)
-			     : "run places --repair when all other shards reply");
+	ary_warn("%s was restored, and does not know which keys it owns; %s", base,
+		 find_obstacle(shard) != NULL ? find_obstacle(shard)
+					      : "run places --repair when all other shards reply");
 	return false;
 }
 
@@ -310,11 +306,9 @@ static bool report(struct run *run)
 	ary_survey_report_silent(survey);
 	is_done = !survey->is_incomplete && !run->has_lost;
 	if (survey->is_incomplete)
-		ary_complain(
-			ARY_EXIT_MISS,
-			"routes to a shard that does not reply stay as they are; "
-			"run places --repair when it is back. If it is gone for good, and other "
-			"shards own its prefixes, add --force");
+		ary_warn("routes to a shard that does not reply stay as they are; "
+			 "run places --repair when it is back. If it is gone for good, and other "
+			 "shards own its prefixes, add --force");
 	for (size_t i = 0; i < survey->count; i++)
 		is_done = report_shard(run, i) && is_done;
 	if (run->repair->is_best_effort)

@@ -436,16 +436,15 @@ static void report_address(const struct ary_survey_address *address,
 	const struct ary_shard_client *shard = address->shard;
 
 	if (shard == NULL && address->foreign_id == 0)
-		ary_complain(ARY_EXIT_MISS, "%s", address->err.text);
+		ary_warn("%s", address->err.text);
 	else if (shard != NULL ? shard->map.count == 0 : address->has_no_map)
-		ary_complain(ARY_EXIT_MISS, "%s " ARY_SURVEY_NO_MAP, address->url);
+		ary_warn("%s " ARY_SURVEY_NO_MAP, address->url);
 	else
-		ary_complain(ARY_EXIT_MISS,
-			     "%s is shard %" PRIu64 ", but a route expects shard %" PRIu64
-			     " there; correct the route with places --set, or after a restore "
-			     "with places --replace",
-			     address->url, shard != NULL ? shard->id : address->foreign_id,
-			     route->store);
+		ary_warn("%s is shard %" PRIu64 ", but a route expects shard %" PRIu64
+			 " there; correct the route with places --set, or after a restore "
+			 "with places --replace",
+			 address->url, shard != NULL ? shard->id : address->foreign_id,
+			 route->store);
 }
 
 bool ary_survey_report_route(const struct ary_survey *survey, const struct ary_placement *route)
@@ -481,7 +480,7 @@ void ary_survey_run(const struct ary_config *config, const char *url, struct ary
 
 	*out = (struct ary_survey){.config = config};
 	if (ary_survey_add(out, url, false, 0, &err) != ARY_OK)
-		ary_complain(ARY_EXIT_MISS, "%s", err.text);
+		ary_warn("%s", err.text);
 	ary_survey_follow(out);
 	ary_survey_report_silent(out);
 }
