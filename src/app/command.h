@@ -11,7 +11,14 @@
 #include <stddef.h>
 
 #include "app/options/config.h"
+#include "env/env.h"
 #include "store/store.h"
+
+/* The monotonic clock, for a command's timeouts. */
+static inline uint64_t ary_command_now_ms(void)
+{
+	return ary_monotonic_ms(ary_env_posix());
+}
 
 /* The exit statuses of the program. Scripts rely on these numbers. */
 enum ary_exit {

@@ -105,6 +105,17 @@ static void append_to_prefixes(struct ary_list_writer *writer, struct ary_bytes 
 	out->data[out->size++] = '"';
 }
 
+bool ary_list_writer_offer_key(void *writer, struct ary_bytes key, struct ary_value *value)
+{
+	struct ary_list_writer *page = writer;
+
+	if (ary_list_writer_is_full(page))
+		return false;
+	ary_list_writer_add_key(page, key, value);
+	page->offered_keys++;
+	return true;
+}
+
 void ary_list_writer_add_prefix(struct ary_list_writer *writer, struct ary_bytes prefix)
 {
 	switch (writer->format) {

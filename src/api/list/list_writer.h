@@ -23,6 +23,7 @@ struct ary_list_writer {
 	/* only for JSON: the common prefixes (as in S3 listings), which are written after the
 	 * keys */
 	struct ary_buf prefixes;
+	size_t offered_keys; /* how many keys ary_list_writer_offer_key has added */
 	uint64_t read_bytes; /* the size of the records of the values that were added */
 	bool failed;
 };
@@ -33,6 +34,9 @@ enum ary_list_format ary_list_format_of(const struct ary_call *call);
 /* Adds KEY with its VALUE. Plain text ignores VALUE, which may then be NULL. */
 void ary_list_writer_add_key(struct ary_list_writer *writer, struct ary_bytes key,
 			     const struct ary_value *value);
+
+/* A visitor for a multi-get: adds KEY with its VALUE to WRITER, unless its page is full. */
+bool ary_list_writer_offer_key(void *writer, struct ary_bytes key, struct ary_value *value);
 
 /* Adds PREFIX, which stands for all keys that begin with it. */
 void ary_list_writer_add_prefix(struct ary_list_writer *writer, struct ary_bytes prefix);

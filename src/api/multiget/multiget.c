@@ -82,25 +82,10 @@ static bool is_current(struct ary_store *store, const struct ary_placements *tab
 
 /* ---- The response ---- */
 
-struct page {
-	struct ary_list_writer writer;
-	size_t count; /* of the keys in `writer` */
-};
-
-static bool add_key(void *context, struct ary_bytes key, struct ary_value *value)
-{
-	struct page *page = context;
-
-	if (ary_list_writer_is_full(&page->writer))
-		return false;
-	ary_list_writer_add_key(&page->writer, key, value);
-	page->count++;
-	return true;
-}
-
 /* Responds with PAGE, or with the failure STATUS of the read GET. */
 static enum ary_step respond(struct ary_call *call, const struct ary_multiget *get,
-			     struct page *page, enum ary_status status, const struct ary_error *err)
+			     struct ary_list_writer *page, enum ary_status status,
+			     const struct ary_error *err)
 {
 	if (status == ARY_WOULD_BLOCK)
 		return ary_cold_read_defer(call, ARY_READ_PAGE, ary_multiget_get);
@@ -109,11 +94,11 @@ static enum ary_step respond(struct ary_call *call, const struct ary_multiget *g
 			call, ARY_PROBLEM_RESPONSE_TOO_LARGE,
 			"a page ends at %d bytes of text or %d bytes of records, and holds "
 			"only %zu of these keys",
-			ARY_LIST_TEXT_BYTES, ARY_LIST_READ_BYTES, page->count);
+			ARY_LIST_TEXT_BYTES, ARY_LIST_READ_BYTES, page->offered_keys);
 	if (status != ARY_OK)
 		return ary_problem_respond_key(call, status, get->failed_key, err);
-	ary_list_writer_end(&page->writer, (struct ary_bytes){NULL, 0});
-	ary_list_writer_respond(call, &page->writer);
+	ary_list_writer_end(page, (struct ary_bytes){NULL, 0});
+	ary_list_writer_respond(call, page);
 	return ARY_STEP_RESPOND;
 }
 
@@ -124,21 +109,21 @@ static enum ary_step read_keys(struct ary_store *store, struct ary_call *call,
 			       const struct ary_list_query *query,
 			       const struct ary_placements *table)
 {
-	struct page page = {.writer = {.format = ary_list_format_of(call),
+	struct ary_list_writer page = {.format = ary_list_format_of(call),
 				       .with_meta = query->with_meta,
-				       .with_value = query->with_value}};
+				       .with_value = query->with_value};
 	struct ary_multiget get = {.keys = named->keys,
 				   .count = named->count,
-				   .omits_values = page.writer.format == ARY_LIST_PLAIN,
+				   .omits_values = page.format == ARY_LIST_PLAIN,
 				   .is_nonblocking = !call->cold.has_slot,
-				   .visit = add_key,
+				   .visit = ary_list_writer_offer_key,
 				   .context = &page};
 	struct ary_error err;
 	enum ary_status status = ary_multiget_read(store, &get, &err);
 	enum ary_step step = is_current(store, table) ? respond(call, &get, &page, status, &err)
 						      : ARY_STEP_GO_ON;
 
-	ary_list_writer_release(&page.writer);
+	ary_list_writer_release(&page);
 	return step;
 }
 

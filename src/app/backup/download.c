@@ -6,17 +6,11 @@
 #include "app/backup/foreign_keys.h"
 #include "app/options/console.h"
 
-enum { WRITE_BYTES = 256 * 1024 };
-
 static enum ary_status flush(struct ary_backup_download *download, struct ary_error *err)
 {
-	struct ary_buf *pending = &download->pending;
-	size_t written;
-	enum ary_status status = ary_file_write_at(download->file, download->written, pending->data,
-						   pending->size, &written, err);
+	enum ary_status status =
+		ary_backup_file_flush(download->file, &download->written, &download->pending, err);
 
-	download->written += pending->size;
-	pending->size = 0;
 	ary_console_progress("backing up", download->written, 0);
 	return status;
 }
@@ -51,7 +45,7 @@ static enum ary_status add_line(struct ary_backup_download *download, struct ary
 	if (change.op == ARY_CHANGE_MARK)
 		download->state =
 			ary_backup_state_of(&change, download->written + download->pending.size);
-	return change.op == ARY_CHANGE_MARK || download->pending.size >= WRITE_BYTES
+	return change.op == ARY_CHANGE_MARK || download->pending.size >= ARY_BACKUP_WRITE_BYTES
 		       ? flush(download, err)
 		       : ARY_OK;
 }

@@ -128,6 +128,18 @@ enum ary_status ary_backup_file_add_position(struct ary_file *incoming,
 	return status;
 }
 
+enum ary_status ary_backup_file_flush(struct ary_file *file, uint64_t *offset,
+				      struct ary_buf *pending, struct ary_error *err)
+{
+	size_t written;
+	enum ary_status status =
+		ary_file_write_at(file, *offset, pending->data, pending->size, &written, err);
+
+	*offset += pending->size;
+	pending->size = 0;
+	return status;
+}
+
 void ary_backup_file_load(struct ary_dir *dir, struct ary_backup_file *file)
 {
 	struct tail tail = {.file_size = 0};

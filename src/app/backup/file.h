@@ -59,6 +59,15 @@ ARY_MUST_CHECK enum ary_status ary_backup_line_read_map(struct ary_bytes line, s
 /* Returns the state that MARK ends at offset END. */
 struct ary_backup_state ary_backup_state_of(const struct ary_change *mark, uint64_t end);
 
+/* How many bytes a writer of a backup collects before ary_backup_file_flush. */
+enum { ARY_BACKUP_WRITE_BYTES = 256 * 1024 };
+
+/* Writes PENDING to FILE at *OFFSET, advances *OFFSET, and empties PENDING. Fails like
+ * ary_file_write_at. */
+ARY_MUST_CHECK enum ary_status ary_backup_file_flush(struct ary_file *file, uint64_t *offset,
+						     struct ary_buf *pending,
+						     struct ary_error *err);
+
 /* Sets `size` and `last` of FILE, which is in DIR. Reads only the file's end. A file that cannot be
  * read has no `last`; ary_backup_file_verify says why. */
 void ary_backup_file_load(struct ary_dir *dir, struct ary_backup_file *file);

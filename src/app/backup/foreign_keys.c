@@ -6,8 +6,6 @@
 #include "log/placement_map.h"
 #include "log/record.h"
 
-enum { WRITE_BYTES = 256 * 1024 };
-
 /* The lines that stay move to the front of the file. The writes never overtake the reads. */
 struct filter {
 	struct ary_file *file;
@@ -26,18 +24,6 @@ static bool is_foreign(struct filter *filter, const struct ary_record *record)
 		return false;
 	const struct ary_placement *placement = ary_placement_map_find(&filter->map, record->key);
 	return placement != NULL && ary_placement_is_hidden(placement);
-}
-
-static enum ary_status flush(struct filter *filter, struct ary_error *err)
-{
-	struct ary_buf *pending = &filter->pending;
-	size_t written;
-	enum ary_status status = ary_file_write_at(filter->file, filter->kept_bytes, pending->data,
-						   pending->size, &written, err);
-
-	filter->kept_bytes += pending->size;
-	pending->size = 0;
-	return status;
 }
 
 static enum ary_status filter_line(struct filter *filter, const struct ary_line *line,
@@ -67,7 +53,10 @@ static enum ary_status filter_line(struct filter *filter, const struct ary_line 
 		return status;
 	if (!ary_buf_append(&filter->pending, line->bytes))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
-	return is_last || filter->pending.size >= WRITE_BYTES ? flush(filter, err) : ARY_OK;
+	return is_last || filter->pending.size >= ARY_BACKUP_WRITE_BYTES
+		       ? ary_backup_file_flush(filter->file, &filter->kept_bytes, &filter->pending,
+					       err)
+		       : ARY_OK;
 }
 
 static enum ary_status filter_lines(struct filter *filter, struct ary_error *err)

@@ -11,7 +11,6 @@
 #include "app/command.h"
 #include "base/etag.h"
 #include "base/number.h"
-#include "env/env.h"
 #include "net/socket.h"
 
 enum {
@@ -45,7 +44,7 @@ static size_t sink(struct ary_transfer *transfer, struct ary_bytes bytes)
 	bool is_wanted = transfer->request.sink(transfer->request.sink_context, bytes);
 
 	transfer->has_streamed = true;
-	transfer->progress_ms = ary_monotonic_ms(ary_env_posix());
+	transfer->progress_ms = ary_command_now_ms();
 	if (!is_wanted)
 		return 0;
 	transfer->sink_bytes += bytes.size;
@@ -85,7 +84,7 @@ static size_t supply_body(char *out, size_t size, size_t count, void *context)
 	}
 	bool is_given = request->source(request->source_context, out, size * count, &given);
 	transfer->has_streamed = true;
-	transfer->progress_ms = ary_monotonic_ms(ary_env_posix());
+	transfer->progress_ms = ary_command_now_ms();
 	if (is_given)
 		return given;
 	transfer->source_failed = true;
@@ -100,7 +99,7 @@ static int watch_progress(void *context, curl_off_t get_total, curl_off_t got, c
 {
 	struct ary_transfer *transfer = context;
 	const struct ary_transfer_request *request = &transfer->request;
-	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
+	uint64_t now_ms = ary_command_now_ms();
 	uint64_t bytes = (uint64_t)got + (uint64_t)put;
 
 	(void)get_total;

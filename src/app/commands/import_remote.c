@@ -5,7 +5,6 @@
 
 #include "app/client/transfer.h"
 #include "app/options/console.h"
-#include "env/env.h"
 #include "env/thread.h"
 #include "index/index.h"
 
@@ -63,7 +62,7 @@ static enum ary_status begin(struct sender *sender, struct ary_error *err)
 	ary_importer_close(sender->tally);
 	sender->tally = NULL;
 	sender->error.status = ARY_OK;
-	sender->begun_ms = ary_monotonic_ms(ary_env_posix());
+	sender->begun_ms = ary_command_now_ms();
 	return ary_importer_open(&options, &sender->tally, err);
 }
 
@@ -95,7 +94,7 @@ static bool wait_to_retry(struct sender *sender, const struct ary_transfer *tran
 	if (transfer->retry_after_seconds > 0)
 		pause_ms *= transfer->retry_after_seconds;
 	if (is_down)
-		sender->waited_ms += ary_monotonic_ms(ary_env_posix()) - sender->begun_ms;
+		sender->waited_ms += ary_command_now_ms() - sender->begun_ms;
 	if ((transfer->status != 503 && transfer->status != 429 && !is_down) ||
 	    (sender->source.bytes > 0 && !ary_import_source_can_repeat(&sender->source)) ||
 	    sender->waited_ms + pause_ms > (limit_ms < RETRY_MS_MAX ? limit_ms : RETRY_MS_MAX))

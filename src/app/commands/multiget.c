@@ -57,16 +57,6 @@ static enum ary_exit read_keys(struct lookup *lookup)
 
 /* ---- The page of a directory ---- */
 
-static bool add_key(void *context, struct ary_bytes key, struct ary_value *value)
-{
-	struct ary_list_writer *writer = context;
-
-	if (ary_list_writer_is_full(writer))
-		return false;
-	ary_list_writer_add_key(writer, key, value);
-	return true;
-}
-
 static enum ary_exit make_page(struct ary_store *store, struct lookup *lookup)
 {
 	struct ary_list_writer writer = {
@@ -77,7 +67,7 @@ static enum ary_exit make_page(struct ary_store *store, struct lookup *lookup)
 	struct ary_multiget get = {
 		.keys = lookup->keys,
 		.count = lookup->count,
-		.visit = add_key,
+		.visit = ary_list_writer_offer_key,
 		.context = &writer,
 	};
 	struct ary_error err;

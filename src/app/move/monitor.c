@@ -7,7 +7,7 @@
 #include "api/admin/report.h"
 #include "api/message/uri.h"
 #include "base/number.h"
-#include "env/env.h"
+#include "app/command.h"
 #include "env/input.h"
 
 enum {
@@ -16,11 +16,6 @@ enum {
 	/* A slow request must not delay the next renewal until the hold has lapsed. */
 	REQUEST_MS_MAX = ARY_MONITOR_HOLD_MS / 2,
 };
-
-static uint64_t now_ms(void)
-{
-	return ary_monotonic_ms(ary_env_posix());
-}
 
 static bool is_stopped(void *context)
 {
@@ -97,15 +92,16 @@ static void print_progress(struct ary_monitor *monitor)
 		fprintf(stderr, "%sround %u: %" PRIu64 " values, %" PRIu64 " bytes, backlog %s%s\n",
 			ary_is_terminal(2) ? "\r" : "", round, sets, atomic_load(&copy->bytes),
 			backlog,
-			now_ms() < atomic_load(&monitor->hold_until_ms) ? "; writes are paused"
-									: "");
+			ary_command_now_ms() < atomic_load(&monitor->hold_until_ms)
+				? "; writes are paused"
+				: "");
 }
 
 static void renew_hold(struct ary_monitor *monitor)
 {
 	uint64_t seq;
 
-	if (now_ms() + ARY_MONITOR_HOLD_MS > atomic_load(&monitor->hold_until_ms))
+	if (ary_command_now_ms() + ARY_MONITOR_HOLD_MS > atomic_load(&monitor->hold_until_ms))
 		return;
 	/* The refusal of the step is the renewal. If the hold lapses, the handover fails safely. */
 	enum ary_status refusal = ary_shard_step(&monitor->source, &monitor->renewal, &seq, NULL);
@@ -125,13 +121,13 @@ static bool await_tick(struct ary_monitor *monitor)
 static void watch(void *context)
 {
 	struct ary_monitor *monitor = context;
-	uint64_t progress_ms = now_ms() + PROGRESS_MS;
+	uint64_t progress_ms = ary_command_now_ms() + PROGRESS_MS;
 
 	while (await_tick(monitor)) {
 		renew_hold(monitor);
-		if (now_ms() < progress_ms)
+		if (ary_command_now_ms() < progress_ms)
 			continue;
-		progress_ms = now_ms() + PROGRESS_MS;
+		progress_ms = ary_command_now_ms() + PROGRESS_MS;
 		print_progress(monitor);
 	}
 }

@@ -7,9 +7,9 @@
 #include "app/move/move_check.h"
 #include "app/move/move_private.h"
 #include "app/options/console.h"
+#include "app/shards/ownership.h"
 #include "app/shards/repair.h"
 #include "base/charclass.h"
-#include "env/env.h"
 #include "env/thread.h"
 
 enum {
@@ -17,11 +17,6 @@ enum {
 	RETRY_DELAY_MS = 250,
 	COPIES_MAX = 5, /* how often one run may begin the copy */
 };
-
-static uint64_t now_ms(void)
-{
-	return ary_monotonic_ms(ary_env_posix());
-}
 
 /* Whether to try again after STATUS. If so, waits a moment. */
 static bool await_retry(struct ary_move *move, enum ary_status status)
@@ -33,10 +28,10 @@ static bool await_retry(struct ary_move *move, enum ary_status status)
 	if (!is_outage && !is_raced)
 		return false;
 	if (move->retry_until_ms == 0) {
-		move->retry_until_ms = now_ms() + RETRY_MS_MAX;
+		move->retry_until_ms = ary_command_now_ms() + RETRY_MS_MAX;
 		ary_warn("%s; trying again", move->err.text);
 	}
-	if (now_ms() >= move->retry_until_ms)
+	if (ary_command_now_ms() >= move->retry_until_ms)
 		return false;
 	/* A step that an outage has interrupted may still arrive. */
 	move->is_raced = is_outage;
@@ -138,7 +133,7 @@ static enum ary_status migrate(struct ary_move *move)
 	if (++move->copies < COPIES_MAX)
 		move->retry_until_ms = 0;
 	else
-		move->retry_until_ms = now_ms();
+		move->retry_until_ms = ary_command_now_ms();
 	return ary_move_run_rounds(move);
 }
 
@@ -203,7 +198,7 @@ static void report(const struct ary_move *move)
 		printf(" is now owned by %s", base);
 		if (move->held_ms > 0)
 			printf("; writes waited for %.1f s",
-			       (double)(now_ms() - move->held_ms) / 1000);
+			       (double)(ary_command_now_ms() - move->held_ms) / 1000);
 		printf("; removing the old copy\n");
 	}
 	(void)ary_console_flush();
@@ -249,14 +244,6 @@ static bool drop_old_copies(struct ary_move *move)
 	return are_gone;
 }
 
-static bool is_idle(const struct ary_shard_client *shard)
-{
-	for (size_t i = 0; i < shard->map.count; i++)
-		if (shard->map.all[i].state != ARY_PLACEMENT_AWAY || shard->map.all[i].copied > 0)
-			return false;
-	return !ary_shard_owns(shard, ary_bytes_of(""));
-}
-
 static enum ary_exit finish(struct ary_move *move)
 {
 	report(move);
@@ -266,7 +253,8 @@ static enum ary_exit finish(struct ary_move *move)
 	if (!repair_routes(move))
 		return ARY_EXIT_OK;
 	for (size_t i = 0; i < move->count; i++)
-		if (!ary_shard_is_same(move->path[i], &move->target) && is_idle(move->path[i]))
+		if (!ary_shard_is_same(move->path[i], &move->target) &&
+		    ary_ownership_is_idle(move->path[i]))
 			printf("%s can be switched off, once no client uses it: it owns no keys\n",
 			       (const char *)move->path[i]->urls.data);
 	return ARY_EXIT_OK;

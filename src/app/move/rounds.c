@@ -9,7 +9,6 @@
 #include "app/move/move_private.h"
 #include "app/move/pace.h"
 #include "base/number.h"
-#include "env/env.h"
 
 enum { ROUNDS_MAX = 100 };
 
@@ -20,11 +19,6 @@ struct rounds {
 	struct ary_monitor monitor;
 	uint64_t target_timeline; /* before the first round */
 };
-
-static uint64_t now_ms(void)
-{
-	return ary_monotonic_ms(ary_env_posix());
-}
 
 /* Copies the prefix's changes after seq `copied` to the target, which records how far. */
 static enum ary_status copy_backlog(struct ary_move *move, struct ary_copy *copy)
@@ -67,7 +61,7 @@ static enum ary_status give_away(struct rounds *rounds)
 
 	step.timeline = rounds->copy.timeline;
 	if (move->held_ms == 0)
-		move->held_ms = now_ms();
+		move->held_ms = ary_command_now_ms();
 	enum ary_status status = ary_move_send(move, move->source, step);
 	atomic_store(&rounds->monitor.hold_until_ms,
 		     status == ARY_MOVING ? move->held_ms + rounds->pace.pause_ms_max : 0);
@@ -76,7 +70,7 @@ static enum ary_status give_away(struct rounds *rounds)
 
 static enum ary_status give_up(struct ary_move *move)
 {
-	uint64_t needed_ms = now_ms() - move->held_ms;
+	uint64_t needed_ms = ary_command_now_ms() - move->held_ms;
 
 	/* The hint has a margin, because the next run has another backlog. */
 	return ary_fail(&move->err, ARY_CANCELLED,
@@ -95,7 +89,7 @@ static enum ary_status run_rounds(struct rounds *rounds)
 	if (status != ARY_OK)
 		return status;
 	for (unsigned round = 1; round <= ROUNDS_MAX; round++) {
-		uint64_t begun_ms = now_ms();
+		uint64_t begun_ms = ary_command_now_ms();
 		uint64_t bytes = atomic_load(&rounds->copy.bytes);
 
 		atomic_store(&rounds->monitor.round, round);
@@ -106,8 +100,9 @@ static enum ary_status run_rounds(struct rounds *rounds)
 			return status;
 		enum ary_pace_choice choice =
 			ary_pace_choose(&rounds->pace, atomic_load(&rounds->copy.bytes) - bytes,
-					now_ms() - begun_ms,
-					move->held_ms > 0 ? now_ms() - move->held_ms : 0);
+					ary_command_now_ms() - begun_ms,
+					move->held_ms > 0 ? ary_command_now_ms() - move->held_ms
+							  : 0);
 		if (choice == ARY_PACE_GIVE_UP)
 			return give_up(move);
 		if (choice == ARY_PACE_GIVE_AWAY && (status = give_away(rounds)) != ARY_MOVING)

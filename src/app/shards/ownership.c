@@ -427,18 +427,24 @@ void ary_ownership_release(struct ary_ownership *owners)
 
 /* ---- Shards that are not needed ---- */
 
+bool ary_ownership_is_idle(const struct ary_shard_client *shard)
+{
+	for (size_t i = 0; i < shard->map.count; i++)
+		if (ary_placement_is_moving(&shard->map.all[i]))
+			return false;
+	return ary_ownership_is_empty(shard);
+}
+
 static bool is_spare(const struct ary_survey *survey, size_t spare)
 {
 	for (size_t i = 0; i < survey->count; i++) {
 		const struct ary_placement_map *map = &survey->shards[i]->map;
 
-		for (const struct ary_placement *route = map->all; route < map->all + map->count;
-		     route++)
-			if (i == spare ? ary_placement_is_moving(route)
-				       : ary_survey_find(survey, route) == spare)
+		for (size_t j = 0; i != spare && j < map->count; j++)
+			if (ary_survey_find(survey, &map->all[j]) == spare)
 				return false;
 	}
-	return ary_ownership_is_empty(survey->shards[spare]);
+	return ary_ownership_is_idle(survey->shards[spare]);
 }
 
 void ary_ownership_print_spare(const struct ary_survey *survey)

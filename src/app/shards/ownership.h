@@ -69,6 +69,9 @@ bool ary_ownership_is_restored(const struct ary_shard_client *shard);
 /* Whether SHARD has a placement map by which it owns no key. */
 bool ary_ownership_is_empty(const struct ary_shard_client *shard);
 
+/* Whether SHARD is empty, and takes part in no move. */
+bool ary_ownership_is_idle(const struct ary_shard_client *shard);
+
 /* Says on standard output which shards of SURVEY can be switched off. Call this only if all shards
  * have replied, and each key has one owner. */
 void ary_ownership_print_spare(const struct ary_survey *survey);
