@@ -19,6 +19,9 @@ struct ARY_CAPABILITY("mutex") ary_mutex {
 	pthread_mutex_t mutex;
 };
 
+/* Initializes a static mutex, which is never released. */
+#define ARY_MUTEX_INIT {PTHREAD_MUTEX_INITIALIZER}
+
 void ary_mutex_init(struct ary_mutex *mutex);
 void ary_mutex_release(struct ary_mutex *mutex);
 void ary_mutex_lock(struct ary_mutex *mutex) ARY_ACQUIRES(mutex);

@@ -133,12 +133,18 @@ for words in "--set 1" "--replace 1" "$b" "--repair $b" "--set 1 --replace 2 $b"
 done
 before=$(versions "$a" "$c" "$d")
 expect 1 places --set "$id_b" "$d,$c" --server "$a"
+complained "$d and $c are different stores"
+expect 1 places --set "$id_b" "$c,$d" --server "$a"
 complained "$c is shard $(id_of "$c"), not $id_b"
 expect 1 places --set "$id_b" "$d,$b" --server "$a"
 complained "$b.*nothing was changed"
-expect 1 places --set "$id_b" "$d,$d,$d,$d,$d,$d,$d,$d,$d,$d" --server "$a"
-complained 'can have 9 addresses'
-expect 0 places --set "$id_b" "$d,$d,$d,$d,$d,$d,$d,$d,$d" --server "$a"
+# shellcheck disable=SC2046 # a list of numbers
+expect 1 places --set "$id_b" "$d$(printf ",$b/%s" $(seq 2 10))" --server "$a"
+complained 'can have at most 9 addresses'
+# shellcheck disable=SC2046 # a list of numbers
+expect 1 places --set "$id_b" "$d$(printf ",$b/%s" $(seq 2 9))" --server "$a"
+complained "$b/2: .*nothing was changed"
+expect 0 places --set "$id_b" "$d,$d" --server "$a"
 check "nothing is written" [ "$(versions "$a" "$c" "$d")" = "$before" ]
 stop b
 start b

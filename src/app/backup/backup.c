@@ -104,8 +104,7 @@ enum ary_exit ary_cmd_backup(const struct ary_config *config)
 		.is_for_writing = true,
 		.wait_ms = config->timeout_ms,
 	};
-	struct ary_buf failed = {.size = 0};
-	struct ary_backup_save backup = {.source = {.config = config, .failed = &failed}};
+	struct ary_backup_save backup = {.source = {.config = config}};
 
 	if (strcmp(options.path, "-") == 0)
 		return ary_complain(ARY_EXIT_USAGE,
@@ -122,6 +121,5 @@ enum ary_exit ary_cmd_backup(const struct ary_config *config)
 				       "nothing was saved or removed; " ARY_BACKUP_SERIES_HINT
 				       ", or use a new folder");
 	ary_backup_folder_close(&backup.folder);
-	ary_buf_release(&failed);
 	return code;
 }

@@ -79,9 +79,7 @@ static enum ary_status save_shard(struct attempt *attempt, size_t i, struct ary_
 	const struct ary_backup_shard *shard = &discovery->found.shards[i];
 	const struct ary_backup_shard *last = ary_backup_manifest_find(discovery->last, shard->id);
 	struct ary_backup_save backup = {
-		.source = {.config = discovery->config,
-			   .server = &discovery->servers[i],
-			   .failed = discovery->failed},
+		.source = {.config = discovery->config, .server = &discovery->servers[i]},
 		.store = shard->store,
 		.needs_map = true,
 		.pinned = last != NULL ? (const char *)last->file.data : NULL,
@@ -202,9 +200,7 @@ enum ary_exit ary_backup_shards_run(const struct ary_backup_source *source,
 		struct attempt attempt = {
 			.folder = folder,
 			.is_last = i + 1 == ATTEMPTS,
-			.discovery = {.config = source->config,
-				      .last = last,
-				      .failed = source->failed},
+			.discovery = {.config = source->config, .last = last},
 		};
 		struct ary_error err;
 		enum ary_status status = run(&attempt, &err);

@@ -2,10 +2,11 @@
 #include "app/backup/discovery.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "app/backup/owners.h"
 #include "app/backup/source.h"
-#include "app/client/address_list.h"
+#include "app/transfer/health.h"
 #include "base/number.h"
 
 static enum ary_status no_memory(struct ary_error *err)
@@ -35,9 +36,7 @@ static enum ary_status identify(const struct ary_backup_discovery *discovery,
 				const struct ary_endpoint *server, struct ary_backup_shard *shard,
 				struct ary_placement_map *map, struct ary_error *err)
 {
-	const struct ary_backup_source source = {.config = discovery->config,
-						 .server = server,
-						 .failed = discovery->failed};
+	const struct ary_backup_source source = {.config = discovery->config, .server = server};
 	struct ary_buf text = {.size = 0};
 	struct ary_change mark;
 	enum ary_status status = ary_backup_source_read_mark(&source, &mark, err);
@@ -67,14 +66,27 @@ static enum ary_status identify(const struct ary_backup_discovery *discovery,
 	return ARY_OK;
 }
 
+static bool set_urls(struct ary_buf *urls, const struct ary_address_set *addresses)
+{
+	char *text = ary_address_set_join(addresses);
+
+	urls->size = 0;
+	bool is_set = ary_buf_append(urls, ary_bytes_of(text)) && ary_buf_append_nul(urls);
+	free(text);
+	return is_set;
+}
+
 static bool add_route(struct ary_buf *urls, const struct ary_placement *route)
 {
-	struct ary_bytes url;
+	struct ary_address_set addresses = {.count = 0};
 
-	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
-		if (!ary_address_list_add(urls, (const char *)url.data))
-			return false;
-	return true;
+	if (urls->size > 0 &&
+	    ary_address_set_parse((const char *)urls->data, &addresses, NULL) != ARY_OK)
+		return false;
+	ary_address_set_add_route(&addresses, route);
+	bool is_set = set_urls(urls, &addresses);
+	ary_address_set_release(&addresses);
+	return is_set;
 }
 
 /* Notes a doubt if SHARD, at URL, is another store than the found shard I. */
@@ -108,12 +120,9 @@ static enum ary_status add_shard(struct ary_backup_discovery *discovery,
 	if (is_new && found->count == ARY_SURVEY_SHARDS_MAX)
 		status = ary_fail(err, ARY_TOO_LARGE, "there are more than %d shards",
 				  ARY_SURVEY_SHARDS_MAX);
-	for (size_t i = 0; is_new && status == ARY_OK && i <= server->others.count; i++) {
-		if (!ary_address_list_add(&shard.urls, server->url.base))
-			status = no_memory(err);
-		ary_endpoint_advance(server);
-	}
-	ary_address_list_skip(discovery->failed, server);
+	if (is_new && status == ARY_OK && !set_urls(&shard.urls, &server->addresses))
+		status = no_memory(err);
+	(void)ary_endpoint_select(server, NULL);
 	if (!is_new && status == ARY_OK)
 		compare(discovery, *index_out, &shard, server->url.base);
 	if (!is_new || status != ARY_OK) {
@@ -136,10 +145,8 @@ static enum ary_status open_server(const struct ary_backup_discovery *discovery,
 	const struct ary_config *config = discovery->config;
 	enum ary_status status = ary_endpoint_open(config, urls, config->timeout_ms, out, err);
 
-	for (size_t i = 0; status == ARY_OK && i <= out->others.count; i++) {
-		ary_server_url_copy_credentials(discovery->given.urls, &out->url);
-		ary_endpoint_advance(out);
-	}
+	if (status == ARY_OK)
+		ary_endpoint_inherit_credentials(out, discovery->given.urls);
 	out->store = id;
 	return status;
 }
@@ -163,8 +170,8 @@ static enum ary_status probe(struct ary_backup_discovery *discovery, const char 
 			     struct ary_error *err)
 {
 	uint64_t id = discovery->found.shards[i].id;
-	struct ary_server_list list = {.count = 0};
-	enum ary_status status = ary_server_list_parse(urls, &list, err);
+	struct ary_address_set list = {.count = 0};
+	enum ary_status status = ary_address_set_parse(urls, &list, err);
 
 	for (size_t j = 0; status != ARY_NO_MEMORY && j < list.count; j++) {
 		const char *url = list.urls[j].base;
@@ -172,29 +179,28 @@ static enum ary_status probe(struct ary_backup_discovery *discovery, const char 
 		size_t index;
 
 		if (strcmp(url, discovery->servers[i].url.base) == 0 ||
-		    ary_address_list_has(discovery->failed, url) ||
+		    ary_health_of(url).state != ARY_HEALTH_GOOD ||
 		    !is_first_try(discovery, url, id))
 			continue;
 		status = open_server(discovery, url, id, &node, err);
-		node.timeout_ms =
-			ary_min_u64(discovery->config->timeout_ms, ARY_SHARD_PROBE_MS_MAX);
+		node.timeout_ms = ary_min_u64(discovery->config->timeout_ms, 3000);
 		if (status == ARY_OK)
 			status = add_shard(discovery, &node, &index, err);
 	}
-	ary_server_list_release(&list);
+	ary_address_set_release(&list);
 	return status == ARY_NO_MEMORY ? status : ARY_OK;
 }
 
 static bool are_down(const struct ary_backup_discovery *discovery, const char *urls)
 {
-	struct ary_server_list list;
+	struct ary_address_set list;
 	bool is_down = true;
 
-	if (ary_server_list_parse(urls, &list, NULL) != ARY_OK)
+	if (ary_address_set_parse(urls, &list, NULL) != ARY_OK)
 		return false;
 	for (size_t i = 0; is_down && i < list.count; i++)
-		is_down = ary_address_list_has(&discovery->down, list.urls[i].base);
-	ary_server_list_release(&list);
+		is_down = ary_address_set_has(&discovery->down, list.urls[i].base);
+	ary_address_set_release(&list);
 	return is_down;
 }
 
@@ -218,8 +224,7 @@ static enum ary_status visit(struct ary_backup_discovery *discovery, const char 
 	if (status == ARY_NO_MEMORY)
 		return status;
 	for (size_t i = 0; id == 0 && status == ARY_IO && i < discovery->given.count; i++)
-		if (!ary_address_list_add(&discovery->down, discovery->given.urls[i].base))
-			return no_memory(err);
+		ary_address_set_add(&discovery->down, &discovery->given.urls[i]);
 	if (id != 0)
 		(void)ary_error_wrap(err, status, "shard %" PRIu64, id);
 	return ary_buf_printf(&discovery->failures, "%s%c", err->text, '\0') ? ARY_OK
@@ -296,7 +301,7 @@ enum ary_status ary_backup_discovery_run(struct ary_backup_discovery *discovery,
 {
 	const struct ary_backup_manifest *last = discovery->last;
 	const char *urls = discovery->config->server;
-	enum ary_status status = ary_server_list_parse(urls, &discovery->given, err);
+	enum ary_status status = ary_address_set_parse(urls, &discovery->given, err);
 	size_t next = 0;
 
 	if (status != ARY_OK)
@@ -331,8 +336,8 @@ void ary_backup_discovery_release(struct ary_backup_discovery *discovery)
 		ary_placement_map_free(&discovery->maps[i]);
 	}
 	ary_backup_manifest_release(&discovery->found);
-	ary_server_list_release(&discovery->given);
+	ary_address_set_release(&discovery->given);
 	ary_buf_release(&discovery->failures);
-	ary_buf_release(&discovery->down);
+	ary_address_set_release(&discovery->down);
 	ary_buf_release(&discovery->tried);
 }

@@ -10,11 +10,10 @@
 
 #include "app/backup/manifest.h"
 
-/* The caller sets the first three fields, and zeroes the others. */
+/* The caller sets the first two fields, and zeroes the others. */
 struct ary_backup_discovery {
 	const struct ary_config *config;
 	const struct ary_backup_manifest *last; /* borrowed; empty: there is none */
-	struct ary_buf *failed;			/* borrowed; as that of a source (source.h) */
 	/* Results. The shards have their IDs and `urls`. The arrays have the same order. */
 	struct ary_backup_manifest found;
 	struct ary_endpoint servers[ARY_SURVEY_SHARDS_MAX];
@@ -25,8 +24,8 @@ struct ary_backup_discovery {
 	bool is_in_doubt[ARY_SURVEY_SHARDS_MAX];
 	struct ary_error doubt; /* why, for one of those stores; `status` OK: there is none */
 	/* Private. */
-	struct ary_server_list given; /* --server, for its credentials */
-	struct ary_buf down;	      /* the addresses of --server, if none of them has replied */
+	struct ary_address_set given; /* --server, for its credentials */
+	struct ary_address_set down;  /* the addresses of --server, if none of them has replied */
 	struct ary_buf tried;	      /* the addresses that were asked, each with the shard ID */
 };
 

@@ -245,16 +245,16 @@ bool ary_backup_shard_owns_keys(const struct ary_backup_shard *shard)
 
 bool ary_backup_shard_was_at(const struct ary_backup_shard *shard, const char *urls)
 {
-	struct ary_server_list a = {.count = 0};
-	struct ary_server_list b = {.count = 0};
+	struct ary_address_set a = {.count = 0};
+	struct ary_address_set b = {.count = 0};
 	bool is_found = false;
 
-	if (ary_server_list_parse(urls, &a, NULL) == ARY_OK &&
-	    ary_server_list_parse((const char *)shard->urls.data, &b, NULL) == ARY_OK)
-		for (size_t i = 0; i < a.count * b.count && !is_found; i++)
-			is_found = strcmp(a.urls[i / b.count].base, b.urls[i % b.count].base) == 0;
-	ary_server_list_release(&a);
-	ary_server_list_release(&b);
+	if (ary_address_set_parse(urls, &a, NULL) == ARY_OK &&
+	    ary_address_set_parse((const char *)shard->urls.data, &b, NULL) == ARY_OK)
+		for (size_t i = 0; i < a.count && !is_found; i++)
+			is_found = ary_address_set_has(&b, a.urls[i].base);
+	ary_address_set_release(&a);
+	ary_address_set_release(&b);
 	return is_found;
 }
 

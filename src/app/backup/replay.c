@@ -37,13 +37,11 @@ static bool inspect_line(void *context, struct ary_bytes line)
 	return !target->has_keys;
 }
 
-const char *ary_backup_replay_refusal(const struct ary_config *config, struct ary_store *store,
-				      struct ary_buf *failed, struct ary_error *err)
+enum ary_status ary_backup_replay_check(const struct ary_config *config, struct ary_store *store,
+					struct ary_error *err)
 {
 	const struct ary_change_query query = {.after = config->merge ? ARY_CHANGE_NOW : 0};
-	const struct ary_backup_source source = {.config = config,
-						 .store = store,
-						 .failed = failed};
+	const struct ary_backup_source source = {.config = config, .store = store};
 	struct target target = {.has_keys = false};
 	enum ary_status status =
 		ary_backup_source_read(&source, &query, inspect_line, &target, err);
@@ -51,16 +49,20 @@ const char *ary_backup_replay_refusal(const struct ary_config *config, struct ar
 	ary_buf_release(&target.scratch);
 	/* A shard whose restore was interrupted has no feed, but takes the restore again. */
 	if (config->merge && (status == ARY_UNPLACED || target.has_keys))
-		return NULL;
+		return ARY_OK;
 	if (target.has_keys || status == ARY_UNPLACED)
-		return "the store has keys; restore into an empty store, or add --merge";
+		return ary_fail(err, ARY_CONFLICT,
+				"the store has keys; restore into an empty store, or add --merge");
 	if (status != ARY_OK)
-		return err->text;
+		return status;
 	if (target.mark.partial)
-		return "the token is for some keys only, and a restore needs one for all keys";
+		return ary_fail(
+			err, ARY_DENIED,
+			"the token is for some keys only, and a restore needs one for all keys");
 	if (target.mark.elsewhere && !config->merge)
-		return "the store is a shard; restore into a new store, or add --merge";
-	return NULL;
+		return ary_fail(err, ARY_CONFLICT,
+				"the store is a shard; restore into a new store, or add --merge");
+	return ARY_OK;
 }
 
 void ary_backup_replay_warn_if_cache(const struct ary_config *config)

@@ -14,11 +14,11 @@ enum ary_exit ary_backup_replay_open(const struct ary_config *config, struct ary
 				     const struct ary_backup_choice *choice,
 				     struct ary_import_slice *out, struct ary_buf *map_line);
 
-/* Returns why STORE, or CONFIG's server if STORE is NULL, must not get a backup, or would take only
- * some of its lines. The text may be that of ERR. NULL: there is no reason. FAILED is as
- * that of a source (source.h). */
-const char *ary_backup_replay_refusal(const struct ary_config *config, struct ary_store *store,
-				      struct ary_buf *failed, struct ary_error *err);
+/* Checks STORE, or CONFIG's server if STORE is NULL. Fails with CONFLICT if it must not get a backup,
+ * with DENIED if it would take only some of its lines, and like ary_backup_source_read. */
+ARY_MUST_CHECK enum ary_status ary_backup_replay_check(const struct ary_config *config,
+						       struct ary_store *store,
+						       struct ary_error *err);
 
 /* Warns if CONFIG names a server that evicts keys. */
 void ary_backup_replay_warn_if_cache(const struct ary_config *config);

@@ -11,7 +11,6 @@
 #include "app/backup/manifest.h"
 #include "app/backup/replay.h"
 #include "app/backup/restore_shards.h"
-#include "app/client/address_list.h"
 #include "app/client/local.h"
 #include "app/options/console.h"
 #include "env/input.h"
@@ -52,23 +51,11 @@ static enum ary_exit replay(const struct ary_import_source *lines, struct ary_st
 static enum ary_exit apply(const struct ary_import_source *lines, struct ary_store *store,
 			   struct ary_importer_report *report)
 {
-	struct ary_config config = *lines->config;
-	const struct ary_import_source same = {.config = &config,
-					       .slice = lines->slice,
-					       .map_line = lines->map_line};
-	struct ary_buf failed = {.size = 0};
 	struct ary_error err;
-	const char *refusal = ary_backup_replay_refusal(&config, store, &failed, &err);
-	char *urls = failed.size > 0 ? ary_address_list_reorder(config.server, &failed) : NULL;
 
-	if (urls != NULL)
-		config.server = urls;
-	enum ary_exit code =
-		refusal != NULL ? ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", refusal)
-				: replay(&same, store, report);
-	free(urls);
-	ary_buf_release(&failed);
-	return code;
+	if (ary_backup_replay_check(lines->config, store, &err) != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
+	return replay(lines, store, report);
 }
 
 static enum ary_exit restore(const struct ary_config *config, struct ary_dir *dir,

@@ -2,7 +2,6 @@
 #include "app/backup/source.h"
 
 #include "app/backup/file.h"
-#include "app/client/address_list.h"
 #include "app/commands/export.h"
 #include "log/placement_map.h"
 
@@ -18,14 +17,10 @@ static enum ary_status open_server(const struct ary_backup_source *source, struc
 				   struct ary_error *err)
 {
 	const struct ary_config *config = source->config;
-	enum ary_status status =
-		source->server != NULL
-			? ary_endpoint_copy(source->server, out, err)
-			: ary_endpoint_open(config, config->server, config->timeout_ms, out, err);
 
-	if (status == ARY_OK)
-		ary_address_list_skip(source->failed, out);
-	return status;
+	return source->server != NULL
+		       ? ary_endpoint_copy(source->server, out, err)
+		       : ary_endpoint_open(config, config->server, config->timeout_ms, out, err);
 }
 
 enum ary_status ary_backup_source_read(const struct ary_backup_source *source,
@@ -42,9 +37,7 @@ enum ary_status ary_backup_source_read(const struct ary_backup_source *source,
 	status = open_server(source, &changes.server, err);
 	if (status != ARY_OK)
 		return status;
-	const char *first = changes.server.url.base;
 	status = ary_change_stream_get(&changes, query, visit, context, err);
-	ary_address_list_note(source->failed, &changes.server, first);
 	if (status == ARY_CONFLICT)
 		status = explain_conflict(&changes.transfer);
 	ary_change_stream_close(&changes);
@@ -87,9 +80,7 @@ static enum ary_status get_remote_map(const struct ary_backup_source *source, st
 
 	if (status != ARY_OK)
 		return status;
-	const char *first = server.url.base;
 	status = ary_transfer_run(&transfer, &server, &request, err);
-	ary_address_list_note(source->failed, &server, first);
 	ary_transfer_release(&transfer);
 	ary_endpoint_close(&server);
 	return status;

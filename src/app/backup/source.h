@@ -15,8 +15,6 @@ struct ary_backup_source {
 	const struct ary_config *config;
 	struct ary_store *store;	   /* borrowed; NULL: a server */
 	const struct ary_endpoint *server; /* borrowed; NULL: the server of `config` */
-	/* The list of failed addresses (address_list.h); borrowed. Requests avoid and extend it. */
-	struct ary_buf *failed;
 };
 
 /* Calls VISIT for each line that QUERY selects. OK: the last line was a Mark. CANCELLED, without a

@@ -18,7 +18,7 @@ enum ary_backup_target_state {
 };
 
 struct ary_backup_target {
-	/* Owned; those of the argument, with the failed ones last. NULL: none names the shard. */
+	/* Owned; those of the argument. NULL: none names the shard. */
 	char *urls;
 	enum ary_backup_target_state state;
 	uint64_t store;					  /* the store ID; 0: MISSING */

@@ -2,7 +2,7 @@
 #include "app/client/cache_size.h"
 
 #include "api/admin/report.h"
-#include "app/client/transfer.h"
+#include "app/transfer/transfer.h"
 
 uint64_t ary_cache_size_get(struct ary_endpoint *server)
 {

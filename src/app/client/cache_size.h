@@ -5,7 +5,7 @@
 
 #include <stdint.h>
 
-#include "app/client/endpoint.h"
+#include "app/transfer/endpoint.h"
 
 /* Returns the --cache-bytes of SERVER. Returns 0 if SERVER is no cache, or does not tell: it may be
  * too old, or the token may not read /stats. */

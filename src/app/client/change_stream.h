@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "app/client/transfer.h"
+#include "app/transfer/transfer.h"
 #include "app/command.h"
 #include "base/bytes.h"
 #include "base/status.h"

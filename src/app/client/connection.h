@@ -7,7 +7,7 @@
 #define ARY_APP_CLIENT_CONNECTION_H
 
 #include "api/message/problem.h"
-#include "app/client/transfer.h"
+#include "app/transfer/transfer.h"
 #include "app/command.h"
 #include "change/change.h"
 

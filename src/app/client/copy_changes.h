@@ -7,7 +7,7 @@
 
 #include <stdatomic.h>
 
-#include "app/client/transfer.h"
+#include "app/transfer/transfer.h"
 
 struct ary_copy {
 	const struct ary_endpoint *from; /* the source server */

@@ -95,7 +95,7 @@ static enum ary_status write_lock(struct ary_lease *lease, enum ary_method metho
 				"needs; upgrade the server",
 				base);
 	/* Unlike other writes of a key, those of a lock succeed with 200. */
-	if (status != ARY_OK && (transfer->status != 200 || lease->server.has_failed)) {
+	if (status != ARY_OK && (transfer->status != 200 || transfer->has_node_failed)) {
 		(void)ary_transfer_note_foreign(transfer, err);
 		return status;
 	}

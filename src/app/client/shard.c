@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/client/shard.h"
 
-#include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "app/options/console.h"
+#include "app/transfer/health.h"
+#include "base/alloc.h"
 #include "base/number.h"
 #include "change/change.h"
+
+/* How long to wait for a node that a command can do without. */
+enum { PROBE_MS_MAX = 3000 };
 
 enum ary_status ary_shard_refresh(struct ary_shard_client *shard, struct ary_error *err)
 {
@@ -95,40 +100,56 @@ static enum ary_status read_first_map(struct ary_shard_client *shard, struct ary
 	struct ary_endpoint *server = &shard->server;
 	uint64_t timeout_ms = server->timeout_ms;
 
-	if (server->others.count > 0 && timeout_ms > ARY_SHARD_PROBE_MS_MAX) {
-		server->timeout_ms = ARY_SHARD_PROBE_MS_MAX;
+	if ((server->addresses.count > 1 || server->is_optional) && timeout_ms > PROBE_MS_MAX) {
+		bool has_frozen = false;
+
+		server->timeout_ms = PROBE_MS_MAX;
 		enum ary_status status = ary_shard_refresh(shard, err);
 		server->timeout_ms = timeout_ms;
-		if (!ary_shard_is_outage(status) || server->timed_out == NULL)
+		for (size_t i = 0; i < server->addresses.count; i++)
+			has_frozen |= ary_health_is_frozen(server->addresses.urls[i].base);
+		if (!ary_shard_is_outage(status) || server->is_optional || !has_frozen)
 			return status;
 	}
 	return ary_shard_refresh(shard, err);
 }
 
-/* Opens the shard at URL. STORE, unless it is 0, is the ID that the shard must have. */
-static enum ary_status open_shard(const struct ary_config *config, const char *url, uint64_t store,
-				  const struct ary_shard_client *credentials,
-				  struct ary_shard_client *out, struct ary_error *err)
+static enum ary_status open_endpoint(const struct ary_config *config,
+				     const struct ary_shard_options *options,
+				     struct ary_endpoint *out, struct ary_error *err)
+{
+	struct ary_address_set addresses = {.count = 0};
+
+	if (options->urls != NULL)
+		return ary_endpoint_open(config, options->urls, config->timeout_ms, out, err);
+	ary_address_set_add_route(&addresses, options->route);
+	char *urls = ary_address_set_join(&addresses);
+	enum ary_status status = ary_endpoint_open(config, urls, config->timeout_ms, out, err);
+
+	free(urls);
+	ary_address_set_release(&addresses);
+	return status;
+}
+
+enum ary_status ary_shard_open_with(const struct ary_config *config,
+				    const struct ary_shard_options *options,
+				    struct ary_shard_client *out, struct ary_error *err)
 {
 	struct ary_endpoint *server = &out->server;
-	enum ary_status status;
+	uint64_t store = options->route != NULL ? options->route->store : 0;
 
 	*out = (struct ary_shard_client){.map = {.count = 0}};
-	status = ary_endpoint_open(config, url, config->timeout_ms, server, err);
+	enum ary_status status = open_endpoint(config, options, server, err);
 	if (status != ARY_OK)
 		return status;
 	server->store = store;
-	for (size_t i = 0; status == ARY_OK && i <= server->others.count; i++) {
-		if (credentials != NULL)
-			ary_server_url_copy_credentials(&credentials->server.url, &server->url);
-		if (!ary_buf_printf(&out->urls, "%s%c", server->url.base, '\0'))
-			status = ary_fail(err, ARY_NO_MEMORY, "no memory for a request");
-		ary_endpoint_advance(server);
-	}
-	if (status == ARY_OK)
-		status = read_first_map(out, err);
+	server->is_optional = options->is_optional;
+	if (options->credentials != NULL)
+		ary_endpoint_inherit_credentials(server, options->credentials);
+	status = read_first_map(out, err);
 	if (status == ARY_OK)
 		identify(out);
+	server->is_optional = false;
 	/* A server of a released version does not check the ID itself. */
 	if (status == ARY_OK && store != 0 && out->id != 0 && store != out->id &&
 	    store != out->store_id)
@@ -144,109 +165,66 @@ enum ary_status ary_shard_open(const struct ary_config *config, const char *url,
 			       const struct ary_shard_client *credentials,
 			       struct ary_shard_client *out, struct ary_error *err)
 {
-	return open_shard(config, url, 0, credentials, out, err);
+	const struct ary_shard_options options = {
+		.urls = url,
+		.credentials = credentials != NULL ? &credentials->server.url : NULL,
+	};
+
+	return ary_shard_open_with(config, &options, out, err);
 }
 
-enum ary_status ary_shard_open_route(const struct ary_config *config,
-				     const struct ary_placement *route,
-				     const struct ary_shard_client *credentials,
-				     struct ary_shard_client *out, struct ary_error *err)
-{
-	char list[ARY_PLACEMENT_URLS_MAX * (ARY_PLACEMENT_URL_BYTES_MAX + 1)] = "";
-	struct ary_bytes url;
-	size_t size = 0;
-
-	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
-		size += (size_t)snprintf(list + size, sizeof(list) - size, "%s%s", i > 0 ? "," : "",
-					 (const char *)url.data);
-	return open_shard(config, list, route->store, credentials, out, err);
-}
-
-/* Checks that the current address of SHARD leads to the same store as KNOWN. */
-static enum ary_status check_url(const struct ary_shard_client *shard, const char *known,
+/* Checks that URL, an address of SHARD, leads to the same store as the current address. */
+static enum ary_status check_url(const struct ary_shard_client *shard,
+				 const struct ary_server_url *url, bool must_reply,
 				 struct ary_error *err)
 {
-	const char *base = shard->server.url.base;
-	struct ary_config config = *shard->server.config;
+	const struct ary_shard_options options = {.urls = url->base,
+						  .credentials = url,
+						  .is_optional = !must_reply};
 	struct ary_shard_client other;
+	enum ary_status status = ary_shard_open_with(shard->server.config, &options, &other, err);
 
-	if (base == shard->server.timed_out) {
-		(void)ary_fail(err, ARY_IO, "%.100s: the request timed out", base);
-		err->os_errno = ETIMEDOUT;
-		return ARY_IO;
+	if (ary_shard_is_outage(status) && !must_reply) {
+		ary_warn("%s; this address was not checked", err->text);
+		return ARY_OK;
 	}
-	config.timeout_ms = ary_min_u64(config.timeout_ms, ARY_SHARD_PROBE_MS_MAX);
-	enum ary_status status = ary_shard_open(&config, base, shard, &other, err);
 	if (status != ARY_OK)
 		return status;
 	if (other.store_id != shard->store_id)
 		status = ary_fail(err, ARY_CONFLICT,
 				  "%s and %s are different stores; name the nodes of one shard",
-				  known, base);
+				  shard->server.url.base, url->base);
 	ary_shard_close(&other);
 	return status;
 }
 
-/* Sends no more requests to the current address of SHARD, and makes it the last of a route. */
-static void avoid_url(struct ary_shard_client *shard)
+enum ary_status ary_shard_check_urls(struct ary_shard_client *shard, bool all_must_reply,
+				     struct ary_error *err)
 {
-	const char *base = shard->server.url.base;
-	size_t size = strlen(base) + 1;
-	char *url = (char *)shard->urls.data;
-	char *last = url + shard->urls.size - size;
+	struct ary_address_set *addresses = &shard->server.addresses;
+	size_t known = ary_address_set_find(addresses, shard->server.url.base);
+	enum ary_status status = ARY_OK;
 
-	while (strcmp(url, base) != 0)
-		url += strlen(url) + 1;
-	memmove(url, url + size, (size_t)(last - url));
-	memcpy(last, base, size);
-	ary_endpoint_drop(&shard->server);
-}
-
-enum ary_status ary_shard_check_urls(struct ary_shard_client *shard, struct ary_error *err)
-{
-	struct ary_endpoint *server = &shard->server;
-	const char *known = server->url.base;
-
-	if (server->others.count >= ARY_PLACEMENT_URLS_MAX)
+	if (addresses->count > ARY_PLACEMENT_URLS_MAX)
 		return ary_fail(err, ARY_INVALID, "a shard can have at most %d addresses",
 				ARY_PLACEMENT_URLS_MAX);
-	ary_endpoint_advance(server);
-	while (server->url.base != known) {
-		enum ary_status status = check_url(shard, known, err);
-
-		if (ary_shard_is_outage(status))
-			ary_warn("%s; this address was not checked", err->text);
-		else if (status != ARY_OK)
-			return status;
-		if (status != ARY_OK && err->os_errno == ETIMEDOUT)
-			avoid_url(shard);
-		else
-			ary_endpoint_advance(server);
-	}
-	return ARY_OK;
-}
-
-static bool has_url(const struct ary_shard_client *shard, struct ary_bytes url)
-{
-	for (struct ary_bytes rest = ary_buf_view(&shard->urls); rest.size > 0;)
-		if (ary_bytes_equal(url, ary_bytes_cut(rest, '\0', &rest)))
-			return true;
-	return false;
+	for (size_t i = 0; status == ARY_OK && i < addresses->count; i++)
+		if (i != known)
+			status = check_url(shard, &addresses->urls[i], all_must_reply, err);
+	/* An older server uses only the first address of a route. */
+	for (size_t i = addresses->count; i-- > 0;)
+		if (ary_health_is_frozen(addresses->urls[i].base))
+			ary_address_set_demote(addresses, i);
+	return status;
 }
 
 static void add_urls(struct ary_shard_client *shard, const struct ary_placement *route)
 {
 	struct ary_bytes url;
-	size_t count = 0;
 
-	for (size_t i = 0; i < shard->urls.size; i++)
-		count += shard->urls.data[i] == '\0';
 	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
-		if (count < ARY_PLACEMENT_URLS_MAX && !has_url(shard, url) &&
-		    ary_buf_append(&shard->urls, (struct ary_bytes){url.data, url.size + 1})) {
+		if (shard->server.addresses.count < ARY_PLACEMENT_URLS_MAX)
 			ary_endpoint_add(&shard->server, (const char *)url.data);
-			count++;
-		}
 }
 
 void ary_shard_learn_urls(struct ary_shard_client *shard, const struct ary_placement_map *map)
@@ -262,7 +240,7 @@ bool ary_shard_shares_url(const struct ary_shard_client *shard, const struct ary
 	struct ary_bytes url;
 
 	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
-		if (has_url(shard, url))
+		if (ary_address_set_has(&shard->server.addresses, (const char *)url.data))
 			return true;
 	return false;
 }
@@ -284,10 +262,7 @@ bool ary_shard_is_same(const struct ary_shard_client *a, const struct ary_shard_
 
 struct ary_placement ary_shard_route(const struct ary_shard_client *shard)
 {
-	struct ary_placement route = {.state = ARY_PLACEMENT_AWAY, .store = shard->id};
-
-	route.at = ary_bytes_cut(ary_buf_view(&shard->urls), '\0', &route.also);
-	return route;
+	return ary_address_set_route(&shard->server.addresses, shard->id);
 }
 
 enum ary_status ary_shard_step(struct ary_shard_client *shard, const struct ary_placement *step,
@@ -334,5 +309,4 @@ void ary_shard_close(struct ary_shard_client *shard)
 	ary_endpoint_close(&shard->server);
 	ary_placement_map_free(&shard->map);
 	ary_buf_release(&shard->text);
-	ary_buf_release(&shard->urls);
 }

@@ -4,12 +4,9 @@
 #ifndef ARY_APP_CLIENT_SHARD_H
 #define ARY_APP_CLIENT_SHARD_H
 
-#include "app/client/transfer.h"
+#include "app/transfer/transfer.h"
 #include "base/hash.h"
 #include "log/placement_map.h"
-
-/* How long to wait for a node that a command can do without. */
-enum { ARY_SHARD_PROBE_MS_MAX = 3000 };
 
 /* A connection to a shard. The caller allocates this, and does not move it. */
 struct ary_shard_client {
@@ -22,8 +19,6 @@ struct ary_shard_client {
 	uint64_t store_id; /* differs from `id` after a restore; 0: unknown */
 	/* Whether the server checks Aryavarth-Store, and knows routes with several addresses. */
 	bool knows_ids;
-	/* The addresses with which the shard was opened, in their order, each followed by a NUL. */
-	struct ary_buf urls;
 	bool is_cluster;
 	/* A fingerprint of the shard's access tokens, or "none" if it has no tokens. Empty if our
 	 * own token is not an admin's, or if the server is too old to report a fingerprint. Such an
@@ -39,13 +34,39 @@ ARY_MUST_CHECK enum ary_status ary_shard_open(const struct ary_config *config, c
 					      const struct ary_shard_client *credentials,
 					      struct ary_shard_client *out, struct ary_error *err);
 
-/* As ary_shard_open, for the other shard that ROUTE names. If ROUTE has a shard ID, another store
- * at its addresses is refused. */
-ARY_MUST_CHECK enum ary_status ary_shard_open_route(const struct ary_config *config,
-						    const struct ary_placement *route,
-						    const struct ary_shard_client *credentials,
-						    struct ary_shard_client *out,
-						    struct ary_error *err);
+struct ary_shard_options {
+	const char *urls; /* NULL: those of `route` */
+	/* If this has a shard ID, another store at its addresses is refused. */
+	const struct ary_placement *route;
+	const struct ary_server_url *credentials; /* may be NULL */
+	/* A probe: the command can do without this shard, and so waits only a short time. */
+	bool is_optional;
+};
+
+/* As ary_shard_open, with OPTIONS. */
+ARY_MUST_CHECK enum ary_status ary_shard_open_with(const struct ary_config *config,
+						   const struct ary_shard_options *options,
+						   struct ary_shard_client *out,
+						   struct ary_error *err);
+
+/* As ary_shard_open, for the other shard that ROUTE names. */
+static inline enum ary_status ary_shard_open_route(const struct ary_config *config,
+						   const struct ary_placement *route,
+						   const struct ary_shard_client *credentials,
+						   struct ary_shard_client *out,
+						   struct ary_error *err)
+{
+	const struct ary_shard_options options = {.route = route,
+						  .credentials = &credentials->server.url};
+
+	return ary_shard_open_with(config, &options, out, err);
+}
+
+/* Returns the first address of SHARD, by which messages name it; borrowed from SHARD. */
+static inline const char *ary_shard_name(const struct ary_shard_client *shard)
+{
+	return shard->server.addresses.urls[0].base;
+}
 
 /* Reads the placement map of SHARD again. Placements from its old map are invalid afterwards. Fails
  * like ary_transfer_run, and then keeps the old map. */
@@ -59,12 +80,11 @@ static inline bool ary_shard_is_outage(enum ary_status status)
 	       status == ARY_NOT_LEADER || status == ARY_SHUTDOWN;
 }
 
-/* Checks that the addresses of SHARD fit into a route, and that each leads to the same store. Only
- * warns of an address that is down. One that times out gets no more requests, and becomes the last
- * of `urls`. Fails with INVALID if they do not fit, with CONFLICT if two stores reply, and like
- * ary_transfer_run. After a failure, only close SHARD. */
+/* Checks that the addresses of SHARD fit into a route, and that each leads to the same store. Unless
+ * ALL_MUST_REPLY, only warns of an address that is down. One that is frozen becomes the last. Fails
+ * with INVALID if they do not fit, with CONFLICT if two stores reply, and like ary_transfer_run. */
 ARY_MUST_CHECK enum ary_status ary_shard_check_urls(struct ary_shard_client *shard,
-						    struct ary_error *err);
+						    bool all_must_reply, struct ary_error *err);
 
 /* Adds to SHARD the addresses that the routes of MAP have for its ID, as far as they fit into a
  * route. A single node that has moved to another address does not get its old one. */

@@ -7,7 +7,7 @@
 #include "api/admin/report.h"
 #include "app/client/local.h"
 #include "app/client/remote.h"
-#include "app/client/transfer.h"
+#include "app/transfer/transfer.h"
 #include "app/command.h"
 #include "app/options/console.h"
 #include "store/salvage/verify.h"

@@ -7,7 +7,7 @@
 #include "api/admin/report.h"
 #include "api/message/uri.h"
 #include "app/client/local.h"
-#include "app/client/transfer.h"
+#include "app/transfer/transfer.h"
 #include "app/command.h"
 #include "app/options/console.h"
 #include "cluster/repair/force_new_cluster.h"

@@ -5,7 +5,7 @@
 #ifndef ARY_APP_COMMANDS_IMPORT_H
 #define ARY_APP_COMMANDS_IMPORT_H
 
-#include "app/client/endpoint.h"
+#include "app/transfer/endpoint.h"
 #include "app/command.h"
 #include "app/commands/import_source.h"
 #include "app/options/config.h"

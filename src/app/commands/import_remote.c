@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "app/client/transfer.h"
+#include "app/transfer/transfer.h"
 #include "app/options/console.h"
 #include "env/thread.h"
 #include "index/index.h"

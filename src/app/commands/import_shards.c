@@ -229,7 +229,7 @@ static void print_outcomes(const struct importing *importing)
 
 	for (size_t i = 0; i <= survey->count; i++) {
 		const struct outcome *outcome = &importing->outcomes[i];
-		const char *name = i < survey->count ? ary_spread_name(survey->shards[i])
+		const char *name = i < survey->count ? ary_shard_name(survey->shards[i])
 						     : "unknown";
 
 		if (outcome->has_failed)

@@ -98,7 +98,7 @@ static enum ary_status send_request(struct lock *lock,
 /* Whether the last request may succeed later: the node has failed, or a rate limit was exceeded. */
 static bool is_temporary(const struct lock *lock)
 {
-	return lock->lease.server.has_failed || lock->lease.transfer.status == 429;
+	return lock->lease.transfer.has_node_failed || lock->lease.transfer.status == 429;
 }
 
 /* ---- Acquiring ---- */
@@ -261,7 +261,7 @@ static enum ary_exit run(struct lock *lock, const char *name)
 
 	/* Between a renewal's time and the deadline, each address must get its turn. */
 	lock->request_ms = lock->ttl_ms / 100 * (DEADLINE_PERCENT - RENEW_PERCENT) /
-			   (1 + lock->lease.server.others.count);
+			   lock->lease.server.addresses.count;
 	lock->request_ms = ary_min_u64(1 + lock->request_ms, REQUEST_MS_MAX);
 	lock->lease.server.timeout_ms = lock->request_ms;
 	status = acquire(lock);

@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "api/message/uri.h"
 #include "app/client/shard.h"
@@ -178,13 +177,14 @@ static void print_shards(const struct ary_survey *survey)
 {
 	putchar('\n');
 	for (size_t i = 0; i < survey->count; i++) {
-		struct ary_draft_addresses list = {.count = 0};
+		struct ary_address_set addresses = {.count = 0};
 
-		ary_draft_collect_addresses(survey, i, &list);
-		printf("shard %" PRIu64, survey->shards[i]->id);
-		for (size_t at = 0; at < list.size; at += strlen(list.text + at) + 1)
-			printf("%s%s", at == 0 ? " is at " : ",", list.text + at);
-		putchar('\n');
+		ary_draft_collect_addresses(survey, i, &addresses);
+		char *urls = ary_address_set_join(&addresses);
+		printf("shard %" PRIu64 "%s%s\n", survey->shards[i]->id,
+		       addresses.count > 0 ? " is at " : "", urls);
+		free(urls);
+		ary_address_set_release(&addresses);
 	}
 }
 
@@ -223,32 +223,22 @@ static enum ary_exit show(const struct ary_config *config)
 
 /* ---- --repair, --set and --replace ---- */
 
-/* Checks that the store at URL is the one that --set names, or can be a successor for --replace.
- * It must be the store that ALL, a client with all the addresses, has reached. */
-static enum ary_status check_address(const struct ary_shard_client *all, const char *url,
-				     struct ary_error *err)
+/* Checks that SHARD is the one that --set names, or can be a successor for --replace. All its
+ * addresses must reply. */
+static enum ary_status check_shard(struct ary_shard_client *shard, struct ary_error *err)
 {
-	const struct ary_config *config = all->server.config;
-	struct ary_shard_client shard;
-	enum ary_status status = ary_shard_open(config, url, all, &shard, err);
+	uint64_t id = shard->server.config->set_shard;
+	const char *url = shard->server.url.base;
 
-	if (status != ARY_OK)
-		return status;
-	if (config->set_shard != 0 && shard.id != config->set_shard &&
-	    shard.store_id != config->set_shard)
-		status = ary_fail(err, ARY_CONFLICT, "%s is shard %" PRIu64 ", not %" PRIu64, url,
-				  shard.id, config->set_shard);
-	else if (shard.store_id != all->store_id)
-		status = ary_fail(err, ARY_CONFLICT, "%s and %s are different stores",
-				  all->server.url.base, url);
-	else if (shard.map.count == 0)
-		status = ary_fail(err, ARY_CONFLICT,
-				  "%s has no placement map; restore the shard's backup first", url);
-	ary_shard_close(&shard);
-	return status;
+	if (id != 0 && shard->id != id && shard->store_id != id)
+		return ary_fail(err, ARY_CONFLICT, "%s is shard %" PRIu64 ", not %" PRIu64, url,
+				shard->id, id);
+	if (shard->map.count == 0)
+		return ary_fail(err, ARY_CONFLICT,
+				"%s has no placement map; restore the shard's backup first", url);
+	return ary_shard_check_urls(shard, true, err);
 }
 
-/* Checks each of the addresses URLS, which must all reply. */
 static enum ary_status check_addresses(const struct ary_config *config, const char *urls,
 				       struct ary_error *err)
 {
@@ -261,9 +251,7 @@ static enum ary_status check_addresses(const struct ary_config *config, const ch
 	ary_shard_close(&server);
 	if (status != ARY_OK)
 		return status;
-	for (struct ary_bytes rest = ary_buf_view(&all.urls); status == ARY_OK && rest.size > 0;)
-		status = check_address(&all, (const char *)ary_bytes_cut(rest, '\0', &rest).data,
-				       err);
+	status = check_shard(&all, err);
 	ary_shard_close(&all);
 	return status;
 }
@@ -291,11 +279,11 @@ enum ary_exit ary_cmd_placement(const struct ary_config *config)
 	if (!needs_urls && !config->repair)
 		return show(config);
 	if (needs_urls) {
-		struct ary_server_list list;
+		struct ary_address_set list;
 
-		if (ary_server_list_parse(urls, &list, &err) != ARY_OK)
+		if (ary_address_set_parse(urls, &list, &err) != ARY_OK)
 			return ary_complain(ARY_EXIT_USAGE, "%s", err.text);
-		ary_server_list_release(&list);
+		ary_address_set_release(&list);
 		if (check_addresses(config, urls, &err) != ARY_OK)
 			return ary_complain(ARY_EXIT_MISS, "%s; nothing was changed", err.text);
 		ary_repair_add(&repair, urls, config->replace_shard);

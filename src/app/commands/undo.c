@@ -150,7 +150,7 @@ static enum ary_status check_unmoved(struct ary_shard_client *shard, struct ary_
 	if (status == ARY_OK && !ary_bytes_equal(ary_buf_view(&before), ary_buf_view(&shard->text)))
 		status = ary_fail(err, ARY_MOVING,
 				  "%.100s: keys may have moved meanwhile; run the command again",
-				  ary_spread_name(shard));
+				  ary_shard_name(shard));
 	ary_buf_release(&before);
 	return status;
 }
@@ -180,7 +180,7 @@ static enum ary_status read_shard(struct sharded *sharded, struct ary_shard_clie
 		*err = sharded->undo.err;
 	if (status == ARY_OK && changes.mark.partial)
 		ary_warn("%.100s: the token may write only some of the keys",
-			 ary_spread_name(shard));
+			 ary_shard_name(shard));
 	ary_change_stream_close(&changes);
 	return status == ARY_OK ? check_unmoved(shard, err) : status;
 }
@@ -214,11 +214,11 @@ static bool run_shard(struct sharded *sharded, struct ary_shard_client *shard)
 	if (status != ARY_OK && ary_console_good())
 		ary_warn("%s", report.error.text);
 	if (status != ARY_OK && !is_dry)
-		printf("shard %s failed\n", ary_spread_name(shard));
+		printf("shard %s failed\n", ary_shard_name(shard));
 	if (status != ARY_OK || is_dry)
 		return status == ARY_OK;
 	printf("shard %s sets %" PRIu64 " removes %" PRIu64 " conflicts %" PRIu64 "\n",
-	       ary_spread_name(shard), report.sets, report.removes, report.conflicts);
+	       ary_shard_name(shard), report.sets, report.removes, report.conflicts);
 	sharded->sum.sets += report.sets;
 	sharded->sum.removes += report.removes;
 	sharded->sum.conflicts += report.conflicts;

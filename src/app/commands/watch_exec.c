@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "app/client/endpoint.h"
+#include "app/transfer/endpoint.h"
 #include "base/base64.h"
 #include "env/process.h"
 

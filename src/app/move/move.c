@@ -2,8 +2,8 @@
 /* The command move: decides from the placement maps what is left to do, and does it. After a node
  * of a cluster has failed, it reads the maps again, as a second run of the command would. */
 #include <stdio.h>
+#include <stdlib.h>
 
-#include "app/client/address_list.h"
 #include "app/move/move_check.h"
 #include "app/move/move_private.h"
 #include "app/options/console.h"
@@ -48,8 +48,8 @@ static bool repair_routes(const struct ary_move *move)
 	if (move->config->to != NULL)
 		ary_repair_add(&repair, move->config->to, 0);
 	/* The repair removes the old copy then. */
-	if (move->source == NULL && move->source_urls.size > 0)
-		ary_repair_add(&repair, (const char *)move->source_urls.data, 0);
+	if (move->source == NULL && move->source_urls != NULL)
+		ary_repair_add(&repair, move->source_urls, 0);
 	return ary_repair_run(&repair, move->config->running_server);
 }
 
@@ -125,11 +125,8 @@ static enum ary_status migrate(struct ary_move *move)
 		status = ary_move_begin(move);
 	if (status != ARY_OK)
 		return status;
-	move->source_urls.size = 0;
-	for (struct ary_bytes rest = ary_buf_view(&move->source->urls); rest.size > 0;)
-		if (!ary_address_list_add(&move->source_urls,
-					  (const char *)ary_bytes_cut(rest, '\0', &rest).data))
-			return ary_fail(&move->err, ARY_NO_MEMORY, "no memory for the addresses");
+	free(move->source_urls);
+	move->source_urls = ary_address_set_join(&move->source->server.addresses);
 	if (++move->copies < COPIES_MAX)
 		move->retry_until_ms = 0;
 	else
@@ -189,7 +186,7 @@ static enum ary_status transfer(struct ary_move *move)
 
 static void report(const struct ary_move *move)
 {
-	const char *base = (const char *)move->target.urls.data;
+	const char *base = ary_shard_name(&move->target);
 
 	ary_move_show_prefix(move);
 	if (move->source == NULL && move->copies == 0) {
@@ -237,7 +234,7 @@ static bool drop_old_copies(struct ary_move *move)
 		if (status == ARY_OK)
 			continue;
 		ary_warn("%s; to remove the old copy, run the command again with --server %s",
-			 move->err.text, (const char *)shard->urls.data);
+			 move->err.text, ary_shard_name(shard));
 		/* The other shards are not known to have a copy. */
 		are_gone = are_gone && number == 0;
 	}
@@ -256,7 +253,7 @@ static enum ary_exit finish(struct ary_move *move)
 		if (!ary_shard_is_same(move->path[i], &move->target) &&
 		    ary_ownership_is_idle(move->path[i]))
 			printf("%s can be switched off, once no client uses it: it owns no keys\n",
-			       (const char *)move->path[i]->urls.data);
+			       ary_shard_name(move->path[i]));
 	return ARY_EXIT_OK;
 }
 
@@ -280,7 +277,7 @@ static enum ary_status open_named(struct ary_move *move, const char *urls,
 	if (status != ARY_OK)
 		return status;
 	move->has_cluster |= out->is_cluster;
-	status = ary_shard_check_urls(out, &move->err);
+	status = ary_shard_check_urls(out, false, &move->err);
 	if (status != ARY_OK)
 		ary_shard_close(out);
 	return status;
@@ -331,7 +328,7 @@ enum ary_exit ary_cmd_move(const struct ary_config *config)
 	else
 		code = move_prefix(&move);
 	ary_move_release_path(&move);
-	ary_buf_release(&move.source_urls);
+	free(move.source_urls);
 	ary_shard_close(&move.server);
 	return code;
 }

@@ -224,7 +224,7 @@ static enum ary_status compare_caller(struct ary_shard_client *source,
 					   target->server.timeout_ms, &server, err);
 	if (status != ARY_OK)
 		return status;
-	ary_server_url_copy_credentials(&source->server.url, &server.url);
+	ary_endpoint_inherit_credentials(&server, &source->server.url);
 	server.store = target->id;
 	status = ary_transfer_run(&transfer, &server, &request, err);
 	*is_same_out = status == ARY_OK && ary_bytes_equal(ary_buf_view(&transfer.body),

@@ -37,9 +37,9 @@ struct ary_move {
 	bool is_raced;	  /* a late step, a repair or a rollback may have changed a map */
 	/* The target's routes lead to the source's store ID, but at another address. */
 	bool may_have_twin;
-	/* The addresses of the last copy's source (app/client/address_list.h). After a lost reply
+	/* The addresses of the last copy's source, as text; owned, or NULL. After a lost reply
 	 * to the takeover, the path may end at the target without it. */
-	struct ary_buf source_urls;
+	char *source_urls;
 	unsigned copies;	 /* how often the copy has begun */
 	uint64_t retry_until_ms; /* 0: nothing has failed since the last progress */
 	struct ary_error err;

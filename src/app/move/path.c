@@ -171,17 +171,19 @@ static bool begins_at(const struct ary_placement *route, const struct ary_shard_
 enum ary_status ary_move_check_owner(struct ary_move *move, bool is_announced)
 {
 	const struct ary_placement *route = ary_shard_lookup(&move->target, move->prefix);
-	struct ary_config config = *move->config;
+	struct ary_shard_options probe = {.credentials = &move->server.server.url,
+					  .is_optional = true};
 	struct ary_shard_client hops[ARY_MOVE_PATH_MAX];
 	enum ary_status status = ARY_OK;
 	size_t count = 0;
 	struct ary_error err;
 
-	config.timeout_ms = ary_min_u64(config.timeout_ms, ARY_SHARD_PROBE_MS_MAX);
 	move->may_have_twin = false;
 	while (count < ARY_MOVE_PATH_MAX && route != NULL && route->at.size > 0 &&
-	       !begins_at(route, move->source) && !begins_at(route, &move->target) &&
-	       ary_shard_open_route(&config, route, &move->server, &hops[count], &err) == ARY_OK) {
+	       !begins_at(route, move->source) && !begins_at(route, &move->target)) {
+		probe.route = route;
+		if (ary_shard_open_with(move->config, &probe, &hops[count], &err) != ARY_OK)
+			break;
 		const struct ary_shard_client *shard = &hops[count++];
 
 		route = ary_shard_lookup(shard, move->prefix);

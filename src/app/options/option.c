@@ -7,7 +7,7 @@
 
 #include "api/auth/cors.h"
 #include "api/message/host.h"
-#include "app/options/server_url.h"
+#include "app/options/address_set.h"
 #include "base/bytes.h"
 #include "base/number.h"
 #include "log/record.h"
@@ -163,11 +163,11 @@ static bool read_revision(const char *text, uint64_t *out)
 
 static bool are_server_urls(const char *text)
 {
-	struct ary_server_list list;
+	struct ary_address_set list;
 
-	if (ary_server_list_parse(text, &list, NULL) != ARY_OK)
+	if (ary_address_set_parse(text, &list, NULL) != ARY_OK)
 		return false;
-	ary_server_list_release(&list);
+	ary_address_set_release(&list);
 	return true;
 }
 

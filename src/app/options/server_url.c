@@ -4,7 +4,6 @@
 #include <curl/curl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "api/message/uri.h"
 #include "base/alloc.h"
@@ -156,62 +155,6 @@ void ary_server_url_default_token(struct ary_server_url *url, const char *token)
 	free(url->password);
 	url->password = ary_strdup(token);
 	url->has_default_token = true;
-}
-
-/* Returns the comma that ends the first address in TEXT, or NULL if TEXT is one address. IS_PLAIN:
- * every comma divides. */
-static char *find_divider(char *text, bool is_plain)
-{
-	char *comma = strchr(text, ',');
-
-	while (comma != NULL && !is_plain && strncasecmp(comma, ",http://", 8) != 0 &&
-	       strncasecmp(comma, ",https://", 9) != 0)
-		comma = strchr(comma + 1, ',');
-	return comma;
-}
-
-static void share_credentials(struct ary_server_list *list)
-{
-	size_t first = 0;
-
-	while (first < list->count && list->urls[first].password == NULL)
-		first++;
-	for (size_t i = 0; first < list->count && i < list->count; i++)
-		ary_server_url_copy_credentials(&list->urls[first], &list->urls[i]);
-}
-
-enum ary_status ary_server_list_parse(const char *text, struct ary_server_list *out,
-				      struct ary_error *err)
-{
-	bool is_plain = strpbrk(text, "@/") == NULL;
-	char *copy = ary_strdup(text);
-	struct ary_server_list list = {.count = 0};
-	enum ary_status status = ARY_OK;
-	size_t count = 1;
-
-	for (char *at = copy; (at = find_divider(at, is_plain)) != NULL; count++)
-		*at++ = '\0';
-	list.urls = ary_alloc(count * sizeof(*list.urls));
-	for (const char *at = copy; status == ARY_OK && list.count < count; at += strlen(at) + 1) {
-		status = ary_server_url_parse(at, &list.urls[list.count], err);
-		list.count += status == ARY_OK;
-	}
-	free(copy);
-	if (status != ARY_OK) {
-		ary_server_list_release(&list);
-		return status;
-	}
-	share_credentials(&list);
-	*out = list;
-	return ARY_OK;
-}
-
-void ary_server_list_release(struct ary_server_list *list)
-{
-	for (size_t i = 0; i < list->count; i++)
-		ary_server_url_release(&list->urls[i]);
-	free(list->urls);
-	*list = (struct ary_server_list){.count = 0};
 }
 
 enum ary_status ary_server_url_key_path(struct ary_bytes key, struct ary_buf *out,

@@ -4,9 +4,6 @@
  * password, or a login for a proxy. HOST:PORT is short for http://HOST:PORT, and PORT for
  * http://127.0.0.1:PORT.
  *
- * A list of addresses is divided by commas. A password or a path may have commas too. So a comma
- * divides only before http:// or https://, or if the whole text has neither `@` nor `/`.
- *
  * Threads: any. */
 #ifndef ARY_APP_OPTIONS_SERVER_URL_H
 #define ARY_APP_OPTIONS_SERVER_URL_H
@@ -23,12 +20,6 @@ struct ary_server_url {
 	bool has_default_token;
 };
 
-/* The addresses of one store, such as those of the nodes of a cluster. */
-struct ary_server_list {
-	struct ary_server_url *urls; /* owned */
-	size_t count;
-};
-
 /* Parses TEXT. Release OUT only after OK. Fails with NO_MEMORY, or with INVALID if TEXT is not a
  * server address. ERR says why, but does not quote TEXT, which may contain a password. */
 ARY_MUST_CHECK enum ary_status ary_server_url_parse(const char *text, struct ary_server_url *out,
@@ -41,13 +32,6 @@ void ary_server_url_copy_credentials(const struct ary_server_url *from, struct a
 
 /* Makes a copy of TOKEN (may be NULL) the password of URL, unless URL has a password. */
 void ary_server_url_default_token(struct ary_server_url *url, const char *token);
-
-/* Parses TEXT, one address or several. An address without credentials gets those of the first
- * address that has a password. Release OUT only after OK. Fails like ary_server_url_parse. */
-ARY_MUST_CHECK enum ary_status ary_server_list_parse(const char *text, struct ary_server_list *out,
-						     struct ary_error *err);
-
-void ary_server_list_release(struct ary_server_list *list);
 
 /* Sets OUT to the request path of KEY, relative to the base URL, percent-encoded and
  * NUL-terminated. Fails with NO_MEMORY. */

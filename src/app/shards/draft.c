@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/shards/draft.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
@@ -15,26 +14,17 @@ bool ary_draft_is_same_route(const struct ary_placement *a, const struct ary_pla
 
 /* ---- Addresses ---- */
 
-static void add_address(struct ary_draft_addresses *list, struct ary_bytes url)
+/* Adds URL to LIST, as far as it fits into a route. */
+static void add_address(struct ary_address_set *list, const char *url)
 {
-	struct ary_bytes rest = {(const uint8_t *)list->text, list->size};
-
-	while (rest.size > 0)
-		if (ary_bytes_equal(url, ary_bytes_cut(rest, '\0', &rest)))
-			return;
-	if (list->count == ARY_PLACEMENT_URLS_MAX || url.size > ARY_PLACEMENT_URL_BYTES_MAX)
-		return;
-	memcpy(list->text + list->size, url.data, url.size);
-	list->size += url.size;
-	list->text[list->size++] = '\0';
-	list->count++;
+	if (list->count < ARY_PLACEMENT_URLS_MAX && strlen(url) <= ARY_PLACEMENT_URL_BYTES_MAX)
+		ary_address_set_add_base(list, url);
 }
 
-/* Adds URLS, each of which is followed by a NUL. */
-static void add_list(struct ary_draft_addresses *list, struct ary_bytes urls)
+static void add_list(struct ary_address_set *list, const struct ary_address_set *more)
 {
-	while (urls.size > 0)
-		add_address(list, ary_bytes_cut(urls, '\0', &urls));
+	for (size_t i = 0; i < more->count; i++)
+		add_address(list, more->urls[i].base);
 }
 
 enum {
@@ -45,7 +35,7 @@ enum {
 
 /* Adds the addresses that MAP has for shard number I, if their replies are among REPLIES. */
 static void add_routes(const struct ary_survey *survey, const struct ary_placement_map *map,
-		       size_t i, unsigned replies, struct ary_draft_addresses *list)
+		       size_t i, unsigned replies, struct ary_address_set *list)
 {
 	for (size_t j = 0; j < map->count; j++) {
 		const struct ary_placement *route = &map->all[j];
@@ -55,12 +45,12 @@ static void add_routes(const struct ary_survey *survey, const struct ary_placeme
 			continue;
 		for (size_t k = 0; (url = ary_placement_url(route, k)).size > 0; k++)
 			if ((replies & 1U << ary_survey_reply_at(survey, route, url)) != 0)
-				add_address(list, url);
+				add_address(list, (const char *)url.data);
 	}
 }
 
 void ary_draft_collect_addresses(const struct ary_survey *survey, size_t i,
-				 struct ary_draft_addresses *out)
+				 struct ary_address_set *out)
 {
 	/* An address that answers comes first, because older servers use only the first. */
 	for (size_t j = 0; j < survey->count; j++)
@@ -71,12 +61,12 @@ void ary_draft_collect_addresses(const struct ary_survey *survey, size_t i,
 		add_routes(survey, &survey->notes[j].backup, i, ANSWERING, out);
 	/* --server comes last: an address such as 127.0.0.1 may work only for this command. */
 	if (out->count == 0)
-		add_list(out, ary_buf_view(&survey->shards[i]->urls));
+		add_list(out, &survey->shards[i]->server.addresses);
 }
 
 static bool is_readdressed(const struct ary_draft_request *request, size_t i)
 {
-	return !request->keeps_addresses && request->owners->survey->notes[i].given.size > 0;
+	return !request->keeps_addresses && request->owners->survey->notes[i].given.count > 0;
 }
 
 /* Returns the route to shard number I. The addresses that the drafted shard has for it stay first,
@@ -85,19 +75,16 @@ static struct ary_placement route_to(const struct ary_draft_request *request,
 				     struct ary_draft *draft, size_t i)
 {
 	const struct ary_survey *survey = request->owners->survey;
-	struct ary_draft_addresses *list = &draft->addresses[i];
-	struct ary_placement route = {.state = ARY_PLACEMENT_AWAY, .store = survey->shards[i]->id};
+	struct ary_address_set *list = &draft->addresses[i];
 
 	if (list->count == 0) {
 		if (!is_readdressed(request, i))
 			add_routes(survey, &survey->shards[request->shard]->map, i, ANY, list);
-		add_list(list, ary_buf_view(&survey->notes[i].given));
+		add_list(list, &survey->notes[i].given);
 		if (!is_readdressed(request, i))
 			ary_draft_collect_addresses(survey, i, list);
 	}
-	route.at = ary_bytes_cut((struct ary_bytes){(const uint8_t *)list->text, list->size}, '\0',
-				 &route.also);
-	return route;
+	return ary_address_set_route(list, survey->shards[i]->id);
 }
 
 /* ---- Entries ---- */
@@ -116,8 +103,8 @@ static size_t choose_shard(const struct ary_draft_request *request,
 	 * that owns nothing is in no route, so it has missed the repairs since it was emptied. */
 	if (named == survey->count && !is_forced &&
 	    !ary_ownership_is_empty(survey->shards[request->shard]) &&
-	    survey->notes[request->shard].given.size == 0 &&
-	    (chosen == survey->count || old->store != 0 || survey->notes[chosen].given.size == 0))
+	    survey->notes[request->shard].given.count == 0 &&
+	    (chosen == survey->count || old->store != 0 || survey->notes[chosen].given.count == 0))
 		return named;
 	if (chosen == survey->count || request->is_unreachable[chosen])
 		chosen = named;
@@ -221,7 +208,6 @@ enum ary_status ary_draft_make(const struct ary_draft_request *request, struct a
 
 	*out = (struct ary_draft){
 		.map.all = ary_try_alloc(owners->count * sizeof(*out->map.all)),
-		.addresses = ary_alloc(owners->survey->count * sizeof(*out->addresses)),
 	};
 	if (out->map.all == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a placement map");
@@ -238,5 +224,6 @@ enum ary_status ary_draft_make(const struct ary_draft_request *request, struct a
 void ary_draft_release(struct ary_draft *draft)
 {
 	ary_placement_map_free(&draft->map);
-	free(draft->addresses);
+	for (size_t i = 0; i < ARY_SURVEY_SHARDS_MAX; i++)
+		ary_address_set_release(&draft->addresses[i]);
 }

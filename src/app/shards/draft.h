@@ -7,13 +7,6 @@
 
 #include "app/shards/ownership.h"
 
-/* The addresses of one shard. */
-struct ary_draft_addresses {
-	char text[ARY_PLACEMENT_URLS_MAX * (ARY_PLACEMENT_URL_BYTES_MAX + 1)]; /* each, and a NUL */
-	size_t size;
-	size_t count;
-};
-
 /* What a draft is made from. Shards are indexes into the survey. */
 struct ary_draft_request {
 	const struct ary_ownership *owners;
@@ -26,8 +19,8 @@ struct ary_draft_request {
 };
 
 struct ary_draft {
-	struct ary_placement_map map;	       /* borrows from the survey's maps, and `addresses` */
-	struct ary_draft_addresses *addresses; /* private: of each shard */
+	struct ary_placement_map map; /* borrows from the survey's maps, and `addresses` */
+	struct ary_address_set addresses[ARY_SURVEY_SHARDS_MAX]; /* private: of each shard */
 };
 
 /* Fills OUT with direct routes, and with no entry that its enclosing one makes needless. Moving
@@ -41,7 +34,7 @@ void ary_draft_release(struct ary_draft *draft);
 /* Appends to OUT the addresses that any route of SURVEY has for shard number I. If there are none,
  * appends those at which the survey has found the shard. */
 void ary_draft_collect_addresses(const struct ary_survey *survey, size_t i,
-				 struct ary_draft_addresses *out);
+				 struct ary_address_set *out);
 
 /* Whether A and B have the same state and the same route. */
 bool ary_draft_is_same_route(const struct ary_placement *a, const struct ary_placement *b);

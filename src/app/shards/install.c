@@ -6,6 +6,7 @@
 
 #include "app/options/console.h"
 #include "app/shards/requests.h"
+#include "app/transfer/health.h"
 
 /* How long a proxy waits for one address of a route, before it tries the next. */
 enum { PROXY_ADDRESS_MS = 5000 };
@@ -176,6 +177,16 @@ static bool reaches(const struct ary_install *install, const struct ary_ownershi
 	return false;
 }
 
+static bool has_frozen_node(const struct ary_placement *route)
+{
+	struct ary_bytes url;
+
+	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
+		if (ary_health_is_frozen((const char *)url.data))
+			return true;
+	return false;
+}
+
 /* Probes one route of WANTED to each owner, and notes which owners the shard cannot reach. */
 static void probe_routes(struct ary_install *install, const struct ary_placement_map *wanted)
 {
@@ -197,7 +208,7 @@ static void probe_routes(struct ary_install *install, const struct ary_placement
 			continue;
 		is_probed[range->owner] = true;
 		/* Each shard would wait for the frozen node, although another node replies. */
-		if (route->also.size > 0 && ary_survey_has_frozen(survey, route))
+		if (route->also.size > 0 && has_frozen_node(route))
 			continue;
 		if (!reaches(install, range, route))
 			install->has_bad_route = install->request.is_unreachable[range->owner] =

@@ -322,7 +322,7 @@ static bool lacks_shard(const struct ary_ownership *owners)
 			/* A backup may name a shard that was emptied and retired since. A route
 			 * without an ID may have the old address of its owner. */
 			if (!ary_ownership_is_restored(survey->shards[i]) &&
-			    (route->store != 0 || survey->notes[owner].given.size == 0))
+			    (route->store != 0 || survey->notes[owner].given.count == 0))
 				return true;
 		}
 	}

@@ -60,7 +60,7 @@ static const char *find_forced_prefix(const struct run *run)
 	const struct ary_shard_client *owner = ary_survey_owner(&run->survey, ary_bytes_of(prefix));
 
 	for (size_t i = 0; i < run->survey.count; i++)
-		if (run->survey.shards[i] == owner && run->survey.notes[i].given.size > 0)
+		if (run->survey.shards[i] == owner && run->survey.notes[i].given.count > 0)
 			return prefix;
 	return NULL;
 }

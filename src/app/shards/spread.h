@@ -23,10 +23,4 @@ bool ary_spread_each_owner(const struct ary_survey *survey, struct ary_bytes pre
 /* Returns the index of SHARD in SURVEY, or `count` of SURVEY if SHARD is NULL. */
 size_t ary_spread_index(const struct ary_survey *survey, const struct ary_shard_client *shard);
 
-/* Returns the first address of SHARD, by which reports name it; borrowed from SHARD. */
-static inline const char *ary_spread_name(const struct ary_shard_client *shard)
-{
-	return (const char *)shard->urls.data;
-}
-
 #endif

@@ -9,10 +9,6 @@
 #include "app/options/console.h"
 #include "base/alloc.h"
 #include "base/number.h"
-#include "env/env.h"
-
-/* How long a survey waits for the first reply of an address, if its shard has other addresses. */
-enum { NODE_MS_MAX = 3000 };
 
 /* ---- Telling stores apart ---- */
 
@@ -133,19 +129,6 @@ enum ary_survey_reply ary_survey_reply_at(const struct ary_survey *survey,
 		       : ARY_SURVEY_FOREIGN;
 }
 
-bool ary_survey_has_frozen(const struct ary_survey *survey, const struct ary_placement *route)
-{
-	struct ary_bytes url;
-
-	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++) {
-		const struct ary_survey_address *address = find_address(survey, url);
-
-		if (address != NULL && address->is_frozen)
-			return true;
-	}
-	return false;
-}
-
 /* Returns the shard that ROUTE names, if it has answered at an address of ROUTE. Otherwise NULL. */
 static const struct ary_shard_client *find_by_address(const struct ary_survey *survey,
 						      const struct ary_placement *route)
@@ -199,34 +182,18 @@ static void discard(struct ary_shard_client *shard)
 	free(shard);
 }
 
-/* Opens the shard at URLS. If IS_BRIEF, each address has a short timeout for this first request.
- * Sets *HAS_WAITED_OUT to whether a whole timeout has passed. Close OUT only after OK. */
-static enum ary_status open_shard(const struct ary_survey *survey, const char *urls, bool is_brief,
-				  struct ary_shard_client *out, bool *has_waited_out,
+/* Opens the shard at URLS. Close OUT only after OK. */
+static enum ary_status open_shard(const struct ary_survey *survey, const char *urls,
+				  bool is_optional, struct ary_shard_client *out,
 				  struct ary_error *err)
 {
-	struct ary_config config = *survey->config;
-	uint64_t begun_ms = ary_monotonic_ms(ary_env_posix());
+	const struct ary_shard_options options = {
+		.urls = urls,
+		.credentials = survey->count > 0 ? &survey->shards[0]->server.url : NULL,
+		.is_optional = is_optional,
+	};
 
-	if (is_brief)
-		config.timeout_ms = ary_min_u64(config.timeout_ms, NODE_MS_MAX);
-	enum ary_status status = ary_shard_open(&config, urls, survey->shards[0], out, err);
-	*has_waited_out = ary_monotonic_ms(ary_env_posix()) - begun_ms >= config.timeout_ms;
-	out->server.config = survey->config;
-	out->server.timeout_ms = survey->config->timeout_ms;
-	return status;
-}
-
-/* Notes the addresses that SHARD has tried before its current one, so that none is tried again. */
-static void note_frozen(struct ary_survey *survey, const struct ary_shard_client *shard)
-{
-	for (const char *url = (const char *)shard->urls.data;
-	     strcmp(url, shard->server.url.base) != 0; url += strlen(url) + 1) {
-		struct ary_survey_address *address = note_address(survey, url);
-
-		address->is_frozen = true;
-		(void)ary_fail(&address->err, ARY_IO, "%.100s does not reply", url);
-	}
+	return ary_shard_open_with(survey->config, &options, out, err);
 }
 
 /* Takes SHARD, and makes it shard number I of SURVEY, unless SURVEY has that one already. */
@@ -254,37 +221,33 @@ static enum ary_status note_given(struct ary_survey_note *note,
 				  const struct ary_shard_client *shard, uint64_t old_id,
 				  struct ary_error *err)
 {
-	struct ary_bytes rest = ary_buf_view(&shard->urls);
+	const struct ary_address_set *addresses = &shard->server.addresses;
 
-	if (note->given.size > 0)
+	if (note->given.count > 0)
 		return ary_fail(err, ARY_CONFLICT, "%s is given for two shards",
 				shard->server.url.base);
-	for (size_t i = 0; rest.size > 0; i++)
-		if (ary_bytes_cut(rest, '\0', &rest).size > ARY_PLACEMENT_URL_BYTES_MAX ||
+	for (size_t i = 0; i < addresses->count; i++)
+		if (strlen(addresses->urls[i].base) > ARY_PLACEMENT_URL_BYTES_MAX ||
 		    i == ARY_PLACEMENT_URLS_MAX)
 			return ary_fail(err, ARY_INVALID,
 					"a shard can have %d addresses of %d bytes each",
 					ARY_PLACEMENT_URLS_MAX, ARY_PLACEMENT_URL_BYTES_MAX);
 	note->old_id = old_id;
-	return ary_buf_append(&note->given, ary_buf_view(&shard->urls))
-		       ? ARY_OK
-		       : ary_fail(err, ARY_NO_MEMORY, "no memory for the addresses");
+	for (size_t i = 0; i < addresses->count; i++)
+		ary_address_set_add(&note->given, &addresses->urls[i]);
+	return ARY_OK;
 }
 
 enum ary_status ary_survey_add(struct ary_survey *survey, const char *urls, bool is_given,
 			       uint64_t old_id, struct ary_error *err)
 {
 	struct ary_shard_client *shard = ARY_NEW(struct ary_shard_client);
-	bool has_waited;
-	enum ary_status status =
-		open_shard(survey, urls, strchr(urls, ',') != NULL, shard, &has_waited, err);
+	enum ary_status status = open_shard(survey, urls, strchr(urls, ',') != NULL, shard, err);
 
 	if (status != ARY_OK) {
 		free(shard);
 		return status;
 	}
-	if (has_waited)
-		note_frozen(survey, shard);
 	size_t i = find_store(survey, shard);
 	if (is_given && i < ARY_SURVEY_SHARDS_MAX)
 		status = note_given(&survey->notes[i], shard, old_id, err);
@@ -294,33 +257,15 @@ enum ary_status ary_survey_add(struct ary_survey *survey, const char *urls, bool
 	return status;
 }
 
-/* Gives SHARD, which has answered at one address of ROUTE, the others to fail over to. Takes SHARD,
- * and returns it or its replacement. */
-static struct ary_shard_client *widen(const struct ary_survey *survey,
-				      struct ary_shard_client *shard,
-				      const struct ary_placement *route)
+/* Gives SHARD, which has answered at one address of ROUTE, the others to fail over to. */
+static void widen(const struct ary_survey *survey, struct ary_shard_client *shard,
+		  const struct ary_placement *route)
 {
-	struct ary_shard_client *wide = ARY_NEW(struct ary_shard_client);
-	struct ary_placement all = ary_shard_route(shard);
-	struct ary_buf also = {.size = 0};
 	struct ary_bytes url;
-	struct ary_error err;
-	bool done = true;
 
-	for (size_t i = 0; done && (url = ary_placement_url(route, i)).size > 0; i++)
-		if (!ary_bytes_equal(url, all.at) &&
-		    ary_survey_reply_at(survey, route, url) != ARY_SURVEY_FOREIGN)
-			done = ary_buf_append(&also, url) && ary_buf_append_nul(&also);
-	all.also = ary_buf_view(&also);
-	done = done && also.size > 0 &&
-	       ary_shard_open_route(survey->config, &all, shard, wide, &err) == ARY_OK;
-	ary_buf_release(&also);
-	if (!done) {
-		free(wide);
-		return shard;
-	}
-	discard(shard);
-	return wide;
+	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
+		if (ary_survey_reply_at(survey, route, url) != ARY_SURVEY_FOREIGN)
+			ary_endpoint_add(&shard->server, (const char *)url.data);
 }
 
 /* Asks who answers at URL, an address of ROUTE. Adds that store to SURVEY if ROUTE names it. */
@@ -328,11 +273,9 @@ static void visit(struct ary_survey *survey, const struct ary_placement *route, 
 {
 	struct ary_survey_address *address = note_address(survey, url);
 	struct ary_shard_client *shard = ARY_NEW(struct ary_shard_client);
-	bool is_brief = route->also.size > 0 || ary_survey_find(survey, route) < survey->count;
-	bool has_waited;
+	bool is_optional = route->also.size > 0 || ary_survey_find(survey, route) < survey->count;
 
-	if (open_shard(survey, url, is_brief, shard, &has_waited, &address->err) != ARY_OK) {
-		address->is_frozen = has_waited;
+	if (open_shard(survey, url, is_optional, shard, &address->err) != ARY_OK) {
 		free(shard);
 		return;
 	}
@@ -344,7 +287,7 @@ static void visit(struct ary_survey *survey, const struct ary_placement *route, 
 		return;
 	}
 	if (i == survey->count)
-		shard = widen(survey, shard, route);
+		widen(survey, shard, route);
 	if (admit(survey, shard, i, &address->err) == ARY_OK)
 		address->shard = survey->shards[i];
 }
@@ -369,15 +312,15 @@ static void follow_route(struct ary_survey *survey, const struct ary_placement *
 static void follow_note(struct ary_survey *survey, size_t i)
 {
 	const struct ary_survey_note *note = &survey->notes[i];
-	struct ary_placement given = {.store = survey->shards[i]->id};
+	const struct ary_placement given =
+		ary_address_set_route(&note->given, survey->shards[i]->id);
 
-	given.at = ary_bytes_cut(ary_buf_view(&note->given), '\0', &given.also);
 	follow_route(survey, &given);
 	for (size_t j = 0; j < note->backup.count; j++) {
 		size_t named = ary_survey_find(survey, &note->backup.all[j]);
 
 		/* If all shards are restored at new addresses, the old ones do not matter. */
-		if (named == survey->count || survey->notes[named].given.size == 0)
+		if (named == survey->count || survey->notes[named].given.count == 0)
 			follow_route(survey, &note->backup.all[j]);
 	}
 }
@@ -511,7 +454,7 @@ void ary_survey_close(struct ary_survey *survey)
 {
 	for (size_t i = 0; i < ARY_SURVEY_SHARDS_MAX; i++) {
 		ary_placement_map_free(&survey->notes[i].backup);
-		ary_buf_release(&survey->notes[i].given);
+		ary_address_set_release(&survey->notes[i].given);
 	}
 	while (survey->count > 0)
 		discard(survey->shards[--survey->count]);

@@ -15,8 +15,8 @@ enum { ARY_SURVEY_SHARDS_MAX = 100 };
 /* What a survey knows about a shard, besides its placement map. */
 struct ary_survey_note {
 	struct ary_placement_map backup; /* of a restored shard; owned. Empty: it is not known */
-	struct ary_buf given; /* the addresses that the operator gave, each followed by a NUL */
-	uint64_t old_id;      /* routes with this shard ID mean the shard, too; 0: none */
+	struct ary_address_set given;	 /* the addresses that the operator gave */
+	uint64_t old_id; /* routes with this shard ID mean the shard, too; 0: none */
 };
 
 /* An address that a survey has tried. Each is tried once. */
@@ -27,7 +27,6 @@ struct ary_survey_address {
 	uint64_t foreign_id;		/* of another store that answers there; 0: none does */
 	bool has_no_map;		/* that store has no placement map */
 	struct ary_error err;		/* if nothing answers there */
-	bool is_frozen;			/* it has let a whole timeout pass */
 	bool is_reported;
 };
 
@@ -73,9 +72,6 @@ enum ary_survey_reply { ARY_SURVEY_SILENT, ARY_SURVEY_NAMED, ARY_SURVEY_FOREIGN 
 /* Returns who has answered at URL: nobody, the shard that ROUTE names, or another store. */
 enum ary_survey_reply ary_survey_reply_at(const struct ary_survey *survey,
 					  const struct ary_placement *route, struct ary_bytes url);
-
-/* Whether an address of ROUTE has let a whole timeout pass. */
-bool ary_survey_has_frozen(const struct ary_survey *survey, const struct ary_placement *route);
 
 /* Says on standard error at which addresses of ROUTE its shard has not answered, once for each
  * address. Returns false if it has answered at none, or if another store has answered at one. */

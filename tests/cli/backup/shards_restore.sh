@@ -61,7 +61,7 @@ renew a b c
 refuses 3 "shard $id_c was at $old_c, and owned \[\"p/in/\"\]" f "$id_a=$url_a" "$id_b=$url_b"
 refuses 2 'names no shard' f "$id_a=$url_a" "1=$url_b"
 refuses 2 'same shard' f "$id_a=$url_a" "$old_a=$url_b"
-refuses 2 'at most 9' f "$id_a=$url_a$(printf ",$url_a%.0s" 1 2 3 4 5 6 7 8 9)"
+refuses 2 'at most 9' f "$id_a=$url_a$(printf ",$url_a/%s" 1 2 3 4 5 6 7 8 9)"
 refuses 2 'without those options' f "$id_a=$url_a" --server "$url_a"
 refuses 3 'same store' f "$id_a=$url_a" "$id_b=$url_b" "$id_c=$url_a"
 refuses 3 'different stores' f "$id_a=$url_a,$url_b"
@@ -102,7 +102,7 @@ has_keys early
 
 # ---- The recipe: by old addresses, and nine for one shard ----
 renew a b c
-expect 0 restore f "$old_a=$url_a$(printf ",$url_a%.0s" 1 2 3 4 5 6 7 8)" "$old_b=$url_b" \
+expect 0 restore f "$old_a=$url_a$(printf ",$url_a/%s" 1 2 3 4 5 6 7 8)" "$old_b=$url_b" \
 	"$old_c=$url_c"
 has_keys late
 put own 'since the restore'

@@ -6,6 +6,7 @@
 
 #include "api/message/uri.h"
 #include "app/options/server_url.h"
+#include "app/options/address_set.h"
 #include "lib/test.h"
 
 static void expect_base(const char *text, const char *base)
@@ -152,10 +153,10 @@ TEST(keys_that_others_would_rewrite_go_another_way)
 /* TEXT is a list whose addresses are WANTED: each with its password, and a space after it. */
 static void expect_list(const char *text, const char *wanted)
 {
-	struct ary_server_list list;
+	struct ary_address_set list;
 	struct ary_buf got = {.size = 0};
 
-	assert_int_equal(ary_server_list_parse(text, &list, NULL), ARY_OK);
+	assert_int_equal(ary_address_set_parse(text, &list, NULL), ARY_OK);
 	for (size_t i = 0; i < list.count; i++)
 		assert_true(
 			ary_buf_printf(&got, "%s=%s ", list.urls[i].base,
@@ -163,7 +164,7 @@ static void expect_list(const char *text, const char *wanted)
 	assert_true(ary_buf_append_nul(&got));
 	assert_string_equal((const char *)got.data, wanted);
 	ary_buf_release(&got);
-	ary_server_list_release(&list);
+	ary_address_set_release(&list);
 }
 
 TEST(a_comma_divides_only_before_a_scheme_or_in_plain_text)
@@ -179,14 +180,14 @@ TEST(a_comma_divides_only_before_a_scheme_or_in_plain_text)
 		"a:1,b:2,http://c",
 		"http://a:1,",
 	};
-	struct ary_server_list list;
+	struct ary_address_set list;
 
 	expect_list("a:1,2,[::1]:3", "http://a:1= http://127.0.0.1:2= http://[::1]:3= ");
 	expect_list("a:1,http://b/p,HTTPS://c", "http://a:1= http://b/p= https://c= ");
 	expect_list("http://a/x,y:1", "http://a/x,y:1= ");
 	expect_list("me:x,y@a:1", "http://a:1=x,y ");
 	for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
-		if (ary_server_list_parse(refused[i], &list, NULL) != ARY_INVALID)
+		if (ary_address_set_parse(refused[i], &list, NULL) != ARY_INVALID)
 			fail_msg("'%s' is taken", refused[i]);
 }
 

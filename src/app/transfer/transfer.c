@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/client/transfer.h"
+#include "app/transfer/transfer.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -9,6 +9,7 @@
 
 #include "api/reply/released.h"
 #include "app/command.h"
+#include "app/transfer/transfer_private.h"
 #include "base/etag.h"
 #include "base/number.h"
 #include "net/socket.h"
@@ -24,9 +25,6 @@ enum {
 	/* Do not reuse a connection that was idle for longer: a server or proxy may have closed
 	 * it. */
 	IDLE_SECONDS_MAX = 30,
-	/* How long connecting may take if another address is left to try. A host that is switched
-	 * off refuses no connection, so it would take the whole timeout. */
-	FAILOVER_CONNECT_MS_MAX = 3000,
 };
 
 /* ---- libcurl callbacks ---- */
@@ -113,11 +111,6 @@ static int watch_progress(void *context, curl_off_t get_total, curl_off_t got, c
 	return transfer->has_stalled || transfer->was_stopped;
 }
 
-static bool is_write(const struct ary_transfer *transfer)
-{
-	return transfer->request.method != ARY_GET;
-}
-
 /* libcurl calls this before each attempt to send the request. Refuses to resend a write. */
 static int count_attempt(void *context, char *their_address, char *our_address, int their_port,
 			 int our_port)
@@ -128,7 +121,7 @@ static int count_attempt(void *context, char *their_address, char *our_address, 
 	(void)our_address;
 	(void)their_port;
 	(void)our_port;
-	if (is_write(transfer) && transfer->times_sent > 0)
+	if (ary_transfer_is_write(transfer) && transfer->times_sent > 0)
 		return CURL_PREREQFUNC_ABORT;
 	transfer->times_sent++;
 	return CURL_PREREQFUNC_OK;
@@ -300,6 +293,7 @@ static void reset(struct ary_transfer *transfer)
 	transfer->has_stalled = false;
 	transfer->has_streamed = false;
 	transfer->was_stopped = false;
+	transfer->has_node_failed = false;
 	transfer->reason[0] = '\0';
 }
 
@@ -342,8 +336,8 @@ static bool is_success(const struct ary_transfer *transfer)
 /* Reads an error reply, but not its hint to add a query parameter, which no command takes. */
 static enum ary_status read_failure(const struct ary_transfer *transfer, struct ary_error *err)
 {
-	enum ary_status status =
-		ary_reply_failure(&transfer->reply, transfer->status, is_write(transfer), err);
+	enum ary_status status = ary_reply_failure(&transfer->reply, transfer->status,
+						   ary_transfer_is_write(transfer), err);
 
 	(void)ary_released_cut(err, ARY_RELEASED_STALE_HINT);
 	return status;
@@ -361,7 +355,7 @@ static enum ary_status check_status(const struct ary_transfer *transfer, struct 
 		return ary_fail(err, ARY_IO,
 				"the response has status %u, a redirect; check the server's URL",
 				status);
-	return ary_fail(err, is_write(transfer) ? ARY_UNCERTAIN : ARY_IO,
+	return ary_fail(err, ary_transfer_is_write(transfer) ? ARY_UNCERTAIN : ARY_IO,
 			"the response has status %u, which Aryavarth never sends", status);
 }
 
@@ -369,7 +363,7 @@ static enum ary_status map_curl_error(const struct ary_transfer *transfer, CURLc
 				      struct ary_error *err)
 {
 	const char *reason = transfer->reason[0] ? transfer->reason : curl_easy_strerror(code);
-	bool may_be_done = is_write(transfer) && transfer->times_sent > 0 &&
+	bool may_be_done = ary_transfer_is_write(transfer) && transfer->times_sent > 0 &&
 			   !transfer->source_failed;
 
 	if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE ||
@@ -393,7 +387,7 @@ static enum ary_status map_curl_error(const struct ary_transfer *transfer, CURLc
 	return ary_fail(err, may_be_done ? ARY_UNCERTAIN : ARY_IO, "%s", reason);
 }
 
-static bool has_timed_out(const struct ary_transfer *transfer)
+bool ary_transfer_has_timed_out(const struct ary_transfer *transfer)
 {
 	return transfer->status == 0 &&
 	       (transfer->has_stalled || transfer->result == CURLE_OPERATION_TIMEDOUT);
@@ -421,7 +415,7 @@ static enum ary_status finish(struct ary_transfer *transfer, struct ary_error *e
 	if (code == CURLE_COULDNT_CONNECT &&
 	    curl_easy_getinfo(transfer->curl, CURLINFO_OS_ERRNO, &os_errno) == CURLE_OK)
 		err->os_errno = (int)os_errno;
-	if (has_timed_out(transfer))
+	if (ary_transfer_has_timed_out(transfer))
 		err->os_errno = ETIMEDOUT;
 	if (status != ARY_OK)
 		ary_error_wrap(err, status, "%.100s", transfer->server->url.base);
@@ -430,27 +424,6 @@ static enum ary_status finish(struct ary_transfer *transfer, struct ary_error *e
 	return status;
 }
 
-/* ---- Failover ---- */
-
-/* Sends REQUEST to the current address of SERVER. HAS_NEXT: another address is left to try. */
-static enum ary_status attempt(struct ary_transfer *transfer, const struct ary_endpoint *server,
-			       const struct ary_transfer_request *request, bool has_next,
-			       struct ary_error *err)
-{
-	enum ary_status status = begin(transfer, server, request, err);
-
-	if (status != ARY_OK)
-		return status;
-	if (has_next)
-		curl_easy_setopt(transfer->curl, CURLOPT_CONNECTTIMEOUT_MS,
-				 (long)ary_min_u64(server->timeout_ms, FAILOVER_CONNECT_MS_MAX));
-	if (!has_sound_connection(transfer->curl))
-		curl_easy_setopt(transfer->curl, CURLOPT_FRESH_CONNECT, 1L);
-	transfer->result = curl_easy_perform(transfer->curl);
-	return finish(transfer, err);
-}
-
-/* Whether the node has failed, not the request: another node might do better. */
 static bool has_node_failed(const struct ary_transfer *transfer)
 {
 	/* 501: the server does not know the method. */
@@ -461,45 +434,36 @@ static bool has_node_failed(const struct ary_transfer *transfer)
 	       !transfer->was_stopped && !transfer->source_failed;
 }
 
-/* Whether the reply to a write says that nothing was stored. A gateway's 503 does not: some send it
- * when they lose the connection to the server. */
-static bool has_stored_nothing(const struct ary_transfer *transfer)
+enum ary_status ary_transfer_attempt(struct ary_transfer *transfer,
+				     const struct ary_endpoint *server,
+				     const struct ary_transfer_request *request,
+				     uint64_t connect_ms, struct ary_error *err)
 {
-	return (transfer->status == 503 || transfer->status == 507) &&
-	       ary_reply_is_refusal(&transfer->reply);
-}
+	enum ary_status status = begin(transfer, server, request, err);
 
-static bool may_repeat(const struct ary_transfer *transfer)
-{
-	return !transfer->has_streamed && !transfer->was_stopped &&
-	       (!is_write(transfer) || transfer->times_sent == 0 || has_stored_nothing(transfer));
-}
-
-enum ary_status ary_transfer_run(struct ary_transfer *transfer, struct ary_endpoint *server,
-				 const struct ary_transfer_request *request, struct ary_error *err)
-{
-	size_t left = request->is_pinned ? 0 : server->others.count;
-	struct ary_endpoint_failures failures = {.count = 0};
-	struct ary_error failure = {.status = ARY_OK};
-	enum ary_status status;
-
-	do {
-		if (server->has_failed && !request->is_pinned)
-			ary_endpoint_advance(server);
-		status = attempt(transfer, server, request, left > 0, &failure);
-		server->has_failed = status != ARY_OK && has_node_failed(transfer);
-		if (has_timed_out(transfer))
-			server->timed_out = server->url.base;
-		if (server->has_failed)
-			ary_endpoint_note_failure(server, transfer->status, &failure, &failures);
-	} while (server->has_failed && may_repeat(transfer) && left-- > 0);
-	if (server->has_failed && may_repeat(transfer))
-		status = ary_endpoint_sum_up(&failures, &failure);
-	else if (status != ARY_OK && transfer->was_stopped && failures.count > 0)
-		ary_error_wrap(&failure, status, "%s; then", failures.best.text);
-	if (status != ARY_OK && err != NULL)
-		*err = failure;
+	if (status != ARY_OK)
+		return status;
+	if (connect_ms > 0)
+		curl_easy_setopt(transfer->curl, CURLOPT_CONNECTTIMEOUT_MS, (long)connect_ms);
+	if (!has_sound_connection(transfer->curl))
+		curl_easy_setopt(transfer->curl, CURLOPT_FRESH_CONNECT, 1L);
+	transfer->result = curl_easy_perform(transfer->curl);
+	status = finish(transfer, err);
+	transfer->has_node_failed = status != ARY_OK && has_node_failed(transfer);
 	return status;
+}
+
+enum ary_status ary_transfer_skip(struct ary_transfer *transfer, const struct ary_endpoint *server,
+				  const struct ary_transfer_request *request, struct ary_error *err)
+{
+	reset(transfer);
+	transfer->server = server;
+	transfer->request = *request;
+	transfer->result = CURLE_OPERATION_TIMEDOUT;
+	transfer->has_node_failed = true;
+	(void)ary_fail(err, ARY_IO, "%.100s: the request timed out", server->url.base);
+	err->os_errno = ETIMEDOUT;
+	return ARY_IO;
 }
 
 /* ---- Reading the reply ---- */
@@ -508,7 +472,8 @@ const char *ary_transfer_header(const struct ary_transfer *transfer, const char 
 {
 	struct curl_header *header;
 
-	if (curl_easy_header(transfer->curl, name, 0, CURLH_HEADER, -1, &header) != CURLHE_OK)
+	if (transfer->curl == NULL ||
+	    curl_easy_header(transfer->curl, name, 0, CURLH_HEADER, -1, &header) != CURLHE_OK)
 		return "";
 	return header->value;
 }

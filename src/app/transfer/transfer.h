@@ -16,8 +16,8 @@
  *
  * Threads: one for each transfer.
  * Limits: at most 64 KiB of a reply are buffered; a reply that goes to a sink has no limit. */
-#ifndef ARY_APP_CLIENT_TRANSFER_H
-#define ARY_APP_CLIENT_TRANSFER_H
+#ifndef ARY_APP_TRANSFER_TRANSFER_H
+#define ARY_APP_TRANSFER_TRANSFER_H
 
 #include <curl/curl.h>
 #include <stdbool.h>
@@ -25,8 +25,8 @@
 
 #include "api/message/call.h"
 #include "api/reply/reply.h"
-#include "app/client/credentials.h"
-#include "app/client/endpoint.h"
+#include "app/transfer/credentials.h"
+#include "app/transfer/endpoint.h"
 #include "base/bytes.h"
 #include "base/status.h"
 
@@ -76,9 +76,10 @@ struct ary_transfer {
 	uint64_t sink_bytes;
 	/* the callback that supplies the request body failed, so a PUT stored nothing */
 	bool source_failed;
-	bool was_stopped; /* the request's `should_stop` has returned true */
-	bool was_reset;	  /* receiving failed, as it does after a TCP reset */
-	bool has_stalled; /* the inactivity timeout has ended the request */
+	bool was_stopped;     /* the request's `should_stop` has returned true */
+	bool was_reset;	      /* receiving failed, as it does after a TCP reset */
+	bool has_stalled;     /* the inactivity timeout has ended the request */
+	bool has_node_failed; /* the node has failed, not the request: another might do better */
 	/* Private. */
 	struct ary_credentials credentials;
 	CURLcode result;

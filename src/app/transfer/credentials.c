@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/client/credentials.h"
+#include "app/transfer/credentials.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
 /* Promise: a command looks up the server's name for each new connection. It sends no write on a
  * connection that the server has closed. */
 /* Tier: tsan */
-#include "app/client/transfer.h"
+#include "app/transfer/transfer.h"
 
 #include <dlfcn.h>
 #include <netdb.h>

@@ -1,25 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/client/endpoint.h"
+#include "app/transfer/endpoint.h"
 
 #include <curl/curl.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "app/options/client_token.h"
 #include "app/options/secret_file.h"
+#include "app/transfer/health.h"
 #include "base/alloc.h"
+#include "base/check.h"
 #include "env/input.h"
-
-/* Removes the first address of LIST, and returns it. */
-static struct ary_server_url take_first(struct ary_server_list *list)
-{
-	struct ary_server_url first = list->urls[0];
-
-	list->count--;
-	memmove(list->urls, list->urls + 1, list->count * sizeof(*list->urls));
-	return first;
-}
 
 enum ary_status ary_endpoint_open(const struct ary_config *config, const char *url,
 				  uint64_t timeout_ms, struct ary_endpoint *out,
@@ -30,30 +20,26 @@ enum ary_status ary_endpoint_open(const struct ary_config *config, const char *u
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		return ary_fail(err, ARY_NO_MEMORY, "cannot prepare an HTTP request");
 	*out = (struct ary_endpoint){.timeout_ms = timeout_ms, .config = config};
-	status = ary_server_list_parse(url, &out->others, err);
+	status = ary_address_set_parse(url, &out->addresses, err);
 	if (status != ARY_OK) {
 		curl_global_cleanup();
 		return status;
 	}
-	for (size_t i = 0; i < out->others.count; i++)
-		ary_server_url_default_token(&out->others.urls[i], config->token);
-	out->url = take_first(&out->others);
+	for (size_t i = 0; i < out->addresses.count; i++)
+		ary_server_url_default_token(&out->addresses.urls[i], config->token);
+	out->url = out->addresses.urls[0];
 	return ARY_OK;
 }
 
 void ary_endpoint_close(struct ary_endpoint *server)
 {
-	ary_server_url_release(&server->url);
-	ary_server_list_release(&server->others);
+	ary_address_set_release(&server->addresses);
 	curl_global_cleanup();
 }
 
-static struct ary_server_url copy_url(const struct ary_server_url *url)
+static size_t current_index(const struct ary_endpoint *server)
 {
-	struct ary_server_url copy = {.base = ary_strdup(url->base)};
-
-	ary_server_url_copy_credentials(url, &copy);
-	return copy;
+	return ary_address_set_find(&server->addresses, server->url.base);
 }
 
 enum ary_status ary_endpoint_copy(const struct ary_endpoint *server, struct ary_endpoint *out,
@@ -62,67 +48,55 @@ enum ary_status ary_endpoint_copy(const struct ary_endpoint *server, struct ary_
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		return ary_fail(err, ARY_NO_MEMORY, "cannot prepare an HTTP request");
 	*out = *server;
-	out->url = copy_url(&server->url);
-	out->timed_out = NULL;
-	/* ary_endpoint_advance needs room for one more. */
-	out->others.urls = ary_alloc((server->others.count + 1) * sizeof(*out->others.urls));
-	for (size_t i = 0; i < server->others.count; i++)
-		out->others.urls[i] = copy_url(&server->others.urls[i]);
+	out->addresses = (struct ary_address_set){.count = 0};
+	for (size_t i = 0; i < server->addresses.count; i++)
+		ary_address_set_add(&out->addresses, &server->addresses.urls[i]);
+	out->url = out->addresses.urls[current_index(server)];
 	return ARY_OK;
 }
 
 void ary_endpoint_add(struct ary_endpoint *server, const char *base)
 {
-	struct ary_server_list *others = &server->others;
-	/* ary_endpoint_advance needs room for one more. */
-	struct ary_server_url *urls = ary_alloc((others->count + 2) * sizeof(*urls));
+	struct ary_server_url url = server->url;
 
-	memcpy(urls, others->urls, others->count * sizeof(*urls));
-	free(others->urls);
-	others->urls = urls;
-	urls[others->count] = (struct ary_server_url){.base = ary_strdup(base)};
-	ary_server_url_copy_credentials(&server->url, &urls[others->count++]);
+	url.base = ary_strdup(base);
+	ary_address_set_add(&server->addresses, &url);
+	free(url.base);
 }
 
-void ary_endpoint_advance(struct ary_endpoint *server)
+void ary_endpoint_inherit_credentials(struct ary_endpoint *server,
+				      const struct ary_server_url *from)
 {
-	/* The array has room: ary_endpoint_open has taken `url` out of it. */
-	server->others.urls[server->others.count++] = server->url;
-	server->url = take_first(&server->others);
+	for (size_t i = 0; i < server->addresses.count; i++)
+		ary_server_url_copy_credentials(from, &server->addresses.urls[i]);
+	server->url = server->addresses.urls[current_index(server)];
 }
 
-void ary_endpoint_drop(struct ary_endpoint *server)
+static bool is_healthier(struct ary_health a, struct ary_health b)
 {
-	if (server->timed_out == server->url.base)
-		server->timed_out = NULL;
-	ary_server_url_release(&server->url);
-	server->url = take_first(&server->others);
+	return a.state != b.state ? a.state < b.state
+				  : a.state != ARY_HEALTH_GOOD && a.turn < b.turn;
 }
 
-void ary_endpoint_note_failure(const struct ary_endpoint *server, unsigned http_status,
-			       const struct ary_error *err, struct ary_endpoint_failures *failures)
+size_t ary_endpoint_select(struct ary_endpoint *server, const bool *is_tried)
 {
-	const char *other = server->url.base;
-	size_t size = strlen(failures->others);
+	const struct ary_address_set *addresses = &server->addresses;
+	size_t first = current_index(server), best = addresses->count;
+	struct ary_health best_health = {.turn = 0};
 
-	if (failures->count == 0 || (http_status != 0 && !failures->has_reply)) {
-		other = failures->best_base;
-		failures->best = *err;
-		failures->best_base = server->url.base;
-		failures->has_reply = http_status != 0;
+	for (size_t step = 0; step < addresses->count; step++) {
+		size_t i = (first + step) % addresses->count;
+		struct ary_health health = ary_health_of(addresses->urls[i].base);
+
+		if ((is_tried == NULL || !is_tried[i]) &&
+		    (best == addresses->count || is_healthier(health, best_health))) {
+			best = i;
+			best_health = health;
+		}
 	}
-	if (failures->count++ > 0)
-		snprintf(failures->others + size, sizeof(failures->others) - size, " %s", other);
-}
-
-enum ary_status ary_endpoint_sum_up(const struct ary_endpoint_failures *failures,
-				    struct ary_error *err)
-{
-	*err = failures->best;
-	if (failures->count == 1)
-		return err->status;
-	return ary_fail(err, err->status, "%s; also failed:%s", failures->best.text,
-			failures->others);
+	ARY_CHECK(best < addresses->count);
+	server->url = addresses->urls[best];
+	return best;
 }
 
 static bool is_utf16_file(const char *path)

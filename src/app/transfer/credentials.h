@@ -5,12 +5,12 @@
  * request reads `--token-file` and `--tls-ca` again. If a file is missing or invalid, its last
  * valid contents count. libcurl reads the client certificate for each new connection.
  * Threads: one for each struct. */
-#ifndef ARY_APP_CLIENT_CREDENTIALS_H
-#define ARY_APP_CLIENT_CREDENTIALS_H
+#ifndef ARY_APP_TRANSFER_CREDENTIALS_H
+#define ARY_APP_TRANSFER_CREDENTIALS_H
 
 #include <curl/curl.h>
 
-#include "app/client/endpoint.h"
+#include "app/transfer/endpoint.h"
 
 /* The last valid contents of the files. The caller allocates this, zeroed. */
 struct ary_credentials {

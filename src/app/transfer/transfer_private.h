@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT */
+/* Between transfer.c, which makes one attempt, and failover.c, which chooses the addresses. */
+#ifndef ARY_APP_TRANSFER_TRANSFER_PRIVATE_H
+#define ARY_APP_TRANSFER_TRANSFER_PRIVATE_H
+
+#include "app/transfer/transfer.h"
+
+/* Sends REQUEST to the current address of SERVER. Connecting may take CONNECT_MS; 0: the whole
+ * timeout. Returns as ary_transfer_run does. */
+ARY_MUST_CHECK enum ary_status ary_transfer_attempt(struct ary_transfer *transfer,
+						    const struct ary_endpoint *server,
+						    const struct ary_transfer_request *request,
+						    uint64_t connect_ms, struct ary_error *err);
+
+/* Ends REQUEST with a timeout, without sending it to the current address of SERVER. Returns IO. */
+enum ary_status ary_transfer_skip(struct ary_transfer *transfer, const struct ary_endpoint *server,
+				  const struct ary_transfer_request *request,
+				  struct ary_error *err);
+
+/* Whether a timeout has ended the last attempt before its reply began. */
+bool ary_transfer_has_timed_out(const struct ary_transfer *transfer);
+
+static inline bool ary_transfer_is_write(const struct ary_transfer *transfer)
+{
+	return transfer->request.method != ARY_GET;
+}
+
+#endif
