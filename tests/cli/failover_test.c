@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: with several addresses in --server, a command goes on to the next one if a node fails.
- * It never repeats a write that may have arrived, input that it has read, or output. */
+ * It never repeats a write that may have arrived, input that it has read, or output. A frozen node
+ * does not cost the whole timeout, and a slow one gets it. */
 /* Tier: tsan */
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -35,11 +37,24 @@ static void start(struct pair *pair, const char *status, const char *body)
 		 url_of(&pair->second));
 }
 
+/* Returns how many requests SCRIPT has got. libcurl repeats a read once if it has reused the ping's
+ * connection, and that closes without a response. That counts as one. */
+static unsigned requests_of(const struct script *script)
+{
+	unsigned count = stub_requests(script->stub);
+	bool may_be_repeated = script->reply.closes && script->reply.text[0] == '\0' &&
+			       strncmp(script->head, "GET ", 4) == 0;
+
+	return count == 2 && may_be_repeated ? 1 : count;
+}
+
 /* Ends both nodes. The first must have got one request, and the second SECOND. */
 static void end(struct pair *pair, unsigned second)
 {
-	assert_int_equal(stub_requests(pair->first.stub), 1);
-	assert_int_equal(stub_requests(pair->second.stub), second);
+	stub_sync(pair->first.stub);
+	stub_sync(pair->second.stub);
+	assert_int_equal(requests_of(&pair->first), 1);
+	assert_int_equal(requests_of(&pair->second), second);
 	script_end(&pair->first);
 	script_end(&pair->second);
 }
@@ -177,4 +192,109 @@ TEST(only_the_node_that_compacts_is_asked_for_the_result)
 	assert_int_equal(stub_requests(pair.second.stub), 0);
 	script_end(&pair.first);
 	script_end(&pair.second);
+}
+
+/* ---- Frozen nodes ---- */
+
+/* A command that waits for this long fails its test. */
+#define NO_TIMEOUT "--timeout-ms=24h"
+
+/* A node that hangs at its requests from number `from` to number `to`, pings included. */
+struct freezing {
+	unsigned from, to;
+	struct stub *stub;
+	char url[SCRIPT_URL_BYTES];
+	bool has_work; /* it has got more than pings */
+};
+
+static void answer_unless_frozen(void *context, const struct stub_request *request,
+				 struct stub_reply *reply)
+{
+	struct freezing *node = context;
+
+	node->has_work |= strcmp(request->target, "/livez") != 0;
+	stub_respond(reply, "200 OK", TAG, "slow");
+	reply->hangs = request->number >= node->from && request->number <= node->to;
+}
+
+static void start_freezing(struct freezing *node, unsigned from, unsigned to)
+{
+	*node = (struct freezing){.from = from, .to = to};
+	node->stub = stub_start(answer_unless_frozen, node);
+	snprintf(node->url, sizeof(node->url), "http://127.0.0.1:%d", stub_port(node->stub));
+}
+
+/* Ends NODE. Returns whether it has got more than pings. */
+static bool end_freezing(struct freezing *node)
+{
+	stub_end(node->stub);
+	return node->has_work;
+}
+
+/* Two frozen nodes take longer than the lock retries one failure. */
+TEST(frozen_nodes_get_no_write_and_cost_no_lock)
+{
+	struct script healthy = {.status = "200 OK", .body = "{\"seq\":7,\"deleted\":1}"};
+	struct freezing a, b;
+	struct program program;
+	char option[4 * SCRIPT_URL_BYTES];
+
+	start_freezing(&a, 1, UINT_MAX);
+	start_freezing(&b, 1, UINT_MAX);
+	script_start(&healthy, script_answer_alike);
+	snprintf(option, sizeof(option), "--server=%s,%s,%s", a.url, b.url, url_of(&healthy));
+	RUN(&healthy, &program, NULL, "lock", option, "--ttl=1h", "--wait=0", "k", "--", "echo",
+	    "ran");
+	script_expect(&program, 0, "ran\n", NULL);
+	/* The release does not ask them again. */
+	assert_int_equal(stub_requests(a.stub) + stub_requests(b.stub), 2);
+	assert_false(end_freezing(&a));
+	assert_false(end_freezing(&b));
+	script_end(&healthy);
+}
+
+TEST(a_node_that_freezes_during_a_write_ends_it)
+{
+	struct script healthy = {.status = "204 No Content"};
+	struct freezing node;
+	struct program program;
+	char option[3 * SCRIPT_URL_BYTES];
+
+	start_freezing(&node, 2, UINT_MAX);
+	script_start(&healthy, script_answer_alike);
+	snprintf(option, sizeof(option), "--server=%s,%s", node.url, url_of(&healthy));
+	RUN(&healthy, &program, NULL, "rm", "k", option, NO_TIMEOUT);
+	assert_non_null(strstr(program.err, "the node has stopped replying"));
+	script_expect(&program, 3, "", "it is unknown whether this was done");
+	assert_int_equal(stub_requests(healthy.stub), 0);
+	assert_true(end_freezing(&node));
+	script_end(&healthy);
+}
+
+TEST(a_slow_reply_is_awaited_while_the_node_answers_pings)
+{
+	struct pair pair = {
+		.first = {.reply = {.text = "HTTP/1.1 200 OK\r\n" TAG "Content-Length: 5\r\n\r\n",
+				    .drips = 1,
+				    .drip_ms = 8000,
+				    .rest = "late"}},
+	};
+
+	start(&pair, "200 OK", "value");
+	RUN(&pair.first, &pair.program, NULL, "get", "k", pair.option, NO_TIMEOUT);
+	script_expect(&pair.program, 0, "\nlate", NULL);
+	end(&pair, 0);
+}
+
+TEST(a_slow_node_is_asked_again_if_no_other_replies)
+{
+	struct freezing node;
+	struct program program;
+	char option[2 * SCRIPT_URL_BYTES];
+
+	start_freezing(&node, 1, 1);
+	snprintf(option, sizeof(option), "--server=%s,http://127.0.0.1:1", node.url);
+	program_run(&program, NULL, (const char *const[]){"get", "k", option, NO_TIMEOUT, NULL});
+	script_expect(&program, 0, "slow", NULL);
+	assert_true(end_freezing(&node));
 }

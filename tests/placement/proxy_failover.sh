@@ -65,6 +65,9 @@ curl -sS "$url_b/keys/r/1" >frozen_read &
 reader=$!
 curl -sS -X PUT -d x "$url_b/keys/w/1" >frozen_write &
 writer=$!
+set_route "$url_b" d/ "$mock/frozen/d" "$mock/works/d"
+curl -sS -X DELETE "$url_b/keys?prefix=d/" >frozen_delete &
+deleter=$!
 
 # ---- A dead address, a foreign store and an emptied one come before the owner ----
 dead=http://127.0.0.1:1
@@ -111,6 +114,11 @@ is_body p/1
 ask 200 -H 'Accept: text/plain' "$url_e/keys"
 is_body ''
 
+through_all 200 '/keys?prefix=p/l' -X DELETE
+is_body '{"deleted":1}'
+through_all 200 '/keys?prefix=p/p&shards=all' -X DELETE
+is_body '{"deleted":1}'
+
 # ---- No address works ----
 route "$url_c"
 ask 503 -X PUT -d x "$url_a/keys/p/1"
@@ -145,13 +153,16 @@ is_problem no-leader
 arrivals /keys/p/long 1
 
 # ---- After a timeout, requests begin elsewhere ----
-wait "$reader" "$writer"
+wait "$reader" "$writer" "$deleter"
 check "a read goes on" grep -qx mock frozen_read
 check "a write does not" grep -q outcome-unknown frozen_write
 arrivals /keys/w/1 1
+check "the delete of a prefix goes on" grep -qx mock frozen_delete
+arrivals '^GET /frozen/d/livez' 1
+arrivals '^DELETE ' 1
 ask 200 "$url_b/keys/r/2"
 ask 200 -X PUT -d x "$url_b/keys/w/2"
-arrivals ' /frozen/' 2
+arrivals ' /frozen/' 3
 
 # ---- A kept-alive connection to a node that has died gets no write ----
 route "$url_b" "$mock/works"

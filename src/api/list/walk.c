@@ -18,9 +18,6 @@
 #include "api/reply/reply.h"
 #include "base/alloc.h"
 
-/* An owner sends nothing while it deletes a range. */
-enum { DELETE_TIMEOUT_MS = 60000 };
-
 static bool is_delete(const struct ary_walk *walk)
 {
 	return walk->call->method == ARY_DELETE;
@@ -215,7 +212,7 @@ static enum ary_step ask_owner(struct ary_walk *walk)
 		return fail(walk, ARY_PROBLEM_OUT_OF_MEMORY, "");
 	if (is_delete(walk)) {
 		outgoing->method = ARY_DELETE;
-		outgoing->timeout_ms = DELETE_TIMEOUT_MS;
+		outgoing->timeout_ms = ARY_FAILOVER_DELETE_MS;
 	}
 	return ARY_STEP_PARK;
 }

@@ -17,12 +17,7 @@
 #include "base/number.h"
 #include "store/update/update.h"
 
-enum {
-	TIMEOUT_MS = 5000,
-	/* A longer timeout, because the owning shard sends nothing while it deletes a prefix. */
-	DELETE_TIMEOUT_MS = 60000,
-	FIELDS_BYTES = 512, /* enough for the headers of most requests */
-};
+enum { FIELDS_BYTES = 512 }; /* enough for the headers of most requests */
 
 /* Request headers that are not forwarded: they describe one connection, or this server handles them
  * itself. */
@@ -99,7 +94,7 @@ bool ary_proxy_address(struct ary_upstream_request *outgoing, const struct ary_p
 		       struct ary_bytes target)
 {
 	outgoing->is_last = true;
-	outgoing->timeout_ms = TIMEOUT_MS;
+	outgoing->timeout_ms = ARY_FAILOVER_TIMEOUT_MS;
 	return ary_failover_set_route(outgoing, placement) &&
 	       append_text(&outgoing->target, target);
 }
@@ -152,7 +147,8 @@ static void set_timeouts(const struct ary_call *call, struct ary_upstream_reques
 	uint64_t wait_ms = ary_call_has(call, ARY_FIELD_PREFER) ? ary_prefer_wait_ms(call) : 0;
 	bool removes_many = call->method == ARY_DELETE && !call->route->has_key;
 
-	outgoing->timeout_ms = removes_many ? DELETE_TIMEOUT_MS : TIMEOUT_MS + wait_ms;
+	outgoing->timeout_ms = removes_many ? ARY_FAILOVER_DELETE_MS
+					    : ARY_FAILOVER_TIMEOUT_MS + wait_ms;
 	/* The owning shard may retry an update for a while, and then knows its outcome. */
 	outgoing->timeout_ms += ary_proxy_is_update(call) ? ARY_UPDATE_CONFLICT_MS : 0;
 	outgoing->is_endless = ary_proxy_is_read(call) &&
@@ -203,7 +199,7 @@ void ary_compose_without_wait(struct ary_call *call)
 	}
 	call->work = outgoing;
 	outgoing->method = call->method;
-	outgoing->timeout_ms = TIMEOUT_MS;
+	outgoing->timeout_ms = ARY_FAILOVER_TIMEOUT_MS;
 	outgoing->is_endless = true;
 	outgoing->is_last = true;
 	if (!ary_failover_copy_route(outgoing, before) ||

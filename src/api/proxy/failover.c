@@ -32,6 +32,7 @@ struct job {
 	size_t count;
 	size_t tried;
 	struct ary_upstream_request *attempt; /* owned; NULL: there is none */
+	bool is_ping;			      /* `attempt` only asks whether the address replies */
 	uint64_t submitted_ns;
 	bool has_woken;
 	bool has_outcome;
@@ -127,12 +128,12 @@ static bool append_fields(const struct job *job, struct ary_bytes path, struct a
 	return fits && append_line(out, "Expect:", ary_bytes_of(waits ? " 100-continue" : ""));
 }
 
-/* Replaces the attempt of JOB by one for the next address. False: out of memory. */
+/* Replaces the attempt of JOB by one for its current address. False: out of memory. */
 static bool prepare_attempt(struct job *job)
 {
 	struct ary_upstream *transport = job->failover->transport;
 	struct ary_upstream_request *request = &job->request, *attempt;
-	struct ary_bytes url = ary_bytes_of(job->urls[job->tried++]);
+	struct ary_bytes url = ary_bytes_of(job->urls[job->tried - 1]);
 	struct ary_bytes path = ary_proxy_headers_path(url);
 
 	if (job->attempt != NULL)
@@ -140,16 +141,17 @@ static bool prepare_attempt(struct job *job)
 	attempt = job->attempt = transport->create(transport);
 	if (attempt == NULL)
 		return false;
-	attempt->method = request->method;
-	attempt->has_body = request->has_body;
+	attempt->method = job->is_ping ? ARY_GET : request->method;
+	attempt->has_body = !job->is_ping && request->has_body;
 	attempt->body_bytes = request->body_bytes;
-	attempt->timeout_ms = request->timeout_ms;
+	attempt->timeout_ms = job->is_ping ? ARY_FAILOVER_TIMEOUT_MS : request->timeout_ms;
 	attempt->is_endless = request->is_endless;
 	request->url.size = 0;
 	return append_line(&request->url, "", url) && append_line(&attempt->url, "", url) &&
 	       ary_buf_append(&attempt->target, ary_bytes_of(path.size > 0 ? "/" : "")) &&
 	       ary_buf_append(&attempt->target, path) &&
-	       ary_buf_append(&attempt->target, ary_buf_view(&request->target)) &&
+	       (job->is_ping ? append_line(&attempt->target, "/livez", ary_bytes_of(""))
+			     : ary_buf_append(&attempt->target, ary_buf_view(&request->target))) &&
 	       append_fields(job, path, &attempt->fields);
 }
 
@@ -160,8 +162,9 @@ static void submit_attempt(struct job *job)
 {
 	struct ary_upstream_request *attempt = job->attempt;
 
-	attempt->chunk = job->request.chunk;
-	attempt->is_last = job->request.is_last;
+	if (!job->is_ping)
+		attempt->chunk = job->request.chunk;
+	attempt->is_last = job->is_ping || job->request.is_last;
 	attempt->client_fd = job->request.client_fd;
 	attempt->grant = job->request.grant;
 	attempt->wake = on_wake;
@@ -175,7 +178,7 @@ static void wake(struct job *job)
 	job->request.wake(job->request.wake_context);
 }
 
-static void try_next(struct job *job)
+static void start_attempt(struct job *job)
 {
 	if (prepare_attempt(job)) {
 		submit_attempt(job);
@@ -184,6 +187,14 @@ static void try_next(struct job *job)
 	(void)ary_fail(&job->request.error, ARY_NO_MEMORY, "no memory for a request");
 	job->request.is_done = true;
 	wake(job);
+}
+
+static void try_next(struct job *job)
+{
+	job->tried++;
+	job->is_ping = job->count > 1 && job->request.method == ARY_DELETE &&
+		       job->request.timeout_ms >= ARY_FAILOVER_DELETE_MS;
+	start_attempt(job);
 }
 
 static void swap(struct ary_buf *a, struct ary_buf *b)
@@ -223,6 +234,11 @@ static void on_wake(void *context)
 	const struct ary_upstream_request *attempt = job->attempt;
 	struct ary_verdict verdict = {.has_failed = false};
 
+	if (job->is_ping && attempt->error.status == ARY_OK) {
+		job->is_ping = false;
+		start_attempt(job);
+		return;
+	}
 	if (!attempt->is_last && !attempt->is_done) {
 		wake(job);
 		return;

@@ -20,6 +20,14 @@
 #include "env/env.h"
 #include "log/placement_map.h"
 
+enum {
+	ARY_FAILOVER_TIMEOUT_MS = 5000, /* how long a shard may be silent */
+	/* That time for the delete of a prefix, during which the shard sends nothing. So that a
+	 * frozen node does not cost it, each of several addresses must first reply to GET
+	 * /livez. */
+	ARY_FAILOVER_DELETE_MS = 60000,
+};
+
 enum ary_failover_outcome {
 	ARY_FAILOVER_REPLIED,	/* the shard's reply has begun, with whatever status */
 	ARY_FAILOVER_FAILED,	/* the last address that was tried has failed or refused */

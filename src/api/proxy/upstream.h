@@ -28,7 +28,7 @@ struct ary_upstream_request {
 	 * Their strings are NUL-terminated. */
 	struct ary_buf url; /* base URL of the other shard */
 	struct ary_buf target;
-	struct ary_buf fields; /* all request headers, each as `Name: value` */
+	struct ary_buf fields; /* all request headers, at least one, each as `Name: value` */
 	enum ary_method method;
 	bool has_body;
 	uint64_t body_bytes; /* size of the request body, or ARY_LENGTH_UNKNOWN */

@@ -126,8 +126,7 @@ static enum ary_status check_store(const struct ary_config *config, struct ary_s
 	return ary_backup_replay_check(&on_target, NULL, err);
 }
 
-/* Looks for SHARD at its old addresses, in any store but that with the ID EXCEPT. If it has a
- * successor, those addresses are probably dead, and get only a short time. */
+/* Looks for SHARD at its old addresses, in any store but that with the ID EXCEPT. */
 static void find_living(const struct ary_config *config, const struct ary_backup_shard *shard,
 			uint64_t except, struct ary_backup_target *target)
 {
@@ -139,7 +138,8 @@ static void find_living(const struct ary_config *config, const struct ary_backup
 		return;
 	for (size_t i = 0; i < list.count && target->store == 0; i++) {
 		const struct ary_shard_options options = {.urls = list.urls[i].base,
-							  .is_optional = except != 0};
+							  .is_optional = except != 0 ||
+									 list.count > 1};
 
 		if (ary_shard_open_with(config, &options, &store, &err) != ARY_OK)
 			continue;

@@ -11,9 +11,6 @@
 #include "base/number.h"
 #include "change/change.h"
 
-/* How long to wait for a node that a command can do without. */
-enum { PROBE_MS_MAX = 3000 };
-
 enum ary_status ary_shard_refresh(struct ary_shard_client *shard, struct ary_error *err)
 {
 	struct ary_placement_map map = {.count = 0};
@@ -93,27 +90,6 @@ static void identify(struct ary_shard_client *shard)
 	shard->server.store = shard->id;
 }
 
-/* Reads the map of SHARD for the first time. A frozen node accepts connections, so each of several
- * addresses gets only a short time at first. If all are slow, each then gets the whole timeout. */
-static enum ary_status read_first_map(struct ary_shard_client *shard, struct ary_error *err)
-{
-	struct ary_endpoint *server = &shard->server;
-	uint64_t timeout_ms = server->timeout_ms;
-
-	if ((server->addresses.count > 1 || server->is_optional) && timeout_ms > PROBE_MS_MAX) {
-		bool has_frozen = false;
-
-		server->timeout_ms = PROBE_MS_MAX;
-		enum ary_status status = ary_shard_refresh(shard, err);
-		server->timeout_ms = timeout_ms;
-		for (size_t i = 0; i < server->addresses.count; i++)
-			has_frozen |= ary_health_is_frozen(server->addresses.urls[i].base);
-		if (!ary_shard_is_outage(status) || server->is_optional || !has_frozen)
-			return status;
-	}
-	return ary_shard_refresh(shard, err);
-}
-
 static enum ary_status open_endpoint(const struct ary_config *config,
 				     const struct ary_shard_options *options,
 				     struct ary_endpoint *out, struct ary_error *err)
@@ -146,7 +122,7 @@ enum ary_status ary_shard_open_with(const struct ary_config *config,
 	server->is_optional = options->is_optional;
 	if (options->credentials != NULL)
 		ary_endpoint_inherit_credentials(server, options->credentials);
-	status = read_first_map(out, err);
+	status = ary_shard_refresh(out, err);
 	if (status == ARY_OK)
 		identify(out);
 	server->is_optional = false;

@@ -39,7 +39,7 @@ struct ary_shard_options {
 	/* If this has a shard ID, another store at its addresses is refused. */
 	const struct ary_placement *route;
 	const struct ary_server_url *credentials; /* may be NULL */
-	/* A probe: the command can do without this shard, and so waits only a short time. */
+	/* The command can do without this shard, so a frozen address costs only a ping. */
 	bool is_optional;
 };
 

@@ -101,6 +101,12 @@ static bool is_temporary(const struct lock *lock)
 	return lock->lease.transfer.has_node_failed || lock->lease.transfer.status == 429;
 }
 
+/* Returns RETRY_MS, and the time that frozen nodes may take before each address had its turn. */
+static uint64_t retry_ms(const struct lock *lock)
+{
+	return RETRY_MS + ary_transfer_failover_ms(&lock->lease.server);
+}
+
 /* ---- Acquiring ---- */
 
 /* Waits until the lock is free, but not beyond UNTIL_MS. */
@@ -132,7 +138,7 @@ static enum ary_status try_acquire(struct lock *lock, uint64_t until_ms, bool is
 		lock->confirmed_ms = ary_supervisor_now_ms();
 		/* A request that begins in time may finish: an abort makes its outcome unknown. */
 		if (retries == 0 || !lock->may_hold || lock->confirmed_ms < until_ms)
-			lock->stop_ms = ary_max_u64(until_ms, lock->confirmed_ms + RETRY_MS);
+			lock->stop_ms = ary_max_u64(until_ms, lock->confirmed_ms + retry_ms(lock));
 		status = send_request(lock, ary_lease_acquire, retries > 0);
 		lock->may_hold = lock->may_hold || status == ARY_UNCERTAIN;
 		is_first = is_first && status == ARY_IO;
@@ -212,7 +218,7 @@ static bool release(struct lock *lock)
 	bool is_retry = false;
 	enum ary_status status;
 
-	lock->stop_ms = ary_supervisor_now_ms() + ary_min_u64(RETRY_MS, lock->ttl_ms);
+	lock->stop_ms = ary_supervisor_now_ms() + ary_min_u64(retry_ms(lock), lock->ttl_ms);
 	lock->pause_ms = BACKOFF_MS_MIN;
 	do {
 		status = send_request(lock, ary_lease_release, is_retry);

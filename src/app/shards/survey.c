@@ -242,7 +242,7 @@ enum ary_status ary_survey_add(struct ary_survey *survey, const char *urls, bool
 			       uint64_t old_id, struct ary_error *err)
 {
 	struct ary_shard_client *shard = ARY_NEW(struct ary_shard_client);
-	enum ary_status status = open_shard(survey, urls, strchr(urls, ',') != NULL, shard, err);
+	enum ary_status status = open_shard(survey, urls, false, shard, err);
 
 	if (status != ARY_OK) {
 		free(shard);

@@ -23,7 +23,8 @@ struct ary_endpoint {
 	const struct ary_config *config; /* has the TLS options */
 	uint64_t store; /* sent as Aryavarth-Store, so that no other shard answers; 0: any */
 	bool direct;	/* do not use the proxies that the environment names */
-	/* The command can do without a reply, so it sends nothing to an address that is frozen. */
+	/* The command can do without a reply. So even a sole address gets pings, and one that is
+	 * known to be frozen gets no request. */
 	bool is_optional;
 };
 

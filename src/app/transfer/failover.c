@@ -4,14 +4,84 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "app/command.h"
 #include "app/transfer/health.h"
 #include "app/transfer/transfer_private.h"
 #include "base/alloc.h"
 #include "base/number.h"
 
-/* How long connecting may take if another address is left to try. A host that is switched off
- * refuses no connection, so it would take the whole timeout. */
-enum { CONNECT_MS_MAX = 3000 };
+enum {
+	SILENCE_MS_MAX = 5000, /* after this time without a sign of life, a node gets a ping */
+	PING_MS_MAX = 3000,    /* for its reply, and for a name lookup and a connection */
+	/* After a missed ping, libcurl must first read what has arrived meanwhile. */
+	CATCH_UP_MS = 200,
+};
+
+/* ---- Pings ---- */
+
+static uint64_t ping_timeout_ms(const struct ary_endpoint *server)
+{
+	return ary_min_u64(server->timeout_ms, PING_MS_MAX);
+}
+
+uint64_t ary_transfer_failover_ms(const struct ary_endpoint *server)
+{
+	return (server->addresses.count - 1) * ping_timeout_ms(server);
+}
+
+/* Pings the current address of SERVER by TRANSFER, on behalf of REQUEST. Returns false, and sets
+ * ERR, if there is no connection, if TIMEOUT_MS pass without a reply, or if REQUEST is stopped.
+ * After any other failure, REQUEST itself will tell more. */
+static bool ping(struct ary_transfer *transfer, const struct ary_endpoint *server,
+		 const struct ary_transfer_request *request, uint64_t timeout_ms,
+		 struct ary_error *err)
+{
+	const struct ary_transfer_request livez = {
+		.method = ARY_GET,
+		.path = "/livez",
+		.should_stop = request->should_stop,
+		.sink_context = request->sink_context,
+	};
+	struct ary_endpoint brief = *server;
+
+	brief.timeout_ms = timeout_ms;
+	enum ary_status status = ary_transfer_attempt(transfer, &brief, &livez, 0, err);
+	transfer->server = server;
+	transfer->is_frozen = ary_transfer_has_timed_out(transfer);
+	return status == ARY_OK ||
+	       !(transfer->is_frozen || transfer->was_stopped || transfer->times_sent == 0);
+}
+
+bool ary_transfer_finds_frozen(struct ary_transfer *transfer)
+{
+	uint64_t silent_ms = ary_command_now_ms() -
+			     ary_max_u64(transfer->progress_ms, transfer->pinged_ms);
+	struct ary_error err;
+
+	if (transfer->progress_ms >= transfer->pinged_ms)
+		transfer->has_missed_ping = false;
+	if (transfer->has_missed_ping)
+		return silent_ms >= CATCH_UP_MS;
+	if (silent_ms < SILENCE_MS_MAX)
+		return false;
+	if (transfer->pinger == NULL)
+		transfer->pinger = ARY_NEW(struct ary_transfer);
+	transfer->has_missed_ping = !ping(transfer->pinger, transfer->server, &transfer->request,
+					  transfer->ping_ms, &err) &&
+				    transfer->pinger->is_frozen;
+	transfer->pinged_ms = ary_command_now_ms();
+	return false;
+}
+
+static bool needs_ping(const char *base)
+{
+	struct ary_health health = ary_health_of(base);
+
+	return health.turn == 0 || health.state != ARY_HEALTH_GOOD ||
+	       ary_command_now_ms() - health.noted_ms >= SILENCE_MS_MAX;
+}
+
+/* ---- Failures ---- */
 
 /* How one request has failed at the addresses of an endpoint. */
 struct failures {
@@ -20,6 +90,8 @@ struct failures {
 	const char *best_base; /* the address of `best` */
 	bool has_reply;	       /* `best` is from a reply */
 	char others[ARY_ERROR_TEXT_BYTES]; /* the other addresses, each after a space */
+	/* borrowed: the first address that has missed a ping; `base` NULL: none has */
+	struct ary_server_url silent;
 };
 
 static void note_failure(const struct ary_transfer *transfer, const struct ary_error *err,
@@ -68,7 +140,7 @@ static void note_health(const struct ary_transfer *transfer)
 	const struct ary_endpoint *server = transfer->server;
 	/* A timeout that a command has made very short says little about the node. */
 	bool has_waited = server->timeout_ms >=
-			  ary_min_u64(server->config->timeout_ms, CONNECT_MS_MAX);
+			  ary_min_u64(server->config->timeout_ms, PING_MS_MAX);
 
 	if (transfer->has_node_failed)
 		ary_health_note(server->url.base, has_waited && ary_transfer_has_timed_out(transfer)
@@ -78,39 +150,65 @@ static void note_health(const struct ary_transfer *transfer)
 		ary_health_note(server->url.base, ARY_HEALTH_GOOD);
 }
 
-/* Sends REQUEST to the current address of SERVER. HAS_NEXT: another address is left to try. */
+/* ---- From address to address ---- */
+
+/* Sends REQUEST to the current address of SERVER. PING_MS is as for ary_transfer_attempt. */
 static enum ary_status try_address(struct ary_transfer *transfer, const struct ary_endpoint *server,
-				   const struct ary_transfer_request *request, bool has_next,
+				   const struct ary_transfer_request *request, uint64_t ping_ms,
 				   struct ary_error *err)
 {
-	uint64_t connect_ms = has_next ? ary_min_u64(server->timeout_ms, CONNECT_MS_MAX) : 0;
+	const char *base = server->url.base;
 
-	if (server->is_optional && ary_health_is_frozen(server->url.base))
+	if (server->is_optional && ary_health_is_frozen(base))
 		return ary_transfer_skip(transfer, server, request, err);
-	enum ary_status status = ary_transfer_attempt(transfer, server, request, connect_ms, err);
+	enum ary_status status =
+		ping_ms == 0 || !needs_ping(base) || ping(transfer, server, request, ping_ms, err)
+			? ary_transfer_attempt(transfer, server, request, ping_ms, err)
+			: err->status;
 
 	note_health(transfer);
+	return status;
+}
+
+/* Tries each address once, until one works or REQUEST must not go on. */
+static enum ary_status try_each(struct ary_transfer *transfer, struct ary_endpoint *server,
+				const struct ary_transfer_request *request,
+				struct failures *failures, struct ary_error *err)
+{
+	size_t left = request->is_pinned ? 1 : server->addresses.count;
+	uint64_t ping_ms = left > 1 || server->is_optional ? ping_timeout_ms(server) : 0;
+	bool *is_tried = ary_alloc(server->addresses.count * sizeof(*is_tried));
+	enum ary_status status;
+
+	do {
+		if (!request->is_pinned)
+			is_tried[ary_endpoint_select(server, is_tried)] = true;
+		status = try_address(transfer, server, request, ping_ms, err);
+		if (transfer->has_node_failed)
+			note_failure(transfer, err, failures);
+		if (transfer->is_frozen && failures->silent.base == NULL)
+			failures->silent = server->url;
+	} while (transfer->has_node_failed && may_repeat(transfer) && --left > 0);
+	free(is_tried);
 	return status;
 }
 
 enum ary_status ary_transfer_run(struct ary_transfer *transfer, struct ary_endpoint *server,
 				 const struct ary_transfer_request *request, struct ary_error *err)
 {
-	size_t left = request->is_pinned ? 1 : server->addresses.count;
-	bool *is_tried = ary_alloc(server->addresses.count * sizeof(*is_tried));
 	struct failures failures = {.count = 0};
 	struct ary_error failure = {.status = ARY_OK};
-	enum ary_status status;
+	enum ary_status status = try_each(transfer, server, request, &failures, &failure);
 
-	do {
-		if (!request->is_pinned)
-			is_tried[ary_endpoint_select(server, is_tried)] = true;
-		status = try_address(transfer, server, request, --left > 0, &failure);
-		if (transfer->has_node_failed)
-			note_failure(transfer, &failure, &failures);
-	} while (transfer->has_node_failed && may_repeat(transfer) && left > 0);
-	free(is_tried);
-	if (transfer->has_node_failed && may_repeat(transfer))
+	/* All nodes may be slow, or the network. */
+	if (transfer->has_node_failed && may_repeat(transfer) && !failures.has_reply &&
+	    failures.silent.base != NULL && !server->is_optional &&
+	    server->timeout_ms > PING_MS_MAX) {
+		server->url = failures.silent;
+		status = try_address(transfer, server, request, server->timeout_ms, &failure);
+	}
+	if (transfer->has_node_failed && may_repeat(transfer) &&
+	    (failures.has_reply || transfer->status == 0))
 		status = sum_up(&failures, &failure);
 	else if (status != ARY_OK && transfer->was_stopped && failures.count > 0)
 		ary_error_wrap(&failure, status, "%s; then", failures.best.text);

@@ -90,8 +90,9 @@ static size_t supply_body(char *out, size_t size, size_t count, void *context)
 }
 
 /* Progress callback: libcurl calls it about once a second, except while the source or the sink
- * runs. Aborts a transfer that is cancelled or has stalled. libcurl's own low-speed limit is not
- * used: it counts the time in source and sink, and treats one byte every few seconds as a stall. */
+ * runs. Aborts a transfer that is cancelled or has stalled, or whose node is frozen. libcurl's own
+ * low-speed limit is not used: it counts the time in source and sink, and treats one byte every few
+ * seconds as a stall. */
 static int watch_progress(void *context, curl_off_t get_total, curl_off_t got, curl_off_t put_total,
 			  curl_off_t put)
 {
@@ -106,9 +107,10 @@ static int watch_progress(void *context, curl_off_t get_total, curl_off_t got, c
 		transfer->progress_ms = now_ms;
 	transfer->progress_bytes = bytes;
 	transfer->has_stalled = now_ms - transfer->progress_ms > transfer->server->timeout_ms;
+	transfer->is_frozen = transfer->ping_ms > 0 && ary_transfer_finds_frozen(transfer);
 	if (request->should_stop != NULL && request->should_stop(request->sink_context))
 		transfer->was_stopped = true;
-	return transfer->has_stalled || transfer->was_stopped;
+	return transfer->has_stalled || transfer->was_stopped || transfer->is_frozen;
 }
 
 /* libcurl calls this before each attempt to send the request. Refuses to resend a write. */
@@ -229,7 +231,10 @@ static void set_timeout(struct ary_transfer *transfer)
 		curl_easy_setopt(transfer->curl, CURLOPT_CONNECTTIMEOUT_MS, timeout_ms);
 	else
 		curl_easy_setopt(transfer->curl, CURLOPT_TIMEOUT_MS, timeout_ms);
-	if (!may_take_long(&transfer->request) && transfer->request.should_stop == NULL)
+	if (transfer->ping_ms > 0)
+		curl_easy_setopt(transfer->curl, CURLOPT_CONNECTTIMEOUT_MS,
+				 (long)transfer->ping_ms);
+	else if (!may_take_long(&transfer->request) && transfer->request.should_stop == NULL)
 		return;
 	curl_easy_setopt(transfer->curl, CURLOPT_NOPROGRESS, 0L);
 	curl_easy_setopt(transfer->curl, CURLOPT_XFERINFOFUNCTION, watch_progress);
@@ -246,6 +251,8 @@ static void set_common_options(struct ary_transfer *transfer)
 	curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
 	set_timeout(transfer);
 	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+	/* Otherwise libcurl waits for its resolver thread after a timeout. */
+	curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);
 	curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, (long)IDLE_SECONDS_MAX);
 	/* has_sound_connection sees only the last connection, so keep no other. */
 	curl_easy_setopt(curl, CURLOPT_MAXCONNECTS, 1L);
@@ -291,6 +298,9 @@ static void reset(struct ary_transfer *transfer)
 	transfer->progress_bytes = 0;
 	transfer->progress_ms = 0;
 	transfer->has_stalled = false;
+	transfer->pinged_ms = 0;
+	transfer->has_missed_ping = false;
+	transfer->is_frozen = false;
 	transfer->has_streamed = false;
 	transfer->was_stopped = false;
 	transfer->has_node_failed = false;
@@ -384,13 +394,16 @@ static enum ary_status map_curl_error(const struct ary_transfer *transfer, CURLc
 	if (transfer->has_stalled ||
 	    (code == CURLE_OPERATION_TIMEDOUT && may_take_long(&transfer->request)))
 		reason = "the transfer timed out, because it made no progress";
+	if (transfer->is_frozen)
+		reason = "the request timed out, because the node has stopped replying";
 	return ary_fail(err, may_be_done ? ARY_UNCERTAIN : ARY_IO, "%s", reason);
 }
 
 bool ary_transfer_has_timed_out(const struct ary_transfer *transfer)
 {
-	return transfer->status == 0 &&
-	       (transfer->has_stalled || transfer->result == CURLE_OPERATION_TIMEDOUT);
+	return transfer->is_frozen ||
+	       (transfer->status == 0 &&
+		(transfer->has_stalled || transfer->result == CURLE_OPERATION_TIMEDOUT));
 }
 
 /* Turns libcurl's result and the HTTP status into the status of the transfer. */
@@ -436,15 +449,14 @@ static bool has_node_failed(const struct ary_transfer *transfer)
 
 enum ary_status ary_transfer_attempt(struct ary_transfer *transfer,
 				     const struct ary_endpoint *server,
-				     const struct ary_transfer_request *request,
-				     uint64_t connect_ms, struct ary_error *err)
+				     const struct ary_transfer_request *request, uint64_t ping_ms,
+				     struct ary_error *err)
 {
+	transfer->ping_ms = ping_ms;
 	enum ary_status status = begin(transfer, server, request, err);
 
 	if (status != ARY_OK)
 		return status;
-	if (connect_ms > 0)
-		curl_easy_setopt(transfer->curl, CURLOPT_CONNECTTIMEOUT_MS, (long)connect_ms);
 	if (!has_sound_connection(transfer->curl))
 		curl_easy_setopt(transfer->curl, CURLOPT_FRESH_CONNECT, 1L);
 	transfer->result = curl_easy_perform(transfer->curl);
@@ -527,7 +539,7 @@ bool ary_transfer_note_foreign(const struct ary_transfer *transfer, struct ary_e
 	return true;
 }
 
-void ary_transfer_release(struct ary_transfer *transfer)
+static void release_own(struct ary_transfer *transfer)
 {
 	curl_easy_cleanup(transfer->curl);
 	transfer->curl = NULL;
@@ -536,4 +548,13 @@ void ary_transfer_release(struct ary_transfer *transfer)
 	ary_buf_release(&transfer->body);
 	ary_reply_release(&transfer->reply);
 	ary_credentials_release(&transfer->credentials);
+}
+
+void ary_transfer_release(struct ary_transfer *transfer)
+{
+	if (transfer->pinger != NULL)
+		release_own(transfer->pinger);
+	free(transfer->pinger);
+	transfer->pinger = NULL;
+	release_own(transfer);
 }

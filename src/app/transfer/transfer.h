@@ -8,7 +8,12 @@
  * Failover: if the endpoint has several addresses, a request that fails at one is sent to the next,
  * to each at most once. A read goes on after no reply, or after a server error (5xx). A write
  * goes on only if it was never sent, or if Aryavarth replies that it has stored nothing. No request
- * goes on once its source or its sink has been called. Each address has the whole timeout.
+ * goes on once its source or its sink has been called.
+ *
+ * Pings: a frozen node accepts connections, and a slow request looks like one. So if there are
+ * several addresses, one that has been silent for 5 seconds gets GET /livez, before a request and
+ * during it. Without any reply in 3 seconds, the address has failed. Otherwise the request has the
+ * whole timeout. If no address replies, the first silent one gets the whole timeout for its ping.
  *
  * Timeouts: the endpoint's `timeout_ms` limits the whole request. If a body is streamed (from a
  * source callback, or to a sink callback) or is long, `timeout_ms` limits the time without progress
@@ -87,7 +92,12 @@ struct ary_transfer {
 	/* The inactivity timeout counts from this time: when bytes last moved, or when a callback
 	 * last returned. */
 	uint64_t progress_ms;
-	bool has_streamed; /* the request's source or sink has been called */
+	uint64_t ping_ms;     /* the timeout of the pings during this attempt; 0: there are none */
+	uint64_t pinged_ms;   /* when the last of them ended; 0: none has */
+	bool has_missed_ping; /* it got no reply, and no byte has moved since */
+	bool is_frozen;	      /* a missed ping has ended the attempt */
+	struct ary_transfer *pinger; /* owned; sends those pings. May be NULL */
+	bool has_streamed;	     /* the request's source or sink has been called */
 	struct curl_slist *fields;
 	unsigned times_sent;
 	size_t body_sent; /* bytes of `request.body` sent so far; used only with `request.source` */
@@ -107,6 +117,9 @@ ARY_MUST_CHECK enum ary_status ary_transfer_run(struct ary_transfer *transfer,
 						struct ary_endpoint *server,
 						const struct ary_transfer_request *request,
 						struct ary_error *err);
+
+/* Returns how long a request may wait for frozen addresses of SERVER before it is sent. */
+uint64_t ary_transfer_failover_ms(const struct ary_endpoint *server);
 
 /* Whether the reply is recognizably from Aryavarth. A value is recognized by its numeric ETag or
  * our Content-Security-Policy, and an error by its problem type. For a GET, the result is valid as

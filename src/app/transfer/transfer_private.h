@@ -5,20 +5,23 @@
 
 #include "app/transfer/transfer.h"
 
-/* Sends REQUEST to the current address of SERVER. Connecting may take CONNECT_MS; 0: the whole
- * timeout. Returns as ary_transfer_run does. */
+/* Sends REQUEST to the current address of SERVER. Connecting, and each ping, may take PING_MS. With
+ * 0, there are no pings, and connecting may take the whole timeout. Returns as ary_transfer_run does. */
 ARY_MUST_CHECK enum ary_status ary_transfer_attempt(struct ary_transfer *transfer,
 						    const struct ary_endpoint *server,
 						    const struct ary_transfer_request *request,
-						    uint64_t connect_ms, struct ary_error *err);
+						    uint64_t ping_ms, struct ary_error *err);
 
 /* Ends REQUEST with a timeout, without sending it to the current address of SERVER. Returns IO. */
 enum ary_status ary_transfer_skip(struct ary_transfer *transfer, const struct ary_endpoint *server,
 				  const struct ary_transfer_request *request,
 				  struct ary_error *err);
 
-/* Whether a timeout has ended the last attempt before its reply began. */
+/* Whether a missed ping has ended the last attempt, or a timeout before its reply began. */
 bool ary_transfer_has_timed_out(const struct ary_transfer *transfer);
+
+/* Pings the node of a running attempt, if it has been silent for long. Returns whether it is frozen. */
+bool ary_transfer_finds_frozen(struct ary_transfer *transfer);
 
 static inline bool ary_transfer_is_write(const struct ary_transfer *transfer)
 {

@@ -247,6 +247,7 @@ static bool list_headers(struct ary_upstream_transfer *transfer)
 
 	for (size_t i = 0; i < fields->size; i++)
 		count += fields->data[i] == '\0';
+	ARY_CHECK(count > 0);
 	transfer->headers = ary_try_alloc(count * sizeof(*transfer->headers));
 	for (size_t i = 0; transfer->headers != NULL && i < count; i++, text += strlen(text) + 1)
 		transfer->headers[i] = (struct curl_slist){text, &transfer->headers[i + 1]};

@@ -7,6 +7,7 @@
 one_in=${ARYAVARTH_ONE_IN:-14}
 url_d=
 url_e=
+pid_e=
 url_t=
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -261,8 +262,7 @@ complained "may be a stale store: a route gives its keys to shard $id_e"
 expect 0 places --replace "$id_e" "$url_d" --server "$url_a"
 expect 0 backup --server "$url_a" replaced
 
-# ---- A node that has failed is not asked again ----
-# If it were frozen, each request would cost a timeout.
+# ---- A frozen node is not asked again, as each request would cost a timeout ----
 # asks_e COUNT ARGUMENT...: the program succeeds, and connects to e at most so often.
 asks_e() {
 	asks_max=$1
@@ -270,18 +270,18 @@ asks_e() {
 	check "$1 succeeds" env LSAN_OPTIONS=detect_leaks=0 strace -f -o connects -e trace=connect \
 		"$aryavarth" "$@" >out
 	asked=$(grep -c "htons(${url_e##*:})" connects)
-	check "$1 has asked the failed node $asked times" [ "$asked" -le "$asks_max" ]
+	check "$1 has asked the frozen node $asked times" [ "$asked" -le "$asks_max" ]
 }
 
 if [ -n "$can_trace" ]; then
 	start e
-	lose e
+	kill -STOP "$pid_e"
 	asks_e 1 backup --server "$url_e,$url_a" h
 	renew d
-	# The repair of the routes asks each address itself.
-	asks_e 2 restore g "$id_b=$url_e,$url_d"
+	asks_e 1 restore g "$id_b=$url_e,$url_d"
 	renew d
 	asks_e 1 restore --server "$url_e,$url_d" g
+	lose e
 fi
 lose d
 resume b

@@ -31,8 +31,9 @@ void script_answer_alike(void *context, const struct stub_request *request,
 void script_start(struct script *script, stub_answer answer)
 {
 	script->stub = stub_start(answer, script);
-	/* Some commands first ask whether the store has shards. */
+	/* Some commands first ask whether the store has shards, or ping the node. */
 	stub_ignore(script->stub, "/places");
+	stub_ignore(script->stub, "/livez");
 	snprintf(script->url, sizeof(script->url), "--server=http://127.0.0.1:%d",
 		 stub_port(script->stub));
 }

@@ -35,11 +35,20 @@ struct stub {
 	bool ends;
 	unsigned away_ms;
 	unsigned requests;
-	const char *ignored;
+	const char *ignored[2];
+	size_t ignored_count;
 	size_t filled_bytes;
 	struct connection connections[CONNECTIONS_MAX];
 	size_t connection_count;
 };
+
+static bool is_ignored(const struct stub *stub, const char *target)
+{
+	for (size_t i = 0; i < stub->ignored_count; i++)
+		if (strcmp(target, stub->ignored[i]) == 0)
+			return true;
+	return false;
+}
 
 static bool send_all(int fd, const char *data, size_t size)
 {
@@ -167,7 +176,7 @@ static bool serve_one(struct connection *connection, struct stub_request *reques
 	request->on_connection++;
 	memset(reply, 0, sizeof(*reply));
 	pthread_mutex_lock(&stub->mutex);
-	if (stub->ignored != NULL && strcmp(request->target, stub->ignored) == 0) {
+	if (is_ignored(stub, request->target)) {
 		stub_respond(reply, "404 Not Found", "", "");
 	} else {
 		request->number = ++stub->requests;
@@ -288,8 +297,9 @@ struct stub *stub_start(stub_answer answer, void *context)
 
 void stub_ignore(struct stub *stub, const char *target)
 {
+	assert_true(stub->ignored_count < sizeof(stub->ignored) / sizeof(stub->ignored[0]));
 	pthread_mutex_lock(&stub->mutex);
-	stub->ignored = target;
+	stub->ignored[stub->ignored_count++] = target;
 	pthread_mutex_unlock(&stub->mutex);
 }
 

@@ -63,7 +63,7 @@ void stub_end(struct stub *stub);
 void stub_respond(struct stub_reply *reply, const char *status, const char *fields,
 		  const char *body);
 
-/* From now on, requests for TARGET (borrowed) get 404, and are not counted. */
+/* From now on, requests for TARGET (borrowed) get 404, and are not counted. At most two. */
 void stub_ignore(struct stub *stub, const char *target);
 
 #endif

@@ -170,6 +170,35 @@ static const char *ask(enum ary_method method)
 	return ask_shard(method, shard());
 }
 
+/* Deletes a prefix. Returns how that has ended. */
+static enum ary_status delete_prefix(void)
+{
+	struct ary_upstream_request *outgoing = begin(ARY_DELETE, shard());
+
+	outgoing->timeout_ms = ARY_FAILOVER_DELETE_MS;
+	submit(outgoing, "body", true);
+	enum ary_status status = outgoing->error.status;
+	ary_compose_destroy(outgoing);
+	return status;
+}
+
+TEST(a_frozen_node_gets_no_delete_of_a_prefix)
+{
+	const struct node frozen = {.failure = ARY_IO, .is_late = true};
+
+	network.nodes[0] = frozen;
+	assert_int_equal(delete_prefix(), ARY_OK);
+	assert_string_equal(network.tried, "ab");
+	assert_string_equal(network.received[0], "");
+	assert_string_equal(network.received[1], "body");
+	assert_string_equal(network.target, "/kv/keys/k");
+
+	network.nodes[1] = network.nodes[2] = frozen;
+	assert_int_equal(delete_prefix(), ARY_IO);
+	assert_int_equal(strlen(network.tried), 3);
+	assert_non_null(strstr(network.target, "/livez"));
+}
+
 TEST(a_write_goes_on_only_if_it_had_no_effect)
 {
 	/* clang-format off */

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a command looks up the server's name for each new connection. It sends no write on a
- * connection that the server has closed. */
+/* Promise: a command looks up the server's name for each new connection, and waits for no name
+ * server beyond a timeout. It sends no write on a connection that the server has closed. */
 /* Tier: tsan */
 #include "app/transfer/transfer.h"
 
 #include <dlfcn.h>
+#include <errno.h>
 #include <netdb.h>
 #include <poll.h>
+#include <semaphore.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,11 +17,13 @@
 #include "lib/test.h"
 
 #define NAME "server.invalid"
+#define SLOW_NAME "slow.invalid"
 
 enum { TIMEOUT_MS = 20000 };
 
 static const struct ary_config config = {.tls_ca = "", .client_cert = "", .client_key = ""};
 static atomic_uint lookups;
+static sem_t may_resolve, has_resolved; /* SLOW_NAME */
 
 /* Replaces the resolver of the C library, and counts the lookups of NAME. */
 int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
@@ -31,6 +35,12 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
 			    struct addrinfo **);
 	} real = {.symbol = dlsym(RTLD_NEXT, "getaddrinfo")};
 
+	if (name != NULL && strcmp(name, SLOW_NAME) == 0) {
+		while (sem_wait(&may_resolve) != 0)
+			continue;
+		sem_post(&has_resolved);
+		return EAI_AGAIN;
+	}
 	if (name == NULL || strcmp(name, NAME) != 0)
 		return real.call(name, service, hints, out);
 	atomic_fetch_add(&lookups, 1);
@@ -63,6 +73,26 @@ TEST(each_new_connection_looks_up_the_name)
 	ary_transfer_release(&transfer);
 	ary_endpoint_close(&server);
 	stub_end(stub);
+}
+
+TEST(a_timeout_ends_the_wait_for_a_name)
+{
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/"};
+	struct ary_transfer transfer = {.curl = NULL};
+	struct ary_endpoint server;
+	struct ary_error err;
+
+	assert_int_equal(sem_init(&may_resolve, 0, 0) | sem_init(&has_resolved, 0, 0), 0);
+	assert_int_equal(ary_endpoint_open(&config, "http://" SLOW_NAME, 500, &server, NULL),
+			 ARY_OK);
+	server.direct = true;
+	assert_int_equal(ary_transfer_run(&transfer, &server, &request, &err), ARY_IO);
+	assert_int_equal(err.os_errno, ETIMEDOUT);
+	ary_transfer_release(&transfer);
+	sem_post(&may_resolve);
+	while (sem_wait(&has_resolved) != 0)
+		continue;
+	ary_endpoint_close(&server);
 }
 
 /* Closes the idle connection with last words, as TLS does with its close_notify. */
