@@ -5,9 +5,9 @@
 #include <stdio.h>
 
 #include "app/backup/choice.h"
-#include "app/backup/discovery.h"
 #include "app/backup/owners.h"
 #include "app/backup/save.h"
+#include "app/backup/shard_set.h"
 #include "app/client/shard.h"
 #include "app/options/console.h"
 #include "env/input.h"
@@ -21,7 +21,7 @@ enum {
 struct attempt {
 	const struct ary_backup_folder *folder;
 	bool is_last;
-	struct ary_backup_discovery discovery;
+	struct ary_backup_shard_set set;
 	/* The states that were saved, and their placement maps. */
 	struct ary_backup_manifest saved;
 	struct ary_placement_map maps[ARY_SURVEY_SHARDS_MAX];
@@ -52,41 +52,41 @@ static enum ary_status add_state(struct attempt *attempt, const struct ary_backu
 	return ary_fail(&backup->err, ARY_NO_MEMORY, "no memory for " ARY_BACKUP_MANIFEST);
 }
 
-/* Runs BACKUP, of shard I of the discovery, whose folder is open. */
+/* Runs BACKUP, of shard I of the set, whose folder is open. */
 static enum ary_status save_unless_stale(const struct attempt *attempt, size_t i,
 					 struct ary_backup_save *backup)
 {
-	const struct ary_backup_discovery *discovery = &attempt->discovery;
-	const struct ary_backup_shard *shard = &discovery->found.shards[i];
+	const struct ary_backup_shard_set *set = &attempt->set;
+	const struct ary_backup_shard *shard = &set->found.shards[i];
 	uint64_t successor;
-	enum ary_status status =
-		ary_backup_shard_find_successor(discovery->config, attempt->folder->dir, shard,
-						&backup->folder, &successor, &backup->err);
+	enum ary_status status = ary_backup_shard_find_successor(set->config, attempt->folder->dir,
+								 shard, &backup->folder, &successor,
+								 &backup->err);
 
 	if (status == ARY_OK && successor != 0)
 		return ary_fail(&backup->err, ARY_CONFLICT,
 				"%.80s is a stale store: its successor is saved in shard-%" PRIu64
 				"-%" PRIu64
 				". Stop it, or if it is the right one, use a new folder",
-				discovery->servers[i].url.base, shard->id, successor);
+				set->servers[i]->url.base, shard->id, successor);
 	return status == ARY_OK ? ary_backup_save_run(backup) : status;
 }
 
-/* Saves shard I of the discovery. Fails, without a message, only with NO_MEMORY. */
+/* Saves shard I of the set. Fails, without a message, only with NO_MEMORY. */
 static enum ary_status save_shard(struct attempt *attempt, size_t i, struct ary_error *err)
 {
-	const struct ary_backup_discovery *discovery = &attempt->discovery;
-	const struct ary_backup_shard *shard = &discovery->found.shards[i];
-	const struct ary_backup_shard *last = ary_backup_manifest_find(discovery->last, shard->id);
+	const struct ary_backup_shard_set *set = &attempt->set;
+	const struct ary_backup_shard *shard = &set->found.shards[i];
+	const struct ary_backup_shard *last = ary_backup_manifest_find(set->last, shard->id);
 	struct ary_backup_save backup = {
-		.source = {.config = discovery->config, .server = &discovery->servers[i]},
+		.source = {.config = set->config, .server = set->servers[i]},
 		.store = shard->store,
 		.needs_map = true,
 		.pinned = last != NULL ? (const char *)last->file.data : NULL,
 		.earlier = attempt->folder,
 	};
 	enum ary_status status =
-		ary_backup_shard_open(discovery->config, shard, true, &backup.folder, &backup.err);
+		ary_backup_shard_open(set->config, shard, true, &backup.folder, &backup.err);
 
 	if (status == ARY_OK) {
 		status = ary_backup_series_is_single(&backup.folder)
@@ -115,19 +115,18 @@ static enum ary_status save_shard(struct attempt *attempt, size_t i, struct ary_
  * does for the saved states, or NO_MEMORY. */
 static enum ary_status save_shards(struct attempt *attempt, struct ary_error *err)
 {
-	const struct ary_backup_discovery *discovery = &attempt->discovery;
+	const struct ary_backup_shard_set *set = &attempt->set;
 	enum ary_status status = ARY_OK;
 	size_t wanted = 0;
 
-	for (size_t i = 0; status == ARY_OK && i < discovery->found.count; i++) {
-		if (discovery->is_in_doubt[i] ||
-		    (i > 0 && !ary_backup_owners_has_any(&discovery->maps[i])))
+	for (size_t i = 0; status == ARY_OK && i < set->found.count; i++) {
+		if (set->may_be_stale[i] || (i > 0 && !ary_backup_owners_has_any(&set->maps[i])))
 			continue;
 		wanted++;
 		status = save_shard(attempt, i, err);
 	}
-	if (status == ARY_OK && discovery->doubt.status != ARY_OK) {
-		*err = discovery->doubt;
+	if (status == ARY_OK && set->conflict.status != ARY_OK) {
+		*err = set->conflict;
 		return err->status;
 	}
 	if (status == ARY_OK)
@@ -141,28 +140,17 @@ static enum ary_status save_shards(struct attempt *attempt, struct ary_error *er
 	return status;
 }
 
-/* Says which shards were not found: all, or else only that of --server. */
-static void show_failures(const struct ary_backup_discovery *discovery, bool all)
-{
-	struct ary_bytes rest = ary_buf_view(&discovery->failures);
-
-	for (bool is_due = all || discovery->has_first_failed; is_due && rest.size > 0;
-	     is_due = all)
-		ary_warn("%s", (const char *)ary_bytes_cut(rest, '\0', &rest).data);
-}
-
 /* Returns BUSY, without a message, if another attempt is due. */
 static enum ary_status run(struct attempt *attempt, struct ary_error *err)
 {
-	struct ary_backup_discovery *discovery = &attempt->discovery;
-	enum ary_status status = ary_backup_discovery_run(discovery, err);
+	struct ary_backup_shard_set *set = &attempt->set;
+	enum ary_status status = ary_backup_shard_set_find(set, err);
 
 	if (status != ARY_OK)
 		return status;
-	status = ary_backup_owners_check(discovery->maps, discovery->found.count, err);
+	status = ary_backup_owners_check(set->maps, set->found.count, err);
 	/* The requests have waited for the missing shard already. */
-	if ((status == ARY_NOT_FOUND && discovery->failures.size > 0) ||
-	    discovery->doubt.status != ARY_OK)
+	if ((status == ARY_NOT_FOUND && set->is_incomplete) || set->conflict.status != ARY_OK)
 		attempt->is_last = true;
 	if (status != ARY_OK && !attempt->is_last)
 		return ARY_BUSY;
@@ -179,7 +167,7 @@ static enum ary_exit report(const struct attempt *attempt, enum ary_status statu
 {
 	bool is_about_owners = status == ARY_NOT_FOUND || status == ARY_MOVING;
 
-	show_failures(&attempt->discovery, status != ARY_OK);
+	ary_backup_shard_set_report(&attempt->set, status != ARY_OK);
 	if (status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE,
 				    "%s; no manifest was written, and the last one can "
@@ -200,7 +188,7 @@ enum ary_exit ary_backup_shards_run(const struct ary_backup_source *source,
 		struct attempt attempt = {
 			.folder = folder,
 			.is_last = i + 1 == ATTEMPTS,
-			.discovery = {.config = source->config, .last = last},
+			.set = {.config = source->config, .last = last},
 		};
 		struct ary_error err;
 		enum ary_status status = run(&attempt, &err);
@@ -210,7 +198,7 @@ enum ary_exit ary_backup_shards_run(const struct ary_backup_source *source,
 		for (size_t j = 0; j < attempt.saved.count; j++)
 			ary_placement_map_free(&attempt.maps[j]);
 		ary_backup_manifest_release(&attempt.saved);
-		ary_backup_discovery_release(&attempt.discovery);
+		ary_backup_shard_set_release(&attempt.set);
 		if (is_done)
 			return code;
 		ary_thread_sleep((uint64_t)PAUSE_MS << i);

@@ -73,9 +73,13 @@ static uint64_t fetch_store_id(struct ary_shard_client *shard)
 	return line.store;
 }
 
-/* Reads what SHARD has said about itself in its reply to GET /places. */
-static void identify(struct ary_shard_client *shard)
+/* Reads the map of SHARD, and what SHARD says about itself in that reply. */
+static enum ary_status identify(struct ary_shard_client *shard, struct ary_error *err)
 {
+	enum ary_status status = ary_shard_refresh(shard, err);
+
+	if (status != ARY_OK)
+		return status;
 	struct ary_bytes ids =
 		ary_bytes_of(ary_transfer_header(&shard->transfer, "Aryavarth-Store"));
 
@@ -87,7 +91,7 @@ static void identify(struct ary_shard_client *shard)
 		 ary_transfer_header(&shard->transfer, "Aryavarth-Tokens"));
 	if (!shard->knows_ids)
 		shard->id = shard->store_id = fetch_store_id(shard);
-	shard->server.store = shard->id;
+	return ARY_OK;
 }
 
 static enum ary_status open_endpoint(const struct ary_config *config,
@@ -122,9 +126,9 @@ enum ary_status ary_shard_open_with(const struct ary_config *config,
 	server->is_optional = options->is_optional;
 	if (options->credentials != NULL)
 		ary_endpoint_inherit_credentials(server, options->credentials);
-	status = ary_shard_refresh(out, err);
-	if (status == ARY_OK)
-		identify(out);
+	status = options->identify != NULL ? options->identify(options->context, out, err)
+					   : identify(out, err);
+	server->store = out->id;
 	server->is_optional = false;
 	/* A server of a released version does not check the ID itself. */
 	if (status == ARY_OK && store != 0 && out->id != 0 && store != out->id &&

@@ -34,6 +34,10 @@ ARY_MUST_CHECK enum ary_status ary_shard_open(const struct ary_config *config, c
 					      const struct ary_shard_client *credentials,
 					      struct ary_shard_client *out, struct ary_error *err);
 
+/* Sets `map`, `text`, `id` and `store_id` of SHARD by other requests than GET /places. */
+typedef enum ary_status (*ary_shard_identify)(void *context, struct ary_shard_client *shard,
+					      struct ary_error *err);
+
 struct ary_shard_options {
 	const char *urls; /* NULL: those of `route` */
 	/* If this has a shard ID, another store at its addresses is refused. */
@@ -41,6 +45,8 @@ struct ary_shard_options {
 	const struct ary_server_url *credentials; /* may be NULL */
 	/* The command can do without this shard, so a frozen address costs only a ping. */
 	bool is_optional;
+	ary_shard_identify identify; /* may be NULL */
+	void *context;
 };
 
 /* As ary_shard_open, with OPTIONS. */

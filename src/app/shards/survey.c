@@ -7,6 +7,7 @@
 
 #include "api/admin/report.h"
 #include "app/options/console.h"
+#include "app/transfer/health.h"
 #include "base/alloc.h"
 #include "base/number.h"
 
@@ -42,7 +43,8 @@ static bool have_same_map(const struct ary_shard_client *a, const struct ary_sha
 
 /* Whether FOUND is the store KNOWN under another URL. A host may have several names, and a cluster
  * has several nodes. But an old copy of a directory has the same store ID, too. */
-static bool is_same_store(struct ary_shard_client *known, struct ary_shard_client *found)
+static bool is_same_store(const struct ary_survey *survey, struct ary_shard_client *known,
+			  struct ary_shard_client *found)
 {
 	const char *base = known->server.url.base;
 	struct ary_shard_client again;
@@ -52,6 +54,8 @@ static bool is_same_store(struct ary_shard_client *known, struct ary_shard_clien
 		return true;
 	if (found->store_id == 0 || found->store_id != known->store_id)
 		return false;
+	if (survey->identify != NULL)
+		return true;
 	if (have_same_map(known, found))
 		return !have_diverged(known, found);
 	/* A move may have changed the map between the two reads. */
@@ -68,7 +72,7 @@ static size_t find_store(struct ary_survey *survey, struct ary_shard_client *fou
 {
 	size_t i = 0;
 
-	while (i < survey->count && !is_same_store(survey->shards[i], found))
+	while (i < survey->count && !is_same_store(survey, survey->shards[i], found))
 		i++;
 	/* During a rolling upgrade, any node may be the leader. */
 	if (i < survey->count && !found->knows_ids)
@@ -187,12 +191,16 @@ static enum ary_status open_shard(const struct ary_survey *survey, const char *u
 				  bool is_optional, struct ary_shard_client *out,
 				  struct ary_error *err)
 {
-	const struct ary_shard_options options = {
+	struct ary_shard_options options = {
 		.urls = urls,
-		.credentials = survey->count > 0 ? &survey->shards[0]->server.url : NULL,
+		.credentials = survey->credentials,
 		.is_optional = is_optional,
+		.identify = survey->identify,
+		.context = survey->context,
 	};
 
+	if (options.credentials == NULL && survey->count > 0)
+		options.credentials = &survey->shards[0]->server.url;
 	return ary_shard_open_with(survey->config, &options, out, err);
 }
 
@@ -273,7 +281,8 @@ static void visit(struct ary_survey *survey, const struct ary_placement *route, 
 {
 	struct ary_survey_address *address = note_address(survey, url);
 	struct ary_shard_client *shard = ARY_NEW(struct ary_shard_client);
-	bool is_optional = route->also.size > 0 || ary_survey_find(survey, route) < survey->count;
+	bool is_optional = route->also.size > 0 || ary_survey_find(survey, route) < survey->count ||
+			   ary_health_is_frozen(url);
 
 	if (open_shard(survey, url, is_optional, shard, &address->err) != ARY_OK) {
 		free(shard);
@@ -292,7 +301,7 @@ static void visit(struct ary_survey *survey, const struct ary_placement *route, 
 		address->shard = survey->shards[i];
 }
 
-static void follow_route(struct ary_survey *survey, const struct ary_placement *route)
+void ary_survey_follow_route(struct ary_survey *survey, const struct ary_placement *route)
 {
 	struct ary_bytes url;
 
@@ -315,13 +324,13 @@ static void follow_note(struct ary_survey *survey, size_t i)
 	const struct ary_placement given =
 		ary_address_set_route(&note->given, survey->shards[i]->id);
 
-	follow_route(survey, &given);
+	ary_survey_follow_route(survey, &given);
 	for (size_t j = 0; j < note->backup.count; j++) {
 		size_t named = ary_survey_find(survey, &note->backup.all[j]);
 
 		/* If all shards are restored at new addresses, the old ones do not matter. */
 		if (named == survey->count || survey->notes[named].given.count == 0)
-			follow_route(survey, &note->backup.all[j]);
+			ary_survey_follow_route(survey, &note->backup.all[j]);
 	}
 }
 
@@ -335,7 +344,7 @@ void ary_survey_follow(struct ary_survey *survey)
 {
 	for (size_t i = 0; i < survey->count; i++) {
 		for (size_t j = 0; j < survey->shards[i]->map.count; j++)
-			follow_route(survey, &survey->shards[i]->map.all[j]);
+			ary_survey_follow_route(survey, &survey->shards[i]->map.all[j]);
 		if (survey->is_thorough)
 			follow_note(survey, i);
 	}
@@ -378,7 +387,9 @@ static void report_address(const struct ary_survey_address *address,
 {
 	const struct ary_shard_client *shard = address->shard;
 
-	if (shard == NULL && address->foreign_id == 0)
+	if (shard == NULL && address->foreign_id == 0 && route->store != 0)
+		ary_warn("shard %" PRIu64 ": %s", route->store, address->err.text);
+	else if (shard == NULL && address->foreign_id == 0)
 		ary_warn("%s", address->err.text);
 	else if (shard != NULL ? shard->map.count == 0 : address->has_no_map)
 		ary_warn("%s " ARY_SURVEY_NO_MAP, address->url);

@@ -30,11 +30,16 @@ struct ary_survey_address {
 	bool is_reported;
 };
 
-/* For ary_survey_add, the caller sets `config`, perhaps `is_thorough`, and zeroes the rest. */
+/* For ary_survey_add, the caller sets `config`, perhaps the next four fields, and zeroes the rest. */
 struct ary_survey {
 	const struct ary_config *config;
 	/* Tries every address of a route, and follows the routes in a restored shard's backup. */
 	bool is_thorough;
+	const struct ary_server_url *credentials; /* borrowed; NULL: those of the first shard */
+	/* For a token that may only read keys. Then only the store IDs tell stores apart, and the
+	 * survey cannot be refreshed. May be NULL. */
+	ary_shard_identify identify;
+	void *context;
 	/* owned; the first is the one at which the survey began */
 	struct ary_shard_client *shards[ARY_SURVEY_SHARDS_MAX];
 	struct ary_survey_note notes[ARY_SURVEY_SHARDS_MAX];
@@ -53,6 +58,9 @@ void ary_survey_run(const struct ary_config *config, const char *url, struct ary
 ARY_MUST_CHECK enum ary_status ary_survey_add(struct ary_survey *survey, const char *urls,
 					      bool is_given, uint64_t old_id,
 					      struct ary_error *err);
+
+/* Adds the shard that ROUTE names, if it replies at an address of ROUTE. */
+void ary_survey_follow_route(struct ary_survey *survey, const struct ary_placement *route);
 
 /* Adds all shards that those of SURVEY name, directly or through others. Sets `is_incomplete`. */
 void ary_survey_follow(struct ary_survey *survey);
