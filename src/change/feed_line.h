@@ -48,8 +48,8 @@ ARY_MUST_CHECK bool ary_feed_line_add_position(struct ary_bytes line,
 ARY_MUST_CHECK bool ary_feed_line_reset(struct ary_bytes prefix, uint64_t time_ms,
 					struct ary_buf *out);
 
-/* Whether LINE, of a feed, has the command NAME, such as "Mark". Reads only up to that member, so it
- * is cheap for a long line. A member `cmd` of the metadata does not count. */
+/* Whether LINE, of a feed, has the command NAME, such as "Mark". Reads only up to that member, so
+ * it is cheap for a long line. A member `cmd` of the metadata does not count. */
 bool ary_feed_line_is(struct ary_bytes line, const char *name);
 
 #endif

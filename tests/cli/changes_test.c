@@ -15,7 +15,8 @@
 #define SET_F "{\"seq\":6,\"time\":1,\"cmd\":\"Set\",\"key\":\"f\",\"type\":\"text/plain\"," \
 	      "\"expires\":2,\"value\":\"here\",\"crc\":\"74ffc23d\"}\n"
 #define SET_LIKE_MARK "{\"seq\":3,\"time\":1,\"cmd\":\"Set\",\"key\":\"m\"," \
-		      "\"meta\":{\"a\":\"b\",\"cmd\":\"Mark\"},\"value\":\"v\",\"crc\":\"28b83eda\"}\n"
+		      "\"meta\":{\"a\":\"b\",\"cmd\":\"Mark\"}," \
+		      "\"value\":\"v\",\"crc\":\"28b83eda\"}\n"
 #define RM_C "{\"seq\":6,\"time\":1,\"cmd\":\"Rm\",\"key\":\"c\",\"crc\":\"e8796ace\"}\n"
 #define EXPIRE_D "{\"seq\":7,\"time\":1,\"cmd\":\"Expire\",\"key\":\"d\",\"prev\":4," \
 		 "\"crc\":\"ad4ea459\"}\n"

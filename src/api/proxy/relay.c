@@ -89,8 +89,8 @@ static void set_body(struct ary_call *call, struct ary_upstream_request *outgoin
 	call->work = NULL;
 }
 
-/* Fails ERR if the reply in OUTGOING, a 400, shows that the owning shard is too old for the quota or
- * the permissions of CALL. */
+/* Fails ERR if the reply in OUTGOING, a 400, shows that the owning shard is too old for the quota
+ * or the permissions of CALL. */
 static void explain_bad_request(const struct ary_call *call,
 				const struct ary_upstream_request *outgoing, const char *url,
 				struct ary_error *err)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The reader of what another Aryavarth server replies, for the commands and for the proxy. A body
- * is parsed once, and code decides by its members, never by its text. released.h has the exceptions.
+ * is parsed once, and code decides by its members, never by its text. released.h has the
+ * exceptions.
  *
  * A body that is no complete JSON object has no members, and is no problem of Aryavarth.
  *
@@ -43,8 +44,8 @@ ARY_MUST_CHECK bool ary_reply_number(const struct ary_reply *reply, const char *
 /* Returns the member NAME, borrowed until release. FALLBACK: it is missing, or no string. */
 const char *ary_reply_text(const struct ary_reply *reply, const char *name, const char *fallback);
 
-/* Whether REPLY is a problem of Aryavarth that reports no partial work. An import that fails halfway
- * has `line` in its reply, and a delete of a prefix has `deleted`. */
+/* Whether REPLY is a problem of Aryavarth that reports no partial work. An import that fails
+ * halfway has `line` in its reply, and a delete of a prefix has `deleted`. */
 bool ary_reply_is_refusal(const struct ary_reply *reply);
 
 /* Returns the number of the input line at which an import has failed; 0: REPLY names none. */
@@ -54,8 +55,8 @@ uint64_t ary_reply_failed_line(const struct ary_reply *reply);
  * lines that were skipped because their `if_seq` did not match. */
 bool ary_reply_is_import(const struct ary_reply *reply, uint64_t *conflicts_out);
 
-/* Explains REPLY, an error with HTTP_STATUS. Fills ERR with the title and the detail of the problem,
- * or with the HTTP status if there is no title. Returns a status that is never OK:
+/* Explains REPLY, an error with HTTP_STATUS. Fills ERR with the title and the detail of the
+ * problem, or with the HTTP status if there is no title. Returns a status that is never OK:
  * - for a problem that this version knows: the result of ary_problem_status
  * - for any other 503 or 429: BUSY
  * - for any other 5xx, if IS_WRITE: UNCERTAIN, because a proxy may have lost only the response

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "app/backup/backup_shards.h"
-#include "app/backup/choice.h"
+#include "app/backup/restore_point.h"
 #include "app/backup/save.h"
 #include "app/client/local.h"
 #include "app/options/console.h"

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "app/backup/choice.h"
+#include "app/backup/restore_point.h"
 #include "app/backup/owners.h"
 #include "app/backup/save.h"
 #include "app/backup/shard_set.h"
@@ -24,7 +24,7 @@ struct attempt {
 	struct ary_backup_shard_set set;
 	/* The states that were saved, and their placement maps. */
 	struct ary_backup_manifest saved;
-	struct ary_placement_map maps[ARY_SURVEY_SHARDS_MAX];
+	struct ary_placement_map maps[ARY_TOPOLOGY_SHARDS_MAX];
 	bool has_failed; /* a shard has failed for good, and that was said */
 };
 

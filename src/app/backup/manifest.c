@@ -63,7 +63,7 @@ static bool take_numbering(struct ary_bytes rest, size_t line, uint64_t *lines_o
 static enum ary_status read_shard(struct ary_bytes line, struct ary_backup_manifest *manifest,
 				  uint64_t *lines_out)
 {
-	if (manifest->count == ARY_SURVEY_SHARDS_MAX || !ary_record_intact(line))
+	if (manifest->count == ARY_TOPOLOGY_SHARDS_MAX || !ary_record_intact(line))
 		return ARY_CORRUPT;
 	struct ary_backup_shard *shard = &manifest->shards[manifest->count++];
 	struct ary_bytes rest = {line.data, line.size - ARY_RECORD_TRAILER_BYTES};

@@ -12,12 +12,12 @@
  * the manifest is renamed into place, and the rotation spares their files. So a backup that is
  * killed or fails leaves the last manifest restorable.
  *
- * Threads: one. Limits: ARY_SURVEY_SHARDS_MAX shards. */
+ * Threads: one. Limits: ARY_TOPOLOGY_SHARDS_MAX shards. */
 #ifndef ARY_APP_BACKUP_MANIFEST_H
 #define ARY_APP_BACKUP_MANIFEST_H
 
 #include "app/backup/folder.h"
-#include "app/shards/survey.h"
+#include "app/shards/topology.h"
 
 #define ARY_BACKUP_MANIFEST "manifest.jsonl"
 
@@ -34,7 +34,7 @@ struct ary_backup_shard {
 
 struct ary_backup_manifest {
 	/* The first is the shard that the command backup was given, if that has replied. */
-	struct ary_backup_shard shards[ARY_SURVEY_SHARDS_MAX];
+	struct ary_backup_shard shards[ARY_TOPOLOGY_SHARDS_MAX];
 	size_t count;
 };
 

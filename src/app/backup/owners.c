@@ -5,9 +5,9 @@
 #include "log/json_string.h"
 
 /* What the backup of a shard has of a prefix. */
-enum share { NOTHING, OLD_COPY, OWNED };
+enum holding { NOTHING, OLD_COPY, OWNED };
 
-static enum share share_of(const struct ary_placement_map *map, struct ary_bytes prefix)
+static enum holding holding_of(const struct ary_placement_map *map, struct ary_bytes prefix)
 {
 	const struct ary_placement *placement = ary_placement_map_find(map, prefix);
 
@@ -26,7 +26,7 @@ static struct ary_bytes prefix_at(const struct ary_placement_map *map, size_t i)
 static bool agrees_with(const struct ary_placement_map *map, const struct ary_placement_map *other)
 {
 	for (size_t i = 0; i <= map->count; i++)
-		if (share_of(map, prefix_at(map, i)) != share_of(other, prefix_at(map, i)))
+		if (holding_of(map, prefix_at(map, i)) != holding_of(other, prefix_at(map, i)))
 			return false;
 	return true;
 }
@@ -40,17 +40,17 @@ bool ary_backup_owners_are_same(const struct ary_placement_map *a,
 static enum ary_status check_prefix(const struct ary_placement_map *maps, size_t count,
 				    struct ary_bytes prefix, struct ary_error *err)
 {
-	size_t shares[OWNED + 1] = {0};
+	size_t holdings[OWNED + 1] = {0};
 	int size = (int)ary_min_u64(prefix.size, 80);
 	const char *text = (const char *)prefix.data;
 
 	for (size_t i = 0; i < count; i++)
-		shares[share_of(&maps[i], prefix)]++;
-	if (shares[OLD_COPY] > 0)
+		holdings[holding_of(&maps[i], prefix)]++;
+	if (holdings[OLD_COPY] > 0)
 		return ary_fail(err, ARY_MOVING, "the move of '%.*s' has not ended", size, text);
-	if (shares[OWNED] > 1)
+	if (holdings[OWNED] > 1)
 		return ary_fail(err, ARY_MOVING, "several shards own '%.*s'", size, text);
-	return shares[OWNED] == 1
+	return holdings[OWNED] == 1
 		       ? ARY_OK
 		       : ary_fail(err, ARY_NOT_FOUND, "the owner of '%.*s' is missing", size, text);
 }
@@ -69,7 +69,7 @@ enum ary_status ary_backup_owners_check(const struct ary_placement_map *maps, si
 bool ary_backup_owners_has_any(const struct ary_placement_map *map)
 {
 	for (size_t i = 0; i <= map->count; i++)
-		if (share_of(map, prefix_at(map, i)) != NOTHING)
+		if (holding_of(map, prefix_at(map, i)) != NOTHING)
 			return true;
 	return false;
 }
@@ -82,7 +82,7 @@ bool ary_backup_owners_write(const struct ary_placement_map *map, struct ary_buf
 	for (size_t i = 0; done && i <= map->count; i++) {
 		struct ary_bytes prefix = prefix_at(map, i);
 
-		if (share_of(map, prefix) == OWNED && (i == 0 || prefix.size > 0))
+		if (holding_of(map, prefix) == OWNED && (i == 0 || prefix.size > 0))
 			done = (out->size == start || ary_buf_printf(out, ",")) &&
 			       ary_json_string_append(out, prefix);
 	}

@@ -84,32 +84,32 @@ void ary_backup_replay_warn_if_cache(const struct ary_config *config)
 /* ---- The lines ---- */
 
 enum ary_exit ary_backup_replay_open(const struct ary_config *config, struct ary_dir *dir,
-				     const struct ary_backup_choice *choice,
+				     const struct ary_restore_point *point,
 				     struct ary_import_slice *out, struct ary_buf *map_line)
 {
 	const struct ary_import_source lines = {.config = config, .slice = out};
 	struct ary_error err;
 
 	*out = (struct ary_import_slice){
-		.path = choice->file->name,
-		.offset = choice->state.begin,
-		.size = choice->state.end - choice->state.begin,
-		.lines_before = choice->state.lines_before,
+		.path = point->file->name,
+		.offset = point->state.begin,
+		.size = point->state.end - point->state.begin,
+		.lines_before = point->state.lines_before,
 	};
 	if (ary_file_open(dir, out->path, ARY_OPEN_READ, &out->file, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	return ary_import_check(&lines, map_line);
 }
 
-void ary_backup_replay_print(const struct ary_backup_choice *choice,
+void ary_backup_replay_print(const struct ary_restore_point *point,
 			     const struct ary_importer_report *report)
 {
 	char date[ARY_DATE_RFC3339_BYTES];
 
-	ary_date_format_rfc3339(ary_min_u64(choice->state.time_ms, ARY_DATE_MS_MAX), date);
-	printf("file %s\n", choice->file->name);
+	ary_date_format_rfc3339(ary_min_u64(point->state.time_ms, ARY_DATE_MS_MAX), date);
+	printf("file %s\n", point->file->name);
 	printf("time %s\n", date);
-	printf("seq %" PRIu64 "\n", choice->state.seq);
+	printf("seq %" PRIu64 "\n", point->state.seq);
 	printf("sets %" PRIu64 "\n", report->sets);
 	printf("removes %" PRIu64 "\n", report->removes);
 }

@@ -5,17 +5,17 @@
 #ifndef ARY_APP_BACKUP_REPLAY_H
 #define ARY_APP_BACKUP_REPLAY_H
 
-#include "app/backup/choice.h"
+#include "app/backup/restore_point.h"
 #include "app/commands/import.h"
 
-/* Sets OUT to the lines of CHOICE, whose file is in DIR, and validates them. Close `file` of OUT in
+/* Sets OUT to the lines of POINT, whose file is in DIR, and validates them. Close `file` of OUT in
  * any case. MAP_LINE is as for ary_import_check. Prints errors. */
 enum ary_exit ary_backup_replay_open(const struct ary_config *config, struct ary_dir *dir,
-				     const struct ary_backup_choice *choice,
+				     const struct ary_restore_point *point,
 				     struct ary_import_slice *out, struct ary_buf *map_line);
 
-/* Checks STORE, or CONFIG's server if STORE is NULL. Fails with CONFLICT if it must not get a backup,
- * with DENIED if it would take only some of its lines, and like ary_backup_source_read. */
+/* Checks STORE, or CONFIG's server if STORE is NULL. Fails with CONFLICT if it must not get a
+ * backup, with DENIED if it would take only some of its lines, and like ary_backup_source_read. */
 ARY_MUST_CHECK enum ary_status ary_backup_replay_check(const struct ary_config *config,
 						       struct ary_store *store,
 						       struct ary_error *err);
@@ -23,8 +23,8 @@ ARY_MUST_CHECK enum ary_status ary_backup_replay_check(const struct ary_config *
 /* Warns if CONFIG names a server that evicts keys. */
 void ary_backup_replay_warn_if_cache(const struct ary_config *config);
 
-/* Prints the summary of the restore of CHOICE. */
-void ary_backup_replay_print(const struct ary_backup_choice *choice,
+/* Prints the summary of the restore of POINT. */
+void ary_backup_replay_print(const struct ary_restore_point *point,
 			     const struct ary_importer_report *report);
 
 #endif

@@ -59,13 +59,13 @@ static enum ary_exit apply(const struct ary_import_source *lines, struct ary_sto
 }
 
 static enum ary_exit restore(const struct ary_config *config, struct ary_dir *dir,
-			     const struct ary_backup_choice *choice)
+			     const struct ary_restore_point *point)
 {
 	struct ary_import_slice slice;
 	struct ary_buf map_line = {.size = 0};
 	struct ary_importer_report report = {.lines = 0};
 	struct ary_store *store = NULL;
-	enum ary_exit code = ary_backup_replay_open(config, dir, choice, &slice, &map_line);
+	enum ary_exit code = ary_backup_replay_open(config, dir, point, &slice, &map_line);
 	const struct ary_import_source lines = {.config = config,
 						.slice = &slice,
 						.map_line = ary_buf_view(&map_line)};
@@ -78,7 +78,7 @@ static enum ary_exit restore(const struct ary_config *config, struct ary_dir *di
 	(void)ary_file_close(slice.file, NULL);
 	ary_buf_release(&map_line);
 	if (code == ARY_EXIT_OK)
-		ary_backup_replay_print(choice, &report);
+		ary_backup_replay_print(point, &report);
 	return code;
 }
 
@@ -87,17 +87,17 @@ static enum ary_exit restore_folder(const struct ary_config *config,
 				    const struct ary_backup_folder *folder,
 				    const struct ary_point_in_time *at)
 {
-	struct ary_backup_choice choice;
+	struct ary_restore_point point;
 
 	if (folder->count == 0)
 		return ary_complain(ARY_EXIT_STORE,
 				    "%s has no backup; to restore a file with another name, give "
 				    "that file",
 				    folder->path);
-	enum ary_exit code = ary_backup_choice_make(folder, at, &choice);
+	enum ary_exit code = ary_restore_point_choose(folder, at, &point);
 	if (code != ARY_EXIT_OK)
 		return code;
-	return choice.file != NULL ? restore(config, folder->dir, &choice) : ARY_EXIT_MISS;
+	return point.file != NULL ? restore(config, folder->dir, &point) : ARY_EXIT_MISS;
 }
 
 /* Restores the first shard of MANIFEST alone, as restore_folder does, and names the others. */

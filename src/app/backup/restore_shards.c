@@ -18,7 +18,7 @@ enum { ATTEMPTS = 3 };
 /* The backup of one shard. */
 struct part {
 	struct ary_backup_folder folder;
-	struct ary_backup_choice choice;
+	struct ary_restore_point point;
 	struct ary_import_slice lines; /* `file` is NULL unless the shard is to be restored */
 };
 
@@ -28,9 +28,9 @@ struct restore {
 	struct ary_dir *dir;	  /* borrowed; has the manifest */
 	const struct ary_backup_manifest *manifest;
 	const struct ary_point_in_time *at;
-	struct ary_backup_target targets[ARY_SURVEY_SHARDS_MAX];
-	struct part parts[ARY_SURVEY_SHARDS_MAX];
-	struct ary_placement_map maps[ARY_SURVEY_SHARDS_MAX]; /* at the chosen states */
+	struct ary_backup_target targets[ARY_TOPOLOGY_SHARDS_MAX];
+	struct part parts[ARY_TOPOLOGY_SHARDS_MAX];
+	struct ary_placement_map maps[ARY_TOPOLOGY_SHARDS_MAX]; /* at the chosen states */
 	size_t living; /* how many shards serve, and were never lost */
 };
 
@@ -61,9 +61,8 @@ static enum ary_exit choose_named(const struct ary_backup_shard *shard, struct p
 	}
 	if (only.count > 0 && only.files->last.end > 0 && only.files->last.seq < shard->seq)
 		only.count = 0;
-	enum ary_exit code = ary_backup_choice_make(&only, &at, &part->choice);
-	if (code == ARY_EXIT_OK &&
-	    (part->choice.file == NULL || part->choice.state.seq != at.number))
+	enum ary_exit code = ary_restore_point_choose(&only, &at, &part->point);
+	if (code == ARY_EXIT_OK && (part->point.file == NULL || part->point.state.seq != at.number))
 		return ary_complain(ARY_EXIT_STORE,
 				    "%s/%s is missing, or lacks revision %" PRIu64
 				    "; nothing was restored",
@@ -111,18 +110,18 @@ static enum ary_exit choose(struct restore *restore, size_t i)
 {
 	const struct ary_backup_shard *shard = &restore->manifest->shards[i];
 	struct part *part = &restore->parts[i];
-	struct ary_backup_choice *choice = &part->choice;
+	struct ary_restore_point *point = &part->point;
 	bool is_alone = restore->living > 0 && restore->living + 1 == restore->manifest->count;
 	struct ary_error err;
 
 	if (open_part(restore, shard, is_alone && restore->at == NULL, part, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
 	enum ary_exit code = restore->at != NULL || (is_alone && part->folder.count > 0)
-				     ? ary_backup_choice_make(&part->folder, restore->at, choice)
+				     ? ary_restore_point_choose(&part->folder, restore->at, point)
 				     : choose_named(shard, part);
-	if (code != ARY_EXIT_OK || choice->file == NULL)
+	if (code != ARY_EXIT_OK || point->file == NULL)
 		return code;
-	if (ary_backup_file_read_map(part->folder.dir, choice->file, &choice->state,
+	if (ary_backup_file_read_map(part->folder.dir, point->file, &point->state,
 				     &restore->maps[i], &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
 	return ARY_EXIT_OK;
@@ -135,8 +134,7 @@ static bool is_missing(const struct restore *restore, size_t i)
 		return false;
 	if (restore->at == NULL)
 		return ary_backup_shard_owns_keys(&restore->manifest->shards[i]);
-	return restore->parts[i].choice.file != NULL &&
-	       ary_backup_owners_has_any(&restore->maps[i]);
+	return restore->parts[i].point.file != NULL && ary_backup_owners_has_any(&restore->maps[i]);
 }
 
 static enum ary_exit check_missing(const struct restore *restore)
@@ -158,12 +156,12 @@ static enum ary_exit check_missing(const struct restore *restore)
 /* Checks that the chosen states together have each key once. */
 static enum ary_exit check_owners(const struct restore *restore)
 {
-	struct ary_placement_map maps[ARY_SURVEY_SHARDS_MAX];
+	struct ary_placement_map maps[ARY_TOPOLOGY_SHARDS_MAX];
 	size_t count = 0;
 	struct ary_error err;
 
 	for (size_t i = 0; i < restore->manifest->count; i++)
-		if (restore->parts[i].choice.file != NULL)
+		if (restore->parts[i].point.file != NULL)
 			maps[count++] = restore->maps[i];
 	if (ary_backup_owners_check(maps, count, &err) == ARY_OK)
 		return ARY_EXIT_OK;
@@ -185,7 +183,7 @@ static enum ary_exit choose_all(struct restore *restore)
 		    (serves(target) ? restore->living == 0 : restore->at != NULL))
 			code = choose(restore, i);
 		if (code == ARY_EXIT_OK && is_due(restore, target) &&
-		    restore->parts[i].choice.file == NULL)
+		    restore->parts[i].point.file == NULL)
 			code = ary_complain(ARY_EXIT_STORE,
 					    "all backups of shard %" PRIu64 " are later than --at; "
 					    "nothing was restored",
@@ -236,7 +234,7 @@ static enum ary_exit check(struct restore *restore)
 		if (restore->living == 0)
 			cancel_moves(&restore->maps[i]);
 		if (is_due(restore, &restore->targets[i]))
-			code = ary_backup_replay_open(config, part->folder.dir, &part->choice,
+			code = ary_backup_replay_open(config, part->folder.dir, &part->point,
 						      &part->lines, NULL);
 	}
 	return code;
@@ -324,7 +322,7 @@ static enum ary_exit send_shard(const struct restore *restore, size_t i)
 
 		if (try_shard(restore, i, &config, &report)) {
 			printf("shard %" PRIu64 "\n", id);
-			ary_backup_replay_print(&restore->parts[i].choice, &report);
+			ary_backup_replay_print(&restore->parts[i].point, &report);
 			return ARY_EXIT_OK;
 		}
 		if (attempt == ATTEMPTS || !ary_shard_is_outage(report.error.status))

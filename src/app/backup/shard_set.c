@@ -49,10 +49,10 @@ static bool is_other_store(const struct ary_backup_shard_set *set)
 	for (size_t i = 0; i < set->last->count; i++) {
 		const struct ary_placement route = {.store = set->last->shards[i].id};
 
-		if (ary_survey_find(&set->survey, &route) < set->survey.count)
+		if (ary_topology_find(&set->topology, &route) < set->topology.count)
 			return false;
 	}
-	return set->last->count > 0 && set->survey.count > 0;
+	return set->last->count > 0 && set->topology.count > 0;
 }
 
 /* Looks for the shards of the last manifest. The routes to them may be lost with another shard, or
@@ -69,35 +69,36 @@ static enum ary_status follow_last(struct ary_backup_shard_set *set, struct ary_
 		const struct ary_placement route =
 			ary_address_set_route(&set->last_addresses[i], shard->id);
 
-		ary_survey_follow_route(&set->survey, &route);
-		set->is_incomplete |= ary_survey_find(&set->survey, &route) == set->survey.count;
+		ary_topology_follow_route(&set->topology, &route);
+		set->is_incomplete |= ary_topology_find(&set->topology, &route) ==
+				      set->topology.count;
 	}
 	return ARY_OK;
 }
 
 static enum ary_status search(struct ary_backup_shard_set *set, struct ary_error *err)
 {
-	struct ary_survey *survey = &set->survey;
+	struct ary_topology *topology = &set->topology;
 	enum ary_status status =
-		ary_survey_add(survey, set->config->server, false, 0, &set->server_error);
+		ary_topology_add(topology, set->config->server, false, 0, &set->server_error);
 
 	if (status == ARY_OK) {
 		const struct ary_placement first =
-			ary_address_set_route(&set->given, survey->shards[0]->id);
+			ary_address_set_route(&set->given, topology->shards[0]->id);
 
 		set->server_error.status = ARY_OK;
-		ary_survey_follow_route(survey, &first);
-		ary_survey_follow(survey);
+		ary_topology_follow_route(topology, &first);
+		ary_topology_follow(topology);
 	}
 	if (is_other_store(set))
 		return ary_fail(err, ARY_CONFLICT,
 				"no shard that replies is in " ARY_BACKUP_MANIFEST
 				"; to back up another store, use a new folder");
 	status = follow_last(set, err);
-	if (status == ARY_OK && survey->count == 0)
+	if (status == ARY_OK && topology->count == 0)
 		return ary_fail(err, ARY_IO, "no shard can be read");
-	ary_survey_follow(survey);
-	set->is_incomplete |= survey->is_incomplete || set->server_error.status != ARY_OK;
+	ary_topology_follow(topology);
+	set->is_incomplete |= topology->is_incomplete || set->server_error.status != ARY_OK;
 	return status;
 }
 
@@ -119,16 +120,16 @@ static bool has_found(const struct ary_backup_shard_set *set, uint64_t id)
 	return find(set, id) < set->found.count;
 }
 
-/* Sets OUT to the addresses of store I of SURVEY, for the manifest. False: no memory. */
-static bool list_addresses(const struct ary_survey *survey, size_t i, struct ary_buf *out)
+/* Sets OUT to the addresses of store I of TOPOLOGY, for the manifest. False: no memory. */
+static bool list_addresses(const struct ary_topology *topology, size_t i, struct ary_buf *out)
 {
-	const struct ary_placement own = ary_shard_route(survey->shards[i]);
+	const struct ary_placement own = ary_shard_route(topology->shards[i]);
 	struct ary_address_set addresses = {.count = 0};
 
 	ary_address_set_add_route(&addresses, &own);
 	/* --server may be an address that only this host uses, or only one node of a cluster. */
-	for (size_t j = 0; i == 0 && j < survey->count; j++) {
-		const struct ary_placement_map *map = &survey->shards[j]->map;
+	for (size_t j = 0; i == 0 && j < topology->count; j++) {
+		const struct ary_placement_map *map = &topology->shards[j]->map;
 
 		for (size_t k = 0; k < map->count; k++)
 			if (map->all[k].at.size > 0 && map->all[k].store == own.store)
@@ -142,10 +143,11 @@ static bool list_addresses(const struct ary_survey *survey, size_t i, struct ary
 	return is_listed;
 }
 
-/* Adds store I of the survey to SET, or notes a conflict if another store stands for its shard. */
+/* Adds store I of the topology to SET, or notes a conflict if another store stands for its
+ * shard. */
 static enum ary_status add_store(struct ary_backup_shard_set *set, size_t i, struct ary_error *err)
 {
-	const struct ary_shard_client *store = set->survey.shards[i];
+	const struct ary_shard_client *store = set->topology.shards[i];
 	size_t index = find(set, store->id);
 	struct ary_backup_shard *shard = &set->found.shards[index];
 
@@ -161,7 +163,7 @@ static enum ary_status add_store(struct ary_backup_shard_set *set, size_t i, str
 	*shard = (struct ary_backup_shard){.id = store->id, .store = store->store_id};
 	set->servers[index] = &store->server;
 	set->maps[index] = store->map;
-	return list_addresses(&set->survey, i, &shard->urls)
+	return list_addresses(&set->topology, i, &shard->urls)
 		       ? ARY_OK
 		       : ary_fail(err, ARY_NO_MEMORY, "no memory for the shards");
 }
@@ -196,7 +198,7 @@ enum ary_status ary_backup_shard_set_find(struct ary_backup_shard_set *set, stru
 	if (status != ARY_OK)
 		return status;
 	ary_server_url_default_token(set->given.urls, set->config->token);
-	set->survey = (struct ary_survey){
+	set->topology = (struct ary_topology){
 		.config = set->config,
 		.is_thorough = true,
 		.credentials = set->given.urls,
@@ -204,7 +206,7 @@ enum ary_status ary_backup_shard_set_find(struct ary_backup_shard_set *set, stru
 		.context = set,
 	};
 	status = search(set, err);
-	for (size_t i = 0; status == ARY_OK && i < set->survey.count; i++)
+	for (size_t i = 0; status == ARY_OK && i < set->topology.count; i++)
 		status = add_store(set, i, err);
 	for (size_t i = 0; i < set->found.count; i++)
 		for (size_t j = 0; j < set->maps[i].count; j++)
@@ -218,19 +220,19 @@ void ary_backup_shard_set_report(const struct ary_backup_shard_set *set, bool al
 		ary_warn("%s", set->server_error.text);
 	if (!all)
 		return;
-	ary_survey_report_silent(&set->survey);
+	ary_topology_report_silent(&set->topology);
 	for (size_t i = 0; i < set->last->count; i++) {
 		const struct ary_placement route =
 			ary_address_set_route(&set->last_addresses[i], set->last->shards[i].id);
 
-		if (ary_survey_find(&set->survey, &route) == set->survey.count)
-			(void)ary_survey_report_route(&set->survey, &route);
+		if (ary_topology_find(&set->topology, &route) == set->topology.count)
+			(void)ary_topology_report_route(&set->topology, &route);
 	}
 }
 
 void ary_backup_shard_set_release(struct ary_backup_shard_set *set)
 {
-	ary_survey_close(&set->survey);
+	ary_topology_close(&set->topology);
 	ary_backup_manifest_release(&set->found);
 	ary_address_set_release(&set->given);
 	for (size_t i = 0; i < set->last->count; i++)

@@ -3,7 +3,7 @@
  * last manifest. So the search goes on if the first shard is down. It asks each address of a shard
  * once, because the old hosts of a restored shard may be back.
  *
- * Threads: one. Limits: ARY_SURVEY_SHARDS_MAX shards. */
+ * Threads: one. Limits: ARY_TOPOLOGY_SHARDS_MAX shards. */
 #ifndef ARY_APP_BACKUP_SHARD_SET_H
 #define ARY_APP_BACKUP_SHARD_SET_H
 
@@ -14,18 +14,19 @@ struct ary_backup_shard_set {
 	const struct ary_config *config;
 	const struct ary_backup_manifest *last; /* borrowed; empty: there is none */
 	/* Results. The shards have their IDs and `urls`. The arrays have the same order, and borrow
-	 * from `survey`. */
+	 * from `topology`. */
 	struct ary_backup_manifest found;
-	const struct ary_endpoint *servers[ARY_SURVEY_SHARDS_MAX];
-	struct ary_placement_map maps[ARY_SURVEY_SHARDS_MAX];
+	const struct ary_endpoint *servers[ARY_TOPOLOGY_SHARDS_MAX];
+	struct ary_placement_map maps[ARY_TOPOLOGY_SHARDS_MAX];
 	bool is_incomplete; /* --server, or a shard that should exist, has not replied */
 	/* The store may be stale, as another one stands for its shard. It must not be saved. */
-	bool may_be_stale[ARY_SURVEY_SHARDS_MAX];
+	bool may_be_stale[ARY_TOPOLOGY_SHARDS_MAX];
 	struct ary_error conflict; /* why, for one of those stores; `status` OK: there is none */
 	/* Private. */
-	struct ary_survey survey;
+	struct ary_topology topology;
 	struct ary_address_set given; /* --server, for its credentials */
-	struct ary_address_set last_addresses[ARY_SURVEY_SHARDS_MAX]; /* of the shards of `last` */
+	struct ary_address_set
+		last_addresses[ARY_TOPOLOGY_SHARDS_MAX]; /* of the shards of `last` */
 	struct ary_error server_error; /* why --server has not replied; `status` OK: it has */
 };
 

@@ -86,9 +86,10 @@ static inline bool ary_shard_is_outage(enum ary_status status)
 	       status == ARY_NOT_LEADER || status == ARY_SHUTDOWN;
 }
 
-/* Checks that the addresses of SHARD fit into a route, and that each leads to the same store. Unless
- * ALL_MUST_REPLY, only warns of an address that is down. One that is frozen becomes the last. Fails
- * with INVALID if they do not fit, with CONFLICT if two stores reply, and like ary_transfer_run. */
+/* Checks that the addresses of SHARD fit into a route, and that each leads to the same store.
+ * Unless ALL_MUST_REPLY, only warns of an address that is down. One that is frozen becomes the
+ * last. Fails with INVALID if they do not fit, with CONFLICT if two stores reply, and like
+ * ary_transfer_run. */
 ARY_MUST_CHECK enum ary_status ary_shard_check_urls(struct ary_shard_client *shard,
 						    bool all_must_reply, struct ary_error *err);
 

@@ -10,7 +10,7 @@
 #include "app/client/shard.h"
 #include "app/command.h"
 #include "app/options/console.h"
-#include "app/shards/spread.h"
+#include "app/shards/fan_out.h"
 #include "index/index.h"
 #include "log/filename.h"
 #include "store/import/importer.h"
@@ -225,12 +225,12 @@ static enum ary_exit import(const struct ary_import_source *inputs,
 }
 
 /* Whether the server of CONFIG has shards, and the lines can be split among them. */
-static bool can_spread(const struct ary_config *config)
+static bool can_fan_out(const struct ary_config *config)
 {
 	struct ary_temp_file file;
 	struct ary_error err;
 
-	if (!ary_spread_exists(config, ary_bytes_of("")))
+	if (!ary_fan_out_is_needed(config, ary_bytes_of("")))
 		return false;
 	if (ary_temp_file_open(&file, &err) != ARY_OK) {
 		ary_warn("%s; so the lines can reach only one shard", err.text);
@@ -251,8 +251,8 @@ enum ary_exit ary_cmd_import(const struct ary_config *config)
 		code = ary_import_check(&inputs, &map_line);
 	inputs.map_line = ary_buf_view(&map_line);
 	if (code == ARY_EXIT_OK)
-		code = can_spread(config) ? ary_import_shards(&inputs, &report)
-					  : import(&inputs, &report);
+		code = can_fan_out(config) ? ary_import_shards(&inputs, &report)
+					   : import(&inputs, &report);
 	ary_buf_release(&map_line);
 	if (code != ARY_EXIT_OK)
 		return code;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* An import into a store with shards. It works in rounds: lines are split by their owners
- * (app/shards/split.h) for a moment, and then each shard gets its share as one request. So
+ * (app/shards/split.h) for a moment, and then each shard gets its spool as one request. So
  * temporary files stay small, and the lines of a pipe are applied soon after they arrive. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 
 #include "app/commands/import.h"
 #include "app/options/console.h"
-#include "app/shards/spread.h"
+#include "app/shards/fan_out.h"
 #include "app/shards/split.h"
 #include "base/alloc.h"
 #include "change/object_splitter.h"
@@ -29,10 +29,10 @@ struct outcome {
 };
 
 struct importing {
-	struct ary_survey survey;
+	struct ary_topology topology;
 	struct ary_split split;
-	struct outcome outcomes[ARY_SURVEY_SHARDS_MAX + 1]; /* like the shares of `split` */
-	bool has_failed;				    /* one of `outcomes` has */
+	struct outcome outcomes[ARY_TOPOLOGY_SHARDS_MAX + 1]; /* like the spools of `split` */
+	bool has_failed;				      /* one of `outcomes` has */
 	uint64_t conflicts;
 	struct ary_import_source source;
 	struct ary_importer *tally; /* validates and counts the changes of all shards together */
@@ -45,29 +45,29 @@ struct importing {
 
 /* ---- Sending ---- */
 
-/* Sends share number I. Keys without a known owner go to the first shard, which proxies them, or
+/* Sends spool number I. Keys without a known owner go to the first shard, which proxies them, or
  * says why it cannot. */
-static void send_share(struct importing *importing, size_t i)
+static void send_spool(struct importing *importing, size_t i)
 {
-	struct ary_survey *survey = &importing->survey;
-	struct ary_split_share *share = &importing->split.shares[i];
+	struct ary_topology *topology = &importing->topology;
+	struct ary_split_spool *spool = &importing->split.spools[i];
 	struct outcome *outcome = &importing->outcomes[i];
-	const struct ary_import_source lines = {.config = survey->config,
-						.lines = &share->lines,
-						.is_repeatable = !share->has_condition};
+	const struct ary_import_source lines = {.config = topology->config,
+						.lines = &spool->lines,
+						.is_repeatable = !spool->has_condition};
 	struct ary_importer_report report;
 	uint64_t number;
 
 	outcome->has_lines = true;
-	if (ary_import_send(&lines, &survey->shards[i < survey->count ? i : 0]->server, &report) ==
-	    ARY_OK) {
+	if (ary_import_send(&lines, &topology->shards[i < topology->count ? i : 0]->server,
+			    &report) == ARY_OK) {
 		outcome->sets += report.sets;
 		outcome->removes += report.removes;
 		importing->conflicts += report.conflicts;
 		return;
 	}
 	importing->has_failed = outcome->has_failed = true;
-	number = ary_split_number(share, report.line);
+	number = ary_split_number(spool, report.line);
 	if (number > 0)
 		ary_import_source_locate(&importing->source, number, &report.error);
 	ary_warn("%s; this shard has not got all its lines, and it does no harm to run "
@@ -79,10 +79,10 @@ static enum ary_status end_round(struct importing *importing, struct ary_error *
 {
 	enum ary_status status = ARY_OK;
 
-	for (size_t i = 0; i <= importing->survey.count && status == ARY_OK; i++) {
-		if (importing->split.shares[i].lines.size > 0 && !importing->outcomes[i].has_failed)
-			send_share(importing, i);
-		status = ary_split_clear(&importing->split.shares[i], err);
+	for (size_t i = 0; i <= importing->topology.count && status == ARY_OK; i++) {
+		if (importing->split.spools[i].lines.size > 0 && !importing->outcomes[i].has_failed)
+			send_spool(importing, i);
+		status = ary_split_clear(&importing->split.spools[i], err);
 	}
 	importing->begun_ms = 0;
 	return status;
@@ -112,7 +112,7 @@ static enum ary_status check_tally(struct importing *importing, struct ary_error
 	return err->status;
 }
 
-/* Validates LINE, and adds it to the share of its owner. */
+/* Validates LINE, and adds it to the spool of its owner. */
 static enum ary_status take_line(struct importing *importing, struct ary_bytes line,
 				 struct ary_error *err)
 {
@@ -225,12 +225,12 @@ static enum ary_status read_all(struct importing *importing, struct ary_error *e
 
 static void print_outcomes(const struct importing *importing)
 {
-	const struct ary_survey *survey = &importing->survey;
+	const struct ary_topology *topology = &importing->topology;
 
-	for (size_t i = 0; i <= survey->count; i++) {
+	for (size_t i = 0; i <= topology->count; i++) {
 		const struct outcome *outcome = &importing->outcomes[i];
-		const char *name = i < survey->count ? ary_shard_name(survey->shards[i])
-						     : "unknown";
+		const char *name = i < topology->count ? ary_shard_name(topology->shards[i])
+						       : "unknown";
 
 		if (outcome->has_failed)
 			printf("shard %s failed\n", name);
@@ -274,19 +274,19 @@ enum ary_exit ary_import_shards(const struct ary_import_source *inputs,
 
 	importing->source = *inputs;
 	importing->number = 1;
-	importing->split.survey = &importing->survey;
+	importing->split.topology = &importing->topology;
 	importing->split.is_finite = ary_import_source_can_repeat(inputs);
-	ary_survey_run(config, config->server, &importing->survey);
+	ary_topology_run(config, config->server, &importing->topology);
 	if (ary_importer_open(&options, &importing->tally, &err) != ARY_OK)
 		ary_warn("%s", err.text);
-	else if (importing->survey.count > 0)
+	else if (importing->topology.count > 0)
 		code = import_all(importing, report);
 	ary_importer_close(importing->tally);
 	ary_import_source_close(&importing->source);
 	ary_buf_release(&importing->object);
 	ary_buf_release(&importing->scratch);
 	ary_split_release(&importing->split);
-	ary_survey_close(&importing->survey);
+	ary_topology_close(&importing->topology);
 	free(importing);
 	return code;
 }

@@ -9,23 +9,23 @@
 #include "app/client/shard.h"
 #include "app/command.h"
 #include "app/options/console.h"
-#include "app/shards/draft.h"
+#include "app/shards/desired_map.h"
 #include "app/shards/repair.h"
 #include "base/number.h"
 
 /* Warns about SHARD's routes, and its unfinished moves and restores. Returns false if SHARD cannot
  * serve all keys. */
-static bool check_map(const struct ary_survey *survey, const struct ary_shard_client *shard)
+static bool check_map(const struct ary_topology *topology, const struct ary_shard_client *shard)
 {
-	bool is_fine = shard->map.count > 0 || survey->count == 1;
+	bool is_fine = shard->map.count > 0 || topology->count == 1;
 
 	if (!is_fine)
-		ary_warn("%s " ARY_SURVEY_NO_MAP, shard->server.url.base);
+		ary_warn("%s " ARY_TOPOLOGY_NO_MAP, shard->server.url.base);
 	for (size_t i = 0; i < shard->map.count; i++) {
 		const struct ary_placement *placement = &shard->map.all[i];
 
 		if (ary_placement_url(placement, 0).size > 0)
-			is_fine = ary_survey_report_route(survey, placement) && is_fine;
+			is_fine = ary_topology_report_route(topology, placement) && is_fine;
 		if (placement->state == ARY_PLACEMENT_AWAY && placement->copied > 0)
 			ary_warn("%s still has its old copy of '%s'; if no move is running, "
 				 "run it again with this --server",
@@ -122,14 +122,14 @@ static void print_owner(struct ary_shard_client *shard, struct ary_bytes prefix)
 }
 
 /* Prints the owners of PREFIX, and an error unless there is exactly one. False: there is not. */
-static bool print_owners(const struct ary_survey *survey, struct ary_bytes prefix)
+static bool print_owners(const struct ary_topology *topology, struct ary_bytes prefix)
 {
 	size_t owners = 0;
 
-	for (size_t i = 0; i < survey->count; i++) {
-		if (!ary_survey_owns(survey, survey->shards[i], prefix))
+	for (size_t i = 0; i < topology->count; i++) {
+		if (!ary_topology_owns(topology, topology->shards[i], prefix))
 			continue;
-		print_owner(survey->shards[i], prefix);
+		print_owner(topology->shards[i], prefix);
 		owners++;
 	}
 	if (owners == 1)
@@ -145,10 +145,11 @@ static bool print_owners(const struct ary_survey *survey, struct ary_bytes prefi
 
 /* Whether PREFIX was already printed: PREFIX is empty (printed first), or is in the map of one of
  * the first COUNT shards. */
-static bool was_printed(const struct ary_survey *survey, size_t count, struct ary_bytes prefix)
+static bool was_printed(const struct ary_topology *topology, size_t count, struct ary_bytes prefix)
 {
 	for (size_t i = 0; i < count; i++) {
-		const struct ary_placement *placement = ary_shard_lookup(survey->shards[i], prefix);
+		const struct ary_placement *placement =
+			ary_shard_lookup(topology->shards[i], prefix);
 
 		if (placement != NULL && ary_bytes_equal(placement->prefix, prefix))
 			return true;
@@ -157,67 +158,67 @@ static bool was_printed(const struct ary_survey *survey, size_t count, struct ar
 }
 
 /* Prints the table of owners. Returns whether each prefix has exactly one. */
-static bool print_table(const struct ary_survey *survey)
+static bool print_table(const struct ary_topology *topology)
 {
 	printf("%12s  %-32s  prefix\n", "keys", "live at");
-	bool is_fine = print_owners(survey, (struct ary_bytes){NULL, 0});
+	bool is_fine = print_owners(topology, (struct ary_bytes){NULL, 0});
 
-	for (size_t i = 0; i < survey->count; i++) {
-		const struct ary_placement_map *map = &survey->shards[i]->map;
+	for (size_t i = 0; i < topology->count; i++) {
+		const struct ary_placement_map *map = &topology->shards[i]->map;
 
 		for (size_t j = 0; j < map->count; j++)
-			if (!was_printed(survey, i, map->all[j].prefix))
-				is_fine = print_owners(survey, map->all[j].prefix) && is_fine;
+			if (!was_printed(topology, i, map->all[j].prefix))
+				is_fine = print_owners(topology, map->all[j].prefix) && is_fine;
 	}
 	return is_fine;
 }
 
 /* Prints the ID and the addresses of each shard, as --set takes them. */
-static void print_shards(const struct ary_survey *survey)
+static void print_shards(const struct ary_topology *topology)
 {
 	putchar('\n');
-	for (size_t i = 0; i < survey->count; i++) {
+	for (size_t i = 0; i < topology->count; i++) {
 		struct ary_address_set addresses = {.count = 0};
 
-		ary_draft_collect_addresses(survey, i, &addresses);
+		ary_desired_map_collect_addresses(topology, i, &addresses);
 		char *urls = ary_address_set_join(&addresses);
-		printf("shard %" PRIu64 "%s%s\n", survey->shards[i]->id,
+		printf("shard %" PRIu64 "%s%s\n", topology->shards[i]->id,
 		       addresses.count > 0 ? " is at " : "", urls);
 		free(urls);
 		ary_address_set_release(&addresses);
 	}
 }
 
-static bool check_survey(const struct ary_survey *survey)
+static bool check_topology(const struct ary_topology *topology)
 {
 	struct ary_error err;
-	bool is_fine = ary_ownership_check_ids(survey, &err) == ARY_OK;
+	bool is_fine = ary_ownership_check_ids(topology, &err) == ARY_OK;
 
 	if (!is_fine)
 		ary_warn("%s", err.text);
-	for (size_t i = 0; i < survey->count; i++)
-		is_fine = check_map(survey, survey->shards[i]) && is_fine;
-	is_fine = print_table(survey) && is_fine;
-	if (survey->count > 1 || survey->shards[0]->map.count > 0)
-		print_shards(survey);
+	for (size_t i = 0; i < topology->count; i++)
+		is_fine = check_map(topology, topology->shards[i]) && is_fine;
+	is_fine = print_table(topology) && is_fine;
+	if (topology->count > 1 || topology->shards[0]->map.count > 0)
+		print_shards(topology);
 	if (is_fine)
-		ary_ownership_print_spare(survey);
+		ary_ownership_print_spare(topology);
 	return is_fine;
 }
 
 static enum ary_exit show(const struct ary_config *config)
 {
-	struct ary_survey survey = {.config = config, .is_thorough = true};
+	struct ary_topology topology = {.config = config, .is_thorough = true};
 	struct ary_error err;
 	enum ary_exit code;
 
-	if (ary_survey_add(&survey, config->running_server, false, 0, &err) == ARY_OK) {
-		ary_survey_follow(&survey);
-		code = check_survey(&survey) ? ARY_EXIT_OK : ARY_EXIT_MISS;
+	if (ary_topology_add(&topology, config->running_server, false, 0, &err) == ARY_OK) {
+		ary_topology_follow(&topology);
+		code = check_topology(&topology) ? ARY_EXIT_OK : ARY_EXIT_MISS;
 	} else {
 		code = ary_complain(ARY_EXIT_MISS, "%s", err.text);
 	}
-	ary_survey_close(&survey);
+	ary_topology_close(&topology);
 	return code;
 }
 

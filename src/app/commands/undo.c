@@ -11,7 +11,7 @@
 #include "app/command.h"
 #include "app/commands/import.h"
 #include "app/options/console.h"
-#include "app/shards/spread.h"
+#include "app/shards/fan_out.h"
 #include "base/number.h"
 #include "env/input.h"
 
@@ -115,9 +115,9 @@ static enum ary_exit run(const struct ary_config *config, struct ary_store *stor
 /* ---- A store with shards ---- */
 
 struct sharded {
-	struct ary_survey survey;
+	struct ary_topology topology;
 	/* Which shards own keys with the prefix. One more stands for keys without a known owner. */
-	bool is_owner[ARY_SURVEY_SHARDS_MAX + 1];
+	bool is_owner[ARY_TOPOLOGY_SHARDS_MAX + 1];
 	size_t owner_count;
 	uint64_t time_ms; /* of --at */
 	struct ary_importer_report sum;
@@ -127,7 +127,7 @@ struct sharded {
 static bool note_owner(void *context, struct ary_shard_client *owner, struct ary_bytes prefix)
 {
 	struct sharded *sharded = context;
-	bool *is_owner = &sharded->is_owner[ary_spread_index(&sharded->survey, owner)];
+	bool *is_owner = &sharded->is_owner[ary_fan_out_index(&sharded->topology, owner)];
 
 	if (owner == NULL)
 		ary_warn("the keys below '%.*s' are left out, because their owner is not "
@@ -138,8 +138,8 @@ static bool note_owner(void *context, struct ary_shard_client *owner, struct ary
 	return true;
 }
 
-/* Fails with MOVING if the placement map of SHARD has changed since the survey. The undo lines of
- * SHARD may then lack keys that have moved away. */
+/* Fails with MOVING if the placement map of SHARD has changed since the topology was read. The undo
+ * lines of SHARD may then lack keys that have moved away. */
 static enum ary_status check_unmoved(struct ary_shard_client *shard, struct ary_error *err)
 {
 	struct ary_buf before = {.size = 0};
@@ -159,7 +159,7 @@ static enum ary_status check_unmoved(struct ary_shard_client *shard, struct ary_
 static enum ary_status read_shard(struct sharded *sharded, struct ary_shard_client *shard,
 				  ary_change_visit visit, struct ary_error *err)
 {
-	const struct ary_config *config = sharded->survey.config;
+	const struct ary_config *config = sharded->topology.config;
 	struct ary_change_query query = {.prefix = ary_bytes_of(config->prefix),
 					 .history_param = "undo",
 					 .when = ary_bytes_of(config->at)};
@@ -190,7 +190,7 @@ static enum ary_status apply_shard(struct sharded *sharded, struct ary_shard_cli
 				   struct ary_importer_report *report)
 {
 	struct undo *undo = &sharded->undo;
-	const struct ary_import_source lines = {.config = sharded->survey.config,
+	const struct ary_import_source lines = {.config = sharded->topology.config,
 						.lines = &undo->lines};
 	enum ary_status status = ary_temp_file_open(&undo->lines, &report->error);
 
@@ -207,7 +207,7 @@ static enum ary_status apply_shard(struct sharded *sharded, struct ary_shard_cli
 static bool run_shard(struct sharded *sharded, struct ary_shard_client *shard)
 {
 	struct ary_importer_report report = {.lines = 0};
-	bool is_dry = sharded->survey.config->dry_run;
+	bool is_dry = sharded->topology.config->dry_run;
 	enum ary_status status = is_dry ? read_shard(sharded, shard, print_line, &report.error)
 					: apply_shard(sharded, shard, &report);
 
@@ -227,16 +227,16 @@ static bool run_shard(struct sharded *sharded, struct ary_shard_client *shard)
 
 static enum ary_exit run_owners(struct sharded *sharded)
 {
-	const struct ary_survey *survey = &sharded->survey;
+	const struct ary_topology *topology = &sharded->topology;
 	const struct ary_importer_report *sum = &sharded->sum;
-	bool is_done = !sharded->is_owner[survey->count];
+	bool is_done = !sharded->is_owner[topology->count];
 	char begun[ARY_DATE_RFC3339_BYTES];
 
 	ary_date_format_rfc3339(ary_wall_ms(ary_env_posix()), begun);
-	for (size_t i = 0; i < survey->count; i++)
-		if (sharded->is_owner[i] && !run_shard(sharded, survey->shards[i]))
+	for (size_t i = 0; i < topology->count; i++)
+		if (sharded->is_owner[i] && !run_shard(sharded, topology->shards[i]))
 			is_done = false;
-	if (survey->config->dry_run)
+	if (topology->config->dry_run)
 		return is_done ? ARY_EXIT_OK : ARY_EXIT_MISS;
 	if (is_done)
 		print_counts(sum);
@@ -254,13 +254,13 @@ static enum ary_exit run_shards(const struct ary_config *config, uint64_t time_m
 	struct sharded sharded = {.time_ms = time_ms};
 	enum ary_exit code;
 
-	ary_survey_run(config, config->server, &sharded.survey);
-	code = sharded.survey.count > 0 &&
-			       ary_spread_each_owner(&sharded.survey, ary_bytes_of(config->prefix),
-						     note_owner, &sharded)
+	ary_topology_run(config, config->server, &sharded.topology);
+	code = sharded.topology.count > 0 && ary_fan_out_each_owner(&sharded.topology,
+								    ary_bytes_of(config->prefix),
+								    note_owner, &sharded)
 		       ? run_owners(&sharded)
 		       : ARY_EXIT_STORE;
-	ary_survey_close(&sharded.survey);
+	ary_topology_close(&sharded.topology);
 	return code;
 }
 
@@ -276,7 +276,7 @@ enum ary_exit ary_cmd_undo(const struct ary_config *config)
 	if (code != ARY_EXIT_OK)
 		return code;
 	/* Each shard counts its own revisions, so a revision is for one shard. */
-	if (!when.is_seq && ary_spread_exists(config, ary_bytes_of(config->prefix)))
+	if (!when.is_seq && ary_fan_out_is_needed(config, ary_bytes_of(config->prefix)))
 		return run_shards(config, when.number);
 	code = ary_local_open(config, config->dry_run ? ARY_LOCAL_READ : ARY_LOCAL_WRITE, &store);
 	return code == ARY_EXIT_OK ? ary_local_close(store, run(config, store)) : code;

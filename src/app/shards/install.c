@@ -13,7 +13,7 @@ enum { PROXY_ADDRESS_MS = 5000 };
 
 static struct ary_shard_client *shard_of(const struct ary_install *install)
 {
-	return install->request.owners->survey->shards[install->request.shard];
+	return install->request.owners->topology->shards[install->request.shard];
 }
 
 /* ---- Writing ---- */
@@ -22,7 +22,7 @@ static bool is_same_map(const struct ary_placement_map *a, const struct ary_plac
 {
 	for (size_t i = 0; a->count == b->count && i < a->count; i++)
 		if (!ary_bytes_equal(a->all[i].prefix, b->all[i].prefix) ||
-		    !ary_draft_is_same_route(&a->all[i], &b->all[i]))
+		    !ary_desired_map_is_same_route(&a->all[i], &b->all[i]))
 			return false;
 	return a->count == b->count;
 }
@@ -133,7 +133,7 @@ static void remove_left_overs(const struct ary_install *install,
 				  ary_placement_map_find_exact(wanted, entry->prefix) == NULL;
 
 		if (!is_left_over(map, i) ||
-		    ary_ownership_find(owners, entry->prefix)->owner == owners->survey->count ||
+		    ary_ownership_find(owners, entry->prefix)->owner == owners->topology->count ||
 		    (!is_dropped && !install->is_thorough))
 			continue;
 		enum ary_status status =
@@ -153,8 +153,8 @@ static bool reaches(const struct ary_install *install, const struct ary_ownershi
 {
 	struct ary_shard_client *shard = shard_of(install);
 	uint64_t timeout_ms = shard->server.timeout_ms;
-	const struct ary_survey *survey = install->request.owners->survey;
-	const struct ary_shard_client *owner = survey->shards[range->owner];
+	const struct ary_topology *topology = install->request.owners->topology;
+	const struct ary_shard_client *owner = topology->shards[range->owner];
 	const struct ary_placement *there = ary_shard_lookup(owner, range->prefix);
 	const struct ary_placement expected = {.prefix = range->prefix,
 					       .state = ARY_PLACEMENT_HERE,
@@ -169,7 +169,7 @@ static bool reaches(const struct ary_install *install, const struct ary_ownershi
 	shard->server.timeout_ms = timeout_ms;
 	/* After move --force, the shards may have different tokens. */
 	if (status == ARY_OK || status == ARY_UNSUPPORTED ||
-	    (status == ARY_DENIED && survey->config->force && survey->config->to != NULL))
+	    (status == ARY_DENIED && topology->config->force && topology->config->to != NULL))
 		return true;
 	ary_warn("%s; requests for '%s' keep their route there, which may take an extra proxy "
 		 "hop. If the owner has another address, use places --set %" PRIu64 " URL",
@@ -191,8 +191,8 @@ static bool has_frozen_node(const struct ary_placement *route)
 static void probe_routes(struct ary_install *install, const struct ary_placement_map *wanted)
 {
 	const struct ary_ownership *owners = install->request.owners;
-	const struct ary_survey *survey = owners->survey;
-	bool is_probed[ARY_SURVEY_SHARDS_MAX] = {false};
+	const struct ary_topology *topology = owners->topology;
+	bool is_probed[ARY_TOPOLOGY_SHARDS_MAX] = {false};
 
 	for (const struct ary_ownership_range *range = owners->ranges;
 	     range < owners->ranges + owners->count; range++) {
@@ -201,10 +201,10 @@ static void probe_routes(struct ary_install *install, const struct ary_placement
 			ary_shard_lookup(shard_of(install), range->prefix);
 
 		if (route == NULL || route->state != ARY_PLACEMENT_AWAY ||
-		    range->owner == survey->count || is_probed[range->owner] ||
-		    ary_survey_find(survey, route) != range->owner ||
+		    range->owner == topology->count || is_probed[range->owner] ||
+		    ary_topology_find(topology, route) != range->owner ||
 		    (!install->is_thorough && ary_bytes_equal(old->at, route->at) &&
-		     ary_survey_find(survey, old) == range->owner))
+		     ary_topology_find(topology, old) == range->owner))
 			continue;
 		is_probed[range->owner] = true;
 		/* Each shard would wait for the frozen node, although another node replies. */
@@ -222,19 +222,19 @@ static void probe_routes(struct ary_install *install, const struct ary_placement
 static enum ary_status roll_back(struct ary_install *install,
 				 const struct ary_placement_map *written, struct ary_error *err)
 {
-	struct ary_draft draft;
-	enum ary_status status = ary_draft_make(&install->request, &draft, err);
+	struct ary_desired_map desired;
+	enum ary_status status = ary_desired_map_make(&install->request, &desired, err);
 
 	if (status == ARY_OK)
-		status = write_map(install, written, &draft.map, err);
+		status = write_map(install, written, &desired.map, err);
 	/* The next attempt could not restore the old routes. */
 	install->is_outdated = false;
-	ary_draft_release(&draft);
+	ary_desired_map_release(&desired);
 	return status;
 }
 
-static enum ary_status install_draft(struct ary_install *install,
-				     const struct ary_placement_map *wanted, struct ary_error *err)
+static enum ary_status install_map(struct ary_install *install,
+				   const struct ary_placement_map *wanted, struct ary_error *err)
 {
 	struct ary_shard_client *shard = shard_of(install);
 
@@ -250,12 +250,12 @@ static enum ary_status install_draft(struct ary_install *install,
 
 enum ary_status ary_install_run(struct ary_install *install, struct ary_error *err)
 {
-	struct ary_draft draft;
-	enum ary_status status = ary_draft_make(&install->request, &draft, err);
+	struct ary_desired_map desired;
+	enum ary_status status = ary_desired_map_make(&install->request, &desired, err);
 
 	install->revision = shard_of(install)->revision;
 	if (status == ARY_OK)
-		status = install_draft(install, &draft.map, err);
-	ary_draft_release(&draft);
+		status = install_map(install, &desired.map, err);
+	ary_desired_map_release(&desired);
 	return status;
 }

@@ -11,9 +11,9 @@
 /* The two printf arguments for "%.*s" that show PREFIX, cut to 60 bytes. */
 #define SHOW(prefix) (int)ary_min_u64((prefix).size, 60), (const char *)(prefix).data
 
-static const char *url_of(const struct ary_survey *survey, size_t i)
+static const char *url_of(const struct ary_topology *topology, size_t i)
 {
-	return survey->shards[i]->server.url.base;
+	return topology->shards[i]->server.url.base;
 }
 
 bool ary_ownership_is_restored(const struct ary_shard_client *shard)
@@ -32,21 +32,21 @@ bool ary_ownership_is_empty(const struct ary_shard_client *shard)
 	return !ary_shard_owns(shard, ary_bytes_of(""));
 }
 
-enum ary_status ary_ownership_check_ids(const struct ary_survey *survey, struct ary_error *err)
+enum ary_status ary_ownership_check_ids(const struct ary_topology *topology, struct ary_error *err)
 {
-	for (size_t i = 0; i < survey->count; i++) {
-		for (size_t j = 0; j < survey->count; j++) {
-			const struct ary_shard_client *other = survey->shards[j];
-			uint64_t id = survey->shards[i]->id;
+	for (size_t i = 0; i < topology->count; i++) {
+		for (size_t j = 0; j < topology->count; j++) {
+			const struct ary_shard_client *other = topology->shards[j];
+			uint64_t id = topology->shards[i]->id;
 
 			if (i != j && id != 0 &&
 			    (id == other->id || id == other->store_id ||
-			     id == survey->notes[j].old_id))
+			     id == topology->notes[j].old_id))
 				return ary_fail(err, ARY_CONFLICT,
 						"%s and %s are two stores for shard %" PRIu64
 						"; stop the one that is an old copy or a test "
 						"restore",
-						url_of(survey, i), url_of(survey, j), id);
+						url_of(topology, i), url_of(topology, j), id);
 		}
 	}
 	return ARY_OK;
@@ -64,21 +64,21 @@ static int compare_ranges(const void *a, const void *b)
 
 static bool list_ranges(struct ary_ownership *owners)
 {
-	const struct ary_survey *survey = owners->survey;
+	const struct ary_topology *topology = owners->topology;
 	size_t count = 1;
 
-	for (size_t i = 0; i < survey->count; i++)
-		count += survey->shards[i]->map.count + survey->notes[i].backup.count;
+	for (size_t i = 0; i < topology->count; i++)
+		count += topology->shards[i]->map.count + topology->notes[i].backup.count;
 	struct ary_ownership_range *ranges = ary_try_alloc_zeroed(count * sizeof(*ranges));
 	if (ranges == NULL)
 		return false;
 	ranges[0].prefix = ary_bytes_of("");
 	count = 1;
-	for (size_t i = 0; i < survey->count; i++) {
-		for (size_t j = 0; j < survey->shards[i]->map.count; j++)
-			ranges[count++].prefix = survey->shards[i]->map.all[j].prefix;
-		for (size_t j = 0; j < survey->notes[i].backup.count; j++)
-			ranges[count++].prefix = survey->notes[i].backup.all[j].prefix;
+	for (size_t i = 0; i < topology->count; i++) {
+		for (size_t j = 0; j < topology->shards[i]->map.count; j++)
+			ranges[count++].prefix = topology->shards[i]->map.all[j].prefix;
+		for (size_t j = 0; j < topology->notes[i].backup.count; j++)
+			ranges[count++].prefix = topology->notes[i].backup.all[j].prefix;
 	}
 	qsort(ranges, count, sizeof(*ranges), compare_ranges);
 	owners->ranges = ranges;
@@ -99,18 +99,18 @@ const struct ary_ownership_range *ary_ownership_find(const struct ary_ownership 
 /* ---- Claims ---- */
 
 /* Returns the map that says which keys shard number I has: its own, or that of its backup. */
-static const struct ary_placement_map *map_of(const struct ary_survey *survey, size_t i)
+static const struct ary_placement_map *map_of(const struct ary_topology *topology, size_t i)
 {
-	return ary_ownership_is_restored(survey->shards[i]) ? &survey->notes[i].backup
-							    : &survey->shards[i]->map;
+	return ary_ownership_is_restored(topology->shards[i]) ? &topology->notes[i].backup
+							      : &topology->shards[i]->map;
 }
 
 /* Returns how recent the keys of RANGE are in shard number I. 0: it does not have them. A move's
  * number is above all that its source and its target had, so later owners have higher numbers. */
-static uint64_t rank(const struct ary_survey *survey, size_t i,
+static uint64_t rank(const struct ary_topology *topology, size_t i,
 		     const struct ary_ownership_range *range)
 {
-	const struct ary_placement_map *map = map_of(survey, i);
+	const struct ary_placement_map *map = map_of(topology, i);
 	const struct ary_placement *placement = ary_placement_map_lookup(map, range->prefix);
 
 	if (map->count > 0 && placement->state == ARY_PLACEMENT_HERE)
@@ -122,20 +122,21 @@ static uint64_t rank(const struct ary_survey *survey, size_t i,
 
 /* Returns the restored shard to which the other shards route RANGE, if its backup's map is not
  * known. */
-static size_t find_named_heir(const struct ary_survey *survey,
+static size_t find_named_heir(const struct ary_topology *topology,
 			      const struct ary_ownership_range *range)
 {
-	size_t heir = survey->count;
+	size_t heir = topology->count;
 
-	for (size_t i = 0; i < survey->count; i++) {
-		size_t named = ary_survey_find(survey, ary_placement_map_lookup(map_of(survey, i),
-										range->prefix));
+	for (size_t i = 0; i < topology->count; i++) {
+		size_t named = ary_topology_find(
+			topology, ary_placement_map_lookup(map_of(topology, i), range->prefix));
 
-		if (named == survey->count || !ary_ownership_is_restored(survey->shards[named]) ||
-		    survey->notes[named].backup.count > 0)
+		if (named == topology->count ||
+		    !ary_ownership_is_restored(topology->shards[named]) ||
+		    topology->notes[named].backup.count > 0)
 			continue;
-		if (heir != survey->count && heir != named)
-			return survey->count;
+		if (heir != topology->count && heir != named)
+			return topology->count;
 		heir = named;
 	}
 	return heir;
@@ -145,28 +146,29 @@ static size_t find_named_heir(const struct ary_survey *survey,
 static enum ary_status find_heir(const struct ary_ownership *owners,
 				 struct ary_ownership_range *range, struct ary_error *err)
 {
-	const struct ary_survey *survey = owners->survey;
-	size_t best = survey->count, rival = survey->count;
+	const struct ary_topology *topology = owners->topology;
+	size_t best = topology->count, rival = topology->count;
 	uint64_t best_rank = 0;
 
-	for (size_t i = 0; i < survey->count; i++) {
-		uint64_t own = rank(survey, i, range);
+	for (size_t i = 0; i < topology->count; i++) {
+		uint64_t own = rank(topology, i, range);
 
 		if (own == 0 || own < best_rank ||
-		    (!owners->has_heirs && ary_ownership_is_restored(survey->shards[i])))
+		    (!owners->has_heirs && ary_ownership_is_restored(topology->shards[i])))
 			continue;
-		rival = own == best_rank ? best : survey->count;
+		rival = own == best_rank ? best : topology->count;
 		best = i;
 		best_rank = own;
 	}
-	if (rival < survey->count)
+	if (rival < topology->count)
 		return ary_fail(err, ARY_CONFLICT,
 				"%s and %s both have '%.*s', and neither by a later move; give one "
 				"its map with PUT /places",
-				url_of(survey, rival), url_of(survey, best), SHOW(range->prefix));
-	if (best == survey->count)
-		range->owner = owners->has_heirs ? find_named_heir(survey, range) : best;
-	else if (ary_ownership_is_restored(survey->shards[best]))
+				url_of(topology, rival), url_of(topology, best),
+				SHOW(range->prefix));
+	if (best == topology->count)
+		range->owner = owners->has_heirs ? find_named_heir(topology, range) : best;
+	else if (ary_ownership_is_restored(topology->shards[best]))
 		range->owner = best;
 	else
 		range->holder = best;
@@ -176,30 +178,30 @@ static enum ary_status find_heir(const struct ary_ownership *owners,
 static enum ary_status find_owner(const struct ary_ownership *owners,
 				  struct ary_ownership_range *range, struct ary_error *err)
 {
-	const struct ary_survey *survey = owners->survey;
+	const struct ary_topology *topology = owners->topology;
 
-	range->owner = range->holder = survey->count;
-	for (size_t i = 0; i < survey->count; i++) {
-		if (!ary_survey_owns(survey, survey->shards[i], range->prefix))
+	range->owner = range->holder = topology->count;
+	for (size_t i = 0; i < topology->count; i++) {
+		if (!ary_topology_owns(topology, topology->shards[i], range->prefix))
 			continue;
-		if (range->owner < survey->count)
+		if (range->owner < topology->count)
 			return ary_fail(err, ARY_CONFLICT,
 					"%s and %s both own '%.*s'; was one started with an old "
 					"directory?",
-					url_of(survey, range->owner), url_of(survey, i),
+					url_of(topology, range->owner), url_of(topology, i),
 					SHOW(range->prefix));
 		range->owner = i;
 	}
-	if (range->owner == survey->count)
+	if (range->owner == topology->count)
 		return find_heir(owners, range, err);
-	for (size_t i = 0; owners->has_heirs && i < survey->count; i++)
-		if (ary_ownership_is_restored(survey->shards[i]) &&
-		    rank(survey, i, range) > rank(survey, range->owner, range))
+	for (size_t i = 0; owners->has_heirs && i < topology->count; i++)
+		if (ary_ownership_is_restored(topology->shards[i]) &&
+		    rank(topology, i, range) > rank(topology, range->owner, range))
 			return ary_fail(err, ARY_CONFLICT,
 					"%s owns '%.*s', but the backup of %s has it by a later "
 					"move; was the owner started with an old directory?",
-					url_of(survey, range->owner), SHOW(range->prefix),
-					url_of(survey, i));
+					url_of(topology, range->owner), SHOW(range->prefix),
+					url_of(topology, i));
 	return ARY_OK;
 }
 
@@ -214,14 +216,14 @@ static enum ary_status find_owners(struct ary_ownership *owners, struct ary_erro
 
 /* ---- Lost ranges ---- */
 
-size_t ary_ownership_find_successor(const struct ary_survey *survey,
+size_t ary_ownership_find_successor(const struct ary_topology *topology,
 				    const struct ary_ownership_range *range)
 {
-	size_t best = survey->count;
+	size_t best = topology->count;
 	int best_rank = 0;
 
-	for (size_t i = 0; i < survey->count; i++) {
-		const struct ary_shard_client *shard = survey->shards[i];
+	for (size_t i = 0; i < topology->count; i++) {
+		const struct ary_shard_client *shard = topology->shards[i];
 		const struct ary_placement *entry =
 			ary_placement_map_lookup(&shard->map, range->prefix);
 		int own = ary_ownership_is_restored(shard) ? 2 : 0;
@@ -230,7 +232,7 @@ size_t ary_ownership_find_successor(const struct ary_survey *survey,
 		if (entry->at.size > 0 && entry->store == shard->id)
 			own = entry->state == ARY_PLACEMENT_COPYING ? 3 : 1;
 		if (own > best_rank ||
-		    (own > 0 && own == best_rank && shard->id < survey->shards[best]->id)) {
+		    (own > 0 && own == best_rank && shard->id < topology->shards[best]->id)) {
 			best = i;
 			best_rank = own;
 		}
@@ -238,28 +240,29 @@ size_t ary_ownership_find_successor(const struct ary_survey *survey,
 	return best;
 }
 
-uint64_t ary_ownership_next_move(const struct ary_survey *survey, struct ary_bytes prefix)
+uint64_t ary_ownership_next_move(const struct ary_topology *topology, struct ary_bytes prefix)
 {
 	uint64_t last = 0;
 
-	for (size_t i = 0; i < survey->count; i++)
-		last = ary_max_u64(last, ary_placement_map_lookup(map_of(survey, i), prefix)->move);
+	for (size_t i = 0; i < topology->count; i++)
+		last = ary_max_u64(last,
+				   ary_placement_map_lookup(map_of(topology, i), prefix)->move);
 	return last + 1;
 }
 
 /* Whether it is certain that no shard has the keys of RANGE, which has no owner and no holder. */
-static bool is_lost(const struct ary_survey *survey, const struct ary_ownership_range *range)
+static bool is_lost(const struct ary_topology *topology, const struct ary_ownership_range *range)
 {
-	for (size_t i = 0; i < survey->count; i++) {
-		const struct ary_placement_map *map = map_of(survey, i);
+	for (size_t i = 0; i < topology->count; i++) {
+		const struct ary_placement_map *map = map_of(topology, i);
 		const struct ary_placement *entry =
-			ary_placement_map_lookup(&survey->shards[i]->map, range->prefix);
+			ary_placement_map_lookup(&topology->shards[i]->map, range->prefix);
 
 		if (map->count == 0 || (entry->state == ARY_PLACEMENT_COPYING &&
-					entry->store != survey->shards[i]->id))
+					entry->store != topology->shards[i]->id))
 			return false;
 	}
-	return ary_ownership_find_successor(survey, range) < survey->count;
+	return ary_ownership_find_successor(topology, range) < topology->count;
 }
 
 /* Whether a longer prefix inside range number I has keys. A shard that serves cannot take over such
@@ -270,8 +273,8 @@ static bool encloses_keys(const struct ary_ownership *owners, size_t i)
 
 	for (size_t j = i + 1;
 	     j < owners->count && ary_bytes_start_with(ranges[j].prefix, ranges[i].prefix); j++)
-		if (ranges[j].owner < owners->survey->count ||
-		    ranges[j].holder < owners->survey->count)
+		if (ranges[j].owner < owners->topology->count ||
+		    ranges[j].holder < owners->topology->count)
 			return true;
 	return false;
 }
@@ -280,18 +283,18 @@ static bool encloses_keys(const struct ary_ownership *owners, size_t i)
 static enum ary_status set_aside(struct ary_ownership *owners, size_t i, bool accepts_loss,
 				 struct ary_error *err)
 {
-	const struct ary_survey *survey = owners->survey;
+	const struct ary_topology *topology = owners->topology;
 	struct ary_ownership_range *range = &owners->ranges[i];
 
-	if (!is_lost(survey, range))
+	if (!is_lost(topology, range))
 		return ary_fail(err, ARY_CONFLICT, "no shard owns '%.*s'; %s", SHOW(range->prefix),
 				owners->has_heirs
 					? "restore a backup from after its last move, or give the "
 					  "restored shard its map with PUT /places"
 					: "if its shard has lost its disk, restore it");
-	size_t successor = ary_ownership_find_successor(survey, range);
+	size_t successor = ary_ownership_find_successor(topology, range);
 	range->is_lost = true;
-	if (accepts_loss && ary_ownership_is_restored(survey->shards[successor]))
+	if (accepts_loss && ary_ownership_is_restored(topology->shards[successor]))
 		range->owner = successor;
 	else if (owners->has_heirs && encloses_keys(owners, i))
 		return ary_fail(err, ARY_CONFLICT, "'%.*s' " ARY_OWNERSHIP_LOST,
@@ -304,25 +307,25 @@ static enum ary_status set_aside(struct ary_ownership *owners, size_t i, bool ac
 /* Whether a shard that might own keys has not replied, or has lost its map. */
 static bool lacks_shard(const struct ary_ownership *owners)
 {
-	const struct ary_survey *survey = owners->survey;
+	const struct ary_topology *topology = owners->topology;
 
-	for (size_t i = 0; i < survey->count; i++) {
-		const struct ary_placement_map *map = map_of(survey, i);
+	for (size_t i = 0; i < topology->count; i++) {
+		const struct ary_placement_map *map = map_of(topology, i);
 
-		if (survey->shards[i]->map.count == 0 && survey->count > 1)
+		if (topology->shards[i]->map.count == 0 && topology->count > 1)
 			return true;
 		for (const struct ary_placement *route = map->all; route < map->all + map->count;
 		     route++) {
 			if (ary_placement_url(route, 0).size == 0 ||
-			    ary_survey_find(survey, route) < survey->count)
+			    ary_topology_find(topology, route) < topology->count)
 				continue;
 			size_t owner = ary_ownership_find(owners, route->prefix)->owner;
-			if (owner == survey->count || owner == i)
+			if (owner == topology->count || owner == i)
 				return true;
 			/* A backup may name a shard that was emptied and retired since. A route
 			 * without an ID may have the old address of its owner. */
-			if (!ary_ownership_is_restored(survey->shards[i]) &&
-			    (route->store != 0 || survey->notes[owner].given.count == 0))
+			if (!ary_ownership_is_restored(topology->shards[i]) &&
+			    (route->store != 0 || topology->notes[owner].given.count == 0))
 				return true;
 		}
 	}
@@ -332,14 +335,14 @@ static bool lacks_shard(const struct ary_ownership *owners)
 /* Whether the move of COPY, an entry in the state COPYING, can never end with a takeover. */
 static bool is_abandoned(const struct ary_ownership *owners, const struct ary_placement *copy)
 {
-	const struct ary_survey *survey = owners->survey;
+	const struct ary_topology *topology = owners->topology;
 	size_t owner = ary_ownership_find(owners, copy->prefix)->owner;
 
-	if (owner == survey->count)
+	if (owner == topology->count)
 		return false;
 	const struct ary_placement *source =
-		ary_placement_map_lookup(map_of(survey, owner), copy->prefix);
-	if (!ary_ownership_is_restored(survey->shards[owner]))
+		ary_placement_map_lookup(map_of(topology, owner), copy->prefix);
+	if (!ary_ownership_is_restored(topology->shards[owner]))
 		return source->to.size == 0 || source->move != copy->move;
 	/* The lost source may have handed over after its backup. Then a complete copy is newer. */
 	return copy->copied == 0 || source->move > copy->move ||
@@ -348,15 +351,15 @@ static bool is_abandoned(const struct ary_ownership *owners, const struct ary_pl
 
 bool ary_ownership_is_obsolete(const struct ary_ownership *owners, const struct ary_placement *copy)
 {
-	const struct ary_survey *survey = owners->survey;
+	const struct ary_topology *topology = owners->topology;
 
 	if (copy->state == ARY_PLACEMENT_COPYING)
 		return is_abandoned(owners, copy);
 	size_t owner = ary_ownership_find(owners, copy->prefix)->owner;
 	/* Only its number proves that the owner has these keys, and not those of an older time. */
-	return copy->copied > 0 && owner < survey->count &&
-	       ary_survey_owns(survey, survey->shards[owner], copy->prefix) &&
-	       ary_placement_map_lookup(&survey->shards[owner]->map, copy->prefix)->move >=
+	return copy->copied > 0 && owner < topology->count &&
+	       ary_topology_owns(topology, topology->shards[owner], copy->prefix) &&
+	       ary_placement_map_lookup(&topology->shards[owner]->map, copy->prefix)->move >=
 		       copy->move;
 }
 
@@ -364,20 +367,21 @@ bool ary_ownership_is_obsolete(const struct ary_ownership *owners, const struct 
 static enum ary_status check_copies(const struct ary_ownership *owners, size_t i,
 				    struct ary_error *err)
 {
-	const struct ary_survey *survey = owners->survey;
-	const struct ary_placement_map *map = &survey->shards[i]->map;
+	const struct ary_topology *topology = owners->topology;
+	const struct ary_placement_map *map = &topology->shards[i]->map;
 
 	for (const struct ary_placement *copy = map->all; copy < map->all + map->count; copy++) {
 		size_t owner = ary_ownership_find(owners, copy->prefix)->owner;
 
-		if (copy->state == ARY_PLACEMENT_COPYING && owner < survey->count &&
-		    ary_ownership_is_restored(survey->shards[owner]) && !is_abandoned(owners, copy))
+		if (copy->state == ARY_PLACEMENT_COPYING && owner < topology->count &&
+		    ary_ownership_is_restored(topology->shards[owner]) &&
+		    !is_abandoned(owners, copy))
 			return ary_fail(
 				err, ARY_CONFLICT,
 				"%s has a copy that may be newer than the backup; to use it, "
 				"PUT {\"%.*s\":{\"state\":\"here\",\"move\":%" PRIu64
 				",\"copied\":%" PRIu64 "}} to its /places",
-				url_of(survey, i), SHOW(copy->prefix), copy->move, copy->copied);
+				url_of(topology, i), SHOW(copy->prefix), copy->move, copy->copied);
 	}
 	return ARY_OK;
 }
@@ -386,28 +390,29 @@ static enum ary_status check_copies(const struct ary_ownership *owners, size_t i
 static enum ary_status check_whole(struct ary_ownership *owners, bool accepts_loss,
 				   struct ary_error *err)
 {
-	const struct ary_survey *survey = owners->survey;
+	const struct ary_topology *topology = owners->topology;
 	enum ary_status status = ARY_OK;
 
 	for (size_t i = 0; status == ARY_OK && i < owners->count; i++)
-		if (owners->ranges[i].owner == survey->count &&
-		    owners->ranges[i].holder == survey->count)
+		if (owners->ranges[i].owner == topology->count &&
+		    owners->ranges[i].holder == topology->count)
 			status = set_aside(owners, i, accepts_loss, err);
-	for (size_t i = 0; status == ARY_OK && i < survey->count; i++)
+	for (size_t i = 0; status == ARY_OK && i < topology->count; i++)
 		status = check_copies(owners, i, err);
 	return status;
 }
 
-enum ary_status ary_ownership_decide(const struct ary_survey *survey, bool may_restore,
+enum ary_status ary_ownership_decide(const struct ary_topology *topology, bool may_restore,
 				     bool accepts_loss, struct ary_ownership *out,
 				     struct ary_error *err)
 {
-	enum ary_status status = ary_ownership_check_ids(survey, err);
+	enum ary_status status = ary_ownership_check_ids(topology, err);
 	bool has_restored = false;
 
-	for (size_t i = 0; i < survey->count; i++)
-		has_restored = has_restored || ary_ownership_is_restored(survey->shards[i]);
-	*out = (struct ary_ownership){.survey = survey, .has_heirs = has_restored && may_restore};
+	for (size_t i = 0; i < topology->count; i++)
+		has_restored = has_restored || ary_ownership_is_restored(topology->shards[i]);
+	*out = (struct ary_ownership){.topology = topology,
+				      .has_heirs = has_restored && may_restore};
 	if (status == ARY_OK && !list_ranges(out))
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory for the placement maps");
 	if (status == ARY_OK)
@@ -435,23 +440,23 @@ bool ary_ownership_is_idle(const struct ary_shard_client *shard)
 	return ary_ownership_is_empty(shard);
 }
 
-static bool is_spare(const struct ary_survey *survey, size_t spare)
+static bool is_spare(const struct ary_topology *topology, size_t spare)
 {
-	for (size_t i = 0; i < survey->count; i++) {
-		const struct ary_placement_map *map = &survey->shards[i]->map;
+	for (size_t i = 0; i < topology->count; i++) {
+		const struct ary_placement_map *map = &topology->shards[i]->map;
 
 		for (size_t j = 0; i != spare && j < map->count; j++)
-			if (ary_survey_find(survey, &map->all[j]) == spare)
+			if (ary_topology_find(topology, &map->all[j]) == spare)
 				return false;
 	}
-	return ary_ownership_is_idle(survey->shards[spare]);
+	return ary_ownership_is_idle(topology->shards[spare]);
 }
 
-void ary_ownership_print_spare(const struct ary_survey *survey)
+void ary_ownership_print_spare(const struct ary_topology *topology)
 {
-	for (size_t i = 0; i < survey->count; i++)
-		if (is_spare(survey, i))
+	for (size_t i = 0; i < topology->count; i++)
+		if (is_spare(topology, i))
 			printf("%s can be switched off, once no client uses it: it owns no keys, "
 			       "and no owner has a route to it\n",
-			       url_of(survey, i));
+			       url_of(topology, i));
 }

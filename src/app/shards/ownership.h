@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides from a survey which shard owns which keys, and which keys a restored shard gets back.
+/* Decides from a topology which shard owns which keys, and which keys a restored shard gets back.
  *
  * Threads: one. */
 #ifndef ARY_APP_SHARDS_OWNERSHIP_H
 #define ARY_APP_SHARDS_OWNERSHIP_H
 
-#include "app/shards/survey.h"
+#include "app/shards/topology.h"
 
 /* What follows a lost prefix in a message. */
 #define ARY_OWNERSHIP_LOST \
@@ -13,7 +13,7 @@
 	"go on without its keys by places --repair --force"
 
 /* The keys that begin with a prefix of some placement map, and with no longer one. Shards are
- * indexes into the survey; its `count` stands for none. */
+ * indexes into the topology; its `count` stands for none. */
 struct ary_ownership_range {
 	struct ary_bytes prefix;
 	size_t owner;
@@ -23,9 +23,9 @@ struct ary_ownership_range {
 	bool is_lost;
 };
 
-/* Borrows from the maps of a survey, until they are read again. */
+/* Borrows from the maps of a topology, until they are read again. */
 struct ary_ownership {
-	const struct ary_survey *survey;
+	const struct ary_topology *topology;
 	struct ary_ownership_range *ranges; /* owned; sorted, so the first has the prefix "" */
 	size_t count;
 	bool has_heirs; /* restored shards are among the owners, with the keys that they get */
@@ -35,27 +35,27 @@ struct ary_ownership {
  * is silent. Release OUT in any case. Fails with NO_MEMORY, or with CONFLICT if two stores have one
  * shard ID, or if keys have two owners, or certainly none and cannot be set aside as lost. If
  * ACCEPTS_LOSS, a restored shard also gets the lost ranges. */
-ARY_MUST_CHECK enum ary_status ary_ownership_decide(const struct ary_survey *survey,
+ARY_MUST_CHECK enum ary_status ary_ownership_decide(const struct ary_topology *topology,
 						    bool may_restore, bool accepts_loss,
 						    struct ary_ownership *out,
 						    struct ary_error *err);
 
 void ary_ownership_release(struct ary_ownership *owners);
 
-/* Returns the range of PREFIX, which a map of the survey must have. */
+/* Returns the range of PREFIX, which a map of the topology must have. */
 const struct ary_ownership_range *ary_ownership_find(const struct ary_ownership *owners,
 						     struct ary_bytes prefix);
 
 /* Returns the shard that shall own the lost RANGE. Two repairs choose the same. `count` of the
- * survey: no shard is restored, or routes RANGE to itself. */
-size_t ary_ownership_find_successor(const struct ary_survey *survey,
+ * topology: no shard is restored, or routes RANGE to itself. */
+size_t ary_ownership_find_successor(const struct ary_topology *topology,
 				    const struct ary_ownership_range *range);
 
-/* Returns a move number above all that the maps of SURVEY have for PREFIX. */
-uint64_t ary_ownership_next_move(const struct ary_survey *survey, struct ary_bytes prefix);
+/* Returns a move number above all that the maps of TOPOLOGY have for PREFIX. */
+uint64_t ary_ownership_next_move(const struct ary_topology *topology, struct ary_bytes prefix);
 
-/* Fails with CONFLICT if two stores of SURVEY answer to one shard ID. */
-ARY_MUST_CHECK enum ary_status ary_ownership_check_ids(const struct ary_survey *survey,
+/* Fails with CONFLICT if two stores of TOPOLOGY answer to one shard ID. */
+ARY_MUST_CHECK enum ary_status ary_ownership_check_ids(const struct ary_topology *topology,
 						       struct ary_error *err);
 
 /* Whether the entry COPY has keys for a move that is over: a target's copy that will never be taken
@@ -72,8 +72,8 @@ bool ary_ownership_is_empty(const struct ary_shard_client *shard);
 /* Whether SHARD is empty, and takes part in no move. */
 bool ary_ownership_is_idle(const struct ary_shard_client *shard);
 
-/* Says on standard output which shards of SURVEY can be switched off. Call this only if all shards
- * have replied, and each key has one owner. */
-void ary_ownership_print_spare(const struct ary_survey *survey);
+/* Says on standard output which shards of TOPOLOGY can be switched off. Call this only if all
+ * shards have replied, and each key has one owner. */
+void ary_ownership_print_spare(const struct ary_topology *topology);
 
 #endif

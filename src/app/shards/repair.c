@@ -20,19 +20,19 @@ enum {
 
 struct run {
 	const struct ary_repair *repair;
-	struct ary_survey survey;
+	struct ary_topology topology;
 	struct ary_ownership owners;
-	bool is_changed[ARY_SURVEY_SHARDS_MAX];
+	bool is_changed[ARY_TOPOLOGY_SHARDS_MAX];
 	/* Something stays unrepaired at this shard, and standard error has said why. */
-	bool has_failed[ARY_SURVEY_SHARDS_MAX];
+	bool has_failed[ARY_TOPOLOGY_SHARDS_MAX];
 	bool has_abandoned;
 	bool has_lost;	  /* a prefix is lost, and standard error has said so */
-	bool is_outdated; /* a map has changed since the survey has read it */
+	bool is_outdated; /* a map has changed since it was read */
 };
 
 void ary_repair_add(struct ary_repair *repair, const char *urls, uint64_t old_id)
 {
-	ARY_CHECK(repair->given_count < ARY_SURVEY_SHARDS_MAX);
+	ARY_CHECK(repair->given_count < ARY_TOPOLOGY_SHARDS_MAX);
 	repair->given[repair->given_count].urls = urls;
 	repair->given[repair->given_count++].old_id = old_id;
 }
@@ -57,10 +57,11 @@ static const char *find_forced_prefix(const struct run *run)
 	if (!is_forced_move(run))
 		return run->repair->accepts_loss ? "" : NULL;
 	const char *prefix = run->repair->config->arguments[0];
-	const struct ary_shard_client *owner = ary_survey_owner(&run->survey, ary_bytes_of(prefix));
+	const struct ary_shard_client *owner =
+		ary_topology_owner(&run->topology, ary_bytes_of(prefix));
 
-	for (size_t i = 0; i < run->survey.count; i++)
-		if (run->survey.shards[i] == owner && run->survey.notes[i].given.count > 0)
+	for (size_t i = 0; i < run->topology.count; i++)
+		if (run->topology.shards[i] == owner && run->topology.notes[i].given.count > 0)
 			return prefix;
 	return NULL;
 }
@@ -77,9 +78,9 @@ static void print_accepted(const struct ary_shard_client *shard, struct ary_byte
 static enum ary_status take_over(struct run *run, size_t i, struct ary_bytes prefix,
 				 struct ary_error *err)
 {
-	struct ary_shard_client *shard = run->survey.shards[i];
+	struct ary_shard_client *shard = run->topology.shards[i];
 	struct ary_placement step = ary_shard_route(shard);
-	uint64_t number = ary_ownership_next_move(&run->survey, prefix), seq;
+	uint64_t number = ary_ownership_next_move(&run->topology, prefix), seq;
 
 	step.prefix = prefix;
 	step.state = ARY_PLACEMENT_COPYING;
@@ -120,7 +121,7 @@ static enum ary_status handle_losses(struct run *run, struct ary_error *err)
 			ary_warn("'%.*s' " ARY_OWNERSHIP_LOST, (int)range->prefix.size,
 				 (const char *)range->prefix.data);
 		else
-			status = take_over(run, ary_ownership_find_successor(&run->survey, range),
+			status = take_over(run, ary_ownership_find_successor(&run->topology, range),
 					   range->prefix, err);
 	}
 	return status;
@@ -131,7 +132,7 @@ static enum ary_status handle_losses(struct run *run, struct ary_error *err)
 /* Ends the copies at shard number I whose moves are over. The next attempt removes their keys. */
 static enum ary_status abandon_copies(struct run *run, size_t i, struct ary_error *err)
 {
-	struct ary_shard_client *shard = run->survey.shards[i];
+	struct ary_shard_client *shard = run->topology.shards[i];
 	enum ary_status status = ARY_OK;
 
 	for (size_t j = 0; status == ARY_OK && j < shard->map.count; j++) {
@@ -176,20 +177,21 @@ static void install_at(struct run *run, size_t i)
 /* Gives each restored shard its map. No route may lead to one of them before that. */
 static enum ary_status load_maps(struct run *run, struct ary_error *err)
 {
-	for (size_t i = 0; i < run->survey.count; i++) {
+	for (size_t i = 0; i < run->topology.count; i++) {
 		struct ary_install install = {.request = {.owners = &run->owners, .shard = i}};
 
-		if (!ary_ownership_is_restored(run->survey.shards[i]))
+		if (!ary_ownership_is_restored(run->topology.shards[i]))
 			continue;
 		enum ary_status status = ary_install_run(&install, err);
 		run->is_outdated = true;
 		if (status != ARY_OK)
 			return install.is_outdated ? ARY_OK : status;
 		printf("%s was restored, and serves again\n",
-		       run->survey.shards[i]->server.url.base);
+		       run->topology.shards[i]->server.url.base);
 		for (size_t j = 0; j < run->owners.count; j++)
 			if (run->owners.ranges[j].is_lost && run->owners.ranges[j].owner == i)
-				print_accepted(run->survey.shards[i], run->owners.ranges[j].prefix);
+				print_accepted(run->topology.shards[i],
+					       run->owners.ranges[j].prefix);
 		run->is_changed[i] = true;
 	}
 	return ARY_OK;
@@ -207,9 +209,9 @@ static const char *find_obstacle(const struct ary_shard_client *shard)
 
 static bool may_restore(const struct run *run)
 {
-	for (size_t i = 0; i < run->survey.count; i++)
-		if (ary_ownership_is_restored(run->survey.shards[i]) &&
-		    find_obstacle(run->survey.shards[i]) != NULL)
+	for (size_t i = 0; i < run->topology.count; i++)
+		if (ary_ownership_is_restored(run->topology.shards[i]) &&
+		    find_obstacle(run->topology.shards[i]) != NULL)
 			return false;
 	return !run->repair->is_best_effort;
 }
@@ -220,31 +222,31 @@ static void report_handovers(struct run *run)
 	for (size_t i = 0; i < run->owners.count; i++) {
 		const struct ary_ownership_range *range = &run->owners.ranges[i];
 
-		if (range->holder == run->survey.count)
+		if (range->holder == run->topology.count)
 			continue;
 		run->has_failed[range->holder] = true;
 		ary_warn("%s has given '%s' away, and no shard that replies owns it; if no move is "
 			 "running, run it again, or use move --take-back",
-			 run->survey.shards[range->holder]->server.url.base,
+			 run->topology.shards[range->holder]->server.url.base,
 			 (const char *)range->prefix.data);
 	}
 }
 
-/* Repairs by the maps that the survey has read. Sets `is_outdated` if another attempt is needed. */
+/* Repairs by the maps of the topology. Sets `is_outdated` if another attempt is needed. */
 static enum ary_status attempt(struct run *run, struct ary_error *err)
 {
-	const struct ary_survey *survey = &run->survey;
-	enum ary_status status = ary_ownership_decide(survey, may_restore(run),
+	const struct ary_topology *topology = &run->topology;
+	enum ary_status status = ary_ownership_decide(topology, may_restore(run),
 						      run->repair->accepts_loss, &run->owners, err);
 
 	/* Fencing: a copy must be abandoned before a restored shard gets the same keys. */
-	for (size_t i = 0; status == ARY_OK && i < survey->count; i++)
+	for (size_t i = 0; status == ARY_OK && i < topology->count; i++)
 		status = abandon_copies(run, i, err);
 	if (status == ARY_OK && !run->is_outdated && run->owners.has_heirs)
 		status = load_maps(run, err);
-	for (size_t i = 0; status == ARY_OK && !run->is_outdated && i < survey->count; i++)
-		if (survey->shards[i]->map.count > 0 && !run->has_failed[i] &&
-		    !ary_ownership_is_restored(survey->shards[i]))
+	for (size_t i = 0; status == ARY_OK && !run->is_outdated && i < topology->count; i++)
+		if (topology->shards[i]->map.count > 0 && !run->has_failed[i] &&
+		    !ary_ownership_is_restored(topology->shards[i]))
 			install_at(run, i);
 	if (status == ARY_OK && !run->is_outdated)
 		status = handle_losses(run, err);
@@ -257,8 +259,9 @@ static enum ary_status attempt(struct run *run, struct ary_error *err)
 static enum ary_status attempt_often(struct run *run, struct ary_error *err)
 {
 	for (int i = 0; i < ATTEMPTS_MAX; i++) {
-		ary_survey_follow(&run->survey);
-		enum ary_status status = ary_survey_refresh(&run->survey, &run->is_outdated, err);
+		ary_topology_follow(&run->topology);
+		enum ary_status status =
+			ary_topology_refresh(&run->topology, &run->is_outdated, err);
 
 		if (status == ARY_OK && !run->is_outdated)
 			status = attempt(run, err);
@@ -274,19 +277,19 @@ static enum ary_status attempt_often(struct run *run, struct ary_error *err)
 /* Says what stays wrong at shard number I. Returns whether nothing does. */
 static bool report_shard(const struct run *run, size_t i)
 {
-	const struct ary_shard_client *shard = run->survey.shards[i];
-	const struct ary_placement_map *backup = &run->survey.notes[i].backup;
+	const struct ary_shard_client *shard = run->topology.shards[i];
+	const struct ary_placement_map *backup = &run->topology.notes[i].backup;
 	const char *base = shard->server.url.base;
 
-	if (shard->map.count == 0 && run->survey.count > 1) {
-		ary_warn("%s " ARY_SURVEY_NO_MAP, base);
+	if (shard->map.count == 0 && run->topology.count > 1) {
+		ary_warn("%s " ARY_TOPOLOGY_NO_MAP, base);
 		return false;
 	}
 	if (!ary_ownership_is_restored(shard))
 		return !run->has_failed[i];
 	for (size_t j = 0; j < backup->count; j++)
-		if (ary_survey_find(&run->survey, &backup->all[j]) == run->survey.count)
-			(void)ary_survey_report_route(&run->survey, &backup->all[j]);
+		if (ary_topology_find(&run->topology, &backup->all[j]) == run->topology.count)
+			(void)ary_topology_report_route(&run->topology, &backup->all[j]);
 	ary_warn("%s was restored, and does not know which keys it owns; %s", base,
 		 find_obstacle(shard) != NULL ? find_obstacle(shard)
 					      : "run places --repair when all other shards reply");
@@ -296,32 +299,32 @@ static bool report_shard(const struct run *run, size_t i)
 /* Reads the maps as the repair has left them, and reports. Returns whether all is repaired. */
 static bool report(struct run *run)
 {
-	struct ary_survey *survey = &run->survey;
+	struct ary_topology *topology = &run->topology;
 	bool has_changed, has_written = false, is_done;
 	struct ary_error err;
 
-	if (ary_survey_refresh(survey, &has_changed, &err) != ARY_OK)
+	if (ary_topology_refresh(topology, &has_changed, &err) != ARY_OK)
 		return fail(&err);
-	ary_survey_follow(survey);
-	ary_survey_report_silent(survey);
-	is_done = !survey->is_incomplete && !run->has_lost;
-	if (survey->is_incomplete)
+	ary_topology_follow(topology);
+	ary_topology_report_silent(topology);
+	is_done = !topology->is_incomplete && !run->has_lost;
+	if (topology->is_incomplete)
 		ary_warn("routes to a shard that does not reply stay as they are; "
 			 "run places --repair when it is back. If it is gone for good, and other "
 			 "shards own its prefixes, add --force");
-	for (size_t i = 0; i < survey->count; i++)
+	for (size_t i = 0; i < topology->count; i++)
 		is_done = report_shard(run, i) && is_done;
 	if (run->repair->is_best_effort)
 		return is_done;
-	for (size_t i = 0; i < survey->count; i++) {
+	for (size_t i = 0; i < topology->count; i++) {
 		if (run->is_changed[i])
-			printf("repaired the routes of %s\n", survey->shards[i]->server.url.base);
+			printf("repaired the routes of %s\n", topology->shards[i]->server.url.base);
 		has_written = has_written || run->is_changed[i];
 	}
 	if (is_done && !has_written)
 		printf("the routes need no repair\n");
 	if (is_done)
-		ary_ownership_print_spare(survey);
+		ary_ownership_print_spare(topology);
 	return is_done;
 }
 
@@ -329,18 +332,19 @@ static bool report(struct run *run)
  * knows another owner. An empty store in the place of a lost shard does that. */
 static bool is_stand_in(const struct run *run, const char *url)
 {
-	struct ary_survey pair = {.config = run->survey.config};
+	struct ary_topology pair = {.config = run->topology.config};
 	struct ary_bytes others = ary_bytes_of("");
 	struct ary_error err;
-	bool claims = ary_survey_add(&pair, url, false, 0, &err) == ARY_OK &&
+	bool claims = ary_topology_add(&pair, url, false, 0, &err) == ARY_OK &&
 		      ary_shard_owns(pair.shards[0], others) &&
-		      ary_survey_add(&pair, run->repair->given[0].urls, false, 0, &err) == ARY_OK &&
+		      ary_topology_add(&pair, run->repair->given[0].urls, false, 0, &err) ==
+			      ARY_OK &&
 		      pair.count == 2;
 	const struct ary_placement *route = claims ? ary_shard_lookup(pair.shards[1], others)
 						   : NULL;
 
 	claims = claims && (route == NULL || !ary_shard_is_named(pair.shards[0], route));
-	ary_survey_close(&pair);
+	ary_topology_close(&pair);
 	return claims;
 }
 
@@ -348,24 +352,24 @@ static enum ary_status open_shards(struct run *run, const char *url, struct ary_
 {
 	const struct ary_repair *repair = run->repair;
 	bool has_url = url != NULL && !(is_forced_move(run) && is_stand_in(run, url));
-	enum ary_status status = has_url ? ary_survey_add(&run->survey, url, false, 0, err)
+	enum ary_status status = has_url ? ary_topology_add(&run->topology, url, false, 0, err)
 					 : ARY_OK;
 
 	for (size_t i = 0; status == ARY_OK && i < repair->given_count; i++)
-		status = ary_survey_add(&run->survey, repair->given[i].urls, true,
-					repair->given[i].old_id, err);
+		status = ary_topology_add(&run->topology, repair->given[i].urls, true,
+					  repair->given[i].old_id, err);
 	/* With a lesser token, no route could be probed. */
-	if (status == ARY_OK && !repair->is_best_effort && run->survey.count > 0 &&
-	    run->survey.shards[0]->knows_ids && run->survey.shards[0]->tokens[0] == '\0')
+	if (status == ARY_OK && !repair->is_best_effort && run->topology.count > 0 &&
+	    run->topology.shards[0]->knows_ids && run->topology.shards[0]->tokens[0] == '\0')
 		return ary_fail(err, ARY_DENIED, "%s needs a token with the permission admin",
-				run->survey.shards[0]->server.url.base);
+				run->topology.shards[0]->server.url.base);
 	return status;
 }
 
 bool ary_repair_run(const struct ary_repair *repair, const char *url)
 {
 	struct ary_config config = *repair->config;
-	struct run run = {.repair = repair, .survey = {.config = &config, .is_thorough = true}};
+	struct run run = {.repair = repair, .topology = {.config = &config, .is_thorough = true}};
 	struct ary_error err;
 
 	if (repair->is_best_effort)
@@ -374,6 +378,6 @@ bool ary_repair_run(const struct ary_repair *repair, const char *url)
 	if (status == ARY_OK)
 		status = attempt_often(&run, &err);
 	bool is_done = status == ARY_OK ? report(&run) : fail(&err);
-	ary_survey_close(&run.survey);
+	ary_topology_close(&run.topology);
 	return is_done;
 }

@@ -7,11 +7,11 @@
  *     ary_repair_add(&repair, "http://b1:8080,http://b2:8080", 0);
  *     bool is_done = ary_repair_run(&repair, config->running_server);
  *
- * Threads: one. Limits: those of a survey. */
+ * Threads: one. Limits: those of a topology. */
 #ifndef ARY_APP_SHARDS_REPAIR_H
 #define ARY_APP_SHARDS_REPAIR_H
 
-#include "app/shards/survey.h"
+#include "app/shards/topology.h"
 
 /* The caller sets `config`, perhaps one of the flags, and zeroes the rest. Nothing is released. */
 struct ary_repair {
@@ -26,17 +26,17 @@ struct ary_repair {
 	struct {
 		const char *urls;
 		uint64_t old_id;
-	} given[ARY_SURVEY_SHARDS_MAX]; /* private */
+	} given[ARY_TOPOLOGY_SHARDS_MAX]; /* private */
 	size_t given_count;
 };
 
 /* Tells REPAIR that a shard has the addresses URLS (one or several, borrowed until the repair has
  * run). The shard takes part even if no route names it. In all routes to it, URLS replace the old
  * addresses; with `is_best_effort`, they are added. Unless OLD_ID is 0, routes that name the shard
- * ID OLD_ID mean this shard, too. At most ARY_SURVEY_SHARDS_MAX calls. */
+ * ID OLD_ID mean this shard, too. At most ARY_TOPOLOGY_SHARDS_MAX calls. */
 void ary_repair_add(struct ary_repair *repair, const char *urls, uint64_t old_id);
 
-/* Surveys the shards, beginning with those of ary_repair_add and the one at URL (which may be
+/* Finds the shards, beginning with those of ary_repair_add and the one at URL (which may be
  * NULL), and repairs the routes of all. Says on standard output what it has changed, and on
  * standard error what it could not repair. Returns whether everything is repaired. */
 bool ary_repair_run(const struct ary_repair *repair, const char *url);

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "app/shards/spread.h"
+#include "app/shards/fan_out.h"
 #include "base/alloc.h"
 #include "change/feed_line.h"
 
@@ -16,71 +16,71 @@ struct ary_split_part {
 	size_t size;
 };
 
-/* ---- Shares ---- */
+/* ---- Spools ---- */
 
-static struct ary_split_share *share_of(struct ary_split *split,
+static struct ary_split_spool *spool_of(struct ary_split *split,
 					const struct ary_shard_client *owner)
 {
-	return &split->shares[ary_spread_index(split->survey, owner)];
+	return &split->spools[ary_fan_out_index(split->topology, owner)];
 }
 
-static enum ary_status open_share(struct ary_split_share *share, struct ary_error *err)
+static enum ary_status open_spool(struct ary_split_spool *spool, struct ary_error *err)
 {
-	enum ary_status status = ary_temp_file_open(&share->lines, err);
+	enum ary_status status = ary_temp_file_open(&spool->lines, err);
 
 	if (status != ARY_OK)
 		return status;
-	status = ary_temp_file_open(&share->numbers, err);
-	share->is_open = status == ARY_OK;
+	status = ary_temp_file_open(&spool->numbers, err);
+	spool->is_open = status == ARY_OK;
 	if (status != ARY_OK)
-		ary_temp_file_close(&share->lines);
+		ary_temp_file_close(&spool->lines);
 	return status;
 }
 
-static enum ary_status append(struct ary_split_share *share, struct ary_bytes line, uint64_t number,
+static enum ary_status append(struct ary_split_spool *spool, struct ary_bytes line, uint64_t number,
 			      struct ary_error *err)
 {
 	const struct ary_bytes raw = {(const uint8_t *)&number, sizeof(number)};
-	enum ary_status status = share->is_open ? ARY_OK : open_share(share, err);
+	enum ary_status status = spool->is_open ? ARY_OK : open_spool(spool, err);
 
 	if (status == ARY_OK)
-		status = ary_temp_file_append(&share->lines, line, err);
-	return status == ARY_OK ? ary_temp_file_append(&share->numbers, raw, err) : status;
+		status = ary_temp_file_append(&spool->lines, line, err);
+	return status == ARY_OK ? ary_temp_file_append(&spool->numbers, raw, err) : status;
 }
 
-uint64_t ary_split_number(struct ary_split_share *share, uint64_t line)
+uint64_t ary_split_number(struct ary_split_spool *spool, uint64_t line)
 {
 	struct ary_buf raw = {.size = 0};
 	struct ary_error err;
 	uint64_t number = 0;
 
-	if (line > 0 && line <= share->numbers.size / sizeof(number) &&
-	    ary_temp_file_read(&share->numbers, (line - 1) * sizeof(number), sizeof(number), &raw,
+	if (line > 0 && line <= spool->numbers.size / sizeof(number) &&
+	    ary_temp_file_read(&spool->numbers, (line - 1) * sizeof(number), sizeof(number), &raw,
 			       &err) == ARY_OK)
 		memcpy(&number, raw.data, sizeof(number));
 	ary_buf_release(&raw);
 	return number;
 }
 
-enum ary_status ary_split_clear(struct ary_split_share *share, struct ary_error *err)
+enum ary_status ary_split_clear(struct ary_split_spool *spool, struct ary_error *err)
 {
 	enum ary_status status;
 
-	if (share->lines.size == 0)
+	if (spool->lines.size == 0)
 		return ARY_OK;
-	share->has_condition = share->has_change = share->has_reset = false;
-	share->seq = 0;
-	status = ary_temp_file_clear(&share->lines, err);
-	return status == ARY_OK ? ary_temp_file_clear(&share->numbers, err) : status;
+	spool->has_condition = spool->has_change = spool->has_reset = false;
+	spool->seq = 0;
+	status = ary_temp_file_clear(&spool->lines, err);
+	return status == ARY_OK ? ary_temp_file_clear(&spool->numbers, err) : status;
 }
 
 void ary_split_release(struct ary_split *split)
 {
-	for (size_t i = 0; i <= split->survey->count; i++) {
-		if (!split->shares[i].is_open)
+	for (size_t i = 0; i <= split->topology->count; i++) {
+		if (!split->spools[i].is_open)
 			continue;
-		ary_temp_file_close(&split->shares[i].lines);
-		ary_temp_file_close(&split->shares[i].numbers);
+		ary_temp_file_close(&split->spools[i].lines);
+		ary_temp_file_close(&split->spools[i].numbers);
 	}
 	if (split->part_capacity > 0)
 		ary_temp_file_close(&split->waiting);
@@ -119,9 +119,9 @@ static enum ary_status hold_part(struct ary_split *split, const struct ary_chang
 	return ary_temp_file_append(&split->waiting, line, err);
 }
 
-/* Moves the waiting parts of UPLOAD to SHARE, and adds their number to *COUNT. */
+/* Moves the waiting parts of UPLOAD to SPOOL, and adds their number to *COUNT. */
 static enum ary_status pass_parts(struct ary_split *split, uint64_t upload,
-				  struct ary_split_share *share, uint64_t *count,
+				  struct ary_split_spool *spool, uint64_t *count,
 				  struct ary_error *err)
 {
 	struct ary_buf line = {.size = 0};
@@ -139,7 +139,7 @@ static enum ary_status pass_parts(struct ary_split *split, uint64_t upload,
 		line.size = 0;
 		status = ary_temp_file_read(&split->waiting, part.offset, part.size, &line, err);
 		if (status == ARY_OK)
-			status = append(share, ary_buf_view(&line), part.number, err);
+			status = append(spool, ary_buf_view(&line), part.number, err);
 	}
 	ary_buf_release(&line);
 	split->part_count = kept;
@@ -160,8 +160,8 @@ static enum ary_status refuse_feed(struct ary_error *err)
 static enum ary_status add_change(struct ary_split *split, const struct ary_change *change,
 				  struct ary_bytes line, uint64_t number, struct ary_error *err)
 {
-	struct ary_split_share *share =
-		share_of(split, ary_survey_owner(split->survey, change->key));
+	struct ary_split_spool *spool =
+		spool_of(split, ary_topology_owner(split->topology, change->key));
 	enum ary_status status = ARY_OK;
 	uint64_t parts = 0;
 
@@ -173,22 +173,22 @@ static enum ary_status add_change(struct ary_split *split, const struct ary_chan
 	}
 	if (change->op == ARY_CHANGE_RM && change->seq > 0) {
 		split->has_removal = true;
-		split->has_foreign_removal = split->has_foreign_removal || share != split->shares;
+		split->has_foreign_removal = split->has_foreign_removal || spool != split->spools;
 	}
 	/* A server accepts a lower seq only in another input, which an empty line begins. */
-	if (change->seq > 0 && change->seq < share->seq)
-		status = append(share, ary_bytes_of("\n"), number, err);
+	if (change->seq > 0 && change->seq < spool->seq)
+		status = append(spool, ary_bytes_of("\n"), number, err);
 	if (change->seq > 0)
-		share->seq = change->seq;
+		spool->seq = change->seq;
 	if (status == ARY_OK && change->large.count > 0)
-		status = pass_parts(split, change->large.upload, share, &parts, err);
+		status = pass_parts(split, change->large.upload, spool, &parts, err);
 	/* A Set that lacks parts changes nothing, and a later line replaces it. That line may be in
 	 * another request, so the server would refuse the Set. */
 	if (status != ARY_OK || (parts < change->large.count && !change->has_if_seq))
 		return status;
-	share->has_change = true;
-	share->has_condition = share->has_condition || change->has_if_seq;
-	return append(share, line, number, err);
+	spool->has_change = true;
+	spool->has_condition = spool->has_condition || change->has_if_seq;
+	return append(spool, line, number, err);
 }
 
 struct reset {
@@ -197,18 +197,18 @@ struct reset {
 	struct ary_error *err;
 };
 
-static bool reset_share(void *context, struct ary_shard_client *owner, struct ary_bytes prefix)
+static bool reset_spool(void *context, struct ary_shard_client *owner, struct ary_bytes prefix)
 {
 	const struct reset *reset = context;
-	struct ary_split_share *share = share_of(reset->split, owner);
+	struct ary_split_spool *spool = spool_of(reset->split, owner);
 	struct ary_buf line = {.size = 0};
 	enum ary_status status =
 		ary_feed_line_reset(prefix, ary_wall_ms(ary_env_posix()), &line)
-			? append(share, ary_buf_view(&line), reset->number, reset->err)
+			? append(spool, ary_buf_view(&line), reset->number, reset->err)
 			: ary_fail(reset->err, ARY_NO_MEMORY, "no memory for a Reset");
 
 	ary_buf_release(&line);
-	share->has_reset = true;
+	spool->has_reset = true;
 	return status == ARY_OK;
 }
 
@@ -224,27 +224,27 @@ static enum ary_status add_reset(struct ary_split *split, struct ary_bytes prefi
 				"this Reset comes after other changes, and may delete keys that "
 				"are not from them; send the lines from here on by themselves");
 	split->is_in_snapshot = true;
-	return ary_spread_each_owner(split->survey, prefix, reset_share, &reset) ? ARY_OK
-										 : err->status;
+	return ary_fan_out_each_owner(split->topology, prefix, reset_spool, &reset) ? ARY_OK
+										    : err->status;
 }
 
 /* Takes the Resets of one shard's snapshot back from all shards but the first. */
 static enum ary_status confine_snapshot(struct ary_split *split, struct ary_error *err)
 {
-	enum ary_status status = split->shares[0].has_reset ? ARY_OK : refuse_feed(err);
+	enum ary_status status = split->spools[0].has_reset ? ARY_OK : refuse_feed(err);
 
-	for (size_t i = 1; i <= split->survey->count && status == ARY_OK; i++)
-		status = split->shares[i].has_change ? refuse_feed(err)
-						     : ary_split_clear(&split->shares[i], err);
+	for (size_t i = 1; i <= split->topology->count && status == ARY_OK; i++)
+		status = split->spools[i].has_change ? refuse_feed(err)
+						     : ary_split_clear(&split->spools[i], err);
 	return status;
 }
 
 /* Whether STORE is the store ID of a shard other than the first. */
 static bool is_other_shard(const struct ary_split *split, uint64_t store)
 {
-	for (size_t i = 1; store != 0 && i < split->survey->count; i++)
-		if (store == split->survey->shards[i]->store_id ||
-		    store == split->survey->shards[i]->id)
+	for (size_t i = 1; store != 0 && i < split->topology->count; i++)
+		if (store == split->topology->shards[i]->store_id ||
+		    store == split->topology->shards[i]->id)
 			return true;
 	return false;
 }
@@ -261,14 +261,14 @@ static enum ary_status add_mark(struct ary_split *split, const struct ary_change
 		return refuse_feed(err);
 	if (split->is_of_shard && split->is_in_snapshot)
 		status = confine_snapshot(split, err);
-	for (size_t i = 0; i <= split->survey->count && status == ARY_OK; i++) {
-		struct ary_split_share *share = &split->shares[i];
+	for (size_t i = 0; i <= split->topology->count && status == ARY_OK; i++) {
+		struct ary_split_spool *spool = &split->spools[i];
 
-		if (!share->has_reset)
+		if (!spool->has_reset)
 			continue;
-		share->has_reset = false;
-		share->seq = mark->seq;
-		status = append(share, line, number, err);
+		spool->has_reset = false;
+		spool->seq = mark->seq;
+		status = append(spool, line, number, err);
 	}
 	if (status == ARY_OK)
 		split->is_in_snapshot = split->has_foreign_removal = split->has_removal = false;

@@ -50,8 +50,8 @@ void ary_endpoint_inherit_credentials(struct ary_endpoint *server,
 				      const struct ary_server_url *from);
 
 /* Makes the healthiest address the current one. Of good addresses, it takes the first in the ring.
- * Of failed ones, it takes the one that has failed longest ago. IS_TRIED (may be NULL) has a flag for
- * each address, and excludes some, but not all. Returns the index of the address. */
+ * Of failed ones, it takes the one that has failed longest ago. IS_TRIED (may be NULL) has a flag
+ * for each address, and excludes some, but not all. Returns the index of the address. */
 size_t ary_endpoint_select(struct ary_endpoint *server, const bool *is_tried);
 
 /* Explains a failure of TLS. Fails with INVALID if a TLS file of CONFIG is UTF-16, or if its name

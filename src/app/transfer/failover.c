@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Client-side failover: sends a request to the addresses of an endpoint, as transfer.h describes. */
+/* Client-side failover: sends a request to the addresses of an endpoint, as transfer.h
+ * describes. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,8 @@
 #include "app/transfer/transfer.h"
 
 /* Sends REQUEST to the current address of SERVER. Connecting, and each ping, may take PING_MS. With
- * 0, there are no pings, and connecting may take the whole timeout. Returns as ary_transfer_run does. */
+ * 0, there are no pings, and connecting may take the whole timeout. Returns as ary_transfer_run
+ * does. */
 ARY_MUST_CHECK enum ary_status ary_transfer_attempt(struct ary_transfer *transfer,
 						    const struct ary_endpoint *server,
 						    const struct ary_transfer_request *request,
@@ -20,7 +21,8 @@ enum ary_status ary_transfer_skip(struct ary_transfer *transfer, const struct ar
 /* Whether a missed ping has ended the last attempt, or a timeout before its reply began. */
 bool ary_transfer_has_timed_out(const struct ary_transfer *transfer);
 
-/* Pings the node of a running attempt, if it has been silent for long. Returns whether it is frozen. */
+/* Pings the node of a running attempt, if it has been silent for long. Returns whether it is
+ * frozen. */
 bool ary_transfer_finds_frozen(struct ary_transfer *transfer);
 
 static inline bool ary_transfer_is_write(const struct ary_transfer *transfer)

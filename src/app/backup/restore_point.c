@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/backup/choice.h"
+#include "app/backup/restore_point.h"
 
 #include <inttypes.h>
 
@@ -34,8 +34,8 @@ static bool fits(const struct series *series, const struct ary_backup_file *file
 		return false;
 	if (id != 0 && series->id != 0)
 		return id == series->id;
-	bool is_in_doubt = file->store != series->oldest->store || (id != 0 && intact != NULL);
-	return !is_in_doubt || file->begun_ms <= series->oldest->begun_ms;
+	bool is_suspect = file->store != series->oldest->store || (id != 0 && intact != NULL);
+	return !is_suspect || file->begun_ms <= series->oldest->begun_ms;
 }
 
 static void add(struct series *series, const struct ary_backup_file *file)
@@ -206,9 +206,9 @@ static enum ary_exit explain(const struct ary_backup_folder *folder, size_t inde
 			    "file if you delete its damaged lines, but keys may then be missing");
 }
 
-enum ary_exit ary_backup_choice_make(const struct ary_backup_folder *folder,
-				     const struct ary_point_in_time *at,
-				     struct ary_backup_choice *out)
+enum ary_exit ary_restore_point_choose(const struct ary_backup_folder *folder,
+				       const struct ary_point_in_time *at,
+				       struct ary_restore_point *out)
 {
 	struct ary_error err;
 
@@ -228,10 +228,10 @@ enum ary_exit ary_backup_choice_make(const struct ary_backup_folder *folder,
 					    "as in 2026-12-15; nothing was restored",
 					    at->number, search.found.seq);
 		if (search.found.end > 0) {
-			*out = (struct ary_backup_choice){&folder->files[i], search.found};
+			*out = (struct ary_restore_point){&folder->files[i], search.found};
 			return ARY_EXIT_OK;
 		}
 	}
-	*out = (struct ary_backup_choice){.file = NULL};
+	*out = (struct ary_restore_point){.file = NULL};
 	return ARY_EXIT_OK;
 }

@@ -4,8 +4,8 @@
  * of backups (folder.h).
  *
  * Threads: one. */
-#ifndef ARY_APP_BACKUP_CHOICE_H
-#define ARY_APP_BACKUP_CHOICE_H
+#ifndef ARY_APP_BACKUP_RESTORE_POINT_H
+#define ARY_APP_BACKUP_RESTORE_POINT_H
 
 #include "app/backup/manifest.h"
 #include "app/command.h"
@@ -13,7 +13,7 @@
 
 #define ARY_BACKUP_SERIES_HINT "move each series into a folder of its own"
 
-struct ary_backup_choice {
+struct ary_restore_point {
 	const struct ary_backup_file *file; /* borrowed from the folder */
 	struct ary_backup_state state;
 };
@@ -31,8 +31,8 @@ bool ary_backup_series_ends_with(const struct ary_config *config,
  * NULL. The checksums of that state's lines are verified. `file` of OUT is NULL if all states are
  * later than AT. Refuses a revision above that of the newest state, and a folder with several
  * series. Prints errors. */
-enum ary_exit ary_backup_choice_make(const struct ary_backup_folder *folder,
-				     const struct ary_point_in_time *at,
-				     struct ary_backup_choice *out);
+enum ary_exit ary_restore_point_choose(const struct ary_backup_folder *folder,
+				       const struct ary_point_in_time *at,
+				       struct ary_restore_point *out);
 
 #endif
