@@ -81,10 +81,14 @@ cat old.crt new.crt | trust ca_read
 sees proxied seven
 
 # ---- A CA is withdrawn, while its connections are open ----
+expect 0 places --server "$url_a" --tls-ca old.crt
 trust ca_read <new.crt
 ask 503 "$key"
 is_problem place-unreachable
 check "the proxied watch ends" wait_for grep -q 'event=reply_cut_off.*CAs have changed' loga
+# The command still reaches both shards, but that is not enough.
+expect 1 places --server "$url_a" --tls-ca old.crt
+complained "$url_a: .*certificate.*its route for 'p/' does not work"
 own new
 wait $following
 sees direct eight

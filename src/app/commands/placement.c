@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The command `places`. Visits every shard that another shard's placement map names, and checks
- * that each prefix has exactly one owner. With --repair, --set or --replace, repairs the routes. */
+ * that each prefix has exactly one owner, and that the shards reach each other. With --repair,
+ * --set or --replace, repairs the routes. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 #include "app/options/console.h"
 #include "app/shards/desired_map.h"
 #include "app/shards/repair.h"
+#include "app/shards/requests.h"
 #include "base/number.h"
 
 /* Warns about SHARD's routes, and its unfinished moves and restores. Returns false if SHARD cannot
@@ -36,6 +38,35 @@ static bool check_map(const struct ary_topology *topology, const struct ary_shar
 		ary_warn("%s was restored, and does not know which keys it owns; run "
 			 "places --repair",
 			 shard->server.url.base);
+	}
+	return is_fine;
+}
+
+/* Probes one route of SHARD to each other shard that has replied. Returns whether all work. */
+static bool check_routes(const struct ary_topology *topology, struct ary_shard_client *shard)
+{
+	bool is_probed[ARY_TOPOLOGY_SHARDS_MAX] = {false};
+	bool is_fine = true;
+	struct ary_error err;
+
+	for (size_t i = 0; i < shard->map.count; i++) {
+		const struct ary_placement *route = &shard->map.all[i];
+		size_t other = ary_topology_find(topology, route);
+
+		if (route->state != ARY_PLACEMENT_AWAY || other == topology->count ||
+		    is_probed[other])
+			continue;
+		is_probed[other] = true;
+		enum ary_status status = ary_shards_probe(shard, route->prefix, route,
+							  topology->shards[other], &err);
+		/* INVALID: a move has brought the prefix to SHARD meanwhile. */
+		if (status == ARY_OK || status == ARY_INVALID)
+			continue;
+		is_fine = false;
+		ary_warn("%s; so its route for '%s' does not work. Check the network and its "
+			 "--tls-ca. If the "
+			 "other shard has another address there, use places --set %" PRIu64 " URL",
+			 err.text, (const char *)route->prefix.data, topology->shards[other]->id);
 	}
 	return is_fine;
 }
@@ -196,8 +227,10 @@ static bool check_topology(const struct ary_topology *topology)
 
 	if (!is_fine)
 		ary_warn("%s", err.text);
-	for (size_t i = 0; i < topology->count; i++)
+	for (size_t i = 0; i < topology->count; i++) {
 		is_fine = check_map(topology, topology->shards[i]) && is_fine;
+		is_fine = check_routes(topology, topology->shards[i]) && is_fine;
+	}
 	is_fine = print_table(topology) && is_fine;
 	if (topology->count > 1 || topology->shards[0]->map.count > 0)
 		print_shards(topology);

@@ -6,10 +6,6 @@
 
 #include "app/options/console.h"
 #include "app/shards/requests.h"
-#include "app/transfer/health.h"
-
-/* How long a proxy waits for one address of a route, before it tries the next. */
-enum { PROXY_ADDRESS_MS = 5000 };
 
 static struct ary_shard_client *shard_of(const struct ary_install *install)
 {
@@ -151,39 +147,19 @@ static void remove_left_overs(const struct ary_install *install,
 static bool reaches(const struct ary_install *install, const struct ary_ownership_range *range,
 		    const struct ary_placement *route)
 {
-	struct ary_shard_client *shard = shard_of(install);
-	uint64_t timeout_ms = shard->server.timeout_ms;
 	const struct ary_topology *topology = install->request.owners->topology;
 	const struct ary_shard_client *owner = topology->shards[range->owner];
-	const struct ary_placement *there = ary_shard_lookup(owner, range->prefix);
-	const struct ary_placement expected = {.prefix = range->prefix,
-					       .state = ARY_PLACEMENT_HERE,
-					       .store = owner->id,
-					       .move = there != NULL ? there->move : 0};
 	struct ary_error err;
+	enum ary_status status =
+		ary_shards_probe(shard_of(install), range->prefix, route, owner, &err);
 
-	/* The probe must outlast the shard's own failover, or the shard would get the blame. */
-	for (size_t i = 0; ary_placement_url(route, i).size > 0; i++)
-		shard->server.timeout_ms += PROXY_ADDRESS_MS;
-	enum ary_status status = ary_shards_check_route(shard, &expected, &err);
-	shard->server.timeout_ms = timeout_ms;
 	/* After move --force, the shards may have different tokens. */
-	if (status == ARY_OK || status == ARY_UNSUPPORTED ||
+	if (status == ARY_OK ||
 	    (status == ARY_DENIED && topology->config->force && topology->config->to != NULL))
 		return true;
 	ary_warn("%s; requests for '%s' keep their route there, which may take an extra proxy "
 		 "hop. If the owner has another address, use places --set %" PRIu64 " URL",
 		 err.text, (const char *)range->prefix.data, owner->id);
-	return false;
-}
-
-static bool has_frozen_node(const struct ary_placement *route)
-{
-	struct ary_bytes url;
-
-	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
-		if (ary_health_is_frozen((const char *)url.data))
-			return true;
 	return false;
 }
 
@@ -207,9 +183,6 @@ static void probe_routes(struct ary_install *install, const struct ary_placement
 		     ary_topology_find(topology, old) == range->owner))
 			continue;
 		is_probed[range->owner] = true;
-		/* Each shard would wait for the frozen node, although another node replies. */
-		if (route->also.size > 0 && has_frozen_node(route))
-			continue;
 		if (!reaches(install, range, route))
 			install->has_bad_route = install->request.is_unreachable[range->owner] =
 				true;

@@ -5,6 +5,8 @@
 #include <stdio.h>
 
 #include "api/message/uri.h"
+#include "api/proxy/failover.h"
+#include "app/transfer/health.h"
 #include "base/number.h"
 #include "log/json_string.h"
 
@@ -40,7 +42,7 @@ enum ary_status ary_shards_check_route(struct ary_shard_client *shard,
 	};
 	enum ary_status status = ary_fail(err, ARY_NO_MEMORY, "no memory for a request");
 
-	if (*shard->tokens == '\0')
+	if (*shard->tokens == '\0' && !shard->knows_ids)
 		return ary_fail(err, ARY_UNSUPPORTED, "%s is older than this command",
 				shard->server.url.base);
 	if (ary_buf_printf(&path, "/places?peer=") && ary_percent_encode(expected->prefix, &path) &&
@@ -61,6 +63,39 @@ enum ary_status ary_shards_check_route(struct ary_shard_client *shard,
 	     !ary_reply_is(&shard->transfer.reply, ARY_PROBLEM_SHARD_UNREACHABLE)))
 		return ARY_IO;
 	return status;
+}
+
+static bool has_frozen_node(const struct ary_placement *route)
+{
+	struct ary_bytes url;
+
+	for (size_t i = 0; (url = ary_placement_url(route, i)).size > 0; i++)
+		if (ary_health_is_frozen((const char *)url.data))
+			return true;
+	return false;
+}
+
+enum ary_status ary_shards_probe(struct ary_shard_client *shard, struct ary_bytes prefix,
+				 const struct ary_placement *route,
+				 const struct ary_shard_client *other, struct ary_error *err)
+{
+	uint64_t timeout_ms = shard->server.timeout_ms;
+	const struct ary_placement *there = ary_shard_lookup(other, prefix);
+	const struct ary_placement expected = {.prefix = prefix,
+					       .state = there != NULL ? there->state
+								      : ARY_PLACEMENT_HERE,
+					       .store = other->id,
+					       .move = there != NULL ? there->move : 0};
+
+	/* Each shard would wait for the frozen node, although another node replies. */
+	if (route->also.size > 0 && has_frozen_node(route))
+		return ARY_OK;
+	/* The probe must outlast the shard's own failover, or the shard would get the blame. */
+	for (size_t i = 0; ary_placement_url(route, i).size > 0; i++)
+		shard->server.timeout_ms += ARY_FAILOVER_TIMEOUT_MS;
+	enum ary_status status = ary_shards_check_route(shard, &expected, err);
+	shard->server.timeout_ms = timeout_ms;
+	return status == ARY_UNSUPPORTED ? ARY_OK : status;
 }
 
 enum ary_status ary_shards_remove_copy(struct ary_shard_client *shard, struct ary_bytes prefix,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Requests that both a migration and a repair send to a shard. Each can also fail like
+/* Requests that several commands send to a shard. Each can also fail like
  * ary_transfer_run.
  *
  * Threads: one for each shard client. */
@@ -19,6 +19,15 @@
 ARY_MUST_CHECK enum ary_status ary_shards_check_route(struct ary_shard_client *shard,
 						      const struct ary_placement *expected,
 						      struct ary_error *err);
+
+/* As ary_shards_check_route: checks that SHARD reaches OTHER by ROUTE, its route for PREFIX.
+ * Returns OK without a check if SHARD is too old for it, or if one of several nodes of ROUTE is
+ * frozen. */
+ARY_MUST_CHECK enum ary_status ary_shards_probe(struct ary_shard_client *shard,
+						struct ary_bytes prefix,
+						const struct ary_placement *route,
+						const struct ary_shard_client *other,
+						struct ary_error *err);
 
 /* Deletes the keys with PREFIX from SHARD, which does not own them, by a Reset line. SHARD refuses
  * unless they are left over from migration number MOVE. */
