@@ -74,6 +74,9 @@ enum { ARY_CHANGE_LINE_BYTES_MAX = 32 * 1024 * 1024 };
 ARY_MUST_CHECK enum ary_status ary_change_decode(struct ary_bytes line, struct ary_buf *scratch,
 						 struct ary_change *out, struct ary_error *err);
 
+/* Whether LINE, of a feed, is an intact Mark. If so, decodes it to OUT. Cheap for other lines. */
+bool ary_change_read_mark(struct ary_bytes line, struct ary_change *out);
+
 /* Appends the line of a Set, Rm or Part to OUT, newline included. Bytes are written as text if they
  * are UTF-8 without U+0000, otherwise in base64. False: out of memory, and OUT is unchanged. */
 ARY_MUST_CHECK bool ary_change_encode(const struct ary_change *change, struct ary_buf *out);

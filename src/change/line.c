@@ -423,3 +423,13 @@ bool ary_change_encode(const struct ary_change *change, struct ary_buf *out)
 	out->size = size;
 	return false;
 }
+
+bool ary_change_read_mark(struct ary_bytes line, struct ary_change *out)
+{
+	struct ary_buf scratch = {.size = 0};
+	bool is_mark = ary_feed_line_is(line, "Mark") &&
+		       ary_change_decode(line, &scratch, out, NULL) == ARY_OK;
+
+	ary_buf_release(&scratch);
+	return is_mark;
+}

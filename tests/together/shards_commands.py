@@ -201,7 +201,7 @@ class Undo(Command):
         self.assertIn("sets 0\n", self.command(0, "undo", "--at", "0s"))
 
     def test_a_token_that_cannot_read_the_routes_is_told_what_stays(self):
-        self.command(0, "undo", "--at", self.spoil(), "--prefix", "a/", token=LIMITED)
+        self.command(1, "undo", "--at", self.spoil(), "--prefix", "a/", token=LIMITED)
         self.assertIn("Their keys are not undone", self.said)
 
     def test_keys_of_one_shard_need_no_other(self):

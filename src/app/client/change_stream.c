@@ -54,16 +54,6 @@ static bool make_path(const struct ary_change_query *query, struct ary_buf *out)
 	       ary_buf_append_nul(out);
 }
 
-/* Notes whether LINE is a Mark, the kind of line that ends a complete reply. */
-static void read_mark(struct ary_change_stream *changes, struct ary_bytes line)
-{
-	struct ary_buf scratch = {.size = 0};
-
-	changes->complete = ary_feed_line_is(line, "Mark") &&
-			    ary_change_decode(line, &scratch, &changes->mark, NULL) == ARY_OK;
-	ary_buf_release(&scratch);
-}
-
 static bool handle_line(struct ary_change_stream *changes, struct ary_bytes line)
 {
 	/* An empty line is a heartbeat: the server has found no change for a long time. */
@@ -78,7 +68,7 @@ static bool handle_line(struct ary_change_stream *changes, struct ary_bytes line
 		return false;
 	}
 	changes->lines++;
-	read_mark(changes, line);
+	changes->complete = ary_change_read_mark(line, &changes->mark);
 	if (changes->visit != NULL && !changes->visit(changes->context, line))
 		changes->stopped = ARY_CANCELLED;
 	return changes->stopped == ARY_OK;

@@ -55,7 +55,6 @@ static uint64_t fetch_store_id(struct ary_shard_client *shard)
 		.path = "/changes?after=now",
 	};
 	struct ary_change line = {.store = 0};
-	struct ary_buf scratch = {.size = 0};
 	struct ary_error err;
 
 	if (ary_transfer_run(&shard->transfer, &shard->server, &request, &err) != ARY_OK)
@@ -66,10 +65,9 @@ static uint64_t fetch_store_id(struct ary_shard_client *shard)
 	while (rest.size > 0 && line.store == 0) {
 		struct ary_bytes text = ary_bytes_cut(rest, '\n', &rest);
 
-		if (ary_change_decode(text, &scratch, &line, NULL) != ARY_OK)
+		if (!ary_change_read_mark(text, &line))
 			line.store = 0;
 	}
-	ary_buf_release(&scratch);
 	return line.store;
 }
 

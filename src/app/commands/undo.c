@@ -19,20 +19,24 @@ struct undo {
 	struct ary_temp_file lines;
 	struct ary_error err; /* error in writing `lines` */
 	uint64_t seq;	      /* the store's revision before the undo */
+	bool has_elsewhere;   /* other shards own some of the keys */
 };
 
-/* The lines of an undo have no seq, except the final Mark line, which begins like this. */
-#define MARK_START "{\"seq\":"
-
-static bool is_mark(struct ary_bytes line)
+/* Returns whether LINE is the Mark that ends the lines of UNDO, and notes what it says. */
+static bool read_mark(struct undo *undo, struct ary_bytes line)
 {
-	return ary_bytes_start_with(line, ary_bytes_of(MARK_START));
+	struct ary_change mark;
+
+	if (!ary_change_read_mark(line, &mark))
+		return false;
+	undo->seq = mark.seq;
+	undo->has_elsewhere = mark.elsewhere;
+	return true;
 }
 
 static bool print_line(void *context, struct ary_bytes line)
 {
-	(void)context;
-	if (!is_mark(line))
+	if (!read_mark(context, line))
 		ary_console_write(line);
 	return ary_console_good();
 }
@@ -40,12 +44,8 @@ static bool print_line(void *context, struct ary_bytes line)
 static bool save_line(void *context, struct ary_bytes line)
 {
 	struct undo *undo = context;
-	struct ary_bytes rest;
 
-	if (is_mark(line) &&
-	    !ary_parse_u64(ary_cut_digits(ary_bytes_skip(line, sizeof(MARK_START) - 1), &rest),
-			   &undo->seq))
-		undo->seq = 0;
+	(void)read_mark(undo, line);
 	return ary_temp_file_append(&undo->lines, line, &undo->err) == ARY_OK;
 }
 
@@ -97,18 +97,16 @@ static enum ary_exit apply_undo(const struct ary_config *config, struct ary_stor
 	return ARY_EXIT_OK;
 }
 
-static enum ary_exit run(const struct ary_config *config, struct ary_store *store)
+static enum ary_exit run(const struct ary_config *config, struct ary_store *store,
+			 struct undo *undo)
 {
-	struct undo undo = {.seq = 0};
-	enum ary_exit code;
-
 	if (config->dry_run)
-		return ary_history_lines_read(config, store, true, print_line, NULL);
-	if (ary_temp_file_open(&undo.lines, &undo.err) != ARY_OK)
-		return ary_complain(ARY_EXIT_STORE, "%s", undo.err.text);
-	undo.err.status = ARY_OK;
-	code = apply_undo(config, store, &undo);
-	ary_temp_file_close(&undo.lines);
+		return ary_history_lines_read(config, store, true, print_line, undo);
+	if (ary_temp_file_open(&undo->lines, &undo->err) != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s", undo->err.text);
+	undo->err.status = ARY_OK;
+	enum ary_exit code = apply_undo(config, store, undo);
+	ary_temp_file_close(&undo->lines);
 	return code;
 }
 
@@ -266,6 +264,7 @@ static enum ary_exit run_shards(const struct ary_config *config, uint64_t time_m
 
 enum ary_exit ary_cmd_undo(const struct ary_config *config)
 {
+	struct undo undo = {.seq = 0};
 	struct ary_point_in_time when;
 	struct ary_store *store;
 	enum ary_exit code;
@@ -279,5 +278,11 @@ enum ary_exit ary_cmd_undo(const struct ary_config *config)
 	if (!when.is_seq && ary_fan_out_is_needed(config, ary_bytes_of(config->prefix)))
 		return run_shards(config, when.number);
 	code = ary_local_open(config, config->dry_run ? ARY_LOCAL_READ : ARY_LOCAL_WRITE, &store);
-	return code == ARY_EXIT_OK ? ary_local_close(store, run(config, store)) : code;
+	if (code == ARY_EXIT_OK)
+		code = ary_local_close(store, run(config, store, &undo));
+	/* A time is for all shards, but the token could not find the others. A warning has said
+	 * so. */
+	return code == ARY_EXIT_OK && config->on_server && !when.is_seq && undo.has_elsewhere
+		       ? ARY_EXIT_MISS
+		       : code;
 }
