@@ -133,7 +133,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	add_checksums((struct ary_bytes){data, size}, &text);
 	if (parse(ary_buf_view(&text), &manifest) == ARY_OK) {
-		(void)ary_backup_shard_was_at(manifest.shards, "http://a:8080");
+		(void)ary_backup_shard_was_at(manifest.shards, "a:8080", true);
 		check_round_trip(&manifest);
 	}
 	ary_backup_manifest_release(&manifest);

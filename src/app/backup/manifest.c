@@ -243,7 +243,14 @@ bool ary_backup_shard_owns_keys(const struct ary_backup_shard *shard)
 	return strcmp((const char *)shard->owns.data, "[]") != 0;
 }
 
-bool ary_backup_shard_was_at(const struct ary_backup_shard *shard, const char *urls)
+static bool is_same_address(const char *a, const char *b, bool any_scheme)
+{
+	return any_scheme ? strcmp(a + strcspn(a, ":"), b + strcspn(b, ":")) == 0
+			  : strcmp(a, b) == 0;
+}
+
+bool ary_backup_shard_was_at(const struct ary_backup_shard *shard, const char *urls,
+			     bool any_scheme)
 {
 	struct ary_address_set a = {.count = 0};
 	struct ary_address_set b = {.count = 0};
@@ -251,8 +258,9 @@ bool ary_backup_shard_was_at(const struct ary_backup_shard *shard, const char *u
 
 	if (ary_address_set_parse(urls, &a, NULL) == ARY_OK &&
 	    ary_address_set_parse((const char *)shard->urls.data, &b, NULL) == ARY_OK)
-		for (size_t i = 0; i < a.count && !is_found; i++)
-			is_found = ary_address_set_has(&b, a.urls[i].base);
+		for (size_t i = 0; i < a.count * b.count && !is_found; i++)
+			is_found = is_same_address(a.urls[i / b.count].base,
+						   b.urls[i % b.count].base, any_scheme);
 	ary_address_set_release(&a);
 	ary_address_set_release(&b);
 	return is_found;

@@ -73,8 +73,10 @@ ARY_MUST_CHECK enum ary_status ary_backup_shard_find_successor(
 
 bool ary_backup_shard_owns_keys(const struct ary_backup_shard *shard);
 
-/* Whether URLS is a valid list of addresses, of which SHARD had one. */
-bool ary_backup_shard_was_at(const struct ary_backup_shard *shard, const char *urls);
+/* Whether URLS is a valid list of addresses, of which SHARD had one. With ANY_SCHEME, http and
+ * https count as the same. */
+bool ary_backup_shard_was_at(const struct ary_backup_shard *shard, const char *urls,
+			     bool any_scheme);
 
 /* Describes SHARD in a line on standard error. */
 void ary_backup_shard_show(const struct ary_backup_shard *shard);

@@ -10,6 +10,7 @@
 #include "app/options/console.h"
 #include "base/number.h"
 #include "log/placement_map.h"
+#include "store/cache/marker.h"
 
 /* ---- The target ---- */
 
@@ -65,12 +66,16 @@ enum ary_status ary_backup_replay_check(const struct ary_config *config, struct 
 	return ARY_OK;
 }
 
-void ary_backup_replay_warn_if_cache(const struct ary_config *config)
+void ary_backup_replay_warn_if_cache(const struct ary_config *config, struct ary_store *store)
 {
 	struct ary_endpoint server;
 	struct ary_error err;
 
-	if (!config->on_server ||
+	if (store != NULL && ary_marker_is_set(store))
+		ary_warn("%s is a cache and evicts keys once it is served, so it may not keep all "
+			 "that are restored",
+			 config->dir);
+	if (store != NULL ||
 	    ary_endpoint_open(config, config->server, config->timeout_ms, &server, &err) != ARY_OK)
 		return;
 	uint64_t cache_bytes = ary_cache_size_get(&server);

@@ -20,8 +20,8 @@ ARY_MUST_CHECK enum ary_status ary_backup_replay_check(const struct ary_config *
 						       struct ary_store *store,
 						       struct ary_error *err);
 
-/* Warns if CONFIG names a server that evicts keys. */
-void ary_backup_replay_warn_if_cache(const struct ary_config *config);
+/* Warns if STORE, or CONFIG's server if STORE is NULL, evicts keys. */
+void ary_backup_replay_warn_if_cache(const struct ary_config *config, struct ary_store *store);
 
 /* Prints the summary of the restore of POINT. */
 void ary_backup_replay_print(const struct ary_restore_point *point,

@@ -34,7 +34,7 @@ static const char *advise(const struct ary_config *config, enum ary_status statu
 static enum ary_exit replay(const struct ary_import_source *lines, struct ary_store *store,
 			    struct ary_importer_report *report)
 {
-	ary_backup_replay_warn_if_cache(lines->config);
+	ary_backup_replay_warn_if_cache(lines->config, store);
 	enum ary_exit code = ary_import_lines(lines, store, report);
 	/* With --merge, an earlier run may have begun the restore. */
 	if (code != ARY_EXIT_OK && report->applied == 0 &&

@@ -316,7 +316,7 @@ static enum ary_exit send_shard(const struct restore *restore, size_t i)
 	struct ary_config config = restore->config;
 
 	config.server = restore->targets[i].urls;
-	ary_backup_replay_warn_if_cache(&config);
+	ary_backup_replay_warn_if_cache(&config, NULL);
 	for (unsigned attempt = 1;; attempt++) {
 		struct ary_importer_report report = {.lines = 0};
 
@@ -342,7 +342,7 @@ static const struct ary_backup_target *find_successor(const struct restore *rest
 	for (size_t i = 0; i < restore->manifest->count; i++)
 		if (restore->targets[i].urls != NULL &&
 		    ary_backup_shard_was_at(&restore->manifest->shards[i],
-					    (const char *)route->at.data))
+					    (const char *)route->at.data, false))
 			return &restore->targets[i];
 	return NULL;
 }

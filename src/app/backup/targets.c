@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "app/backup/replay.h"
 #include "app/backup/source.h"
@@ -13,9 +14,10 @@
 
 /* ---- The arguments ---- */
 
-/* Returns how many shards of MANIFEST have the ID or an address NAME. Sets *INDEX_OUT to one. */
+/* Returns how many shards of MANIFEST have the ID or an address NAME. Sets *INDEX_OUT to one. With
+ * ANY_SCHEME, HOST:PORT also means https. */
 static size_t count_named(const struct ary_backup_manifest *manifest, const char *name,
-			  size_t *index_out)
+			  bool any_scheme, size_t *index_out)
 {
 	size_t count = 0;
 	uint64_t id = 0;
@@ -25,7 +27,7 @@ static size_t count_named(const struct ary_backup_manifest *manifest, const char
 	for (size_t i = 0; i < manifest->count; i++) {
 		const struct ary_backup_shard *shard = &manifest->shards[i];
 
-		if (shard->id == id || ary_backup_shard_was_at(shard, name)) {
+		if (shard->id == id || ary_backup_shard_was_at(shard, name, any_scheme)) {
 			*index_out = i;
 			count++;
 		}
@@ -43,12 +45,14 @@ static enum ary_status assign(const struct ary_backup_manifest *manifest, const 
 	size_t index = 0;
 
 	old[size] = '\0';
-	size_t count = argument[size] == '=' ? count_named(manifest, old, &index) : 0;
+	size_t count = argument[size] == '='
+			       ? count_named(manifest, old, strstr(old, "://") == NULL, &index)
+			       : 0;
 	free(old);
 	/* Otherwise the = may be part of a password. */
 	const char *urls = count > 0 ? argument + size + 1 : argument;
 	if (count == 0)
-		count = count_named(manifest, urls, &index);
+		count = count_named(manifest, urls, false, &index);
 	if (count != 1)
 		return ary_fail(err, ARY_INVALID, "it names %s of the backup; write ID=URLS",
 				count == 0 ? "no shard" : "several shards");

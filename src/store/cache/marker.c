@@ -81,3 +81,9 @@ enum ary_status ary_marker_update(struct ary_store *store, struct ary_error *err
 		return status;
 	return is_cache ? create_marker(store, err) : remove_marker(store, err);
 }
+
+bool ary_marker_is_set(struct ary_store *store)
+{
+	bool is_marked;
+	return read_marker(store, &is_marked, NULL) == ARY_OK && is_marked;
+}

@@ -14,4 +14,8 @@
  * fails with the errors of the disk. */
 ARY_MUST_CHECK enum ary_status ary_marker_update(struct ary_store *store, struct ary_error *err);
 
+/* Whether STORE is marked as a cache, whatever its options are. False also if CACHE cannot be
+ * read. */
+bool ary_marker_is_set(struct ary_store *store);
+
 #endif

@@ -141,6 +141,9 @@ rm -r storec
 start c --cache-bytes 1M
 expect 0 restore daily --server "$url_c"
 complained 'is a cache.*evicts'
+stop c
+expect 0 restore daily --merge --dir storec
+complained 'storec is a cache.*evicts'
 
 # ---- A directory ----
 stop a

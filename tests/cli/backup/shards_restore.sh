@@ -62,6 +62,17 @@ renew a b c
 refuses 3 "shard $id_c was at $old_c, and owned \[\"p/in/\"\]" f "$id_a=$url_a" "$id_b=$url_b"
 refuses 2 'names no shard' f "$id_a=$url_a" "1=$url_b"
 refuses 2 'same shard' f "$id_a=$url_a" "$old_a=$url_b"
+# An old address needs no scheme, even if that was https.
+cp -r f secure
+OLD=$old_a PYTHONPATH=$top/tests/cli/backup python3 -B - >secure/manifest.jsonl <<'EOF'
+import os
+from released_marks import crc32c
+for line in open("f/manifest.jsonl"):
+    line = line.rpartition(',"crc"')[0].replace(os.environ["OLD"], "https://a0:8080")
+    print(f'{line},"crc":"{crc32c(line.encode()):08x}"}}')
+EOF
+refuses 2 'same shard' secure "$id_a=$url_a" "a0:8080=$url_b"
+refuses 2 'names no shard' secure "$id_a=$url_a" "http://a0:8080=$url_b"
 refuses 2 'at most 9' f "$id_a=$url_a$(printf ",$url_a/%s" 1 2 3 4 5 6 7 8 9)"
 refuses 2 'without those options' f "$id_a=$url_a" --server "$url_a"
 refuses 3 'same store' f "$id_a=$url_a" "$id_b=$url_b" "$id_c=$url_a"
