@@ -228,7 +228,7 @@ static const struct ary_command commands[] = {
 	    "Passes signals on, and exits as COMMAND did. If the server says that the lock is "
 	    "lost, or has confirmed no renewal for 90 % of --ttl, COMMAND and its descendants get "
 	    "SIGTERM, and the exit status is 3. They also get SIGTERM if this program is killed. "
-	    "SIGKILL follows after --ttl, or after 10 seconds if that is less. COMMAND gets the "
+	    "SIGKILL follows at 98 % of --ttl, before the lock expires. COMMAND gets the "
 	    "variables ARYAVARTH_LOCK_ID, for fenced writes (?ID=...&fence), ARYAVARTH_LOCK_SEQ, a "
 	    "fencing token that grows with each holder, ARYAVARTH_SERVER and ARYAVARTH_TOKEN.",
 	  .examples = "aryavarth lock jobs/report -- ./make-report\n"

@@ -2,6 +2,7 @@
 #include "env/descendants.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -75,19 +76,31 @@ static void list(struct ary_buf *pids)
 	closedir(folder);
 }
 
-void ary_descendants_signal(int number, int first)
+/* Sends the signal NUMBER to PID. Returns false if that is not permitted. */
+static bool try_signal(pid_t pid, int number)
+{
+	return kill(pid, number) == 0 || errno != EPERM;
+}
+
+int ary_descendants_signal(int number, int first)
 {
 	struct ary_buf pids = {.size = 0};
+	pid_t denied = 0;
 	pid_t pid;
 
-	/* The list comes first, so that it lacks the processes that a signal handler starts. */
-	list(&pids);
-	if (first > 0)
-		(void)kill(first, number);
+	/* The list comes first, so that it lacks the processes that a signal handler starts.
+	 * SIGKILL has no handler, and must not wait until /proc has been read. */
+	if (number != SIGKILL)
+		list(&pids);
+	if (first > 0 && !try_signal(first, number))
+		denied = first;
+	if (number == SIGKILL)
+		list(&pids);
 	for (size_t at = 0; at < pids.size; at += sizeof(pid)) {
 		memcpy(&pid, pids.data + at, sizeof(pid));
-		if (pid != first)
-			(void)kill(pid, number);
+		if (pid != first && !try_signal(pid, number) && denied == 0)
+			denied = pid;
 	}
 	ary_buf_release(&pids);
+	return denied;
 }

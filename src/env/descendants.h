@@ -11,8 +11,8 @@
 void ary_descendants_adopt(void);
 
 /* Sends the signal NUMBER to the process FIRST (0: none), and then to the other descendants of this
- * process. Misses a process that starts meanwhile, and one that this process may not signal. FIRST
- * also gets the signal if /proc is missing. */
-void ary_descendants_signal(int number, int first);
+ * process. Misses a process that starts meanwhile. FIRST also gets the signal if /proc is missing.
+ * Returns a process that this one may not signal, such as one of sudo; 0: there is none. */
+int ary_descendants_signal(int number, int first);
 
 #endif

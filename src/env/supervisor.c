@@ -29,7 +29,7 @@ struct order {
 	enum { START, DEADLINE, SIGNAL } kind;
 	int signal;
 	bool is_delivered; /* the terminal has sent `signal` to the command too */
-	uint64_t deadline_ms;
+	struct ary_supervisor_deadline deadline;
 	char variable[ARY_SUPERVISOR_VARIABLE_BYTES];
 };
 
@@ -66,17 +66,25 @@ struct watchdog {
 	int socket;	 /* to the parent; -1: the parent has died */
 	int child_ended; /* a signalfd for SIGCHLD */
 	pid_t command;	 /* 0: it has ended */
-	uint64_t deadline_ms;
-	uint64_t kill_ms; /* when SIGKILL is due; 0: SIGTERM has not been sent */
+	struct ary_supervisor_deadline deadline;
+	bool is_terminating;	/* SIGTERM has been sent */
+	uint64_t grace_end_ms;	/* when SIGKILL is due before the deadline; UINT64_MAX: never */
+	uint64_t kill_again_ms; /* SIGKILL is not repeated before this time */
 	bool is_interrupted;
 	struct ary_supervisor_result result;
 };
 
-/* Sends RESULT to the parent, which reads only the first result, and ends this process. */
-static _Noreturn void report(const struct watchdog *dog, struct ary_supervisor_result result)
+/* The parent reads only the first result. */
+static void send_result(const struct watchdog *dog, struct ary_supervisor_result result)
 {
 	if (dog->socket >= 0)
 		(void)send(dog->socket, &result, sizeof(result), MSG_NOSIGNAL);
+}
+
+/* Sends RESULT to the parent, and ends this process. */
+static _Noreturn void report(const struct watchdog *dog, struct ary_supervisor_result result)
+{
+	send_result(dog, result);
 	_exit(0);
 }
 
@@ -110,13 +118,18 @@ static _Noreturn void execute(const struct watchdog *dog, pid_t parent, char *va
 	report_not_started(dog);
 }
 
-static void terminate(struct watchdog *dog)
+/* Sends the signal NUMBER to the command and its descendants. */
+static void signal_all(struct watchdog *dog, int number)
 {
-	dog->kill_ms = ary_supervisor_now_ms() + dog->options->grace_ms;
 	/* The command is first, or a script would go on with its next line when its child ends. */
-	ary_descendants_signal(SIGTERM, dog->command);
-	/* A stopped process handles no SIGTERM. */
-	ary_descendants_signal(SIGCONT, dog->command);
+	pid_t denied = ary_descendants_signal(number, dog->command);
+
+	/* Such a process may run for long without the lease, so the parent must know now. */
+	if (denied != 0 && dog->result.end == ARY_SUPERVISOR_EXPIRED &&
+	    dog->result.denied_pid == 0) {
+		dog->result.denied_pid = denied;
+		send_result(dog, dog->result);
+	}
 }
 
 /* Reads one order. If the parent has died, ends the lease. */
@@ -126,9 +139,10 @@ static void obey(struct watchdog *dog)
 
 	if (recv(dog->socket, &order, sizeof(order), 0) != (ssize_t)sizeof(order)) {
 		dog->socket = -1;
-		dog->deadline_ms = 0;
+		dog->deadline.term_ms = 0;
 	} else if (order.kind == DEADLINE) {
-		dog->deadline_ms = order.deadline_ms;
+		if (dog->result.end != ARY_SUPERVISOR_EXPIRED)
+			dog->deadline = order.deadline;
 	} else if (dog->command > 0) {
 		dog->is_interrupted |= order.signal != SIGUSR1 && order.signal != SIGUSR2;
 		if (!order.is_delivered)
@@ -156,31 +170,46 @@ static bool reap(struct watchdog *dog)
 	return pid == 0;
 }
 
-/* Sends the signals that are due. */
+/* Returns when the next signal that terminates the command is due. */
+static uint64_t due_ms(const struct watchdog *dog)
+{
+	if (!dog->is_terminating)
+		return dog->command > 0 ? dog->deadline.term_ms : 0;
+	return ary_max_u64(ary_min_u64(dog->deadline.kill_ms, dog->grace_end_ms),
+			   dog->kill_again_ms);
+}
+
+/* Sends the signal that is due. */
 static void enforce(struct watchdog *dog)
 {
 	uint64_t now_ms = ary_supervisor_now_ms();
 
-	if (now_ms >= dog->deadline_ms)
+	if (now_ms >= dog->deadline.term_ms)
 		dog->result.end = ARY_SUPERVISOR_EXPIRED;
-	if (dog->kill_ms == 0 && (now_ms >= dog->deadline_ms || dog->command == 0)) {
-		terminate(dog);
-	} else if (dog->kill_ms != 0 && now_ms >= dog->kill_ms) {
-		ary_descendants_signal(SIGKILL, dog->command);
-		dog->kill_ms = now_ms + KILL_INTERVAL_MS;
+	if (now_ms < due_ms(dog))
+		return;
+	if (dog->is_terminating) {
+		signal_all(dog, SIGKILL);
+		dog->kill_again_ms = now_ms + KILL_INTERVAL_MS;
+		return;
 	}
+	dog->is_terminating = true;
+	if (dog->command == 0)
+		dog->grace_end_ms = now_ms + dog->options->grace_ms;
+	signal_all(dog, SIGTERM);
+	/* A stopped process handles no SIGTERM. */
+	signal_all(dog, SIGCONT);
 }
 
 /* Returns when the command has ended, and the descendants that must end with it. */
 static void watch(struct watchdog *dog)
 {
-	while (reap(dog) && (dog->command > 0 || dog->is_interrupted || dog->kill_ms != 0)) {
+	while (reap(dog) && (dog->command > 0 || dog->is_interrupted || dog->is_terminating)) {
 		struct pollfd events[] = {{.fd = dog->socket, .events = POLLIN},
 					  {.fd = dog->child_ended, .events = POLLIN}};
 
 		enforce(dog);
-		int timeout_ms = timeout_until(dog->kill_ms != 0 ? dog->kill_ms : dog->deadline_ms);
-		if (poll(events, 2, timeout_ms) > 0 && events[0].revents != 0)
+		if (poll(events, 2, timeout_until(due_ms(dog))) > 0 && events[0].revents != 0)
 			obey(dog);
 	}
 }
@@ -196,8 +225,8 @@ static _Noreturn void supervise(struct watchdog *dog)
 	(void)prctl(PR_SET_NAME, "lock-supervisor");
 	if (recv(dog->socket, &order, sizeof(order), 0) != (ssize_t)sizeof(order))
 		_exit(0);
-	dog->deadline_ms = order.deadline_ms;
-	if (ary_supervisor_now_ms() >= dog->deadline_ms)
+	dog->deadline = order.deadline;
+	if (ary_supervisor_now_ms() >= dog->deadline.term_ms)
 		report(dog, (struct ary_supervisor_result){.end = ARY_SUPERVISOR_EXPIRED});
 	ary_descendants_adopt();
 	sigemptyset(&set);
@@ -269,7 +298,7 @@ static void block_signals(sigset_t *old_out)
 enum ary_status ary_supervisor_open(const struct ary_supervisor_options *options,
 				    struct ary_error *err)
 {
-	struct watchdog dog = {.options = options};
+	struct watchdog dog = {.options = options, .grace_end_ms = UINT64_MAX};
 	enum ary_status status = ARY_OK;
 	int ends[2];
 
@@ -297,9 +326,10 @@ enum ary_status ary_supervisor_open(const struct ary_supervisor_options *options
 	return status;
 }
 
-void ary_supervisor_start(uint64_t deadline_ms, const char variable[ARY_SUPERVISOR_VARIABLE_BYTES])
+void ary_supervisor_start(struct ary_supervisor_deadline deadline,
+			  const char variable[ARY_SUPERVISOR_VARIABLE_BYTES])
 {
-	struct order order = {.kind = START, .deadline_ms = deadline_ms};
+	struct order order = {.kind = START, .deadline = deadline};
 	sigset_t mask;
 
 	memcpy(order.variable, variable, sizeof(order.variable));
@@ -313,9 +343,9 @@ void ary_supervisor_start(uint64_t deadline_ms, const char variable[ARY_SUPERVIS
 	pthread_sigmask(SIG_SETMASK, &mask, NULL);
 }
 
-void ary_supervisor_set_deadline(uint64_t deadline_ms)
+void ary_supervisor_set_deadline(struct ary_supervisor_deadline deadline)
 {
-	send_order(&(struct order){.kind = DEADLINE, .deadline_ms = deadline_ms});
+	send_order(&(struct order){.kind = DEADLINE, .deadline = deadline});
 }
 
 int ary_supervisor_take_signal(void)
@@ -351,8 +381,8 @@ struct ary_supervisor_result ary_supervisor_result(void)
 	is_running = false;
 	if (size == (ssize_t)sizeof(result))
 		return result;
-	ary_descendants_signal(SIGKILL, 0);
-	return (struct ary_supervisor_result){.end = ARY_SUPERVISOR_KILLED};
+	return (struct ary_supervisor_result){.end = ARY_SUPERVISOR_KILLED,
+					      .denied_pid = ary_descendants_signal(SIGKILL, 0)};
 }
 
 void ary_supervisor_close(void)

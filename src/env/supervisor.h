@@ -5,8 +5,8 @@
  * If the supervisor itself is killed, the command gets SIGKILL.
  *
  * To terminate means: SIGTERM for the command and all of its descendants, and SIGKILL for those
- * that are left after a grace period. The descendants of a command that was interrupted by a signal
- * are terminated too. Those of a command that has ended by itself may be daemons, and stay.
+ * that are left before the lease expires. The descendants of a command that was interrupted by a
+ * signal are terminated too. Those of a command that has ended by itself may be daemons, and stay.
  *
  * The command inherits the open files, the process group and the terminal of this process. It gets
  * the signals HUP, INT, QUIT, TERM, USR1, USR2 and ALRM that are sent to this process.
@@ -26,12 +26,19 @@ enum { ARY_SUPERVISOR_VARIABLE_BYTES = 64 };
 struct ary_supervisor_options {
 	const char *const *words;   /* the command and its arguments, and then NULL */
 	struct ary_bytes variables; /* for its environment: each `NAME=value` and a NUL */
-	uint64_t grace_ms;	    /* from SIGTERM to SIGKILL */
+	/* from SIGTERM to SIGKILL for the descendants of an interrupted command, at most */
+	uint64_t grace_ms;
+};
+
+/* When the command is terminated. If this process dies, SIGTERM comes at once. */
+struct ary_supervisor_deadline {
+	uint64_t term_ms; /* the time of SIGTERM; 0: now */
+	uint64_t kill_ms; /* the time of SIGKILL */
 };
 
 enum ary_supervisor_end {
-	ARY_SUPERVISOR_EXITED,	/* the command has ended within its lease */
-	ARY_SUPERVISOR_EXPIRED, /* the command was terminated, or its lease ended before it began */
+	ARY_SUPERVISOR_EXITED,	    /* the command has ended within its lease */
+	ARY_SUPERVISOR_EXPIRED,	    /* the lease has ended first, maybe before the command began */
 	ARY_SUPERVISOR_NOT_STARTED, /* the command could not be started */
 	ARY_SUPERVISOR_KILLED,	    /* the supervisor has died */
 };
@@ -40,6 +47,8 @@ struct ary_supervisor_result {
 	enum ary_supervisor_end end;
 	int code;     /* EXITED, NOT_STARTED: as in a shell, so 126, 127 or 128 plus a signal */
 	int os_errno; /* NOT_STARTED: the reason */
+	/* EXPIRED, KILLED: a process of the command that may not be signalled; 0: none */
+	int denied_pid;
 };
 
 /* The clock of deadlines. It is monotonic, and also counts while the host is suspended. */
@@ -50,11 +59,12 @@ uint64_t ary_supervisor_now_ms(void);
 ARY_MUST_CHECK enum ary_status ary_supervisor_open(const struct ary_supervisor_options *options,
 						   struct ary_error *err);
 
-/* Starts the command, with a lease until DEADLINE_MS, and with one more VARIABLE. */
-void ary_supervisor_start(uint64_t deadline_ms, const char variable[ARY_SUPERVISOR_VARIABLE_BYTES]);
+/* Starts the command, with a lease until DEADLINE, and with one more VARIABLE. */
+void ary_supervisor_start(struct ary_supervisor_deadline deadline,
+			  const char variable[ARY_SUPERVISOR_VARIABLE_BYTES]);
 
-/* Moves the end of the lease to DEADLINE_MS; 0: now. A lease that has ended stays ended. */
-void ary_supervisor_set_deadline(uint64_t deadline_ms);
+/* Moves the end of the lease to DEADLINE. A lease that has ended stays ended. */
+void ary_supervisor_set_deadline(struct ary_supervisor_deadline deadline);
 
 /* Returns the last signal that came before the command's start or after its result, and forgets
  * that signal. 0: none. */
@@ -64,7 +74,8 @@ int ary_supervisor_take_signal(void);
  * one of them. */
 bool ary_supervisor_wait(uint64_t timeout_ms);
 
-/* Waits until the command has ended, and the descendants that were terminated too. */
+/* Waits until the command has ended, and the descendants that were terminated too. A result with a
+ * `denied_pid` comes at once, and ary_supervisor_close then waits for the command. */
 struct ary_supervisor_result ary_supervisor_result(void);
 
 /* Waits until the supervisor has ended. The signals have no effect afterwards. */

@@ -174,8 +174,36 @@ ignored_sigterm() {
 	succeed deaf
 }
 
+# SIGTERM comes at once, and SIGKILL before the lock expires.
+killed_holder_of_slow_command() {
+	"$aryavarth" lock --ttl 3 slow -- sh -c 'trap ": >terminated" TERM; : >runs
+		while echo first >>steps; do sleep 0.05; done' 2>slow.err &
+	check "slow: the command starts" wait_for test -e runs
+	kill -9 $!
+	expect 0 lock slow -- sh -c 'for _ in 1 2 3 4 5; do echo second >>steps; sleep 0.05; done'
+	check "slow: SIGTERM comes first" test -e terminated
+	check "slow: no overlap" sort -c steps
+}
+
+# As under sudo. The message comes while the command runs, and `lock` still waits for its end.
+denied_signals() {
+	link_preload denied_kill
+	LD_PRELOAD=$work/denied_kill.so "$aryavarth" lock --ttl 2 denied -- sh -c '
+		: >denied.$$; echo $$ >pid
+		while [ -s pid ]; do sleep 0.05; done; : >ended' 2>denied.err &
+	holder=$!
+	check "denied: the command starts" wait_for test -s pid
+	"$aryavarth" rm denied.lock
+	check "the message names the process" wait_for \
+		grep -q "may still run (no permission to signal process $(cat pid))" denied.err
+	: >pid
+	ends $holder 3
+	check "the command has ended by itself" test -e ended
+	check "no message says otherwise" [ "$(grep -c terminated denied.err)" = 0 ]
+}
+
 for case in renewed_and_awaited paused_server killed_holder stopped_holder killed_supervisor \
-	ignored_sigterm; do
+	ignored_sigterm killed_holder_of_slow_command denied_signals; do
 	(work=$work/$case && mkdir "$work" && cd "$work" && $case && finish) &
 	cases="${cases-} $!"
 done

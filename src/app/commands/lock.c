@@ -23,11 +23,15 @@
 #include "env/supervisor.h"
 
 enum {
-	/* Percentages of the TTL, counted from the last request that was confirmed. The deadline
-	 * leaves the command some time to end, and allows for clocks of different speed. */
+	/* Percentages of the TTL, counted from the last request that was confirmed. The command
+	 * gets SIGTERM at the deadline. The time after SIGKILL allows for clocks of different
+	 * speed. */
 	RENEW_PERCENT = 33,
 	DEADLINE_PERCENT = 90,
-	GRACE_MS_MAX = 10000, /* from SIGTERM to SIGKILL; less if the TTL is shorter */
+	KILL_PERCENT = 98,
+	/* From SIGTERM to SIGKILL, if the server says that the lock is lost, and for the processes
+	 * that an interrupted command leaves behind. KILL_PERCENT may come first. */
+	GRACE_MS_MAX = 10000,
 	REQUEST_MS_MAX = 10000,
 	/* For this long, the release retries failures, and the acquisition may go on after --wait
 	 * to learn its outcome. That outlasts a failover. */
@@ -194,6 +198,12 @@ static enum ary_status renew(struct lock *lock)
 	return ARY_CANCELLED;
 }
 
+static struct ary_supervisor_deadline deadline_of(const struct lock *lock)
+{
+	return (struct ary_supervisor_deadline){.term_ms = time_at(lock, DEADLINE_PERCENT),
+						.kill_ms = time_at(lock, KILL_PERCENT)};
+}
+
 /* Keeps the lock until the command has ended, or the lock is lost. */
 static void keep(struct lock *lock)
 {
@@ -203,12 +213,16 @@ static void keep(struct lock *lock)
 		(void)ary_fail(&lock->err, ARY_IO, "%.100s: " NOT_RENEWED,
 			       lock->lease.server.url.base);
 		lock->stop_ms = time_at(lock, DEADLINE_PERCENT);
-		ary_supervisor_set_deadline(lock->stop_ms);
+		ary_supervisor_set_deadline(deadline_of(lock));
 		(void)ary_supervisor_wait(ms_until(time_at(lock, RENEW_PERCENT)));
 		status = should_stop(lock) ? ARY_CANCELLED : renew(lock);
 	}
 	if (status == ARY_LOCKED)
-		ary_supervisor_set_deadline(0);
+		ary_supervisor_set_deadline((struct ary_supervisor_deadline){
+			.term_ms = 0,
+			.kill_ms = ary_min_u64(time_at(lock, KILL_PERCENT),
+					       ary_supervisor_now_ms() + GRACE_MS_MAX),
+		});
 }
 
 /* Releases the lock. Returns false if the server shows that the lock was lost before its time. */
@@ -239,9 +253,17 @@ static enum ary_exit hold(struct lock *lock, const char *name)
 	struct ary_supervisor_result result;
 
 	snprintf(variable, sizeof(variable), "ARYAVARTH_LOCK_SEQ=%" PRIu64, lock->lease.seq);
-	ary_supervisor_start(time_at(lock, DEADLINE_PERCENT), variable);
+	ary_supervisor_start(deadline_of(lock), variable);
 	keep(lock);
 	result = ary_supervisor_result();
+	if (result.denied_pid != 0)
+		return ary_complain(ARY_EXIT_STORE,
+				    "lock lost, but the command may still run (no permission to "
+				    "signal process %d): %s",
+				    result.denied_pid,
+				    result.end == ARY_SUPERVISOR_KILLED
+					    ? "the supervisor process was killed"
+					    : lock->err.text);
 	if (result.end == ARY_SUPERVISOR_EXPIRED)
 		return ary_complain(ARY_EXIT_STORE, "lock lost, command terminated: %s",
 				    lock->err.text);
