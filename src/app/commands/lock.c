@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The command lock: runs a command under a lease. This process sends the requests, and a supervisor
- * process (env/supervisor.h) enforces the lease's deadline. So a request that hangs delays nothing.
+ * process (env/supervisor) enforces the lease's deadline. So a request that hangs delays nothing.
  *
  * The server counts the TTL from when it gets a request. This client counts from before it sends
  * the request, so its deadline is the earlier one.
@@ -20,7 +20,7 @@
 #include "base/alloc.h"
 #include "base/number.h"
 #include "env/input.h"
-#include "env/supervisor.h"
+#include "env/supervisor/supervisor.h"
 
 enum {
 	/* Percentages of the TTL, counted from the last request that was confirmed. The command

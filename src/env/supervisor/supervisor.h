@@ -9,11 +9,11 @@
  * signal are terminated too. Those of a command that has ended by itself may be daemons, and stay.
  *
  * The command inherits the open files, the process group and the terminal of this process. It gets
- * the signals HUP, INT, QUIT, TERM, USR1, USR2 and ALRM that are sent to this process.
+ * the signals that are sent to this process, each once (env/supervisor/signal_relay.h).
  *
  * Threads: one. Limits: one supervisor in a process, opened before any thread starts. */
-#ifndef ARY_ENV_SUPERVISOR_H
-#define ARY_ENV_SUPERVISOR_H
+#ifndef ARY_ENV_SUPERVISOR_SUPERVISOR_H
+#define ARY_ENV_SUPERVISOR_SUPERVISOR_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -3,8 +3,8 @@
  * and shells start groups of their own. The tree is read from /proc.
  *
  * Threads: one, and no other may wait for children. */
-#ifndef ARY_ENV_DESCENDANTS_H
-#define ARY_ENV_DESCENDANTS_H
+#ifndef ARY_ENV_SUPERVISOR_DESCENDANTS_H
+#define ARY_ENV_SUPERVISOR_DESCENDANTS_H
 
 /* Makes this process a subreaper: it becomes the parent of descendants that lose theirs. So they
  * stay in its tree. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-#include "env/supervisor.h"
+#include "env/supervisor/supervisor.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -15,7 +16,8 @@
 
 #include "base/check.h"
 #include "base/number.h"
-#include "env/descendants.h"
+#include "env/supervisor/descendants.h"
+#include "env/supervisor/signal_relay.h"
 
 enum {
 	/* The timeout of poll does not count a suspend of the host, so waits are short. */
@@ -28,12 +30,10 @@ enum {
 struct order {
 	enum { START, DEADLINE, SIGNAL } kind;
 	int signal;
-	bool is_delivered; /* the terminal has sent `signal` to the command too */
+	bool is_for_group; /* the terminal has sent `signal` to the process group */
 	struct ary_supervisor_deadline deadline;
 	char variable[ARY_SUPERVISOR_VARIABLE_BYTES];
 };
-
-static const int forwarded[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGALRM};
 
 uint64_t ary_supervisor_now_ms(void)
 {
@@ -71,6 +71,7 @@ struct watchdog {
 	uint64_t grace_end_ms;	/* when SIGKILL is due before the deadline; UINT64_MAX: never */
 	uint64_t kill_again_ms; /* SIGKILL is not repeated before this time */
 	bool is_interrupted;
+	struct ary_signal_relay relay;
 	struct ary_supervisor_result result;
 };
 
@@ -97,12 +98,16 @@ static _Noreturn void report_not_started(const struct watchdog *dog)
 		    });
 }
 
-/* Turns this child of the supervisor PARENT into the command. */
-static _Noreturn void execute(const struct watchdog *dog, pid_t parent, char *variable)
+/* Turns this child of the supervisor PARENT into the command, when PARENT closes the pipe GATE. */
+static _Noreturn void execute(const struct watchdog *dog, pid_t parent, const int gate[2],
+			      char *variable)
 {
 	struct ary_bytes variables = dog->options->variables;
+	char byte;
 
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
+	close(gate[1]);
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || read(gate[0], &byte, 1) != 0 ||
+	    getppid() != parent)
 		report_not_started(dog);
 	/* NOLINTBEGIN(concurrency-mt-unsafe): this process has one thread */
 	for (size_t at = 0; at < variables.size; at += strlen((char *)variables.data + at) + 1)
@@ -145,8 +150,8 @@ static void obey(struct watchdog *dog)
 			dog->deadline = order.deadline;
 	} else if (dog->command > 0) {
 		dog->is_interrupted |= order.signal != SIGUSR1 && order.signal != SIGUSR2;
-		if (!order.is_delivered)
-			(void)kill(dog->command, order.signal);
+		ary_signal_relay_add(&dog->relay, order.signal, order.is_for_group,
+				     ary_supervisor_now_ms());
 	}
 }
 
@@ -160,6 +165,7 @@ static bool reap(struct watchdog *dog)
 	while (read(dog->child_ended, &info, sizeof(info)) > 0)
 		continue;
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+		ary_signal_relay_note_exit(&dog->relay, pid);
 		if (pid != dog->command)
 			continue;
 		dog->command = 0;
@@ -205,11 +211,14 @@ static void enforce(struct watchdog *dog)
 static void watch(struct watchdog *dog)
 {
 	while (reap(dog) && (dog->command > 0 || dog->is_interrupted || dog->is_terminating)) {
-		struct pollfd events[] = {{.fd = dog->socket, .events = POLLIN},
-					  {.fd = dog->child_ended, .events = POLLIN}};
-
 		enforce(dog);
-		if (poll(events, 2, timeout_until(due_ms(dog))) > 0 && events[0].revents != 0)
+		ary_signal_relay_advance(&dog->relay, ary_supervisor_now_ms());
+		struct pollfd events[] = {{.fd = dog->socket, .events = POLLIN},
+					  {.fd = dog->child_ended, .events = POLLIN},
+					  {.fd = dog->relay.socket, .events = POLLIN}};
+		int timeout_ms = timeout_until(ary_min_u64(due_ms(dog), dog->relay.due_ms));
+
+		if (poll(events, 3, timeout_ms) > 0 && events[0].revents != 0)
 			obey(dog);
 	}
 }
@@ -220,6 +229,7 @@ static _Noreturn void supervise(struct watchdog *dog)
 	pid_t self = getpid();
 	struct order order;
 	sigset_t set;
+	int gate[2];
 
 	/* With its own name, the supervisor survives `killall -9 aryavarth`. */
 	(void)prctl(PR_SET_NAME, "lock-supervisor");
@@ -232,12 +242,17 @@ static _Noreturn void supervise(struct watchdog *dog)
 	sigemptyset(&set);
 	sigaddset(&set, SIGCHLD);
 	dog->child_ended = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-	if (dog->child_ended < 0 || (dog->command = fork()) < 0)
+	if (dog->child_ended < 0 || pipe2(gate, O_CLOEXEC) != 0 || (dog->command = fork()) < 0)
 		report_not_started(dog);
 	if (dog->command == 0)
-		execute(dog, self, order.variable);
+		execute(dog, self, gate, order.variable);
+	/* The command is forked before the relay's witness, and so gets each signal that the
+	 * witness gets. It runs only after the witness is ready, and so handles no other. */
+	ary_signal_relay_open(&dog->relay, dog->command);
 	/* SIGKILL or SIGSTOP for the command's process group must not hit the supervisor. */
 	(void)setsid();
+	close(gate[0]);
+	close(gate[1]);
 	watch(dog);
 	report(dog, dog->result);
 }
@@ -261,7 +276,7 @@ static void forward(int number, siginfo_t *info, void *context)
 	const struct order order = {
 		.kind = SIGNAL,
 		.signal = number,
-		.is_delivered = info->si_code == SI_KERNEL &&
+		.is_for_group = info->si_code == SI_KERNEL &&
 				(number == SIGINT || number == SIGQUIT),
 	};
 	int saved_errno = errno;
@@ -281,9 +296,10 @@ static void catch_signals(void)
 					 .sa_flags = SA_SIGINFO | SA_RESTART};
 	struct sigaction old;
 
-	for (size_t i = 0; i < sizeof(forwarded) / sizeof(forwarded[0]); i++)
-		if (sigaction(forwarded[i], NULL, &old) == 0 && old.sa_handler != SIG_IGN)
-			ARY_CHECK(sigaction(forwarded[i], &action, NULL) == 0);
+	for (int number = 1; number < ARY_SIGNAL_RELAY_NUMBERS; number++)
+		if (ary_signal_relay_forwards(number) && sigaction(number, NULL, &old) == 0 &&
+		    old.sa_handler != SIG_IGN)
+			ARY_CHECK(sigaction(number, &action, NULL) == 0);
 }
 
 /* Blocks all signals, and sets *OLD_OUT to those that were blocked before. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "env/descendants.h"
+#include "env/supervisor/descendants.h"
 
 #include <dirent.h>
 #include <errno.h>
