@@ -1011,14 +1011,16 @@ paths:
         replacing the value for 5 seconds, the response is 503 and nothing was stored.
 
         Increments and patches of one key that wait at the same time are stored as one `Set`. Each gets its own result,
-        but only the last one gets the `ETag`. A request with `If-Match` or `If-None-Match` is always stored alone. Use
-        such a request if you must retry safely after a lost response.
+        but only the last one gets the `ETag`. A request with `If-Match`, `If-None-Match` or `ID` is always stored alone.
+        Use a precondition if you must retry safely after a lost response.
       parameters:
         - $ref: '#/components/parameters/Incr'
         - $ref: '#/components/parameters/Min'
         - $ref: '#/components/parameters/Max'
         - $ref: '#/components/parameters/Ttl'
         - $ref: '#/components/parameters/TtlField'
+        - $ref: '#/components/parameters/LockId'
+        - $ref: '#/components/parameters/Fence'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
         - $ref: '#/components/parameters/Durability'
@@ -1075,6 +1077,8 @@ paths:
       parameters:
         - $ref: '#/components/parameters/Ttl'
         - $ref: '#/components/parameters/TtlField'
+        - $ref: '#/components/parameters/LockId'
+        - $ref: '#/components/parameters/Fence'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
         - $ref: '#/components/parameters/Durability'
@@ -1459,6 +1463,8 @@ paths:
         - $ref: '#/components/parameters/Max'
         - $ref: '#/components/parameters/Ttl'
         - $ref: '#/components/parameters/TtlField'
+        - $ref: '#/components/parameters/LockId'
+        - $ref: '#/components/parameters/Fence'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
         - $ref: '#/components/parameters/Durability'
@@ -1505,6 +1511,8 @@ paths:
       parameters:
         - $ref: '#/components/parameters/Ttl'
         - $ref: '#/components/parameters/TtlField'
+        - $ref: '#/components/parameters/LockId'
+        - $ref: '#/components/parameters/Fence'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
         - $ref: '#/components/parameters/Durability'
@@ -4207,7 +4215,7 @@ components:
       required: false
       allowEmptyValue: true
       description: |
-        A PUT with `ID` also gets 409 `lock-lost` if nobody holds the lock. Other requests accept and ignore this
+        A write with `ID` also gets 409 `lock-lost` if nobody holds the lock. Other requests accept and ignore this
         parameter, because Terraform uses one URL for all methods.
       schema:
         type: string
@@ -7367,13 +7375,16 @@ components:
                 key: Gemfile.lock
     UpdateRefused:
       description: |
-        The value does not allow the change, and stays as it is. `not-a-number`: it is no signed 64-bit integer.
+        The change is refused, and the value stays as it is. `not-a-number`: it is no signed 64-bit integer.
         `out-of-range`: the result would pass `min`, `max` or 64 bits; `Aryavarth-Expires` says when the counter expires.
-        `not-json`: the value is no JSON, is nested deeper than 64, or has a Content-Encoding.
+        `not-json`: the value is no JSON, is nested deeper than 64, or has a Content-Encoding. With `ID`, `lock-lost`: the
+        client does not hold the lock; `lives-elsewhere`: another shard owns the lock.
       x-problems:
         - not-a-number
         - out-of-range
         - not-json
+        - lock-lost
+        - lives-elsewhere
       headers:
         Aryavarth-Expires:
           $ref: '#/components/headers/Expires'

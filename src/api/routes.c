@@ -34,7 +34,7 @@ static const char *const list_parameters[] = {
 	"include", "count", "consistency", "key", "key_b64", "shards",	NULL,
 };
 static const char *const multiget_parameters[] = {"key", "key_b64", "include", "consistency", NULL};
-/* The parameters of a GET of a key. They include `fence`, which only a PUT uses, because Terraform
+/* The parameters of a GET of a key. They include `fence`, which only writes use, because Terraform
  * sends the same URL with all methods. */
 static const char *const get_parameters[] = {"at",	    "history", "limit", "next",
 					     "consistency", "fence",   NULL};
@@ -46,8 +46,9 @@ static const char *const remove_ranges_parameters[] = {"prefix", "confirm", "dur
 static const char *const put_parameters[] = {"ttl", "durability", "lock", "renew",
 					     "ID",  "fence",	  NULL};
 static const char *const delete_parameters[] = {"durability", "lock", "fence", NULL};
-static const char *const increment_parameters[] = {"incr", "min", "max", "ttl", "durability", NULL};
-static const char *const patch_parameters[] = {"ttl", "durability", NULL};
+static const char *const increment_parameters[] = {"incr",	 "min", "max",	 "ttl",
+						   "durability", "ID",	"fence", NULL};
+static const char *const patch_parameters[] = {"ttl", "durability", "ID", "fence", NULL};
 static const char *const full_parameters[] = {"full", "consistency", NULL};
 static const char *const change_parameters[] = {"add",	"remove", "replace", "by",
 						"lead", "copy",	  NULL};

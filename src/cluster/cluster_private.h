@@ -24,7 +24,8 @@
 enum ary_protocol {
 	ARY_PROTOCOL_JUMP = 1,	/* knows the Jump entry */
 	ARY_PROTOCOL_QUOTA = 2, /* decides the `quota` of a forwarded write */
-	ARY_PROTOCOL_LATEST = ARY_PROTOCOL_QUOTA,
+	ARY_PROTOCOL_FENCE = 3, /* takes a forwarded update in a batch with a Check */
+	ARY_PROTOCOL_LATEST = ARY_PROTOCOL_FENCE,
 };
 
 /* What a peer has said about itself in its HELLO frame. */

@@ -266,6 +266,20 @@ static bool has_unknown_quota(struct ary_cluster *cluster, size_t peer,
 	return write != NULL && ary_cluster_lacks(cluster, peer, ARY_PROTOCOL_QUOTA);
 }
 
+/* Returns why PEER, the leader, cannot compute WRITE. NULL: it can, or WRITE is no update. */
+static const char *why_update_is_unknown(struct ary_cluster *cluster, size_t peer,
+					 const struct ary_write *write)
+{
+	if (write->op != ARY_WRITE_UPDATE)
+		return NULL;
+	if (!ary_cluster_computes_updates(cluster, peer))
+		return "the leader runs an older version, without increments and patches";
+	if (write->is_batch && ary_cluster_lacks(cluster, peer, ARY_PROTOCOL_FENCE))
+		return "the leader runs an older version, which cannot fence increments and "
+		       "patches";
+	return NULL;
+}
+
 /* Submits or forwards the first waiting write. False: there is none, or it must keep waiting. */
 static bool dispatch_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&forwards->lock)
 {
@@ -279,10 +293,10 @@ static bool dispatch_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&f
 	forward->term = view.term;
 	bool is_old = peer != SIZE_MAX && is_of_old_leader(forward->write, view.term);
 	bool is_remote = peer != SIZE_MAX && peer != forwards->cluster->options.peers.self;
-	bool is_unknown = is_remote && forward->write->op == ARY_WRITE_UPDATE &&
-			  !ary_cluster_computes_updates(forwards->cluster, peer);
+	const char *unknown =
+		is_remote ? why_update_is_unknown(forwards->cluster, peer, forward->write) : NULL;
 	bool lacks_quotas = is_remote && has_unknown_quota(forwards->cluster, peer, forward->write);
-	bool is_refused = is_old || is_unknown || lacks_quotas;
+	bool is_refused = is_old || unknown != NULL || lacks_quotas;
 	if (!is_refused && !view.is_leader)
 		return is_remote && send_first_locked(forwards, peer, view.term);
 	TAILQ_REMOVE(&forwards->waiting, forward, link);
@@ -294,9 +308,8 @@ static bool dispatch_first_locked(struct ary_forwards *forwards) ARY_REQUIRES(&f
 	ary_mutex_unlock(&forwards->lock);
 	if (is_old)
 		fail(forward, ARY_BUSY, "the leader has changed; send the value again");
-	else if (is_unknown)
-		fail(forward, ARY_UNSUPPORTED,
-		     "the leader runs an older version, without increments and patches");
+	else if (unknown != NULL)
+		fail(forward, ARY_UNSUPPORTED, unknown);
 	else if (lacks_quotas)
 		fail(forward, ARY_NOT_LEADER,
 		     "the leader runs an older version, without quotas; upgrade it");

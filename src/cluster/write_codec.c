@@ -111,13 +111,15 @@ static bool put_update(struct ary_buf *out, const struct ary_update *update)
 static void read_update(struct ary_wire *wire, struct ary_decoded_write *decoded)
 {
 	struct ary_update *update = &decoded->update;
+	bool is_fenced = decoded->count == 2 && decoded->writes[1].op == ARY_WRITE_CHECK;
 	uint64_t kind = ary_wire_number(wire);
 
 	update->delta = (int64_t)ary_wire_number(wire);
 	update->min = (int64_t)ary_wire_number(wire);
 	update->max = (int64_t)ary_wire_number(wire);
 	update->sets_ttl = ary_wire_number(wire) != 0;
-	wire->is_bad = wire->is_bad || kind >= ARY_UPDATE_KINDS || decoded->upload != 0;
+	wire->is_bad = wire->is_bad || kind >= ARY_UPDATE_KINDS || decoded->upload != 0 ||
+		       decoded->writes[0].is_batch != is_fenced;
 	update->kind = wire->is_bad ? ARY_UPDATE_TOUCH : (enum ary_update_kind)kind;
 	decoded->writes[0].update = update;
 }
@@ -212,7 +214,7 @@ static void read_one(struct ary_wire *wire, uint64_t **seqs, struct ary_decoded_
 
 	op &= ~(uint64_t)(OF_MOVE | HAS_QUOTA);
 	wire->is_bad = wire->is_bad || op > ARY_WRITE_UPDATE ||
-		       (op == ARY_WRITE_UPDATE && decoded->writes[0].is_batch);
+		       (op == ARY_WRITE_UPDATE && out != decoded->writes);
 	out->op = wire->is_bad ? ARY_WRITE_SET : (enum ary_write_op)op;
 	out->attributes.expires_ms = ary_wire_number(wire);
 	out->ttl_ms = ary_wire_number(wire);

@@ -77,4 +77,6 @@ move split. "$url_a" "$url_b"
 ask 200 -X PUT -d '{"ID":"two"}' "$url_a/keys/split?lock"
 ask 409 -X PUT -d state "$url_a/keys/split?ID=one"
 is_problem lives-elsewhere
+ask 409 -X POST "$url_a/keys/split?incr&ID=one"
+is_problem lives-elsewhere
 finish

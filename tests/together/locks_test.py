@@ -33,6 +33,20 @@ class Locks(Case):
         self.key("PUT", "k?ID=one&fence", b"old").expect(409)
         self.assertEqual(self.value("k?fence"), b"new")
 
+    def test_increments_and_patches_are_fenced(self):
+        self.key("PUT", "k?lock", TWO).expect(200)
+        updates = (("POST", "k?incr&", None, 200), ("PATCH", "k?ttl=1h&", None, 204),
+                   ("PATCH", "k?", b'{"a":1}', 200))
+        for method, target, body, status in updates:
+            self.key(method, target + "ID=one", body).expect("409 lock-lost")
+            self.key(method, target + "ID=two&fence", body).expect(status)
+        self.key("POST", "k?incr&ID=two&fence").expect("409 not-a-number")
+        self.key("DELETE", "k?lock", TWO).expect(200)
+        for method, target, body, _ in updates:
+            self.key(method, target + "ID=two&fence", body).expect("409 lock-lost")
+        self.assertEqual(self.key("PATCH", "k?ID=two", b'{"b":2}').expect(200).json(),
+                         {"a": 1, "b": 2})
+
     def test_a_plain_value_is_no_lock(self):
         self.put("Gemfile.lock", b"pinned")
         self.key("DELETE", "Gemfile?lock").expect(409)

@@ -399,7 +399,7 @@ bool ary_kv_reserve_headers(struct ary_call *call)
 			       FIXED_HEADER_BYTES + location_bytes + origin_bytes);
 }
 
-enum ary_step ary_kv_prepare(struct ary_call *call, enum ary_write_op op)
+enum ary_step ary_kv_prepare(struct ary_api *api, struct ary_call *call, enum ary_write_op op)
 {
 	if (!ary_kv_reserve_headers(call) ||
 	    (op != ARY_WRITE_REMOVE && !ary_quota_rules(call, call->key, &call->quota)))
@@ -413,14 +413,6 @@ enum ary_step ary_kv_prepare(struct ary_call *call, enum ary_write_op op)
 	call->write.done = ary_call_wake_on_write;
 	call->write.context = call;
 	call->is_brief = true;
-	return ARY_STEP_PARK;
-}
-
-/* As ary_kv_prepare, for a PUT or DELETE, which may depend on a stored value (pin.h). */
-static enum ary_step prepare(struct ary_api *api, struct ary_call *call, enum ary_write_op op)
-{
-	if (ary_kv_prepare(call, op) != ARY_STEP_PARK)
-		return ARY_STEP_RESPOND;
 	if (call->is_lock && op == ARY_WRITE_SET)
 		return ary_pin_mark(call, ary_buf_view(&call->meta));
 	return ary_pin_begin(api, call);
@@ -430,7 +422,7 @@ static enum ary_step put(struct ary_api *api, struct ary_call *call)
 {
 	if (!ary_value_headers_fill(call))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	return prepare(api, call, ARY_WRITE_SET);
+	return ary_kv_prepare(api, call, ARY_WRITE_SET);
 }
 
 enum ary_step ary_kv_put(struct ary_api *api, struct ary_call *call)
@@ -452,7 +444,7 @@ enum ary_step ary_kv_put(struct ary_api *api, struct ary_call *call)
 
 enum ary_step ary_kv_delete(struct ary_api *api, struct ary_call *call)
 {
-	return prepare(api, call, ARY_WRITE_REMOVE);
+	return ary_kv_prepare(api, call, ARY_WRITE_REMOVE);
 }
 
 void ary_kv_launch(struct ary_api *api, struct ary_call *call)

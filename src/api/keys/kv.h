@@ -35,9 +35,9 @@ void ary_kv_respond(struct ary_api *api, struct ary_call *call, struct ary_value
  * because a committed write must not be reported as failed for lack of memory. */
 ARY_MUST_CHECK bool ary_kv_reserve_headers(struct ary_call *call);
 
-/* Fills `call->write` from the request, with operation OP. Returns PARK if the write is ready to be
- * submitted, or else RESPOND. */
-enum ary_step ary_kv_prepare(struct ary_call *call, enum ary_write_op op);
+/* Fills `call->write` from the request, with operation OP, and pins the stored values that it
+ * depends on (pin.h). Returns PARK if the write is ready to be submitted, or else RESPOND. */
+enum ary_step ary_kv_prepare(struct ary_api *api, struct ary_call *call, enum ary_write_op op);
 
 /* Responds with the error if the write of CALL failed. Returns false if the write succeeded. */
 bool ary_kv_respond_failed(struct ary_call *call);

@@ -84,10 +84,14 @@ enum ary_step ary_pin_check(struct ary_call *call)
 {
 	struct ary_buf storage = {0};
 	struct ary_bytes id = {NULL, 0};
+	bool needs_lock = false;
 
-	if (call->is_lock || call->query.size == 0 || !ary_query_has(call, "ID"))
+	if (call->is_lock || call->query.size == 0)
 		return ARY_STEP_GO_ON;
-	enum ary_step step = ary_query_text(call, "ID", &storage, &id);
+	enum ary_step step = ary_query_flag(call, "fence", &needs_lock);
+	if (step != ARY_STEP_GO_ON || !ary_query_has(call, "ID"))
+		return step;
+	step = ary_query_text(call, "ID", &storage, &id);
 	if (step == ARY_STEP_GO_ON)
 		call->fence = make_fence(call->key, id);
 	ary_buf_release(&storage);
@@ -95,7 +99,8 @@ enum ary_step ary_pin_check(struct ary_call *call)
 		return step;
 	if (call->fence == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	return ary_query_flag(call, "fence", &call->fence->needs_lock);
+	call->fence->needs_lock = needs_lock;
+	return ARY_STEP_GO_ON;
 }
 
 /* Fencing: decides whether the write of CALL may proceed, given LOCK, the current value of the lock
@@ -236,7 +241,7 @@ static enum ary_step pin_key(struct ary_api *api, struct ary_call *call)
 
 static bool depends_on_key(struct ary_api *api, const struct ary_call *call)
 {
-	return may_replace_lock(call) || compares_date(api, call);
+	return may_replace_lock(call) || fences_itself(call) || compares_date(api, call);
 }
 
 bool ary_pin_is_needed(struct ary_api *api, const struct ary_call *call)

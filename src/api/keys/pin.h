@@ -7,8 +7,8 @@
  * Three kinds of writes depend on a value:
  * - If-Unmodified-Since (RFC 9110 section 13.1.4) depends on the modification time of the value.
  * - A PUT over a lock must keep the metadata that marks the value as a lock (log/lock_mark.h).
- * - Fencing: `PUT /keys/KEY?ID=` depends on who holds KEY.lock. The write forms an atomic batch
- *   with a Check of the lock's revision.
+ * - Fencing: a PUT, an increment or a PATCH of KEY with `?ID=` depends on who holds KEY.lock. The
+ *   write forms an atomic batch with a Check of the lock's revision.
  *
  * Threads: any. */
 #ifndef ARY_API_KEYS_PIN_H
@@ -16,7 +16,7 @@
 
 #include "api/api.h"
 
-/* Parses the query parameters `ID` and `fence` of CALL, a PUT that has passed admission. Returns
+/* Parses the query parameters `ID` and `fence` of CALL, a write that has passed admission. Returns
  * RESPOND if one is invalid, or if out of memory. */
 enum ary_step ary_pin_check(struct ary_call *call);
 

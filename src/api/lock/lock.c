@@ -287,7 +287,7 @@ enum ary_step ary_lock_check_selectors(struct ary_call *call)
 	bool is_fenced = false;
 	enum ary_step step;
 
-	/* Only a PUT uses the parameter `fence` (api/keys/pin.h), but every method validates it.
+	/* Only a write with `ID` uses `fence` (api/keys/pin.h), but every request validates it.
 	 * Terraform uses the same URL for all methods, so a typo then shows at its first GET. */
 	step = ary_query_flag(call, "fence", &is_fenced);
 	if (step != ARY_STEP_GO_ON || (!is_put && call->method != ARY_DELETE))

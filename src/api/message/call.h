@@ -366,7 +366,7 @@ struct ary_call {
 	uint64_t *match_seqs;
 	unsigned pins; /* how often `write` was tried with a pin; see api/keys/pin.h */
 	uint64_t pinned_seq;
-	struct ary_fence *fence; /* owned: fencing of a PUT with a lock ID; see api/keys/pin.h */
+	struct ary_fence *fence; /* owned: fencing of a write with a lock ID (api/keys/pin.h) */
 	/* How often the call was retried because another client's write came first; see
 	 * api/keys/create.c and api/lock/lock.c. */
 	unsigned tries;

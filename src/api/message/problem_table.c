@@ -336,8 +336,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"reads (?consistency=stale) need no leader."},
 	[ARY_PROBLEM_LEADER_TOO_OLD] = {
 		"leader-too-old", 503, 1, "Leader is too old",
-		"The leader computes increments and patches, and its version lacks them. The "
-		"request had no effect.",
+		"The leader computes increments and patches, and its version lacks them, or "
+		"their fencing. The request had no effect.",
 		"Finish the rolling upgrade, or run 'aryavarth cluster lead' for an upgraded "
 		"node."},
 	[ARY_PROBLEM_KEY_MOVING] = {

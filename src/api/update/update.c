@@ -7,6 +7,7 @@
 #include "api/auth/authorize.h"
 #include "api/keys/digest.h"
 #include "api/keys/kv.h"
+#include "api/keys/pin.h"
 #include "api/keys/value_headers.h"
 #include "api/message/conditional.h"
 #include "api/message/context.h"
@@ -66,7 +67,9 @@ static enum ary_step check(struct ary_api *api, struct ary_call *call)
 	call->free_work = free_work;
 	call->write.update = &work->update;
 	step = ary_value_headers_check_ttl(call, &work->update.sets_ttl);
-	return step == ARY_STEP_GO_ON ? ary_kv_check_durability(call) : step;
+	if (step == ARY_STEP_GO_ON)
+		step = ary_kv_check_durability(call);
+	return step == ARY_STEP_GO_ON ? ary_pin_check(call) : step;
 }
 
 /* Reads the parameter NAME as a signed number. With IS_FLAG it may lack its value, which leaves
@@ -156,10 +159,9 @@ enum ary_step ary_update_check_patch(struct ary_api *api, struct ary_call *call)
 
 enum ary_step ary_update_increment(struct ary_api *api, struct ary_call *call)
 {
-	(void)api;
 	if (!ary_buf_reserve(&call->write.update->result, ARY_COUNTER_BYTES_MAX + sizeof("\n")))
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
-	return ary_kv_prepare(call, ARY_WRITE_UPDATE);
+	return ary_kv_prepare(api, call, ARY_WRITE_UPDATE);
 }
 
 /* Checks the body of CALL as a merge patch, and takes room for the result from the budget. */
@@ -196,7 +198,7 @@ enum ary_step ary_update_patch(struct ary_api *api, struct ary_call *call)
 	call->write.value = ary_buf_view(&call->body);
 	if (update->kind == ARY_UPDATE_MERGE && check_merge(api, call) != ARY_STEP_GO_ON)
 		return ARY_STEP_RESPOND;
-	return ary_kv_prepare(call, ARY_WRITE_UPDATE);
+	return ary_kv_prepare(api, call, ARY_WRITE_UPDATE);
 }
 
 void ary_update_launch(struct ary_api *api, struct ary_call *call)
@@ -250,7 +252,8 @@ void ary_update_finish(struct ary_api *api, struct ary_call *call)
 {
 	const struct ary_write *write = &call->write;
 
-	(void)api;
+	if (ary_pin_retry(api, call))
+		return;
 	give_back(call->work);
 	if (write->status == ARY_INVALID && write->update->refusal != ARY_UPDATE_NOT_REFUSED)
 		respond_refused(call);

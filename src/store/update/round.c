@@ -197,6 +197,7 @@ void ary_update_round_apply(struct ary_update_round *round, const struct ary_sto
 		adopt(round, write, value);
 	write->attributes.expires_ms = set->attributes.expires_ms;
 	update->ttl_ms = set->ttl_ms;
+	round->fence = write->batch_next;
 	set->by = write->by;
 	set->quota = write->quota;
 	if (set->durability < write->durability)
@@ -215,11 +216,21 @@ void ary_update_round_seal(struct ary_update_round *round)
 	struct ary_write *write = &round->write;
 
 	if (round->last == NULL)
-		*write = (struct ary_write){.op = ARY_WRITE_CHECK,
-					    .key = write->key,
-					    .is_batch = true};
+		*write = (struct ary_write){.op = ARY_WRITE_CHECK, .key = write->key};
+	write->is_batch = round->last == NULL || round->fence != NULL;
+	write->batch_next = round->fence;
 	write->timing = &round->timing;
 	ary_write_pin(write, &round->read_seq);
+}
+
+static bool has_fence_failed(const struct ary_update_round *round)
+{
+	return round->fence != NULL && round->write.batch_failed == round->fence;
+}
+
+bool ary_update_round_is_lost(const struct ary_update_round *round)
+{
+	return round->write.status == ARY_CONFLICT && !has_fence_failed(round);
 }
 
 void ary_update_round_report(const struct ary_update_round *round, struct ary_write *write)
@@ -235,6 +246,7 @@ void ary_update_round_report(const struct ary_update_round *round, struct ary_wr
 		update->refusal = ARY_UPDATE_NOT_REFUSED;
 		write->status = set->status;
 		write->error = set->error;
+		write->batch_failed = has_fence_failed(round) ? round->fence : NULL;
 		return;
 	}
 	write->seq = round->last != NULL ? set->seq : round->read_seq;

@@ -9,7 +9,8 @@
 #include "store/update/update.h"
 
 struct ary_update_round {
-	struct ary_write write; /* a Set, or a batch of one Check; pinned to `read_seq` */
+	struct ary_write write;	 /* a Set or a Check; pinned to `read_seq` */
+	struct ary_write *fence; /* the Check of a fenced update, which follows `write`; or NULL */
 	struct ary_write_timing timing;
 	uint64_t read_seq; /* the revision that the round has read; 0: the key was missing */
 	struct ary_value read;
@@ -36,6 +37,9 @@ bool ary_update_round_is_full(const struct ary_update_round *round);
 
 /* Completes the round's `write`, except for `done` and `context`. */
 void ary_update_round_seal(struct ary_update_round *round);
+
+/* Whether the round's `write` has failed because another write has changed the key meanwhile. */
+bool ary_update_round_is_lost(const struct ary_update_round *round);
 
 /* Fills in the result of the update WRITE, after the round's `write` is done. */
 void ary_update_round_report(const struct ary_update_round *round, struct ary_write *write);

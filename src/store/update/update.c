@@ -179,7 +179,7 @@ static void end_round(struct ary_write *write)
 	struct ary_store *store = queue->store;
 	struct update_list done = STAILQ_HEAD_INITIALIZER(done);
 	struct ary_update *update;
-	bool is_lost = write->status == ARY_CONFLICT;
+	bool is_lost = ary_update_round_is_lost(&queue->round);
 	size_t answered = 0;
 
 	if (!is_lost)
@@ -206,7 +206,7 @@ static void end_round(struct ary_write *write)
 static bool has_precondition(const struct ary_write *write)
 {
 	return write->if_match.kind != ARY_MATCH_NONE ||
-	       write->if_none_match.kind != ARY_MATCH_NONE;
+	       write->if_none_match.kind != ARY_MATCH_NONE || write->batch_next != NULL;
 }
 
 /* Whether WRITE may join the round that FIRST has begun. */
@@ -413,6 +413,7 @@ void ary_update_submit(struct ary_store *store, struct ary_write *write)
 	uint64_t hash = ary_index_hash(store->index, write->key);
 
 	write->error = (struct ary_error){.status = ARY_OK};
+	write->batch_failed = NULL;
 	write->update->write = write;
 	write->update->submitted_ms = ary_monotonic_ms(store->options.env);
 	ary_mutex_lock(&store->updater->lock);

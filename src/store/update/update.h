@@ -6,7 +6,7 @@
  * Combining: the updates of a key that wait meanwhile form a *round*. A round applies its updates
  * in their order, and stores one Set. So a hot counter costs one record and one fsync for many
  * increments. Only updates with the same author (`by`) and `quota` share a round. An update
- * with a precondition has a round of its own.
+ * with a precondition or a fence has a round of its own.
  *
  * Invariants:
  * - A key has at most one round in progress.
@@ -55,12 +55,15 @@ enum ary_update_refusal {
  * update uses `key`, `value`, `ttl_ms`, `by`, `quota`, the preconditions, `durability` and
  * `timing`.
  *
+ * Fencing: the update may be the first write of a batch, if one Check of another key is the only
+ * other. The round commits together with that Check. If the Check fails, it is `batch_failed`.
+ *
  * The write's status is one of those of a Set, or:
  * - NOT_FOUND: a touch or a merge of a missing key.
  * - INVALID: `refusal` says why.
  * - TOO_LARGE: the value or the result is above ARY_UPDATE_BYTES_MAX, the store's limit or `quota`.
  * - BUSY: other writes of the key came between for ARY_UPDATE_CONFLICT_MS.
- * - UNSUPPORTED: the leader of the cluster is of a version without updates.
+ * - UNSUPPORTED: the leader of the cluster is of a version without updates, or fenced ones.
  * After OK or INVALID, the write's `attributes.expires_ms` is when the value expires, or 0. */
 struct ary_update {
 	enum ary_update_kind kind;

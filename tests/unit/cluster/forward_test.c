@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a write that a leader has refused is retried, but neither for ever nor on a node that
- * has failed. */
+ * has failed. A leader of an older version gets no write that it cannot decode. */
 /* Tier: tsan */
 #include "cluster/forward.h"
 
@@ -8,6 +8,7 @@
 #include "lib/sim/fault_env.h"
 #include "lib/test.h"
 #include "lib/tmpdir.h"
+#include "store/update/update.h"
 
 static const uint64_t ELECTION_MS = 3600000;
 
@@ -79,4 +80,31 @@ TEST(failed_node_queues_no_retry)
 	ary_membership_abort_all(&cluster->membership);
 	assert_int_equal(answers, 1);
 	assert_int_equal(change.status, ARY_NOT_LEADER);
+}
+
+TEST(a_leader_that_cannot_fence_gets_no_fenced_update)
+{
+	struct ary_update update = {.kind = ARY_UPDATE_TOUCH};
+	struct ary_write check = {.op = ARY_WRITE_CHECK};
+	struct ary_write fenced = {.op = ARY_WRITE_UPDATE,
+				   .update = &update,
+				   .is_batch = true,
+				   .batch_next = &check,
+				   .done = count_answer};
+
+	ary_mutex_lock(&cluster->lock);
+	cluster->node.cluster = 1;
+	cluster->hellos[1] = (struct ary_hello){.is_known = true,
+						.id = 7,
+						.cluster = 1,
+						.last_op = ARY_WRITE_UPDATE,
+						.protocol = ARY_PROTOCOL_QUOTA};
+	cluster->view = (struct ary_view){.term = 2, .leader = 7};
+	ary_mutex_unlock(&cluster->lock);
+	ary_forwards_propose(&cluster->forwards, &fenced);
+	assert_int_equal(answers, 1);
+	assert_int_equal(fenced.status, ARY_UNSUPPORTED);
+	/* The node can stop only when the change of `setup` has its answer. */
+	atomic_store(&cluster->is_broken, true);
+	ary_membership_abort_all(&cluster->membership);
 }

@@ -212,6 +212,35 @@ TEST(updates_and_their_results_come_back)
 	ary_buf_release(&text);
 }
 
+TEST(an_update_shares_a_batch_only_with_one_check_after_it)
+{
+	static const struct {
+		enum ary_write_op first, second;
+		enum ary_status status;
+	} cases[] = {
+		{ARY_WRITE_UPDATE, ARY_WRITE_CHECK, ARY_OK},
+		{ARY_WRITE_UPDATE, ARY_WRITE_SET, ARY_INVALID},
+		{ARY_WRITE_CHECK, ARY_WRITE_UPDATE, ARY_INVALID},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct ary_update update = {.kind = ARY_UPDATE_TOUCH};
+		struct ary_write second = {.op = cases[i].second};
+		struct ary_write first = {.op = cases[i].first,
+					  .update = &update,
+					  .is_batch = true,
+					  .batch_next = &second};
+		struct ary_buf text = {0};
+		struct ary_decoded_write read = {.count = 0};
+
+		assert_true(ary_write_codec_put(&text, &first, 0));
+		struct ary_wire wire = {.rest = ary_buf_view(&text)};
+		assert_int_equal(ary_write_codec_read(&wire, &read), cases[i].status);
+		ary_write_codec_release(&read);
+		ary_buf_release(&text);
+	}
+}
+
 /* An earlier version refuses ops that it does not know, and ignores what follows a write. */
 TEST(writes_of_a_move_come_back_and_have_another_op)
 {

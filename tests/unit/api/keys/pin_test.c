@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a write with the ID of a lock is stored only if no other client holds that lock at the
- * commit, and with `fence` only if its own client does. That holds for a value of any size. */
+ * commit, and with `fence` only if its own client does. That holds for a value of any size, and
+ * for increments and patches. */
 /* Tier: tsan */
 #include "base/alloc.h"
 #include "lib/http/api_fixture.h"
@@ -47,15 +48,16 @@ static void interfere(void *context)
 	rival->act();
 }
 
-/* PUTs SIZE bytes to TARGET, whose key is `s`. ACT comes before the first TIMES tries. */
-static unsigned race(const char *target, size_t size, void (*act)(void), unsigned times)
+/* Sends SIZE bytes to TARGET, whose key is `s`. ACT comes before the first TIMES tries. */
+static unsigned race_method(const char *method, const char *target, size_t size, void (*act)(void),
+			    unsigned times)
 {
 	static const uint8_t bytes[LARGE] = {0};
 	struct api_request request;
 	struct rival rival = {&request, act, times};
 	uint64_t before = seq_of("s");
 
-	api_request_init(&request, "PUT", target);
+	api_request_init(&request, method, target);
 	api_request_body(&request, (struct ary_bytes){bytes, size});
 	request.before_launch = interfere;
 	request.before_launch_context = &rival;
@@ -65,6 +67,11 @@ static unsigned race(const char *target, size_t size, void (*act)(void), unsigne
 	api_request_release(&request);
 	assert_int_equal(seq_of("s") != before, status < 300);
 	return status;
+}
+
+static unsigned race(const char *target, size_t size, void (*act)(void), unsigned times)
+{
+	return race_method("PUT", target, size, act, times);
 }
 
 static unsigned put(const char *target, size_t size)
@@ -121,6 +128,20 @@ TEST(the_lock_is_judged_at_the_commit)
 	}
 }
 
+TEST(the_lock_of_an_update_is_judged_at_the_commit)
+{
+	static const char increment[] = "/keys/s?incr&ID=first&fence";
+
+	take();
+	assert_int_equal(race_method("POST", increment, 0, take, 3), 200);
+	assert_int_equal(race_method("POST", increment, 0, take, 100), 503);
+	assert_int_equal(race_method("POST", increment, 0, release, 1), 409);
+	take();
+	assert_int_equal(race_method("PATCH", "/keys/s?ttl=1h&ID=first", 0, take_over, 1), 409);
+	/* Only the first increment has counted, and only once. */
+	assert_int_equal(api_send(fixture, "POST", "/keys/s?incr&min=2&max=2"), 200);
+}
+
 static void let_two_hours_pass(void)
 {
 	fault_env_set_wall_ms(fixture->faults, ary_wall_ms(ary_env_posix()) + 7200000);
@@ -163,6 +184,8 @@ TEST(a_lock_fences_itself)
 	take();
 	assert_int_equal(api_put(fixture, "/keys/s.lock?ID=second", SECOND), 409);
 	assert_int_equal(api_put(fixture, "/keys/s.lock?ID=first&fence", FIRST), 204);
+	assert_int_equal(api_send(fixture, "PATCH", "/keys/s.lock?ttl=1h&ID=second"), 409);
+	assert_int_equal(api_send(fixture, "PATCH", "/keys/s.lock?ttl=1h&ID=first&fence"), 204);
 }
 
 TEST(a_key_without_room_for_a_lock_has_none)
@@ -184,6 +207,8 @@ TEST(every_method_takes_fence)
 	assert_int_equal(api_send(fixture, "HEAD", "/keys/s?fence=1"), 200);
 	assert_int_equal(api_send(fixture, "OPTIONS", "/keys/s?fence"), 204);
 	assert_int_equal(api_send(fixture, "GET", "/keys/s?fence=maybe"), 400);
+	assert_int_equal(api_send(fixture, "POST", "/keys/n?incr&fence"), 200);
+	assert_int_equal(api_send(fixture, "PATCH", "/keys/n?ttl=1h&fence=maybe"), 400);
 	assert_int_equal(api_send(fixture, "DELETE", "/keys/s?fence&lock"), 200);
 	assert_int_equal(api_send(fixture, "DELETE", "/keys/s?fence"), 204);
 }
