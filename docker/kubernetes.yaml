@@ -114,9 +114,10 @@ spec:
               port: http
             periodSeconds: 10
             timeoutSeconds: 5
+          # With full disks the pods stay in the Service, so that clients can read and delete.
           readinessProbe:
             httpGet:
-              path: /readyz
+              path: /readyz?reads
               port: http
             periodSeconds: 5
             timeoutSeconds: 5

@@ -2743,6 +2743,7 @@ paths:
   /readyz:
     parameters:
       - $ref: '#/components/parameters/Verbose'
+      - $ref: '#/components/parameters/Reads'
     get:
       operationId: getReady
       tags: [probes]
@@ -2820,6 +2821,7 @@ paths:
   /healthz:
     parameters:
       - $ref: '#/components/parameters/Verbose'
+      - $ref: '#/components/parameters/Reads'
     get:
       operationId: getHealth
       tags: [probes]
@@ -4040,6 +4042,16 @@ components:
       required: false
       allowEmptyValue: true
       description: Also list the checks that passed.
+      schema:
+        type: boolean
+    Reads:
+      name: reads
+      in: query
+      required: false
+      allowEmptyValue: true
+      description: |
+        Ask only whether a linearizable read would succeed, as it does with a full disk. Omits the checks `log` and
+        `disk`. A cluster's node adds `read` (a quorum confirms that it has the latest writes), and fails while it joins.
       schema:
         type: boolean
     TokenIsRequired:

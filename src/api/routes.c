@@ -14,6 +14,7 @@
 #include "api/history/query.h"
 #include "api/history/undo.h"
 #include "api/history/versions.h"
+#include "api/keys/consistency.h"
 #include "api/keys/create.h"
 #include "api/keys/holder.h"
 #include "api/keys/kv.h"
@@ -322,6 +323,15 @@ static const struct ary_action remove_variants[] = {
 #define REPORT(needed, answer) \
 	[ARY_GET] = {.permission = (needed), .ignores_query = true, .begin = (answer)}
 
+#define READINESS \
+	[ARY_GET] = { \
+		.permission = ARY_PERMISSION_NONE, \
+		.ignores_query = true, \
+		.begin = ary_admin_readyz, \
+		.launch = ary_consistency_launch, \
+		.finish = ary_admin_readyz_finish, \
+	}
+
 static const struct ary_route routes[] = {
 	KEY(ARY_KEYS_PATH, false),
 	KEY(ARY_KEYS_BASE64_PATH, true),
@@ -421,12 +431,12 @@ static const struct ary_route routes[] = {
 	{
 		.path = "/readyz",
 		.is_probe = true,
-		.actions = {REPORT(ARY_PERMISSION_NONE, ary_admin_readyz)},
+		.actions = {READINESS},
 	},
 	{
 		.path = "/healthz",
 		.is_probe = true,
-		.actions = {REPORT(ARY_PERMISSION_NONE, ary_admin_readyz)},
+		.actions = {READINESS},
 	},
 	{
 		.path = "/",

@@ -136,6 +136,7 @@ enum ary_step ary_admin_stats(struct ary_api *api, struct ary_call *call)
 struct report {
 	struct ary_buf text;
 	bool verbose;
+	bool is_for_reads; /* `?reads`: omit the checks that only writes must pass */
 	bool failed;
 	bool incomplete; /* memory ran out */
 };
@@ -164,7 +165,8 @@ static void add_check(struct report *report, const char *name, const char *reaso
  * probe. */
 static struct report begin_report(const struct ary_call *call)
 {
-	return (struct report){.verbose = ary_query_is_set(call, "verbose")};
+	return (struct report){.verbose = ary_query_is_set(call, "verbose"),
+			       .is_for_reads = ary_query_is_set(call, "reads")};
 }
 
 static enum ary_step respond(struct ary_call *call, struct report *report)
@@ -208,14 +210,20 @@ static void check_replay(struct ary_api *api, struct report *report)
 	add_check(report, "replay", reason.text);
 }
 
-static void check_store(struct ary_api *api, struct report *report)
+static void check_writes(struct ary_api *api, struct report *report)
 {
 	struct ary_error err = {0};
 	enum ary_status status = ary_store_ready(ary_api_store(api), &err);
 
-	add_check(report, "replay", NULL);
 	add_check(report, "log", status == ARY_OK || status == ARY_NO_SPACE ? NULL : err.text);
 	add_check(report, "disk", status == ARY_NO_SPACE ? err.text : NULL);
+}
+
+static void check_store(struct ary_api *api, struct report *report)
+{
+	add_check(report, "replay", NULL);
+	if (!report->is_for_reads)
+		check_writes(api, report);
 	if (ary_placements_exist(ary_api_store(api)))
 		add_check(report, "places",
 			  ary_placements_are_known(ary_api_store(api)) ? NULL : ARY_PLACEMENT_HINT);
@@ -227,7 +235,7 @@ static void check_store(struct ary_api *api, struct report *report)
 static bool check_cluster(struct ary_api *api, struct report *report)
 {
 	struct ary_error err;
-	bool is_ready = ary_admin_cluster_ready(api, &err) == ARY_OK;
+	bool is_ready = ary_admin_cluster_ready(api, report->is_for_reads, &err) == ARY_OK;
 
 	if (api->cluster != NULL)
 		add_check(report, "cluster", is_ready ? NULL : err.text);
@@ -255,7 +263,8 @@ static void add_clock_skew(struct ary_api *api, struct report *report)
 	}
 }
 
-enum ary_step ary_admin_readyz(struct ary_api *api, struct ary_call *call)
+/* Returns the report of all readiness checks that need no wait. */
+static struct report check_readiness(struct ary_api *api, const struct ary_call *call)
 {
 	bool draining = ary_api_phase(api) == ARY_PHASE_DRAINING;
 	struct report report = begin_report(call);
@@ -266,5 +275,28 @@ enum ary_step ary_admin_readyz(struct ary_api *api, struct ary_call *call)
 		check_replay(api, &report);
 	add_clock_skew(api, &report);
 	add_check(&report, "drain", draining ? "the server is stopping" : NULL);
-	return respond(call, &report);
+	return report;
+}
+
+/* A node's state does not tell whether it can read: a follower with a full disk can, until it
+ * misses a write. So `?reads` waits for a ReadIndex, as a read does. */
+enum ary_step ary_admin_readyz(struct ary_api *api, struct ary_call *call)
+{
+	struct report report = check_readiness(api, call);
+
+	if (!report.is_for_reads || report.failed || api->cluster == NULL)
+		return respond(call, &report);
+	ary_buf_release(&report.text);
+	return ARY_STEP_PARK;
+}
+
+void ary_admin_readyz_finish(struct ary_api *api, struct ary_call *call)
+{
+	struct report report = check_readiness(api, call);
+
+	add_check(&report, "read",
+		  call->read.status == ARY_OK
+			  ? NULL
+			  : "this node cannot confirm that it has the latest writes");
+	(void)respond(call, &report);
 }

@@ -20,5 +20,6 @@ enum ary_step ary_admin_compact_progress(struct ary_api *api, struct ary_call *c
 enum ary_step ary_admin_stats(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_admin_livez(struct ary_api *api, struct ary_call *call);
 enum ary_step ary_admin_readyz(struct ary_api *api, struct ary_call *call);
+void ary_admin_readyz_finish(struct ary_api *api, struct ary_call *call);
 
 #endif

@@ -157,7 +157,19 @@ static enum ary_status check_can_serve(const struct ary_cluster_state *state, st
 		       : ARY_OK;
 }
 
-enum ary_status ary_admin_cluster_ready(struct ary_api *api, struct ary_error *err)
+/* BUSY if this node is no full member yet. A rolling update that went on would stop a voter that
+ * the quorum still needs. */
+static enum ary_status check_has_joined(const struct ary_cluster_state *state,
+					struct ary_error *err)
+{
+	if (state->self < state->count &&
+	    (state->members[state->self].is_voter || state->members[state->self].is_learner))
+		return ARY_OK;
+	return ary_fail(err, ARY_BUSY, "this node is still joining the cluster");
+}
+
+enum ary_status ary_admin_cluster_ready(struct ary_api *api, bool is_for_reads,
+					struct ary_error *err)
 {
 	struct ary_cluster_state state;
 
@@ -184,7 +196,7 @@ enum ary_status ary_admin_cluster_ready(struct ary_api *api, struct ary_error *e
 				? "no leader, and this node cannot vote, because its disk is full"
 				: "no leader",
 			false, err);
-	return check_can_serve(&state, err);
+	return is_for_reads ? check_has_joined(&state, err) : check_can_serve(&state, err);
 }
 
 /* ---- Parsing the JSON ---- */

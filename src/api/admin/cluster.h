@@ -11,7 +11,9 @@
 enum ary_step ary_admin_cluster(struct ary_api *api, struct ary_call *call);
 
 /* The cluster's part of the readiness check. Returns BUSY if this node cannot serve requests now,
- * with the reason in ERR. Always returns OK if the node is not in a cluster. */
-enum ary_status ary_admin_cluster_ready(struct ary_api *api, struct ary_error *err);
+ * with the reason in ERR. Always returns OK if the node is not in a cluster. With IS_FOR_READS,
+ * full disks and lag are no reason: the caller learns by a ReadIndex whether they stop reads. */
+enum ary_status ary_admin_cluster_ready(struct ary_api *api, bool is_for_reads,
+					struct ary_error *err);
 
 #endif

@@ -294,7 +294,7 @@ static bool is_ready(struct ary_api *api)
 	return ary_api_phase(api) == ARY_PHASE_SERVING &&
 	       ary_store_ready(ary_api_store(api), NULL) == ARY_OK &&
 	       ary_placements_are_known(ary_api_store(api)) &&
-	       ary_admin_cluster_ready(api, NULL) == ARY_OK;
+	       ary_admin_cluster_ready(api, false, NULL) == ARY_OK;
 }
 
 enum ary_step ary_metrics_get(struct ary_api *api, struct ary_call *call)

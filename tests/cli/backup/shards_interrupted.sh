@@ -27,6 +27,7 @@ grep aryavarth:places out >>b.export
 # own. The command with these arguments gives it the rest.
 finishes() {
 	ask 503 "$url_b/readyz"
+	ask 503 "$url_b/readyz?reads"
 	ask 503 "$url_b/keys/own"
 	ask 503 -X PUT -d 2 "$url_b/keys/own"
 	is_problem place-unknown

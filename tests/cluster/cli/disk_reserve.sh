@@ -35,6 +35,7 @@ done
 wait_for find_leader || { fail "a node leads" && finish; }
 for url in "$url1" "$url2" "$url3"; do
 	check "$url reads" ask 200 "$url/keys/small"
+	check "and passes the probe for reads" ask 200 "$url/readyz?reads"
 done
 check "a write is refused" ask 507 -X PUT -d 2 "$url1/keys/small"
 check "a backup works" wait_for "$aryavarth" backup --server "$url2" "$work/backup"

@@ -37,9 +37,12 @@ begin() {
 
 cat /dev/zero >"$work/store$follower/filler" 2>/dev/null
 check "the follower finds its disk full" wait_for is_full
+check "it is ready for reads while it lacks nothing" ask 200 "$follow_url/readyz?reads"
 check "the others go on" ask 201 -X PUT -d 1 "$lead_url/keys/missed"
 
 count=$(forwarded)
+curl -s -m 60 "$follow_url/readyz?reads" >"$work/probe" &
+prober=$!
 begin GET missed
 reader=$!
 begin DELETE absent
@@ -53,9 +56,10 @@ is_answered() {
 	[ -s "$work/absent" ]
 }
 check "the delete is answered" wait_for is_answered
-wait "$reader" "$deleter"
+wait "$reader" "$deleter" "$prober"
 check "its answer names the cause" has absent '"status":503' 'disk is full.*nothing was stored'
 check "so does that of a read" has missed '"status":503' 'disk is full'
+check "it is no longer ready for reads" has probe 'read failed' '^not ready'
 check "the later value stays" ask 200 "$lead_url/keys/absent"
 
 count=$(forwarded)

@@ -22,7 +22,7 @@ as_pod() {
 		-e "s| /data| $work/data-aryavarth-$1|; s|=/secret|=$work/secret|g"
 }
 
-# Writes the files `replicas`, and `template` with the command line of a pod.
+# Writes the files `replicas`, `probe`, and `template` with the command line of a pod.
 read_stateful_set() {
 	/usr/bin/python3 - "$1" <<'END'
 import sys, yaml
@@ -30,6 +30,7 @@ spec, = [d["spec"] for d in yaml.safe_load_all(open(sys.argv[1])) if d["kind"] =
 container, = spec["template"]["spec"]["containers"]
 env = [v["name"] + "=" + v["value"] for v in container["env"] if "value" in v]
 print(spec["replicas"], file=open("replicas", "w"))
+print(container["readinessProbe"]["httpGet"]["path"], file=open("probe", "w"))
 print(*env, "aryavarth", *container["args"], file=open("template", "w"))
 END
 }
@@ -51,7 +52,7 @@ start_pod() {
 }
 
 is_ready() {
-	curl -fs "http://$host:808$1/readyz" >/dev/null
+	curl -fs "http://$host:808$1$(cat probe)" >/dev/null
 }
 
 # As a RollingUpdate: from the last pod to the first, each when the one before is ready.

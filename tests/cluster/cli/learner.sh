@@ -31,6 +31,7 @@ check "the copy comes" wait_for change_members add "$host:7072" --copy --server 
 check "with all that was there" wait_for has_all "$url2"
 check "it says what it is" wait_for role_is 2 copy "$url1"
 check "itself, too" wait_for role_is 2 copy "$url2"
+check "it is ready for reads" ask 200 "$url2/readyz?reads"
 check "it takes writes" ask 204 -X PUT -d 2 "$url2/keys/a"
 check "which the other has" [ "$(curl -s "$url1/keys/a")" = 2 ]
 check "with the same tag" [ "$(tag_of "$url1/keys/a")" = "$(tag_of "$url2/keys/a")" ]
@@ -41,6 +42,7 @@ complained 'is a read replica, which cannot be the leader'
 check "a value with a TTL" ask 201 -X PUT -d 1 "$url2/keys/session?ttl=2"
 check "the replica catches up" ask 200 "$url2/keys/a"
 stop KILL 1
+check "it is at once not ready for reads" ask 503 "$url2/readyz?reads"
 check "a stale read" ask 200 "$url2/keys/a?consistency=stale"
 check "has the value" has body '^2$'
 is_cut_off() {

@@ -70,6 +70,7 @@ TEST(failed_sync_is_an_unknown_outcome_and_ends_writing)
 	assert_int_equal(api_send(fixture, "GET", "/livez"), 200);
 	expect_body_has(fixture, "/readyz", 503, "[-]log failed: ");
 	expect_body_has(fixture, "/readyz?verbose", 503, "[+]disk ok\n");
+	assert_int_equal(api_send(fixture, "GET", "/readyz?reads"), 200);
 	expect_body_has(fixture, "/stats", 200, "\"read_only\":true");
 	expect_body_has(fixture, "/stats", 200, "\"fault\":\"");
 }
@@ -97,6 +98,8 @@ TEST_WITH(full_disk_shows_in_readiness_and_stats, NULL, NULL)
 	assert_int_equal(api_send(&fixture, "GET", "/keys/new"), 404);
 	expect_body_has(&fixture, "/readyz", 503, "[-]disk failed: ");
 	expect_body_has(&fixture, "/readyz?verbose", 503, "[+]log ok\n");
+	assert_int_equal(api_send(&fixture, "GET", "/readyz?reads"), 200);
+	assert_int_equal(api_send(&fixture, "GET", "/readyz?reads=false"), 503);
 	expect_body_has(&fixture, "/stats", 200, "\"disk_full\":true");
 	expect_body_has(&fixture, "/stats", 200, "\"disk_free_bytes\":0");
 	api_fixture_destroy(&fixture);

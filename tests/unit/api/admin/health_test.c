@@ -68,6 +68,21 @@ TEST(ready_lists_its_checks_when_asked)
 	api_fixture_destroy(&fixture);
 }
 
+TEST(ready_for_reads_only_while_the_store_is_served)
+{
+	struct api_fixture fixture;
+
+	api_fixture_create(&fixture, NULL);
+	expect(&fixture, "/readyz?reads", 503,
+	       "[-]replay failed: 0.0 % of 0 bytes are read\nnot ready\n");
+	api_fixture_serve(&fixture);
+	expect(&fixture, "/healthz?reads&verbose", 200, "[+]replay ok\n[+]drain ok\nok\n");
+	ary_api_set_draining(fixture.api);
+	expect(&fixture, "/readyz?reads", 503,
+	       "[-]drain failed: the server is stopping\nnot ready\n");
+	api_fixture_destroy(&fixture);
+}
+
 TEST(ready_fails_while_stopping)
 {
 	struct api_fixture fixture;
