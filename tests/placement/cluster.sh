@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Promise: a cluster gives a prefix away through any of its machines, and each of them passes
 # requests on. It takes its first place only if all machines know places. A cluster takes a
-# prefix from a single node or another cluster, and gives its keys higher revisions.
+# prefix from a single node or another cluster, and gives its keys higher revisions. No node
+# archives the values that have moved.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -78,6 +79,14 @@ gets 201 -X PUT -d three "$single/keys/other"
 gets 200 "$other_url/keys/other"
 gets 200 -d '[{"cmd":"Set","key":"p/2","value":"x"}]' "$other_url/changes"
 gets 204 -X DELETE "$single/keys/p/2"
+for url in "$url1" "$url2" "$url3"; do
+	gets 404 "$url/keys/absent"
+done
+for number in 1 2 3; do
+	expect 0 compact --server "$(url_of "$number")"
+	check "node $number has the deletes" grep -q -r '"key":"p/1"' "$work/store$number"
+	grep -r '"value":"one"' "$work/store$number" && fail "node $number keeps a moved value"
+done
 
 # moves_up FROM TO: moves p/. Afterwards no node accepts the ETag that p/1 had.
 moves_up() {

@@ -5,7 +5,8 @@
  *
  * Invariants:
  * - The archive and the segments together have every change after the seq `since`, the history
- *   horizon. So they have the state at that seq and at each later one.
+ *   horizon. So they have the state at that seq and at each later one. The exception is the values
+ *   of keys that have migrated to another shard (store/compaction/migrated.h).
  * - Lines move only from the segments to the archive. After a crash some lines are in both. See
  *   store/archive/table.h.
  *
@@ -19,6 +20,7 @@
 #include "base/status.h"
 #include "env/env.h"
 #include "log/filename.h"
+#include "log/record.h"
 #include "store/archive/early_drop.h"
 #include "store/store.h"
 
@@ -36,6 +38,26 @@ struct ary_archive_file {
 	uint32_t id;
 	bool has_all_lines; /* verified: no line is missing; see check.h */
 };
+
+/* Returns the *placeholder* that the archive has instead of SET if it leaves the value out: an Rm
+ * whose `prev` is its own seq. It keeps the seq, time and batch, by which a query for any key finds
+ * its point in time. Borrows from SET. */
+static inline struct ary_record ary_archive_placeholder(const struct ary_record *set)
+{
+	return (struct ary_record){
+		.seq = set->seq,
+		.time_ms = set->time_ms,
+		.op = ARY_OP_RM,
+		.key = set->key,
+		.prev = set->seq,
+		.batch = set->batch,
+	};
+}
+
+static inline bool ary_archive_is_placeholder(const struct ary_record *record)
+{
+	return record->op == ARY_OP_RM && record->prev == record->seq;
+}
 
 /* A listing of the archive files. `since` is the history horizon. */
 struct ary_archive {

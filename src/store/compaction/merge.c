@@ -14,6 +14,7 @@
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
 #include "store/compaction/compactor_private.h"
+#include "store/compaction/migrated.h"
 #include "store/core/rate_limit.h"
 #include "store/core/visibility.h"
 #include "store/datadir/log_reader.h"
@@ -43,6 +44,7 @@ struct work {
 	uint64_t needed_seq;
 	uint64_t needed_ms;		   /* time of the record with `needed_seq` */
 	struct ary_archive_writer archive; /* archives the dropped lines */
+	struct ary_migrated migrated;	   /* the dropped values that are not archived */
 	uint64_t digits;		   /* the checksum of the output's first line */
 	bool write_failed;		   /* the last write to the output failed */
 	/* the input segment that could not be read, or NULL */
@@ -220,7 +222,7 @@ static enum ary_status copy_line(void *context, const struct ary_scan_line *line
 	work->seal_seq = line->record->seq;
 	if (!is_needed(work, line->record)) {
 		atomic_fetch_add_explicit(&compactor->records_dropped, 1, memory_order_relaxed);
-		return ary_archive_writer_add(&work->archive, line, err);
+		return ary_migrated_archive(&work->migrated, &work->archive, line, err);
 	}
 	atomic_fetch_add_explicit(&compactor->records_kept, 1, memory_order_relaxed);
 	work->lines++;
@@ -565,13 +567,13 @@ static enum ary_status merge_segments(struct work *work, struct ary_error *err)
 	return install_output(work, err);
 }
 
-static struct ary_archive_estimate estimate(const struct ary_merge *merge)
+static struct ary_archive_estimate estimate(const struct ary_merge *merge, uint64_t migrated_bytes)
 {
 	uint64_t bytes = 0;
 	for (size_t i = 0; i < merge->count; i++)
 		bytes += atomic_load(&merge->inputs[i]->bytes);
 	return (struct ary_archive_estimate){
-		.dropped_bytes = bytes - ary_min_u64(bytes, merge->kept_bytes),
+		.dropped_bytes = bytes - ary_min_u64(bytes, merge->kept_bytes + migrated_bytes),
 		.kept_bytes = merge->kept_bytes,
 	};
 }
@@ -580,12 +582,17 @@ enum ary_status ary_merge_run(struct ary_store *store, const struct ary_merge *m
 			      struct ary_segment_entry **unreadable_out, struct ary_error *err)
 {
 	struct work work = {.store = store, .merge = merge, .err = err};
-	ary_archive_writer_begin(&work.archive, store, &store->compactor->pacer,
-				 merge->wants_archive, estimate(merge));
-	enum ary_status status = merge_segments(&work, err);
+	enum ary_status status = ary_migrated_find(&work.migrated, store, merge, err);
+	if (status == ARY_OK) {
+		ary_archive_writer_begin(&work.archive, store, &store->compactor->pacer,
+					 merge->wants_archive,
+					 estimate(merge, work.migrated.bytes));
+		status = merge_segments(&work, err);
+	}
 	if (work.unreadable != NULL)
 		*unreadable_out = work.unreadable;
 	ary_archive_writer_release(&work.archive);
+	ary_migrated_release(&work.migrated);
 	ary_segment_unref(work.output);
 	ary_buf_release(&work.buffer);
 	return status;

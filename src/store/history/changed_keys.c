@@ -101,10 +101,10 @@ static enum ary_status put(struct ary_index *index, const struct ary_history_lin
 			   struct ary_error *err)
 {
 	const struct ary_record *record = line->record;
+	bool is_set = record->op == ARY_OP_SET || ary_archive_is_placeholder(record);
 	const struct ary_entry entry = {
 		.seq = record->seq,
-		.location = record->op == ARY_OP_SET ? line->location
-						     : (struct ary_location){.size = 0},
+		.location = is_set ? line->location : (struct ary_location){.size = 0},
 	};
 	struct ary_entry old;
 	bool had;

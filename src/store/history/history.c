@@ -295,7 +295,10 @@ enum ary_status ary_history_versions(struct ary_history *history, struct ary_byt
 		struct ary_record record;
 		status = ary_history_files_read(history->files, &versions.items[i].location, &line,
 						&scratch, &record, err);
-		if (status == ARY_OK && !visit(context, &record))
+		/* The key has been at another shard since, so its history begins later. */
+		if (status == ARY_OK && ary_archive_is_placeholder(&record))
+			versions.count = i;
+		else if (status == ARY_OK && !visit(context, &record))
 			status = ary_fail(err, ARY_NO_MEMORY, "no memory for a version");
 		/* Skip a version whose archive file is gone. The caller can tell that from the
 		 * history horizon, which has risen. */

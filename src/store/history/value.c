@@ -88,6 +88,8 @@ enum ary_status ary_history_value_read(struct ary_history_files *files,
 	ary_block_clear(&value, sizeof(value));
 	enum ary_status status =
 		ary_history_files_read(files, location, &value.line, &value.scratch, &record, err);
+	if (status == ARY_OK && ary_archive_is_placeholder(&record))
+		status = ary_fail(err, ARY_FORGOTTEN, "the value has moved to another shard");
 	if (status == ARY_OK && record.op != ARY_OP_SET)
 		status = ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	if (status == ARY_OK)

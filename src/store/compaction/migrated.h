@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: MIT */
+/* Keeps migrated values out of the archive, so that a migration frees disk space. A value is
+ * *migrated* if it is stale, and its key is hidden (ary_placements_is_hidden). No history query can
+ * need it: only a later migration brings the key back, and the key's history then begins anew.
+ *
+ * The archive gets a placeholder for the Set (store/archive/archive.h), and none of its Parts. A
+ * Part has no key, and precedes its Set. So the inputs of a merge are read once before it, and the
+ * later segments as far as their uploads reach. That also tells how much room the archive needs.
+ *
+ * Threads: the compaction thread's. Memory: 16 bytes for each stale Part of the inputs. */
+#ifndef ARY_STORE_COMPACTION_MIGRATED_H
+#define ARY_STORE_COMPACTION_MIGRATED_H
+
+#include "store/archive/writer.h"
+#include "store/compaction/merge.h"
+
+/* The migrated values in the inputs of one merge. All zero: none were found. */
+struct ary_migrated {
+	uint64_t bytes;		/* how much smaller the archive file is without them */
+	struct ary_buf uploads; /* private: the sorted uint64_t IDs of the large ones */
+	struct ary_buf line;	/* private: the last placeholder */
+};
+
+/* Fills MIGRATED, which must be all zero, for MERGE. Release it in any case. NO_MEMORY, BUSY,
+ * CANCELLED. An unreadable segment only ends the search, because the merge reports its inputs. */
+ARY_MUST_CHECK enum ary_status ary_migrated_find(struct ary_migrated *migrated,
+						 struct ary_store *store,
+						 const struct ary_merge *merge,
+						 struct ary_error *err);
+
+/* As ary_archive_writer_add, but leaves out the value of LINE if it is migrated. */
+ARY_MUST_CHECK enum ary_status ary_migrated_archive(struct ary_migrated *migrated,
+						    struct ary_archive_writer *writer,
+						    const struct ary_scan_line *line,
+						    struct ary_error *err);
+
+void ary_migrated_release(struct ary_migrated *migrated);
+
+#endif
