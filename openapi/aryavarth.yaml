@@ -3756,9 +3756,10 @@ components:
       required: false
       description: |
         More about each key: `meta` adds content type, time and other metadata, `value` the value, `meta,value` both.
+        `bytes` needs `count`, and adds the size of the counted keys. A shard whose version lacks it answers 400.
       schema:
         type: string
-        pattern: '^(meta|value)(,(meta|value))*$'
+        pattern: '^((meta|value)(,(meta|value))*|bytes(,bytes)*)$'
       examples:
         both:
           value: meta,value
@@ -3770,8 +3771,8 @@ components:
       required: false
       allowEmptyValue: true
       description: |
-        Return the number of keys instead of a page. Works with `prefix`, `start`, `after` and `end` only. Writes
-        continue while the server counts.
+        Return the number of keys instead of a page. Works with `prefix`, `start`, `after`, `end` and `include=bytes`
+        only. Writes continue while the server counts. As text, the response is the number, and the bytes after a space.
       schema:
         type: boolean
     Shards:
@@ -8165,6 +8166,11 @@ components:
         count:
           type: integer
           minimum: 0
+        bytes:
+          type: integer
+          minimum: 0
+          description: |
+            With `include=bytes`: the size of the records with the keys' current values, as in `live_bytes` of `/stats`.
     Whoami:
       type: object
       required: [name, stats, get, read, write, admin]

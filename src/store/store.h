@@ -254,18 +254,20 @@ ARY_MUST_CHECK enum ary_status ary_store_scan(struct ary_store *store,
 					      ary_store_visit visit, void *context,
 					      struct ary_scanned *scanned);
 
-/* The progress of counting keys, which may take several calls. All zero before the first call; the
- * caller releases `from`. */
+/* The progress of counting keys, which may take several calls. All zero before the first call,
+ * except for `with_bytes`; the caller releases `from`. */
 struct ary_counted {
+	bool with_bytes; /* also add up `bytes` */
 	uint64_t keys;
+	uint64_t bytes; /* of the keys' records in the log, with the parts of large values */
 	bool is_done;
 	struct ary_buf from; /* private: where the next call continues */
 };
 
 /* Continues to count the keys of RANGE, which must be the same in each call. One call takes about a
  * millisecond and counts tens of thousands of keys or more. Keys may be added and removed during a
- * count. Expired keys do not count. While some of them have no Expire record yet, one call counts
- * only a few thousand keys.
+ * count. Expired keys do not count. While some of them have no Expire record yet, or `with_bytes`,
+ * one call counts only a few thousand keys.
  * NO_MEMORY: the call can be repeated. */
 ARY_MUST_CHECK enum ary_status ary_store_count(struct ary_store *store,
 					       const struct ary_key_range *range,

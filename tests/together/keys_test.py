@@ -128,6 +128,13 @@ class Keys(Case):
         self.assertEqual(len(page["keys"]), 3)
         self.assertEqual(self.names("limit=3&next=" + page["next"]), ["c", "d"])
 
+    def test_a_count_has_the_bytes_of_its_keys(self):
+        self.assertEqual(self.list("count&include=bytes").json(), {"count": 0, "bytes": 0})
+        for size in 5000, 1000:
+            self.put("a", b"v" * size)
+        for query in "count&include=bytes", "count&include=bytes&shards=all":
+            self.assertIn(self.list(query).json()["bytes"], range(1001, 1500))
+
     def test_the_server_chooses_rising_keys(self):
         target = f"/keys?prefix={self.prefix}&ttl=1h&durability=always"
         paths = [self.ask("POST", target, b"%d" % i).expect(201).field("Location") for i in (0, 1)]

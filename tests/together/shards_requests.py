@@ -107,6 +107,25 @@ class AllShards(Sharded):
         self.assertEqual(self.a.ask("GET", COUNT + "&prefix=m", None, {
             "Accept": "text/plain", "Accept-Encoding": "gzip"}).body, b"6\n")
 
+    def test_the_bytes_are_those_of_the_counted_keys(self):
+        def size(query, node=self.a, **options):
+            reply = node.ask("GET", f"{COUNT}&include=bytes&{query}", **options)
+            return reply.expect(200).json()["bytes"]
+
+        sizes = {key: size(f"start={key}&end={key}%00") for key in KEYS}
+        self.assertNotIn(0, sizes.values())
+        for node in self.shards:
+            self.assertEqual(size("start=b", node), sum(sizes[key] for key in KEYS if key >= "b"))
+        # Without the placement map, whose key also begins with the token's prefix.
+        self.assertEqual(size("", token=LIMITED), sum(sizes[key] for key in KEYS if key < "b"))
+
+    def test_an_owner_without_bytes_fails_the_count(self):
+        owner = self.stand_in("t/")
+        owner.reply(400, type="/problems/invalid-parameter")
+        self.a.ask("GET", COUNT + "&include=bytes").expect("400 invalid-parameter")
+        owner.reply(200, count=3)
+        self.a.ask("GET", COUNT + "&include=bytes").expect("503 place-unreachable")
+
     def test_a_delete_spares_other_keys_and_can_be_repeated(self):
         many = json_lines(set_line(f"n/{i}") for i in range(5000))
         self.a.ask("POST", "/changes", many).expect(200)

@@ -150,7 +150,7 @@ static void await(struct ary_walk *walk)
 		ary_call_wake(walk->call);
 }
 
-static uint64_t end(struct ary_walk *walk)
+static struct ary_walk_sum end(struct ary_walk *walk)
 {
 	struct removal *removal = walk->local;
 	struct ary_importer_report report;
@@ -164,7 +164,7 @@ static uint64_t end(struct ary_walk *walk)
 	ary_buf_release(&removal->scanned.last);
 	ary_buf_release(&removal->found);
 	free(removal);
-	return report.applied;
+	return (struct ary_walk_sum){.keys = report.applied};
 }
 
 static void respond(struct ary_walk *walk)

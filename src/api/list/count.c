@@ -28,11 +28,12 @@ static void free_counting(void *work)
 	free(counting);
 }
 
-static void respond_counted(struct ary_call *call, uint64_t keys)
+static void respond_counted(struct ary_call *call, const struct ary_list_query *query,
+			    uint64_t keys, uint64_t bytes)
 {
 	struct ary_list_writer writer = {.format = ary_list_format_of(call)};
 
-	ary_list_writer_count(&writer, keys);
+	ary_list_writer_count(&writer, keys, query->with_bytes ? &bytes : NULL);
 	ary_list_writer_respond(call, &writer);
 	ary_list_writer_release(&writer);
 }
@@ -55,7 +56,8 @@ void ary_list_finish_count(struct ary_api *api, struct ary_call *call)
 	if (status != ARY_OK)
 		(void)ary_problem_respond_status(call, status, NULL);
 	else
-		respond_counted(call, counting->counted.keys);
+		respond_counted(call, &counting->query, counting->counted.keys,
+				counting->counted.bytes);
 }
 
 void ary_list_launch_count(struct ary_api *api, struct ary_call *call)
@@ -73,7 +75,7 @@ enum ary_step ary_list_count(struct ary_api *api, struct ary_call *call,
 		ary_list_query_release(query);
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	}
-	*counting = (struct counting){.query = *query};
+	*counting = (struct counting){.query = *query, .counted.with_bytes = query->with_bytes};
 	call->work = counting;
 	call->free_work = free_counting;
 	ary_list_finish_count(api, call);
@@ -89,10 +91,12 @@ static enum ary_status count_range(struct ary_walk *walk, struct ary_error *err)
 
 	if (counted == NULL)
 		counted = walk->local = ary_try_alloc_zeroed(sizeof(*counted));
-	if (counted != NULL)
+	if (counted != NULL) {
+		counted->with_bytes = walk->query.with_bytes;
 		status = ary_store_count_prefixes(ary_api_store(walk->api),
 						  ary_access_keys(walk->call, ARY_PERMISSION_READ),
 						  &walk->query.range, counted);
+	}
 	if (status != ARY_OK)
 		return ary_fail(err, status, "%s", ary_status_text(status));
 	return counted->is_done ? ARY_OK : ARY_WOULD_BLOCK;
@@ -103,19 +107,19 @@ static void yield(struct ary_walk *walk)
 	ary_call_wake(walk->call);
 }
 
-static uint64_t end_range(struct ary_walk *walk)
+static struct ary_walk_sum end_range(struct ary_walk *walk)
 {
 	struct ary_counted_prefixes *counted = walk->local;
-	uint64_t keys = counted->keys;
+	const struct ary_walk_sum sum = {.keys = counted->keys, .bytes = counted->bytes};
 
 	ary_buf_release(&counted->part.from);
 	free(counted);
-	return keys;
+	return sum;
 }
 
 static void respond_sum(struct ary_walk *walk)
 {
-	respond_counted(walk->call, walk->keys);
+	respond_counted(walk->call, &walk->query, walk->keys, walk->bytes);
 }
 
 enum ary_step ary_list_check_count_shards(struct ary_api *api, struct ary_call *call)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* GET /keys with `count`: the number of keys.
+/* GET /keys with `count`: the number of keys, and with `include=bytes` their size in the log.
  *
  * Counting is done in steps, because counting ten million keys at once would block the event loop.
  * After each step the call yields: it is parked and woken at once, so that the loop can serve other

@@ -69,8 +69,12 @@ static enum ary_step read_include(struct ary_call *call, struct ary_list_query *
 			query->with_meta = true;
 		else if (ary_bytes_equal(word, ary_bytes_of("value")))
 			query->with_value = true;
+		else if (query->count && ary_bytes_equal(word, ary_bytes_of("bytes")))
+			query->with_bytes = true;
 		else
-			return refuse(call, "include must be meta, value or meta,value");
+			return refuse(
+				call,
+				"include must be meta, value or meta,value; with count, bytes");
 	}
 	return ARY_STEP_GO_ON;
 }
@@ -92,7 +96,7 @@ static bool is_page_only(const struct ary_call *call, const struct ary_list_quer
 {
 	return ary_query_has(call, "limit") || query->reverse ||
 	       query->texts[ARY_LIST_DELIMITER].size > 0 || query->texts[ARY_LIST_NEXT].size > 0 ||
-	       query->texts[ARY_LIST_INCLUDE].size > 0;
+	       query->with_meta || query->with_value;
 }
 
 static enum ary_step check_combination(struct ary_call *call, const struct ary_list_query *query)
@@ -110,7 +114,8 @@ static enum ary_step check_combination(struct ary_call *call, const struct ary_l
 	if (end.size > 0 && ary_bytes_compare(after, end) > 0)
 		return refuse(call, "end comes before after");
 	if (query->count && is_page_only(call, query))
-		return refuse(call, "count can be combined only with prefix, start, after and end");
+		return refuse(call, "count can be combined only with prefix, start, after, end and "
+				    "include=bytes");
 	return ARY_STEP_GO_ON;
 }
 

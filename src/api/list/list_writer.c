@@ -165,13 +165,16 @@ void ary_list_writer_end(struct ary_list_writer *writer, struct ary_bytes next)
 	}
 }
 
-void ary_list_writer_count(struct ary_list_writer *writer, uint64_t count)
+void ary_list_writer_count(struct ary_list_writer *writer, uint64_t count, const uint64_t *bytes)
 {
 	bool is_json = writer->format != ARY_LIST_PLAIN;
 
 	note(writer,
-	     ary_buf_printf(&writer->text, is_json ? "{\"count\":%" PRIu64 "}\n" : "%" PRIu64 "\n",
-			    count));
+	     ary_buf_printf(&writer->text, "%s%" PRIu64, is_json ? "{\"count\":" : "", count));
+	if (bytes != NULL)
+		note(writer, ary_buf_printf(&writer->text, "%s%" PRIu64,
+					    is_json ? ",\"bytes\":" : " ", *bytes));
+	append(writer, is_json ? "}\n" : "\n");
 }
 
 void ary_list_writer_respond(struct ary_call *call, struct ary_list_writer *writer)

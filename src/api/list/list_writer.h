@@ -47,8 +47,9 @@ bool ary_list_writer_is_full(const struct ary_list_writer *writer);
 /* Ends a page. NEXT is the token of the next page, or empty. */
 void ary_list_writer_end(struct ary_list_writer *writer, struct ary_bytes next);
 
-/* Writes COUNT, the number of matching keys, as the reply in place of a page of keys. */
-void ary_list_writer_count(struct ary_list_writer *writer, uint64_t count);
+/* Writes COUNT, the number of matching keys, as the reply in place of a page of keys. Adds *BYTES,
+ * unless BYTES is NULL. */
+void ary_list_writer_count(struct ary_list_writer *writer, uint64_t count, const uint64_t *bytes);
 
 /* Makes the text of WRITER the response to CALL. */
 void ary_list_writer_respond(struct ary_call *call, struct ary_list_writer *writer);

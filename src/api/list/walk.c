@@ -37,20 +37,23 @@ static void end_request(struct ary_walk *walk)
 	walk->outgoing = NULL;
 }
 
-/* Frees the task's state, and returns how many keys it has handled. */
-static uint64_t end_local(struct ary_walk *walk)
+/* Frees the task's state. If IS_VALID, adds what the task has handled to the result. */
+static void end_local(struct ary_walk *walk, bool is_valid)
 {
-	uint64_t keys = walk->local != NULL ? walk->task->end(walk) : 0;
+	if (walk->local == NULL)
+		return;
+	const struct ary_walk_sum sum = walk->task->end(walk);
 
 	walk->local = NULL;
-	return keys;
+	walk->keys += is_valid ? sum.keys : 0;
+	walk->bytes += is_valid ? sum.bytes : 0;
 }
 
 static void free_walk(void *work)
 {
 	struct ary_walk *walk = work;
 
-	(void)end_local(walk);
+	end_local(walk, false);
 	end_request(walk);
 	ary_list_query_release(&walk->query);
 	ary_buf_release(&walk->from);
@@ -94,7 +97,7 @@ static enum ary_step fail(struct ary_walk *walk, enum ary_problem_kind kind, con
 		    append_range(&range, &text) &&
 		    ary_buf_printf(&text, "%s%s%c", *reason != '\0' ? ": " : "", reason, '\0');
 
-	walk->keys += end_local(walk);
+	end_local(walk, true);
 	(void)ary_problem_respond_text(walk->call, kind, fits ? (const char *)text.data : reason);
 	ary_buf_release(&text);
 	if (!is_delete(walk) || response->incomplete)
@@ -140,21 +143,19 @@ static enum ary_step step_local(struct ary_walk *walk)
 {
 	struct ary_error err = {.status = ARY_OK};
 	enum ary_status status = walk->task->step(walk, &err);
-	uint64_t keys;
 
 	if (status == ARY_WOULD_BLOCK)
 		return ARY_STEP_PARK;
 	/* Keys may have moved meanwhile. What is deleted stays deleted, but a count is void. */
 	if ((status == ARY_OK || status == ARY_MOVING) &&
 	    !ary_list_query_is_current(&walk->query, ary_api_store(walk->api))) {
-		keys = end_local(walk);
-		walk->keys += is_delete(walk) ? keys : 0;
+		end_local(walk, is_delete(walk));
 		walk->placement = NULL;
 		return ARY_STEP_GO_ON;
 	}
 	if (status != ARY_OK)
 		return fail(walk, ary_problem_of(status), err.text);
-	walk->keys += end_local(walk);
+	end_local(walk, true);
 	return leave_range(walk);
 }
 
@@ -189,7 +190,8 @@ static bool append_target(const struct ary_walk *walk, struct ary_buf *out)
 				  out) &&
 	       (is_prefix ||
 		(ary_buf_append(out, ary_bytes_of("&")) && append_range(range, out))) &&
-	       append_given(call, "consistency", out) && append_given(call, "durability", out);
+	       append_given(call, "include", out) && append_given(call, "consistency", out) &&
+	       append_given(call, "durability", out);
 }
 
 /* Prepares the request to the owner of the current range. Returns PARK or RESPOND. */
@@ -273,7 +275,7 @@ static enum ary_step take_reply(struct ary_walk *walk)
 {
 	const struct ary_upstream_request *outgoing = walk->outgoing;
 	const struct ary_error *err = &outgoing->error;
-	uint64_t keys = 0;
+	uint64_t keys = 0, bytes = 0;
 	enum ary_step step;
 
 	if (err->status != ARY_OK) {
@@ -286,9 +288,11 @@ static enum ary_step take_reply(struct ary_walk *walk)
 	}
 	struct ary_reply reply = ary_reply_parse(ary_buf_view(&outgoing->body));
 	bool has_keys = ary_reply_number(&reply, is_delete(walk) ? "deleted" : "count", &keys);
+	bool has_bytes = ary_reply_number(&reply, "bytes", &bytes);
 
 	walk->keys += keys;
-	if (outgoing->status == 200 && has_keys) {
+	walk->bytes += bytes;
+	if (outgoing->status == 200 && has_keys && (has_bytes || !walk->query.with_bytes)) {
 		walk->is_partial = walk->is_partial || ary_reply_has(&reply, "partial");
 		take_durability(walk);
 		end_request(walk);

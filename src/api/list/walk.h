@@ -17,14 +17,20 @@
 
 struct ary_walk;
 
+/* The result of one range. */
+struct ary_walk_sum {
+	uint64_t keys;
+	uint64_t bytes; /* only of a count with `include=bytes` */
+};
+
 /* What a walk does. */
 struct ary_walk_task {
 	/* Works on `query.range`, which this shard owns. Returns OK if the range is done,
 	 * WOULD_BLOCK to be called again after `await`, or an error. Keeps its state in `local`. */
 	enum ary_status (*step)(struct ary_walk *walk, struct ary_error *err);
 	void (*await)(struct ary_walk *walk); /* wakes the call when `step` can go on */
-	/* Frees `local`, which is not NULL. Returns how many keys the steps have handled. */
-	uint64_t (*end)(struct ary_walk *walk);
+	/* Frees `local`, which is not NULL. Returns what the steps have handled. */
+	struct ary_walk_sum (*end)(struct ary_walk *walk);
 	void (*respond)(struct ary_walk *walk); /* composes the response of a complete walk */
 };
 
@@ -35,6 +41,7 @@ struct ary_walk {
 	struct ary_list_query query; /* its `range` is the current range */
 	void *local;		     /* the task's state for the current range; NULL at its start */
 	uint64_t keys;		     /* counted or deleted in the ranges that have ended */
+	uint64_t bytes;		     /* of the counted `keys`, if the query is `with_bytes` */
 	bool is_partial;	     /* an owner has left keys, for lack of permission */
 	/* The weakest durability that the deletes have got; valid only if `has_durability`. */
 	enum ary_durability durability;

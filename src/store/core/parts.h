@@ -9,8 +9,8 @@
  *
  * Threads: only the commit thread adds, moves and drops parts. Before that thread starts, recovery
  * does, and recovery's loader calls only ary_parts_retire. Any thread may look up uploads, and take
- * and release references. The lock is held briefly, never together with another lock, and never
- * during I/O.
+ * and release references. The lock is held briefly, and never during I/O. Its holder takes no
+ * other lock.
  * Memory: 16 bytes for each part, and about 220 for each upload. */
 #ifndef ARY_STORE_CORE_PARTS_H
 #define ARY_STORE_CORE_PARTS_H

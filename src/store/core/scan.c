@@ -98,31 +98,45 @@ enum ary_status ary_store_scan(struct ary_store *store, const struct ary_key_ran
 	return bounded.failed ? ARY_NO_MEMORY : ARY_OK;
 }
 
+struct tally {
+	struct ary_scanned scanned;
+	struct ary_parts *parts; /* NULL: no Part records are to be added */
+	uint64_t keys;
+	uint64_t bytes;
+};
+
 static bool count_key(void *context, struct ary_bytes key, uint64_t seq)
 {
+	struct tally *tally = context;
+	uint64_t part_bytes = 0;
 	(void)key;
-	(void)seq;
-	++*(uint64_t *)context;
+	if (tally->parts != NULL)
+		(void)ary_parts_measure(tally->parts, seq, &part_bytes);
+	tally->keys++;
+	tally->bytes += tally->scanned.entry->location.size + part_bytes;
 	return true;
 }
 
-/* Counts the next keys of RANGE by visiting each one, so that expired keys are left out. */
-static enum ary_status count_unexpired(struct ary_store *store, const struct ary_key_range *range,
-				       struct ary_counted *counted)
+/* Counts the next keys of RANGE by visiting each one, which leaves out expired keys, and finds the
+ * bytes. */
+static enum ary_status count_each(struct ary_store *store, const struct ary_key_range *range,
+				  struct ary_counted *counted)
 {
-	struct ary_scanned scanned = {.keys = 0};
-	uint64_t keys = 0;
-	enum ary_status status = ary_store_scan(store, range, count_key, &keys, &scanned);
+	bool has_parts = counted->with_bytes && atomic_load(&store->parts.link_count) > 0;
+	struct tally tally = {.parts = has_parts ? &store->parts : NULL};
+	struct ary_scanned *scanned = &tally.scanned;
+	enum ary_status status = ary_store_scan(store, range, count_key, &tally, scanned);
 	/* Resume at the successor of the last key, which is that key with a 0 byte appended. */
-	if (status == ARY_OK && scanned.is_cut && !ary_buf_append_nul(&scanned.last))
+	if (status == ARY_OK && scanned->is_cut && !ary_buf_append_nul(&scanned->last))
 		status = ARY_NO_MEMORY;
 	if (status != ARY_OK) {
-		ary_buf_release(&scanned.last);
+		ary_buf_release(&scanned->last);
 		return status;
 	}
 	ary_buf_release(&counted->from);
-	counted->from = scanned.last;
-	counted->keys += keys;
+	counted->from = scanned->last;
+	counted->keys += tally.keys;
+	counted->bytes += counted->with_bytes ? tally.bytes : 0;
 	return ARY_OK;
 }
 
@@ -136,8 +150,8 @@ enum ary_status ary_store_count(struct ary_store *store, const struct ary_key_ra
 			rest.from = ary_buf_view(&counted->from);
 			rest.after = false;
 		}
-		status = ary_expiry_has_expired(store)
-				 ? count_unexpired(store, &rest, counted)
+		status = counted->with_bytes || ary_expiry_has_expired(store)
+				 ? count_each(store, &rest, counted)
 				 : ary_index_count_some(store->index, &rest, &counted->from,
 							&counted->keys);
 		counted->is_done = status == ARY_OK && counted->from.size == 0;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/core/scan_prefixes.h"
 
+#include "base/number.h"
 #include "log/placement_map.h"
 
 bool ary_store_key_in_prefixes(const struct ary_prefixes *filter, struct ary_bytes key)
@@ -83,36 +84,27 @@ enum ary_status ary_store_scan_prefixes(struct ary_store *store, const struct ar
 	return status;
 }
 
-static bool note_placement_key(void *context, struct ary_bytes key, uint64_t seq)
-{
-	(void)seq;
-	*(bool *)context = ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY));
-	return false;
-}
-
-/* Whether a count of the keys in RANGE wrongly includes ARY_PLACEMENT_KEY: that key exists in
- * RANGE, but the prefixes of FILTER do not cover it. RANGE lies inside one prefix of FILTER. */
-static bool counts_placement_key(struct ary_store *store, const struct ary_prefixes *filter,
-				 const struct ary_key_range *range)
+/* Subtracts ARY_PLACEMENT_KEY from COUNTED, a finished count of RANGE, if the prefixes of FILTER do
+ * not cover that key. RANGE lies inside one prefix of FILTER. */
+static void omit_placement_key(struct ary_store *store, const struct ary_prefixes *filter,
+			       const struct ary_key_range *range, struct ary_counted *counted)
 {
 	const struct ary_bytes key = ary_bytes_of(ARY_PLACEMENT_KEY);
 	int order = ary_bytes_compare(range->from, key);
-	bool exists = false;
 
 	if (order > 0 || (order == 0 && range->after) ||
 	    (range->to.size > 0 && ary_bytes_compare(range->to, key) <= 0) ||
 	    ary_store_key_in_prefixes(filter, key))
-		return false;
-	/* Check whether `key` exists with a scan, which uses only the index, so that the event loop
-	 * does not read the log. The range has only `key`: it ends at `key` plus a NUL byte, the
-	 * next possible key. */
+		return;
+	/* The range has only `key`: it ends at `key` plus a NUL byte, the next possible key. */
 	const struct ary_key_range alone = {.from = key, .to = {key.data, key.size + 1}};
-	struct ary_scanned scanned = {.keys = 0};
-	enum ary_status status =
-		ary_store_scan(store, &alone, note_placement_key, &exists, &scanned);
+	struct ary_counted own = {.with_bytes = counted->with_bytes};
 
-	ary_buf_release(&scanned.last);
-	return status == ARY_OK && exists;
+	if (ary_store_count(store, &alone, &own) == ARY_OK) {
+		counted->keys -= ary_min_u64(counted->keys, own.keys);
+		counted->bytes -= ary_min_u64(counted->bytes, own.bytes);
+	}
+	ary_buf_release(&own.from);
 }
 
 enum ary_status ary_store_count_prefixes(struct ary_store *store, const struct ary_prefixes *filter,
@@ -129,13 +121,14 @@ enum ary_status ary_store_count_prefixes(struct ary_store *store, const struct a
 		counted->is_done = true;
 		return ARY_OK;
 	}
+	counted->part.with_bytes = counted->with_bytes;
 	status = ary_store_count(store, &part, &counted->part);
 	if (status != ARY_OK || !counted->part.is_done)
 		return status;
-	if (counted->part.keys > 0 && counts_placement_key(store, filter, &part))
-		counted->part.keys--;
+	omit_placement_key(store, filter, &part, &counted->part);
 	counted->keys += counted->part.keys;
-	counted->part.keys = 0;
+	counted->bytes += counted->part.bytes;
+	counted->part.keys = counted->part.bytes = 0;
 	counted->part.is_done = filter == NULL;
 	counted->next++;
 	counted->is_done = filter == NULL || counted->next == filter->count;

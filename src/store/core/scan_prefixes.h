@@ -22,10 +22,12 @@ ARY_MUST_CHECK enum ary_status ary_store_scan_prefixes(struct ary_store *store,
 						       ary_store_visit visit, void *context,
 						       struct ary_scanned *scanned);
 
-/* The progress of counting the keys that match a prefix filter. It must be all zero at the start.
- * Afterwards the caller must release `part.from`. */
+/* The progress of counting the keys that match a prefix filter. It must be all zero at the start,
+ * except for `with_bytes`. Afterwards the caller must release `part.from`. */
 struct ary_counted_prefixes {
+	bool with_bytes; /* also add up `bytes`, as in struct ary_counted */
 	uint64_t keys;
+	uint64_t bytes;
 	bool is_done;
 	size_t next;		 /* private: index of the prefix being counted */
 	struct ary_counted part; /* private: the keys counted so far for prefix number `next` */

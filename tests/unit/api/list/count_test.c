@@ -2,11 +2,13 @@
 /* Promise: a count of very many keys goes in steps, between which others are served, and counts
  * each key that is there all the time once; of few keys it is answered at once. */
 /* Tier: tsan */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/list_support.h"
+#include "lib/store/large.h"
 #include "lib/test.h"
 
 /* A step counts some ten thousand keys at least. */
@@ -53,16 +55,14 @@ static void watch_launch(void *context)
 	assert_int_equal(ary_store_write(watch->fixture->store, &write), ARY_OK);
 }
 
-/* Counts TARGET; answers how often the count was launched anew. REMOVED goes after the first
- * step. */
-static unsigned expect_count(struct api_fixture *fixture, const char *target, unsigned count,
-			     const char *removed)
+/* Counts TARGET, which must give TEXT; answers how often the count was launched anew. REMOVED goes
+ * after the first step. */
+static unsigned expect_text(struct api_fixture *fixture, const char *target, const char *text,
+			    const char *removed)
 {
 	struct watch watch = {.fixture = fixture, .removed = removed};
 	struct api_request request;
-	char text[16];
 
-	(void)snprintf(text, sizeof(text), "%u\n", count);
 	api_request_init(&request, "GET", target);
 	api_request_header(&request, "Accept", "text/plain");
 	request.before_launch = watch_launch;
@@ -72,6 +72,26 @@ static unsigned expect_count(struct api_fixture *fixture, const char *target, un
 	assert_string_equal(api_request_field(&request, "Cache-Control"), "no-store");
 	api_request_release(&request);
 	return watch.launches;
+}
+
+static unsigned expect_count(struct api_fixture *fixture, const char *target, unsigned count,
+			     const char *removed)
+{
+	char text[16];
+
+	(void)snprintf(text, sizeof(text), "%u\n", count);
+	return expect_text(fixture, target, text, removed);
+}
+
+/* The store has COUNT keys. Their bytes are its live bytes, and are added up in steps. */
+static void expect_all_bytes(struct api_fixture *fixture, unsigned count)
+{
+	struct ary_stats stats;
+	char text[48];
+
+	ary_store_stats(fixture->store, &stats);
+	(void)snprintf(text, sizeof(text), "%u %" PRIu64 "\n", count, stats.live_bytes);
+	assert_true(expect_text(fixture, "/keys?count&include=bytes", text, NULL) >= STEPS_MAX);
 }
 
 TEST(many_keys_are_counted_in_steps)
@@ -86,6 +106,8 @@ TEST(many_keys_are_counted_in_steps)
 	assert_int_equal(expect_count(fixture, "/keys?count&after=k079000", 999, NULL), 0);
 	assert_int_equal(expect_count(fixture, "/keys?count&prefix=k01234", 10, NULL), 0);
 	assert_int_equal(api_send(fixture, "HEAD", "/keys?count"), 200);
+	large_set(fixture->store, "large", 1, 1000);
+	expect_all_bytes(fixture, KEYS + 1);
 }
 
 /* What was counted stays so, and what was not yet is not when it is gone by then. */

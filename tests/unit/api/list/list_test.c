@@ -212,6 +212,8 @@ static const struct {
 	{"count&limit=1", "invalid-parameter", "count can be combined only with"},
 	{"count&reverse", "invalid-parameter", "count can be combined only with"},
 	{"count&delimiter=/", "invalid-parameter", "count can be combined only with"},
+	{"include=bytes", "invalid-parameter", "with count, bytes"},
+	{"count&include=bytes,value", "invalid-parameter", "count can be combined only with"},
 	{"count&include=meta", "invalid-parameter", "count can be combined only with"},
 	{"count&next=gcyYMmth", "invalid-parameter", "count can be combined only with"},
 	{"prefix=12345678901234567890123456789012345678901", "invalid-parameter",
