@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "api/admin/cluster.h"
 #include "api/auth/authorize.h"
 #include "api/auth/cors.h"
 #include "api/keys/multipart.h"
@@ -246,7 +247,11 @@ static enum ary_step check_phase(struct ary_api *api, struct ary_call *call)
 		return ary_problem_respond(
 			call, ARY_PROBLEM_SHUTTING_DOWN,
 			"the server is shutting down before it has read its log");
-	return ary_problem_respond(call, ARY_PROBLEM_STARTING, "the log is being read");
+	struct ary_error err;
+	bool has_joined = ary_admin_cluster_ready(api, false, &err) == ARY_OK;
+
+	return ary_problem_respond(call, ARY_PROBLEM_STARTING, "%s",
+				   has_joined ? "the log is being read" : err.text);
 }
 
 /* The checks that may depend on the placement map. */

@@ -321,7 +321,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"Send the body chunked or with a Content-Length."},
 	[ARY_PROBLEM_STARTING] = {
 		"starting", 503, 1, "Starting",
-		"The server is still replaying its log. /readyz shows the progress.",
+		"The server is still replaying its log, or waits to join its cluster. /readyz "
+		"shows the progress.",
 		RETRY},
 	[ARY_PROBLEM_SHUTTING_DOWN] = {
 		"shutting-down", 503, 5, "Shutting down",

@@ -121,6 +121,8 @@ check "so it is still a member" grep -q "^$host:7075 " "$work/out"
 rm -r "$work/store5"
 start 5
 check "it says what to do" wait_for grep -q "cluster replace $host:7075 $host:7075" "$work/log5"
+curl -s "$url5/keys/new" >"$work/body"
+check "also to clients" has body "/problems/starting.*waits for .*'replace'"
 check "it comes back" wait_for change_members replace "$host:7075" "$host:7075" --server "$url1"
 check "with a vote" wait_for votes 5
 check "and the data" wait_for ask 200 "$url5/keys/new"
