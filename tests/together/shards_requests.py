@@ -163,6 +163,17 @@ class AllShards(Sharded):
         self.c.serve()
         self.assertEqual(self.a.ask("DELETE", DELETE).json(), {"deleted": len(KEYS) - 6})
 
+    def test_a_client_that_leaves_ends_the_wait_for_an_owner(self):
+        self.c.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.c.process.send_signal, signal.SIGCONT)
+        os.waitid(os.P_PID, self.c.process.pid, os.WSTOPPED)
+        host, port = self.a.address.split(":")
+        with socket.create_connection((host, port), PATIENCE_SECONDS) as client:
+            client.sendall(f"DELETE {DELETE}t/ HTTP/1.1\r\nHost: {self.a.address}\r\n"
+                           f"Authorization: Bearer {ADMIN}\r\n\r\n".encode())
+            client.shutdown(socket.SHUT_WR)
+            self.assertIn("the client has disconnected", client.makefile().read())
+
     def test_a_loop_of_routes_ends(self):
         self.route(self.b, "m/5/", self.a.address)
         self.a.ask("GET", COUNT).expect("503 place-moves")

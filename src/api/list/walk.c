@@ -278,6 +278,9 @@ static enum ary_step take_reply(struct ary_walk *walk)
 	uint64_t keys = 0, bytes = 0;
 	enum ary_step step;
 
+	if (err->status == ARY_CANCELLED)
+		return fail(walk, ary_problem_of(is_delete(walk) ? ARY_UNCERTAIN : ARY_BUSY),
+			    err->text);
 	if (err->status != ARY_OK) {
 		const char *detail = err->text;
 		enum ary_problem_kind kind = err->status == ARY_IO
@@ -388,6 +391,7 @@ void ary_walk_launch(struct ary_api *api, struct ary_call *call)
 		walk->task->await(walk);
 		return;
 	}
+	walk->outgoing->call = call;
 	walk->outgoing->wake = ary_call_wake;
 	walk->outgoing->wake_context = call;
 	walk->outgoing->upstream->submit(walk->outgoing);

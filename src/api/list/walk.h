@@ -8,7 +8,9 @@
  * Invariant: the ranges are disjoint, and a shard's result counts only if the shard has owned the
  * range throughout. If the placement map changes during a local range, that range begins again.
  *
- * A walk ends early if its client has left. Threads: one at a time. */
+ * If its client has left, a walk enters no further range, and stops waiting for a silent owner.
+ *
+ * Threads: one at a time. */
 #ifndef ARY_API_LIST_WALK_H
 #define ARY_API_LIST_WALK_H
 

@@ -139,8 +139,15 @@ static uint64_t timeout_ms(const struct ary_upstream_transfer *transfer)
 	return transfer->has_begun ? ary_max_u64(limit_ms, IDLE_MS) : limit_ms;
 }
 
-/* Ends the transfers that have timed out, whose client's permissions were revoked, whose CA was
- * withdrawn, or that a shutdown cancels. */
+static bool is_abandoned(const struct ary_upstream_transfer *transfer)
+{
+	return transfer->turn == ARY_TURN_UPSTREAM && transfer->request.call != NULL &&
+	       ary_call_is_abandoned(transfer->request.call,
+				     transfer->loop->now_ms - transfer->active_ms);
+}
+
+/* Ends the transfers that have timed out, whose client has left or lost its permissions, whose CA
+ * was withdrawn, or that a shutdown cancels. */
 static void expire(struct ary_upstream_loop *loop, bool wants_drain, bool wants_abort)
 {
 	struct ary_upstream_transfer *next;
@@ -155,6 +162,9 @@ static void expire(struct ary_upstream_loop *loop, bool wants_drain, bool wants_
 			 ary_grant_is_revoked(transfer->request.grant))
 			ary_upstream_transfer_end(transfer, ARY_CANCELLED,
 						  "the client's permissions have changed");
+		else if (is_abandoned(transfer))
+			ary_upstream_transfer_end(transfer, ARY_CANCELLED,
+						  "the client has disconnected");
 		else if (ary_upstream_transfer_is_untrusted(transfer))
 			ary_upstream_transfer_end(transfer, ARY_IO, "the trusted CAs have changed");
 		else if (transfer->turn == ARY_TURN_UPSTREAM &&
