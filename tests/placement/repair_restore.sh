@@ -80,7 +80,10 @@ expect 1 places --repair --server "$b"
 complained "'r/' is lost.*places --repair --force"
 serves p/1 p/1 "$a" "$b" "$c"
 for url in "$a" "$b" "$c"; do
-	ask 503 "$url/keys/r/1"
+	for target in keys/r/1 'keys?count&shards=all'; do
+		ask 503 "$url/$target"
+		check "$target says why" grep -q 'place-unreachable.*no shard owns the key' body
+	done
 	ask 503 -X PUT -d new "$url/keys/r/1"
 done
 expect 1 places --repair --server "$a"

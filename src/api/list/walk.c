@@ -203,8 +203,13 @@ static enum ary_step ask_owner(struct ary_walk *walk)
 	struct ary_buf target = {0};
 	bool fits;
 
-	if (ary_proxy_headers_hops(walk->call) >= ARY_PROXY_HOPS_MAX)
-		return fail(walk, ARY_PROBLEM_KEY_MOVING, "the request was proxied too often");
+	if (ary_proxy_headers_hops(walk->call) >= ARY_PROXY_HOPS_MAX) {
+		const char *detail;
+		enum ary_problem_kind kind =
+			ary_proxy_explain_loop(walk->api, walk->placement, &detail);
+
+		return fail(walk, kind, detail);
+	}
 	outgoing = walk->outgoing = walk->api->upstream->create(walk->api->upstream);
 	fits = outgoing != NULL && append_target(walk, &target) &&
 	       ary_proxy_address(outgoing, walk->placement, ary_buf_view(&target)) &&

@@ -355,8 +355,8 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"/places. If the store is another, correct the address, or restore the shard."},
 	[ARY_PROBLEM_SHARD_UNREACHABLE] = {
 		"place-unreachable", 503, 1, "Shard unreachable",
-		"The shard that owns the key cannot be reached or does not respond. Nothing was "
-		"stored.",
+		"The shard that owns the key cannot be reached or does not respond, or a restore "
+		"has left the key without an owner. Nothing was stored.",
 		RETRY " If the error persists, check the shard that the detail names."},
 	[ARY_PROBLEM_OVERLOADED] = {
 		"overloaded", 503, 1, "Overloaded",

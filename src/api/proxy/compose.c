@@ -15,6 +15,7 @@
 #include "api/proxy/proxy_headers.h"
 #include "api/quota/proxy_limits.h"
 #include "base/number.h"
+#include "store/placement/placement.h"
 #include "store/update/update.h"
 
 enum { FIELDS_BYTES = 512 }; /* enough for the headers of most requests */
@@ -157,15 +158,33 @@ static void set_timeouts(const struct ary_call *call, struct ary_upstream_reques
 	outgoing->grant = outgoing->is_endless ? call->grant : NULL;
 }
 
+/* The two shards of a handover route to each other for a moment. But the repair after a restore
+ * routes a prefix that no shard has to the restored shard itself, and no retry helps there. */
+enum ary_problem_kind ary_proxy_explain_loop(struct ary_api *api,
+					     const struct ary_placement *placement,
+					     const char **detail_out)
+{
+	bool is_lost = placement->store != 0 &&
+		       placement->store == ary_placements_shard_id(ary_api_store(api));
+
+	*detail_out = is_lost ? "no shard owns the key, because the backup of a restored shard "
+				"lacks its prefix; run aryavarth places --repair"
+			      : "the request was proxied too often";
+	return is_lost ? ARY_PROBLEM_SHARD_UNREACHABLE : ARY_PROBLEM_KEY_MOVING;
+}
+
 enum ary_step ary_compose_request(struct ary_api *api, struct ary_call *call,
 				  const struct ary_placement *placement)
 {
 	const struct ary_request *request = &call->request;
 	struct ary_upstream_request *outgoing;
 
-	if (ary_proxy_headers_hops(call) >= ARY_PROXY_HOPS_MAX)
-		return ary_problem_respond(call, ARY_PROBLEM_KEY_MOVING,
-					   "the request was proxied %d times", ARY_PROXY_HOPS_MAX);
+	if (ary_proxy_headers_hops(call) >= ARY_PROXY_HOPS_MAX) {
+		const char *detail;
+		enum ary_problem_kind kind = ary_proxy_explain_loop(api, placement, &detail);
+
+		return ary_problem_respond_text(call, kind, detail);
+	}
 	if (has_dot_segment(call))
 		return ary_problem_respond(call, ARY_PROBLEM_DOT_SEGMENT,
 					   "the key has a part that is '.' or '..'");

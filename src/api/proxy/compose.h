@@ -5,6 +5,7 @@
 #define ARY_API_PROXY_COMPOSE_H
 
 #include "api/message/route.h"
+#include "api/message/problem.h"
 #include "api/proxy/upstream.h"
 #include "log/placement_map.h"
 
@@ -26,6 +27,12 @@ void ary_compose_destroy(void *context);
  * the mask SKIPPED. False: out of memory. */
 ARY_MUST_CHECK bool ary_proxy_request_fields(struct ary_call *call, uint64_t skipped,
 					     struct ary_buf *out);
+
+/* Returns the problem for a request that has reached the hop limit at the route PLACEMENT, and sets
+ * *DETAIL_OUT to a constant text. */
+enum ary_problem_kind ary_proxy_explain_loop(struct ary_api *api,
+					     const struct ary_placement *placement,
+					     const char **detail_out);
 
 /* Makes OUTGOING a GET of TARGET on the shard that PLACEMENT names. OUTGOING must come from the
  * `upstream` of the API. False: out of memory. */
