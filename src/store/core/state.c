@@ -32,6 +32,21 @@ static bool cannot_start(const struct ary_store *store, const struct ary_error *
 	return fault->status == ARY_CORRUPT && store->options.replicator == NULL;
 }
 
+/* Whether the server reopens STORE by itself after FAULT, as a cluster's node does if it has run
+ * out of disk space or memory. */
+static bool is_reopened(const struct ary_store *store, const struct ary_error *fault)
+{
+	return store->options.replicator != NULL && ary_error_is_transient(fault);
+}
+
+/* Returns how long FAULT keeps STORE read-only, as the end of a sentence. */
+static const char *duration_of(const struct ary_store *store, const struct ary_error *fault)
+{
+	if (is_reopened(store, fault))
+		return " until the node has reopened it";
+	return cannot_start(store, fault) ? "" : " until it is restarted";
+}
+
 /* Returns what to do about FAULT, which has made STORE read-only. */
 static const char *advise(const struct ary_store *store, const struct ary_error *fault)
 {
@@ -40,6 +55,8 @@ static const char *advise(const struct ary_store *store, const struct ary_error 
 	if (cannot_start(store, fault))
 		return "reads still work, but the next start will refuse the damaged store; "
 		       "'aryavarth help salvage' says how to get what is intact";
+	if (is_reopened(store, fault))
+		return "free disk space or memory; the node reopens the store by itself";
 	return "check the disk, then restart";
 }
 
@@ -82,7 +99,7 @@ enum ary_status ary_store_ready(struct ary_store *store, struct ary_error *err)
 		struct ary_error fault = store->fault;
 		ary_mutex_unlock(&store->fault_lock);
 		ary_fail(err, ARY_READ_ONLY, "the store is read-only%s, because: %s",
-			 cannot_start(store, &fault) ? "" : " until it is restarted", fault.text);
+			 duration_of(store, &fault), fault.text);
 		if (err != NULL)
 			err->os_errno = fault.os_errno;
 		return ARY_READ_ONLY;

@@ -71,6 +71,7 @@ cat /dev/zero >>"$work/store$follower/filler" 2>/dev/null
 transfer_leadership "$other" "$lead_url"
 check "the follower cannot store the term" \
 	wait_for grep -q event=cluster_failed "$work/log$follower"
+check "it needs no restart" has "log$follower" 'event=read_only.*reopens the store by itself'
 wait "$deleter"
 check "the pending delete is refused" has pending '"status":503'
 rm "$work/store$follower/filler"
