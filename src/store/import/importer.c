@@ -204,12 +204,19 @@ static enum ary_status check_access(const struct ary_importer *importer, struct 
 static enum ary_status submit_step(struct ary_importer *importer, const struct ary_change *line,
 				   struct ary_bytes step, struct ary_error *err)
 {
-	struct ary_write write = ary_write_of(line);
+	/* The step takes only the seq of LINE. Its TTL would let the map expire, its precondition
+	 * would make the step a repair, and its other attributes describe another value. */
+	struct ary_write write = {
+		.op = ARY_WRITE_SET,
+		.key = line->key,
+		.value = step,
+		.attributes = {.type = ary_bytes_of("application/json")},
+		.source_seq = line->seq,
+	};
 	/* A restore must begin with a seq jump. An export has no seqs to cause one, so force it. */
 	if (write.source_seq == 0)
 		write.source_seq = ary_visibility_seq(importer->options.store) + 1;
 	importer->input_kind = ARY_IMPORTER_INPUT_OTHER;
-	write.value = step;
 	struct ary_importer_slot *slot = ary_importer_slot_new(importer, &write);
 	if (slot == NULL ||
 	    ary_placement_step_read(slot->write.value, &slot->step, err) != ARY_OK) {

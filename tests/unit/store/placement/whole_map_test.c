@@ -348,6 +348,29 @@ TEST(restored_shard_remembers_the_last_map_of_its_backup)
 	assert_int_equal(ary_placements_shard_id(b.store), ary_placements_shard_id(a.store));
 }
 
+TEST(imported_map_never_expires)
+{
+	static const char *const ends[] = {"\"expires\":1000000000000", "\"expires\":4000000000000",
+					   "\"ttl\":1"};
+
+	store_test_open(&b);
+	for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
+		struct ary_value value;
+		char line[200];
+
+		snprintf(line, sizeof(line),
+			 "{\"cmd\":\"Set\",\"key\":\"" ARY_PLACEMENT_KEY "\",%s,\"value\":"
+			 "\"{\\\"p/\\\":{\\\"state\\\":\\\"here\\\"}}\"}\n",
+			 ends[i]);
+		(void)import_expect_ok(&b, line);
+		assert_int_equal(ary_store_get(b.store, ary_bytes_of(ARY_PLACEMENT_KEY), &value,
+					       NULL),
+				 ARY_OK);
+		assert_int_equal(value.attributes.expires_ms, 0);
+		ary_value_release(&value);
+	}
+}
+
 TEST(no_line_of_a_backup_ends_a_restore)
 {
 	char text[100];
