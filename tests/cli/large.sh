@@ -184,7 +184,6 @@ etag=$(sed -n 's/^[Ee][Tt]ag: //p' head.whole)
 check "and is not modified" [ "$(curl -s -o got -w '%{http_code}' -H "If-None-Match: $etag" \
 	"$server_url/keys/large")" = 304 ]
 # And takes it so, with and without its length.
-# `command curl` is not recorded: the traces of such bodies would take long.
 check "a large body is taken" [ "$(command curl -s -o got -w '%{http_code}' -T value \
 	"$server_url/keys/large")" = 204 ]
 check "a large body is taken as it comes" [ "$(command curl -s -o got -w '%{http_code}' -T - \

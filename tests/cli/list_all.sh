@@ -14,7 +14,7 @@ many=60000
 text() {
 	query=$1
 	shift
-	bulky curl -qsS -H 'Accept: text/plain' "$@" "$server_url/keys$query"
+	curl -qsS -H 'Accept: text/plain' "$@" "$server_url/keys$query"
 }
 
 # gives WHAT FILE: standard input is FILE.
@@ -35,7 +35,7 @@ serve --dir store --tokens tokens
 # Sockets take some MiB at once, so the list must be longer.
 seq -f "k/%06.0f$(printf '%0200d' 0)" 1 $many >keys
 sed 's/.*/{"cmd":"Set","key":"&","value":"v"}/' keys >lines
-bulky curl -qsS -u x:all -X POST -T lines "$server_url/changes" >/dev/null ||
+curl -qsS -u x:all -X POST -T lines "$server_url/changes" >/dev/null ||
 	fail "no keys were stored"
 
 text '' -u x:all | gives "a list" keys

@@ -71,8 +71,8 @@ touch tokens
 serve_tls --dir data --listen 0.0.0.0:0 --tokens tokens --probe-listen 127.0.0.1:0
 check "no warning about TLS" [ "$(grep -c event=tokens_unencrypted serve)" -eq 0 ]
 head -c 5000000 /dev/urandom >large
-check "a value is stored" bulky curl -sf --cacert ca.crt -T large "$url/keys/large"
-check "a value is read" bulky curl -sf --cacert ca.crt -o copy "$url/keys/large"
+check "a value is stored" curl -sf --cacert ca.crt -T large "$url/keys/large"
+check "a value is read" curl -sf --cacert ca.crt -o copy "$url/keys/large"
 check "it is the same" cmp large copy
 curl -s --cacert ca.crt "$url/" >page
 check "the server knows its URL" grep -q "$url/keys/greeting" page

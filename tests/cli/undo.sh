@@ -30,7 +30,7 @@ last() {
 post() {
 	file=$1
 	shift
-	bulky curl -qsS -o reply -X POST -T "$file" "$@" "$server_url/changes"
+	curl -qsS -o reply -X POST -T "$file" "$@" "$server_url/changes"
 }
 
 # same WHAT FILE FILE: both are the same.
@@ -68,7 +68,7 @@ curl -qsS -X PUT --data-binary new "$server_url/keys/notes/new"
 curl -qsS -X PUT --data-binary changed "$server_url/keys/other"
 
 curl -qsSf -X POST "$server_url/compact" >/dev/null
-bulky ask 200 "/changes?undo=$good&prefix=notes/"
+ask 200 "/changes?undo=$good&prefix=notes/"
 mv reply back
 check "the way back is complete" sh -c 'tail -n 1 back | grep -q "\"cmd\":\"Mark\""'
 check "a removed key comes back" \
@@ -92,12 +92,12 @@ check "nothing happens twice: $(cat reply)" grep -q '"conflicts":'$((notes + 2))
 : >paged
 next=
 while :; do
-	bulky ask 200 "/changes?undo=$good&prefix=notes/&limit=$((notes * 7 / 20))&next=$next"
+	ask 200 "/changes?undo=$good&prefix=notes/&limit=$((notes * 7 / 20))&next=$next"
 	grep -v '"cmd":"Mark"' reply >>paged
 	next=$(tail -n 1 reply | sed -n 's/.*"cmd":"Mark".*"next":"\([^"]*\)".*/\1/p')
 	[ -n "$next" ] || break
 done
-bulky ask 200 "/changes?undo=$good&prefix=notes/"
+ask 200 "/changes?undo=$good&prefix=notes/"
 grep -v '"cmd":"Mark"' reply >whole
 same "the pages are the whole" whole paged
 ask 400 "/changes?undo=$good&next=other"

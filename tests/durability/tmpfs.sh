@@ -39,8 +39,6 @@ value_of() {
 	esac
 }
 
-# What has large bodies is not recorded (`command curl`): the traces would take most of the time.
-
 # put KEY: sets $code, the status. What is stored is noted.
 put() {
 	value_of "$1" >piece

@@ -158,6 +158,11 @@ stop_server() {
 	server_pid=
 }
 
+# Makes curl's traces cheap. LD_PRELOAD cannot name a path with a blank or a colon.
+short_trace=${abs_top_builddir-}/tests/lib/preload/short_trace.so
+case $short_trace in *[\ :]*) short_trace= ;; esac
+[ -e "$short_trace" ] || short_trace=
+
 # As curl; what is asked and answered is kept for tests/contract, see tests/lib/http/exchange.h.
 # Of what is sent and received only the beginning is. Signed requests are not for our server.
 curl() {
@@ -172,22 +177,11 @@ curl() {
 	curl_count=$((${curl_count-0} + 1))
 	curl_trace=$curl_pid-$curl_count
 	curl_status=0
-	command curl --trace "$work/trace.$curl_pid" "$@" || curl_status=$?
+	LD_PRELOAD="$short_trace ${LD_PRELOAD-}" \
+		command curl --trace "$work/trace.$curl_pid" "$@" || curl_status=$?
 	awk '/^[=<]/ { lines = 0; data = / data, / } !data || lines++ < 200' \
 		"$work/trace.$curl_pid" >"$EXCHANGES/${0##*/}.$curl_trace"
 	return $curl_status
-}
-
-# bulky COMMAND...: runs a command whose requests or replies have megabytes. A sample does not
-# record them, as curl takes many times longer with a trace.
-bulky() {
-	[ $one_in_few -gt 1 ] || { "$@"; return; }
-	bulky_exchanges=${EXCHANGES-}
-	EXCHANGES=
-	bulky_status=0
-	"$@" || bulky_status=$?
-	EXCHANGES=$bulky_exchanges
-	return $bulky_status
 }
 
 # has_command NAME: whether the checks that need this command can run. script/test shows why not.

@@ -106,14 +106,14 @@ is_body secret
 # ---- Long bodies ----
 
 head -c $((9 * mib + 5)) /dev/urandom >long
-bulky ask 201 -T long "$here/long"
-bulky ask 200 "$here/long"
+ask 201 -T long "$here/long"
+ask 200 "$here/long"
 cmp -s long body || fail "a long value comes back as another one"
 has_head "^content-length: $((9 * mib + 5))"
 ask 206 -r 5000000-9000000 "$here/long"
 tail -c +5000001 long | head -c 4000001 | cmp -s - body || fail "a long range has other bytes"
-bulky ask 204 -T - "$here/long" <long
-bulky ask 200 "$there/long"
+ask 204 -T - "$here/long" <long
+ask 200 "$there/long"
 cmp -s long body || fail "a long value without a length comes as another one"
 head -c $((21 * mib)) /dev/zero >longer
 ask 413 -T longer "$here/longer"

@@ -76,14 +76,14 @@ curl -sf -T large -H 'Content-Type: x/y' "$source_url/keys/large" || fail "a lar
 # The backup begins and ends while three clients write. So does the one of the changes since then.
 load 1 2 3
 wait_for curl -sf -o /dev/null "$source_url/keys/k/1"
-bulky curl -sf -o full "$source_url/changes" || fail "no backup"
+curl -sf -o full "$source_url/changes" || fail "no backup"
 seq=$(last_seq full)
 check "the backup ends with a Mark" [ -n "$seq" ]
 # shellcheck disable=SC2086 # several processes
 wait $loaders
 load 4 5
-bulky curl -sf -T large "$source_url/keys/again" || fail "a second large value"
-bulky curl -sf -o part "$source_url/changes?after=$seq" || fail "no changes since $seq"
+curl -sf -T large "$source_url/keys/again" || fail "a second large value"
+curl -sf -o part "$source_url/changes?after=$seq" || fail "no changes since $seq"
 later_seq=$(last_seq part)
 check "more has happened" [ "$later_seq" -gt "$seq" ]
 # shellcheck disable=SC2086
@@ -93,7 +93,7 @@ stop_server TERM
 sleep 1
 
 serve_as copy
-check "the backup is taken in" bulky curl -sf -o answer -X POST -T full "$server_url/changes"
+check "the backup is taken in" curl -sf -o answer -X POST -T full "$server_url/changes"
 check "its changes are counted" grep -q '^{"sets":[1-9][0-9]*,"removes":[0-9]*,"seq":[0-9]*}' answer
 stop_server TERM
 state_at "$seq"
@@ -104,7 +104,7 @@ check "that is something" [ "$(wc -l <got)" -gt 50 ]
 # The later changes, for the copy and for a new store.
 serve_as copy
 check "the later changes are taken in" \
-	bulky curl -sf -o answer -X POST -T part "$server_url/changes"
+	curl -sf -o answer -X POST -T part "$server_url/changes"
 stop_server TERM
 state_at "$later_seq"
 contents copy >got

@@ -276,7 +276,7 @@ if [ -n "$can_trace" ]; then
 	mv "$(newest)" "$young"
 fi
 head -c 12000000 /dev/urandom >large
-bulky ask 201 -T large "$url_a/keys/large"
+ask 201 -T large "$url_a/keys/large"
 check "a file may be too large" sh -c "trap '' XFSZ; ulimit -f 1000
 	! '$aryavarth' backup --server $url_a b 2>err"
 complained 'earlier ones were kept'

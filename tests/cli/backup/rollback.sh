@@ -103,7 +103,7 @@ saves 4
 # A command that only reads must not use up the lost revision, although a hint file is due. The call
 # that warns spares the file with the lost write.
 head -c 3000000 /dev/zero >large
-bulky curl -fsS -T large "$server_url/keys/large" || fail "put large"
+curl -fsS -T large "$server_url/keys/large" || fail "put large"
 rm -r snapshot
 cp -R data snapshot
 put gone 1

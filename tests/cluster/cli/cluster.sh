@@ -30,8 +30,8 @@ check "all lines have its name" wait_for names_alice
 
 # Large values.
 head -c 5000000 /dev/urandom >"$work/large"
-check "a large value through a follower" bulky ask 201 -T "$work/large" "$follow_url/keys/large"
-check "is the same everywhere" bulky same_everywhere large "$work/large"
+check "a large value through a follower" ask 201 -T "$work/large" "$follow_url/keys/large"
+check "is the same everywhere" same_everywhere large "$work/large"
 check "a part of it" ask 206 -H 'Range: bytes=4999990-' "$other_url/keys/large"
 check "it is not there yet" ask 412 -H 'If-None-Match: *' -T "$work/large" "$other_url/keys/large"
 
@@ -102,7 +102,7 @@ for url in "$url1" "$url2" "$url3"; do
 	check "another one" ask 200 -X POST "$url/compact?full"
 	check "finds nothing" has body '"selected_logs":0'
 done
-check "the value is still there" bulky same_everywhere large "$work/large"
+check "the value is still there" same_everywhere large "$work/large"
 
 # Changes go on at another machine, after the leader has stopped.
 check "the changes" ask 200 "$lead_url/changes?after=now"

@@ -20,7 +20,7 @@ lists_equal() {
 # One machine alone, as before there was a cluster.
 head -c 30000000 /dev/urandom >"$work/large"
 serve --dir "$work/store2"
-check "a large value" bulky ask 201 -T "$work/large" "$server_url/keys/large"
+check "a large value" ask 201 -T "$work/large" "$server_url/keys/large"
 check "a small one" ask 201 -X PUT -d 1 "$server_url/keys/a"
 check "another one" ask 201 -X PUT -d 2 "$server_url/keys/b"
 check "one is removed" ask 204 -X DELETE "$server_url/keys/b"
@@ -77,7 +77,7 @@ start 3
 check "the third one copies again" wait_for grep -q event=store_copied "$work/log3"
 check "and is ready" wait_for are_ready 3
 check "all have all again" lists_equal 1 2 3
-check "the large value" bulky ask 200 "$url3/keys/large"
+check "the large value" ask 200 "$url3/keys/large"
 check "is whole" cmp "$work/body" "$work/large"
 
 # The same, and nothing is written after the compactions.
@@ -100,7 +100,7 @@ check "on the third one, too" ask 404 "$url3/keys/large"
 check "a compaction" ask 200 -X POST "$url3/compact?full"
 stop TERM 3
 check "a value that goes" ask 204 -X PUT -d 7 "$url1/keys/d"
-check "the large one comes again" bulky ask 201 -T "$work/large" "$url1/keys/large"
+check "the large one comes again" ask 201 -T "$work/large" "$url1/keys/large"
 check "the last value" ask 204 -X PUT -d 8 "$url1/keys/d"
 check "a compaction" ask 200 -X POST "$url1/compact?full"
 check "another one" ask 200 -X POST "$url2/compact?full"
@@ -136,7 +136,7 @@ check "a value that all have" ask 204 -X PUT -d 10 "$lead_url/keys/d"
 check "this one, too" ask 200 "$follow_url/keys/d"
 stop TERM "$follower"
 check "a value that goes" ask 204 -X PUT -d 11 "$lead_url/keys/d"
-check "the large one comes again" bulky ask 201 -T "$work/large" "$lead_url/keys/large"
+check "the large one comes again" ask 201 -T "$work/large" "$lead_url/keys/large"
 check "the last value" ask 204 -X PUT -d 12 "$lead_url/keys/d"
 check "all have it" ask 200 "$other_url/keys/d"
 check "a compaction" ask 200 -X POST "$lead_url/compact?full"

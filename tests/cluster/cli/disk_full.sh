@@ -76,7 +76,7 @@ know_roles
 # One key is written again and again. Compactions must make room for it, on all machines.
 head -c 1000000 /dev/zero | tr '\\0' x >"$work/value"
 put() {
-	bulky curl -s -f -m 30 -T "$work/value" "$lead_url/keys/large"
+	curl -s -f -m 30 -T "$work/value" "$lead_url/keys/large"
 }
 for count in $(seq 100); do
 	put || wait_for put || { fail "write $count has no room"; break; }

@@ -30,7 +30,7 @@ start_stalled
 # The value is larger than what the leader may have in flight. So the follower has not been sent the
 # last write, and needs a leader that still runs.
 head -c 12000000 /dev/zero | tr '\0' v >"$work/large"
-check "a large write" bulky ask 201 -T "$work/large" "$lead_url/keys/large"
+check "a large write" ask 201 -T "$work/large" "$lead_url/keys/large"
 check "the last write" ask 201 -X PUT -d acknowledged "$lead_url/keys/last"
 
 signal TERM "$leader"
