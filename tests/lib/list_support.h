@@ -15,6 +15,7 @@
 
 #include "base/alloc.h"
 #include "lib/http/api_fixture.h"
+#include "lib/store/write_batch.h"
 
 enum { BODY_BYTES = 64 * 1024 };
 
@@ -25,6 +26,28 @@ static inline void put_all(struct api_fixture *fixture, const char *const *keys)
 
 		(void)snprintf(target, sizeof(target), "/keys/%s", *keys);
 		assert_int_equal(api_put(fixture, target, "v"), 201);
+	}
+}
+
+/* Sets COUNT keys to "v": PREFIX and a number of DIGITS digits, from 0 on. They expire at
+ * EXPIRES_MS, unless that is 0. Concurrent writes share their commits, which takes far less time. */
+static inline void put_numbered(struct api_fixture *fixture, const char *prefix, int digits,
+				unsigned count, uint64_t expires_ms)
+{
+	for (unsigned next = 0; next < count;) {
+		struct write_batch *batch = write_batch_create();
+
+		for (; next < count && batch->count < WRITE_BATCH_MAX; next++) {
+			char key[WRITE_BATCH_TEXT_BYTES];
+
+			(void)snprintf(key, sizeof(key), "%s%0*u", prefix, digits, next);
+			write_batch_add(batch, key, "v")->attributes.expires_ms = expires_ms;
+		}
+		write_batch_submit(batch, fixture->store, 0);
+		write_batch_wait(batch);
+		for (size_t i = 0; i < batch->count; i++)
+			assert_int_equal(batch->writes[i].status, ARY_OK);
+		write_batch_destroy(batch);
 	}
 }
 

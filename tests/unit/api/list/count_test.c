@@ -26,18 +26,6 @@ static int setup(void **state)
 
 EACH(setup, api_fixture_teardown);
 
-static void put_keys(struct api_fixture *fixture)
-{
-	for (unsigned i = 0; i < KEYS; i++) {
-		char key[16];
-		struct ary_write write = {.op = ARY_WRITE_SET};
-
-		(void)snprintf(key, sizeof(key), "k%06u", i);
-		write.key = ary_bytes_of(key);
-		assert_int_equal(ary_store_write(fixture->store, &write), ARY_OK);
-	}
-}
-
 struct watch {
 	struct api_fixture *fixture;
 	const char *removed; /* at the first launch; or NULL */
@@ -98,7 +86,7 @@ TEST(many_keys_are_counted_in_steps)
 {
 	struct api_fixture *fixture = *state;
 
-	put_keys(fixture);
+	put_numbered(fixture, "k", 6, KEYS, 0);
 	assert_in_range(expect_count(fixture, "/keys?count", KEYS, NULL), 1, STEPS_MAX);
 	assert_in_range(expect_count(fixture, "/keys?count&start=k000001&end=k079999", KEYS - 2,
 				     NULL),
@@ -115,7 +103,7 @@ TEST(a_count_is_not_atomic)
 {
 	struct api_fixture *fixture = *state;
 
-	put_keys(fixture);
+	put_numbered(fixture, "k", 6, KEYS, 0);
 	assert_in_range(expect_count(fixture, "/keys?count", KEYS, "k000000"), 1, STEPS_MAX);
 	assert_in_range(expect_count(fixture, "/keys?count", KEYS - 2, "k079999"), 1, STEPS_MAX);
 	(void)expect_count(fixture, "/keys?count", KEYS - 2, NULL);

@@ -33,12 +33,7 @@ static void put_until(struct api_fixture *fixture, const char *key, uint64_t exp
 /* MANY keys, o/00000 and so on. */
 static void put_many_expiring(struct api_fixture *fixture)
 {
-	for (unsigned i = 0; i < MANY; i++) {
-		char key[16];
-
-		(void)snprintf(key, sizeof(key), "o/%05u", i);
-		put_until(fixture, key, NOW_MS + 10);
-	}
+	put_numbered(fixture, "o/", 5, MANY, NOW_MS + 10);
 }
 
 /* Nothing can be written from now on, and what ends is over. */
