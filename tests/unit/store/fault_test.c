@@ -308,17 +308,24 @@ static void end_run(bool kill)
 	store_test_end(&store);
 }
 
-/* How many calls of KIND the script makes. */
+/* How many calls of KIND the script makes. One run from each start counts all kinds. */
 static unsigned long count_calls(enum fault_kind kind)
 {
+	static unsigned long calls[STARTS][FAULT_COUNTS];
+	static bool is_counted[STARTS];
+
+	if (is_counted[start])
+		return calls[start][kind];
 	begin_run();
 	run_script();
-	unsigned long calls = fault_env_calls(store.faults, kind);
+	for (int each = 0; each < FAULT_COUNTS; each++)
+		calls[start][each] = fault_env_calls(store.faults, (enum fault_kind)each);
 	for (int key = 0; key < KEYS; key++)
 		assert_false(keys[key].uncertain);
 	assert_string_equal(keys[0].certain, "a5");
 	end_run(false);
-	return calls;
+	is_counted[start] = true;
+	return calls[start][kind];
 }
 
 /* It takes long where a sanitizer watches. */
@@ -374,19 +381,15 @@ static void fail_all(struct fault fault)
 TEST(script_makes_every_call_of_the_seam)
 {
 	bool seen[FAULT_OPERATIONS] = {false};
-	unsigned long calls[FAULT_COUNTS];
 
 	start = CRASHED;
-	begin_run();
-	run_script();
-	for (int kind = 0; kind < FAULT_COUNTS; kind++)
-		calls[kind] = fault_env_calls(store.faults, (enum fault_kind)kind);
-	end_run(false);
 	for (size_t i = 0; i < fault_row_count; i++) {
+		unsigned long calls = count_calls(fault_rows[i].kind);
+
 		seen[fault_rows[i].operation / sizeof(void (*)(void))] = true;
-		if (calls[fault_rows[i].kind] == 0)
+		if (calls == 0)
 			fail_msg("%s is never called", fault_rows[i].name);
-		print_message("%s: %lu calls\n", fault_rows[i].name, calls[fault_rows[i].kind]);
+		print_message("%s: %lu calls\n", fault_rows[i].name, calls);
 	}
 	for (size_t i = 0; i < FAULT_OPERATIONS; i++)
 		assert_true(seen[i] != (i == FAULT_OPERATION_HINT || i == FAULT_OPERATION_CACHED));
