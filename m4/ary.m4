@@ -64,11 +64,18 @@ AS_IF([test "$enable_asan$enable_ubsan$enable_tsan$enable_coverage" = nononono],
 dnl Reports name lines, also if CFLAGS has no -g.
 AS_IF([test "$ary_instrumented" = yes], [ARY_ADD_CFLAGS([-g1])])])
 
+# The tests start the program thousands of times. The sanitizers add megabytes of pointers, which a
+# position-independent program relocates at each start. gcc's shared runtimes each have megabytes
+# of variables, which the leak check reads at each exit. Static runtimes share these variables.
+AC_DEFUN([ARY_QUICK_ASAN_START],
+[ARY_ADD_LDFLAGS([-no-pie -static-libasan -static-libubsan])])
+
 # Hardening where the tools know it. _FORTIFY_SOURCE needs an optimising compiler, and hides from
 # the sanitizers what they are there to see.
 AC_DEFUN([ARY_HARDENING],
 [ARY_ADD_CFLAGS([-fstack-protector-strong -fPIE])
-ARY_ADD_LDFLAGS([-pie -Wl,-z,relro -Wl,-z,now -Wl,--as-needed])
+AS_IF([test "$enable_asan" = yes], [ARY_QUICK_ASAN_START], [ARY_ADD_LDFLAGS([-pie])])
+ARY_ADD_LDFLAGS([-Wl,-z,relro -Wl,-z,now -Wl,--as-needed])
 AC_MSG_CHECKING([whether to use _FORTIFY_SOURCE])
 ary_fortify=no
 AS_IF([test "$ary_instrumented" = no],
