@@ -8,19 +8,27 @@ build_program() {
 	"$root/script/bootstrap" && build_tests "$root/build/test"
 }
 
-# test_in NAME TIER MAKE-ARGUMENT...: runs the tests of a tier in build/NAME, with its sanitizers.
-# The replies are not recorded, as the step `test` has checked them.
-test_in() {
-	local dir=$root/build/$1 options=(--enable-asan --enable-ubsan)
+# build_in NAME TIER: builds the program and the tests of a tier in build/NAME, with its sanitizers.
+build_in() {
+	local dir=$root/build/$1 options=(--enable-asan --enable-ubsan) programs
 	if [[ $2 = tsan ]]; then
 		# clang's runtime for TSan needs a quarter less time than that of gcc 12.
 		options=(--enable-tsan CC=clang)
 		need_packages clang libclang-rt-dev || return
 	fi
+	"$root/script/bootstrap" && build_tests "$dir" --enable-werror "${options[@]}" || return
+	mapfile -t programs < <(print_make "$dir" "\$($2_tests)" | keep_programs)
+	say "building the tests of the tier $2"
+	in_turn "$dir" run_make "$dir" "${programs[@]}"
+}
+
+# test_in NAME TIER MAKE-ARGUMENT...: as build_in, and runs those tests. The replies are not
+# recorded, as the step `test` has checked them.
+test_in() {
 	# These builds compute much longer. With more tests at once, the server's timeouts expire.
-	"$root/script/bootstrap" && build_tests "$dir" --enable-werror "${options[@]}" &&
+	build_in "$1" "$2" &&
 		LARGE_TEST_MIB=6 ARYAVARTH_CRASH_STATES=200 TESTS_PER_PROCESSOR=2 \
-			check_tree "$dir" TESTS="\$($2_tests)" \
+			check_tree "$root/build/$1" TESTS="\$($2_tests)" \
 			TESTS_ENVIRONMENT='EXCHANGES=; export EXCHANGES;' "${@:3}"
 }
 

@@ -138,6 +138,11 @@ tell_results() {
 	done
 }
 
+# Prints those of the tests on standard input that make must build.
+keep_programs() {
+	grep -E '_(test|fuzz)$' || :
+}
+
 # check_tree DIR MAKE-ARGUMENT...: builds and runs the tests of DIR, or those that an argument
 # TESTS=... names. Shows the logs of those that fail, and ends with the verdict. It runs several
 # for each processor (TESTS_PER_PROCESSOR, 4), because most wait for deadlines, clients or syncs.
@@ -147,7 +152,7 @@ check_tree() {
 	shift
 	# shellcheck disable=SC2016 # variables of make
 	mapfile -t chosen < <(print_make "$dir" '$(TESTS)' "$@" | slowest_first "$dir")
-	programs=$(printf '%s\n' "${chosen[@]}" | grep -E '_(test|fuzz)$' | xargs) || :
+	programs=$(printf '%s\n' "${chosen[@]}" | keep_programs | xargs)
 	set -- CONTRACT=required AM_COLOR_TESTS=no VERBOSE= "$@" check_PROGRAMS="$programs" \
 		TESTS="${chosen[*]}"
 	rm -f "$dir/test-suite.log" "$dir/tests/contract/recorded.log"
