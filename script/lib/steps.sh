@@ -78,6 +78,12 @@ run_idle() {
 	run_beside "$@"
 }
 
+# Makes `python3` mean Debian's, through a link in folder $1. Another one on the PATH, such as
+# pyenv's, starts through scripts and is often built without profile-guided optimisation.
+prefer_system_python() {
+	mkdir -p "$1" && ln -sf /usr/bin/python3 "$1/python3" && PATH=$1:$PATH
+}
+
 # run_steps LOG-FOLDER STEP...: runs steps one after the other. Those with a plus sign before their
 # names are a second row, which runs in the background from the place of the first of them on. Those
 # with a minus sign are a third row, which runs from the start at the lowest priority. The last line
@@ -87,6 +93,7 @@ run_steps() {
 	logs=$root/build/$1
 	shift
 	mkdir -p "$logs"
+	prefer_system_python "$logs/bin"
 	for name; do
 		declare -F "step_${name#[+-]}" >/dev/null || die "no such step: $name"
 		: >"$logs/${name#[+-]}.log"
