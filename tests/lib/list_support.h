@@ -30,7 +30,7 @@ static inline void put_all(struct api_fixture *fixture, const char *const *keys)
 }
 
 /* Sets COUNT keys to "v": PREFIX and a number of DIGITS digits, from 0 on. They expire at
- * EXPIRES_MS, unless that is 0. Concurrent writes share their commits, which takes far less time. */
+ * EXPIRES_MS, unless that is 0. Concurrent writes share their commits, which is much faster. */
 static inline void put_numbered(struct api_fixture *fixture, const char *prefix, int digits,
 				unsigned count, uint64_t expires_ms)
 {
