@@ -201,8 +201,7 @@ void ary_import_warn_shard(const struct ary_config *config, struct ary_store *st
 	if (is_unknown)
 		ary_warn("a shard was restored, and answers 503 until it knows which keys it owns. "
 			 "To replace a lost shard, run 'aryavarth places --repair'. Only to merge "
-			 "all "
-			 "shards into this store, send PUT /places with "
+			 "all shards into this store, send PUT /places with "
 			 "{\"\":{\"state\":\"here\"}}");
 	else if (!has_placements)
 		ary_warn("the export of a shard was merged into this store, which owns all keys; "

@@ -62,6 +62,15 @@ void ary_address_set_add_route(struct ary_address_set *set, const struct ary_pla
 		ary_address_set_add_base(set, (const char *)url.data);
 }
 
+struct ary_address_set ary_address_set_copy(const struct ary_address_set *set)
+{
+	struct ary_address_set copy = {.count = 0};
+
+	for (size_t i = 0; i < set->count; i++)
+		ary_address_set_add(&copy, &set->urls[i]);
+	return copy;
+}
+
 void ary_address_set_demote(struct ary_address_set *set, size_t i)
 {
 	struct ary_server_url url = set->urls[i];

@@ -27,6 +27,9 @@ struct ary_address_set {
 ARY_MUST_CHECK enum ary_status ary_address_set_parse(const char *text, struct ary_address_set *out,
 						     struct ary_error *err);
 
+/* Returns a copy of SET, with its credentials; owned. */
+struct ary_address_set ary_address_set_copy(const struct ary_address_set *set);
+
 /* Leaves SET empty. */
 void ary_address_set_release(struct ary_address_set *set);
 

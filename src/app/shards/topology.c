@@ -243,8 +243,7 @@ static enum ary_status note_given(struct ary_topology_note *note,
 					"a shard can have %d addresses of %d bytes each",
 					ARY_PLACEMENT_URLS_MAX, ARY_PLACEMENT_URL_BYTES_MAX);
 	note->old_id = old_id;
-	for (size_t i = 0; i < addresses->count; i++)
-		ary_address_set_add(&note->given, &addresses->urls[i]);
+	note->given = ary_address_set_copy(addresses);
 	return ARY_OK;
 }
 

@@ -48,9 +48,7 @@ enum ary_status ary_endpoint_copy(const struct ary_endpoint *server, struct ary_
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		return ary_fail(err, ARY_NO_MEMORY, "cannot prepare an HTTP request");
 	*out = *server;
-	out->addresses = (struct ary_address_set){.count = 0};
-	for (size_t i = 0; i < server->addresses.count; i++)
-		ary_address_set_add(&out->addresses, &server->addresses.urls[i]);
+	out->addresses = ary_address_set_copy(&server->addresses);
 	out->url = out->addresses.urls[current_index(server)];
 	return ARY_OK;
 }
