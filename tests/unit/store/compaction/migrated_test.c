@@ -148,7 +148,7 @@ static void expect_versions(const char *key, const char *expected)
 					      NULL),
 			 ARY_OK);
 	assert_true(ary_buf_append_nul(&text));
-	assert_string_equal(text.data, expected);
+	assert_string_equal((const char *)text.data, expected);
 	assert_false(page.has_more);
 	ary_buf_release(&text);
 	ary_history_close(history);
