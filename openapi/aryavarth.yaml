@@ -329,6 +329,9 @@ x-problems:
   place-unreachable:
     status: 503
     title: Shard unreachable
+  awaiting-data:
+    status: 503
+    title: Store awaits data
   overloaded:
     status: 503
     title: Overloaded
@@ -2744,15 +2747,16 @@ paths:
     parameters:
       - $ref: '#/components/parameters/Verbose'
       - $ref: '#/components/parameters/Reads'
+      - $ref: '#/components/parameters/Exclude'
     get:
       operationId: getReady
       tags: [probes]
       summary: 'Readiness probe: can the server handle requests?'
       description: |
         Checks `replay` (the log has been read), `log` (writes are accepted), `disk` (there is space) and `drain` (the
-        server is not stopping). A shard also checks `places` (it has its placement map). Failed checks are always
-        listed. In a cluster, a line that begins with `[!]` names each node whose clock differs by a second or more.
-        Clock skew does not fail the probe.
+        server is not stopping). A shard also checks `places` (it has its placement map), and a server with
+        `--await-data` checks `data` (the store is not new). Failed checks are always listed. In a cluster, a line that
+        begins with `[!]` names each node whose clock differs by a second or more. Clock skew does not fail the probe.
       responses:
         '200':
           $ref: '#/components/responses/ProbeOk'
@@ -2822,15 +2826,16 @@ paths:
     parameters:
       - $ref: '#/components/parameters/Verbose'
       - $ref: '#/components/parameters/Reads'
+      - $ref: '#/components/parameters/Exclude'
     get:
       operationId: getHealth
       tags: [probes]
       summary: The same as /readyz.
       description: |
         Checks `replay` (the log has been read), `log` (writes are accepted), `disk` (there is space) and `drain` (the
-        server is not stopping). A shard also checks `places` (it has its placement map). Failed checks are always
-        listed. In a cluster, a line that begins with `[!]` names each node whose clock differs by a second or more.
-        Clock skew does not fail the probe.
+        server is not stopping). A shard also checks `places` (it has its placement map), and a server with
+        `--await-data` checks `data` (the store is not new). Failed checks are always listed. In a cluster, a line that
+        begins with `[!]` names each node whose clock differs by a second or more. Clock skew does not fail the probe.
       responses:
         '200':
           $ref: '#/components/responses/ProbeOk'
@@ -4055,6 +4060,14 @@ components:
         `disk`. A cluster's node adds `read` (a quorum confirms that it has the latest writes), and fails while it joins.
       schema:
         type: boolean
+    Exclude:
+      name: exclude
+      in: query
+      required: false
+      description: With `data`, omit that check, to ask whether a new store is ready for a restore or a move.
+      schema:
+        type: string
+      example: data
     TokenIsRequired:
       name: required
       in: query
@@ -7544,10 +7557,10 @@ components:
     Unavailable:
       description: |
         The server cannot handle the request now: `starting`, `shutting-down`, `no-leader`, `leader-too-old`,
-        `place-moves`, `place-unknown`, `place-unreachable`, `overloaded`, `too-many-bytes`, `too-many-connections`,
-        `too-many-watchers`, `read-only`, `out-of-memory`. Nothing was changed, unless the problem has `deleted` or
-        `line`. After POST `/compact`, `out-of-memory` can also mean that the compaction is finished and only its report
-        is missing.
+        `place-moves`, `place-unknown`, `place-unreachable`, `awaiting-data`, `overloaded`, `too-many-bytes`,
+        `too-many-connections`, `too-many-watchers`, `read-only`, `out-of-memory`. Nothing was changed, unless the
+        problem has `deleted` or `line`. After POST `/compact`, `out-of-memory` can also mean that the compaction is
+        finished and only its report is missing.
 
         `too-many-bytes` concerns bodies and values only. If the announced length does not fit, the response comes
         before `100 Continue`. A body longer than 1 MiB needs room for one MiB, and all such bodies together can use
@@ -7566,6 +7579,7 @@ components:
         - place-moves
         - place-unknown
         - place-unreachable
+        - awaiting-data
         - overloaded
         - too-many-bytes
         - too-many-connections

@@ -6,6 +6,7 @@
 #include "api/admin/cluster.h"
 #include "api/auth/authorize.h"
 #include "api/auth/cors.h"
+#include "api/keys/await_data.h"
 #include "api/keys/multipart.h"
 #include "api/message/context.h"
 #include "api/message/host.h"
@@ -257,8 +258,10 @@ static enum ary_step check_phase(struct ary_api *api, struct ary_call *call)
 /* The checks that may depend on the placement map. */
 static enum ary_step check_placed(struct ary_api *api, struct ary_call *call)
 {
-	enum ary_step step = ary_proxy_key(api, call);
+	enum ary_step step = ary_await_data_check(api, call);
 
+	if (step == ARY_STEP_GO_ON)
+		step = ary_proxy_key(api, call);
 	if (step == ARY_STEP_GO_ON && call->action->check != NULL)
 		step = call->action->check(api, call);
 	return step == ARY_STEP_GO_ON && call->action->takes_body

@@ -40,6 +40,7 @@ struct ary_api *ary_api_create(const struct ary_api_options *options)
 	api->options.cors_origin = api->cors_origin;
 	api->options.host_names = api->host_names;
 	api->routes = &ary_routes;
+	atomic_init(&api->has_data, !options->awaits_data);
 	ary_budget_init(&api->flight_bytes, options->flight_bytes_max);
 	ary_budget_init(&api->long_body_bytes, options->flight_bytes_max / 2);
 	ary_budget_init(&api->watchers, options->watchers_max);

@@ -185,6 +185,7 @@ static const struct ary_command commands[] = {
 	  .help = "restore the newest backup in FOLDER",
 	  .more = "FOLDER may also be one backup file, but not a pipe. Verifies the checksum of "
 	    "each line before it changes anything. Refuses a store that has keys, unless --merge "
+	    "is given. A merge stops if it would hide keys that other shards own, unless --force "
 	    "is given. Prints a summary, with one name and its number per line. "
 	    "To restore shards, give the addresses URLS of an empty store for each lost shard, in "
 	    "place of --server. OLD is the shard's ID or an old address; leave it out if URLS has "

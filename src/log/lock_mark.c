@@ -3,8 +3,6 @@
 
 #include "log/meta.h"
 
-#define MARK_NAME "aryavarth-lock"
-
 bool ary_lock_mark_has_suffix(struct ary_bytes key)
 {
 	const struct ary_bytes suffix = ary_bytes_of(ARY_LOCK_SUFFIX);
@@ -22,7 +20,7 @@ static bool has_mark(struct ary_bytes meta)
 		return false;
 	ary_meta_begin(&cursor, meta);
 	while (ary_meta_next(&cursor, &name, &value))
-		if (ary_bytes_equal(name, ary_bytes_of(MARK_NAME)))
+		if (ary_bytes_equal(name, ary_bytes_of(ARY_LOCK_MARK_NAME)))
 			return true;
 	return false;
 }
@@ -39,5 +37,5 @@ enum ary_status ary_lock_mark_add(struct ary_bytes meta, struct ary_buf *out, st
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for metadata");
 	if (has_mark(meta))
 		return ARY_OK;
-	return ary_meta_add(out, 0, ary_bytes_of(MARK_NAME), ary_bytes_of("1"), err);
+	return ary_meta_add(out, 0, ary_bytes_of(ARY_LOCK_MARK_NAME), ary_bytes_of("1"), err);
 }

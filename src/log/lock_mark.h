@@ -15,6 +15,7 @@
 #include "base/status.h"
 
 #define ARY_LOCK_SUFFIX ".lock"
+#define ARY_LOCK_MARK_NAME "aryavarth-lock"
 
 /* Whether KEY ends with `.lock`, so that it can name a lock. */
 bool ary_lock_mark_has_suffix(struct ary_bytes key);

@@ -6,6 +6,7 @@
 #include "api/admin/cluster.h"
 #include "api/admin/report.h"
 #include "api/admin/traffic.h"
+#include "api/keys/await_data.h"
 #include "api/message/context.h"
 #include "api/message/host.h"
 #include "api/message/negotiate.h"
@@ -137,6 +138,7 @@ struct report {
 	struct ary_buf text;
 	bool verbose;
 	bool is_for_reads; /* `?reads`: omit the checks that only writes must pass */
+	bool omits_data;   /* `?exclude=data` */
 	bool failed;
 	bool incomplete; /* memory ran out */
 };
@@ -165,8 +167,14 @@ static void add_check(struct report *report, const char *name, const char *reaso
  * probe. */
 static struct report begin_report(const struct ary_call *call)
 {
-	return (struct report){.verbose = ary_query_is_set(call, "verbose"),
-			       .is_for_reads = ary_query_is_set(call, "reads")};
+	struct ary_bytes excluded;
+
+	return (struct report){
+		.verbose = ary_query_is_set(call, "verbose"),
+		.is_for_reads = ary_query_is_set(call, "reads"),
+		.omits_data = ary_query_find(call->query, ary_bytes_of("exclude"), &excluded) &&
+			      ary_bytes_equal(excluded, ary_bytes_of("data")),
+	};
 }
 
 static enum ary_step respond(struct ary_call *call, struct report *report)
@@ -227,6 +235,8 @@ static void check_store(struct ary_api *api, struct report *report)
 	if (ary_placements_exist(ary_api_store(api)))
 		add_check(report, "places",
 			  ary_placements_are_known(ary_api_store(api)) ? NULL : ARY_PLACEMENT_HINT);
+	if (api->options.awaits_data && !report->omits_data)
+		add_check(report, "data", ary_await_data_is_due(api) ? ARY_AWAIT_DATA_HINT : NULL);
 }
 
 /* Adds the cluster's readiness check to REPORT, if this node is in a cluster. Returns false if that

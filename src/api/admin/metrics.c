@@ -8,6 +8,7 @@
 #include "api/admin/cluster.h"
 #include "api/admin/report.h"
 #include "api/admin/request_stats.h"
+#include "api/keys/await_data.h"
 #include "api/message/context.h"
 #include "api/message/response.h"
 #include "api/message/route.h"
@@ -293,7 +294,7 @@ static bool is_ready(struct ary_api *api)
 {
 	return ary_api_phase(api) == ARY_PHASE_SERVING &&
 	       ary_store_ready(ary_api_store(api), NULL) == ARY_OK &&
-	       ary_placements_are_known(ary_api_store(api)) &&
+	       ary_placements_are_known(ary_api_store(api)) && !ary_await_data_is_due(api) &&
 	       ary_admin_cluster_ready(api, false, NULL) == ARY_OK;
 }
 

@@ -7,6 +7,7 @@
 #include "api/auth/authorize.h"
 #include "api/changes/batch.h"
 #include "api/changes/proxied_body.h"
+#include "api/keys/await_data.h"
 #include "api/keys/form.h"
 #include "api/keys/kv.h"
 #include "api/message/conditional.h"
@@ -39,6 +40,7 @@ struct import_job {
 	const struct ary_placement *owner;
 	struct ary_placements *placements;
 	bool is_too_large; /* a value has exceeded the caller's quota */
+	bool awaits_data;  /* the store does, and no line of a restore has come yet */
 	bool has_begun;	   /* the body has had a byte other than white space */
 	/* the memory budget for long bodies, if this import has taken ARY_IMPORTER_BASE_BYTES from
 	 * it; else NULL */
@@ -120,8 +122,15 @@ static enum ary_status admit(void *context, const struct ary_change *line, uint6
 {
 	struct import_job *job = context;
 	struct ary_buf *rules = &job->call->quota;
-	enum ary_status status = ary_quota_check_line(job->call, line, loose_bytes, rules, err);
 
+	job->awaits_data = job->awaits_data &&
+			   !(allows_all(job) && ary_await_data_is_ended_by(line));
+	/* In a blank store, a line that needs some revision of its key changes nothing. */
+	if (job->awaits_data && line->if_seq == 0)
+		return ary_fail(err, ARY_UNPLACED,
+				"only the lines of a backup are accepted, with a "
+				"token that may write all keys");
+	enum ary_status status = ary_quota_check_line(job->call, line, loose_bytes, rules, err);
 	job->is_too_large = status == ARY_TOO_LARGE;
 	*quota_out = ary_buf_view(rules);
 	return status;
@@ -181,6 +190,7 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ar
 	}
 	job->api = api;
 	job->call = call;
+	job->awaits_data = ary_await_data_is_due(api);
 	options.budget = budget;
 	options.key_bytes_max = key_bytes_max;
 	options.allows = allows;
@@ -230,6 +240,8 @@ static enum ary_problem_kind kind_of(const struct ary_call *call, const struct a
 	if (err->status == ARY_TOO_LARGE &&
 	    (job->is_too_large || job->api->options.cache_bytes > 0))
 		return ARY_PROBLEM_VALUE_TOO_LARGE;
+	if (err->status == ARY_UNPLACED && job->awaits_data)
+		return ARY_PROBLEM_AWAITING_DATA;
 	switch (err->status) {
 	/* On an owning shard without tokens, even a caller with a token has no name. */
 	case ARY_DENIED:
@@ -403,7 +415,8 @@ enum ary_step ary_changes_take(struct ary_api *api, struct ary_call *call, struc
 	enum ary_step step;
 
 	if (begins_array(call, *data))
-		return ary_batch_collect(api, call);
+		return ary_await_data_is_due(api) ? ary_await_data_refuse(call)
+						  : ary_batch_collect(api, call);
 	do {
 		struct ary_bytes front = *data;
 

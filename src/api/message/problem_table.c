@@ -358,6 +358,12 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"The shard that owns the key cannot be reached or does not respond, or a restore "
 		"has left the key without an owner. Nothing was stored.",
 		RETRY " If the error persists, check the shard that the detail names."},
+	[ARY_PROBLEM_AWAITING_DATA] = {
+		"awaiting-data", 503, 60, "Store awaits data",
+		"The store is new, and the server has --await-data. So it does not serve keys "
+		"that may belong to a lost disk or to other shards. The request had no effect.",
+		"Mount the right disk, run 'aryavarth restore', or move a prefix here. To begin "
+		"with an empty store, make its first write without --await-data."},
 	[ARY_PROBLEM_OVERLOADED] = {
 		"overloaded", 503, 1, "Overloaded",
 		"Too many writes are queued, or other writes keep replacing the value that the "
@@ -517,6 +523,7 @@ enum ary_status ary_problem_status(enum ary_problem_kind kind)
 	case ARY_PROBLEM_HISTORY_NOT_RETAINED:
 		return ARY_FORGOTTEN;
 	case ARY_PROBLEM_SHARD_UNREACHABLE:
+	case ARY_PROBLEM_AWAITING_DATA:
 		return ARY_BUSY;
 	case ARY_PROBLEM_NOT_COPIED:
 	case ARY_PROBLEM_KEY_MOVING:

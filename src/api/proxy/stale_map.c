@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/proxy/stale_map.h"
 
+#include "api/keys/await_data.h"
 #include "api/message/context.h"
 #include "api/message/route.h"
 #include "api/message/uri.h"
@@ -48,7 +49,8 @@ bool ary_stale_map_is_suspected(struct ary_api *api, const struct ary_call *call
 	store = ary_api_store(api);
 	hops = ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES) ? ary_proxy_headers_hops(call) : 0;
 	if (!ary_placements_exist(store))
-		return hops > 0;
+		return hops > 0 ||
+		       (ary_await_data_applies(api, call) && knows_leader(api->cluster));
 	if (hops == 0)
 		return call->route->has_key &&
 		       ary_placements_check(store, call->key) == ARY_UNPLACED &&

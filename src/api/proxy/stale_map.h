@@ -4,7 +4,8 @@
  *
  * - A write of a migration (`move`): a load balancer may have sent the step before it to another
  *   node.
- * - A request that would be refused because the map is missing or unknown.
+ * - A request that would be refused because the map is missing or unknown, or because the store
+ *   awaits data.
  * - A proxied request that would be proxied again. Just after a migration, the new owner's follower
  *   would send it back to the old owner, in a circle.
  *

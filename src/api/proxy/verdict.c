@@ -18,6 +18,7 @@ static bool is_of_one_node(const struct ary_upstream_request *attempt, enum ary_
 	case ARY_PROBLEM_SHUTTING_DOWN:
 	case ARY_PROBLEM_NO_LEADER:
 	case ARY_PROBLEM_PLACEMENT_UNKNOWN:
+	case ARY_PROBLEM_AWAITING_DATA:
 	case ARY_PROBLEM_READ_ONLY:
 	case ARY_PROBLEM_TOO_MANY_CONNECTIONS:
 	case ARY_PROBLEM_TOO_MANY_WATCHERS:

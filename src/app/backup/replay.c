@@ -54,8 +54,9 @@ enum ary_status ary_backup_replay_check(const struct ary_config *config, struct 
 	if (target.has_keys || status == ARY_UNPLACED)
 		return ary_fail(err, ARY_CONFLICT,
 				"the store has keys; restore into an empty store, or add --merge");
+	/* NOT_FOUND: the server awaits data. It checks the token when the lines come. */
 	if (status != ARY_OK)
-		return status;
+		return status == ARY_NOT_FOUND ? ARY_OK : status;
 	if (target.mark.partial)
 		return ary_fail(
 			err, ARY_DENIED,
@@ -88,22 +89,47 @@ void ary_backup_replay_warn_if_cache(const struct ary_config *config, struct ary
 
 /* ---- The lines ---- */
 
+static enum ary_status note_line(void *context, const struct ary_change *line, uint64_t loose_bytes,
+				 struct ary_bytes *quota_out, struct ary_error *err)
+{
+	(void)loose_bytes;
+	(void)quota_out;
+	return ary_backup_locks_note(context, line, err);
+}
+
 enum ary_exit ary_backup_replay_open(const struct ary_config *config, struct ary_dir *dir,
 				     const struct ary_restore_point *point,
-				     struct ary_import_slice *out, struct ary_buf *map_line)
+				     struct ary_backup_replay *out)
 {
-	const struct ary_import_source lines = {.config = config, .slice = out};
+	struct ary_import_slice *slice = &out->lines;
+	const struct ary_import_source lines = {.config = config, .slice = slice};
+	struct ary_importer_options options = ary_import_options(config);
 	struct ary_error err;
 
-	*out = (struct ary_import_slice){
+	*out = (struct ary_backup_replay){.map_line = {.size = 0}};
+	*slice = (struct ary_import_slice){
 		.path = point->file->name,
 		.offset = point->state.begin,
 		.size = point->state.end - point->state.begin,
 		.lines_before = point->state.lines_before,
+		.edit_context = &out->locks,
 	};
-	if (ary_file_open(dir, out->path, ARY_OPEN_READ, &out->file, &err) != ARY_OK)
+	if (ary_file_open(dir, slice->path, ARY_OPEN_READ, &slice->file, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	return ary_import_check(&lines, map_line);
+	options.map_line = &out->map_line;
+	options.admit = note_line;
+	options.allows_context = &out->locks;
+	enum ary_exit code = ary_import_check(&lines, &options);
+	if (out->locks.count > 0)
+		slice->edit = ary_backup_locks_edit;
+	return code;
+}
+
+void ary_backup_replay_close(struct ary_backup_replay *replay)
+{
+	(void)ary_file_close(replay->lines.file, NULL);
+	ary_buf_release(&replay->map_line);
+	ary_backup_locks_release(&replay->locks);
 }
 
 void ary_backup_replay_print(const struct ary_restore_point *point,

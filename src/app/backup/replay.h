@@ -5,14 +5,25 @@
 #ifndef ARY_APP_BACKUP_REPLAY_H
 #define ARY_APP_BACKUP_REPLAY_H
 
+#include "app/backup/locks.h"
 #include "app/backup/restore_point.h"
 #include "app/commands/import.h"
 
-/* Sets OUT to the lines of POINT, whose file is in DIR, and validates them. Close `file` of OUT in
- * any case. MAP_LINE is as for ary_import_check. Prints errors. */
+/* The lines of a backup, ready to be imported. Do not move this. */
+struct ary_backup_replay {
+	struct ary_import_slice lines;
+	struct ary_buf map_line; /* the first line with the map of a shard; may be empty */
+	struct ary_backup_locks locks;
+};
+
+/* Sets OUT to the lines of POINT, whose file is in DIR, and validates them. Close OUT in any case.
+ * Prints errors. */
 enum ary_exit ary_backup_replay_open(const struct ary_config *config, struct ary_dir *dir,
 				     const struct ary_restore_point *point,
-				     struct ary_import_slice *out, struct ary_buf *map_line);
+				     struct ary_backup_replay *out);
+
+/* REPLAY may also be all zero. */
+void ary_backup_replay_close(struct ary_backup_replay *replay);
 
 /* Checks STORE, or CONFIG's server if STORE is NULL. Fails with CONFLICT if it must not get a
  * backup, with DENIED if it would take only some of its lines, and like ary_backup_source_read. */

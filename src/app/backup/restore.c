@@ -9,6 +9,7 @@
 
 #include "api/history/point_in_time.h"
 #include "app/backup/manifest.h"
+#include "app/backup/merge.h"
 #include "app/backup/replay.h"
 #include "app/backup/restore_shards.h"
 #include "app/client/local.h"
@@ -48,35 +49,45 @@ static enum ary_exit replay(const struct ary_import_source *lines, struct ary_st
 	return ARY_EXIT_OK;
 }
 
-static enum ary_exit apply(const struct ary_import_source *lines, struct ary_store *store,
-			   struct ary_importer_report *report)
+/* Checks that STORE, or CONFIG's server, may get BACKUP: the lines of POINT, whose file is in DIR. */
+static enum ary_exit check(const struct ary_config *config, struct ary_store *store,
+			   struct ary_dir *dir, const struct ary_restore_point *point,
+			   struct ary_backup_replay *backup)
 {
+	struct ary_placement_map map = {.count = 0};
 	struct ary_error err;
+	enum ary_status status = ary_backup_replay_check(config, store, &err);
 
-	if (ary_backup_replay_check(lines->config, store, &err) != ARY_OK)
+	if (status == ARY_OK && config->merge && backup->map_line.size > 0)
+		status = ary_backup_file_read_map(dir, point->file, &point->state, &map, &err);
+	if (status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
-	return replay(lines, store, report);
+	enum ary_exit code = config->merge
+				     ? ary_backup_merge_prepare(config, store, &map, &backup->locks)
+				     : ARY_EXIT_OK;
+	ary_placement_map_free(&map);
+	return code;
 }
 
 static enum ary_exit restore(const struct ary_config *config, struct ary_dir *dir,
 			     const struct ary_restore_point *point)
 {
-	struct ary_import_slice slice;
-	struct ary_buf map_line = {.size = 0};
+	struct ary_backup_replay backup;
 	struct ary_importer_report report = {.lines = 0};
 	struct ary_store *store = NULL;
-	enum ary_exit code = ary_backup_replay_open(config, dir, point, &slice, &map_line);
+	enum ary_exit code = ary_backup_replay_open(config, dir, point, &backup);
 	const struct ary_import_source lines = {.config = config,
-						.slice = &slice,
-						.map_line = ary_buf_view(&map_line)};
+						.slice = &backup.lines,
+						.map_line = ary_buf_view(&backup.map_line)};
 
 	if (code == ARY_EXIT_OK)
 		code = ary_local_open(config, ARY_LOCAL_CREATE, &store);
 	if (code == ARY_EXIT_OK)
-		code = apply(&lines, store, &report);
+		code = check(config, store, dir, point, &backup);
+	if (code == ARY_EXIT_OK)
+		code = replay(&lines, store, &report);
 	code = ary_local_close(store, code);
-	(void)ary_file_close(slice.file, NULL);
-	ary_buf_release(&map_line);
+	ary_backup_replay_close(&backup);
 	if (code == ARY_EXIT_OK)
 		ary_backup_replay_print(point, &report);
 	return code;
@@ -208,6 +219,8 @@ enum ary_exit ary_cmd_restore(const struct ary_config *config)
 	struct ary_error err;
 	uint64_t bytes;
 
+	if (config->force && !config->merge)
+		return ary_complain(ARY_EXIT_USAGE, "--force needs --merge");
 	if (!ary_input_repeatable(config->arguments[0], &bytes))
 		return ary_complain(
 			ARY_EXIT_USAGE,

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "app/backup/merge.h"
 #include "app/backup/owners.h"
 #include "app/backup/replay.h"
 #include "app/backup/targets.h"
@@ -19,7 +20,7 @@ enum { ATTEMPTS = 3 };
 struct part {
 	struct ary_backup_folder folder;
 	struct ary_restore_point point;
-	struct ary_import_slice lines; /* `file` is NULL unless the shard is to be restored */
+	struct ary_backup_replay replay; /* zero unless the shard is to be restored */
 };
 
 /* The arrays have the order of the manifest's shards. */
@@ -208,6 +209,23 @@ static void cancel_moves(struct ary_placement_map *map)
 	}
 }
 
+/* Opens and validates the lines of shard I, and checks that a merge loses nothing. */
+static enum ary_exit prepare(struct restore *restore, size_t i)
+{
+	struct part *part = &restore->parts[i];
+	struct ary_config on_target = restore->config;
+	enum ary_exit code = ary_backup_replay_open(&restore->config, part->folder.dir,
+						    &part->point, &part->replay);
+
+	if (code != ARY_EXIT_OK || !on_target.merge)
+		return code;
+	on_target.server = restore->targets[i].urls;
+	code = ary_backup_merge_prepare(&on_target, NULL, &restore->maps[i], &part->replay.locks);
+	return code == ARY_EXIT_OK ? code
+				   : ary_complain(code, "that is the target of shard %" PRIu64,
+						  restore->manifest->shards[i].id);
+}
+
 static enum ary_exit check(struct restore *restore)
 {
 	struct ary_config *config = &restore->config;
@@ -229,13 +247,10 @@ static enum ary_exit check(struct restore *restore)
 	if (code == ARY_EXIT_OK)
 		code = choose_all(restore);
 	for (size_t i = 0; code == ARY_EXIT_OK && i < restore->manifest->count; i++) {
-		struct part *part = &restore->parts[i];
-
 		if (restore->living == 0)
 			cancel_moves(&restore->maps[i]);
 		if (is_due(restore, &restore->targets[i]))
-			code = ary_backup_replay_open(config, part->folder.dir, &part->point,
-						      &part->lines, NULL);
+			code = prepare(restore, i);
 	}
 	return code;
 }
@@ -297,7 +312,7 @@ static bool try_shard(const struct restore *restore, size_t i, const struct ary_
 		      struct ary_importer_report *report)
 {
 	const struct ary_import_source lines = {.config = config,
-						.slice = &restore->parts[i].lines};
+						.slice = &restore->parts[i].replay.lines};
 	uint64_t id = restore->manifest->shards[i].id;
 	enum ary_status status = send_map(config, restore->maps[i], id, false, &report->error);
 
@@ -433,7 +448,7 @@ enum ary_exit ary_backup_restore_shards(const struct ary_config *config, struct 
 	if (code == ARY_EXIT_OK)
 		code = send_all(restore);
 	for (size_t i = 0; i < manifest->count; i++) {
-		(void)ary_file_close(restore->parts[i].lines.file, NULL);
+		ary_backup_replay_close(&restore->parts[i].replay);
 		ary_backup_folder_close(&restore->parts[i].folder);
 		ary_placement_map_free(&restore->maps[i]);
 		free(restore->targets[i].urls);

@@ -40,6 +40,8 @@ enum ary_status ary_backup_source_read(const struct ary_backup_source *source,
 	status = ary_change_stream_get(&changes, query, visit, context, err);
 	if (status == ARY_CONFLICT)
 		status = explain_conflict(&changes.transfer);
+	else if (ary_reply_is(&changes.transfer.reply, ARY_PROBLEM_AWAITING_DATA))
+		status = ARY_NOT_FOUND;
 	ary_change_stream_close(&changes);
 	return status;
 }

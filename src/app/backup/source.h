@@ -20,7 +20,8 @@ struct ary_backup_source {
 /* Calls VISIT for each line that QUERY selects. OK: the last line was a Mark. CANCELLED, without a
  * text in ERR, if VISIT returns false. CONFLICT if the store's ID is not that of QUERY. FORGOTTEN
  * if the store lacks changes after QUERY's revision. DIVERGED if that revision is of another
- * timeline. Other errors are those of ary_change_stream_get and ary_export_feed. */
+ * timeline. NOT_FOUND if the server awaits data. Other errors are those of ary_change_stream_get
+ * and ary_export_feed. */
 ARY_MUST_CHECK enum ary_status ary_backup_source_read(const struct ary_backup_source *source,
 						      const struct ary_change_query *query,
 						      ary_change_visit visit, void *context,

@@ -108,17 +108,16 @@ static enum ary_importer_state feed(struct ary_import_source *source, struct ary
 	return state;
 }
 
-enum ary_exit ary_import_check(const struct ary_import_source *inputs, struct ary_buf *map_line)
+enum ary_exit ary_import_check(const struct ary_import_source *inputs,
+			       const struct ary_importer_options *options)
 {
-	struct ary_importer_options options = ary_import_options(inputs->config);
 	struct ary_import_source source = *inputs;
 	struct ary_error err = {.status = ARY_OK};
 	struct ary_importer_report report;
 	struct ary_importer *importer;
 
 	source.is_for_check = true;
-	options.map_line = map_line;
-	if (ary_importer_open(&options, &importer, &err) != ARY_OK)
+	if (ary_importer_open(options, &importer, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	if (feed(&source, importer, "checking", &err) == ARY_IMPORTER_FAILED &&
 	    err.status == ARY_OK) {
@@ -244,10 +243,12 @@ enum ary_exit ary_cmd_import(const struct ary_config *config)
 	struct ary_import_source inputs = {.config = config};
 	struct ary_buf map_line = {.size = 0};
 	struct ary_importer_report report = {.lines = 0};
+	struct ary_importer_options options = ary_import_options(config);
 	enum ary_exit code = check_order(config);
 
+	options.map_line = &map_line;
 	if (code == ARY_EXIT_OK)
-		code = ary_import_check(&inputs, &map_line);
+		code = ary_import_check(&inputs, &options);
 	inputs.map_line = ary_buf_view(&map_line);
 	if (code == ARY_EXIT_OK)
 		code = can_fan_out(config) ? ary_import_shards(&inputs, &report)

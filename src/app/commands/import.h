@@ -17,9 +17,9 @@ struct ary_importer_options ary_import_options(const struct ary_config *config);
 
 /* The first pass of an import: validates all inputs of INPUTS that can be read twice, and applies
  * nothing. INPUTS is a source that was not read yet, here and below; the function reads a copy.
- * If the lines are those of a shard, MAP_LINE gets the first one with its placement map. MAP_LINE
- * is empty, or NULL. */
-enum ary_exit ary_import_check(const struct ary_import_source *inputs, struct ary_buf *map_line);
+ * OPTIONS are from ary_import_options, perhaps with `map_line` or `admit`. */
+enum ary_exit ary_import_check(const struct ary_import_source *inputs,
+			       const struct ary_importer_options *options);
 
 /* Applies INPUTS to STORE, or to the server of their config if STORE is NULL. Sets *REPORT to the
  * counts of the lines. After a failure, `error` of REPORT has the cause, and `applied` is 0 only if

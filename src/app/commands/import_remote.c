@@ -120,6 +120,8 @@ static bool is_untouched(const struct sender *sender, const struct ary_transfer 
 		return false;
 	if (sender->source.is_only_map && transfer->status / 100 == 4)
 		return true;
+	if (ary_reply_is(&transfer->reply, ARY_PROBLEM_AWAITING_DATA))
+		return true;
 	if (line > 0)
 		return line == 1 && (transfer->status == 400 || is_elsewhere(transfer));
 	/* A refusal of the token that names no line comes before the body is read. */

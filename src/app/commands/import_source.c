@@ -124,6 +124,44 @@ static enum ary_status read_slice(const struct ary_import_source *source, void *
 	return status;
 }
 
+/* Fills `source->unread` with the next edited lines of the slice, until they have SIZE bytes. */
+static enum ary_status edit_lines(struct ary_import_source *source, size_t size,
+				  struct ary_error *err)
+{
+	const struct ary_import_slice *slice = source->slice;
+	enum ary_status status = ARY_OK;
+	struct ary_line line;
+
+	if (source->reader.file == NULL)
+		status = ary_line_reader_open(&source->reader, slice->file, slice->path,
+					      slice->offset, slice->offset + slice->size, err);
+	source->edited.size = 0;
+	while (status == ARY_OK && source->edited.size < size &&
+	       (status = ary_line_reader_next(&source->reader, &line, err)) == ARY_OK &&
+	       line.kind != ARY_LINE_NONE) {
+		if (line.kind != ARY_LINE_WHOLE)
+			return ary_fail(err, ARY_IO, "%s has changed", slice->path);
+		if (!slice->edit(slice->edit_context, line.bytes, &source->edited))
+			return ary_fail(err, ARY_NO_MEMORY, "no memory for a line");
+	}
+	source->unread = ary_buf_view(&source->edited);
+	return status;
+}
+
+/* As read_slice, for a slice with `edit`. */
+static enum ary_status read_edited(struct ary_import_source *source, void *out, size_t size,
+				   size_t *got_out, struct ary_error *err)
+{
+	enum ary_status status = source->unread.size > 0 ? ARY_OK : edit_lines(source, size, err);
+
+	*got_out = (size_t)ary_min_u64(source->unread.size, size);
+	if (*got_out > 0) {
+		memcpy(out, source->unread.data, *got_out);
+		source->unread = ary_bytes_skip(source->unread, *got_out);
+	}
+	return status;
+}
+
 /* Copies the next bytes of `source->map_line` to OUT, and returns their number. */
 static size_t read_map_line(const struct ary_import_source *source, void *out, size_t size)
 {
@@ -183,7 +221,9 @@ enum ary_status ary_import_source_read(struct ary_import_source *source, void *o
 	size_t got = 0;
 	enum ary_status status = ARY_OK;
 
-	if (source->slice != NULL)
+	if (source->slice != NULL && source->slice->edit != NULL)
+		status = read_edited(source, out, size, &got, err);
+	else if (source->slice != NULL)
 		status = read_slice(source, out, size, &got, err);
 	else if (source->lines != NULL)
 		status = read_lines(source, out, size, &got, err);
@@ -260,6 +300,9 @@ void ary_import_source_close(struct ary_import_source *source)
 {
 	close_input(source);
 	free(source->spans);
+	if (source->reader.file != NULL)
+		ary_line_reader_close(&source->reader);
+	ary_buf_release(&source->edited);
 	*source = (struct ary_import_source){
 		.config = source->config,
 		.lines = source->lines,

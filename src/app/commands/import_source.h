@@ -17,6 +17,7 @@
 #include "base/bytes.h"
 #include "base/status.h"
 #include "env/input.h"
+#include "log/line_reader.h"
 
 /* A span: consecutive lines of the stream that come from one input. Maps them back to the input's
  * line numbers, for error messages. */
@@ -33,6 +34,9 @@ struct ary_import_slice {
 	uint64_t offset;
 	uint64_t size;
 	uint64_t lines_before; /* how many lines of the file come before `offset` */
+	/* Optional. Appends LINE to OUT, or one line to import in its place. False: no memory. */
+	bool (*edit)(void *context, struct ary_bytes line, struct ary_buf *out);
+	void *edit_context;
 };
 
 /* Reads the inputs of an import as one stream of lines. The caller sets the fields up to
@@ -52,6 +56,10 @@ struct ary_import_source {
 	const char *path;
 	struct ary_input *input; /* NULL: none is open */
 	struct ary_import_text text;
+	/* For a slice with `edit`: its reader, and the edited bytes that were not returned yet. */
+	struct ary_line_reader reader;
+	struct ary_buf edited;
+	struct ary_bytes unread;
 	bool is_in_line;      /* the last byte returned was not a newline */
 	uint64_t stream_line; /* complete lines returned in the whole stream */
 	uint64_t line;	      /* complete lines returned from the current input */

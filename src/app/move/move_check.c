@@ -50,7 +50,8 @@ static enum ary_status check_empty(struct ary_shard_client *target, struct ary_e
 enum ary_status ary_move_check_target(struct ary_shard_client *target, struct ary_bytes prefix,
 				      struct ary_error *err)
 {
-	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/readyz"};
+	const struct ary_transfer_request request = {.method = ARY_GET,
+						     .path = "/readyz?exclude=data"};
 	const char *base = target->server.url.base;
 	const struct ary_buf *body = &target->transfer.body;
 

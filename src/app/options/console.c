@@ -79,12 +79,17 @@ static void show(struct ary_bytes key, FILE *out)
 	}
 }
 
-enum ary_exit ary_console_miss(const char *what, struct ary_bytes key)
+void ary_console_name(const char *what, struct ary_bytes key)
 {
 	ary_console_clear_progress();
 	fprintf(stderr, "%s: ", what);
 	show(key, stderr);
 	fputc('\n', stderr);
+}
+
+enum ary_exit ary_console_miss(const char *what, struct ary_bytes key)
+{
+	ary_console_name(what, key);
 	return ARY_EXIT_MISS;
 }
 

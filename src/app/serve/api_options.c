@@ -32,6 +32,7 @@ struct ary_api *ary_serve_create_api(const struct ary_config *config,
 		.version = PACKAGE_VERSION,
 		.default_ttl_ms = config->default_ttl_seconds * 1000,
 		.cache_bytes = config->cache_bytes,
+		.awaits_data = config->await_data,
 		.is_encrypted = *config->tls_cert != '\0',
 	};
 

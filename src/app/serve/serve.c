@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "api/api.h"
+#include "api/keys/await_data.h"
 #include "api/message/date.h"
 #include "app/client/local.h"
 #include "app/command.h"
@@ -323,6 +324,8 @@ static void log_serving(const struct serve *serve)
 		 ary_diag_quote(serve->config->dir, quoted), stats.keys, stats.logs,
 		 stats.recovered_records, stats.recovered_torn_bytes, stats.recovery_ms,
 		 ary_durability_name(stats.durability));
+	if (ary_await_data_is_due(serve->api))
+		ary_diag(ARY_DIAG_WARN, "awaiting_data", "hint=\"" ARY_AWAIT_DATA_HINT "\"");
 	notify_systemd();
 }
 

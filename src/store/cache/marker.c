@@ -6,8 +6,8 @@
 
 #include "base/diag.h"
 #include "log/filename.h"
-#include "log/placement_map.h"
 #include "store/archive/archive.h"
+#include "store/core/blank.h"
 #include "store/core/state.h"
 #include "store/datadir/small_file.h"
 
@@ -28,28 +28,18 @@ static enum ary_status read_marker(struct ary_store *store, bool *is_marked_out,
 	return status;
 }
 
-static bool has_keys(struct ary_store *store)
-{
-	bool has_map = ary_store_seq_of(store, ary_bytes_of(ARY_PLACEMENT_KEY)) != 0;
-	return ary_index_count(store->index) > (has_map ? 1 : 0);
-}
-
 /* Whether undo could bring deleted keys back. A cache would drop that history. */
 static bool has_history(struct ary_store *store)
 {
 	struct ary_stats stats = {.history_bytes = 0};
-	for (size_t i = 0; i < store->segments.count; i++) {
-		if (atomic_load(&store->segments.ordered[i]->tombstone_bytes) > 0)
-			return true;
-	}
 	ary_archive_stats(store, &stats);
-	return stats.history_bytes > 0;
+	return stats.history_bytes > 0 || ary_store_has_tombstones(store);
 }
 
 static enum ary_status create_marker(struct ary_store *store, struct ary_error *err)
 {
 	char line[ARY_SMALL_FILE_BYTES_MAX];
-	if (!store->options.becomes_cache && (has_keys(store) || has_history(store)))
+	if (!store->options.becomes_cache && (ary_store_has_keys(store) || has_history(store)))
 		return ary_fail(err, ARY_INVALID,
 				"the store has keys or history and is no cache, and "
 				"--cache-bytes would drop them; remove that option, or add "

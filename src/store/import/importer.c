@@ -10,6 +10,7 @@
 #include "base/alloc.h"
 #include "base/number.h"
 #include "store/commit/precondition.h"
+#include "store/core/blank.h"
 #include "store/core/scan_prefixes.h"
 #include "store/core/state.h"
 #include "store/core/visibility.h"
@@ -245,6 +246,7 @@ static enum ary_status apply_map(struct ary_importer *importer, const struct ary
 /* Tracks whether the input looks like a point-in-time export. LINE is a Set or a removal. */
 static void note_input_kind(struct ary_importer *importer, const struct ary_change *line)
 {
+	importer->has_data |= line->op == ARY_CHANGE_SET && !line->has_if_seq;
 	if (line->op == ARY_CHANGE_RM || line->seq > 0 || line->has_if_seq)
 		importer->input_kind = ARY_IMPORTER_INPUT_OTHER;
 	else if (importer->input_kind == ARY_IMPORTER_INPUT_EMPTY)
@@ -252,7 +254,8 @@ static void note_input_kind(struct ary_importer *importer, const struct ary_chan
 }
 
 /* If MARK ends a point-in-time export of another store, causes a seq jump, as every restore does.
- * The export's Sets have no seqs, so an extra no-op write causes the jump and records its time. */
+ * The export's Sets have no seqs, so an extra no-op write causes the jump and records its time. A
+ * backup without keys needs that write too, or a blank store would not know that it is restored. */
 static enum ary_status finish_export(struct ary_importer *importer, const struct ary_change *mark,
 				     struct ary_error *err)
 {
@@ -260,9 +263,11 @@ static enum ary_status finish_export(struct ary_importer *importer, const struct
 	bool is_export = importer->input_kind == ARY_IMPORTER_INPUT_EXPORT;
 	/* Only the first Mark may cause a seq jump: an export has one Mark, but a feed has many. */
 	importer->input_kind = ARY_IMPORTER_INPUT_OTHER;
-	if (!is_export || store == NULL || store->is_sharded || mark->store == 0 ||
-	    mark->store == ary_store_id(store, NULL) || !ary_importer_allows_all(importer))
+	if (store == NULL || store->is_sharded || mark->store == 0 ||
+	    mark->store == ary_store_id(store, NULL) || !ary_importer_allows_all(importer) ||
+	    (!is_export && (importer->has_data || !ary_store_is_blank(store))))
 		return ARY_OK;
+	importer->has_data = true;
 	const struct ary_write write =
 		ary_commit_restore_marker(ary_max_u64(mark->seq, ary_visibility_seq(store) + 1));
 	return submit(importer, &write, err);

@@ -164,6 +164,7 @@ struct ary_importer {
 	 * as unknown */
 	bool has_restored_shard;
 	bool had_keys;	   /* the store had keys when the importer was opened */
+	bool has_data;	   /* the import has submitted a write that surely leaves a record */
 	bool has_begun;	   /* a line other than a Reset has been applied */
 	bool is_first_run; /* the Resets in `resets` were the first lines of the input */
 	/* The prefixes of the Reset lines at the very start of the input. The keys with these

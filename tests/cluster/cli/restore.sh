@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # Promise: any node continues the backup of its cluster, and the cluster takes that backup. It also
-# takes the backup of another store.
+# takes the backup of another store, which ends --await-data at all nodes.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
@@ -12,8 +12,25 @@ cd "$work" || exit 1
 seq 100 | sed 's/.*/{"cmd":"Set","key":"&","value":"v"}/' >lines
 expect 0 import --dir other lines
 expect 0 backup --dir other foreign
-start_steady
+election_ms=60000
+peers=$host:7071
+start 1 --await-data
+ask 200 "$url1/readyz?exclude=data"
+peers=$peers,$host:7072
+start 2 --await-data
+expect 0 cluster add "$host:7072" --server "$url1" --timeout-ms 20000
+for url in "$url1" "$url2"; do
+	ask 200 "$url/readyz?reads&exclude=data"
+	ask 503 "$url/readyz?reads"
+	ask 503 -X PUT -d early "$url/keys/early"
+	check "an election is no data" grep -q awaiting-data body
+done
 expect 0 restore --server "$url2" foreign
+expect 0 get --server "$url2" 100
+peers=$peers,$host:7073
+start 3 --await-data
+expect 0 cluster add "$host:7073" --server "$url1" --timeout-ms 20000
+await_health
 "$aryavarth" export --dir other >before
 expect 0 export --server "$url1"
 check "the cluster has the other store's keys" cmp before out

@@ -14,6 +14,7 @@ const CHECK_LABELS = {
   log: 'Read-only',
   disk: 'Disk full',
   places: 'No placement map',
+  data: 'Awaits data',
   drain: 'Stopping'
 }
 

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: MIT */
+/* No record says that a store has had data. But each write leaves a key or a tombstone, and a merge
+ * that purges a tombstone states that in its Seal. The seq tells nothing: elections raise it. */
+#include "store/core/blank.h"
+
+#include "log/placement_map.h"
+#include "store/core/state.h"
+
+bool ary_store_has_keys(struct ary_store *store)
+{
+	/* The count comes first, or a map that arrives meanwhile would count as a key. */
+	uint64_t count = ary_index_count(store->index);
+	return count > (ary_store_seq_of(store, ary_bytes_of(ARY_PLACEMENT_KEY)) != 0 ? 1 : 0);
+}
+
+bool ary_store_has_tombstones(struct ary_store *store)
+{
+	struct ary_segment_table *table = &store->segments;
+	bool is_found = false;
+	ary_rwlock_read(&table->lock);
+	for (size_t i = 0; !is_found && i < table->count; i++)
+		is_found = atomic_load(&table->ordered[i]->tombstone_bytes) > 0;
+	ary_rwlock_unlock(&table->lock);
+	return is_found;
+}
+
+/* A crash raises the purged seq too, so that counts only after a merge. */
+static bool has_purged(struct ary_store *store)
+{
+	struct ary_segment_table *table = &store->segments;
+	bool has_merge = false;
+	ary_rwlock_read(&table->lock);
+	for (size_t i = 0; !has_merge && i < table->count; i++)
+		has_merge = table->ordered[i]->merged;
+	ary_rwlock_unlock(&table->lock);
+	return has_merge && atomic_load(&store->purged_seq) > 0;
+}
+
+bool ary_store_is_blank(struct ary_store *store)
+{
+	return !ary_store_has_keys(store) && !ary_store_has_tombstones(store) && !has_purged(store);
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: MIT */
+/* Tells a new store from one whose keys are all deleted.
+ *
+ * Threads: any. */
+#ifndef ARY_STORE_CORE_BLANK_H
+#define ARY_STORE_CORE_BLANK_H
+
+#include <stdbool.h>
+
+struct ary_store;
+
+/* Whether the index of STORE has a key besides the placement map. An expired key counts until its
+ * Expire record is written. */
+bool ary_store_has_keys(struct ary_store *store);
+
+/* Whether the log of STORE has a tombstone. */
+bool ary_store_has_tombstones(struct ary_store *store);
+
+/* Whether STORE is blank: its log has never had a write or a restore. The placement map does not
+ * count. While the only key is being deleted, the result may be true for a moment. */
+bool ary_store_is_blank(struct ary_store *store);
+
+#endif

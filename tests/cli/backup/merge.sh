@@ -1,0 +1,97 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: restore --merge leaves the locks alone that are held, and no interrupted restore leaves a
+# released lock behind. It hides no key of another shard, unless --force is given; the manual's
+# lines then save that key.
+# Tier: tsan
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../../lib/shell.sh"
+# shellcheck source=tests/lib/placement.sh
+. "$(dirname "$0")/../../lib/placement.sh"
+# shellcheck source=tests/lib/shard_backups.sh
+. "$(dirname "$0")/../../lib/shard_backups.sh"
+
+# holds_text URL KEY TEXT: the key has this value.
+holds_text() {
+	ask 200 "$1/keys/$2"
+	is_body "$3"
+}
+
+# ---- Locks ----
+head -c 1500000 /dev/zero | tr '\0' x >large
+start a
+for name in released replaced kept; do
+	ask 200 -X PUT -d earlier "$url_a/keys/$name?lock"
+done
+ask 201 -T large "$url_a/keys/Cargo.lock"
+put Gemfile.lock old
+expect 0 backup --server "$url_a" f
+ask 200 -X DELETE "$url_a/keys/released?lock"
+ask 204 -T large "$url_a/keys/Cargo.lock"
+expect 0 backup --server "$url_a" f
+
+# This store refuses the large value, which comes between the lock and its release.
+start b --max-value-bytes 1MiB
+expect 3 restore --server "$url_b" f
+holds_text "$url_b" kept.lock earlier
+stop b
+expect 0 restore --dir storeb --merge f
+complained 'held, and stays: kept.lock'
+expect 0 list --dir storeb
+printed 'Cargo.lock\nGemfile.lock\nkept.lock\nreplaced.lock\n'
+rm -r storeb
+
+ask 200 -X DELETE "$url_a/keys/replaced?lock"
+ask 200 -X DELETE "$url_a/keys/kept?lock"
+ask 200 -X PUT -d holder "$url_a/keys/replaced?lock"
+ask 200 -X PUT -d holder "$url_a/keys/released?lock"
+put Gemfile.lock new
+put Cargo.lock new
+expect 0 restore --server "$url_a" --merge f
+complained 'held, and stays: released.lock'
+holds_text "$url_a" released.lock holder
+holds_text "$url_a" replaced.lock holder
+holds_text "$url_a" kept.lock earlier
+holds_text "$url_a" Gemfile.lock old
+ask 200 "$url_a/keys/Cargo.lock"
+check "the large value is back" cmp body large
+
+# ---- The keys of other shards ----
+put own old
+put p/1 old
+start b
+move p/ "$url_a" "$url_b"
+id_b=$(id_of "$url_b")
+expect 0 backup --server "$url_a" f
+lose b
+start b --listen "${url_b#http://}"
+ask 201 -X PUT -d new "$url_b/keys/own"
+ask 201 -X PUT -d new "$url_b/keys/p/2"
+expect 2 restore f "$url_b" --force
+expect 3 restore f "$url_b" --merge
+complained 'Another shard owns this key: own$'
+complained '(1 in all); nothing was restored'
+expect 3 restore "f/shard-$id_b" --server "$url_b" --merge
+complained 'Another shard owns this key: own$'
+stop b
+expect 3 restore "f/shard-$id_b" --dir storeb --merge
+complained 'Another shard owns this key: own$'
+start b --listen "${url_b#http://}"
+holds_text "$url_b" own new
+
+"$aryavarth" export --server "$url_b" >saved.jsonl
+stop b
+start b --listen "${url_b#http://}"
+expect 0 restore f "$url_b" --merge --force
+stop b
+start b --listen "${url_b#http://}"
+expect 0 import --server "$url_b" saved.jsonl
+holds_text "$url_a" own new
+holds_text "$url_a" p/1 old
+holds_text "$url_a" p/2 new
+expect 0 places --server "$url_a"
+# The hidden copy does not come back when its prefix does.
+expect 0 rm --server "$url_a" own
+move own "$url_a" "$url_b"
+ask 404 "$url_b/keys/own"
+finish
