@@ -186,14 +186,28 @@ enum ary_status ary_shard_check_urls(struct ary_shard_client *shard, bool all_mu
 	if (addresses->count > ARY_PLACEMENT_URLS_MAX)
 		return ary_fail(err, ARY_INVALID, "a shard can have at most %d addresses",
 				ARY_PLACEMENT_URLS_MAX);
-	for (size_t i = 0; status == ARY_OK && i < addresses->count; i++)
-		if (i != known)
-			status = check_url(shard, &addresses->urls[i], all_must_reply, err);
-	/* An older server uses only the first address of a route. */
-	for (size_t i = addresses->count; i-- > 0;)
-		if (ary_health_is_frozen(addresses->urls[i].base))
-			ary_address_set_demote(addresses, i);
+	for (size_t i = 0; status != ARY_CONFLICT && i < addresses->count; i++) {
+		struct ary_error own;
+		enum ary_status found =
+			i != known ? check_url(shard, &addresses->urls[i], all_must_reply, &own)
+				   : ARY_OK;
+
+		if (found == ARY_CONFLICT || (found != ARY_OK && status == ARY_OK))
+			status = ary_fail(err, found, "%s", own.text);
+	}
+	ary_shard_demote_failed(addresses);
 	return status;
+}
+
+void ary_shard_demote_failed(struct ary_address_set *addresses)
+{
+	size_t i = 0;
+
+	for (size_t left = addresses->count; left > 0; left--)
+		if (ary_health_of(addresses->urls[i].base).state != ARY_HEALTH_GOOD)
+			ary_address_set_demote(addresses, i);
+		else
+			i++;
 }
 
 static void add_urls(struct ary_shard_client *shard, const struct ary_placement *route)

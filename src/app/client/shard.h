@@ -55,7 +55,7 @@ ARY_MUST_CHECK enum ary_status ary_shard_open_with(const struct ary_config *conf
 						   struct ary_shard_client *out,
 						   struct ary_error *err);
 
-/* As ary_shard_open, for the other shard that ROUTE names. */
+/* As ary_shard_open, for the other shard that ROUTE names. CREDENTIALS must not be NULL. */
 static inline enum ary_status ary_shard_open_route(const struct ary_config *config,
 						   const struct ary_placement *route,
 						   const struct ary_shard_client *credentials,
@@ -87,11 +87,15 @@ static inline bool ary_shard_is_outage(enum ary_status status)
 }
 
 /* Checks that the addresses of SHARD fit into a route, and that each leads to the same store.
- * Unless ALL_MUST_REPLY, only warns of an address that is down. One that is frozen becomes the
- * last. Fails with INVALID if they do not fit, with CONFLICT if two stores reply, and like
+ * Unless ALL_MUST_REPLY, only warns of an address that is down, and makes it the last. Fails with
+ * INVALID if they do not fit, with CONFLICT if two stores reply, and otherwise like
  * ary_transfer_run. */
 ARY_MUST_CHECK enum ary_status ary_shard_check_urls(struct ary_shard_client *shard,
 						    bool all_must_reply, struct ary_error *err);
+
+/* Moves the ADDRESSES that have failed to the end, because the proxy of an older server uses only
+ * the first address of a route. */
+void ary_shard_demote_failed(struct ary_address_set *addresses);
 
 /* Adds to SHARD the addresses that the routes of MAP have for its ID, as far as they fit into a
  * route. A single node that has moved to another address does not get its old one. */

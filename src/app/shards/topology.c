@@ -244,6 +244,7 @@ static enum ary_status note_given(struct ary_topology_note *note,
 					ARY_PLACEMENT_URLS_MAX, ARY_PLACEMENT_URL_BYTES_MAX);
 	note->old_id = old_id;
 	note->given = ary_address_set_copy(addresses);
+	ary_shard_demote_failed(&note->given);
 	return ARY_OK;
 }
 

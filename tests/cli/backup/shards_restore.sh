@@ -77,6 +77,7 @@ refuses 2 'at most 9' f "$id_a=$url_a$(printf ",$url_a/%s" 1 2 3 4 5 6 7 8 9)"
 refuses 2 'without those options' f "$id_a=$url_a" --server "$url_a"
 refuses 3 'same store' f "$id_a=$url_a" "$id_b=$url_b" "$id_c=$url_a"
 refuses 3 'different stores' f "$id_a=$url_a,$url_b"
+refuses 3 'different stores' f "$id_a=$url_a,$url_a/no-store,$url_b"
 refuses 3 'no manifest' "f/shard-$id_a" "$id_a=$url_a"
 set -- "$id_a=$url_a" "$id_b=$url_b" "$id_c=$url_c"
 refuses 2 'give --at a time' f "$@" --at 5
@@ -136,8 +137,10 @@ expect 3 backup --server "$url_a" f
 start b --listen "${old_b#http://}"
 # A route of an earlier version has no shard ID, and may lead through the lost shard.
 send_step "$url_b" q away "\"at\":\"$url_c\""
+dead_c=$(echo "$url_c" | sed 's/:[0-9]*$/:1/')
 renew c
-expect 0 restore f "$id_c=$url_c"
+expect 0 restore f "$id_c=$dead_c,$url_c"
+map_lacks "$url_a" "\"at\":\"$dead_c\""
 has_keys newest
 expect 0 backup --server "$url_a" f
 # The keys of q/ move after the backup, and must not come back to b.
