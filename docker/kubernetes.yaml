@@ -1,12 +1,6 @@
 # SPDX-License-Identifier: MIT
-# A cluster of three pods:
-#   umask 077
-#   aryavarth cluster-key >peer.key
-#   aryavarth token admin admin >tokens 2>admin.token
-#   kubectl create secret generic aryavarth --from-file=peer.key --from-file=tokens
-#   kubectl apply -f docker/kubernetes.yaml
-# Push the image of the Dockerfile to your registry first, and name it below. Clients in the same
-# namespace use http://aryavarth:8080. docs/INSTALL.md says how to add a node or replace a volume.
+# A cluster of three pods. docs/KUBERNETES.md says how to make its image and its Secret, and how to
+# run it. Clients in the same namespace use http://aryavarth:8080.
 apiVersion: v1
 kind: Service
 metadata:
@@ -83,7 +77,7 @@ spec:
                   matchLabels: *labels
       containers:
         - name: aryavarth
-          image: aryavarth
+          image: aryavarth:0.3.0
           args: [serve, --dir, /data, --listen, "0.0.0.0:8080"]
           env:
             - name: POD_NAME

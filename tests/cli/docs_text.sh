@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # Promise: the files and headings that the docs name are there, README.md leads to each page and has
-# the figures of docs/BENCHMARKS.md, INSTALL.md has the libraries of configure.ac, a search finds
-# the field's words, and the docs stay short.
+# the figures of docs/BENCHMARKS.md, INSTALL.md has the libraries of configure.ac, the manifests
+# have its version, a search finds the field's words, and the docs stay short.
 # Tier: plain
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -49,6 +49,8 @@ done <libraries
 
 version=$("$aryavarth" --version | sed -n '1s/.* //p')
 check "CHANGELOG.md has no section for $version" grep -q "^## $version" "$top/CHANGELOG.md"
+image=$(sed -n 's/^ *image: //p' "$top"/docker/kubernetes*.yaml | uniq)
+check "docker/kubernetes*.yaml must name aryavarth:$version" [ "$image" = "aryavarth:$version" ]
 
 # Each word is in README.md, and in the page that explains it.
 while read -r page word; do

@@ -3,11 +3,20 @@
 # Reads recipes from the docs. Source it after shell.sh.
 # shellcheck disable=SC2154 # shell.sh sets $top
 
-# recipe PAGE HEADING LANGUAGE: prints the first block of code in LANGUAGE below HEADING.
+# recipe PAGE HEADING LANGUAGE [N]: prints the first or Nth code block in LANGUAGE below HEADING.
 recipe() {
-	awk -v heading="## $2" -v fence="\`\`\`$3" '
+	awk -v heading="## $2" -v fence="\`\`\`$3" -v n="${4:-1}" '
 		$0 == heading { is_below = 1 }
 		is_inside && /^```/ { exit }
 		is_inside && !/^#>/ { print }
-		is_below && $0 == fence { is_inside = 1 }' "$top/docs/$1"
+		is_below && $0 == fence && --n == 0 { is_inside = 1 }' "$top/docs/$1"
+}
+
+# run_recipe PAGE HEADING LANGUAGE [N]: runs the lines of that block in this shell. Each succeeds.
+run_recipe() {
+	recipe "$@" >"$work/recipe"
+	check "$1 has a block below $2" [ -s "$work/recipe" ]
+	while IFS= read -r recipe_line <&3; do
+		eval "$recipe_line" || fail "$recipe_line"
+	done 3<"$work/recipe"
 }

@@ -1,149 +1,222 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# Promise: the commands of docker/kubernetes.yaml and docs/INSTALL.md start a cluster, add a node to
-# it, and bring back a pod that has lost its volume. Processes stand in for the pods, with the
-# arguments and variables of the StatefulSet; each has a loopback address in place of its name.
+# Promise: the commands of docs/KUBERNETES.md start a cluster, back it up, add a node to it, and
+# bring back a pod that has lost its volume. With ARYAVARTH_CASES=all, they also add a shard, and
+# restore with and without shards. Processes stand in for the pods, with the arguments and variables
+# of the manifests; each has a loopback address in place of its name.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck source=tests/lib/recipe.sh
+. "$(dirname "$0")/../../lib/recipe.sh"
 
 cd "$work" || exit 1
-mkdir bin docker
+mkdir bin docker backup
 ln -s "$aryavarth" bin/aryavarth
 PATH=$work/bin:$PATH
-cp "$top/docker/kubernetes.yaml" docker
+cp "$top"/docker/kubernetes*.yaml docker
 
-# as_pod N: filters a command line of pod N, so that it works here.
-as_pod() {
-	sed -e "s/aryavarth-\([0-9]\)\.aryavarth-peers:7070/$host:707\1/g" \
-		-e "s/\(0\.0\.0\.0\|127\.0\.0\.1\):8080/$host:808$1/" \
-		-e "s| /data| $work/data-aryavarth-$1|; s|=/secret|=$work/secret|g"
+# The last digit of the ports of pod $1. The second shard's begin with 5.
+number_of() {
+	case $1 in
+	aryavarth-b-*) echo $((${1##*-} + 5)) ;;
+	*) echo "${1##*-}" ;;
+	esac
 }
 
-# Writes the files `replicas`, `probe`, and `template` with the command line of a pod.
-read_stateful_set() {
+# Filters a command line, so that it works here. Pod 0 stands in for the Service, under another
+# spelling of its address (octal), as no route names the Service.
+localize() {
+	sed -e 's/-b-0\./-5./g; s/-b-1\./-6./g; s/-b-2\./-7./g; s/-b-peers/-peers/g' \
+		-e "s/aryavarth-\([0-9]\)\.aryavarth-peers:\(...\)0/$host:\2\1/g" \
+		-e "s/aryavarth:8080/0177.${host#*.}:8080/" -e 's/ --await-data//' \
+		-e "s#\(^\|[ =]\)/\(secret\|backup\)/#\1$work/\2/#g"
+}
+
+# Writes files for the objects of a manifest. A StatefulSet has NAME.pods, `probe`, and
+# NAME.template with the command line of a pod. The CronJob has `job` with its command line.
+read_manifest() {
 	/usr/bin/python3 - "$1" <<'END'
 import sys, yaml
-spec, = [d["spec"] for d in yaml.safe_load_all(open(sys.argv[1])) if d["kind"] == "StatefulSet"]
-container, = spec["template"]["spec"]["containers"]
-env = [v["name"] + "=" + v["value"] for v in container["env"] if "value" in v]
-print(spec["replicas"], file=open("replicas", "w"))
-print(container["readinessProbe"]["httpGet"]["path"], file=open("probe", "w"))
-print(*env, "aryavarth", *container["args"], file=open("template", "w"))
+for item in yaml.safe_load_all(open(sys.argv[1])):
+    name, spec = item["metadata"]["name"], item["spec"]
+    if item["kind"] == "StatefulSet":
+        container, = spec["template"]["spec"]["containers"]
+        env = [v["name"] + "=" + v["value"] for v in container["env"] if "value" in v]
+        print(*(f"{name}-{i}" for i in range(spec["replicas"])), sep="\n",
+              file=open(name + ".pods", "w"))
+        print(container["readinessProbe"]["httpGet"]["path"], file=open("probe", "w"))
+        print(*env, "aryavarth", *container["args"], file=open(name + ".template", "w"))
+    elif item["kind"] == "CronJob":
+        container, = spec["jobTemplate"]["spec"]["template"]["spec"]["containers"]
+        print("aryavarth", *container["args"], file=open("job", "w"))
 END
 }
 
 # Prints the variables and the command of pod $1.
 command_of() {
-	sed "s/\$(POD_NAME)/aryavarth-$1/" template | as_pod "$1"
+	sed -e "s/\$(POD_NAME)/$1/; s|0\.0\.0\.0:8080|$host:808$(number_of "$1")|" \
+		-e "s| /data| $work/data-$1|" "${1%-*}.template" | localize
 }
 
 # Nothing here waits for the delay at a stop, and a busy host must not cause elections.
 start_pod() {
+	number=$(number_of "$1")
 	# shellcheck disable=SC2046 # these are words
 	env $(command_of "$1") --shutdown-delay-ms 0 --peer-election-ms 2000 --threads 1 \
-		2>"log$1" >/dev/null </dev/null &
-	eval "pid$1=$!"
+		2>"log$number" >/dev/null </dev/null &
+	eval "pid$number=$!"
 	pids="$pids $!"
-	cp template "template$1"
-	check "pod $1 is live" wait_for curl -fs "http://$host:808$1/livez"
+	cp "${1%-*}.template" "$1.running"
+	check "pod $1 is live" wait_for curl -fs "http://$host:808$number/livez"
+}
+
+# stop_pod SIGNAL NAME
+stop_pod() {
+	stop "$1" "$(number_of "$2")"
+	rm "$2.running"
 }
 
 is_ready() {
-	curl -fs "http://$host:808$1$(cat probe)" >/dev/null
+	curl -fs "http://$host:808$(number_of "$1")$(cat probe)" >/dev/null
 }
 
 # As a RollingUpdate: from the last pod to the first, each when the one before is ready.
 roll_out() {
-	for pod in $(seq $(($(cat replicas) - 1)) -1 0); do
-		cmp -s template "template$pod" || { stop TERM "$pod" && start_pod "$pod"; }
+	for pod in $(tac aryavarth.pods); do
+		cmp -s aryavarth.template "$pod.running" ||
+			{ stop_pod TERM "$pod" && start_pod "$pod"; }
 		check "pod $pod gets ready" wait_for is_ready "$pod"
 	done
 }
 
+# in_container [VARIABLE=VALUE...] COMMAND...: the root is read-only, so there is no /tmp.
+in_container() {
+	env TMPDIR="$work/none" "$@" >said 2>&1
+}
+
 # in_pod NAME -- COMMAND...: runs it with the variables of that pod, and the file `input`.
 in_pod() {
-	pod=${1##*-}
+	variables=
+	[ "$1" = aryavarth-restore ] || variables=$(command_of "$1" |
+		sed 's/ aryavarth serve .*--listen / ARYAVARTH_SERVER=/')
 	shift 2
 	for word; do
 		shift
-		set -- "$@" "$(printf '%s\n' "$word" | as_pod "$pod")"
+		set -- "$@" "$(printf '%s\n' "$word" | localize)"
 	done
-	# shellcheck disable=SC2046 # these are words
-	env $(command_of "$pod" | sed 's/ aryavarth serve .*//') "$@" <input
+	# shellcheck disable=SC2086 # these are words
+	in_container $variables "$@" <input
 }
 
 # A command in a pod is repeated until it succeeds, as the page says.
 kubectl() {
-	case "$1 $2" in
-	'create secret')
+	case "$1 $2 $3" in
+	'create secret generic')
 		mkdir secret
 		for word; do
 			[ "${word%%=*}" != --from-file ] || cp "${word#*=}" secret
 		done
 		;;
-	'apply -f')
-		read_stateful_set "$3"
-		for pod in $(seq 0 $(($(cat replicas) - 1))); do
-			[ -e "template$pod" ] || start_pod "$pod"
+	'apply -f '*)
+		read_manifest "$3"
+		for pod in $(cat ./*.pods); do
+			[ -e "$pod.running" ] || start_pod "$pod"
 		done
 		;;
-	'exec -i')
+	'rollout status statefulset') roll_out ;;
+	'exec -i '*)
 		cat >input
 		shift 2
-		wait_for in_pod "$@"
+		wait_for in_pod "$@" || { show said && false; }
 		;;
-	'delete pvc') deleted=$3 ;;
-	'delete pod')
-		stop KILL "${3##*-}"
-		rm -r "$deleted" && start_pod "${3##*-}"
+	'delete statefulset,pvc -l')
+		for pod in $(cat "${4#app=}.pods"); do
+			stop_pod KILL "$pod"
+			rm -r "data-$pod"
+		done
+		;;
+	'delete cronjob '*) rm job ;;
+	'delete service '* | 'wait '* | 'delete pod aryavarth-restore') ;;
+	'delete pvc '*) deleted=$3 ;;
+	'delete pod '*)
+		stop_pod KILL "$3"
+		rm -r "$deleted" && start_pod "$3"
 		;;
 	*) return 1 ;;
 	esac
 }
 
-# run_lines FILE: each of its lines succeeds.
-run_lines() {
-	check "there are lines in $1" [ -s "$1" ]
-	while IFS= read -r line <&3; do
-		eval "$line" || fail "$line"
-	done 3<"$1"
+# follow HEADING [N]: runs the first or Nth block of that section.
+follow() {
+	run_recipe KUBERNETES.md "$1" console "${2:-1}"
 }
 
-# run_block N: that block of the section on Kubernetes.
-run_block() {
-	awk -v n="$1" '/^```/ { inside = $0 == "```console" && ++count == n; next } inside' \
-		"$top/docs/INSTALL.md" >block
-	run_lines block
+# A run of the CronJob. The next run is the retry.
+back_up() {
+	# shellcheck disable=SC2046 # these are words
+	wait_for in_container $(localize <job) || { show said && false; }
 }
 
 # pod_has_value N: pod N has the value in its own store, and all nodes are healthy.
 pod_has_value() {
 	wait_for aryavarth cluster --check --server "http://admin:$token@$host:808$1" &&
-		ask 200 -u "admin:$token" "http://$host:808$1/keys/kept?consistency=stale"
+		ask 200 -u "admin:$token" "http://$host:808$1/keys/photos/1?consistency=stale"
 }
 
-sed -n 's/^#   //p' docker/kubernetes.yaml >first
-run_lines first
-roll_out
+follow 'Start a cluster'
+follow 'Run commands'
 token=$(cat admin.token)
-check "a write" ask 201 -u "admin:$token" -X PUT -d 1 "http://$host:8081/keys/kept"
+check "a write" ask 201 -u "admin:$token" -X PUT -d 1 "http://$host:8081/keys/photos/1"
+follow 'Back up'
+check "the CronJob makes a backup" back_up
+check "which has the key" grep -rq photos/1 backup/1
+
+if [ "${ARYAVARTH_CASES-}" = all ]; then
+	follow 'Await data'
+	follow Restore 1
+	follow Restore 2
+	follow Restore 4
+	check "the restored cluster has the value" pod_has_value 1
+	check "the CronJob goes on" back_up
+
+	follow 'Add a shard'
+	check "the second shard has the value" pod_has_value 6
+	# As fsGroup does at each mount.
+	chmod -R g+rwX backup
+	check "the CronJob saves both shards" back_up
+	# The CronJob's folder is now /backup/2.
+	mv backup/1 backup/old && ln -s 2 backup/1
+	follow Restore 1
+	follow Restore 3
+	follow Restore 4
+	check "the restored shard has the value" pod_has_value 6
+	check "the CronJob goes on with shards" back_up
+
+	kubectl delete statefulset,pvc -l app=aryavarth
+	kubectl delete statefulset,pvc -l app=aryavarth-b
+	kubectl apply -f docker/kubernetes.yaml
+	# shellcheck disable=SC2153,SC2154 # the page sets them
+	check "both shards are restored" admin aryavarth-restore restore /backup/2 "$A" "$B"
+	check "the first shard proxies to the second" pod_has_value 0
+fi
 
 sed -i 's/replicas: 3/replicas: 4/; s/aryavarth-2\(.*:7070\)"/aryavarth-2\1,aryavarth-3\1"/' \
 	docker/kubernetes.yaml
-run_block 1
+follow 'Add a node'
 roll_out
 check "the new pod has the value" pod_has_value 3
 expect 0 cluster --server "http://admin:$token@$host:8080"
 check "four nodes vote" [ "$(grep -c -e ' leader ' -e ' follower ' out)" -eq 4 ]
 
-run_block 2
-check "the pod gets ready on its new volume" wait_for is_ready 2
+follow 'Replace a lost volume'
+check "the pod gets ready on its new volume" wait_for is_ready aryavarth-2
 check "and has the value" pod_has_value 2
 
-check "the last pod can be removed" cluster remove aryavarth-3.aryavarth-peers:7070
-stop TERM 3
+check "the last pod can be removed" \
+	admin aryavarth-0 cluster remove aryavarth-3.aryavarth-peers:7070
+stop_pod TERM aryavarth-3
 check "the others are healthy without it" pod_has_value 0
 finish
