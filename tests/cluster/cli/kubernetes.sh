@@ -31,7 +31,7 @@ number_of() {
 localize() {
 	sed -e 's/-b-0\./-5./g; s/-b-1\./-6./g; s/-b-2\./-7./g; s/-b-peers/-peers/g' \
 		-e "s/aryavarth-\([0-9]\)\.aryavarth-peers:\(...\)0/$host:\2\1/g" \
-		-e "s/aryavarth:8080/0177.${host#*.}:8080/" -e 's/ --await-data//' \
+		-e "s/aryavarth:8080/0177.${host#*.}:8080/" \
 		-e "s#\(^\|[ =]\)/\(secret\|backup\)/#\1$work/\2/#g"
 }
 
@@ -198,6 +198,13 @@ if [ "${ARYAVARTH_CASES-}" = all ]; then
 	kubectl delete statefulset,pvc -l app=aryavarth
 	kubectl delete statefulset,pvc -l app=aryavarth-b
 	kubectl apply -f docker/kubernetes.yaml
+	for number in 0 5; do
+		check "empty pod $number has a leader" \
+			wait_for curl -fs "http://$host:808$number/readyz?exclude=data"
+	done
+	for pod in aryavarth-0 aryavarth-b-0; do
+		! is_ready $pod || fail "$pod is in its Service without data"
+	done
 	# shellcheck disable=SC2153,SC2154 # the page sets them
 	check "both shards are restored" admin aryavarth-restore restore /backup/2 "$A" "$B"
 	check "the first shard proxies to the second" pod_has_value 0
