@@ -2438,6 +2438,9 @@ paths:
         ETag of the response is the revision of this step. If the step begins a move, that revision also identifies the
         move.
 
+        A step that begins a move or gives its prefix away may also name longer prefixes, each with its present state.
+        These stay as they are. `aryavarth places --winner` uses that.
+
         If the shard has lost its placement map (503 `place-unknown`), send the whole map as the body.
 
         **Repair**: with `If-Match`, the body is the whole new map. The response is 412 if the map has changed since

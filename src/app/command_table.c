@@ -286,7 +286,7 @@ static const struct ary_command commands[] = {
 	  .if_missing = "Give the prefix: aryavarth move PREFIX --to URL",
 	  .if_too_many = "move takes one prefix. One with spaces needs quotes: "
 			 "aryavarth move 'two words' --to URL" },
-	{ .name = "places", .bit = ARY_FOR_PLACEMENT, .arguments = "[URLS]",
+	{ .name = "places", .bit = ARY_FOR_PLACEMENT, .arguments = "[URLS|PREFIX]",
 	  .run = ary_cmd_placement, .arguments_max = 1,
 	  .help = "print which shard owns which prefix, or repair the routes",
 	  .more = "Reads the placement map of --server, and of every shard that a map names. Exits "
@@ -295,10 +295,13 @@ static const struct ary_command commands[] = {
 	    "restored shard its keys; run it after a restore. --set and --replace check that each "
 	    "of URLS is that shard, put URLS into all routes to it, and repair. These three exit "
 	    "with 1 if something stays unrepaired. With --force, a repair accepts that a silent "
-	    "shard or a prefix is lost.",
+	    "shard or a prefix is lost. If PREFIX has two owners, --winner names the one that "
+	    "stays, and --server the other, whose keys are saved to the file of --save and then "
+	    "deleted. If that is interrupted, run it again.",
 	  .examples = "aryavarth places --server http://a.example:8080\n"
 	    "aryavarth places --repair --server http://a.example:8080\n"
-	    "aryavarth places --set 8558260066340210 http://b1:8080,http://b2:8080\n",
+	    "aryavarth places --set 8558260066340210 http://b1:8080,http://b2:8080\n"
+	    "aryavarth places p/ --winner b:8080 --save lost.jsonl --server a:8080\n",
 	  .if_too_many = "Type --server before the address of a server" },
 	{ .name = "token", .bit = ARY_FOR_TOKEN, .arguments = "NAME PERMISSION [PREFIX]",
 	  .run = ary_cmd_token, .arguments_min = 2, .arguments_max = 3,

@@ -3,7 +3,7 @@
 # Promise: a cluster gives a prefix away through any of its machines, and each of them passes
 # requests on. It takes its first place only if all machines know places. A cluster takes a
 # prefix from a single node or another cluster, and gives its keys higher revisions. No node
-# archives the values that have moved.
+# archives the values that have moved. A change of members says how to correct the routes.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -36,6 +36,7 @@ await_greetings() {
 }
 
 start_steady
+check "an unsharded cluster says nothing of routes" [ ! -s "$work/err" ]
 await_greetings
 serve --dir "$work/single"
 single=$server_url
@@ -130,6 +131,35 @@ check "the first cluster reaches the second" \
 # ---- Between two clusters ----
 moves_up "$single" "$follow_url"
 moves_up "$lead_url" "$single"
+
+# ---- A change of members prints the line that corrects the routes ----
+# set_line URLS: the last command has printed the line for these addresses. Sets $line.
+set_line() {
+	line=$(sed -n 's/^ *aryavarth \(places --set\)/\1/p' "$work/err")
+	case $line in
+	"places --set "[0-9]*" $1 --server $url1") ;;
+	*) fail "no line for $1: $(cat "$work/err")" ;;
+	esac
+}
+transfer_leadership 1 "$url1"
+peers=$peers,$host:7076
+start 6
+url6=$(url_of 6)
+expect 0 cluster replace "$host:7073" "$host:7076" --server "$url1" --timeout-ms 20000
+set_line "$url1,$url2,$url6"
+has_replaced() {
+	are_ready 6 && curl -sf "$url1/cluster" >"$work/body" && ! grep -q :7073 "$work/body"
+}
+check "node 6 has replaced node 3" wait_for has_replaced
+stop KILL 3
+# `places` finds the members too, if the only route names the node that has left.
+id=$(echo "$line" | cut -d ' ' -f 3)
+gets 204 -X PUT -d "{\"\":{\"state\":\"away\",\"at\":\"$url3\",\"store\":$id}}" "$single/places"
+expect 1 places --server "$url1"
+set_line "$url1,$url2,$url6"
+# shellcheck disable=SC2086 # these are words
+expect 0 $line
+expect 0 places --server "$single"
 
 # ---- A full cluster gives a prefix away, also its first one ----
 stop_server TERM

@@ -262,6 +262,13 @@ enum ary_status ary_shard_step(struct ary_shard_client *shard, const struct ary_
 {
 	struct ary_placement only = *step;
 	const struct ary_placement_map map = {.all = &only, .count = 1};
+
+	return ary_shard_put(shard, &map, seq_out, err);
+}
+
+enum ary_status ary_shard_put(struct ary_shard_client *shard, const struct ary_placement_map *step,
+			      uint64_t *seq_out, struct ary_error *err)
+{
 	struct ary_buf body = {.size = 0};
 	struct ary_transfer_request request = {
 		.method = ARY_PUT,
@@ -270,7 +277,7 @@ enum ary_status ary_shard_step(struct ary_shard_client *shard, const struct ary_
 	};
 	enum ary_status status;
 
-	if (!ary_placement_map_write(&map, &body)) {
+	if (!ary_placement_map_write(step, &body)) {
 		ary_buf_release(&body);
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a request");
 	}

@@ -120,6 +120,11 @@ ARY_MUST_CHECK enum ary_status ary_shard_step(struct ary_shard_client *shard,
 					      const struct ary_placement *step, uint64_t *seq_out,
 					      struct ary_error *err);
 
+/* As ary_shard_step, for a STEP whose further placements are exemptions. */
+ARY_MUST_CHECK enum ary_status ary_shard_put(struct ary_shard_client *shard,
+					     const struct ary_placement_map *step,
+					     uint64_t *seq_out, struct ary_error *err);
+
 /* Returns the placement of KEY in SHARD's map. NULL: no prefix matches, so SHARD owns KEY. */
 const struct ary_placement *ary_shard_lookup(const struct ary_shard_client *shard,
 					     struct ary_bytes key);

@@ -10,6 +10,7 @@
 #include "app/transfer/transfer.h"
 #include "app/command.h"
 #include "app/options/console.h"
+#include "app/shards/stale_routes.h"
 #include "cluster/repair/force_new_cluster.h"
 #include "env/env.h"
 
@@ -208,6 +209,23 @@ static enum ary_exit check_ready(struct ary_endpoint *server, struct ary_transfe
 			    (int)reason.size, (const char *)reason.data);
 }
 
+/* After a change of members, says how to correct the routes to a shard. BODY is the reply. */
+static void advise_routes(const struct ary_config *config, const struct ary_endpoint *server,
+			  struct ary_bytes body)
+{
+	const char *const *words = config->arguments;
+	struct ary_member_change change = {.added = NULL};
+	struct ary_cluster_state state;
+
+	if (strcmp(words[0], "lead") == 0 || ary_report_read_cluster(body, &state, NULL) != ARY_OK)
+		return;
+	if (strcmp(words[0], "add") != 0)
+		change.removed = words[1];
+	if (strcmp(words[0], "remove") != 0)
+		change.added = words[config->argument_count - 1];
+	ary_stale_routes_advise(server, &state, &change);
+}
+
 /* Sends a request to the server, and prints the cluster members in its reply. */
 static enum ary_exit send_request(const struct ary_config *config, enum ary_method method,
 				  const char *path)
@@ -223,6 +241,8 @@ static enum ary_exit send_request(const struct ary_config *config, enum ary_meth
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	if (ary_transfer_run(&transfer, &server, &request, &err) == ARY_OK) {
 		code = show(config, ary_buf_view(&transfer.body));
+		if (code == ARY_EXIT_OK && method == ARY_POST)
+			advise_routes(config, &server, ary_buf_view(&transfer.body));
 		if (code == ARY_EXIT_OK && config->cluster_check)
 			code = check_ready(&server, &transfer);
 	} else {

@@ -13,6 +13,8 @@
 #include "app/shards/desired_map.h"
 #include "app/shards/repair.h"
 #include "app/shards/requests.h"
+#include "app/shards/resolve.h"
+#include "app/shards/stale_routes.h"
 #include "base/number.h"
 
 /* Warns about SHARD's routes, and its unfinished moves and restores. Returns false if SHARD cannot
@@ -166,11 +168,16 @@ static bool print_owners(const struct ary_topology *topology, struct ary_bytes p
 	if (owners == 1)
 		return true;
 	(void)ary_console_flush();
-	ary_warn(owners == 0 ? "no shard owns '%.*s'; if its shard has lost its disk, restore it; "
-			       "if a move was interrupted, run it again; after a restore, run "
-			       "places --repair"
-			     : "several shards own '%.*s'; was one of them restored from a backup?",
-		 (int)prefix.size, (const char *)prefix.data);
+	if (owners > 1)
+		ary_warn("several shards own '%.*s'; " ARY_OWNERSHIP_RESOLVE, (int)prefix.size,
+			 (const char *)prefix.data);
+	else
+		ary_warn("no shard owns '%.*s'%s", (int)prefix.size, (const char *)prefix.data,
+			 topology->is_incomplete
+				 ? ", among those that reply"
+				 : "; if its shard has lost its disk, restore it; if a move was "
+				   "interrupted, run it again; after a restore, run places "
+				   "--repair");
 	return false;
 }
 
@@ -231,6 +238,7 @@ static bool check_topology(const struct ary_topology *topology)
 		is_fine = check_map(topology, topology->shards[i]) && is_fine;
 		is_fine = check_routes(topology, topology->shards[i]) && is_fine;
 	}
+	ary_stale_routes_report(topology);
 	is_fine = print_table(topology) && is_fine;
 	if (topology->count > 1 || topology->shards[0]->map.count > 0)
 		print_shards(topology);
@@ -297,6 +305,8 @@ enum ary_exit ary_cmd_placement(const struct ary_config *config)
 	struct ary_repair repair = {.config = config, .accepts_loss = config->force};
 	struct ary_error err;
 
+	if (config->winner != NULL || *config->save != '\0')
+		return ary_resolve_run(config);
 	if (config->set_shard != 0 && config->replace_shard != 0)
 		return ary_complain(ARY_EXIT_USAGE, "--set and --replace exclude each other");
 	if (needs_urls && urls == NULL)

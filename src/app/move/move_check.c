@@ -8,6 +8,7 @@
 #include "app/client/cache_size.h"
 #include "app/client/change_stream.h"
 #include "app/options/console.h"
+#include "app/shards/ownership.h"
 
 /* ---- The target ---- */
 
@@ -63,7 +64,8 @@ enum ary_status ary_move_check_target(struct ary_shard_client *target, struct ar
 				"'places --repair'",
 				base);
 	if (target->map.count > 0 && ary_shard_owns(target, prefix))
-		return ary_fail(err, ARY_CONFLICT, "%s owns these keys, too", base);
+		return ary_fail(err, ARY_CONFLICT,
+				"%s owns these keys, too; " ARY_OWNERSHIP_RESOLVE, base);
 	enum ary_status status =
 		ary_transfer_run(&target->transfer, &target->server, &request, err);
 	/* /readyz gives its reason as plain text. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Follows a prefix's routes to its owner, and explains a path that has none. */
 #include "app/move/move_private.h"
+#include "app/shards/ownership.h"
 
 const struct ary_placement *ary_move_entry(const struct ary_move *move,
 					   const struct ary_shard_client *shard)
@@ -198,6 +199,7 @@ enum ary_status ary_move_check_owner(struct ary_move *move, bool is_announced)
 	if (status != ARY_OK)
 		move->hint =
 			"is the source an old copy? Move from the owner. If the source has the "
-			"right keys, stop the other store, or use --force";
+			"right keys, stop the other store, or use --force. If they are two "
+			"shards, " ARY_OWNERSHIP_RESOLVE;
 	return status;
 }

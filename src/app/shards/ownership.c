@@ -186,8 +186,7 @@ static enum ary_status find_owner(const struct ary_ownership *owners,
 			continue;
 		if (range->owner < topology->count)
 			return ary_fail(err, ARY_CONFLICT,
-					"%s and %s both own '%.*s'; was one started with an old "
-					"directory?",
+					"%s and %s both own '%.*s'; " ARY_OWNERSHIP_RESOLVE,
 					url_of(topology, range->owner), url_of(topology, i),
 					SHOW(range->prefix));
 		range->owner = i;

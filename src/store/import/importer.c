@@ -427,7 +427,8 @@ static bool note_stale_key(void *context, struct ary_bytes key, uint64_t seq)
 {
 	struct stale_keys *stale = context;
 	const struct stale_key head = {.seq = seq, .size = key.size};
-	if (seq > stale->seq_max || ary_importer_is_protected(stale->importer, key))
+	if (seq > stale->seq_max || ary_importer_is_protected(stale->importer, key) ||
+	    ary_importer_is_exempt(stale->importer, key))
 		return true;
 	stale->has_failed = !ary_buf_append(&stale->keys, (struct ary_bytes){(const uint8_t *)&head,
 									     sizeof(head)}) ||

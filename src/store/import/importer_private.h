@@ -222,6 +222,9 @@ static inline bool ary_importer_allows_all(const struct ary_importer *importer)
  * keys. */
 bool ary_importer_is_protected(const struct ary_importer *importer, struct ary_bytes key);
 
+/* Whether the Reset of a migration must leave KEY, because the shard owns it by a longer prefix. */
+bool ary_importer_is_exempt(const struct ary_importer *importer, struct ary_bytes key);
+
 /* Reads LINE, a Set or a removal of ARY_PLACEMENT_KEY. Sets *IS_SPECIAL_OUT unless it is an
  * ordinary change. If LINE restores a shard, appends to STEP_OUT the step that replaces it.
  * NO_MEMORY. */

@@ -14,6 +14,21 @@ bool ary_importer_is_protected(const struct ary_importer *importer, struct ary_b
 		!ary_importer_allows_all(importer));
 }
 
+bool ary_importer_is_exempt(const struct ary_importer *importer, struct ary_bytes key)
+{
+	if (importer->options.move == 0)
+		return false;
+	struct ary_placements *table = ary_placements_hold(importer->options.store);
+	const struct ary_placement *placement = ary_placements_find(table, key);
+	struct ary_bytes own = placement->prefix;
+	bool is_exempt =
+		placement->state == ARY_PLACEMENT_HERE && own.size > 0 &&
+		ary_prefixes_contain(&importer->resets, (struct ary_bytes){own.data, own.size - 1});
+
+	ary_placements_release(table);
+	return is_exempt;
+}
+
 /* Whether MAP says that the store owns all keys and has never migrated any. */
 static bool is_unsharded(const struct ary_placement_map *map)
 {

@@ -222,16 +222,18 @@ static enum ary_status step_forget_map(const struct step *step)
 		       : ARY_OK;
 }
 
-/* Whether TABLE has a placement for a longer prefix that begins with the prefix of WANTED. A
- * migration of WANTED would leave that nested placement behind. Exception: the step that begins a
+/* Whether TABLE has a placement for a longer prefix that begins with the prefix of STEP, and is not
+ * exempt. The migration would leave that nested placement behind. Exception: the step that begins a
  * migration removes the nested placements that this shard owns and is not migrating, so for that
  * step they do not count. */
-static bool has_nested(const struct ary_placements *table, const struct ary_placement *wanted)
+static bool has_nested(const struct ary_placements *table, const struct ary_placement_step *step)
 {
+	const struct ary_placement *wanted = &step->placement;
 	const struct ary_placement *placement;
 
 	for (size_t i = 0; (placement = ary_placements_at(table, i)) != NULL; i++)
 		if (ary_placement_is_inside(placement, wanted->prefix) &&
+		    !ary_placements_is_exempt(step, placement) &&
 		    (wanted->to.size == 0 || placement->state != ARY_PLACEMENT_HERE ||
 		     placement->to.size > 0))
 			return true;
@@ -254,7 +256,7 @@ static enum ary_status dispatch_step(const struct step *step)
 		return step_cancel(step);
 	if (wanted->state == ARY_PLACEMENT_AWAY && wanted->move > 0 && !has_copy)
 		return step_drop_copy(step);
-	if (has_nested(latest_table(step->store), wanted))
+	if (has_nested(latest_table(step->store), step->write->step))
 		return refuse(step, "has a longer prefix inside it in the placement map");
 	if (wanted->state == ARY_PLACEMENT_HERE && wanted->to.size > 0)
 		return step_begin(step);
@@ -300,7 +302,7 @@ static enum ary_status allow_step(struct ary_store *store, struct ary_write *wri
 		return ary_placements_check_load(store, write, err);
 	if (is_repair(write))
 		return ary_placements_check_repair(&table->map, &write->step->map, err);
-	if (write->step->count != 1)
+	if (write->step->count != 1 && !ary_placements_may_exempt(table, write->step))
 		return ary_fail(
 			err, ARY_CONFLICT,
 			"this shard has a placement map, so a request can change only one prefix");
@@ -387,15 +389,16 @@ static struct ary_placement placement_after(const struct ary_placements *table,
 	return after;
 }
 
-/* Encodes into OUT the placement map that results from the step WANTED, for the shard with the ID
- * SELF. Returns false if out of memory. */
-static bool encode_step(const struct ary_store *store, const struct ary_placement *wanted,
+/* Encodes into OUT the placement map that results from STEP, for the shard with the ID SELF.
+ * Returns false if out of memory. */
+static bool encode_step(const struct ary_store *store, const struct ary_placement_step *step,
 			uint64_t self, struct ary_buf *out)
 {
+	const struct ary_placement *wanted = &step->placement;
 	const struct ary_placements *table = latest_table(store);
 	const struct ary_placement *exact = find_exact(table, wanted->prefix);
 	size_t count = table->map.count;
-	struct ary_placement *all = ary_try_alloc((count + 2) * sizeof(*all));
+	struct ary_placement *all = ary_try_alloc((count + step->map.count + 1) * sizeof(*all));
 	size_t i = 0;
 
 	if (all == NULL)
@@ -409,9 +412,10 @@ static bool encode_step(const struct ary_store *store, const struct ary_placemen
 						  .store = wanted->store};
 	for (size_t j = 0; j < count; j++)
 		if (&table->map.all[j] != exact &&
-		    (wanted->to.size == 0 ||
+		    (wanted->to.size == 0 || ary_placements_is_exempt(step, &table->map.all[j]) ||
 		     !ary_placement_is_inside(&table->map.all[j], wanted->prefix)))
 			all[i++] = table->map.all[j];
+	i += ary_placements_pin_exempt(table, step, all + i);
 	all[i++] = placement_after(table, wanted, store->committer.seq + 1);
 	const struct ary_placement_map after = {.all = all,
 						.count = i,
@@ -445,7 +449,7 @@ static bool encode_map(const struct ary_store *store, const struct ary_write *wr
 	}
 	return is_repair(write)
 		       ? ary_placements_encode_repair(latest_table(store), wanted, self, out)
-		       : encode_step(store, step, self, out);
+		       : encode_step(store, write->step, self, out);
 }
 
 enum ary_status ary_placements_fill_step(struct ary_store *store, struct ary_write *write,

@@ -58,6 +58,21 @@ uint64_t ary_placements_since(const struct ary_placements *table, struct ary_byt
 bool ary_placements_may_enable(struct ary_store *store, const struct ary_placement *first,
 			       struct ary_error *err);
 
+/* ---- Exemptions (exemptions.c) ---- */
+
+/* Whether the further placements of STEP are valid exemptions in TABLE. */
+bool ary_placements_may_exempt(const struct ary_placements *table,
+			       const struct ary_placement_step *step);
+
+/* Whether STEP exempts the keys of PLACEMENT. */
+bool ary_placements_is_exempt(const struct ary_placement_step *step,
+			      const struct ary_placement *placement);
+
+/* Writes to OUT the placements that TABLE lacks to keep the exempt prefixes of STEP on this shard.
+ * Returns their number, which is below that of STEP's placements. */
+size_t ary_placements_pin_exempt(const struct ary_placements *table,
+				 const struct ary_placement_step *step, struct ary_placement *out);
+
 /* ---- Whole maps ---- */
 
 /* Checks that a repair may replace the map OLD by WANTED. CONFLICT if not. */
