@@ -106,7 +106,7 @@ check "the proxy listens" wait_for test -s a.urls
 proxy=$(cut -d , -f 1 a.urls)
 
 # killed WHEN PATTERN [COMMAND]: the command dies at its first write like PATTERN. COMMAND runs
-# before each of its writes. A write that is killed `before` never arrives, and its address stays dead.
+# before each of its writes. A write that is killed `before` never arrives, and its address dies.
 killed() {
 	cat >a.hook <<-END
 		[ \$1 = after ] || ${3:-:}

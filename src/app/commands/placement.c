@@ -173,7 +173,7 @@ static bool print_owners(const struct ary_topology *topology, struct ary_bytes p
 			 (const char *)prefix.data);
 	else
 		ary_warn("no shard owns '%.*s'%s", (int)prefix.size, (const char *)prefix.data,
-			 topology->is_incomplete
+			 ary_stale_routes_may_hide_shard(topology)
 				 ? ", among those that reply"
 				 : "; if its shard has lost its disk, restore it; if a move was "
 				   "interrupted, run it again; after a restore, run places "

@@ -13,7 +13,8 @@
 	"go on without its keys by places --repair --force"
 
 /* The advice for a prefix with two owners. */
-#define ARY_OWNERSHIP_RESOLVE "choose one with places PREFIX --winner URL --save FILE --server LOSER"
+#define ARY_OWNERSHIP_RESOLVE \
+	"choose one with places PREFIX --winner URL --save FILE --server LOSER"
 
 /* The keys that begin with a prefix of some placement map, and with no longer one. Shards are
  * indexes into the topology; its `count` stands for none. */

@@ -232,7 +232,7 @@ static enum ary_status drop_keys(struct resolve *resolve)
 
 /* A winner that has missed its first move has no map, and would count as a lost shard. It gets one
  * by a move that is cancelled at once. Also ends any such move to the loser that is left. */
-static enum ary_status settle_winner(struct resolve *resolve)
+static enum ary_status prepare_winner(struct resolve *resolve)
 {
 	struct ary_shard_client *winner = &resolve->winner;
 	const struct ary_placement *entry = ary_placement_map_lookup(&winner->map, resolve->prefix);
@@ -326,7 +326,7 @@ static enum ary_exit run(struct resolve *resolve)
 		status = ary_saved_keys_begin(&resolve->saved, entry->move, &resolve->err);
 	if (status != ARY_OK)
 		return ary_complain(ARY_EXIT_MISS, "%s; nothing was changed", resolve->err.text);
-	status = settle_winner(resolve);
+	status = prepare_winner(resolve);
 	if (status == ARY_OK && is_owner)
 		status = save_and_give_away(resolve);
 	if (status == ARY_OK)

@@ -9,9 +9,9 @@ static enum ary_status lack_memory(struct ary_error *err)
 	return ary_fail(err, ARY_NO_MEMORY, "no memory to save the keys");
 }
 
-static const char *draft_of(const struct ary_saved_keys *saved)
+static const char *temp_name_of(const struct ary_saved_keys *saved)
 {
-	return (const char *)saved->draft.data;
+	return (const char *)saved->temp_name.data;
 }
 
 enum ary_status ary_saved_keys_open(const char *path, struct ary_saved_keys *out,
@@ -44,13 +44,13 @@ enum ary_status ary_saved_keys_begin(struct ary_saved_keys *saved, uint64_t numb
 {
 	struct ary_buf *aside = &saved->line;
 
-	if (!ary_buf_printf(&saved->draft, "%s.part%c", saved->name, '\0') ||
+	if (!ary_buf_printf(&saved->temp_name, "%s.part%c", saved->name, '\0') ||
 	    !ary_buf_printf(aside, "%s.%" PRIu64 "%c", saved->name, number, '\0'))
 		return lack_memory(err);
-	enum ary_status status = ary_dir_unlink_if_there(saved->dir, draft_of(saved), err);
+	enum ary_status status = ary_dir_unlink_if_there(saved->dir, temp_name_of(saved), err);
 
 	if (status == ARY_OK)
-		status = ary_file_open(saved->dir, draft_of(saved), ARY_OPEN_CREATE_NEW,
+		status = ary_file_open(saved->dir, temp_name_of(saved), ARY_OPEN_CREATE_NEW,
 				       &saved->file, err);
 	if (status == ARY_OK && saved->existed)
 		status = ary_dir_rename(saved->dir, saved->name, (const char *)aside->data, err);
@@ -87,21 +87,21 @@ enum ary_status ary_saved_keys_commit(struct ary_saved_keys *saved, struct ary_e
 	saved->parts = 0;
 	if (status == ARY_OK)
 		status = ary_file_sync(saved->file, err);
-	if (status != ARY_OK || saved->draft.size == 0)
+	if (status != ARY_OK || saved->temp_name.size == 0)
 		return status;
-	status = ary_dir_rename(saved->dir, draft_of(saved), saved->name, err);
+	status = ary_dir_rename(saved->dir, temp_name_of(saved), saved->name, err);
 	if (status != ARY_OK)
 		return status;
-	saved->draft.size = 0;
+	saved->temp_name.size = 0;
 	return ary_dir_sync_if_able(saved->dir, err);
 }
 
 void ary_saved_keys_close(struct ary_saved_keys *saved)
 {
-	if (saved->file != NULL && saved->draft.size > 0)
-		(void)ary_dir_unlink_if_there(saved->dir, draft_of(saved), NULL);
+	if (saved->file != NULL && saved->temp_name.size > 0)
+		(void)ary_dir_unlink_if_there(saved->dir, temp_name_of(saved), NULL);
 	(void)ary_file_close(saved->file, NULL);
 	ary_dir_close(saved->dir);
-	ary_buf_release(&saved->draft);
+	ary_buf_release(&saved->temp_name);
 	ary_buf_release(&saved->line);
 }

@@ -17,7 +17,7 @@ struct ary_saved_keys {
 	/* Private. */
 	struct ary_dir *dir;
 	const char *name;
-	struct ary_buf draft; /* the name until the first commit; empty after it */
+	struct ary_buf temp_name; /* the name until the first commit; empty after it */
 	struct ary_file *file;
 	uint64_t size;	/* up to the last Set */
 	uint64_t parts; /* bytes after `size`: Part lines that wait for their Set */
@@ -29,7 +29,7 @@ struct ary_saved_keys {
 ARY_MUST_CHECK enum ary_status ary_saved_keys_open(const char *path, struct ary_saved_keys *out,
 						   struct ary_error *err);
 
-/* Starts an empty draft. A file that `existed` is renamed to PATH.NUMBER. */
+/* Starts an empty temporary file. A file that `existed` is renamed to PATH.NUMBER. */
 ARY_MUST_CHECK enum ary_status ary_saved_keys_begin(struct ary_saved_keys *saved, uint64_t number,
 						    struct ary_error *err);
 
@@ -48,7 +48,7 @@ static inline void ary_saved_keys_drop_parts(struct ary_saved_keys *saved)
 ARY_MUST_CHECK enum ary_status ary_saved_keys_commit(struct ary_saved_keys *saved,
 						     struct ary_error *err);
 
-/* Removes a draft that has had no commit. */
+/* Removes a temporary file that has had no commit. */
 void ary_saved_keys_close(struct ary_saved_keys *saved);
 
 #endif

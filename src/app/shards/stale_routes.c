@@ -279,7 +279,7 @@ static void report_shard(const struct ary_topology *topology, size_t i)
 	collect_answering(topology, i, &answering);
 	if (shard->is_cluster && ask_members(&shard->server, shard->server.url.base, &state))
 		find_members(&search);
-	/* One dead address among others is stale only if it is not that of a member that is down. */
+	/* One dead address among others may be that of a member that is down. */
 	if (verdict.has_dead_route || (search.found.count > 0 && search.missing == NULL)) {
 		if (search.found.count == 0)
 			search.found = ary_address_set_copy(&answering);
@@ -292,13 +292,33 @@ static void report_shard(const struct ary_topology *topology, size_t i)
 	ary_address_set_release(&answering);
 }
 
+static bool is_unanswered(const struct ary_topology *topology, const struct ary_placement *route)
+{
+	struct ary_bytes url;
+	size_t i = 0;
+
+	for (; (url = ary_placement_url(route, i)).size > 0; i++)
+		if (ary_topology_reply_at(topology, route, url) != ARY_TOPOLOGY_SILENT)
+			return false;
+	return i > 0 && ary_topology_find(topology, route) == topology->count;
+}
+
+bool ary_stale_routes_may_hide_shard(const struct ary_topology *topology)
+{
+	for (size_t i = 0; i < topology->count; i++)
+		for (size_t j = 0; j < topology->shards[i]->map.count; j++)
+			if (is_unanswered(topology, &topology->shards[i]->map.all[j]))
+				return true;
+	return false;
+}
+
 void ary_stale_routes_report(const struct ary_topology *topology)
 {
 	for (size_t i = 0; i < topology->count; i++)
 		report_shard(topology, i);
-	if (topology->is_incomplete)
+	if (ary_stale_routes_may_hide_shard(topology))
 		ary_warn("a shard does not reply. It may only have other addresses, as after "
-			 "'cluster replace': run places with --server at one of its present nodes, "
-			 "which then prints the --set line. If none of its nodes runs, start them; "
-			 "only if their disks are lost, restore it");
+			 "'cluster replace': run places with --server at one of its present "
+			 "nodes, which then prints the --set line. If none of its nodes runs, "
+			 "start them; only if their disks are lost, restore it");
 }

@@ -25,6 +25,10 @@ void ary_stale_routes_advise(const struct ary_endpoint *server,
 			     const struct ary_cluster_state *state,
 			     const struct ary_member_change *change);
 
+/* Whether nothing answers at the addresses of a shard that TOPOLOGY lacks. That shard may be lost,
+ * or healthy at other addresses. */
+bool ary_stale_routes_may_hide_shard(const struct ary_topology *topology);
+
 /* Prints the line for each shard of TOPOLOGY with stale routes. If a shard has not replied at all,
  * says how to tell stale routes from a lost shard. */
 void ary_stale_routes_report(const struct ary_topology *topology);

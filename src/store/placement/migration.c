@@ -398,7 +398,7 @@ static bool encode_step(const struct ary_store *store, const struct ary_placemen
 	const struct ary_placements *table = latest_table(store);
 	const struct ary_placement *exact = find_exact(table, wanted->prefix);
 	size_t count = table->map.count;
-	struct ary_placement *all = ary_try_alloc((count + step->map.count + 1) * sizeof(*all));
+	struct ary_placement *all = ary_try_alloc((count + step->map.count + 2) * sizeof(*all));
 	size_t i = 0;
 
 	if (all == NULL)
