@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "api/api.h"
-#include "api/keys/await_data.h"
 #include "api/message/date.h"
+#include "api/proxy/await_data.h"
 #include "app/client/local.h"
 #include "app/command.h"
 #include "app/options/console.h"

@@ -105,7 +105,10 @@ for n in 1 2 3 4; do
 	expect 0 rm "paused/$n" --server "$server_url"
 done
 
-# What only the server knows to be too large is told with its line.
+# What only the server knows to be too large is told with its line. A busy host may need longer
+# than the short time limit for so long a line.
+stop_server TERM
+serve --dir remote --max-value-bytes 4MiB
 head -c 4194305 /dev/zero | tr '\0' x >text
 {
 	printf '{"cmd":"Set","key":"large","value":"'

@@ -2,8 +2,8 @@
 /* Tells a new store from one whose keys are all deleted.
  *
  * Threads: any. */
-#ifndef ARY_STORE_CORE_BLANK_H
-#define ARY_STORE_CORE_BLANK_H
+#ifndef ARY_STORE_FEED_BLANK_H
+#define ARY_STORE_FEED_BLANK_H
 
 #include <stdbool.h>
 

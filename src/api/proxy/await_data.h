@@ -6,8 +6,8 @@
  * The server enforces this, not the store. Each node of a cluster decides by its own log.
  *
  * Threads: any. The store must be open. */
-#ifndef ARY_API_KEYS_AWAIT_DATA_H
-#define ARY_API_KEYS_AWAIT_DATA_H
+#ifndef ARY_API_PROXY_AWAIT_DATA_H
+#define ARY_API_PROXY_AWAIT_DATA_H
 
 #include "api/api.h"
 #include "change/change.h"

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/backup/targets.h"
+#include "app/restore/targets.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "app/backup/replay.h"
 #include "app/backup/source.h"
 #include "app/client/shard.h"
 #include "app/options/console.h"
+#include "app/restore/replay.h"
 #include "base/alloc.h"
 #include "base/number.h"
 
@@ -37,7 +37,7 @@ static size_t count_named(const struct ary_backup_manifest *manifest, const char
 
 /* Gives the addresses of ARGUMENT to a target. Fails with INVALID, or NO_MEMORY. */
 static enum ary_status assign(const struct ary_backup_manifest *manifest, const char *argument,
-			      struct ary_backup_target *targets, struct ary_error *err)
+			      struct ary_restore_target *targets, struct ary_error *err)
 {
 	char *old = ary_strdup(argument);
 	size_t size = strcspn(old, "=");
@@ -90,19 +90,20 @@ static void take_token(struct ary_config *config, const char *urls)
 /* ---- The stores ---- */
 
 /* Returns what STORE, which has replied, is to SHARD. */
-static enum ary_backup_target_state state_of(const struct ary_shard_client *store,
-					     const struct ary_backup_shard *shard)
+static enum ary_restore_target_state state_of(const struct ary_shard_client *store,
+					      const struct ary_backup_shard *shard)
 {
 	if (store->id != shard->id)
-		return ARY_BACKUP_TARGET_NEW;
+		return ARY_RESTORE_TARGET_NEW;
 	if (store->map.count > 0 && store->map.all->state == ARY_PLACEMENT_UNKNOWN)
-		return ARY_BACKUP_TARGET_BEGUN;
-	return store->store_id == shard->store ? ARY_BACKUP_TARGET_LIVING : ARY_BACKUP_TARGET_DONE;
+		return ARY_RESTORE_TARGET_BEGUN;
+	return store->store_id == shard->store ? ARY_RESTORE_TARGET_LIVING
+					       : ARY_RESTORE_TARGET_DONE;
 }
 
 /* Checks that STORE may be TARGET. */
 static enum ary_status check_store(const struct ary_config *config, struct ary_shard_client *store,
-				   const struct ary_backup_target *target, struct ary_error *err)
+				   const struct ary_restore_target *target, struct ary_error *err)
 {
 	struct ary_config on_target = *config;
 
@@ -116,23 +117,23 @@ static enum ary_status check_store(const struct ary_config *config, struct ary_s
 		return ary_fail(
 			err, ARY_CONFLICT,
 			"the addresses lead to different stores; start the nodes as one cluster");
-	if (target->state == ARY_BACKUP_TARGET_BEGUN && *config->restore_at != '\0' &&
+	if (target->state == ARY_RESTORE_TARGET_BEGUN && *config->restore_at != '\0' &&
 	    !config->merge)
 		return ary_fail(
 			err, ARY_CONFLICT,
 			"the store has keys from a restore, perhaps of a later state than --at; "
 			"restore into an empty store, or add --merge");
-	if (target->state != ARY_BACKUP_TARGET_NEW)
+	if (target->state != ARY_RESTORE_TARGET_NEW)
 		return ARY_OK;
 	if (store->map.count > 0)
 		return ary_fail(err, ARY_CONFLICT,
 				"the store is another shard; restore into an empty store");
-	return ary_backup_replay_check(&on_target, NULL, err);
+	return ary_restore_replay_check(&on_target, NULL, err);
 }
 
 /* Looks for SHARD at its old addresses, in any store but that with the ID EXCEPT. */
 static void find_living(const struct ary_config *config, const struct ary_backup_shard *shard,
-			uint64_t except, struct ary_backup_target *target)
+			uint64_t except, struct ary_restore_target *target)
 {
 	struct ary_address_set list = {.count = 0};
 	struct ary_shard_client store;
@@ -147,9 +148,9 @@ static void find_living(const struct ary_config *config, const struct ary_backup
 
 		if (ary_shard_open_with(config, &options, &store, &err) != ARY_OK)
 			continue;
-		enum ary_backup_target_state state = state_of(&store, shard);
+		enum ary_restore_target_state state = state_of(&store, shard);
 		if (store.store_id != except &&
-		    (state == ARY_BACKUP_TARGET_LIVING || state == ARY_BACKUP_TARGET_DONE)) {
+		    (state == ARY_RESTORE_TARGET_LIVING || state == ARY_RESTORE_TARGET_DONE)) {
 			target->state = state;
 			target->store = store.store_id;
 			snprintf(target->living_url, sizeof(target->living_url), "%s",
@@ -163,7 +164,7 @@ static void find_living(const struct ary_config *config, const struct ary_backup
 /* Inspects the store that an argument names for shard I of MANIFEST. */
 static enum ary_status inspect(const struct ary_config *config,
 			       const struct ary_backup_manifest *manifest, size_t i,
-			       struct ary_backup_target *targets, struct ary_error *err)
+			       struct ary_restore_target *targets, struct ary_error *err)
 {
 	struct ary_shard_client store;
 	enum ary_status status = ary_shard_open(config, targets[i].urls, NULL, &store, err);
@@ -184,17 +185,17 @@ static enum ary_status inspect(const struct ary_config *config,
 /* Whether the restored shards join shards that serve. Otherwise they form a store of their own, as
  * in a test restore, and no route leads from there to the old stores. */
 static bool joins_old_shards(const struct ary_backup_manifest *manifest,
-			     const struct ary_backup_target *targets)
+			     const struct ary_restore_target *targets)
 {
 	for (size_t i = 0; i < manifest->count; i++)
-		if (targets[i].state == ARY_BACKUP_TARGET_LIVING || *targets[i].living_url != '\0')
+		if (targets[i].state == ARY_RESTORE_TARGET_LIVING || *targets[i].living_url != '\0')
 			return true;
 	return false;
 }
 
 static enum ary_exit inspect_all(const struct ary_config *config,
 				 const struct ary_backup_manifest *manifest,
-				 struct ary_backup_target *targets)
+				 struct ary_restore_target *targets)
 {
 	struct ary_error err;
 
@@ -209,7 +210,7 @@ static enum ary_exit inspect_all(const struct ary_config *config,
 		if (targets[i].urls == NULL)
 			find_living(config, &manifest->shards[i], 0, &targets[i]);
 	for (size_t i = 0; i < manifest->count && joins_old_shards(manifest, targets); i++) {
-		struct ary_backup_target old = {.store = 0};
+		struct ary_restore_target old = {.store = 0};
 
 		if (targets[i].urls != NULL)
 			find_living(config, &manifest->shards[i], targets[i].store, &old);
@@ -222,9 +223,9 @@ static enum ary_exit inspect_all(const struct ary_config *config,
 	return ARY_EXIT_OK;
 }
 
-enum ary_exit ary_backup_targets_find(struct ary_config *config,
-				      const struct ary_backup_manifest *manifest,
-				      struct ary_backup_target *out)
+enum ary_exit ary_restore_targets_find(struct ary_config *config,
+				       const struct ary_backup_manifest *manifest,
+				       struct ary_restore_target *out)
 {
 	struct ary_error err;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/backup/replay.h"
+#include "app/restore/replay.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -38,8 +38,8 @@ static bool inspect_line(void *context, struct ary_bytes line)
 	return !target->has_keys;
 }
 
-enum ary_status ary_backup_replay_check(const struct ary_config *config, struct ary_store *store,
-					struct ary_error *err)
+enum ary_status ary_restore_replay_check(const struct ary_config *config, struct ary_store *store,
+					 struct ary_error *err)
 {
 	const struct ary_change_query query = {.after = config->merge ? ARY_CHANGE_NOW : 0};
 	const struct ary_backup_source source = {.config = config, .store = store};
@@ -67,7 +67,7 @@ enum ary_status ary_backup_replay_check(const struct ary_config *config, struct 
 	return ARY_OK;
 }
 
-void ary_backup_replay_warn_if_cache(const struct ary_config *config, struct ary_store *store)
+void ary_restore_replay_warn_if_cache(const struct ary_config *config, struct ary_store *store)
 {
 	struct ary_endpoint server;
 	struct ary_error err;
@@ -94,19 +94,19 @@ static enum ary_status note_line(void *context, const struct ary_change *line, u
 {
 	(void)loose_bytes;
 	(void)quota_out;
-	return ary_backup_locks_note(context, line, err);
+	return ary_restore_locks_note(context, line, err);
 }
 
-enum ary_exit ary_backup_replay_open(const struct ary_config *config, struct ary_dir *dir,
-				     const struct ary_restore_point *point,
-				     struct ary_backup_replay *out)
+enum ary_exit ary_restore_replay_open(const struct ary_config *config, struct ary_dir *dir,
+				      const struct ary_restore_point *point,
+				      struct ary_restore_replay *out)
 {
 	struct ary_import_slice *slice = &out->lines;
 	const struct ary_import_source lines = {.config = config, .slice = slice};
 	struct ary_importer_options options = ary_import_options(config);
 	struct ary_error err;
 
-	*out = (struct ary_backup_replay){.map_line = {.size = 0}};
+	*out = (struct ary_restore_replay){.map_line = {.size = 0}};
 	*slice = (struct ary_import_slice){
 		.path = point->file->name,
 		.offset = point->state.begin,
@@ -121,19 +121,19 @@ enum ary_exit ary_backup_replay_open(const struct ary_config *config, struct ary
 	options.allows_context = &out->locks;
 	enum ary_exit code = ary_import_check(&lines, &options);
 	if (out->locks.count > 0)
-		slice->edit = ary_backup_locks_edit;
+		slice->edit = ary_restore_locks_edit;
 	return code;
 }
 
-void ary_backup_replay_close(struct ary_backup_replay *replay)
+void ary_restore_replay_close(struct ary_restore_replay *replay)
 {
 	(void)ary_file_close(replay->lines.file, NULL);
 	ary_buf_release(&replay->map_line);
-	ary_backup_locks_release(&replay->locks);
+	ary_restore_locks_release(&replay->locks);
 }
 
-void ary_backup_replay_print(const struct ary_restore_point *point,
-			     const struct ary_importer_report *report)
+void ary_restore_replay_print(const struct ary_restore_point *point,
+			      const struct ary_importer_report *report)
 {
 	char date[ARY_DATE_RFC3339_BYTES];
 

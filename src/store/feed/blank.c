@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* No record says that a store has had data. But each write leaves a key or a tombstone, and a merge
  * that purges a tombstone states that in its Seal. The seq tells nothing: elections raise it. */
-#include "store/core/blank.h"
+#include "store/feed/blank.h"
 
 #include "log/placement_map.h"
 #include "store/core/state.h"

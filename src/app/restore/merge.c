@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/backup/merge.h"
+#include "app/restore/merge.h"
 
 #include <inttypes.h>
 
@@ -74,9 +74,9 @@ static enum ary_exit check_unless_shard(const struct ary_backup_source *target,
 	return is_shard ? ARY_EXIT_OK : check_foreign_keys(target->config, target->store, map);
 }
 
-enum ary_exit ary_backup_merge_prepare(const struct ary_config *config, struct ary_store *store,
-				       const struct ary_placement_map *map,
-				       struct ary_backup_locks *locks)
+enum ary_exit ary_restore_merge_prepare(const struct ary_config *config, struct ary_store *store,
+					const struct ary_placement_map *map,
+					struct ary_restore_locks *locks)
 {
 	const struct ary_backup_source target = {.config = config, .store = store};
 	bool may_hide = map->count > 0 && !config->force;
@@ -90,11 +90,11 @@ enum ary_exit ary_backup_merge_prepare(const struct ary_config *config, struct a
 	if (status == ARY_NOT_FOUND)
 		return ARY_EXIT_OK;
 	if (status == ARY_UNPLACED) {
-		ary_backup_locks_pin_unread(locks);
+		ary_restore_locks_pin_unread(locks);
 		return ARY_EXIT_OK;
 	}
 	if (status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
 	enum ary_exit code = may_hide ? check_unless_shard(&target, map) : ARY_EXIT_OK;
-	return code == ARY_EXIT_OK ? ary_backup_locks_pin(locks, config, store) : code;
+	return code == ARY_EXIT_OK ? ary_restore_locks_pin(locks, config, store) : code;
 }

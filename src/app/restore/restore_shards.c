@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/backup/restore_shards.h"
+#include "app/restore/restore_shards.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "app/backup/merge.h"
 #include "app/backup/owners.h"
-#include "app/backup/replay.h"
-#include "app/backup/targets.h"
 #include "app/client/shard.h"
 #include "app/options/console.h"
+#include "app/restore/merge.h"
+#include "app/restore/replay.h"
+#include "app/restore/targets.h"
 #include "app/shards/repair.h"
 #include "base/alloc.h"
 
@@ -20,7 +20,7 @@ enum { ATTEMPTS = 3 };
 struct part {
 	struct ary_backup_folder folder;
 	struct ary_restore_point point;
-	struct ary_backup_replay replay; /* zero unless the shard is to be restored */
+	struct ary_restore_replay replay; /* zero unless the shard is to be restored */
 };
 
 /* The arrays have the order of the manifest's shards. */
@@ -29,7 +29,7 @@ struct restore {
 	struct ary_dir *dir;	  /* borrowed; has the manifest */
 	const struct ary_backup_manifest *manifest;
 	const struct ary_point_in_time *at;
-	struct ary_backup_target targets[ARY_TOPOLOGY_SHARDS_MAX];
+	struct ary_restore_target targets[ARY_TOPOLOGY_SHARDS_MAX];
 	struct part parts[ARY_TOPOLOGY_SHARDS_MAX];
 	struct ary_placement_map maps[ARY_TOPOLOGY_SHARDS_MAX]; /* at the chosen states */
 	size_t living; /* how many shards serve, and were never lost */
@@ -37,12 +37,13 @@ struct restore {
 
 /* ---- The checks ---- */
 
-static bool serves(const struct ary_backup_target *target)
+static bool serves(const struct ary_restore_target *target)
 {
-	return target->state == ARY_BACKUP_TARGET_LIVING || target->state == ARY_BACKUP_TARGET_DONE;
+	return target->state == ARY_RESTORE_TARGET_LIVING ||
+	       target->state == ARY_RESTORE_TARGET_DONE;
 }
 
-static bool is_due(const struct restore *restore, const struct ary_backup_target *target)
+static bool is_due(const struct restore *restore, const struct ary_restore_target *target)
 {
 	return target->urls != NULL && (restore->config.merge || !serves(target));
 }
@@ -131,7 +132,7 @@ static enum ary_exit choose(struct restore *restore, size_t i)
 /* Whether the restore lacks shard I. With --at, its state must have been chosen. */
 static bool is_missing(const struct restore *restore, size_t i)
 {
-	if (restore->targets[i].state != ARY_BACKUP_TARGET_MISSING)
+	if (restore->targets[i].state != ARY_RESTORE_TARGET_MISSING)
 		return false;
 	if (restore->at == NULL)
 		return ary_backup_shard_owns_keys(&restore->manifest->shards[i]);
@@ -178,7 +179,7 @@ static enum ary_exit choose_all(struct restore *restore)
 	enum ary_exit code = restore->at == NULL ? check_missing(restore) : ARY_EXIT_OK;
 
 	for (size_t i = 0; code == ARY_EXIT_OK && i < restore->manifest->count; i++) {
-		const struct ary_backup_target *target = &restore->targets[i];
+		const struct ary_restore_target *target = &restore->targets[i];
 
 		if (is_due(restore, target) ||
 		    (serves(target) ? restore->living == 0 : restore->at != NULL))
@@ -214,13 +215,13 @@ static enum ary_exit prepare(struct restore *restore, size_t i)
 {
 	struct part *part = &restore->parts[i];
 	struct ary_config on_target = restore->config;
-	enum ary_exit code = ary_backup_replay_open(&restore->config, part->folder.dir,
-						    &part->point, &part->replay);
+	enum ary_exit code = ary_restore_replay_open(&restore->config, part->folder.dir,
+						     &part->point, &part->replay);
 
 	if (code != ARY_EXIT_OK || !on_target.merge)
 		return code;
 	on_target.server = restore->targets[i].urls;
-	code = ary_backup_merge_prepare(&on_target, NULL, &restore->maps[i], &part->replay.locks);
+	code = ary_restore_merge_prepare(&on_target, NULL, &restore->maps[i], &part->replay.locks);
 	return code == ARY_EXIT_OK ? code
 				   : ary_complain(code, "that is the target of shard %" PRIu64,
 						  restore->manifest->shards[i].id);
@@ -229,12 +230,12 @@ static enum ary_exit prepare(struct restore *restore, size_t i)
 static enum ary_exit check(struct restore *restore)
 {
 	struct ary_config *config = &restore->config;
-	enum ary_exit code = ary_backup_targets_find(config, restore->manifest, restore->targets);
+	enum ary_exit code = ary_restore_targets_find(config, restore->manifest, restore->targets);
 	bool has_work = false;
 
 	for (size_t i = 0; i < restore->manifest->count; i++) {
-		const struct ary_backup_target *target = &restore->targets[i];
-		bool is_living = target->state == ARY_BACKUP_TARGET_LIVING &&
+		const struct ary_restore_target *target = &restore->targets[i];
+		bool is_living = target->state == ARY_RESTORE_TARGET_LIVING &&
 				 !is_due(restore, target);
 
 		restore->living += is_living;
@@ -331,13 +332,13 @@ static enum ary_exit send_shard(const struct restore *restore, size_t i)
 	struct ary_config config = restore->config;
 
 	config.server = restore->targets[i].urls;
-	ary_backup_replay_warn_if_cache(&config, NULL);
+	ary_restore_replay_warn_if_cache(&config, NULL);
 	for (unsigned attempt = 1;; attempt++) {
 		struct ary_importer_report report = {.lines = 0};
 
 		if (try_shard(restore, i, &config, &report)) {
 			printf("shard %" PRIu64 "\n", id);
-			ary_backup_replay_print(&restore->parts[i].point, &report);
+			ary_restore_replay_print(&restore->parts[i].point, &report);
 			return ARY_EXIT_OK;
 		}
 		if (attempt == ATTEMPTS || !ary_shard_is_outage(report.error.status))
@@ -351,8 +352,8 @@ static enum ary_exit send_shard(const struct restore *restore, size_t i)
 }
 
 /* Returns the target of the lost shard to whose old address ROUTE leads, or NULL. */
-static const struct ary_backup_target *find_successor(const struct restore *restore,
-						      const struct ary_placement *route)
+static const struct ary_restore_target *find_successor(const struct restore *restore,
+						       const struct ary_placement *route)
 {
 	for (size_t i = 0; i < restore->manifest->count; i++)
 		if (restore->targets[i].urls != NULL &&
@@ -375,10 +376,10 @@ static void redirect_old_routes(const struct restore *restore, const char *url)
 		return;
 	for (size_t i = 0; i < shard.map.count; i++) {
 		const struct ary_placement *route = &shard.map.all[i];
-		const struct ary_backup_target *target = route->state == ARY_PLACEMENT_AWAY &&
-									 route->store == 0
-								 ? find_successor(restore, route)
-								 : NULL;
+		const struct ary_restore_target *target = route->state == ARY_PLACEMENT_AWAY &&
+									  route->store == 0
+								  ? find_successor(restore, route)
+								  : NULL;
 
 		if (target == NULL || ary_shard_open(&restore->config, target->urls, NULL,
 						     &successor, &err) != ARY_OK)
@@ -399,7 +400,7 @@ static enum ary_exit send_all(const struct restore *restore)
 	const char *living_url = NULL;
 
 	for (size_t i = 0; i < restore->manifest->count; i++) {
-		const struct ary_backup_target *target = &restore->targets[i];
+		const struct ary_restore_target *target = &restore->targets[i];
 		uint64_t id = restore->manifest->shards[i].id;
 
 		if (target->urls == NULL) {
@@ -416,7 +417,7 @@ static enum ary_exit send_all(const struct restore *restore)
 		ary_repair_add(&repair, target->urls, id);
 	}
 	for (size_t i = 0; i < restore->manifest->count; i++) {
-		const struct ary_backup_target *target = &restore->targets[i];
+		const struct ary_restore_target *target = &restore->targets[i];
 
 		if (serves(target))
 			redirect_old_routes(restore, target->urls != NULL ? target->urls
@@ -430,9 +431,9 @@ static enum ary_exit send_all(const struct restore *restore)
 				      "remove the cause, and run the same command again");
 }
 
-enum ary_exit ary_backup_restore_shards(const struct ary_config *config, struct ary_dir *dir,
-					const struct ary_backup_manifest *manifest,
-					const struct ary_point_in_time *at)
+enum ary_exit ary_restore_shards(const struct ary_config *config, struct ary_dir *dir,
+				 const struct ary_backup_manifest *manifest,
+				 const struct ary_point_in_time *at)
 {
 	if (at != NULL && at->is_seq)
 		return ary_complain(ARY_EXIT_USAGE,
@@ -448,7 +449,7 @@ enum ary_exit ary_backup_restore_shards(const struct ary_config *config, struct 
 	if (code == ARY_EXIT_OK)
 		code = send_all(restore);
 	for (size_t i = 0; i < manifest->count; i++) {
-		ary_backup_replay_close(&restore->parts[i].replay);
+		ary_restore_replay_close(&restore->parts[i].replay);
 		ary_backup_folder_close(&restore->parts[i].folder);
 		ary_placement_map_free(&restore->maps[i]);
 		free(restore->targets[i].urls);

@@ -10,41 +10,41 @@
  * of its value, and the other lines keep their numbers.
  *
  * Threads: one. Limits: memory for each of those keys. */
-#ifndef ARY_APP_BACKUP_LOCKS_H
-#define ARY_APP_BACKUP_LOCKS_H
+#ifndef ARY_APP_RESTORE_LOCKS_H
+#define ARY_APP_RESTORE_LOCKS_H
 
 #include "app/command.h"
 #include "change/change.h"
 #include "store/store.h"
 
-/* Zero it, and pass it all lines of a backup with ary_backup_locks_note. */
-struct ary_backup_locks {
+/* Zero it, and pass it all lines of a backup with ary_restore_locks_note. */
+struct ary_restore_locks {
 	size_t count; /* of the keys */
 	/* Private. */
-	struct ary_backup_lock *all;
+	struct ary_restore_lock *all;
 	size_t capacity;
 	struct ary_index *index; /* the `seq` of an entry is its position in `all` */
 	struct ary_buf scratch;
 };
 
 /* Notes LINE, a Set, Rm or Part. Fails with NO_MEMORY, or IO without random numbers. */
-ARY_MUST_CHECK enum ary_status ary_backup_locks_note(struct ary_backup_locks *locks,
-						     const struct ary_change *line,
-						     struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_restore_locks_note(struct ary_restore_locks *locks,
+						      const struct ary_change *line,
+						      struct ary_error *err);
 
 /* For a merge: reads the keys of LOCKS in STORE, or in CONFIG's server if STORE is NULL. Warns of
  * the locks that are held there. Prints errors. */
-enum ary_exit ary_backup_locks_pin(struct ary_backup_locks *locks, const struct ary_config *config,
-				   struct ary_store *store);
+enum ary_exit ary_restore_locks_pin(struct ary_restore_locks *locks,
+				    const struct ary_config *config, struct ary_store *store);
 
 /* For a merge into a restored shard, whose keys cannot be read: lets no lock replace a value, and
  * no key be removed. */
-void ary_backup_locks_pin_unread(struct ary_backup_locks *locks);
+void ary_restore_locks_pin_unread(struct ary_restore_locks *locks);
 
-/* The `edit` of a struct ary_import_slice. CONTEXT is a struct ary_backup_locks. */
-ARY_MUST_CHECK bool ary_backup_locks_edit(void *context, struct ary_bytes line,
-					  struct ary_buf *out);
+/* The `edit` of a struct ary_import_slice. CONTEXT is a struct ary_restore_locks. */
+ARY_MUST_CHECK bool ary_restore_locks_edit(void *context, struct ary_bytes line,
+					   struct ary_buf *out);
 
-void ary_backup_locks_release(struct ary_backup_locks *locks);
+void ary_restore_locks_release(struct ary_restore_locks *locks);
 
 #endif

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-#include "api/keys/await_data.h"
+#include "api/proxy/await_data.h"
 
 #include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/route.h"
-#include "store/core/blank.h"
+#include "store/feed/blank.h"
 #include "store/placement/placement.h"
 
 bool ary_await_data_is_due(struct ary_api *api)

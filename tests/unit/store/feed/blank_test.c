@@ -2,7 +2,7 @@
 /* Promise: a store is blank until its first write, and never again, whatever crashes and
  * compactions do. */
 /* Tier: tsan */
-#include "store/core/blank.h"
+#include "store/feed/blank.h"
 
 #include "lib/store/fixture.h"
 #include "lib/test.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/backup/locks.h"
+#include "app/restore/locks.h"
 
 #include <stdlib.h>
 
@@ -13,7 +13,7 @@
 /* The `if_seq` of a line that must change nothing. */
 #define NO_KEY_SEQ ARY_SEQ_MAX
 
-struct ary_backup_lock {
+struct ary_restore_lock {
 	struct ary_buf key;
 	uint64_t seq;  /* of the key's last change in the backup */
 	bool is_plain; /* that change sets an ordinary value, such as Gemfile.lock */
@@ -23,7 +23,7 @@ struct ary_backup_lock {
 
 /* ---- The backup ---- */
 
-static struct ary_backup_lock *find(const struct ary_backup_locks *locks, struct ary_bytes key)
+static struct ary_restore_lock *find(const struct ary_restore_locks *locks, struct ary_bytes key)
 {
 	struct ary_entry entry;
 
@@ -32,7 +32,7 @@ static struct ary_backup_lock *find(const struct ary_backup_locks *locks, struct
 		       : NULL;
 }
 
-static enum ary_status make_room(struct ary_backup_locks *locks, struct ary_error *err)
+static enum ary_status make_room(struct ary_restore_locks *locks, struct ary_error *err)
 {
 	size_t capacity = 2 * locks->capacity + 16;
 	struct ary_hash_secret secret;
@@ -45,7 +45,7 @@ static enum ary_status make_room(struct ary_backup_locks *locks, struct ary_erro
 			return status;
 		locks->index = ary_index_create(&secret);
 	}
-	struct ary_backup_lock *all = ary_try_realloc(locks->all, capacity * sizeof(*all));
+	struct ary_restore_lock *all = ary_try_realloc(locks->all, capacity * sizeof(*all));
 	if (all == NULL)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the locks");
 	locks->all = all;
@@ -53,7 +53,7 @@ static enum ary_status make_room(struct ary_backup_locks *locks, struct ary_erro
 	return ARY_OK;
 }
 
-static enum ary_status add(struct ary_backup_locks *locks, struct ary_bytes key,
+static enum ary_status add(struct ary_restore_locks *locks, struct ary_bytes key,
 			   struct ary_error *err)
 {
 	const struct ary_entry entry = {.seq = locks->count};
@@ -63,16 +63,16 @@ static enum ary_status add(struct ary_backup_locks *locks, struct ary_bytes key,
 
 	if (status != ARY_OK)
 		return status;
-	struct ary_backup_lock *lock = &locks->all[locks->count++];
-	*lock = (struct ary_backup_lock){.seq = 0};
+	struct ary_restore_lock *lock = &locks->all[locks->count++];
+	*lock = (struct ary_restore_lock){.seq = 0};
 	if (!ary_buf_append(&lock->key, key) ||
 	    ary_index_put(locks->index, key, &entry, &had, &old) != ARY_OK)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the locks");
 	return ARY_OK;
 }
 
-enum ary_status ary_backup_locks_note(struct ary_backup_locks *locks, const struct ary_change *line,
-				      struct ary_error *err)
+enum ary_status ary_restore_locks_note(struct ary_restore_locks *locks,
+				       const struct ary_change *line, struct ary_error *err)
 {
 	if (!ary_lock_mark_has_suffix(line->key))
 		return ARY_OK;
@@ -80,20 +80,20 @@ enum ary_status ary_backup_locks_note(struct ary_backup_locks *locks, const stru
 								: add(locks, line->key, err);
 	if (status != ARY_OK)
 		return status;
-	struct ary_backup_lock *lock = find(locks, line->key);
+	struct ary_restore_lock *lock = find(locks, line->key);
 	lock->seq = line->seq;
 	lock->is_plain = line->op == ARY_CHANGE_SET &&
 			 !ary_lock_mark_is_set(line->key, line->attributes.meta);
 	return ARY_OK;
 }
 
-bool ary_backup_locks_edit(void *context, struct ary_bytes line, struct ary_buf *out)
+bool ary_restore_locks_edit(void *context, struct ary_bytes line, struct ary_buf *out)
 {
-	struct ary_backup_locks *locks = context;
+	struct ary_restore_locks *locks = context;
 	struct ary_record record;
 	struct ary_change change;
 	enum ary_status status = ary_record_decode_head(line, &locks->scratch, &record, NULL);
-	const struct ary_backup_lock *lock =
+	const struct ary_restore_lock *lock =
 		status == ARY_OK && ary_lock_mark_has_suffix(record.key) ? find(locks, record.key)
 									 : NULL;
 
@@ -108,7 +108,7 @@ bool ary_backup_locks_edit(void *context, struct ary_bytes line, struct ary_buf 
 	return ary_change_encode(&change, out);
 }
 
-void ary_backup_locks_release(struct ary_backup_locks *locks)
+void ary_restore_locks_release(struct ary_restore_locks *locks)
 {
 	for (size_t i = 0; i < locks->count; i++)
 		ary_buf_release(&locks->all[i].key);
@@ -119,7 +119,7 @@ void ary_backup_locks_release(struct ary_backup_locks *locks)
 
 /* ---- The target ---- */
 
-static enum ary_status pin_local(struct ary_store *store, struct ary_backup_lock *lock,
+static enum ary_status pin_local(struct ary_store *store, struct ary_restore_lock *lock,
 				 struct ary_error *err)
 {
 	struct ary_bytes key = ary_buf_view(&lock->key);
@@ -140,7 +140,7 @@ static bool skip_value(void *context, struct ary_bytes bytes)
 	return true;
 }
 
-static enum ary_status pin_remote(struct ary_connection *remote, struct ary_backup_lock *lock,
+static enum ary_status pin_remote(struct ary_connection *remote, struct ary_restore_lock *lock,
 				  struct ary_error *err)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .sink = skip_value};
@@ -157,8 +157,8 @@ static enum ary_status pin_remote(struct ary_connection *remote, struct ary_back
 				 : ary_fail(err, ARY_CORRUPT, "the response has no ETag of ours");
 }
 
-enum ary_exit ary_backup_locks_pin(struct ary_backup_locks *locks, const struct ary_config *config,
-				   struct ary_store *store)
+enum ary_exit ary_restore_locks_pin(struct ary_restore_locks *locks,
+				    const struct ary_config *config, struct ary_store *store)
 {
 	struct ary_connection remote;
 	struct ary_error err;
@@ -167,7 +167,7 @@ enum ary_exit ary_backup_locks_pin(struct ary_backup_locks *locks, const struct 
 	if (code != ARY_EXIT_OK)
 		return code;
 	for (size_t i = 0; code == ARY_EXIT_OK && i < locks->count; i++) {
-		struct ary_backup_lock *lock = &locks->all[i];
+		struct ary_restore_lock *lock = &locks->all[i];
 		enum ary_status status = store != NULL ? pin_local(store, lock, &err)
 						       : pin_remote(&remote, lock, &err);
 
@@ -185,7 +185,7 @@ enum ary_exit ary_backup_locks_pin(struct ary_backup_locks *locks, const struct 
 	return code;
 }
 
-void ary_backup_locks_pin_unread(struct ary_backup_locks *locks)
+void ary_restore_locks_pin_unread(struct ary_restore_locks *locks)
 {
 	for (size_t i = 0; i < locks->count; i++)
 		locks->all[i].is_pinned = !locks->all[i].is_plain;

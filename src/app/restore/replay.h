@@ -2,40 +2,40 @@
 /* The steps around the import of a backup's lines, for the restore of a store and of shards.
  *
  * Threads: one. */
-#ifndef ARY_APP_BACKUP_REPLAY_H
-#define ARY_APP_BACKUP_REPLAY_H
+#ifndef ARY_APP_RESTORE_REPLAY_H
+#define ARY_APP_RESTORE_REPLAY_H
 
-#include "app/backup/locks.h"
 #include "app/backup/restore_point.h"
 #include "app/commands/import.h"
+#include "app/restore/locks.h"
 
 /* The lines of a backup, ready to be imported. Do not move this. */
-struct ary_backup_replay {
+struct ary_restore_replay {
 	struct ary_import_slice lines;
 	struct ary_buf map_line; /* the first line with the map of a shard; may be empty */
-	struct ary_backup_locks locks;
+	struct ary_restore_locks locks;
 };
 
 /* Sets OUT to the lines of POINT, whose file is in DIR, and validates them. Close OUT in any case.
  * Prints errors. */
-enum ary_exit ary_backup_replay_open(const struct ary_config *config, struct ary_dir *dir,
-				     const struct ary_restore_point *point,
-				     struct ary_backup_replay *out);
+enum ary_exit ary_restore_replay_open(const struct ary_config *config, struct ary_dir *dir,
+				      const struct ary_restore_point *point,
+				      struct ary_restore_replay *out);
 
 /* REPLAY may also be all zero. */
-void ary_backup_replay_close(struct ary_backup_replay *replay);
+void ary_restore_replay_close(struct ary_restore_replay *replay);
 
 /* Checks STORE, or CONFIG's server if STORE is NULL. Fails with CONFLICT if it must not get a
  * backup, with DENIED if it would take only some of its lines, and like ary_backup_source_read. */
-ARY_MUST_CHECK enum ary_status ary_backup_replay_check(const struct ary_config *config,
-						       struct ary_store *store,
-						       struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_restore_replay_check(const struct ary_config *config,
+							struct ary_store *store,
+							struct ary_error *err);
 
 /* Warns if STORE, or CONFIG's server if STORE is NULL, evicts keys. */
-void ary_backup_replay_warn_if_cache(const struct ary_config *config, struct ary_store *store);
+void ary_restore_replay_warn_if_cache(const struct ary_config *config, struct ary_store *store);
 
 /* Prints the summary of the restore of POINT. */
-void ary_backup_replay_print(const struct ary_restore_point *point,
-			     const struct ary_importer_report *report);
+void ary_restore_replay_print(const struct ary_restore_point *point,
+			      const struct ary_importer_report *report);
 
 #endif

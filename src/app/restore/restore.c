@@ -9,11 +9,11 @@
 
 #include "api/history/point_in_time.h"
 #include "app/backup/manifest.h"
-#include "app/backup/merge.h"
-#include "app/backup/replay.h"
-#include "app/backup/restore_shards.h"
 #include "app/client/local.h"
 #include "app/options/console.h"
+#include "app/restore/merge.h"
+#include "app/restore/replay.h"
+#include "app/restore/restore_shards.h"
 #include "env/input.h"
 
 /* Whether the store will refuse a restore that has failed with STATUS again. */
@@ -35,7 +35,7 @@ static const char *advise(const struct ary_config *config, enum ary_status statu
 static enum ary_exit replay(const struct ary_import_source *lines, struct ary_store *store,
 			    struct ary_importer_report *report)
 {
-	ary_backup_replay_warn_if_cache(lines->config, store);
+	ary_restore_replay_warn_if_cache(lines->config, store);
 	enum ary_exit code = ary_import_lines(lines, store, report);
 	/* With --merge, an earlier run may have begun the restore. */
 	if (code != ARY_EXIT_OK && report->applied == 0 &&
@@ -49,22 +49,22 @@ static enum ary_exit replay(const struct ary_import_source *lines, struct ary_st
 	return ARY_EXIT_OK;
 }
 
-/* Checks that STORE, or CONFIG's server, may get BACKUP: the lines of POINT, whose file is in DIR. */
+/* Checks that STORE, or CONFIG's server, may get BACKUP. It has the lines of POINT in DIR. */
 static enum ary_exit check(const struct ary_config *config, struct ary_store *store,
 			   struct ary_dir *dir, const struct ary_restore_point *point,
-			   struct ary_backup_replay *backup)
+			   struct ary_restore_replay *backup)
 {
 	struct ary_placement_map map = {.count = 0};
 	struct ary_error err;
-	enum ary_status status = ary_backup_replay_check(config, store, &err);
+	enum ary_status status = ary_restore_replay_check(config, store, &err);
 
 	if (status == ARY_OK && config->merge && backup->map_line.size > 0)
 		status = ary_backup_file_read_map(dir, point->file, &point->state, &map, &err);
 	if (status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
-	enum ary_exit code = config->merge
-				     ? ary_backup_merge_prepare(config, store, &map, &backup->locks)
-				     : ARY_EXIT_OK;
+	enum ary_exit code =
+		config->merge ? ary_restore_merge_prepare(config, store, &map, &backup->locks)
+			      : ARY_EXIT_OK;
 	ary_placement_map_free(&map);
 	return code;
 }
@@ -72,10 +72,10 @@ static enum ary_exit check(const struct ary_config *config, struct ary_store *st
 static enum ary_exit restore(const struct ary_config *config, struct ary_dir *dir,
 			     const struct ary_restore_point *point)
 {
-	struct ary_backup_replay backup;
+	struct ary_restore_replay backup;
 	struct ary_importer_report report = {.lines = 0};
 	struct ary_store *store = NULL;
-	enum ary_exit code = ary_backup_replay_open(config, dir, point, &backup);
+	enum ary_exit code = ary_restore_replay_open(config, dir, point, &backup);
 	const struct ary_import_source lines = {.config = config,
 						.slice = &backup.lines,
 						.map_line = ary_buf_view(&backup.map_line)};
@@ -87,9 +87,9 @@ static enum ary_exit restore(const struct ary_config *config, struct ary_dir *di
 	if (code == ARY_EXIT_OK)
 		code = replay(&lines, store, &report);
 	code = ary_local_close(store, code);
-	ary_backup_replay_close(&backup);
+	ary_restore_replay_close(&backup);
 	if (code == ARY_EXIT_OK)
-		ary_backup_replay_print(point, &report);
+		ary_restore_replay_print(point, &report);
 	return code;
 }
 
@@ -163,7 +163,7 @@ static enum ary_exit restore_any(const struct ary_config *config,
 		code = ary_complain(ARY_EXIT_STORE, "nothing was restored; " ARY_BACKUP_SERIES_HINT
 						    ", or restore one file");
 	else if (config->argument_count > 1)
-		code = ary_backup_restore_shards(config, folder->dir, &manifest, at);
+		code = ary_restore_shards(config, folder->dir, &manifest, at);
 	else if (status == ARY_OK)
 		code = restore_first_shard(config, &manifest, at);
 	/* Beside a manifest, the folder's own files are from before the store had shards. */

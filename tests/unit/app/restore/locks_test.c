@@ -2,7 +2,7 @@
 /* Promise: a merge leaves a lock alone that a client acquires after the merge has read the
  * target. */
 /* Tier: tsan */
-#include "app/backup/locks.h"
+#include "app/restore/locks.h"
 
 #include "lib/store/fixture.h"
 #include "lib/test.h"
@@ -13,7 +13,7 @@ EACH(store_test_setup, store_test_teardown);
 static void merge_during_acquisition(struct store_test *test, struct ary_record record,
 				     bool can_read)
 {
-	struct ary_backup_locks locks = {.count = 0};
+	struct ary_restore_locks locks = {.count = 0};
 	struct ary_buf line = {.size = 0}, edited = {.size = 0}, scratch = {.size = 0};
 	struct ary_change change;
 
@@ -21,20 +21,20 @@ static void merge_during_acquisition(struct store_test *test, struct ary_record 
 	record.key = ary_bytes_of("job.lock");
 	assert_int_equal(ary_record_encode(&record, &line, NULL), ARY_OK);
 	assert_int_equal(ary_change_decode(ary_buf_view(&line), &scratch, &change, NULL), ARY_OK);
-	assert_int_equal(ary_backup_locks_note(&locks, &change, NULL), ARY_OK);
+	assert_int_equal(ary_restore_locks_note(&locks, &change, NULL), ARY_OK);
 	if (can_read)
-		assert_int_equal(ary_backup_locks_pin(&locks, NULL, test->store), ARY_EXIT_OK);
+		assert_int_equal(ary_restore_locks_pin(&locks, NULL, test->store), ARY_EXIT_OK);
 	else
-		ary_backup_locks_pin_unread(&locks);
+		ary_restore_locks_pin_unread(&locks);
 	(void)store_test_set(test, "job.lock", "holder");
 
-	assert_true(ary_backup_locks_edit(&locks, ary_buf_view(&line), &edited));
+	assert_true(ary_restore_locks_edit(&locks, ary_buf_view(&line), &edited));
 	assert_int_equal(ary_change_decode(ary_buf_view(&edited), &scratch, &change, NULL), ARY_OK);
 	struct ary_write write = ary_write_of(&change);
 	assert_int_equal(ary_store_write(test->store, &write), ARY_CONFLICT);
 	store_test_expect(test, "job.lock", "holder");
 	(void)store_test_remove(test, "job.lock");
-	ary_backup_locks_release(&locks);
+	ary_restore_locks_release(&locks);
 	ary_buf_release(&line);
 	ary_buf_release(&edited);
 	ary_buf_release(&scratch);
