@@ -8,9 +8,12 @@ Listens on a free port of 127.0.0.1, and writes its URL to FILE. Prints the meth
 size of the body and Aryavarth-Store of each request.
 
     /frozen/...     never replies
+    /stuck/...      replies only to a ping
     /broken/...     closes the connection instead of a reply
     /no-leader/...  replies with that problem
-    /works/...      replies with 200 and a Location below its X-Forwarded-Prefix"""
+    /works/...      replies with 200 and a Location below its X-Forwarded-Prefix
+
+All but /frozen reply to a ping (/livez) with 200."""
 import http.server
 import sys
 
@@ -31,13 +34,15 @@ class Node(http.server.BaseHTTPRequestHandler):
         sys.stdout.write(f"{self.command} {self.path} {len(body)} {stores}\n")
         sys.stdout.flush()
         way = self.path.split("/")[1]
-        if way == "no-leader":
+        if way != "frozen" and self.path.endswith("/livez"):
+            self.reply(200, b"ok\n", "Content-Type", "text/plain")
+        elif way == "no-leader":
             self.reply(503, b'{"type":"/problems/no-leader"}',
                        "Content-Type", "application/problem+json")
         elif way == "works":
             self.reply(200, b"mock", "Location", self.headers["X-Forwarded-Prefix"] + "/keys/x")
         else:
-            if way == "frozen":
+            if way in ("frozen", "stuck"):
                 self.rfile.read()
             self.close_connection = True
 

@@ -68,6 +68,9 @@ writer=$!
 set_route "$url_b" d/ "$mock/frozen/d" "$mock/works/d"
 curl -sS -X DELETE "$url_b/keys?prefix=d/" >frozen_delete &
 deleter=$!
+set_route "$url_b" s/ "$mock/stuck/s" "$mock/works/s"
+curl -sS -X PUT -d x "$url_b/keys/s/1" >stuck_write &
+stuck_writer=$!
 
 # ---- A dead address, a foreign store and an emptied one come before the owner ----
 dead=http://127.0.0.1:1
@@ -126,10 +129,11 @@ is_problem place-unknown
 check "the error names the shard" grep -q "not shard $id" body
 [ -z "$(header Aryavarth-Store-Mismatch)" ] || fail "the proxy claims to be the wrong store"
 route "$dead" "$url_c"
-for _ in 1 2; do
+# The second request begins with the address that has replied.
+for detail in "$dead: .*; $url_c: another store" "$url_c: another store answers; $dead: "; do
 	ask 503 "$url_a/keys/p/1"
 	is_problem place-unreachable
-	check "the error names both addresses" grep -q "$dead: .*; $url_c: another store" body
+	check "the error names both addresses" grep -q "$detail" body
 done
 [ "$(grep -c event=address_failed loga)" = 2 ] || fail "not one event an address: $(cat loga)"
 
@@ -153,16 +157,21 @@ is_problem no-leader
 arrivals /keys/p/long 1
 
 # ---- After a timeout, requests begin elsewhere ----
-wait "$reader" "$writer" "$deleter"
+wait "$reader" "$writer" "$deleter" "$stuck_writer"
 check "a read goes on" grep -qx mock frozen_read
-check "a write does not" grep -q outcome-unknown frozen_write
-arrivals /keys/w/1 1
+check "a write goes on after a ping" grep -qx mock frozen_write
+arrivals '^GET /frozen/w/livez' 1
+arrivals '^PUT /works/w/keys/w/1 1 ' 1
+check "a write that has arrived does not" grep -q outcome-unknown stuck_write
+arrivals /keys/s/1 1
 check "the delete of a prefix goes on" grep -qx mock frozen_delete
 arrivals '^GET /frozen/d/livez' 1
 arrivals '^DELETE ' 1
 ask 200 "$url_b/keys/r/2"
 ask 200 -X PUT -d x "$url_b/keys/w/2"
+ask 200 -X PUT -d x "$url_b/keys/s/2"
 arrivals ' /frozen/' 3
+arrivals ' /stuck/' 2
 
 # ---- A kept-alive connection to a node that has died gets no write ----
 route "$url_b" "$mock/works"

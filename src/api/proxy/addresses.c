@@ -11,8 +11,10 @@
 #include "log/placement_map.h"
 
 struct address {
-	uint64_t hash; /* of URL and shard ID; a collision would only change the order */
-	int64_t rank;  /* the `clock` of the last use; negated if that has failed */
+	uint64_t hash;	  /* of URL and shard ID; a collision would only change the order */
+	int64_t rank;	  /* the `clock` of the last use; negated if that has failed */
+	bool has_replied; /* at the last use */
+	uint64_t silent_from_ms;
 	uint64_t quiet_until_ms;
 };
 
@@ -83,6 +85,9 @@ void ary_addresses_sort(struct ary_addresses *addresses, uint64_t store, const c
 		int64_t rank = address != NULL ? address->rank : 0;
 		size_t at = i;
 
+		/* No rank is below -`clock`, so this sorts after every address that replies. */
+		if (address != NULL && !address->has_replied)
+			rank -= addresses->clock;
 		for (; at > 0 && ranks[at - 1] < rank; at--) {
 			ranks[at] = ranks[at - 1];
 			urls[at] = urls[at - 1];
@@ -93,21 +98,36 @@ void ary_addresses_sort(struct ary_addresses *addresses, uint64_t store, const c
 	ary_mutex_unlock(&addresses->lock);
 }
 
-void ary_addresses_note_success(struct ary_addresses *addresses, uint64_t store, const char *url)
+bool ary_addresses_is_silent(struct ary_addresses *addresses, uint64_t store, const char *url,
+			     uint64_t now_ms)
+{
+	ary_mutex_lock(&addresses->lock);
+	const struct address *address = find_locked(addresses, hash_of(store, url));
+	bool is_silent = address == NULL || address->silent_from_ms <= now_ms;
+	ary_mutex_unlock(&addresses->lock);
+	return is_silent;
+}
+
+void ary_addresses_note_success(struct ary_addresses *addresses, uint64_t store, const char *url,
+				uint64_t now_ms)
 {
 	ary_mutex_lock(&addresses->lock);
 	struct address *address = find_or_add_locked(addresses, hash_of(store, url));
 	address->rank = ++addresses->clock;
+	address->has_replied = true;
+	address->silent_from_ms = now_ms + ARY_ADDRESSES_SILENCE_MS;
 	ary_mutex_unlock(&addresses->lock);
 }
 
 bool ary_addresses_note_failure(struct ary_addresses *addresses, uint64_t store, const char *url,
-				uint64_t now_ms)
+				bool has_replied, uint64_t now_ms)
 {
 	ary_mutex_lock(&addresses->lock);
 	struct address *address = find_or_add_locked(addresses, hash_of(store, url));
 	bool is_due = address->quiet_until_ms <= now_ms;
 	address->rank = -++addresses->clock;
+	address->has_replied = has_replied;
+	address->silent_from_ms = 0;
 	if (is_due)
 		address->quiet_until_ms = now_ms + ARY_ADDRESSES_REPORT_MS;
 	ary_mutex_unlock(&addresses->lock);

@@ -84,7 +84,7 @@ static void note_failure(struct job *job, const struct ary_verdict *verdict)
 	char quoted[ARY_DIAG_QUOTED_BYTES];
 
 	if (ary_addresses_note_failure(failover->addresses, job->store, job->urls[job->tried - 1],
-				       ary_monotonic_ms(failover->env)))
+				       job->attempt->status != 0, ary_monotonic_ms(failover->env)))
 		ary_diag(ARY_DIAG_WARN, "address_failed", "shard=%" PRIu64 " error=%s", job->store,
 			 ary_diag_quote(verdict->error.text, quoted));
 	job->problem = job->tried == 1 || job->problem == verdict->problem
@@ -128,6 +128,29 @@ static bool append_fields(const struct job *job, struct ary_bytes path, struct a
 	return fits && append_line(out, "Expect:", ary_bytes_of(waits ? " 100-continue" : ""));
 }
 
+/* A ping has none of the client's headers. The transport needs one, and sends no empty Expect. */
+static bool compose_ping(const struct job *job, struct ary_upstream_request *attempt)
+{
+	attempt->method = ARY_GET;
+	attempt->timeout_ms = job->tried < job->count ? ARY_FAILOVER_PING_MS
+						      : ARY_FAILOVER_TIMEOUT_MS;
+	return append_line(&attempt->target, "/livez", ary_bytes_of("")) &&
+	       append_line(&attempt->fields, "Expect:", ary_bytes_of(""));
+}
+
+static bool compose_request(const struct job *job, struct ary_bytes path,
+			    struct ary_upstream_request *attempt)
+{
+	const struct ary_upstream_request *request = &job->request;
+
+	attempt->method = request->method;
+	attempt->has_body = request->has_body;
+	attempt->body_bytes = request->body_bytes;
+	attempt->timeout_ms = request->timeout_ms;
+	return ary_buf_append(&attempt->target, ary_buf_view(&request->target)) &&
+	       append_fields(job, path, &attempt->fields);
+}
+
 /* Replaces the attempt of JOB by one for its current address. False: out of memory. */
 static bool prepare_attempt(struct job *job)
 {
@@ -141,18 +164,12 @@ static bool prepare_attempt(struct job *job)
 	attempt = job->attempt = transport->create(transport);
 	if (attempt == NULL)
 		return false;
-	attempt->method = job->is_ping ? ARY_GET : request->method;
-	attempt->has_body = !job->is_ping && request->has_body;
-	attempt->body_bytes = request->body_bytes;
-	attempt->timeout_ms = job->is_ping ? ARY_FAILOVER_TIMEOUT_MS : request->timeout_ms;
 	attempt->is_endless = request->is_endless;
 	request->url.size = 0;
 	return append_line(&request->url, "", url) && append_line(&attempt->url, "", url) &&
 	       ary_buf_append(&attempt->target, ary_bytes_of(path.size > 0 ? "/" : "")) &&
 	       ary_buf_append(&attempt->target, path) &&
-	       (job->is_ping ? append_line(&attempt->target, "/livez", ary_bytes_of(""))
-			     : ary_buf_append(&attempt->target, ary_buf_view(&request->target))) &&
-	       append_fields(job, path, &attempt->fields);
+	       (job->is_ping ? compose_ping(job, attempt) : compose_request(job, path, attempt));
 }
 
 static void on_wake(void *context);
@@ -192,9 +209,12 @@ static void start_attempt(struct job *job)
 
 static void try_next(struct job *job)
 {
-	job->tried++;
-	job->is_ping = job->count > 1 && job->request.method == ARY_DELETE &&
-		       job->request.timeout_ms >= ARY_FAILOVER_DELETE_MS;
+	struct ary_failover *failover = job->failover;
+	const char *url = job->urls[job->tried++];
+
+	job->is_ping = job->count > 1 && !ary_upstream_is_read(&job->request) &&
+		       ary_addresses_is_silent(failover->addresses, job->store, url,
+					       ary_monotonic_ms(failover->env));
 	start_attempt(job);
 }
 
@@ -250,7 +270,8 @@ static void on_wake(void *context)
 		note_failure(job, &verdict);
 	else if (!job->has_outcome && attempt->error.status == ARY_OK && job->count > 1)
 		ary_addresses_note_success(job->failover->addresses, job->store,
-					   job->urls[job->tried - 1]);
+					   job->urls[job->tried - 1],
+					   ary_monotonic_ms(job->failover->env));
 
 	bool may_go_on = verdict.has_failed && verdict.may_repeat && !job->has_woken;
 	if (may_go_on && job->tried < job->count) {

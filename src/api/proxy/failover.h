@@ -8,6 +8,10 @@
  * of its body is gone, and nothing of its reply is relayed. So a write that may have arrived is
  * never sent again.
  *
+ * A frozen node still accepts connections, so a write to it would have an unknown outcome. If the
+ * shard has several addresses, a silent one must therefore reply to a ping (GET /livez) before it
+ * gets a write. Any status will do, because a gateway may not forward that path.
+ *
  * The `target` of a request lacks the path of the address. After a `wake`, its `url` is the address
  * of the last attempt.
  * Threads: any. An attempt may start on the thread that has ended the one before. */
@@ -22,10 +26,11 @@
 
 enum {
 	ARY_FAILOVER_TIMEOUT_MS = 5000, /* how long a shard may be silent */
-	/* That time for the delete of a prefix, during which the shard sends nothing. So that a
-	 * frozen node does not cost it, each of several addresses must first reply to GET
-	 * /livez. */
+	/* That time for the delete of a prefix, during which the shard sends nothing. */
 	ARY_FAILOVER_DELETE_MS = 60000,
+	/* That time for a ping, unless the address is the last to try. It is shorter, so that the
+	 * write still succeeds in time for a shard that has proxied it to this one. */
+	ARY_FAILOVER_PING_MS = 3000,
 };
 
 enum ary_failover_outcome {

@@ -67,6 +67,11 @@ struct ary_upstream_request {
 	bool is_unsent; /* the request has failed before it had a connection, so no byte has left */
 };
 
+static inline bool ary_upstream_is_read(const struct ary_upstream_request *request)
+{
+	return request->method == ARY_GET || request->method == ARY_HEAD;
+}
+
 /* Frees the buffers of REQUEST. For the `destroy` of an upstream client. */
 static inline void ary_upstream_request_release(struct ary_upstream_request *request)
 {

@@ -5,11 +5,6 @@
 #include "api/proxy/proxy_headers.h"
 #include "api/reply/reply.h"
 
-static bool is_read(const struct ary_upstream_request *attempt)
-{
-	return attempt->method == ARY_GET || attempt->method == ARY_HEAD;
-}
-
 /* Whether KIND is a refusal by one node, which the other nodes of its shard need not share. */
 static bool is_of_one_node(const struct ary_upstream_request *attempt, enum ary_problem_kind kind)
 {
@@ -26,7 +21,7 @@ static bool is_of_one_node(const struct ary_upstream_request *attempt, enum ary_
 	/* These two can also replace the reply to a write that is stored. */
 	case ARY_PROBLEM_TOO_MANY_BYTES:
 	case ARY_PROBLEM_OUT_OF_MEMORY:
-		return is_read(attempt);
+		return ary_upstream_is_read(attempt);
 	default:
 		return false;
 	}
@@ -74,7 +69,7 @@ static void judge_reply(const struct ary_upstream_request *attempt, struct ary_v
 		/* This is a gateway's reply, or a problem without its body. Only the first proxy
 		 * repeats such a HEAD, or the attempts would multiply with each hop of a loop. */
 		out->has_failed = !is_problem(attempt) || is_first_hop(attempt);
-		out->may_repeat = is_read(attempt);
+		out->may_repeat = ary_upstream_is_read(attempt);
 		(void)ary_fail(&out->error, ARY_IO, "%s: status %u", url, attempt->status);
 	}
 }
@@ -86,7 +81,7 @@ void ary_verdict_judge(const struct ary_upstream_request *attempt, struct ary_ve
 	*out = (struct ary_verdict){.problem = ARY_PROBLEM_SHARD_UNREACHABLE};
 	if (status == ARY_IO || status == ARY_UNCERTAIN) {
 		out->has_failed = true;
-		out->may_repeat = is_read(attempt) || attempt->is_unsent;
+		out->may_repeat = ary_upstream_is_read(attempt) || attempt->is_unsent;
 		out->error = attempt->error;
 	} else if (status == ARY_OK && attempt->status >= 400) {
 		judge_reply(attempt, out);

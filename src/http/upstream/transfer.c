@@ -126,7 +126,7 @@ static size_t write_body(char *data, size_t size, size_t count, void *context)
 
 static bool is_write(const struct ary_upstream_transfer *transfer)
 {
-	return transfer->request.method != ARY_GET && transfer->request.method != ARY_HEAD;
+	return !ary_upstream_is_read(&transfer->request);
 }
 
 /* libcurl calls this before each attempt to send the request. Aborts a second attempt to send a

@@ -16,8 +16,9 @@
 #define PROBLEM(slug) \
 	{.status = 503, .head = PROBLEM_HEAD, .body = "{\"type\":\"/problems/" slug "\"}"}
 
-/* What a node does with every request. All zero: it replies with 200. */
+/* What a node does with every request but a ping. All zero: it replies with 200. */
 struct node {
+	bool is_frozen; /* a ping times out too */
 	enum ary_status failure;
 	bool is_unsent;
 	bool is_late; /* it takes the whole body first */
@@ -38,7 +39,16 @@ static struct network {
 	char fields[300]; /* of the last attempt; lines end with a newline */
 	char received[3][20];
 	int open; /* attempts that are not destroyed */
+	int pings;
 } network;
+
+static uint64_t now_ms;
+
+static uint64_t monotonic_ns(struct ary_env *env)
+{
+	(void)env;
+	return now_ms * 1000000;
+}
 
 static struct ary_upstream_request *create(struct ary_upstream *upstream)
 {
@@ -74,10 +84,24 @@ static void reply(struct ary_upstream_request *attempt, const struct node *node)
 		assert_true(ary_buf_append(&attempt->body, ary_bytes_of(node->body)));
 }
 
+/* Returns what NODE does with ATTEMPT. Counts the pings. */
+static const struct node *behaviour_of(const struct node *node,
+				       const struct ary_upstream_request *attempt)
+{
+	static const struct node timeout = {.failure = ARY_IO, .is_late = true};
+	static const struct node alive = {.status = 404};
+	bool is_ping = strstr((const char *)attempt->target.data, "/livez") != NULL;
+
+	network.pings += is_ping;
+	if (node->is_frozen)
+		return &timeout;
+	return is_ping && !node->is_unsent ? &alive : node;
+}
+
 static void carry(struct ary_upstream_request *attempt)
 {
 	char name = strstr((const char *)attempt->url.data, "//")[2];
-	const struct node *node = &network.nodes[name - 'a'];
+	const struct node *node = behaviour_of(&network.nodes[name - 'a'], attempt);
 	char *received = network.received[name - 'a'];
 	bool is_early = !node->is_late && (node->failure != ARY_OK || node->status != 0);
 
@@ -97,9 +121,12 @@ static void carry(struct ary_upstream_request *attempt)
 
 static int setup(void **state)
 {
+	static const struct ary_env_ops ops = {.monotonic_ns = monotonic_ns};
+	static struct ary_env env = {&ops};
+
 	(void)state;
 	network = (struct network){.transport = {create, carry, destroy}};
-	network.failover = ary_failover_create(ary_env_posix(), &network.transport);
+	network.failover = ary_failover_create(&env, &network.transport);
 	return 0;
 }
 
@@ -170,33 +197,45 @@ static const char *ask(enum ary_method method)
 	return ask_shard(method, shard());
 }
 
-/* Deletes a prefix. Returns how that has ended. */
-static enum ary_status delete_prefix(void)
+TEST(a_frozen_node_gets_no_write)
 {
-	struct ary_upstream_request *outgoing = begin(ARY_DELETE, shard());
+	network.nodes[0].is_frozen = true;
+	assert_string_equal(ask(ARY_PUT), "ab");
+	assert_string_equal(network.received[0], "");
+	assert_string_equal(network.received[1], "value");
+	assert_string_equal(network.target, "/kv/keys/k");
+	assert_string_equal(ask(ARY_PUT), "b");
 
-	outgoing->timeout_ms = ARY_FAILOVER_DELETE_MS;
-	submit(outgoing, "body", true);
-	enum ary_status status = outgoing->error.status;
-	ary_compose_destroy(outgoing);
-	return status;
+	now_ms += ARY_ADDRESSES_SILENCE_MS;
+	network.nodes[1].is_frozen = network.nodes[2].is_frozen = true;
+	assert_string_equal(ask(ARY_DELETE), "bca");
+	assert_string_equal(network.target, "/livez");
+	assert_string_equal(network.fields, "Expect:\n");
+	assert_int_equal(ary_failover_stats(network.failover)->requests[ARY_FAILOVER_FAILED], 1);
 }
 
-TEST(a_frozen_node_gets_no_delete_of_a_prefix)
+TEST(only_a_write_to_a_silent_one_of_several_addresses_costs_a_ping)
 {
-	const struct node frozen = {.failure = ARY_IO, .is_late = true};
+	ask_shard(ARY_PUT, (struct ary_placement){.at = ary_bytes_of("http://c")});
+	ask(ARY_GET);
+	for (int i = 0; i < 3; i++) {
+		now_ms += ARY_ADDRESSES_SILENCE_MS - 1;
+		ask(ARY_PUT);
+	}
+	assert_int_equal(network.pings, 0);
+	now_ms += ARY_ADDRESSES_SILENCE_MS;
+	assert_string_equal(ask(ARY_PUT), "a");
+	assert_string_equal(ask(ARY_PUT), "a");
+	assert_int_equal(network.pings, 1);
+}
 
-	network.nodes[0] = frozen;
-	assert_int_equal(delete_prefix(), ARY_OK);
-	assert_string_equal(network.tried, "ab");
+TEST(a_frozen_leader_comes_last_during_the_election)
+{
+	network.nodes[0].is_frozen = true;
+	network.nodes[1] = network.nodes[2] = (struct node)PROBLEM("no-leader");
+	assert_string_equal(ask(ARY_PUT), "abc");
+	assert_string_equal(ask(ARY_PUT), "bca");
 	assert_string_equal(network.received[0], "");
-	assert_string_equal(network.received[1], "body");
-	assert_string_equal(network.target, "/kv/keys/k");
-
-	network.nodes[1] = network.nodes[2] = frozen;
-	assert_int_equal(delete_prefix(), ARY_IO);
-	assert_int_equal(strlen(network.tried), 3);
-	assert_non_null(strstr(network.target, "/livez"));
 }
 
 TEST(a_write_goes_on_only_if_it_had_no_effect)
@@ -354,14 +393,15 @@ TEST(failures_are_reported_rarely_and_the_oldest_address_is_forgotten)
 {
 	struct ary_addresses *addresses = ary_addresses_create();
 
-	assert_true(ary_addresses_note_failure(addresses, 0, "http://a", 0));
-	assert_true(ary_addresses_note_failure(addresses, 0, "http://b", 0));
-	assert_false(
-		ary_addresses_note_failure(addresses, 0, "http://b", ARY_ADDRESSES_REPORT_MS - 1));
-	assert_true(ary_addresses_note_failure(addresses, 0, "http://b", ARY_ADDRESSES_REPORT_MS));
+	assert_true(ary_addresses_note_failure(addresses, 0, "http://a", true, 0));
+	assert_true(ary_addresses_note_failure(addresses, 0, "http://b", true, 0));
+	assert_false(ary_addresses_note_failure(addresses, 0, "http://b", true,
+						ARY_ADDRESSES_REPORT_MS - 1));
+	assert_true(ary_addresses_note_failure(addresses, 0, "http://b", true,
+					       ARY_ADDRESSES_REPORT_MS));
 	for (uint64_t store = 1; store < ARY_ADDRESSES_MAX; store++)
-		ary_addresses_note_success(addresses, store, "http://a");
-	assert_false(ary_addresses_note_failure(addresses, 0, "http://b", 1));
-	assert_true(ary_addresses_note_failure(addresses, 0, "http://a", 1));
+		ary_addresses_note_success(addresses, store, "http://a", 0);
+	assert_false(ary_addresses_note_failure(addresses, 0, "http://b", true, 1));
+	assert_true(ary_addresses_note_failure(addresses, 0, "http://a", true, 1));
 	ary_addresses_destroy(addresses);
 }
