@@ -396,7 +396,7 @@ void ary_walk_launch(struct ary_api *api, struct ary_call *call)
 		walk->task->await(walk);
 		return;
 	}
-	walk->outgoing->call = call;
+	walk->outgoing->client_fd = call->client_fd;
 	walk->outgoing->wake = ary_call_wake;
 	walk->outgoing->wake_context = call;
 	walk->outgoing->upstream->submit(walk->outgoing);

@@ -43,12 +43,10 @@ struct ary_upstream_request {
 	void (*wake)(void *context);
 	void *wake_context;
 	/* The socket of the downstream client, which stays open until `wake`; 0: none. If that
-	 * client stops sending, the request ends with CANCELLED. */
+	 * client stops sending, the request ends with CANCELLED: at once if it `is_endless`, and
+	 * else when the other shard has been silent for a second. So a client that has only
+	 * half-closed still gets a reply that comes quickly. */
 	int client_fd;
-	/* The downstream call, borrowed until `wake`; or NULL. Once ary_call_is_abandoned, the
-	 * request ends with CANCELLED. Unlike `client_fd`, this lets a half-closed client get a
-	 * reply that comes quickly. */
-	const struct ary_call *call;
 	/* The downstream client's permissions, borrowed until `wake`; or NULL. If they are revoked,
 	 * the request ends with CANCELLED. */
 	struct ary_grant *grant;
@@ -61,8 +59,7 @@ struct ary_upstream_request {
 	struct ary_buf body; /* bytes received; api empties this before the next `submit` */
 	bool is_done;	     /* the request has ended, and must not be submitted again */
 	/* Why the request has failed. UNCERTAIN: the other shard may have carried it out. IO,
-	 * NO_MEMORY, SHUTDOWN: it was not carried out. CANCELLED: see `client_fd`, `call` and
-	 * `grant`. */
+	 * NO_MEMORY, SHUTDOWN: it was not carried out. CANCELLED: see `client_fd` and `grant`. */
 	struct ary_error error;
 	bool is_unsent; /* the request has failed before it had a connection, so no byte has left */
 };

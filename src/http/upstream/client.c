@@ -74,6 +74,7 @@ static void end_turn(struct ary_upstream_transfer *transfer)
 	if (transfer->client.transfer != NULL)
 		ary_poller_remove(&transfer->loop->poller, transfer->client.fd);
 	transfer->client.transfer = NULL;
+	transfer->has_client_left = false;
 	transfer->turn = ARY_TURN_API;
 	transfer->has_begun = transfer->is_last;
 	request->is_done = transfer->has_ended;
@@ -105,6 +106,13 @@ static void handle_touched(struct ary_upstream_loop *loop)
 
 /* ---- The upstream thread's event loop ---- */
 
+static void note_client_left(struct ary_upstream_transfer *transfer)
+{
+	transfer->has_client_left = true;
+	if (transfer->request.is_endless)
+		ary_upstream_transfer_end(transfer, ARY_CANCELLED, "the client has disconnected");
+}
+
 static void handle_event(struct ary_upstream_loop *loop, const struct ary_poller_event *event)
 {
 	const struct ary_upstream_socket *socket = event->context;
@@ -112,8 +120,7 @@ static void handle_event(struct ary_upstream_loop *loop, const struct ary_poller
 	if (socket->transfer == NULL)
 		ary_upstream_handle_event(loop, event);
 	else if ((event->is_half_closed || event->is_gone) && !socket->transfer->has_ended)
-		ary_upstream_transfer_end(socket->transfer, ARY_CANCELLED,
-					  "the client has disconnected");
+		note_client_left(socket->transfer);
 }
 
 static void handle_queued(struct ary_upstream_transfer *transfer)
@@ -141,9 +148,8 @@ static uint64_t timeout_ms(const struct ary_upstream_transfer *transfer)
 
 static bool is_abandoned(const struct ary_upstream_transfer *transfer)
 {
-	return transfer->turn == ARY_TURN_UPSTREAM && transfer->request.call != NULL &&
-	       ary_call_is_abandoned(transfer->request.call,
-				     transfer->loop->now_ms - transfer->active_ms);
+	return transfer->has_client_left &&
+	       transfer->active_ms + CHECK_MS <= transfer->loop->now_ms;
 }
 
 /* Ends the transfers that have timed out, whose client has left or lost its permissions, whose CA

@@ -45,8 +45,9 @@ struct ary_upstream_transfer {
 	/* The socket of the client whose request is proxied. Polled while `client.transfer` is
 	 * set. */
 	struct ary_upstream_socket client;
-	CURL *curl;	     /* NULL: the transfer has ended */
-	uint64_t ca_version; /* the loop's, when the transfer got `curl` */
+	bool has_client_left; /* in this turn; the client may only have half-closed */
+	CURL *curl;	      /* NULL: the transfer has ended */
+	uint64_t ca_version;  /* the loop's, when the transfer got `curl` */
 	/* the request headers for libcurl, allocated as one array; the texts are in
 	 * `request.fields` */
 	struct curl_slist *headers;
