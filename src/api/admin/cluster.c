@@ -10,7 +10,6 @@
 #include "api/message/problem.h"
 #include "api/message/response.h"
 #include "base/number.h"
-#include "log/decode_json.h"
 
 void ary_api_set_cluster(struct ary_api *api, struct ary_cluster *cluster)
 {
@@ -265,10 +264,10 @@ static void read_lags(const json_t *members, struct ary_cluster_state *state)
 	}
 }
 
-enum ary_status ary_report_read_cluster(struct ary_bytes body, struct ary_cluster_state *out,
-					struct ary_error *err)
+enum ary_status ary_report_read_cluster(const struct ary_reply *reply,
+					struct ary_cluster_state *out, struct ary_error *err)
 {
-	json_t *root = ary_fields_load(body, JSON_REJECT_DUPLICATES, NULL);
+	const json_t *root = reply->root;
 	const json_t *members = json_object_get(root, "members");
 	struct ary_cluster_state state = {.count = json_array_size(members)};
 	bool is_good = state.count > 0 && state.count <= ARY_MEMBERS_MAX;
@@ -285,7 +284,6 @@ enum ary_status ary_report_read_cluster(struct ary_bytes body, struct ary_cluste
 		state.term = number_of(root, "term");
 		*out = state;
 	}
-	json_decref(root);
 	return is_good ? ARY_OK
 		       : ary_fail(err, ARY_CORRUPT, "the response lists no cluster members");
 }

@@ -2,13 +2,13 @@
 #include "api/admin/report.h"
 
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "api/message/date.h"
 #include "api/message/problem.h"
 #include "base/base64.h"
 #include "base/number.h"
-#include "log/decode_json.h"
 
 /* A bound for durations: longer than any server runs, and still exact in a double. */
 static const double MS_MAX = 1e15;
@@ -148,64 +148,45 @@ void ary_report_write_compaction(struct ary_response *response, unsigned status,
 
 /* ---- Parsing ---- */
 
-static json_t *load(struct ary_bytes body)
+static uint64_t number_of(const struct ary_reply *reply, const char *name)
 {
-	json_t *root = ary_fields_load(body, JSON_REJECT_DUPLICATES, NULL);
+	uint64_t number;
 
-	if (json_is_object(root))
-		return root;
-	json_decref(root);
-	return NULL;
+	return ary_reply_number(reply, name, &number) ? number : 0;
 }
 
-static enum ary_status load_report(struct ary_bytes body, json_t **out, struct ary_error *err)
-{
-	json_t *root = load(body);
-
-	if (root == NULL)
-		return ary_fail(err, ARY_CORRUPT, "the response is not a JSON object");
-	*out = root;
-	return ARY_OK;
-}
-
-static uint64_t number_of(const json_t *root, const char *name)
-{
-	json_int_t number = json_integer_value(json_object_get(root, name));
-
-	return number > 0 ? (uint64_t)number : 0;
-}
-
-static void read_fields(const json_t *root, const struct stat_field *field, void *report)
+static void read_fields(const struct ary_reply *reply, const struct stat_field *field, void *report)
 {
 	for (; field->name != NULL; field++) {
-		uint64_t number = number_of(root, field->name);
+		uint64_t number = number_of(reply, field->name);
 
 		memcpy((char *)report + field->offset, &number, sizeof(number));
 	}
 }
 
-/* Reads the field NAME of ROOT, a number of seconds with a fraction, and returns it in
+/* Reads the field NAME of REPLY, a number of seconds with a fraction, and returns it in
  * milliseconds. */
-static uint64_t ms_of(const json_t *root, const char *name)
+static uint64_t ms_of(const struct ary_reply *reply, const char *name)
 {
-	double ms = json_number_value(json_object_get(root, name)) * 1000;
+	double ms = json_number_value(json_object_get(reply->root, name)) * 1000;
 
 	return ms > 0 && ms < MS_MAX ? (uint64_t)(ms + 0.5) : 0;
 }
 
-/* Returns the string member NAME of ROOT, or "". */
-static const char *text_of(const json_t *root, const char *name)
+/* CORRUPT unless REPLY is a JSON object, and HAS_CONTENT. CONTENT names what it would lack. */
+static enum ary_status check_report(const struct ary_reply *reply, bool has_content,
+				    const char *content, struct ary_error *err)
 {
-	const char *text = json_string_value(json_object_get(root, name));
-
-	return text != NULL ? text : "";
+	if (!json_is_object(reply->root))
+		return ary_fail(err, ARY_CORRUPT, "the response is not a JSON object");
+	return has_content ? ARY_OK : ary_fail(err, ARY_CORRUPT, "the response has no %s", content);
 }
 
-/* Reads the result of the compaction that ROOT reports. A running compaction has no result. */
-static void read_outcome(const json_t *root, struct ary_compaction_report *report)
+/* Reads the result of the compaction that REPLY reports. A running compaction has no result. */
+static void read_outcome(const struct ary_reply *reply, struct ary_compaction_report *report)
 {
-	const char *result = text_of(root, "result");
-	const char *text = text_of(root, "error");
+	const char *result = ary_reply_text(reply, "result", "");
+	const char *text = ary_reply_text(reply, "error", "");
 	enum ary_problem_kind kind;
 
 	if (*result == '\0' || strcmp(result, "ok") == 0)
@@ -215,52 +196,52 @@ static void read_outcome(const json_t *root, struct ary_compaction_report *repor
 	(void)ary_fail(&report->error, report->status, "%s", *text ? text : result);
 }
 
-enum ary_status ary_report_read_compaction(struct ary_bytes body, struct ary_compaction_report *out,
-					   struct ary_error *err)
+enum ary_status ary_report_read_compaction(const struct ary_reply *reply,
+					   struct ary_compaction_report *out, struct ary_error *err)
 {
-	json_t *root = NULL;
-	enum ary_status status = load_report(body, &root, err);
+	const char *state = ary_reply_text(reply, "state", "");
+	enum ary_status status = check_report(reply, *state != '\0', "state", err);
 
 	if (status != ARY_OK)
 		return status;
-	if (*text_of(root, "state") == '\0') {
-		json_decref(root);
-		return ary_fail(err, ARY_CORRUPT, "the response has no state");
-	}
-	bool running = strcmp(text_of(root, "state"), "running") == 0;
+	bool running = strcmp(state, "running") == 0;
 	*out = (struct ary_compaction_report){
 		.state = running ? ARY_COMPACTION_RUNNING : ARY_COMPACTION_IDLE,
-		.run = number_of(root, "run"),
-		.runs = number_of(root, "runs"),
-		.full = json_is_true(json_object_get(root, "full")),
-		.duration_ms = ms_of(root, "duration_seconds"),
+		.run = number_of(reply, "run"),
+		.runs = number_of(reply, "runs"),
+		.full = json_is_true(json_object_get(reply->root, "full")),
+		.duration_ms = ms_of(reply, "duration_seconds"),
 	};
-	read_fields(root, compaction_fields, out);
-	read_outcome(root, out);
-	json_decref(root);
+	read_fields(reply, compaction_fields, out);
+	read_outcome(reply, out);
+	return ARY_OK;
+}
+
+enum ary_status ary_report_read_stats_reply(const struct ary_reply *reply, struct ary_stats *out,
+					    struct ary_error *err)
+{
+	enum ary_status status =
+		check_report(reply, ary_reply_has(reply, "keys"), "statistics", err);
+
+	if (status != ARY_OK)
+		return status;
+	*out = (struct ary_stats){
+		.recovery_ms = ms_of(reply, "recovery_seconds"),
+		.read_only = json_is_true(json_object_get(reply->root, "read_only")),
+		.disk_full = json_is_true(json_object_get(reply->root, "disk_full")),
+	};
+	read_fields(reply, stats_fields, out);
 	return ARY_OK;
 }
 
 enum ary_status ary_report_read_stats(struct ary_bytes body, struct ary_stats *out,
 				      struct ary_error *err)
 {
-	json_t *root = NULL;
-	enum ary_status status = load_report(body, &root, err);
+	struct ary_reply reply = ary_reply_parse(body);
+	enum ary_status status = ary_report_read_stats_reply(&reply, out, err);
 
-	if (status != ARY_OK)
-		return status;
-	if (json_object_get(root, "keys") == NULL) {
-		json_decref(root);
-		return ary_fail(err, ARY_CORRUPT, "the response has no statistics");
-	}
-	*out = (struct ary_stats){
-		.recovery_ms = ms_of(root, "recovery_seconds"),
-		.read_only = json_is_true(json_object_get(root, "read_only")),
-		.disk_full = json_is_true(json_object_get(root, "disk_full")),
-	};
-	read_fields(root, stats_fields, out);
-	json_decref(root);
-	return ARY_OK;
+	ary_reply_release(&reply);
+	return status;
 }
 
 static struct ary_bytes bytes_of(const json_t *text)
@@ -285,10 +266,10 @@ static enum ary_status read_key(const json_t *object, struct ary_buf *key)
 
 /* Parses LINE, one JSON line of a page of a key listing, and calls VISIT for its key. The page's
  * last line has no key: it sets *ENDED, and its continuation token, if any, goes to NEXT. */
-static enum ary_status read_line(const json_t *line, ary_store_visit visit, void *context,
+static enum ary_status read_line(const struct ary_reply *line, ary_store_visit visit, void *context,
 				 struct ary_buf *next, bool *ended)
 {
-	const json_t *token = json_object_get(line, "next");
+	const json_t *token = json_object_get(line->root, "next");
 	struct ary_buf key = {0};
 	enum ary_status status;
 
@@ -297,7 +278,7 @@ static enum ary_status read_line(const json_t *line, ary_store_visit visit, void
 		return json_is_null(token) ? ARY_OK : ARY_INVALID;
 	if (*ended)
 		return ary_buf_append(next, bytes_of(token)) ? ARY_OK : ARY_NO_MEMORY;
-	status = read_key(line, &key);
+	status = read_key(line->root, &key);
 	if (status == ARY_OK && key.size == 0)
 		status = ARY_INVALID;
 	if (status == ARY_OK && !visit(context, ary_buf_view(&key), number_of(line, "seq")))
@@ -314,12 +295,10 @@ enum ary_status ary_report_read_page(struct ary_bytes body, ary_store_visit visi
 
 	next_out->size = 0;
 	while (status == ARY_OK && !ended && body.size > 0) {
-		struct ary_bytes line = ary_bytes_cut(body, '\n', &body);
-		json_t *object = load(line);
+		struct ary_reply line = ary_reply_parse(ary_bytes_cut(body, '\n', &body));
 
-		status = object == NULL ? ARY_INVALID
-					: read_line(object, visit, context, next_out, &ended);
-		json_decref(object);
+		status = read_line(&line, visit, context, next_out, &ended);
+		ary_reply_release(&line);
 	}
 	if (status == ARY_NO_MEMORY)
 		return ary_fail(err, status, "no memory for a page of keys");
@@ -343,9 +322,9 @@ static bool append_json(struct ary_buf *out, const json_t *value)
 enum ary_status ary_report_read_versions(struct ary_bytes body, struct ary_buf *out,
 					 struct ary_buf *next_out, struct ary_error *err)
 {
-	json_t *page = load(body);
-	const json_t *versions = json_object_get(page, "versions");
-	const json_t *next = json_object_get(page, "next");
+	struct ary_reply page = ary_reply_parse(body);
+	const json_t *versions = json_object_get(page.root, "versions");
+	const json_t *next = json_object_get(page.root, "next");
 	bool is_page = json_is_array(versions) && (json_is_null(next) || json_is_string(next));
 	bool fits = true;
 
@@ -354,7 +333,7 @@ enum ary_status ary_report_read_versions(struct ary_bytes body, struct ary_buf *
 		fits = append_json(out, json_array_get(versions, i));
 	if (fits && is_page && json_is_string(next))
 		fits = ary_buf_append(next_out, bytes_of(next));
-	json_decref(page);
+	ary_reply_release(&page);
 	if (!fits)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the versions of a key");
 	return is_page ? ARY_OK

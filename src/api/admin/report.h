@@ -10,6 +10,7 @@
 #include <stdbool.h>
 
 #include "api/message/response.h"
+#include "api/reply/reply.h"
 #include "base/bytes.h"
 #include "base/status.h"
 #include "cluster/cluster.h"
@@ -44,20 +45,25 @@ bool ary_report_has_clock_skew(const struct ary_cluster_member *member);
 /* Writes the cluster's STATE as the JSON body of RESPONSE. */
 void ary_report_write_cluster(struct ary_response *response, const struct ary_cluster_state *state);
 
-/* Parses the response to POST or GET /compact. CORRUPT if BODY is not a JSON object, or has no
+/* Reads the response to POST or GET /compact. CORRUPT if REPLY is not a JSON object, or has no
  * state. */
-ARY_MUST_CHECK enum ary_status ary_report_read_compaction(struct ary_bytes body,
+ARY_MUST_CHECK enum ary_status ary_report_read_compaction(const struct ary_reply *reply,
 							  struct ary_compaction_report *out,
 							  struct ary_error *err);
 
-/* Parses the response to GET /stats. CORRUPT if BODY is not a JSON object, or has no key count. */
+/* Reads the response to GET /stats. CORRUPT if REPLY is not a JSON object, or has no key count. */
+ARY_MUST_CHECK enum ary_status ary_report_read_stats_reply(const struct ary_reply *reply,
+							   struct ary_stats *out,
+							   struct ary_error *err);
+
+/* As ary_report_read_stats_reply, for a BODY that is not parsed yet. */
 ARY_MUST_CHECK enum ary_status ary_report_read_stats(struct ary_bytes body, struct ary_stats *out,
 						     struct ary_error *err);
 
-/* Parses the response to GET /cluster: the members and their progress, the leader, and the node
- * that answered. `leader` and `self` are SIZE_MAX if BODY does not name them. CORRUPT if BODY is
+/* Reads the response to GET /cluster: the members and their progress, the leader, and the node
+ * that answered. `leader` and `self` are SIZE_MAX if REPLY does not name them. CORRUPT if REPLY is
  * not a JSON object, or has no members. */
-ARY_MUST_CHECK enum ary_status ary_report_read_cluster(struct ary_bytes body,
+ARY_MUST_CHECK enum ary_status ary_report_read_cluster(const struct ary_reply *reply,
 						       struct ary_cluster_state *out,
 						       struct ary_error *err);
 

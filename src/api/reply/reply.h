@@ -18,7 +18,7 @@
 
 /* A zeroed reply has no members. */
 struct ary_reply {
-	struct json_t *root;	       /* private */
+	struct json_t *root;	       /* private to the api layer */
 	bool is_problem;	       /* of Aryavarth (RFC 9457), perhaps of a later version */
 	bool is_known;		       /* this version knows the problem */
 	enum ary_problem_kind problem; /* only if `is_known` */

@@ -258,7 +258,7 @@ static enum ary_status fetch_report(struct ary_connection *remote,
 
 	if (status != ARY_OK)
 		return status;
-	return ary_report_read_compaction(ary_buf_view(&transfer->body), out, err);
+	return ary_report_read_compaction(&transfer->reply, out, err);
 }
 
 /* Polls the compaction run in REPORT until it has ended, and updates REPORT. Asks by run number,
@@ -485,7 +485,7 @@ enum ary_exit ary_remote_stats(const struct ary_config *config, struct ary_stats
 		return code;
 	status = ary_transfer_run(&remote.transfer, &remote.server, &request, &err);
 	if (status == ARY_OK)
-		status = ary_report_read_stats(ary_buf_view(&remote.transfer.body), out, &err);
+		status = ary_report_read_stats_reply(&remote.transfer.reply, out, &err);
 	if (status == ARY_OK && !ary_buf_append(text_out, ary_buf_view(&remote.transfer.body)))
 		status = ary_fail(&err, ARY_NO_MEMORY, "no memory for the response");
 	if (status != ARY_OK)

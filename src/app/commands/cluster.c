@@ -169,15 +169,15 @@ static bool report_problems(const struct ary_cluster_state *state, bool is_check
 	return true;
 }
 
-static enum ary_exit show(const struct ary_config *config, struct ary_bytes body)
+static enum ary_exit show(const struct ary_config *config, const struct ary_transfer *transfer)
 {
 	struct ary_cluster_state state;
 	struct ary_error err;
 
-	if (ary_report_read_cluster(body, &state, &err) != ARY_OK)
+	if (ary_report_read_cluster(&transfer->reply, &state, &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	if (config->cluster_json)
-		ary_console_write(body);
+		ary_console_write(ary_buf_view(&transfer->body));
 	else
 		print_table(&state);
 	if (config->cluster_check)
@@ -209,15 +209,15 @@ static enum ary_exit check_ready(struct ary_endpoint *server, struct ary_transfe
 			    (int)reason.size, (const char *)reason.data);
 }
 
-/* After a change of members, says how to correct the routes to a shard. BODY is the reply. */
+/* After a change of members, says how to correct the routes to a shard. */
 static void advise_routes(const struct ary_config *config, const struct ary_endpoint *server,
-			  struct ary_bytes body)
+			  const struct ary_reply *reply)
 {
 	const char *const *words = config->arguments;
 	struct ary_member_change change = {.added = NULL};
 	struct ary_cluster_state state;
 
-	if (strcmp(words[0], "lead") == 0 || ary_report_read_cluster(body, &state, NULL) != ARY_OK)
+	if (strcmp(words[0], "lead") == 0 || ary_report_read_cluster(reply, &state, NULL) != ARY_OK)
 		return;
 	if (strcmp(words[0], "add") != 0)
 		change.removed = words[1];
@@ -240,9 +240,9 @@ static enum ary_exit send_request(const struct ary_config *config, enum ary_meth
 			      &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	if (ary_transfer_run(&transfer, &server, &request, &err) == ARY_OK) {
-		code = show(config, ary_buf_view(&transfer.body));
+		code = show(config, &transfer);
 		if (code == ARY_EXIT_OK && method == ARY_POST)
-			advise_routes(config, &server, ary_buf_view(&transfer.body));
+			advise_routes(config, &server, &transfer.reply);
 		if (code == ARY_EXIT_OK && config->cluster_check)
 			code = check_ready(&server, &transfer);
 	} else {

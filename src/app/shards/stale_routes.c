@@ -44,7 +44,7 @@ static bool ask_members(const struct ary_endpoint *server, const char *url,
 		return false;
 	ary_endpoint_inherit_credentials(&node, &server->url);
 	bool has_told = ary_transfer_run(&transfer, &node, &request, &err) == ARY_OK &&
-			ary_report_read_cluster(ary_buf_view(&transfer.body), out, &err) ==
+			ary_report_read_cluster(&transfer.reply, out, &err) ==
 				ARY_OK &&
 			out->self < out->count;
 

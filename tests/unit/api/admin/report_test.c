@@ -9,6 +9,26 @@
 #include "lib/http/api_fixture.h"
 #include "lib/test.h"
 
+static enum ary_status read_compaction(struct ary_bytes body, struct ary_compaction_report *out,
+				       struct ary_error *err)
+{
+	struct ary_reply reply = ary_reply_parse(body);
+	enum ary_status status = ary_report_read_compaction(&reply, out, err);
+
+	ary_reply_release(&reply);
+	return status;
+}
+
+static enum ary_status read_cluster(struct ary_bytes body, struct ary_cluster_state *out,
+				    struct ary_error *err)
+{
+	struct ary_reply reply = ary_reply_parse(body);
+	enum ary_status status = ary_report_read_cluster(&reply, out, err);
+
+	ary_reply_release(&reply);
+	return status;
+}
+
 TEST(every_problem_is_something_to_a_client)
 {
 	static const enum ary_status statuses[] = {
@@ -74,8 +94,8 @@ TEST(a_report_is_read_as_it_was_written)
 	api_fixture_serve(&fixture);
 	assert_int_equal(api_put(&fixture, "/keys/a", "1"), 201);
 	assert_int_equal(api_put(&fixture, "/keys/a", "2"), 204);
-	assert_int_equal(ary_report_read_compaction(
-				 body_of(&fixture, &request, "POST", "/compact?full"), &read, NULL),
+	assert_int_equal(read_compaction(body_of(&fixture, &request, "POST", "/compact?full"),
+					 &read, NULL),
 			 ARY_OK);
 	api_request_release(&request);
 	ary_store_compaction_report(fixture.store, &written);
@@ -90,28 +110,26 @@ TEST(a_report_tells_of_running_and_of_failing)
 {
 	struct ary_compaction_report report;
 
-	assert_int_equal(ary_report_read_compaction(
-				 ary_bytes_of("{\"state\":\"running\",\"runs\":3,"
-					      "\"duration_seconds\":1.0005,\"scanned_bytes\":7}"),
-				 &report, NULL),
-			 ARY_OK);
+	assert_int_equal(
+		read_compaction(ary_bytes_of("{\"state\":\"running\",\"runs\":3,"
+					     "\"duration_seconds\":1.0005,\"scanned_bytes\":7}"),
+				&report, NULL),
+		ARY_OK);
 	assert_int_equal(report.state, ARY_COMPACTION_RUNNING);
 	assert_int_equal(report.runs, 3);
 	assert_int_equal(report.scanned_bytes, 7);
 	assert_int_equal(report.duration_ms, 1001);
 	assert_int_equal(report.status, ARY_OK);
-	assert_int_equal(
-		ary_report_read_compaction(ary_bytes_of("{\"state\":\"idle\",\"runs\":4,\"result\":"
-							"\"no-space\",\"error\":\"0.log: full\"}"),
-					   &report, NULL),
-		ARY_OK);
+	assert_int_equal(read_compaction(ary_bytes_of("{\"state\":\"idle\",\"runs\":4,\"result\":"
+						      "\"no-space\",\"error\":\"0.log: full\"}"),
+					 &report, NULL),
+			 ARY_OK);
 	assert_int_equal(report.state, ARY_COMPACTION_IDLE);
 	assert_int_equal(report.status, ARY_NO_SPACE);
 	assert_string_equal(report.error.text, "0.log: full");
-	assert_int_equal(
-		ary_report_read_compaction(ary_bytes_of("{\"state\":\"idle\",\"result\":\"odd\"}"),
-					   &report, NULL),
-		ARY_OK);
+	assert_int_equal(read_compaction(ary_bytes_of("{\"state\":\"idle\",\"result\":\"odd\"}"),
+					 &report, NULL),
+			 ARY_OK);
 	assert_int_equal(report.status, ARY_IO);
 	assert_string_equal(report.error.text, "odd");
 }
@@ -188,7 +206,7 @@ TEST(odd_stats_count_as_nothing)
 		struct ary_bytes body = ary_bytes_of(bodies[i]);
 
 		assert_int_equal(ary_report_read_stats(body, &stats, NULL), ARY_CORRUPT);
-		assert_int_equal(ary_report_read_compaction(body, &report, NULL), ARY_CORRUPT);
+		assert_int_equal(read_compaction(body, &report, NULL), ARY_CORRUPT);
 	}
 	assert_int_equal(
 		ary_report_read_stats(ary_bytes_of("{\"keys\":-1,\"logs\":\"2\",\"seq\":1.5,"
@@ -304,7 +322,7 @@ TEST(a_cluster_is_read_as_it_was_written)
 
 	ary_report_write_cluster(&response, &written);
 	assert_int_equal(response.status, 200);
-	assert_int_equal(ary_report_read_cluster(response.body, &read, NULL), ARY_OK);
+	assert_int_equal(read_cluster(response.body, &read, NULL), ARY_OK);
 	assert_int_equal(read.self, 1);
 	assert_int_equal(read.leader, 2);
 	assert_int_equal(read.term, 7);
@@ -342,18 +360,15 @@ TEST(what_is_no_cluster_is_refused)
 	struct ary_error err;
 
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++)
-		assert_int_equal(ary_report_read_cluster(ary_bytes_of(bodies[i]), &read, &err),
-				 ARY_CORRUPT);
+		assert_int_equal(read_cluster(ary_bytes_of(bodies[i]), &read, &err), ARY_CORRUPT);
 	assert_true(ary_buf_printf(&long_one, "{\"members\":[{\"address\":\"%0*d:1\"}]}",
 				   (int)ARY_MEMBER_ADDRESS_BYTES, 1));
-	assert_int_equal(ary_report_read_cluster(ary_buf_view(&long_one), &read, &err),
-			 ARY_CORRUPT);
+	assert_int_equal(read_cluster(ary_buf_view(&long_one), &read, &err), ARY_CORRUPT);
 	ary_buf_release(&long_one);
 	/* A report without a leader, which does not say which node has sent it. */
-	assert_int_equal(ary_report_read_cluster(ary_bytes_of(
-							 "{\"leader\":null,\"members\":"
-							 "[{\"address\":\"a:1\",\"seq\":-1}]}"),
-						 &read, &err),
+	assert_int_equal(read_cluster(ary_bytes_of("{\"leader\":null,\"members\":"
+						   "[{\"address\":\"a:1\",\"seq\":-1}]}"),
+				      &read, &err),
 			 ARY_OK);
 	assert_int_equal(read.leader, SIZE_MAX);
 	assert_int_equal(read.self, SIZE_MAX);
