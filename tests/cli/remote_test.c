@@ -331,7 +331,7 @@ TEST(silence_ends_after_the_time_that_was_given)
 	    "--timeout-ms=1500");
 	assert_non_null(
 		strstr(program.err, "rate limit slows this token down, raise --timeout-ms"));
-	script_expect(&program, 3, "", "some lines may have been applied");
+	script_expect(&program, 3, "", "some lines may have been applied or may still be");
 	script_end(&script);
 }
 
@@ -378,7 +378,7 @@ TEST(no_write_is_sent_again_when_its_connection_dies)
 	script_expect(&program, 3, "", "it is unknown whether this was done");
 	assert_int_equal(stub_requests(script.stub), 1);
 	RUN(&script, &program, "{\"Rm\":{\"key\":\"k\"}}\n", "import", "-", script.url);
-	script_expect(&program, 3, "", "some lines may have been applied");
+	script_expect(&program, 3, "", "some lines may have been applied or may still be");
 	assert_int_equal(stub_requests(script.stub), 2);
 	script_end(&script);
 }

@@ -177,10 +177,11 @@ static enum ary_exit report_failure(const struct sender *sender,
 	if (is_untouched(sender, transfer))
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was applied", err->text);
 	/* A slice is a backup, and the command restore says how to go on. */
-	return ary_complain(ARY_EXIT_STORE, "%s%s; some lines may have been applied%s", err->text,
+	return ary_complain(ARY_EXIT_STORE, "%s%s; some lines may have been applied%s%s", err->text,
 			    transfer->has_stalled
 				    ? "; if a rate limit slows this token down, raise --timeout-ms"
 				    : "",
+			    err->status == ARY_UNCERTAIN ? " or may still be" : "",
 			    sender->source.slice != NULL
 				    ? ""
 				    : ", and it does no harm to run the command again");

@@ -70,9 +70,11 @@ static void send_spool(struct importing *importing, size_t i)
 	number = ary_split_number(spool, report.line);
 	if (number > 0)
 		ary_import_source_locate(&importing->source, number, &report.error);
-	ary_warn("%s; this shard has not got all its lines, and it does no harm to run "
-		 "the command again",
-		 report.error.text);
+	ary_warn("%s; this shard %s, and it does no harm to run the command again",
+		 report.error.text,
+		 report.error.status == ARY_UNCERTAIN
+			 ? "may have applied its lines or may still do so"
+			 : "has not got all its lines");
 }
 
 static enum ary_status end_round(struct importing *importing, struct ary_error *err)
