@@ -228,6 +228,7 @@ class Undo(Command):
         report = self.command(1, "undo", "--at", good)
         self.assertIn(f"shard http://{self.c.address} failed\n", report)
         self.assertIn("keys have moved to this shard since", self.said)
+        self.assertIn("leaves out 'n/'", self.said)
         self.assertEqual(sorted(self.changed()), ["m/5/x", "n/x", "t/added", "t/x"])
         self.c.kill()
         self.command(1, "undo", "--at", good, "--prefix", "m/")

@@ -116,6 +116,25 @@ static enum ary_status check_ambiguity(struct ary_history *history,
 	return status;
 }
 
+#define INCOMPLETE "the history of that time is incomplete"
+#define MOVED INCOMPLETE ", because keys have moved to this shard since"
+
+/* Refuses a time before the migration at MOVED_SEQ. Names its prefix, unless the client may read
+ * none of those keys: the prefix may be the name of another client. */
+static enum ary_status refuse_moved(const struct ary_placements *placements,
+				    const struct ary_history_changes_options *options,
+				    uint64_t moved_seq, struct ary_error *err)
+{
+	struct ary_bytes moved =
+		ary_placements_moved_prefix(placements, options->prefix, moved_seq);
+
+	if (moved.size == 0 ||
+	    (options->only != NULL && !ary_prefixes_overlap(options->only, moved)))
+		return ary_fail(err, ARY_FORGOTTEN, MOVED "; give a prefix that leaves them out");
+	return ary_fail(err, ARY_FORGOTTEN, MOVED "; give a prefix that leaves out '%.*s'",
+			(int)moved.size, (const char *)moved.data);
+}
+
 enum ary_status ary_history_changes_open(struct ary_history *history,
 					 const struct ary_history_changes_options *options,
 					 struct ary_history_changes **out, struct ary_error *err)
@@ -130,15 +149,12 @@ enum ary_status ary_history_changes_open(struct ary_history *history,
 	 * afterwards shows that migration, so these deletes are not undone. */
 	struct ary_placements *placements = ary_placements_hold(history->store);
 	uint64_t kept_seq = ary_history_since(history).seq;
+	uint64_t moved_seq = ary_placements_history_since(placements, options->prefix, false);
 	if (status == ARY_OK)
-		status = ary_history_begin_at(
-			history, ary_placements_history_since(placements, options->prefix, false),
-			err);
+		status = ary_history_begin_at(history, moved_seq, err);
 	if (status == ARY_OK && at.seq < ary_history_since(history).seq)
-		status = ary_fail(err, ARY_FORGOTTEN, "the history of that time is incomplete%s",
-				  at.seq < kept_seq ? ""
-						    : ", because keys have moved to this shard "
-						      "since; give a prefix that leaves them out");
+		status = at.seq < kept_seq ? ary_fail(err, ARY_FORGOTTEN, INCOMPLETE)
+					   : refuse_moved(placements, options, moved_seq, err);
 	if (status == ARY_OK)
 		status = check_ambiguity(history, *options, &at, err);
 	struct ary_history_changes *changes = NULL;

@@ -84,6 +84,11 @@ bool ary_placements_are_local(const struct ary_placements *table, struct ary_byt
 uint64_t ary_placements_history_since(const struct ary_placements *table, struct ary_bytes prefix,
 				      bool is_key);
 
+/* Returns a prefix that overlaps PREFIX, and that a migration gave this shard at the seq SINCE.
+ * It is borrowed from TABLE. Empty: TABLE names none. */
+struct ary_bytes ary_placements_moved_prefix(const struct ary_placements *table,
+					     struct ary_bytes prefix, uint64_t since);
+
 /* Whether change feeds, backups and listings must skip KEY, because it is only a by-product of a
  * migration. The target shard hides its incomplete or cancelled copy. The source shard hides the
  * migrated keys that it is removing. It does not hide keys that it can still take back, because a

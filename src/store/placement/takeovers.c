@@ -42,6 +42,20 @@ uint64_t ary_placements_history_since(const struct ary_placements *table, struct
 	return ary_min_u64(since, arrived);
 }
 
+struct ary_bytes ary_placements_moved_prefix(const struct ary_placements *table,
+					     struct ary_bytes prefix, uint64_t since)
+{
+	const struct ary_placement_map *map =
+		since > latest_of(&table->takeovers) ? &table->map : &table->takeovers;
+
+	for (size_t i = 0; i < map->count; i++)
+		if (map->all[i].since == since &&
+		    (ary_bytes_start_with(prefix, map->all[i].prefix) ||
+		     ary_placement_is_inside(&map->all[i], prefix)))
+			return map->all[i].prefix;
+	return ary_bytes_of("");
+}
+
 /* Notes in TAKEOVERS, which has room, that PREFIX came at the seq SINCE. */
 static void add(struct ary_placement_map *takeovers, struct ary_bytes prefix, uint64_t since)
 {

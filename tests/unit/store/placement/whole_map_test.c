@@ -230,6 +230,15 @@ static uint64_t history_since(const char *prefix, bool is_key)
 	return since;
 }
 
+static void expect_moved_prefix(uint64_t since, const char *expected)
+{
+	struct ary_placements *table = ary_placements_hold(a.store);
+
+	assert_true(ary_bytes_equal(ary_placements_moved_prefix(table, ary_bytes_of(""), since),
+				    ary_bytes_of(expected)));
+	ary_placements_release(table);
+}
+
 TEST(keys_that_never_moved_keep_their_history)
 {
 	(void)give("p/");
@@ -245,6 +254,8 @@ TEST(keys_that_never_moved_keep_their_history)
 		assert_int_equal(history_since("p/1", true), first);
 		assert_int_equal(history_since("q/1", true), second);
 		assert_int_equal(history_since("", false), second);
+		expect_moved_prefix(first, "p/");
+		expect_moved_prefix(second, "q/");
 		assert_int_equal(repair("{'':" HERE "}"), ARY_OK);
 		store_test_reopen(&a);
 	}
