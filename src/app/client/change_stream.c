@@ -195,7 +195,7 @@ static bool is_undo(const struct ary_change_query *query)
 
 enum ary_exit ary_change_stream_read(const struct ary_config *config,
 				     const struct ary_change_query *query, ary_change_visit visit,
-				     void *context)
+				     void *context, struct ary_change *mark_out)
 {
 	struct ary_change_stream changes;
 	struct ary_error err;
@@ -205,6 +205,8 @@ enum ary_exit ary_change_stream_read(const struct ary_config *config,
 	if (status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	status = ary_change_stream_get(&changes, query, visit, context, &err);
+	if (status == ARY_OK && mark_out != NULL)
+		*mark_out = changes.mark;
 	if (status == ARY_OK && changes.mark.partial)
 		ary_warn("the output is incomplete: the token may not read all of these keys");
 	if (status == ARY_OK && changes.mark.elsewhere)

@@ -81,9 +81,9 @@ void ary_change_stream_close(struct ary_change_stream *changes);
 
 /* Opens a stream to CONFIG's server, runs QUERY, and closes the stream. Prints any error. If VISIT
  * returns false, fails without a message. Warns if the reply left out keys that the token may not
- * read, or that other shards own. */
+ * read, or that other shards own. After a success, *MARK_OUT (may be NULL) has the final Mark. */
 enum ary_exit ary_change_stream_read(const struct ary_config *config,
 				     const struct ary_change_query *query, ary_change_visit visit,
-				     void *context);
+				     void *context, struct ary_change *mark_out);
 
 #endif

@@ -20,7 +20,7 @@ enum ary_exit ary_history_lines_parse_at(const struct ary_config *config,
 /* ---- From a server ---- */
 
 static enum ary_exit read_server(const struct ary_config *config, bool is_undo,
-				 ary_change_visit visit, void *context)
+				 ary_change_visit visit, void *context, struct ary_change *mark_out)
 {
 	const struct ary_change_query query = {
 		.prefix = ary_bytes_of(config->prefix),
@@ -28,18 +28,21 @@ static enum ary_exit read_server(const struct ary_config *config, bool is_undo,
 		.when = ary_bytes_of(config->at),
 	};
 
-	return ary_change_stream_read(config, &query, visit, context);
+	return ary_change_stream_read(config, &query, visit, context, mark_out);
 }
 
 /* ---- Querying the history of a local store (--dir) ---- */
 
-/* Calls VISIT for each line in TEXT. */
-static bool visit_lines(struct ary_bytes text, ary_change_visit visit, void *context)
+/* Calls VISIT for each line in TEXT. *MARK_OUT (may be NULL) gets a Mark among them. */
+static bool visit_lines(struct ary_bytes text, ary_change_visit visit, void *context,
+			struct ary_change *mark_out)
 {
 	while (text.size > 0) {
 		const uint8_t *end = memchr(text.data, '\n', text.size);
 		const struct ary_bytes line = {text.data, (size_t)(end - text.data) + 1};
 
+		if (mark_out != NULL)
+			(void)ary_change_read_mark(line, mark_out);
 		if (!visit(context, line))
 			return false;
 		text = ary_bytes_skip(text, line.size);
@@ -48,7 +51,8 @@ static bool visit_lines(struct ary_bytes text, ary_change_visit visit, void *con
 }
 
 static enum ary_status read_changes(struct ary_history_changes *changes, ary_change_visit visit,
-				    void *context, struct ary_error *err)
+				    void *context, struct ary_change *mark_out,
+				    struct ary_error *err)
 {
 	struct ary_buf text = {.size = 0};
 	enum ary_status status = ARY_OK;
@@ -57,7 +61,7 @@ static enum ary_status read_changes(struct ary_history_changes *changes, ary_cha
 	while (status == ARY_OK && !is_end) {
 		text.size = 0;
 		status = ary_history_changes_next(changes, &text, &is_end, err);
-		if (status == ARY_OK && !visit_lines(ary_buf_view(&text), visit, context))
+		if (status == ARY_OK && !visit_lines(ary_buf_view(&text), visit, context, mark_out))
 			status = ARY_CANCELLED;
 	}
 	ary_buf_release(&text);
@@ -66,7 +70,7 @@ static enum ary_status read_changes(struct ary_history_changes *changes, ary_cha
 
 static enum ary_exit read_store(struct ary_store *store,
 				const struct ary_history_changes_options *options,
-				ary_change_visit visit, void *context)
+				ary_change_visit visit, void *context, struct ary_change *mark_out)
 {
 	struct ary_history_changes *changes = NULL;
 	struct ary_history *history = NULL;
@@ -76,7 +80,7 @@ static enum ary_exit read_store(struct ary_store *store,
 	if (status == ARY_OK)
 		status = ary_history_changes_open(history, options, &changes, &err);
 	if (status == ARY_OK)
-		status = read_changes(changes, visit, context, &err);
+		status = read_changes(changes, visit, context, mark_out, &err);
 	if (status == ARY_OK)
 		(void)ary_local_check_owner(store, options->prefix);
 	ary_history_changes_close(changes);
@@ -87,7 +91,8 @@ static enum ary_exit read_store(struct ary_store *store,
 }
 
 enum ary_exit ary_history_lines_read(const struct ary_config *config, struct ary_store *store,
-				     bool is_undo, ary_change_visit visit, void *context)
+				     bool is_undo, ary_change_visit visit, void *context,
+				     struct ary_change *mark_out)
 {
 	struct ary_history_changes_options options = {
 		.is_undo = is_undo,
@@ -97,6 +102,6 @@ enum ary_exit ary_history_lines_read(const struct ary_config *config, struct ary
 
 	if (code != ARY_EXIT_OK)
 		return code;
-	return store == NULL ? read_server(config, is_undo, visit, context)
-			     : read_store(store, &options, visit, context);
+	return store == NULL ? read_server(config, is_undo, visit, context, mark_out)
+			     : read_store(store, &options, visit, context, mark_out);
 }

@@ -93,7 +93,7 @@ enum ary_exit ary_export_changes(const struct ary_config *config)
 	struct ary_error err;
 
 	if (config->on_server)
-		return ary_change_stream_read(config, &query, print_line, &printer);
+		return ary_change_stream_read(config, &query, print_line, &printer, NULL);
 	enum ary_exit code = ary_local_open(config, ARY_LOCAL_READ, &store);
 	if (code != ARY_EXIT_OK)
 		return code;

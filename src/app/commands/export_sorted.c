@@ -240,8 +240,8 @@ static enum ary_exit gather(struct sorter *sorter, struct ary_store *store)
 	const struct ary_change_query query = {.prefix = ary_bytes_of(config->prefix)};
 
 	if (*config->at != '\0')
-		return ary_history_lines_read(config, store, false, handle_line, sorter);
-	return ary_change_stream_read(config, &query, handle_line, sorter);
+		return ary_history_lines_read(config, store, false, handle_line, sorter, NULL);
+	return ary_change_stream_read(config, &query, handle_line, sorter, NULL);
 }
 
 static void release(struct sorter *sorter)

@@ -13,30 +13,19 @@
 #include "app/options/console.h"
 #include "app/shards/fan_out.h"
 #include "base/number.h"
+#include "change/feed_line.h"
 #include "env/input.h"
 
 struct undo {
 	struct ary_temp_file lines;
-	struct ary_error err; /* error in writing `lines` */
-	uint64_t seq;	      /* the store's revision before the undo */
-	bool has_elsewhere;   /* other shards own some of the keys */
+	struct ary_error err;	/* error in writing `lines` */
+	struct ary_change mark; /* ends the lines; `seq` is the store's revision before the undo */
 };
-
-/* Returns whether LINE is the Mark that ends the lines of UNDO, and notes what it says. */
-static bool read_mark(struct undo *undo, struct ary_bytes line)
-{
-	struct ary_change mark;
-
-	if (!ary_change_read_mark(line, &mark))
-		return false;
-	undo->seq = mark.seq;
-	undo->has_elsewhere = mark.elsewhere;
-	return true;
-}
 
 static bool print_line(void *context, struct ary_bytes line)
 {
-	if (!read_mark(context, line))
+	(void)context;
+	if (!ary_feed_line_is(line, "Mark"))
 		ary_console_write(line);
 	return ary_console_good();
 }
@@ -45,7 +34,6 @@ static bool save_line(void *context, struct ary_bytes line)
 {
 	struct undo *undo = context;
 
-	(void)read_mark(undo, line);
 	return ary_temp_file_append(&undo->lines, line, &undo->err) == ARY_OK;
 }
 
@@ -62,8 +50,8 @@ static void print_revert_hint(const struct undo *undo)
 {
 	char at[ARY_U64_DIGITS_MAX + 1];
 
-	(void)snprintf(at, sizeof(at), "%" PRIu64, undo->seq);
-	if (undo->seq > 0)
+	(void)snprintf(at, sizeof(at), "%" PRIu64, undo->mark.seq);
+	if (undo->mark.seq > 0)
 		print_way_back(at);
 }
 
@@ -79,7 +67,8 @@ static enum ary_exit apply_undo(const struct ary_config *config, struct ary_stor
 {
 	const struct ary_import_source lines = {.config = config, .lines = &undo->lines};
 	struct ary_importer_report report;
-	enum ary_exit code = ary_history_lines_read(config, store, true, save_line, undo);
+	enum ary_exit code =
+		ary_history_lines_read(config, store, true, save_line, undo, &undo->mark);
 
 	if (undo->err.status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", undo->err.text);
@@ -101,7 +90,7 @@ static enum ary_exit run(const struct ary_config *config, struct ary_store *stor
 			 struct undo *undo)
 {
 	if (config->dry_run)
-		return ary_history_lines_read(config, store, true, print_line, undo);
+		return ary_history_lines_read(config, store, true, print_line, undo, &undo->mark);
 	if (ary_temp_file_open(&undo->lines, &undo->err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", undo->err.text);
 	undo->err.status = ARY_OK;
@@ -176,6 +165,8 @@ static enum ary_status read_shard(struct sharded *sharded, struct ary_shard_clie
 	status = ary_change_stream_get(&changes, &query, visit, &sharded->undo, err);
 	if (status == ARY_CANCELLED)
 		*err = sharded->undo.err;
+	if (status == ARY_OK)
+		sharded->undo.mark = changes.mark;
 	if (status == ARY_OK && changes.mark.partial)
 		ary_warn("%.100s: the token may write only some of the keys",
 			 ary_shard_name(shard));
@@ -264,7 +255,7 @@ static enum ary_exit run_shards(const struct ary_config *config, uint64_t time_m
 
 enum ary_exit ary_cmd_undo(const struct ary_config *config)
 {
-	struct undo undo = {.seq = 0};
+	struct undo undo = {.mark.seq = 0};
 	struct ary_point_in_time when;
 	struct ary_store *store;
 	enum ary_exit code;
@@ -282,7 +273,7 @@ enum ary_exit ary_cmd_undo(const struct ary_config *config)
 		code = ary_local_close(store, run(config, store, &undo));
 	/* A time is for all shards, but the token could not find the others. A warning has said
 	 * so. */
-	return code == ARY_EXIT_OK && config->on_server && !when.is_seq && undo.has_elsewhere
+	return code == ARY_EXIT_OK && config->on_server && !when.is_seq && undo.mark.elsewhere
 		       ? ARY_EXIT_MISS
 		       : code;
 }
