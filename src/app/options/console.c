@@ -8,7 +8,6 @@
 
 #include "base/charclass.h"
 #include "base/number.h"
-#include "env/env.h"
 #include "env/input.h"
 
 enum {
@@ -139,7 +138,7 @@ static bool is_long(uint64_t done_bytes, uint64_t bytes)
 {
 	return bytes >= PROGRESS_BYTES_MIN ||
 	       (done_bytes >= ARY_MIB &&
-		ary_monotonic_ms(ary_env_posix()) - meter.begun_ms >= PROGRESS_DELAY_MS);
+		ary_command_now_ms() - meter.begun_ms >= PROGRESS_DELAY_MS);
 }
 
 void ary_console_progress(const char *what, uint64_t done_bytes, uint64_t total_bytes)
@@ -153,7 +152,7 @@ void ary_console_progress(const char *what, uint64_t done_bytes, uint64_t total_
 	if (!meter.has_begun)
 		meter = (struct meter){.has_begun = true,
 				       .is_on_terminal = ary_is_terminal(2),
-				       .begun_ms = ary_monotonic_ms(ary_env_posix())};
+				       .begun_ms = ary_command_now_ms()};
 	if (!meter.is_on_terminal || !is_long(done_bytes, ary_max_u64(done_bytes, total_bytes)))
 		return;
 	uint64_t number = has_total ? (uint64_t)((double)done_bytes * 100 / (double)total_bytes)

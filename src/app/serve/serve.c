@@ -119,7 +119,7 @@ static bool pause_for(struct serve *serve, enum ary_diag_level level, const stru
  * false if --wait-lock has run out, or a signal came. Logs ERR once (*LOGGED). */
 static bool wait_for_release(struct serve *serve, const struct ary_error *err, bool *logged)
 {
-	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
+	uint64_t now_ms = ary_command_now_ms();
 
 	if (now_ms >= serve->deadline_ms)
 		return false;
@@ -212,7 +212,7 @@ static void on_damage(void *context, const struct ary_error *err)
 	static const uint64_t INTERVAL_MS = 600000;
 	static _Atomic uint64_t next_ms;
 	struct serve *serve = context;
-	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
+	uint64_t now_ms = ary_command_now_ms();
 	uint64_t due_ms = atomic_load(&next_ms);
 
 	if (now_ms < due_ms ||
@@ -250,7 +250,7 @@ static enum ary_status join_cluster(struct serve *serve, struct ary_store_option
 static bool back_off(struct serve *serve, const struct ary_error *err, uint64_t begun_ms,
 		     bool *logged)
 {
-	uint64_t took_ms = ary_monotonic_ms(ary_env_posix()) - begun_ms;
+	uint64_t took_ms = ary_command_now_ms() - begun_ms;
 
 	if (!serve->was_open || (err->status != ARY_LOCKED && !ary_error_is_transient(err)))
 		return false;
@@ -290,7 +290,7 @@ static void open_store(void *context)
 	options.progress = show_replay;
 	options.progress_context = serve;
 	do {
-		begun_ms = ary_monotonic_ms(ary_env_posix());
+		begun_ms = ary_command_now_ms();
 		serve->opened = serve->has_joined ? ARY_OK : join_cluster(serve, &options);
 		serve->has_joined = serve->opened == ARY_OK;
 		if (serve->has_joined)
@@ -402,7 +402,7 @@ static enum ary_exit stop_serving(struct serve *serve)
 
 	ary_api_set_draining(serve->api);
 	ary_signals_pause(&serve->signals, serve->config->shutdown_delay_ms);
-	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + timeout_ms;
+	uint64_t end_ms = ary_command_now_ms() + timeout_ms;
 	/* From now on each reply closes its connection, so clients only finish their current
 	 * request. Wait for request bodies before transferring leadership, because the upload of a
 	 * large value does not survive a leader change. */
@@ -415,7 +415,7 @@ static enum ary_exit stop_serving(struct serve *serve)
 	/* Wait for all pending writes, even past the timeout: their requests need a result. */
 	while (ary_replica_drain(serve->replica, timeout_ms) != ARY_OK)
 		ary_diag(ARY_DIAG_WARN, "drain_slow", "waited_ms=%" PRIu64, timeout_ms);
-	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
+	uint64_t now_ms = ary_command_now_ms();
 	/* The last replies were only just made, so give clients some time to read them. */
 	stop_server(serve, ary_max_u64(end_ms > now_ms ? end_ms - now_ms : 0,
 				       ary_min_u64(timeout_ms, LAST_REPLIES_MS)));
@@ -485,7 +485,7 @@ static enum ary_status start_cluster(struct serve *serve, struct ary_error *err)
 	bool logged = false;
 	/* Retry, because another process may still hold this node's peer port. */
 	do {
-		begun_ms = ary_monotonic_ms(ary_env_posix());
+		begun_ms = ary_command_now_ms();
 		status = ary_cluster_start(options, &serve->cluster, err);
 	} while (status != ARY_OK &&
 		 (back_off(serve, err, begun_ms, &logged) ||
@@ -555,7 +555,7 @@ static enum ary_exit serve_once(const struct ary_config *config, bool *again)
 	struct serve serve = {
 		.config = config,
 		.was_open = *again,
-		.deadline_ms = ary_monotonic_ms(ary_env_posix()) + config->wait_lock_seconds * 1000,
+		.deadline_ms = ary_command_now_ms() + config->wait_lock_seconds * 1000,
 	};
 	struct ary_error err;
 	bool logged = false;

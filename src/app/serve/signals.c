@@ -7,7 +7,6 @@
 #include "app/command.h"
 #include "base/check.h"
 #include "base/diag.h"
-#include "env/env.h"
 #include "env/input.h"
 
 /* Sent only to the signal thread, to end it. */
@@ -49,7 +48,7 @@ static bool forces_exit_locked(const struct ary_signals *signals, int number, ui
  * handled. */
 static bool handle_signal(struct ary_signals *signals, int number)
 {
-	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
+	uint64_t now_ms = ary_command_now_ms();
 	bool is_stopping, first, forces_exit;
 
 	ary_mutex_lock(&signals->mutex);
@@ -141,12 +140,12 @@ bool ary_signals_wait(struct ary_signals *signals)
 static void wait_locked(struct ary_signals *signals, const bool *flag, uint64_t timeout_ms)
 	ARY_REQUIRES(&signals->mutex)
 {
-	uint64_t now_ms = ary_monotonic_ms(ary_env_posix());
+	uint64_t now_ms = ary_command_now_ms();
 	uint64_t end_ms = now_ms + timeout_ms;
 
 	while (now_ms < end_ms && (flag == NULL || !*flag)) {
 		(void)ary_cond_wait_ms(&signals->cond, &signals->mutex, end_ms - now_ms);
-		now_ms = ary_monotonic_ms(ary_env_posix());
+		now_ms = ary_command_now_ms();
 	}
 }
 
