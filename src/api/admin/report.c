@@ -217,8 +217,8 @@ enum ary_status ary_report_read_compaction(const struct ary_reply *reply,
 	return ARY_OK;
 }
 
-enum ary_status ary_report_read_stats_reply(const struct ary_reply *reply, struct ary_stats *out,
-					    struct ary_error *err)
+enum ary_status ary_report_read_stats(const struct ary_reply *reply, struct ary_stats *out,
+				      struct ary_error *err)
 {
 	enum ary_status status =
 		check_report(reply, ary_reply_has(reply, "keys"), "statistics", err);
@@ -232,16 +232,6 @@ enum ary_status ary_report_read_stats_reply(const struct ary_reply *reply, struc
 	};
 	read_fields(reply, stats_fields, out);
 	return ARY_OK;
-}
-
-enum ary_status ary_report_read_stats(struct ary_bytes body, struct ary_stats *out,
-				      struct ary_error *err)
-{
-	struct ary_reply reply = ary_reply_parse(body);
-	enum ary_status status = ary_report_read_stats_reply(&reply, out, err);
-
-	ary_reply_release(&reply);
-	return status;
 }
 
 static struct ary_bytes bytes_of(const json_t *text)

@@ -52,13 +52,8 @@ ARY_MUST_CHECK enum ary_status ary_report_read_compaction(const struct ary_reply
 							  struct ary_error *err);
 
 /* Reads the response to GET /stats. CORRUPT if REPLY is not a JSON object, or has no key count. */
-ARY_MUST_CHECK enum ary_status ary_report_read_stats_reply(const struct ary_reply *reply,
-							   struct ary_stats *out,
-							   struct ary_error *err);
-
-/* As ary_report_read_stats_reply, for a BODY that is not parsed yet. */
-ARY_MUST_CHECK enum ary_status ary_report_read_stats(struct ary_bytes body, struct ary_stats *out,
-						     struct ary_error *err);
+ARY_MUST_CHECK enum ary_status ary_report_read_stats(const struct ary_reply *reply,
+						     struct ary_stats *out, struct ary_error *err);
 
 /* Reads the response to GET /cluster: the members and their progress, the leader, and the node
  * that answered. `leader` and `self` are SIZE_MAX if REPLY does not name them. CORRUPT if REPLY is

@@ -11,7 +11,7 @@ uint64_t ary_cache_size_get(struct ary_endpoint *server)
 	struct ary_stats stats;
 	struct ary_error err;
 	bool is_known = ary_transfer_run(&transfer, server, &request, &err) == ARY_OK &&
-			ary_report_read_stats_reply(&transfer.reply, &stats, &err) == ARY_OK;
+			ary_report_read_stats(&transfer.reply, &stats, &err) == ARY_OK;
 
 	ary_transfer_release(&transfer);
 	return is_known ? stats.cache_bytes : 0;

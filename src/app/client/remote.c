@@ -485,7 +485,7 @@ enum ary_exit ary_remote_stats(const struct ary_config *config, struct ary_stats
 		return code;
 	status = ary_transfer_run(&remote.transfer, &remote.server, &request, &err);
 	if (status == ARY_OK)
-		status = ary_report_read_stats_reply(&remote.transfer.reply, out, &err);
+		status = ary_report_read_stats(&remote.transfer.reply, out, &err);
 	if (status == ARY_OK && !ary_buf_append(text_out, ary_buf_view(&remote.transfer.body)))
 		status = ary_fail(&err, ARY_NO_MEMORY, "no memory for the response");
 	if (status != ARY_OK)

@@ -68,7 +68,7 @@ static uint64_t find_source_position(struct ary_monitor *monitor, unsigned round
 	if (round == 1)
 		return monitor->keys;
 	if (!fetch(monitor, "/stats") ||
-	    ary_report_read_stats_reply(&monitor->source.transfer.reply, &stats, NULL) != ARY_OK)
+	    ary_report_read_stats(&monitor->source.transfer.reply, &stats, NULL) != ARY_OK)
 		return 0;
 	return stats.seq;
 }

@@ -39,7 +39,7 @@ static enum ary_status check_empty(struct ary_shard_client *target, struct ary_e
 	enum ary_status status =
 		ary_transfer_run(&target->transfer, &target->server, &request, err);
 	if (status == ARY_OK)
-		status = ary_report_read_stats_reply(&target->transfer.reply, &stats, err);
+		status = ary_report_read_stats(&target->transfer.reply, &stats, err);
 	if (status == ARY_OK && stats.keys > (has_empty_map(target) ? 1 : 0))
 		status = ary_fail(err, ARY_CONFLICT,
 				  "%s has keys of its own; a store must be empty when it gets its "

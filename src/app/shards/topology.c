@@ -20,7 +20,7 @@ static bool fetch_seq(struct ary_shard_client *shard, uint64_t *seq_out)
 	struct ary_error err;
 
 	if (ary_transfer_run(&shard->transfer, &shard->server, &request, &err) != ARY_OK ||
-	    ary_report_read_stats(ary_buf_view(&shard->transfer.body), &stats, &err) != ARY_OK)
+	    ary_report_read_stats(&shard->transfer.reply, &stats, &err) != ARY_OK)
 		return false;
 	*seq_out = stats.seq;
 	return true;

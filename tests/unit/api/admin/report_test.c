@@ -19,6 +19,16 @@ static enum ary_status read_compaction(struct ary_bytes body, struct ary_compact
 	return status;
 }
 
+static enum ary_status read_stats(struct ary_bytes body, struct ary_stats *out,
+				  struct ary_error *err)
+{
+	struct ary_reply reply = ary_reply_parse(body);
+	enum ary_status status = ary_report_read_stats(&reply, out, err);
+
+	ary_reply_release(&reply);
+	return status;
+}
+
 static enum ary_status read_cluster(struct ary_bytes body, struct ary_cluster_state *out,
 				    struct ary_error *err)
 {
@@ -181,8 +191,7 @@ TEST(stats_are_read_as_they_were_written)
 	/* Its time was over before it began: it is ended by the next write. */
 	assert_int_equal(ary_store_write(fixture.store, &over), ARY_OK);
 	assert_int_equal(ary_store_write(fixture.store, &ends), ARY_OK);
-	assert_int_equal(ary_report_read_stats(body_of(&fixture, &request, "GET", "/stats"), &read,
-					       NULL),
+	assert_int_equal(read_stats(body_of(&fixture, &request, "GET", "/stats"), &read, NULL),
 			 ARY_OK);
 	api_request_release(&request);
 	ary_store_stats(fixture.store, &written);
@@ -205,14 +214,13 @@ TEST(odd_stats_count_as_nothing)
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
 		struct ary_bytes body = ary_bytes_of(bodies[i]);
 
-		assert_int_equal(ary_report_read_stats(body, &stats, NULL), ARY_CORRUPT);
+		assert_int_equal(read_stats(body, &stats, NULL), ARY_CORRUPT);
 		assert_int_equal(read_compaction(body, &report, NULL), ARY_CORRUPT);
 	}
-	assert_int_equal(
-		ary_report_read_stats(ary_bytes_of("{\"keys\":-1,\"logs\":\"2\",\"seq\":1.5,"
-						   "\"recovery_seconds\":1e300,\"read_only\":1}"),
-				      &stats, NULL),
-		ARY_OK);
+	assert_int_equal(read_stats(ary_bytes_of("{\"keys\":-1,\"logs\":\"2\",\"seq\":1.5,"
+						 "\"recovery_seconds\":1e300,\"read_only\":1}"),
+				    &stats, NULL),
+			 ARY_OK);
 	assert_int_equal(stats.keys, 0);
 	assert_int_equal(stats.logs, 0);
 	assert_int_equal(stats.seq, 0);
