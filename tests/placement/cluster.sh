@@ -160,6 +160,23 @@ set_line "$url1,$url2,$url6"
 # shellcheck disable=SC2086 # these are words
 expect 0 $line
 expect 0 places --server "$single"
+# Another service at the guessed address of a node gets no token.
+stop KILL 6
+python3 -c '
+import http.server, sys
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        print("asked", self.headers["Authorization"], flush=True)
+        self.send_error(401)
+http.server.HTTPServer.server_bind = http.server.socketserver.TCPServer.server_bind
+server = http.server.HTTPServer((sys.argv[1], 7176), Handler)
+print("listening", flush=True)
+server.serve_forever()' "$host" >"$work/service" 2>/dev/null &
+pids="$pids $!"
+check "the other service listens" wait_for grep -q listening "$work/service"
+gets 204 -X PUT -d "{\"\":{\"state\":\"away\",\"at\":\"$url3\",\"store\":$id}}" "$single/places"
+expect 1 places --server "http://admin:secret@${url1#http://}"
+check "it is asked without the token" [ "$(grep asked "$work/service" | sort -u)" = "asked None" ]
 
 # ---- A full cluster gives a prefix away, also its first one ----
 stop_server TERM

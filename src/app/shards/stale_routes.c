@@ -22,8 +22,7 @@ enum {
 /* ---- The URLs of a cluster's members ---- */
 
 struct search {
-	const struct ary_endpoint
-		*server; /* its current address is the node that has told `state` */
+	const struct ary_endpoint *server; /* its current address has told `state` */
 	const struct ary_cluster_state *state;
 	struct ary_member_change change;
 	const struct ary_address_set *known; /* further addresses to try */
@@ -44,8 +43,7 @@ static bool ask_members(const struct ary_endpoint *server, const char *url,
 		return false;
 	ary_endpoint_inherit_credentials(&node, &server->url);
 	bool has_told = ary_transfer_run(&transfer, &node, &request, &err) == ARY_OK &&
-			ary_report_read_cluster(&transfer.reply, out, &err) ==
-				ARY_OK &&
+			ary_report_read_cluster(&transfer.reply, out, &err) == ARY_OK &&
 			out->self < out->count;
 
 	ary_transfer_release(&transfer);
@@ -76,6 +74,31 @@ static long port_of(const char *text, long otherwise)
 		       : otherwise;
 }
 
+/* Whether an Aryavarth server replies at URL. Sends no token: URL is a guess, and may be that of
+ * any other service. */
+static bool is_ours(const struct ary_config *config, const char *url)
+{
+	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/cluster"};
+	struct ary_transfer transfer = {.curl = NULL};
+	struct ary_config anonymous = *config;
+	struct ary_cluster_state state;
+	struct ary_endpoint node;
+	struct ary_error err;
+
+	anonymous.token = NULL;
+	anonymous.token_file = "";
+	if (ary_endpoint_open(&anonymous, url, ASK_MS, &node, &err) != ARY_OK)
+		return false;
+	bool is_found = ary_transfer_run(&transfer, &node, &request, &err) == ARY_OK
+				? ary_report_read_cluster(&transfer.reply, &state, &err) == ARY_OK
+				: transfer.reply.is_known;
+
+	ary_transfer_release(&transfer);
+	ary_endpoint_close(&node);
+	return is_found;
+}
+
+/* Tries the host of the peer ADDRESS, at the same distance between the ports as the asked node. */
 static bool try_host(struct search *search, const char *address)
 {
 	const struct ary_cluster_state *state = search->state;
@@ -90,7 +113,7 @@ static bool try_host(struct search *search, const char *address)
 		port += port_of(address, 0) - port_of(state->members[state->self].address, 0);
 	snprintf(url, sizeof(url), "http%s://%.*s:%ld", is_tls ? "s" : "", (int)(colon - address),
 		 address, port);
-	return try_url(search, url, address);
+	return is_ours(search->server->config, url) && try_url(search, url, address);
 }
 
 static void find_member(struct search *search, const char *address, int tries)
@@ -160,8 +183,7 @@ static void print_line(uint64_t id, const struct search *search)
 	free(urls);
 	if (search->missing != NULL)
 		ary_warn("that line lacks the node %s, which is down or has another URL; add its "
-			 "URL "
-			 "when it responds",
+			 "URL when it responds",
 			 search->missing);
 }
 
@@ -210,8 +232,7 @@ void ary_stale_routes_advise(const struct ary_endpoint *server,
 		print_line(id, &search);
 	} else if (id != 0 || status != ARY_OK) {
 		ary_warn("if this cluster is a shard, run 'aryavarth places' at a node that stays, "
-			 "to "
-			 "check the routes to it");
+			 "to check the routes to it");
 	}
 	free(urls);
 	ary_address_set_release(&search.found);
