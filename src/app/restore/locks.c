@@ -171,8 +171,10 @@ enum ary_exit ary_restore_locks_pin(struct ary_restore_locks *locks,
 		enum ary_status status = store != NULL ? pin_local(store, lock, &err)
 						       : pin_remote(&remote, lock, &err);
 
-		lock->is_pinned = true;
-		if (status != ARY_OK && status != ARY_NOT_FOUND) {
+		/* A restored or salvaged shard shows no keys. There only an ordinary value may
+		 * replace a key, and nothing removes one. */
+		lock->is_pinned = status != ARY_UNPLACED || !lock->is_plain;
+		if (status != ARY_OK && status != ARY_NOT_FOUND && status != ARY_UNPLACED) {
 			ary_console_name("Cannot tell whether this lock is held",
 					 ary_buf_view(&lock->key));
 			code = ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
@@ -183,10 +185,4 @@ enum ary_exit ary_restore_locks_pin(struct ary_restore_locks *locks,
 	if (store == NULL)
 		ary_connection_close(&remote);
 	return code;
-}
-
-void ary_restore_locks_pin_unread(struct ary_restore_locks *locks)
-{
-	for (size_t i = 0; i < locks->count; i++)
-		locks->all[i].is_pinned = !locks->all[i].is_plain;
 }

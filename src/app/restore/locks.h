@@ -37,10 +37,6 @@ ARY_MUST_CHECK enum ary_status ary_restore_locks_note(struct ary_restore_locks *
 enum ary_exit ary_restore_locks_pin(struct ary_restore_locks *locks,
 				    const struct ary_config *config, struct ary_store *store);
 
-/* For a merge into a restored shard, whose keys cannot be read: lets no lock replace a value, and
- * no key be removed. */
-void ary_restore_locks_pin_unread(struct ary_restore_locks *locks);
-
 /* The `edit` of a struct ary_import_slice. CONTEXT is a struct ary_restore_locks. */
 ARY_MUST_CHECK bool ary_restore_locks_edit(void *context, struct ary_bytes line,
 					   struct ary_buf *out);

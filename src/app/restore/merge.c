@@ -89,11 +89,7 @@ enum ary_exit ary_restore_merge_prepare(const struct ary_config *config, struct 
 	/* A store that awaits data has no keys. */
 	if (status == ARY_NOT_FOUND)
 		return ARY_EXIT_OK;
-	if (status == ARY_UNPLACED) {
-		ary_restore_locks_pin_unread(locks);
-		return ARY_EXIT_OK;
-	}
-	if (status != ARY_OK)
+	if (status != ARY_OK && status != ARY_UNPLACED)
 		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
 	enum ary_exit code = may_hide ? check_unless_shard(&target, map) : ARY_EXIT_OK;
 	return code == ARY_EXIT_OK ? ary_restore_locks_pin(locks, config, store) : code;

@@ -14,6 +14,8 @@ start a
 start b
 put own 1
 put p/first 1
+ask 200 -X PUT -d holder "$url_a/keys/p/job?lock"
+put p/Gemfile.lock 1
 head -c 3000000 /dev/zero | tr '\0' x >large
 ask 201 -T large "$url_a/keys/p/large"
 move p/ "$url_a" "$url_b"
@@ -33,7 +35,8 @@ finishes() {
 	is_problem place-unknown
 	expect 0 "$@" --server "$url_b"
 	expect 0 places --server "$url_a" --set "$id_b" "$url_b"
-	for key in own p/first; do
+	ask 423 -X PUT -d other "$url_b/keys/p/job?lock"
+	for key in own p/first p/Gemfile.lock; do
 		ask 200 "$url_b/keys/$key"
 		is_body 1
 	done

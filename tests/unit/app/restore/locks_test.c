@@ -10,8 +10,7 @@
 EACH(store_test_setup, store_test_teardown);
 
 /* Merges a backup whose only line is a RECORD of `job.lock`, while a client acquires that lock. */
-static void merge_during_acquisition(struct store_test *test, struct ary_record record,
-				     bool can_read)
+static void merge_during_acquisition(struct store_test *test, struct ary_record record)
 {
 	struct ary_restore_locks locks = {.count = 0};
 	struct ary_buf line = {.size = 0}, edited = {.size = 0}, scratch = {.size = 0};
@@ -22,10 +21,7 @@ static void merge_during_acquisition(struct store_test *test, struct ary_record 
 	assert_int_equal(ary_record_encode(&record, &line, NULL), ARY_OK);
 	assert_int_equal(ary_change_decode(ary_buf_view(&line), &scratch, &change, NULL), ARY_OK);
 	assert_int_equal(ary_restore_locks_note(&locks, &change, NULL), ARY_OK);
-	if (can_read)
-		assert_int_equal(ary_restore_locks_pin(&locks, NULL, test->store), ARY_EXIT_OK);
-	else
-		ary_restore_locks_pin_unread(&locks);
+	assert_int_equal(ary_restore_locks_pin(&locks, NULL, test->store), ARY_EXIT_OK);
 	(void)store_test_set(test, "job.lock", "holder");
 
 	assert_true(ary_restore_locks_edit(&locks, ary_buf_view(&line), &edited));
@@ -51,8 +47,6 @@ TEST(a_lock_that_is_acquired_during_a_merge_stays)
 	};
 
 	store_test_open(test);
-	for (int can_read = 0; can_read < 2; can_read++) {
-		merge_during_acquisition(test, release, can_read);
-		merge_during_acquisition(test, acquisition, can_read);
-	}
+	merge_during_acquisition(test, release);
+	merge_during_acquisition(test, acquisition);
 }
