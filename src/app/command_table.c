@@ -295,10 +295,13 @@ static const struct ary_command commands[] = {
 	    "restored shard its keys; run it after a restore. --set and --replace check that each "
 	    "of URLS is that shard, put URLS into all routes to it, and repair. These three exit "
 	    "with 1 if something stays unrepaired. With --force, a repair accepts that a silent "
-	    "shard or a prefix is lost. If PREFIX has two owners, --winner names the one that "
-	    "stays, and --server the other, whose keys are saved to the file of --save and then "
-	    "deleted. If that is interrupted, run it again.",
+	    "shard or a prefix is lost. The plain command also prints each shard's bytes and free "
+	    "disk. --plan prints a shell script of the moves that would balance the bytes, and "
+	    "changes nothing. It exits with 1 if it cannot plan, as during a move. If PREFIX has "
+	    "two owners, --winner names the one that stays, and --server the other, whose keys are "
+	    "saved to the file of --save and then deleted. If that is interrupted, run it again.",
 	  .examples = "aryavarth places --server http://a.example:8080\n"
+	    "aryavarth places --plan --server a:8080 --to b:8080 >plan.sh && sh -e plan.sh\n"
 	    "aryavarth places --repair --server http://a.example:8080\n"
 	    "aryavarth places --set 8558260066340210 http://b1:8080,http://b2:8080\n"
 	    "aryavarth places p/ --winner b:8080 --save lost.jsonl --server a:8080\n",

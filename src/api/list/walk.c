@@ -15,6 +15,7 @@
 #include "api/proxy/failover.h"
 #include "api/proxy/proxy.h"
 #include "api/proxy/proxy_headers.h"
+#include "api/reply/released.h"
 #include "api/reply/reply.h"
 #include "base/alloc.h"
 
@@ -257,6 +258,11 @@ static enum ary_step take_failure(struct ary_walk *walk, const struct ary_reply 
 
 	if (ary_reply_is(reply, ARY_PROBLEM_UNKNOWN_PARAMETER))
 		return ask_older_owner(walk);
+	if (walk->query.with_bytes && ary_released_says(reply, ARY_RELEASED_NO_BYTES)) {
+		(void)ary_fail(&err, ARY_IO, "%s " ARY_RELEASED_BYTES_ADVICE,
+			       (const char *)walk->outgoing->url.data);
+		return fail(walk, ARY_PROBLEM_INVALID_PARAMETER, err.text);
+	}
 	if (reply->is_known)
 		return fail(walk, reply->problem, ary_reply_text(reply, "detail", ""));
 	(void)ary_fail(&err, ARY_IO, "%s: the response has status %u, and no result",

@@ -8,6 +8,7 @@ static const char *const phrases[] = {
 	[ARY_RELEASED_PUT_HINT] = "; PUT it again",
 	[ARY_RELEASED_NO_JUMP] = "a cluster cannot jump",
 	[ARY_RELEASED_NO_QUOTAS] = "PERMISSION=PREFIX",
+	[ARY_RELEASED_NO_BYTES] = "include must be meta",
 };
 
 bool ary_released_says(const struct ary_reply *reply, enum ary_released_phrase phrase)

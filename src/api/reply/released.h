@@ -13,7 +13,11 @@ enum ary_released_phrase {
 	ARY_RELEASED_PUT_HINT,	 /* the value is too large for an update, but not for a PUT */
 	ARY_RELEASED_NO_JUMP,	 /* the leader lacks the entry Jump */
 	ARY_RELEASED_NO_QUOTAS,	 /* the shard takes a quota for a malformed permission */
+	ARY_RELEASED_NO_BYTES,	 /* the shard does not know `include=bytes` */
 };
+
+/* What follows the address of a shard that has replied with NO_BYTES. */
+#define ARY_RELEASED_BYTES_ADVICE "is too old to count bytes; upgrade it"
 
 /* Whether the detail of REPLY has PHRASE. */
 bool ary_released_says(const struct ary_reply *reply, enum ary_released_phrase phrase);

@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: MIT */
 /* The command `places`. Visits every shard that another shard's placement map names, and checks
  * that each prefix has exactly one owner, and that the shards reach each other. With --repair,
- * --set or --replace, repairs the routes. */
+ * --set or --replace, repairs the routes. With --plan, prints moves that balance the shards. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "api/message/uri.h"
 #include "app/client/shard.h"
 #include "app/command.h"
 #include "app/options/console.h"
 #include "app/shards/desired_map.h"
+#include "app/shards/plan_script.h"
 #include "app/shards/repair.h"
 #include "app/shards/requests.h"
 #include "app/shards/resolve.h"
+#include "app/shards/sizes.h"
 #include "app/shards/stale_routes.h"
-#include "base/number.h"
 
 /* Warns about SHARD's routes, and its unfinished moves and restores. Returns false if SHARD cannot
  * serve all keys. */
@@ -73,75 +73,42 @@ static bool check_routes(const struct ary_topology *topology, struct ary_shard_c
 	return is_fine;
 }
 
-/* ---- Counting keys ---- */
-
-static bool add_text(struct ary_buf *path, const char *name, struct ary_bytes text)
-{
-	return text.size == 0 ||
-	       (ary_buf_printf(path, "&%s=", name) && ary_percent_encode(text, path));
-}
-
-/* Counts SHARD's keys with PREFIX in the range [START, END), and adds the count to *KEYS. An empty
- * START or END is no bound. */
-static bool count_range(struct ary_shard_client *shard, struct ary_bytes prefix,
-			struct ary_bytes start, struct ary_bytes end, uint64_t *keys)
-{
-	struct ary_transfer_request request = {
-		.method = ARY_GET,
-		.fields = {"Accept: text/plain"},
-	};
-	struct ary_buf path = {.size = 0};
-	struct ary_bytes rest;
-	struct ary_error err;
-	uint64_t part = 0;
-	bool done = ary_buf_printf(&path, "/keys?count") && add_text(&path, "prefix", prefix) &&
-		    add_text(&path, "start", start) && add_text(&path, "end", end) &&
-		    ary_buf_append_nul(&path);
-
-	request.path = (const char *)path.data;
-	done = done &&
-	       ary_transfer_run(&shard->transfer, &shard->server, &request, &err) == ARY_OK &&
-	       ary_parse_u64(ary_bytes_cut(ary_buf_view(&shard->transfer.body), '\n', &rest),
-			     &part);
-	ary_buf_release(&path);
-	*keys += part;
-	return done;
-}
-
-/* Counts SHARD's keys with PREFIX, except those under a longer prefix that has its own
- * placement. */
-static bool count_keys(struct ary_shard_client *shard, struct ary_bytes prefix, uint64_t *keys)
-{
-	struct ary_buf cursor = {.size = 0};
-	bool done = true;
-
-	*keys = 0;
-	for (size_t i = 0; done && i < shard->map.count; i++) {
-		struct ary_bytes inner = shard->map.all[i].prefix;
-
-		if (!ary_placement_is_inside(&shard->map.all[i], prefix) ||
-		    ary_bytes_compare(inner, ary_buf_view(&cursor)) < 0)
-			continue;
-		done = count_range(shard, prefix, ary_buf_view(&cursor), inner, keys);
-		ary_buf_release(&cursor);
-		done = done && ary_bytes_prefix_end(inner, &cursor);
-	}
-	done = done &&
-	       count_range(shard, prefix, ary_buf_view(&cursor), (struct ary_bytes){NULL, 0}, keys);
-	ary_buf_release(&cursor);
-	return done;
-}
-
 /* ---- The report ---- */
 
+/* The bytes of one shard, which the rows of the table add up. */
+struct total {
+	uint64_t bytes;
+	bool is_unknown;
+};
+
+/* Counts SHARD's keys of PREFIX, and adds their bytes to TOTAL. */
+static bool count_keys(struct ary_shard_client *shard, struct ary_bytes prefix, struct total *total,
+		       struct ary_sizes *out)
+{
+	struct ary_error err;
+	/* A prefix that only other shards' maps have is part of another row, too. */
+	bool with_bytes =
+		!total->is_unknown &&
+		(prefix.size == 0 || ary_placement_map_find_exact(&shard->map, prefix) != NULL);
+
+	if (with_bytes && ary_sizes_count(shard, prefix, true, out, &err) == ARY_OK) {
+		total->bytes += out->bytes;
+		return true;
+	}
+	/* The keys alone need no new server, and less time. */
+	total->is_unknown = total->is_unknown || with_bytes;
+	return ary_sizes_count(shard, prefix, false, out, &err) == ARY_OK;
+}
+
 /* Prints the table row for PREFIX and its owner SHARD. */
-static void print_owner(struct ary_shard_client *shard, struct ary_bytes prefix)
+static void print_owner(struct ary_shard_client *shard, struct ary_bytes prefix,
+			struct total *total)
 {
 	const struct ary_placement *placement = ary_shard_lookup(shard, prefix);
-	uint64_t keys;
+	struct ary_sizes sizes;
 
-	if (count_keys(shard, prefix, &keys))
-		printf("%12" PRIu64, keys);
+	if (count_keys(shard, prefix, total, &sizes))
+		printf("%12" PRIu64, sizes.keys);
 	else
 		printf("%12s", "-");
 	printf("  %-32s  ", shard->server.url.base);
@@ -155,14 +122,15 @@ static void print_owner(struct ary_shard_client *shard, struct ary_bytes prefix)
 }
 
 /* Prints the owners of PREFIX, and an error unless there is exactly one. False: there is not. */
-static bool print_owners(const struct ary_topology *topology, struct ary_bytes prefix)
+static bool print_owners(const struct ary_topology *topology, struct ary_bytes prefix,
+			 struct total *totals)
 {
 	size_t owners = 0;
 
 	for (size_t i = 0; i < topology->count; i++) {
 		if (!ary_topology_owns(topology, topology->shards[i], prefix))
 			continue;
-		print_owner(topology->shards[i], prefix);
+		print_owner(topology->shards[i], prefix, &totals[i]);
 		owners++;
 	}
 	if (owners == 1)
@@ -196,17 +164,18 @@ static bool was_printed(const struct ary_topology *topology, size_t count, struc
 }
 
 /* Prints the table of owners. Returns whether each prefix has exactly one. */
-static bool print_table(const struct ary_topology *topology)
+static bool print_table(const struct ary_topology *topology, struct total *totals)
 {
 	printf("%12s  %-32s  prefix\n", "keys", "live at");
-	bool is_fine = print_owners(topology, (struct ary_bytes){NULL, 0});
+	bool is_fine = print_owners(topology, (struct ary_bytes){NULL, 0}, totals);
 
 	for (size_t i = 0; i < topology->count; i++) {
 		const struct ary_placement_map *map = &topology->shards[i]->map;
 
 		for (size_t j = 0; j < map->count; j++)
 			if (!was_printed(topology, i, map->all[j].prefix))
-				is_fine = print_owners(topology, map->all[j].prefix) && is_fine;
+				is_fine = print_owners(topology, map->all[j].prefix, totals) &&
+					  is_fine;
 	}
 	return is_fine;
 }
@@ -227,8 +196,37 @@ static void print_shards(const struct ary_topology *topology)
 	}
 }
 
+static void print_bytes(bool is_known, uint64_t bytes)
+{
+	if (is_known)
+		printf("  %15" PRIu64, bytes);
+	else
+		printf("  %15s", "-");
+}
+
+/* Prints the bytes and the free disk space of each shard. */
+static void print_sizes(const struct ary_topology *topology, const struct total *totals)
+{
+	printf("\n%-32s  %15s  %15s\n", "server", "bytes", "free disk");
+	for (size_t i = 0; i < topology->count; i++) {
+		struct ary_shard_client *shard = topology->shards[i];
+		struct ary_address_set addresses = {.count = 0};
+		uint64_t free_bytes = 0;
+
+		ary_desired_map_collect_addresses(topology, i, &addresses);
+		bool knows_disk = ary_sizes_free_disk(shard, &addresses, &free_bytes);
+		ary_address_set_release(&addresses);
+		printf("%-32s", shard->server.url.base);
+		print_bytes(!totals[i].is_unknown && !ary_ownership_is_restored(shard),
+			    totals[i].bytes);
+		print_bytes(knows_disk, free_bytes);
+		putchar('\n');
+	}
+}
+
 static bool check_topology(const struct ary_topology *topology)
 {
+	struct total totals[ARY_TOPOLOGY_SHARDS_MAX] = {{.bytes = 0}};
 	struct ary_error err;
 	bool is_fine = ary_ownership_check_ids(topology, &err) == ARY_OK;
 
@@ -239,12 +237,22 @@ static bool check_topology(const struct ary_topology *topology)
 		is_fine = check_routes(topology, topology->shards[i]) && is_fine;
 	}
 	ary_stale_routes_report(topology);
-	is_fine = print_table(topology) && is_fine;
+	is_fine = print_table(topology, totals) && is_fine;
 	if (topology->count > 1 || topology->shards[0]->map.count > 0)
 		print_shards(topology);
+	print_sizes(topology, totals);
 	if (is_fine)
 		ary_ownership_print_spare(topology);
 	return is_fine;
+}
+
+static enum ary_exit print_plan(const struct ary_topology *topology)
+{
+	struct ary_error err;
+
+	return ary_plan_script_print(topology, &err) == ARY_OK
+		       ? ARY_EXIT_OK
+		       : ary_complain(ARY_EXIT_MISS, "no plan: %s", err.text);
 }
 
 static enum ary_exit show(const struct ary_config *config)
@@ -255,7 +263,10 @@ static enum ary_exit show(const struct ary_config *config)
 
 	if (ary_topology_add(&topology, config->running_server, false, 0, &err) == ARY_OK) {
 		ary_topology_follow(&topology);
-		code = check_topology(&topology) ? ARY_EXIT_OK : ARY_EXIT_MISS;
+		if (config->plan)
+			code = print_plan(&topology);
+		else
+			code = check_topology(&topology) ? ARY_EXIT_OK : ARY_EXIT_MISS;
 	} else {
 		code = ary_complain(ARY_EXIT_MISS, "%s", err.text);
 	}
@@ -302,10 +313,16 @@ enum ary_exit ary_cmd_placement(const struct ary_config *config)
 {
 	const char *urls = config->argument_count > 0 ? config->arguments[0] : NULL;
 	bool needs_urls = config->set_shard != 0 || config->replace_shard != 0;
+	bool names_winner = config->winner != NULL || *config->save != '\0';
 	struct ary_repair repair = {.config = config, .accepts_loss = config->force};
 	struct ary_error err;
 
-	if (config->winner != NULL || *config->save != '\0')
+	if (config->to != NULL && !config->plan)
+		return ary_complain(ARY_EXIT_USAGE, "--to needs --plan");
+	if (config->plan && (needs_urls || config->repair || names_winner))
+		return ary_complain(ARY_EXIT_USAGE,
+				    "--plan excludes --repair, --set, --replace and --winner");
+	if (names_winner)
 		return ary_resolve_run(config);
 	if (config->set_shard != 0 && config->replace_shard != 0)
 		return ary_complain(ARY_EXIT_USAGE, "--set and --replace exclude each other");

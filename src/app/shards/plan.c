@@ -1,0 +1,327 @@
+/* SPDX-License-Identifier: MIT */
+#include "app/shards/plan.h"
+
+#include "app/shards/sizes.h"
+#include "base/alloc.h"
+#include "base/charclass.h"
+#include "base/number.h"
+
+enum {
+	/* How many branches of the trie a plan looks at, with two requests each. Only keys that are
+	 * binary, or differ in thousands of characters at one position, have as many. */
+	PROBES_MAX = 20000,
+	/* A piece below this fraction of the mean is not worth an entry in the placement maps. */
+	SMALL_DIVISOR = ARY_PLACEMENT_COUNT_MAX,
+};
+
+static enum ary_status fail_memory(struct ary_error *err)
+{
+	return ary_fail(err, ARY_NO_MEMORY, "no memory for the plan");
+}
+
+static uint64_t tolerance(const struct ary_plan *plan)
+{
+	return plan->mean_bytes / 100 * ARY_PLAN_TOLERANCE_PERCENT;
+}
+
+static bool is_near_mean(const struct ary_plan *plan, uint64_t bytes)
+{
+	return bytes <= plan->mean_bytes + tolerance(plan) &&
+	       bytes >= plan->mean_bytes - tolerance(plan);
+}
+
+bool ary_plan_is_balanced(const struct ary_plan *plan)
+{
+	for (size_t i = 0; i < plan->shard_count; i++)
+		if (!is_near_mean(plan, plan->shards[i].bytes))
+			return false;
+	return true;
+}
+
+/* ---- The trie ---- */
+
+static bool reserve_piece(struct ary_plan *plan)
+{
+	size_t capacity = 2 * plan->piece_capacity + 16;
+
+	if (plan->piece_count < plan->piece_capacity)
+		return true;
+	struct ary_plan_piece *pieces = ary_try_realloc(plan->pieces, capacity * sizeof(*pieces));
+	if (pieces == NULL)
+		return false;
+	plan->pieces = pieces;
+	plan->piece_capacity = capacity;
+	return true;
+}
+
+/* Counts the keys of PREFIX in shard number SOURCE, and makes them a piece. */
+static enum ary_status add_piece(struct ary_plan *plan, size_t source, struct ary_bytes prefix,
+				 struct ary_error *err)
+{
+	struct ary_shard_client *shard = plan->shards[source].client;
+	struct ary_plan_piece piece = {.source = source};
+	struct ary_sizes sizes;
+	enum ary_status status = ary_sizes_count(shard, prefix, true, &sizes, err);
+
+	if (status != ARY_OK || sizes.keys == 0)
+		return status;
+	piece.bytes = sizes.bytes;
+	/* A prefix moves only if one shard owns all of it. */
+	piece.can_move = prefix.size > 0 &&
+			 ary_placement_map_next_inside(&shard->map, prefix, NULL) == NULL;
+	piece.can_split = sizes.keys > 1 || !piece.can_move;
+	if (!reserve_piece(plan) || !ary_buf_append(&piece.prefix, prefix))
+		return fail_memory(err);
+	plan->pieces[plan->piece_count++] = piece;
+	return ARY_OK;
+}
+
+/* Removes PIECE from the trie. Returns it, owned. */
+static struct ary_plan_piece take_piece(struct ary_plan *plan, struct ary_plan_piece *piece)
+{
+	const struct ary_plan_piece taken = *piece;
+
+	*piece = plan->pieces[--plan->piece_count];
+	return taken;
+}
+
+enum branch {
+	BRANCH_TEXT,   /* a prefix that can move */
+	BRANCH_BINARY, /* a prefix with a NUL or with invalid UTF-8, which cannot */
+	BRANCH_NONE,   /* the key ends before another character does */
+};
+
+/* Cuts KEY off behind the character that follows its first STEM_BYTES. */
+static enum branch cut_branch(struct ary_buf *key, size_t stem_bytes)
+{
+	struct ary_utf8 utf8 = {.more = 0};
+
+	for (size_t i = stem_bytes; i < key->size; i++) {
+		bool is_text =
+			ary_utf8_update(&utf8, (struct ary_bytes){key->data + i, 1}, ARY_STOPS_NUL);
+
+		if (is_text && utf8.more > 0)
+			continue;
+		key->size = i + 1;
+		return is_text ? BRANCH_TEXT : BRANCH_BINARY;
+	}
+	return BRANCH_NONE;
+}
+
+/* Adds a piece for each character that follows STEM in a key. A skip scan finds the characters. */
+static enum ary_status add_branches(struct ary_plan *plan, size_t source, struct ary_bytes stem,
+				    struct ary_error *err)
+{
+	struct ary_buf key = {.size = 0}, from = {.size = 0};
+	struct ary_key_range rest = {.after = false};
+	enum ary_status status = ARY_OK;
+
+	while (status == ARY_OK && plan->probes < PROBES_MAX) {
+		plan->probes++;
+		status = ary_sizes_next_key(plan->shards[source].client, stem, &rest, &key, err);
+		if (status != ARY_OK || key.size == 0)
+			break;
+		/* The placement map stays with its shard. */
+		enum branch branch =
+			ary_bytes_equal(ary_buf_view(&key), ary_bytes_of(ARY_PLACEMENT_KEY))
+				? BRANCH_NONE
+				: cut_branch(&key, stem.size);
+
+		ary_buf_release(&from);
+		rest.after = branch == BRANCH_NONE;
+		if (rest.after ? !ary_buf_append(&from, ary_buf_view(&key))
+			       : !ary_bytes_prefix_end(ary_buf_view(&key), &from))
+			status = fail_memory(err);
+		else if (branch == BRANCH_TEXT)
+			status = add_piece(plan, source, ary_buf_view(&key), err);
+		rest.from = ary_buf_view(&from);
+		if (from.size == 0)
+			break;
+	}
+	ary_buf_release(&key);
+	ary_buf_release(&from);
+	return status;
+}
+
+/* Replaces PIECE by smaller ones. Keys that no longer prefix can name stay in their shard. */
+static enum ary_status split(struct ary_plan *plan, struct ary_plan_piece *piece,
+			     struct ary_error *err)
+{
+	struct ary_plan_piece whole = take_piece(plan, piece);
+	struct ary_buf common = {.size = 0};
+	enum ary_status status = ARY_OK;
+
+	/* Path compression: time-ordered keys would otherwise be counted for each character that
+	 * they share. */
+	if (whole.can_move)
+		status = ary_sizes_common_prefix(plan->shards[whole.source].client,
+						 ary_buf_view(&whole.prefix), &common, err);
+	if (status == ARY_OK)
+		status = add_branches(plan, whole.source,
+				      ary_buf_view(whole.can_move ? &common : &whole.prefix), err);
+	ary_buf_release(&common);
+	ary_buf_release(&whole.prefix);
+	return status;
+}
+
+/* Adds a piece for each prefix that shard number I owns. */
+static enum ary_status add_roots(struct ary_plan *plan, size_t i, struct ary_error *err)
+{
+	const struct ary_shard_client *shard = plan->shards[i].client;
+	enum ary_status status = ARY_OK;
+
+	if (ary_shard_owns(shard, ary_bytes_of("")))
+		status = add_piece(plan, i, ary_bytes_of(""), err);
+	for (size_t j = 0; status == ARY_OK && j < shard->map.count; j++) {
+		const struct ary_placement *entry = &shard->map.all[j];
+
+		if (entry->state == ARY_PLACEMENT_HERE && entry->prefix.size > 0)
+			status = add_piece(plan, i, entry->prefix, err);
+	}
+	return status;
+}
+
+/* ---- The moves ---- */
+
+/* Extends the prefix of MOVE to the end of its folder, if all its keys are in one: photos/ says
+ * more than p, and takes no future keys of other folders along. */
+static enum ary_status name_folder(const struct ary_plan *plan, struct ary_plan_piece *move,
+				   struct ary_error *err)
+{
+	struct ary_shard_client *shard = plan->shards[move->source].client;
+	struct ary_bytes prefix = ary_buf_view(&move->prefix);
+	struct ary_buf common = {.size = 0};
+
+	if (ary_placement_map_find_exact(&shard->map, prefix) != NULL)
+		return ARY_OK;
+	enum ary_status status = ary_sizes_common_prefix(shard, prefix, &common, err);
+	for (size_t i = prefix.size - 1; status == ARY_OK && i < common.size; i++) {
+		if (common.data[i] != '/')
+			continue;
+		ary_buf_release(&move->prefix);
+		move->prefix = common;
+		move->prefix.size = i + 1;
+		return ARY_OK;
+	}
+	ary_buf_release(&common);
+	return status;
+}
+
+static enum ary_status add_move(struct ary_plan *plan, struct ary_plan_piece *piece, size_t target,
+				struct ary_error *err)
+{
+	struct ary_plan_piece *move = &plan->moves[plan->move_count++];
+
+	*move = take_piece(plan, piece);
+	move->target = target;
+	plan->shards[move->source].bytes -= move->bytes;
+	plan->shards[target].bytes += move->bytes;
+	return name_folder(plan, move, err);
+}
+
+/* Moves or splits one piece of SOURCE, which is above the mean, for TARGET, which is not. Sets
+ * `is_stuck` of SOURCE if no piece helps. */
+static enum ary_status advance(struct ary_plan *plan, size_t source, size_t target,
+			       struct ary_error *err)
+{
+	uint64_t surplus = plan->shards[source].bytes - plan->mean_bytes;
+	uint64_t room = plan->mean_bytes - plan->shards[target].bytes;
+	uint64_t wanted = ary_min_u64(surplus, room), gap = surplus + room;
+	struct ary_plan_piece *best = NULL, *oversized = NULL;
+	uint64_t best_gain = plan->mean_bytes / SMALL_DIVISOR;
+
+	for (size_t i = 0; i < plan->piece_count; i++) {
+		struct ary_plan_piece *piece = &plan->pieces[i];
+		bool fits = piece->can_move && piece->bytes <= wanted + tolerance(plan);
+		/* How much less the fuller of the two shards has after the move. */
+		uint64_t gain = ary_min_u64(piece->bytes, gap - ary_min_u64(gap, piece->bytes));
+
+		if (piece->source != source)
+			continue;
+		if (!fits && piece->can_split && plan->probes < PROBES_MAX) {
+			if (oversized == NULL || piece->bytes > oversized->bytes)
+				oversized = piece;
+		} else if (piece->can_move && gain > best_gain) {
+			best = piece;
+			best_gain = gain;
+		}
+	}
+	/* A split may save many moves of small pieces. */
+	if (oversized != NULL &&
+	    (best == NULL || (best_gain < wanted / 2 && oversized->bytes > best->bytes)))
+		return split(plan, oversized, err);
+	plan->shards[source].is_stuck = best == NULL;
+	return best != NULL ? add_move(plan, best, target, err) : ARY_OK;
+}
+
+static enum ary_status add_moves(struct ary_plan *plan, struct ary_error *err)
+{
+	const struct ary_plan_shard *shards = plan->shards;
+	enum ary_status status = ARY_OK;
+
+	while (status == ARY_OK && plan->move_count < plan->moves_max) {
+		size_t source = plan->shard_count, target = 0;
+
+		for (size_t i = 0; i < plan->shard_count; i++) {
+			if (shards[i].bytes < shards[target].bytes)
+				target = i;
+			if (!shards[i].is_stuck && shards[i].bytes > plan->mean_bytes &&
+			    (source == plan->shard_count || shards[i].bytes > shards[source].bytes))
+				source = i;
+		}
+		if (source == plan->shard_count || (is_near_mean(plan, shards[source].bytes) &&
+						    is_near_mean(plan, shards[target].bytes)))
+			break;
+		status = advance(plan, source, target, err);
+	}
+	return status;
+}
+
+/* Drops moves that neither balance the shards nor change much, as beside one huge key. */
+static void drop_futile_moves(struct ary_plan *plan)
+{
+	uint64_t before = 0, after = 0;
+
+	/* The sums differ by how much less the shards have above the mean. */
+	for (size_t i = 0; i < plan->shard_count; i++) {
+		before += ary_max_u64(plan->shards[i].bytes_before, plan->mean_bytes);
+		after += ary_max_u64(plan->shards[i].bytes, plan->mean_bytes);
+	}
+	if (ary_plan_is_balanced(plan) || before > after + tolerance(plan))
+		return;
+	while (plan->move_count > 0)
+		ary_buf_release(&plan->moves[--plan->move_count].prefix);
+	for (size_t i = 0; i < plan->shard_count; i++)
+		plan->shards[i].bytes = plan->shards[i].bytes_before;
+}
+
+enum ary_status ary_plan_make(struct ary_plan *plan, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; status == ARY_OK && i < plan->shard_count; i++)
+		if (!plan->shards[i].is_new)
+			status = add_roots(plan, i, err);
+	if (status != ARY_OK)
+		return status;
+	for (size_t i = 0; i < plan->piece_count; i++) {
+		struct ary_plan_shard *shard = &plan->shards[plan->pieces[i].source];
+
+		shard->bytes = shard->bytes_before += plan->pieces[i].bytes;
+		bytes += plan->pieces[i].bytes;
+	}
+	plan->mean_bytes = bytes / plan->shard_count;
+	status = add_moves(plan, err);
+	drop_futile_moves(plan);
+	return status;
+}
+
+void ary_plan_release(struct ary_plan *plan)
+{
+	for (size_t i = 0; i < plan->piece_count; i++)
+		ary_buf_release(&plan->pieces[i].prefix);
+	for (size_t i = 0; i < plan->move_count; i++)
+		ary_buf_release(&plan->moves[i].prefix);
+	free(plan->pieces);
+}
