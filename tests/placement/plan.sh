@@ -15,7 +15,7 @@ mkdir bin
 ln -s "$aryavarth" bin/aryavarth
 PATH=$work/bin:$PATH
 "$aryavarth" token root admin >tokens 2>"the token's file"
-"$aryavarth" token monitor stats >>tokens 2>monitor
+"$aryavarth" token watcher stats >>tokens 2>monitor
 token=$(cat "the token's file")
 
 # says PATTERN: the last run has printed a line like this.
@@ -41,20 +41,24 @@ refuses() {
 
 # Skewed: five folders with odd names have most keys. In each, few users have most keys.
 print_keys() {
-	awk -v shape="$1" -v keys="$keys" 'BEGIN {
-		srand(1)
-		split("-it'\''s $(x) \\\"/|\\n\\u001b%s\\n/|\\u00e9/|\\u00e8/|photos/", folders, "|")
+	awk -v shape="$1" -v keys="$keys" '
+	# The same numbers in every awk.
+	function random() { seed = seed * 16807 % 2147483647; return seed / 2147483647 }
+	BEGIN {
+		seed = 64
+		names = "\\n\\u001b%s\\n/|\\u00e9/|-it'\''s $(x) \\\"/|\\u00e8/|photos/"
+		split(names, folders, "|")
 		for (i = 0; i < keys; i++) {
 			if (shape == "uuids")
-				key = sprintf("%04x%04x-5b1d-4c6e-9f2a-%012x", rand() * 65536,
-					rand() * 65536, i)
+				key = sprintf("%04x%04x-5b1d-4c6e-9f2a-%012x", random() * 65536,
+					random() * 65536, i)
 			else if (shape == "times")
-				key = sprintf("events/eu-west-1/production/2026-%012d", 1700000000 + 7 * i)
+				key = sprintf("events/eu-west-1/shop/%012d", 1700000000 + 7 * i)
 			else if (i % 100 == 0)
-				key = sprintf("%c/%d", 65 + rand() * 26, i)
+				key = sprintf("%c/%d", 65 + random() * 26, i)
 			else
-				key = sprintf("%s%d/%d", folders[1 + int(5 * rand() ^ 1.3)],
-					1000 * rand() ^ 4, i)
+				key = sprintf("%s%d/%d", folders[1 + int(5 * random() ^ 1.3)],
+					1000 * random() ^ 4, i)
 			printf "{\"cmd\":\"Set\",\"key\":\"%s\",\"value\":\"%0" \
 				(key ~ /^photos/ ? 10 : 60) "d\"}\n", key, i
 		}
@@ -92,13 +96,19 @@ for shape in $cases; do
 	awk -v shape="$shape" -v all="$(cut -d ' ' -f 2 body)" '
 		/^http/ && $3 > 0 { shards++; sum += $2; if ($2 > most) most = $2 }
 		END {
-			printf "%s: the fullest shard has %.3f times the mean\n", shape, 3 * most / sum
-			exit !(shards == 3 && sum == all && 3 * most <= 1.2 * sum)
+			ratio = 3 * most / sum
+			printf "%s: the fullest shard has %.3f times the mean\n", shape, ratio
+			exit !(shards == 3 && sum == all && ratio <= 1.2)
 		}' table || fail "$shape: the sizes are wrong: $(cat body table plans)"
 	places 0 --plan --to "$url_c"
 	says 'balanced already'
 	for each in a b c; do stop $each; done
 done
+case $cases in *skewed*)
+	check "a prefix has a quote" grep -q "'-it'" plans
+	check "a prefix has newlines" grep -q 'printf .\\012\\033.045s\\012/' plans
+	;;
+esac
 check "no plan has the token" [ "$(grep -c -- "$token" plans)" -eq 0 ]
 check "no plan has a control character" [ "$(grep -c '[[:cntrl:]]' plans)" -eq 0 ]
 

@@ -259,7 +259,7 @@ static enum ary_step take_failure(struct ary_walk *walk, const struct ary_reply 
 	if (ary_reply_is(reply, ARY_PROBLEM_UNKNOWN_PARAMETER))
 		return ask_older_owner(walk);
 	if (walk->query.with_bytes && ary_released_says(reply, ARY_RELEASED_NO_BYTES)) {
-		(void)ary_fail(&err, ARY_IO, "%s " ARY_RELEASED_BYTES_ADVICE,
+		(void)ary_fail(&err, ARY_IO, "%s " ARY_RELEASED_NO_BYTES_TEXT,
 			       (const char *)walk->outgoing->url.data);
 		return fail(walk, ARY_PROBLEM_INVALID_PARAMETER, err.text);
 	}

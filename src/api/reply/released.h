@@ -17,7 +17,7 @@ enum ary_released_phrase {
 };
 
 /* What follows the address of a shard that has replied with NO_BYTES. */
-#define ARY_RELEASED_BYTES_ADVICE "is too old to count bytes; upgrade it"
+#define ARY_RELEASED_NO_BYTES_TEXT "is too old to count bytes; upgrade it"
 
 /* Whether the detail of REPLY has PHRASE. */
 bool ary_released_says(const struct ary_reply *reply, enum ary_released_phrase phrase);

@@ -9,8 +9,8 @@
 #include "app/client/shard.h"
 #include "app/command.h"
 #include "app/options/console.h"
+#include "app/shards/balance_script.h"
 #include "app/shards/desired_map.h"
-#include "app/shards/plan_script.h"
 #include "app/shards/repair.h"
 #include "app/shards/requests.h"
 #include "app/shards/resolve.h"
@@ -250,7 +250,7 @@ static enum ary_exit print_plan(const struct ary_topology *topology)
 {
 	struct ary_error err;
 
-	return ary_plan_script_print(topology, &err) == ARY_OK
+	return ary_balance_script_print(topology, &err) == ARY_OK
 		       ? ARY_EXIT_OK
 		       : ary_complain(ARY_EXIT_MISS, "no plan: %s", err.text);
 }

@@ -98,7 +98,7 @@ static enum ary_status count_range(struct query *query, struct ary_key_range ran
 
 	if (status != ARY_OK &&
 	    ary_released_says(&query->shard->transfer.reply, ARY_RELEASED_NO_BYTES))
-		return ary_fail(query->err, ARY_UNSUPPORTED, "%.100s " ARY_RELEASED_BYTES_ADVICE,
+		return ary_fail(query->err, ARY_UNSUPPORTED, "%.100s " ARY_RELEASED_NO_BYTES_TEXT,
 				query->shard->server.url.base);
 	if (status != ARY_OK)
 		return status;

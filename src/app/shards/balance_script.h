@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* `places --plan`: prints a rebalancing plan (plan.h) as a script for a POSIX shell.
+/* `places --plan`: prints a rebalancing plan (balance.h) as a script for a POSIX shell.
  *
  * Threads: one. */
-#ifndef ARY_APP_SHARDS_PLAN_SCRIPT_H
-#define ARY_APP_SHARDS_PLAN_SCRIPT_H
+#ifndef ARY_APP_SHARDS_BALANCE_SCRIPT_H
+#define ARY_APP_SHARDS_BALANCE_SCRIPT_H
 
 #include "app/shards/topology.h"
 
@@ -11,8 +11,8 @@
  * no script if it fails:
  * - with CONFLICT if a shard is silent, restored or in a move, if keys have two owners or none, or
  *   if the new shard has keys
- * - like ary_shard_open and ary_plan_make */
-ARY_MUST_CHECK enum ary_status ary_plan_script_print(const struct ary_topology *topology,
-						     struct ary_error *err);
+ * - like ary_shard_open and ary_balance_plan */
+ARY_MUST_CHECK enum ary_status ary_balance_script_print(const struct ary_topology *topology,
+							struct ary_error *err);
 
 #endif

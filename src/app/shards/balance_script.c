@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/shards/plan_script.h"
+#include "app/shards/balance_script.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "app/options/console.h"
+#include "app/shards/balance.h"
 #include "app/shards/desired_map.h"
-#include "app/shards/plan.h"
 #include "app/shards/sizes.h"
 #include "base/alloc.h"
 #include "base/number.h"
 
 struct script {
 	const struct ary_topology *topology;
-	struct ary_plan plan;
+	struct ary_balance plan;
 	struct ary_address_set addresses[ARY_TOPOLOGY_SHARDS_MAX]; /* of the plan's shards */
 };
 
@@ -37,7 +37,7 @@ static enum ary_status check_shard(const struct ary_topology *topology,
 }
 
 /* Checks that each key has one owner, and sets `moves_max` of PLAN. */
-static enum ary_status check_topology(const struct ary_topology *topology, struct ary_plan *plan,
+static enum ary_status check_topology(const struct ary_topology *topology, struct ary_balance *plan,
 				      struct ary_error *err)
 {
 	struct ary_ownership owners;
@@ -82,7 +82,7 @@ static enum ary_status check_empty(struct ary_shard_client *shard, struct ary_er
 static enum ary_status add_new_shard(struct script *script, struct ary_shard_client *shard,
 				     struct ary_error *err)
 {
-	struct ary_plan *plan = &script->plan;
+	struct ary_balance *plan = &script->plan;
 	enum ary_status status = ary_shard_check_urls(shard, false, err);
 
 	for (size_t i = 0; i < plan->shard_count; i++)
@@ -97,7 +97,7 @@ static enum ary_status add_new_shard(struct script *script, struct ary_shard_cli
 		return status;
 	script->addresses[plan->shard_count] = ary_address_set_copy(&shard->server.addresses);
 	plan->shards[plan->shard_count++] =
-		(struct ary_plan_shard){.client = shard, .is_new = true};
+		(struct ary_balance_shard){.client = shard, .is_new = true};
 	return ARY_OK;
 }
 
@@ -181,7 +181,7 @@ static void print_connection_flags(const struct ary_config *config)
 		printf(" --timeout-ms %" PRIu64, config->timeout_ms);
 }
 
-static void print_move(const struct script *script, const struct ary_plan_piece *move)
+static void print_move(const struct script *script, const struct ary_balance_subtree *move)
 {
 	struct ary_bytes prefix = ary_buf_view(&move->prefix);
 	bool is_escaped = has_control(prefix);
@@ -202,11 +202,11 @@ static void print_move(const struct script *script, const struct ary_plan_piece 
 
 static void print_sizes(const struct script *script)
 {
-	const struct ary_plan *plan = &script->plan;
+	const struct ary_balance *plan = &script->plan;
 
 	printf("# %15s  %15s  shard\n", "bytes now", "bytes after");
 	for (size_t i = 0; i < plan->shard_count; i++) {
-		const struct ary_plan_shard *shard = &plan->shards[i];
+		const struct ary_balance_shard *shard = &plan->shards[i];
 		const struct ary_address_set *addresses = &script->addresses[i];
 		uint64_t free_bytes;
 
@@ -225,7 +225,7 @@ static void print_sizes(const struct script *script)
 
 static void print_script(const struct script *script)
 {
-	const struct ary_plan *plan = &script->plan;
+	const struct ary_balance *plan = &script->plan;
 	const struct ary_server_url *url = &script->topology->shards[0]->server.url;
 
 	print_sizes(script);
@@ -236,7 +236,7 @@ static void print_script(const struct script *script)
 		print_move(script, &plan->moves[i]);
 	if (plan->shard_count == 1)
 		printf("# There is only one shard. Name a new one with --to.\n");
-	else if (!ary_plan_is_balanced(plan))
+	else if (!ary_balance_is_reached(plan))
 		printf("# The shards cannot be balanced%s: %s.\n",
 		       plan->move_count > 0 ? " further" : "",
 		       plan->move_count == plan->moves_max
@@ -244,7 +244,7 @@ static void print_script(const struct script *script)
 			       : "a key is too large, or no text prefix divides the keys well");
 	else if (plan->move_count == 0)
 		printf("# The shards are balanced already: each is within %d%% of the mean.\n",
-		       ARY_PLAN_TOLERANCE_PERCENT);
+		       ARY_BALANCE_TOLERANCE_PERCENT);
 }
 
 /* NEW_SHARD may be NULL. */
@@ -252,7 +252,7 @@ static enum ary_status make_script(struct script *script, struct ary_shard_clien
 				   struct ary_error *err)
 {
 	const struct ary_topology *topology = script->topology;
-	struct ary_plan *plan = &script->plan;
+	struct ary_balance *plan = &script->plan;
 	enum ary_status status = check_topology(topology, plan, err);
 
 	for (size_t i = 0; i < topology->count; i++) {
@@ -261,10 +261,10 @@ static enum ary_status make_script(struct script *script, struct ary_shard_clien
 	}
 	if (status == ARY_OK && new_shard != NULL)
 		status = add_new_shard(script, new_shard, err);
-	return status == ARY_OK ? ary_plan_make(plan, err) : status;
+	return status == ARY_OK ? ary_balance_plan(plan, err) : status;
 }
 
-enum ary_status ary_plan_script_print(const struct ary_topology *topology, struct ary_error *err)
+enum ary_status ary_balance_script_print(const struct ary_topology *topology, struct ary_error *err)
 {
 	const char *to = topology->config->to;
 	struct ary_shard_client new_shard;
@@ -282,7 +282,7 @@ enum ary_status ary_plan_script_print(const struct ary_topology *topology, struc
 		print_script(script);
 	for (size_t i = 0; i < script->plan.shard_count; i++)
 		ary_address_set_release(&script->addresses[i]);
-	ary_plan_release(&script->plan);
+	ary_balance_release(&script->plan);
 	free(script);
 	if (to != NULL)
 		ary_shard_close(&new_shard);

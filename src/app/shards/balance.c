@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "app/shards/plan.h"
+#include "app/shards/balance.h"
 
 #include "app/shards/sizes.h"
 #include "base/alloc.h"
@@ -10,7 +10,7 @@ enum {
 	/* How many branches of the trie a plan looks at, with two requests each. Only keys that are
 	 * binary, or differ in thousands of characters at one position, have as many. */
 	PROBES_MAX = 20000,
-	/* A piece below this fraction of the mean is not worth an entry in the placement maps. */
+	/* A subtree below this fraction of the mean is not worth an entry in the placement maps. */
 	SMALL_DIVISOR = ARY_PLACEMENT_COUNT_MAX,
 };
 
@@ -19,18 +19,18 @@ static enum ary_status fail_memory(struct ary_error *err)
 	return ary_fail(err, ARY_NO_MEMORY, "no memory for the plan");
 }
 
-static uint64_t tolerance(const struct ary_plan *plan)
+static uint64_t tolerance(const struct ary_balance *plan)
 {
-	return plan->mean_bytes / 100 * ARY_PLAN_TOLERANCE_PERCENT;
+	return plan->mean_bytes / 100 * ARY_BALANCE_TOLERANCE_PERCENT;
 }
 
-static bool is_near_mean(const struct ary_plan *plan, uint64_t bytes)
+static bool is_near_mean(const struct ary_balance *plan, uint64_t bytes)
 {
 	return bytes <= plan->mean_bytes + tolerance(plan) &&
 	       bytes >= plan->mean_bytes - tolerance(plan);
 }
 
-bool ary_plan_is_balanced(const struct ary_plan *plan)
+bool ary_balance_is_reached(const struct ary_balance *plan)
 {
 	for (size_t i = 0; i < plan->shard_count; i++)
 		if (!is_near_mean(plan, plan->shards[i].bytes))
@@ -40,48 +40,50 @@ bool ary_plan_is_balanced(const struct ary_plan *plan)
 
 /* ---- The trie ---- */
 
-static bool reserve_piece(struct ary_plan *plan)
+static bool reserve_subtree(struct ary_balance *plan)
 {
-	size_t capacity = 2 * plan->piece_capacity + 16;
+	size_t capacity = 2 * plan->subtree_capacity + 16;
 
-	if (plan->piece_count < plan->piece_capacity)
+	if (plan->subtree_count < plan->subtree_capacity)
 		return true;
-	struct ary_plan_piece *pieces = ary_try_realloc(plan->pieces, capacity * sizeof(*pieces));
-	if (pieces == NULL)
+	struct ary_balance_subtree *subtrees =
+		ary_try_realloc(plan->subtrees, capacity * sizeof(*subtrees));
+	if (subtrees == NULL)
 		return false;
-	plan->pieces = pieces;
-	plan->piece_capacity = capacity;
+	plan->subtrees = subtrees;
+	plan->subtree_capacity = capacity;
 	return true;
 }
 
-/* Counts the keys of PREFIX in shard number SOURCE, and makes them a piece. */
-static enum ary_status add_piece(struct ary_plan *plan, size_t source, struct ary_bytes prefix,
-				 struct ary_error *err)
+/* Counts the keys of PREFIX in shard number SOURCE, and makes them a subtree. */
+static enum ary_status add_subtree(struct ary_balance *plan, size_t source, struct ary_bytes prefix,
+				   struct ary_error *err)
 {
 	struct ary_shard_client *shard = plan->shards[source].client;
-	struct ary_plan_piece piece = {.source = source};
+	struct ary_balance_subtree subtree = {.source = source};
 	struct ary_sizes sizes;
 	enum ary_status status = ary_sizes_count(shard, prefix, true, &sizes, err);
 
 	if (status != ARY_OK || sizes.keys == 0)
 		return status;
-	piece.bytes = sizes.bytes;
+	subtree.bytes = sizes.bytes;
 	/* A prefix moves only if one shard owns all of it. */
-	piece.can_move = prefix.size > 0 &&
-			 ary_placement_map_next_inside(&shard->map, prefix, NULL) == NULL;
-	piece.can_split = sizes.keys > 1 || !piece.can_move;
-	if (!reserve_piece(plan) || !ary_buf_append(&piece.prefix, prefix))
+	subtree.can_move = prefix.size > 0 &&
+			   ary_placement_map_next_inside(&shard->map, prefix, NULL) == NULL;
+	subtree.can_split = sizes.keys > 1 || !subtree.can_move;
+	if (!reserve_subtree(plan) || !ary_buf_append(&subtree.prefix, prefix))
 		return fail_memory(err);
-	plan->pieces[plan->piece_count++] = piece;
+	plan->subtrees[plan->subtree_count++] = subtree;
 	return ARY_OK;
 }
 
-/* Removes PIECE from the trie. Returns it, owned. */
-static struct ary_plan_piece take_piece(struct ary_plan *plan, struct ary_plan_piece *piece)
+/* Removes SUBTREE from the trie. Returns it, owned. */
+static struct ary_balance_subtree take_subtree(struct ary_balance *plan,
+					       struct ary_balance_subtree *subtree)
 {
-	const struct ary_plan_piece taken = *piece;
+	const struct ary_balance_subtree taken = *subtree;
 
-	*piece = plan->pieces[--plan->piece_count];
+	*subtree = plan->subtrees[--plan->subtree_count];
 	return taken;
 }
 
@@ -108,8 +110,8 @@ static enum branch cut_branch(struct ary_buf *key, size_t stem_bytes)
 	return BRANCH_NONE;
 }
 
-/* Adds a piece for each character that follows STEM in a key. A skip scan finds the characters. */
-static enum ary_status add_branches(struct ary_plan *plan, size_t source, struct ary_bytes stem,
+/* Adds a subtree for each character that follows STEM in a key, by a skip scan. */
+static enum ary_status add_branches(struct ary_balance *plan, size_t source, struct ary_bytes stem,
 				    struct ary_error *err)
 {
 	struct ary_buf key = {.size = 0}, from = {.size = 0};
@@ -133,7 +135,7 @@ static enum ary_status add_branches(struct ary_plan *plan, size_t source, struct
 			       : !ary_bytes_prefix_end(ary_buf_view(&key), &from))
 			status = fail_memory(err);
 		else if (branch == BRANCH_TEXT)
-			status = add_piece(plan, source, ary_buf_view(&key), err);
+			status = add_subtree(plan, source, ary_buf_view(&key), err);
 		rest.from = ary_buf_view(&from);
 		if (from.size == 0)
 			break;
@@ -143,11 +145,11 @@ static enum ary_status add_branches(struct ary_plan *plan, size_t source, struct
 	return status;
 }
 
-/* Replaces PIECE by smaller ones. Keys that no longer prefix can name stay in their shard. */
-static enum ary_status split(struct ary_plan *plan, struct ary_plan_piece *piece,
+/* Replaces SUBTREE by smaller ones. Keys that no longer prefix can name stay in their shard. */
+static enum ary_status split(struct ary_balance *plan, struct ary_balance_subtree *subtree,
 			     struct ary_error *err)
 {
-	struct ary_plan_piece whole = take_piece(plan, piece);
+	struct ary_balance_subtree whole = take_subtree(plan, subtree);
 	struct ary_buf common = {.size = 0};
 	enum ary_status status = ARY_OK;
 
@@ -164,19 +166,19 @@ static enum ary_status split(struct ary_plan *plan, struct ary_plan_piece *piece
 	return status;
 }
 
-/* Adds a piece for each prefix that shard number I owns. */
-static enum ary_status add_roots(struct ary_plan *plan, size_t i, struct ary_error *err)
+/* Adds a subtree for each prefix that shard number I owns. */
+static enum ary_status add_roots(struct ary_balance *plan, size_t i, struct ary_error *err)
 {
 	const struct ary_shard_client *shard = plan->shards[i].client;
 	enum ary_status status = ARY_OK;
 
 	if (ary_shard_owns(shard, ary_bytes_of("")))
-		status = add_piece(plan, i, ary_bytes_of(""), err);
+		status = add_subtree(plan, i, ary_bytes_of(""), err);
 	for (size_t j = 0; status == ARY_OK && j < shard->map.count; j++) {
 		const struct ary_placement *entry = &shard->map.all[j];
 
 		if (entry->state == ARY_PLACEMENT_HERE && entry->prefix.size > 0)
-			status = add_piece(plan, i, entry->prefix, err);
+			status = add_subtree(plan, i, entry->prefix, err);
 	}
 	return status;
 }
@@ -185,7 +187,7 @@ static enum ary_status add_roots(struct ary_plan *plan, size_t i, struct ary_err
 
 /* Extends the prefix of MOVE to the end of its folder, if all its keys are in one: photos/ says
  * more than p, and takes no future keys of other folders along. */
-static enum ary_status name_folder(const struct ary_plan *plan, struct ary_plan_piece *move,
+static enum ary_status name_folder(const struct ary_balance *plan, struct ary_balance_subtree *move,
 				   struct ary_error *err)
 {
 	struct ary_shard_client *shard = plan->shards[move->source].client;
@@ -207,46 +209,46 @@ static enum ary_status name_folder(const struct ary_plan *plan, struct ary_plan_
 	return status;
 }
 
-static enum ary_status add_move(struct ary_plan *plan, struct ary_plan_piece *piece, size_t target,
-				struct ary_error *err)
+static enum ary_status add_move(struct ary_balance *plan, struct ary_balance_subtree *subtree,
+				size_t target, struct ary_error *err)
 {
-	struct ary_plan_piece *move = &plan->moves[plan->move_count++];
+	struct ary_balance_subtree *move = &plan->moves[plan->move_count++];
 
-	*move = take_piece(plan, piece);
+	*move = take_subtree(plan, subtree);
 	move->target = target;
 	plan->shards[move->source].bytes -= move->bytes;
 	plan->shards[target].bytes += move->bytes;
 	return name_folder(plan, move, err);
 }
 
-/* Moves or splits one piece of SOURCE, which is above the mean, for TARGET, which is not. Sets
- * `is_stuck` of SOURCE if no piece helps. */
-static enum ary_status advance(struct ary_plan *plan, size_t source, size_t target,
+/* Moves or splits one subtree of SOURCE, which is above the mean, for TARGET, which is not. Sets
+ * `is_stuck` of SOURCE if no subtree helps. */
+static enum ary_status advance(struct ary_balance *plan, size_t source, size_t target,
 			       struct ary_error *err)
 {
 	uint64_t surplus = plan->shards[source].bytes - plan->mean_bytes;
 	uint64_t room = plan->mean_bytes - plan->shards[target].bytes;
 	uint64_t wanted = ary_min_u64(surplus, room), gap = surplus + room;
-	struct ary_plan_piece *best = NULL, *oversized = NULL;
+	struct ary_balance_subtree *best = NULL, *oversized = NULL;
 	uint64_t best_gain = plan->mean_bytes / SMALL_DIVISOR;
 
-	for (size_t i = 0; i < plan->piece_count; i++) {
-		struct ary_plan_piece *piece = &plan->pieces[i];
-		bool fits = piece->can_move && piece->bytes <= wanted + tolerance(plan);
+	for (size_t i = 0; i < plan->subtree_count; i++) {
+		struct ary_balance_subtree *subtree = &plan->subtrees[i];
+		bool fits = subtree->can_move && subtree->bytes <= wanted + tolerance(plan);
 		/* How much less the fuller of the two shards has after the move. */
-		uint64_t gain = ary_min_u64(piece->bytes, gap - ary_min_u64(gap, piece->bytes));
+		uint64_t gain = ary_min_u64(subtree->bytes, gap - ary_min_u64(gap, subtree->bytes));
 
-		if (piece->source != source)
+		if (subtree->source != source)
 			continue;
-		if (!fits && piece->can_split && plan->probes < PROBES_MAX) {
-			if (oversized == NULL || piece->bytes > oversized->bytes)
-				oversized = piece;
-		} else if (piece->can_move && gain > best_gain) {
-			best = piece;
+		if (!fits && subtree->can_split && plan->probes < PROBES_MAX) {
+			if (oversized == NULL || subtree->bytes > oversized->bytes)
+				oversized = subtree;
+		} else if (subtree->can_move && gain > best_gain) {
+			best = subtree;
 			best_gain = gain;
 		}
 	}
-	/* A split may save many moves of small pieces. */
+	/* A split may save many moves of small subtrees. */
 	if (oversized != NULL &&
 	    (best == NULL || (best_gain < wanted / 2 && oversized->bytes > best->bytes)))
 		return split(plan, oversized, err);
@@ -254,9 +256,9 @@ static enum ary_status advance(struct ary_plan *plan, size_t source, size_t targ
 	return best != NULL ? add_move(plan, best, target, err) : ARY_OK;
 }
 
-static enum ary_status add_moves(struct ary_plan *plan, struct ary_error *err)
+static enum ary_status add_moves(struct ary_balance *plan, struct ary_error *err)
 {
-	const struct ary_plan_shard *shards = plan->shards;
+	const struct ary_balance_shard *shards = plan->shards;
 	enum ary_status status = ARY_OK;
 
 	while (status == ARY_OK && plan->move_count < plan->moves_max) {
@@ -278,7 +280,7 @@ static enum ary_status add_moves(struct ary_plan *plan, struct ary_error *err)
 }
 
 /* Drops moves that neither balance the shards nor change much, as beside one huge key. */
-static void drop_futile_moves(struct ary_plan *plan)
+static void drop_futile_moves(struct ary_balance *plan)
 {
 	uint64_t before = 0, after = 0;
 
@@ -287,7 +289,7 @@ static void drop_futile_moves(struct ary_plan *plan)
 		before += ary_max_u64(plan->shards[i].bytes_before, plan->mean_bytes);
 		after += ary_max_u64(plan->shards[i].bytes, plan->mean_bytes);
 	}
-	if (ary_plan_is_balanced(plan) || before > after + tolerance(plan))
+	if (ary_balance_is_reached(plan) || before > after + tolerance(plan))
 		return;
 	while (plan->move_count > 0)
 		ary_buf_release(&plan->moves[--plan->move_count].prefix);
@@ -295,7 +297,7 @@ static void drop_futile_moves(struct ary_plan *plan)
 		plan->shards[i].bytes = plan->shards[i].bytes_before;
 }
 
-enum ary_status ary_plan_make(struct ary_plan *plan, struct ary_error *err)
+enum ary_status ary_balance_plan(struct ary_balance *plan, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 	uint64_t bytes = 0;
@@ -305,11 +307,11 @@ enum ary_status ary_plan_make(struct ary_plan *plan, struct ary_error *err)
 			status = add_roots(plan, i, err);
 	if (status != ARY_OK)
 		return status;
-	for (size_t i = 0; i < plan->piece_count; i++) {
-		struct ary_plan_shard *shard = &plan->shards[plan->pieces[i].source];
+	for (size_t i = 0; i < plan->subtree_count; i++) {
+		struct ary_balance_shard *shard = &plan->shards[plan->subtrees[i].source];
 
-		shard->bytes = shard->bytes_before += plan->pieces[i].bytes;
-		bytes += plan->pieces[i].bytes;
+		shard->bytes = shard->bytes_before += plan->subtrees[i].bytes;
+		bytes += plan->subtrees[i].bytes;
 	}
 	plan->mean_bytes = bytes / plan->shard_count;
 	status = add_moves(plan, err);
@@ -317,11 +319,11 @@ enum ary_status ary_plan_make(struct ary_plan *plan, struct ary_error *err)
 	return status;
 }
 
-void ary_plan_release(struct ary_plan *plan)
+void ary_balance_release(struct ary_balance *plan)
 {
-	for (size_t i = 0; i < plan->piece_count; i++)
-		ary_buf_release(&plan->pieces[i].prefix);
+	for (size_t i = 0; i < plan->subtree_count; i++)
+		ary_buf_release(&plan->subtrees[i].prefix);
 	for (size_t i = 0; i < plan->move_count; i++)
 		ary_buf_release(&plan->moves[i].prefix);
-	free(plan->pieces);
+	free(plan->subtrees);
 }
