@@ -87,6 +87,12 @@ static struct ary_balance_subtree take_subtree(struct ary_balance *plan,
 	return taken;
 }
 
+/* The placement map stays with its shard, so its key is worth no move. */
+static bool is_map_key(struct ary_bytes key)
+{
+	return ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY));
+}
+
 enum branch {
 	BRANCH_TEXT,   /* a prefix that can move */
 	BRANCH_BINARY, /* a prefix with a NUL or with invalid UTF-8, which cannot */
@@ -123,11 +129,8 @@ static enum ary_status add_branches(struct ary_balance *plan, size_t source, str
 		status = ary_sizes_next_key(plan->shards[source].client, stem, &rest, &key, err);
 		if (status != ARY_OK || key.size == 0)
 			break;
-		/* The placement map stays with its shard. */
-		enum branch branch =
-			ary_bytes_equal(ary_buf_view(&key), ary_bytes_of(ARY_PLACEMENT_KEY))
-				? BRANCH_NONE
-				: cut_branch(&key, stem.size);
+		enum branch branch = is_map_key(ary_buf_view(&key)) ? BRANCH_NONE
+								    : cut_branch(&key, stem.size);
 
 		ary_buf_release(&from);
 		rest.after = branch == BRANCH_NONE;
@@ -151,16 +154,18 @@ static enum ary_status split(struct ary_balance *plan, struct ary_balance_subtre
 {
 	struct ary_balance_subtree whole = take_subtree(plan, subtree);
 	struct ary_buf common = {.size = 0};
-	enum ary_status status = ARY_OK;
-
 	/* Path compression: time-ordered keys would otherwise be counted for each character that
 	 * they share. */
-	if (whole.can_move)
-		status = ary_sizes_common_prefix(plan->shards[whole.source].client,
-						 ary_buf_view(&whole.prefix), &common, err);
-	if (status == ARY_OK)
-		status = add_branches(plan, whole.source,
-				      ary_buf_view(whole.can_move ? &common : &whole.prefix), err);
+	enum ary_status status = ary_sizes_common_prefix(plan->shards[whole.source].client,
+							 ary_buf_view(&whole.prefix), &common, err);
+	struct ary_bytes stem = ary_buf_view(&common);
+
+	/* A longer prefix may be able to move all these keys at once. */
+	if (status == ARY_OK && !whole.can_move && stem.size > whole.prefix.size &&
+	    !is_map_key(stem))
+		status = add_subtree(plan, whole.source, stem, err);
+	else if (status == ARY_OK)
+		status = add_branches(plan, whole.source, stem, err);
 	ary_buf_release(&common);
 	ary_buf_release(&whole.prefix);
 	return status;

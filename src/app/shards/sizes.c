@@ -126,22 +126,22 @@ enum ary_status ary_sizes_count(struct ary_shard_client *shard, struct ary_bytes
 
 /* ---- Keys ---- */
 
-/* Appends the first key of RANGE to KEY, if RANGE has one. */
-static enum ary_status get_key(const struct query *query, struct ary_key_range range,
-			       struct ary_buf *key)
+/* Sets `key` of QUERY to the first key of RANGE, if RANGE has one. */
+static enum ary_status get_key(const struct query *query, struct ary_key_range range)
 {
 	struct ary_buf storage = {.size = 0};
 	struct ary_bytes line;
 	enum ary_status status =
 		get_line(query, range.reverse ? "limit=1&reverse" : "limit=1", &range, &line);
 
-	if (status != ARY_OK)
+	if (status != ARY_OK || line.size == 0)
 		return status;
+	query->key->size = 0;
 	status = ary_percent_decode(line, &storage, &line);
 	if (status == ARY_INVALID ||
-	    (status == ARY_OK && line.size > 0 && !ary_bytes_start_with(line, query->prefix)))
+	    (status == ARY_OK && !ary_bytes_start_with(line, query->prefix)))
 		status = fail_reply(query);
-	else if (status != ARY_OK || !ary_buf_append(key, line))
+	else if (status != ARY_OK || !ary_buf_append(query->key, line))
 		status = fail_memory(query);
 	ary_buf_release(&storage);
 	return status;
@@ -156,7 +156,7 @@ static enum ary_status search_range(struct query *query, struct ary_key_range ra
 	if (query->key->size > 0 ||
 	    (range.to.size > 0 && ary_bytes_compare(range.from, range.to) >= 0))
 		return ARY_OK;
-	return get_key(query, range, query->key);
+	return get_key(query, range);
 }
 
 enum ary_status ary_sizes_next_key(struct ary_shard_client *shard, struct ary_bytes prefix,
@@ -173,17 +173,23 @@ enum ary_status ary_sizes_next_key(struct ary_shard_client *shard, struct ary_by
 	return each_range(&query, search_range);
 }
 
+static enum ary_status search_range_backwards(struct query *query, struct ary_key_range range)
+{
+	range.reverse = true;
+	return get_key(query, range);
+}
+
 enum ary_status ary_sizes_common_prefix(struct ary_shard_client *shard, struct ary_bytes prefix,
 					struct ary_buf *common, struct ary_error *err)
 {
-	const struct query query = {.shard = shard, .prefix = prefix, .err = err};
+	const struct ary_key_range all = {.after = false};
 	struct ary_buf last = {.size = 0};
+	struct query query = {.shard = shard, .prefix = prefix, .err = err, .key = &last};
+	enum ary_status status = ary_sizes_next_key(shard, prefix, &all, common, err);
 	size_t size = 0;
 
-	common->size = 0;
-	enum ary_status status = get_key(&query, (struct ary_key_range){.reverse = false}, common);
 	if (status == ARY_OK)
-		status = get_key(&query, (struct ary_key_range){.reverse = true}, &last);
+		status = each_range(&query, search_range_backwards);
 	while (size < common->size && size < last.size && common->data[size] == last.data[size])
 		size++;
 	ary_buf_release(&last);

@@ -28,8 +28,8 @@ ARY_MUST_CHECK enum ary_status ary_sizes_next_key(struct ary_shard_client *shard
 						  const struct ary_key_range *rest,
 						  struct ary_buf *key, struct ary_error *err);
 
-/* Sets COMMON to the longest common prefix of the keys that begin with PREFIX, cut to whole UTF-8
- * characters other than NUL. SHARD must own all these keys. */
+/* Sets COMMON to the longest common prefix of the keys of PREFIX, cut to whole UTF-8 characters
+ * other than NUL. */
 ARY_MUST_CHECK enum ary_status ary_sizes_common_prefix(struct ary_shard_client *shard,
 						       struct ary_bytes prefix,
 						       struct ary_buf *common,
