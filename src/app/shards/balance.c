@@ -7,6 +7,9 @@
 #include "base/number.h"
 
 enum {
+	/* Hysteresis: the moves aim closer at the mean than the tolerance asks. A moved record
+	 * changes its size a little, which must not call for the next plan. */
+	AIM_PERCENT = 10,
 	/* How many branches of the trie a plan looks at, with two requests each. Only keys that are
 	 * binary, or differ in thousands of characters at one position, have as many. */
 	PROBES_MAX = 20000,
@@ -19,21 +22,22 @@ static enum ary_status fail_memory(struct ary_error *err)
 	return ary_fail(err, ARY_NO_MEMORY, "no memory for the plan");
 }
 
-static uint64_t tolerance(const struct ary_balance *plan)
+static uint64_t share_of_mean(const struct ary_balance *plan, unsigned percent)
 {
-	return plan->mean_bytes / 100 * ARY_BALANCE_TOLERANCE_PERCENT;
+	return plan->mean_bytes / 100 * percent;
 }
 
-static bool is_near_mean(const struct ary_balance *plan, uint64_t bytes)
+static bool is_near_mean(const struct ary_balance *plan, size_t shard, unsigned percent)
 {
-	return bytes <= plan->mean_bytes + tolerance(plan) &&
-	       bytes >= plan->mean_bytes - tolerance(plan);
+	uint64_t bytes = plan->shards[shard].bytes, margin = share_of_mean(plan, percent);
+
+	return bytes <= plan->mean_bytes + margin && bytes >= plan->mean_bytes - margin;
 }
 
 bool ary_balance_is_reached(const struct ary_balance *plan)
 {
 	for (size_t i = 0; i < plan->shard_count; i++)
-		if (!is_near_mean(plan, plan->shards[i].bytes))
+		if (!is_near_mean(plan, i, ARY_BALANCE_TOLERANCE_PERCENT))
 			return false;
 	return true;
 }
@@ -239,7 +243,8 @@ static enum ary_status advance(struct ary_balance *plan, size_t source, size_t t
 
 	for (size_t i = 0; i < plan->subtree_count; i++) {
 		struct ary_balance_subtree *subtree = &plan->subtrees[i];
-		bool fits = subtree->can_move && subtree->bytes <= wanted + tolerance(plan);
+		bool fits = subtree->can_move &&
+			    subtree->bytes <= wanted + share_of_mean(plan, AIM_PERCENT);
 		/* How much less the fuller of the two shards has after the move. */
 		uint64_t gain = ary_min_u64(subtree->bytes, gap - ary_min_u64(gap, subtree->bytes));
 
@@ -276,8 +281,8 @@ static enum ary_status add_moves(struct ary_balance *plan, struct ary_error *err
 			    (source == plan->shard_count || shards[i].bytes > shards[source].bytes))
 				source = i;
 		}
-		if (source == plan->shard_count || (is_near_mean(plan, shards[source].bytes) &&
-						    is_near_mean(plan, shards[target].bytes)))
+		if (source == plan->shard_count || (is_near_mean(plan, source, AIM_PERCENT) &&
+						    is_near_mean(plan, target, AIM_PERCENT)))
 			break;
 		status = advance(plan, source, target, err);
 	}
@@ -294,7 +299,7 @@ static void drop_futile_moves(struct ary_balance *plan)
 		before += ary_max_u64(plan->shards[i].bytes_before, plan->mean_bytes);
 		after += ary_max_u64(plan->shards[i].bytes, plan->mean_bytes);
 	}
-	if (ary_balance_is_reached(plan) || before > after + tolerance(plan))
+	if (ary_balance_is_reached(plan) || before > after + share_of_mean(plan, AIM_PERCENT))
 		return;
 	while (plan->move_count > 0)
 		ary_buf_release(&plan->moves[--plan->move_count].prefix);
@@ -319,6 +324,8 @@ enum ary_status ary_balance_plan(struct ary_balance *plan, struct ary_error *err
 		bytes += plan->subtrees[i].bytes;
 	}
 	plan->mean_bytes = bytes / plan->shard_count;
+	if (ary_balance_is_reached(plan))
+		return ARY_OK;
 	status = add_moves(plan, err);
 	drop_futile_moves(plan);
 	return status;

@@ -11,8 +11,7 @@
 
 #include "app/shards/topology.h"
 
-/* Shards are balanced if each is within this share of the mean. A tighter bound needs more moves:
- * three shards of UUIDs, with 5, 5 and 6 of the 16 first digits, are just inside. */
+/* Shards are balanced if each is within this share of the mean. */
 enum { ARY_BALANCE_TOLERANCE_PERCENT = 15 };
 
 struct ary_balance_shard {
