@@ -137,7 +137,7 @@ moves_up "$lead_url" "$single"
 set_line() {
 	line=$(sed -n 's/^ *aryavarth \(places --set\)/\1/p' "$work/err")
 	case $line in
-	"places --set "[0-9]*" $1 --server $url1") ;;
+	"places --set "[0-9]*" $1 --server $url1"*) ;;
 	*) fail "no line for $1: $(cat "$work/err")" ;;
 	esac
 }

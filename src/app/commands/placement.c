@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "api/proxy/await_data.h"
 #include "app/client/shard.h"
 #include "app/command.h"
 #include "app/options/console.h"
@@ -100,8 +101,8 @@ static bool count_keys(struct ary_shard_client *shard, struct ary_bytes prefix, 
 	return ary_sizes_count(shard, prefix, false, out, &err) == ARY_OK;
 }
 
-/* Prints the table row for PREFIX and its owner SHARD. */
-static void print_owner(struct ary_shard_client *shard, struct ary_bytes prefix,
+/* Prints the table row for PREFIX and its owner SHARD. False: SHARD awaits data. */
+static bool print_owner(struct ary_shard_client *shard, struct ary_bytes prefix,
 			struct total *total)
 {
 	const struct ary_placement *placement = ary_shard_lookup(shard, prefix);
@@ -119,6 +120,10 @@ static void print_owner(struct ary_shard_client *shard, struct ary_bytes prefix,
 	if (placement != NULL && placement->to.size > 0)
 		printf("  moves to %s", (const char *)placement->to.data);
 	putchar('\n');
+	if (!ary_reply_is(&shard->transfer.reply, ARY_PROBLEM_AWAITING_DATA))
+		return true;
+	ary_warn("%s: " ARY_AWAIT_DATA_HINT, shard->server.url.base);
+	return false;
 }
 
 /* Prints the owners of PREFIX, and an error unless there is exactly one. False: there is not. */
@@ -126,15 +131,16 @@ static bool print_owners(const struct ary_topology *topology, struct ary_bytes p
 			 struct total *totals)
 {
 	size_t owners = 0;
+	bool has_data = true;
 
 	for (size_t i = 0; i < topology->count; i++) {
 		if (!ary_topology_owns(topology, topology->shards[i], prefix))
 			continue;
-		print_owner(topology->shards[i], prefix, &totals[i]);
+		has_data = print_owner(topology->shards[i], prefix, &totals[i]) && has_data;
 		owners++;
 	}
 	if (owners == 1)
-		return true;
+		return has_data;
 	(void)ary_console_flush();
 	if (owners > 1)
 		ary_warn("several shards own '%.*s'; " ARY_OWNERSHIP_RESOLVE, (int)prefix.size,

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "app/options/console.h"
+#include "app/options/shell_words.h"
 #include "app/shards/balance.h"
 #include "app/shards/desired_map.h"
 #include "app/shards/sizes.h"
@@ -101,30 +102,7 @@ static enum ary_status add_new_shard(struct script *script, struct ary_shard_cli
 	return ARY_OK;
 }
 
-/* ---- Shell words ---- */
-
-static bool is_plain(uint8_t c)
-{
-	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-	       (c != '\0' && strchr("/:.,_", c) != NULL);
-}
-
-/* Prints a blank, and TEXT as one word of the shell. */
-static void print_word(struct ary_bytes text)
-{
-	bool needs_quotes = text.size == 0;
-
-	for (size_t i = 0; i < text.size; i++)
-		needs_quotes = needs_quotes || (!is_plain(text.data[i]) && text.data[i] != '-');
-	printf(needs_quotes ? " '" : " ");
-	for (size_t i = 0; i < text.size; i++)
-		if (text.data[i] == '\'')
-			printf("'\\''");
-		else
-			putchar(text.data[i]);
-	if (needs_quotes)
-		putchar('\'');
-}
+/* ---- Prefixes with control characters ---- */
 
 /* Whether TEXT, which is UTF-8, has a character that could end a line or control a terminal. */
 static bool has_control(struct ary_bytes text)
@@ -141,45 +119,11 @@ static void print_assignment(struct ary_bytes text)
 {
 	printf("prefix=$(printf '");
 	for (size_t i = 0; i < text.size; i++)
-		printf(is_plain(text.data[i]) ? "%c" : "\\%03o", text.data[i]);
+		printf(ary_shell_is_plain(text.data[i]) ? "%c" : "\\%03o", text.data[i]);
 	printf(".'); ");
 }
 
 /* ---- The script ---- */
-
-static void print_addresses(const char *flag, const struct ary_address_set *addresses)
-{
-	char *urls = ary_address_set_join(addresses);
-
-	printf(" --%s", flag);
-	print_word(ary_bytes_of(urls));
-	free(urls);
-}
-
-/* Prints the flags by which this command has connected. The shell passes variables on by itself. */
-static void print_connection_flags(const struct ary_config *config)
-{
-	const struct {
-		enum ary_option_id id;
-		const char *file;
-	} files[] = {
-		{ARY_OPTION_token_file, config->token_file},
-		{ARY_OPTION_tls_ca, config->tls_ca},
-		{ARY_OPTION_client_cert, config->client_cert},
-		{ARY_OPTION_client_key, config->client_key},
-	};
-	size_t count;
-	const struct ary_option *options = ary_options(&count);
-
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
-		if (!config->is_set[files[i].id] || config->variables[files[i].id] != NULL)
-			continue;
-		printf(" --%s", options[files[i].id].flag);
-		print_word(ary_bytes_of(files[i].file));
-	}
-	if (config->is_set[ARY_OPTION_timeout_ms])
-		printf(" --timeout-ms %" PRIu64, config->timeout_ms);
-}
 
 static void print_move(const struct script *script, const struct ary_balance_subtree *move)
 {
@@ -188,15 +132,16 @@ static void print_move(const struct script *script, const struct ary_balance_sub
 
 	if (is_escaped)
 		print_assignment(prefix);
-	printf("aryavarth move");
-	print_addresses("server", &script->addresses[move->source]);
-	print_addresses("to", &script->addresses[move->target]);
-	print_connection_flags(script->topology->config);
+	printf("aryavarth move --server");
+	ary_shell_print_addresses(stdout, &script->addresses[move->source]);
+	printf(" --to");
+	ary_shell_print_addresses(stdout, &script->addresses[move->target]);
+	ary_shell_print_connection_flags(stdout, script->topology->config);
 	printf(" --");
 	if (is_escaped)
 		printf(" \"${prefix%%.}\"");
 	else
-		print_word(prefix);
+		ary_shell_print_word(stdout, prefix);
 	printf("    # %" PRIu64 " bytes\n", move->bytes);
 }
 

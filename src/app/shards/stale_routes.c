@@ -8,6 +8,7 @@
 
 #include "api/admin/report.h"
 #include "app/options/console.h"
+#include "app/options/shell_words.h"
 #include "app/shards/desired_map.h"
 #include "base/number.h"
 #include "env/thread.h"
@@ -152,35 +153,15 @@ static void find_members(struct search *search)
 
 /* ---- The line ---- */
 
-/* Prints FLAG with FILE, quoted for a shell, unless FILE is empty. */
-static void print_file(const char *flag, const char *file)
-{
-	if (*file == '\0')
-		return;
-	fprintf(stderr, " %s '", flag);
-	for (; *file != '\0'; file++)
-		if (*file == '\'')
-			fputs("'\\''", stderr);
-		else
-			fputc(*file, stderr);
-	fputc('\'', stderr);
-}
-
 /* Prints the command that gives the shard ID the addresses that SEARCH has found. */
 static void print_line(uint64_t id, const struct search *search)
 {
-	const struct ary_config *config = search->server->config;
-	char *urls = ary_address_set_join(&search->found);
-	const char *quote = strchr(urls, '[') != NULL ? "'" : "";
-
-	fprintf(stderr, "    aryavarth places --set %" PRIu64 " %s%s%s --server %s%s%s", id, quote,
-		urls, quote, quote, search->found.urls[0].base, quote);
-	print_file("--token-file", config->token_file);
-	print_file("--tls-ca", config->tls_ca);
-	print_file("--client-cert", config->client_cert);
-	print_file("--client-key", config->client_key);
+	fprintf(stderr, "    aryavarth places --set %" PRIu64, id);
+	ary_shell_print_addresses(stderr, &search->found);
+	fputs(" --server", stderr);
+	ary_shell_print_word(stderr, ary_bytes_of(search->found.urls[0].base));
+	ary_shell_print_connection_flags(stderr, search->server->config);
 	fputc('\n', stderr);
-	free(urls);
 	if (search->missing != NULL)
 		ary_warn("that line lacks the node %s, which is down or has another URL; add its "
 			 "URL when it responds",

@@ -36,6 +36,8 @@ expect 3 import --server "$url_b" lines
 complained 'awaits data.*nothing was applied'
 expect 3 backup --server "$url_b" nothing
 complained 'await-data'
+expect 1 places --server "$url_b"
+complained 'await-data'
 ask 503 "$url_b/readyz"
 check "the probe says why" grep -q '^\[-\]data failed' body
 ask 503 "$url_b/readyz?reads"
