@@ -137,6 +137,7 @@ says 'cannot be balanced:'
 expect 0 places --server "$url_a" --token-file monitor
 says "^$url_b  *-  *[0-9][0-9]*$"
 expect 1 places --plan --server "$url_a" --token-file monitor
+complained 'needs the permission admin'
 
 ask 204 -u ":$token" -X PUT "$url_b/places" \
 	-d "{\"x/\":{\"state\":\"copying\",\"at\":\"$url_a\",\"move\":999999}}"

@@ -91,6 +91,11 @@ expect 1 places p/ --winner "$b" --save saved --server "$c"
 complained 'second owner'
 expect 1 places p/ --winner "$b" --save saved --server "$b"
 complained 'same shard'
+serve --dir unrelated --await-data
+expect 1 places p/ --winner "$server_url" --save saved --server "$a"
+complained 'no route links'
+ask 503 "$server_url/readyz"
+stop_server TERM
 expect 1 places p/ --winner "$b" --save first --server "$a"
 complained 'first exists'
 expect 1 places p/ --winner "$b" --save missing/saved --server "$a"
@@ -152,6 +157,8 @@ serves p/c/1 third "$a" "$b" "$c"
 
 # ---- The file is an ordinary import ----
 before=$(versions "$a" "$b" "$c")
+grep -e '"key":"p/large' -e '^{"cmd":"Part"' saved | "$aryavarth" import --server "$b" - >out
+check "one large value can be taken" grep -q '^sets 1$' out
 expect 0 import --server "$a" saved
 check "no map has changed" [ "$(versions "$a" "$b" "$c")" = "$before" ]
 serves p/1 old "$b"

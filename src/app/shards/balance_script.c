@@ -25,6 +25,9 @@ static enum ary_status check_shard(const struct ary_topology *topology,
 {
 	const char *base = shard->server.url.base;
 
+	/* A token for some keys would count only those. */
+	if (shard->knows_ids && *shard->tokens == '\0')
+		return ary_fail(err, ARY_DENIED, "%s: a plan needs the permission admin", base);
 	if (shard->map.count == 0 && topology->count > 1)
 		return ary_fail(err, ARY_CONFLICT, "%s " ARY_TOPOLOGY_NO_MAP, base);
 	if (ary_ownership_is_restored(shard))
@@ -49,7 +52,7 @@ static enum ary_status check_topology(const struct ary_topology *topology, struc
 	}
 	for (size_t i = 0; i < topology->count; i++)
 		if (check_shard(topology, topology->shards[i], err) != ARY_OK)
-			return ARY_CONFLICT;
+			return err->status;
 	enum ary_status status = ary_ownership_decide(topology, false, false, &owners, err);
 	for (size_t i = 0; status == ARY_OK && i < owners.count; i++)
 		if (owners.ranges[i].owner == topology->count)

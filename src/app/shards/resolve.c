@@ -267,17 +267,40 @@ static uint64_t find_old_id(const struct ary_shard_client *shard,
 
 static bool repair_routes(const struct resolve *resolve)
 {
-	const struct ary_config *config = resolve->config;
-	struct ary_repair repair = {.config = config, .is_best_effort = true};
+	struct ary_config config = *resolve->config;
+	struct ary_repair repair = {.config = &config, .is_best_effort = true};
 	uint64_t old_id = find_old_id(&resolve->loser, &resolve->winner);
 
-	ary_repair_add(&repair, config->winner, find_old_id(&resolve->winner, &resolve->loser));
+	config.force = false; /* the repair would take it for that of a move */
+	ary_repair_add(&repair, config.winner, find_old_id(&resolve->winner, &resolve->loser));
 	if (old_id != 0)
-		ary_repair_add(&repair, config->running_server, old_id);
-	return ary_repair_run(&repair, config->running_server);
+		ary_repair_add(&repair, config.running_server, old_id);
+	return ary_repair_run(&repair, config.running_server);
 }
 
 /* ---- The command ---- */
+
+/* Whether the map of SHARD has a route to OTHER, or to a shard that OTHER routes to. */
+static bool knows(const struct ary_shard_client *shard, const struct ary_shard_client *other)
+{
+	for (size_t i = 0; i < shard->map.count; i++) {
+		const struct ary_placement *route = &shard->map.all[i];
+
+		if (ary_shard_is_named(other, route))
+			return true;
+		for (size_t j = 0; route->store != 0 && j < other->map.count; j++)
+			if (other->map.all[j].store == route->store)
+				return true;
+	}
+	return false;
+}
+
+/* Whether WINNER is a shard of the same store as LOSER. Any empty or unrelated store claims the
+ * prefix too, and must not win it by a mistyped address or a lost disk. */
+static bool is_sibling(const struct ary_shard_client *winner, const struct ary_shard_client *loser)
+{
+	return knows(loser, winner) || knows(winner, loser) || find_old_id(loser, winner) != 0;
+}
 
 /* Refuses, unless both shards own the prefix, or an earlier run has written the file. */
 static enum ary_status check(struct resolve *resolve)
@@ -294,6 +317,11 @@ static enum ary_status check(struct resolve *resolve)
 	if (!ary_shard_owns(winner, resolve->prefix))
 		return ary_fail(err, ARY_CONFLICT, "%s does not own '%.60s', so it cannot win",
 				ary_shard_name(winner), resolve->text);
+	if (!is_sibling(winner, loser) && !resolve->config->force)
+		return ary_fail(err, ARY_CONFLICT,
+				"no route links the two stores; is --winner wrong, or was its disk "
+				"lost? If %s has the right keys, use --force",
+				ary_shard_name(winner));
 	if (entry->state != ARY_PLACEMENT_HERE)
 		return resolve->saved.existed && entry->state == ARY_PLACEMENT_AWAY &&
 				       ary_shard_is_named(winner, entry)
@@ -332,9 +360,13 @@ static enum ary_exit run(struct resolve *resolve)
 	if (status == ARY_OK)
 		status = drop_keys(resolve);
 	if (status != ARY_OK)
-		return ary_complain(ARY_EXIT_MISS, "%s; run the command again", resolve->err.text);
-	printf("%s has given '%s' up to %s\n", ary_shard_name(&resolve->loser), resolve->text,
-	       ary_shard_name(&resolve->winner));
+		return ary_complain(
+			ARY_EXIT_MISS,
+			"%s; remove the cause, and run the command again. Before the keys "
+			"are saved, 'move PREFIX --cancel' at the loser aborts it",
+			resolve->err.text);
+	printf("%s no longer owns '%s', and routes it to %s\n", ary_shard_name(&resolve->loser),
+	       resolve->text, ary_shard_name(&resolve->winner));
 	return repair_routes(resolve) ? ARY_EXIT_OK : ARY_EXIT_MISS;
 }
 
@@ -347,9 +379,9 @@ enum ary_exit ary_resolve_run(const struct ary_config *config)
 		return ary_complain(ARY_EXIT_USAGE,
 				    "--winner and --save need each other, and a prefix: places "
 				    "PREFIX --winner URL --save FILE --server LOSER");
-	if (config->repair || config->force || config->set_shard != 0 || config->replace_shard != 0)
+	if (config->repair || config->set_shard != 0 || config->replace_shard != 0)
 		return ary_complain(ARY_EXIT_USAGE,
-				    "--winner excludes --repair, --set, --replace and --force");
+				    "--winner excludes --repair, --set and --replace");
 	resolve.text = config->arguments[0];
 	resolve.prefix = ary_bytes_of(resolve.text);
 	if (!ary_utf8_valid(resolve.prefix))
