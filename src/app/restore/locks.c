@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "api/keys/holder.h"
 #include "api/message/call.h"
 #include "app/client/connection.h"
 #include "app/options/console.h"
@@ -82,8 +83,8 @@ enum ary_status ary_restore_locks_note(struct ary_restore_locks *locks,
 		return status;
 	struct ary_restore_lock *lock = find(locks, line->key);
 	lock->seq = line->seq;
-	lock->is_plain = line->op == ARY_CHANGE_SET &&
-			 !ary_lock_mark_is_set(line->key, line->attributes.meta);
+	const struct ary_value value = {.value = line->value, .attributes = line->attributes};
+	lock->is_plain = line->op == ARY_CHANGE_SET && !ary_holder_exists(line->key, &value);
 	return ARY_OK;
 }
 
@@ -128,31 +129,40 @@ static enum ary_status pin_local(struct ary_store *store, struct ary_restore_loc
 
 	if (status != ARY_OK)
 		return status;
-	lock->if_seq = ary_lock_mark_is_set(key, value.attributes.meta) ? NO_KEY_SEQ : value.seq;
+	lock->if_seq = ary_holder_exists(key, &value) ? NO_KEY_SEQ : value.seq;
 	ary_value_release(&value);
 	return ARY_OK;
 }
 
-static bool skip_value(void *context, struct ary_bytes bytes)
+/* Keeps a value only until it is too long to name a holder. */
+static bool keep_start(void *context, struct ary_bytes bytes)
 {
-	(void)context;
-	(void)bytes;
-	return true;
+	struct ary_buf *text = context;
+
+	return text->size > ARY_HOLDER_TEXT_BYTES_MAX || ary_buf_append(text, bytes);
 }
 
 static enum ary_status pin_remote(struct ary_connection *remote, struct ary_restore_lock *lock,
 				  struct ary_error *err)
 {
-	const struct ary_transfer_request request = {.method = ARY_GET, .sink = skip_value};
-	enum ary_status status =
-		ary_connection_request_key(remote, ary_buf_view(&lock->key), &request, err);
+	const struct ary_transfer *transfer = &remote->transfer;
+	const struct ary_transfer_request request = {.method = ARY_GET,
+						     .sink = keep_start,
+						     .sink_context = &remote->page};
+	struct ary_bytes key = ary_buf_view(&lock->key);
 
+	remote->page.size = 0;
+	enum ary_status status = ary_connection_request_key(remote, key, &request, err);
 	if (status != ARY_OK)
 		return status;
-	if (*ary_transfer_header(&remote->transfer, ARY_META_PREFIX ARY_LOCK_MARK_NAME) != '\0')
-		lock->if_seq = NO_KEY_SEQ;
-	else
-		lock->if_seq = ary_transfer_etag(&remote->transfer);
+	const struct ary_value value = {
+		.value = ary_buf_view(&remote->page),
+		.attributes.expires_ms = *ary_transfer_header(transfer, "Aryavarth-Expires") !=
+					 '\0',
+	};
+	bool is_held = *ary_transfer_header(transfer, ARY_META_PREFIX ARY_LOCK_MARK_NAME) != '\0' ||
+		       ary_holder_exists(key, &value);
+	lock->if_seq = is_held ? NO_KEY_SEQ : ary_transfer_etag(transfer);
 	return lock->if_seq != 0 ? ARY_OK
 				 : ary_fail(err, ARY_CORRUPT, "the response has no ETag of ours");
 }

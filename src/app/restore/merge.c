@@ -52,9 +52,9 @@ static enum ary_exit check_foreign_keys(const struct ary_config *config, struct 
 	return ary_complain(
 		ARY_EXIT_STORE,
 		"the restore would hide keys that the target has and other shards own (%" PRIu64
-		" in all); nothing was restored. Keep clients away from the target, save its keys "
-		"with 'aryavarth export %s >saved.jsonl', and repeat this command with --force. "
-		"Then 'aryavarth import --server URL saved.jsonl' sends each key to its owner",
+		" in all); nothing was restored. Keep clients away from the target, and save its "
+		"keys once, with 'aryavarth export %s'. Then repeat this command with --force, and "
+		"import the saved keys. BACKUP.md in the docs has the lines",
 		keys.count, store != NULL ? "--dir DIR" : "--server URL");
 }
 

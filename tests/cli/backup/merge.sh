@@ -25,6 +25,7 @@ for name in released replaced kept; do
 done
 ask 201 -T large "$url_a/keys/Cargo.lock"
 put Gemfile.lock old
+put state.lock '{"ID":"earlier"}'
 expect 0 backup --server "$url_a" f
 ask 200 -X DELETE "$url_a/keys/released?lock"
 ask 204 -T large "$url_a/keys/Cargo.lock"
@@ -38,7 +39,7 @@ stop b
 expect 0 restore --dir storeb --merge f
 complained 'held, and stays: kept.lock'
 expect 0 list --dir storeb
-printed 'Cargo.lock\nGemfile.lock\nkept.lock\nreplaced.lock\n'
+printed 'Cargo.lock\nGemfile.lock\nkept.lock\nreplaced.lock\nstate.lock\n'
 rm -r storeb
 
 ask 200 -X DELETE "$url_a/keys/replaced?lock"
@@ -46,11 +47,13 @@ ask 200 -X DELETE "$url_a/keys/kept?lock"
 ask 200 -X PUT -d holder "$url_a/keys/replaced?lock"
 ask 200 -X PUT -d holder "$url_a/keys/released?lock"
 put Gemfile.lock new
+put state.lock '{"ID":"holder"}' # as version 0.2.0 stores a lock, without a mark
 put Cargo.lock new
 expect 0 restore --server "$url_a" --merge f
 complained 'held, and stays: released.lock'
 holds_text "$url_a" released.lock holder
 holds_text "$url_a" replaced.lock holder
+holds_text "$url_a" state.lock '{"ID":"holder"}'
 holds_text "$url_a" kept.lock earlier
 holds_text "$url_a" Gemfile.lock old
 ask 200 "$url_a/keys/Cargo.lock"
@@ -79,13 +82,19 @@ complained 'Another shard owns this key: own$'
 start b --listen "${url_b#http://}"
 holds_text "$url_b" own new
 
-"$aryavarth" export --server "$url_b" >saved.jsonl
-stop b
+# The manual's lines. The target is killed after the second one, and all are repeated.
+ask 200 -X PUT -d right "$url_a/keys/job?lock"
+ask 200 -X PUT -d stray "$url_b/keys/job?lock"
+mkdir bin
+ln -s "$aryavarth" bin/aryavarth
+sed -n '/^      .*saved.jsonl/{s|\(http://\)\{0,1\}b.example:8080|'"$url_b"'|; s|/backup|f|; p}' \
+	"$top/docs/BACKUP.md" >recipe
+head -n 2 recipe | PATH=$work/bin:$PATH sh -e >out 2>err || fail "the recipe: $(cat err)"
+kill -9 "$pid_b"
+wait "$pid_b" 2>/dev/null
 start b --listen "${url_b#http://}"
-expect 0 restore f "$url_b" --merge --force
-stop b
-start b --listen "${url_b#http://}"
-expect 0 import --server "$url_b" saved.jsonl
+PATH=$work/bin:$PATH sh -e recipe >out 2>err || fail "the repeated recipe: $(cat err)"
+holds_text "$url_a" job.lock right
 holds_text "$url_a" own new
 holds_text "$url_a" p/1 old
 holds_text "$url_a" p/2 new
