@@ -48,7 +48,8 @@ class Visitor(Client):
             connection.close()
 
     def any_node(self):
-        return self.chance.choice([node for node in self.site.nodes() if node.is_up])
+        nodes = self.site.nodes()
+        return self.chance.choice([node for node in nodes if node.is_up] or nodes)
 
     def send(self, *request):
         node = self.any_node()

@@ -118,10 +118,10 @@ class Node(Machine):
 
 
 class Shard:
-    def __init__(self, site, program, count):
+    def __init__(self, site, program, count, options):
         self.site, self.name = site, "ABCDEF"[len(site.shards)]
         self.port = 7100 + 10 * len(site.shards)
-        self.nodes = []
+        self.nodes, self.options = [], [*OPTIONS, *options]
         self.is_full = False  # then its nodes are never ready
         self.balancer = Balancer(site.host, self.port, self.nodes, self.observe)
         self.balancer.open()
@@ -142,7 +142,7 @@ class Shard:
                 self.nodes[i].command += options
                 self.nodes[i].start()
             else:
-                self.nodes.append(Node(self, program, self.port + 1 + i, OPTIONS + options))
+                self.nodes.append(Node(self, program, self.port + 1 + i, self.options + options))
 
     def observe(self, request):
         self.site.observe(self, request)
@@ -241,8 +241,8 @@ class Site:
         if observer:
             observer(shard, request)
 
-    def add(self, count=3, program=None):
-        self.shards.append(Shard(self, program or self.program, count))
+    def add(self, count=3, program=None, options=()):
+        self.shards.append(Shard(self, program or self.program, count, options))
         self.owners.setdefault("", self.shards[0])
         return self.shards[-1]
 
@@ -259,10 +259,11 @@ class Site:
             for shard in self.shards:
                 shard.wait_until_ready()
 
-    def fill(self, keys, value=None):
-        """Writes KEYS, which have one owner. Without VALUE, each key is its own value."""
+    def fill(self, keys, value=None, size=0):
+        """Writes KEYS, which have one owner. Without VALUE, each key is its own value. Dashes pad
+        a value to SIZE."""
         self.owner(keys[0]).leader().persist("POST", "/changes", "".join(
-            json.dumps({"cmd": "Set", "key": key, "value": value or key}) + "\n"
+            json.dumps({"cmd": "Set", "key": key, "value": (value or key).ljust(size, "-")}) + "\n"
             for key in keys)).expect(200)
 
     # ---- Commands ----
