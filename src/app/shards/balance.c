@@ -4,6 +4,7 @@
 #include "app/shards/sizes.h"
 #include "base/alloc.h"
 #include "base/charclass.h"
+#include "base/check.h"
 #include "base/number.h"
 
 enum {
@@ -312,6 +313,7 @@ enum ary_status ary_balance_plan(struct ary_balance *plan, struct ary_error *err
 	enum ary_status status = ARY_OK;
 	uint64_t bytes = 0;
 
+	ARY_CHECK(plan->shard_count > 0);
 	for (size_t i = 0; status == ARY_OK && i < plan->shard_count; i++)
 		if (!plan->shards[i].is_new)
 			status = add_roots(plan, i, err);

@@ -208,8 +208,7 @@ static enum ary_status get_stats(struct ary_transfer *transfer, struct ary_endpo
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
 	enum ary_status status = ary_transfer_run(transfer, server, &request, err);
 
-	return status == ARY_OK ? ary_report_read_stats(&transfer->reply, out, err)
-				: status;
+	return status == ARY_OK ? ary_report_read_stats(&transfer->reply, out, err) : status;
 }
 
 enum ary_status ary_sizes_stats(struct ary_shard_client *shard, struct ary_stats *out,
