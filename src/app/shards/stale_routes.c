@@ -31,25 +31,38 @@ struct search {
 	const char *missing; /* a member that was not found; NULL: none */
 };
 
-/* Reads the members as the node at URL sees them, with the credentials of SERVER. */
-static bool ask_members(const struct ary_endpoint *server, const char *url,
-			struct ary_cluster_state *out)
+/* Reads the members as the node at URL sees them. CREDENTIALS may be NULL. Fails with DENIED if an
+ * Aryavarth server wants a token. */
+static enum ary_status get_members(const struct ary_config *config, const char *url,
+				   const struct ary_server_url *credentials,
+				   struct ary_cluster_state *out)
 {
 	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/cluster"};
 	struct ary_transfer transfer = {.curl = NULL};
 	struct ary_endpoint node;
 	struct ary_error err;
+	enum ary_status status = ary_endpoint_open(config, url, ASK_MS, &node, &err);
 
-	if (ary_endpoint_open(server->config, url, ASK_MS, &node, &err) != ARY_OK)
-		return false;
-	ary_endpoint_inherit_credentials(&node, &server->url);
-	bool has_told = ary_transfer_run(&transfer, &node, &request, &err) == ARY_OK &&
-			ary_report_read_cluster(&transfer.reply, out, &err) == ARY_OK &&
-			out->self < out->count;
-
+	if (status != ARY_OK)
+		return status;
+	if (credentials != NULL)
+		ary_endpoint_inherit_credentials(&node, credentials);
+	if (ary_transfer_run(&transfer, &node, &request, &err) == ARY_OK)
+		status = ary_report_read_cluster(&transfer.reply, out, &err);
+	else
+		status = transfer.reply.is_known && transfer.status / 100 == 4 ? ARY_DENIED
+									       : ARY_IO;
 	ary_transfer_release(&transfer);
 	ary_endpoint_close(&node);
-	return has_told;
+	return status;
+}
+
+/* As get_members, with the credentials of SERVER. Returns whether a member has replied. */
+static bool ask_members(const struct ary_endpoint *server, const char *url,
+			struct ary_cluster_state *out)
+{
+	return get_members(server->config, url, &server->url, out) == ARY_OK &&
+	       out->self < out->count;
 }
 
 /* Adds URL to `found`, if the member with the peer ADDRESS answers there. */
@@ -79,24 +92,13 @@ static long port_of(const char *text, long otherwise)
  * any other service. */
 static bool is_ours(const struct ary_config *config, const char *url)
 {
-	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/cluster"};
-	struct ary_transfer transfer = {.curl = NULL};
 	struct ary_config anonymous = *config;
 	struct ary_cluster_state state;
-	struct ary_endpoint node;
-	struct ary_error err;
 
 	anonymous.token = NULL;
 	anonymous.token_file = "";
-	if (ary_endpoint_open(&anonymous, url, ASK_MS, &node, &err) != ARY_OK)
-		return false;
-	bool is_found = ary_transfer_run(&transfer, &node, &request, &err) == ARY_OK
-				? ary_report_read_cluster(&transfer.reply, &state, &err) == ARY_OK
-				: transfer.reply.is_known;
-
-	ary_transfer_release(&transfer);
-	ary_endpoint_close(&node);
-	return is_found;
+	enum ary_status status = get_members(&anonymous, url, NULL, &state);
+	return status == ARY_OK || status == ARY_DENIED;
 }
 
 /* Tries the host of the peer ADDRESS, at the same distance between the ports as the asked node. */
