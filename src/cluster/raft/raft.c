@@ -45,6 +45,20 @@ static void note_change(struct ary_raft *raft, uint64_t seq, const struct ary_me
 
 /* ---- One step ---- */
 
+/* Corrects the `seq` of RESULT, which is libraft's reply to RECEIVED. */
+static void correct_result(const struct ary_raft *raft, struct ary_raft_message *result,
+			   const struct ary_raft_message *received)
+{
+	/* libraft leaves the last log index unset in its reply to a stale leader. */
+	if (received->term < result->term)
+		result->seq = raft->last;
+	/* After a conflict, libraft has the leader go back by one entry. Each such step costs a
+	 * round trip and a full pipeline, and a new leader begins again. So name the commit index,
+	 * up to which the logs are known to match. */
+	else if (result->rejected > 0 && received->seq <= raft->last)
+		result->seq = ary_min_u64(result->seq, raft->committed);
+}
+
 /* Sends the messages of UPDATE. RECEIVED is the message that caused them, or NULL. */
 static void send_all(struct ary_raft *raft, const struct raft_update *update,
 		     const struct ary_raft_message *received)
@@ -54,10 +68,8 @@ static void send_all(struct ary_raft *raft, const struct raft_update *update,
 
 		ary_raft_message_from_lib(&update->messages.batch[i], &message);
 		ary_indexes_from_lib(&raft->indexes, &message, received);
-		/* libraft leaves the last log index unset in its reply to a stale leader. */
-		if (message.kind == ARY_RAFT_APPEND_ENTRIES_RESULT && received != NULL &&
-		    received->term < message.term)
-			message.seq = raft->last;
+		if (message.kind == ARY_RAFT_APPEND_ENTRIES_RESULT && received != NULL)
+			correct_result(raft, &message, received);
 		/* libraft's results have no commit index. During a group commit, send only the
 		 * applied seq. Otherwise a client could read a new value on a follower, and then
 		 * the old value on this leader. */

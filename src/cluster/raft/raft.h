@@ -54,7 +54,7 @@ struct ary_raft_message {
 	uint64_t term;	  /* the sender's current term */
 	/* A seq, whose meaning depends on `kind`:
 	 * - AppendEntries: prevLogIndex.
-	 * - AppendEntries result: the last stored entry.
+	 * - AppendEntries result: the last stored entry; after a conflict, the commit index.
 	 * - RequestVote and TimeoutNow: lastLogIndex.
 	 * - InstallSnapshot: lastIncludedIndex. */
 	uint64_t seq;

@@ -5,7 +5,8 @@
  * votes for them once the leader is silent, and becomes the leader in the end. A read replica
  * forgets a silent leader. A standby votes if a candidate asks for that. A leader that has
  * restarted sends a snapshot before it has committed anything. A follower that rejects what it has
- * acknowledged still gets later entries. */
+ * acknowledged still gets later entries. A follower whose entries conflict with the leader's sends
+ * the leader back to its commit index in one step. */
 /* Tier: asan */
 #include "cluster/raft/raft.h"
 #include "lib/cluster/stub_driver.h"
@@ -233,5 +234,27 @@ TEST(rolled_back_follower_still_gets_entries)
 	assert_int_equal(ary_raft_tick(consensus, now_ms + 200, NULL), ARY_OK);
 	assert_int_equal(node.append.seq, 6);
 	assert_int_equal(node.append.count, 1);
+	ary_raft_stop(consensus);
+}
+
+TEST(conflicting_follower_names_its_commit_index)
+{
+	struct stub_node node = {.term = 1, .last = 1000, .committed = 10};
+	struct ary_raft *consensus = start(&node);
+	struct ary_raft_message probe = {.kind = ARY_RAFT_APPEND_ENTRIES,
+					 .peer_id = STUB_OTHER,
+					 .term = 2,
+					 .seq = 1001,
+					 .seq_term = 2};
+
+	/* So far the log is only known to be short, and its entries may all match. */
+	assert_int_equal(ary_raft_receive(consensus, 0, &probe, NULL), ARY_OK);
+	assert_int_equal(node.result.rejected, 1001);
+	assert_int_equal(node.result.seq, 1000);
+
+	probe.seq = 1000;
+	assert_int_equal(ary_raft_receive(consensus, 0, &probe, NULL), ARY_OK);
+	assert_int_equal(node.result.rejected, 1000);
+	assert_int_equal(node.result.seq, 10);
 	ary_raft_stop(consensus);
 }
