@@ -25,10 +25,11 @@ build_in() {
 # test_in NAME TIER MAKE-ARGUMENT...: as build_in, and runs those tests. The replies are not
 # recorded, as the step `test` has checked them.
 test_in() {
-	# These builds compute much longer. With more tests at once, the server's timeouts expire.
+	# These builds compute much longer. With more tests at once, the server's timeouts expire. A
+	# leader that sends a megabyte can miss a short election timeout, in one term after another.
 	build_in "$1" "$2" &&
 		LARGE_TEST_MIB=6 ARYAVARTH_CRASH_STATES=200 TESTS_PER_PROCESSOR=2 \
-			check_tree "$root/build/$1" TESTS="\$($2_tests)" \
+			TEST_ELECTION_MS_MIN=600 check_tree "$root/build/$1" TESTS="\$($2_tests)" \
 			TESTS_ENVIRONMENT='EXCHANGES=; export EXCHANGES;' "${@:3}"
 }
 

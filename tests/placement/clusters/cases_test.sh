@@ -6,13 +6,11 @@
 # Tier: tsan
 cases=${ARYAVARTH_CASES:-balancer dead_nodes}
 seed=${ARYAVARTH_SEED:-$$}
-election_ms=${ARYAVARTH_ELECTION_MS-}
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 
 command -v python3 >/dev/null || { echo "skipped: there is no python3"; exit 77; }
 can_share || { echo "skipped: this build has no clusters"; exit 77; }
-export ARYAVARTH_ELECTION_MS="$election_ms"
 # shellcheck disable=SC2086 # a list of words
 check "the cases pass" python3 -B "$top/tests/placement/clusters/cases.py" "$aryavarth" \
 	"$(own_host)" "$seed" ${cases#all}

@@ -7,13 +7,11 @@
 # Tier: tsan
 rounds=${ARYAVARTH_DRILLS:-1}
 seed=${ARYAVARTH_SEED:-$$}
-election_ms=${ARYAVARTH_ELECTION_MS-}
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 
 command -v python3 >/dev/null || { echo "skipped: there is no python3"; exit 77; }
 can_share || { echo "skipped: this build has no clusters"; exit 77; }
-export ARYAVARTH_ELECTION_MS="$election_ms"
 check "the drill passes" python3 -B "$top/tests/placement/clusters/drill.py" "$aryavarth" \
 	"$(own_host)" "$rounds" "$seed"
 finish

@@ -3,19 +3,17 @@
 # Promise: prefixes move in all directions among three clusters whose leaders are killed, and the
 # history stays linearizable. No list or watch has a key twice or lacks one, no old ETag matches,
 # and the routes heal. ARYAVARTH_SHARD_MOVES is the least number of moves. ARYAVARTH_ROUTES has
-# `balancer`, `relays` or both (moves.py). On a slow host, raise ARYAVARTH_ELECTION_MS.
+# `balancer`, `relays` or both (moves.py). On a slow host, set TEST_ELECTION_MS_MIN.
 # Tier: tsan
 moves=${ARYAVARTH_SHARD_MOVES-}
 routes=${ARYAVARTH_ROUTES:-balancer}
 seed=${ARYAVARTH_SEED:-$$}
-election_ms=${ARYAVARTH_ELECTION_MS-}
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 moves=${moves:-$((5 / one_in_few + 1))}
 
 command -v python3 >/dev/null || { echo "skipped: there is no python3"; exit 77; }
 can_share || { echo "skipped: this build has no clusters"; exit 77; }
-export ARYAVARTH_ELECTION_MS="$election_ms"
 for naming in $routes; do
 	check "moves keep their promises with the routes: $naming" python3 -B \
 		"$top/tests/placement/clusters/moves.py" "$aryavarth" "$(own_host)" "$naming" \

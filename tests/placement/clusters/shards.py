@@ -191,7 +191,7 @@ class Site:
 
     def __init__(self, program, host, seed, election_ms, naming=BALANCER):
         self.program, self.host, self.naming = os.path.abspath(program), host, naming
-        self.election_ms = int(os.environ.get("ARYAVARTH_ELECTION_MS") or election_ms)
+        self.election_ms = max(election_ms, int(os.environ.get("TEST_ELECTION_MS_MIN") or 0))
         self.random = random.Random(seed)
         self.folder = tempfile.mkdtemp(prefix="clusters.")
         self.shards, self.owners = [], {}
