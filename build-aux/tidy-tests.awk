@@ -75,8 +75,8 @@ END {
 	for (file in line_count) {
 		if (file in tier ? file ~ /(\.sh|_test\.c|_fuzz\.c)$/ : file !~ /^tests\//)
 			reach(file)
-		if (file in tier && tier[file] !~ /^(plain|asan|tsan)$/)
-			finding(file, "its tier is not plain, asan or tsan")
+		if (file in tier && tier[file] !~ /^(plain|asan|tsan|tsan_soak)$/)
+			finding(file, "its tier is not plain, asan, tsan or tsan_soak")
 	}
 	for (file in tests) {
 		if (file ~ /_(test|fuzz)\.c$/ && !(file in tier))

@@ -11,7 +11,7 @@ build_program() {
 # build_in NAME TIER: builds the program and the tests of a tier in build/NAME, with its sanitizers.
 build_in() {
 	local dir=$root/build/$1 options=(--enable-asan --enable-ubsan) programs
-	if [[ $2 = tsan ]]; then
+	if [[ $2 = tsan* ]]; then
 		# clang's runtime for TSan needs a quarter less time than that of gcc 12.
 		options=(--enable-tsan CC=clang)
 		need_packages clang libclang-rt-dev || return

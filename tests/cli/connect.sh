@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: each command that talks to a server takes its token from a file or a variable, shows it
 # in no message, and skips an address that is down. `--after reset` gives a Reset and all keys.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: set, get and rm do what their names say, with the exit statuses that scripts rely on.
 # The cases are those of the talent plan's test suite, and those that it forgot.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

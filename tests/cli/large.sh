@@ -4,7 +4,7 @@
 # the directory, from a server, and by way of an export and an import, and all of that in the memory
 # of a few parts; what is too long, or stops in the middle, leaves nothing but stale bytes.
 # LARGE_TEST_MIB is the size of the largest value: 40, and at least 6.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

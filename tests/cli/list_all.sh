@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: as text, curl gets all keys in one reply, in order and in flat memory, however many there
 # are and whatever changes meanwhile; if the reply cannot be completed, curl notices.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: get with several keys prints a JSON line for each, and names whatever it leaves out. stat
 # prints the attributes of a value. A server and a directory give the same output and exit statuses.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/both.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: output that does not get out is an error, and never a silent one, unless its reader has
 # closed the pipe, as head does.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

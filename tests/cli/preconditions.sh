@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: set and rm with --if-match are a compare-and-swap, and rm --prefix deletes exactly the
 # keys with that prefix. A server and a directory give the same output and exit statuses.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/both.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the data commands do with a server what they do with a directory: the same output, the
 # same exit statuses; and what they cannot do there they say.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

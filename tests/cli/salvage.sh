@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: salvage copies what is intact to a new store, says what is lost, and never changes the
 # damaged one.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

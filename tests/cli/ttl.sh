@@ -3,7 +3,7 @@
 # Promise: set --ttl makes a value that is there for its time and gone after it, for get, list and
 # export, also in later processes; set --type gives a value its type, in a directory and on a
 # server.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -3,7 +3,7 @@
 # Promise: after an accident, curl and the command `undo` bring back what was there, and nothing
 # that somebody has written meanwhile is lost. Earlier values can be listed and read, and a whole
 # earlier state can be exported. A token that may only read sees nothing of the past.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

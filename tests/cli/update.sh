@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: incr, expire and patch change a value in place, and a refusal changes nothing. A server
 # and a directory give the same output and exit statuses. --ttl none overrides --default-ttl.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/both.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: what people type is understood, or answered with what to type instead, and then nothing
 # was done.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

@@ -3,7 +3,7 @@
 # Promise: whatever is asked, as the description lets it be asked or not, is answered as it is
 # described, and what was put is got. ARYAVARTH_SEED sets the choices, ARYAVARTH_REQUESTS how many
 # (10,000; of which ARYAVARTH_ONE_IN takes a part).
-# Tier: tsan
+# Tier: tsan_soak
 set -u
 
 seed=${ARYAVARTH_SEED:-1}

@@ -3,7 +3,7 @@
 # Promise: with a SNAPSHOT the program says what it says without one, whatever became of the file,
 # the process or the logs in between. A damaged one is reported and not used. Damage to lines that
 # were not read is reported while the server runs.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 

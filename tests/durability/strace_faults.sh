@@ -11,7 +11,7 @@
 # tries each 61st from number ARYAVARTH_SEED (0) on, or a sample of those. ARYAVARTH_FAULTS=all
 # tries every one.
 # Skipped (77) where processes cannot be traced.
-# Tier: tsan
+# Tier: tsan_soak
 set -u
 
 # Looked at before shell.sh forgets them.

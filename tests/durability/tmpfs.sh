@@ -5,7 +5,7 @@
 # although one log of the wanted size would fill the disk. Then writes go on by themselves. The
 # same holds if another program has taken the last byte, and after kill -9.
 # Skipped (77) where nothing can be mounted.
-# Tier: tsan
+# Tier: tsan_soak
 set -u
 
 # shellcheck source=tests/lib/mounts.sh

@@ -6,7 +6,7 @@
  *
  * The first byte is a set of enum option. The rest are requests with 0x1e between them: a line of
  * method and target, a line for each header, an empty line, the body. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: backup.sh and the backup lines work on every shard. A backup or an export of one shard
 # says that it lacks the other shards' keys, and a store restored from it does not claim them.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: `move` makes no second owner, and takes no emptied store for an owner. It hands a prefix
 # only to a store that the source can reach, and that has the same tokens.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

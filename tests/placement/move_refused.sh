@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: if the target of `move` has keys below the prefix, does not reply or is full, the
 # command says so. The owner keeps its keys and takes writes as before, and a later move succeeds.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: `move` names a shard by its ID and all its addresses, tells a stale route from an
 # interrupted move, and leaves neither a copy nor a detour behind, whenever routes are repaired.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

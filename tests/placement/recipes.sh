@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the recipes of docs/SHARDING.md spread UUIDs and retire a shard, also if a process is
 # lost between their lines.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

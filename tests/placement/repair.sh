@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: after a move or `places --repair`, each shard has a direct route to each owner and no
 # needless entry. A repair writes nothing unless it is sure of the owners, and may die at any time.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: `places --repair` gives a restored shard what its backup owned and no other shard owns.
 # --set and --replace change a shard's addresses in all routes, and never make a second owner.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

@@ -3,7 +3,7 @@
 # Promise: `places PREFIX --winner` leaves one of two owners, and has saved every acknowledged write
 # of the other. It may be killed after any step, and leaves longer prefixes with one owner alone.
 # `places` tells stale routes from a lost shard.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

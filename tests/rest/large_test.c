@@ -4,7 +4,7 @@
  * the middle leaves nothing behind.
  *
  * $LARGE_TEST_MIB is the size of the largest value, 96 MiB where it is not set. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

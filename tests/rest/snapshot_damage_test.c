@@ -7,7 +7,7 @@
  * ARYAVARTH_FLIPS sets how many bytes are damaged in SNAPSHOT, and in segments, one after the
  * other, and ARYAVARTH_FLIP_KEYS how many keys there are. A failure prints its seed, and
  * ARYAVARTH_SEED repeats it. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

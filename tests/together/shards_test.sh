@@ -3,7 +3,7 @@
 # Promise: transactions, counts, prefix deletes, imports and undo work through any shard, also with
 # stale routes, during a move, and with a token for one prefix.
 # ARYAVARTH_ONLY=TEXT runs only the tests that have TEXT in their names.
-# Tier: tsan
+# Tier: tsan_soak
 only=${ARYAVARTH_ONLY-}
 # shellcheck source=tests/lib/python.sh
 . "$(dirname "$0")/../lib/python.sh"

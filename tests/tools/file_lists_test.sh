@@ -15,6 +15,7 @@ touch docs/NEW.md 'docs/notes copy.md' docs/notes.md~ src/store/core/new.c \
 	tests/unit/store/core/new_test.c
 echo '/* Tier: asan */' >tests/new/other_test.c
 echo '# Tier: tsan' >tests/new/threads.sh
+echo '# Tier: tsan_soak' >tests/new/slow.sh
 echo '# Tier: plain' >tests/new/text.sh
 touch tests/new/helper.sh
 
@@ -26,8 +27,9 @@ has_list() {
 	[[ ${words//%D%\//} = "$2" ]] || { echo "not ok: $1 is $words"; exit 1; }
 }
 has_list check_PROGRAMS 'unit/store/core/new_test new/other_test'
-has_list shell_tests 'new/text.sh new/threads.sh'
-has_list asan_tests 'new/other_test new/threads.sh'
+has_list shell_tests 'new/slow.sh new/text.sh new/threads.sh'
+has_list asan_tests 'new/other_test new/slow.sh new/threads.sh'
+has_list tsan_soak_tests 'new/slow.sh new/threads.sh'
 has_list tsan_tests new/threads.sh
 grep -F '%D%/store/core/new.c' src/sources.mk
 grep -xF 'check_PROGRAMS += %D%/unit/store/core/new_test' tests/sources.mk

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: `backup` saves a server or a directory, rotates only intact backups, and refuses all that
 # would spoil them. `restore` brings back the state that was asked for, or changes nothing.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

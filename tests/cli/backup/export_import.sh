@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: what export prints, import brings back byte for byte; the lines of the stores that came
 # before are read in all their forms; and a bad line is named, and does no harm.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 

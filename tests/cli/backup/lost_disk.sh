@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: who has backups or a copy as the pages say gets all keys back after the server has lost
 # its disk. Until then nothing touches them, whatever runs, and whatever was interrupted.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck disable=SC2154 # set by shell.sh

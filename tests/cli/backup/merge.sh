@@ -3,7 +3,7 @@
 # Promise: restore --merge leaves the locks alone that are held, and no interrupted restore leaves a
 # released lock behind. It hides no key of another shard, unless --force is given; the manual's
 # lines then save that key.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: at each step of a move, the newest backups of the shards together have all keys, and
 # none has lines of keys that it has given away. `restore` and `move` say what a target cannot take.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

@@ -3,7 +3,7 @@
 # Promise: `backup` runs again and again under writes, is killed at random, and the server loses its
 # disk in between. Each `restore` gives the store at one moment, and no good backup is ever replaced
 # by a bad one. ARYAVARTH_SEED sets the choices, ARYAVARTH_ROUNDS how many steps there are.
-# Tier: tsan
+# Tier: tsan_soak
 seed=${ARYAVARTH_SEED:-$$}
 rounds=${ARYAVARTH_ROUNDS:-$((8 / ${ARYAVARTH_ONE_IN:-1} + 4))}
 # shellcheck source=tests/lib/python.sh

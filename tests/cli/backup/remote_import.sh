@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: an import leaves a server as it leaves a directory. It is as strict, says the same, and
 # names the line that was refused.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: only the daily backups count for --keep, whatever makes other full backups necessary.
 # The folder stays bounded if every call needs one.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/backup_folder.sh

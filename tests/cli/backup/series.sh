@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: `restore` and `backup` refuse a folder with several series of backups, name the newest
 # file of each, and change nothing. Within one series the number decides, whatever the clock did.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/backup_folder.sh

@@ -3,7 +3,7 @@
 # Promise: one `backup` saves all shards. Its manifest has each key once, whatever moves, fails or
 # is killed meanwhile, and a token that may only read is enough.
 # ARYAVARTH_ONE_IN=1 tries a kill at each fsync.
-# Tier: tsan
+# Tier: tsan_soak
 one_in=${ARYAVARTH_ONE_IN:-4}
 url_d=
 url_e=

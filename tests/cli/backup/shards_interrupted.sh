@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: after an interrupted restore or import of one shard, the store serves no key, although
 # the placement map comes last. Running the command again finishes the restore.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

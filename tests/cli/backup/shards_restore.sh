@@ -3,7 +3,7 @@
 # Promise: one `restore` brings back the lost shards, all or some, with each key once and with
 # working routes. It writes nothing unless all checks pass, and can be repeated after any failure.
 # ARYAVARTH_ONE_IN=1 tries a kill at each request.
-# Tier: tsan
+# Tier: tsan_soak
 one_in=${ARYAVARTH_ONE_IN:-14}
 url_d=
 url_e=

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: after one shard is rolled back or salvaged, a backup of all shards appends to none of its
 # files, and a restore gives the keys that the shards have. The other shards get increments.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/placement.sh

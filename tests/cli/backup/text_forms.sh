@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a backup can be restored as people have saved it: compressed, as UTF-16 from Windows,
 # formatted or joined by jq, and without its newlines. Whatever cannot be read is named.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 

@@ -3,7 +3,7 @@
 # Promise: a store does not take the time before a restore for a time without keys, nor a number
 # inside a jump for a revision. That stays so after compactions, restarts, and in a cluster. A crash
 # hides no past. On a terminal, undo says how to undo it.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 

@@ -4,7 +4,7 @@
 # nobody is told that it was stored, or that it was not. The machines say what is wrong, to probes
 # too. They go on by themselves when there is space.
 # Skipped (77) where nothing can be mounted.
-# Tier: tsan
+# Tier: tsan_soak
 
 # shellcheck source=tests/lib/mounts.sh
 . "$(dirname "$0")/../../lib/mounts.sh"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: a machine whose logs are damaged gets what is missing from the others, also if its start
 # does not read these logs, thanks to SNAPSHOT.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

@@ -5,7 +5,7 @@
 # history then.
 #
 # It prints its seed; ARYAVARTH_SEED repeats a run.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 seed=${ARYAVARTH_SEED:-$(date +%s)}
 . "$(dirname "$0")/../../lib/shell.sh"

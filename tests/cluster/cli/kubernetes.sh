@@ -4,7 +4,7 @@
 # bring back a pod that has lost its volume. With ARYAVARTH_CASES=all, they also add a shard, and
 # restore with and without shards. Processes stand in for the pods, with the arguments and variables
 # of the manifests; each has a loopback address in place of its name.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

@@ -3,7 +3,7 @@
 # Promise: by the manual's steps, a cluster gets its first peer key and then another, node by node
 # and under writes. A node may be killed or join between the steps. At the end the old key is
 # refused. A key that has no effect gets a warning. No error shows a key.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 # shellcheck source=tests/lib/cluster.sh

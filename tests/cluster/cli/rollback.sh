@@ -4,7 +4,7 @@
 # all nodes are rolled back, it gets no increment, although the revision has caught up. Nor does
 # it after `cluster recover` at a node that lagged. A node that was not rolled back stops, and keeps
 # the lost writes. It takes no entry and no copy from the leader.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck disable=SC2119 # start_all needs no arguments
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"

@@ -3,7 +3,7 @@
 # Promise: script/cluster starts three machines that share a store, and with `places` three stores
 # between which a key moves while it changes. With `shards`, those are three clusters, and a leader
 # dies during a move. The lines that it prints work. It leaves no server.
-# Tier: tsan
+# Tier: tsan_soak
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../../lib/shell.sh"
 

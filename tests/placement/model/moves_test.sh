@@ -4,7 +4,7 @@
 # back behind an acknowledged write or an earlier read, and no key gets lost, or is missing in a
 # list or a stream. ARYAVARTH_MOVES says how often one moves to and fro, ARYAVARTH_CLUSTER_MOVES how
 # many leave a cluster. ARYAVARTH_SEED sets the choices.
-# Tier: tsan
+# Tier: tsan_soak
 moves=${ARYAVARTH_MOVES-}
 cluster_moves=${ARYAVARTH_CLUSTER_MOVES:-1}
 seed=${ARYAVARTH_SEED:-$$}

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a request for which there is no memory, at whatever point, is answered 503 as just that
  * and changes nothing, or is answered as ever and whole; the next one works. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>

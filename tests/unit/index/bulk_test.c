@@ -2,7 +2,7 @@
 /* Promise: an index that was loaded in bulk always answers like one that was filled key by key.
  * If memory runs out at its end, that is handled or reported. Space for too many keys is given
  * back. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,7 @@
  *
  * The scripts are drawn at random; a failure prints its seed, and ARYAVARTH_SEED repeats it.
  * ARYAVARTH_CRASH_STATES sets how many distinct states are looked at. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdlib.h>
 #include <time.h>
 

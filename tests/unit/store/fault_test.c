@@ -8,7 +8,7 @@
  * that a signal cut short (EINTR; the env lets no other through, but one that did must do no harm),
  * and by halves. It begins with an empty folder, or with a store that a crash left: old segments
  * that a merge has replaced, a merge that never counted, a torn tail. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

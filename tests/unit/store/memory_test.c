@@ -3,7 +3,7 @@
  * store with several segments, a line longer than what is read at once, lines that only the JSON
  * library can read, and a torn tail, is opened, verified, read, written to, compacted and closed,
  * each time with another try to allocate failing, the JSON library's own among them. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a count of very many keys goes in steps, between which others are served, and counts
  * each key that is there all the time once; of few keys it is answered at once. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

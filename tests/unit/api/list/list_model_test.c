@@ -4,7 +4,7 @@
  * removes other keys, it has all that stay, each once and in order, and nothing that cannot be.
  *
  * ARYAVARTH_SEED sets the random choices. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdatomic.h>

@@ -2,7 +2,7 @@
 /* Promise: expired keys cost a listing, and a removal of many keys, no more than a bounded number
  * of looks at a time, however many of them there are and however long they lack their Expire lines:
  * a page ends with what it has, and the next one goes on; a removal takes turns with others. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a crash or a power failure before any call of a compaction or a recovery changes
  * nothing: the store opens with the same contents, and knows which tombstones it has purged. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a store returns the memory of deleted keys while it runs, and does not keep it after it
  * has replayed the deletions at a start. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 
 #include "lib/cluster/node.h"

@@ -3,7 +3,7 @@
  * and no longer; and the store knows which ones it has purged, in this run and in every later one.
  *
  * The random test prints its seed; ARYAVARTH_SEED repeats it. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

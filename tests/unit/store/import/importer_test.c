@@ -2,7 +2,7 @@
 /* Promise: changes that come as lines, in any chunks, leave the store as they say. A wrong line
  * ends them and undoes nothing. After a Reset, the next Mark removes what was not written again,
  * and nothing else. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  * a bounded number of scripts.
  *
  * ARYAVARTH_SEED repeats a run. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

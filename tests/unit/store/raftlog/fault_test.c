@@ -3,7 +3,7 @@
  * no data. A node founds a cluster, takes records, starts again, cuts some off, becomes the
  * leader and jumps to higher seqs, each time with another call failing. Then it must still have
  * every record that it has confirmed. If it had no room for records, it can take them again. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <errno.h>
 
 #include "base/alloc.h"

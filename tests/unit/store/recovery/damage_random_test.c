@@ -6,7 +6,7 @@
  *
  * ARYAVARTH_DAMAGES sets how many damages are done; a failure prints its seed and number, and
  * ARYAVARTH_SEED repeats it. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>

@@ -2,7 +2,7 @@
 /* Promise: a store that opens with its SNAPSHOT equals one that reads all segments. A SNAPSHOT that
  * is damaged or belongs to other segments is not used, and no operation fails because of it.
  * snapshot_random_test.c compares what else an open finds. */
-/* Tier: tsan */
+/* Tier: tsan_soak */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
