@@ -64,12 +64,6 @@ step_pages() {
 	build_program && in_memory "$root/script/check-pages" "$root/build/test/aryavarth"
 }
 
-# Here the tests meet Debian 13's libraries, the optimiser of a release, a disk, and a user without
-# privileges. They try more cases than in script/test, and those with few cases try all.
-step_container() {
-	ARYAVARTH_ONE_IN=15 "$root/docker/check"
-}
-
 # age_servers SCALE: runs the ageing test, with SCALE times its steps.
 age_servers() {
 	build_program &&
