@@ -6,6 +6,9 @@
 set +o posix
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+# What all clones of a user share.
+# shellcheck disable=SC2034 # for the scripts
+caches=${XDG_CACHE_HOME:-${HOME:-$root/build}/.cache}/aryavarth
 configure_lock=$root/script/lib/common.sh
 # shellcheck source=script/lib/progress.sh
 . "$root/script/lib/progress.sh"
