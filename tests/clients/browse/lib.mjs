@@ -42,6 +42,17 @@ export const link = (page, name) => page.getByRole('link', {name, exact: true})
 export const button = (page, name) => page.getByRole('button', {name, exact: true})
 export const seen = (page, text) => page.getByText(text, {exact: true}).first().waitFor()
 
+// In a page: the copy that the browser keeps of its only store, as text.
+export async function keptCopy() {
+  const resultOf = request =>
+    new Promise(resolve => (request.onsuccess = () => resolve(request.result)))
+  const [{name}] = await indexedDB.databases()
+  const database = await resultOf(indexedDB.open(name))
+  const rows = await resultOf(database.transaction('copy').objectStore('copy').getAll())
+  database.close()
+  return JSON.stringify(rows)
+}
+
 // Rules of axe-core for people who cannot see well, or use only the keyboard.
 export async function expectAccessible(page) {
   await page.evaluate(axe)

@@ -8,7 +8,7 @@ import {once} from 'node:events'
 import {readFileSync, writeFileSync} from 'node:fs'
 import http from 'node:http'
 import {
-  browser, check, finish, folder, freePort, isFirefox, Server, until
+  browser, check, finish, folder, freePort, isFirefox, keptCopy, Server, until
 } from './lib.mjs'
 
 // The pages are of another origin than the server: `/PORT` uses the server at that port, and
@@ -479,15 +479,6 @@ function recipe(port) {
   const recipes = readFileSync(new URL('../../../docs/JAVASCRIPT.md', import.meta.url), 'utf8')
   const blocks = [...recipes.matchAll(/^```(?:html|js)\n(.*?)^```$/gms)].map(([, text]) => text)
   return blocks.map(text => text.replaceAll(':8080', `:${port}`))
-}
-
-// In a page: the copy that the browser keeps of its only store, as text.
-async function keptCopy() {
-  const resultOf = request =>
-    new Promise(resolve => (request.onsuccess = () => resolve(request.result)))
-  const [{name}] = await indexedDB.databases()
-  const database = await resultOf(indexedDB.open(name))
-  return JSON.stringify(await resultOf(database.transaction('copy').objectStore('copy').getAll()))
 }
 
 await check('the page in the docs works, and opens without a network', async () => {

@@ -8,7 +8,7 @@ import {once} from 'node:events'
 import {readFileSync, writeFileSync} from 'node:fs'
 import http from 'node:http'
 import {isDeepStrictEqual} from 'node:util'
-import {browser, button, check, finish, folder, freePort, Server, until} from './lib.mjs'
+import {browser, button, check, finish, folder, freePort, keptCopy, Server, until} from './lib.mjs'
 import {jwks, Provider} from './provider.mjs'
 
 const docs = readFileSync(new URL('../../../docs/JWT.md', import.meta.url), 'utf8')
@@ -305,6 +305,8 @@ await checkApp("keeps each user's waiting notes over changes of user", async () 
   const page = await join(ANN)
   await add(page, 'saved')
   await hasStatus(page, /^Live$/)
+  // She will return while the server is down, and the module saves its copy only once a second.
+  await until('the saved copy', async () => (await page.evaluate(keptCopy)).includes('"saved"'))
   await server.kill()
   await add(page, 'hers')
   await add(page, 'from her', 'shared')
