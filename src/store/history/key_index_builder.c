@@ -46,6 +46,12 @@ struct ary_key_index_note {
 	struct progress done;
 };
 
+/* The size of the shortest block, and so of the shortest file, that is indexed. */
+static uint64_t indexed_bytes_min(const struct ary_store *store)
+{
+	return store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR;
+}
+
 /* ---- Building the table for one block of a file ---- */
 
 struct build {
@@ -186,8 +192,7 @@ static bool lacks_table(const struct ary_store *store, const struct ary_history_
 	uint64_t rest = file->lines.end - ary_min_u64(file->lines.end, start);
 	/* A full block is final. A partial block is final unless FILE is the last segment, which
 	 * still grows and has no `seq_end` yet. */
-	return rest >= bytes ||
-	       (file->seq_end != UINT64_MAX && rest >= bytes / PARTIAL_BLOCK_DIVISOR);
+	return rest >= bytes || (file->seq_end != UINT64_MAX && rest >= indexed_bytes_min(store));
 }
 
 /* Returns the bit of FILE in `suspect_files`. A false positive costs one read of a key index. */
@@ -231,7 +236,7 @@ static bool renew_notes(struct ary_key_index_builder *builder,
 			const struct ary_history_files *files)
 {
 	struct ary_key_index_note *notes = ary_try_alloc((files->count + 1) * sizeof(*notes));
-	uint64_t bytes_min = files->store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR;
+	uint64_t bytes_min = indexed_bytes_min(files->store);
 	size_t count = 0;
 	if (notes == NULL)
 		return false;
@@ -300,8 +305,7 @@ static bool is_wanted(const struct ary_store *store)
 bool ary_key_index_builder_is_needed(struct ary_store *store)
 {
 	return is_wanted(store) &&
-	       ary_segment_table_sum(&store->segments).bytes >=
-		       store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR;
+	       ary_segment_table_sum(&store->segments).bytes >= indexed_bytes_min(store);
 }
 
 /* One pass over all files. */
@@ -328,8 +332,7 @@ static bool may_build(const struct pass *pass)
 	uint64_t free_bytes;
 	uint64_t total_bytes;
 	return is_wanted(store) && !atomic_load(&store->read_only) &&
-	       !atomic_load(&store->disk_full) &&
-	       pass->bytes >= store->options.key_index_block_bytes / PARTIAL_BLOCK_DIVISOR &&
+	       !atomic_load(&store->disk_full) && pass->bytes >= indexed_bytes_min(store) &&
 	       (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK ||
 		free_bytes >= pass->bytes / FREE_DIVISOR);
 }
@@ -410,13 +413,15 @@ size_t ary_key_index_builder_run(struct ary_key_index_builder *builder, struct a
 	struct pass pass = {.store = store, .pacer = pacer, .should_yield = should_yield};
 	if (!store->options.scrub || atomic_load(&store->read_only))
 		return 0;
-	/* On a full disk, remove all key indexes: they are only caches. */
-	if (atomic_load(&store->disk_full)) {
+	pass.bytes = measure_store(store);
+	/* On a full disk, remove all key indexes: they are only caches. In a store that has become
+	 * too small for one, they belong to files that are gone. */
+	if (atomic_load(&store->disk_full) ||
+	    (builder->notes != NULL && pass.bytes < indexed_bytes_min(store))) {
 		ary_key_index_builder_release(builder);
 		(void)sweep_tables(store, builder);
 		return 0;
 	}
-	pass.bytes = measure_store(store);
 	if (!may_build(&pass) ||
 	    ary_history_files_open(store, &pacer->stopped, &pass.files, NULL) != ARY_OK)
 		return 0;

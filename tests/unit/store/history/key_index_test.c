@@ -438,3 +438,30 @@ TEST(one_pass_rebuilds_the_tables_of_all_reported_files)
 	assert_int_equal(ary_compactor_start(store, NULL), ARY_OK);
 	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
 }
+
+TEST(a_store_that_has_become_small_keeps_no_key_index)
+{
+	struct ary_key_index_builder builder = {.count = 0};
+	struct ary_pacer pacer = {.due_ns = 0};
+
+	options.history_ms = 0;
+	options.key_index_block_bytes = 64 * 1024;
+	open_store();
+	write_three_keys();
+	ary_compactor_stop(store);
+	ary_pacer_init(&pacer);
+	(void)ary_key_index_builder_run(&builder, store, &pacer, NULL);
+	assert_non_null(builder.notes);
+	assert_non_null(sim_disk_find(&sim.disk, SIM_ARCHIVE "0.keys").bytes);
+
+	assert_int_equal(ary_compactor_start(store, NULL), ARY_OK);
+	assert_int_equal(compaction_run(store, true).status, ARY_OK);
+	ary_compactor_stop(store);
+	assert_false(ary_key_index_builder_is_needed(store));
+	assert_int_equal(ary_key_index_builder_run(&builder, store, &pacer, NULL), 0);
+	assert_null(sim_disk_find(&sim.disk, SIM_ARCHIVE "0.keys").bytes);
+	assert_null(builder.notes);
+	ary_pacer_release(&pacer);
+	assert_int_equal(ary_compactor_start(store, NULL), ARY_OK);
+	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
+}
