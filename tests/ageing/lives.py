@@ -257,6 +257,8 @@ def live_as_shard(life):
     life.repeat("proxied keys, large values, watchers and rotations", shards, proxy, 8)
     life.repeat("moves", shards, moves, MOVES)
     life.serve_people(shards, compact_both)
+    # The buffer for a group commit keeps its largest size. It would double as the keys get longer.
+    traffic.use_large_value(home, "")
     # The work of this step follows the length.
     life.repeat("keys of changing lengths", [home], key_lengths, 4, HOLDINGS)
     life.restart(home)
