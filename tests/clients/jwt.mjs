@@ -10,11 +10,10 @@ import {createHash, createPublicKey, randomBytes} from 'node:crypto'
 import {once} from 'node:events'
 import {renameSync, writeFileSync} from 'node:fs'
 import {createRequire} from 'node:module'
-import net from 'node:net'
 import {setTimeout as pause} from 'node:timers/promises'
+import {folder, freePort, program} from './browse/servers.mjs'
 
 const jose = await import(createRequire(`${process.env.NPM_MODULES}/`).resolve('jose'))
-const [program, folder] = process.argv.slice(2)
 const DEADLINE_MS = 120000
 
 // ---- Keys and tokens ----
@@ -84,7 +83,6 @@ writeFileSync(`${folder}/peer.key`, execFileSync(program, ['cluster-key']), {mod
 
 const servers = []
 process.on('exit', () => servers.forEach(({child}) => child.kill('SIGKILL')))
-for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
 
 async function until(what, test) {
   for (const end = Date.now() + DEADLINE_MS; !(await test()); await pause(20))
@@ -119,10 +117,7 @@ async function startProxyingShard() {
 }
 
 async function startFollower() {
-  const sockets = [0, 1].map(() => net.createServer().listen(0, '127.0.0.1'))
-  await Promise.all(sockets.map(socket => once(socket, 'listening')))
-  const peers = sockets.map(socket => `127.0.0.1:${socket.address().port}`)
-  await Promise.all(sockets.map(socket => once(socket.close(), 'close')))
+  const peers = [await freePort(), await freePort()].map(port => `127.0.0.1:${port}`)
   const options = ['--peers', peers.join(), '--peer-key', `${folder}/peer.key`]
   const urls = await Promise.all(
     peers.map((peer, i) => startServer(`node-${i}`, ...options, '--peer-address', peer))

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import {spawn} from 'node:child_process'
 import {once} from 'node:events'
+import {mkdtempSync} from 'node:fs'
 import net from 'node:net'
 
 export const [program, folder] = process.argv.slice(2)
@@ -30,11 +31,16 @@ export async function until(what, test) {
   assert.fail(`it never came: ${what}`)
 }
 
+// Reserves a port until this process ends. The kernel does not assign a port that has an open
+// connection, but a server with SO_REUSEADDR can listen on it.
 export async function freePort() {
-  const socket = net.createServer().listen(0, '127.0.0.1')
-  await once(socket, 'listening')
-  const {port} = socket.address()
-  await new Promise(resolve => socket.close(resolve))
+  const listener = net.createServer().listen(0, '127.0.0.1')
+  await once(listener, 'listening')
+  const {port} = listener.address()
+  net.connect(port, '127.0.0.1').unref()
+  const [connection] = await once(listener, 'connection')
+  connection.unref()
+  listener.close()
   return port
 }
 
@@ -46,7 +52,8 @@ export class Server {
   constructor(port, ...options) {
     this.port = port
     this.url = `http://127.0.0.1:${port}`
-    this.options = ['--dir', `${folder}/${port}`, '--listen', `127.0.0.1:${port}`, ...options]
+    const store = mkdtempSync(`${folder}/${port}-`)
+    this.options = ['--dir', store, '--listen', `127.0.0.1:${port}`, ...options]
   }
 
   async start(probe = 'readyz') {
