@@ -24,7 +24,7 @@ take_over() {
 }
 
 # The same port: the old server answers until it ends, then the new one does.
-serve --dir store
+serve --dir store --listen "$(own_host):7080"
 check "the old server stores" curl -sSf -o put -X PUT --data-binary old "$server_url/keys/k"
 begin_next --listen "${server_url#http://}" --wait-lock 60s
 check "the port is what it waits for" grep -q 'event=waiting.*already in use' next

@@ -9,9 +9,12 @@
 
 cd "$work" || exit 1
 
+serve_data() {
+	serve --dir data --max-value-bytes 8MiB --rotate-bytes 64k --listen "$(own_host):7080"
+}
+
 # Keys and values of every kind, not in their order, and some that are gone.
-serve --dir data --max-value-bytes 8MiB --rotate-bytes 64k
-port=${server_url##*:}
+serve_data
 ARYAVARTH_SERVER=$server_url
 export ARYAVARTH_SERVER
 expect 0 export
@@ -74,9 +77,7 @@ for round in 1 2; do
 		echo "set n/$round/$i" >>wanted
 	done
 	stop_server KILL
-	# Meanwhile another process may have got the port.
-	serve --dir data --max-value-bytes 8MiB --rotate-bytes 64k --listen "127.0.0.1:$port" \
-		--wait-lock 60s
+	serve_data
 done
 check "watch has seen enough" wait "$watch_pid"
 check "watch has run enough" wait "$exec_pid"

@@ -72,7 +72,7 @@ expect 0 salvage torn whole
 # In a cluster, the Mark after a write repeats its revision.
 if can_share; then
 	# An address of its own for each run, so that no other test has the port.
-	peer=127.$(($$ / 62500 % 250 + 1)).$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1)):7071
+	peer=$(own_host):7071
 	serve --dir shared --peers "$peer" --peer-address "$peer"
 	for value in apple pear plum; do
 		check "PUT $value" \

@@ -10,6 +10,8 @@ aryavarth=${ARYAVARTH:-$PWD/aryavarth}
 	exit 1
 }
 top=${abs_top_srcdir:-$(cd "$(dirname "$0")" && echo "${PWD%/tests/*}")}
+# shellcheck source=tests/lib/own_host.sh
+. "$top/tests/lib/own_host.sh"
 work=$(mktemp -d "${TMPDIR:-/tmp}/aryavarth-cli.XXXXXX")
 server_pid=
 server_url=
@@ -218,11 +220,6 @@ need_jwts() {
 	[ "$HAS_JWTS" = no ] || return 0
 	echo "skipped: built without libjose"
 	exit 77
-}
-
-# Prints a loopback address that is this run's own, so that no other test has its ports.
-own_host() {
-	echo "127.$(($$ / 62500 % 250 + 1)).$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1))"
 }
 
 # Bytes of the logs of store $1.

@@ -38,7 +38,7 @@ await_greetings() {
 start_steady
 check "an unsharded cluster says nothing of routes" [ ! -s "$work/err" ]
 await_greetings
-serve --dir "$work/single"
+serve --dir "$work/single" --listen "$host:7080"
 single=$server_url
 gets 201 -X PUT -d one "$lead_url/keys/p/1"
 gets 201 -X PUT -d two "$single/keys/q/1"

@@ -13,7 +13,7 @@ cd "$work" || exit 1
 unset http_proxy https_proxy
 
 # An address of its own for each run, so that a store can start again on the same port.
-host=127.$(($$ / 62500 % 250 + 1)).$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1))
+host=$(own_host)
 
 # has URL VALUE: the key p/1 has this value.
 has() {
