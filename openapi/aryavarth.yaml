@@ -332,6 +332,9 @@ x-problems:
   awaiting-data:
     status: 503
     title: Store awaits data
+  jwks-unavailable:
+    status: 503
+    title: JWK set unavailable
   overloaded:
     status: 503
     title: Overloaded
@@ -7560,10 +7563,12 @@ components:
     Unavailable:
       description: |
         The server cannot handle the request now: `starting`, `shutting-down`, `no-leader`, `leader-too-old`,
-        `place-moves`, `place-unknown`, `place-unreachable`, `awaiting-data`, `overloaded`, `too-many-bytes`,
-        `too-many-connections`, `too-many-watchers`, `read-only`, `out-of-memory`. Nothing was changed, unless the
-        problem has `deleted` or `line`. After POST `/compact`, `out-of-memory` can also mean that the compaction is
-        finished and only its report is missing.
+        `place-moves`, `place-unknown`, `place-unreachable`, `awaiting-data`, `jwks-unavailable`, `overloaded`,
+        `too-many-bytes`, `too-many-connections`, `too-many-watchers`, `read-only`, `out-of-memory`. Nothing was
+        changed, unless the problem has `deleted` or `line`. After POST `/compact`, `out-of-memory` can also mean that
+        the compaction is finished and only its report is missing.
+
+        `jwks-unavailable` concerns any request with a JWT whose key the server lacks and cannot fetch now.
 
         `too-many-bytes` concerns bodies and values only. If the announced length does not fit, the response comes
         before `100 Continue`. A body longer than 1 MiB needs room for one MiB, and all such bodies together can use
@@ -7572,8 +7577,8 @@ components:
         `too-many-connections` closes the connection. Health probes are answered on such a connection before it is
         closed.
 
-        `/`, `/openapi.yaml` and `/problems/` have only `too-many-connections` and `out-of-memory`, `/livez` only
-        `out-of-memory`.
+        Without a JWT, `/`, `/openapi.yaml` and `/problems/` have only `too-many-connections` and `out-of-memory`,
+        `/livez` only `out-of-memory`.
       x-problems:
         - starting
         - shutting-down
@@ -7583,6 +7588,7 @@ components:
         - place-unknown
         - place-unreachable
         - awaiting-data
+        - jwks-unavailable
         - overloaded
         - too-many-bytes
         - too-many-connections

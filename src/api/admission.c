@@ -6,6 +6,7 @@
 #include "api/admin/cluster.h"
 #include "api/auth/authorize.h"
 #include "api/auth/cors.h"
+#include "api/auth/jwks_source.h"
 #include "api/keys/multipart.h"
 #include "api/message/context.h"
 #include "api/message/host.h"
@@ -123,19 +124,25 @@ static enum ary_step find_route(struct ary_api *api, struct ary_call *call)
 	return decode_key(call, target.path);
 }
 
-/* Routes CALL and authenticates the caller. If both fail, the client gets the error about its
- * token. Routing still comes first, so that metrics and the access log have the route. */
+/* Authenticates the caller. If routing has failed too, an error about the token replaces its
+ * response. */
+static enum ary_step authenticate(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step = ary_access_authenticate(api, call);
+
+	if (step == ARY_STEP_GO_ON && ary_call_has(call, ARY_FIELD_ARYAVARTH_PERMISSIONS))
+		step = ary_proxy_limits_read(call);
+	return step == ARY_STEP_GO_ON && call->response.status != 0 ? ARY_STEP_RESPOND : step;
+}
+
+/* Routes CALL and authenticates the caller. Routing comes first, so that metrics and the access log
+ * have the route. */
 static enum ary_step identify(struct ary_api *api, struct ary_call *call)
 {
-	enum ary_step found = find_route(api, call);
-	enum ary_step known;
-
+	(void)find_route(api, call);
 	if (ary_webdav_is_method(call->method) && ary_webdav_check(api, call) != ARY_STEP_GO_ON)
 		return ARY_STEP_RESPOND;
-	known = ary_access_authenticate(api, call);
-	if (known == ARY_STEP_GO_ON && ary_call_has(call, ARY_FIELD_ARYAVARTH_PERMISSIONS))
-		known = ary_proxy_limits_read(call);
-	return known != ARY_STEP_GO_ON ? known : found;
+	return authenticate(api, call);
 }
 
 /* Refuses CALL if it came on the port for health probes, or exceeds the connection limit. Health
@@ -276,17 +283,12 @@ static enum ary_step check_admitted(struct ary_api *api, struct ary_call *call)
 	return call->awaits_read_index ? ARY_STEP_PARK : check_placed(api, call);
 }
 
-enum ary_step ary_admission_check(struct ary_api *api, struct ary_call *call)
+/* The checks after authentication. STEP is the result of the checks so far. */
+static enum ary_step check_identified(struct ary_api *api, struct ary_call *call,
+				      enum ary_step step)
 {
-	enum ary_step step;
-
-	step = ary_host_check(api->options.host_names, call);
-	if (step == ARY_STEP_GO_ON)
-		step = check_method(call);
-	if (step == ARY_STEP_GO_ON)
-		step = check_sizes(api, call);
-	if (step == ARY_STEP_GO_ON)
-		step = identify(api, call);
+	if (step == ARY_STEP_PARK)
+		return step;
 	if (step == ARY_STEP_GO_ON)
 		step = check_connection(call);
 	if (step == ARY_STEP_GO_ON)
@@ -309,8 +311,27 @@ enum ary_step ary_admission_check(struct ary_api *api, struct ary_call *call)
 	return step == ARY_STEP_GO_ON ? check_admitted(api, call) : step;
 }
 
+enum ary_step ary_admission_check(struct ary_api *api, struct ary_call *call)
+{
+	enum ary_step step;
+
+	step = ary_host_check(api->options.host_names, call);
+	if (step == ARY_STEP_GO_ON)
+		step = check_method(call);
+	if (step == ARY_STEP_GO_ON)
+		step = check_sizes(api, call);
+	if (step == ARY_STEP_GO_ON)
+		step = identify(api, call);
+	return check_identified(api, call, step);
+}
+
 enum ary_step ary_admission_resume(struct ary_api *api, struct ary_call *call)
 {
+	if (call->awaited_keys != NULL) {
+		ary_jwks_source_unref(call->awaited_keys);
+		call->awaited_keys = NULL;
+		return check_identified(api, call, authenticate(api, call));
+	}
 	if (call->long_poll.is_pause) {
 		call->long_poll = (struct ary_long_poll){.store = NULL};
 		return call->response.status != 0 ? ARY_STEP_RESPOND : check_admitted(api, call);

@@ -8,6 +8,7 @@
 #include "api/admission.h"
 #include "api/auth/authorize.h"
 #include "api/auth/cors.h"
+#include "api/auth/jwks_source.h"
 #include "api/auth/tokens.h"
 #include "api/changes/feed.h"
 #include "api/keys/cold_read.h"
@@ -88,6 +89,8 @@ void ary_api_release_call(struct ary_call *call)
 	free(call->fence);
 	ary_grant_unref(call->grant);
 	ary_grant_unref(call->proxied_grant);
+	if (call->awaited_keys != NULL)
+		ary_jwks_source_unref(call->awaited_keys);
 	for (size_t i = 0; i < call->proxy_grant_count; i++)
 		ary_grant_unref(call->proxy_grants[i]);
 	ary_buf_release(&call->quota);
@@ -289,7 +292,9 @@ enum ary_step ary_api_begin(struct ary_api *api, struct ary_call *call)
 
 void ary_api_launch(struct ary_api *api, struct ary_call *call)
 {
-	if (call->usage.is_paused)
+	if (call->awaited_keys != NULL)
+		ary_jwks_source_await(call->awaited_keys, call);
+	else if (call->usage.is_paused)
 		ary_throttle_launch(call);
 	else if (call->awaits_read_index)
 		ary_consistency_launch(api, call);

@@ -6,7 +6,7 @@
 /* Tier: asan */
 #include <string.h>
 
-#include "api/auth/issuers.h"
+#include "api/auth/user.h"
 #include "fuzz/fuzz.h"
 #include "lib/jwt.h"
 
@@ -41,16 +41,16 @@ static void check_grant(const struct ary_grant *grant)
 
 static bool is_valid(const struct ary_tokens *tokens, struct ary_bytes token)
 {
-	struct ary_grant *grant;
+	struct ary_verdict verdict;
 	struct ary_error err = {.status = ARY_OK};
 
-	if (ary_issuers_verify(ary_tokens_issuers(tokens), token, ary_env_posix(), &grant, &err) !=
+	if (ary_user_verify(ary_tokens_issuers(tokens), token, ary_env_posix(), &verdict, &err) !=
 	    ARY_OK) {
 		ARY_CHECK(err.status == ARY_DENIED && strstr(err.text, "JWT") != NULL);
 		return false;
 	}
-	check_grant(grant);
-	ary_grant_unref(grant);
+	check_grant(verdict.grant);
+	ary_grant_unref(verdict.grant);
 	return true;
 }
 

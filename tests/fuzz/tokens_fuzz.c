@@ -4,7 +4,7 @@
 /* Tier: asan */
 #include <string.h>
 
-#include "api/auth/issuers.h"
+#include "api/auth/user.h"
 #include "api/jwt/jwk_set.h"
 #include "fuzz/fuzz.h"
 #include "lib/jwt.h"
@@ -12,12 +12,15 @@
 const char fuzz_name[] = "tokens";
 const unsigned long fuzz_runs = 2000;
 
-static enum ary_status load(void *context, struct ary_bytes file, struct ary_jwk_set **out,
-			    struct ary_error *err)
+static enum ary_status load(void *context, const struct ary_key_location *location,
+			    struct ary_issuer_keys *out, struct ary_error *err)
 {
+	struct ary_bytes name = location->name;
+
 	(void)context;
-	ARY_CHECK(file.size > 0 && memchr(file.data, 0, file.size) == NULL);
-	return ary_jwk_set_parse(ary_bytes_of(JWT_SECRET_SET), NULL, NULL, out, err);
+	ARY_CHECK(name.size > 0 && memchr(name.data, 0, name.size) == NULL);
+	ARY_CHECK(location->is_url || location->ca_file.size == 0);
+	return ary_jwk_set_parse(ary_bytes_of(JWT_SECRET_SET), NULL, NULL, &out->set, err);
 }
 
 /* Returns a reference to the grant of a user of TOKENS, or NULL if they accept none. */
@@ -25,11 +28,13 @@ static struct ary_grant *admit_user(const struct ary_tokens *tokens)
 {
 	const struct ary_grant *anyone = ary_tokens_find(tokens, NULL);
 	char *token = jwt_with(JWT_FAR_EXP ",\"sub\":\"ann\",\"groups\":[\"a\",\"\",\"/\"]");
-	struct ary_grant *user = NULL;
+	struct ary_verdict verdict = {.grant = NULL};
 
 	if (ary_tokens_issuers(tokens) != NULL &&
-	    ary_issuers_verify(ary_tokens_issuers(tokens), ary_bytes_of(token), ary_env_posix(),
-			       &user, NULL) == ARY_OK) {
+	    ary_user_verify(ary_tokens_issuers(tokens), ary_bytes_of(token), ary_env_posix(),
+			    &verdict, NULL) == ARY_OK) {
+		const struct ary_grant *user = verdict.grant;
+
 		ARY_CHECK(ary_prefixes_equal(&user->keys[ARY_PERMISSION_ADMIN],
 					     &anyone->keys[ARY_PERMISSION_ADMIN]));
 		for (unsigned i = 0; i < ARY_PERMISSION_COUNT; i++)
@@ -37,12 +42,12 @@ static struct ary_grant *admit_user(const struct ary_tokens *tokens)
 				  ary_prefixes_contain(&anyone->keys[i], ary_bytes_of("")));
 	}
 	free(token);
-	return user;
+	return verdict.grant;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	const struct ary_key_source keys = {load, NULL};
+	const struct ary_key_loader keys = {load, NULL};
 	const struct ary_bytes text = {data, size};
 	struct ary_tokens *first, *second;
 	struct ary_grant *user;

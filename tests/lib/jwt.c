@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "api/auth/jwks_source.h"
 #include "api/jwt/jwk_set.h"
 #include "base/alloc.h"
 #include "base/base64.h"
@@ -73,18 +74,19 @@ char *jwt_for(const char *subject)
 	return jwt_with(JWT_FAR_EXP ",\"sub\":\"%s\"", subject);
 }
 
-static enum ary_status load_keys(void *context, struct ary_bytes file, struct ary_jwk_set **out,
-				 struct ary_error *err)
+static enum ary_status load_keys(void *context, const struct ary_key_location *location,
+				 struct ary_issuer_keys *out, struct ary_error *err)
 {
-	(void)file;
-	return ary_jwk_set_parse(*(struct ary_bytes *)context, NULL, NULL, out, err);
+	(void)location;
+	out->source = ary_jwks_source_create(ary_env_posix());
+	return ary_jwk_set_parse(*(struct ary_bytes *)context, NULL, NULL, &out->set, err);
 }
 
 enum ary_status jwt_parse_tokens(const char *text, const char *jwks, struct ary_tokens **out,
 				 struct ary_error *err)
 {
 	struct ary_bytes set = ary_bytes_of(jwks);
-	const struct ary_key_source source = {load_keys, &set};
+	const struct ary_key_loader source = {load_keys, &set};
 
 	return ary_tokens_parse_with_keys(ary_bytes_of(text), &source, out, err);
 }

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/auth/authorize.h"
 
-#include "api/auth/issuers.h"
+#include "api/auth/jwks_source.h"
 #include "api/auth/proxy_access.h"
+#include "api/auth/refusals.h"
+#include "api/auth/user.h"
 #include "api/auth/user_cache.h"
 #include "api/auth/whoami.h"
 #include "api/jwt/jwt.h"
@@ -123,18 +125,66 @@ static enum ary_step attach_grant(struct ary_call *call, struct ary_grant *grant
 	return ARY_STEP_GO_ON;
 }
 
+/* Refuses the JWT of CALL as VERDICT and DETAIL say. */
+static enum ary_step refuse_user(struct ary_api *api, struct ary_call *call,
+				 const struct ary_verdict *verdict, const char *detail)
+{
+	ary_refusals_note(api, verdict->reason, verdict->issuer, detail);
+	if (verdict->reason == ARY_JWT_KEYS_UNAVAILABLE ||
+	    verdict->reason == ARY_JWT_TOO_MANY_WAITING)
+		return ary_problem_respond_text(call, ARY_PROBLEM_JWKS_UNAVAILABLE, detail);
+	return refuse_caller(call, detail);
+}
+
+/* Handles a JWT whose key a fetch may bring. Only a fresh set can prove such a JWT wrong. Without
+ * one the answer is 503, so that the client keeps its session. */
+static enum ary_step await_keys(struct ary_api *api, struct ary_call *call,
+				struct ary_verdict verdict, const char *detail)
+{
+	/* Nobody waits for a provider that is down while all its users are locked out. */
+	if (verdict.reason == ARY_JWT_KEYS_UNAVAILABLE &&
+	    ary_jwks_source_state(verdict.fetched_from).failure.status != ARY_OK)
+		call->jwks_wait = ARY_JWKS_WAIT_FAILED;
+	else if (call->is_over_limit || call->is_for_probes)
+		call->jwks_wait = ARY_JWKS_WAIT_NO_ROOM;
+	switch (call->jwks_wait) {
+	case ARY_JWKS_WAIT_ALLOWED:
+		call->awaited_keys = ary_jwks_source_ref(verdict.fetched_from);
+		return ARY_STEP_PARK;
+	case ARY_JWKS_WAIT_OVER:
+		break;
+	case ARY_JWKS_WAIT_FAILED:
+		verdict.reason = ARY_JWT_KEYS_UNAVAILABLE;
+		detail = "the server lacks the JWT's key, and cannot fetch the issuer's JWK set";
+		break;
+	case ARY_JWKS_WAIT_NO_ROOM:
+		verdict.reason = ARY_JWT_TOO_MANY_WAITING;
+		detail = "the server lacks the JWT's key, and too many requests wait for the next "
+			 "fetch of the issuer's JWK set";
+		break;
+	case ARY_JWKS_WAIT_CANCELLED:
+		return ary_problem_respond_text(call, ARY_PROBLEM_JWKS_UNAVAILABLE,
+						"the wait for the issuer's JWK set was cancelled");
+	}
+	return refuse_user(api, call, &verdict, detail);
+}
+
 /* Verifies TOKEN, a JWT with DIGEST, and caches its grant. Holds no lock while it verifies. If a
  * reload withdraws the key meanwhile, the grant is revoked from the start. */
 static enum ary_step admit_user(struct ary_api *api, struct ary_call *call,
 				const struct ary_issuers *issuers, struct ary_bytes token,
 				const uint8_t digest[ARY_SHA256_BYTES])
 {
-	struct ary_grant *grant;
+	struct ary_verdict verdict;
 	struct ary_error err;
-	enum ary_status status = ary_issuers_verify(issuers, token, api->options.env, &grant, &err);
+	enum ary_status status = ary_user_verify(issuers, token, api->options.env, &verdict, &err);
+	struct ary_grant *grant = verdict.grant;
 
+	if (status == ARY_DENIED && verdict.fetched_from != NULL &&
+	    (verdict.reason == ARY_JWT_UNKNOWN_KEY || verdict.reason == ARY_JWT_KEYS_UNAVAILABLE))
+		return await_keys(api, call, verdict, err.text);
 	if (status == ARY_DENIED)
-		return refuse_caller(call, err.text);
+		return refuse_user(api, call, &verdict, err.text);
 	if (status != ARY_OK)
 		return ary_problem_respond_status(call, status, NULL);
 	memcpy(grant->digest, digest, sizeof(grant->digest));
@@ -160,9 +210,14 @@ static enum ary_step admit_token(struct ary_api *api, struct ary_call *call, str
 	}
 	if (grant != NULL)
 		return attach_grant(call, grant);
-	step = issuers != NULL && ary_jwt_has_shape(token)
+	if (issuers == NULL)
+		return refuse_caller(call, "the server does not know the token");
+	step = ary_jwt_has_shape(token)
 		       ? admit_user(api, call, issuers, token, digest)
-		       : refuse_caller(call, "the server does not know the token");
+		       : refuse_user(api, call, &(struct ary_verdict){.reason = ARY_JWT_OPAQUE},
+				     "the server does not know the token, and it is no JWT; if it "
+				     "is an "
+				     "opaque access token, ask the provider for a signed JWT");
 	ary_issuers_unref(issuers);
 	return step;
 }
@@ -303,6 +358,7 @@ enum ary_step ary_access_recheck(struct ary_api *api, struct ary_call *call)
 
 	if (!ary_grant_is_revoked(call->grant))
 		return ARY_STEP_GO_ON;
+	call->jwks_wait = ARY_JWKS_WAIT_OVER;
 	step = ary_access_authenticate(api, call);
 	return step == ARY_STEP_GO_ON ? ary_access_check(call) : step;
 }

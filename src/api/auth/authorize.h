@@ -31,7 +31,9 @@ enum ary_access {
 /* Decides whether GRANT satisfies NEED. */
 enum ary_access ary_access_decide(const struct ary_grant *grant, const struct ary_need *need);
 
-/* Authenticates the caller, and sets call->grant. Returns RESPOND if the token is unknown (401). */
+/* Authenticates the caller, and sets call->grant. Returns RESPOND if the token is refused (401), or
+ * cannot be checked (503). Returns PARK if a JWT must wait for call->awaited_keys. After that wait,
+ * drop the reference, and call this again. */
 enum ary_step ary_access_authenticate(struct ary_api *api, struct ary_call *call);
 
 /* Returns the WWW-Authenticate value for a 401 to CALL. The challenge is Basic only for a browser

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The identity providers of the token file: turns a JWT into the grant of a user.
+/* The identity providers of the token file. api/auth/user.h checks a JWT against them.
  *
  * An `issuer` line names the JWTs to accept, and their keys. The `jwt` lines of the same name, and
  * the lines for `anyone`, are the issuer's *rules*. A rule may take a segment of its prefix from a
@@ -22,7 +22,7 @@ enum { ARY_ISSUERS_MAX = 32 };
  * reference, or NULL if LINES have no issuer. Fails with INVALID if lines contradict each other,
  * with NO_MEMORY, or as KEYS does. */
 ARY_MUST_CHECK enum ary_status ary_issuers_create(const struct ary_token_lines *lines,
-						  const struct ary_key_source *keys,
+						  const struct ary_key_loader *keys,
 						  struct ary_issuers **out, struct ary_error *err);
 
 /* Takes a reference to ISSUERS, and returns ISSUERS. */
@@ -31,17 +31,12 @@ struct ary_issuers *ary_issuers_ref(struct ary_issuers *issuers);
 /* Drops a reference to ISSUERS (NULL is fine). */
 void ary_issuers_unref(struct ary_issuers *issuers);
 
-/* Verifies TOKEN by the clock of ENV, which the grant borrows. Returns a reference to a new grant,
- * whose `digest` is not set. Fails with DENIED and a message for the client, or with NO_MEMORY. */
-ARY_MUST_CHECK enum ary_status ary_issuers_verify(const struct ary_issuers *issuers,
-						  struct ary_bytes token, struct ary_env *env,
-						  struct ary_grant **out, struct ary_error *err);
-
 /* Prepares NEXT (NULL: no issuer is left) to replace BEFORE. NEXT reuses the origins that have not
  * changed, and the others are revoked. No other thread may use NEXT yet. */
 void ary_issuers_replace(const struct ary_issuers *before, struct ary_issuers *next);
 
-/* Adds the issuers with their rules and keys, but not their names, to the set SUMMARY. */
+/* Adds the issuers with their rules and keys, but not their names, to the set SUMMARY. A fetched
+ * JWK set counts by its URL. */
 void ary_issuers_summarize(const struct ary_issuers *issuers, struct ary_summary *summary);
 
 #endif

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/auth/tokens.h"
 #include "api/jwt/signature.h"
 #include "api/message/call.h"
 #include "api/message/uri.h"
@@ -243,19 +242,61 @@ static const char *read_limits(struct ary_token_line *line, struct ary_bytes tex
 	return fault;
 }
 
+static bool is_url(struct ary_bytes word)
+{
+	struct ary_bytes rest, scheme = ary_bytes_cut(word, ':', &rest);
+
+	return (ary_bytes_are_caseless(scheme, "https") ||
+		ary_bytes_are_caseless(scheme, "http")) &&
+	       ary_bytes_start_with(rest, ary_bytes_of("//"));
+}
+
+/* Parses TEXT, the words after the JWK set, into LINE. Returns a message if one is invalid. */
+static const char *read_issuer_options(struct ary_token_line *line, struct ary_bytes text)
+{
+	struct ary_bytes numbers = {NULL, 0};
+
+	for (struct ary_bytes word = take_word(&text); word.size > 0; word = take_word(&text)) {
+		struct ary_bytes value, name = ary_bytes_cut(word, '=', &value);
+		struct ary_bytes *option = NULL;
+
+		if (is_word(name, "ca"))
+			option = &line->keys.ca_file;
+		else if (is_word(name, "audience-claim"))
+			option = &line->audience_claim;
+		else if (is_word(name, "numbers"))
+			option = &numbers;
+		if (word.data[0] == '#')
+			return "a comment needs a line of its own";
+		if (option == NULL || option->size > 0 || value.size == 0 || has_byte(value, 0))
+			return "after the five words of an issuer line, only ca=FILE, "
+			       "audience-claim=NAME and numbers=true may follow, each once";
+		*option = value;
+	}
+	line->takes_numbers = is_word(numbers, "true");
+	if (numbers.size > 0 && !line->takes_numbers && !is_word(numbers, "false"))
+		return "numbers= takes true or false";
+	return line->keys.ca_file.size > 0 && !line->keys.is_url
+		       ? "ca= needs a JWK set at a URL, but this one is a file"
+		       : NULL;
+}
+
 /* Parses TEXT, the words after `issuer`, into LINE. Returns a message, or NULL on success. */
 static const char *read_issuer(struct ary_token_line *line, struct ary_bytes text)
 {
+	const char *fault;
+
 	line->kind = ARY_LINE_ISSUER;
 	line->name = take_word(&text);
-	line->iss = take_word(&text);
+	line->keys.iss = take_word(&text);
 	line->audience = take_word(&text);
-	line->key_file = take_word(&text);
-	if (line->key_file.size == 0 || take_word(&text).size > 0 || has_byte(line->key_file, 0))
-		return "an issuer line has five words: issuer NAME ISS AUDIENCE JWKS_FILE";
-	if (ary_bytes_start_with(line->key_file, ary_bytes_of("https://")) ||
-	    ary_bytes_start_with(line->key_file, ary_bytes_of("http://")))
-		return "the server fetches nothing; download the JWK set, and name its file";
+	line->keys.name = take_word(&text);
+	line->keys.is_url = is_url(line->keys.name);
+	if (line->keys.name.size == 0 || has_byte(line->keys.name, 0))
+		return "an issuer line has five words: issuer NAME ISS AUDIENCE JWKS";
+	fault = read_issuer_options(line, text);
+	if (fault != NULL)
+		return fault;
 	if (!ary_tokens_is_name(line->name) || line->name.size > ARY_ISSUER_NAME_BYTES_MAX ||
 	    is_word(line->name, ARY_TOKENS_ANYONE))
 		return "an issuer's name is like a token's, has at most 64 bytes, and is not "

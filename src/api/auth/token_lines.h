@@ -6,6 +6,7 @@
 
 #include "api/auth/grant.h"
 #include "api/auth/summary.h"
+#include "api/auth/tokens.h"
 #include "base/status.h"
 
 enum { ARY_ISSUER_NAME_BYTES_MAX = 64 };
@@ -27,9 +28,10 @@ struct ary_token_line {
 	struct ary_limits limits;
 	uint64_t writes_per_second; /* 0: none */
 	/* ISSUER */
-	struct ary_bytes iss;
+	struct ary_key_location keys;
 	struct ary_bytes audience;
-	struct ary_bytes key_file;
+	struct ary_bytes audience_claim; /* stands for `aud` where that is absent; empty: none */
+	bool takes_numbers;		 /* a whole number in a claim counts as its digits */
 };
 
 /* Sorted by kind, then by digest, then by line number. */

@@ -190,7 +190,7 @@ static bool fill_table(struct ary_tokens *tokens, const struct ary_token_lines *
 }
 
 static enum ary_status build(struct ary_tokens *tokens, const struct ary_token_lines *lines,
-			     const struct ary_key_source *keys, struct ary_error *err)
+			     const struct ary_key_loader *keys, struct ary_error *err)
 {
 	enum ary_status status = ary_issuers_create(lines, keys, &tokens->issuers, err);
 
@@ -209,7 +209,7 @@ enum ary_status ary_tokens_parse(struct ary_bytes text, struct ary_tokens **out,
 	return ary_tokens_parse_with_keys(text, NULL, out, err);
 }
 
-enum ary_status ary_tokens_parse_with_keys(struct ary_bytes text, const struct ary_key_source *keys,
+enum ary_status ary_tokens_parse_with_keys(struct ary_bytes text, const struct ary_key_loader *keys,
 					   struct ary_tokens **out, struct ary_error *err)
 {
 	struct ary_token_lines lines = {.count = 0};

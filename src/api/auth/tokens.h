@@ -31,6 +31,7 @@ ARY_MUST_CHECK bool ary_permission_find(struct ary_bytes name, enum ary_permissi
 
 struct ary_issuers;
 struct ary_jwk_set;
+struct ary_jwks_source;
 struct ary_tokens;
 struct ary_user_cache;
 
@@ -43,18 +44,31 @@ struct ary_user_cache;
 ARY_MUST_CHECK enum ary_status ary_tokens_parse(struct ary_bytes text, struct ary_tokens **out,
 						struct ary_error *err);
 
+/* Where an `issuer` line says that its JWK set is. Borrows from the text of the token file. */
+struct ary_key_location {
+	struct ary_bytes iss;
+	struct ary_bytes name;	  /* a file, or a URL */
+	struct ary_bytes ca_file; /* empty: the system's authorities verify the URL */
+	bool is_url;
+};
+
+/* The keys of an issuer. Both fields are references. */
+struct ary_issuer_keys {
+	struct ary_jwk_set *set;	/* NULL: it could not be fetched */
+	struct ary_jwks_source *source; /* see api/auth/jwks_source.h */
+};
+
 /* Supplies the keys of issuers. */
-struct ary_key_source {
-	/* Sets *OUT to a reference to the JWK set in FILE, the last word of an `issuer` line. */
-	enum ary_status (*load)(void *context, struct ary_bytes file, struct ary_jwk_set **out,
-				struct ary_error *err);
+struct ary_key_loader {
+	enum ary_status (*load)(void *context, const struct ary_key_location *location,
+				struct ary_issuer_keys *out, struct ary_error *err);
 	void *context;
 };
 
 /* As ary_tokens_parse, which refuses `issuer` lines, but gets their JWK sets from KEYS. Also fails
  * as KEYS does. */
 ARY_MUST_CHECK enum ary_status ary_tokens_parse_with_keys(struct ary_bytes text,
-							  const struct ary_key_source *keys,
+							  const struct ary_key_loader *keys,
 							  struct ary_tokens **out,
 							  struct ary_error *err);
 
@@ -65,7 +79,8 @@ void ary_tokens_destroy(struct ary_tokens *tokens);
 size_t ary_tokens_count(const struct ary_tokens *tokens);
 
 /* A SHA-256 (ARY_SHA256_BYTES) over all tokens, issuers and their keys, permissions and limits.
- * Names, comments and the order of lines do not affect it. Returns borrowed. */
+ * A fetched JWK set counts by its URL. Names, comments and the order of lines do not affect it.
+ * Returns borrowed. */
 const uint8_t *ary_tokens_fingerprint(const struct ary_tokens *tokens);
 
 /* The grant of the token with DIGEST, or NULL if the token is unknown. A NULL DIGEST finds the

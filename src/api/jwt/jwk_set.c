@@ -151,6 +151,26 @@ static void release_key(struct ary_jwk *key)
 
 /* ---- The set ---- */
 
+struct parser {
+	bool is_public;
+	ary_jwk_set_skipped skipped;
+	void *context;
+};
+
+static bool has_secret(const json_t *jwk)
+{
+	static const char *const members[] = {"k", "d", "p", "q", "dp", "dq", "qi", "oth"};
+
+	for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
+		const json_t *value = json_object_get(jwk, members[i]);
+
+		/* Some libraries write every member, and leave the private ones empty. */
+		if (json_string_length(value) > 0 || json_array_size(value) > 0)
+			return true;
+	}
+	return false;
+}
+
 /* Adds JWK to SET, or sets *REASON. */
 static enum ary_status add_key(struct ary_jwk_set *set, const json_t *jwk, const char **reason,
 			       struct ary_error *err)
@@ -176,7 +196,7 @@ static enum ary_status add_key(struct ary_jwk_set *set, const json_t *jwk, const
 }
 
 static enum ary_status add_keys(struct ary_jwk_set *set, const json_t *keys,
-				ary_jwk_set_skipped skipped, void *context, struct ary_error *err)
+				const struct parser *parser, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
 
@@ -189,9 +209,12 @@ static enum ary_status add_keys(struct ary_jwk_set *set, const json_t *keys,
 		if (!json_is_object(json_array_get(keys, i)))
 			return ary_fail(err, ARY_INVALID, "key %zu of the JWK set is no object",
 					i + 1);
-		status = add_key(set, json_array_get(keys, i), &reason, err);
-		if (status == ARY_OK && reason != NULL && skipped != NULL)
-			skipped(context, i + 1, reason);
+		if (parser->is_public && has_secret(json_array_get(keys, i)))
+			reason = "it is a secret or a private key, and has been published";
+		else
+			status = add_key(set, json_array_get(keys, i), &reason, err);
+		if (status == ARY_OK && reason != NULL && parser->skipped != NULL)
+			parser->skipped(parser->context, i + 1, reason);
 	}
 	return status;
 }
@@ -204,8 +227,8 @@ static enum ary_status fail_json(const json_error_t *error, struct ary_error *er
 									   : "is not valid JSON");
 }
 
-enum ary_status ary_jwk_set_parse(struct ary_bytes text, ary_jwk_set_skipped skipped, void *context,
-				  struct ary_jwk_set **out, struct ary_error *err)
+static enum ary_status parse(struct ary_bytes text, const struct parser *parser,
+			     struct ary_jwk_set **out, struct ary_error *err)
 {
 	json_error_t error;
 	struct ary_jwk_set *set;
@@ -224,13 +247,26 @@ enum ary_status ary_jwk_set_parse(struct ary_bytes text, ary_jwk_set_skipped ski
 		return fail_json(&error, err);
 	set = ARY_NEW(struct ary_jwk_set);
 	atomic_init(&set->refs, 1);
-	status = add_keys(set, json_object_get(root, "keys"), skipped, context, err);
+	status = add_keys(set, json_object_get(root, "keys"), parser, err);
 	json_decref(root);
 	if (status == ARY_OK)
 		*out = set;
 	else
 		ary_jwk_set_unref(set);
 	return status;
+}
+
+enum ary_status ary_jwk_set_parse(struct ary_bytes text, ary_jwk_set_skipped skipped, void *context,
+				  struct ary_jwk_set **out, struct ary_error *err)
+{
+	return parse(text, &(struct parser){false, skipped, context}, out, err);
+}
+
+enum ary_status ary_jwk_set_parse_public(struct ary_bytes text, ary_jwk_set_skipped skipped,
+					 void *context, struct ary_jwk_set **out,
+					 struct ary_error *err)
+{
+	return parse(text, &(struct parser){true, skipped, context}, out, err);
 }
 
 struct ary_jwk_set *ary_jwk_set_ref(struct ary_jwk_set *set)

@@ -39,6 +39,13 @@ ARY_MUST_CHECK enum ary_status ary_jwk_set_parse(struct ary_bytes text, ary_jwk_
 						 void *context, struct ary_jwk_set **out,
 						 struct ary_error *err);
 
+/* As ary_jwk_set_parse, for a set that anybody can download. Leaves out the keys with which
+ * anybody could then sign: shared secrets, and keys with their private part. */
+ARY_MUST_CHECK enum ary_status ary_jwk_set_parse_public(struct ary_bytes text,
+							ary_jwk_set_skipped skipped, void *context,
+							struct ary_jwk_set **out,
+							struct ary_error *err);
+
 /* Takes a reference to SET, and returns SET. */
 struct ary_jwk_set *ary_jwk_set_ref(struct ary_jwk_set *set);
 

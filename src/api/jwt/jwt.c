@@ -6,6 +6,13 @@
 #include "base/base64.h"
 #include "base/charclass.h"
 
+static enum ary_status refuse(struct ary_jwt *jwt, enum ary_jwt_reason reason, const char *text,
+			      struct ary_error *err)
+{
+	jwt->reason = reason;
+	return ary_fail(err, ARY_DENIED, "%s", text);
+}
+
 /* ---- Decoding ---- */
 
 bool ary_jwt_has_shape(struct ary_bytes token)
@@ -61,13 +68,14 @@ static bool has_algorithm(const struct ary_jwt *jwt, const char *algorithm)
 	return ary_member_is(json_object_get(jwt->header, "alg"), ary_bytes_of(algorithm));
 }
 
-static enum ary_status check_header(const struct ary_jwt *jwt, struct ary_error *err)
+static enum ary_status check_header(struct ary_jwt *jwt, struct ary_error *err)
 {
 	const json_t *id = json_object_get(jwt->header, "kid");
 
 	if (!has_algorithm(jwt, "RS256") && !has_algorithm(jwt, "ES256") &&
 	    !has_algorithm(jwt, "HS256"))
-		return ary_fail(err, ARY_DENIED, "the JWT's alg must be RS256, ES256 or HS256");
+		return refuse(jwt, ARY_JWT_ALGORITHM, "the JWT's alg must be RS256, ES256 or HS256",
+			      err);
 	if (json_object_get(jwt->header, "crit") != NULL)
 		return ary_fail(err, ARY_DENIED,
 				"the JWT has crit, and the server supports no extension");
@@ -82,10 +90,10 @@ enum ary_status ary_jwt_init(struct ary_jwt *jwt, struct ary_bytes token, struct
 	struct ary_buf signature = {0};
 	enum ary_status status;
 
+	*jwt = (struct ary_jwt){.reason = ARY_JWT_MALFORMED};
 	if (token.size > ARY_JWT_BYTES_MAX)
 		return ary_fail(err, ARY_DENIED, "the JWT has more than %d bytes",
 				ARY_JWT_BYTES_MAX);
-	*jwt = (struct ary_jwt){.header = NULL};
 	parts->header = ary_bytes_cut(token, '.', &token);
 	parts->payload = ary_bytes_cut(token, '.', &parts->signature);
 	status = read_object(parts->header, "header", &jwt->header, err);
@@ -123,15 +131,16 @@ static enum ary_status check_signature(struct ary_jwt *jwt, const struct ary_jwk
 				       struct ary_error *err)
 {
 	struct ary_bytes id = ary_member_text(json_object_get(jwt->header, "kid"));
-	bool has_key = false;
+	bool has_key = false, has_id = false;
 
 	for (size_t i = 0; i < keys->count; i++) {
 		const struct ary_jwk *key = &keys->keys[i];
+		bool is_named = id.size > 0 && ary_bytes_equal(id, ary_buf_view(&key->id));
 		enum ary_status status;
 
+		has_id = has_id || is_named;
 		if (!has_algorithm(jwt, key->algorithm) ||
-		    (id.size > 0 && key->id.size > 0 &&
-		     !ary_bytes_equal(id, ary_buf_view(&key->id))))
+		    (id.size > 0 && key->id.size > 0 && !is_named))
 			continue;
 		has_key = true;
 		status = ary_signature_verify(&jwt->parts, ary_buf_view(&key->text));
@@ -142,9 +151,10 @@ static enum ary_status check_signature(struct ary_jwt *jwt, const struct ary_jwk
 			return ARY_OK;
 		}
 	}
-	return ary_fail(err, ARY_DENIED, "%s",
-			has_key ? "the JWT's signature is wrong"
-				: "the issuer's JWK set has no key for the JWT's kid and alg");
+	if (has_key)
+		return refuse(jwt, ARY_JWT_SIGNATURE, "the JWT's signature is wrong", err);
+	return refuse(jwt, has_id ? ARY_JWT_ALGORITHM : ARY_JWT_UNKNOWN_KEY,
+		      "the issuer's JWK set has no key for the JWT's kid and alg", err);
 }
 
 /* Converts SECONDS, a NumericDate, which may have a fraction. */
@@ -170,21 +180,26 @@ static enum ary_status check_times(struct ary_jwt *jwt, uint64_t now_ms, struct 
 		return ary_fail(err, ARY_DENIED,
 				"the JWT's exp is after the year 9999; it must count seconds");
 	if (jwt->expires_ms <= now_ms)
-		return ary_fail(err, ARY_DENIED, "the JWT has expired (exp); get a new one");
+		return refuse(jwt, ARY_JWT_EXPIRED, "the JWT has expired (exp); get a new one",
+			      err);
 	if (begins != NULL && !json_is_number(begins))
 		return ary_fail(err, ARY_DENIED, "the JWT's nbf is no number");
 	if (begins != NULL && to_ms(begins) > now_ms + ARY_JWT_NBF_LEEWAY_MS)
-		return ary_fail(err, ARY_DENIED, "the JWT is not valid yet (nbf)");
+		return refuse(jwt, ARY_JWT_NOT_YET_VALID, "the JWT is not valid yet (nbf)", err);
 	return ARY_OK;
 }
 
 enum ary_status ary_jwt_verify(struct ary_jwt *jwt, const struct ary_jwk_set *keys, uint64_t now_ms,
 			       struct ary_error *err)
 {
-	enum ary_status status = check_signature(jwt, keys, err);
+	/* An expired JWT often has a retired key, and must not count as one with an unknown key. */
+	enum ary_status status = check_times(jwt, now_ms, err);
 
+	if (status == ARY_OK && keys == NULL)
+		return refuse(jwt, ARY_JWT_KEYS_UNAVAILABLE,
+			      "the server has no JWK set of the JWT's issuer", err);
 	if (status == ARY_OK)
-		status = check_times(jwt, now_ms, err);
+		status = check_signature(jwt, keys, err);
 	if (status != ARY_OK)
 		return status;
 	jwt->subject = ary_member_text(json_object_get(jwt->claims, "sub"));

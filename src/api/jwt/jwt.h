@@ -11,6 +11,7 @@
 #include <jansson.h>
 
 #include "api/jwt/jwk_set.h"
+#include "api/jwt/reason.h"
 #include "api/jwt/signature.h"
 
 enum {
@@ -24,6 +25,7 @@ struct ary_jwt {
 	struct ary_jws parts; /* borrow from the token */
 	json_t *header;
 	json_t *claims;
+	enum ary_jwt_reason reason; /* after DENIED, also from ary_jwt_init */
 	/* set by ary_jwt_verify */
 	size_t key_index;	  /* the key of the set that has signed the token */
 	struct ary_bytes subject; /* borrows from `claims` */
@@ -46,8 +48,8 @@ bool ary_jwt_is_from(const struct ary_jwt *jwt, struct ary_bytes issuer);
 /* Whether `aud` is or contains AUDIENCE. */
 bool ary_jwt_is_for(const struct ary_jwt *jwt, struct ary_bytes audience);
 
-/* Checks the signature with KEYS, then `exp` and `nbf` against NOW_MS, and `sub`. Fails with
- * DENIED or NO_MEMORY. */
+/* Checks `exp` and `nbf` against NOW_MS, the signature with KEYS (NULL: there is no set), and
+ * `sub`. Fails with DENIED or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_jwt_verify(struct ary_jwt *jwt, const struct ary_jwk_set *keys,
 					      uint64_t now_ms, struct ary_error *err);
 

@@ -274,6 +274,17 @@ struct ary_rate_usage {
 	bool is_paused; /* the call is parked to be throttled; see api/rate/throttle.h */
 };
 
+/* Whether a JWT with an unknown key may wait for a fetch of its issuer's JWK set, or why not; see
+ * api/auth/jwks_source.h. */
+enum ary_jwks_wait {
+	ARY_JWKS_WAIT_ALLOWED,
+	ARY_JWKS_WAIT_OVER,	 /* the set is fresh, or the request is past its admission */
+	ARY_JWKS_WAIT_FAILED,	 /* the fetch has failed */
+	ARY_JWKS_WAIT_NO_ROOM,	 /* too many requests wait */
+	ARY_JWKS_WAIT_CANCELLED, /* the client has left, or the server no longer fetches that set */
+};
+
+struct ary_jwks_source;
 struct ary_route;
 struct ary_action;
 struct ary_fence;
@@ -317,6 +328,8 @@ struct ary_call {
 	 * be read by the http layer, after ary_api_admit. */
 	struct ary_grant *grant; /* the caller's permissions, a reference; NULL: all */
 	bool has_password;	 /* Basic authentication, which browsers resend unasked */
+	enum ary_jwks_wait jwks_wait;
+	struct ary_jwks_source *awaited_keys; /* a reference, while the call waits for a fetch */
 	/* the caller's limits on the proxying shards, references; see api/quota/proxy_limits.h */
 	struct ary_grant *proxy_grants[ARY_CALL_PROXY_GRANTS_MAX];
 	size_t proxy_grant_count;

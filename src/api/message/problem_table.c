@@ -364,6 +364,12 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 		"that may belong to a lost disk or to other shards. The request had no effect.",
 		"Mount the right disk, run 'aryavarth restore', or move a prefix here. To begin "
 		"with an empty store, make its first write without --await-data."},
+	[ARY_PROBLEM_JWKS_UNAVAILABLE] = {
+		"jwks-unavailable", 503, 5, "JWK set unavailable",
+		"The server lacks the key that has signed the JWT. It cannot fetch the issuer's "
+		"JWK set, or too many requests wait for that fetch. The JWT may well be valid.",
+		"Send the request again later, with the same token. If the error stays, the "
+		"operator finds the cause in the log message jwks_not_fetched."},
 	[ARY_PROBLEM_OVERLOADED] = {
 		"overloaded", 503, 1, "Overloaded",
 		"Too many writes are queued, or other writes keep replacing the value that the "
@@ -511,6 +517,7 @@ enum ary_status ary_problem_status(enum ary_problem_kind kind)
 	case ARY_PROBLEM_TOO_MANY_CONNECTIONS:
 	case ARY_PROBLEM_TOO_MANY_WATCHERS:
 	case ARY_PROBLEM_TOO_MANY_REQUESTS:
+	case ARY_PROBLEM_JWKS_UNAVAILABLE:
 	case ARY_PROBLEM_OVERLOADED:
 		return ARY_BUSY;
 	case ARY_PROBLEM_NO_LEADER:

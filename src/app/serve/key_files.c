@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/auth/jwks_source.h"
 #include "api/jwt/jwk_set.h"
 #include "app/serve/file_watcher.h"
 #include "base/alloc.h"
@@ -145,14 +146,14 @@ static struct ary_key_file *add(struct ary_key_files *files, struct ary_buf path
 	return file;
 }
 
-static enum ary_status load(void *context, struct ary_bytes name, struct ary_jwk_set **out,
-			    struct ary_error *err)
+static enum ary_status load(void *context, const struct ary_key_location *location,
+			    struct ary_issuer_keys *out, struct ary_error *err)
 {
 	struct ary_key_files *files = context;
 	struct ary_buf path = {0};
 	struct ary_key_file *file;
 
-	if (!resolve(files, name, &path)) {
+	if (!resolve(files, location->name, &path)) {
 		ary_buf_release(&path);
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the tokens");
 	}
@@ -166,7 +167,8 @@ static enum ary_status load(void *context, struct ary_bytes name, struct ary_jwk
 		return ARY_NOT_FOUND;
 	}
 	file->is_named = true;
-	*out = ary_jwk_set_ref(file->keys);
+	*out = (struct ary_issuer_keys){ary_jwk_set_ref(file->keys),
+					ary_jwks_source_create(ary_env_posix())};
 	return ARY_OK;
 }
 
@@ -179,7 +181,7 @@ void ary_key_files_init(struct ary_key_files *files, const char *tokens_path,
 enum ary_status ary_key_files_parse(struct ary_key_files *files, struct ary_bytes text,
 				    struct ary_tokens **out, struct ary_error *err)
 {
-	const struct ary_key_source source = {load, files};
+	const struct ary_key_loader source = {load, files};
 	enum ary_status status = ary_tokens_parse_with_keys(text, &source, out, err);
 
 	for (struct ary_key_file *file = SLIST_FIRST(&files->list); file != NULL;

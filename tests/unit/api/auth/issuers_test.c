@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "api/auth/issuers.h"
+#include "api/auth/user.h"
 #include "api/jwt/jwt.h"
 #include "base/alloc.h"
 #include "lib/jwt.h"
@@ -59,8 +59,13 @@ static struct ary_tokens *parse(const char *text, const char *jwks)
 static enum ary_status verify(const struct ary_tokens *tokens, const char *token,
 			      struct ary_grant **out, struct ary_error *err)
 {
-	return ary_issuers_verify(ary_tokens_issuers(tokens), ary_bytes_of(token),
-				  fault_env_env(clock_env), out, err);
+	struct ary_verdict verdict;
+	enum ary_status status = ary_user_verify(ary_tokens_issuers(tokens), ary_bytes_of(token),
+						 fault_env_env(clock_env), &verdict, err);
+
+	if (status == ARY_OK)
+		*out = verdict.grant;
+	return status;
 }
 
 /* Returns the grant of TOKEN (taken). */
@@ -270,7 +275,12 @@ TEST(wrong_lines_are_refused)
 		{"app write jwt a/ keys=1 # few", "a comment"},
 		{"anyone write - keys=5 value=1k", "before the limits"},
 		{"anyone write - - more", "may follow"},
-		{"issuer two a b https://id.example/jwks", "fetches nothing"},
+		{"issuer two a b c ca=ca.pem", "at a URL"},
+		{"issuer two a b https://id.example/ ca=", "may follow"},
+		{"issuer two a b https://id.example/ ca=a ca=b", "each once"},
+		{"issuer two a b c audience-claim", "may follow"},
+		{"issuer two a b c numbers=yes", "true or false"},
+		{"issuer two a b c # ours", "a comment"},
 		{"issuer two a b", "five words"},
 		{"issuer two a b c d", "five words"},
 		{"issuer anyone a b c", "name"},
