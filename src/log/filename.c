@@ -75,3 +75,20 @@ bool ary_filename_parse_archive(const char *name, uint64_t *seq_out, uint32_t *i
 	*seq_out = seq;
 	return true;
 }
+
+#define JWKS_PREFIX "JWKS-"
+enum { JWKS_DIGITS = 16 };
+
+void ary_filename_jwks(const char *id, char out[ARY_FILENAME_BYTES])
+{
+	snprintf(out, ARY_FILENAME_BYTES, JWKS_PREFIX "%.*s", JWKS_DIGITS, id);
+}
+
+bool ary_filename_is_jwks(const char *name)
+{
+	if (strncmp(name, JWKS_PREFIX, strlen(JWKS_PREFIX)) != 0)
+		return false;
+	name += strlen(JWKS_PREFIX);
+	return strspn(name, "0123456789abcdef") == JWKS_DIGITS &&
+	       (name[JWKS_DIGITS] == '\0' || strcmp(name + JWKS_DIGITS, ".tmp") == 0);
+}

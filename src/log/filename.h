@@ -3,7 +3,7 @@
  * - The folder `logs` has the segments `N.log` (decimal, no leading zero), `N.log.tmp` while a
  *   compaction writes one, and `SNAPSHOT`.
  * - Next to that folder are `LOCK`, `NODE`, `OPTIONS`, `TIMELINES` and `WATERMARK`, in a cluster
- *   `TERM` and `KEPT`, and in a cache `CACHE`.
+ *   `TERM` and `KEPT`, and in a cache `CACHE`. Each fetched JWK set has a file `JWKS-ID`.
  * - The folder `history` has the archive files `SEQ-ID.log` (ID: eight hexadecimal digits), and
  *   `NEW.tmp` while a compaction writes one. It also has the key indexes: `N.keys` for a segment,
  *   and `SEQ-ID.keys` for an archive file. */
@@ -55,6 +55,11 @@ void ary_filename_archive(uint64_t seq, uint32_t id, char out[ARY_FILENAME_BYTES
  * archive file. Key indexes are in the folder `history`. */
 void ary_filename_key_index(const char *file, char out[ARY_FILENAME_BYTES]);
 bool ary_filename_is_key_index(const char *name);
+
+/* Writes the name of a JWK set's copy to OUT: `JWKS-` and the first 16 hexadecimal digits of ID.
+ * The second function also accepts the name of its temporary file. */
+void ary_filename_jwks(const char *id, char out[ARY_FILENAME_BYTES]);
+bool ary_filename_is_jwks(const char *name);
 
 /* Parses the name `SEQ-ID.log` of an archive file. Accepts any suffix, such as `.keys` for its key
  * index. False: NAME has another form. */

@@ -130,8 +130,9 @@ void ary_jwks_source_end(struct ary_jwks_source *source, const struct ary_error 
 	ary_mutex_unlock(&source->lock);
 }
 
-static void drop_abandoned_locked(struct ary_jwks_source *source) ARY_REQUIRES(source->lock)
+void ary_jwks_source_drop_abandoned(struct ary_jwks_source *source)
 {
+	ary_mutex_lock(&source->lock);
 	uint64_t now_ms = ary_monotonic_ms(source->env);
 
 	for (size_t i = source->waiter_count; i-- > 0;) {
@@ -142,6 +143,7 @@ static void drop_abandoned_locked(struct ary_jwks_source *source) ARY_REQUIRES(s
 		wake(waiter->call, ARY_JWKS_WAIT_CANCELLED);
 		*waiter = source->waiters[--source->waiter_count];
 	}
+	ary_mutex_unlock(&source->lock);
 }
 
 bool ary_jwks_source_sleep(struct ary_jwks_source *source, uint64_t timeout_ms, bool until_awaited)
@@ -154,7 +156,6 @@ bool ary_jwks_source_sleep(struct ary_jwks_source *source, uint64_t timeout_ms, 
 		(void)ary_cond_wait_ms(&source->changed, &source->lock, end_ms - now_ms);
 		now_ms = ary_monotonic_ms(source->env);
 	}
-	drop_abandoned_locked(source);
 	bool is_awaited = source->waiter_count > 0;
 
 	ary_mutex_unlock(&source->lock);

@@ -50,8 +50,11 @@ void ary_jwks_source_begin(struct ary_jwks_source *source);
 void ary_jwks_source_end(struct ary_jwks_source *source, const struct ary_error *failure);
 
 /* Sleeps for TIMEOUT_MS, or until SOURCE is closed. With UNTIL_AWAITED, a waiter also ends the
- * sleep. Returns whether there is a waiter. Wakes the waiters whose clients have left. */
+ * sleep. Returns whether there is a waiter. */
 bool ary_jwks_source_sleep(struct ary_jwks_source *source, uint64_t timeout_ms, bool until_awaited);
+
+/* Wakes the waiters whose clients have left. */
+void ary_jwks_source_drop_abandoned(struct ary_jwks_source *source);
 
 /* Wakes all waiters, now and from now on. */
 void ary_jwks_source_close(struct ary_jwks_source *source);

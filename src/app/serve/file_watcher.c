@@ -83,10 +83,11 @@ static bool poll_files(struct ary_file_watcher *watcher, uint64_t wait_ms,
 	ary_mutex_unlock(&watcher->lock);
 	if (is_stopping)
 		return false;
-	if (watcher->listener.tick != NULL)
-		watcher->listener.tick(watcher->listener.context);
 	bool was_unreadable = watcher->is_unreadable;
 	watcher->is_unreadable = read_files(watcher, out, &err) != ARY_OK;
+	if (watcher->listener.on_poll != NULL)
+		watcher->listener.on_poll(watcher->listener.context,
+					  watcher->is_unreadable ? &err : NULL);
 	if (!watcher->is_unreadable)
 		return true;
 	if (!was_unreadable)

@@ -32,8 +32,9 @@ struct ary_file_listener {
 	 * Runs on the watcher thread. */
 	bool (*reload)(void *context, const struct ary_file_contents *contents);
 	void *context;
-	/* Called at each poll, changed or not, on the watcher thread. May be NULL. */
-	void (*tick)(void *context);
+	/* Called after each poll, changed or not, on the watcher thread. FAILURE is NULL if the files
+	 * could be read. May be NULL. */
+	void (*on_poll)(void *context, const struct ary_error *failure);
 };
 
 /* All fields are private. The exception is `known`, which the caller may read before the watcher

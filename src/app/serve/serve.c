@@ -451,6 +451,7 @@ static enum ary_exit run_store(struct serve *serve)
 	ary_thread_join(&serve->opener);
 	if (serve->opened != ARY_OK)
 		return refuse_to_serve(serve);
+	ary_token_file_keep_copies(&serve->token_file);
 	serve->replica = serve->cluster != NULL
 				 ? ary_replica_clustered(serve->store, serve->cluster)
 				 : ary_replica_solo(serve->store);
@@ -537,7 +538,7 @@ static enum ary_status open_files(struct serve *serve, struct ary_error *err)
 		return status;
 	status = ary_secret_file_check("--tokens", config->tokens, err);
 	if (status == ARY_OK && *config->tokens != '\0' &&
-	    ary_token_file_open(&serve->token_file, config->tokens, err) != ARY_OK)
+	    ary_token_file_open(&serve->token_file, config->tokens, config->dir, err) != ARY_OK)
 		status = ary_error_wrap(err, ARY_INVALID, "--tokens %s", config->tokens);
 	if (status == ARY_OK && *config->peers != '\0')
 		status = ary_cluster_options_read(config, &serve->cluster_options, err);

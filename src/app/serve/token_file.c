@@ -27,7 +27,7 @@ static bool apply_keys_locked(void *context)
 	struct ary_tokens *tokens;
 	struct ary_error err;
 
-	if (ary_key_files_parse(&file->keys, ary_buf_view(&file->text), &tokens, &err) != ARY_OK) {
+	if (ary_key_sets_parse(&file->keys, ary_buf_view(&file->text), &tokens, &err) != ARY_OK) {
 		ary_diag_failure(ARY_DIAG_ERROR, "jwks_refused", &err);
 		return false;
 	}
@@ -45,7 +45,7 @@ static enum ary_status parse_locked(struct ary_token_file *file, struct ary_byte
 
 	if (!ary_buf_append(&copy, text))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the tokens");
-	status = ary_key_files_parse(&file->keys, text, out, err);
+	status = ary_key_sets_parse(&file->keys, text, out, err);
 	if (status != ARY_OK) {
 		ary_buf_release(&copy);
 		return status;
@@ -75,7 +75,7 @@ static bool reload(void *context, const struct ary_file_contents *contents)
 		log_loaded(file, count);
 	}
 	ary_mutex_unlock(&file->lock);
-	ary_key_files_close_unused(&file->keys);
+	ary_key_sets_close_unused(&file->keys);
 	if (status != ARY_OK && strcmp(err.text, file->retried.text) != 0)
 		ary_diag_failure(ARY_DIAG_ERROR, "tokens_refused", &err);
 	is_final = status != ARY_NO_MEMORY && status != ARY_NOT_FOUND;
@@ -83,7 +83,7 @@ static bool reload(void *context, const struct ary_file_contents *contents)
 	return is_final;
 }
 
-enum ary_status ary_token_file_open(struct ary_token_file *file, const char *path,
+enum ary_status ary_token_file_open(struct ary_token_file *file, const char *path, const char *dir,
 				    struct ary_error *err)
 {
 	const char *const paths[ARY_WATCHED_FILES_MAX] = {path};
@@ -98,7 +98,7 @@ enum ary_status ary_token_file_open(struct ary_token_file *file, const char *pat
 		return status;
 	file->is_open = true;
 	ary_mutex_init(&file->lock);
-	ary_key_files_init(&file->keys, path, &listener);
+	ary_key_sets_init(&file->keys, path, dir, &listener);
 	status =
 		parse_locked(file, ary_buf_view(&file->watcher.known.bytes[0]), &file->tokens, err);
 	if (status != ARY_OK)
@@ -122,9 +122,15 @@ enum ary_status ary_token_file_watch(struct ary_token_file *file, struct ary_ser
 
 	file->server = server;
 	ary_mutex_lock(&file->lock);
-	status = ary_key_files_watch(&file->keys, err);
+	status = ary_key_sets_watch(&file->keys, err);
 	ary_mutex_unlock(&file->lock);
 	return status == ARY_OK ? ary_file_watcher_start(&file->watcher, &listener, err) : status;
+}
+
+void ary_token_file_keep_copies(struct ary_token_file *file)
+{
+	if (file->is_open)
+		ary_key_sets_keep_copies(&file->keys);
 }
 
 void ary_token_file_close(struct ary_token_file *file)
@@ -132,7 +138,7 @@ void ary_token_file_close(struct ary_token_file *file)
 	if (!file->is_open)
 		return;
 	ary_file_watcher_close(&file->watcher);
-	ary_key_files_release(&file->keys);
+	ary_key_sets_release(&file->keys);
 	ary_mutex_release(&file->lock);
 	ary_buf_release(&file->text);
 	ary_tokens_destroy(file->tokens);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Hot reload of the file of `serve --tokens` (app/serve/file_watcher.h), and of the JWK sets that
- * it names (app/serve/key_files.h).
+ * it names (app/serve/key_sets.h).
  *
  * If the file is invalid or missing, the server logs that and keeps its current tokens.
  * Threads: call all functions from one thread. */
@@ -9,7 +9,7 @@
 
 #include "api/api.h"
 #include "app/serve/file_watcher.h"
-#include "app/serve/key_files.h"
+#include "app/serve/key_sets.h"
 #include "http/server.h"
 
 /* The file of --tokens, which is reloaded when it changes. All fields are private. */
@@ -21,15 +21,15 @@ struct ary_token_file {
 	bool is_open;
 	struct ary_error retried; /* why the last reload is tried again; it is logged only once */
 	struct ary_mutex lock;	  /* lets one thread reload at a time; guards `keys` and `text` */
-	struct ary_key_files keys;
+	struct ary_key_sets keys;
 	struct ary_buf text; /* of the last valid token file */
 };
 
-/* Reads the file at PATH (borrowed until close). Close FILE only after OK. Fails with INVALID if a
+/* Reads the file at PATH. DIR is the data directory. Both are borrowed until close. Close FILE only after OK. Fails with INVALID if a
  * line is malformed, and with NOT_FOUND if a JWK set cannot be used. Other errors are those of
  * ary_input_read. */
 ARY_MUST_CHECK enum ary_status ary_token_file_open(struct ary_token_file *file, const char *path,
-						   struct ary_error *err);
+						   const char *dir, struct ary_error *err);
 
 /* Gives the tokens of FILE to API (borrowed until close), which enforces them from now on. */
 void ary_token_file_apply(struct ary_token_file *file, struct ary_api *api);
@@ -40,6 +40,10 @@ void ary_token_file_apply(struct ary_token_file *file, struct ary_api *api);
 ARY_MUST_CHECK enum ary_status ary_token_file_watch(struct ary_token_file *file,
 						    struct ary_server *server,
 						    struct ary_error *err);
+
+/* Keeps copies of fetched JWK sets in the data directory from now on. The store must stay open
+ * until FILE is closed. Does nothing if FILE is not open. */
+void ary_token_file_keep_copies(struct ary_token_file *file);
 
 /* Stops the watcher thread, and frees what FILE holds. Idempotent. */
 void ary_token_file_close(struct ary_token_file *file);

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: MIT */
+/* The last good JWK set of each URL, kept in the data directory (docs/FORMAT.md, "Files"), so that
+ * the server can start while a provider is down.
+ *
+ * The server reads its token file before it has locked the directory. So a copy can be read at any
+ * time, and changes wait in memory until ary_jwks_copies_enable. A failure is logged, and stops
+ * nothing.
+ * Threads: any. */
+#ifndef ARY_APP_JWKS_COPY_H
+#define ARY_APP_JWKS_COPY_H
+
+#include <sys/queue.h>
+
+#include "base/bytes.h"
+#include "env/thread.h"
+
+/* A set counts for this long after its last fetch, in memory and in a copy. */
+#define ARY_JWKS_AGE_MS_MAX (UINT64_C(7) * 24 * 60 * 60 * 1000)
+
+struct ary_jwks_copy;
+
+/* The copies of one data directory. All fields are private. */
+struct ary_jwks_copies {
+	const char *dir;
+	struct ary_mutex lock; /* guards the files, the fields below, and those of each copy */
+	SLIST_HEAD(ary_jwks_copy_list, ary_jwks_copy) list;
+	bool is_writable;
+};
+
+/* Borrows DIR until COPIES is released. Close all copies before that. */
+void ary_jwks_copies_init(struct ary_jwks_copies *copies, const char *dir);
+void ary_jwks_copies_release(struct ary_jwks_copies *copies);
+
+/* Writes the changes so far, and each later one at once. Call it once the store is open. */
+void ary_jwks_copies_enable(struct ary_jwks_copies *copies);
+
+/* Removes the files of all copies that are not open, if writing is enabled. */
+void ary_jwks_copies_sweep(struct ary_jwks_copies *copies);
+
+/* Opens the copy for ISS and URL. Returns owned. If its file is intact and not too
+ * old, appends the set to TEXT, and sets *AGE_MS_OUT. */
+struct ary_jwks_copy *ary_jwks_copy_open(struct ary_jwks_copies *copies, struct ary_bytes iss,
+					 const char *url, struct ary_buf *text,
+					 uint64_t *age_ms_out);
+
+/* Takes COPY (NULL is fine). Its file stays. */
+void ary_jwks_copy_close(struct ary_jwks_copy *copy);
+
+/* Replaces COPY by TEXT (copied), which was fetched just now. An empty TEXT removes the file. */
+void ary_jwks_copy_save(struct ary_jwks_copy *copy, struct ary_bytes text);
+
+#endif
