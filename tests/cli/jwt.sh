@@ -11,7 +11,9 @@
 need_jwts
 cd "$work" || exit 1
 mkdir etc bin
-sed -n 's/^    \(issuer\|app\) /\1 /p' "$top/docs/JWT.md" | head -n 4 >etc/tokens
+sed -n 's/^    \(issuer\|app\) /\1 /p' "$top/docs/JWT.md" | head -n 4 |
+	sed 's|https://[^ ]*/openid-configuration$|app.jwks|' >etc/tokens
+grep -q '^issuer .* app.jwks$' etc/tokens || exit 1
 
 # refuses PATTERN: the server does not start, and says why.
 refuses() {
