@@ -8,6 +8,7 @@ import glob
 import hmac
 import http.client
 import os
+import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -20,7 +21,8 @@ from provider import CONFIGURATION, Key, Provider, answer, publish, redirect, st
 UNAVAILABLE = "503 jwks-unavailable"
 DAY = 24 * 3600
 OK_HEAD = b"HTTP/1.1 200 OK\r\n"
-OLD, NEW = Key("old-key"), Key("new-key")
+PROGRAM, HOST, FOLDER = sys.argv[1:]
+OLD, NEW = Key(FOLDER, "old-key"), Key(FOLDER, "new-key")
 
 
 def whoami(node, token):
@@ -118,7 +120,7 @@ class OneServer:
         realm = self.provider.realm("secrets", OLD)
         realm.pages["/jwks"] = publish(
             OLD.jwk(d=""), {"kty": "oct", "kid": "shared", "k": encode(SECRET.encode())},
-            NEW.jwk(d=encode(NEW.d.to_bytes(256, "big"))))
+            NEW.jwk(d="AQAB"))
         yield
         self.accepts(realm, OLD)
         text = realm.unsigned({"alg": "HS256", "kid": "shared"})
@@ -131,13 +133,18 @@ class OneServer:
         yield
         self.accepts(realm, OLD)
         count = max(10_000 // ONE_IN, 200)
-        tokens = (realm.unsigned({"alg": "RS256", "kid": str(i)}) + ".AAAA" for i in range(count))
-        with ThreadPoolExecutor(72) as pool:
-            outcomes = list(pool.map(lambda token: whoami(self.node, token).outcome(), tokens))
-        assert set(outcomes) == {"401 token-required", UNAVAILABLE}, set(outcomes)
+        requests = "next\n".join(
+            f'url = "http://{self.node.address}/whoami"\noutput = /dev/null\nnoproxy = *\n'
+            'write-out = "%{http_code} "\n'
+            f'oauth2-bearer = {realm.unsigned({"alg": "RS256", "kid": str(i)})}.AAAA\n'
+            for i in range(count))
+        outcomes = subprocess.run(
+            ["curl", "-q", "-s", "-Z", "--parallel-immediate", "--parallel-max", "72", "-K", "-"],
+            input=requests, text=True, capture_output=True, check=True).stdout.split()
+        assert len(outcomes) == count and set(outcomes) == {"401", "503"}, set(outcomes)
         self.accepts(realm, OLD, sub="bob")
         print(f"{count} unknown keys: {len(realm.fetches()) - 1} fetches, "
-              f"{outcomes.count(UNAVAILABLE)} times 503")
+              f"{outcomes.count('503')} times 503")
 
     def fails_later(self, name, cause, behaviour, has_tls=False):
         """The realm NAME works at first. Then its set cannot be fetched, and its old key stays."""
@@ -178,8 +185,8 @@ class OneServer:
     def failures(self):
         realm, bare = self.provider.realm, self.provider.http
         yield self.fails_later("slow", "timed out", stream(OK_HEAD + b"\r\n", b" ", 0.5))
-        yield self.fails_later("endless", "1 MiB", stream(OK_HEAD + b"\r\n", b" " * 4096))
-        yield self.fails_later("headers", "", stream(OK_HEAD, b"X-More: %s\r\n" % (b"x" * 4000)))
+        yield self.fails_later("endless", "1 MiB", stream(OK_HEAD + b"\r\n", b" " * 2 ** 20))
+        yield self.fails_later("headers", "", stream(OK_HEAD, (b"X: %4000d\r\n" % 0) * 300))
         yield self.fails_later("html", "not valid JSON", answer(b"<html>Sign in"))
         yield self.fails_later("json", "no JWK set", answer({"error": "busy"}))
         yield self.fails_later("blank", "is empty", answer(b""))
@@ -328,18 +335,18 @@ class Restarts:
         self.node.stop()
 
 
-def main(program, host, folder):
-    first, second = os.path.join(folder, "first"), os.path.join(folder, "second")
+def main():
+    first, second = os.path.join(FOLDER, "first"), os.path.join(FOLDER, "second")
     os.mkdir(first)
     os.mkdir(second)
-    with Site(program, host, first) as site, Site(program, host, second) as other:
+    with Site(PROGRAM, HOST, first) as site, Site(PROGRAM, HOST, second) as other:
         other.port += 100
         # A request for loopback must not go to a proxy.
-        site.env |= {"http_proxy": f"{host}:7999", "https_proxy": f"{host}:7999", "no_proxy": ""}
+        site.env |= {"http_proxy": f"{HOST}:7999", "https_proxy": f"{HOST}:7999", "no_proxy": ""}
         one = OneServer(site, Provider(first))
         one.prepare()
         together(one.run, Restarts(other, Provider(second)).run)
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    main()

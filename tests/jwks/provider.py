@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: MIT
 """A mock identity provider on loopback, with HTTP and HTTPS. It has many realms, and each answers
-as its test says."""
-import hashlib
+as its test says.
+
+The server gives a fetch ten seconds, also on a busy host. So the process of this mock must not
+compute much: openssl signs, and curl makes the load."""
 import http.server
 import json
 import os
-import re
 import ssl
 import subprocess
 import threading
@@ -14,32 +15,26 @@ import time
 from jwt_sign import AUDIENCE, FAR_EXP, encode
 
 CONFIGURATION = "/.well-known/openid-configuration"
-SHA256_INFO = bytes.fromhex("3031300d060960864801650304020105000420")
 
 
-def openssl(*words, text=None):
-    return subprocess.run(["openssl", *words], input=text, check=True, capture_output=True,
-                          text=True).stdout
+def openssl(*words, data=None):
+    return subprocess.run(["openssl", *words], input=data, check=True, capture_output=True).stdout
 
 
 class Key:
-    """An RSA key. Python's own library cannot sign, so this does the arithmetic of RS256."""
+    """An RSA key, in a file of FOLDER."""
 
-    def __init__(self, kid):
-        shown = openssl("rsa", "-noout", "-text", text=openssl("genrsa", "2048"))
-        self.kid = kid
-        self.n, self.d = (
-            int(re.sub(r"[\s:]", "", re.search(name + r":\n((?: +.*\n)+)", shown)[1]), 16)
-            for name in ("modulus", "privateExponent"))
+    def __init__(self, folder, kid):
+        self.kid, self.path = kid, os.path.join(folder, kid + ".pem")
+        openssl("genrsa", "-out", self.path, "2048")
+        shown = openssl("rsa", "-in", self.path, "-noout", "-modulus").decode()
+        self.modulus = encode(bytes.fromhex(shown.partition("=")[2]))
 
     def jwk(self, **more):
-        return {"kty": "RSA", "kid": self.kid, "e": "AQAB",
-                "n": encode(self.n.to_bytes(256, "big")), **more}
+        return {"kty": "RSA", "kid": self.kid, "e": "AQAB", "n": self.modulus, **more}
 
     def sign(self, text):
-        digest = SHA256_INFO + hashlib.sha256(text.encode()).digest()
-        padded = b"\0\1" + b"\xff" * (253 - len(digest)) + b"\0" + digest
-        return encode(pow(int.from_bytes(padded, "big"), self.d, self.n).to_bytes(256, "big"))
+        return encode(openssl("dgst", "-sha256", "-sign", self.path, data=text.encode()))
 
 
 def answer(body, status=200, **headers):
