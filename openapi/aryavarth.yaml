@@ -3950,7 +3950,9 @@ components:
       name: after
       in: query
       required: false
-      description: Only changes after this revision. 0, the default, means everything. `now` means only future changes.
+      description: |
+        Only changes after this revision. 0, the default, means everything. `now` means only future changes. If the
+        request does not wait for any, the response is one `Mark` with the current revision.
       schema:
         type: [integer, string]
         pattern: '^(now|[0-9]+)$'

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/http/changes.h"
+#include "lib/http/load.h"
 #include "lib/http/wire.h"
 #include "lib/test.h"
 
@@ -29,6 +30,23 @@ TEST(reply_has_all_changes_and_ends_with_a_mark)
 	seq = changes_expect(&stream, "Set", "b");
 	assert_true(changes_expect(&stream, "Mark", NULL) > seq);
 	changes_expect_end(&stream);
+	rest_end(rest);
+}
+
+TEST(now_is_one_mark_also_while_others_write)
+{
+	struct rest *rest = rest_start(NULL);
+	struct load *load = load_start(rest->server->port, 4);
+	struct stream stream;
+
+	load_await(load, 10);
+	for (unsigned i = 0; i < 200; i++) {
+		changes_open(rest, "/changes?after=now", &stream);
+		assert_true(changes_expect(&stream, "Mark", NULL) >= 10);
+		changes_expect_end(&stream);
+	}
+	load_stop(load);
+	load_destroy(load);
 	rest_end(rest);
 }
 

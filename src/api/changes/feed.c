@@ -141,6 +141,7 @@ static enum ary_step check_store(struct ary_call *call)
 		return ARY_STEP_GO_ON;
 	if (changes->store_id == 0) {
 		changes->after = ARY_SEQ_MAX;
+		changes->begins_now = false;
 		return ARY_STEP_GO_ON;
 	}
 	if (status == ARY_DIVERGED)

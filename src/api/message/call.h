@@ -207,7 +207,7 @@ enum ary_method {
 struct ary_changes {
 	struct ary_store *store; /* borrowed until the store is closed */
 	uint64_t after;		 /* the client has all changes up to this seq */
-	bool begins_now;	 /* private to api: the client sent `after=now` */
+	bool begins_now;	 /* `after` is the seq at which the request came (`after=now`) */
 	bool wants_all;		 /* the client asked for all keys, so it may get a Reset */
 	/* The ID of the store that the client's earlier changes came from, or 0 if the client gave
 	 * none. A client that gave an ID gets an error instead of a full resync (Reset) if it

@@ -215,6 +215,10 @@ static void join(struct ary_watchers *watchers, struct ary_watcher *watcher)
 
 void ary_watcher_resume(struct ary_watchers *watchers, struct ary_watcher *watcher)
 {
+	if (watcher->wants_only_mark && !ary_topic_has_moved(watchers, watcher->topic)) {
+		ary_watcher_end(watchers, watcher, false);
+		return;
+	}
 	if (watcher->feed == NULL && watcher->seq == watchers->live_seq && !watchers->is_draining &&
 	    ary_watcher_is_live(watcher) && !ary_topic_has_moved(watchers, watcher->topic)) {
 		join(watchers, watcher);

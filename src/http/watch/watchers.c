@@ -161,6 +161,8 @@ static struct ary_watcher *create_watcher(struct ary_watchers *watchers,
 	watcher->seq = changes->after;
 	watcher->follows = changes->follows;
 	watcher->until_ms = changes->wait_ms > 0 ? watchers->now_ms + changes->wait_ms : 0;
+	watcher->wants_only_mark = changes->begins_now && !changes->follows &&
+				   changes->wait_ms == 0;
 	watcher->owes_mark = true;
 	/* Between two Marks, a feed may skip changes that later ones overwrite, and the client may
 	 * have disconnected there. So while the shared live feed lags behind the store, a client

@@ -73,7 +73,8 @@ struct ary_watcher {
 	int fd;
 	enum ary_watcher_state state;
 	bool follows;
-	bool owes_mark; /* the client has had no Mark since its last change */
+	bool wants_only_mark; /* the client asks for the current seq, and waits for no change */
+	bool owes_mark;	      /* the client has had no Mark since its last change */
 	/* The client must get no Mark yet, because it lacks the exact state at `seq`. Some changes
 	 * up to `seq` were skipped since later changes overwrite them, and the later changes are
 	 * not sent yet. */
