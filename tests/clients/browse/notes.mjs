@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Promise: the notes app of docs/JWT.md works as it stands there, with its token file and its
-// server line. It loses nothing that a user types, and sends nothing under another user's name.
+// Promise: examples/notes works with its token file and the server line of examples/README.md. It
+// loses nothing that a user types, sends nothing under another user's name, and shows nothing of a
+// user who has signed out.
 // tests/clients/browse/run runs this with the program and a folder for stores.
 import assert from 'node:assert/strict'
 import {createHash, randomUUID} from 'node:crypto'
@@ -11,17 +12,17 @@ import {isDeepStrictEqual} from 'node:util'
 import {browser, button, check, finish, folder, freePort, keptCopy, Server, until} from './lib.mjs'
 import {jwks, Provider} from './provider.mjs'
 
-const docs = readFileSync(new URL('../../../docs/JWT.md', import.meta.url), 'utf8')
-const recipe = docs.slice(docs.indexOf('## A notes app'))
-const [, html] = /```html\n(.*?)```/s.exec(recipe)
-const [, library] = /<script src="(.*?)"/.exec(html)
-const [tokenFile] = /^ +issuer .*?\n\n/ms.exec(recipe)
-const [, serverOptions] = /`aryavarth serve --dir data (.*?)`/.exec(recipe)
+const read = path => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8')
+const [html, script, tokenFile] = ['index.html', 'notes.js', 'tokens'].map(name =>
+  read(`examples/notes/${name}`)
+)
+const [, library] = /<script src="(node_modules.*?)"/.exec(html)
+const [, serverOptions] = /aryavarth serve --dir \S+ (.*)/.exec(read('examples/README.md'))
 
 const site = http.createServer(({url}, reply) => {
   if (url === `/${library}`) return reply.end(readFileSync(`${process.env.NPM_DIR}/${library}`))
-  reply.setHeader('Content-Type', 'text/html')
-  return reply.end(localize(html))
+  reply.setHeader('Content-Type', url === '/notes.js' ? 'text/javascript' : 'text/html')
+  return reply.end(url === '/notes.js' ? localize(script) : url === '/blank' ? '' : html)
 })
 await once(site.listen(0, '127.0.0.1'), 'listening')
 const origin = `http://127.0.0.1:${site.address().port}`
@@ -41,7 +42,8 @@ async function startServers() {
   const options = serverOptions.replace(' tokens', ` ${folder}/notes.tokens`)
   server = new Server(await freePort(), ...options.replace(/http:\S+8000/, origin).split(' '))
   const adminLine = `test admin ${createHash('sha256').update(admin).digest('hex')}\n`
-  writeFileSync(`${folder}/notes.tokens`, localize(tokenFile).replace(/^ +/gm, '') + adminLine)
+  const lines = localize(tokenFile).replace(/\S+openid-configuration/, 'app.jwks')
+  writeFileSync(`${folder}/notes.tokens`, lines + adminLine)
   writeFileSync(`${folder}/app.jwks`, JSON.stringify(jwks))
   await server.start()
 }
@@ -138,7 +140,13 @@ const hasExpired = token =>
 
 // ---- What is promised ----
 
-await check('the notes app has at most 40 lines', () => assert(html.split('\n').length - 1 <= 40))
+await check('docs/JWT.md quotes the notes app', () => {
+  const [, quote] = /## A notes app.*?```js\n(.*?)```/s.exec(read('docs/JWT.md'))
+  const codeOf = text => text.split('\n').map(line => line.replace(/(^| )\/\/ .*/, '').trim())
+  const quoted = codeOf(quote).filter(Boolean)
+  assert.deepEqual(quoted.filter(line => !codeOf(script).includes(line)), [])
+  assert(quoted.length >= 5 && quoted.length <= 12)
+})
 
 await checkApp('keeps private notes private, and shows shared ones as text', async () => {
   const [ann, ben] = [await join(ANN), await join(BEN)]
@@ -363,6 +371,105 @@ await checkApp('serves two users in two tabs, and erases the copy at a sign-out'
   assert.deepEqual(await copies(), ['ben'])
   await add(ben, 'alone')
   await stores([ANN, 'private', 'hers'], [BEN, 'private', 'his'], [BEN, 'private', 'alone'])
+})
+
+// The page has no note, no draft and no token.
+async function isSignedOut(page) {
+  await button(page, 'Sign in').waitFor()
+  await shows(page)
+  assert.deepEqual([await field(page).isHidden(), await field(page).inputValue()], [true, ''])
+  const hasNoToken = () => !JSON.stringify({...sessionStorage}).includes('access_token')
+  await until('the end of the tokens', () => page.evaluate(hasNoToken))
+}
+
+await checkApp('signs out every tab: open, frozen, cached or restored', async () => {
+  const first = await join(ANN)
+  await add(first, 'diary')
+  const context = first.context()
+  const tabs = []
+  while (tabs.length < 3) {
+    const tab = await join(ANN, context)
+    await shows(tab, 'diary (private) Remove')
+    await field(tab).fill('half typed')
+    tabs.push(tab)
+  }
+  const [open, frozen, cached] = tabs
+  const kept = await open.evaluate(() => ({...sessionStorage}))
+  async function restoreTab() {
+    const page = await context.newPage()
+    await page.goto(`${origin}/blank`)
+    await page.evaluate(kept => void Object.assign(sessionStorage, kept), kept)
+    await page.goto(origin)
+    return page
+  }
+  const twin = await restoreTab()
+  await shows(twin, 'diary (private) Remove')
+  await twin.close()
+
+  // A page in the back/forward cache misses the event. Playwright turns that cache off.
+  await cached.addInitScript(() =>
+    addEventListener('storage', event => event.stopImmediatePropagation())
+  )
+  await cached.reload()
+  await hasStatus(cached, /^Live$/)
+  const devtools = await context.newCDPSession(frozen)
+  await devtools.send('Page.setWebLifecycleState', {state: 'frozen'})
+  await button(first, 'Sign out').click()
+  await isSignedOut(open)
+  await devtools.send('Page.setWebLifecycleState', {state: 'active'})
+  await isSignedOut(frozen)
+  await cached.evaluate(() => dispatchEvent(new PageTransitionEvent('pageshow')))
+  await isSignedOut(cached)
+  await isSignedOut(first)
+  await open.reload()
+  await isSignedOut(open)
+  await isSignedOut(await restoreTab())
+  const databases = await first.evaluate(() => indexedDB.databases())
+  assert.deepEqual(databases.filter(({name}) => name.includes('ann')), [])
+
+  // A new sign-in finds the draft, and revives no other tab.
+  await signIn(open, ANN)
+  assert.equal(await field(open).inputValue(), 'half typed')
+  await isSignedOut(await restoreTab())
+})
+
+await checkApp('signs out the other tab while a note is unsent', async () => {
+  const first = await join(ANN)
+  const second = await join(ANN, first.context())
+  await server.kill()
+  await add(second, 'unsent')
+  await signOut(first)
+  await isSignedOut(second)
+  await server.start()
+  await signIn(second, ANN)
+  await stores([ANN, 'private', 'unsent'])
+})
+
+await checkApp('starts without a reload once the server is there', async () => {
+  await server.kill()
+  const page = await signIn(await newTab(), ANN)
+  await hasStatus(page, /aryavarth\.js/)
+  await signOut(page)
+  await signIn(page, ANN)
+  await hasStatus(page, /aryavarth\.js/)
+  await field(page).fill('early')
+  await server.start()
+  await button(page, 'Add').click()
+  await stores([ANN, 'private', 'early'])
+})
+
+await checkApp('starts without a reload once the server accepts its token', async () => {
+  await server.kill()
+  writeFileSync(`${folder}/app.jwks`, '{"keys": []}')
+  await server.start()
+  const page = await signIn(await newTab(), ANN)
+  await hasStatus(page, /./)
+  assert(await button(page, 'Add').isDisabled())
+  await server.kill()
+  writeFileSync(`${folder}/app.jwks`, JSON.stringify(jwks))
+  await server.start()
+  await add(page, 'at last')
+  await stores([ANN, 'private', 'at last'])
 })
 
 await finish()
