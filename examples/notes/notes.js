@@ -84,6 +84,8 @@ async function token() {
 /** @param {string} sub */
 async function signOut(sub) {
   isLeaving = true
+  form.hidden = true // The server or the provider may be slow.
+  list.hidden = true
   localStorage.removeItem(`session ${sub}`)
   // This erases the browser's copy. It rejects if notes are unsent: those wait for their author.
   await opening?.then(store => store.signOut()).catch(report)

@@ -445,6 +445,17 @@ await checkApp('signs out the other tab while a note is unsent', async () => {
   await stores([ANN, 'private', 'unsent'])
 })
 
+await checkApp('hides the notes while a sign-out waits for the provider', async () => {
+  const page = await join(ANN)
+  await page.reload() // The page now has to fetch the provider's metadata again.
+  await hasStatus(page, /^Live$/)
+  await page.route(url => url.origin === provider.url, () => {})
+  await server.kill()
+  await add(page, 'unsent')
+  await button(page, 'Sign out').click()
+  await page.getByText('unsent (private)').waitFor({state: 'hidden'})
+})
+
 await checkApp('starts without a reload once the server is there', async () => {
   await server.kill()
   const page = await signIn(await newTab(), ANN)
