@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // ESLint's rules. script/lint copies this file beside the locked packages, and names the files.
 import js from '@eslint/js'
+import typescript from '@typescript-eslint/parser'
 import globals from 'globals'
 
 export default [
@@ -10,5 +11,11 @@ export default [
     rules: {eqeqeq: 'error', 'max-len': ['error', 100], 'max-lines': ['error', 600]}
   },
   {files: ['src/web/**/*.js'], languageOptions: {sourceType: 'script'}},
-  {files: ['tests/**'], languageOptions: {globals: globals.node}}
+  // tsc finds undefined names. ESLint takes types for such, and their parameters for unused.
+  {
+    files: ['examples/**/*.ts'],
+    languageOptions: {parser: typescript},
+    rules: {'no-undef': 'off', 'no-unused-vars': ['error', {args: 'none'}]}
+  },
+  {files: ['tests/**', 'examples/node/**'], languageOptions: {globals: globals.node}}
 ]
