@@ -26,7 +26,8 @@ done <named
 
 printf '## Here\n[a](#here) [b](#gone) [c](gone.sh) [d](links.md) [e](http://a/b)\n' >links.md
 check "broken links are found" [ "$(broken_links links.md | grep -c gone)" -eq 2 ]
-broken_links "$@" "$top"/CHANGELOG.md | grep . && fail "links are broken"
+broken_links "$@" "$top"/CHANGELOG.md "$top"/examples/README.md | grep . &&
+	fail "links are broken"
 for page in "$top"/docs/*.md; do
 	check "README.md does not lead to ${page##*/}" \
 		grep -q "^|.*](docs/${page##*/})" "$top/README.md"
