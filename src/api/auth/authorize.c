@@ -164,7 +164,8 @@ static enum ary_step await_keys(struct ary_api *api, struct ary_call *call,
 		break;
 	case ARY_JWKS_WAIT_CANCELLED:
 		return ary_problem_respond_text(call, ARY_PROBLEM_JWKS_UNAVAILABLE,
-						"the wait for the issuer's JWK set was cancelled");
+						"the server lacks the JWT's key, and has not yet "
+						"fetched the issuer's JWK set again");
 	}
 	return refuse_user(api, call, &verdict, detail);
 }

@@ -5,6 +5,10 @@
 #include "base/number.h"
 #include "env/thread.h"
 
+/* A proxying shard takes five silent seconds for a failure, and a write's outcome is then unknown.
+ * So its request is refused before that. */
+enum { PROXIED_WAIT_MS_MAX = 3000 };
+
 struct waiter {
 	struct ary_call *call;
 	uint64_t since_ms;
@@ -20,6 +24,7 @@ struct ary_jwks_source {
 	 * stands still while the host is suspended. So the one that has run further counts. */
 	uint64_t wall_ms, monotonic_ms, age_ms;
 	struct ary_error failure;
+	bool is_wanted; /* a request has waited for the next fetch, even if it no longer does */
 	bool is_closed;
 	size_t waiter_count;
 	struct waiter waiters[ARY_JWKS_WAITERS_MAX];
@@ -98,6 +103,7 @@ void ary_jwks_source_await(struct ary_jwks_source *source, struct ary_call *call
 	} else {
 		source->waiters[source->waiter_count++] =
 			(struct waiter){call, ary_monotonic_ms(source->env), false};
+		source->is_wanted = true;
 		ary_cond_signal(&source->changed);
 	}
 	ary_mutex_unlock(&source->lock);
@@ -127,6 +133,7 @@ void ary_jwks_source_end(struct ary_jwks_source *source, const struct ary_error 
 			     waiter->is_in_time ? ARY_JWKS_WAIT_OVER : ARY_JWKS_WAIT_ALLOWED);
 	}
 	source->waiter_count = 0;
+	source->is_wanted = false;
 	ary_mutex_unlock(&source->lock);
 }
 
@@ -137,8 +144,11 @@ void ary_jwks_source_drop_abandoned(struct ary_jwks_source *source)
 
 	for (size_t i = source->waiter_count; i-- > 0;) {
 		struct waiter *waiter = &source->waiters[i];
+		uint64_t waited_ms = now_ms - waiter->since_ms;
+		bool is_late = waited_ms >= PROXIED_WAIT_MS_MAX &&
+			       ary_call_has(waiter->call, ARY_FIELD_ARYAVARTH_PASSES);
 
-		if (!ary_call_is_abandoned(waiter->call, now_ms - waiter->since_ms))
+		if (!is_late && !ary_call_is_abandoned(waiter->call, waited_ms))
 			continue;
 		wake(waiter->call, ARY_JWKS_WAIT_CANCELLED);
 		*waiter = source->waiters[--source->waiter_count];
@@ -146,20 +156,19 @@ void ary_jwks_source_drop_abandoned(struct ary_jwks_source *source)
 	ary_mutex_unlock(&source->lock);
 }
 
-bool ary_jwks_source_sleep(struct ary_jwks_source *source, uint64_t timeout_ms, bool until_awaited)
+bool ary_jwks_source_sleep(struct ary_jwks_source *source, uint64_t timeout_ms, bool until_wanted)
 {
 	uint64_t now_ms = ary_monotonic_ms(source->env), end_ms = now_ms + timeout_ms;
 
 	ary_mutex_lock(&source->lock);
-	while (now_ms < end_ms && !source->is_closed &&
-	       !(until_awaited && source->waiter_count > 0)) {
+	while (now_ms < end_ms && !source->is_closed && !(until_wanted && source->is_wanted)) {
 		(void)ary_cond_wait_ms(&source->changed, &source->lock, end_ms - now_ms);
 		now_ms = ary_monotonic_ms(source->env);
 	}
-	bool is_awaited = source->waiter_count > 0;
+	bool is_wanted = source->is_wanted;
 
 	ary_mutex_unlock(&source->lock);
-	return is_awaited;
+	return is_wanted;
 }
 
 void ary_jwks_source_close(struct ary_jwks_source *source)

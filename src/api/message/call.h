@@ -281,7 +281,7 @@ enum ary_jwks_wait {
 	ARY_JWKS_WAIT_OVER,	 /* the set is fresh, or the request is past its admission */
 	ARY_JWKS_WAIT_FAILED,	 /* the fetch has failed */
 	ARY_JWKS_WAIT_NO_ROOM,	 /* too many requests wait */
-	ARY_JWKS_WAIT_CANCELLED, /* the client has left, or the server no longer fetches that set */
+	ARY_JWKS_WAIT_CANCELLED, /* the client cannot wait longer, or the set is no longer in use */
 };
 
 struct ary_jwks_source;

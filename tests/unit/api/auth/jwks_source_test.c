@@ -102,6 +102,22 @@ TEST(a_client_that_leaves_frees_its_slot)
 	close(there[1]);
 }
 
+TEST(a_proxied_request_waits_three_seconds_and_still_causes_the_fetch)
+{
+	fault_env_hold_clock(faults, true);
+	await(0, 0);
+	calls[0].fields_seen = ARY_FIELD_BIT(ARY_FIELD_ARYAVARTH_PASSES);
+	fault_env_pass_time(faults, UINT64_C(2999) * 1000 * 1000);
+	ary_jwks_source_drop_abandoned(source);
+	assert_int_equal(woken, 0);
+	fault_env_pass_time(faults, UINT64_C(1000) * 1000);
+	ary_jwks_source_drop_abandoned(source);
+	assert_int_equal(woken, 1);
+	assert_true(ary_jwks_source_sleep(source, 0, true));
+	ary_jwks_source_end(source, NULL);
+	assert_false(ary_jwks_source_sleep(source, 0, true));
+}
+
 #if defined(HAVE_JOSE)
 
 static bool have_same_fingerprint(const char *a, const char *a_keys, const char *b,
