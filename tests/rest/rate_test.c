@@ -20,6 +20,7 @@ SKIP_FILE("built without libjose");
 enum { FIELD_BYTES = 1024, STREAMS = 2, REQUESTS = 16 * STREAMS, MIB = 1 << 20 };
 
 #define WAIT "Prefer: wait=60\r\n"
+#define OPERATOR_DIGEST "06e55b633481f7bb072957eabcf110c972e86691c3cfedabe088024bffe42f23"
 #define AWAITS_BODY "Expect: 100-continue\r\nContent-Length: "
 
 static struct tmpdir dir;
@@ -41,9 +42,10 @@ static int setup(void **state)
 	jwt_write_file(&dir, "app.jwks", JWT_SECRET_SET);
 	jwt_write_file(&dir, "tokens",
 		       JWT_ISSUER_LINE "app write jwt u/{sub}/ value=64M\n"
-				       "app write jwt fast/{fast}/ writes=1000\n"
+				       "app write jwt fast/{fast}/ writes=1000 value=64M\n"
 				       "app write jwt slow/{slow}/ writes=30\n"
-				       "anyone stats -\n");
+				       "anyone stats -\n"
+				       "operator write " OPERATOR_DIGEST "\n");
 	assert_true(snprintf(tokens_path, sizeof(tokens_path), "%s/tokens", dir.path) <
 		    (int)sizeof(tokens_path));
 	rest = rest_start(options);
@@ -345,10 +347,15 @@ TEST(open_upload_cannot_grow_beyond_the_memory_of_its_user)
 	rest_expect_flight(rest, 0);
 }
 
-/* Returns how many keys the undo at TARGET has for the user `fast`. */
-static unsigned count_undone(const char *target)
+/* Returns an owned token of user NUMBER. These users share the keys of the user `fast`. */
+static char *fast_token(unsigned number)
 {
-	char *token = jwt_with("\"sub\":\"fast\",\"fast\":\"1\"," JWT_FAR_EXP);
+	return jwt_with("\"sub\":\"fast%u\",\"fast\":\"1\"," JWT_FAR_EXP, number);
+}
+
+/* Returns how many keys the undo at TARGET deletes. Takes TOKEN. */
+static unsigned count_undone(char *token, const char *target)
+{
 	struct client_reply reply;
 	char field[FIELD_BYTES];
 	unsigned count = 0;
@@ -369,8 +376,61 @@ TEST(undo_holds_only_a_part_of_the_memory_of_its_user)
 
 	(void)snprintf(prefix, sizeof(prefix), "fast/1/%0990d", 0);
 	expect_last(send_as("fast", "POST /changes", "", changes(prefix, 600, false)), 200, "");
-	assert_in_range(count_undone("/changes?undo=0&limit=600"), 400, MIB / 2000);
-	assert_int_equal(count_undone("/changes?undo=0"), 600);
+	assert_in_range(count_undone(fast_token(0), "/changes?undo=0&limit=600"), 400, MIB / 2000);
+	assert_int_equal(count_undone(fast_token(0), "/changes?undo=0"), 600);
+}
+
+/* Begins the undo at TARGET for user NUMBER, and leaves it unread. Returns whether it gets 200. */
+static bool stall_undo(unsigned number, const char *target)
+{
+	char *token = fast_token(number);
+	int fd = fds[fd_count++] = wire_open(rest->server->port);
+	char line[sizeof("HTTP/1.1 200")] = "";
+
+	body.size = 0;
+	assert_true(ary_buf_printf(
+		&body, "GET %s HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\n\r\n",
+		target, token));
+	free(token);
+	assert_true(wire_send(fd, body.data, body.size));
+	assert_true(recv(fd, line, sizeof(line) - 1, MSG_PEEK | MSG_WAITALL) > 0);
+	if (strcmp(line, "HTTP/1.1 200") == 0)
+		return true;
+	expect_last(fd, 503, "the memory for the changed keys");
+	return false;
+}
+
+/* Each stalled undo holds 1 MiB of keys, and begins with a value that is larger than the buffers of
+ * a connection. */
+TEST(stalled_undos_of_users_leave_memory_for_the_operator_and_other_users)
+{
+	char prefix[1000], target[64];
+	struct client_reply reply;
+	unsigned users = 0;
+
+	body.size = 0;
+	for (unsigned i = 0; i < 12; i++)
+		assert_true(ary_buf_printf(&body, "%*s", MIB, ""));
+	expect_last(send_as("fast", "PUT /keys/fast/1/-", "", ary_buf_view(&body)), 201, "");
+	assert_int_equal(client_ask(rest->client, "GET", "/stats", NULL, &reply), 200);
+	(void)snprintf(target, sizeof(target), "/changes?undo=%llu",
+		       changes_number((const char *)reply.body, "seq"));
+	client_reply_release(&reply);
+	expect_last(open_as("fast", "DELETE /keys/fast/1/-", ""), 204, "");
+	(void)snprintf(prefix, sizeof(prefix), "fast/1/%0990d", 0);
+	expect_last(send_as("fast", "POST /changes", "", changes(prefix, 600, false)), 200, "");
+
+	do {
+		assert_in_range(++users, 1, 9);
+		assert_true(stall_undo(users, target));
+	} while (stall_undo(users, target));
+	assert_int_equal(count_undone(strdup("operator"), "/changes?undo=0&limit=601"), 600);
+	assert_int_equal(count_undone(fast_token(0), "/changes?undo=0"), 600);
+	/* Both have given their reserve back. */
+	assert_int_equal(count_undone(strdup("operator"), "/changes?undo=0"), 600);
+	assert_int_equal(count_undone(fast_token(0), "/changes?undo=0"), 600);
+	close_all();
+	rest_expect_flight(rest, 0);
 }
 
 TEST(refused_upload_holds_no_memory_while_its_body_is_missing)

@@ -5,6 +5,7 @@
 
 #include "api/auth/tokens.h"
 #include "api/history/query.h"
+#include "api/message/context.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
 #include "api/message/uri.h"
@@ -26,18 +27,26 @@ struct stream {
 	struct ary_buf next;
 	/* a reference to the client's grant; NULL: the client may write all keys */
 	struct ary_grant *grant;
-	struct ary_history_changes *changes;
+	struct ary_history_changes *changes; /* NULL after the last chunk */
+	struct ary_undo_reservation reservation;
 	struct ary_buf chunk;
 	bool is_end;			  /* `chunk` is the last chunk */
 	void (*wake)(void *wake_context); /* called when `chunk` is ready */
 	void *wake_context;
 };
 
+static void close_changes(struct stream *stream)
+{
+	ary_history_changes_close(stream->changes);
+	stream->changes = NULL;
+	ary_undo_reserve_give(&stream->reservation);
+}
+
 static void free_stream(void *context)
 {
 	struct stream *stream = context;
 
-	ary_history_changes_close(stream->changes);
+	close_changes(stream);
 	ary_grant_unref(stream->grant);
 	ary_buf_release(&stream->prefix);
 	ary_buf_release(&stream->next);
@@ -46,6 +55,18 @@ static void free_stream(void *context)
 }
 
 /* ---- The body ---- */
+
+/* Fills `chunk`. Frees the memory of the undo before the client has the last chunk, so that its
+ * request for the next page finds that memory. */
+static enum ary_status read_changes(struct stream *stream, struct ary_error *err)
+{
+	enum ary_status status =
+		ary_history_changes_next(stream->changes, &stream->chunk, &stream->is_end, err);
+
+	if (stream->is_end)
+		close_changes(stream);
+	return status;
+}
 
 /* Produces the next chunk of the response body. Runs on the history thread. */
 static void make_chunk(struct ary_history_query *query, const atomic_bool *stopped,
@@ -56,9 +77,7 @@ static void make_chunk(struct ary_history_query *query, const atomic_bool *stopp
 	(void)stopped;
 	stream->request.err = *err;
 	if (err->status == ARY_OK)
-		stream->request.err.status =
-			ary_history_changes_next(stream->changes, &stream->chunk, &stream->is_end,
-						 &stream->request.err);
+		stream->request.err.status = read_changes(stream, &stream->request.err);
 	stream->wake(stream->wake_context);
 }
 
@@ -119,7 +138,7 @@ static enum ary_status begin_changes(struct ary_history_request *request,
 
 	if (status != ARY_OK)
 		return status;
-	return ary_history_changes_next(stream->changes, &stream->chunk, &stream->is_end, err);
+	return read_changes(stream, err);
 }
 
 static enum ary_step read_options(struct ary_api *api, struct ary_call *call, struct stream *stream)
@@ -166,6 +185,9 @@ enum ary_step ary_undo_begin(struct ary_api *api, struct ary_call *call)
 	stream->request.find = begin_changes;
 	stream->options.budget = ary_api_flight_bytes(api);
 	stream->options.bytes_max = ary_rate_stream_bytes_max(call);
+	stream->reservation =
+		ary_undo_reserve_take(&api->rate->undo_reserve, call, stream->options.budget->max);
+	stream->options.bytes_min = stream->reservation.bytes_min;
 	if (call->grant != NULL) {
 		stream->grant = ary_grant_ref(call->grant);
 		stream->options.only = &stream->grant->keys[ARY_PERMISSION_WRITE];

@@ -27,6 +27,7 @@
 
 #include "api/api.h"
 #include "api/rate/subjects.h"
+#include "api/rate/undo_reserve.h"
 
 enum ary_rate_limit {
 	ARY_RATE_WRITES,
@@ -42,6 +43,7 @@ struct ary_rate {
 	_Atomic uint64_t streams;      /* of all users */
 	_Atomic uint64_t bytes;	       /* the sum of the `bytes` of all subjects */
 	_Atomic uint64_t refusals[ARY_RATE_LIMITS];
+	struct ary_undo_reserve undo_reserve;
 };
 
 /* Borrows ENV. Returns owned. */

@@ -132,11 +132,12 @@ static enum ary_status visit_now(void *context, const struct ary_history_line *l
 	if (status != ARY_OK || ary_index_count(keys->now) == count)
 		return status;
 	keys->bytes += KEY_BYTES + 2 * line->record->key.size;
-	while (is_overfull(keys) || !reserve_budget(keys)) {
-		/* With less than an eighth of the memory budget, fail. The query would have to
-		 * collect the keys in too many ranges, and would read all changes again for each
-		 * range. */
-		if (!is_overfull(keys) && keys->taken_bytes < keys->budget->max / 8)
+	while (is_overfull(keys) || (!reserve_budget(keys) && keys->bytes > keys->bytes_min)) {
+		/* With no minimum and less than an eighth of the memory budget, fail. The query
+		 * would have to collect the keys in too many ranges, and would read all changes
+		 * again for each range. */
+		if (!is_overfull(keys) && keys->bytes_min == 0 &&
+		    keys->taken_bytes < keys->budget->max / 8)
 			return ary_fail(err, ARY_BUSY,
 					"other requests use the memory for the changed keys");
 		if (!drop_last(keys))

@@ -3,8 +3,8 @@
  * that point.
  *
  * The keys are collected in ranges, in byte order. A range ends at `max` keys, at `bytes_max`, or
- * where more keys would leave less than half of the memory `budget` free. The caller then collects
- * the next range.
+ * where more keys would leave less than half of the memory `budget` free, but not before
+ * `bytes_min`. The caller then collects the next range.
  *
  * Threads: one at a time. Memory: about 85 bytes for each key, plus twice its length. */
 #ifndef ARY_STORE_HISTORY_CHANGED_KEYS_H
@@ -22,6 +22,7 @@ struct ary_changed_keys {
 	uint64_t max;
 	uint64_t bytes_max;	   /* of `bytes`; must have room for a key; 0: no limit */
 	struct ary_budget *budget; /* memory budget; borrowed; NULL: no limit */
+	uint64_t bytes_min;	   /* allowed without `budget`; room for a key, or 0 */
 	/* `bytes`: the memory that the keys need. `taken_bytes`: the amount taken from `budget`,
 	 * until ary_changed_keys_release returns it. */
 	uint64_t bytes;
@@ -42,7 +43,7 @@ ARY_MUST_CHECK enum ary_status ary_changed_keys_begin(struct ary_changed_keys *k
 						      struct ary_env *env, struct ary_error *err);
 
 /* Adds the keys of all changes in FILES with seqs from FIRST to LAST. BUSY if other requests use up
- * the memory budget. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
+ * the memory budget, and `bytes_min` is 0. CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_changed_keys_add(struct ary_changed_keys *keys,
 						    struct ary_history_files *files, uint64_t first,
 						    uint64_t last, struct ary_error *err);

@@ -175,6 +175,7 @@ enum ary_status ary_history_changes_open(struct ary_history *history,
 	changes->keys.only = options->only;
 	changes->keys.max = options->keys_max > 0 ? options->keys_max : KEYS_MAX;
 	changes->keys.bytes_max = options->bytes_max;
+	changes->keys.bytes_min = options->bytes_min;
 	changes->keys.budget = options->budget;
 	changes->keys.to = first;
 	if (!options->is_undo) {

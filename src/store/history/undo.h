@@ -39,6 +39,8 @@ struct ary_history_changes_options {
 	uint64_t bytes_max; /* the most memory for them, with room for a key; 0: no limit */
 	/* limits the memory that the changed keys take; borrowed until the close. NULL: no limit */
 	struct ary_budget *budget;
+	/* memory that they may take even if `budget` refuses, with room for a key; 0: none */
+	uint64_t bytes_min;
 	/* Only for an undo: */
 	/* Pagination: end after one range of keys. If there are more, the final Mark line has a
 	 * cursor, to pass as `next`. */
