@@ -237,6 +237,11 @@ void ary_archive_table_find_root(struct ary_store *store, const struct ary_inven
 	table->opened_ms = atomic_load(&store->last_ms);
 }
 
+bool ary_archive_was_merged(const struct ary_store *store)
+{
+	return !store->archive->is_never_merged;
+}
+
 struct ary_archive_table *ary_archive_table_create(void)
 {
 	struct ary_archive_table *table = ARY_NEW(struct ary_archive_table);

@@ -49,6 +49,9 @@ void ary_archive_table_destroy(struct ary_archive_table *table);
  * read. */
 void ary_archive_table_find_root(struct ary_store *store, const struct ary_inventory *inventory);
 
+/* Whether STORE had a merged segment when it was opened. */
+bool ary_archive_was_merged(const struct ary_store *store);
+
 /* Opens the archive folder of the store in PATH. NOT_FOUND if the folder is missing and CREATE is
  * false. IO, NO_SPACE, NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_archive_dir_open(struct ary_env *env, const char *path,

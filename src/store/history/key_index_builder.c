@@ -325,14 +325,13 @@ static uint64_t measure_store(struct ary_store *store)
 	return ary_segment_table_sum(&store->segments).bytes + stats.history_bytes;
 }
 
-/* Whether the store is writable and large enough for a key index, and the disk has room for it. */
+/* Whether the store is writable, and the disk has room for the key indexes. */
 static bool may_build(const struct pass *pass)
 {
 	struct ary_store *store = pass->store;
 	uint64_t free_bytes;
 	uint64_t total_bytes;
-	return is_wanted(store) && !atomic_load(&store->read_only) &&
-	       !atomic_load(&store->disk_full) && pass->bytes >= indexed_bytes_min(store) &&
+	return !atomic_load(&store->read_only) && !atomic_load(&store->disk_full) &&
 	       (ary_dir_space(store->dir, &free_bytes, &total_bytes, NULL) != ARY_OK ||
 		free_bytes >= pass->bytes / FREE_DIVISOR);
 }
@@ -407,29 +406,39 @@ static bool build_tables(struct pass *pass, struct ary_key_index_note *note)
 	return !ary_pacer_is_stopped(pass->pacer);
 }
 
+static void remove_all(struct ary_key_index_builder *builder, struct ary_store *store)
+{
+	ary_key_index_builder_release(builder);
+	builder->is_swept = sweep_tables(store, builder);
+}
+
 size_t ary_key_index_builder_run(struct ary_key_index_builder *builder, struct ary_store *store,
 				 struct ary_pacer *pacer, ary_key_index_yield should_yield)
 {
 	struct pass pass = {.store = store, .pacer = pacer, .should_yield = should_yield};
 	if (!store->options.scrub || atomic_load(&store->read_only))
 		return 0;
-	pass.bytes = measure_store(store);
-	/* On a full disk, remove all key indexes: they are only caches. In a store that has become
-	 * too small for one, they belong to files that are gone. */
-	if (atomic_load(&store->disk_full) ||
-	    (builder->notes != NULL && pass.bytes < indexed_bytes_min(store))) {
-		ary_key_index_builder_release(builder);
-		(void)sweep_tables(store, builder);
+	/* Key indexes are only caches. */
+	if (atomic_load(&store->disk_full)) {
+		remove_all(builder, store);
 		return 0;
 	}
-	if (!may_build(&pass) ||
-	    ary_history_files_open(store, &pacer->stopped, &pass.files, NULL) != ARY_OK)
+	if (is_wanted(store))
+		pass.bytes = measure_store(store);
+	/* No file needs a key index now. Those of files that a merge has replaced may be left, also
+	 * by an earlier process. */
+	if (!is_wanted(store) || pass.bytes < indexed_bytes_min(store)) {
+		if (builder->notes != NULL || (!builder->is_swept && ary_archive_was_merged(store)))
+			remove_all(builder, store);
+		return 0;
+	}
+	if (ary_history_files_open(store, &pacer->stopped, &pass.files, NULL) != ARY_OK)
 		return 0;
 	/* Lift the limit on the seqs to read. It is not needed, because a block of a file is
 	 * indexed only once it no longer grows, and all its lines are committed then. */
 	pass.files->last = UINT64_MAX;
 	bool should_continue = renew_notes(builder, pass.files) && sweep_tables(store, builder) &&
-			       find_progress(&pass, builder);
+			       find_progress(&pass, builder) && may_build(&pass);
 	for (size_t i = 0; should_continue && i < builder->count; i++)
 		should_continue = build_tables(&pass, &builder->notes[i]);
 	ary_history_files_unref(pass.files);

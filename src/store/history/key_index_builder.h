@@ -19,6 +19,7 @@ struct ary_store;
 struct ary_key_index_builder {
 	struct ary_key_index_note *notes; /* sorted by name; owned */
 	size_t count;
+	bool is_swept; /* the builder has removed all key indexes, and has built none since */
 };
 
 /* Whether the compaction thread has more urgent work. */

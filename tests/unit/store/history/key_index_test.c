@@ -15,6 +15,7 @@
 #include "lib/settings.h"
 #include "lib/sim/crash.h"
 #include "lib/sim/env.h"
+#include "lib/sim/fault_env.h"
 #include "lib/store/compaction.h"
 #include "lib/store/history.h"
 #include "lib/store/large.h"
@@ -464,4 +465,63 @@ TEST(a_store_that_has_become_small_keeps_no_key_index)
 	ary_pacer_release(&pacer);
 	assert_int_equal(ary_compactor_start(store, NULL), ARY_OK);
 	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
+}
+
+/* Runs the first pass of a builder, as after a start. Returns how many tables it has built. */
+static size_t run_first_pass(void)
+{
+	struct ary_key_index_builder builder = {.count = 0};
+	struct ary_pacer pacer = {.due_ns = 0};
+
+	ary_compactor_stop(store);
+	ary_pacer_init(&pacer);
+	store->options.scrub = true;
+	size_t built = ary_key_index_builder_run(&builder, store, &pacer, NULL);
+	store->options.scrub = false;
+	ary_key_index_builder_release(&builder);
+	ary_pacer_release(&pacer);
+	assert_int_equal(ary_compactor_start(store, NULL), ARY_OK);
+	return built;
+}
+
+/* Leaves a closed store that has merged 0.log, but still has the key index of that segment. */
+static void leave_stale_key_index(void)
+{
+	options.history_ms = 0;
+	options.key_index_block_bytes = 64 * 1024;
+	options.scrub = false;
+	open_store();
+	write_three_keys();
+	assert_true(run_first_pass() > 0);
+	assert_int_equal(compaction_run(store, true).status, ARY_OK);
+	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
+	assert_non_null(sim_disk_find(&sim.disk, SIM_ARCHIVE "0.keys").bytes);
+}
+
+TEST(a_small_store_removes_the_key_indexes_that_a_stop_has_left)
+{
+	leave_stale_key_index();
+	open_store();
+	assert_false(ary_key_index_builder_is_needed(store));
+	assert_int_equal(run_first_pass(), 0);
+	assert_null(sim_disk_find(&sim.disk, SIM_ARCHIVE "0.keys").bytes);
+	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
+}
+
+TEST(a_store_without_room_for_key_indexes_still_removes_stale_ones)
+{
+	struct fault_env *faults = fault_env_create(&sim.env);
+
+	leave_stale_key_index();
+	options.key_index_block_bytes = 1000;
+	options.env = fault_env_env(faults);
+	open_store();
+	assert_true(ary_key_index_builder_is_needed(store));
+	fault_env_set_space(faults, 1, UINT64_C(1) << 40);
+	assert_int_equal(run_first_pass(), 0);
+	assert_null(sim_disk_find(&sim.disk, SIM_ARCHIVE "0.keys").bytes);
+	fault_env_reset(faults);
+	assert_true(run_first_pass() > 0);
+	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
+	fault_env_destroy(faults);
 }
