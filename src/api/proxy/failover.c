@@ -195,13 +195,28 @@ static void wake(struct job *job)
 	job->request.wake(job->request.wake_context);
 }
 
+/* Whether JOB is a write whose client has left during the earlier attempts. */
+static bool is_abandoned(const struct job *job)
+{
+	const struct ary_upstream_request *request = &job->request;
+
+	return job->attempt != NULL && request->call != NULL && !ary_upstream_is_read(request) &&
+	       ary_call_is_abandoned(request->call,
+				     (ary_monotonic_ns(job->failover->env) - job->submitted_ns) /
+					     1000000);
+}
+
 static void start_attempt(struct job *job)
 {
-	if (prepare_attempt(job)) {
+	if (is_abandoned(job)) {
+		(void)ary_fail(&job->request.error, ARY_IO,
+			       "the client disconnected before the shard could get this write");
+	} else if (prepare_attempt(job)) {
 		submit_attempt(job);
 		return;
+	} else {
+		(void)ary_fail(&job->request.error, ARY_NO_MEMORY, "no memory for a request");
 	}
-	(void)ary_fail(&job->request.error, ARY_NO_MEMORY, "no memory for a request");
 	job->request.is_done = true;
 	wake(job);
 }

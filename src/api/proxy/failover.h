@@ -10,7 +10,8 @@
  *
  * A frozen node still accepts connections, so a write to it would have an unknown outcome. If the
  * shard has several addresses, a silent one must therefore reply to a ping (GET /livez) before it
- * gets a write. Any status will do, because a gateway may not forward that path.
+ * gets a write. Any status will do, because a gateway may not forward that path. A write whose
+ * client has left meanwhile is not sent, because it could overwrite that client's later writes.
  *
  * The `target` of a request lacks the path of the address. After a `wake`, its `url` is the address
  * of the last attempt.

@@ -248,6 +248,7 @@ static void launch(struct ary_api *api, struct ary_call *call)
 	struct ary_upstream_request *outgoing = call->work;
 
 	(void)api;
+	outgoing->call = call;
 	outgoing->wake = ary_call_wake;
 	outgoing->wake_context = call;
 	outgoing->upstream->submit(outgoing);

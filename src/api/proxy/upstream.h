@@ -47,6 +47,9 @@ struct ary_upstream_request {
 	 * else when the other shard has been silent for a second. So a client that has only
 	 * half-closed still gets a reply that comes quickly. */
 	int client_fd;
+	/* The downstream call, borrowed until the first `wake`; or NULL. If its client leaves while
+	 * a write is still unsent, failover ends the request with IO. */
+	const struct ary_call *call;
 	/* The downstream client's permissions, borrowed until `wake`; or NULL. If they are revoked,
 	 * the request ends with CANCELLED. */
 	struct ary_grant *grant;

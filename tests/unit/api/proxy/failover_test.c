@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "api/proxy/addresses.h"
 #include "api/proxy/compose.h"
@@ -40,6 +42,7 @@ static struct network {
 	char received[3][20];
 	int open; /* attempts that are not destroyed */
 	int pings;
+	uint64_t attempt_ms; /* how long each attempt takes */
 } network;
 
 static uint64_t now_ms;
@@ -105,6 +108,7 @@ static void carry(struct ary_upstream_request *attempt)
 	char *received = network.received[name - 'a'];
 	bool is_early = !node->is_late && (node->failure != ARY_OK || node->status != 0);
 
+	now_ms += network.attempt_ms;
 	if (strchr(network.tried, name) == NULL)
 		network.tried[strlen(network.tried)] = name;
 	snprintf(network.target, sizeof(network.target), "%s", (const char *)attempt->target.data);
@@ -212,6 +216,50 @@ TEST(a_frozen_node_gets_no_write)
 	assert_string_equal(network.target, "/livez");
 	assert_string_equal(network.fields, "Expect:\n");
 	assert_int_equal(ary_failover_stats(network.failover)->requests[ARY_FAILOVER_FAILED], 1);
+}
+
+/* Sends a request of CALL to a shard with the new ID STORE, so that all its nodes are silent. */
+static enum ary_status ask_for(const struct ary_call *call, enum ary_method method, uint64_t store)
+{
+	struct ary_placement placement = shard();
+
+	placement.store = store;
+	struct ary_upstream_request *outgoing = begin(method, placement);
+	outgoing->call = call;
+	submit(outgoing, "value", true);
+	enum ary_status status = outgoing->error.status;
+	assert_true(outgoing->is_done);
+	ary_compose_destroy(outgoing);
+	return status;
+}
+
+TEST(a_write_is_not_sent_late_for_a_client_that_has_left)
+{
+	static struct ary_call call;
+	int ends[2];
+
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+	call.client_fd = ends[1];
+	network.nodes[0].is_frozen = true;
+	network.attempt_ms = ARY_FAILOVER_PING_MS;
+	assert_int_equal(ask_for(&call, ARY_PUT, 1), ARY_OK);
+	assert_string_equal(network.received[1], "value");
+
+	close(ends[0]);
+	assert_int_equal(ask_for(&call, ARY_PUT, 2), ARY_IO);
+	assert_string_equal(network.tried, "a");
+	assert_int_equal(ask_for(&call, ARY_GET, 3), ARY_OK);
+	network.nodes[0].is_frozen = false;
+	assert_int_equal(ask_for(&call, ARY_PUT, 4), ARY_IO);
+	assert_string_equal(network.received[0], "");
+	assert_int_equal(ary_failover_stats(network.failover)->requests[ARY_FAILOVER_CANCELLED], 2);
+
+	/* The client may only have half-closed, so a quick failover still serves it. */
+	network.nodes[0] = dead;
+	network.attempt_ms = 1;
+	assert_int_equal(ask_for(&call, ARY_PUT, 5), ARY_OK);
+	assert_string_equal(network.received[1], "value");
+	close(ends[1]);
 }
 
 TEST(only_a_write_to_a_silent_one_of_several_addresses_costs_a_ping)
