@@ -211,6 +211,19 @@ static enum ary_status put_latest_time(struct ary_store *store, struct ary_appen
 	return ary_append_line(store, append, &record, err);
 }
 
+/* Empties `lines`, which still has the last group. Frees a buffer that a burst has enlarged, once
+ * so many groups were short that the next burst will hardly notice the allocation. */
+static void empty_lines(struct ary_committer *committer)
+{
+	struct ary_buf *lines = &committer->lines;
+	bool is_short = lines->size <= ARY_APPEND_KEPT_BYTES / 4;
+	committer->short_groups = is_short ? committer->short_groups + 1 : 0;
+	if (lines->capacity > ARY_APPEND_KEPT_BYTES &&
+	    committer->short_groups >= ARY_APPEND_SHORT_GROUPS)
+		ary_buf_release(lines);
+	lines->size = 0;
+}
+
 enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *append,
 				 struct ary_error *err)
 {
@@ -236,7 +249,7 @@ enum ary_status ary_append_begin(struct ary_store *store, struct ary_append *app
 	/* No seq is used twice. In a cluster, both seqs come from the log. */
 	ARY_CHECK(store->is_replicated || committer->seq >= append->seq_last);
 	ARY_DCHECK(committer->seq >= append->seq_last);
-	committer->lines.size = 0;
+	empty_lines(committer);
 	if (append->offset == 0)
 		status = put_mode(store, append, ARY_OP_LOG, err);
 	if (status == ARY_OK && committer->mark_due)

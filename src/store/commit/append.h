@@ -16,6 +16,10 @@
 #include "log/record.h"
 #include "store/core/state.h"
 
+/* The buffer for the lines of a group is freed after ARY_APPEND_SHORT_GROUPS short groups in a row,
+ * if it has grown beyond ARY_APPEND_KEPT_BYTES. */
+enum { ARY_APPEND_KEPT_BYTES = 4 << 20, ARY_APPEND_SHORT_GROUPS = 64 };
+
 /* How far the store's seq jumps ahead if clients may have seen seqs that the log lacks. The jump
  * keeps those seqs from being reused. There are two cases:
  *

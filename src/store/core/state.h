@@ -148,6 +148,7 @@ struct ary_committer {
 	uint64_t small_write_ns;
 	uint64_t plain_sync_ns;	 /* estimated fsync time of a group without parts */
 	struct ary_buf lines;	 /* the encoded records of one group */
+	size_t short_groups;	 /* consecutive groups that needed little of `lines` */
 	struct ary_group *group; /* the writes accepted into the current group; owned */
 };
 
