@@ -75,7 +75,19 @@ static void print_last_columns(const struct ary_cluster_state *state, size_t pee
 	putchar('\n');
 }
 
-static void print_table(const struct ary_cluster_state *state)
+/* The reply to `cluster remove` may still list the node REMOVED. That node has lost its role by
+ * then, so the server reports it like one that is joining. */
+static const char *role_of(const struct ary_cluster_state *state, size_t peer, const char *removed)
+{
+	const struct ary_cluster_member *member = &state->members[peer];
+
+	if (removed != NULL && strcmp(member->address, removed) == 0)
+		return "removed";
+	return ary_report_role(state, peer);
+}
+
+/* REMOVED is the address of a node that this command has removed, or NULL. */
+static void print_table(const struct ary_cluster_state *state, const char *removed)
 {
 	int width = (int)strlen("address");
 	bool is_mixed = has_version_skew(state);
@@ -91,7 +103,7 @@ static void print_table(const struct ary_cluster_state *state)
 	for (size_t peer = 0; peer < state->count; peer++) {
 		const struct ary_cluster_member *member = &state->members[peer];
 
-		printf("%-*s  %-8s", width, member->address, ary_report_role(state, peer));
+		printf("%-*s  %-8s", width, member->address, role_of(state, peer, removed));
 		print_number(12, member->seq > 0 ? (int64_t)member->seq : -1);
 		print_number(8, ary_report_lag(state, peer));
 		print_last_columns(state, peer, has_clocks, is_mixed);
@@ -171,6 +183,8 @@ static bool report_problems(const struct ary_cluster_state *state, bool is_check
 
 static enum ary_exit show(const struct ary_config *config, const struct ary_transfer *transfer)
 {
+	bool has_removed = config->argument_count == 2 &&
+			   strcmp(config->arguments[0], "remove") == 0;
 	struct ary_cluster_state state;
 	struct ary_error err;
 
@@ -179,7 +193,7 @@ static enum ary_exit show(const struct ary_config *config, const struct ary_tran
 	if (config->cluster_json)
 		ary_console_write(ary_buf_view(&transfer->body));
 	else
-		print_table(&state);
+		print_table(&state, has_removed ? config->arguments[1] : NULL);
 	if (config->cluster_check)
 		return report_problems(&state, true) ? ARY_EXIT_MISS : ARY_EXIT_OK;
 	if (!config->cluster_json)

@@ -36,6 +36,7 @@ join() {
 visit() {
 	join "$1"
 	expect 0 cluster remove "$1" --server "$url1" --timeout-ms 20000
+	check "$1 is not shown as joining" [ "$(grep -c joining "$work/out")" -eq 0 ]
 	stop KILL 4
 	pids="$pid1 $pid2 $pid3"
 }
