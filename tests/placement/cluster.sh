@@ -133,11 +133,12 @@ moves_up "$single" "$follow_url"
 moves_up "$lead_url" "$single"
 
 # ---- A change of members prints the line that corrects the routes ----
-# set_line URLS: the last command has printed the line for these addresses. Sets $line.
+# set_line URLS FLAGS: the last command has printed the line for these addresses, which ends with
+# FLAGS. Sets $line.
 set_line() {
 	line=$(sed -n 's/^ *aryavarth \(places --set\)/\1/p' "$work/err")
 	case $line in
-	"places --set "[0-9]*" $1 --server $url1"*) ;;
+	"places --set "[0-9]*" $1 --server $url1$2") ;;
 	*) fail "no line for $1: $(cat "$work/err")" ;;
 	esac
 }
@@ -146,7 +147,7 @@ peers=$peers,$host:7076
 start 6
 url6=$(url_of 6)
 expect 0 cluster replace "$host:7073" "$host:7076" --server "$url1" --timeout-ms 20000
-set_line "$url1,$url2,$url6"
+set_line "$url1,$url2,$url6" ''
 has_replaced() {
 	are_ready 6 && curl -sf "$url1/cluster" >"$work/body" && ! grep -q :7073 "$work/body"
 }
@@ -155,8 +156,8 @@ stop KILL 3
 # `places` finds the members too, if the only route names the node that has left.
 id=$(echo "$line" | cut -d ' ' -f 3)
 gets 204 -X PUT -d "{\"\":{\"state\":\"away\",\"at\":\"$url3\",\"store\":$id}}" "$single/places"
-expect 1 places --server "$url1"
-set_line "$url1,$url2,$url6"
+expect 1 places --server "$url1" --timeout-ms 60000
+set_line "$url1,$url2,$url6" ' --timeout-ms 60000'
 # shellcheck disable=SC2086 # these are words
 expect 0 $line
 expect 0 places --server "$single"
