@@ -144,4 +144,34 @@ ask 204 -u ":$token" -X PUT "$url_b/places" \
 refuses "'x/' is moving"
 stop b
 refuses 'has not replied'
+
+# ---- A placement map has at most 1,000 entries ----
+
+# plan_beside COUNT: makes a plan for COUNT prefixes. Two of them are x/ and the empty one.
+plan_beside() {
+	ask 200 -u ":$token" "$url_a/places"
+	etag=$(sed -n 's/^etag: \(".*"\).*/\1/ip' head)
+	awk -v count="$1" '{
+		sub(/}$/, "")
+		printf "%s", $0
+		for (i = 2; i < count; i++) printf ",\"y/%d/\":{\"state\":\"here\"}", i
+		print "}"
+	}' first_map >map
+	ask 204 -u ":$token" -H "If-Match: $etag" -T map "$url_a/places"
+	places 0 --plan
+}
+stop a
+stop c
+start_three
+expect 0 move x/ --server "$url_a" --to "$url_b" --token-file "the token's file"
+ask 200 -u ":$token" "$url_a/places"
+mv body first_map
+for key in 1 2 3 4 5 6; do
+	ask 201 -u ":$token" -X PUT -d "$(printf %050000d 0)" "$url_a/keys/$key"
+done
+plan_beside 999
+check "one move is left" [ "$(grep -vc '^#' out)" -eq 1 ]
+says 'cannot be balanced further: the placement maps have no room'
+plan_beside 1000
+says 'cannot be balanced: the placement maps have no room'
 finish
