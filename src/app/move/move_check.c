@@ -4,11 +4,11 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "api/admin/report.h"
 #include "app/client/cache_size.h"
 #include "app/client/change_stream.h"
 #include "app/options/console.h"
 #include "app/shards/ownership.h"
+#include "app/shards/sizes.h"
 
 /* ---- The target ---- */
 
@@ -31,15 +31,11 @@ static bool has_empty_map(struct ary_shard_client *shard)
  * prefix. */
 static enum ary_status check_empty(struct ary_shard_client *target, struct ary_error *err)
 {
-	const struct ary_transfer_request request = {.method = ARY_GET, .path = "/stats"};
 	struct ary_stats stats;
 
 	if (target->map.count > 0)
 		return ARY_OK;
-	enum ary_status status =
-		ary_transfer_run(&target->transfer, &target->server, &request, err);
-	if (status == ARY_OK)
-		status = ary_report_read_stats(&target->transfer.reply, &stats, err);
+	enum ary_status status = ary_sizes_stats(target, &stats, err);
 	if (status == ARY_OK && stats.keys > (has_empty_map(target) ? 1 : 0))
 		status = ary_fail(err, ARY_CONFLICT,
 				  "%s has keys of its own; a store must be empty when it gets its "

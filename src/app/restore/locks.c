@@ -77,11 +77,13 @@ enum ary_status ary_restore_locks_note(struct ary_restore_locks *locks,
 {
 	if (!ary_lock_mark_has_suffix(line->key))
 		return ARY_OK;
-	enum ary_status status = find(locks, line->key) != NULL ? ARY_OK
-								: add(locks, line->key, err);
-	if (status != ARY_OK)
-		return status;
 	struct ary_restore_lock *lock = find(locks, line->key);
+	if (lock == NULL) {
+		enum ary_status status = add(locks, line->key, err);
+		if (status != ARY_OK)
+			return status;
+		lock = &locks->all[locks->count - 1];
+	}
 	lock->seq = line->seq;
 	const struct ary_value value = {.value = line->value, .attributes = line->attributes};
 	lock->is_plain = line->op == ARY_CHANGE_SET && !ary_holder_exists(line->key, &value);

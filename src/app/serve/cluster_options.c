@@ -21,17 +21,17 @@ enum { CATCH_UP_MS_MIN = 1000 };
 
 /* ---- The peers ---- */
 
-static enum ary_status add_name(struct ary_peers_options *peers, const char *name, size_t size,
+static enum ary_status add_name(struct ary_peers_options *peers, struct ary_bytes name,
 				struct ary_error *err)
 {
 	if (peers->count >= ARY_MEMBERS_MAX)
 		return ary_fail(err, ARY_INVALID, "--peers: a cluster has at most %d nodes",
 				ARY_MEMBERS_MAX);
 	char *own = peers->names[peers->count];
-	if (size == 0 || size >= ARY_MEMBER_ADDRESS_BYTES)
+	if (name.size == 0 || name.size >= ARY_MEMBER_ADDRESS_BYTES)
 		return ary_fail(err, ARY_INVALID, "--peers: an address is empty or too long");
-	memcpy(own, name, size);
-	own[size] = '\0';
+	memcpy(own, name.data, name.size);
+	own[name.size] = '\0';
 	enum ary_status status = ary_address_parse(own, &peers->addresses[peers->count], err);
 	if (status == ARY_OK && peers->addresses[peers->count].port == 0)
 		status = ary_fail(err, status, "'%s' has no port", own);
@@ -50,12 +50,8 @@ static enum ary_status read_names(const char *text, struct ary_peers_options *pe
 {
 	enum ary_status status = ARY_OK;
 
-	while (status == ARY_OK && *text != '\0') {
-		size_t size = strcspn(text, ",");
-
-		status = add_name(peers, text, size, err);
-		text += size + (text[size] == ',');
-	}
+	for (struct ary_bytes rest = ary_bytes_of(text); status == ARY_OK && rest.size > 0;)
+		status = add_name(peers, ary_bytes_cut(rest, ',', &rest), err);
 	return status;
 }
 
