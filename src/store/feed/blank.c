@@ -13,27 +13,37 @@ bool ary_store_has_keys(struct ary_store *store)
 	return count > (ary_store_seq_of(store, ary_bytes_of(ARY_PLACEMENT_KEY)) != 0 ? 1 : 0);
 }
 
-bool ary_store_has_tombstones(struct ary_store *store)
+static bool has_segment(struct ary_store *store,
+			bool (*matches)(const struct ary_segment_entry *entry))
 {
 	struct ary_segment_table *table = &store->segments;
 	bool is_found = false;
 	ary_rwlock_read(&table->lock);
 	for (size_t i = 0; !is_found && i < table->count; i++)
-		is_found = atomic_load(&table->ordered[i]->tombstone_bytes) > 0;
+		is_found = matches(table->ordered[i]);
 	ary_rwlock_unlock(&table->lock);
 	return is_found;
+}
+
+static bool has_tombstone(const struct ary_segment_entry *entry)
+{
+	return atomic_load(&entry->tombstone_bytes) > 0;
+}
+
+static bool is_merged(const struct ary_segment_entry *entry)
+{
+	return entry->merged;
+}
+
+bool ary_store_has_tombstones(struct ary_store *store)
+{
+	return has_segment(store, has_tombstone);
 }
 
 /* A crash raises the purged seq too, so that counts only after a merge. */
 static bool has_purged(struct ary_store *store)
 {
-	struct ary_segment_table *table = &store->segments;
-	bool has_merge = false;
-	ary_rwlock_read(&table->lock);
-	for (size_t i = 0; !has_merge && i < table->count; i++)
-		has_merge = table->ordered[i]->merged;
-	ary_rwlock_unlock(&table->lock);
-	return has_merge && atomic_load(&store->purged_seq) > 0;
+	return has_segment(store, is_merged) && atomic_load(&store->purged_seq) > 0;
 }
 
 bool ary_store_is_blank(struct ary_store *store)
