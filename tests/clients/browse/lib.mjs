@@ -13,10 +13,15 @@ const {source: axe} = require('axe-core')
 export const isFirefox = process.env.ARYAVARTH_BROWSER === 'firefox'
 const launchFirefox = () =>
   playwright._bidiFirefox.launch({executablePath: '/usr/bin/firefox-esr', timeout: 300000})
+// The headless shell needs about half the processor time of the full browser.
 const launchChromium = () =>
   playwright.chromium.launch({
-    executablePath: '/usr/bin/chromium',
-    args: ['--no-sandbox', '--host-resolver-rules=MAP * ~NOTFOUND , EXCLUDE 127.0.0.1']
+    executablePath: '/usr/bin/chromium-headless-shell',
+    args: [
+      '--no-sandbox',
+      '--disable-gpu',
+      '--host-resolver-rules=MAP * ~NOTFOUND , EXCLUDE 127.0.0.1'
+    ]
   })
 export const browser = await (isFirefox ? launchFirefox() : launchChromium())
 
