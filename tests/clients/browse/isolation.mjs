@@ -4,11 +4,12 @@
 import assert from 'node:assert/strict'
 import {check, freePort, report, Server} from './servers.mjs'
 
-// Linux chooses among about 7,000 ports, so 400 without a reservation repeat about 11 times.
+// Linux chooses among about 7,000 ports, so 250 without a reservation repeat about 4 times.
+// Each reservation holds two descriptors.
 await check('no port is assigned twice', async () => {
   const ports = new Set()
-  for (let i = 0; i < 400; i++) ports.add(await freePort())
-  assert.equal(ports.size, 400)
+  for (let i = 0; i < 250; i++) ports.add(await freePort())
+  assert.equal(ports.size, 250)
 })
 
 await check('a new server is empty, also on the port of an earlier one', async () => {
