@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/jwt/jwk_set.h"
 
+#include <string.h>
+
 #include "api/jwt/member.h"
 #include "api/jwt/signature.h"
 #include "base/alloc.h"
@@ -10,7 +12,6 @@ enum {
 	MODULUS_BYTES_MIN = 2048 / 8,
 	MODULUS_BYTES_MAX = 8192 / 8,
 	EXPONENT_BYTES_MAX = 8,
-	COORDINATE_BYTES = 32,
 	SECRET_BYTES_MIN = 32,
 	SECRET_BYTES_MAX = 1024, /* libjose's limit */
 	NUMBERS_MAX = 2,
@@ -40,11 +41,33 @@ static const char *check_rsa(const struct ary_buf numbers[NUMBERS_MAX])
 	return NULL;
 }
 
-static const char *check_point(const struct ary_buf numbers[NUMBERS_MAX])
+static bool is_point(const struct ary_buf numbers[NUMBERS_MAX], size_t coordinate_bytes)
 {
-	return numbers[0].size == COORDINATE_BYTES && numbers[1].size == COORDINATE_BYTES
-		       ? NULL
-		       : "x and y must have 32 bytes each";
+	return numbers[0].size == coordinate_bytes && numbers[1].size == coordinate_bytes;
+}
+
+static const char *check_p256(const struct ary_buf numbers[NUMBERS_MAX])
+{
+	return is_point(numbers, 32) ? NULL : "x and y must have 32 bytes each";
+}
+
+static const char *check_p384(const struct ary_buf numbers[NUMBERS_MAX])
+{
+	return is_point(numbers, 48) ? NULL : "x and y must have 48 bytes each";
+}
+
+static const char *check_p521(const struct ary_buf numbers[NUMBERS_MAX])
+{
+	return is_point(numbers, 66) ? NULL : "x and y must have 66 bytes each";
+}
+
+static const char *check_ed25519(const struct ary_buf numbers[NUMBERS_MAX])
+{
+	if (numbers[0].size != ARY_ED25519_KEY_BYTES)
+		return "x must have 32 bytes";
+	return ary_ed25519_has_small_order(numbers[0].data)
+		       ? "x is a point of small order, for which anybody could sign"
+		       : NULL;
 }
 
 static const char *check_secret(const struct ary_buf numbers[NUMBERS_MAX])
@@ -54,6 +77,9 @@ static const char *check_secret(const struct ary_buf numbers[NUMBERS_MAX])
 		       : "a secret must have 32 to 1024 bytes";
 }
 
+static const char eddsa[] = "EdDSA";
+
+/* One row for each algorithm. A key without `alg` has the first row that fits. */
 static const struct key_type {
 	const char *name;  /* `kty` */
 	const char *curve; /* `crv`, or NULL */
@@ -61,42 +87,80 @@ static const struct key_type {
 	const char *members[NUMBERS_MAX]; /* those that hold the key, in base64url */
 	/* Says why the decoded members are no usable key; NULL: they are one. */
 	const char *(*check)(const struct ary_buf numbers[NUMBERS_MAX]);
+	bool has_priority; /* see has_priority() */
 } key_types[] = {
-	{"RSA", NULL, "RS256", {"n", "e"}, check_rsa},
-	{"EC", "P-256", "ES256", {"x", "y"}, check_point},
-	{"oct", NULL, "HS256", {"k", NULL}, check_secret},
+	{"RSA", NULL, "RS256", {"n", "e"}, check_rsa, true},
+	{"RSA", NULL, "RS384", {"n", "e"}, check_rsa, false},
+	{"RSA", NULL, "RS512", {"n", "e"}, check_rsa, false},
+	{"RSA", NULL, "PS256", {"n", "e"}, check_rsa, false},
+	{"RSA", NULL, "PS384", {"n", "e"}, check_rsa, false},
+	{"RSA", NULL, "PS512", {"n", "e"}, check_rsa, false},
+	{"EC", "P-256", "ES256", {"x", "y"}, check_p256, true},
+	{"EC", "P-384", "ES384", {"x", "y"}, check_p384, false},
+	{"EC", "P-521", "ES512", {"x", "y"}, check_p521, false},
+	{"OKP", "Ed25519", eddsa, {"x", NULL}, check_ed25519, false},
+	{"oct", NULL, "HS256", {"k", NULL}, check_secret, true},
 };
 
-static const struct key_type *find_type(const json_t *jwk)
+enum { TYPE_COUNT = sizeof(key_types) / sizeof(key_types[0]) };
+
+const char *ary_jwk_find_algorithm(struct ary_bytes name)
 {
-	for (size_t i = 0; i < sizeof(key_types) / sizeof(key_types[0]); i++) {
+	for (size_t i = 0; i < TYPE_COUNT; i++) {
+		if (ary_bytes_equal(name, ary_bytes_of(key_types[i].algorithm)))
+			return key_types[i].algorithm;
+	}
+	return ary_bytes_equal(name, ary_bytes_of("Ed25519")) ? eddsa : NULL;
+}
+
+/* The first row for the type and curve of JWK, and for ALGORITHM (NULL: any); or NULL. */
+static const struct key_type *find_row(const json_t *jwk, const char *algorithm)
+{
+	for (size_t i = 0; i < TYPE_COUNT; i++) {
 		const struct key_type *type = &key_types[i];
 
 		if (ary_member_is(json_object_get(jwk, "kty"), ary_bytes_of(type->name)) &&
 		    (type->curve == NULL ||
-		     ary_member_is(json_object_get(jwk, "crv"), ary_bytes_of(type->curve))))
+		     ary_member_is(json_object_get(jwk, "crv"), ary_bytes_of(type->curve))) &&
+		    (algorithm == NULL || algorithm == type->algorithm))
 			return type;
 	}
 	return NULL;
 }
 
+static const struct key_type *find_type(const json_t *jwk)
+{
+	const json_t *name = json_object_get(jwk, "alg");
+	const char *algorithm = ary_jwk_find_algorithm(ary_member_text(name));
+
+	return name == NULL || algorithm != NULL ? find_row(jwk, algorithm) : NULL;
+}
+
 /* ---- One key ---- */
+
+/* .NET writes `"key_ops":[]` for a key without restrictions. */
+static bool has_empty_operations(const json_t *jwk)
+{
+	const json_t *operations = json_object_get(jwk, "key_ops");
+
+	return json_is_array(operations) && json_array_size(operations) == 0;
+}
 
 /* Says why JWK, of TYPE (or NULL), is not meant for our signatures; NULL: it is. */
 static const char *check_purpose(const json_t *jwk, const struct key_type *type)
 {
 	const json_t *use = json_object_get(jwk, "use");
 	const json_t *operations = json_object_get(jwk, "key_ops");
-	const json_t *algorithm = json_object_get(jwk, "alg");
 	const json_t *id = json_object_get(jwk, "kid");
 
 	if ((use != NULL && !ary_member_is(use, ary_bytes_of("sig"))) ||
-	    (operations != NULL && !ary_member_has(operations, ary_bytes_of("verify"))))
+	    (operations != NULL && !has_empty_operations(jwk) &&
+	     !ary_member_has(operations, ary_bytes_of("verify"))))
 		return "its use or key_ops is not for verifying signatures";
+	if (find_row(jwk, NULL) == NULL)
+		return "it is no RSA, P-256, P-384, P-521, Ed25519 or oct key";
 	if (type == NULL)
-		return "it is no RSA, P-256 or oct key";
-	if (algorithm != NULL && !ary_member_is(algorithm, ary_bytes_of(type->algorithm)))
-		return "its alg must be RS256 for RSA, ES256 for P-256, and HS256 for oct";
+		return "its alg is not supported for its kty and crv";
 	return id != NULL && !json_is_string(id) ? "its kid is no text" : NULL;
 }
 
@@ -134,6 +198,8 @@ static bool read_key(const json_t *jwk, const struct key_type *type, struct ary_
 	    !(write_key(type, numbers, &key->text) &&
 	      ary_buf_append(&key->id, ary_member_text(json_object_get(jwk, "kid")))))
 		status = ARY_NO_MEMORY;
+	else if (*reason == NULL && key->algorithm == eddsa)
+		memcpy(key->ed25519, numbers[0].data, sizeof(key->ed25519));
 	else if (*reason == NULL)
 		status = ary_signature_check_key(ary_buf_view(&key->text));
 	if (status == ARY_DENIED)
@@ -147,6 +213,12 @@ static void release_key(struct ary_jwk *key)
 {
 	ary_buf_release(&key->id);
 	ary_buf_release(&key->text);
+}
+
+enum ary_status ary_jwk_verify(const struct ary_jwk *key, const struct ary_jws *jws)
+{
+	return key->algorithm == eddsa ? ary_ed25519_verify(jws, key->ed25519)
+				       : ary_signature_verify(jws, ary_buf_view(&key->text));
 }
 
 /* ---- The set ---- */
@@ -171,6 +243,15 @@ static bool has_secret(const json_t *jwk)
 	return false;
 }
 
+/* Whether every release can use JWK. Such keys get their room in a set first, and only too many of
+ * them make it invalid. So a file stays valid, and loses no key, when the server is upgraded. */
+static bool has_priority(const json_t *jwk)
+{
+	const struct key_type *type = find_type(jwk);
+
+	return type != NULL && type->has_priority && !has_empty_operations(jwk);
+}
+
 /* Adds JWK to SET, or sets *REASON. */
 static enum ary_status add_key(struct ary_jwk_set *set, const json_t *jwk, const char **reason,
 			       struct ary_error *err)
@@ -190,12 +271,15 @@ static enum ary_status add_key(struct ary_jwk_set *set, const json_t *jwk, const
 	release_key(&key);
 	if (!fits)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the JWK set");
+	if (*reason == NULL && !has_priority(jwk))
+		*reason = "the set has no room for more than 32 keys";
 	return *reason != NULL ? ARY_OK
 			       : ary_fail(err, ARY_INVALID, "the JWK set has more than %d keys",
 					  ARY_JWK_SET_KEYS_MAX);
 }
 
-static enum ary_status add_keys(struct ary_jwk_set *set, const json_t *keys,
+/* Adds those of KEYS to SET whose has_priority() is WITH_PRIORITY. */
+static enum ary_status add_keys(struct ary_jwk_set *set, const json_t *keys, bool with_priority,
 				const struct parser *parser, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
@@ -209,6 +293,8 @@ static enum ary_status add_keys(struct ary_jwk_set *set, const json_t *keys,
 		if (!json_is_object(json_array_get(keys, i)))
 			return ary_fail(err, ARY_INVALID, "key %zu of the JWK set is no object",
 					i + 1);
+		if (has_priority(json_array_get(keys, i)) != with_priority)
+			continue;
 		if (parser->is_public && has_secret(json_array_get(keys, i)))
 			reason = "it is a secret or a private key, and has been published";
 		else
@@ -247,7 +333,9 @@ static enum ary_status parse(struct ary_bytes text, const struct parser *parser,
 		return fail_json(&error, err);
 	set = ARY_NEW(struct ary_jwk_set);
 	atomic_init(&set->refs, 1);
-	status = add_keys(set, json_object_get(root, "keys"), parser, err);
+	status = add_keys(set, json_object_get(root, "keys"), true, parser, err);
+	if (status == ARY_OK)
+		status = add_keys(set, json_object_get(root, "keys"), false, parser, err);
 	json_decref(root);
 	if (status == ARY_OK)
 		*out = set;

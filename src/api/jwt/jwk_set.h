@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* A JWK set (RFC 7517): the keys with which an issuer signs its JWTs.
  *
- * The key decides the algorithm, never the token: RS256 for RSA, ES256 for P-256, HS256 for a
- * shared secret. So no token can have a public key used as an HMAC secret.
+ * The key decides the algorithm, never the token: by its type and curve, and for RSA by its `alg`.
+ * So no token can have a public key used as an HMAC secret.
  *
  * Threads: a parsed set is immutable. Any thread may use it, and take or drop references. */
 #ifndef ARY_API_JWT_JWK_SET_H
@@ -10,6 +10,7 @@
 
 #include <stdatomic.h>
 
+#include "api/jwt/ed25519.h"
 #include "base/bytes.h"
 #include "base/status.h"
 
@@ -17,10 +18,18 @@
 enum { ARY_JWK_SET_KEYS_MAX = 32 };
 
 struct ary_jwk {
-	const char *algorithm; /* "RS256", "ES256" or "HS256" */
+	const char *algorithm; /* as ary_jwk_find_algorithm returns it */
 	struct ary_buf id;     /* `kid`; empty: none */
 	struct ary_buf text;   /* the key as JSON, with only the members that verification needs */
+	uint8_t ed25519[ARY_ED25519_KEY_BYTES]; /* `x`, if the algorithm is EdDSA */
 };
+
+/* The supported algorithm that NAME, an `alg`, stands for; or NULL. "Ed25519" (RFC 9864) is
+ * "EdDSA". Returns a static string, the same one for each algorithm. */
+const char *ary_jwk_find_algorithm(struct ary_bytes name);
+
+/* Checks that JWS was signed with KEY, by the algorithm of KEY. Fails with DENIED or NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_jwk_verify(const struct ary_jwk *key, const struct ary_jws *jws);
 
 /* Reference-counted. */
 struct ary_jwk_set {
@@ -33,8 +42,9 @@ struct ary_jwk_set {
 typedef void (*ary_jwk_set_skipped)(void *context, size_t position, const char *reason);
 
 /* Parses TEXT, and returns a reference. Calls SKIPPED (NULL is fine) for each key that it leaves
- * out. Fails with NO_MEMORY, or with INVALID if TEXT is no JWK set or has too many usable keys. No
- * message quotes TEXT, which may hold secrets. */
+ * out. Fails with NO_MEMORY, or with INVALID if TEXT is no JWK set or has too many keys for RS256,
+ * ES256 and HS256. Other keys get the room that is left. No message quotes TEXT, which may hold
+ * secrets. */
 ARY_MUST_CHECK enum ary_status ary_jwk_set_parse(struct ary_bytes text, ary_jwk_set_skipped skipped,
 						 void *context, struct ary_jwk_set **out,
 						 struct ary_error *err);

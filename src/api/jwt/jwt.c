@@ -63,19 +63,18 @@ static enum ary_status read_object(struct ary_bytes text, const char *name, json
 	return ary_fail(err, ARY_DENIED, "the JWT's %s is no JSON object", name);
 }
 
-static bool has_algorithm(const struct ary_jwt *jwt, const char *algorithm)
-{
-	return ary_member_is(json_object_get(jwt->header, "alg"), ary_bytes_of(algorithm));
-}
-
 static enum ary_status check_header(struct ary_jwt *jwt, struct ary_error *err)
 {
 	const json_t *id = json_object_get(jwt->header, "kid");
 
-	if (!has_algorithm(jwt, "RS256") && !has_algorithm(jwt, "ES256") &&
-	    !has_algorithm(jwt, "HS256"))
-		return refuse(jwt, ARY_JWT_ALGORITHM, "the JWT's alg must be RS256, ES256 or HS256",
-			      err);
+	jwt->algorithm =
+		ary_jwk_find_algorithm(ary_member_text(json_object_get(jwt->header, "alg")));
+	if (jwt->algorithm == NULL)
+		return refuse(
+			jwt, ARY_JWT_ALGORITHM,
+			"the JWT's alg must be RS256, RS384, RS512, PS256, PS384, PS512, ES256, "
+			"ES384, ES512, EdDSA, Ed25519 or HS256",
+			err);
 	if (json_object_get(jwt->header, "crit") != NULL)
 		return ary_fail(err, ARY_DENIED,
 				"the JWT has crit, and the server supports no extension");
@@ -139,11 +138,11 @@ static enum ary_status check_signature(struct ary_jwt *jwt, const struct ary_jwk
 		enum ary_status status;
 
 		has_id = has_id || is_named;
-		if (!has_algorithm(jwt, key->algorithm) ||
+		if (jwt->algorithm != key->algorithm ||
 		    (id.size > 0 && key->id.size > 0 && !is_named))
 			continue;
 		has_key = true;
-		status = ary_signature_verify(&jwt->parts, ary_buf_view(&key->text));
+		status = ary_jwk_verify(key, &jwt->parts);
 		if (status == ARY_NO_MEMORY)
 			return ary_fail(err, status, "no memory for the JWT");
 		if (status == ARY_OK) {

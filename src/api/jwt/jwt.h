@@ -25,6 +25,7 @@ struct ary_jwt {
 	struct ary_jws parts; /* borrow from the token */
 	json_t *header;
 	json_t *claims;
+	const char *algorithm;	    /* as ary_jwk_find_algorithm returns it */
 	enum ary_jwt_reason reason; /* after DENIED, also from ary_jwt_init */
 	/* set by ary_jwt_verify */
 	size_t key_index;	  /* the key of the set that has signed the token */

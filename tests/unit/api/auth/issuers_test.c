@@ -136,7 +136,7 @@ TEST(the_key_decides_the_algorithm)
 	expect(tokens, jwt_key_sign(rsa, "{\"alg\":\"RS256\"}", CLAIMS), NULL);
 	expect(tokens, jwt_key_sign(rsa, "{\"alg\":\"RS256\",\"kid\":\"x\"}", CLAIMS), "no key");
 	expect(tokens, jwt_key_sign(rsa, "{\"alg\":\"ES256\",\"kid\":\"r\"}", CLAIMS), "is wrong");
-	expect(tokens, jwt_key_sign(rsa, "{\"alg\":\"PS256\"}", CLAIMS), "alg must be");
+	expect(tokens, jwt_key_sign(rsa, "{\"alg\":\"PS256\"}", CLAIMS), "no key");
 	expect(tokens, jwt_sign("{\"alg\":\"HS256\",\"kid\":\"r\"}", CLAIMS, r), "no key");
 	snprintf(text, sizeof(text), "{\"alg\":\"ES256\",\"jwk\":%s}", s);
 	expect(tokens, jwt_key_sign(stranger, text, CLAIMS), "is wrong");

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a JWK set keeps exactly the keys that are safe for RS256, ES256 or HS256, and says why
+/* Promise: a JWK set keeps exactly the keys that are safe for a supported algorithm, and says why
  * it skips each other key. What is no JWK set is refused, and no message repeats a secret. */
 /* Tier: asan */
+#include <stdio.h>
 #include <string.h>
 
 #include "api/jwt/jwk_set.h"
@@ -18,7 +19,7 @@ SKIP_FILE("built without libjose");
 
 static void note_reason(void *context, size_t position, const char *reason)
 {
-	assert_int_equal(position, 1);
+	assert_int_equal(position, 2);
 	*(const char **)context = reason;
 }
 
@@ -29,14 +30,14 @@ static void expect_key(const char *jwk, const char *algorithm, const char *reaso
 	struct ary_jwk_set *set;
 	const char *found = NULL;
 
-	assert_true(ary_buf_printf(&text, "{\"keys\":[%s,{" SECRET "}]}", jwk));
+	assert_true(ary_buf_printf(&text, "{\"keys\":[{" SECRET "},%s]}", jwk));
 	assert_int_equal(ary_jwk_set_parse(ary_buf_view(&text), note_reason, &found, &set, NULL),
 			 ARY_OK);
 	if (reason != NULL ? found == NULL || strstr(found, reason) == NULL : found != NULL)
 		fail_msg("%s: %s", jwk, found != NULL ? found : "is kept");
 	assert_int_equal(set->count, reason != NULL ? 1 : 2);
 	if (reason == NULL)
-		assert_string_equal(set->keys[0].algorithm, algorithm);
+		assert_string_equal(set->keys[1].algorithm, algorithm);
 	ary_jwk_set_unref(set);
 	ary_buf_release(&text);
 }
@@ -96,9 +97,18 @@ TEST(keys_for_other_purposes_are_skipped)
 	expect_key("{" SECRET ",\"alg\":\"HS256\\u0000\"}", NULL, "alg");
 	expect_key("{" SECRET ",\"kid\":7}", NULL, "kid");
 	expect_key("{}", NULL, "no RSA");
-	expect_key("{\"kty\":\"OKP\",\"crv\":\"Ed25519\",\"x\":" ONES "}", NULL, "no RSA");
-	expect_key("{\"kty\":\"EC\",\"crv\":\"P-384\",\"x\":" ONES ",\"y\":" ONES "}", NULL,
+	expect_key("{" SECRET ",\"key_ops\":[]}", "HS256", NULL);
+	expect_key("{" SECRET ",\"key_ops\":{}}", NULL, "key_ops");
+	expect_key("{" SECRET ",\"key_ops\":[],\"use\":\"enc\"}", NULL, "use");
+	expect_key("{" SECRET ",\"alg\":\"HS512\"}", NULL, "alg");
+	expect_key("{\"kty\":\"OKP\",\"crv\":\"X25519\",\"x\":" ONES "}", NULL, "no RSA");
+	expect_key("{\"kty\":\"OKP\",\"crv\":\"Ed448\",\"x\":" ONES "}", NULL, "no RSA");
+	expect_key("{\"kty\":\"EC\",\"crv\":\"secp256k1\",\"x\":" ONES ",\"y\":" ONES "}", NULL,
 		   "no RSA");
+	expect_key("{\"kty\":\"EC\",\"crv\":\"P-384\",\"x\":" ONES ",\"y\":" ONES "}", NULL,
+		   "48 bytes");
+	expect_key("{\"kty\":\"EC\",\"crv\":\"P-521\",\"x\":" ONES ",\"y\":" ONES "}", NULL,
+		   "66 bytes");
 	expect_key("{\"kty\":\"EC\",\"crv\":\"P-256\",\"x\":" ONES ",\"y\":" ONES "}", NULL,
 		   "libjose");
 	expect_key("{\"kty\":\"EC\",\"crv\":\"P-256\",\"x\":" ONES ",\"y\":\"AQ\"}", NULL,
@@ -107,6 +117,101 @@ TEST(keys_for_other_purposes_are_skipped)
 	expect_key("{\"kty\":\"oct\",\"k\":\"not base64!\"}", NULL, "base64url");
 	free(point);
 	jwt_key_destroy(key);
+}
+
+#define ED25519 "\"kty\":\"OKP\",\"crv\":\"Ed25519\""
+
+/* As expect_key, for KEY with the member `alg`. */
+static void expect_alg(const struct jwt_key *key, const char *name, bool is_kept)
+{
+	char member[32], *jwk;
+
+	(void)snprintf(member, sizeof(member), ",\"alg\":\"%s\"", name);
+	jwk = jwt_key_jwk(key, member);
+	expect_key(jwk, name, is_kept ? NULL : "alg");
+	free(jwk);
+}
+
+TEST(the_alg_of_a_key_must_fit_its_type)
+{
+	static const char *const names[] = {"RS256",   "RS384", "RS512",    "PS256", "PS384",
+					    "PS512",   "ES256", "ES384",    "ES512", "EdDSA",
+					    "Ed25519", "HS256", "RSA-OAEP", "none",  ""};
+	struct jwt_key *rsa = jwt_key_create(2048), *ec = jwt_key_create(0);
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		expect_alg(rsa, names[i], i < 6);
+		expect_alg(ec, names[i], i == 6);
+	}
+	expect_key("{" ED25519 ",\"x\":" ONES "}", "EdDSA", NULL);
+	expect_key("{" ED25519 ",\"x\":" ONES ",\"alg\":\"EdDSA\"}", "EdDSA", NULL);
+	expect_key("{" ED25519 ",\"x\":" ONES ",\"alg\":\"Ed25519\"}", "EdDSA", NULL);
+	expect_key("{" ED25519 ",\"x\":" ONES ",\"alg\":\"ES256\"}", NULL, "alg");
+	expect_key("{" ED25519 ",\"x\":\"AQ\"}", NULL, "32 bytes");
+	jwt_key_destroy(rsa);
+	jwt_key_destroy(ec);
+}
+
+TEST(ed25519_keys_of_small_order_are_skipped)
+{
+	static const char *const points[] = {
+		"AQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA",
+		"AQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAIA",
+		"7v_______________________________________38",
+		"7v________________________________________8",
+		"7P_______________________________________38",
+		"7P________________________________________8",
+		"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA",
+		"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAIA",
+		"7f_______________________________________38",
+		"7f________________________________________8",
+		"JuiVj8KyJ7BFw_SJ8u-Y8NXfrAXTxjM5sTgCiG1T_AU",
+		"JuiVj8KyJ7BFw_SJ8u-Y8NXfrAXTxjM5sTgCiG1T_IU",
+		"xxdqcD1N2E-6PAt2DRBnDyogU_osOczGTsf9d5KsA3o",
+		"xxdqcD1N2E-6PAt2DRBnDyogU_osOczGTsf9d5KsA_o",
+	};
+
+	for (size_t i = 0; i < sizeof(points) / sizeof(points[0]); i++) {
+		char jwk[128];
+
+		(void)snprintf(jwk, sizeof(jwk), "{" ED25519 ",\"x\":\"%s\"}", points[i]);
+		expect_key(jwk, NULL, "small order");
+	}
+}
+
+static void count_skipped(void *context, size_t position, const char *reason)
+{
+	(void)position;
+	assert_non_null(strstr(reason, "no room"));
+	++*(size_t *)context;
+}
+
+TEST(keys_that_earlier_releases_skip_push_no_key_out)
+{
+	for (size_t secrets = 0; secrets <= ARY_JWK_SET_KEYS_MAX; secrets += 16) {
+		struct ary_buf text = {0};
+		struct ary_jwk_set *set;
+		size_t skipped = 0, kept = 0;
+
+		assert_true(ary_buf_printf(&text,
+					   "{\"keys\":[{" SECRET ",\"key_ops\":[],\"kid\":\"a\"}"));
+		for (size_t i = 0; i < ARY_JWK_SET_KEYS_MAX; i++)
+			assert_true(ary_buf_printf(&text,
+						   ",{" ED25519 ",\"x\":" ONES ",\"kid\":\"a\"}"));
+		for (size_t i = 0; i < secrets; i++)
+			assert_true(ary_buf_printf(&text, ",{" SECRET "}"));
+		assert_true(ary_buf_printf(&text, "]}"));
+		assert_int_equal(ary_jwk_set_parse(ary_buf_view(&text), count_skipped, &skipped,
+						   &set, NULL),
+				 ARY_OK);
+		for (size_t i = 0; i < set->count; i++)
+			kept += set->keys[i].id.size == 0;
+		assert_int_equal(set->count, ARY_JWK_SET_KEYS_MAX);
+		assert_int_equal(kept, secrets);
+		assert_int_equal(skipped, secrets + 1);
+		ary_jwk_set_unref(set);
+		ary_buf_release(&text);
+	}
 }
 
 TEST(other_texts_are_refused_and_not_repeated)
