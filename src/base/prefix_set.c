@@ -79,16 +79,20 @@ bool ary_prefixes_round_down(const struct ary_prefixes *set, struct ary_bytes en
 bool ary_prefixes_next_below(const struct ary_prefixes *set, struct ary_bytes prefix, size_t *at,
 			     struct ary_bytes *out)
 {
-	while (*at < set->count) {
-		struct ary_bytes own = text_of(set, (*at)++);
+	struct ary_bytes own;
 
-		/* NOLINTNEXTLINE(readability-suspicious-call-argument): both ways are meant */
-		if (ary_bytes_start_with(own, prefix) || ary_bytes_start_with(prefix, own)) {
-			*out = own.size > prefix.size ? own : prefix;
-			return true;
-		}
-	}
-	return false;
+	/* The prefixes that overlap PREFIX are neighbours. At most one sorts at or before it. */
+	if (*at == 0)
+		*at = count_up_to(set, prefix) - (ary_prefixes_contain(set, prefix) ? 1 : 0);
+	if (*at >= set->count)
+		return false;
+	own = text_of(set, *at);
+	/* NOLINTNEXTLINE(readability-suspicious-call-argument): both ways are meant */
+	if (!ary_bytes_start_with(own, prefix) && !ary_bytes_start_with(prefix, own))
+		return false;
+	(*at)++;
+	*out = own.size > prefix.size ? own : prefix;
+	return true;
 }
 
 static void release_item(struct ary_prefix *item)
