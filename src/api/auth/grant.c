@@ -2,6 +2,7 @@
 #include "api/auth/grant.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/alloc.h"
 
@@ -23,6 +24,16 @@ struct ary_grant *ary_grant_ref(struct ary_grant *grant)
 	return grant;
 }
 
+static void free_claims(struct ary_unused_claim *claim)
+{
+	while (claim != NULL) {
+		struct ary_unused_claim *next = claim->next;
+
+		free(claim);
+		claim = next;
+	}
+}
+
 void ary_grant_unref(struct ary_grant *grant)
 {
 	while (grant != NULL && atomic_fetch_sub(&grant->refs, 1) == 1) {
@@ -34,6 +45,7 @@ void ary_grant_unref(struct ary_grant *grant)
 		for (size_t i = 0; i < grant->quota_count; i++)
 			ary_buf_release(&grant->quotas[i].prefix);
 		free(grant->quotas);
+		free_claims(grant->unused_claims);
 		ary_buf_release(&grant->name);
 		free(grant);
 		grant = next;
@@ -67,6 +79,24 @@ bool ary_grant_add(struct ary_grant *grant, enum ary_permission permission, stru
 			return false;
 	}
 	return permission > ARY_PERMISSION_WRITE || add_quota(grant, prefix, limits);
+}
+
+bool ary_grant_add_unused(struct ary_grant *grant, struct ary_bytes name,
+			  enum ary_claim_fault fault)
+{
+	struct ary_unused_claim **end = &grant->unused_claims;
+
+	for (; *end != NULL; end = &(*end)->next) {
+		if (ary_bytes_equal(name, (struct ary_bytes){(*end)->name, (*end)->name_size}))
+			return true;
+	}
+	*end = ary_try_alloc_zeroed(sizeof(**end) + name.size);
+	if (*end == NULL)
+		return false;
+	(*end)->fault = fault;
+	(*end)->name_size = name.size;
+	memcpy((*end)->name, name.data, name.size);
+	return true;
 }
 
 /* Without limits, quotas say no more than the permissions do, so their order does not matter. */
@@ -121,6 +151,9 @@ size_t ary_grant_bytes(const struct ary_grant *grant)
 
 	for (size_t i = 0; i < grant->quota_count; i++)
 		bytes += allocated(grant->quotas[i].prefix.capacity);
+	for (const struct ary_unused_claim *claim = grant->unused_claims; claim != NULL;
+	     claim = claim->next)
+		bytes += allocated(sizeof(*claim) + claim->name_size);
 	for (unsigned permission = 0; permission < ARY_PERMISSION_COUNT; permission++) {
 		const struct ary_prefixes *keys = &grant->keys[permission];
 

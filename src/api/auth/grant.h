@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "api/jwt/claim.h"
 #include "api/message/permission.h"
 #include "base/bytes.h"
 #include "base/hash.h"
@@ -36,6 +37,14 @@ struct ary_quota {
 	struct ary_limits limits;
 };
 
+/* A claim that a line names, and that gave the user no prefix. */
+struct ary_unused_claim {
+	struct ary_unused_claim *next; /* owned */
+	enum ary_claim_fault fault;
+	size_t name_size;
+	uint8_t name[];
+};
+
 /* Reference-counted. */
 struct ary_grant {
 	_Atomic size_t refs;
@@ -57,6 +66,7 @@ struct ary_grant {
 	 * reload revokes it, and so reaches these users without a list of them. */
 	struct ary_grant *origin;
 	struct ary_grant *parent; /* a reference to the grant that this one narrows, or NULL */
+	struct ary_unused_claim *unused_claims; /* owned: a list, only for /whoami */
 };
 
 /* Makes a grant without name and permissions. Returns a reference, or NULL if out of memory. */
@@ -72,6 +82,11 @@ void ary_grant_unref(struct ary_grant *grant);
  * PERMISSION allows writes. False: out of memory. */
 ARY_MUST_CHECK bool ary_grant_add(struct ary_grant *grant, enum ary_permission permission,
 				  struct ary_bytes prefix, struct ary_limits limits);
+
+/* Notes in the unfinished GRANT that the claim NAME (copied) has FAULT, unless that is noted
+ * already. False: out of memory. */
+ARY_MUST_CHECK bool ary_grant_add_unused(struct ary_grant *grant, struct ary_bytes name,
+					 enum ary_claim_fault fault);
 
 /* Compares two digests in constant time. */
 bool ary_digests_equal(const uint8_t a[ARY_SHA256_BYTES], const uint8_t b[ARY_SHA256_BYTES]);

@@ -43,8 +43,46 @@ static json_t *describe(const struct ary_prefixes *keys)
 	return array;
 }
 
-/* Adds `sub` and `expires` of USER to *ROOT. The subject follows the last dot of the name, because
- * its own dots are escaped. */
+/* No detail quotes the JWT. */
+static const struct {
+	const char *reason;
+	const char *detail;
+} faults[ARY_CLAIM_FAULT_COUNT] = {
+	[ARY_CLAIM_MISSING] = {"missing", "the JWT has no such claim; a nested claim is written as "
+					  "a JSON pointer, such as {/a/b}"},
+	[ARY_CLAIM_OVERAGE] = {"overage",
+			       "the provider has left the claim out, as Entra does above 200 "
+			       "groups; let it send only the groups of this application"},
+	[ARY_CLAIM_EMPTY] = {"empty", "the claim is empty, or has only empty texts"},
+	[ARY_CLAIM_NUMBER] = {"number",
+			      "the claim has a number, which counts only with numbers=true on the "
+			      "issuer line, and only without fraction and exponent"},
+	[ARY_CLAIM_OBJECT] = {"object", "the claim has an object; name one of its members with a "
+					"JSON pointer, such as {/a/b}"},
+	[ARY_CLAIM_WRONG_TYPE] = {"wrong_type", "the claim has true, false, null or a nested "
+						"array; it must be a text or an array of texts"},
+	[ARY_CLAIM_TOO_MANY] = {"too_many", "the claim has more than 200 values"},
+};
+
+/* Returns the list that begins with CLAIM as a JSON array. */
+static json_t *describe_claims(const struct ary_unused_claim *claim)
+{
+	json_t *array = json_array();
+
+	for (; claim != NULL; claim = claim->next) {
+		json_t *item = json_object();
+
+		ary_json_set(&item, "claim",
+			     encode((struct ary_bytes){claim->name, claim->name_size}));
+		ary_json_set(&item, "reason", json_string(faults[claim->fault].reason));
+		ary_json_set(&item, "detail", json_string(faults[claim->fault].detail));
+		append(&array, item);
+	}
+	return array;
+}
+
+/* Adds `sub`, `expires` and `unused_claims` of USER to *ROOT. The subject follows the last dot of
+ * the name, because its own dots are escaped. */
 static void describe_user(json_t **root, const struct ary_grant *user)
 {
 	struct ary_bytes name = ary_grant_name(user);
@@ -56,6 +94,8 @@ static void describe_user(json_t **root, const struct ary_grant *user)
 	ary_json_set(root, "sub", json_stringn((const char *)name.data + start, name.size - start));
 	ary_date_format_rfc3339(user->expires_ms, date);
 	ary_json_set(root, "expires", json_string(date));
+	if (user->unused_claims != NULL)
+		ary_json_set(root, "unused_claims", describe_claims(user->unused_claims));
 }
 
 static void respond(struct ary_call *call, struct ary_bytes name)

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/jwt/jwt.h"
 
+#include <string.h>
+
+#include "api/jwt/claim.h"
 #include "api/jwt/member.h"
 #include "api/message/date.h"
 #include "base/base64.h"
@@ -114,6 +117,54 @@ void ary_jwt_release(struct ary_jwt *jwt)
 	json_decref(jwt->claims);
 }
 
+/* ---- Whole numbers ---- */
+
+/* The size of the string or the number with which the valid JSON in TEXT goes on; or else 1. Sets
+ * *IS_WHOLE for a number without fraction and exponent. */
+static size_t measure(struct ary_bytes text, bool *is_whole)
+{
+	size_t size = 1;
+
+	*is_whole = text.data[0] == '-' || ary_byte_is_digit(text.data[0]);
+	if (text.data[0] == '"') {
+		while (size < text.size && text.data[size] != '"')
+			size += text.data[size] == '\\' ? 2 : 1;
+		return size < text.size ? size + 1 : text.size;
+	}
+	if (!*is_whole)
+		return size;
+	for (; size < text.size && strchr("0123456789+-.eE", text.data[size]) != NULL; size++)
+		*is_whole = *is_whole && ary_byte_is_digit(text.data[size]);
+	return size;
+}
+
+bool ary_jwt_quote_numbers(struct ary_jwt *jwt)
+{
+	struct ary_buf json = {0}, quoted = {0};
+	bool fits = ary_base64url_decode(jwt->parts.payload, &json) == ARY_OK;
+	json_t *claims = NULL;
+	json_error_t error;
+
+	for (struct ary_bytes rest = ary_buf_view(&json); fits && rest.size > 0;) {
+		bool is_whole;
+		struct ary_bytes part = {rest.data, measure(rest, &is_whole)};
+		struct ary_bytes quote = ary_bytes_of(is_whole ? "\"" : "");
+
+		fits = ary_buf_append(&quoted, quote) && ary_buf_append(&quoted, part) &&
+		       ary_buf_append(&quoted, quote);
+		rest = ary_bytes_skip(rest, part.size);
+	}
+	if (fits)
+		claims = ary_member_load(ary_buf_view(&quoted), &error, &fits);
+	ary_buf_release(&json);
+	ary_buf_release(&quoted);
+	if (claims == NULL)
+		return false;
+	json_decref(jwt->claims);
+	jwt->claims = claims;
+	return true;
+}
+
 /* ---- Verifying ---- */
 
 bool ary_jwt_is_from(const struct ary_jwt *jwt, struct ary_bytes issuer)
@@ -121,9 +172,44 @@ bool ary_jwt_is_from(const struct ary_jwt *jwt, struct ary_bytes issuer)
 	return ary_member_is(json_object_get(jwt->claims, "iss"), issuer);
 }
 
-bool ary_jwt_is_for(const struct ary_jwt *jwt, struct ary_bytes audience)
+bool ary_jwt_has_audience(const struct ary_jwt *jwt)
 {
-	return ary_member_has(json_object_get(jwt->claims, "aud"), audience);
+	return json_object_get(jwt->claims, "aud") != NULL;
+}
+
+bool ary_jwt_is_for(const struct ary_jwt *jwt, struct ary_bytes audience,
+		    struct ary_bytes substitute)
+{
+	const json_t *claim = json_object_get(jwt->claims, "aud");
+
+	if (claim == NULL && substitute.size > 0)
+		claim = ary_claim_find(jwt->claims, substitute);
+	return ary_member_has(claim, audience);
+}
+
+/* Providers sign logout tokens and security events with the same keys, `iss`, `aud` and `sub` as
+ * the tokens that give access (RFC 8725, 3.11; RFC 8417, 4). */
+static enum ary_status check_type(struct ary_jwt *jwt, struct ary_error *err)
+{
+	struct ary_bytes subtype, type = ary_member_text(json_object_get(jwt->header, "typ"));
+
+	if (type.size > 0 &&
+	    ary_bytes_are_caseless(ary_bytes_cut(type, '/', &subtype), "application"))
+		type = subtype;
+	if (ary_bytes_are_caseless(type, "logout+jwt") ||
+	    ary_bytes_are_caseless(type, "secevent+jwt"))
+		return refuse(
+			jwt, ARY_JWT_TYPE,
+			"the JWT's typ is that of a logout token or a security event; send an "
+			"access token",
+			err);
+	if (json_is_object(json_object_get(jwt->claims, "events")))
+		return refuse(
+			jwt, ARY_JWT_TYPE,
+			"the JWT has events, as a logout token or a security event has; send an "
+			"access token",
+			err);
+	return ARY_OK;
 }
 
 static enum ary_status check_signature(struct ary_jwt *jwt, const struct ary_jwk_set *keys,
@@ -188,61 +274,34 @@ static enum ary_status check_times(struct ary_jwt *jwt, uint64_t now_ms, struct 
 	return ARY_OK;
 }
 
+static enum ary_status check_subject(struct ary_jwt *jwt, struct ary_error *err)
+{
+	const json_t *subject = json_object_get(jwt->claims, "sub");
+
+	jwt->subject = ary_member_text(subject);
+	if (jwt->subject.size > 0 && jwt->subject.size <= ARY_JWT_SUBJECT_BYTES_MAX)
+		return ARY_OK;
+	return ary_fail(err, ARY_DENIED, "the JWT's sub must be a text of 1 to %d bytes%s",
+			ARY_JWT_SUBJECT_BYTES_MAX,
+			json_is_number(subject)
+				? ", or a whole number if the issuer line has numbers=true"
+				: "");
+}
+
 enum ary_status ary_jwt_verify(struct ary_jwt *jwt, const struct ary_jwk_set *keys, uint64_t now_ms,
 			       struct ary_error *err)
 {
-	/* An expired JWT often has a retired key, and must not count as one with an unknown key. */
-	enum ary_status status = check_times(jwt, now_ms, err);
+	enum ary_status status = check_type(jwt, err);
 
+	/* An expired JWT often has a retired key, and must not count as one with an unknown key. */
+	if (status == ARY_OK)
+		status = check_times(jwt, now_ms, err);
 	if (status == ARY_OK && keys == NULL)
 		return refuse(jwt, ARY_JWT_KEYS_UNAVAILABLE,
 			      "the server has no JWK set of the JWT's issuer", err);
 	if (status == ARY_OK)
 		status = check_signature(jwt, keys, err);
-	if (status != ARY_OK)
-		return status;
-	jwt->subject = ary_member_text(json_object_get(jwt->claims, "sub"));
-	if (jwt->subject.size == 0 || jwt->subject.size > ARY_JWT_SUBJECT_BYTES_MAX)
-		return ary_fail(err, ARY_DENIED, "the JWT's sub must be a text of 1 to %d bytes",
-				ARY_JWT_SUBJECT_BYTES_MAX);
-	return ARY_OK;
-}
-
-/* ---- Claims ---- */
-
-size_t ary_jwt_claim(const struct ary_jwt *jwt, struct ary_bytes name,
-		     struct ary_bytes out[ARY_JWT_CLAIM_TEXTS_MAX])
-{
-	const json_t *claim = json_object_getn(jwt->claims, (const char *)name.data, name.size);
-	size_t size = json_is_array(claim) ? json_array_size(claim) : 1;
-	size_t count = 0;
-
-	if (size > ARY_JWT_CLAIM_TEXTS_MAX)
-		return 0;
-	for (size_t i = 0; i < size; i++) {
-		const json_t *value = json_is_array(claim) ? json_array_get(claim, i) : claim;
-
-		if (!json_is_string(value))
-			return 0;
-		if (json_string_length(value) > 0)
-			out[count++] = ary_member_text(value);
-	}
-	return count;
-}
-
-static bool is_plain(uint8_t byte)
-{
-	return ary_byte_is_digit(byte) || ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'z') ||
-	       byte == '-' || byte == '_';
-}
-
-bool ary_jwt_escape(struct ary_bytes text, struct ary_buf *out)
-{
-	bool fits = true;
-
-	for (size_t i = 0; fits && i < text.size; i++)
-		fits = is_plain(text.data[i])
-			       ? ary_buf_append(out, (struct ary_bytes){&text.data[i], 1})
-			       : ary_buf_printf(out, "~%02X", text.data[i]);
-	return fits;
+	if (status == ARY_OK && jwt->takes_numbers && !ary_jwt_quote_numbers(jwt))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for the JWT");
+	return status == ARY_OK ? check_subject(jwt, err) : status;
 }

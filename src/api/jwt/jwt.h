@@ -15,9 +15,8 @@
 #include "api/jwt/signature.h"
 
 enum {
-	ARY_JWT_BYTES_MAX = 8192,
+	ARY_JWT_BYTES_MAX = 16384,
 	ARY_JWT_SUBJECT_BYTES_MAX = 255,
-	ARY_JWT_CLAIM_TEXTS_MAX = 100,
 	ARY_JWT_NBF_LEEWAY_MS = 60000,
 };
 
@@ -27,6 +26,7 @@ struct ary_jwt {
 	json_t *claims;
 	const char *algorithm;	    /* as ary_jwk_find_algorithm returns it */
 	enum ary_jwt_reason reason; /* after DENIED, also from ary_jwt_init */
+	bool takes_numbers; /* set by the caller: ary_jwt_verify calls ary_jwt_quote_numbers */
 	/* set by ary_jwt_verify */
 	size_t key_index;	  /* the key of the set that has signed the token */
 	struct ary_bytes subject; /* borrows from `claims` */
@@ -46,23 +46,20 @@ void ary_jwt_release(struct ary_jwt *jwt);
 /* Whether `iss` is ISSUER. */
 bool ary_jwt_is_from(const struct ary_jwt *jwt, struct ary_bytes issuer);
 
-/* Whether `aud` is or contains AUDIENCE. */
-bool ary_jwt_is_for(const struct ary_jwt *jwt, struct ary_bytes audience);
+bool ary_jwt_has_audience(const struct ary_jwt *jwt);
 
-/* Checks `exp` and `nbf` against NOW_MS, the signature with KEYS (NULL: there is no set), and
- * `sub`. Fails with DENIED or NO_MEMORY. */
+/* Whether `aud` is or contains AUDIENCE. If there is no `aud`, the claim SUBSTITUTE (empty: none)
+ * stands for it. */
+bool ary_jwt_is_for(const struct ary_jwt *jwt, struct ary_bytes audience,
+		    struct ary_bytes substitute);
+
+/* Checks that JWT is no logout token or security event, `exp` and `nbf` against NOW_MS, the
+ * signature with KEYS (NULL: there is no set), and `sub`. Fails with DENIED or NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_jwt_verify(struct ary_jwt *jwt, const struct ary_jwk_set *keys,
 					      uint64_t now_ms, struct ary_error *err);
 
-/* Writes the texts of the top-level claim NAME to OUT, and returns their number. The claim is a
- * text, or an array of up to ARY_JWT_CLAIM_TEXTS_MAX texts. Any other claim has none. Empty texts
- * are left out. The texts borrow from JWT. */
-size_t ary_jwt_claim(const struct ary_jwt *jwt, struct ary_bytes name,
-		     struct ary_bytes out[ARY_JWT_CLAIM_TEXTS_MAX]);
-
-/* Appends TEXT as one segment of a key. Bytes other than letters, digits, `-` and `_` become ~XX.
- * So different texts give different segments, and a URL needs no further encoding. False: out of
- * memory. */
-ARY_MUST_CHECK bool ary_jwt_escape(struct ary_bytes text, struct ary_buf *out);
+/* Turns each number in the claims that has no fraction and no exponent into the text of its digits,
+ * however many there are. As doubles, two users' IDs could be equal. False: out of memory. */
+ARY_MUST_CHECK bool ary_jwt_quote_numbers(struct ary_jwt *jwt);
 
 #endif

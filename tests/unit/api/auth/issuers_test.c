@@ -213,11 +213,11 @@ TEST(times_and_sizes_are_checked_at_their_edges)
 	expect(tokens, jwt_for(""), "sub must be");
 	expect(tokens, jwt_with(JWT_FAR_EXP ",\"sub\":7"), "sub must be");
 	expect(tokens, jwt_with(JWT_FAR_EXP), "sub must be");
-	for (int padding = 6000; padding < 6020; padding++) {
+	for (int padding = 12144; padding < 12164; padding++) {
 		char *token = jwt_with(ANN ",\"x\":\"%0*d\"", padding, 0);
 
 		has_longest = has_longest || strlen(token) == ARY_JWT_BYTES_MAX;
-		expect(tokens, token, strlen(token) > ARY_JWT_BYTES_MAX ? "8192 bytes" : NULL);
+		expect(tokens, token, strlen(token) > ARY_JWT_BYTES_MAX ? "16384 bytes" : NULL);
 	}
 	assert_true(has_longest);
 	ary_tokens_destroy(tokens);
@@ -369,10 +369,10 @@ TEST(only_texts_give_prefixes)
 		assert_int_equal(count_teams(tokens, nothing[i]), 0);
 	assert_int_equal(count_teams(tokens, "\"a\""), 1);
 	assert_int_equal(count_teams(tokens, "[\"a\",\"\",\"a\",\"a/b\",\"a\\u0000\"]"), 3);
-	for (int count = 2; count <= ARY_JWT_CLAIM_TEXTS_MAX + 1; count++) {
+	for (int count = 2; count <= ARY_CLAIM_TEXTS_MAX + 1; count++) {
 		size += (size_t)snprintf(text + size, sizeof(text) - size, ",\"%d\"]", count) - 1;
 		assert_int_equal(count_teams(tokens, text),
-				 count <= ARY_JWT_CLAIM_TEXTS_MAX ? count : 0);
+				 count <= ARY_CLAIM_TEXTS_MAX ? count : 0);
 	}
 	ary_tokens_destroy(tokens);
 }
