@@ -1,10 +1,44 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/auth/proxy_access.h"
 
+#include <inttypes.h>
+
 #include "api/auth/authorize.h"
+#include "api/jwt/ranges.h"
 #include "api/message/problem.h"
 #include "api/message/route.h"
 #include "api/message/uri.h"
+#include "base/base64.h"
+#include "base/number.h"
+
+#define HEADER "Aryavarth-Permissions: "
+#define RANGES "ranges="
+
+/* The default of --max-header-bytes, less the headers that are added later. A request of this size
+ * is sent without ranges, so that an owner of any release understands it. */
+enum { PLAIN_HEADERS_BYTES_MAX = 16 * 1024 - 512 };
+
+/* Reads the segments of the token of CALL, as ary_ranges_init does. An owner without a token file
+ * has not looked at the token yet. */
+static bool read_ranges(const struct ary_call *call, struct ary_ranges *out)
+{
+	const struct ary_bytes *field = ary_call_field(call, ARY_FIELD_AUTHORIZATION);
+	struct ary_bytes token = ary_bytes_of("");
+	struct ary_buf login = {0};
+	enum ary_status status;
+	bool fits;
+
+	if (field != NULL)
+		(void)ary_bytes_cut(ary_bytes_trim(*field), ' ', &token);
+	token = ary_bytes_trim(token);
+	/* A JWT has dots, so only the NAME:TOKEN of Basic is base64. */
+	status = ary_base64_decode(token, &login);
+	if (status == ARY_OK)
+		(void)ary_bytes_cut(ary_buf_view(&login), ':', &token);
+	fits = ary_ranges_init(out, token) && status != ARY_NO_MEMORY;
+	ary_buf_release(&login);
+	return fits;
+}
 
 /* ---- At the proxying shard ---- */
 
@@ -43,7 +77,7 @@ bool ary_proxy_access_is_limited(const struct ary_call *call)
 	return is_limited;
 }
 
-/* Tells another shard what the client of CALL may access. Appends `permission=prefix` to OUT for
+/* Tells another shard what the client of CALL may access. Appends `,permission=prefix` to OUT for
  * each prefix on which the client has PERMISSION, if it overlaps the requested prefix ASKED. */
 static bool append_items(const struct ary_call *call, enum ary_permission permission,
 			 struct ary_bytes asked, struct ary_buf *out)
@@ -59,19 +93,31 @@ static bool append_items(const struct ary_call *call, enum ary_permission permis
 		/* NOLINTNEXTLINE(readability-suspicious-call-argument): both ways are meant */
 		if (!is_implied &&
 		    (ary_bytes_start_with(own, asked) || ary_bytes_start_with(asked, own)))
-			fits = ary_buf_printf(out, "%s%s=", out->size > 0 ? "," : "",
-					      ary_permission_name(permission)) &&
+			fits = ary_buf_printf(out, ",%s=", ary_permission_name(permission)) &&
 			       ary_percent_encode(own, out);
 	}
 	return fits;
 }
 
-static bool append_header(struct ary_bytes permissions, struct ary_bytes limits,
-			  struct ary_buf *out)
+/* Appends the header with PERMISSIONS and LIMITS, which have a comma before each item. */
+static bool append_header(const struct ary_call *call, struct ary_bytes permissions,
+			  struct ary_bytes limits, struct ary_buf *out)
 {
-	return ary_buf_append(out, ary_bytes_of("Aryavarth-Permissions: ")) &&
-	       ary_buf_append(out, permissions) && ary_buf_append(out, limits) &&
-	       ary_buf_append_nul(out);
+	struct ary_ranges ranges = {.count = 0};
+	bool fits = (out->size + permissions.size + limits.size <= PLAIN_HEADERS_BYTES_MAX ||
+		     read_ranges(call, &ranges)) &&
+		    ary_buf_append(out, ary_bytes_of(HEADER));
+
+	if (ranges.count > 0)
+		fits = fits && ary_buf_printf(out, RANGES "%" PRIu32, ranges.checksum) &&
+		       ary_ranges_shorten(&ranges, permissions, false, out) &&
+		       ary_ranges_shorten(&ranges, limits, true, out);
+	else
+		fits = fits &&
+		       ary_buf_append(out, ary_bytes_skip(permissions, permissions.size > 0)) &&
+		       ary_buf_append(out, limits);
+	ary_ranges_release(&ranges);
+	return fits && ary_buf_append_nul(out);
 }
 
 bool ary_proxy_access_append(const struct ary_call *call, struct ary_bytes limits,
@@ -82,19 +128,62 @@ bool ary_proxy_access_append(const struct ary_call *call, struct ary_bytes limit
 	bool fits;
 
 	if (!is_filtered(call))
-		return limits.size == 0 || append_header(ary_bytes_of("write="), limits, out);
+		return limits.size == 0 ||
+		       append_header(call, ary_bytes_of(",write="), limits, out);
 	prefix = prefix_of(call, &storage);
 	/* `items`, the header's list of permissions, cannot end up empty: the caller was authorized
 	 * for at least some keys with the prefix. */
 	fits = append_items(call, ARY_PERMISSION_WRITE, prefix, &items) &&
 	       append_items(call, ARY_PERMISSION_READ, prefix, &items) &&
-	       append_header(ary_buf_view(&items), limits, out);
+	       append_header(call, ary_buf_view(&items), limits, out);
 	ary_buf_release(&items);
 	ary_buf_release(&storage);
 	return fits;
 }
 
 /* ---- At the owning shard ---- */
+
+/* Expands FIELD, which begins with RANGES, into the empty OUT. Fails as ary_ranges_expand does. */
+static enum ary_status expand(const struct ary_call *call, struct ary_bytes field,
+			      struct ary_buf *out)
+{
+	struct ary_bytes rest, first = ary_bytes_cut(field, ',', &rest);
+	enum ary_status status = ARY_INVALID;
+	struct ary_ranges ranges;
+	uint64_t checksum;
+
+	if (!read_ranges(call, &ranges))
+		status = ARY_NO_MEMORY;
+	else if (ary_parse_u64(ary_bytes_skip(first, sizeof(RANGES) - 1), &checksum) &&
+		 checksum == ranges.checksum && rest.size > 0)
+		status = ary_ranges_expand(&ranges, ary_bytes_skip(field, first.size), out);
+	ary_ranges_release(&ranges);
+	return status;
+}
+
+enum ary_step ary_proxy_access_items(struct ary_call *call, struct ary_buf *storage,
+				     struct ary_bytes *out)
+{
+	enum ary_status status;
+
+	*out = *ary_call_field(call, ARY_FIELD_ARYAVARTH_PERMISSIONS);
+	if (!ary_bytes_start_with(*out, ary_bytes_of(RANGES)))
+		return ARY_STEP_GO_ON;
+	status = expand(call, *out, storage);
+	if (status == ARY_INVALID)
+		return ary_problem_respond(
+			call, ARY_PROBLEM_BAD_REQUEST,
+			"the ranges in Aryavarth-Permissions do not fit the token");
+	if (status == ARY_TOO_LARGE)
+		return ary_problem_respond(
+			call, ARY_PROBLEM_HEADERS_TOO_LARGE,
+			"Aryavarth-Permissions stands for more than %d prefixes or %d bytes",
+			ARY_RANGES_ITEMS_MAX, ARY_RANGES_BYTES_MAX);
+	if (status != ARY_OK)
+		return ary_problem_respond_status(call, status, NULL);
+	*out = ary_bytes_skip(ary_buf_view(storage), 1);
+	return ARY_STEP_GO_ON;
+}
 
 /* Adds the permission FIRST and all weaker ones on PREFIX to GRANT, but only as far as its parent
  * grant has them. False: out of memory. */
@@ -143,9 +232,8 @@ static enum ary_status add_permissions(struct ary_grant *grant, struct ary_bytes
 	return status;
 }
 
-enum ary_step ary_proxy_access_narrow(struct ary_call *call)
+static enum ary_step narrow(struct ary_call *call, struct ary_bytes items)
 {
-	const enum ary_field_id id = ARY_FIELD_ARYAVARTH_PERMISSIONS;
 	const struct ary_bytes limited = ary_bytes_of(ARY_PROXY_LIMITED);
 	struct ary_grant *grant = ary_grant_create();
 	enum ary_status status = ARY_NO_MEMORY;
@@ -154,10 +242,10 @@ enum ary_step ary_proxy_access_narrow(struct ary_call *call)
 		return ary_problem_respond_status(call, status, NULL);
 	grant->parent = call->grant;
 	call->grant = grant;
-	if (ary_call_field_count(call, id) > 1)
+	if (ary_call_field_count(call, ARY_FIELD_ARYAVARTH_PERMISSIONS) > 1)
 		status = ARY_INVALID;
 	else if (ary_buf_append(&grant->name, ary_grant_name(grant->parent)))
-		status = add_permissions(grant, *ary_call_field(call, id));
+		status = add_permissions(grant, items);
 	if (status == ARY_INVALID)
 		return ary_problem_respond(
 			call, ARY_PROBLEM_BAD_REQUEST,
@@ -167,4 +255,16 @@ enum ary_step ary_proxy_access_narrow(struct ary_call *call)
 	if (ary_bytes_start_with(call->query, limited))
 		call->query = ary_bytes_skip(call->query, limited.size);
 	return ARY_STEP_GO_ON;
+}
+
+enum ary_step ary_proxy_access_narrow(struct ary_call *call)
+{
+	struct ary_buf storage = {0};
+	struct ary_bytes items;
+	enum ary_step step = ary_proxy_access_items(call, &storage, &items);
+
+	if (step == ARY_STEP_GO_ON)
+		step = narrow(call, items);
+	ary_buf_release(&storage);
+	return step;
 }

@@ -12,6 +12,10 @@
  * If the prefix has keys that the caller must not touch, the query also begins with `limited&`.
  * This fails closed: an owner that does not know the header, or did not get it, refuses `limited`
  * as an unknown parameter.
+ *
+ * A JWT with many groups leaves no room for a header that repeats them. The header then begins with
+ * `ranges=CHECKSUM`, and refers to the texts of the JWT (api/jwt/ranges.h). An owner that does not
+ * know this form, or got another token, refuses the request.
  * Threads: any. */
 #ifndef ARY_API_AUTH_PROXY_ACCESS_H
 #define ARY_API_AUTH_PROXY_ACCESS_H
@@ -28,10 +32,15 @@
 bool ary_proxy_access_is_limited(const struct ary_call *call);
 
 /* Appends the NUL-terminated Aryavarth-Permissions header for CALL to OUT, if the owning shard must
- * filter the keys, or if there are LIMITS: further items, each after a comma. False: out of
- * memory. */
+ * filter the keys, or if there are LIMITS: further items, each after a comma. OUT has the other
+ * headers of the request. False: out of memory. */
 ARY_MUST_CHECK bool ary_proxy_access_append(const struct ary_call *call, struct ary_bytes limits,
 					    struct ary_buf *out);
+
+/* Sets *OUT to the items of the Aryavarth-Permissions of CALL, with their ranges expanded. *OUT
+ * borrows from CALL or from the empty STORAGE. Returns GO_ON or RESPOND. */
+enum ary_step ary_proxy_access_items(struct ary_call *call, struct ary_buf *storage,
+				     struct ary_bytes *out);
 
 /* Runs on the shard that receives a proxied CALL with the header Aryavarth-Permissions. Narrows
  * call->grant to the permissions in that header. Removes the marker ARY_PROXY_LIMITED, which the

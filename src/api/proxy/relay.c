@@ -104,7 +104,8 @@ static void explain_bad_request(const struct ary_call *call,
 	if ((lacks_limits || ary_released_says(&reply, ARY_RELEASED_NO_QUOTAS)) &&
 	    ary_proxy_limits_exist(call))
 		(void)ary_fail(err, ARY_IO, "%s lacks quotas; upgrade it", url);
-	else if (lacks_limits && ary_proxy_access_is_limited(call))
+	else if ((lacks_limits && ary_proxy_access_is_limited(call)) ||
+		 ary_released_says(&reply, ARY_RELEASED_NO_QUOTAS)) /* nor does it know ranges */
 		(void)ary_fail(err, ARY_IO,
 			       "%s cannot limit a request to the prefixes of a token; upgrade it",
 			       url);

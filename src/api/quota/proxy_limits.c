@@ -194,9 +194,8 @@ static enum ary_status read_item(struct ary_call *call, struct ary_bytes text)
 	return status;
 }
 
-enum ary_step ary_proxy_limits_read(struct ary_call *call)
+static enum ary_step read_items(struct ary_call *call, struct ary_bytes items)
 {
-	struct ary_bytes items = *ary_call_field(call, ARY_FIELD_ARYAVARTH_PERMISSIONS);
 	enum ary_status status = ARY_OK;
 
 	while (status == ARY_OK && items.size > 0) {
@@ -214,4 +213,16 @@ enum ary_step ary_proxy_limits_read(struct ary_call *call)
 					   "a limit in Aryavarth-Permissions must be "
 					   "SOURCE:KEYS:BYTES:PREFIX");
 	return status == ARY_OK ? ARY_STEP_GO_ON : ary_problem_respond_status(call, status, NULL);
+}
+
+enum ary_step ary_proxy_limits_read(struct ary_call *call)
+{
+	struct ary_buf storage = {0};
+	struct ary_bytes items;
+	enum ary_step step = ary_proxy_access_items(call, &storage, &items);
+
+	if (step == ARY_STEP_GO_ON)
+		step = read_items(call, items);
+	ary_buf_release(&storage);
+	return step;
 }

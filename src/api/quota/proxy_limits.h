@@ -17,8 +17,9 @@
 #include "api/api.h"
 #include "api/auth/grant.h"
 
-/* The most lines that one request may carry. */
-enum { ARY_PROXY_LIMITS_LINES_MAX = 256 };
+/* The most lines that one request may carry. Each group of a JWT counts once for each line and
+ * for each proxying shard. */
+enum { ARY_PROXY_LIMITS_LINES_MAX = 1024 };
 
 /* Source number I of CALL's limits, up to and including `proxy_grant_count`. The last is the
  * caller's own grant, or NULL. Returns borrowed. */
