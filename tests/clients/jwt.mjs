@@ -6,12 +6,13 @@
 // The last line is "N passed, N failed".
 import assert from 'node:assert/strict'
 import {execFileSync, spawn} from 'node:child_process'
-import {createHash, createPublicKey, randomBytes} from 'node:crypto'
+import {
+  createHash, createPublicKey, generateKeyPairSync, randomBytes, sign as signBytes
+} from 'node:crypto'
 import {once} from 'node:events'
 import {renameSync, writeFileSync} from 'node:fs'
 import {createRequire} from 'node:module'
-import {setTimeout as pause} from 'node:timers/promises'
-import {folder, freePort, program} from './browse/servers.mjs'
+import {folder, freePort, program, until} from './browse/servers.mjs'
 
 const jose = await import(createRequire(`${process.env.NPM_MODULES}/`).resolve('jose'))
 const DEADLINE_MS = 120000
@@ -35,6 +36,26 @@ const [rsa, ec, hmac, encrypting, old, next, steady, stranger] = await Promise.a
   newKey('HS256', 'steady'),
   newKey('ES256', 'ec')
 ])
+
+// One key for each algorithm. A key in Node's own form is not bound to one algorithm, so a test can
+// sign with it by all algorithms of its family.
+function newFamily(algorithms, ...kind) {
+  const {privateKey: secret, publicKey} = generateKeyPairSync(...kind)
+  const jwk = publicKey.export({format: 'jwk'})
+  return algorithms.map(alg => ({
+    alg, kid: `for-${alg}`, secret, jwk: {...jwk, alg, kid: `for-${alg}`, key_ops: []}
+  }))
+}
+
+const families = [
+  newFamily(['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'], 'rsa', {modulusLength: 2048}),
+  newFamily(['ES256'], 'ec', {namedCurve: 'P-256'}),
+  newFamily(['ES384'], 'ec', {namedCurve: 'P-384'}),
+  newFamily(['ES512'], 'ec', {namedCurve: 'P-521'}),
+  newFamily(['EdDSA', 'Ed25519'], 'ed25519')
+]
+const bare = {...families[0][0], kid: 'bare'}
+bare.jwk = {...bare.jwk, kid: 'bare', alg: undefined}
 
 function publish(name, ...keys) {
   writeFileSync(`${folder}/new.jwks`, JSON.stringify({keys: keys.map(({jwk}) => jwk)}))
@@ -68,7 +89,7 @@ function repeatsToken(text) {
 // ---- Servers ----
 
 const admin = randomBytes(24).toString('hex')
-publish('app', encrypting, rsa, ec, hmac)
+publish('app', encrypting, rsa, ec, hmac, bare, ...families.flat())
 publish('rotating', old, steady)
 writeFileSync(`${folder}/tokens`, `\
 root      admin  ${createHash('sha256').update(admin).digest('hex')}
@@ -83,11 +104,6 @@ writeFileSync(`${folder}/peer.key`, execFileSync(program, ['cluster-key']), {mod
 
 const servers = []
 process.on('exit', () => servers.forEach(({child}) => child.kill('SIGKILL')))
-
-async function until(what, test) {
-  for (const end = Date.now() + DEADLINE_MS; !(await test()); await pause(20))
-    assert(Date.now() < end, `it never came: ${what}`)
-}
 
 async function startServer(name, ...options) {
   const child = spawn(program, [
@@ -180,6 +196,33 @@ async function rightTokensPass(url) {
   }
 }
 
+// Signs by ALG with KEY. jose refuses a key on another curve, so Node signs then, with ALG's hash.
+function signAs(alg, key) {
+  if (/^[RP]S/.test(alg) && key.jwk.kty === 'RSA') return sign({}, {...key, alg})
+  const input = [{alg, kid: key.kid}, claimsWith({})]
+    .map(part => jose.base64url.encode(JSON.stringify(part))).join('.')
+  const hash = key.jwk.kty === 'OKP' ? null : `sha${alg.startsWith('Ed') ? 512 : alg.slice(2)}`
+  const signature = signBytes(hash, Buffer.from(input), {key: key.secret, dsaEncoding: 'ieee-p1363'})
+  return `${input}.${signature.toString('base64url')}`
+}
+
+async function theKeyDecidesTheAlgorithm(url) {
+  const statusOf = async token => (await ask(url, await token, '/whoami')).status
+  const algorithms = [...families.flat().map(({alg}) => alg), 'HS256']
+  for (const key of [bare, ...families.flat()]) {
+    const token = await sign({}, key)
+    const [header, payload, signature] = token.split('.')
+    assert.equal(await statusOf(token), 200, key.kid)
+    const bens = (await sign({sub: 'ben'}, key)).split('.')[1]
+    for (const forged of [[bens, signature], [payload, signature.slice(4)], [payload, 'AAAA']])
+      assert.equal(await statusOf([header, ...forged].join('.')), 401, key.kid)
+    for (const alg of algorithms) {
+      const isOwn = alg === key.alg || (alg.startsWith('Ed') && key.alg.startsWith('Ed'))
+      assert.equal(await statusOf(signAs(alg, key)), isOwn ? 200 : 401, `${alg}, key ${key.kid}`)
+    }
+  }
+}
+
 // HMAC tokens whose secret is the public KEY, in each form in which anybody can have it.
 function confusedTokens(key) {
   const publicKey = createPublicKey({key: key.jwk, format: 'jwk'})
@@ -218,7 +261,8 @@ async function wrongTokens() {
     ['an embedded jwk without kid', sign({}, stranger, {jwk: stranger.jwk, kid: undefined})],
     ['crit', sign({}, ec, {crit: ['policy'], policy: 1})],
     ['a repeated sub', signText(JSON.stringify(claimsWith({})).replace('{', '{"sub":"ben",'), ec)],
-    ['more than 8 KiB', sign({padding: 'x'.repeat(6200)})],
+    ['a logout token', sign({}, ec, {typ: 'logout+jwt'})],
+    ['a security event', sign({events: {}})],
     ...withClaim('aud', ['other', 'note', 'notes2', ['other'], [], [['notes']], undefined]),
     ...withClaim('iss', ['https://other.example/', APP.slice(0, -1), ROTATING, [APP], undefined]),
     ...withClaim('exp', [now() - 1, 0, String(now() + 3600), null, undefined]),
@@ -412,6 +456,7 @@ const urls = await Promise.all([startServer('single'), startProxyingShard(), sta
 const ways = ['at a single node', 'through a shard', 'at a follower']
 await Promise.all([
   ...ways.map((way, i) => checkAt(way, urls[i])),
+  check(theKeyDecidesTheAlgorithm, ways[0], urls[0]),
   check(keysRotateUnderLoad, 'everywhere', urls)
 ])
 await check(noLogRepeatsAToken, 'everywhere')

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: any bytes are a JWK set or are refused. Each key that is kept reads back unchanged, and
- * verifies no made-up signature. */
+ * verifies no made-up signature. A published set keeps no secret. */
 /* Tier: asan */
+#include <string.h>
+
 #include "api/jwt/jwk_set.h"
 #include "api/jwt/signature.h"
 #include "fuzz/fuzz.h"
@@ -11,11 +13,19 @@ const unsigned long fuzz_runs = 3000;
 
 static void check_key(const struct ary_jwk *key)
 {
-	const struct ary_jws jws = {ary_bytes_of("e30"), ary_bytes_of("e30"), ary_bytes_of("AQ")};
+	/* For Ed25519, the neutral point and 0: a signature that fits keys of small order. */
+	static const char *const signatures[] = {"AQ",
+						 "AQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
+						 "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"};
 	struct ary_buf text = {0};
 	struct ary_jwk_set *again;
 
-	ARY_CHECK(ary_signature_verify(&jws, ary_buf_view(&key->text)) == ARY_DENIED);
+	for (size_t i = 0; i < sizeof(signatures) / sizeof(signatures[0]); i++) {
+		const struct ary_jws jws = {ary_bytes_of("e30"), ary_bytes_of("e30"),
+					    ary_bytes_of(signatures[i])};
+
+		ARY_CHECK(ary_jwk_verify(key, &jws) == ARY_DENIED);
+	}
 	ARY_CHECK(ary_buf_printf(&text, "{\"keys\":[%.*s]}", (int)key->text.size,
 				 (const char *)key->text.data));
 	ARY_CHECK(ary_jwk_set_parse(ary_buf_view(&text), NULL, NULL, &again, NULL) == ARY_OK);
@@ -23,6 +33,19 @@ static void check_key(const struct ary_jwk *key)
 		  ary_bytes_equal(ary_buf_view(&again->keys[0].text), ary_buf_view(&key->text)));
 	ary_jwk_set_unref(again);
 	ary_buf_release(&text);
+}
+
+/* WHOLE is TEXT, parsed as a file; or NULL. */
+static void check_public(struct ary_bytes text, const struct ary_jwk_set *whole)
+{
+	struct ary_jwk_set *set = NULL;
+	enum ary_status status = ary_jwk_set_parse_public(text, NULL, NULL, &set, NULL);
+
+	ARY_CHECK(status == ARY_OK || (status == ARY_INVALID && whole == NULL));
+	ARY_CHECK(whole == NULL || set->count <= whole->count);
+	for (size_t i = 0; set != NULL && i < set->count; i++)
+		ARY_CHECK(strcmp(set->keys[i].algorithm, "HS256") != 0);
+	ary_jwk_set_unref(set);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -34,6 +57,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	ARY_CHECK(status == ARY_OK || status == ARY_INVALID);
 	for (size_t i = 0; set != NULL && i < set->count; i++)
 		check_key(&set->keys[i]);
+	check_public((struct ary_bytes){data, size}, set);
 	ary_jwk_set_unref(set);
 	return 0;
 }

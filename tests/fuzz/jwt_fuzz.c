@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: no bytes are a valid JWT unless the issuer's key has signed them. Whatever claims it has
- * signed, a user gets only whole, escaped segments below the prefixes of the issuer's lines.
+ * signed, a user gets only whole, escaped segments below the prefixes of the issuer's lines. A list
+ * of them comes back unchanged from its short form with ranges.
  *
  * The input is tried as a token. It is also a header, a newline and claims, which are signed. */
 /* Tier: asan */
 #include <string.h>
 
 #include "api/auth/user.h"
+#include "api/jwt/ranges.h"
 #include "fuzz/fuzz.h"
 #include "lib/jwt.h"
 
@@ -39,6 +41,38 @@ static void check_grant(const struct ary_grant *grant)
 		ARY_CHECK(has_form(ary_buf_view(&reads->items[i].text), "teams/", "/"));
 }
 
+static void check_ranges(const struct ary_grant *grant, struct ary_bytes token)
+{
+	const struct ary_prefixes *reads = &grant->keys[ARY_PERMISSION_READ];
+	struct ary_buf list = {0}, short_list = {0}, again = {0};
+	struct ary_ranges ranges;
+
+	for (size_t i = 0; i < reads->count; i++)
+		ARY_CHECK(ary_buf_append(&list, ary_bytes_of(",")) &&
+			  ary_buf_append(&list, ary_buf_view(&reads->items[i].text)));
+	ARY_CHECK(ary_ranges_init(&ranges, token) &&
+		  ary_ranges_shorten(&ranges, ary_buf_view(&list), true, &short_list));
+	ARY_CHECK(ary_ranges_expand(&ranges, ary_buf_view(&short_list), &again) == ARY_OK);
+	ARY_CHECK(ary_bytes_equal(ary_buf_view(&list), ary_buf_view(&again)));
+	ary_ranges_release(&ranges);
+	ary_buf_release(&list);
+	ary_buf_release(&short_list);
+	ary_buf_release(&again);
+}
+
+/* Expands LIST, as an owner does with a header that any client may send. */
+static void try_ranges(struct ary_bytes token, struct ary_bytes list)
+{
+	struct ary_buf expanded = {0};
+	struct ary_ranges ranges;
+
+	ARY_CHECK(ary_ranges_init(&ranges, token));
+	if (ary_ranges_expand(&ranges, list, &expanded) == ARY_OK)
+		ARY_CHECK(expanded.size <= ARY_RANGES_BYTES_MAX);
+	ary_ranges_release(&ranges);
+	ary_buf_release(&expanded);
+}
+
 static bool is_valid(const struct ary_tokens *tokens, struct ary_bytes token)
 {
 	struct ary_verdict verdict;
@@ -50,6 +84,7 @@ static bool is_valid(const struct ary_tokens *tokens, struct ary_bytes token)
 		return false;
 	}
 	check_grant(verdict.grant);
+	check_ranges(verdict.grant, token);
 	ary_grant_unref(verdict.grant);
 	return true;
 }
@@ -66,23 +101,34 @@ static void try_signed(const struct ary_tokens *tokens, struct ary_bytes input)
 	forged = jwt_sign((const char *)header.data, (const char *)claims.data, "another secret");
 	ARY_CHECK(!is_valid(tokens, ary_bytes_of(right)) ||
 		  !is_valid(tokens, ary_bytes_of(forged)));
+	try_ranges(ary_bytes_of(right), input);
 	free(right);
 	free(forged);
 	ary_buf_release(&header);
 	ary_buf_release(&claims);
 }
 
+#define RULES "app write jwt users/{sub}/\napp read jwt teams/{groups}/\n" "app read jwt teams/{/o/0/a~1b}/\n"
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static struct ary_tokens *tokens;
+	static const char *const files[] = {
+		JWT_ISSUER_LINE RULES,
+		"issuer app " JWT_ISSUER " " JWT_AUDIENCE
+		" f numbers=true audience-claim=azp\n" RULES,
+	};
+	static const char jwks[] = "{\"keys\":[" JWT_SECRET_JWK
+				   ",{\"kty\":\"OKP\",\"crv\":\"Ed25519\","
+				   "\"x\":\"WGZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmY\"}]}";
+	static struct ary_tokens *tokens[2];
 
-	/* A program without libjose has no issuers. */
-	if (tokens == NULL &&
-	    jwt_parse_tokens(JWT_ISSUER_LINE
-			     "app write jwt users/{sub}/\napp read jwt teams/{groups}/\n",
-			     JWT_SECRET_SET, &tokens, NULL) != ARY_OK)
-		return 0;
-	ARY_CHECK(!is_valid(tokens, (struct ary_bytes){data, size}));
-	try_signed(tokens, (struct ary_bytes){data, size});
+	for (size_t i = 0; i < 2; i++) {
+		/* A program without libjose has no issuers. */
+		if (tokens[i] == NULL &&
+		    jwt_parse_tokens(files[i], jwks, &tokens[i], NULL) != ARY_OK)
+			return 0;
+		ARY_CHECK(!is_valid(tokens[i], (struct ary_bytes){data, size}));
+		try_signed(tokens[i], (struct ary_bytes){data, size});
+	}
 	return 0;
 }

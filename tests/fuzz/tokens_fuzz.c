@@ -27,7 +27,8 @@ static enum ary_status load(void *context, const struct ary_key_location *locati
 static struct ary_grant *admit_user(const struct ary_tokens *tokens)
 {
 	const struct ary_grant *anyone = ary_tokens_find(tokens, NULL);
-	char *token = jwt_with(JWT_FAR_EXP ",\"sub\":\"ann\",\"groups\":[\"a\",\"\",\"/\"]");
+	char *token = jwt_with(JWT_FAR_EXP ",\"sub\":\"ann\",\"groups\":[\"a\",\"\",\"/\"],"
+					   "\"o\":{\"id\":7,\"\":[\"b\",{\"~/\":\"c\"}]}");
 	struct ary_verdict verdict = {.grant = NULL};
 
 	if (ary_tokens_issuers(tokens) != NULL &&
