@@ -202,8 +202,8 @@ function signAs(alg, key) {
   const input = [{alg, kid: key.kid}, claimsWith({})]
     .map(part => jose.base64url.encode(JSON.stringify(part))).join('.')
   const hash = key.jwk.kty === 'OKP' ? null : `sha${alg.startsWith('Ed') ? 512 : alg.slice(2)}`
-  const signature = signBytes(hash, Buffer.from(input), {key: key.secret, dsaEncoding: 'ieee-p1363'})
-  return `${input}.${signature.toString('base64url')}`
+  const signer = {key: key.secret, dsaEncoding: 'ieee-p1363'}
+  return `${input}.${signBytes(hash, Buffer.from(input), signer).toString('base64url')}`
 }
 
 async function theKeyDecidesTheAlgorithm(url) {

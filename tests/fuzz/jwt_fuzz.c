@@ -108,7 +108,8 @@ static void try_signed(const struct ary_tokens *tokens, struct ary_bytes input)
 	ary_buf_release(&claims);
 }
 
-#define RULES "app write jwt users/{sub}/\napp read jwt teams/{groups}/\n" "app read jwt teams/{/o/0/a~1b}/\n"
+#define RULES "app write jwt users/{sub}/\napp read jwt teams/{groups}/\n" NESTED_RULE
+#define NESTED_RULE "app read jwt teams/{/o/0/a~1b}/\n"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "api/auth/user.h"
+#include "api/auth/user_cache.h"
 #include "base/alloc.h"
 #include "lib/jwt.h"
 #include "lib/test.h"
@@ -267,6 +268,29 @@ TEST(each_refusal_has_its_reason)
 	}
 	assert_int_equal(reason_of(ISSUER "\n", sign(HS256, "{" VALID "}", "another secret")),
 			 ARY_JWT_SIGNATURE);
+}
+
+TEST(a_user_with_200_groups_in_three_lines_is_cached)
+{
+	struct ary_user_cache *cache = ary_user_cache_create();
+	struct ary_buf groups = {0};
+	struct ary_grant *grant;
+
+	for (int i = 0; i < ARY_CLAIM_TEXTS_MAX; i++)
+		assert_true(ary_buf_printf(&groups, ",\"%036d\"", i));
+	assert_true(ary_buf_append_nul(&groups));
+	assert_int_equal(verify(ISSUER "\napp write jwt a/{groups}/\napp write jwt b/{groups}/\n"
+				       "app write jwt c/{groups}/\n",
+				jwt_with(JWT_FAR_EXP ",\"sub\":\"a\",\"groups\":[%s]",
+					 groups.data + 1),
+				&grant),
+			 ACCEPTED);
+	assert_int_equal(grant->quota_count, 600);
+	ary_user_cache_add(cache, grant);
+	assert_ptr_equal(ary_user_cache_find(cache, grant->cache_key), grant);
+	ary_user_cache_destroy(cache);
+	ary_grant_unref(grant);
+	ary_buf_release(&groups);
 }
 
 /* `move` compares the fingerprints of two shards, which may run different releases. This one was
