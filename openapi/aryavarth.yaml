@@ -3653,8 +3653,8 @@ components:
       scheme: bearer
       description: |
         For servers that run with `--tokens`: a token of that file, or a JWT of an issuer that the file names. A JWT has
-        at most 8 KiB, is signed with RS256, ES256 or HS256, and has `iss`, `aud`, `exp` and `sub`. Its streams and
-        waits end when it expires.
+        at most 16 KiB, and has `iss`, `aud` (or the issuer's `audience-claim`), `exp` and `sub`. It is signed with RS256,
+        RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512, EdDSA or HS256. Its streams and waits end when it expires.
     basic:
       type: http
       scheme: basic
@@ -8213,6 +8213,24 @@ components:
           type: string
           format: date-time
           description: 'Only for a JWT: its `exp`.'
+        unused_claims:
+          type: array
+          minItems: 1
+          description: 'Only for a JWT: the claims that the token file names, and that gave no prefix.'
+          items:
+            type: object
+            required: [claim, reason, detail]
+            additionalProperties: false
+            properties:
+              claim:
+                type: string
+                description: The name of the claim, percent-encoded.
+              reason:
+                type: string
+                enum: [missing, overage, empty, number, object, wrong_type, too_many]
+              detail:
+                type: string
+                description: The reason as a sentence. It never quotes the JWT.
         stats:
           $ref: '#/components/schemas/AllowedPrefixes'
         get:

@@ -61,17 +61,17 @@ for format in '%s' '%s\r\n' '\357\273\277%s\r\n' '\n %s \n\n'; do
 	expect 0 stats --token-file saved
 done
 for encoding in UTF-16LE UTF-16BE; do
-	printf '%8190s\r\n' "$token" | iconv -t $encoding >saved
+	printf '%16382s\r\n' "$token" | iconv -t $encoding >saved
 	expect 0 stats --token-file saved
 done
-printf '%8193s' "$token" | iconv -t UTF-16 >saved
+printf '%16385s' "$token" | iconv -t UTF-16 >saved
 expect 2 stats --token-file saved
 iconv -t UTF-16 good >saved
 expect 0 set a/2 two --token-file saved
 got=$(echo "$token" | ARYAVARTH_TOKEN_FILE=/dev/stdin "$aryavarth" watch a/2 --after 0 --limit 1 \
 	--exec "'$aryavarth' get a/2")
 check "the command of --exec has the token" [ "$got" = two ]
-printf '%8192s' "$token" >saved
+printf '%16384s' "$token" >saved
 expect 0 stats --token-file saved
 
 echo >>saved

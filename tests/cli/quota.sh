@@ -67,7 +67,7 @@ done
 for item in '' 1::: 0:x:: 0:1:1 0:::%; do
 	gets 400 ann PUT keys/p/ann/4 -d 1 -H "Aryavarth-Permissions: write=,limit=$item"
 done
-lines=$(seq 256 | sed 's/.*/,limit=0:::/' | tr -d '\n')
+lines=$(seq 1024 | sed 's/.*/,limit=0:::/' | tr -d '\n')
 gets 204 big PUT keys/p/big/1 -d 1 -H "Aryavarth-Permissions: write=$lines"
 gets 400 big PUT keys/p/big/1 -d 1 -H "Aryavarth-Permissions: write=$lines,limit=0:::"
 

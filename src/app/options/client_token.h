@@ -8,7 +8,7 @@
 
 #include "base/status.h"
 
-enum { ARY_CLIENT_TOKEN_BYTES_MAX = 8192 };
+enum { ARY_CLIENT_TOKEN_BYTES_MAX = 16384 };
 
 /* Reads the token from the file PATH, or from the variable if PATH is empty. PATH may be a pipe.
  * The file may be UTF-16. Drops a byte order mark, and white space around the token. *OUT is

@@ -2,25 +2,34 @@
 #include "app/transfer/credentials.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "app/options/client_token.h"
 #include "env/input.h"
 #include "http/upstream/trust.h"
 #include "net/ca_bundle.h"
 
-enum { CA_BYTES_MAX = 4 * 1024 * 1024 };
+enum {
+	CA_BYTES_MAX = 4 * 1024 * 1024,
+	/* Basic adds a third, for which a longer JWT leaves no room in the headers. */
+	BASIC_TOKEN_BYTES_MAX = 8192,
+};
 
 static void set_login(struct ary_credentials *credentials, const struct ary_endpoint *server,
 		      CURL *curl)
 {
 	const struct ary_server_url *url = &server->url;
 	const char *password = url->password;
+	bool is_bearer;
 
 	if (url->has_default_token) {
 		ary_client_token_reload(server->config->token_file, &credentials->token);
 		if (credentials->token != NULL)
 			password = credentials->token;
 	}
+	is_bearer = password != NULL && strlen(password) > BASIC_TOKEN_BYTES_MAX;
+	curl_easy_setopt(curl, CURLOPT_HTTPAUTH, is_bearer ? CURLAUTH_BEARER : CURLAUTH_BASIC);
+	curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, is_bearer ? password : NULL);
 	if (url->user != NULL)
 		curl_easy_setopt(curl, CURLOPT_USERNAME, url->user);
 	if (password != NULL)

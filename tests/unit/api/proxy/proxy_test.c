@@ -365,6 +365,10 @@ TEST(an_owner_that_cannot_limit_a_request_is_not_used)
 	assert_string_equal(network.target, "http://b:1/kv /kv/keys?limited&prefix=photos/");
 	assert_non_null(strstr(network.fields,
 			       "\nAryavarth-Permissions: write=photos/a%2C/,read=photos/b/\n"));
+	/* So says an owner that does not know ranges. */
+	network.body = "{\"type\":\"/problems/bad-request\",\"detail\":"
+		       "\"Aryavarth-Permissions must be one list of PERMISSION=PREFIX\"}";
+	assert_int_equal(api_send(*state, "DELETE", "/keys?prefix=photos/"), 503);
 }
 
 TEST(only_writes_with_limits_carry_them)
