@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: any bytes are a JWK set or are refused. Each key that is kept reads back unchanged, and
- * verifies no made-up signature. A published set keeps no secret. */
+ * verifies no made-up signature. A published set keeps no secret. An openid-configuration gives
+ * one printable URL or none, and is never also a JWK set. */
 /* Tier: asan */
 #include <string.h>
 
+#include "api/jwt/discovery.h"
 #include "api/jwt/jwk_set.h"
 #include "api/jwt/signature.h"
 #include "fuzz/fuzz.h"
@@ -48,6 +50,23 @@ static void check_public(struct ary_bytes text, const struct ary_jwk_set *whole)
 	ary_jwk_set_unref(set);
 }
 
+static void check_discovery(struct ary_bytes text, bool is_set)
+{
+	struct ary_buf url = {0};
+	enum ary_status status =
+		ary_discovery_read(text, ary_bytes_of("https://id.example/"), &url, NULL);
+
+	ARY_CHECK(status == ARY_NOT_FOUND ||
+		  (!is_set && (status == ARY_OK || status == ARY_INVALID)));
+	if (status == ARY_OK) {
+		ARY_CHECK(url.size > 1 && strlen((const char *)url.data) == url.size - 1);
+		ARY_CHECK(ary_bytes_printable(ary_bytes_of((const char *)url.data)));
+		ARY_CHECK(ary_discovery_read(text, ary_bytes_of("https://id.example"), &url,
+					     NULL) == ARY_INVALID);
+	}
+	ary_buf_release(&url);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct ary_jwk_set *set = NULL;
@@ -58,6 +77,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	for (size_t i = 0; set != NULL && i < set->count; i++)
 		check_key(&set->keys[i]);
 	check_public((struct ary_bytes){data, size}, set);
+	check_discovery((struct ary_bytes){data, size}, set != NULL);
 	ary_jwk_set_unref(set);
 	return 0;
 }

@@ -63,11 +63,8 @@ static enum ary_step refuse_caller(struct ary_call *call, const char *detail)
 	return ary_problem_respond(call, ARY_PROBLEM_TOKEN_REQUIRED, "%s", detail);
 }
 
-/* Finds the token in FIELD, the value of an Authorization header. The token is a Bearer token, or a
- * Basic password, which sets *IS_PASSWORD. The Basic user name is ignored. *OUT borrows from FIELD
- * or STORAGE. Fails with INVALID if there is no token. */
-static enum ary_status read_token(struct ary_bytes field, bool *is_password,
-				  struct ary_buf *storage, struct ary_bytes *out)
+enum ary_status ary_access_read_token(struct ary_bytes field, bool *is_password,
+				      struct ary_buf *storage, struct ary_bytes *out)
 {
 	struct ary_bytes scheme = ary_bytes_cut(ary_bytes_trim(field), ' ', out);
 	enum ary_status status = ARY_OK;
@@ -237,8 +234,8 @@ static enum ary_step find_caller(struct ary_api *api, struct ary_call *call)
 		return attach_grant(call, find_grant(api, NULL, &issuers));
 	if (ary_call_field_count(call, ARY_FIELD_AUTHORIZATION) > 1)
 		return refuse_caller(call, "there is more than one Authorization");
-	status = read_token(*ary_call_field(call, ARY_FIELD_AUTHORIZATION), &call->has_password,
-			    &storage, &token);
+	status = ary_access_read_token(*ary_call_field(call, ARY_FIELD_AUTHORIZATION),
+				       &call->has_password, &storage, &token);
 	if (status == ARY_OK)
 		step = admit_token(api, call, token);
 	else if (status == ARY_NO_MEMORY)

@@ -31,6 +31,13 @@ enum ary_access {
 /* Decides whether GRANT satisfies NEED. */
 enum ary_access ary_access_decide(const struct ary_grant *grant, const struct ary_need *need);
 
+/* Finds the token in FIELD, the value of an Authorization header. The token is a Bearer token, or a
+ * Basic password, which sets *IS_PASSWORD. The Basic user name is ignored. *OUT borrows from FIELD
+ * or STORAGE. Fails with INVALID if there is no token, or with NO_MEMORY. */
+ARY_MUST_CHECK enum ary_status ary_access_read_token(struct ary_bytes field, bool *is_password,
+						     struct ary_buf *storage,
+						     struct ary_bytes *out);
+
 /* Authenticates the caller, and sets call->grant. Returns RESPOND if the token is refused (401), or
  * cannot be checked (503). Returns PARK if a JWT must wait for call->awaited_keys. After that wait,
  * drop the reference, and call this again. */

@@ -8,7 +8,6 @@
 #include "api/message/problem.h"
 #include "api/message/route.h"
 #include "api/message/uri.h"
-#include "base/base64.h"
 #include "base/number.h"
 
 #define HEADER "Aryavarth-Permissions: "
@@ -23,19 +22,15 @@ enum { PLAIN_HEADERS_BYTES_MAX = 16 * 1024 - 512 };
 static bool read_ranges(const struct ary_call *call, struct ary_ranges *out)
 {
 	const struct ary_bytes *field = ary_call_field(call, ARY_FIELD_AUTHORIZATION);
-	struct ary_bytes token = ary_bytes_of("");
+	struct ary_bytes token;
 	struct ary_buf login = {0};
-	enum ary_status status;
-	bool fits;
+	bool is_password;
+	enum ary_status status =
+		field != NULL ? ary_access_read_token(*field, &is_password, &login, &token)
+			      : ARY_INVALID;
+	bool fits = ary_ranges_init(out, status == ARY_OK ? token : ary_bytes_of("")) &&
+		    status != ARY_NO_MEMORY;
 
-	if (field != NULL)
-		(void)ary_bytes_cut(ary_bytes_trim(*field), ' ', &token);
-	token = ary_bytes_trim(token);
-	/* A JWT has dots, so only the NAME:TOKEN of Basic is base64. */
-	status = ary_base64_decode(token, &login);
-	if (status == ARY_OK)
-		(void)ary_bytes_cut(ary_buf_view(&login), ':', &token);
-	fits = ary_ranges_init(out, token) && status != ARY_NO_MEMORY;
 	ary_buf_release(&login);
 	return fits;
 }

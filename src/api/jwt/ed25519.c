@@ -10,27 +10,18 @@
 enum { SIGNATURE_BYTES = 64, SIGN_OF_X = 0x80 };
 
 /* A key is the y of a point, in little-endian order, with the sign of x in its last bit. These are
- * all y of the eight points whose order divides the curve's cofactor. */
-static const char
-	*const
-		small_order
-			[] =
-				{
-					"0100000000000000000000000000000000000000000000000000000000"
-					"000000", /* order 1 */
-					"eeffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
-					"ffff7f", /* order 1, not reduced */
-					"ecffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
-					"ffff7f", /* order 2 */
-					"0000000000000000000000000000000000000000000000000000000000"
-					"000000", /* order 4 */
-					"edffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
-					"ffff7f", /* order 4, not reduced */
-					"26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d"
-					"53fc05", /* order 8 */
-					"c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792"
-					"ac037a", /* order 8 */
+ * all y of the eight points whose order divides the curve's cofactor, with that order. */
+/* clang-format off */
+static const char *const small_order[] = {
+	"0100000000000000000000000000000000000000000000000000000000000000", /* 1 */
+	"eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f", /* 1, unreduced */
+	"ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f", /* 2 */
+	"0000000000000000000000000000000000000000000000000000000000000000", /* 4 */
+	"edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f", /* 4, unreduced */
+	"26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05", /* 8 */
+	"c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a", /* 8 */
 };
+/* clang-format on */
 
 bool ary_ed25519_has_small_order(const uint8_t key[ARY_ED25519_KEY_BYTES])
 {
