@@ -24,6 +24,7 @@ export function recipesOf(provider, language) {
 export async function listen(handle) {
   const port = await freePort()
   const server = http.createServer(handle).listen(port, '127.0.0.1')
+  server.keepAliveTimeout = 0 // closing an idle connection would race with its next request
   await once(server, 'listening')
   const stop = () => {
     server.close()

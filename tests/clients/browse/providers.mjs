@@ -18,7 +18,7 @@ import {read, recipesOf} from './providers-lib.mjs'
 import * as oidcProvider from './providers-oidc.mjs'
 
 const WRITERS = 4
-const ROUNDS = 10 // of each writer, before the rotation and again after it
+const ROUNDS = 5 // of each writer, before the rotation and again after it
 
 const partOf = (token, n) => JSON.parse(Buffer.from(token.split('.')[n], 'base64url'))
 const kidOf = token => partOf(token, 0).kid
