@@ -49,8 +49,8 @@ void ary_jwks_source_begin(struct ary_jwks_source *source);
 /* Notes that a read or a fetch has ended, with FAILURE or with a set that is now in use (NULL). */
 void ary_jwks_source_end(struct ary_jwks_source *source, const struct ary_error *failure);
 
-/* Sleeps for TIMEOUT_MS, or until SOURCE is closed. Returns whether a request has asked for a fetch.
- * With UNTIL_WANTED, that also ends the sleep. */
+/* Sleeps for TIMEOUT_MS, or until SOURCE is closed. Returns whether a request has asked for a
+ * fetch. With UNTIL_WANTED, that also ends the sleep. */
 bool ary_jwks_source_sleep(struct ary_jwks_source *source, uint64_t timeout_ms, bool until_wanted);
 
 /* Wakes the waiters whose clients have left, or whose proxying shards soon would. */

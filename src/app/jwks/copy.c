@@ -136,7 +136,7 @@ static void flush_locked(struct ary_jwks_copy *copy)
 	if (status == ARY_OK) {
 		status = copy->set.size > 0 ? write_file(copy, dir, &err)
 					    : remove_file(copy, dir, &err);
-		/* On a full disk, the old file must not bring a withdrawn key back at the next start. */
+		/* On a full disk, the old file must not bring a withdrawn key back at a start. */
 		if (status != ARY_OK && copy->is_stale)
 			(void)remove_file(copy, dir, NULL);
 		ary_dir_close(dir);
@@ -194,7 +194,7 @@ struct ary_jwks_copy *ary_jwks_copy_open(struct ary_jwks_copies *copies, struct 
 	ary_mutex_lock(&copies->lock);
 	if (read_file(copy, text, &err) != ARY_OK) {
 		warn("jwks_copy_ignored", copy->name, &err);
-		/* Any other file stays until a fetch replaces it: a later start may be able to use it. */
+		/* Any other file stays until the next fetch: a later start may be able to use it. */
 		copy->is_dirty = err.status == ARY_FORGOTTEN;
 		copy->is_stale = true;
 	}

@@ -32,8 +32,8 @@ struct ary_file_listener {
 	 * Runs on the watcher thread. */
 	bool (*reload)(void *context, const struct ary_file_contents *contents);
 	void *context;
-	/* Called after each poll, changed or not, on the watcher thread. FAILURE is NULL if the files
-	 * could be read. May be NULL. */
+	/* Called after each poll, changed or not, on the watcher thread. FAILURE is NULL if the
+	 * files could be read. May be NULL. */
 	void (*on_poll)(void *context, const struct ary_error *failure);
 };
 

@@ -25,9 +25,9 @@ struct ary_token_file {
 	struct ary_buf text; /* of the last valid token file */
 };
 
-/* Reads the file at PATH. DIR is the data directory. Both are borrowed until close. Close FILE only after OK. Fails with INVALID if a
- * line is malformed, and with NOT_FOUND if a JWK set cannot be used. Other errors are those of
- * ary_input_read. */
+/* Reads the file at PATH. DIR is the data directory. Both are borrowed until close. Close FILE only
+ * after OK. Fails with INVALID if a line is malformed, and with NOT_FOUND if a file that it names
+ * cannot be used. Other errors are those of ary_input_read. */
 ARY_MUST_CHECK enum ary_status ary_token_file_open(struct ary_token_file *file, const char *path,
 						   const char *dir, struct ary_error *err);
 
