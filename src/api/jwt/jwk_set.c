@@ -87,19 +87,18 @@ static const struct key_type {
 	const char *members[NUMBERS_MAX]; /* those that hold the key, in base64url */
 	/* Says why the decoded members are no usable key; NULL: they are one. */
 	const char *(*check)(const struct ary_buf numbers[NUMBERS_MAX]);
-	bool has_priority; /* see has_priority() */
 } key_types[] = {
-	{"RSA", NULL, "RS256", {"n", "e"}, check_rsa, true},
-	{"RSA", NULL, "RS384", {"n", "e"}, check_rsa, false},
-	{"RSA", NULL, "RS512", {"n", "e"}, check_rsa, false},
-	{"RSA", NULL, "PS256", {"n", "e"}, check_rsa, false},
-	{"RSA", NULL, "PS384", {"n", "e"}, check_rsa, false},
-	{"RSA", NULL, "PS512", {"n", "e"}, check_rsa, false},
-	{"EC", "P-256", "ES256", {"x", "y"}, check_p256, true},
-	{"EC", "P-384", "ES384", {"x", "y"}, check_p384, false},
-	{"EC", "P-521", "ES512", {"x", "y"}, check_p521, false},
-	{"OKP", "Ed25519", eddsa, {"x", NULL}, check_ed25519, false},
-	{"oct", NULL, "HS256", {"k", NULL}, check_secret, true},
+	{"RSA", NULL, "RS256", {"n", "e"}, check_rsa},
+	{"RSA", NULL, "RS384", {"n", "e"}, check_rsa},
+	{"RSA", NULL, "RS512", {"n", "e"}, check_rsa},
+	{"RSA", NULL, "PS256", {"n", "e"}, check_rsa},
+	{"RSA", NULL, "PS384", {"n", "e"}, check_rsa},
+	{"RSA", NULL, "PS512", {"n", "e"}, check_rsa},
+	{"EC", "P-256", "ES256", {"x", "y"}, check_p256},
+	{"EC", "P-384", "ES384", {"x", "y"}, check_p384},
+	{"EC", "P-521", "ES512", {"x", "y"}, check_p521},
+	{"OKP", "Ed25519", eddsa, {"x", NULL}, check_ed25519},
+	{"oct", NULL, "HS256", {"k", NULL}, check_secret},
 };
 
 enum { TYPE_COUNT = sizeof(key_types) / sizeof(key_types[0]) };
@@ -243,15 +242,6 @@ static bool has_secret(const json_t *jwk)
 	return false;
 }
 
-/* Whether every release can use JWK. Such keys get their room in a set first, and only too many of
- * them make it invalid. So a file stays valid, and loses no key, when the server is upgraded. */
-static bool has_priority(const json_t *jwk)
-{
-	const struct key_type *type = find_type(jwk);
-
-	return type != NULL && type->has_priority && !has_empty_operations(jwk);
-}
-
 /* Adds JWK to SET, or sets *REASON. */
 static enum ary_status add_key(struct ary_jwk_set *set, const json_t *jwk, const char **reason,
 			       struct ary_error *err)
@@ -271,15 +261,12 @@ static enum ary_status add_key(struct ary_jwk_set *set, const json_t *jwk, const
 	release_key(&key);
 	if (!fits)
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the JWK set");
-	if (*reason == NULL && !has_priority(jwk))
-		*reason = "the set has no room for more than 32 keys";
 	return *reason != NULL ? ARY_OK
 			       : ary_fail(err, ARY_INVALID, "the JWK set has more than %d keys",
 					  ARY_JWK_SET_KEYS_MAX);
 }
 
-/* Adds those of KEYS to SET whose has_priority() is WITH_PRIORITY. */
-static enum ary_status add_keys(struct ary_jwk_set *set, const json_t *keys, bool with_priority,
+static enum ary_status add_keys(struct ary_jwk_set *set, const json_t *keys,
 				const struct parser *parser, struct ary_error *err)
 {
 	enum ary_status status = ARY_OK;
@@ -293,8 +280,6 @@ static enum ary_status add_keys(struct ary_jwk_set *set, const json_t *keys, boo
 		if (!json_is_object(json_array_get(keys, i)))
 			return ary_fail(err, ARY_INVALID, "key %zu of the JWK set is no object",
 					i + 1);
-		if (has_priority(json_array_get(keys, i)) != with_priority)
-			continue;
 		if (parser->is_public && has_secret(json_array_get(keys, i)))
 			reason = "it is a secret or a private key, and has been published";
 		else
@@ -333,9 +318,7 @@ static enum ary_status parse(struct ary_bytes text, const struct parser *parser,
 		return fail_json(&error, err);
 	set = ARY_NEW(struct ary_jwk_set);
 	atomic_init(&set->refs, 1);
-	status = add_keys(set, json_object_get(root, "keys"), true, parser, err);
-	if (status == ARY_OK)
-		status = add_keys(set, json_object_get(root, "keys"), false, parser, err);
+	status = add_keys(set, json_object_get(root, "keys"), parser, err);
 	json_decref(root);
 	if (status == ARY_OK)
 		*out = set;

@@ -14,8 +14,8 @@
 #include "base/bytes.h"
 #include "base/status.h"
 
-/* A forged token without `kid` costs one verification for each key. */
-enum { ARY_JWK_SET_KEYS_MAX = 32 };
+/* A provider that rotates daily may publish each key for a month, and several at once. */
+enum { ARY_JWK_SET_KEYS_MAX = 256 };
 
 struct ary_jwk {
 	const char *algorithm; /* as ary_jwk_find_algorithm returns it */
@@ -42,9 +42,8 @@ struct ary_jwk_set {
 typedef void (*ary_jwk_set_skipped)(void *context, size_t position, const char *reason);
 
 /* Parses TEXT, and returns a reference. Calls SKIPPED (NULL is fine) for each key that it leaves
- * out. Fails with NO_MEMORY, or with INVALID if TEXT is no JWK set or has too many keys for RS256,
- * ES256 and HS256. Other keys get the room that is left. No message quotes TEXT, which may hold
- * secrets. */
+ * out. Fails with NO_MEMORY, or with INVALID if TEXT is no JWK set or has too many usable keys. No
+ * message quotes TEXT, which may hold secrets. */
 ARY_MUST_CHECK enum ary_status ary_jwk_set_parse(struct ary_bytes text, ary_jwk_set_skipped skipped,
 						 void *context, struct ary_jwk_set **out,
 						 struct ary_error *err);

@@ -216,9 +216,10 @@ static enum ary_status check_signature(struct ary_jwt *jwt, const struct ary_jwk
 				       struct ary_error *err)
 {
 	struct ary_bytes id = ary_member_text(json_object_get(jwt->header, "kid"));
-	bool has_key = false, has_id = false;
+	bool has_id = false;
+	size_t tries = 0;
 
-	for (size_t i = 0; i < keys->count; i++) {
+	for (size_t i = 0; i < keys->count && tries < ARY_JWT_TRIES_MAX; i++) {
 		const struct ary_jwk *key = &keys->keys[i];
 		bool is_named = id.size > 0 && ary_bytes_equal(id, ary_buf_view(&key->id));
 		enum ary_status status;
@@ -227,7 +228,7 @@ static enum ary_status check_signature(struct ary_jwt *jwt, const struct ary_jwk
 		if (jwt->algorithm != key->algorithm ||
 		    (id.size > 0 && key->id.size > 0 && !is_named))
 			continue;
-		has_key = true;
+		tries++;
 		status = ary_jwk_verify(key, &jwt->parts);
 		if (status == ARY_NO_MEMORY)
 			return ary_fail(err, status, "no memory for the JWT");
@@ -236,7 +237,12 @@ static enum ary_status check_signature(struct ary_jwt *jwt, const struct ary_jwk
 			return ARY_OK;
 		}
 	}
-	if (has_key)
+	if (tries == ARY_JWT_TRIES_MAX)
+		return refuse(jwt, ARY_JWT_SIGNATURE,
+			      "the JWT's signature fits none of the first 32 keys; it needs a kid "
+			      "of its own",
+			      err);
+	if (tries > 0)
 		return refuse(jwt, ARY_JWT_SIGNATURE, "the JWT's signature is wrong", err);
 	return refuse(jwt, has_id ? ARY_JWT_ALGORITHM : ARY_JWT_UNKNOWN_KEY,
 		      "the issuer's JWK set has no key for the JWT's kid and alg", err);

@@ -16,6 +16,8 @@
 
 enum {
 	ARY_JWT_BYTES_MAX = 16384,
+	/* A forged token without `kid` costs one verification for each key, up to this number. */
+	ARY_JWT_TRIES_MAX = 32,
 	ARY_JWT_SUBJECT_BYTES_MAX = 255,
 	ARY_JWT_NBF_LEEWAY_MS = 60000,
 };

@@ -302,6 +302,30 @@ TEST(wrong_lines_are_refused)
 	}
 }
 
+TEST(a_kid_finds_the_last_of_256_keys_and_a_jwt_without_one_the_32nd)
+{
+	static const size_t positions[] = {32, 33, 256};
+	static const char claims[] = "{" JWT_FROM_APP "," JWT_FAR_EXP ",\"sub\":\"ann\"}";
+
+	for (size_t row = 0; row < sizeof(positions) / sizeof(positions[0]); row++) {
+		struct ary_buf set = {0};
+		struct ary_tokens *tokens;
+
+		assert_true(ary_buf_printf(&set, "{\"keys\":["));
+		for (size_t i = 1; i < positions[row]; i++)
+			assert_true(ary_buf_printf(
+				&set, "{\"kty\":\"oct\",\"kid\":\"%zu\",\"k\":\"%044zu\"},", i, i));
+		assert_true(ary_buf_printf(&set, JWT_SECRET_JWK "]}") && ary_buf_append_nul(&set));
+		tokens = parse(JWT_ISSUER_LINE, (const char *)set.data);
+		expect(tokens, jwt_sign("{\"alg\":\"HS256\",\"kid\":\"last\"}", claims, JWT_SECRET),
+		       NULL);
+		expect(tokens, jwt_sign(JWT_HS256, claims, JWT_SECRET),
+		       row == 0 ? NULL : "first 32 keys");
+		ary_tokens_destroy(tokens);
+		ary_buf_release(&set);
+	}
+}
+
 TEST(a_file_has_at_most_32_issuers)
 {
 	struct ary_tokens *tokens;

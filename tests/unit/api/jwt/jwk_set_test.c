@@ -179,41 +179,6 @@ TEST(ed25519_keys_of_small_order_are_skipped)
 	}
 }
 
-static void count_skipped(void *context, size_t position, const char *reason)
-{
-	(void)position;
-	assert_non_null(strstr(reason, "no room"));
-	++*(size_t *)context;
-}
-
-TEST(keys_that_earlier_releases_skip_push_no_key_out)
-{
-	for (size_t secrets = 0; secrets <= ARY_JWK_SET_KEYS_MAX; secrets += 16) {
-		struct ary_buf text = {0};
-		struct ary_jwk_set *set;
-		size_t skipped = 0, kept = 0;
-
-		assert_true(ary_buf_printf(&text,
-					   "{\"keys\":[{" SECRET ",\"key_ops\":[],\"kid\":\"a\"}"));
-		for (size_t i = 0; i < ARY_JWK_SET_KEYS_MAX; i++)
-			assert_true(ary_buf_printf(&text,
-						   ",{" ED25519 ",\"x\":" ONES ",\"kid\":\"a\"}"));
-		for (size_t i = 0; i < secrets; i++)
-			assert_true(ary_buf_printf(&text, ",{" SECRET "}"));
-		assert_true(ary_buf_printf(&text, "]}"));
-		assert_int_equal(ary_jwk_set_parse(ary_buf_view(&text), count_skipped, &skipped,
-						   &set, NULL),
-				 ARY_OK);
-		for (size_t i = 0; i < set->count; i++)
-			kept += set->keys[i].id.size == 0;
-		assert_int_equal(set->count, ARY_JWK_SET_KEYS_MAX);
-		assert_int_equal(kept, secrets);
-		assert_int_equal(skipped, secrets + 1);
-		ary_jwk_set_unref(set);
-		ary_buf_release(&text);
-	}
-}
-
 TEST(other_texts_are_refused_and_not_repeated)
 {
 	static const char *const texts[] = {
@@ -240,9 +205,9 @@ TEST(other_texts_are_refused_and_not_repeated)
 	}
 }
 
-TEST(a_set_has_from_0_to_32_keys)
+TEST(a_set_has_from_0_to_256_keys)
 {
-	for (size_t count = 0; count <= ARY_JWK_SET_KEYS_MAX + 1; count++) {
+	for (size_t count = 0; count <= 257; count += count == 1 ? 255 : 1) {
 		struct ary_buf text = {0};
 		struct ary_jwk_set *set = NULL;
 
@@ -251,7 +216,7 @@ TEST(a_set_has_from_0_to_32_keys)
 			assert_true(ary_buf_printf(&text, "{" SECRET "},"));
 		assert_true(ary_buf_printf(&text, "{\"use\":\"enc\"}]}"));
 		assert_int_equal(ary_jwk_set_parse(ary_buf_view(&text), NULL, NULL, &set, NULL),
-				 count <= ARY_JWK_SET_KEYS_MAX ? ARY_OK : ARY_INVALID);
+				 count <= 256 ? ARY_OK : ARY_INVALID);
 		assert_true(set == NULL || set->count == count);
 		ary_jwk_set_unref(set);
 		ary_buf_release(&text);
