@@ -11,7 +11,7 @@ export interface Item<T = any> {
   time?: number
   /** The change is queued in this browser, and not on the server yet. */
   isWaiting?: boolean
-  /** Why the server refuses this change. */
+  /** Why this change is not sent, or why the server refuses it. */
   refused?: string
 }
 
@@ -83,7 +83,7 @@ export interface Store {
   flush(): Promise<void>
   /** Discards a queued change that the server does not have yet. */
   undo(target: string | Item): Promise<void>
-  /** Presence: keeps the key alive with a TTL while this page is open and visible. */
+  /** Presence: keeps the key alive with a TTL while this store is open and its page visible. */
   present(key: string, value?: unknown): Promise<void>
   /** With `copy: false`: watches the keys under PREFIX, or no keys without it. */
   look(prefix?: string): void
@@ -91,6 +91,7 @@ export interface Store {
   renewToken(error?: {status: number; message: string}): Promise<void>
   /** Sends any other request, with the token. */
   fetch(path: string, options?: RequestInit): Promise<Response>
+  /** Ends the watch and present(), and rejects further writes. */
   close(): void
   signOut(options?: {loseWrites?: boolean}): Promise<void>
 }

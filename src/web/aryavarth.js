@@ -13,9 +13,6 @@ function bodyOf(value) {
 
 const encodeValue = value => ({body: bodyOf(value)})
 
-// An event of the stream, without the bytes of short files.
-const changeOf = ({value_b64, ...event}) => ({...event, value: parseValue(event.type, event.value)})
-
 const pause = ms => new Promise(resolve => setTimeout(resolve, ms))
 
 // Names rise with time, also within a millisecond, and nobody can guess them.
@@ -30,14 +27,17 @@ const PAGE = newName()
 
 // The user has changed to VALUE what the server had as change SEQ, or another write after that.
 // KEPT are the headers with which the key is created again if it is gone by then.
-const newWrite = (value, {seq, value: before, earlier = [], kept}) =>
-  ({value, seq, earlier: [...earlier, before], kept, id: newName(), page: PAGE})
+// A write has a TERM while its author is unconfirmed: see AppCredentials.termOf().
+const newWrite = (value, {seq, value: before, earlier = [], kept}, term) =>
+  ({value, seq, earlier: [...earlier, before], kept, term, id: newName(), page: PAGE})
 
 // The write that replaces the queued one, OLD, when the user changes SEEN to VALUE.
-function nextWrite(old, seen, value) {
+function nextWrite(old, seen, value, term) {
   const merged = old ? merge([seen.value], value, old.value) : value
-  return newWrite(merged === CLASH ? value : merged, old ?? seen)
+  return newWrite(merged === CLASH ? value : merged, old ?? seen, term)
 }
+
+const isOverQuota = ({refused}) => !!refused?.startsWith('Quota exceeded')
 
 // An element. Texts become text nodes, so markup in them is never read as markup.
 function make(tag, properties, ...children) {
@@ -69,16 +69,18 @@ class Replica {
   isOnline = false // the page hears of each change at once
   #store // has the options
   #tables
-  #copy = new Map() // what the server has
-  #mark = {} // seq: the copy has all changes up to this one; store: the number of their store
+  #copy = new KeyCache() // what the server has
   #outbox = new Map() // the writes that the server does not have yet
   #unkept = new Map() // this page's writes on their way into the outbox
   #turn // resolves when the writes so far know their authors
+  #conflictCopies = new Map() // for a key: the KEY~... that this page has last written, as an item
+  #quotaChances = 0 // how often a quota may have got room
   #writable // the percent-encoded prefixes that the app's token could last write, if known
   #looks = new Map() // without a copy: the prefix that each page of this browser shows
   #links = new FileLinks()
   #items = new WeakMap() // for each entry of the copy and each write
   #lists = new StableLists()
+  #presence = new Presence()
   #sleeper = new Sleeper()
   #stop = null // ends the stream of changes
   #is = {} // loaded, stopped, closed, sending, declined, reading (the signal of the stream), saving
@@ -134,7 +136,11 @@ class Replica {
   close() {
     this.#is.closed = true
     this.stop()
-    this.#tables.listen(null)
+    this.#presence.stop()
+    clearTimeout(this.#is.saving)
+    if (this.#is.saving) this.saveCopy()
+    delete this.#is.saving
+    this.#tables.close()
   }
 
   #tellQueued = (...row) => this.#tell({outbox: [row]})
@@ -153,13 +159,13 @@ class Replica {
   }
 
   get hasCopy() {
-    return this.#mark.seq !== undefined
+    return this.#copy.mark.seq !== undefined
   }
 
-  saveCopy = () => this.#tables.saveCopy(this.#all()).catch(() => {})
+  saveCopy = () => this.#tables.saveCopy(this.#all(), this.#copy).catch(() => {})
 
   #all() {
-    const changes = [{cmd: 'Reset'}, ...this.#copy.values(), this.#mark]
+    const changes = [{cmd: 'Reset'}, ...this.#copy.values(), this.#copy.mark]
     return {isOnline: this.isOnline, changes, looks: [...this.#looks], writable: this.#writable}
   }
 
@@ -168,14 +174,17 @@ class Replica {
     this.#take(news)
   }
 
-  #take({isOnline = this.isOnline, changes = [], outbox = [], looks = [], writable}) {
+  #take({isOnline = this.isOnline, changes = [], isResponse, outbox = [], looks = [], writable}) {
+    const isBack = isOnline && !this.isOnline
     this.#writable = writable ?? this.#writable
     if (isOnline && this.failure) this.#sleeper.wake()
     if (isOnline) this.failure = undefined
     this.isOnline = isOnline
     if (outbox.length || changes.some(({cmd}) => cmd !== 'Mark')) this.#lists.invalidate()
-    for (const change of this.#store.copy ? changes : []) this.#apply(change)
+    if (this.#store.copy && isResponse) this.#copy.applyResponse(...changes)
+    else if (this.#store.copy) this.#copy.applyFeed(changes)
     for (const [key, row] of outbox) row ? this.#outbox.set(key, row) : this.#outbox.delete(key)
+    if (isBack || changes.some(this.#mayFreeQuota)) this.#retryOverQuota()
     for (const look of looks) this.#looks.set(...look)
     this.host.onChange()
     if (!this.#leads()) return
@@ -188,14 +197,20 @@ class Replica {
     this.#is.saving ??= setTimeout(save, 1000 + this.#copy.size / 10)
   }
 
-  // The stream and the replies to writes tell of the same changes, and either may be first.
-  #apply(change) {
-    const {cmd, key, seq} = change
-    const isSet = cmd === 'Set' && key !== undefined // Keys that are not text have none.
-    const isOld = this.#copy.get(key)?.seq > seq || (isSet && seq <= this.#mark.seq)
-    if (cmd === 'Reset') this.#copy.clear()
-    if (cmd === 'Reset' || cmd === 'Mark') this.#mark = change
-    else if (!isOld) isSet ? this.#copy.set(key, change) : this.#copy.delete(key)
+  #mayFreeQuota = ({cmd, key = ''}) => (cmd === 'Rm' || cmd === 'Expire') && this.mayWrite(key)
+
+  #retryOverQuota() {
+    this.#quotaChances++
+    const rows = [...this.#outbox].filter(([, write]) => isOverQuota(write))
+    for (const [key, write] of rows) this.#outbox.set(key, {...write, refused: undefined})
+    if (!rows.length) return
+    this.#lists.invalidate()
+    this.#send()
+  }
+
+  // REPLY says that the server has stored VALUE.
+  #tellStored(key, value, reply) {
+    this.#tell({isResponse: true, changes: [{cmd: 'Set', key, value, seq: seqOf(reply)}]})
   }
 
   #waiting = key => this.#unkept.get(key) ?? this.#outbox.get(key)
@@ -248,11 +263,19 @@ class Replica {
     return this.#links.get(key, () => {
       const {value, id} = this.#waiting(key) ?? {}
       const queued = value === undefined ? undefined : {id, body: bodyOf(value)}
-      // All users of a browser share its HTTP cache, and signOut() cannot erase it.
-      const isPrivate = this.host.hasAppToken && this.host.owner.label
-      const load = cache => this.#ask(this.#path(key), {cache: isPrivate ? 'no-store' : cache})
-      return {queued, seq: this.#copy.get(key)?.seq, load}
+      return {queued, seq: this.#copy.get(key)?.seq, load: cache => this.#loadFile(key, cache)}
     })
+  }
+
+  // All users of a browser share its HTTP cache, and signOut() cannot erase it. So the files of a
+  // user are cached in that user's tables.
+  async #loadFile(key, cache) {
+    if (!this.host.owner.label) return this.#ask(this.#path(key), {cache})
+    const saved = cache === 'force-cache' && (await this.#tables.loadFile(key).catch(() => null))
+    if (saved) return saved
+    const reply = await this.#ask(this.#path(key), {cache: 'no-store'})
+    if (this.#copy.has(key)) await this.#tables.saveFile(key, reply).catch(() => {})
+    return reply
   }
 
   // VALUE as the server will have it. Later changes of the page's object do not reach this one.
@@ -263,8 +286,8 @@ class Replica {
   }
 
   // TARGET is a key, or better the item that the user saw. Resolves when this browser keeps VALUE.
-  // CONFIRM rejects if the author is not the owner.
-  async write(target, given, {kept, confirm} = {}) {
+  // module/replica.d.ts describes the other options.
+  async write(target, given, {kept, term, confirm} = {}) {
     const key = target.key ?? target
     this.#checkKey(key)
     const value = this.#snapshot(given)
@@ -277,14 +300,20 @@ class Replica {
     Reflect.set(item, 'value', given) // The user has seen this now. A frozen item stays as it is.
     setBase(item, value)
     const write = nextWrite(this.#waiting(key), seen, value)
+    const isForeign = (this.#outbox.get(key)?.page ?? PAGE) !== PAGE
+    const refused = confirm && !term ? DRAFT_REFUSAL : undefined
+    const draft = {...(isForeign ? newWrite(value, seen) : write), term, refused}
     this.#unkept.set(key, write) // list() shows it at once, as a controlled input needs.
     this.#lists.invalidate()
     // React resets a controlled input, and so its caret, unless it hears of the text in the event.
     this.host.onChange(globalThis.event?.type === 'input')
     try {
-      const enqueue = () => this.#enqueue(key, seen, value)
-      const queuing = confirm ? this.#inTurn(confirm(key)).then(enqueue) : enqueue()
-      await (confirm && this.mayWrite(key) ? this.#tables.keepDraft(key, write, queuing) : queuing)
+      const enqueue = term => {
+        Object.assign(draft, {term, refused: undefined})
+        return this.#enqueue(key, seen, value, term)
+      }
+      const queuing = confirm ? this.#inTurn(confirm(key)).then(enqueue) : enqueue(term)
+      await (refused && !this.mayWrite(key) ? queuing : this.#tables.keepDraft(key, draft, queuing))
     } catch (error) {
       setBase(item, seen.value)
       throw error
@@ -308,18 +337,18 @@ class Replica {
   }
 
   // A clash with the queued write of another page is a conflict, as if the server had that write.
-  async #enqueue(key, seen, value) {
+  async #enqueue(key, seen, value, term) {
     let rival
     await this.#edit(key, old => {
       const isForeign = old && old.page !== PAGE && this.#outbox.get(key)?.page !== PAGE
       if (isForeign && merge([seen.value], value, old.value) === CLASH) return (rival = old)
-      return nextWrite(old, seen, value)
+      return nextWrite(old, seen, value, term)
     })
     this.#is.declined = false
     this.#send()
     if (!rival) return
-    const mine = newWrite(value, seen)
-    const enqueue = chosen => isSame(chosen, rival.value) || this.#enqueue(key, rival, chosen)
+    const mine = {...newWrite(value, seen, term), refused: DRAFT_REFUSAL}
+    const enqueue = chosen => isSame(chosen, rival.value) || this.#enqueue(key, rival, chosen, term)
     await this.#tables.keepDraft(key, mine, this.#merge(key, mine, rival.value).then(enqueue))
   }
 
@@ -341,12 +370,14 @@ class Replica {
     const path = `${this.#path(key)}?incr=${by}`
     const reply = await within(this.host.fetch(path, {method: 'POST'}, true))
     if (!reply.ok) throw await errorOfReply(reply)
-    return Number(await reply.text())
+    const sum = (await reply.text()).trim()
+    this.#tellStored(key, parseValue(this.#copy.get(key)?.type, sum), reply)
+    return Number(sum)
   }
 
   // DECIDE gets the latest write of KEY, from whichever page, and returns what is to be sent now.
-  async #edit(key, decide, changes) {
-    this.#tell({changes, outbox: [[key, await this.#tables.edit(key, decide)]]})
+  async #edit(key, decide, news) {
+    this.#tell({...news, outbox: [[key, await this.#tables.edit(key, decide)]]})
   }
 
   // Sends one write after the other. Pages without locks send only their own.
@@ -400,13 +431,14 @@ class Replica {
 
   // Notes the revision after which WRITE is first sent. A later attempt looks in the history of the
   // key: if the first change after that revision is WRITE, only the reply was lost.
-  async #hasArrived(key, {id, value, seq, sentAfter}) {
+  async #hasArrived(key, {id, page, value, seq, sentAfter}) {
     const ask = (path, expected = [], options) =>
       within(this.#ask(path, options, 403, 409, 410, 500, ...expected))
     if (sentAfter === undefined) {
       const now = () => ask(`changes?after=now&prefix=${this.#store.encodeKey(key)}`, [429, 503])
       sentAfter = seq || (await (await now()).json()).seq
-      await this.#edit(key, latest => (latest?.id === id ? {...latest, sentAfter} : latest))
+      const sent = {sentAfter, page, refused: undefined} // The tables may have a quota's refusal.
+      await this.#edit(key, latest => (latest?.id === id ? {...latest, ...sent} : latest))
       return false
     }
     const {versions = []} = await (await ask(this.#path(key) + '?history&limit=1000')).json()
@@ -417,8 +449,18 @@ class Replica {
     return reply.ok && isSame(value, await this.#store.decode(reply))
   }
 
+  // A write from a time when token() named nobody is the owner's only if no other user came since.
+  async #checkAuthor(key, {term, page}) {
+    const isOwners = await this.host.confirmTerm(term)
+    const verdict = {page, term: undefined}
+    if (!isOwners) verdict.refused = 'another user may have made this change'
+    await this.#edit(key, latest => (latest?.term === term ? {...latest, ...verdict} : latest))
+  }
+
   async #sendOne(key, write) {
+    if (write.term) return this.#checkAuthor(key, write)
     const {value, seq} = write
+    const chances = this.#quotaChances
     let hasBeenTaken = false
     try {
       const {path, method, body, headers} = this.#requestOf(key, value)
@@ -443,7 +485,8 @@ class Replica {
         if (error.status === 429 && !hasBeenTaken) await replace(write)
         throw error
       }
-      await replace({...write, refused: error.message})
+      const refused = {...write, refused: error.message}
+      await replace(isOverQuota(refused) && chances !== this.#quotaChances ? write : refused)
     }
   }
 
@@ -455,13 +498,15 @@ class Replica {
       const isLast = latest.id === write.id
       const value = isLast ? merged : merge(latest.earlier, latest.value, entry.value)
       if (value === CLASH) return latest // It is sent next, and then merged.
-      return isSame(value, entry.value) ? undefined : newWrite(value, {...entry, kept: write.kept})
+      if (isSame(value, entry.value)) return undefined
+      return newWrite(value, {...entry, kept: write.kept}, latest.term)
     }
     const cmd = entry.value === undefined ? 'Rm' : 'Set'
-    await this.#edit(key, decide, [{cmd, key, value: entry.value, seq: entry.seq || write.seq}])
+    const changes = [{cmd, key, value: entry.value, seq: entry.seq || write.seq}]
+    await this.#edit(key, decide, {isResponse: true, changes})
   }
 
-  async #merge(key, {value: mine, earlier, kept}, theirs) {
+  async #merge(key, {value: mine, earlier, kept, term}, theirs) {
     const value = merge(earlier, mine, theirs)
     if (value !== CLASH) return value
     if (mine === undefined) return theirs // A change wins over a removal.
@@ -469,7 +514,12 @@ class Replica {
     const versions = structuredClone({key, mine, theirs, base: earlier[0]})
     const chosen = await this.#store.conflict?.(versions)
     if (chosen !== undefined) return this.#snapshot(chosen)
-    await this.write(`${key}~${newName()}`, mine, {kept}) // Both stay.
+    // Both stay. A user who goes on typing changes the same copy.
+    const last = this.#conflictCopies.get(key)
+    const goesOn = last && earlier.some(value => isSame(value, last.value))
+    const copy = goesOn ? last : {key: `${key}~${newName()}`}
+    this.#conflictCopies.set(key, {key: copy.key, value: mine})
+    await this.write(copy, mine, {kept, term})
     return theirs
   }
 
@@ -491,7 +541,7 @@ class Replica {
     if (isAway || isAnew) this.#stop?.abort()
     if (isAway || this.#stop?.signal.aborted === false) return
     const {signal} = (this.#stop = new AbortController())
-    const read = () => this.#read(signal).catch(this.host.onWatchError)
+    const read = () => this.#watch(signal).catch(this.host.onWatchError)
     const error = await this.#tables.alone('changes', {signal}, read).catch(reason => reason)
     if (signal.aborted) return
     // The server ends a stream when its JWT expires. The page stays online with the next one.
@@ -510,86 +560,36 @@ class Replica {
   async #readable(signal) {
     const me = await within(this.#ask('whoami', {signal}).then(reply => reply.json()))
     this.host.onName(me.name)
-    this.#tell({writable: me.write})
+    if (!isSame(me.write, this.#writable)) this.#tell({writable: me.write})
     return JSON.stringify(me.read)
   }
 
-  // Asks for events, because they leave out long values. The server sends one every 15 seconds.
-  async #read(signal) {
-    const readable = this.host.hasAppToken ? await this.#readable(signal) : undefined
-    const {seq, store} = this.#mark
-    const isKnown = store !== undefined && readable === this.#mark.readable
-    const after = !this.#store.copy ? '&after=now' : isKnown ? `&after=${seq}&store=${store}` : ''
-    signal.throwIfAborted()
-    Object.assign(this.#is, {reading: signal, scope: this.#scope, connectedMs: performance.now()})
-    const scope = 'prefix=' + this.#store.encodeKey(this.#is.scope)
-    const path = `changes?follow&${scope}${after}`
-    const reply = await within(this.#ask(path, {headers: {Accept: 'text/event-stream'}, signal}))
-    const text = reply.body.pipeThrough(new TextDecoderStream()).getReader()
-    const changes = after ? [] : [{cmd: 'Reset'}]
-    let isEmpty = true
-    for (let rest = '', part; !(part = await within(text.read())).done; ) {
-      const lines = (rest + part.value).split('\n')
-      rest = lines.pop()
-      for (const line of lines)
-        if (line.startsWith('data: ')) changes.push(changeOf(JSON.parse(line.slice(6))))
-      this.#send()
-      if (changes.at(-1)?.cmd !== 'Mark') continue
-      // A stream has the keys of one store. Keys that move to another one look as if removed.
-      if (changes.at(-1).elsewhere) return text.cancel().then(() => this.#poll(scope, signal))
-      changes.at(-1).readable = readable
-      this.#tell({isOnline: true, changes: changes.splice(0)})
-      isEmpty = false
+  #watch(signal) {
+    const onConnect = () => {
+      const scope = this.#scope
+      Object.assign(this.#is, {reading: signal, scope, connectedMs: performance.now()})
+      return scope
     }
-    // The server turns a 429 or 503 into an empty stream, because an EventSource would give up.
-    if (isEmpty) throw Object.assign(new Error('The server is busy'), {status: 429, retryMs: 1000})
+    const host = {
+      cache: this.#store.copy ? this.#copy : undefined,
+      slots: new FeedSlots(this.#store.url, this.host.owner),
+      sleeper: this.#sleeper,
+      encodeKey: key => this.#store.encodeKey(key),
+      ask: (...request) => this.#ask(...request),
+      readable: async () => (this.host.hasAppToken ? this.#readable(signal) : undefined),
+      onConnect,
+      onAlive: () => this.#send(),
+      onChanges: changes => this.#tell({isOnline: true, changes})
+    }
+    return new Watch(host, signal).run()
   }
 
-  // Asks again and again while the keys live in several stores. Only a list goes through them all.
-  async #poll(scope, signal) {
-    const json = path => within(this.#ask(path, {signal}, 409).then(reply => reply.json()))
-    do {
-      const changes = this.#store.copy ? await this.#differences(scope, json) : []
-      // The numbers of different stores cannot be compared, so no change counts as old.
-      if (changes.length || !this.#store.copy || !this.isOnline || this.#mark.seq !== 0)
-        this.#tell({isOnline: true, changes: [{cmd: 'Mark', seq: 0}, ...changes]})
-      this.#send()
-      await pause(1000 + this.#copy.size / 2)
-    } while ((await json(`keys?count&${scope}`)).status === 409)
-  }
-
-  // The changes that make the copy equal to the list of the server.
-  async #differences(scope, json) {
-    const stale = new Map(this.#copy)
-    const isNew = ({key, seq}) => key && !(stale.get(key)?.seq === seq && stale.delete(key))
-    const load = ({key, size}) => {
-      const include = size > 65536 ? 'meta' : 'meta,value'
-      return json(`keys?prefix=${this.#store.encodeKey(key)}&limit=1&include=${include}`)
-    }
-    const found = []
-    for (let page = {}; page.next !== null; ) {
-      page = await json(`keys?${scope}&limit=1000${page.next ? '&next=' + page.next : ''}`)
-      for (const {keys} of await Promise.all(page.keys.filter(isNew).map(load))) found.push(...keys)
-    }
-    return [
-      ...[...stale.values()].map(({key, seq}) => ({cmd: 'Rm', key, seq})),
-      ...found.map(entry => changeOf({...entry, cmd: 'Set', time: Date.parse(entry.modified)}))
-    ]
-  }
-
-  // Keeps KEY while this page is open and visible, to show who is there.
-  present(key, value) {
-    let etag = '*' // Other pages of the same user may write the key, too.
-    const ask = (query, init) => this.host.fetch(this.#path(key) + query, init).catch(() => null)
-    const put = {method: 'PUT', body: bodyOf(value)}
-    const write = async () => {
-      const reply = globalThis.document?.hidden ? null : await ask('?ttl=60', put)
-      etag = reply?.headers.get('ETag') ?? etag
-    }
-    const leave = () => ask('', {method: 'DELETE', headers: {'If-Match': etag}, keepalive: true})
-    setInterval(write, 30000).unref?.()
-    globalThis.document?.addEventListener('visibilitychange', write)
-    globalThis.addEventListener?.('pagehide', leave)
-    return write()
+  // Keeps KEY while this store is open and its page is visible, to show who is there.
+  present(key, given) {
+    const value = this.#snapshot(given)
+    const ask = (query, options) => this.host.fetch(this.#path(key) + query, options)
+    const isCached = key.startsWith(this.host.prefix)
+    const onStored = reply => isCached && this.#tellStored(key, value, reply)
+    return this.#presence.start(key, bodyOf(given), ask, onStored)
   }
 }

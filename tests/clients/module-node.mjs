@@ -30,7 +30,18 @@ globalThis.fetch = async (url, options = {}) => {
   const reply = await realFetch(url, options)
   request.status = reply.status
   if (user?.losesReplies) throw new TypeError('fetch failed')
-  return reply
+  await user?.beforeReply?.(request)
+  if (!user?.beforeEvent || !url.includes('changes?follow')) return reply
+  let rest = ''
+  const transform = async (chunk, stream) => {
+    const events = (rest + Buffer.from(chunk)).split('\n\n')
+    rest = events.pop()
+    for (const event of events) {
+      await user.beforeEvent(event)
+      stream.enqueue(Buffer.from(event + '\n\n'))
+    }
+  }
+  return new Response(reply.body.pipeThrough(new TransformStream({transform})), reply)
 }
 
 function newUser(sub) {
@@ -39,6 +50,15 @@ function newUser(sub) {
   user.watches = () => user.requests.filter(({url}) => url.includes('changes?follow'))
   users.set(sub, user)
   return user
+}
+
+// Returns a function that stops the feed of USER before the next event that matches a pattern. It
+// resolves to a function that lets the feed go on.
+function delayFeed(user) {
+  const waiting = []
+  user.beforeEvent = text =>
+    waiting[0]?.pattern.test(text) && new Promise(release => waiting.shift().resolve(release))
+  return pattern => new Promise(resolve => waiting.push({pattern, resolve}))
 }
 
 const openStore = (prefix, token) => open({url: server.url, prefix, token})
@@ -136,6 +156,63 @@ const cases = {
     await assert.rejects(store.incr(store.prefix + 'text'), {status: 409})
   },
 
+  async 'a delayed feed takes back no write'() {
+    const user = newUser('reader')
+    const next = delayFeed(user)
+    const store = await openStore('users/{sub}/', user.token)
+    const [key, witness] = [store.prefix + 'n', store.prefix + 'witness']
+    const writes = [
+      [() => store.incr(key, 4), '5'],
+      [() => store.present(key, 'here'), 'here'],
+      [() => store.remove({key, value: '1'}).then(() => store.flush()), undefined]
+    ]
+    for (const [i, [write, wanted]] of writes.entries()) {
+      // The feed has an older value of KEY on its way. The witness shows when that has arrived.
+      const [older, newer] = [next(/witness/), next(/reader\/n/)]
+      const values = Object.entries({[key]: '1', [witness]: `${i}`})
+      const batch = values.map(([key, value]) => ({cmd: 'Set', key, value, type: 'text/plain'}))
+      await server.ask('changes', {method: 'POST', body: JSON.stringify(batch)})
+      const release = await older
+      await write()
+      release()
+      await until('the older change', () => store.list(witness)[0]?.value === `${i}`)
+      assert.deepEqual([await store.get(key), store.list(key)[0]?.value], [wanted, wanted])
+      ;(await newer)()
+    }
+    store.close()
+  },
+
+  async 'a feed that begins anew takes back no write'() {
+    const user = newUser('restarter')
+    const next = delayFeed(user)
+    let groups = []
+    for (const name of ['removed', 'witness']) await server.put('users/restarter/' + name, name)
+    const store = await openStore('users/{sub}/', () => jwtOf('restarter', {groups}))
+    const snapshot = next(/witness/)
+    next(/"Rm"/)
+    groups = ['other'] // With other permissions, the store loads all keys again.
+    await store.renewToken()
+    const release = await snapshot
+    await store.remove(store.prefix + 'removed')
+    await store.set(store.prefix + 'a', 'new')
+    await store.flush()
+    const before = store.list(store.prefix + 'witness')
+    release()
+    await until('the snapshot', () => store.list(store.prefix + 'witness') !== before)
+    assert.deepEqual(valuesOf(store), ['new', 'witness'])
+    store.close()
+  },
+
+  async 'a user may have more stores than streams'() {
+    const {url, put} = await startServer()
+    const prefixes = Array.from({length: 10}, (_, i) => `users/crowd/${i}/`)
+    const token = jwtOf('crowd')
+    const all = await Promise.all(prefixes.map(prefix => open({url, prefix, token})))
+    for (const prefix of prefixes) await put(prefix + 'n', 'news')
+    for (const store of all) await shows(store, 'news')
+    for (const store of all) store.close()
+  },
+
   async 'after a 401 it asks once more, then backs off'() {
     const user = newUser('late')
     const answers = []
@@ -228,6 +305,43 @@ const cases = {
     for (const store of [shared, own]) await store.renewToken().then(() => store.flush())
     assert.deepEqual(await server.written('shared/m/'), ['app.one: by one', 'app.three: by three'])
     assert.deepEqual(await server.written('users/one/'), ['app.one: saved late'])
+  },
+
+  async 'with {sub}, the text of a user whom the store has not noticed is rejected'() {
+    let sub = 'sitter'
+    const store = await openStore('users/{sub}/', () => jwtOf(sub))
+    const {prefix} = store
+    sub = 'newcomer'
+    for (let i = 0; i < 2; i++) await assert.rejects(store.add(prefix, 'text'), /user has changed/)
+    sub = 'sitter'
+    await store.renewToken()
+    assert.deepEqual([store.list(), await server.written(prefix)], [[], []])
+  },
+
+  async 'a write that token() does not vouch for is sent only if the user has stayed'() {
+    const silences = [() => Promise.reject(new Error('offline')), () => new Promise(() => {})]
+    const tryOut = async (silence, i) => {
+      const [user, sub] = [newUser('stayer' + i), 'stayer' + i]
+      let token = user.token
+      const store = await openStore('users/{sub}/', () => token())
+      const writeUnder = async (text, ...nextUsers) => {
+        let answer
+        const later = new Promise(resolve => (answer = resolve))
+        token = () => Promise.race([silence(), later])
+        await store.add(store.prefix, text)
+        for (const next of nextUsers) {
+          token = () => jwtOf(next)
+          answer(token())
+          await store.renewToken()
+        }
+        await store.flush()
+      }
+      await writeUnder('own', sub)
+      await assert.rejects(writeUnder('foreign', 'guest' + i, sub), /another user may have/)
+      assert.deepEqual(await server.written(store.prefix), [`app.${sub}: own`])
+      assert.deepEqual(valuesOf(store), ['own', 'foreign'])
+    }
+    await Promise.all(silences.map(tryOut))
   },
 
   async 'a write waits for a slow token() to name its author'() {
@@ -403,6 +517,29 @@ const cases = {
     assert.deepEqual(await server.written(store.prefix), ['app.full: two', 'app.full: three'])
   },
 
+  async 'a write past a quota is sent again when a key is deleted'() {
+    const user = newUser('tidy')
+    const store = await openStore('small/{sub}/', user.token)
+    const removeElsewhere = name => server.ask(`keys/small/tidy/${name}`, {method: 'DELETE'})
+    const isRefused = async name => {
+      await store.set(store.prefix + name, name)
+      await assert.rejects(store.flush(), /Quota exceeded/)
+    }
+    for (const name of ['a', 'b']) await store.set(store.prefix + name, name)
+    await isRefused('c')
+    await store.remove(store.prefix + 'a')
+    await store.flush()
+    await isRefused('d')
+    await removeElsewhere('b')
+    await hasStatus(store, 'Live')
+    // The delete overtakes the refusal.
+    user.beforeReply = ({status}) =>
+      status === 403 && removeElsewhere('c').then(() => shows(store, 'd', 'e'))
+    await store.set(store.prefix + 'e', 'e')
+    await store.flush()
+    assert.deepEqual(await server.written(store.prefix), ['app.tidy: d', 'app.tidy: e'])
+  },
+
   async 'signIn is asked in turn, and its error is kept'() {
     const times = []
     const cancelled = new Error('cancelled')
@@ -410,6 +547,14 @@ const cases = {
     const opening = open({url: server.url, prefix: 'users/', signIn})
     await assert.rejects(opening, error => error === cancelled)
     assert(times[1] - times[0] > 300 && times[2] - times[1] > 600, `${times}`)
+  },
+
+  async 'after signIn has given another name, no write counts as the first'() {
+    const answers = ['for-anna', 'for-ben']
+    const store = await open({url: server.url, prefix: 'turns/', signIn: () => answers.shift()})
+    await store.renewToken()
+    await assert.rejects(store.add('turns/', 'by ben'), /user has changed/)
+    assert.equal(store.user, 'ben')
   },
 
   async 'an anonymous write asks for a token'() {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A part of /aryavarth.js: where a token comes from, and whose it is.
-/* global within, backoffMs, Sleeper, errorOfReply */
+/* global within, backoffMs, Sleeper, errorOfReply, newName */
 /* exported SessionCredentials, AppCredentials */
 
 /**
@@ -85,6 +85,7 @@ class SessionCredentials {
   /** @type {Promise<void> | undefined} */
   #asking
   #asked = {times: 0, atMs: 0}
+  #sleeper = new Sleeper()
 
   /** @param {string} url */
   constructor(url) {
@@ -128,12 +129,14 @@ class SessionCredentials {
     const askInTurn = async () => {
       const sinceMs = performance.now() - this.#asked.atMs
       const times = sinceMs > 60000 ? 0 : this.#asked.times
-      if (times) await new Sleeper().sleep(Math.max(0, backoffMs(times) - sinceMs))
+      if (times) await this.#sleeper.sleep(Math.max(0, backoffMs(times) - sinceMs))
       this.#asked = {times: times + 1, atMs: performance.now()}
       this.session = {token: await ask()}
     }
     return (this.#asking ??= askInTurn().finally(() => (this.#asking = undefined)))
   }
+
+  endBackoff = () => this.#sleeper.wake()
 
   forget() {
     this.session = null
@@ -217,6 +220,30 @@ class AppCredentials {
     const name = `aryavarth ${this.#url} user`
     this.#settings.set(name, owner?.label ? owner : null)
     if (globalThis.document) sessionStorage.setItem(name, owner?.id ?? '')
+    if (!owner?.label) return
+    const term = this.#terms[owner.label]
+    this.#terms = term ? {[owner.label]: term} : null
+  }
+
+  /** @returns {Record<string, string>} by the label of the owner */
+  get #terms() {
+    return this.#settings.get(`aryavarth ${this.#url} terms`) ?? {}
+  }
+
+  /** @param {Record<string, string> | null} terms */
+  set #terms(terms) {
+    this.#settings.set(`aryavarth ${this.#url} terms`, terms)
+  }
+
+  /**
+   * A term is a time in which no store of this origin has turned to another user than OWNER. A
+   * write whose author token() has not named is sent only within its term.
+   * @param {Owner} owner
+   */
+  termOf({label}) {
+    const terms = this.#terms
+    if (!Object.hasOwn(terms, label)) this.#terms = {...terms, [label]: newName()}
+    return this.#terms[label]
   }
 
   /** @param {Owner} owner */

@@ -11,6 +11,8 @@ interface ReplicaHost {
   hasAppToken: boolean
   /** Sends a request as `owner`, or rejects. With IS_ONCE, not even a 401 repeats it. */
   fetch(path: string, options?: RequestInit, isOnce?: boolean): Promise<Response>
+  /** Resolves to whether TERM still lasts, once token() names `owner`. */
+  confirmTerm(term: string): Promise<boolean>
   /** Resolves to whether a token has come for an anonymous write that got ERROR. */
   signInToWrite(error: Failure): Promise<boolean>
   onWatchError(error: Failure): Promise<void>
@@ -20,6 +22,13 @@ interface ReplicaHost {
 }
 
 type WriteTarget = string | import('../aryavarth.js').Item
+
+interface WriteOptions {
+  /** Rejects if the author is not the owner. Resolves to a term if the author stays unconfirmed. */
+  confirm?: (key: string) => Promise<string | undefined>
+  /** The term of the write until `confirm` settles. Without one, its draft is refused. */
+  term?: string
+}
 
 declare class Replica {
   constructor(store: object, host: ReplicaHost)
@@ -45,11 +54,7 @@ declare class Replica {
   get(key: string): Promise<any>
   link(key: string): Promise<string>
   mayWrite(key: string): boolean
-  write(
-    target: WriteTarget,
-    value: unknown,
-    more?: {confirm?: (key: string) => Promise<void>}
-  ): Promise<void>
+  write(target: WriteTarget, value: unknown, options?: WriteOptions): Promise<void>
   revokeLinks(): void
   undo(key: string): Promise<void>
   incr(key: string, by: number): Promise<number>

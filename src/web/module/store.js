@@ -175,6 +175,7 @@ class Store {
     this.#closing.abort()
     this.#users?.close()
     this.#users = undefined
+    if (this.#credentials instanceof SessionCredentials) this.#credentials.endBackoff()
     for (const replica of this.#replicas.values()) replica.close()
     this.#drawSoon()
   }
@@ -227,6 +228,14 @@ class Store {
     return identity
   }
 
+  /** @param {Replica} [replica] The token must be one of its owner. */
+  async #identifyAs(replica) {
+    const identity = await this.#identify()
+    if (replica && identity.owner.label !== replica.host.owner.label)
+      throw new Error('The user has changed')
+    return identity
+  }
+
   /** @param {Owner} owner */
   #follow(owner) {
     const old = this.#replica
@@ -242,7 +251,7 @@ class Store {
     if (this.#credentials instanceof AppCredentials) this.#credentials.lastOwner = owner
     else if (old && !old.host.owner.label && owner.label) this.#handover = old.handOver(next)
     this.#users?.postMessage('changed')
-    next.start(true)
+    this.#closing.signal.aborted ? next.close() : next.start(true)
     this.#drawSoon()
   }
 
@@ -258,6 +267,7 @@ class Store {
       hasPrefix: !this.#isPrivate || !!sub,
       hasAppToken: this.#hasAppToken,
       fetch: (path, options, isOnce) => this.#request(path, options, replica, isOnce),
+      confirmTerm: term => this.#confirmTerm(replica, term),
       signInToWrite: error => this.#signInToWrite(error),
       onWatchError: error => this.#signInToWatch(error),
       onName: name => {
@@ -279,9 +289,7 @@ class Store {
    */
   async #request(path, options, replica, isOnce = !this.#hasAppToken) {
     const send = async () => {
-      const {token, owner} = await this.#identify()
-      if (replica && owner.label !== replica.host.owner.label)
-        throw new Error('The user has changed')
+      const {token} = await this.#identifyAs(replica)
       if (replica && !replica.host.hasPrefix) throw this.#signedOut()
       return fetchWithToken(this.url, path, token, options)
     }
@@ -308,8 +316,11 @@ class Store {
   /** @param {{status?: number, message: string}} error */
   async renewToken(error = {status: 401, message: 'sign in'}) {
     if (error.status !== 401 && error.status !== 403) throw error
-    if (this.#credentials instanceof SessionCredentials)
-      return this.#credentials.renew(() => this.signIn(error.message, this.url))
+    const signIn = () => {
+      this.#checkOpen()
+      return this.signIn(error.message, this.url)
+    }
+    if (this.#credentials instanceof SessionCredentials) return this.#credentials.renew(signIn)
     this.#credentials.renew()
     await this.#identify()
     this.#replica.start(true)
@@ -395,6 +406,10 @@ class Store {
 
   // ---- Writing ----
 
+  #checkOpen() {
+    if (this.#closing.signal.aborted) throw new Error('The store is closed')
+  }
+
   /**
    * @param {WriteTarget} target
    * @param {unknown} value
@@ -414,66 +429,113 @@ class Store {
   async add(folder, value) {
     const file = isFile(value) ? '/' + (/** @type {File} */ (value).name ?? 'file') : ''
     const key = folder + newName() + file
+    // The app has kept the prefix of an earlier user.
+    if (this.#replicaOfKey(key) !== this.#replica) throw new Error('The user has changed')
     await this.#write(key, value)
     return key
   }
 
   /**
-   * A key with a user's {sub} is that user's, even if the write comes after a change of user. Any
-   * other write belongs to the user who is shown, and is rejected if the app names another.
+   * A key with a user's {sub} is that user's. Any other key is the shown user's.
+   * @param {string} key
+   */
+  #replicaOfKey(key) {
+    const replicas = this.#isPrivate ? [this.#replica, ...this.#replicas.values()] : []
+    return replicas.find(({host}) => key?.startsWith(host.prefix)) ?? this.#replica
+  }
+
+  /**
+   * A write for the user who is shown is rejected if the app names another. The app may still save
+   * a key of an earlier user, which then waits for that user.
    * @param {WriteTarget} target
    * @param {unknown} value
    */
   async #write(target, value) {
-    if (this.#closing.signal.aborted) throw new Error('The store is closed')
-    const shown = this.#replica
-    if (this.#isPrivate) {
-      const hasKey = (/** @type {Replica} */ {host}) => keyOfTarget(target)?.startsWith(host.prefix)
-      const replica = [shown, ...this.#replicas.values()].find(hasKey) ?? shown
-      if (!replica.host.hasPrefix) throw this.#signedOut()
-      return replica.write(target, value)
+    this.#checkOpen()
+    const credentials = this.#credentials
+    const replica = this.#replicaOfKey(keyOfTarget(target))
+    if (replica !== this.#replica) return replica.write(target, value)
+    if (credentials instanceof SessionCredentials) {
+      const {label} = replica.host.owner
+      const hasChanged = label && label !== credentials.owner.label
+      const confirm = hasChanged ? () => this.#confirmSession(label) : undefined
+      return replica.write(target, value, {confirm})
     }
-    if (!this.#hasAppToken) return shown.write(target, value)
     // All visitors of a browser share the anonymous queue, and no user could send it.
-    if (!shown.host.owner.label) {
+    if (!replica.host.owner.label) {
       this.#identify().catch(() => {}) // Somebody may have signed in.
       throw this.#signedOut()
     }
-    return shown.write(target, value, {confirm: key => this.#confirmAuthor(shown, key)})
+    const term = credentials.termOf(replica.host.owner)
+    /** @param {string} key */
+    const confirm = async key => ((await this.#isAuthorNamed(replica, key)) ? undefined : term)
+    return replica.write(target, value, {confirm, term: this.#isPrivate ? term : undefined})
   }
 
   /**
-   * Rejects unless the app names the user of SHOWN. If token() rejects, the app is offline. That
-   * user then counts as the author of a key that they may write, unless an open question names
-   * somebody else.
+   * Rejects if signIn has given the token of another user than LABEL.
+   * @param {string} label
+   * @returns {Promise<undefined>}
+   */
+  async #confirmSession(label) {
+    const {owner} = await this.#identify().catch(() => ({owner: ANONYMOUS}))
+    if (owner.label && owner.label !== label) throw new Error('The user has changed')
+  }
+
+  /**
+   * Resolves to true if the app names the user of SHOWN, and rejects if it names somebody else or
+   * nobody. If token() rejects, the app is offline. The answer is then false, for a key that the
+   * user may write and unless an open question names somebody else. With {sub}, it is also false
+   * if token() is slow.
    * @param {Replica} shown
    * @param {string} key
    */
-  async #confirmAuthor(shown, key) {
+  async #isAuthorNamed(shown, key) {
     const earlier = [...this.#openQuestions]
     const {label} = shown.host.owner
-    const {owner} = await this.#identify().catch(async error => {
-      if (!error.isOfApp || error.cause instanceof NoAnswer || !shown.mayWrite(key)) throw error
-      for (const answer of await Promise.allSettled(earlier))
-        if (answer.status === 'fulfilled' && answer.value.owner.label !== label) throw error
+    /** @param {Error & {isOfApp?: boolean}} error */
+    const expectOffline = async error => {
+      if (!error.isOfApp || error.cause instanceof NoAnswer) throw error
+      if (!this.#isPrivate && !shown.mayWrite(key)) throw error
+      for (const other of await Promise.allSettled(earlier))
+        if (other.status === 'fulfilled' && other.value.owner.label !== label) throw error
       if (shown !== this.#replica) throw error
-      return shown.host
-    })
-    if (!owner.label) throw this.#signedOut()
-    if (owner.label !== label) throw new Error('The user has changed')
+    }
+    /** @param {Error} error */
+    const expectSlow = error => (error instanceof NoAnswer ? undefined : Promise.reject(error))
+    const asking = this.#identify().catch(expectOffline)
+    const answer = await (this.#isPrivate ? within(asking, PATIENCE_MS).catch(expectSlow) : asking)
+    if (answer && !answer.owner.label) throw this.#signedOut()
+    if (answer && answer.owner.label !== label) throw new Error('The user has changed')
+    return !!answer
+  }
+
+  /**
+   * @param {Replica} replica
+   * @param {string} term
+   */
+  async #confirmTerm(replica, term) {
+    const {owner} = await this.#identifyAs(replica)
+    return this.#credentials instanceof AppCredentials && this.#credentials.termOf(owner) === term
   }
 
   /** @param {WriteTarget} target */
   undo = target => this.#replica.undo(keyOfTarget(target))
 
   /** @param {WriteTarget} target */
-  incr = (target, by = 1) => this.#replica.incr(keyOfTarget(target), by)
+  incr = async (target, by = 1) => {
+    this.#checkOpen()
+    return this.#replica.incr(keyOfTarget(target), by)
+  }
 
   /**
    * @param {string} key
    * @param {unknown} value
    */
-  present = (key, value = {}) => this.#replica.present(key, value)
+  present = async (key, value = {}) => {
+    this.#checkOpen()
+    return this.#replica.present(key, value)
+  }
 
   async flush() {
     const replica = this.#replica

@@ -5,105 +5,12 @@
 // ../module-node.mjs has the cases that need no browser.
 /* global store, openStore */
 import assert from 'node:assert/strict'
-import {once} from 'node:events'
-import {readFileSync} from 'node:fs'
-import http from 'node:http'
-import {expiredJwtOf, jwtOf, startServer} from './issuer.mjs'
-import {browser, check, finish, until} from './lib.mjs'
-
-// React has only CommonJS files.
-const packages = {
-  react: 'react/cjs/react',
-  scheduler: 'scheduler/cjs/scheduler',
-  'react-dom': 'react-dom/cjs/react-dom',
-  'react-dom/client': 'react-dom/cjs/react-dom-client'
-}
-const react = () => `window.process = {env: {}}
-  const loaded = {}
-  window.require = name => loaded[name]
-  ${Object.entries(packages).map(([name, file]) => `;(exports => {
-    ${readFileSync(`${process.env.NPM_DIR}/node_modules/${file}.development.js`)}
-  })(loaded['${name}'] = {})`).join('\n')}`
-
-// The site has its own copy of the module, as a bundler makes it. Its app keeps the JWT in
-// localStorage, where "reject" makes token() reject, and "hang" makes it wait for endHang().
-const html = () => `<!doctype html><link rel="icon" href="data:,"><script type="module">
-  import {open} from '/aryavarth.js'
-  const hang = new Promise(resolve => (window.endHang = resolve))
-  const token = async () => {
-    if (localStorage.jwt === 'reject') throw new Error('no provider')
-    if (localStorage.jwt === 'hang') await hang
-    return localStorage.jwt
-  }
-  window.openStore = async (options, hasToken = true) => {
-    window.store = await open({url: '${proxyUrl}', ...(hasToken && {token}), ...options})
-  }
-  </script>`
-const files = {'/': html, '/react.js': react, '/aryavarth.js': () => source}
-const site = http.createServer(({url}, reply) => {
-  reply.setHeader('Content-Type', url === '/' ? 'text/html' : 'text/javascript; charset=utf-8')
-  reply.end(files[url]?.())
-})
-
-// Stands in front of the server. `fate` is up, down or hanging.
-const network = {fate: 'up', requests: []}
-const proxy = http.createServer((request, reply) => {
-  const {method, url, headers, socket} = request
-  if (network.fate !== 'up') return network.fate === 'down' && socket.destroy()
-  const onward = http.request(server.url + url, {method, headers}, answer => {
-    network.requests.push(`${method} ${url} ${answer.statusCode}`)
-    answer.pipe(reply.writeHead(answer.statusCode, answer.headers))
-  })
-  onward.on('error', () => socket.destroy())
-  reply.on('close', () => onward.destroy())
-  request.pipe(onward)
-})
-
-function setNetwork(fate) {
-  Object.assign(network, {fate, requests: []})
-  if (fate !== 'up') proxy.closeAllConnections()
-}
-
-async function listen(listener) {
-  await once(listener.listen(0, '127.0.0.1'), 'listening')
-  return `http://127.0.0.1:${listener.address().port}`
-}
-
-const [origin, proxyUrl] = [await listen(site), await listen(proxy)]
-const server = await startServer('--cors-origin', origin)
-const source = await (await server.ask('aryavarth.js')).text()
-
-async function newTab(context) {
-  const page = await context.newPage()
-  page.setDefaultTimeout(60000)
-  await page.goto(origin)
-  return page
-}
-
-const checkPage = (name, work) =>
-  check(name, async () => {
-    const context = await browser.newContext()
-    setNetwork('up')
-    await work(await newTab(context)).finally(() => context.close())
-  })
-
-// A change of localStorage may reach another tab later than a message of the module.
-async function setJwt(page, jwt) {
-  await page.evaluate(jwt => (localStorage.jwt = jwt), jwt)
-  for (const tab of page.context().pages())
-    await until('the JWT', () => tab.evaluate(jwt => localStorage.jwt === jwt, jwt))
-}
-
-const open = (page, prefix = 'users/{sub}/') => page.evaluate(openWith, [{prefix}, true])
-const openSession = (page, prefix) => page.evaluate(openWith, [{prefix}, false])
-const openWith = parameters => openStore(...parameters)
-const add = (page, text) => page.evaluate(text => store.add(store.prefix, text), text)
-const valuesOf = page => page.evaluate(() => store.list().map(({value}) => value))
-const shows = (page, ...values) =>
-  until(values, async () => `${await valuesOf(page)}` === `${values}`)
-const has = (page, status) => page.waitForFunction(status => store.status === status, status)
-const stores = (prefix, ...wanted) =>
-  until(wanted, async () => `${await server.written(prefix)}` === `${wanted}`)
+import {
+  add, checkPage, has, network, newTab, open, openSession, proxyUrl, server, setJwt, setNetwork,
+  shows, stores, valuesOf
+} from './app.mjs'
+import {expiredJwtOf, jwtOf} from './issuer.mjs'
+import {finish, keptCopy, until} from './lib.mjs'
 
 await checkPage('opens offline with an expired token, or with none to be had', async page => {
   await server.put('users/off~7Cline/0', 'cached')
@@ -222,6 +129,52 @@ await checkPage('a sign-out leaves no file, and no copy of an earlier user', asy
     return [await read(link), await read(`${url}/keys/${key}`), await indexedDB.databases()]
   }
   assert.deepEqual(await page.evaluate(leave, [proxyUrl, key]), [false, false, []])
+})
+
+await checkPage('with signIn, a file outlives a reload but not the sign-out', async page => {
+  const key = 'album/photo'
+  await server.put(key, 'private')
+  const enter = () =>
+    page.evaluate(() => openStore({prefix: 'album/', signIn: () => 'for-anna'}, false))
+  const load = () => page.evaluate(async key => (await fetch(await store.link(key))).text(), key)
+  await enter()
+  assert.equal(await load(), 'private')
+  setNetwork('down')
+  await page.reload()
+  await enter()
+  assert.equal(await load(), 'private')
+  await Promise.all([page.waitForEvent('load'), page.evaluate(() => void store.signOut())])
+  const isCached = url => fetch(url, {cache: 'force-cache'}).then(({ok}) => ok, () => false)
+  assert.equal(await page.evaluate(isCached, `${proxyUrl}/keys/${key}`), false)
+  assert.deepEqual(await page.evaluate(() => indexedDB.databases()), [])
+})
+
+await checkPage('the browser drops a cached file with its key', async page => {
+  const key = 'users/tidy/photo'
+  await server.put(key, 'private')
+  await setJwt(page, jwtOf('tidy'))
+  await open(page)
+  await page.evaluate(key => store.link(key), key)
+  const hasFile = async () => (await page.evaluate(keptCopy)).includes('"etag"')
+  assert(await hasFile())
+  await server.ask('keys/' + key, {method: 'DELETE'})
+  await until('the end of the file', async () => !(await hasFile()))
+})
+
+await checkPage('a write by an unknown author is not sent after another user', async page => {
+  const prefix = 'shared/unknown/'
+  const enter = async jwt => {
+    await setJwt(page, jwt)
+    await page.reload()
+    await open(page, prefix)
+  }
+  await enter(jwtOf('resident'))
+  await setJwt(page, 'reject') // The visitor has signed in, and the provider is gone.
+  await add(page, 'by the visitor')
+  await enter(jwtOf('visitor'))
+  await enter(jwtOf('resident'))
+  await assert.rejects(page.evaluate(() => store.flush()), /another user may have/)
+  assert.deepEqual(await server.written(prefix), [])
 })
 
 await checkPage('a lost reply leaves no value in the HTTP cache', async page => {
@@ -379,6 +332,23 @@ await checkPage('two offline tabs that set one item keep both values', async fir
   for (const [i, tab] of tabs.entries()) await tab.evaluate(i => store.set(window.item, `${i}`), i)
   setNetwork('up')
   await stores('users/twice/', 'app.twice: 0', 'app.twice: 1')
+})
+
+await checkPage('typing on after a conflict changes one copy', async first => {
+  await server.put('users/typing/n', 'base')
+  const second = await newTab(first.context())
+  await setJwt(first, jwtOf('typing'))
+  for (const tab of [first, second]) await open(tab)
+  await second.evaluate(() => (window.item = store.list()[0]))
+  const type = text => second.evaluate(text => store.set(window.item, text), text)
+  setNetwork('down')
+  await first.evaluate(() => store.set(store.list()[0], 'first'))
+  for (const text of ['s', 'se', 'sec']) await type(text)
+  assert.deepEqual(await valuesOf(second), ['first', 'sec'])
+  setNetwork('up')
+  await stores('users/typing/', 'app.typing: first', 'app.typing: sec')
+  await type('second')
+  await stores('users/typing/', 'app.typing: first', 'app.typing: second')
 })
 
 await checkPage('a value survives a reload while conflict() decides', async first => {
