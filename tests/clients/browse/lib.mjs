@@ -47,15 +47,17 @@ export const link = (page, name) => page.getByRole('link', {name, exact: true})
 export const button = (page, name) => page.getByRole('button', {name, exact: true})
 export const seen = (page, text) => page.getByText(text, {exact: true}).first().waitFor()
 
-// In a page: the copy that the browser keeps of its only store, as text.
-export async function keptCopy() {
+// In a page: the rows of TABLE that the browser keeps for all its stores, as text.
+export async function keptCopy(table = 'copy') {
   const resultOf = request =>
     new Promise(resolve => (request.onsuccess = () => resolve(request.result)))
-  const [{name}] = await indexedDB.databases()
-  const database = await resultOf(indexedDB.open(name))
-  const rows = await resultOf(database.transaction('copy').objectStore('copy').getAll())
-  database.close()
-  return JSON.stringify(rows)
+  const rowsOf = async ({name}) => {
+    const database = await resultOf(indexedDB.open(name))
+    const rows = await resultOf(database.transaction(table).objectStore(table).getAll())
+    database.close()
+    return rows
+  }
+  return JSON.stringify(await Promise.all((await indexedDB.databases()).map(rowsOf)))
 }
 
 // Rules of axe-core for people who cannot see well, or use only the keyboard.

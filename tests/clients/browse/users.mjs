@@ -236,20 +236,8 @@ async function leaveDrafts(page, values) {
   await isSaved(page, Object.values(values).at(-1))
 }
 
-// In a page: the values in the tables of all queues.
-async function savedValues() {
-  const resultOf = request => new Promise(done => (request.onsuccess = () => done(request.result)))
-  const valuesIn = async ({name}) => {
-    const database = await resultOf(indexedDB.open(name))
-    const rows = await resultOf(database.transaction('outbox').objectStore('outbox').getAll())
-    database.close()
-    return rows.map(([, {value}]) => value)
-  }
-  return (await Promise.all((await indexedDB.databases()).map(valuesIn))).flat()
-}
-
 const isSaved = (page, value) =>
-  until(value, async () => (await page.evaluate(savedValues)).includes(value))
+  until(value, async () => (await page.evaluate(keptCopy, 'outbox')).includes(`"value":"${value}"`))
 
 // A closed page gives up its locks a moment later.
 const hasNoDraftLock = page =>
