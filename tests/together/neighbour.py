@@ -38,7 +38,8 @@ CHANCES = {"prefix": 0.8, "incr": 0.9, "confirm": 0.7, "Aryavarth-Meta-Author": 
 # A parameter that is refused without another one.
 NEEDS = {"renew": "lock", "fence": "ID", "min": "incr", "max": "incr", "If-Range": "Range"}
 VALUES = {
-    "ttl": ["90m", "none"], "limit": [1, 2, 1000], "include": ["meta", "value", "meta,value"],
+    "ttl": ["90m", "none"], "limit": [1, 2, 1000],
+    "include": ["meta", "value", "meta,value", "by", "meta,by"],
     "delimiter": ["/", "n", "q"], "ID": ["one"], "durability": ["always", "never"],
     "consistency": ["stale", "linearizable"], "incr": [1, -10**18], "min": [-1], "max": [100],
     "shards": ["all"], "run": [1], "Aryavarth-TTL": ["90m"], "Aryavarth-Durability": ["always"],

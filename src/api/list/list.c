@@ -146,6 +146,8 @@ static enum ary_status add_key(struct page *page, struct ary_bytes key,
 	if (status != ARY_OK)
 		return status;
 	page->items_left--;
+	page->writer.with_by = page->query->with_by &&
+			       ary_access_has(page->call, ARY_PERMISSION_WRITE, key);
 	ary_list_writer_add_key(&page->writer, key, &value);
 	ary_value_release(&value);
 	return ARY_OK;

@@ -61,6 +61,7 @@ static enum ary_step read_texts(struct ary_call *call, uint64_t key_bytes_max,
 static enum ary_step read_include(struct ary_call *call, struct ary_list_query *query)
 {
 	struct ary_bytes rest = query->texts[ARY_LIST_INCLUDE];
+	bool is_list = !ary_query_has(call, "key") && !ary_query_has(call, "key_b64");
 
 	while (rest.size > 0) {
 		struct ary_bytes word = ary_bytes_cut(rest, ',', &rest);
@@ -69,12 +70,15 @@ static enum ary_step read_include(struct ary_call *call, struct ary_list_query *
 			query->with_meta = true;
 		else if (ary_bytes_equal(word, ary_bytes_of("value")))
 			query->with_value = true;
+		else if (is_list && ary_bytes_equal(word, ary_bytes_of("by")))
+			query->with_by = true;
 		else if (query->count && ary_bytes_equal(word, ary_bytes_of("bytes")))
 			query->with_bytes = true;
 		else
 			return refuse(
 				call,
-				"include must be meta, value or meta,value; with count, bytes");
+				"include must be meta, value or meta,value; in a list, also by; "
+				"with count, bytes");
 	}
 	return ARY_STEP_GO_ON;
 }
@@ -96,7 +100,7 @@ static bool is_page_only(const struct ary_call *call, const struct ary_list_quer
 {
 	return ary_query_has(call, "limit") || query->reverse ||
 	       query->texts[ARY_LIST_DELIMITER].size > 0 || query->texts[ARY_LIST_NEXT].size > 0 ||
-	       query->with_meta || query->with_value;
+	       query->with_meta || query->with_value || query->with_by;
 }
 
 static enum ary_step check_combination(struct ary_call *call, const struct ary_list_query *query)

@@ -28,6 +28,7 @@ struct ary_list_query {
 	bool count; /* only the number of keys is wanted */
 	bool with_meta;
 	bool with_value;
+	bool with_by;	 /* not for a multi-get */
 	bool with_bytes; /* only with `count` */
 	/* The keys that are still to be listed: the part of `full_range` beyond the cursor. */
 	struct ary_key_range range;

@@ -58,6 +58,10 @@ static void append_object(struct ary_list_writer *writer, struct ary_bytes key,
 				    value->seq, value->size));
 	if (writer->with_meta)
 		note(writer, ary_value_headers_append(&writer->text, value));
+	if (writer->with_by && value->by.size > 0) {
+		append(writer, ",");
+		note(writer, ary_json_string_append_member(&writer->text, "by", value->by));
+	}
 	if (writer->with_value && !ary_value_is_large(value) && value->size <= VALUE_BYTES_MAX) {
 		append(writer, ",");
 		note(writer, ary_json_string_append_member(&writer->text, "value", value->value));

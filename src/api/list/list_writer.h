@@ -13,12 +13,13 @@ enum ary_list_format { ARY_LIST_JSON, ARY_LIST_NDJSON, ARY_LIST_PLAIN };
  * would hold memory for clients that may have gone. */
 enum { ARY_LIST_TEXT_BYTES = 1024 * 1024, ARY_LIST_READ_BYTES = 4 * 1024 * 1024 };
 
-/* Builds the reply to a key listing: a page of keys, or their count. Set the first three fields,
+/* Builds the reply to a key listing: a page of keys, or their count. Set the first four fields,
  * and zero the rest. If memory runs out, the functions below set `failed`. */
 struct ary_list_writer {
 	enum ary_list_format format;
 	bool with_meta;
 	bool with_value;
+	bool with_by;
 	struct ary_buf text;
 	/* only for JSON: the common prefixes (as in S3 listings), which are written after the
 	 * keys */
