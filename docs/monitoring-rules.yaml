@@ -97,3 +97,54 @@ groups:
           description: >-
             They are {{ $value | humanizeDuration }} apart. TTLs expire by the leader's clock. The
             node that differs from all others has the wrong clock. Set it, for example with NTP.
+      - alert: AryavarthIssuerWithoutKeys
+        expr: aryavarth_jwks_keys < 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has no keys of the issuer {{ $labels.issuer }}"
+          description: >-
+            No user of this issuer gets in. The log messages jwks_not_fetched and jwk_skipped say
+            why.
+      - alert: AryavarthJwksStale
+        # A fetched set is renewed at least once an hour.
+        expr: aryavarth_jwks_age_seconds > 7200
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The keys of {{ $labels.issuer }} on {{ $labels.instance }} are
+            {{ $value | humanizeDuration }} old
+          description: >-
+            Users are locked out when the provider rotates its keys, or a fetched set is 7 days old.
+            GET /stats has the last failure.
+      - alert: AryavarthUsersLockedOut
+        # Up to 10 refusals in 5 minutes pass, and one more for every 10 accepted requests. The
+        # "for" is longer than the window, so that a single burst fires no alert.
+        expr: >-
+          sum by (instance, issuer)
+          (increase(aryavarth_jwt_refusals_total{issuer!="", reason!~"expired|type"}[5m]))
+          / (sum by (instance, issuer) (increase(aryavarth_jwt_accepted_total[5m])) + 100) > 0.1
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} refuses many JWTs of the issuer {{ $labels.issuer }}"
+          description: >-
+            The log message jwt_refused and the console have the reasons. For unknown_key or
+            signature, compare the JWK set with that of the provider.
+      - alert: AryavarthJwtsUnmatched
+        # Any scanner can send such JWTs, so they must outnumber the accepted ones.
+        expr: >-
+          sum by (instance)
+          (increase(aryavarth_jwt_refusals_total{issuer="", reason=~"issuer|audience|algorithm"}[5m]))
+          / (sum by (instance) (increase(aryavarth_jwt_accepted_total[5m])) + 100) > 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Most JWTs at {{ $labels.instance }} fit no issuer line
+          description: >-
+            Has the provider changed its iss, audience or algorithm? Compare a user's JWT with the
+            token file.

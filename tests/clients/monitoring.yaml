@@ -55,3 +55,69 @@ tests:
         eval_time: 6h
         exp_samples:
           - {labels: '{alertname="AryavarthDiskFillsUp", instance="filling"}', value: 1}
+
+  # A fetch fails for a while, or for good. A provider is down at the start, briefly or for good.
+  - interval: 1m
+    input_series:
+      - {series: 'aryavarth_jwks_age_seconds{instance="stale", issuer="a"}', values: '3660+60x60'}
+      - {series: 'aryavarth_jwks_age_seconds{instance="well", issuer="a"}', values: '3600+60x60'}
+      - {series: 'aryavarth_jwks_keys{instance="keyless", issuer="a"}', values: '0x60'}
+      - {series: 'aryavarth_jwks_keys{instance="well", issuer="a"}', values: '0 1x59'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="AryavarthJwksStale", instance="stale"}', value: 1}
+          - {labels: '{alertname="AryavarthIssuerWithoutKeys", instance="keyless"}', value: 1}
+
+  - interval: 1m
+    input_series:
+      # A small issuer has rotated its keys, beside a busy one.
+      - series: 'aryavarth_jwt_refusals_total{instance="rotated", issuer="a", reason="unknown_key"}'
+        values: '0+3x60'
+      - series: 'aryavarth_jwt_accepted_total{instance="rotated", issuer="a"}'
+        values: '500x60'
+      - series: 'aryavarth_jwt_accepted_total{instance="rotated", issuer="b"}'
+        values: '0+9000x60'
+      # Older JWTs still pass.
+      - series: 'aryavarth_jwt_refusals_total{instance="rotating", issuer="a", reason="signature"}'
+        values: '0+110x60'
+      - series: 'aryavarth_jwt_accepted_total{instance="rotating", issuer="a"}'
+        values: '0+1000x60'
+      # The provider has a new address.
+      - series: 'aryavarth_jwt_refusals_total{instance="renamed", reason="issuer"}'
+        values: '0+25x60'
+      - series: 'aryavarth_jwt_accepted_total{instance="renamed", issuer="a"}'
+        values: '500x60'
+      # Expired JWTs, scanners, and a few forged JWTs, while no user is there.
+      - series: 'aryavarth_jwt_refusals_total{instance="idle", issuer="a", reason="expired"}'
+        values: '0+900x60'
+      - series: 'aryavarth_jwt_refusals_total{instance="idle", reason="opaque"}'
+        values: '0+900x60'
+      - series: 'aryavarth_jwt_refusals_total{instance="idle", reason="malformed"}'
+        values: '0+900x60'
+      - series: 'aryavarth_jwt_refusals_total{instance="idle", reason="algorithm"}'
+        values: '0+15x60'
+      - series: 'aryavarth_jwt_refusals_total{instance="idle", issuer="a", reason="signature"}'
+        values: '0+1x60'
+      - series: 'aryavarth_jwt_accepted_total{instance="idle", issuer="a"}'
+        values: '500x60'
+      # More junk, among many users.
+      - series: 'aryavarth_jwt_refusals_total{instance="busy", issuer="a", reason="signature"}'
+        values: '0+90x60'
+      - series: 'aryavarth_jwt_refusals_total{instance="busy", reason="issuer"}'
+        values: '0+900x60'
+      - series: 'aryavarth_jwt_accepted_total{instance="busy", issuer="a"}'
+        values: '0+1000x60'
+      # A flood of three minutes.
+      - series: 'aryavarth_jwt_refusals_total{instance="flooded", issuer="a", reason="unknown_key"}'
+        values: '0x20 0+9000x3 27000x36'
+      - series: 'aryavarth_jwt_accepted_total{instance="flooded", issuer="a"}'
+        values: '500x60'
+    promql_expr_test:
+      - expr: count by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="AryavarthUsersLockedOut", instance="rotated"}', value: 1}
+          - {labels: '{alertname="AryavarthUsersLockedOut", instance="rotating"}', value: 1}
+          - {labels: '{alertname="AryavarthJwtsUnmatched", instance="renamed"}', value: 1}

@@ -29,6 +29,8 @@ class Limits(Case):
         self.token = jwt_sign.token(subject, {"iss": "https://other/"})
 
     def check_quota(self) -> None:
+        self.assertEqual(self.ask("GET", "/whoami").expect(200).json()["quotas"],
+                         [{"prefix": self.prefix, "keys": 2, "value_bytes": 40}])
         self.put("1", b"v" * 40)
         self.key("PUT", "2", b"v" * 41).expect("413 value-too-large")
         self.key("POST", "2?incr").expect(200)
@@ -54,6 +56,14 @@ class Limits(Case):
         self.assertEqual([about[name] for name in ("name", "sub", "write")],
                          ["other.~2E~2E", "~2E~2E", [f"{PREFIX}/~2E~2E/"]])
         self.assertIn("expires", about)
+
+    def test_a_list_names_the_writer(self) -> None:
+        self.sign_in("ann")
+        self.prefix = f"{PREFIX}/ann/"
+        self.put("1", b"v")
+        self.assertNotIn("by", self.list("include=meta").json()["keys"][0])
+        self.assertEqual(self.list("include=by").json()["keys"][0]["by"], "other.ann")
+        self.key("DELETE", "1").expect(204)
 
     def test_a_batch_overdraws_the_rate(self) -> None:
         self.token = HASTY

@@ -6,6 +6,7 @@
 #include "api/admin/cluster.h"
 #include "api/admin/report.h"
 #include "api/admin/traffic.h"
+#include "api/auth/describe.h"
 #include "api/message/context.h"
 #include "api/message/host.h"
 #include "api/message/negotiate.h"
@@ -115,14 +116,19 @@ enum ary_step ary_admin_compact_cancel(struct ary_api *api, struct ary_call *cal
 
 enum ary_step ary_admin_stats(struct ary_api *api, struct ary_call *call)
 {
+	struct ary_issuers *issuers = ary_describe_ref_issuers(api);
 	struct ary_report_server server = {
 		.flight_bytes = ary_budget_used(ary_api_flight_bytes(api)),
 		.has_traffic = ary_query_is_set(call, "traffic"),
+		.has_issuers = issuers != NULL,
 	};
 	struct ary_stats stats;
 
 	if (server.has_traffic)
 		server.traffic = ary_traffic_describe(api, ary_monotonic_ms(api->options.env));
+	if (server.has_issuers)
+		server.jwt = ary_describe_issuers(api, issuers);
+	ary_issuers_unref(issuers);
 	ary_store_stats(ary_api_store(api), &stats);
 	ary_report_write_stats(&call->response, api->options.version, &stats, &server);
 	return ARY_STEP_RESPOND;

@@ -82,12 +82,8 @@ void ary_report_write_cluster(struct ary_response *response, const struct ary_cl
 	json_t *root = json_object();
 	json_t *members = json_array();
 
-	for (size_t peer = 0; peer < state->count; peer++) {
-		if (json_array_append_new(members, describe(state, peer)) == 0)
-			continue;
-		json_decref(members);
-		members = NULL;
-	}
+	for (size_t peer = 0; peer < state->count; peer++)
+		ary_json_append(&members, describe(state, peer));
 	ary_json_set(&root, "leader", address_of(state, state->leader));
 	ary_json_set(&root, "self", address_of(state, state->self));
 	ary_json_number(&root, "term", state->term);

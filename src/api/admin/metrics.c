@@ -8,6 +8,8 @@
 #include "api/admin/cluster.h"
 #include "api/admin/report.h"
 #include "api/admin/request_stats.h"
+#include "api/auth/describe.h"
+#include "api/auth/refusals.h"
 #include "api/message/context.h"
 #include "api/message/response.h"
 #include "api/message/route.h"
@@ -269,6 +271,65 @@ static void add_proxy(struct report *report, const struct ary_failover_stats *st
 		      &stats->durations);
 }
 
+/* ---- JWTs ---- */
+
+/* Begins a sample of METRIC, and leaves its labels open. No name of an issuer needs an escape. */
+static void put_issuer(struct report *report, const char *metric, struct ary_bytes name)
+{
+	PUT(report, "%s{issuer=\"%.*s\"", metric, (int)name.size, (const char *)name.data);
+}
+
+static void add_key_sets(struct report *report, const struct ary_issuer_status *issuers,
+			 size_t count)
+{
+	begin(report, "aryavarth_jwks_keys", "gauge", "Usable keys in the JWK set of an issuer.");
+	for (size_t i = 0; i < count; i++) {
+		put_issuer(report, "aryavarth_jwks_keys", issuers[i].name);
+		PUT(report, "} %zu\n", issuers[i].keys);
+	}
+	begin(report, "aryavarth_jwks_age_seconds", "gauge",
+	      "Time since the JWK set of an issuer was last fetched or read.");
+	for (size_t i = 0; i < count; i++) {
+		put_issuer(report, "aryavarth_jwks_age_seconds", issuers[i].name);
+		PUT(report, "} %" PRIu64 "\n", issuers[i].age_ms / 1000);
+	}
+}
+
+static void add_refusals(struct report *report, struct ary_api *api, struct ary_bytes issuer)
+{
+	const struct ary_jwt_counts counts = ary_refusals_summarize(api, issuer).total;
+
+	for (unsigned reason = 0; reason < ARY_JWT_REASON_COUNT; reason++) {
+		put_issuer(report, "aryavarth_jwt_refusals_total", issuer);
+		PUT(report, ",reason=\"%s\"} %" PRIu64 "\n",
+		    ary_reason_name((enum ary_jwt_reason)reason), counts.refused[reason]);
+	}
+}
+
+static void add_issuers(struct report *report, struct ary_api *api)
+{
+	struct ary_issuers *issuers = ary_describe_ref_issuers(api);
+	struct ary_issuer_status statuses[ARY_ISSUERS_MAX];
+
+	if (issuers == NULL)
+		return;
+	size_t count = ary_describe_statuses(issuers, statuses);
+
+	add_key_sets(report, statuses, count);
+	begin(report, "aryavarth_jwt_accepted_total", "counter", "Requests with a valid JWT.");
+	for (size_t i = 0; i < count; i++) {
+		put_issuer(report, "aryavarth_jwt_accepted_total", statuses[i].name);
+		PUT(report, "} %" PRIu64 "\n",
+		    ary_refusals_summarize(api, statuses[i].name).total.accepted);
+	}
+	begin(report, "aryavarth_jwt_refusals_total", "counter",
+	      "Requests whose JWT was refused. An empty issuer: the token fits no issuer line.");
+	add_refusals(report, api, ary_bytes_of(""));
+	for (size_t i = 0; i < count; i++)
+		add_refusals(report, api, statuses[i].name);
+	ary_issuers_unref(issuers);
+}
+
 /* ---- The process ---- */
 
 static void add_process(struct report *report, const struct ary_api *api)
@@ -312,6 +373,7 @@ enum ary_step ary_metrics_get(struct ary_api *api, struct ary_call *call)
 		add_cluster(&report, api->cluster);
 	add_request_stats(&report, api);
 	add_rate(&report, api->rate);
+	add_issuers(&report, api);
 	if (api->failover != NULL)
 		add_proxy(&report, ary_failover_stats(api->failover));
 	add_process(&report, api);

@@ -125,14 +125,8 @@ static json_t *list_as_json(void)
 {
 	json_t *rows = json_array();
 
-	for (unsigned kind = 0; kind < ARY_PROBLEM_COUNT && rows != NULL; kind++) {
-		json_t *row = as_json(ary_problem((enum ary_problem_kind)kind));
-
-		if (json_array_append_new(rows, row) == 0)
-			continue;
-		json_decref(rows);
-		rows = NULL;
-	}
+	for (unsigned kind = 0; kind < ARY_PROBLEM_COUNT && rows != NULL; kind++)
+		ary_json_append(&rows, as_json(ary_problem((enum ary_problem_kind)kind)));
 	return rows != NULL ? json_pack("{s:o}", "problems", rows) : NULL;
 }
 

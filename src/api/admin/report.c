@@ -104,6 +104,8 @@ void ary_report_write_stats(struct ary_response *response, const char *version,
 		ary_json_number(&root, "flight_bytes", server->flight_bytes);
 	if (server != NULL && server->has_traffic)
 		ary_json_set(&root, "traffic", server->traffic);
+	if (server != NULL && server->has_issuers)
+		ary_json_set(&root, "jwt", server->jwt);
 	ary_json_set(&root, "read_only", json_boolean(stats->read_only));
 	ary_json_set(&root, "disk_full", json_boolean(stats->disk_full));
 	if (stats->read_only)

@@ -21,10 +21,12 @@ struct ary_report_server {
 	uint64_t flight_bytes; /* what requests in flight hold */
 	bool has_traffic;
 	json_t *traffic; /* see api/admin/traffic.h; NULL with `has_traffic`: memory ran out */
+	bool has_issuers;
+	json_t *jwt; /* see api/auth/describe.h; NULL with `has_issuers`: memory ran out */
 };
 
 /* Writes STATS and the program's VERSION as the JSON body of RESPONSE. SERVER is NULL if the caller
- * is not a server. Takes its `traffic`. */
+ * is not a server. Takes its `traffic` and `jwt`. */
 void ary_report_write_stats(struct ary_response *response, const char *version,
 			    const struct ary_stats *stats, const struct ary_report_server *server);
 

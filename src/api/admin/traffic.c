@@ -167,10 +167,7 @@ json_t *ary_traffic_describe(struct ary_api *api, uint64_t now_ms)
 
 		add_step(first, step, &sum);
 		add_step(first, step, &total);
-		if (json_array_append_new(steps, describe_sum(&sum)) == 0)
-			continue;
-		json_decref(steps);
-		steps = NULL;
+		ary_json_append(&steps, describe_sum(&sum));
 	}
 	ary_json_number(&root, "uptime_ms", uptime_ms);
 	ary_json_number(&root, "step_ms", STEP_MS);
