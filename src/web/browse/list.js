@@ -49,12 +49,12 @@ function itemOf(row, prefix, isNews) {
 }
 
 // How many keys FOLDER has, and which other store has them. PLACES is what /places says.
-async function describe(folder, places) {
+async function describe(folder, places, quotas = []) {
   const fitting = Object.keys(places).filter(prefix => folder.startsWith(nameOfText(prefix)))
   const at = places[fitting.sort().at(-1)]?.at
   try {
     const {count} = await read(`keys?count&prefix=${folder}`)
-    return countText(count, 'key') + (at ? ` at ${new URL(at).host}` : '')
+    return usageText(count, quotaOf(folder, quotas)) + (at ? ` at ${new URL(at).host}` : '')
   } catch (error) {
     if (error.status !== 409) throw error
   }
@@ -71,9 +71,11 @@ async function countKeys() {
   const isTold = Object.keys(places).length > 0 && mayBelow('read', prefix)
   const whole = isTold ? await describe(prefix, places) : ''
   if (place.prefix === prefix) part('where').textContent = whole
+  const quotas = await readQuotas()
+  await showQuota(prefix, quotas)
   for (const link of part('list').querySelectorAll('[data-folder]')) {
     const {folder} = link.dataset
-    const text = await describe(folder, places)
+    const text = await describe(folder, places, quotas)
     if (place.prefix !== prefix) return
     counts.set(folder, text)
     link.lastChild.textContent = text
@@ -132,7 +134,7 @@ async function renderList() {
   const {prefix, page, key} = asked
   const isInView = key && listed.seqs.has(key) && listed.where?.startsWith(`${prefix}&`)
   if (listed.where !== `${prefix}&${page}` && !isInView) {
-    for (const id of ['list', 'pages', 'where']) part(id).replaceChildren()
+    for (const id of ['list', 'pages', 'where', 'quota']) part(id).replaceChildren()
     listed = {where: null, found: '', seqs: new Map()}
     offerRows([])
     part('none').textContent = 'Loading...'

@@ -18,6 +18,14 @@ interface Place {
   key: string
 }
 
+/** A line of the token file that allows writes. A limit that it lacks does not apply. */
+interface Quota {
+  /** Percent-encoded. That of an issuer may have a `{CLAIM}`. */
+  prefix: string
+  keys?: number
+  value_bytes?: number
+}
+
 declare var place: Place
 declare var store: {fetch(path: string, options?: RequestInit): Promise<Response>}
 declare var listed: {where: string | null; seqs: Map<string, number>}
@@ -48,6 +56,8 @@ declare var dates: Intl.DateTimeFormat
 declare function pause(ms: number): Promise<void>
 declare function serverNow(): number
 declare function may(right: string, name: string): boolean
+declare function hasTokens(): boolean
+declare function askJson(path: string): Promise<any>
 declare function consistency(): string
 declare function read(path: string): Promise<any>
 declare function refusalOf(reply: Response): Promise<Refusal>

@@ -70,6 +70,7 @@ const read = path => askJson(`${path}&${consistency()}`)
 
 let me = null // what /whoami says: for each right the prefixes for which the user has it
 
+const hasTokens = () => me.name !== null || !me.admin.includes('')
 const may = (right, name) => me[right].some(own => name.startsWith(own))
 const mayBelow = (right, prefix) =>
   me[right].some(own => own.startsWith(prefix) || prefix.startsWith(own))

@@ -6,7 +6,12 @@ let mediaUrl = '' // of the image, film or sound on the page
 
 // What the list of the server says about key NAME, or null: there is none.
 async function inform(name) {
-  const {keys} = await read(`keys?prefix=${name}&limit=1&include=meta`)
+  const path = `keys?prefix=${name}&limit=1&include=meta`
+  const asksWriter = hasTokens() && may('write', name)
+  const {keys} = await read(asksWriter ? `${path},by` : path).catch(error => {
+    if (!asksWriter || error.status !== 400) throw error
+    return read(path) // The node or shard is of an older version.
+  })
   return keys[0] && nameOfListed(keys[0]) === name ? {...keys[0], name} : null
 }
 
@@ -68,11 +73,12 @@ function expiryOf(date) {
   return make('span', {}, left, ', ', timeElement(date))
 }
 
-function figuresOf({type, size, modified, expires, encoding, meta}) {
+function figuresOf({type, size, modified, by, expires, encoding, meta}) {
   const figures = {
     Type: type ?? BYTES_TYPE,
     Size: sizeText(size),
     Modified: modified && timeElement(modified),
+    'Written by': by,
     Expires: expires && expiryOf(expires),
     Encoding: encoding
   }

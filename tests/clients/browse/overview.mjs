@@ -358,6 +358,96 @@ await check('overview: on a phone the links of the header share a line', async (
       assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 390)
     })
 })
+
+const asRoot = signedIn('for-root', issuing)
+const askAs = (jwt, path = 'whoami', options) =>
+  fetch(`${issuing.url}/${path}`, {headers: {Authorization: `Bearer ${jwt}`}, ...options})
+const hasText = (page, selector, text) => page.locator(selector, {hasText: text}).waitFor()
+
+await check('overview: issuers and refusals, and no "Healthy" while users are locked out', () =>
+  visit(issuing, asRoot, async page => {
+    const send = async (count, jwt) => {
+      for (let i = 0; i < count; i++) await (await askAs(jwt)).text()
+    }
+    const forged = jwtOf('ann').replace(/[^.]*$/, 'A'.repeat(43))
+    await send(1, jwtOf('ann'))
+    await send(20, expiredJwtOf('ann'))
+    await send(4, forged)
+    await shows(page, 'issuers', /app 1 key \d+ seconds? module.jwks none other 1 key/)
+    await shows(page, 'refusals', /signature app 4 The signature is wrong.* expired app 2\d /)
+    await shows(page, 'head', 'Healthy')
+    await send(1, forged)
+    await says(page, 'Users locked out')
+    await shows(page, 'findings', /^No JWT of the issuer app passes now: .* 5 refused and /)
+    await send(1, jwtOf('ann'))
+    await says(page, 'Healthy')
+    await send(5, jwtOf('ann', {iss: 'https://new.example/'}))
+    await shows(page, 'findings', /^Many JWTs fit no issuer line/)
+    await says(page, 'Degraded')
+  })
+)
+
+await check('overview: a JWK set that is old or missing, or that fails many JWTs', () =>
+  visit(issuing, asRoot, async page => {
+    const stats = await (await issuing.ask('stats')).json()
+    const requests = {accepted: 0, refused: {}, suspect: 0, suspect_in_a_row: 0}
+    const jwks = `https://id.example/${'long'.repeat(30)}`
+    const old = {name: 'old', jwks, keys: 2, age_ms: 108e5, error: '<b>404', requests, quotas: []}
+    const jwt = {issuers: [old], unmatched: requests}
+    await page.route(/stats\?/, route => route.fulfill({json: {...stats, jwt}}))
+    await shows(page, 'findings', /^The keys of the issuer old are 3 hours old. .*: <b>404.$/)
+    await says(page, 'Degraded')
+    await shows(page, 'refusals', /None.$/)
+    const failing = {...requests, accepted: 100, refused: {unknown_key: 21}, suspect: 21}
+    jwt.issuers.push({...old, name: 'busy', error: undefined, requests: failing})
+    jwt.issuers.push({...old, name: 'x'.repeat(64), keys: 0, age_ms: null})
+    await says(page, 'Users locked out')
+    await shows(page, 'findings', /^The issuer x+ has no keys.* Many JWTs of the issuer busy fail/)
+    await shows(page, 'issuers', `0 keys not fetched ${jwks} <b>404`)
+    await expectAccessibleEverywhere(page)
+  })
+)
+
+await check('overview: the operator and the user see the quota of a prefix', async () => {
+  await askAs(jwtOf('eve'), 'keys/small/eve/sub/a', {method: 'PUT', body: 'v'})
+  await issuing.put('small/no.user/a', 'v')
+  await visit(issuing, {...asRoot, place: '#prefix=small/'}, async page => {
+    await hasText(page, '[data-folder="small/eve/"]', /1 of 2 keys$/)
+    await hasText(page, '[data-folder="small/no.user/"]', /\/1 key$/)
+    assert.equal(await page.locator('#quota').textContent(), '')
+    await page.locator('[data-folder="small/eve/"]').click()
+    await hasText(page, '#quota', /^Quota of small\/eve\/: 1 of 2 keys, values up to 1.0 KiB.$/)
+  })
+  const viewport = {width: 390, height: 800}
+  const place = '#prefix=small/eve/sub/'
+  await visit(issuing, {...asUser('eve'), viewport, place}, async page => {
+    await hasText(page, '#quota', 'Quota of small/eve/: 1 of 2 keys')
+    await issuing.put('small/eve/sub/b', 'v')
+    await hasText(page, '#quota', /2 of 2 keys.* It is full.$/)
+    for (const colorScheme of ['light', 'dark']) {
+      await page.emulateMedia({colorScheme})
+      await expectAccessible(page)
+    }
+    await page.goto(`${issuing.url}/browse#prefix=shared/open/`)
+    await page.locator('#quota:empty').waitFor({state: 'attached'})
+  })
+})
+
+await check('overview: a key names its writer to those who may write it', async () => {
+  await askAs(jwtOf('<i>'), 'keys/shared/signed', {method: 'PUT', body: 'v'})
+  const place = '#key=shared/signed'
+  await visit(issuing, {...asUser('ann'), place, mayFail: /status of 400/}, async page => {
+    await hasText(page, '#view dl', 'Written byapp.~3Ci~3E')
+    // So answers a shard of an older version.
+    await page.route(/include=meta,by/, route => route.fulfill({status: 400, body: ''}))
+    await issuing.put('shared/signed', 'second')
+    await hasText(page, '#view pre', 'second')
+  })
+  await visit(issuing, {place}, async page => {
+    await hasText(page, '#view dl', 'Modified')
+    assert.equal(await page.getByText('Written by').count(), 0)
+  })
+})
 await issuing.kill()
 
 // ---- A cluster ----

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
-// The overview for users with the permission `stats`: health, figures, charts, nodes and shards.
+// The overview for users with the permission `stats`: health, figures, charts and tables.
 /* global make, sizeText, timeElement, badgeElement, spanText, groupedText, clockFormat,
    trafficCards, nodesCard, nodeFindings, ownRole, shardsCard, shardFindings, shardsOf,
-   shardFaults */
+   shardFaults, issuerFindings, issuersCard, refusalsCard */
 /* exported serverOverview, overviewHead */
 
 // Polls are more frequent. So older figures are from before the overview was hidden.
@@ -48,6 +48,7 @@ function findingsOf({readiness, cluster, figures, fault}) {
   for (const warning of readiness?.warnings ?? [])
     findings.push({severity: 'warn', label: 'Degraded', text: `The ${warning}.`})
   findings.push(...(cluster ? nodeFindings(cluster) : []), ...shardFindings(figures?.places ?? {}))
+  if (figures?.stats.jwt) findings.push(...issuerFindings(figures.stats.jwt))
   const order = ['bad', 'warn', 'info']
   return findings.sort((a, b) => order.indexOf(a.severity) - order.indexOf(b.severity))
 }
@@ -141,6 +142,8 @@ function serverOverview(view, now) {
     row(isOld, '', ...(figures ? [tilesElement(figures)] : [])),
     row(isOld, 'charts', ...(stats?.traffic ? trafficCards(stats.traffic, time) : [])),
     row(!!fault || (isOld && !isStarting), '', ...(cluster ? [nodesCard(cluster)] : [])),
-    row(isOld, '', ...(hasShards ? [shardsCard(places, isReady)] : []))
+    row(isOld, '', ...(hasShards ? [shardsCard(places, isReady)] : [])),
+    row(isOld, '', ...(stats?.jwt ? [issuersCard(stats.jwt)] : [])),
+    row(isOld, '', ...(stats?.jwt ? [refusalsCard(stats.jwt)] : []))
   ]
 }

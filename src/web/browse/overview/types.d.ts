@@ -17,6 +17,30 @@ interface Traffic {
   steps: TrafficStep[]
 }
 
+/** The requests of the last five minutes. */
+interface JwtRequests {
+  accepted: number
+  /** By reason. */
+  refused: Record<string, number>
+  suspect: number
+  suspect_in_a_row: number
+}
+
+interface Issuer {
+  name: string
+  jwks: string
+  keys: number
+  age_ms: number | null
+  error?: string
+  requests: JwtRequests
+  quotas: Quota[]
+}
+
+interface JwtStats {
+  issuers: Issuer[]
+  unmatched: JwtRequests
+}
+
 interface ServerStats {
   version: string
   durability: string
@@ -32,6 +56,8 @@ interface ServerStats {
   cache_bytes: number
   /** A node of an older version has none, as during a rolling upgrade behind a load balancer. */
   traffic?: Traffic
+  /** Only if the token file has an issuer. */
+  jwt?: JwtStats
 }
 
 interface ClusterMember {
@@ -112,6 +138,8 @@ interface TokenPermissions {
   write: string[]
   /** Only a JWT has one. */
   expires?: string
+  /** Only if some line has limits. */
+  quotas?: Quota[]
 }
 
 declare function note(...children: (Node | string)[]): HTMLElement
