@@ -78,7 +78,8 @@ async function quotaContent({prefix, keys, value_bytes}) {
   })
   if (count === undefined) return [textOfFacts(`${countText(keys, 'key')} on each of its shards`)]
   const full = count >= keys ? [make('span', {className: 'bad'}, ' It is full.')] : []
-  const meter = make('meter', {max: keys, value: count, 'aria-label': title})
+  const colours = {optimum: 0, low: 0.8 * keys, high: keys - 0.5}
+  const meter = make('meter', {max: keys, value: count, ...colours, 'aria-label': title})
   return [textOfFacts(usageText(count, keys)), ...full, meter]
 }
 

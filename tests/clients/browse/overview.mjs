@@ -378,7 +378,7 @@ await check('overview: issuers and refusals, and no "Healthy" while users are lo
     await shows(page, 'head', 'Healthy')
     await send(1, forged)
     await says(page, 'Users locked out')
-    await shows(page, 'findings', /^No JWT of the issuer app passes now: .* 5 refused and /)
+    await shows(page, 'findings', /^The issuer app's latest JWTs all fail: .* 5 refused and /)
     await send(1, jwtOf('ann'))
     await says(page, 'Healthy')
     await send(5, jwtOf('ann', {iss: 'https://new.example/'}))
@@ -395,7 +395,7 @@ await check('overview: a JWK set that is old or missing, or that fails many JWTs
     const old = {name: 'old', jwks, keys: 2, age_ms: 108e5, error: '<b>404', requests, quotas: []}
     const jwt = {issuers: [old], unmatched: requests}
     await page.route(/stats\?/, route => route.fulfill({json: {...stats, jwt}}))
-    await shows(page, 'findings', /^The keys of the issuer old are 3 hours old. .*: <b>404.$/)
+    await shows(page, 'findings', /^The keys of the issuer old .* are 3 hours old.*: <b>404.$/)
     await says(page, 'Degraded')
     await shows(page, 'refusals', /None.$/)
     const failing = {...requests, accepted: 100, refused: {unknown_key: 21}, suspect: 21}
@@ -431,6 +431,22 @@ await check('overview: the operator and the user see the quota of a prefix', asy
     await page.goto(`${issuing.url}/browse#prefix=shared/open/`)
     await page.locator('#quota:empty').waitFor({state: 'attached'})
   })
+})
+
+await check('overview: the quota of a prefix that has moved, wholly or partly', async () => {
+  const [near, far] = [await startServer(), await startServer()]
+  const token = `${folder}/overview-root`
+  writeFileSync(token, 'for-root')
+  for (const key of ['eve/a', 'max/a']) await near.put(`small/${key}`, 'v')
+  for (const prefix of ['small/eve/', 'small/max/a'])
+    await run('move', prefix, '--server', near.url, '--to', far.url, '--token-file', token)
+  for (const [sub, text] of [['eve', '1 of 2 keys'], ['max', '2 keys on each of its shards']]) {
+    const options = {...signedIn(jwtOf(sub), near), mayFail: /status of 409/}
+    await visit(near, {...options, place: `#prefix=small/${sub}/`}, page =>
+      hasText(page, '#quota', text)
+    )
+  }
+  await Promise.all([near.kill(), far.kill()])
 })
 
 await check('overview: a key names its writer to those who may write it', async () => {

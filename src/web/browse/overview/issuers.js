@@ -46,11 +46,12 @@ function findingsOfIssuer({name, keys, age_ms, error, requests}) {
   if (keys === 0) return [lockout(`The issuer ${name} has no keys, so no JWT passes.${cause}`)]
   const findings = []
   if (requests.suspect_in_a_row >= LOCKOUT_REFUSALS)
-    findings.push(lockout(`No JWT of the issuer ${name} passes now: ${refusalsText(requests)}`))
+    findings.push(lockout(`The issuer ${name}'s latest JWTs all fail: ${refusalsText(requests)}`))
   else if (refusesMany(requests, 0.1))
     findings.push(warning(`Many JWTs of the issuer ${name} fail: ${refusalsText(requests)}`))
   const age = spanText(age_ms ?? 0)
-  if (error) findings.push(warning(`The keys of the issuer ${name} are ${age} old.${cause}`))
+  const stale = `The keys of the issuer ${name} cannot be renewed, and are ${age} old.`
+  if (error) findings.push(warning(stale + cause))
   return findings
 }
 
