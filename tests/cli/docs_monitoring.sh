@@ -45,14 +45,16 @@ compare Metrics 30
 sed -n 's/^ *- alert: //p' "$top/docs/monitoring-rules.yaml" >"$work/names"
 compare Alerts 10
 
-# The event is the second argument of ary_diag and ary_diag_failure. Two callers pass on a name that
-# they were given: fail() of serve, and the file watcher. The access log writes its own lines.
+# The event is the second argument of ary_diag and ary_diag_failure. Three callers pass on a name
+# that they were given: fail() of serve, the file watcher, and warn() of the copies of JWK sets. The
+# access log writes its own lines.
 grep -oE 'ary_diag(_failure)?\([^,]*,[^,]*,' "$work/sources" >"$work/calls"
 check "a new caller logs an event that is no literal; teach this test to find its names" \
-	[ "$(grep -vc '"' "$work/calls")" -eq 2 ]
+	[ "$(grep -vc '"' "$work/calls")" -eq 3 ]
 {
 	literals <"$work/calls"
 	grep -oE '[^_a-z]fail\([^,]*,' "$work/serve_sources" | literals
+	sources_in src/app/jwks | grep -oE '[^_a-z]warn\([^,]*,' | literals
 	grep -oE 'ary_file_listener [a-z_]+ = \{[^,]*,[^,]*,' "$work/serve_sources" |
 		cut -d , -f 2 | literals
 	grep -oE '"level=[a-z]+ event=[a-z_]+' "$work/sources" | sed 's/.*=//'
