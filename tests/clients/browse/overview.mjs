@@ -363,12 +363,11 @@ const asRoot = signedIn('for-root', issuing)
 const askAs = (jwt, path = 'whoami', options) =>
   fetch(`${issuing.url}/${path}`, {headers: {Authorization: `Bearer ${jwt}`}, ...options})
 const hasText = (page, selector, text) => page.locator(selector, {hasText: text}).waitFor()
+const quotaIs = (page, text) => hasText(page, '#quota', text)
 
 await check('overview: issuers and refusals, and no "Healthy" while users are locked out', () =>
   visit(issuing, asRoot, async page => {
-    const send = async (count, jwt) => {
-      for (let i = 0; i < count; i++) await (await askAs(jwt)).text()
-    }
+    const send = (count, jwt) => Promise.all(Array.from({length: count}, () => askAs(jwt)))
     const forged = jwtOf('ann').replace(/[^.]*$/, 'A'.repeat(43))
     await send(1, jwtOf('ann'))
     await send(20, expiredJwtOf('ann'))
@@ -409,21 +408,20 @@ await check('overview: a JWK set that is old or missing, or that fails many JWTs
 )
 
 await check('overview: the operator and the user see the quota of a prefix', async () => {
-  await askAs(jwtOf('eve'), 'keys/small/eve/sub/a', {method: 'PUT', body: 'v'})
+  await askAs(jwtOf('eve'), 'keys/small/eve/s/a', {method: 'PUT', body: 'v'})
   await issuing.put('small/no.user/a', 'v')
   await visit(issuing, {...asRoot, place: '#prefix=small/'}, async page => {
     await hasText(page, '[data-folder="small/eve/"]', /1 of 2 keys$/)
     await hasText(page, '[data-folder="small/no.user/"]', /\/1 key$/)
     assert.equal(await page.locator('#quota').textContent(), '')
     await page.locator('[data-folder="small/eve/"]').click()
-    await hasText(page, '#quota', /^Quota of small\/eve\/: 1 of 2 keys, values up to 1.0 KiB.$/)
+    await quotaIs(page, /^Quota of small\/eve\/: 1 of 2 keys, values up to 1.0 KiB.$/)
   })
   const viewport = {width: 390, height: 800}
-  const place = '#prefix=small/eve/sub/'
-  await visit(issuing, {...asUser('eve'), viewport, place}, async page => {
-    await hasText(page, '#quota', 'Quota of small/eve/: 1 of 2 keys')
-    await issuing.put('small/eve/sub/b', 'v')
-    await hasText(page, '#quota', /2 of 2 keys.* It is full.$/)
+  await visit(issuing, {...asUser('eve'), viewport, place: '#prefix=small/eve/s/'}, async page => {
+    await quotaIs(page, 'Quota of small/eve/: 1 of 2 keys')
+    await issuing.put('small/eve/s/b', 'v')
+    await quotaIs(page, /2 of 2 keys.* It is full.$/)
     for (const colorScheme of ['light', 'dark']) {
       await page.emulateMedia({colorScheme})
       await expectAccessible(page)
@@ -435,17 +433,19 @@ await check('overview: the operator and the user see the quota of a prefix', asy
 
 await check('overview: the quota of a prefix that has moved, wholly or partly', async () => {
   const [near, far] = [await startServer(), await startServer()]
-  const token = `${folder}/overview-root`
-  writeFileSync(token, 'for-root')
+  const token = `${folder}/overview-mover`
+  writeFileSync(token, 'mover')
+  for (const shard of [near, far]) {
+    await shard.kill()
+    writeFileSync(shard.options[5], lineOf(['mover', 'admin', '']), {flag: 'a'})
+    await shard.start()
+  }
   for (const key of ['eve/a', 'max/a']) await near.put(`small/${key}`, 'v')
   for (const prefix of ['small/eve/', 'small/max/a'])
     await run('move', prefix, '--server', near.url, '--to', far.url, '--token-file', token)
-  for (const [sub, text] of [['eve', '1 of 2 keys'], ['max', '2 keys on each of its shards']]) {
-    const options = {...signedIn(jwtOf(sub), near), mayFail: /status of 409/}
-    await visit(near, {...options, place: `#prefix=small/${sub}/`}, page =>
-      hasText(page, '#quota', text)
-    )
-  }
+  const options = {...signedIn('for-root', near), mayFail: /status of 409/}
+  for (const [place, text] of [['eve/', '1 of 2 keys'], ['max/', '2 keys on each of its shards']])
+    await visit(near, {...options, place: `#prefix=small/${place}`}, page => quotaIs(page, text))
   await Promise.all([near.kill(), far.kill()])
 })
 
