@@ -3767,10 +3767,11 @@ components:
       required: false
       description: |
         More about each key: `meta` adds content type, time and other metadata, `value` the value, `meta,value` both.
-        `bytes` needs `count`, and adds the size of the counted keys. A shard whose version lacks it answers 400.
+        `by` adds the writer of each key that the client may write, in a list but not in a multi-get.
+        `bytes` needs `count`, and adds the size of the counted keys. A shard whose version lacks a word answers 400.
       schema:
         type: string
-        pattern: '^((meta|value)(,(meta|value))*|bytes(,bytes)*)$'
+        pattern: '^((meta|value|by)(,(meta|value|by))*|bytes(,bytes)*)$'
       examples:
         both:
           value: meta,value
@@ -8155,6 +8156,10 @@ components:
           description: 'With `include=meta`: the stored metadata, if there is any.'
           additionalProperties:
             type: string
+        by:
+          type: string
+          description: |
+            With `include=by`: the name of the token that wrote the value. Only if the client may write the key.
         value:
           type: string
           description: |
@@ -8241,6 +8246,26 @@ components:
           $ref: '#/components/schemas/AllowedPrefixes'
         admin:
           $ref: '#/components/schemas/AllowedPrefixes'
+        quotas:
+          $ref: '#/components/schemas/Quotas'
+          description: Only if some line of the token has `keys=` or `value=`.
+    Quotas:
+      type: array
+      description: The lines of the token file that allow writes. A write needs one line whose limits it fits.
+      items:
+        type: object
+        required: [prefix]
+        additionalProperties: false
+        properties:
+          prefix:
+            type: string
+            description: Percent-encoded. The prefix of an issuer's line may have a `{CLAIM}`.
+          keys:
+            $ref: '#/components/schemas/Count'
+            description: The most keys below the prefix, on each shard. Absent if there is no limit.
+          value_bytes:
+            $ref: '#/components/schemas/Count'
+            description: The most bytes of a value with its metadata. Absent if there is no limit.
     AllowedPrefixes:
       type: array
       items:
@@ -8505,6 +8530,62 @@ components:
           description: Why the store is read-only.
         traffic:
           $ref: '#/components/schemas/Traffic'
+        jwt:
+          type: object
+          description: Only if the token file has an issuer.
+          required: [issuers, unmatched]
+          additionalProperties: false
+          properties:
+            issuers:
+              type: array
+              items:
+                $ref: '#/components/schemas/Issuer'
+            unmatched:
+              $ref: '#/components/schemas/JwtRequests'
+              description: The tokens that fit no issuer line. Its `accepted` is the sum of all issuers.
+    Issuer:
+      type: object
+      required: [name, jwks, keys, age_ms, requests, quotas]
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+        jwks:
+          type: string
+          description: The file or URL of the JWK set, as the token file has it.
+        keys:
+          $ref: '#/components/schemas/Count'
+          description: The usable keys of the set.
+        age_ms:
+          type: [integer, 'null']
+          minimum: 0
+          description: The time since the set was last fetched or read. `null` if the node has no set.
+        error:
+          type: string
+          description: Why the last fetch or read has failed. Absent if it has not.
+        requests:
+          $ref: '#/components/schemas/JwtRequests'
+        quotas:
+          $ref: '#/components/schemas/Quotas'
+    JwtRequests:
+      type: object
+      description: The requests with a JWT that this node has got in the last five minutes.
+      required: [accepted, refused, suspect, suspect_in_a_row]
+      additionalProperties: false
+      properties:
+        accepted:
+          $ref: '#/components/schemas/Count'
+        refused:
+          type: object
+          description: The number for each reason that has occurred, such as `expired` or `unknown_key`.
+          additionalProperties:
+            $ref: '#/components/schemas/Count'
+        suspect:
+          $ref: '#/components/schemas/Count'
+          description: The refusals that may mean that users are locked out. An expired JWT does not count.
+        suspect_in_a_row:
+          $ref: '#/components/schemas/Count'
+          description: The suspect refusals since the last accepted JWT.
     Traffic:
       type: object
       description: |

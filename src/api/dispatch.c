@@ -9,6 +9,7 @@
 #include "api/auth/authorize.h"
 #include "api/auth/cors.h"
 #include "api/auth/jwks_source.h"
+#include "api/auth/refusals.h"
 #include "api/auth/tokens.h"
 #include "api/changes/feed.h"
 #include "api/keys/cold_read.h"
@@ -46,6 +47,7 @@ struct ary_api *ary_api_create(const struct ary_api_options *options)
 	ary_budget_init(&api->long_body_bytes, options->flight_bytes_max / 2);
 	ary_budget_init(&api->watchers, options->watchers_max);
 	api->rate = ary_rate_create(options->env);
+	api->refusals = ary_refusals_create();
 	ary_request_ids_init(&api->request_ids, options->env);
 	ary_compressor_init(&api->compressor, options->gzip_bytes_min);
 	api->started_ms = ary_wall_ms(options->env);
@@ -66,6 +68,7 @@ void ary_api_destroy(struct ary_api *api)
 	ary_traffic_destroy(api);
 	ary_failover_destroy(api->failover);
 	ary_rate_destroy(api->rate);
+	ary_refusals_destroy(api->refusals);
 	ary_tokens_destroy(api->tokens);
 	ary_mutex_release(&api->tokens_lock);
 	free(api);

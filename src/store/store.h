@@ -175,6 +175,7 @@ struct ary_value {
 	struct ary_attributes attributes; /* as given by the write */
 	uint64_t seq;
 	uint64_t time_ms;
+	struct ary_bytes by;	       /* the name of the token that wrote it, or empty */
 	struct ary_buf line;	       /* private: the line as read */
 	struct ary_buf scratch;	       /* private: unescaped fields */
 	struct ary_record_large large; /* private: id and sizes of a large value's parts */

@@ -75,7 +75,7 @@ static void try_ranges(struct ary_bytes token, struct ary_bytes list)
 
 static bool is_valid(const struct ary_tokens *tokens, struct ary_bytes token)
 {
-	struct ary_verdict verdict;
+	struct ary_user_verdict verdict;
 	struct ary_error err = {.status = ARY_OK};
 
 	if (ary_user_verify(ary_tokens_issuers(tokens), token, ary_env_posix(), &verdict, &err) !=

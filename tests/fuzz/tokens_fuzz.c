@@ -29,7 +29,7 @@ static struct ary_grant *admit_user(const struct ary_tokens *tokens)
 	const struct ary_grant *anyone = ary_tokens_find(tokens, NULL);
 	char *token = jwt_with(JWT_FAR_EXP ",\"sub\":\"ann\",\"groups\":[\"a\",\"\",\"/\"],"
 					   "\"o\":{\"id\":7,\"\":[\"b\",{\"~/\":\"c\"}]}");
-	struct ary_verdict verdict = {.grant = NULL};
+	struct ary_user_verdict verdict = {.grant = NULL};
 
 	if (ary_tokens_issuers(tokens) != NULL &&
 	    ary_user_verify(ary_tokens_issuers(tokens), ary_bytes_of(token), ary_env_posix(),

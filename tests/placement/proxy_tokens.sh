@@ -66,6 +66,8 @@ is_partial() {
 
 check_all_routes() {
 	fill
+	ask 200 "http://x:viewer@${url_a#http://}/keys?prefix=p/ann/&include=by"
+	! grep -q '"by"' body || fail "$owner: a reader sees the writer: $(cat body)"
 	sees 'keys?prefix=p/&include=value' 1
 	sees 'keys?prefix=p/far/&include=value' 1
 	sees 'keys?prefix=p/&delimiter=/' 0

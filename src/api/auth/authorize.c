@@ -124,7 +124,7 @@ static enum ary_step attach_grant(struct ary_call *call, struct ary_grant *grant
 
 /* Refuses the JWT of CALL as VERDICT and DETAIL say. */
 static enum ary_step refuse_user(struct ary_api *api, struct ary_call *call,
-				 const struct ary_verdict *verdict, const char *detail)
+				 const struct ary_user_verdict *verdict, const char *detail)
 {
 	ary_refusals_note(api, verdict->reason, verdict->issuer, detail);
 	if (verdict->reason == ARY_JWT_KEYS_UNAVAILABLE ||
@@ -136,7 +136,7 @@ static enum ary_step refuse_user(struct ary_api *api, struct ary_call *call,
 /* Handles a JWT whose key a fetch may bring. Only a fresh set can prove such a JWT wrong. Without
  * one the answer is 503, so that the client keeps its session. */
 static enum ary_step await_keys(struct ary_api *api, struct ary_call *call,
-				struct ary_verdict verdict, const char *detail)
+				struct ary_user_verdict verdict, const char *detail)
 {
 	/* Nobody waits for a provider that is down while all its users are locked out. */
 	if (verdict.reason == ARY_JWT_KEYS_UNAVAILABLE &&
@@ -173,7 +173,7 @@ static enum ary_step admit_user(struct ary_api *api, struct ary_call *call,
 				const struct ary_issuers *issuers, struct ary_bytes token,
 				const uint8_t digest[ARY_SHA256_BYTES])
 {
-	struct ary_verdict verdict;
+	struct ary_user_verdict verdict;
 	struct ary_error err;
 	enum ary_status status = ary_user_verify(issuers, token, api->options.env, &verdict, &err);
 	struct ary_grant *grant = verdict.grant;
@@ -212,7 +212,8 @@ static enum ary_step admit_token(struct ary_api *api, struct ary_call *call, str
 		return refuse_caller(call, "the server does not know the token");
 	step = ary_jwt_has_shape(token)
 		       ? admit_user(api, call, issuers, token, digest)
-		       : refuse_user(api, call, &(struct ary_verdict){.reason = ARY_JWT_OPAQUE},
+		       : refuse_user(api, call,
+				     &(struct ary_user_verdict){.reason = ARY_JWT_OPAQUE},
 				     "the server does not know the token, and it is no JWT; if it "
 				     "is an "
 				     "opaque access token, ask the provider for a signed JWT");
@@ -251,6 +252,8 @@ enum ary_step ary_access_authenticate(struct ary_api *api, struct ary_call *call
 {
 	enum ary_step step = find_caller(api, call);
 
+	if (step == ARY_STEP_GO_ON && call->grant != NULL && call->grant->is_user)
+		ary_refusals_note_accepted(api, ary_grant_name(call->grant->origin));
 	return step == ARY_STEP_GO_ON && ary_call_has(call, ARY_FIELD_ARYAVARTH_PERMISSIONS)
 		       ? ary_proxy_access_narrow(call)
 		       : step;

@@ -115,13 +115,14 @@ static struct ary_grant *make_grant(const struct ary_issuer *issuer, const struc
 }
 
 enum ary_status ary_user_verify(const struct ary_issuers *issuers, struct ary_bytes token,
-				struct ary_env *env, struct ary_verdict *out, struct ary_error *err)
+				struct ary_env *env, struct ary_user_verdict *out,
+				struct ary_error *err)
 {
 	const struct ary_issuer *issuer;
 	struct ary_jwt jwt;
 	enum ary_status status = ary_jwt_init(&jwt, token, err);
 
-	*out = (struct ary_verdict){.reason = jwt.reason};
+	*out = (struct ary_user_verdict){.reason = jwt.reason};
 	if (status != ARY_OK)
 		return status;
 	issuer = find_issuer(issuers, &jwt, err);

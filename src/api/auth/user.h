@@ -8,7 +8,7 @@
 #include "api/jwt/reason.h"
 
 /* The result of a verification. `issuer` and `fetched_from` borrow from the issuers. */
-struct ary_verdict {
+struct ary_user_verdict {
 	struct ary_grant *grant;    /* after OK: a reference to a new grant, without its `digest` */
 	enum ary_jwt_reason reason; /* after DENIED */
 	struct ary_bytes issuer;    /* the name of the JWT's issuer line; empty: it has none */
@@ -19,6 +19,6 @@ struct ary_verdict {
  * Fails with DENIED and a message for the client, or with NO_MEMORY. */
 ARY_MUST_CHECK enum ary_status ary_user_verify(const struct ary_issuers *issuers,
 					       struct ary_bytes token, struct ary_env *env,
-					       struct ary_verdict *out, struct ary_error *err);
+					       struct ary_user_verdict *out, struct ary_error *err);
 
 #endif

@@ -2,20 +2,12 @@
 #include "api/auth/whoami.h"
 
 #include "api/auth/authorize.h"
+#include "api/auth/describe.h"
 #include "api/message/date.h"
 #include "api/message/problem.h"
 #include "api/message/response.h"
 #include "api/message/route.h"
 #include "api/message/uri.h"
-
-/* Appends STRING (taken) to *ARRAY. If memory runs out, *ARRAY is freed and stays NULL. */
-static void append(json_t **array, json_t *string)
-{
-	if (json_array_append_new(*array, string) == 0)
-		return;
-	json_decref(*array);
-	*array = NULL;
-}
 
 /* Returns PREFIX as a JSON string, percent-encoded as in the token file. */
 static json_t *encode(struct ary_bytes prefix)
@@ -37,9 +29,9 @@ static json_t *describe(const struct ary_prefixes *keys)
 	json_t *array = json_array();
 
 	if (keys == NULL)
-		append(&array, json_string(""));
+		ary_json_append(&array, json_string(""));
 	for (size_t i = 0; keys != NULL && i < keys->count; i++)
-		append(&array, encode(ary_buf_view(&keys->items[i].text)));
+		ary_json_append(&array, encode(ary_buf_view(&keys->items[i].text)));
 	return array;
 }
 
@@ -76,7 +68,7 @@ static json_t *describe_claims(const struct ary_unused_claim *claim)
 			     encode((struct ary_bytes){claim->name, claim->name_size}));
 		ary_json_set(&item, "reason", json_string(faults[claim->fault].reason));
 		ary_json_set(&item, "detail", json_string(faults[claim->fault].detail));
-		append(&array, item);
+		ary_json_append(&array, item);
 	}
 	return array;
 }
@@ -110,6 +102,8 @@ static void respond(struct ary_call *call, struct ary_bytes name)
 	for (unsigned permission = ARY_PERMISSION_COUNT; permission-- > 0;)
 		ary_json_set(&root, ary_permission_name((enum ary_permission)permission),
 			     describe(ary_access_keys(call, (enum ary_permission)permission)));
+	if (call->grant != NULL && ary_grant_root(call->grant)->has_limits)
+		ary_json_set(&root, "quotas", ary_describe_quotas(ary_grant_root(call->grant)));
 	ary_respond_json(&call->response, 200, ARY_TYPE_JSON, root);
 	ary_response_constant(&call->response, "Cache-Control", "no-store");
 }

@@ -235,6 +235,14 @@ void ary_json_set(json_t **object, const char *name, json_t *value)
 	*object = NULL;
 }
 
+void ary_json_append(json_t **array, json_t *value)
+{
+	if (json_array_append_new(*array, value) == 0)
+		return;
+	json_decref(*array);
+	*array = NULL;
+}
+
 void ary_json_number(json_t **object, const char *name, uint64_t number)
 {
 	json_int_t value = number > INT64_MAX ? INT64_MAX : (json_int_t)number;

@@ -56,6 +56,9 @@ void ary_respond_json(struct ary_response *response, unsigned status, const char
  * *OBJECT is freed and stays NULL, because an incomplete object would be a wrong response. */
 void ary_json_set(json_t **object, const char *name, json_t *value);
 
+/* As ary_json_set, but appends VALUE to *ARRAY. */
+void ary_json_append(json_t **array, json_t *value);
+
 /* As ary_json_set, for a NUMBER, which is clamped to 2^63 - 1. */
 void ary_json_number(json_t **object, const char *name, uint64_t number);
 

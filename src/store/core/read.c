@@ -35,6 +35,7 @@ void ary_value_from_record(struct ary_value *value, const struct ary_record *rec
 	value->attributes = record->attributes;
 	value->seq = record->seq;
 	value->time_ms = record->time_ms;
+	value->by = record->by;
 }
 
 enum ary_status ary_store_read_line(struct ary_segment *segment,

@@ -57,7 +57,7 @@ static char *sign(const char *header, const char *claims, const char *secret)
 static int verify(const char *lines, char *token, struct ary_grant **out)
 {
 	struct ary_tokens *tokens = parse(lines);
-	struct ary_verdict verdict;
+	struct ary_user_verdict verdict;
 	enum ary_status status = ary_user_verify(ary_tokens_issuers(tokens), ary_bytes_of(token),
 						 ary_env_posix(), &verdict, NULL);
 
@@ -329,7 +329,7 @@ TEST(memory_that_runs_out)
 	bool has_failed = true;
 
 	for (unsigned long n = 1; has_failed; n++) {
-		struct ary_verdict verdict;
+		struct ary_user_verdict verdict;
 		enum ary_status status;
 
 		ary_alloc_fail_at(n, 0);

@@ -59,7 +59,7 @@ static struct ary_tokens *parse(const char *text, const char *jwks)
 static enum ary_status verify(const struct ary_tokens *tokens, const char *token,
 			      struct ary_grant **out, struct ary_error *err)
 {
-	struct ary_verdict verdict;
+	struct ary_user_verdict verdict;
 	enum ary_status status = ary_user_verify(ary_tokens_issuers(tokens), ary_bytes_of(token),
 						 fault_env_env(clock_env), &verdict, err);
 
