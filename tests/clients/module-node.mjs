@@ -557,6 +557,19 @@ const cases = {
     assert.equal(store.user, 'ben')
   },
 
+  async 'nor does a write while the server cannot name the new token'() {
+    const answers = ['for-anna', 'lost-on-the-way']
+    const store = await open({url: server.url, prefix: 'turns/2/', signIn: () => answers.shift()})
+    const send = globalThis.fetch
+    globalThis.fetch = (url, options) =>
+      new Headers(options?.headers).get('Authorization') === 'Bearer lost-on-the-way'
+        ? Promise.reject(new TypeError('fetch failed'))
+        : send(url, options)
+    await store.renewToken()
+    await assert.rejects(store.add('turns/2/', 'by somebody'), /user may have changed/)
+    store.close()
+  },
+
   async 'an anonymous write asks for a token'() {
     const answers = ['', 'wrong', 'for-anna']
     const store = await open({url: server.url, prefix: 'shared/a/', signIn: () => answers.shift()})

@@ -41,13 +41,15 @@ static bool read_ranges(const struct ary_call *call, struct ary_ranges *out)
 static bool is_filtered(const struct ary_call *call)
 {
 	const struct ary_action *action = ary_access_action(call);
-	bool may_show_authors = ary_route_is_changes(call) || ary_query_has(call, "include");
 
+	if (action->scope != ARY_SCOPE_FILTERED)
+		return false;
 	/* A change feed, and a list with `include=by`, show the author of a change only to callers
 	 * who may write that key. So they are filtered unless the caller may write all keys. */
-	return action->scope == ARY_SCOPE_FILTERED &&
-	       !ary_access_has_all(call,
-				   may_show_authors ? ARY_PERMISSION_WRITE : action->permission);
+	return !ary_access_has_all(call,
+				   ary_route_is_changes(call) || ary_query_has(call, "include")
+					   ? ARY_PERMISSION_WRITE
+					   : action->permission);
 }
 
 /* The `prefix` parameter of CALL; may borrow from STORAGE. If decoding fails, returns the empty

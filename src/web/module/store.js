@@ -473,12 +473,16 @@ class Store {
   }
 
   /**
-   * Rejects if signIn has given the token of another user than LABEL.
+   * Rejects if signIn has given the token of another user than LABEL, or if the server cannot say
+   * whose token it is.
    * @param {string} label
    * @returns {Promise<undefined>}
    */
   async #confirmSession(label) {
-    const {owner} = await this.#identify().catch(() => ({owner: ANONYMOUS}))
+    const {owner} = await this.#identify().catch(cause => {
+      if (cause.status === 401) return {owner: ANONYMOUS}
+      throw new Error('The user may have changed, and the server cannot be asked', {cause})
+    })
     if (owner.label && owner.label !== label) throw new Error('The user has changed')
   }
 
