@@ -99,7 +99,8 @@ export class Lock {
 
   async #renew() {
     const sentMs = performance.now()
-    const {status} = await this.#request('PUT', `lock&renew&ttl=${this.#ttl}`, this.#holder)
+    const {status, text} = await this.#request('PUT', `lock&renew&ttl=${this.#ttl}`, this.#holder)
+    if (status >= 400) console.error(`not renewed: ${status} ${text}`)
     // Count from the request, and give up before the server lets the next holder in.
     if (status === 200) this.#deadlineMs = sentMs + 0.9 * this.#ttl * 1000
     return status

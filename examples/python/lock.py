@@ -94,7 +94,9 @@ class Lock:
 
     def _renew(self) -> int:
         sent = time.monotonic()
-        status, _ = self._request("PUT", f"lock&renew&ttl={self._ttl}", self._holder)
+        status, body = self._request("PUT", f"lock&renew&ttl={self._ttl}", self._holder)
+        if status >= 400:
+            print(f"not renewed: {status} {body.decode(errors='replace')}", file=sys.stderr)
         if status == 200:
             # Count from the request, and give up before the server lets the next holder in.
             self._deadline = sent + 0.9 * self._ttl

@@ -84,6 +84,14 @@ class OneServer:
         realm.pages["/jwks"] = publish(NEW.jwk())
         receive(self.node.send("GET", "/no", token=realm.token(NEW)), "GET", "/no").expect(404)
 
+    def realm_names_no_keys(self):
+        realm = self.provider.realm("nameless", OLD)
+        realm.pages["/jwks"] = publish(OLD.jwk(kid=""))
+        yield
+        whoami(self.node, realm.token(OLD, {"kid": ""})).expect(200)
+        realm.pages["/jwks"] = publish(NEW.jwk(kid=""))
+        whoami(self.node, realm.token(NEW, {"kid": ""})).expect(200)
+
     def realm_follows_cache_control(self):
         brief, calm = self.provider.realm("brief", OLD), self.provider.realm("calm", OLD)
         brief.pages["/jwks"] = publish(OLD.jwk(), max_age=1)
@@ -301,10 +309,12 @@ class Restarts:
         self.node.kill()
         self.node.serve().wait_for_event("jwks_fetched")
         assert "event=jwks_not_saved" in self.node.messages()
-        self.restart(UNAVAILABLE)
+        assert not os.path.exists(path)
+        self.provider.is_down = True
         os.rmdir(path + ".tmp")
+        wait_for("the copy is written without a fetch", lambda: copies(self.node) == [path])
         self.token = self.realm.token(NEW)
-        self.restart(200, is_down=False)
+        self.restart(200)
 
     def moves_beside_other_keys(self):
         """The new owner has no keys at first. Then a user reaches it through the proxy."""
@@ -312,6 +322,7 @@ class Restarts:
         owner = self.site.node("owner").serve().wait_for_event("jwks_not_fetched")
         self.node.move("kept/", owner)
         self.node.ask("GET", "/keys/kept/ann/k", token=self.token).expect(UNAVAILABLE)
+        assert "event=jwt_refused reason=keys_unavailable" in owner.messages()
         self.provider.is_down = False
         owner.kill()
         owner.serve()

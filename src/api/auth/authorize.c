@@ -160,9 +160,10 @@ static enum ary_step await_keys(struct ary_api *api, struct ary_call *call,
 			 "fetch of the issuer's JWK set";
 		break;
 	case ARY_JWKS_WAIT_CANCELLED:
-		return ary_problem_respond_text(call, ARY_PROBLEM_JWKS_UNAVAILABLE,
-						"the server lacks the JWT's key, and has not yet "
-						"fetched the issuer's JWK set again");
+		verdict.reason = ARY_JWT_KEYS_UNAVAILABLE;
+		detail = "the server lacks the JWT's key, and has not yet fetched the issuer's JWK "
+			 "set again";
+		break;
 	}
 	return refuse_user(api, call, &verdict, detail);
 }
@@ -178,8 +179,7 @@ static enum ary_step admit_user(struct ary_api *api, struct ary_call *call,
 	enum ary_status status = ary_user_verify(issuers, token, api->options.env, &verdict, &err);
 	struct ary_grant *grant = verdict.grant;
 
-	if (status == ARY_DENIED && verdict.fetched_from != NULL &&
-	    (verdict.reason == ARY_JWT_UNKNOWN_KEY || verdict.reason == ARY_JWT_KEYS_UNAVAILABLE))
+	if (status == ARY_DENIED && verdict.fetched_from != NULL)
 		return await_keys(api, call, verdict, err.text);
 	if (status == ARY_DENIED)
 		return refuse_user(api, call, &verdict, err.text);

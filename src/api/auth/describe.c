@@ -70,11 +70,6 @@ struct ary_issuers *ary_describe_ref_issuers(struct ary_api *api)
 	return issuers;
 }
 
-static size_t count_keys(const struct ary_issuer *issuer)
-{
-	return issuer->keys.set != NULL ? issuer->keys.set->count : 0;
-}
-
 size_t ary_describe_statuses(const struct ary_issuers *issuers,
 			     struct ary_issuer_status out[ARY_ISSUERS_MAX])
 {
@@ -83,7 +78,7 @@ size_t ary_describe_statuses(const struct ary_issuers *issuers,
 
 		out[i] = (struct ary_issuer_status){
 			.name = ary_buf_view(&issuer->name),
-			.keys = count_keys(issuer),
+			.keys = ary_issuer_count_keys(issuer),
 			.age_ms = ary_jwks_source_state(issuer->keys.source).age_ms,
 		};
 	}
@@ -129,7 +124,7 @@ static json_t *describe_issuer(struct ary_api *api, const struct ary_issuer *iss
 
 	add_word(&root, "name", &issuer->name);
 	add_word(&root, "jwks", &issuer->location);
-	ary_json_number(&root, "keys", count_keys(issuer));
+	ary_json_number(&root, "keys", ary_issuer_count_keys(issuer));
 	ary_json_set(&root, "age_ms",
 		     issuer->keys.set != NULL ? json_integer((json_int_t)state.age_ms)
 					      : json_null());

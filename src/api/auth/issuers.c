@@ -9,11 +9,6 @@
 #include "api/auth/jwks_source.h"
 #include "base/alloc.h"
 
-static size_t count_keys(const struct ary_issuer *issuer)
-{
-	return issuer->keys.set != NULL ? issuer->keys.set->count : 0;
-}
-
 static void release_issuer(struct ary_issuer *issuer)
 {
 	for (size_t i = 0; i < issuer->rule_count; i++) {
@@ -22,7 +17,7 @@ static void release_issuer(struct ary_issuer *issuer)
 		ary_buf_release(&issuer->rules[i].suffix);
 	}
 	free(issuer->rules);
-	for (size_t i = 0; i < count_keys(issuer); i++)
+	for (size_t i = 0; i < ary_issuer_count_keys(issuer); i++)
 		ary_grant_unref(issuer->origins[i]);
 	ary_jwk_set_unref(issuer->keys.set);
 	ary_jwks_source_unref(issuer->keys.source);
@@ -143,7 +138,7 @@ static struct ary_summary summarize_key(const struct ary_issuer *issuer, size_t 
 
 static bool add_origins(struct ary_issuer *issuer)
 {
-	for (size_t i = 0; i < count_keys(issuer); i++) {
+	for (size_t i = 0; i < ary_issuer_count_keys(issuer); i++) {
 		struct ary_summary summary = summarize_key(issuer, i);
 		struct ary_grant *origin = ary_grant_create();
 
@@ -215,7 +210,7 @@ static bool reuse(struct ary_grant *old, struct ary_issuers *next)
 
 		if (!ary_bytes_equal(ary_buf_view(&issuer->name), ary_grant_name(old)))
 			continue;
-		for (size_t key = 0; key < count_keys(issuer); key++) {
+		for (size_t key = 0; key < ary_issuer_count_keys(issuer); key++) {
 			struct ary_grant **slot = &issuer->origins[key];
 
 			if (atomic_load(&(*slot)->refs) > 1 ||
@@ -234,7 +229,7 @@ void ary_issuers_replace(const struct ary_issuers *before, struct ary_issuers *n
 	for (size_t i = 0; i < before->count; i++) {
 		const struct ary_issuer *issuer = &before->items[i];
 
-		for (size_t key = 0; key < count_keys(issuer); key++) {
+		for (size_t key = 0; key < ary_issuer_count_keys(issuer); key++) {
 			if (!reuse(issuer->origins[key], next))
 				atomic_store(&issuer->origins[key]->is_revoked, true);
 		}
@@ -251,7 +246,8 @@ void ary_issuers_summarize(const struct ary_issuers *issuers, struct ary_summary
 		if (issuer->is_fetched)
 			ary_summary_append_text(&own, ary_buf_view(&issuer->location));
 		ary_summary_add(summary, &own);
-		for (size_t key = 0; !issuer->is_fetched && key < count_keys(issuer); key++) {
+		for (size_t key = 0; !issuer->is_fetched && key < ary_issuer_count_keys(issuer);
+		     key++) {
 			struct ary_summary item = summarize_key(issuer, key);
 
 			ary_summary_add(summary, &item);

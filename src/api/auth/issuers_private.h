@@ -39,4 +39,9 @@ struct ary_issuers {
 	struct ary_issuer items[ARY_ISSUERS_MAX];
 };
 
+static inline size_t ary_issuer_count_keys(const struct ary_issuer *issuer)
+{
+	return issuer->keys.set != NULL ? issuer->keys.set->count : 0;
+}
+
 #endif

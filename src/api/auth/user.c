@@ -134,7 +134,8 @@ enum ary_status ary_user_verify(const struct ary_issuers *issuers, struct ary_by
 	out->reason = jwt.reason;
 	if (issuer != NULL) {
 		out->issuer = ary_buf_view(&issuer->name);
-		out->fetched_from = issuer->is_fetched ? issuer->keys.source : NULL;
+		out->fetched_from = issuer->is_fetched && jwt.lacks_key ? issuer->keys.source
+									: NULL;
 	}
 	ary_jwt_release(&jwt);
 	return status == ARY_OK && out->grant == NULL

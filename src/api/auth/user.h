@@ -12,7 +12,8 @@ struct ary_user_verdict {
 	struct ary_grant *grant;    /* after OK: a reference to a new grant, without its `digest` */
 	enum ary_jwt_reason reason; /* after DENIED */
 	struct ary_bytes issuer;    /* the name of the JWT's issuer line; empty: it has none */
-	struct ary_jwks_source *fetched_from; /* NULL unless that issuer's JWK set is at a URL */
+	/* After DENIED: the source from which a fetch may bring the JWT's key, or NULL. */
+	struct ary_jwks_source *fetched_from;
 };
 
 /* Verifies TOKEN by the clock of ENV, which the grant borrows. Sets *OUT also after a failure.

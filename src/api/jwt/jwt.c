@@ -237,6 +237,8 @@ static enum ary_status check_signature(struct ary_jwt *jwt, const struct ary_jwk
 			return ARY_OK;
 		}
 	}
+	/* A provider with one key need not name it, and may still replace it. */
+	jwt->lacks_key = !has_id;
 	if (tries == ARY_JWT_TRIES_MAX)
 		return refuse(jwt, ARY_JWT_SIGNATURE,
 			      "the JWT's signature fits none of the first 32 keys; it needs a kid "
@@ -302,7 +304,8 @@ enum ary_status ary_jwt_verify(struct ary_jwt *jwt, const struct ary_jwk_set *ke
 	/* An expired JWT often has a retired key, and must not count as one with an unknown key. */
 	if (status == ARY_OK)
 		status = check_times(jwt, now_ms, err);
-	if (status == ARY_OK && keys == NULL)
+	jwt->lacks_key = status == ARY_OK && keys == NULL;
+	if (jwt->lacks_key)
 		return refuse(jwt, ARY_JWT_KEYS_UNAVAILABLE,
 			      "the server has no JWK set of the JWT's issuer", err);
 	if (status == ARY_OK)

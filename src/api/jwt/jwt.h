@@ -27,6 +27,7 @@ struct ary_jwt {
 	json_t *header;
 	json_t *claims;
 	const char *algorithm;	    /* as ary_jwk_find_algorithm returns it */
+	bool lacks_key;		    /* after DENIED: a newer JWK set might verify it */
 	enum ary_jwt_reason reason; /* after DENIED, also from ary_jwt_init */
 	bool takes_numbers; /* set by the caller: ary_jwt_verify calls ary_jwt_quote_numbers */
 	/* set by ary_jwt_verify */

@@ -19,6 +19,7 @@ enum {
 	REWRITE_MS = 10 * 60 * 1000,
 	/* How far the clock may have been set back since a fetch. */
 	CLOCK_SLACK_MS = 60 * 60 * 1000,
+	RETRY_MS = 10 * 1000, /* of a write that has failed */
 	ID_DIGITS = 2 * ARY_SHA256_BYTES,
 	FILE_BYTES_MAX = ARY_DOWNLOAD_BYTES_MAX / 3 * 4 + ARY_SMALL_FILE_BYTES_MAX,
 };
@@ -30,9 +31,10 @@ struct ary_jwks_copy {
 	char name[ARY_FILENAME_BYTES];
 	struct ary_buf set; /* in base64url; empty: the file must go */
 	uint64_t fetched_ms;
-	bool is_dirty;	 /* the file does not have `set` and `fetched_ms` yet */
-	bool is_stale;	 /* nor does it have the same keys */
-	bool has_failed; /* the last write; only the first failure in a row is logged */
+	bool is_dirty; /* the file does not have `set` and `fetched_ms` yet */
+	bool is_stale; /* nor does it have the same keys */
+	/* When a failed write is tried again, by the monotonic clock. 0: it has not failed. */
+	uint64_t retry_ms;
 };
 
 static void warn(const char *event, const char *name, const struct ary_error *err)
@@ -141,9 +143,10 @@ static void flush_locked(struct ary_jwks_copy *copy)
 			(void)remove_file(copy, dir, NULL);
 		ary_dir_close(dir);
 	}
-	if (status != ARY_OK && !copy->has_failed)
+	if (status != ARY_OK && copy->retry_ms == 0)
 		warn("jwks_not_saved", copy->name, &err);
-	copy->is_dirty = copy->has_failed = status != ARY_OK;
+	copy->is_dirty = status != ARY_OK;
+	copy->retry_ms = copy->is_dirty ? ary_monotonic_ms(ary_env_posix()) + RETRY_MS : 0;
 	copy->is_stale = copy->is_stale && copy->is_dirty;
 }
 
@@ -166,6 +169,14 @@ void ary_jwks_copy_save(struct ary_jwks_copy *copy, struct ary_bytes text)
 	ary_buf_release(&copy->set);
 	copy->set = set;
 	flush_locked(copy);
+	ary_mutex_unlock(&copy->copies->lock);
+}
+
+void ary_jwks_copy_retry(struct ary_jwks_copy *copy)
+{
+	ary_mutex_lock(&copy->copies->lock);
+	if (ary_monotonic_ms(ary_env_posix()) >= copy->retry_ms)
+		flush_locked(copy);
 	ary_mutex_unlock(&copy->copies->lock);
 }
 
@@ -194,7 +205,7 @@ struct ary_jwks_copy *ary_jwks_copy_open(struct ary_jwks_copies *copies, struct 
 	ary_mutex_lock(&copies->lock);
 	if (read_file(copy, text, &err) != ARY_OK) {
 		warn("jwks_copy_ignored", copy->name, &err);
-		/* Any other file stays until the next fetch: a later start may be able to use it. */
+		/* Any other file stays until the next fetch: a later start may use it. */
 		copy->is_dirty = err.status == ARY_FORGOTTEN;
 		copy->is_stale = true;
 	}

@@ -49,4 +49,7 @@ void ary_jwks_copy_close(struct ary_jwks_copy *copy);
 /* Replaces COPY by TEXT (copied), which was fetched just now. An empty TEXT removes the file. */
 void ary_jwks_copy_save(struct ary_jwks_copy *copy, struct ary_bytes text);
 
+/* Repeats a write of COPY that has failed, if ten seconds have passed. */
+void ary_jwks_copy_retry(struct ary_jwks_copy *copy);
+
 #endif

@@ -174,6 +174,7 @@ static void run(void *context)
 	struct ary_fetcher *fetcher = context;
 
 	while (goes_on(fetcher)) {
+		ary_jwks_copy_retry(fetcher->copy);
 		uint64_t now = now_ms();
 
 		if (now < fetcher->allowed_ms)
