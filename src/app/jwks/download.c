@@ -51,7 +51,7 @@ static enum ary_status check_url(const char *url, bool *is_local, struct ary_err
 		status = ary_fail(err, ARY_INVALID,
 				  "the URL of a JWK set is shown in logs, so it cannot have a user "
 				  "or a password");
-	*is_local = status == ARY_OK && is_loopback(host);
+	*is_local = host != NULL && is_loopback(host);
 	if (status == ARY_OK && !*is_local && !ary_trust_is_needed(url))
 		status = ary_fail(
 			err, ARY_INVALID,
