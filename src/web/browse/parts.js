@@ -46,7 +46,8 @@ function confirmThat(question, verb) {
   dialog.returnValue = ''
   dialog.showModal()
   return new Promise(resolve => {
-    dialog.onclose = () => resolve(dialog.returnValue === 'yes')
+    // The event of an earlier question may come only now.
+    dialog.onclose = () => dialog.open || resolve(dialog.returnValue === 'yes')
   })
 }
 

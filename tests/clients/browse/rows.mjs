@@ -282,7 +282,10 @@ await checkAt('the keyboard selects', '#prefix=keys/', {prepare: letters('keys/'
   await seen(page, 'Delete 3 keys?')
   await page.keyboard.press('Enter') // Cancel has the focus.
   await selects(page, 'a,b,e')
-  for (const key of ['Delete', 'Shift+Tab', 'Enter']) await page.keyboard.press(key)
+  // The event that a dialog has closed comes with the next frame, when it may be open again.
+  await page.keyboard.press('Delete')
+  await page.locator('#question').dispatchEvent('close')
+  for (const key of ['Shift+Tab', 'Enter']) await page.keyboard.press(key)
   await reports(page, '3 keys deleted.')
   await lists(page, 'c/,d,f')
   await page.keyboard.press('Enter')
