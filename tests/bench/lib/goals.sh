@@ -61,4 +61,5 @@ print_goals() {
 	goal 'cache: peak size of the directory / its bound' most 1 'cache, zipfian' 'of bound'
 	goal 'cache: hit ratio / that of LRU' least 0.9 'cache, zipfian' 'of LRU'
 	print_user_goals
+	print_tail_goals
 }

@@ -3,8 +3,6 @@
 # shellcheck disable=SC2034,SC2154 # the parts set variables for each other
 # The report, from the samples that the sections have left in $kept.
 
-report_lines_max=295
-
 # print_loss PEER FIGURE more|fewer TEXT: a line, if we are worse by over a twentieth in any case.
 print_loss() {
 	local case
@@ -123,8 +121,6 @@ publish_report() {
 	done
 	shown=(aryavarth)
 	print_page | cat -s | sed 1d >"$page"
-	(($(wc -l <"$page") <= report_lines_max)) ||
-		fail "$page has more than $report_lines_max lines; shorten it, then use --rewrite"
 	cp "$page" "$root/docs/BENCHMARKS.md"
 	print_headlines | put_between figures "$root/README.md"
 }

@@ -13,7 +13,7 @@ enum { LOAD_KEY_BYTES_MAX = 64, LOAD_STAMP_BYTES = 16, LOAD_HEAD_BYTES_MAX = 409
 /* main.c explains each setting. */
 struct load_settings {
 	const char *protocol, *prefix, *kind, *distribution, *token, *tokens;
-	uint64_t port, tls, keys, bytes, ttl, connections, ms, writes, pause_us, seed;
+	uint64_t port, tls, keys, bytes, ttl, connections, ms, writes, pause_us, rate, seed;
 };
 
 /* A request for one key. The buffers have load_buffer_bytes. */
@@ -66,5 +66,8 @@ const struct load_protocol *load_find_protocol(void);
 /* Sends requests and prints the result. IS_FILL: one request for each key, without a time
  * limit. */
 void load_run(bool is_fill);
+
+/* Sends requests at a fixed rate, and prints a line for each. */
+void load_run_open(void);
 
 #endif

@@ -5,6 +5,9 @@
  *                          took, and p50 and p99 in microseconds
  *   load fill SETTING...   the same, but writes each key once
  *   load each SETTING...   the same, but reads each key once
+ *   load open SETTING...   requests at a fixed rate, from "running" on standard error until SIGUSR1
+ *                          or the time is over; prints a line for each: GET or PUT, its planned
+ *                          time in microseconds since 1970, and its latency in microseconds
  *   load print SETTING...  prints a write for each key, for POST /changes or `redis-cli --pipe`
  *   load files SETTING...  writes a file for each key, below the current folder
  *   load hold FOLDER...    keeps their files in the page cache, from "held" until it is killed
@@ -20,6 +23,7 @@
  *   ttl           of writes, in seconds
  *   distribution  uniform or zipfian; seed chooses the sequence
  *   writes        percent of the requests
+ *   rate          for `open`: requests a second; reads and writes have `connections` each
  *   connections, ms, pause_us    how many, for how long, and the pause before each request */
 #include <errno.h>
 #include <fcntl.h>
@@ -68,6 +72,7 @@ static const struct setting {
 	{"ms", NULL, &load_settings.ms, 1, 3600000},
 	{"writes", NULL, &load_settings.writes, 0, 100},
 	{"pause_us", NULL, &load_settings.pause_us, 0, 999999},
+	{"rate", NULL, &load_settings.rate, 1, 10000000},
 	{"seed", NULL, &load_settings.seed, 0, UINT32_MAX},
 };
 
@@ -243,12 +248,14 @@ int main(int argc, char **argv)
 	if (strcmp(action, "run") == 0 || strcmp(action, "fill") == 0 ||
 	    strcmp(action, "each") == 0)
 		load_run(strcmp(action, "run") != 0);
+	else if (strcmp(action, "open") == 0)
+		load_run_open();
 	else if (strcmp(action, "print") == 0)
 		print_writes();
 	else if (strcmp(action, "files") == 0)
 		write_files();
 	else
-		load_die("usage: load run|fill|each|print|files SETTING..., hold FOLDER... or "
-			 "cpu PID...");
+		load_die("usage: load run|fill|each|open|print|files SETTING..., hold FOLDER... "
+			 "or cpu PID...");
 	return fflush(stdout) == 0 ? 0 : 1;
 }
