@@ -10,8 +10,6 @@
 
 enum {
 	FIRST_CAPACITY = 1024,
-	/* Extra free slots in each hash table stripe, however many keys it has. */
-	SPARE_SLOTS = 16,
 	/* Fill factor: an eighth of each leaf stays free. Full leaves would save a byte per key at
 	 * startup. But then the first insertion into each leaf would split it, which wastes
 	 * more. */
@@ -158,41 +156,12 @@ void ary_tree_build(struct ary_tree *tree, struct ary_sort_item *items, size_t c
 	tree->root = (uint32_t)items[0].word;
 }
 
-/* Presizes the empty stripes for KEYS keys in total. Best effort: stops if memory runs out. */
-static void expect_keys(struct ary_index *index, uint64_t keys)
-{
-	uint64_t each = keys / ARY_INDEX_STRIPES;
-	/* Add a sixteenth, because some stripes get more keys than others. These stripes would
-	 * otherwise need a rehash shortly before the bulk load ends. */
-	uint64_t capacity = (each + each / 16) * 5 / 4 + SPARE_SLOTS;
-
-	if (keys == 0 || capacity > UINT32_MAX)
-		return;
-	for (unsigned i = 0; i < ARY_INDEX_STRIPES; i++) {
-		if (!ary_index_resize(index, &index->stripes[i], (uint32_t)capacity))
-			return;
-	}
-}
-
-void ary_index_shrink_stripes(struct ary_index *index, uint32_t slots_per_key)
-{
-	for (unsigned i = 0; i < ARY_INDEX_STRIPES; i++) {
-		struct ary_stripe *stripe = &index->stripes[i];
-		uint32_t needed = stripe->count + stripe->count / 2 + SPARE_SLOTS;
-
-		if (stripe->capacity / slots_per_key <= stripe->count || needed >= stripe->capacity)
-			continue;
-		if (!ary_index_resize(index, stripe, needed))
-			return;
-	}
-}
-
 void ary_index_bulk_begin(struct ary_index *index, uint64_t keys_expected)
 {
 	ARY_CHECK(index->tree.root == 0 && index->reserved_keys == 0 && !index->bulk);
 	index->bulk = true;
 	index->gather = (struct ary_bulk_keys){.whole = true};
-	expect_keys(index, keys_expected);
+	ary_index_expect_keys(index, keys_expected);
 }
 
 /* An iterator over all slots of the hash table. */
@@ -273,7 +242,7 @@ enum ary_status ary_index_bulk_end(struct ary_index *index)
 	if (!built && !insert_all(index))
 		return ARY_NO_MEMORY;
 	ary_arena_trim(&index->arena);
-	ary_index_shrink_stripes(index, 2);
+	ary_index_shrink_stripes(index, 2, UINT64_MAX);
 	index->bulk = false;
 	return ARY_OK;
 }

@@ -25,6 +25,10 @@ struct ary_expiry_block {
 	_Atomic uint64_t words[BLOCK_TIMERS][ARY_CLOCKS]; /* changed under the queue's lock */
 	uint32_t handles[BLOCK_TIMERS]; /* in a free timer: the link of the free list */
 	uint32_t queued;		/* bit mask of the timers that are in the queue */
+	/* Nodes of the tournament tree: the block's leaf, and the node whose right subtree begins
+	 * with this block. */
+	struct ary_instant leaf;
+	struct ary_instant fork;
 };
 
 enum {
@@ -35,7 +39,7 @@ enum {
 	CHUNKS_MAX = ARY_ARENA_CHUNKS_MAX,
 };
 
-_Static_assert(CHUNKS_MAX <= INT32_MAX / CHUNK_TIMERS, "numbers of timers and nodes fit");
+_Static_assert(CHUNKS_MAX <= INT32_MAX / CHUNK_TIMERS, "numbers of timers fit");
 
 static const struct ary_instant NEVER = {{UINT64_MAX, UINT64_MAX}};
 
@@ -50,7 +54,6 @@ void ary_expiry_queue_release(struct ary_expiry_queue *queue)
 	for (uint32_t i = 0; i < queue->chunk_count; i++)
 		ary_arena_free_chunk(i, queue->chunks[i]);
 	free(queue->chunks);
-	free(queue->tree);
 	ary_mutex_release(&queue->lock);
 }
 
@@ -155,21 +158,81 @@ static uint32_t expired_of(const struct ary_expiry_block *block, struct ary_inst
 	return expired;
 }
 
-/* ---- The tournament tree. The caller of each function holds the lock. ---- */
+/* ---- The tournament tree. The caller of each function holds the lock. ----
+ *
+ * The nodes are stored in the blocks, so the tree grows and shrinks without being copied. A subtree
+ * spans `size` blocks from `first` on; `size` is a power of two that divides `first`. It has a node
+ * of its own only if its right half has a block. Otherwise it is the same as its left half. */
+
+struct span {
+	uint32_t first;
+	uint32_t size;
+};
+
+static uint32_t block_count(const struct ary_expiry_queue *queue)
+{
+	return (queue->used + BLOCK_TIMERS - 1) / BLOCK_TIMERS;
+}
+
+/* Returns the node of SPAN, which must have a block. */
+static struct ary_instant *node_of(const struct ary_expiry_queue *queue, struct span span)
+{
+	uint32_t count = block_count(queue);
+
+	while (span.size > 1 && span.first + span.size / 2 >= count)
+		span.size /= 2;
+	return span.size == 1 ? &block_at(queue, span.first)->leaf
+			      : &block_at(queue, span.first + span.size / 2)->fork;
+}
+
+/* Returns the earliest expiry of the timers in SPAN. */
+static struct ary_instant earliest_in(const struct ary_expiry_queue *queue, struct span span)
+{
+	return span.first < block_count(queue) ? *node_of(queue, span) : NEVER;
+}
+
+static struct span span_of_root(const struct ary_expiry_queue *queue)
+{
+	uint32_t count = block_count(queue);
+
+	return (struct span){0, count <= 1 ? 1 : UINT32_C(2) << (31 - __builtin_clz(count - 1))};
+}
+
+/* Returns whether NODE has changed. */
+static bool set_node(struct ary_instant *node, struct ary_instant earliest)
+{
+	bool is_same = node->ms[ARY_CLOCK_STORE] == earliest.ms[ARY_CLOCK_STORE] &&
+		       node->ms[ARY_CLOCK_STEADY] == earliest.ms[ARY_CLOCK_STEADY];
+
+	*node = earliest;
+	return !is_same;
+}
 
 /* Sets the leaf of BLOCK to EARLIEST, and updates the nodes above it as far as they change. */
 static void set_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_instant earliest)
 {
-	struct ary_instant *tree = queue->tree;
+	uint32_t count = block_count(queue);
+	bool has_changed = set_node(&block_at(queue, block)->leaf, earliest);
 
-	for (uint32_t node = queue->leaf_count + block; node > 0; node /= 2) {
-		if (tree[node].ms[ARY_CLOCK_STORE] == earliest.ms[ARY_CLOCK_STORE] &&
-		    tree[node].ms[ARY_CLOCK_STEADY] == earliest.ms[ARY_CLOCK_STEADY])
-			return;
-		tree[node] = earliest;
-		if (node > 1)
-			earliest = earlier(earliest, tree[node ^ 1]);
+	for (uint32_t size = 1; has_changed && size < count; size *= 2) {
+		const struct span sibling = {(block & ~(size - 1)) ^ size, size};
+
+		if (sibling.first >= count)
+			continue;
+		earliest = earlier(earliest, *node_of(queue, sibling));
+		has_changed = set_node(&block_at(queue, sibling.first | size)->fork, earliest);
 	}
+}
+
+/* Prepares the block after the last one, which has no timers yet. */
+static void begin_block(struct ary_expiry_queue *queue)
+{
+	uint32_t number = block_count(queue), size = number & (~number + 1);
+	struct ary_expiry_block *block = block_at(queue, number);
+
+	block->queued = 0;
+	block->leaf = NEVER;
+	block->fork = earliest_in(queue, (struct span){number - size, size});
 }
 
 /* Updates the tree leaf of BLOCK, which holds the earliest expiry of the block's timers. Call after
@@ -178,7 +241,7 @@ static void set_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_
 static void update_leaf(struct ary_expiry_queue *queue, uint32_t block, struct ary_instant before,
 			struct ary_instant after)
 {
-	struct ary_instant leaf = queue->tree[queue->leaf_count + block];
+	struct ary_instant leaf = block_at(queue, block)->leaf;
 
 	set_leaf(queue, block,
 		 ary_instant_is_reached(before, leaf) ? earliest_of(block_at(queue, block))
@@ -209,18 +272,21 @@ static void change(struct ary_expiry_queue *queue, uint32_t number,
 
 static struct ary_instant root_of(const struct ary_expiry_queue *queue)
 {
-	return queue->leaf_count > 0 ? queue->tree[1] : NEVER;
+	return earliest_in(queue, span_of_root(queue));
 }
 
 /* Returns the queued timer that expires first by CLOCK. The queue must not be empty. */
 static uint32_t find_earliest(const struct ary_expiry_queue *queue, enum ary_clock clock)
 {
-	uint64_t earliest_ms = queue->tree[1].ms[clock];
-	size_t node = 1;
+	uint64_t earliest_ms = root_of(queue).ms[clock];
+	struct span span = span_of_root(queue);
 
-	while (node < queue->leaf_count)
-		node = 2 * node + (queue->tree[2 * node].ms[clock] != earliest_ms);
-	uint32_t number = (uint32_t)(node - queue->leaf_count) * BLOCK_TIMERS;
+	while (span.size > 1) {
+		span.size /= 2;
+		if (node_of(queue, span)->ms[clock] != earliest_ms)
+			span.first += span.size;
+	}
+	uint32_t number = span.first * BLOCK_TIMERS;
 
 	while (!is_queued(queue, number) || expiry_of(queue, number).ms[clock] != earliest_ms)
 		number++;
@@ -244,37 +310,12 @@ static bool add_chunk(struct ary_expiry_queue *queue)
 	return true;
 }
 
-/* Gives the tree LEAVES leaves, a power of two that covers all blocks in use. */
-static bool resize_tree(struct ary_expiry_queue *queue, size_t leaves)
-{
-	size_t before = queue->leaf_count;
-	struct ary_instant *old = queue->tree;
-	struct ary_instant *tree = ary_try_alloc(2 * leaves * sizeof(*tree));
-
-	if (tree == NULL)
-		return false;
-	ary_mutex_lock(&queue->lock);
-	for (size_t i = 0; i < leaves; i++)
-		tree[leaves + i] = i < before ? old[before + i] : NEVER;
-	for (size_t node = leaves - 1; node > 0; node--)
-		tree[node] = earlier(tree[2 * node], tree[2 * node + 1]);
-	queue->tree = tree;
-	queue->leaf_count = (uint32_t)leaves;
-	ary_mutex_unlock(&queue->lock);
-	free(old);
-	return true;
-}
-
 bool ary_expiry_queue_ensure(struct ary_expiry_queue *queue, uint64_t more)
 {
 	uint64_t wanted = queue->count + more;
 
 	while ((uint64_t)queue->chunk_count * CHUNK_TIMERS < wanted) {
 		if (!add_chunk(queue))
-			return false;
-	}
-	while ((uint64_t)queue->leaf_count * BLOCK_TIMERS < wanted) {
-		if (!resize_tree(queue, ary_max_u64(UINT64_C(2) * queue->leaf_count, 1)))
 			return false;
 	}
 	return true;
@@ -289,12 +330,10 @@ static uint32_t allocate_locked(struct ary_expiry_queue *queue) ARY_REQUIRES(&qu
 		queue->first_free = *handle_at(queue, number);
 		return number;
 	}
-	number = queue->used++;
-	ARY_CHECK(number / CHUNK_TIMERS < queue->chunk_count &&
-		  number / BLOCK_TIMERS < queue->leaf_count);
-	if (number % BLOCK_TIMERS == 0)
-		block_at(queue, number / BLOCK_TIMERS)->queued = 0;
-	return number;
+	ARY_CHECK(queue->used / CHUNK_TIMERS < queue->chunk_count);
+	if (queue->used % BLOCK_TIMERS == 0)
+		begin_block(queue);
+	return queue->used++;
 }
 
 /* ---- Shrinking ---- */
@@ -332,11 +371,9 @@ static void fill_gaps(struct ary_expiry_queue *queue, ary_expiry_queue_mover mov
 	ary_mutex_unlock(&queue->lock);
 }
 
-/* Frees the chunks and leaves that are unused, but for some room to grow again. */
+/* Frees the chunks that are unused, but for some room to grow again. */
 static void free_unused(struct ary_expiry_queue *queue)
 {
-	size_t leaves = queue->leaf_count;
-
 	while (queue->chunk_count > (queue->used + CHUNK_TIMERS / 2) / CHUNK_TIMERS + 1) {
 		ary_mutex_lock(&queue->lock);
 		uint32_t number = --queue->chunk_count;
@@ -344,11 +381,6 @@ static void free_unused(struct ary_expiry_queue *queue)
 		ary_mutex_unlock(&queue->lock);
 		ary_arena_free_chunk(number, queue->chunks[number]);
 	}
-	while (leaves * BLOCK_TIMERS / 4 > queue->used + FREE_TIMERS_MAX)
-		leaves /= 2;
-	/* Without memory for a smaller tree, the larger one serves. */
-	if (leaves < queue->leaf_count)
-		(void)resize_tree(queue, leaves);
 }
 
 void ary_expiry_queue_shrink(struct ary_expiry_queue *queue, ary_expiry_queue_mover mover,
@@ -503,33 +535,25 @@ bool ary_expiry_queue_has_expired(struct ary_expiry_queue *queue, struct ary_ins
 	return has_expired;
 }
 
-/* Returns the next node in pre-order after the subtree of NODE. 0: there is none. */
-static uint32_t node_beside(uint32_t node)
-{
-	while (node % 2 == 1)
-		node /= 2;
-	return node == 0 ? 0 : node + 1;
-}
-
 uint64_t ary_expiry_queue_count_expired(struct ary_expiry_queue *queue, struct ary_instant now)
 {
 	ary_mutex_lock(&queue->lock);
 	uint64_t count = queue->taken;
-	uint32_t node = queue->leaf_count > 0 ? 1 : 0;
+	struct span span = span_of_root(queue);
 
-	while (node > 0) {
-		bool has_expired = ary_instant_is_reached(queue->tree[node], now);
+	while (span.first < block_count(queue)) {
+		bool has_expired = ary_instant_is_reached(*node_of(queue, span), now);
 
-		if (has_expired && node < queue->leaf_count) {
-			node *= 2;
+		if (has_expired && span.size > 1) {
+			span.size /= 2;
 			continue;
 		}
-		uint32_t block = node - queue->leaf_count;
-
-		if (has_expired && block * BLOCK_TIMERS < queue->used)
+		if (has_expired)
 			count += (uint64_t)__builtin_popcount(
-				expired_of(block_at(queue, block), now));
-		node = node_beside(node);
+				expired_of(block_at(queue, span.first), now));
+		/* The largest subtree that begins after this one. */
+		span.first += span.size;
+		span.size = span.first & (~span.first + 1);
 	}
 	ary_mutex_unlock(&queue->lock);
 	return count;
@@ -538,8 +562,7 @@ uint64_t ary_expiry_queue_count_expired(struct ary_expiry_queue *queue, struct a
 uint64_t ary_expiry_queue_memory_bytes(struct ary_expiry_queue *queue)
 {
 	ary_mutex_lock(&queue->lock);
-	uint64_t bytes = (uint64_t)queue->chunk_count * ARY_ARENA_CHUNK_BYTES +
-			 2 * sizeof(*queue->tree) * queue->leaf_count;
+	uint64_t bytes = (uint64_t)queue->chunk_count * ARY_ARENA_CHUNK_BYTES;
 
 	if (queue->chunk_count > 0)
 		bytes += CHUNKS_MAX * sizeof(*queue->chunks);

@@ -9,7 +9,7 @@
  *
  * Threads: one writer, that of the index. Any thread may call the functions that say so. Reading a
  * timer takes no lock.
- * Limits: a timer takes 20 bytes, and 1 to 2 bytes of the tree. A removed timer is reused, or freed
+ * Limits: a timer takes 20 bytes, and 1 byte of the tree. A removed timer is reused, or freed
  * by ary_expiry_queue_shrink. An expiry by the store's time is clamped to 2^53 - 1, the largest
  * number in a record. One by the monotonic clock is clamped to 2^43 - 1, which is 278 years. */
 #ifndef ARY_INDEX_EXPIRY_QUEUE_H
@@ -37,14 +37,9 @@ struct ary_expiry_queue {
 	struct ary_mutex lock;
 	struct ary_expiry_block **chunks; /* NULL until the first reservation; never moves */
 	uint32_t chunk_count;
-	/* The tournament tree. The root is node 1, the children of node N are 2 N and 2 N + 1, and
-	 * the leaf of block B is node `leaf_count` + B. A node without queued timers has
-	 * UINT64_MAX. */
-	struct ary_instant *tree;
-	uint32_t leaf_count; /* a power of two, or 0 */
-	uint32_t count;	     /* timers in use: queued, or dequeued but not yet removed */
-	uint32_t taken;	     /* timers in use that ary_expiry_queue_take has dequeued */
-	uint32_t used; /* timers from this number on are neither in use nor in the free list */
+	uint32_t count; /* timers in use: queued, or dequeued but not yet removed */
+	uint32_t taken; /* timers in use that ary_expiry_queue_take has dequeued */
+	uint32_t used;	/* timers from this number on are neither in use nor in the free list */
 	uint32_t first_free; /* head of the free list; valid if `count` is below `used` */
 };
 

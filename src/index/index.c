@@ -18,8 +18,6 @@
 #include "base/check.h"
 #include "index/index_private.h"
 
-enum { CAPACITY_MIN = 16, PREFETCH_SLOTS = 16 };
-
 struct ary_index *ary_index_create(const struct ary_hash_secret *secret)
 {
 	struct ary_index *index = ARY_NEW(struct ary_index);
@@ -56,41 +54,17 @@ uint64_t ary_index_hash(const struct ary_index *index, struct ary_bytes key)
 	return ary_hash(&index->secret, key);
 }
 
-/* The home slot of HASH, where probing starts: its low 32 bits, scaled to CAPACITY. CAPACITY need
- * not be a power of two, so a stripe can grow by half. */
-static uint32_t home_of(uint64_t hash, uint32_t capacity)
-{
-	return (uint32_t)(((hash & UINT32_MAX) * capacity) >> 32);
-}
-
-static uint8_t tag_of(uint64_t hash)
-{
-	uint8_t tag = (uint8_t)(hash >> 40);
-
-	return tag != 0 ? tag : 1;
-}
-
-static uint32_t slot_after(uint32_t slot, uint32_t capacity)
-{
-	return slot + 1 < capacity ? slot + 1 : 0;
-}
-
-static uint64_t hash_of(const struct ary_index *index, uint32_t handle)
-{
-	return ary_hash(&index->secret, ary_blob_key(&index->arena, handle));
-}
-
 /* The slot of KEY; the stripe's capacity if KEY does not exist. */
 static uint32_t find_slot(const struct ary_index *index, struct ary_bytes key, uint64_t hash)
 {
 	const struct ary_stripe *stripe = &index->stripes[ary_index_stripe_number(hash)];
-	uint8_t tag = tag_of(hash);
+	uint8_t tag = ary_stripe_tag(hash);
 
 	if (stripe->capacity == 0)
 		return 0;
-	__builtin_prefetch(&stripe->handles[home_of(hash, stripe->capacity)]);
-	for (uint32_t slot = home_of(hash, stripe->capacity); stripe->tags[slot] != 0;
-	     slot = slot_after(slot, stripe->capacity)) {
+	__builtin_prefetch(&stripe->handles[ary_stripe_home(hash, stripe->capacity)]);
+	for (uint32_t slot = ary_stripe_home(hash, stripe->capacity); stripe->tags[slot] != 0;
+	     slot = ary_stripe_after(slot, stripe->capacity)) {
 		if (stripe->tags[slot] == tag &&
 		    ary_bytes_equal(ary_blob_key(&index->arena, stripe->handles[slot]), key))
 			return slot;
@@ -110,10 +84,10 @@ static uint32_t find(const struct ary_index *index, struct ary_bytes key, uint64
 uint32_t *ary_index_find_handle(struct ary_index *index, uint32_t handle, uint64_t hash)
 {
 	struct ary_stripe *stripe = ary_index_stripe_of(index, hash);
-	uint32_t slot = home_of(hash, stripe->capacity);
+	uint32_t slot = ary_stripe_home(hash, stripe->capacity);
 
 	while (stripe->handles[slot] != handle)
-		slot = slot_after(slot, stripe->capacity);
+		slot = ary_stripe_after(slot, stripe->capacity);
 	return &stripe->handles[slot];
 }
 
@@ -124,8 +98,8 @@ void ary_index_prefetch(const struct ary_index *index, uint64_t hash)
 	__asm__ volatile(""); /* gcc drops calls of functions that only prefetch */
 	if (stripe->capacity == 0)
 		return;
-	__builtin_prefetch(&stripe->tags[home_of(hash, stripe->capacity)]);
-	__builtin_prefetch(&stripe->handles[home_of(hash, stripe->capacity)]);
+	__builtin_prefetch(&stripe->tags[ary_stripe_home(hash, stripe->capacity)]);
+	__builtin_prefetch(&stripe->handles[ary_stripe_home(hash, stripe->capacity)]);
 }
 
 /* Prefetches the entry that HASH most likely belongs to. Call it after ary_index_prefetch, once the
@@ -133,13 +107,13 @@ void ary_index_prefetch(const struct ary_index *index, uint64_t hash)
 static void prefetch_entry(const struct ary_index *index, uint64_t hash)
 {
 	const struct ary_stripe *stripe = &index->stripes[ary_index_stripe_number(hash)];
-	uint8_t tag = tag_of(hash);
+	uint8_t tag = ary_stripe_tag(hash);
 
 	__asm__ volatile(""); /* gcc drops calls of functions that only prefetch */
 	if (stripe->capacity == 0)
 		return;
-	for (uint32_t slot = home_of(hash, stripe->capacity); stripe->tags[slot] != 0;
-	     slot = slot_after(slot, stripe->capacity)) {
+	for (uint32_t slot = ary_stripe_home(hash, stripe->capacity); stripe->tags[slot] != 0;
+	     slot = ary_stripe_after(slot, stripe->capacity)) {
 		if (stripe->tags[slot] != tag)
 			continue;
 		__builtin_prefetch(ary_blob_at(&index->arena, stripe->handles[slot]));
@@ -182,74 +156,6 @@ void ary_index_read(struct ary_index *index, uint32_t handle, struct ary_bytes k
 	ary_rwlock_unlock(&stripe->lock);
 }
 
-static void fill_slot(struct ary_stripe *stripe, uint32_t handle, uint64_t hash)
-{
-	uint32_t slot = home_of(hash, stripe->capacity);
-
-	while (stripe->tags[slot] != 0)
-		slot = slot_after(slot, stripe->capacity);
-	stripe->tags[slot] = tag_of(hash);
-	stripe->handles[slot] = handle;
-}
-
-static void rehash(const struct ary_index *index, const struct ary_stripe *from,
-		   struct ary_stripe *to)
-{
-	for (uint32_t slot = 0; slot < from->capacity; slot++) {
-		uint32_t ahead = slot + PREFETCH_SLOTS;
-
-		if (ahead < from->capacity && from->tags[ahead] != 0)
-			__builtin_prefetch(ary_blob_at(&index->arena, from->handles[ahead]));
-		if (from->tags[slot] != 0)
-			fill_slot(to, from->handles[slot], hash_of(index, from->handles[slot]));
-	}
-}
-
-/* Only the index's one writer thread changes a stripe of the hash table. So it can rehash into the
- * new slots while readers still use the old ones, and takes the lock only to swap them. */
-bool ary_index_resize(struct ary_index *index, struct ary_stripe *stripe, uint32_t capacity)
-{
-	struct ary_stripe other = {.capacity = capacity};
-
-	other.handles = ary_try_alloc_zeroed((size_t)capacity * ARY_STRIPE_SLOT_BYTES);
-	if (other.handles == NULL)
-		return false;
-	other.tags = (uint8_t *)(other.handles + capacity);
-	rehash(index, stripe, &other);
-
-	uint32_t *old = stripe->handles;
-	uint64_t old_bytes = (uint64_t)stripe->capacity * ARY_STRIPE_SLOT_BYTES;
-
-	ary_rwlock_write(&stripe->lock);
-	stripe->handles = other.handles;
-	stripe->tags = other.tags;
-	stripe->capacity = capacity;
-	ary_rwlock_unlock(&stripe->lock);
-	/* If the stripe shrinks, the difference wraps around, and the unsigned sum is still
-	 * right. */
-	atomic_fetch_add_explicit(&index->stripe_bytes,
-				  (uint64_t)capacity * ARY_STRIPE_SLOT_BYTES - old_bytes,
-				  memory_order_relaxed);
-	free(old);
-	return true;
-}
-
-/* Makes room in STRIPE for one more key, in addition to the existing and reserved ones. */
-static bool ensure_slot(struct ary_index *index, struct ary_stripe *stripe)
-{
-	uint64_t wanted = (uint64_t)stripe->count + stripe->reserved + 1;
-	uint64_t capacity = stripe->capacity;
-
-	if (wanted * 5 <= capacity * 4)
-		return true;
-	capacity += capacity / 2;
-	if (capacity < CAPACITY_MIN)
-		capacity = CAPACITY_MIN;
-	if (capacity * 4 < wanted * 5)
-		capacity = wanted * 5 / 4 + 1;
-	return capacity <= UINT32_MAX && ary_index_resize(index, stripe, (uint32_t)capacity);
-}
-
 /* Makes room for KEY in the hash table and the arena, in addition to all earlier reservations. */
 static bool ensure(struct ary_index *index, struct ary_bytes key, uint64_t hash)
 {
@@ -258,16 +164,21 @@ static bool ensure(struct ary_index *index, struct ary_bytes key, uint64_t hash)
 
 	if (!index->bulk)
 		units += ary_tree_insert_units(&index->tree, index->reserved_keys + 1);
-	return ensure_slot(index, ary_index_stripe_of(index, hash)) &&
+	return ary_index_ensure_slot(index, ary_index_stripe_of(index, hash)) &&
 	       ary_arena_ensure(&index->arena, units);
 }
 
 enum ary_status ary_index_reserve(struct ary_index *index, struct ary_bytes key, uint64_t hash)
 {
+	struct ary_stripe *stripe = ary_index_stripe_of(index, hash);
+
 	ARY_CHECK(!index->bulk);
 	if (!ensure(index, key, hash))
 		return ARY_NO_MEMORY;
-	ary_index_stripe_of(index, hash)->reserved++;
+	if (stripe->reserved++ == 0) {
+		stripe->next_reserved = index->reserved_stripes;
+		index->reserved_stripes = stripe;
+	}
 	index->reserved_units += ary_arena_block_units(&index->arena, ary_blob_bytes(key.size));
 	index->reserved_keys++;
 	index->unused_keys++;
@@ -290,8 +201,10 @@ void ary_index_unreserve(struct ary_index *index)
 	index->reserved_units = 0;
 	index->unused_keys = 0;
 	index->reserved_timers = 0;
-	for (unsigned i = 0; i < ARY_INDEX_STRIPES; i++)
-		index->stripes[i].reserved = 0;
+	for (struct ary_stripe *stripe = index->reserved_stripes; stripe != NULL;
+	     stripe = stripe->next_reserved)
+		stripe->reserved = 0;
+	index->reserved_stripes = NULL;
 	ary_arena_trim(&index->arena);
 }
 
@@ -304,7 +217,7 @@ static void insert_into_stripe(struct ary_stripe *stripe, uint32_t handle, uint6
 {
 	/* One slot must stay empty, or a search would never end. */
 	ARY_CHECK(stripe->count + 1 < stripe->capacity);
-	fill_slot(stripe, handle, hash);
+	ary_stripe_fill(stripe, handle, hash);
 	stripe->count++;
 }
 
@@ -473,9 +386,10 @@ static void remove_from_stripe(const struct ary_index *index, struct ary_stripe 
 			       uint32_t hole)
 {
 	ARY_CHECK(hole < stripe->capacity);
-	for (uint32_t slot = slot_after(hole, stripe->capacity); stripe->tags[slot] != 0;
-	     slot = slot_after(slot, stripe->capacity)) {
-		uint32_t home = home_of(hash_of(index, stripe->handles[slot]), stripe->capacity);
+	for (uint32_t slot = ary_stripe_after(hole, stripe->capacity); stripe->tags[slot] != 0;
+	     slot = ary_stripe_after(slot, stripe->capacity)) {
+		uint32_t home = ary_stripe_home(ary_index_hash_of(index, stripe->handles[slot]),
+						stripe->capacity);
 		bool stays = hole < slot ? hole < home && home <= slot
 					 : hole < home || home <= slot;
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* src/index is the in-memory index, Bitcask's keydir: maps each key to the location of its latest
- * record in the log. A hash table serves point look-ups. It uses lock striping: it has 64 parts
+ * record in the log. A hash table serves point look-ups. It uses lock striping: it has 1024 parts
  * ("stripes"), each with its own lock. A B+-tree of the same entries serves range scans, and an
  * expiry queue orders the entries that have a TTL.
  *

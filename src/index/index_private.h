@@ -15,7 +15,9 @@
 #include "index/radix_sort.h"
 
 enum {
-	ARY_INDEX_STRIPES = 64,
+	/* The writer rehashes one stripe at a time, and writes wait meanwhile. With so many, that
+	 * takes about 0.3 ms for ten million keys. */
+	ARY_INDEX_STRIPES = 1024,
 	/* The size of a hash table slot: an entry's handle, and one byte of its hash (the tag). */
 	ARY_STRIPE_SLOT_BYTES = sizeof(uint32_t) + sizeof(uint8_t),
 };
@@ -31,7 +33,8 @@ struct ary_stripe {
 	uint8_t *tags;
 	uint32_t capacity;
 	uint32_t count;
-	uint32_t reserved; /* slots reserved in addition to `count` */
+	uint32_t reserved;		  /* slots reserved in addition to `count` */
+	struct ary_stripe *next_reserved; /* the link of the index's `reserved_stripes` */
 };
 
 /* The keys of a bulk load, collected so that they can be sorted. Each key is collected when it is
@@ -54,6 +57,8 @@ struct ary_index {
 	struct ary_expiry_queue expiry_queue; /* of the entries with a TTL */
 	_Atomic uint64_t count;
 	/* Used only by the writer. */
+	struct ary_stripe *reserved_stripes; /* the list of those with reserved slots */
+	uint32_t shrink_next; /* the stripe at which ary_index_shrink_stripes continues */
 	uint64_t reserved_keys;
 	uint64_t reserved_units; /* arena units for the entries of the reserved keys */
 	uint64_t unused_keys; /* how many of `reserved_keys` have not been put into the index yet */
@@ -74,6 +79,40 @@ static inline size_t ary_index_stripe_number(uint64_t hash)
 static inline struct ary_stripe *ary_index_stripe_of(struct ary_index *index, uint64_t hash)
 {
 	return &index->stripes[ary_index_stripe_number(hash)];
+}
+
+/* The home slot of HASH, where probing starts: its low 32 bits, scaled to CAPACITY. CAPACITY need
+ * not be a power of two, so a stripe can grow by half. */
+static inline uint32_t ary_stripe_home(uint64_t hash, uint32_t capacity)
+{
+	return (uint32_t)(((hash & UINT32_MAX) * capacity) >> 32);
+}
+
+static inline uint8_t ary_stripe_tag(uint64_t hash)
+{
+	uint8_t tag = (uint8_t)(hash >> 40);
+
+	return tag != 0 ? tag : 1;
+}
+
+static inline uint32_t ary_stripe_after(uint32_t slot, uint32_t capacity)
+{
+	return slot + 1 < capacity ? slot + 1 : 0;
+}
+
+static inline uint64_t ary_index_hash_of(const struct ary_index *index, uint32_t handle)
+{
+	return ary_hash(&index->secret, ary_blob_key(&index->arena, handle));
+}
+
+static inline void ary_stripe_fill(struct ary_stripe *stripe, uint32_t handle, uint64_t hash)
+{
+	uint32_t slot = ary_stripe_home(hash, stripe->capacity);
+
+	while (stripe->tags[slot] != 0)
+		slot = ary_stripe_after(slot, stripe->capacity);
+	stripe->tags[slot] = ary_stripe_tag(hash);
+	stripe->handles[slot] = handle;
 }
 
 /* Returns the slot of the hash table that has HANDLE, whose key has HASH. */
@@ -99,14 +138,17 @@ static inline void ary_index_copy(const struct ary_index *index, uint32_t handle
 void ary_index_read(struct ary_index *index, uint32_t handle, struct ary_bytes key,
 		    struct ary_entry *out);
 
-/* Rehashes STRIPE into CAPACITY slots, which must be more than it has keys. Readers go on
- * meanwhile. False: out of memory, nothing changed. */
-ARY_MUST_CHECK bool ary_index_resize(struct ary_index *index, struct ary_stripe *stripe,
-				     uint32_t capacity);
+/* Makes room in STRIPE for one more key, in addition to the existing and reserved ones. Readers go
+ * on meanwhile. False: out of memory, nothing changed. */
+ARY_MUST_CHECK bool ary_index_ensure_slot(struct ary_index *index, struct ary_stripe *stripe);
 
-/* Shrinks each stripe that has more than SLOTS_PER_KEY slots for each key. Best effort: stops if
- * there is no memory for the rehash. Nothing may be reserved. */
-void ary_index_shrink_stripes(struct ary_index *index, uint32_t slots_per_key);
+/* Presizes the empty stripes for KEYS keys in total. Best effort: stops if memory runs out. */
+void ary_index_expect_keys(struct ary_index *index, uint64_t keys);
+
+/* Shrinks each stripe that has more than SLOTS_PER_KEY slots for each key. Stops once it has
+ * rehashed KEYS_MAX keys, and the next call continues there. Best effort: also stops if there is no
+ * memory for the rehash. Nothing may be reserved. */
+void ary_index_shrink_stripes(struct ary_index *index, uint32_t slots_per_key, uint64_t keys_max);
 
 /* During a bulk load, adds the new entry HANDLE, whose key is KEY, to the keys that will be sorted
  * to build the tree. If memory runs out, drops all collected keys and stops collecting. */

@@ -16,6 +16,8 @@ enum {
 	REMOVED_UNITS_MIN = 512,
 	/* A stripe that has just grown has less than 2 slots a key. */
 	SLOTS_PER_KEY_MAX = 3,
+	/* All stripes become too large at about the same time, so removals pay for them, too. */
+	REHASHED_PER_UNIT = 2,
 };
 
 /* ---- Entries and timers ---- */
@@ -25,16 +27,11 @@ static size_t entry_bytes(const struct ary_index *index, uint32_t handle)
 	return ary_blob_bytes(ary_blob_at(&index->arena, handle)->key_size);
 }
 
-static uint64_t hash_of(const struct ary_index *index, uint32_t handle)
-{
-	return ary_index_hash(index, ary_blob_key(&index->arena, handle));
-}
-
 /* Moves the entry HANDLE, and updates the hash table and the entry's timer. Returns the new handle.
  * The caller must have reserved room, and must update the tree under its lock. */
 static uint32_t move_entry(struct ary_index *index, uint32_t handle)
 {
-	uint64_t hash = hash_of(index, handle);
+	uint64_t hash = ary_index_hash_of(index, handle);
 	struct ary_stripe *stripe = ary_index_stripe_of(index, hash);
 	uint32_t *slot = ary_index_find_handle(index, handle, hash);
 
@@ -51,7 +48,7 @@ static uint32_t move_entry(struct ary_index *index, uint32_t handle)
 static void move_timer(void *context, uint32_t handle, uint32_t number)
 {
 	struct ary_index *index = context;
-	struct ary_stripe *stripe = ary_index_stripe_of(index, hash_of(index, handle));
+	struct ary_stripe *stripe = ary_index_stripe_of(index, ary_index_hash_of(index, handle));
 	struct ary_blob *blob = ary_blob_at(&index->arena, handle);
 
 	ary_rwlock_write(&stripe->lock);
@@ -195,7 +192,7 @@ static bool evacuate_table(struct ary_index *index)
 
 void ary_index_reclaim(struct ary_index *index)
 {
-	uint64_t steps = index->removed_units;
+	uint64_t units = index->removed_units, steps = units;
 
 	if (index->reserved_keys > 0 || index->expiry_queue.taken > 0)
 		return;
@@ -211,5 +208,5 @@ void ary_index_reclaim(struct ary_index *index)
 	ary_arena_trim(&index->arena);
 	/* A bulk load has sized the table for the keys that are still to come. */
 	if (!index->bulk)
-		ary_index_shrink_stripes(index, SLOTS_PER_KEY_MAX);
+		ary_index_shrink_stripes(index, SLOTS_PER_KEY_MAX, units * REHASHED_PER_UNIT);
 }

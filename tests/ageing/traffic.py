@@ -118,7 +118,7 @@ def replace_keys(node, prefix, key_bytes, count):
 
 def warm_index(node, prefix=""):
     """Each stripe of the index allocates its table for its first key."""
-    replace_keys(node, prefix, 30, 1000)
+    replace_keys(node, prefix, 30, 8000)
 
 
 class Credentials:

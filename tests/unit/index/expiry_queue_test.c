@@ -11,6 +11,7 @@
 #include "base/number.h"
 #include "index/arena.h"
 #include "index/expiry_queue.h"
+#include "index/index_private.h"
 #include "index_support.h"
 #include "lib/settings.h"
 #include "lib/test.h"
@@ -274,6 +275,34 @@ TEST(keys_are_taken_in_the_order_of_their_expiry)
 	}
 }
 
+/* The tree has a shape of its own for each number of blocks, which have 32 timers. */
+TEST(every_shape_of_the_tree_finds_and_counts_the_expired)
+{
+	enum { TIMERS = 70 * 32, PRIME = 2251 };
+	uint64_t earliest = UINT64_MAX, expired = 0;
+	struct ary_expiry_queue own;
+	uint32_t number;
+
+	ary_expiry_queue_init(&own);
+	assert_true(ary_expiry_queue_ensure(&own, TIMERS));
+	for (uint32_t i = 1; i <= TIMERS; i++) {
+		uint64_t ms = PRIME - i * 1021 % PRIME;
+		const struct ary_expiry_timer timer = {.expiry = {{ms, ms}}};
+
+		ary_expiry_queue_add(&own, i, &timer);
+		earliest = ms < earliest ? ms : earliest;
+		expired += ms <= 50;
+		assert_int_equal(ary_expiry_queue_count_expired(&own,
+								(struct ary_instant){{50, 0}}),
+				 expired);
+		assert_true(ary_expiry_queue_take(&own, NEVER, &number));
+		assert_int_equal(ary_expiry_queue_read(&own, number).expiry.ms[0], earliest);
+		assert_true(ary_expiry_queue_next(&own).ms[0] > earliest);
+		ary_expiry_queue_put_back(&own, number);
+	}
+	ary_expiry_queue_release(&own);
+}
+
 TEST(rebase_changes_the_monotonic_expiry_up_to_a_revision)
 {
 	const struct ary_instant now = {{250, 100}};
@@ -347,7 +376,8 @@ TEST(put_without_memory_for_a_timer_changes_nothing)
 		ary_alloc_fail_at(0, 0);
 		known[number] = (struct known){.state = QUEUED, .entry = entry};
 	}
-	assert_true(refused > 8);
+	/* The table of the chunks, and the first chunk. */
+	assert_int_equal(refused, 2);
 	expect_stats();
 }
 
@@ -364,7 +394,7 @@ static void expect_small(uint64_t count)
 			count * (name_bytes + 69) + UINT64_C(3) * ARY_ARENA_CHUNK_BYTES);
 }
 
-/* At every load of the hash table, and just after the tournament tree has doubled. */
+/* At every load of the hash table. */
 TEST(key_with_a_ttl_takes_at_most_80_bytes)
 {
 	const uint64_t all = (UINT64_C(1) << 20) / one_in() + 1;
@@ -393,8 +423,11 @@ TEST(overwrites_and_new_keys_after_expiry_take_no_more_memory)
 		expect_small(all);
 		if (round == 0)
 			first_bytes = memory_bytes();
-		/* Other names fill other shards of the hash table, which may grow. */
-		assert_in_range(memory_bytes(), first_bytes, first_bytes + 4 * all);
+		/* Other names fill other stripes of the hash table, which may grow, or get their
+		 * first 16 slots. */
+		assert_in_range(memory_bytes(), first_bytes,
+				first_bytes + 4 * all +
+					UINT64_C(16) * ARY_STRIPE_SLOT_BYTES * ARY_INDEX_STRIPES);
 		while (ary_index_take_expired(keys, NEVER, &expired))
 			remove_key(expired.key);
 		assert_int_equal(ary_index_count(keys), 0);

@@ -369,9 +369,9 @@ TEST(put_without_memory_leaves_all_as_it_was)
 	model_destroy(model);
 }
 
-TEST(many_keys_in_one_shard_are_found)
+TEST(many_keys_in_one_stripe_are_found)
 {
-	enum { KEYS = 6000 };
+	enum { KEYS = 3000 };
 	struct ary_hash_secret secret = fixed_secret();
 	struct ary_index *index = ary_index_create(&secret);
 	static uint64_t numbers[KEYS];
@@ -380,7 +380,7 @@ TEST(many_keys_in_one_shard_are_found)
 	uint64_t number = 0;
 
 	for (unsigned i = 0; i < KEYS; number++) {
-		if (ary_hash(&secret, number_key(data, number)) >> 58 != 63)
+		if (ary_hash(&secret, number_key(data, number)) >> 54 != 1023)
 			continue;
 		numbers[i++] = number;
 		put_number(index, number);

@@ -67,7 +67,7 @@ TEST(nothing_moves_under_a_reservation_or_a_taken_key)
 
 TEST(table_and_timers_shrink_with_many_short_keys)
 {
-	enum { MANY = 250000, STRIDE = 100, SLACK_BYTES = 256 * 1024 };
+	enum { MANY = 250000, STRIDE = 100, SLACK_BYTES = 320 * 1024 };
 	struct ary_expiry_queue *queue = ary_index_expiry_queue(model->index);
 	struct ary_expired expired;
 	struct ary_entry old;
