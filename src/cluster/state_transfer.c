@@ -20,9 +20,8 @@
 
 enum {
 	COPY_CHUNK_BYTES = 256 * 1024,
-	/* The receiver syncs after this many bytes. Otherwise the kernel would flush a lot at once,
-	 * and stall other users of the disk. */
-	SYNC_BYTES = 8 << 20,
+	/* A verification looks for a closed link after this many bytes. */
+	CHECK_BYTES = 8 << 20,
 	CONNECT_TIMEOUT_MS = 2000,
 };
 
@@ -88,7 +87,7 @@ static enum ary_status check_cancelled(void *context, const struct ary_scan_line
 	uint64_t before = work->bytes;
 
 	work->bytes += line->line.size;
-	if (before / SYNC_BYTES == work->bytes / SYNC_BYTES)
+	if (before / CHECK_BYTES == work->bytes / CHECK_BYTES)
 		return ARY_OK;
 	return ary_link_is_closed(work->link)
 		       ? ary_fail(err, ARY_CANCELLED, "one of the two nodes has stopped")
@@ -276,17 +275,15 @@ static enum ary_status receive_bytes(struct copy *copy, struct ary_file *file, u
 
 	while (status == ARY_OK && offset < bytes) {
 		size_t size = (size_t)ary_min_u64(bytes - offset, COPY_CHUNK_BYTES);
-		size_t written;
 
 		status = ary_link_receive(copy->link, copy->chunk, size, copy->err);
 		if (status == ARY_OK)
-			status = ary_file_write_at(file, offset, copy->chunk, size, &written,
-						   copy->err);
+			status = ary_file_write_bulk(file, offset,
+						     (struct ary_bytes){copy->chunk, size},
+						     copy->err);
 		offset += size;
-		if (status == ARY_OK && (offset % SYNC_BYTES == 0 || offset == bytes))
-			status = ary_file_sync(file, copy->err);
 	}
-	return status;
+	return status == ARY_OK ? ary_file_sync(file, copy->err) : status;
 }
 
 static enum ary_status receive_segment(struct copy *copy, uint64_t number, uint64_t bytes)

@@ -136,6 +136,24 @@ enum ary_status ary_file_sync(struct ary_file *file, struct ary_error *err)
 	return file->env->ops->file_sync(file, err);
 }
 
+enum ary_status ary_file_write_back(struct ary_file *file, uint64_t offset, size_t size,
+				    struct ary_error *err)
+{
+	if (offset / ARY_WRITE_BACK_BYTES == (offset + size) / ARY_WRITE_BACK_BYTES)
+		return ARY_OK;
+	return file->env->ops->file_write_back(file, err);
+}
+
+enum ary_status ary_file_write_bulk(struct ary_file *file, uint64_t offset, struct ary_bytes bytes,
+				    struct ary_error *err)
+{
+	size_t written;
+	enum ary_status status =
+		ary_file_write_at(file, offset, bytes.data, bytes.size, &written, err);
+
+	return status == ARY_OK ? ary_file_write_back(file, offset, bytes.size, err) : status;
+}
+
 void ary_file_map(struct ary_file *file, uint64_t bytes)
 {
 	if (file->env->ops->file_map != NULL)

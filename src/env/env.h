@@ -25,6 +25,14 @@ struct ary_env;
 struct ary_dir;
 struct ary_file;
 
+enum {
+	ARY_WRITE_BACK_BYTES = 1 << 20,
+	/* The blocks of a removed file are freed in steps of this size, by the call that ends its
+	 * last use: ary_dir_unlink, ary_dir_rename or ary_file_close. That may take a second for
+	 * each GiB, so a thread that serves clients must not make this call for a larger file. */
+	ARY_FREE_STEP_BYTES = 4 << 20,
+};
+
 enum ary_open_mode {
 	ARY_OPEN_READ,	/* must exist; reading only */
 	ARY_OPEN_WRITE, /* must exist; reading and writing */
@@ -68,6 +76,8 @@ struct ary_env_ops {
 	enum ary_status (*file_truncate)(struct ary_file *file, uint64_t size,
 					 struct ary_error *err);
 	enum ary_status (*file_sync)(struct ary_file *file, struct ary_error *err);
+	/* Waits for the writes to the disk that are in flight, and starts the next ones. */
+	enum ary_status (*file_write_back)(struct ary_file *file, struct ary_error *err);
 	/* May be NULL: the implementation does not map files. */
 	void (*file_map)(struct ary_file *file, uint64_t bytes);
 
@@ -191,6 +201,18 @@ ARY_MUST_CHECK enum ary_status ary_file_truncate(struct ary_file *file, uint64_t
  * failure it is unknown which contents are durable, because the kernel drops the pages that it
  * could not write. The caller must then stop writing, and must not retry. */
 ARY_MUST_CHECK enum ary_status ary_file_sync(struct ary_file *file, struct ary_error *err);
+
+/* Incremental writeback, for a large file that is synced only at its end: call this after writing
+ * SIZE bytes at OFFSET. It keeps at most two steps of ARY_WRITE_BACK_BYTES waiting for the disk.
+ * Otherwise the last sync would write the whole file at once, and every other fsync on that disk
+ * would wait. It makes nothing durable. After a failure, as after that of ary_file_sync, the caller
+ * must give the file up: a later sync would not report the error again. */
+ARY_MUST_CHECK enum ary_status ary_file_write_back(struct ary_file *file, uint64_t offset,
+						   size_t size, struct ary_error *err);
+
+/* ary_file_write_at, and then ary_file_write_back. */
+ARY_MUST_CHECK enum ary_status ary_file_write_bulk(struct ary_file *file, uint64_t offset,
+						   struct ary_bytes bytes, struct ary_error *err);
 
 /* Maps the first BYTES of FILE into memory if the system can, including those that the file does
  * not have yet. If the file system lacks RWF_NOWAIT, a short ary_file_read_cached copies from that

@@ -159,11 +159,12 @@ static enum ary_status file_close(struct ary_file *file, struct ary_error *err)
 	struct posix_file *self = file_of(file);
 	enum ary_status status = ARY_OK;
 
+	ary_posix_map_release(self->map);
+	ary_posix_free_in_steps(self->fd);
 	/* close() is not retried after EINTR: the descriptor is closed even then. A retry could
 	 * close a descriptor that another thread has just opened. */
 	if (close(self->fd) != 0 && errno != EINTR)
 		status = ary_fail_errno(err, errno, "cannot close %s", self->path);
-	ary_posix_map_release(self->map);
 	free(self->path);
 	free(self);
 	return status;
@@ -232,9 +233,9 @@ static enum ary_status file_read_at(struct ary_file *file, uint64_t offset, void
 	return ARY_OK;
 }
 
-/* Whether preadv2 has failed because the file system (FUSE, NFS), the kernel or a seccomp filter
- * does not allow RWF_NOWAIT. */
-static bool is_nowait_refused(void)
+/* Whether a call has failed because the file system (FUSE, NFS), the kernel or a seccomp filter
+ * does not allow it, or one of its flags. */
+static bool is_unsupported(void)
 {
 	return errno == EOPNOTSUPP || errno == ENOSYS || errno == EPERM || errno == EINVAL;
 }
@@ -255,7 +256,7 @@ static enum ary_status file_read_cached(struct ary_file *file, uint64_t offset, 
 			*read_out = size;
 			return ARY_OK;
 		}
-		if (got >= 0 || !is_nowait_refused())
+		if (got >= 0 || !is_unsupported())
 			return ary_fail(err, ARY_WOULD_BLOCK, "not in the page cache");
 		atomic_store(&self->lacks_nowait, true);
 	}
@@ -324,6 +325,18 @@ static enum ary_status file_sync(struct ary_file *file, struct ary_error *err)
 	if (fdatasync(self->fd) != 0)
 		return ary_fail_errno(err, errno, "cannot sync %s", self->path);
 	return ARY_OK;
+}
+
+/* A sandbox may lack the call. The file is then written at its sync. */
+static enum ary_status file_write_back(struct ary_file *file, struct ary_error *err)
+{
+	struct posix_file *self = file_of(file);
+
+	if (sync_file_range(self->fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE) ==
+		    0 ||
+	    is_unsupported())
+		return ARY_OK;
+	return ary_fail_errno(err, errno, "cannot write %s to the disk", self->path);
 }
 
 static void file_map(struct ary_file *file, uint64_t bytes)
@@ -400,6 +413,7 @@ struct ary_env *ary_env_posix(void)
 		.file_write_at = file_write_at,
 		.file_truncate = file_truncate,
 		.file_sync = file_sync,
+		.file_write_back = file_write_back,
 		.file_map = file_map,
 		.wall_ms = wall_ms,
 		.monotonic_ns = monotonic_ns,

@@ -235,6 +235,8 @@ enum ary_status ary_posix_dir_rename(struct ary_dir *dir, const char *from, cons
 				     struct ary_error *err)
 {
 	struct posix_dir *self = dir_of(dir);
+	int replaced = ary_posix_removal_begin(self->fd, to);
+	enum ary_status status = ARY_OK;
 	unsigned tries = 0;
 	int result;
 
@@ -242,14 +244,17 @@ enum ary_status ary_posix_dir_rename(struct ary_dir *dir, const char *from, cons
 		result = renameat(self->fd, from, self->fd, to);
 	} while (result != 0 && ary_posix_retry(&tries));
 	if (result != 0)
-		return ary_fail_errno(err, errno, "cannot rename %s/%s to %s", self->path, from,
-				      to);
-	return ARY_OK;
+		status = ary_fail_errno(err, errno, "cannot rename %s/%s to %s", self->path, from,
+					to);
+	ary_posix_removal_end(replaced);
+	return status;
 }
 
 enum ary_status ary_posix_dir_unlink(struct ary_dir *dir, const char *name, struct ary_error *err)
 {
 	struct posix_dir *self = dir_of(dir);
+	int removed = ary_posix_removal_begin(self->fd, name);
+	enum ary_status status = ARY_OK;
 	unsigned tries = 0;
 	int result;
 
@@ -257,8 +262,9 @@ enum ary_status ary_posix_dir_unlink(struct ary_dir *dir, const char *name, stru
 		result = unlinkat(self->fd, name, 0);
 	} while (result != 0 && ary_posix_retry(&tries));
 	if (result != 0)
-		return ary_fail_errno(err, errno, "cannot remove %s/%s", self->path, name);
-	return ARY_OK;
+		status = ary_fail_errno(err, errno, "cannot remove %s/%s", self->path, name);
+	ary_posix_removal_end(removed);
+	return status;
 }
 
 /* Whether FD is on btrfs, whose free space reflects written bytes only after a sync. */

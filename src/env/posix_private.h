@@ -61,6 +61,14 @@ bool ary_posix_map_read(struct posix_map *map, uint64_t offset, void *data, size
  * process neither owns the file nor may write it. Threads: any. */
 bool ary_posix_map_is_resident(struct posix_map *map, int fd, uint64_t offset, size_t size);
 
+/* If closing FD would free the blocks of a large file, frees most of them in steps. */
+void ary_posix_free_in_steps(int fd);
+
+/* Call these two before and after NAME in the directory AT is removed or replaced. They free a
+ * large file in steps. The first returns a descriptor or -1, and the second takes that. */
+int ary_posix_removal_begin(int at, const char *name);
+void ary_posix_removal_end(int fd);
+
 enum ary_status ary_posix_dir_open(struct ary_env *env, const char *path, bool create,
 				   struct ary_dir **out, struct ary_error *err);
 void ary_posix_dir_close(struct ary_dir *dir);

@@ -119,6 +119,11 @@ void ary_segment_unref(struct ary_segment *segment)
 	free(segment);
 }
 
+bool ary_segment_is_shared(const struct ary_segment *segment)
+{
+	return atomic_load(&segment->refs) > 1;
+}
+
 uint64_t ary_segment_number(const struct ary_segment *segment)
 {
 	return segment->number;

@@ -46,6 +46,9 @@ struct ary_segment *ary_segment_ref(struct ary_segment *segment);
 /* Drops one reference (NULL is fine); the last one closes the file. */
 void ary_segment_unref(struct ary_segment *segment);
 
+/* Whether SEGMENT has a reference besides that of the caller. */
+bool ary_segment_is_shared(const struct ary_segment *segment);
+
 uint64_t ary_segment_number(const struct ary_segment *segment);
 uint32_t ary_segment_slot(const struct ary_segment *segment);
 

@@ -131,9 +131,7 @@ enum ary_status ary_backup_file_add_position(struct ary_file *incoming,
 enum ary_status ary_backup_file_flush(struct ary_file *file, uint64_t *offset,
 				      struct ary_buf *pending, struct ary_error *err)
 {
-	size_t written;
-	enum ary_status status =
-		ary_file_write_at(file, *offset, pending->data, pending->size, &written, err);
+	enum ary_status status = ary_file_write_bulk(file, *offset, ary_buf_view(pending), err);
 
 	*offset += pending->size;
 	pending->size = 0;

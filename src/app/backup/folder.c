@@ -442,14 +442,14 @@ static enum ary_status copy(struct ary_file *from, uint64_t size, struct ary_fil
 	uint8_t *chunk = ary_alloc(COPY_BYTES);
 	enum ary_status status = ARY_OK;
 	size_t got = 0;
-	size_t written;
 
 	for (uint64_t at = 0; status == ARY_OK && at < size; at += got) {
 		status = ary_file_read_at(from, at, chunk, COPY_BYTES, &got, err);
 		if (status == ARY_OK && got == 0)
 			status = ary_fail(err, ARY_IO, ARY_BACKUP_INCOMING " has become shorter");
 		if (status == ARY_OK)
-			status = ary_file_write_at(to, offset + at, chunk, got, &written, err);
+			status = ary_file_write_bulk(to, offset + at,
+						     (struct ary_bytes){chunk, got}, err);
 	}
 	free(chunk);
 	return status == ARY_OK ? ary_file_sync(to, err) : status;

@@ -69,10 +69,8 @@ static enum ary_status append(struct ary_archive_writer *writer, struct ary_byte
 			      struct ary_error *err)
 {
 	enum ary_status status = writer->file == NULL ? create_file(writer, err) : ARY_OK;
-	size_t written;
 	if (status == ARY_OK)
-		status = ary_file_write_at(writer->file, writer->entry.bytes, bytes.data,
-					   bytes.size, &written, err);
+		status = ary_file_write_bulk(writer->file, writer->entry.bytes, bytes, err);
 	if (status != ARY_OK)
 		return status;
 	writer->entry.bytes += bytes.size;

@@ -27,6 +27,8 @@ static const uint64_t RETRY_NS = UINT64_C(30000000000);
 enum { QUIET_DIVISOR = 8 };
 /* The wall clock may jump, so the archive is checked for expired files at least this often. */
 static const uint64_t ARCHIVE_CHECK_MS = 3600000;
+/* While readers use replaced segments, these are checked this often. */
+static const uint64_t RETIRED_CHECK_MS = 500;
 /* This many requests may wait for a compaction at the same time. */
 enum { WAITING_MAX = 64 };
 
@@ -431,13 +433,16 @@ static uint64_t archive_wait_ms(struct ary_store *store)
 	return wait_ms == UINT64_MAX ? wait_ms : ary_min_u64(wait_ms + 1, ARCHIVE_CHECK_MS);
 }
 
-/* Waits until a compaction run begins, a segment is sealed, or an archive file expires. Sets
- * *IS_RUN_OUT to whether a run has begun. Returns false if the compaction thread must end. */
+/* Waits until a compaction run begins, a segment is sealed, an archive file expires, or the retired
+ * segments must be checked. Sets *IS_RUN_OUT to whether a run has begun. Returns false if the
+ * compaction thread must end. */
 static bool wait_for_work(struct ary_store *store, bool *is_run_out)
 {
 	struct ary_compactor *compactor = store->compactor;
 	uint64_t wait_ms = archive_wait_ms(store);
 	bool has_timed_out = false;
+	if (!ary_retired_is_empty(&compactor->retired))
+		wait_ms = ary_min_u64(wait_ms, RETIRED_CHECK_MS);
 	ary_mutex_lock(&compactor->lock);
 	while (compactor->report.state != ARY_COMPACTION_RUNNING && !compactor->stopping &&
 	       !atomic_load(&store->snapshot_due) && !has_timed_out) {
@@ -523,6 +528,7 @@ static void run(void *context)
 	bool is_run;
 	(void)ary_key_index_builder_run(&builder, store, &compactor->pacer, has_other_work);
 	while (wait_for_work(store, &is_run)) {
+		ary_retired_close_unused(&compactor->retired);
 		if (is_run)
 			run_compaction(store);
 		atomic_store(&store->snapshot_due, false);
@@ -535,6 +541,7 @@ static void run(void *context)
 		(void)ary_key_index_builder_run(&builder, store, &compactor->pacer, has_other_work);
 	}
 	ary_key_index_builder_release(&builder);
+	ary_retired_release(&compactor->retired);
 	ary_store_compact_refuse(store);
 }
 

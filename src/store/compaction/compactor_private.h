@@ -4,6 +4,7 @@
 #define ARY_STORE_COMPACTION_COMPACTOR_PRIVATE_H
 
 #include "store/compaction/compactor.h"
+#include "store/compaction/retired.h"
 #include "store/core/rate_limit.h"
 
 /* How many unreadable segments the compactor remembers. */
@@ -17,6 +18,7 @@ struct ary_compactor {
 	 * thread only. */
 	uint32_t unreadable[ARY_UNREADABLE_MAX];
 	size_t unreadable_count;
+	struct ary_retired retired;
 	/* High 32 bits: the number of the active segment. Low 32 bits: how many full blocks that
 	 * segment has, each of which needs a table in the history's key index. Commit thread
 	 * only. */

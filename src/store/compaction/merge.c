@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/compaction/merge.h"
 
-#include <stdlib.h>
-
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/diag.h"
@@ -14,16 +12,12 @@
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
 #include "store/compaction/compactor_private.h"
+#include "store/compaction/install.h"
 #include "store/compaction/migrated.h"
 #include "store/core/rate_limit.h"
-#include "store/core/visibility.h"
 #include "store/datadir/log_reader.h"
 
 enum { COPY_BUFFER_BYTES = 1 << 20 };
-
-/* After a merge, jobs on the commit thread point the index to the new locations. One job handles
- * this many records, and the commit thread does nothing else meanwhile. */
-enum { MOVE_LINES = 512 };
 
 /* The state of a running merge. */
 struct work {
@@ -67,8 +61,11 @@ static enum ary_status output_failure(enum ary_status status)
 
 static enum ary_status append(struct work *work, struct ary_bytes lines, struct ary_error *err)
 {
-	uint64_t bytes = lines.size;
+	uint64_t offset = ary_segment_bytes(work->output), bytes = lines.size;
+	ary_retired_close_unused(&work->store->compactor->retired);
 	enum ary_status status = ary_segment_append(work->output, lines, err);
+	if (status == ARY_OK)
+		status = ary_file_write_back(ary_segment_file(work->output), offset, bytes, err);
 	work->write_failed = status != ARY_OK;
 	if (status != ARY_OK)
 		return output_failure(status);
@@ -277,20 +274,6 @@ static enum ary_status write_seal(struct work *work, struct ary_error *err)
 	return status == ARY_OK ? flush_and_sync(work, err) : status;
 }
 
-/* Fails with CORRUPT if the inputs have more live bytes than the merge has FOUND in them. The index
- * then points to records that the inputs lack, as when a segment was edited that SNAPSHOT lists. */
-static enum ary_status check_found(const struct work *work, uint64_t found_bytes)
-{
-	uint64_t live_bytes = 0;
-	for (size_t i = 0; i < work->merge->count; i++)
-		live_bytes += atomic_load(&work->merge->inputs[i]->live_bytes);
-	if (live_bytes <= found_bytes)
-		return ARY_OK;
-	work->store->callbacks.give_up_snapshot(work->store);
-	return ary_fail(work->err, ARY_CORRUPT,
-			"the segments lack values that the index has; restart to rebuild it");
-}
-
 /* Commit thread job: syncs the active segment. The merge may have dropped old values because writes
  * in that segment superseded them. If a power failure lost those writes, their keys would have
  * neither the old nor the new value. */
@@ -305,7 +288,7 @@ static void sync_active(struct ary_store *store, struct ary_job *job)
 	work->needed_ms = atomic_load(&store->last_ms);
 	work->status = ary_append_make_durable(store, work->err);
 	if (work->status == ARY_OK)
-		work->status = check_found(work, work->live_bytes);
+		work->status = ary_install_check_found(store, merge, work->live_bytes, work->err);
 }
 
 static void drop_output(struct work *work)
@@ -345,43 +328,6 @@ static enum ary_status commit_output(struct work *work, struct ary_error *err)
 	return ARY_READ_ONLY;
 }
 
-/* Removes the files of the COUNT obsolete segments in MERGED. If this fails, the files only take
- * space until the next open removes them. */
-static void remove_files(struct ary_store *store, struct ary_segment *const *merged, size_t count)
-{
-	struct ary_error err;
-	for (size_t i = 0; i < count; i++) {
-		char name[ARY_FILENAME_BYTES];
-		ary_filename_segment(ary_segment_number(merged[i]), name);
-		if (ary_dir_unlink(store->dir, name, &err) != ARY_OK)
-			ary_diag_failure(ARY_DIAG_WARN, "leftover_kept", &err);
-	}
-	if (ary_store_sync_dir(store, store->dir, &err) != ARY_OK)
-		ary_store_set_read_only(store, &err);
-}
-
-/* ---- Pointing the index entries at the new segment ---- */
-
-/* The new location of one record. The key of a Set is in `keys` of struct move. */
-struct moved {
-	uint64_t seq;
-	uint64_t upload; /* upload of a Part; 0: the record is a Set */
-	uint64_t part;
-	size_t key_offset;
-	size_t key_size;
-	struct ary_location location;
-};
-
-/* Up to MOVE_LINES records whose index entries must be pointed at the merged segment. One job on
- * the commit thread updates all of them. */
-struct move {
-	struct work *work;
-	struct ary_segment_entry *entry; /* the merged segment that the records have moved to */
-	struct moved moved[MOVE_LINES];
-	size_t count;
-	struct ary_buf keys;
-};
-
 /* Returns a new segment table entry for the merged segment that WORK has written. */
 static struct ary_segment_entry *make_entry(const struct work *work)
 {
@@ -400,123 +346,6 @@ static struct ary_segment_entry *make_entry(const struct work *work)
 	atomic_store(&entry->overhead_bytes, work->overhead_bytes);
 	atomic_store(&entry->bytes, ary_segment_bytes(work->output));
 	return entry;
-}
-
-/* Commit thread job: makes the new segment available to readers, so that index entries may point to
- * it. Raises the purged seq first, so that change feeds know which tombstones the segment lacks. */
-static void publish_slot(struct ary_store *store, struct ary_job *job)
-{
-	const struct move *move = job->context;
-	ary_visibility_raise_purged(store, move->work->purged_seq);
-	ary_segment_table_stage(&store->segments, move->entry);
-}
-
-/* Commit thread job: points the index to the new locations of the records in `move->moved`. Skips
- * records that were overwritten or deleted meanwhile. */
-static void relocate(struct ary_store *store, struct ary_job *job)
-{
-	struct move *move = job->context;
-	for (size_t i = 0; i < move->count; i++) {
-		const struct moved *moved = &move->moved[i];
-		const struct ary_bytes key = {move->keys.data + moved->key_offset, moved->key_size};
-		bool is_live = moved->upload > 0 ? ary_parts_relocate(&store->parts, moved->upload,
-								      moved->part, &moved->location)
-						 : ary_index_relocate(store->index, key, moved->seq,
-								      &moved->location);
-		if (is_live)
-			atomic_fetch_add(&move->entry->live_bytes, moved->location.size);
-	}
-	move->count = 0;
-	move->keys.size = 0;
-}
-
-/* Runs on the commit thread: replaces the merge's input segments by the new segment in the segment
- * table, unless an index entry still points to an input segment. */
-static void replace(struct ary_store *store, struct ary_job *job)
-{
-	const struct move *move = job->context;
-	const struct ary_merge *merge = move->work->merge;
-	uint64_t moved_bytes = atomic_load(&move->entry->live_bytes) +
-			       atomic_load(&store->segments.staged_stale_bytes);
-	move->work->status = check_found(move->work, moved_bytes);
-	if (move->work->status == ARY_OK)
-		ary_segment_table_replace(&store->segments, merge->inputs[0], merge->count,
-					  move->entry);
-}
-
-static void run_job(struct move *move, void (*run)(struct ary_store *, struct ary_job *))
-{
-	struct ary_job job = {.run = run, .context = move};
-	ary_commit_run_job(move->work->store, &job);
-}
-
-static enum ary_status move_line(void *context, const struct ary_scan_line *line,
-				 struct ary_error *err)
-{
-	struct move *move = context;
-	struct ary_store *store = move->work->store;
-	const struct ary_record *record = line->record;
-	ary_pacer_throttle(store, &store->compactor->pacer, line->line.size);
-	if (record->op != ARY_OP_SET && record->op != ARY_OP_PART)
-		return ARY_OK;
-	move->moved[move->count] = (struct moved){
-		.seq = record->seq,
-		.upload = record->upload,
-		.part = record->part,
-		.key_offset = move->keys.size,
-		.key_size = record->key.size,
-		.location = {.offset = line->offset,
-			     .size = (uint32_t)line->line.size,
-			     .slot = move->entry->slot},
-	};
-	if (!ary_buf_append(&move->keys, record->key))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory to apply a compaction to the index");
-	if (++move->count == MOVE_LINES)
-		run_job(move, relocate);
-	return ARY_OK;
-}
-
-/* Points the index to the records in the merged segment, which is read again for that. Then
- * replaces the input segments by the merged one. If this fails, all these segments stay open. Index
- * entries may then point to an input or to the merged segment, and both have the right records. */
-static enum ary_status move_index(struct work *work, struct ary_error *err)
-{
-	struct move move = {.work = work, .entry = make_entry(work)};
-	const struct ary_scan_start all = {.seq = move.entry->seq_first - 1};
-	run_job(&move, publish_slot);
-	enum ary_status status =
-		ary_log_reader_read_segment(work->output, all, work->lines, move_line, &move, err);
-	if (status == ARY_OK) {
-		run_job(&move, relocate);
-		run_job(&move, replace);
-		status = work->status;
-	}
-	ary_buf_release(&move.keys);
-	return status;
-}
-
-/* Puts the merge's new segment, whose file already has its final name, into the running store, and
- * removes the input segments. */
-static enum ary_status install_output(struct work *work, struct ary_error *err)
-{
-	size_t count = work->merge->count;
-	struct ary_segment **merged = ary_alloc(count * sizeof(*merged));
-	/* Closing a segment frees its disk space and its memory mapping, which may take long. These
-	 * references keep that work off the commit thread. */
-	for (size_t i = 0; i < count; i++)
-		merged[i] = ary_segment_ref(work->merge->inputs[i]->segment);
-	enum ary_status status = move_index(work, err);
-	/* Remove the files of all inputs except the newest, whose file name the output has
-	 * taken. */
-	if (status == ARY_OK)
-		remove_files(work->store, merged, count - 1);
-	else
-		work->store->segments.broken = true;
-	for (size_t i = 0; i < count; i++)
-		ary_segment_unref(merged[i]);
-	atomic_store(&work->store->segments.replaced_bytes, 0);
-	free(merged);
-	return status;
 }
 
 /* ---- One merge ---- */
@@ -564,7 +393,8 @@ static enum ary_status merge_segments(struct work *work, struct ary_error *err)
 	if (status != ARY_OK)
 		return status;
 	work->store->segments.merges++;
-	return install_output(work, err);
+	return ary_install_merged(work->store, work->merge, make_entry(work), work->purged_seq,
+				  err);
 }
 
 static struct ary_archive_estimate estimate(const struct ary_merge *merge, uint64_t migrated_bytes)

@@ -167,10 +167,8 @@ static uint32_t position_of(const struct writer *writer, uint32_t slot)
 
 static void write_at(struct writer *writer, uint64_t offset, struct ary_bytes bytes)
 {
-	size_t written;
 	if (writer->status == ARY_OK)
-		writer->status = ary_file_write_at(writer->file, offset, bytes.data, bytes.size,
-						   &written, &writer->err);
+		writer->status = ary_file_write_bulk(writer->file, offset, bytes, &writer->err);
 }
 
 static void write_next(struct writer *writer, struct ary_bytes bytes)
@@ -223,15 +221,11 @@ static bool visit_key(void *context, struct ary_bytes key, const struct ary_entr
 	return false;
 }
 
-/* Called after BYTES were written to the new SNAPSHOT file. Syncs the file, and applies the
- * compaction's rate limit. The file is synced after every block, because much unsynced data would
- * delay the fsync of a client's write. */
+/* Called after BYTES were written to the new SNAPSHOT file. Applies the compaction's rate limit. */
 static void throttle(struct writer *writer, uint64_t bytes)
 {
 	if (writer->is_closing)
 		return;
-	if (writer->status == ARY_OK)
-		writer->status = ary_file_sync(writer->file, &writer->err);
 	ary_pacer_throttle(writer->store, writer->pacer, bytes);
 	if (writer->status == ARY_OK && atomic_load(writer->cancelled))
 		writer->status = ARY_CANCELLED;

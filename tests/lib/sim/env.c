@@ -396,6 +396,14 @@ static enum ary_status file_sync(struct ary_file *file, struct ary_error *err)
 	return verdict == SIM_DO ? ARY_OK : answer(verdict, call.name, err);
 }
 
+/* Makes nothing durable. */
+static enum ary_status file_write_back(struct ary_file *file, struct ary_error *err)
+{
+	(void)file;
+	(void)err;
+	return ARY_OK;
+}
+
 static uint64_t wall_ms(struct ary_env *env)
 {
 	struct sim_env *sim = env_of(env);
@@ -444,6 +452,7 @@ static const struct ary_env_ops sim_ops = {
 	.file_write_at = file_write_at,
 	.file_truncate = file_truncate,
 	.file_sync = file_sync,
+	.file_write_back = file_write_back,
 	.wall_ms = wall_ms,
 	.monotonic_ns = monotonic_ns,
 	.random = fill_random,

@@ -343,6 +343,15 @@ static enum ary_status file_sync(struct ary_file *file, struct ary_error *err)
 	     env_of(file->env)->skips_syncs ? ARY_OK : ary_file_sync(file_of(file)->inner, err));
 }
 
+static enum ary_status file_write_back(struct ary_file *file, struct ary_error *err)
+{
+	struct ary_file *inner = file_of(file)->inner;
+
+	PASS(env_of(file->env), FAULT_FILE_WRITE_BACK, file_of(file)->name, err,
+	     env_of(file->env)->skips_syncs ? ARY_OK
+					    : inner->env->ops->file_write_back(inner, err));
+}
+
 static uint64_t wall_ms(struct ary_env *env)
 {
 	struct fault_env *self = env_of(env);
@@ -391,6 +400,7 @@ static const struct ary_env_ops fault_ops = {
 	.file_write_at = file_write_at,
 	.file_truncate = file_truncate,
 	.file_sync = file_sync,
+	.file_write_back = file_write_back,
 	.wall_ms = wall_ms,
 	.monotonic_ns = monotonic_ns,
 	.random = random_bytes,

@@ -32,6 +32,7 @@ enum fault_kind {
 	FAULT_FILE_WRITE,
 	FAULT_FILE_TRUNCATE,
 	FAULT_FILE_SYNC,
+	FAULT_FILE_WRITE_BACK,
 	FAULT_RANDOM,
 	FAULT_KINDS, /* the number of kinds that can fail; as a `kind`: any of them */
 	/* These cannot fail; they are counted only. */

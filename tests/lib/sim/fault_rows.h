@@ -32,7 +32,7 @@ struct fault_row {
 /* The number of env operations, and the indexes of the two that have no row. file_map (HINT) is
  * optional, and fault_env lacks it. Only event loops call file_read_cached (CACHED), which fails as
  * file_read_at does. */
-enum { FAULT_OPERATIONS = 21, FAULT_OPERATION_CACHED = 13, FAULT_OPERATION_HINT = 17 };
+enum { FAULT_OPERATIONS = 22, FAULT_OPERATION_CACHED = 13, FAULT_OPERATION_HINT = 18 };
 extern const struct fault_row fault_rows[];
 extern const size_t fault_row_count;
 

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: MIT */
+/* Promise: a large file is freed in steps when its last use ends, and stays whole for whoever can
+ * still read it. The ftruncate of the system is that of this file, which counts. */
+/* Tier: asan */
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "env/env.h"
+#include "lib/test.h"
+#include "lib/tmpdir.h"
+
+EACH(tmpdir_setup, tmpdir_teardown);
+
+enum { STEPS = 3, LARGE_BYTES = STEPS * ARY_FREE_STEP_BYTES + 1 };
+
+static int steps;
+
+int ftruncate(int fd, off_t size)
+{
+	struct stat status;
+
+	assert_int_equal(fstat(fd, &status), 0);
+	assert_int_equal(status.st_size - size, ARY_FREE_STEP_BYTES);
+	steps++;
+	return (int)syscall(SYS_ftruncate, fd, size);
+}
+
+/* Skips the test on a file system where no file is truncated. */
+static void create(struct tmpdir_open *fixture, const char *name, off_t size)
+{
+	char path[TMPDIR_PATH_BYTES];
+	int fd = open(tmpdir_join(&fixture->tmpdir, name, path), O_WRONLY | O_CREAT, 0600);
+	struct statfs system;
+
+	assert_int_equal(pwrite(fd, "x", 1, size - 1), 1);
+	assert_int_equal(fstatfs(fd, &system), 0);
+	bool has_leases = fcntl(fd, F_SETLEASE, F_WRLCK) == 0;
+	assert_int_equal(close(fd), 0);
+	steps = 0;
+	if (!has_leases || system.f_type == OVERLAYFS_SUPER_MAGIC)
+		skip();
+}
+
+TEST(unlink_frees_in_steps)
+{
+	struct tmpdir_open *fixture = *state;
+
+	create(fixture, "a", LARGE_BYTES);
+	assert_int_equal(ary_dir_unlink(fixture->dir, "a", NULL), ARY_OK);
+	assert_int_equal(steps, STEPS);
+	create(fixture, "a", ARY_FREE_STEP_BYTES);
+	assert_int_equal(ary_dir_unlink(fixture->dir, "a", NULL), ARY_OK);
+	assert_int_equal(steps, 0);
+}
+
+TEST(rename_frees_only_the_file_that_it_has_replaced)
+{
+	struct tmpdir_open *fixture = *state;
+
+	create(fixture, "a", LARGE_BYTES);
+	assert_int_equal(ary_dir_rename(fixture->dir, "missing", "a", NULL), ARY_NOT_FOUND);
+	assert_int_equal(ary_dir_rename(fixture->dir, "a", "a", NULL), ARY_OK);
+	assert_int_equal(steps, 0);
+	create(fixture, "b", LARGE_BYTES);
+	assert_int_equal(ary_dir_rename(fixture->dir, "b", "a", NULL), ARY_OK);
+	assert_int_equal(steps, STEPS);
+}
+
+TEST(last_close_frees_in_steps)
+{
+	struct tmpdir_open *fixture = *state;
+	struct ary_file *files[3];
+
+	create(fixture, "a", LARGE_BYTES);
+	for (int i = 0; i < 3; i++)
+		assert_int_equal(ary_file_open(fixture->dir, "a", ARY_OPEN_READ, &files[i], NULL),
+				 ARY_OK);
+	assert_int_equal(ary_file_close(files[0], NULL), ARY_OK);
+	assert_int_equal(ary_dir_unlink(fixture->dir, "a", NULL), ARY_OK);
+	assert_int_equal(ary_file_close(files[1], NULL), ARY_OK);
+	assert_int_equal(steps, 0);
+	assert_int_equal(ary_file_close(files[2], NULL), ARY_OK);
+	assert_int_equal(steps, STEPS);
+}
+
+TEST(hard_link_and_other_reader_keep_the_whole_file)
+{
+	struct tmpdir_open *fixture = *state;
+	char from[TMPDIR_PATH_BYTES], to[TMPDIR_PATH_BYTES], last;
+
+	create(fixture, "a", LARGE_BYTES);
+	tmpdir_join(&fixture->tmpdir, "a", from);
+	assert_int_equal(link(from, tmpdir_join(&fixture->tmpdir, "b", to)), 0);
+	assert_int_equal(ary_dir_unlink(fixture->dir, "a", NULL), ARY_OK);
+	int reader = open(to, O_RDONLY);
+	assert_int_equal(ary_dir_unlink(fixture->dir, "b", NULL), ARY_OK);
+	assert_int_equal(pread(reader, &last, 1, LARGE_BYTES - 1), 1);
+	assert_int_equal(steps, 0);
+	assert_int_equal(close(reader), 0);
+}
