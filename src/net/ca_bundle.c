@@ -4,10 +4,13 @@
 #include <gnutls/x509.h>
 #include <string.h>
 
+#include "env/input.h"
 #include "net/tls_private.h"
 
 #define BEGIN "-----BEGIN "
 #define END "-----END "
+
+enum { FILE_BYTES_MAX = 4 * 1024 * 1024 };
 
 /* Returns 0, or the error code of GnuTLS for BLOCK, which has both its boundary lines. */
 static int decode(struct ary_bytes block, struct ary_bytes label)
@@ -86,5 +89,28 @@ enum ary_status ary_ca_bundle_check(const struct ary_tls_file *file, size_t *cou
 	if (count == 0)
 		return ary_fail(err, ARY_INVALID, "%s has no certificate in PEM", file->name);
 	*count_out = count;
+	return ARY_OK;
+}
+
+enum ary_status ary_ca_bundle_read(const char *path, struct ary_buf *pem, struct ary_error *err)
+{
+	struct ary_buf text = {0};
+	uint64_t bytes;
+	size_t count;
+
+	if (!ary_input_repeatable(path, &bytes))
+		return ary_fail(err, ARY_INVALID, "%s must be a regular file", path);
+	enum ary_status status = ary_input_read_all(path, FILE_BYTES_MAX, &text, err);
+	const struct ary_tls_file file = {path, ary_buf_view(&text)};
+
+	/* A command reads the file for each request, and the check parses each certificate. */
+	if (status == ARY_OK && (pem->size == 0 || !ary_bytes_equal(file.text, ary_buf_view(pem))))
+		status = ary_ca_bundle_check(&file, &count, err);
+	if (status != ARY_OK) {
+		ary_buf_release(&text);
+		return status;
+	}
+	ary_buf_release(pem);
+	*pem = text;
 	return ARY_OK;
 }

@@ -14,4 +14,10 @@
 ARY_MUST_CHECK enum ary_status ary_ca_bundle_check(const struct ary_tls_file *file,
 						   size_t *count_out, struct ary_error *err);
 
+/* Replaces the contents of PEM, which is empty or from an earlier call, by the file PATH. A failure
+ * leaves PEM unchanged. Fails like ary_ca_bundle_check and ary_input_read_all, and with INVALID if
+ * PATH cannot be read twice, like a pipe. */
+ARY_MUST_CHECK enum ary_status ary_ca_bundle_read(const char *path, struct ary_buf *pem,
+						  struct ary_error *err);
+
 #endif

@@ -29,6 +29,10 @@ refuses https://a:b@id.example/jwks 'a user or a password'
 refuses 'https://[id.example/' 'no valid URL'
 refuses 'https://id.example/jwks ca=missing.pem' missing.pem
 refuses 'https://id.example/jwks ca=tokens' 'no certificate'
+: >empty.pem
+refuses 'https://id.example/jwks ca=empty.pem' 'empty.pem has no certificate'
+printf '%s\n' '-----BEGIN CERTIFICATE-----' MIIB >cut.pem
+refuses 'https://id.example/jwks ca=cut.pem' 'cut.pem has a certificate that is damaged or cut off'
 
 check "the server follows the provider" env ONE_IN="$one_in" \
 	PYTHONPATH="$contract:$top/tests/lib:$top/tests/together" \

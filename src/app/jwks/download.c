@@ -7,15 +7,12 @@
 #include "app/jwks/freshness.h"
 #include "base/number.h"
 #include "env/env.h"
-#include "env/input.h"
 #include "http/upstream/trust.h"
+#include "net/ca_bundle.h"
 #include "net/socket.h"
 
-enum {
-	CA_BYTES_MAX = 4 * 1024 * 1024,
-	/* libcurl walks over all headers to find one. */
-	HEADER_LINES_MAX = 8,
-};
+/* libcurl walks over all headers to find one. */
+enum { HEADER_LINES_MAX = 8 };
 
 static enum ary_status fail_memory(struct ary_error *err)
 {
@@ -62,29 +59,13 @@ static enum ary_status check_url(const char *url, bool *is_local, struct ary_err
 	return status;
 }
 
-/* Reads the file PATH into OUT. It is read for each download, so it can be renewed at any time. */
-static enum ary_status read_authorities(const char *path, struct ary_buf *out,
-					struct ary_error *err)
-{
-	uint64_t bytes;
-	enum ary_status status;
-
-	if (!ary_input_repeatable(path, &bytes))
-		return ary_fail(err, ARY_INVALID, "%s must be a regular file", path);
-	status = ary_input_read_all(path, CA_BYTES_MAX, out, err);
-	if (status == ARY_OK && (out->size == 0 || memmem(out->data, out->size, "-----BEGIN ",
-							  strlen("-----BEGIN ")) == NULL))
-		return ary_fail(err, ARY_INVALID, "%s has no certificate in PEM form", path);
-	return status;
-}
-
 enum ary_status ary_download_check(const char *url, const char *ca_path, struct ary_error *err)
 {
 	struct ary_buf pem = {0};
 	bool is_local;
 	enum ary_status status = check_url(url, &is_local, err);
 
-	if (status == ARY_OK && ca_path != NULL && read_authorities(ca_path, &pem, err) != ARY_OK)
+	if (status == ARY_OK && ca_path != NULL && ary_ca_bundle_read(ca_path, &pem, err) != ARY_OK)
 		status = err->status = ARY_NOT_FOUND;
 	ary_buf_release(&pem);
 	return status;
@@ -141,7 +122,8 @@ static enum ary_status configure(CURL *curl, struct ary_download *download, stru
 	curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
 	if (download->ca_path == NULL)
 		return ARY_OK;
-	status = read_authorities(download->ca_path, &pem, err);
+	/* The file is read for each download, so it can be renewed at any time. */
+	status = ary_ca_bundle_read(download->ca_path, &pem, err);
 	if (status == ARY_OK && !ary_trust_set(curl, &pem))
 		status = fail_memory(err);
 	ary_buf_release(&pem);

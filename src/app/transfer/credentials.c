@@ -5,15 +5,11 @@
 #include <string.h>
 
 #include "app/options/client_token.h"
-#include "env/input.h"
 #include "http/upstream/trust.h"
 #include "net/ca_bundle.h"
 
-enum {
-	CA_BYTES_MAX = 4 * 1024 * 1024,
-	/* Basic adds a third, for which a longer JWT leaves no room in the headers. */
-	BASIC_TOKEN_BYTES_MAX = 8192,
-};
+/* Basic adds a third, for which a longer JWT leaves no room in the headers. */
+enum { BASIC_TOKEN_BYTES_MAX = 8192 };
 
 static void set_login(struct ary_credentials *credentials, const struct ary_endpoint *server,
 		      CURL *curl)
@@ -36,25 +32,6 @@ static void set_login(struct ary_credentials *credentials, const struct ary_endp
 		curl_easy_setopt(curl, CURLOPT_PASSWORD, password);
 }
 
-/* Replaces CA by the contents of PATH, if they are valid. */
-static void reload_ca(const char *path, struct ary_buf *ca)
-{
-	struct ary_buf text = {0};
-	uint64_t bytes;
-	size_t count;
-
-	if (ary_input_repeatable(path, &bytes) &&
-	    ary_input_read_all(path, CA_BYTES_MAX, &text, NULL) == ARY_OK &&
-	    !ary_bytes_equal(ary_buf_view(&text), ary_buf_view(ca)) &&
-	    ary_ca_bundle_check(&(struct ary_tls_file){path, ary_buf_view(&text)}, &count, NULL) ==
-		    ARY_OK) {
-		ary_buf_release(ca);
-		*ca = text;
-	} else {
-		ary_buf_release(&text);
-	}
-}
-
 /* libcurl verifies the server's certificate and host name by default. */
 static bool set_ca(struct ary_credentials *credentials, const struct ary_endpoint *server,
 		   CURL *curl)
@@ -63,8 +40,8 @@ static bool set_ca(struct ary_credentials *credentials, const struct ary_endpoin
 
 	if (*path == '\0' || !ary_trust_is_needed(server->url.base))
 		return true;
-	reload_ca(path, &credentials->ca);
-	if (credentials->ca.size > 0)
+	/* While the file is bad, its last good contents count. */
+	if (ary_ca_bundle_read(path, &credentials->ca, NULL) == ARY_OK || credentials->ca.size > 0)
 		return ary_trust_set(curl, &credentials->ca);
 	/* libcurl reads a pipe itself, and says what is wrong with a bad file. Without an empty
 	 * CAPATH, it would also trust the system's CA directory. */
