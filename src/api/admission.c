@@ -7,6 +7,7 @@
 #include "api/auth/authorize.h"
 #include "api/auth/cors.h"
 #include "api/auth/jwks_source.h"
+#include "api/auth/proxy_access.h"
 #include "api/keys/multipart.h"
 #include "api/message/context.h"
 #include "api/message/host.h"
@@ -124,6 +125,19 @@ static enum ary_step find_route(struct ary_api *api, struct ary_call *call)
 	return decode_key(call, target.path);
 }
 
+/* Applies the permissions and the limits in the header Aryavarth-Permissions. */
+static enum ary_step apply_permissions(struct ary_call *call)
+{
+	struct ary_buf storage = {0};
+	struct ary_bytes items;
+	enum ary_step step = ary_proxy_access_narrow(call, &storage, &items);
+
+	if (step == ARY_STEP_GO_ON)
+		step = ary_proxy_limits_read(call, items);
+	ary_buf_release(&storage);
+	return step;
+}
+
 /* Authenticates the caller. If routing has failed too, an error about the token replaces its
  * response. */
 static enum ary_step authenticate(struct ary_api *api, struct ary_call *call)
@@ -131,7 +145,7 @@ static enum ary_step authenticate(struct ary_api *api, struct ary_call *call)
 	enum ary_step step = ary_access_authenticate(api, call);
 
 	if (step == ARY_STEP_GO_ON && ary_call_has(call, ARY_FIELD_ARYAVARTH_PERMISSIONS))
-		step = ary_proxy_limits_read(call);
+		step = apply_permissions(call);
 	return step == ARY_STEP_GO_ON && call->response.status != 0 ? ARY_STEP_RESPOND : step;
 }
 

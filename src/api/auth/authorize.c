@@ -254,9 +254,7 @@ enum ary_step ary_access_authenticate(struct ary_api *api, struct ary_call *call
 
 	if (step == ARY_STEP_GO_ON && call->grant != NULL && call->grant->is_user)
 		ary_refusals_note_accepted(api, ary_grant_name(call->grant->origin));
-	return step == ARY_STEP_GO_ON && ary_call_has(call, ARY_FIELD_ARYAVARTH_PERMISSIONS)
-		       ? ary_proxy_access_narrow(call)
-		       : step;
+	return step;
 }
 
 /* This challenge makes a browser open its dialog for user name and password. */
@@ -355,12 +353,17 @@ enum ary_step ary_access_check(struct ary_call *call)
 
 enum ary_step ary_access_recheck(struct ary_api *api, struct ary_call *call)
 {
+	struct ary_buf storage = {0};
+	struct ary_bytes items;
 	enum ary_step step;
 
 	if (!ary_grant_is_revoked(call->grant))
 		return ARY_STEP_GO_ON;
 	call->jwks_wait = ARY_JWKS_WAIT_OVER;
 	step = ary_access_authenticate(api, call);
+	if (step == ARY_STEP_GO_ON && ary_call_has(call, ARY_FIELD_ARYAVARTH_PERMISSIONS))
+		step = ary_proxy_access_narrow(call, &storage, &items);
+	ary_buf_release(&storage);
 	return step == ARY_STEP_GO_ON ? ary_access_check(call) : step;
 }
 

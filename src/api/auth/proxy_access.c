@@ -159,8 +159,9 @@ static enum ary_status expand(const struct ary_call *call, struct ary_bytes fiel
 	return status;
 }
 
-enum ary_step ary_proxy_access_items(struct ary_call *call, struct ary_buf *storage,
-				     struct ary_bytes *out)
+/* Sets *OUT to the items of the header, with their ranges expanded. */
+static enum ary_step read_items(struct ary_call *call, struct ary_buf *storage,
+				struct ary_bytes *out)
 {
 	enum ary_status status;
 
@@ -255,14 +256,10 @@ static enum ary_step narrow(struct ary_call *call, struct ary_bytes items)
 	return ARY_STEP_GO_ON;
 }
 
-enum ary_step ary_proxy_access_narrow(struct ary_call *call)
+enum ary_step ary_proxy_access_narrow(struct ary_call *call, struct ary_buf *storage,
+				      struct ary_bytes *items_out)
 {
-	struct ary_buf storage = {0};
-	struct ary_bytes items;
-	enum ary_step step = ary_proxy_access_items(call, &storage, &items);
+	enum ary_step step = read_items(call, storage, items_out);
 
-	if (step == ARY_STEP_GO_ON)
-		step = narrow(call, items);
-	ary_buf_release(&storage);
-	return step;
+	return step == ARY_STEP_GO_ON ? narrow(call, *items_out) : step;
 }

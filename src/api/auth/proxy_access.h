@@ -37,15 +37,14 @@ bool ary_proxy_access_is_limited(const struct ary_call *call);
 ARY_MUST_CHECK bool ary_proxy_access_append(const struct ary_call *call, struct ary_bytes limits,
 					    struct ary_buf *out);
 
-/* Sets *OUT to the items of the Aryavarth-Permissions of CALL, with their ranges expanded. *OUT
- * borrows from CALL or from the empty STORAGE. Returns GO_ON or RESPOND. */
-enum ary_step ary_proxy_access_items(struct ary_call *call, struct ary_buf *storage,
-				     struct ary_bytes *out);
-
 /* Runs on the shard that receives a proxied CALL with the header Aryavarth-Permissions. Narrows
  * call->grant to the permissions in that header. Removes the marker ARY_PROXY_LIMITED, which the
  * proxying shard has added, from the query. Returns RESPOND if the header is malformed or memory
- * ran out. */
-enum ary_step ary_proxy_access_narrow(struct ary_call *call);
+ * ran out.
+ *
+ * *ITEMS_OUT is the value of the header, with its ranges expanded. It borrows from CALL or from the
+ * empty STORAGE, which the caller releases. */
+enum ary_step ary_proxy_access_narrow(struct ary_call *call, struct ary_buf *storage,
+				      struct ary_bytes *items_out);
 
 #endif

@@ -194,7 +194,7 @@ static enum ary_status read_item(struct ary_call *call, struct ary_bytes text)
 	return status;
 }
 
-static enum ary_step read_items(struct ary_call *call, struct ary_bytes items)
+enum ary_step ary_proxy_limits_read(struct ary_call *call, struct ary_bytes items)
 {
 	enum ary_status status = ARY_OK;
 
@@ -213,16 +213,4 @@ static enum ary_step read_items(struct ary_call *call, struct ary_bytes items)
 					   "a limit in Aryavarth-Permissions must be "
 					   "SOURCE:KEYS:BYTES:PREFIX");
 	return status == ARY_OK ? ARY_STEP_GO_ON : ary_problem_respond_status(call, status, NULL);
-}
-
-enum ary_step ary_proxy_limits_read(struct ary_call *call)
-{
-	struct ary_buf storage = {0};
-	struct ary_bytes items;
-	enum ary_step step = ary_proxy_access_items(call, &storage, &items);
-
-	if (step == ARY_STEP_GO_ON)
-		step = read_items(call, items);
-	ary_buf_release(&storage);
-	return step;
 }

@@ -41,8 +41,8 @@ bool ary_proxy_limits_exist(const struct ary_call *call);
 /* Appends the items for the owning shard to OUT, each after a comma. False: out of memory. */
 ARY_MUST_CHECK bool ary_proxy_limits_append(const struct ary_call *call, struct ary_buf *out);
 
-/* Reads the items in the Aryavarth-Permissions of the authenticated CALL into its `proxy_grants`.
+/* Reads the limits among ITEMS, from ary_proxy_access_narrow, into the `proxy_grants` of CALL.
  * Returns GO_ON or RESPOND. */
-enum ary_step ary_proxy_limits_read(struct ary_call *call);
+enum ary_step ary_proxy_limits_read(struct ary_call *call, struct ary_bytes items);
 
 #endif
