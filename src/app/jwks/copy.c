@@ -29,7 +29,7 @@ struct ary_jwks_copy {
 	struct ary_jwks_copies *copies;
 	char id[ID_DIGITS + 1]; /* a digest of ISS and URL, in hexadecimal */
 	char name[ARY_FILENAME_BYTES];
-	struct ary_buf set; /* in base64url; empty: the file must go */
+	struct ary_buf set; /* as it was fetched; empty: the file must go */
 	uint64_t fetched_ms;
 	bool is_dirty; /* the file does not have `set` and `fetched_ms` yet */
 	bool is_stale; /* nor does it have the same keys */
@@ -54,9 +54,9 @@ static bool find_text(struct ary_bytes line, const char *name, struct ary_bytes 
 	return true;
 }
 
-/* Takes the set from LINE, an intact file, and appends it to TEXT. */
+/* Takes the set from LINE, an intact file. */
 static enum ary_status decode(struct ary_jwks_copy *copy, struct ary_bytes line,
-			      struct ary_buf *text, struct ary_error *err)
+			      struct ary_error *err)
 {
 	uint64_t now_ms = ary_wall_ms(ary_env_posix());
 	struct ary_bytes id, fetched, set;
@@ -70,15 +70,14 @@ static enum ary_status decode(struct ary_jwks_copy *copy, struct ary_bytes line,
 		return ary_fail(err, ARY_INVALID, "its date is in the future; check the clock");
 	if (copy->fetched_ms + ARY_JWKS_AGE_MS_MAX < now_ms)
 		return ary_fail(err, ARY_FORGOTTEN, "it is older than 7 days");
-	if (!ary_buf_append(&copy->set, set) || ary_base64url_decode(set, text) != ARY_OK) {
+	if (ary_base64url_decode(set, &copy->set) != ARY_OK) {
 		ary_buf_release(&copy->set);
 		return ary_fail(err, ARY_CORRUPT, "its set cannot be decoded");
 	}
 	return ARY_OK;
 }
 
-static enum ary_status read_file(struct ary_jwks_copy *copy, struct ary_buf *text,
-				 struct ary_error *err)
+static enum ary_status read_file(struct ary_jwks_copy *copy, struct ary_error *err)
 {
 	struct ary_buf line = {0};
 	struct ary_dir *dir;
@@ -93,7 +92,7 @@ static enum ary_status read_file(struct ary_jwks_copy *copy, struct ary_buf *tex
 	else
 		status = ary_fail(err, ARY_NO_MEMORY, "no memory to read it");
 	if (status == ARY_OK && line.size > 0)
-		status = decode(copy, ary_buf_view(&line), text, err);
+		status = decode(copy, ary_buf_view(&line), err);
 	ary_buf_release(&line);
 	ary_dir_close(dir);
 	return status;
@@ -107,9 +106,10 @@ static enum ary_status write_file(const struct ary_jwks_copy *copy, struct ary_d
 	struct ary_buf line = {0};
 	enum ary_status status;
 
-	if (ary_buf_printf(&line, "{\"id\":\"%s\",\"fetched\":%" PRIu64 ",\"set\":\"%.*s\"",
-			   copy->id, copy->fetched_ms, (int)copy->set.size,
-			   (const char *)copy->set.data) &&
+	if (ary_buf_printf(&line, "{\"id\":\"%s\",\"fetched\":%" PRIu64 ",\"set\":\"", copy->id,
+			   copy->fetched_ms) &&
+	    ary_base64url_encode(ary_buf_view(&copy->set), &line) &&
+	    ary_buf_append(&line, ary_bytes_of("\"")) &&
 	    ary_buf_reserve(&line, ARY_RECORD_TRAILER_BYTES))
 		status = ary_small_file_replace_from(dir, copy->name, line.data, line.size, err);
 	else
@@ -150,24 +150,26 @@ static void flush_locked(struct ary_jwks_copy *copy)
 	copy->is_stale = copy->is_stale && copy->is_dirty;
 }
 
-void ary_jwks_copy_save(struct ary_jwks_copy *copy, struct ary_bytes text)
+struct ary_bytes ary_jwks_copy_text(const struct ary_jwks_copy *copy)
+{
+	return ary_buf_view(&copy->set);
+}
+
+void ary_jwks_copy_save(struct ary_jwks_copy *copy, struct ary_buf *text)
 {
 	uint64_t now_ms = ary_wall_ms(ary_env_posix());
-	struct ary_buf set = {0};
 
-	/* Without memory for the new set, the old one still goes. */
-	if (!ary_base64url_encode(text, &set))
-		ary_buf_release(&set);
 	ary_mutex_lock(&copy->copies->lock);
 	copy->is_stale = copy->is_stale ||
-			 !ary_bytes_equal(ary_buf_view(&set), ary_buf_view(&copy->set));
+			 !ary_bytes_equal(ary_buf_view(text), ary_buf_view(&copy->set));
 	/* The difference wraps if the clock was set back. */
 	if (copy->is_stale || copy->is_dirty || now_ms - copy->fetched_ms >= REWRITE_MS) {
 		copy->fetched_ms = now_ms;
 		copy->is_dirty = true;
 	}
 	ary_buf_release(&copy->set);
-	copy->set = set;
+	copy->set = *text;
+	*text = (struct ary_buf){0};
 	flush_locked(copy);
 	ary_mutex_unlock(&copy->copies->lock);
 }
@@ -194,8 +196,7 @@ static void set_names(struct ary_jwks_copy *copy, struct ary_bytes iss, const ch
 }
 
 struct ary_jwks_copy *ary_jwks_copy_open(struct ary_jwks_copies *copies, struct ary_bytes iss,
-					 const char *url, struct ary_buf *text,
-					 uint64_t *age_ms_out)
+					 const char *url, uint64_t *age_ms_out)
 {
 	struct ary_jwks_copy *copy = ARY_NEW(struct ary_jwks_copy);
 	struct ary_error err;
@@ -203,7 +204,7 @@ struct ary_jwks_copy *ary_jwks_copy_open(struct ary_jwks_copies *copies, struct 
 	copy->copies = copies;
 	set_names(copy, iss, url);
 	ary_mutex_lock(&copies->lock);
-	if (read_file(copy, text, &err) != ARY_OK) {
+	if (read_file(copy, &err) != ARY_OK) {
 		warn("jwks_copy_ignored", copy->name, &err);
 		/* Any other file stays until the next fetch: a later start may use it. */
 		copy->is_dirty = err.status == ARY_FORGOTTEN;

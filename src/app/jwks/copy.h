@@ -5,7 +5,7 @@
  * The server reads its token file before it has locked the directory. So a copy can be read at any
  * time, and changes wait in memory until ary_jwks_copies_enable. A failure is logged, and stops
  * nothing.
- * Threads: any. */
+ * Threads: any, but one at a time for each copy. */
 #ifndef ARY_APP_JWKS_COPY_H
 #define ARY_APP_JWKS_COPY_H
 
@@ -38,16 +38,19 @@ void ary_jwks_copies_enable(struct ary_jwks_copies *copies);
 void ary_jwks_copies_sweep(struct ary_jwks_copies *copies);
 
 /* Opens the copy for ISS and URL. Returns owned. If its file is intact and not too
- * old, appends the set to TEXT, and sets *AGE_MS_OUT. */
+ * old, the copy has that set, and this sets *AGE_MS_OUT. */
 struct ary_jwks_copy *ary_jwks_copy_open(struct ary_jwks_copies *copies, struct ary_bytes iss,
-					 const char *url, struct ary_buf *text,
-					 uint64_t *age_ms_out);
+					 const char *url, uint64_t *age_ms_out);
 
 /* Takes COPY (NULL is fine). Its file stays. */
 void ary_jwks_copy_close(struct ary_jwks_copy *copy);
 
-/* Replaces COPY by TEXT (copied), which was fetched just now. An empty TEXT removes the file. */
-void ary_jwks_copy_save(struct ary_jwks_copy *copy, struct ary_bytes text);
+/* Returns the set of COPY, borrowed until the next save. Empty: there is none. */
+struct ary_bytes ary_jwks_copy_text(const struct ary_jwks_copy *copy);
+
+/* Replaces COPY by TEXT, which was fetched just now. Takes the bytes, and leaves TEXT empty. An
+ * empty TEXT removes the file. */
+void ary_jwks_copy_save(struct ary_jwks_copy *copy, struct ary_buf *text);
 
 /* Repeats a write of COPY that has failed, if ten seconds have passed. */
 void ary_jwks_copy_retry(struct ary_jwks_copy *copy);

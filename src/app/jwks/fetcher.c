@@ -28,13 +28,13 @@ struct ary_fetcher {
 	struct ary_jwks_source *source; /* a reference */
 	struct ary_jwks_copy *copy;
 	struct ary_thread thread;
-	struct ary_buf text;	/* of the set in use; empty: there is none */
 	struct ary_buf set_url; /* the `jwks_uri`, with a terminator; empty: none is known */
 	uint64_t rediscover_ms;
 	uint64_t allowed_ms; /* of the next fetch, if a request waits */
 	uint64_t due_ms;     /* of the next fetch otherwise */
 	uint64_t tick_ms;
 	uint64_t complain_ms;
+	bool has_set;	   /* the set of `copy` is in use */
 	bool has_reported; /* the log says that the set in use has been fetched */
 };
 
@@ -100,8 +100,8 @@ static enum ary_status install(struct ary_fetcher *fetcher, struct ary_buf *body
 	enum ary_status status;
 
 	if (fetcher->has_reported &&
-	    ary_bytes_equal(ary_buf_view(body), ary_buf_view(&fetcher->text))) {
-		ary_jwks_copy_save(fetcher->copy, ary_buf_view(body));
+	    ary_bytes_equal(ary_buf_view(body), ary_jwks_copy_text(fetcher->copy))) {
+		ary_jwks_copy_save(fetcher->copy, body);
 		return ARY_OK;
 	}
 	status = ary_jwk_set_parse_public(ary_buf_view(body), log_skipped, fetcher, &set, err);
@@ -109,10 +109,8 @@ static enum ary_status install(struct ary_fetcher *fetcher, struct ary_buf *body
 		return status;
 	size_t count = set->count;
 
-	ary_jwks_copy_save(fetcher->copy, ary_buf_view(body));
-	ary_buf_release(&fetcher->text);
-	fetcher->text = *body;
-	*body = (struct ary_buf){0};
+	ary_jwks_copy_save(fetcher->copy, body);
+	fetcher->has_set = true;
 	if (!fetcher->options.apply(fetcher->options.context, set))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for the JWK set");
 	ary_diag(count > 0 ? ARY_DIAG_INFO : ARY_DIAG_WARN, "jwks_fetched", "url=%s keys=%zu",
@@ -128,10 +126,10 @@ static void handle_failure(struct ary_fetcher *fetcher, const struct ary_error *
 
 	fetcher->set_url.size = 0;
 	(void)ary_diag_quote(fetcher->options.url, url);
-	if (fetcher->text.size > 0 && age_ms > ARY_JWKS_AGE_MS_MAX &&
+	if (fetcher->has_set && age_ms > ARY_JWKS_AGE_MS_MAX &&
 	    fetcher->options.apply(fetcher->options.context, NULL)) {
-		ary_buf_release(&fetcher->text);
-		ary_jwks_copy_save(fetcher->copy, ary_buf_view(&fetcher->text));
+		fetcher->has_set = false;
+		ary_jwks_copy_save(fetcher->copy, &(struct ary_buf){0});
 		ary_diag(ARY_DIAG_ERROR, "jwks_expired", "url=%s age_seconds=%" PRIu64, url,
 			 age_ms / 1000);
 	}
@@ -140,7 +138,7 @@ static void handle_failure(struct ary_fetcher *fetcher, const struct ary_error *
 	fetcher->complain_ms = now_ms() + COMPLAINT_MS;
 	ary_diag(ARY_DIAG_ERROR, "jwks_not_fetched", "url=%s error=%s hint=\"%s\"", url,
 		 ary_diag_quote(err->text, quoted),
-		 fetcher->text.size > 0 ? "the old keys stay" : "this issuer's JWTs get 503");
+		 fetcher->has_set ? "the old keys stay" : "this issuer's JWTs get 503");
 }
 
 static void fetch(struct ary_fetcher *fetcher)
@@ -198,15 +196,16 @@ static struct ary_jwk_set *open_copy(struct ary_fetcher *fetcher)
 	uint64_t age_ms = 0;
 
 	fetcher->copy = ary_jwks_copy_open(fetcher->options.copies, fetcher->options.iss,
-					   fetcher->options.url, &fetcher->text, &age_ms);
-	if (fetcher->text.size == 0)
+					   fetcher->options.url, &age_ms);
+	struct ary_bytes text = ary_jwks_copy_text(fetcher->copy);
+
+	if (text.size == 0)
 		return NULL;
-	if (ary_jwk_set_parse_public(ary_buf_view(&fetcher->text), NULL, NULL, &set, &err) !=
-	    ARY_OK) {
+	if (ary_jwk_set_parse_public(text, NULL, NULL, &set, &err) != ARY_OK) {
 		ary_diag_failure(ARY_DIAG_WARN, "jwks_copy_ignored", &err);
-		ary_buf_release(&fetcher->text);
 		return NULL;
 	}
+	fetcher->has_set = true;
 	ary_jwks_source_set_age(fetcher->source, age_ms);
 	ary_diag(ARY_DIAG_INFO, "jwks_read", "url=%s keys=%zu age_seconds=%" PRIu64,
 		 ary_diag_quote(fetcher->options.url, quoted), set->count, age_ms / 1000);
@@ -245,7 +244,6 @@ void ary_fetcher_destroy(struct ary_fetcher *fetcher)
 	ary_thread_join(&fetcher->thread);
 	ary_jwks_source_unref(fetcher->source);
 	ary_jwks_copy_close(fetcher->copy);
-	ary_buf_release(&fetcher->text);
 	ary_buf_release(&fetcher->set_url);
 	free(fetcher);
 	curl_global_cleanup();

@@ -293,8 +293,8 @@ void ary_key_sets_keep_copies(struct ary_key_sets *sets)
 	ary_jwks_copies_sweep(&sets->copies);
 }
 
-/* Closes ALL sets, or only the unused ones. */
-static void close_sets(struct ary_key_sets *sets, bool all)
+/* Closes ALL sets, or only the unused ones. Returns whether there were any. */
+static bool close_sets(struct ary_key_sets *sets, bool all)
 {
 	struct ary_key_set_list closing = SLIST_HEAD_INITIALIZER(closing);
 	struct ary_key_set **link, *set;
@@ -310,20 +310,23 @@ static void close_sets(struct ary_key_sets *sets, bool all)
 		SLIST_INSERT_HEAD(&closing, set, link);
 	}
 	ary_mutex_unlock(sets->listener.lock);
+	if (SLIST_EMPTY(&closing))
+		return false;
 	while ((set = SLIST_FIRST(&closing)) != NULL) {
 		SLIST_REMOVE_HEAD(&closing, link);
 		destroy(set);
 	}
+	return true;
 }
 
 void ary_key_sets_close_unused(struct ary_key_sets *sets)
 {
-	close_sets(sets, false);
-	ary_jwks_copies_sweep(&sets->copies);
+	if (close_sets(sets, false))
+		ary_jwks_copies_sweep(&sets->copies);
 }
 
 void ary_key_sets_release(struct ary_key_sets *sets)
 {
-	close_sets(sets, true);
+	(void)close_sets(sets, true);
 	ary_jwks_copies_release(&sets->copies);
 }
