@@ -5,10 +5,6 @@
 #include "base/number.h"
 #include "env/thread.h"
 
-/* A proxying shard takes five silent seconds for a failure, and a write's outcome is then unknown.
- * So its request is refused before that. */
-enum { PROXIED_WAIT_MS_MAX = 3000 };
-
 struct waiter {
 	struct ary_call *call;
 	uint64_t since_ms;
@@ -145,7 +141,7 @@ void ary_jwks_source_drop_abandoned(struct ary_jwks_source *source)
 	for (size_t i = source->waiter_count; i-- > 0;) {
 		struct waiter *waiter = &source->waiters[i];
 		uint64_t waited_ms = now_ms - waiter->since_ms;
-		bool is_late = waited_ms >= PROXIED_WAIT_MS_MAX &&
+		bool is_late = waited_ms >= ARY_JWKS_PROXIED_WAIT_MS_MAX &&
 			       ary_call_has(waiter->call, ARY_FIELD_ARYAVARTH_PASSES);
 
 		if (!is_late && !ary_call_is_abandoned(waiter->call, waited_ms))

@@ -12,7 +12,12 @@
 #include "api/message/call.h"
 #include "env/env.h"
 
-enum { ARY_JWKS_WAITERS_MAX = 64 };
+enum {
+	ARY_JWKS_WAITERS_MAX = 64,
+	/* A proxying shard takes a long silence for a failure, and a write's outcome is then
+	 * unknown. So its request is refused after this time. */
+	ARY_JWKS_PROXIED_WAIT_MS_MAX = 3000,
+};
 
 /* Reference-counted. */
 struct ary_jwks_source;

@@ -7,6 +7,7 @@
 #include "api/auth/jwks_source.h"
 #include "api/jwt/discovery.h"
 #include "api/jwt/jwk_set.h"
+#include "api/proxy/failover.h"
 #include "app/jwks/download.h"
 #include "app/jwks/freshness.h"
 #include "base/alloc.h"
@@ -21,6 +22,10 @@ enum {
 	/* While fetches fail, one log message in this time says so. */
 	COMPLAINT_MS = 5 * 60 * 1000,
 };
+
+/* `goes_on` may skip a tick for TICK_MS / 2, and is called again within TICK_MS. */
+_Static_assert(ARY_JWKS_PROXIED_WAIT_MS_MAX + TICK_MS / 2 + TICK_MS < ARY_FAILOVER_TIMEOUT_MS,
+	       "a request that waits for keys must be refused before its proxying shard gives up");
 
 /* Once the thread runs, only it uses the fields that change. Times are monotonic. */
 struct ary_fetcher {
