@@ -37,7 +37,9 @@ function nextWrite(old, seen, value, term) {
   return newWrite(merged === CLASH ? value : merged, old ?? seen, term)
 }
 
-const isOverQuota = ({refused}) => !!refused?.startsWith('Quota exceeded')
+// A write that an earlier release has stored has only the text of its refusal.
+const isOverQuota = ({refused, problem}) =>
+  refused && (problem?.endsWith('/quota-exceeded') ?? refused.startsWith('Quota exceeded'))
 
 // An element. Texts become text nodes, so markup in them is never read as markup.
 function make(tag, properties, ...children) {
@@ -485,7 +487,7 @@ class Replica {
         if (error.status === 429 && !hasBeenTaken) await replace(write)
         throw error
       }
-      const refused = {...write, refused: error.message}
+      const refused = {...write, refused: error.message, problem: error.problem}
       await replace(isOverQuota(refused) && chances !== this.#quotaChances ? write : refused)
     }
   }

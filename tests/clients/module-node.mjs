@@ -31,6 +31,8 @@ globalThis.fetch = async (url, options = {}) => {
   request.status = reply.status
   if (user?.losesReplies) throw new TypeError('fetch failed')
   await user?.beforeReply?.(request)
+  if (user?.editProblem && !reply.ok)
+    return new Response(JSON.stringify(user.editProblem(await reply.json())), reply)
   if (!user?.beforeEvent || !url.includes('changes?follow')) return reply
   let rest = ''
   const transform = async (chunk, stream) => {
@@ -521,15 +523,18 @@ const cases = {
     const user = newUser('tidy')
     const store = await openStore('small/{sub}/', user.token)
     const removeElsewhere = name => server.ask(`keys/small/tidy/${name}`, {method: 'DELETE'})
-    const isRefused = async name => {
+    const isRefused = async (name, message, editProblem) => {
+      user.editProblem = editProblem
       await store.set(store.prefix + name, name)
-      await assert.rejects(store.flush(), /Quota exceeded/)
+      await assert.rejects(store.flush(), message)
+      user.editProblem = undefined
     }
     for (const name of ['a', 'b']) await store.set(store.prefix + name, name)
-    await isRefused('c')
+    // The problem type counts, and without one the title.
+    await isRefused('c', /No room/, problem => ({...problem, title: 'No room'}))
     await store.remove(store.prefix + 'a')
     await store.flush()
-    await isRefused('d')
+    await isRefused('d', /Quota exceeded/, problem => ({...problem, type: undefined}))
     await removeElsewhere('b')
     await hasStatus(store, 'Live')
     // The delete overtakes the refusal.

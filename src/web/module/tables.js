@@ -12,6 +12,7 @@
  * @property {number} [seq] the revision that the write replaces
  * @property {unknown[]} earlier the value of that revision, and the user's values since
  * @property {string} [refused]
+ * @property {string} [problem] the problem type of the refusal, while `refused` is set
  */
 /** @typedef {(latest: QueuedWrite | undefined) => QueuedWrite | undefined} WriteDecision */
 

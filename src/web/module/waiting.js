@@ -3,8 +3,10 @@
 /* exported within, backoffMs, Sleeper, errorOfReply */
 
 /**
- * @typedef {Error & {status?: number, retryMs?: number, needsBackoff?: boolean}} Failure
- * A failed request. It has no `status` if there was no reply. `retryMs` is from Retry-After.
+ * @typedef {Error & {status?: number, problem?: string, retryMs?: number, needsBackoff?: boolean}}
+ *   Failure
+ * A failed request. It has no `status` if there was no reply. `problem` is the reply's problem
+ * type. `retryMs` is from Retry-After.
  */
 
 class NoAnswer extends Error {}
@@ -66,8 +68,8 @@ class Sleeper {
  */
 async function errorOfReply(reply) {
   const {status, headers} = reply
-  const {title = `status ${status}`, detail} = (await reply.json().catch(() => null)) ?? {}
+  const {title = `status ${status}`, detail, type} = (await reply.json().catch(() => null)) ?? {}
   const seconds = status === 429 ? Math.min(3600, Number(headers.get('Retry-After'))) : 0
   const more = {status, retryMs: 1000 * seconds, needsBackoff: [401, 403, 429].includes(status)}
-  return Object.assign(new Error(detail ? `${title}: ${detail}` : title), more)
+  return Object.assign(new Error(detail ? `${title}: ${detail}` : title), more, {problem: type})
 }
