@@ -8,6 +8,7 @@
 #include "api/auth/cors.h"
 #include "api/auth/jwks_source.h"
 #include "api/auth/proxy_access.h"
+#include "api/auth/refusals.h"
 #include "api/keys/multipart.h"
 #include "api/message/context.h"
 #include "api/message/host.h"
@@ -144,6 +145,8 @@ static enum ary_step authenticate(struct ary_api *api, struct ary_call *call)
 {
 	enum ary_step step = ary_access_authenticate(api, call);
 
+	if (step == ARY_STEP_GO_ON && call->grant != NULL && call->grant->is_user)
+		ary_refusals_note_accepted(api, ary_grant_name(call->grant->origin));
 	if (step == ARY_STEP_GO_ON && ary_call_has(call, ARY_FIELD_ARYAVARTH_PERMISSIONS))
 		step = apply_permissions(call);
 	return step == ARY_STEP_GO_ON && call->response.status != 0 ? ARY_STEP_RESPOND : step;

@@ -221,7 +221,7 @@ static enum ary_step admit_token(struct ary_api *api, struct ary_call *call, str
 	return step;
 }
 
-static enum ary_step find_caller(struct ary_api *api, struct ary_call *call)
+enum ary_step ary_access_authenticate(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_buf storage = {0};
 	struct ary_issuers *issuers = NULL;
@@ -245,15 +245,6 @@ static enum ary_step find_caller(struct ary_api *api, struct ary_call *call)
 		step = refuse_caller(call, "Authorization has no token, neither as Bearer nor as "
 					   "the password of Basic");
 	ary_buf_release(&storage);
-	return step;
-}
-
-enum ary_step ary_access_authenticate(struct ary_api *api, struct ary_call *call)
-{
-	enum ary_step step = find_caller(api, call);
-
-	if (step == ARY_STEP_GO_ON && call->grant != NULL && call->grant->is_user)
-		ary_refusals_note_accepted(api, ary_grant_name(call->grant->origin));
 	return step;
 }
 

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/auth/authorize.h"
 #include "api/auth/issuers.h"
 #include "base/diag.h"
 #include "lib/http/api_rows.h"
@@ -96,6 +97,27 @@ TEST(requests_count_by_issuer_and_reason)
 		    "\"suspect\":5,\"suspect_in_a_row\":5}");
 }
 
+TEST(a_recheck_narrows_again_and_does_not_count)
+{
+	struct api_fixture *fixture = *state;
+	struct api_request request;
+	char field[FIELD_BYTES], *token = jwt_for("ann");
+
+	snprintf(field, sizeof(field), "Bearer %s", token);
+	free(token);
+	api_request_init(&request, "GET", "/keys?prefix=news/");
+	api_request_header(&request, AUTH, field);
+	api_request_header(&request, "Aryavarth-Permissions", "read=news/");
+	assert_int_equal(api_request_send(fixture, &request), 200);
+	set_tokens(fixture, OPEN_LINES "app read jwt more/\n", JWT_SECRET_SET);
+	assert_true(ary_grant_is_revoked(request.call.grant));
+	assert_int_equal(ary_access_recheck(fixture->api, &request.call), ARY_STEP_GO_ON);
+	assert_true(ary_access_has(&request.call, ARY_PERMISSION_READ, ary_bytes_of("news/")));
+	assert_false(ary_access_has(&request.call, ARY_PERMISSION_READ, ary_bytes_of("more/")));
+	api_request_release(&request);
+	assert_int_equal(ary_refusals_summarize(fixture->api, APP).total.accepted, 1);
+}
+
 TEST(stats_forget_after_five_minutes_and_metrics_do_not)
 {
 	send_token(*state, forge(), 2, refused);
@@ -155,6 +177,29 @@ TEST(a_new_name_replaces_only_the_least_recently_used)
 			ary_refusals_summarize(fixture->api, ary_bytes_of(name)).total.accepted,
 			i > 1);
 	}
+}
+
+static void accept_many(void *api)
+{
+	for (unsigned i = 0; i < ROUNDS; i++)
+		ary_refusals_note_accepted(api, APP);
+}
+
+TEST(threads_that_meet_a_new_issuer_lose_no_count)
+{
+	struct api_fixture *fixture = *state;
+	struct ary_thread threads[THREADS];
+
+	for (size_t i = 0; i < THREADS; i++)
+		assert_int_equal(ary_thread_start(&threads[i], "accept", accept_many, fixture->api,
+						  NULL),
+				 ARY_OK);
+	for (size_t i = 0; i < THREADS; i++)
+		ary_thread_join(&threads[i]);
+	const struct ary_refusals_summary summary = ary_refusals_summarize(fixture->api, APP);
+
+	assert_int_equal(summary.total.accepted, THREADS * ROUNDS);
+	assert_int_equal(summary.recent.accepted, THREADS * ROUNDS);
 }
 
 static void flood(void *api)
