@@ -266,3 +266,13 @@ void ary_format_hex32(uint32_t value, uint8_t out[8])
 	digits += UINT64_C(0x3030303030303030) + letters * ('a' - '0' - 10);
 	store_big(digits, out);
 }
+
+void ary_format_hex(struct ary_bytes bytes, uint8_t *out)
+{
+	static const uint8_t digits[] = "0123456789abcdef";
+
+	for (size_t i = 0; i < bytes.size; i++) {
+		out[2 * i] = digits[bytes.data[i] >> 4];
+		out[2 * i + 1] = digits[bytes.data[i] & 15];
+	}
+}

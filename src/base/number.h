@@ -60,4 +60,7 @@ ARY_MUST_CHECK bool ary_parse_hex32(const uint8_t digits[ARY_HEX32_DIGITS], uint
 /* Writes eight lower-case hexadecimal digits, without a terminator. */
 void ary_format_hex32(uint32_t value, uint8_t out[ARY_HEX32_DIGITS]);
 
+/* Writes two lower-case hexadecimal digits for each of BYTES to OUT, without a terminator. */
+void ary_format_hex(struct ary_bytes bytes, uint8_t *out);
+
 #endif

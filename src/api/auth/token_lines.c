@@ -455,11 +455,14 @@ bool ary_tokens_append_line(struct ary_buf *out, struct ary_bytes name,
 {
 	bool fits = ary_buf_printf(out, "%-8.*s %-5s ", (int)name.size, (const char *)name.data,
 				   ary_permission_name(permission));
+	uint8_t digits[2 * ARY_SHA256_BYTES];
+	struct ary_bytes word = ary_bytes_of("-");
 
-	for (size_t i = 0; digest != NULL && i < ARY_SHA256_BYTES; i++)
-		fits = fits && ary_buf_printf(out, "%02x", digest[i]);
-	if (digest == NULL)
-		fits = fits && ary_buf_append(out, ary_bytes_of("-"));
+	if (digest != NULL) {
+		ary_format_hex((struct ary_bytes){digest, ARY_SHA256_BYTES}, digits);
+		word = (struct ary_bytes){digits, sizeof(digits)};
+	}
+	fits = fits && ary_buf_append(out, word);
 	if (prefix.size > 0)
 		fits = fits && ary_buf_append(out, ary_bytes_of(" "));
 	/* Escape the prefix `-`. The token file's parser refuses a lone `-` here, because sha256sum

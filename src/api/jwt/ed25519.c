@@ -2,10 +2,10 @@
 #include "api/jwt/ed25519.h"
 
 #include <gnutls/abstract.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/number.h"
 
 enum { SIGNATURE_BYTES = 64, SIGN_OF_X = 0x80 };
 
@@ -25,14 +25,13 @@ static const char *const small_order[] = {
 
 bool ary_ed25519_has_small_order(const uint8_t key[ARY_ED25519_KEY_BYTES])
 {
-	char y[2 * ARY_ED25519_KEY_BYTES + 1];
+	uint8_t y[ARY_ED25519_KEY_BYTES], digits[2 * ARY_ED25519_KEY_BYTES];
 
-	for (size_t i = 0; i < ARY_ED25519_KEY_BYTES; i++)
-		(void)snprintf(&y[2 * i], 3, "%02x",
-			       (uint8_t)(i + 1 < ARY_ED25519_KEY_BYTES ? key[i]
-								       : key[i] & ~SIGN_OF_X));
+	memcpy(y, key, sizeof(y));
+	y[sizeof(y) - 1] &= (uint8_t)~SIGN_OF_X;
+	ary_format_hex((struct ary_bytes){y, sizeof(y)}, digits);
 	for (size_t i = 0; i < sizeof(small_order) / sizeof(small_order[0]); i++) {
-		if (strcmp(y, small_order[i]) == 0)
+		if (memcmp(digits, small_order[i], sizeof(digits)) == 0)
 			return true;
 	}
 	return false;

@@ -13,6 +13,7 @@
 #include "api/message/uri.h"
 #include "api/proxy/proxy.h"
 #include "base/alloc.h"
+#include "base/number.h"
 #include "store/commit/precondition.h"
 #include "store/feed/store_id.h"
 #include "store/placement/placement.h"
@@ -32,9 +33,7 @@ static void add_tokens(struct ary_api *api, struct ary_call *call)
 		return;
 	ary_mutex_lock(&api->tokens_lock);
 	const uint8_t *fingerprint = ary_tokens_fingerprint(api->tokens);
-	for (size_t i = 0; i < sizeof(digits); i++)
-		digits[i] = (uint8_t)"0123456789abcdef"[fingerprint[i / 2] >> (i % 2 == 0 ? 4 : 0) &
-							15];
+	ary_format_hex((struct ary_bytes){fingerprint, ARY_SHA256_BYTES}, digits);
 	ary_mutex_unlock(&api->tokens_lock);
 	ary_response_plain(&call->response, "Aryavarth-Tokens",
 			   (struct ary_bytes){digits, sizeof(digits)});

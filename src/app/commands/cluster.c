@@ -11,6 +11,7 @@
 #include "app/command.h"
 #include "app/options/console.h"
 #include "app/shards/stale_routes.h"
+#include "base/number.h"
 #include "cluster/repair/force_new_cluster.h"
 #include "env/env.h"
 
@@ -361,14 +362,13 @@ enum { KEY_BYTES = 32 };
 
 enum ary_exit ary_cmd_cluster_key(const struct ary_config *config)
 {
-	uint8_t key[KEY_BYTES];
+	uint8_t key[KEY_BYTES], digits[2 * KEY_BYTES];
 	struct ary_error err;
 
 	(void)config;
 	if (ary_random(ary_env_posix(), key, sizeof(key), &err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
-	for (size_t i = 0; i < sizeof(key); i++)
-		printf("%02x", key[i]);
-	putchar('\n');
+	ary_format_hex((struct ary_bytes){key, sizeof(key)}, digits);
+	printf("%.*s\n", (int)sizeof(digits), (const char *)digits);
 	return ARY_EXIT_OK;
 }

@@ -2,7 +2,6 @@
 #include "app/jwks/copy.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "api/auth/summary.h"
 #include "app/jwks/download.h"
@@ -190,8 +189,8 @@ static void set_names(struct ary_jwks_copy *copy, struct ary_bytes iss, const ch
 
 	ary_summary_append_text(&digest, iss);
 	ary_summary_append_text(&digest, ary_bytes_of(url));
-	for (size_t i = 0; i < sizeof(digest.bytes); i++)
-		(void)snprintf(copy->id + 2 * i, 3, "%02x", digest.bytes[i]);
+	ary_format_hex((struct ary_bytes){digest.bytes, sizeof(digest.bytes)}, (uint8_t *)copy->id);
+	copy->id[ID_DIGITS] = '\0';
 	ary_filename_jwks(copy->id, copy->name);
 }
 

@@ -282,6 +282,14 @@ TEST(hex_goes_there_and_back)
 	}
 }
 
+TEST(bytes_become_two_hex_digits_each)
+{
+	uint8_t digits[] = "...........";
+
+	ary_format_hex((struct ary_bytes){(const uint8_t *)"\x00\x09\xa0\x7f\xff", 5}, digits);
+	assert_memory_equal(digits, "0009a07fff.", sizeof(digits));
+}
+
 TEST(hex_of_other_characters_is_refused)
 {
 	static const char bad[] = {'A', 'F', 'g', 'G', '/', ':', '`', '@', ' ', '-', 'x', '\0'};
