@@ -56,6 +56,8 @@ complained 'are different stores'
 down=$(for port in 1 2 3 4 5 6 7 8; do printf 'http://%s:%s,' "$host" $port; done)
 expect 3 move p/ --server "$url_a" --to "$down$url_b,http://$host:9"
 complained 'at most 9 addresses'
+expect 3 move p/ --server "$url_a" --to "$url_b,$(printf '%s/%0255d' "$url_b" 0 | cut -c -256)"
+complained 'of 255 bytes each'
 map_lacks "$url_a" state
 expect 0 move p/ --server "$url_a,http://$host:10" --to "$down$url_b"
 complained "$host:8.*this address was not checked"

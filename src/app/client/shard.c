@@ -181,11 +181,10 @@ enum ary_status ary_shard_check_urls(struct ary_shard_client *shard, bool all_mu
 {
 	struct ary_address_set *addresses = &shard->server.addresses;
 	size_t known = ary_address_set_find(addresses, shard->server.url.base);
-	enum ary_status status = ARY_OK;
+	enum ary_status status = ary_address_set_check_route(addresses, err);
 
-	if (addresses->count > ARY_PLACEMENT_URLS_MAX)
-		return ary_fail(err, ARY_INVALID, "a shard can have at most %d addresses",
-				ARY_PLACEMENT_URLS_MAX);
+	if (status != ARY_OK)
+		return status;
 	for (size_t i = 0; status != ARY_CONFLICT && i < addresses->count; i++) {
 		struct ary_error own;
 		enum ary_status found =

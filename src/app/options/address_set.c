@@ -89,6 +89,19 @@ void ary_address_set_release(struct ary_address_set *set)
 	*set = (struct ary_address_set){.count = 0};
 }
 
+enum ary_status ary_address_set_check_route(const struct ary_address_set *set,
+					    struct ary_error *err)
+{
+	bool fits = set->count <= ARY_PLACEMENT_URLS_MAX;
+
+	for (size_t i = 0; fits && i < set->count; i++)
+		fits = strlen(set->urls[i].base) <= ARY_PLACEMENT_URL_BYTES_MAX;
+	return fits ? ARY_OK
+		    : ary_fail(err, ARY_INVALID,
+			       "a shard can have at most %d addresses of %d bytes each",
+			       ARY_PLACEMENT_URLS_MAX, ARY_PLACEMENT_URL_BYTES_MAX);
+}
+
 struct ary_placement ary_address_set_route(const struct ary_address_set *set, uint64_t store)
 {
 	const struct ary_bytes packed = {(const uint8_t *)set->packed, set->packed_bytes};

@@ -53,6 +53,10 @@ static inline bool ary_address_set_has(const struct ary_address_set *set, const 
 /* Makes address number I the last one of SET. */
 void ary_address_set_demote(struct ary_address_set *set, size_t i);
 
+/* Fails with INVALID if SET has too many addresses for a route, or one that is too long. */
+ARY_MUST_CHECK enum ary_status ary_address_set_check_route(const struct ary_address_set *set,
+							   struct ary_error *err);
+
 /* Returns a route with the state AWAY to the shard STORE at the addresses of SET. The route borrows
  * from SET until that changes. */
 struct ary_placement ary_address_set_route(const struct ary_address_set *set, uint64_t store);

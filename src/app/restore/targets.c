@@ -63,13 +63,11 @@ static enum ary_status assign(const struct ary_backup_manifest *manifest, const 
 	enum ary_status status = ary_address_set_parse(urls, &list, err);
 	if (status != ARY_OK)
 		return status;
-	count = list.count;
+	status = ary_address_set_check_route(&list, err);
 	ary_address_set_release(&list);
-	if (count > ARY_PLACEMENT_URLS_MAX)
-		return ary_fail(err, ARY_INVALID, "a shard has at most %d addresses",
-				ARY_PLACEMENT_URLS_MAX);
-	targets[index].urls = ary_strdup(urls);
-	return ARY_OK;
+	if (status == ARY_OK)
+		targets[index].urls = ary_strdup(urls);
+	return status;
 }
 
 /* Makes the password in URLS, if there is one, the token of CONFIG. */

@@ -236,12 +236,9 @@ static enum ary_status note_given(struct ary_topology_note *note,
 	if (note->given.count > 0)
 		return ary_fail(err, ARY_CONFLICT, "%s is given for two shards",
 				shard->server.url.base);
-	for (size_t i = 0; i < addresses->count; i++)
-		if (strlen(addresses->urls[i].base) > ARY_PLACEMENT_URL_BYTES_MAX ||
-		    i == ARY_PLACEMENT_URLS_MAX)
-			return ary_fail(err, ARY_INVALID,
-					"a shard can have %d addresses of %d bytes each",
-					ARY_PLACEMENT_URLS_MAX, ARY_PLACEMENT_URL_BYTES_MAX);
+	enum ary_status status = ary_address_set_check_route(addresses, err);
+	if (status != ARY_OK)
+		return status;
 	note->old_id = old_id;
 	note->given = ary_address_set_copy(addresses);
 	ary_shard_demote_failed(&note->given);
