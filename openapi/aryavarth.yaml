@@ -8355,8 +8355,8 @@ components:
           type: string
           enum: [leader, follower, joining, copy, removed]
           description: |
-            `copy` is a read replica, which never counts toward the quorum. Only a removed node reports `removed`, about
-            itself, until it is stopped.
+            `copy` is a read replica, which never counts toward the quorum. A removed node reports `removed` about
+            itself, until it is stopped. The response to `remove` may also list that node as `removed`.
         connected:
           type: boolean
           description: Whether the responding node is connected to this node.

@@ -44,9 +44,11 @@ bool ary_report_has_clock_skew(const struct ary_cluster_member *member)
 	       llabs(member->ahead_ms) >= ARY_CLOCK_OFF_MS;
 }
 
-const char *ary_report_role(const struct ary_cluster_state *state, size_t peer)
+const char *ary_report_role(const struct ary_cluster_state *state, size_t peer,
+			    struct ary_bytes removed)
 {
-	if (peer == state->self && state->is_removed)
+	if ((peer == state->self && state->is_removed) ||
+	    ary_bytes_equal(removed, ary_bytes_of(state->members[peer].address)))
 		return "removed";
 	if (peer == state->leader)
 		return "leader";
@@ -55,14 +57,15 @@ const char *ary_report_role(const struct ary_cluster_state *state, size_t peer)
 	return state->members[peer].is_voter || state->is_forming ? "follower" : "joining";
 }
 
-static json_t *describe(const struct ary_cluster_state *state, size_t peer)
+static json_t *describe(const struct ary_cluster_state *state, size_t peer,
+			struct ary_bytes removed)
 {
 	const struct ary_cluster_member *member = &state->members[peer];
 	int64_t lag = ary_report_lag(state, peer);
 	json_t *root = json_object();
 
 	ary_json_set(&root, "address", json_string(member->address));
-	ary_json_set(&root, "role", json_string(ary_report_role(state, peer)));
+	ary_json_set(&root, "role", json_string(ary_report_role(state, peer, removed)));
 	ary_json_set(&root, "connected", json_boolean(member->is_connected));
 	ary_json_set(&root, "seq",
 		     member->seq > 0 ? json_integer((json_int_t)member->seq) : json_null());
@@ -77,13 +80,14 @@ static json_t *describe(const struct ary_cluster_state *state, size_t peer)
 	return root;
 }
 
-void ary_report_write_cluster(struct ary_response *response, const struct ary_cluster_state *state)
+void ary_report_write_cluster(struct ary_response *response, const struct ary_cluster_state *state,
+			      struct ary_bytes removed)
 {
 	json_t *root = json_object();
 	json_t *members = json_array();
 
 	for (size_t peer = 0; peer < state->count; peer++)
-		ary_json_append(&members, describe(state, peer));
+		ary_json_append(&members, describe(state, peer, removed));
 	ary_json_set(&root, "leader", address_of(state, state->leader));
 	ary_json_set(&root, "self", address_of(state, state->self));
 	ary_json_number(&root, "term", state->term);
@@ -101,7 +105,7 @@ enum ary_step ary_admin_cluster(struct ary_api *api, struct ary_call *call)
 					   "this server is not part of a cluster; start it with "
 					   "--peers for replication");
 	ary_cluster_describe(api->cluster, &state);
-	ary_report_write_cluster(&call->response, &state);
+	ary_report_write_cluster(&call->response, &state, ary_bytes_of(""));
 	return ARY_STEP_RESPOND;
 }
 
@@ -230,7 +234,8 @@ static bool read_member(const json_t *object, struct ary_cluster_member *member)
 	if (version != NULL && strlen(version) < sizeof(member->version))
 		memcpy(member->version, version, strlen(version) + 1);
 	member->is_learner = strcmp(role_of(object), "copy") == 0;
-	member->is_voter = !member->is_learner && strcmp(role_of(object), "joining") != 0;
+	member->is_voter = !member->is_learner && strcmp(role_of(object), "joining") != 0 &&
+			   strcmp(role_of(object), "removed") != 0;
 	memcpy(member->address, address, strlen(address) + 1);
 	return true;
 }

@@ -100,12 +100,15 @@ void ary_admin_membership_launch(struct ary_api *api, struct ary_call *call)
 void ary_admin_membership_finish(struct ary_api *api, struct ary_call *call)
 {
 	const struct ary_write *write = &call->write;
+	const struct change *change = call->work;
+	struct ary_bytes removed = change->request.op == ARY_MEMBER_REMOVE ? change->request.address
+									   : ary_bytes_of("");
 	struct ary_cluster_state state;
 
 	switch (write->status) {
 	case ARY_OK:
 		ary_cluster_describe(api->cluster, &state);
-		ary_report_write_cluster(&call->response, &state);
+		ary_report_write_cluster(&call->response, &state, removed);
 		call->response.status = 202;
 		return;
 	case ARY_CONFLICT:

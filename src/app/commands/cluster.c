@@ -76,19 +76,8 @@ static void print_last_columns(const struct ary_cluster_state *state, size_t pee
 	putchar('\n');
 }
 
-/* The reply to `cluster remove` may still list the node REMOVED. That node has lost its role by
- * then, so the server reports it like one that is joining. */
-static const char *role_of(const struct ary_cluster_state *state, size_t peer, const char *removed)
-{
-	const struct ary_cluster_member *member = &state->members[peer];
-
-	if (removed != NULL && strcmp(member->address, removed) == 0)
-		return "removed";
-	return ary_report_role(state, peer);
-}
-
-/* REMOVED is the address of a node that this command has removed, or NULL. */
-static void print_table(const struct ary_cluster_state *state, const char *removed)
+/* For REMOVED, see ary_report_role. An older server reports that node as joining. */
+static void print_table(const struct ary_cluster_state *state, struct ary_bytes removed)
 {
 	int width = (int)strlen("address");
 	bool is_mixed = has_version_skew(state);
@@ -104,7 +93,7 @@ static void print_table(const struct ary_cluster_state *state, const char *remov
 	for (size_t peer = 0; peer < state->count; peer++) {
 		const struct ary_cluster_member *member = &state->members[peer];
 
-		printf("%-*s  %-8s", width, member->address, role_of(state, peer, removed));
+		printf("%-*s  %-8s", width, member->address, ary_report_role(state, peer, removed));
 		print_number(12, member->seq > 0 ? (int64_t)member->seq : -1);
 		print_number(8, ary_report_lag(state, peer));
 		print_last_columns(state, peer, has_clocks, is_mixed);
@@ -194,7 +183,7 @@ static enum ary_exit show(const struct ary_config *config, const struct ary_tran
 	if (config->cluster_json)
 		ary_console_write(ary_buf_view(&transfer->body));
 	else
-		print_table(&state, has_removed ? config->arguments[1] : NULL);
+		print_table(&state, ary_bytes_of(has_removed ? config->arguments[1] : ""));
 	if (config->cluster_check)
 		return report_problems(&state, true) ? ARY_EXIT_MISS : ARY_EXIT_OK;
 	if (!config->cluster_json)

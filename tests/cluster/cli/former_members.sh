@@ -32,10 +32,10 @@ join() {
 	check "$1 reads" wait_for ask 200 "$url4/keys/a"
 }
 
-# visit ADDRESS: a read replica joins, is removed, and is killed.
+# visit ADDRESS [FLAG]: a read replica joins, is removed, and is killed.
 visit() {
 	join "$1"
-	expect 0 cluster remove "$1" --server "$url1" --timeout-ms 20000
+	expect 0 cluster remove "$@" --server "$url1" --timeout-ms 20000
 	check "$1 is not shown as joining" [ "$(grep -c joining "$work/out")" -eq 0 ]
 	stop KILL 4
 	pids="$pid1 $pid2 $pid3"
@@ -74,7 +74,7 @@ for port in $(seq 7102 7131); do
 	if is_due; then visit "$host:$port"; fi
 done
 # An address that was forgotten comes back.
-visit "$host:7101"
+visit "$host:7101" --json
 
 check "the leader has only its members" wait_for has_peers "$pid1" 2
 check "and their sockets" wait_for has_no_more_sockets "$pid1" "$sockets1"

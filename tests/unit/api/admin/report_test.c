@@ -308,6 +308,24 @@ TEST(what_is_no_page_is_told)
 		    NULL);
 }
 
+TEST(a_node_that_was_just_removed_is_not_joining)
+{
+	static const char expected[] = "\"address\":\"b:1\",\"role\":\"removed\"";
+	const struct ary_cluster_state written = {
+		.count = 3,
+		.members = {{.address = "a:1"}, {.address = "b:1"}, {.address = "b:11"}},
+	};
+	struct ary_response response = {.status = 0};
+	struct ary_cluster_state read;
+
+	ary_report_write_cluster(&response, &written, ary_bytes_of("b:1"));
+	assert_non_null(memmem(response.body.data, response.body.size, expected, strlen(expected)));
+	assert_int_equal(read_cluster(response.body, &read, NULL), ARY_OK);
+	assert_false(read.members[1].is_voter);
+	assert_string_equal(ary_report_role(&written, 2, ary_bytes_of("b:1")), "joining");
+	ary_response_release(&response);
+}
+
 TEST(a_cluster_is_read_as_it_was_written)
 {
 	const struct ary_cluster_state written = {
@@ -328,7 +346,7 @@ TEST(a_cluster_is_read_as_it_was_written)
 	struct ary_response response = {.status = 0};
 	struct ary_cluster_state read;
 
-	ary_report_write_cluster(&response, &written);
+	ary_report_write_cluster(&response, &written, ary_bytes_of(""));
 	assert_int_equal(response.status, 200);
 	assert_int_equal(read_cluster(response.body, &read, NULL), ARY_OK);
 	assert_int_equal(read.self, 1);
