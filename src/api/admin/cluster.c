@@ -167,6 +167,32 @@ static enum ary_status check_has_joined(const struct ary_cluster_state *state,
 	return ary_fail(err, ARY_BUSY, "this node is still joining the cluster");
 }
 
+enum ary_status ary_admin_cluster_check(const struct ary_cluster_state *state, bool has_store,
+					bool is_for_reads, struct ary_error *err)
+{
+	if (state->is_forming)
+		return fail_with_nodes(state,
+				       "this node waits for all nodes of a new cluster, or for "
+				       "'cluster add' or 'replace'",
+				       false, err);
+	if (state->is_copying)
+		return ary_fail(err, ARY_BUSY, "this node is copying the store from another node");
+	if (state->is_removed)
+		return ary_fail(err, ARY_BUSY, "this node was removed from the cluster");
+	/* While a node replays its log, it knows no leader. That is no error here, because the
+	 * "replay" check of /readyz already reports it. */
+	if (!has_store)
+		return ARY_OK;
+	if (state->leader == SIZE_MAX)
+		return fail_with_nodes(
+			state,
+			ary_cluster_has_full_disk(state)
+				? "no leader, and this node cannot vote, because its disk is full"
+				: "no leader",
+			false, err);
+	return is_for_reads ? check_has_joined(state, err) : check_can_serve(state, err);
+}
+
 enum ary_status ary_admin_cluster_ready(struct ary_api *api, bool is_for_reads,
 					struct ary_error *err)
 {
@@ -175,27 +201,8 @@ enum ary_status ary_admin_cluster_ready(struct ary_api *api, bool is_for_reads,
 	if (api->cluster == NULL)
 		return ARY_OK;
 	ary_cluster_describe(api->cluster, &state);
-	if (state.is_forming)
-		return fail_with_nodes(&state,
-				       "this node waits for all nodes of a new cluster, or for "
-				       "'cluster add' or 'replace'",
-				       false, err);
-	if (state.is_copying)
-		return ary_fail(err, ARY_BUSY, "this node is copying the store from another node");
-	if (state.is_removed)
-		return ary_fail(err, ARY_BUSY, "this node was removed from the cluster");
-	/* While a node replays its log, it knows no leader. That is no error here, because the
-	 * "replay" check of /readyz already reports it. */
-	if (atomic_load(&api->replica) == NULL)
-		return ARY_OK;
-	if (state.leader == SIZE_MAX)
-		return fail_with_nodes(
-			&state,
-			ary_cluster_has_full_disk(&state)
-				? "no leader, and this node cannot vote, because its disk is full"
-				: "no leader",
-			false, err);
-	return is_for_reads ? check_has_joined(&state, err) : check_can_serve(&state, err);
+	return ary_admin_cluster_check(&state, atomic_load(&api->replica) != NULL, is_for_reads,
+				       err);
 }
 
 /* ---- Parsing the JSON ---- */
