@@ -5585,6 +5585,7 @@ components:
                 seq: 4
                 index_bytes: 4096
                 disk_free_bytes: 1000000000
+                disk_reserve_bytes: 8388608
                 history_bytes: 0
                 history_since: null
                 reads: 7
@@ -8462,6 +8463,9 @@ components:
         disk_free_bytes:
           $ref: '#/components/schemas/Count'
           description: Free space on the file system of the store.
+        disk_reserve_bytes:
+          $ref: '#/components/schemas/Count'
+          description: The value of `--disk-reserve-bytes`. With less free space, only deletes are accepted.
         history_bytes:
           $ref: '#/components/schemas/Count'
           description: |

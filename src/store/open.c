@@ -286,6 +286,7 @@ void ary_store_stats(struct ary_store *store, struct ary_stats *out)
 		.compactions_cancelled = atomic_load(&store->counters.compactions_cancelled),
 		.queue_bytes = ary_commit_queue_bytes(store),
 		.disk_free_bytes = free_bytes,
+		.disk_reserve_bytes = store->options.disk_reserve_bytes,
 		.recovered_records = store->recovered_records,
 		.recovered_torn_bytes = store->recovered_torn_bytes,
 		.recovered_uncommitted = store->recovered_uncommitted,

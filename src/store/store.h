@@ -568,6 +568,7 @@ struct ary_stats {
 	uint64_t history_early_drops; /* how often history younger than `history_ms` was dropped */
 	uint64_t queue_bytes;
 	uint64_t disk_free_bytes;
+	uint64_t disk_reserve_bytes; /* how much free space writes must leave */
 	uint64_t recovered_records;
 	uint64_t recovered_torn_bytes; /* torn tail that the open truncated */
 	/* Uncommitted writes at the end of a replicated log, which the open did not apply. Perhaps

@@ -125,6 +125,10 @@ for key in large large2 %00 %FF%FF %C3; do
 done
 ask 201 -u ":$token" -X PUT -d 1 "$url_c/keys/own"
 refuses 'has keys of its own' --to "$url_c"
+start d --tokens tokens --disk-reserve-bytes 1PiB
+places 0 --plan --to "$url_d"
+complained "$url_d would get [0-9]* bytes, but has only 0 free beyond its reserve"
+stop d
 expect 0 places --plan --server "http://:$token@${url_a#*//}" --to "$url_b"
 says "^aryavarth move --server $url_a --to $url_b -- l "
 says 'Set ARYAVARTH_TOKEN'

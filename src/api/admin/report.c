@@ -32,6 +32,7 @@ static const struct stat_field stats_fields[] = {
 	STAT_FIELD(ary_stats, seq),
 	STAT_FIELD(ary_stats, index_bytes),
 	STAT_FIELD(ary_stats, disk_free_bytes),
+	STAT_FIELD(ary_stats, disk_reserve_bytes),
 	STAT_FIELD(ary_stats, history_bytes),
 	STAT_FIELD(ary_stats, reads),
 	STAT_FIELD(ary_stats, sets),

@@ -217,15 +217,15 @@ static void print_sizes(const struct ary_topology *topology, const struct total 
 	for (size_t i = 0; i < topology->count; i++) {
 		struct ary_shard_client *shard = topology->shards[i];
 		struct ary_address_set addresses = {.count = 0};
-		uint64_t free_bytes = 0;
+		struct ary_disk_space space = {.free_bytes = 0};
 
 		ary_desired_map_collect_addresses(topology, i, &addresses);
-		bool knows_disk = ary_sizes_free_disk(shard, &addresses, &free_bytes);
+		bool knows_disk = ary_sizes_free_disk(shard, &addresses, &space);
 		ary_address_set_release(&addresses);
 		printf("%-32s", shard->server.url.base);
 		print_bytes(!totals[i].is_unknown && !ary_ownership_is_restored(shard),
 			    totals[i].bytes);
-		print_bytes(knows_disk, free_bytes);
+		print_bytes(knows_disk, space.free_bytes);
 		putchar('\n');
 	}
 }

@@ -156,18 +156,18 @@ static void print_sizes(const struct script *script)
 	for (size_t i = 0; i < plan->shard_count; i++) {
 		const struct ary_balance_shard *shard = &plan->shards[i];
 		const struct ary_address_set *addresses = &script->addresses[i];
-		uint64_t free_bytes;
+		struct ary_disk_space space;
 
 		printf("# %15" PRIu64 "  %15" PRIu64 "  ", shard->bytes_before, shard->bytes);
 		ary_console_show(ary_bytes_of(addresses->urls[0].base));
 		putchar('\n');
 		if (shard->bytes > shard->bytes_before &&
-		    ary_sizes_free_disk(shard->client, addresses, &free_bytes) &&
-		    shard->bytes - shard->bytes_before > free_bytes)
+		    ary_sizes_free_disk(shard->client, addresses, &space) &&
+		    shard->bytes - shard->bytes_before > space.usable_bytes)
 			ary_warn("%s would get %" PRIu64 " bytes, but has only %" PRIu64
-				 " free; enlarge its disk first",
+				 " free beyond its reserve; enlarge its disk first",
 				 addresses->urls[0].base, shard->bytes - shard->bytes_before,
-				 free_bytes);
+				 space.usable_bytes);
 	}
 }
 

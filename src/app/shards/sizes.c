@@ -236,18 +236,28 @@ static bool ask_node(const struct ary_shard_client *shard, const char *url, stru
 	return has_replied;
 }
 
+/* Lowers SPACE to that of the node with STATS. */
+static void limit_space(struct ary_disk_space *space, const struct ary_stats *stats)
+{
+	uint64_t reserved = ary_min_u64(stats->disk_reserve_bytes, stats->disk_free_bytes);
+
+	space->free_bytes = ary_min_u64(space->free_bytes, stats->disk_free_bytes);
+	space->usable_bytes = ary_min_u64(space->usable_bytes, stats->disk_free_bytes - reserved);
+}
+
 bool ary_sizes_free_disk(struct ary_shard_client *shard, const struct ary_address_set *addresses,
-			 uint64_t *bytes_out)
+			 struct ary_disk_space *out)
 {
 	struct ary_stats stats;
 	struct ary_error err;
 
 	if (ary_sizes_stats(shard, &stats, &err) != ARY_OK)
 		return false;
-	*bytes_out = stats.disk_free_bytes;
+	*out = (struct ary_disk_space){UINT64_MAX, UINT64_MAX};
+	limit_space(out, &stats);
 	for (size_t i = 0; shard->is_cluster && i < addresses->count; i++)
 		if (strcmp(addresses->urls[i].base, shard->server.url.base) != 0 &&
 		    ask_node(shard, addresses->urls[i].base, &stats))
-			*bytes_out = ary_min_u64(*bytes_out, stats.disk_free_bytes);
+			limit_space(out, &stats);
 	return true;
 }

@@ -39,10 +39,15 @@ ARY_MUST_CHECK enum ary_status ary_sizes_common_prefix(struct ary_shard_client *
 ARY_MUST_CHECK enum ary_status ary_sizes_stats(struct ary_shard_client *shard,
 					       struct ary_stats *out, struct ary_error *err);
 
+struct ary_disk_space {
+	uint64_t free_bytes;
+	uint64_t usable_bytes; /* without the disk reserve, if the server reports it */
+};
+
 /* Finds the free disk space of SHARD. For a cluster, that is the least of the nodes at ADDRESSES
  * that reply, because each node stores all keys. False: no node has replied. */
 ARY_MUST_CHECK bool ary_sizes_free_disk(struct ary_shard_client *shard,
 					const struct ary_address_set *addresses,
-					uint64_t *bytes_out);
+					struct ary_disk_space *out);
 
 #endif
