@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bench/load/load.h"
+#include "bench/load/protocols.h"
 
 /* A value is a stamp with the number of its key, and then one of some bodies. Together the bodies
  * are too long for a branch predictor to learn, and short enough to compare replies quickly. */
@@ -19,14 +19,17 @@ static size_t body_count, body_bytes;
 static bool is_zipfian;
 static double zipf_zeta, zipf_eta;
 
-/* SplitMix64 */
-static uint64_t next_random(void)
+uint64_t load_mix(uint64_t bits)
 {
-	uint64_t bits = random_state += 0x9e3779b97f4a7c15;
-
 	bits = (bits ^ (bits >> 30)) * 0xbf58476d1ce4e5b9;
 	bits = (bits ^ (bits >> 27)) * 0x94d049bb133111eb;
 	return bits ^ (bits >> 31);
+}
+
+/* SplitMix64 */
+static uint64_t next_random(void)
+{
+	return load_mix(random_state += 0x9e3779b97f4a7c15);
 }
 
 static unsigned random_below(unsigned limit)

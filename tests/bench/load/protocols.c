@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* How the load generator asks each server, and which replies it accepts. */
+#include "bench/load/protocols.h"
+
 #include <inttypes.h>
 #include <nettle/base64.h>
 #include <stdarg.h>
@@ -8,16 +10,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "bench/load/load.h"
-
-struct http_reply {
-	long status;
-	const char *body;
-	size_t size;
-};
-
-__attribute__((format(printf, 2, 3))) static void add(struct load_exchange *exchange,
-						      const char *format, ...)
+void load_add(struct load_exchange *exchange, const char *format, ...)
 {
 	va_list arguments;
 
@@ -34,8 +27,7 @@ static void add_value(struct load_exchange *exchange)
 	exchange->request_size += load_settings.bytes;
 }
 
-/* Returns the value of KEY, borrowed until the next call. */
-static const char *value_of(uint64_t key)
+const char *load_value_of(uint64_t key)
 {
 	static char *value;
 
@@ -45,26 +37,24 @@ static const char *value_of(uint64_t key)
 	return value;
 }
 
-static bool expect(const struct load_exchange *exchange, bool is_correct)
+bool load_expect(const struct load_exchange *exchange, bool is_correct)
 {
 	if (!is_correct)
 		load_die("wrong reply for key %" PRIu64 ": %.600s", exchange->key, exchange->reply);
 	return true;
 }
 
-/* Ends the request line, and adds the header fields. */
-static void add_head(struct load_exchange *exchange, size_t body_size)
+void load_add_head(struct load_exchange *exchange, size_t body_size)
 {
-	add(exchange, " HTTP/1.1\r\nHost: 127.0.0.1\r\n");
+	load_add(exchange, " HTTP/1.1\r\nHost: 127.0.0.1\r\n");
 	if (load_token(exchange->key) != NULL)
-		add(exchange, "Authorization: Bearer %s\r\n", load_token(exchange->key));
+		load_add(exchange, "Authorization: Bearer %s\r\n", load_token(exchange->key));
 	if (body_size > 0)
-		add(exchange, "Content-Length: %zu\r\n", body_size);
-	add(exchange, "\r\n");
+		load_add(exchange, "Content-Length: %zu\r\n", body_size);
+	load_add(exchange, "\r\n");
 }
 
-/* Returns whether the reply is complete. */
-static bool parse_http(const struct load_exchange *exchange, struct http_reply *reply)
+bool load_parse_http(const struct load_exchange *exchange, struct load_http_reply *reply)
 {
 	static const char field[] = "\r\nContent-Length:";
 	const char *end = memmem(exchange->reply, exchange->reply_size, "\r\n\r\n", 4);
@@ -77,7 +67,7 @@ static bool parse_http(const struct load_exchange *exchange, struct http_reply *
 	head_size = (size_t)(reply->body - exchange->reply);
 	reply->status = strtol(exchange->reply + strlen("HTTP/1.1"), NULL, 10);
 	length = memmem(exchange->reply, head_size, field, strlen(field));
-	expect(exchange, reply->status == 204 || (reply->status / 100 == 2 && length != NULL));
+	load_expect(exchange, reply->status == 204 || (reply->status / 100 == 2 && length != NULL));
 	reply->size = length != NULL ? strtoul(length + strlen(field), NULL, 10) : 0;
 	return exchange->reply_size >= head_size + reply->size;
 }
@@ -87,10 +77,10 @@ static void format_http(struct load_exchange *exchange)
 	char name[LOAD_KEY_BYTES_MAX];
 
 	load_name(exchange->key, name);
-	add(exchange, "%s /keys/%s", exchange->is_write ? "PUT" : "GET", name);
+	load_add(exchange, "%s /keys/%s", exchange->is_write ? "PUT" : "GET", name);
 	if (exchange->is_write && load_settings.ttl > 0)
-		add(exchange, "?ttl=%" PRIu64, load_settings.ttl);
-	add_head(exchange, exchange->is_write ? load_settings.bytes : 0);
+		load_add(exchange, "?ttl=%" PRIu64, load_settings.ttl);
+	load_add_head(exchange, exchange->is_write ? load_settings.bytes : 0);
 	if (exchange->is_write)
 		add_value(exchange);
 }
@@ -100,16 +90,17 @@ static void format_shared(struct load_exchange *exchange)
 	char name[LOAD_KEY_BYTES_MAX];
 
 	load_name(0, name);
-	add(exchange, "GET /keys/%s", name);
-	add_head(exchange, 0);
+	load_add(exchange, "GET /keys/%s", name);
+	load_add_head(exchange, 0);
 }
 
 static bool check_http_value(const struct load_exchange *exchange, uint64_t key)
 {
-	struct http_reply reply;
+	struct load_http_reply reply;
 
-	return parse_http(exchange, &reply) &&
-	       expect(exchange, exchange->is_write || load_is_value(key, reply.body, reply.size));
+	return load_parse_http(exchange, &reply) &&
+	       load_expect(exchange,
+			   exchange->is_write || load_is_value(key, reply.body, reply.size));
 }
 
 static bool check_http(const struct load_exchange *exchange)
@@ -130,17 +121,17 @@ static void format_resp(struct load_exchange *exchange)
 
 	load_name(exchange->key, name);
 	if (!exchange->is_write) {
-		add(exchange, "*2\r\n$3\r\nGET\r\n$%zu\r\n%s\r\n", strlen(name), name);
+		load_add(exchange, "*2\r\n$3\r\nGET\r\n$%zu\r\n%s\r\n", strlen(name), name);
 		return;
 	}
-	add(exchange, "*%d\r\n$3\r\nSET\r\n$%zu\r\n%s\r\n$%" PRIu64 "\r\n",
-	    load_settings.ttl > 0 ? 5 : 3, strlen(name), name, load_settings.bytes);
+	load_add(exchange, "*%d\r\n$3\r\nSET\r\n$%zu\r\n%s\r\n$%" PRIu64 "\r\n",
+		 load_settings.ttl > 0 ? 5 : 3, strlen(name), name, load_settings.bytes);
 	add_value(exchange);
-	add(exchange, "\r\n");
+	load_add(exchange, "\r\n");
 	if (load_settings.ttl > 0) {
 		int size = snprintf(ttl, sizeof(ttl), "%" PRIu64, load_settings.ttl);
 
-		add(exchange, "$2\r\nEX\r\n$%d\r\n%s\r\n", size, ttl);
+		load_add(exchange, "$2\r\nEX\r\n$%d\r\n%s\r\n", size, ttl);
 	}
 }
 
@@ -153,10 +144,10 @@ static bool check_resp(const struct load_exchange *exchange)
 	if (end == NULL)
 		return false;
 	if (exchange->is_write)
-		return expect(exchange, strcmp(reply, "+OK\r\n") == 0);
-	expect(exchange, reply[0] == '$' && strtoul(reply + 1, NULL, 10) == size);
+		return load_expect(exchange, strcmp(reply, "+OK\r\n") == 0);
+	load_expect(exchange, reply[0] == '$' && strtoul(reply + 1, NULL, 10) == size);
 	return exchange->reply_size >= (size_t)(end + 1 - reply) + size + 2 &&
-	       expect(exchange, load_is_value(exchange->key, end + 1, size));
+	       load_expect(exchange, load_is_value(exchange->key, end + 1, size));
 }
 
 static void format_http_incr(struct load_exchange *exchange)
@@ -164,15 +155,16 @@ static void format_http_incr(struct load_exchange *exchange)
 	char name[LOAD_KEY_BYTES_MAX];
 
 	load_name(exchange->key, name);
-	add(exchange, "POST /keys/%s?incr", name);
-	add_head(exchange, 0);
+	load_add(exchange, "POST /keys/%s?incr", name);
+	load_add_head(exchange, 0);
 }
 
 static bool check_http_incr(const struct load_exchange *exchange)
 {
-	struct http_reply reply;
+	struct load_http_reply reply;
 
-	return parse_http(exchange, &reply) && expect(exchange, strtol(reply.body, NULL, 10) > 0);
+	return load_parse_http(exchange, &reply) &&
+	       load_expect(exchange, strtol(reply.body, NULL, 10) > 0);
 }
 
 static void format_resp_incr(struct load_exchange *exchange)
@@ -180,29 +172,29 @@ static void format_resp_incr(struct load_exchange *exchange)
 	char name[LOAD_KEY_BYTES_MAX];
 
 	load_name(exchange->key, name);
-	add(exchange, "*2\r\n$4\r\nINCR\r\n$%zu\r\n%s\r\n", strlen(name), name);
+	load_add(exchange, "*2\r\n$4\r\nINCR\r\n$%zu\r\n%s\r\n", strlen(name), name);
 }
 
 static bool check_resp_incr(const struct load_exchange *exchange)
 {
 	return memchr(exchange->reply, '\n', exchange->reply_size) != NULL &&
-	       expect(exchange, exchange->reply[0] == ':');
+	       load_expect(exchange, exchange->reply[0] == ':');
 }
 
 /* Only writes. A slash would end the key. */
 static void format_webdis(struct load_exchange *exchange)
 {
-	add(exchange, "PUT /SET/%s-%011" PRIu64, load_settings.prefix, exchange->key);
-	add_head(exchange, load_settings.bytes);
+	load_add(exchange, "PUT /SET/%s-%011" PRIu64, load_settings.prefix, exchange->key);
+	load_add_head(exchange, load_settings.bytes);
 	add_value(exchange);
 }
 
 static bool check_webdis(const struct load_exchange *exchange)
 {
-	struct http_reply reply;
+	struct load_http_reply reply;
 
-	return parse_http(exchange, &reply) &&
-	       expect(exchange, strstr(reply.body, "\"OK\"") != NULL);
+	return load_parse_http(exchange, &reply) &&
+	       load_expect(exchange, strstr(reply.body, "\"OK\"") != NULL);
 }
 
 static void add_base64(struct load_exchange *exchange, const char *bytes, size_t size)
@@ -222,59 +214,66 @@ static void format_etcd(struct load_exchange *exchange)
 	size = strlen("{\"key\":\"\"}") + BASE64_ENCODE_RAW_LENGTH(strlen(name));
 	if (exchange->is_write)
 		size += strlen(value_member) + BASE64_ENCODE_RAW_LENGTH(load_settings.bytes);
-	add(exchange, "POST /v3/kv/%s", exchange->is_write ? "put" : "range");
-	add_head(exchange, size);
-	add(exchange, "{\"key\":\"");
+	load_add(exchange, "POST /v3/kv/%s", exchange->is_write ? "put" : "range");
+	load_add_head(exchange, size);
+	load_add(exchange, "{\"key\":\"");
 	add_base64(exchange, name, strlen(name));
 	if (exchange->is_write) {
-		add(exchange, "%s", value_member);
-		add_base64(exchange, value_of(exchange->key), load_settings.bytes);
+		load_add(exchange, "%s", value_member);
+		add_base64(exchange, load_value_of(exchange->key), load_settings.bytes);
 	}
-	add(exchange, "\"}");
+	load_add(exchange, "\"}");
 }
 
 static bool check_etcd(const struct load_exchange *exchange)
 {
 	static char *encoded;
-	struct http_reply reply;
+	struct load_http_reply reply;
 
-	if (!parse_http(exchange, &reply))
+	if (!load_parse_http(exchange, &reply))
 		return false;
 	if (exchange->is_write)
-		return expect(exchange, strstr(reply.body, "\"revision\"") != NULL);
+		return load_expect(exchange, strstr(reply.body, "\"revision\"") != NULL);
 	if (encoded == NULL)
 		encoded = load_alloc(load_buffer_bytes());
-	base64_encode_raw(encoded, load_settings.bytes, (const uint8_t *)value_of(exchange->key));
-	return expect(exchange, strstr(reply.body, encoded) != NULL);
+	base64_encode_raw(encoded, load_settings.bytes,
+			  (const uint8_t *)load_value_of(exchange->key));
+	return load_expect(exchange, strstr(reply.body, encoded) != NULL);
+}
+
+char *load_escape_value(uint64_t key, char *out)
+{
+	const char *value = load_value_of(key);
+
+	for (size_t i = 0; i < load_settings.bytes; i++) {
+		if (value[i] == '"' || value[i] == '\n')
+			*out++ = '\\';
+		*out++ = (char)(value[i] == '\n' ? 'n' : value[i]);
+	}
+	return out;
 }
 
 /* A line for POST /changes, of a value that is text. */
 static void format_line(struct load_exchange *exchange)
 {
-	const char *value = value_of(exchange->key);
 	char name[LOAD_KEY_BYTES_MAX];
 	char *end;
 
 	load_name(exchange->key, name);
-	add(exchange, "{\"cmd\":\"Set\",\"key\":\"%s\",", name);
+	load_add(exchange, "{\"cmd\":\"Set\",\"key\":\"%s\",", name);
 	/* Each key expires in a millisecond of its own. */
 	if (load_settings.ttl > 0)
-		add(exchange, "\"expires\":%" PRIu64 ",",
-		    ((uint64_t)time(NULL) + load_settings.ttl) * 1000 + exchange->key);
-	add(exchange, "\"value\":\"");
-	end = exchange->request + exchange->request_size;
-	for (size_t i = 0; i < load_settings.bytes; i++) {
-		if (value[i] == '"' || value[i] == '\n')
-			*end++ = '\\';
-		*end++ = (char)(value[i] == '\n' ? 'n' : value[i]);
-	}
+		load_add(exchange, "\"expires\":%" PRIu64 ",",
+			 ((uint64_t)time(NULL) + load_settings.ttl) * 1000 + exchange->key);
+	load_add(exchange, "\"value\":\"");
+	end = load_escape_value(exchange->key, exchange->request + exchange->request_size);
 	exchange->request_size = (size_t)(end - exchange->request);
-	add(exchange, "\"}\n");
+	load_add(exchange, "\"}\n");
 }
 
 static bool check_line(const struct load_exchange *exchange)
 {
-	return expect(exchange, false);
+	return load_expect(exchange, false);
 }
 
 const struct load_protocol *load_find_protocol(void)
@@ -295,5 +294,7 @@ const struct load_protocol *load_find_protocol(void)
 		if (strcmp(protocols[i].name, load_settings.protocol) == 0)
 			return &protocols[i];
 	}
-	load_die("there is no protocol %s", load_settings.protocol);
+	if (load_find_list_protocol() == NULL)
+		load_die("there is no protocol %s", load_settings.protocol);
+	return load_find_list_protocol();
 }
