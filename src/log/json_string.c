@@ -301,21 +301,34 @@ bool ary_json_string_append(struct ary_buf *out, struct ary_bytes text)
 	return true;
 }
 
+/* Copies TEXT, without its NUL, to OUT. Returns the end of the copy. */
+static uint8_t *put_text(const char *text, uint8_t *out)
+{
+	while (*text != '\0')
+		*out++ = (uint8_t)*text++;
+	return out;
+}
+
 bool ary_json_string_append_member(struct ary_buf *out, const char *name, struct ary_bytes bytes)
 {
-	bool text = ary_json_string_valid(bytes);
-	size_t size_max = text ? bytes.size * ARY_JSON_ESCAPE_BYTES_MAX
-			       : ary_base64_size(bytes.size);
+	size_t plain = ary_utf8_span(bytes, ARY_STOPS_JSON);
+	bool is_text = plain == bytes.size || ary_json_string_valid(ary_bytes_skip(bytes, plain));
+	size_t size_max = is_text ? plain + (bytes.size - plain) * ARY_JSON_ESCAPE_BYTES_MAX
+				  : ary_base64_size(bytes.size);
 
-	if (!ary_buf_printf(out, "\"%s%s\":\"", name, text ? "" : "_b64") ||
-	    !ary_buf_reserve(out, size_max))
+	if (!ary_buf_reserve(out, strlen(name) + strlen("\"_b64\":\"\"") + size_max))
 		return false;
-	if (text) {
-		out->size =
-			(size_t)(ary_json_string_escape(bytes, out->data + out->size) - out->data);
-	} else {
-		ary_base64_encode(bytes, out->data + out->size);
-		out->size += size_max;
+	uint8_t *at = out->data + out->size;
+	*at++ = '"';
+	at = put_text(is_text ? "\":\"" : "_b64\":\"", put_text(name, at));
+	if (!is_text) {
+		ary_base64_encode(bytes, at);
+		at += size_max;
+	} else if (bytes.size > 0) {
+		memcpy(at, bytes.data, plain);
+		at = ary_json_string_escape(ary_bytes_skip(bytes, plain), at + plain);
 	}
-	return ary_buf_append(out, ary_bytes_of("\""));
+	*at++ = '"';
+	out->size = (size_t)(at - out->data);
+	return true;
 }

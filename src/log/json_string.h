@@ -38,8 +38,7 @@ uint8_t *ary_json_string_try_escape(struct ary_bytes bytes, uint8_t *out);
 ARY_MUST_CHECK bool ary_json_string_append(struct ary_buf *out, struct ary_bytes text);
 
 /* Appends the member `"NAME":"..."` with BYTES escaped. If BYTES are not UTF-8 or contain U+0000,
- * appends `"NAME_b64":"..."` with BYTES in base64. False: out of memory; a part of the member may
- * have been appended. */
+ * appends `"NAME_b64":"..."` with BYTES in base64. False: out of memory; OUT is as it was. */
 ARY_MUST_CHECK bool ary_json_string_append_member(struct ary_buf *out, const char *name,
 						  struct ary_bytes bytes);
 

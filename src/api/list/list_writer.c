@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "api/list/list_writer.h"
 
-#include <inttypes.h>
-
 #include "api/keys/value_headers.h"
 #include "api/message/negotiate.h"
 #include "api/message/response.h"
 #include "api/message/uri.h"
+#include "base/number.h"
 #include "log/json_string.h"
 #include "store/core/upload.h"
 
@@ -48,14 +47,27 @@ static void append_line(struct ary_list_writer *writer, struct ary_bytes key)
 	append(writer, "\n");
 }
 
+/* Appends the text BEFORE, and NUMBER in decimal. */
+static inline void append_number(struct ary_list_writer *writer, const char *before,
+				 uint64_t number)
+{
+	struct ary_buf *text = &writer->text;
+
+	append(writer, before);
+	if (ary_buf_reserve(text, ARY_U64_DIGITS_MAX))
+		text->size += ary_format_u64(number, text->data + text->size);
+	else
+		writer->failed = true;
+}
+
 static void append_object(struct ary_list_writer *writer, struct ary_bytes key,
 			  const struct ary_value *value)
 {
 	writer->read_bytes += value->line.size;
 	append(writer, "{");
 	note(writer, ary_json_string_append_member(&writer->text, "key", key));
-	note(writer, ary_buf_printf(&writer->text, ",\"seq\":%" PRIu64 ",\"size\":%" PRIu64,
-				    value->seq, value->size));
+	append_number(writer, ",\"seq\":", value->seq);
+	append_number(writer, ",\"size\":", value->size);
 	if (writer->with_meta)
 		note(writer, ary_value_headers_append(&writer->text, value));
 	if (writer->with_by && value->by.size > 0) {
@@ -100,13 +112,7 @@ static void append_to_prefixes(struct ary_list_writer *writer, struct ary_bytes 
 				     ary_buf_append(out, ary_bytes_of("}")));
 		return;
 	}
-	if (!ary_buf_reserve(out, ARY_JSON_ESCAPE_BYTES_MAX * prefix.size + 2)) {
-		writer->failed = true;
-		return;
-	}
-	out->data[out->size++] = '"';
-	out->size = (size_t)(ary_json_string_escape(prefix, out->data + out->size) - out->data);
-	out->data[out->size++] = '"';
+	note(writer, ary_json_string_append(out, prefix));
 }
 
 bool ary_list_writer_offer_key(void *writer, struct ary_bytes key, struct ary_value *value)
@@ -173,11 +179,9 @@ void ary_list_writer_count(struct ary_list_writer *writer, uint64_t count, const
 {
 	bool is_json = writer->format != ARY_LIST_PLAIN;
 
-	note(writer,
-	     ary_buf_printf(&writer->text, "%s%" PRIu64, is_json ? "{\"count\":" : "", count));
+	append_number(writer, is_json ? "{\"count\":" : "", count);
 	if (bytes != NULL)
-		note(writer, ary_buf_printf(&writer->text, "%s%" PRIu64,
-					    is_json ? ",\"bytes\":" : " ", *bytes));
+		append_number(writer, is_json ? ",\"bytes\":" : " ", *bytes);
 	append(writer, is_json ? "}\n" : "\n");
 }
 
