@@ -58,10 +58,9 @@ static enum ary_step read_texts(struct ary_call *call, uint64_t key_bytes_max,
 	return ARY_STEP_GO_ON;
 }
 
-static enum ary_step read_include(struct ary_call *call, struct ary_list_query *query)
+static enum ary_step read_include(struct ary_call *call, bool is_list, struct ary_list_query *query)
 {
 	struct ary_bytes rest = query->texts[ARY_LIST_INCLUDE];
-	bool is_list = !ary_query_has(call, "key") && !ary_query_has(call, "key_b64");
 
 	while (rest.size > 0) {
 		struct ary_bytes word = ary_bytes_cut(rest, ',', &rest);
@@ -92,7 +91,7 @@ static enum ary_step read_flags(struct ary_call *call, struct ary_list_query *qu
 	if (step == ARY_STEP_GO_ON)
 		step = ary_query_number(call, "limit", 1, ARY_LIST_LIMIT_MAX, &query->limit);
 	if (step == ARY_STEP_GO_ON)
-		step = read_include(call, query);
+		step = read_include(call, true, query);
 	return step;
 }
 
@@ -361,6 +360,16 @@ enum ary_step ary_list_query_parse(struct ary_call *call, uint64_t key_bytes_max
 	if (step == ARY_STEP_GO_ON)
 		step = apply_token(call, out);
 	return step;
+}
+
+enum ary_step ary_list_query_parse_include(struct ary_call *call, struct ary_list_query *out)
+{
+	*out = (struct ary_list_query){.limit = 0};
+	enum ary_step step = ary_query_text(call, text_names[ARY_LIST_INCLUDE],
+					    &out->storage[ARY_LIST_INCLUDE],
+					    &out->texts[ARY_LIST_INCLUDE]);
+
+	return step == ARY_STEP_GO_ON ? read_include(call, false, out) : step;
 }
 
 void ary_list_query_release(struct ary_list_query *query)

@@ -50,6 +50,9 @@ struct ary_list_query {
  * Returns RESPOND if a parameter is invalid, or two contradict each other. */
 enum ary_step ary_list_query_parse(struct ary_call *call, uint64_t key_bytes_max,
 				   struct ary_list_query *out);
+
+/* As ary_list_query_parse, for a multi-get: reads only the parameter `include`. */
+enum ary_step ary_list_query_parse_include(struct ary_call *call, struct ary_list_query *out);
 void ary_list_query_release(struct ary_list_query *query);
 
 /* Advances the cursor past KEY. With IS_PREFIX, also past all keys that begin with KEY. Returns

@@ -12,19 +12,31 @@
 #include "api/proxy/proxy.h"
 #include "store/multiget/multiget.h"
 
+static const char *const of_lists[] = {"prefix", "start",   "after", "end",	 "limit",
+				       "next",	 "reverse", "count", "delimiter"};
+
+enum { OF_LISTS_COUNT = sizeof(of_lists) / sizeof(of_lists[0]) };
+
+/* One pass over the query, which may have a thousand keys. */
 enum ary_step ary_multiget_check_selectors(struct ary_call *call)
 {
-	static const char *const of_lists[] = {"prefix", "start",   "after", "end",	 "limit",
-					       "next",	 "reverse", "count", "delimiter"};
+	struct ary_bytes rest = call->query, name, value;
+	size_t first = OF_LISTS_COUNT; /* the first of `of_lists` that the query has */
+	bool has_key = false;
 
-	if (!ary_query_has(call, "key") && !ary_query_has(call, "key_b64"))
+	while (ary_query_next(&rest, &name, &value)) {
+		bool is_key = ary_key_query_is_key(name);
+
+		has_key = has_key || is_key;
+		for (size_t i = 0; !is_key && i < first; i++)
+			if (ary_bytes_equal(name, ary_bytes_of(of_lists[i])))
+				first = i;
+	}
+	if (!has_key || first == OF_LISTS_COUNT)
 		return ARY_STEP_GO_ON;
-	for (size_t i = 0; i < sizeof(of_lists) / sizeof(of_lists[0]); i++)
-		if (ary_query_has(call, of_lists[i]))
-			return ary_problem_respond(
-				call, ARY_PROBLEM_INVALID_PARAMETER,
-				"%s is for lists, and cannot be combined with key", of_lists[i]);
-	return ARY_STEP_GO_ON;
+	return ary_problem_respond(call, ARY_PROBLEM_INVALID_PARAMETER,
+				   "%s is for lists, and cannot be combined with key",
+				   of_lists[first]);
 }
 
 static enum ary_step check_sizes(struct ary_api *api, struct ary_call *call,
@@ -132,7 +144,7 @@ enum ary_step ary_multiget_get(struct ary_api *api, struct ary_call *call)
 	struct ary_store *store = ary_api_store(api);
 	struct ary_list_query query;
 	struct ary_key_query named = {.count = 0};
-	enum ary_step step = ary_list_query_parse(call, api->options.key_bytes_max, &query);
+	enum ary_step step = ary_list_query_parse_include(call, &query);
 
 	if (step == ARY_STEP_GO_ON)
 		step = ary_key_query_read(call, &named);

@@ -61,6 +61,9 @@ TEST(wrong_queries_are_refused)
 		API_EXPECT(*state, {"GET", target, 400, "cannot be combined with key", API_PLAIN});
 	}
 	API_EXPECT(*state, {"GET", "/keys?key=a&key=", 400, "key number 2 is empty", API_PLAIN},
+		   {"GET", "/keys?limit=1&key=a&start=a&count", 400, "start is for", API_PLAIN},
+		   {"GET", "/keys?key=a&include=by", 400, "include must be", API_PLAIN},
+		   {"GET", "/keys?key=a&include=bytes", 400, "include must be", API_PLAIN},
 		   {"GET", "/keys?key", 400, "key number 1 is empty", API_PLAIN},
 		   {"GET", "/keys?key=%4", 400, "bad-percent-encoding", API_PLAIN},
 		   {"GET", "/keys?key_b64=a", 400, "not valid base64", API_PLAIN},
