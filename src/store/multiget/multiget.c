@@ -23,6 +23,7 @@ struct snapshot {
 	struct ary_multiget *get;
 	struct pin *pins;
 	size_t count;
+	struct ary_value value; /* of the current visit; all visits share its buffers */
 };
 
 /* Pins the value of the key at POSITION, if the index has that key. */
@@ -68,46 +69,41 @@ static void take(struct snapshot *snapshot)
 	ary_apply_thaw(snapshot->store);
 }
 
-static int compare_positions(const void *left, const void *right)
-{
-	const struct pin *a = left, *b = right;
-
-	return (a->position > b->position) - (a->position < b->position);
-}
-
-static int compare_seqs(const void *left, const void *right)
-{
-	const struct pin *a = left, *b = right;
-
-	if (a->entry.seq == b->entry.seq)
-		return compare_positions(a, b);
-	return a->entry.seq < b->entry.seq ? -1 : 1;
-}
-
 /* Skips all but the first pin of each key. Within a snapshot, equal seqs mean equal keys. */
 static void skip_repeated(struct snapshot *snapshot)
 {
+	enum { SLOT_BITS = 11, SLOTS = 1 << SLOT_BITS };
+	_Static_assert(SLOTS >= 2 * ARY_MULTIGET_KEYS_MAX, "half of the slots stay free");
+	/* A hash set with linear probing. A slot has the index of a pin plus one, or 0. */
+	uint16_t slots[SLOTS] = {0};
 	struct pin *pins = snapshot->pins;
 
-	qsort(pins, snapshot->count, sizeof(*pins), compare_seqs);
-	for (size_t i = 1; i < snapshot->count; i++)
-		if (pins[i].entry.seq == pins[i - 1].entry.seq)
+	for (size_t i = 0; i < snapshot->count; i++) {
+		uint64_t seq = pins[i].entry.seq;
+		size_t slot = seq * UINT64_C(0x9e3779b97f4a7c15) >> (64 - SLOT_BITS);
+
+		while (slots[slot] != 0 && pins[slots[slot] - 1].entry.seq != seq)
+			slot = (slot + 1) % SLOTS;
+		if (slots[slot] != 0)
 			pins[i].is_skipped = true;
-	qsort(pins, snapshot->count, sizeof(*pins), compare_positions);
+		else
+			slots[slot] = (uint16_t)(i + 1);
+	}
 }
 
-/* Reads the value of PIN, which takes over the reference to the upload, and visits it. */
-static enum ary_status visit(struct snapshot *snapshot, struct pin *pin, struct ary_error *err)
+/* Reads the value of PIN, and visits it. */
+static enum ary_status visit(struct snapshot *snapshot, const struct pin *pin,
+			     struct ary_error *err)
 {
 	struct ary_multiget *get = snapshot->get;
 	struct ary_bytes key = get->keys[pin->position];
-	struct ary_value value = {.upload = pin->upload};
+	struct ary_value *value = &snapshot->value;
 	enum ary_status status = ARY_OK;
 
-	pin->upload = NULL;
+	value->upload = pin->upload;
 	if (!get->omits_values)
 		status = ary_listed_read(pin->segment, key, &pin->entry, !get->is_nonblocking,
-					 &value, err);
+					 value, err);
 	if (!get->omits_values && status != ARY_WOULD_BLOCK)
 		atomic_fetch_add_explicit(&snapshot->store->counters.reads, 1,
 					  memory_order_relaxed);
@@ -117,9 +113,9 @@ static enum ary_status visit(struct snapshot *snapshot, struct pin *pin, struct 
 		ary_replicator_report_damage(snapshot->store, err);
 	if (status != ARY_OK)
 		get->failed_key = key;
-	else if (!get->visit(get->context, key, get->omits_values ? NULL : &value))
+	else if (!get->visit(get->context, key, get->omits_values ? NULL : value))
 		status = ary_fail(err, ARY_CANCELLED, "the multi-get was cancelled");
-	ary_value_release(&value);
+	value->upload = NULL;
 	return status;
 }
 
@@ -146,6 +142,7 @@ enum ary_status ary_multiget_read(struct ary_store *store, struct ary_multiget *
 			ary_parts_unref(pin->upload);
 		ary_segment_unref(pin->segment);
 	}
+	ary_value_release(&snapshot.value);
 	free(snapshot.pins);
 	return status;
 }

@@ -82,6 +82,43 @@ TEST(keys_come_once_and_in_the_given_order)
 	expect(&reading, "", "");
 }
 
+enum { DIFFERENT_KEYS = 700, NAME_BYTES = 8 };
+
+/* Expects the keys 0, 1, 2 and so on, each with itself as its value. */
+static bool count_in_order(void *context, struct ary_bytes key, struct ary_value *value)
+{
+	unsigned *count = context;
+	char name[NAME_BYTES];
+
+	(void)snprintf(name, sizeof(name), "%u", (*count)++);
+	return ary_bytes_equal(key, ary_bytes_of(name)) && ary_bytes_equal(value->value, key);
+}
+
+/* The gaps between the seqs are uneven, so that some collide in the set of the seen ones. */
+TEST(many_keys_come_once)
+{
+	struct store_test *test = *state;
+	char names[DIFFERENT_KEYS][NAME_BYTES];
+	struct ary_bytes keys[ARY_MULTIGET_KEYS_MAX];
+	unsigned count = 0;
+	struct ary_multiget get = {.keys = keys,
+				   .count = ARY_MULTIGET_KEYS_MAX,
+				   .is_nonblocking = true,
+				   .visit = count_in_order,
+				   .context = &count};
+
+	store_test_open(test);
+	for (unsigned i = 0; i < DIFFERENT_KEYS; i++) {
+		(void)snprintf(names[i], NAME_BYTES, "%u", i);
+		for (unsigned writes = 1 + i * i % 7; writes > 0; writes--)
+			(void)store_test_set(test, names[i], names[i]);
+	}
+	for (unsigned i = 0; i < ARY_MULTIGET_KEYS_MAX; i++)
+		keys[i] = ary_bytes_of(names[i < DIFFERENT_KEYS ? i : i * 3 % DIFFERENT_KEYS]);
+	assert_int_equal(ary_multiget_read(test->store, &get, NULL), ARY_OK);
+	assert_int_equal(count, DIFFERENT_KEYS);
+}
+
 TEST(the_number_of_keys_is_limited)
 {
 	struct reading reading = begin(*state);
