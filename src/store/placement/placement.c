@@ -92,8 +92,10 @@ enum ary_status ary_placements_parse(struct ary_bytes text, uint64_t seq,
 		return status;
 	}
 	table->seq = seq;
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++) {
 		table->has_unknown |= table->map.all[i].state == ARY_PLACEMENT_UNKNOWN;
+		table->latest_since = ary_max_u64(table->latest_since, table->map.all[i].since);
+	}
 	atomic_init(&table->refs, 1);
 	*out = table;
 	return ARY_OK;
@@ -273,9 +275,12 @@ bool ary_placements_were_missed(struct ary_store *store, struct ary_bytes prefix
 {
 	struct ary_placements *table = ary_placements_hold(store);
 	const struct ary_placement *placement = NULL;
+	/* Each feed asks after each commit, and nearly always no migration has ended since. */
+	bool may_be_missed = table != NULL && table->latest_since > after;
 	bool is_missed = false;
 
-	while (!is_missed && (placement = next_for(table, prefix, placement)) != NULL)
+	while (may_be_missed && !is_missed &&
+	       (placement = next_for(table, prefix, placement)) != NULL)
 		is_missed = placement->since > after && placement->since <= upto &&
 			    placement->claimed < read;
 	ary_placements_release(table);

@@ -26,7 +26,8 @@ struct ary_placements {
 	/* constant: the ranges of all keys, ascending; at least one; owned */
 	struct ary_placement_range *ranges;
 	size_t range_count;
-	bool has_unknown; /* constant: a placement has the state UNKNOWN */
+	uint64_t latest_since; /* constant: the highest `since` of all placements */
+	bool has_unknown;      /* constant: a placement has the state UNKNOWN */
 };
 
 /* The sharding state of a store; see write_guard.h. */
