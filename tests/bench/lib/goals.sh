@@ -32,6 +32,9 @@ print_read_goals() {
 	cost_goal 'GET 256 KB binary' nginx 2.0
 	cost_goal 'GET 4 MB binary' nginx 4.0
 	cost_goal 'HTTPS GET 256 KB binary' nginx 2.5
+	cost_goal 'multi-get of 100 keys' Redis 2.0
+	cost_goal 'list of 100 keys, 996 prefixes' 11-prefixes 2.0
+	cost_goal 'count, 996 prefixes' 11-prefixes 2.0
 }
 
 print_user_goals() {

@@ -15,7 +15,8 @@
  *
  * A SETTING is NAME=VALUE, and the last one of a name counts:
  *   protocol      http, bare, resp, http-incr, resp-incr, webdis, etcd; for `print` also lines;
- *                 http-shared, which reads key 0 with the token of each key
+ *                 http-shared, which reads key 0 with the token of each key;
+ *                 http-multiget, resp-multiget, http-list and http-count, which lists.c explains
  *   port, tls, token    where the server is; tls=1 for HTTPS; a bearer token
  *   tokens        a file with a token in each line: key N is PREFIX/N/doc, with the Nth token
  *   prefix, keys  the keys are PREFIX/123/0456123, up to ten million
@@ -39,6 +40,7 @@
 #include <unistd.h>
 
 #include "bench/load/load.h"
+#include "bench/load/protocols.h"
 
 struct load_settings load_settings = {
 	.protocol = "http",
@@ -99,7 +101,7 @@ void *load_alloc(size_t size)
 
 size_t load_buffer_bytes(void)
 {
-	return 2 * load_settings.bytes + LOAD_HEAD_BYTES_MAX;
+	return 2 * load_settings.bytes + LOAD_HEAD_BYTES_MAX + load_list_bytes();
 }
 
 /* The limits of a text are those of its length. */
