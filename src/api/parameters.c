@@ -182,17 +182,22 @@ enum ary_step ary_parameters_check(struct ary_api *api, struct ary_call *call)
 {
 	struct ary_bytes query = call->query;
 	struct ary_bytes name, value;
+	struct ary_bytes repeatable = {NULL, 0}; /* a name that has passed, and may come again */
 	enum ary_step step = ARY_STEP_GO_ON;
 
 	if (query.size == 0 || is_unchecked(call))
 		return ARY_STEP_GO_ON;
 	while (step == ARY_STEP_GO_ON && ary_query_next(&query, &name, &value)) {
+		if (name.size > 0 && ary_bytes_equal(name, repeatable))
+			continue;
 		const char *known = ary_route_parameter(call->route, call->method, name);
 
 		if (known == NULL || (call->method != ARY_OPTIONS &&
 				      ary_action_parameter(call->action, name) == NULL))
 			step = check_unknown(api, call, name);
-		else if (!ary_key_query_is_key(name) && ary_query_find(query, name, &value))
+		else if (ary_key_query_is_key(name))
+			repeatable = name;
+		else if (ary_query_find(query, name, &value))
 			step = ary_problem_respond(call, ARY_PROBLEM_REPEATED_PARAMETER,
 						   "%s was given more than once", known);
 	}
