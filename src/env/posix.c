@@ -18,12 +18,6 @@
 
 enum { TRIES_MAX = 100 };
 
-/* Reads above this size use pread instead of the memory map. The cost of the system call matters
- * little then, and the disk is asked for all bytes at once, not one page fault at a time. Pages
- * read through a map also count as resident memory of the process, which large values would
- * inflate. */
-enum { MAPPED_READ_BYTES_MAX = 8 * 1024 };
-
 /* A read of at least this size counts as sequential. Scans of a segment, and reads of the parts of
  * large values, are that long. */
 enum { SEQUENTIAL_BYTES_MIN = 128 * 1024 };
@@ -159,7 +153,7 @@ static enum ary_status file_close(struct ary_file *file, struct ary_error *err)
 	struct posix_file *self = file_of(file);
 	enum ary_status status = ARY_OK;
 
-	ary_posix_map_release(self->map);
+	ary_posix_map_release(atomic_load(&self->map));
 	ary_posix_free_in_steps(self->fd);
 	/* close() is not retried after EINTR: the descriptor is closed even then. A retry could
 	 * close a descriptor that another thread has just opened. */
@@ -179,21 +173,6 @@ static enum ary_status file_size(struct ary_file *file, uint64_t *out, struct ar
 		return ary_fail_errno(err, errno, "cannot look at %s", self->path);
 	*out = (uint64_t)status.st_size;
 	return ARY_OK;
-}
-
-/* Reads from the memory map. False: the caller must use a system call. The map is never read beyond
- * the known end of the file.
- *
- * Only cached reads on file systems without RWF_NOWAIT use the map. A page fault may map a whole
- * folio of 2 MiB, which stays resident. So scattered reads, such as those of the history's index,
- * would make memory grow with the log. */
-static bool read_mapped(struct posix_file *self, uint64_t offset, void *data, size_t size)
-{
-	if (self->map == NULL || size > MAPPED_READ_BYTES_MAX)
-		return false;
-	uint64_t end = atomic_load_explicit(&self->mapped_size, memory_order_acquire);
-	return offset <= end && size <= end - offset &&
-	       ary_posix_map_read(self->map, offset, data, size);
 }
 
 /* Turns readahead off (IS_RANDOM) or on. In a file that is partly cached, Linux mistakes many
@@ -260,19 +239,9 @@ static enum ary_status file_read_cached(struct ary_file *file, uint64_t offset, 
 			return ary_fail(err, ARY_WOULD_BLOCK, "not in the page cache");
 		atomic_store(&self->lacks_nowait, true);
 	}
-	if (!ary_posix_map_is_resident(self->map, self->fd, offset, size))
+	if (!ary_posix_map_is_resident(self, offset, size))
 		return ary_fail(err, ARY_WOULD_BLOCK, "not in the page cache");
-	if (!read_mapped(self, offset, data, size))
-		return file_read_at(file, offset, data, size, read_out, err);
-	*read_out = size;
-	return ARY_OK;
-}
-
-/* Notes that the file has at least END bytes. Only one thread writes at a time. */
-static void grow_mapped_size(struct posix_file *self, uint64_t end)
-{
-	if (self->map != NULL && atomic_load(&self->mapped_size) < end)
-		atomic_store(&self->mapped_size, end);
+	return file_read_at(file, offset, data, size, read_out, err);
 }
 
 static enum ary_status file_write_at(struct ary_file *file, uint64_t offset, const void *data,
@@ -295,8 +264,6 @@ static enum ary_status file_write_at(struct ary_file *file, uint64_t offset, con
 						(unsigned long long)offset + done);
 	}
 	*written_out = done;
-	if (done > 0)
-		grow_mapped_size(self, offset + done);
 	return status;
 }
 
@@ -306,10 +273,6 @@ static enum ary_status file_truncate(struct ary_file *file, uint64_t size, struc
 	unsigned tries = 0;
 	int result;
 
-	/* Lowers `mapped_size` before ftruncate, so that no reader uses the map beyond the new
-	 * end. */
-	if (self->map != NULL && atomic_load(&self->mapped_size) > size)
-		atomic_store(&self->mapped_size, size);
 	do {
 		result = ftruncate(self->fd, (off_t)size);
 	} while (result != 0 && ary_posix_retry(&tries));
@@ -330,25 +293,12 @@ static enum ary_status file_sync(struct ary_file *file, struct ary_error *err)
 /* A sandbox may lack the call. The file is then written at its sync. */
 static enum ary_status file_write_back(struct ary_file *file, struct ary_error *err)
 {
+	const unsigned flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
 	struct posix_file *self = file_of(file);
 
-	if (sync_file_range(self->fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE) ==
-		    0 ||
-	    is_unsupported())
+	if (sync_file_range(self->fd, 0, 0, flags) == 0 || is_unsupported())
 		return ARY_OK;
 	return ary_fail_errno(err, errno, "cannot write %s to the disk", self->path);
-}
-
-static void file_map(struct ary_file *file, uint64_t bytes)
-{
-	struct posix_file *self = file_of(file);
-	struct stat status;
-
-	ARY_CHECK(self->map == NULL);
-	if (bytes == 0 || bytes > SIZE_MAX / 2 || stat_fd(self->fd, &status) != 0)
-		return;
-	atomic_store(&self->mapped_size, (uint64_t)status.st_size);
-	self->map = ary_posix_map_create(self->fd, (size_t)bytes);
 }
 
 static struct timespec now(clockid_t clock)
@@ -414,7 +364,6 @@ struct ary_env *ary_env_posix(void)
 		.file_truncate = file_truncate,
 		.file_sync = file_sync,
 		.file_write_back = file_write_back,
-		.file_map = file_map,
 		.wall_ms = wall_ms,
 		.monotonic_ns = monotonic_ns,
 		.random = fill_random,

@@ -24,8 +24,7 @@ struct posix_file {
 	struct ary_file file;
 	int fd;
 	char *path;
-	struct posix_map *map;	      /* owned; NULL: the file is not mapped */
-	_Atomic uint64_t mapped_size; /* bytes of the file that may be read through the map */
+	struct posix_map *_Atomic map; /* owned: the longest map for mincore; NULL: none yet */
 	atomic_bool lacks_nowait;     /* RWF_NOWAIT was refused for this file */
 	atomic_bool is_random;	      /* readahead is off */
 };
@@ -40,26 +39,13 @@ bool ary_posix_retry(unsigned *tries);
 ARY_MUST_CHECK enum ary_status ary_posix_open(struct posix_dir *dir, const char *name, int flags,
 					      struct posix_file **out, struct ary_error *err);
 
-/* Maps the first BYTES of the file FD for reading; the file may be shorter. Returns owned. Returns
- * NULL if the system does not map it, if addresses are limited (32 bits, RLIMIT_AS), or if all maps
- * together would take more than half of the addresses.
- * From the first map on, SIGBUS is handled here. If it is about a map from here, that map is marked
- * as broken, and the program goes on. Any other SIGBUS gets the action that was set before, which
- * then stays in place. */
-struct posix_map *ary_posix_map_create(int fd, size_t bytes);
+/* Whether the page cache has the SIZE bytes at OFFSET of FILE. Returns false if the system cannot
+ * tell. On Linux the result is always true if the process neither owns the file nor may write it.
+ * Threads: any. */
+bool ary_posix_map_is_resident(struct posix_file *file, uint64_t offset, size_t size);
 
-/* Takes MAP; NULL is fine. No thread may still be reading it. */
+/* Takes MAP, the `map` of a file that no thread reads any more. NULL is fine. */
 void ary_posix_map_release(struct posix_map *map);
-
-/* Copies SIZE bytes at OFFSET of the file to DATA. False: these bytes are not mapped, or the map is
- * broken because the system could not provide a page. DATA is then undefined, and a read by system
- * call reports the cause. Threads: any. */
-bool ary_posix_map_read(struct posix_map *map, uint64_t offset, void *data, size_t size);
-
-/* Whether the page cache has the SIZE bytes at OFFSET of the file FD. MAP is the file's memory map,
- * or NULL. Returns false if the system cannot tell. On Linux the result is always true if the
- * process neither owns the file nor may write it. Threads: any. */
-bool ary_posix_map_is_resident(struct posix_map *map, int fd, uint64_t offset, size_t size);
 
 /* If closing FD would free the blocks of a large file, frees most of them in steps. */
 void ary_posix_free_in_steps(int fd);

@@ -195,7 +195,6 @@ static enum ary_status read_cached(void)
 	return status;
 }
 
-/* The map has the bytes, and is not asked. */
 TEST(cached_read_is_whole_or_would_block)
 {
 	const struct plan misses[] = {{.failures = 1, .os_errno = EAGAIN},
@@ -203,7 +202,6 @@ TEST(cached_read_is_whole_or_would_block)
 				      {.failures = 1},
 				      {.bytes_max = 3}};
 
-	ary_file_map(file, 1 << 20);
 	for (size_t i = 0; i < sizeof(misses) / sizeof(misses[0]); i++) {
 		plan = misses[i];
 		assert_int_equal(read_cached(), ARY_WOULD_BLOCK);
@@ -217,13 +215,10 @@ TEST(cached_read_asks_mincore_without_nowait)
 {
 	const int refusals[] = {EOPNOTSUPP, ENOSYS, EPERM, EINVAL};
 
-	for (size_t i = 0; i < 2 * sizeof(refusals) / sizeof(refusals[0]); i++) {
-		bool is_mapped = i % 2 == 0;
-
+	for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++) {
 		assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 		assert_int_equal(ary_file_open(dir, "file", ARY_OPEN_READ, &file, NULL), ARY_OK);
-		ary_file_map(file, is_mapped ? 1 << 20 : 0);
-		plan = (struct plan){.failures = 1, .os_errno = refusals[i / 2]};
+		plan = (struct plan){.failures = 1, .os_errno = refusals[i]};
 		is_evicted = true;
 		assert_int_equal(read_cached(), ARY_WOULD_BLOCK);
 		assert_int_equal(read_cached(), ARY_WOULD_BLOCK);
@@ -231,25 +226,6 @@ TEST(cached_read_asks_mincore_without_nowait)
 		is_evicted = false;
 		assert_int_equal(read_cached(), ARY_OK);
 	}
-}
-
-/* Pages that are read through the map stay resident. */
-TEST(only_a_cached_read_without_nowait_uses_the_map)
-{
-	char byte;
-	size_t size;
-
-	ary_file_map(file, 1 << 20);
-	plan = (struct plan){0};
-	assert_int_equal(ary_file_read_at(file, 0, &byte, 1, &size, NULL), ARY_OK);
-	assert_int_equal(plan.calls, 1);
-	plan = (struct plan){.failures = 1, .os_errno = EOPNOTSUPP};
-	assert_int_equal(read_cached(), ARY_OK);
-	plan = (struct plan){0};
-	assert_int_equal(read_cached(), ARY_OK);
-	assert_int_equal(plan.calls, 0);
-	assert_int_equal(ary_file_read_at(file, 0, &byte, 1, &size, NULL), ARY_OK);
-	assert_int_equal(plan.calls, 1);
 }
 
 TEST(only_long_reads_have_readahead)

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Promise: a mapped file is read as one that is not, as it grows and as it is cut. */
+/* Promise: without RWF_NOWAIT, a cached read asks mincore about the right pages, and returns what
+ * the file has, as it grows and as it is cut. Its maps are few, and end with the file. */
 /* Tier: asan */
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/uio.h>
@@ -33,12 +35,41 @@ ssize_t preadv2(int fd, const struct iovec *parts, int count, off_t offset, int 
 	return -1;
 }
 
+/* The mapping that mincore was last asked about, as /proc/self/maps has it. */
+static struct {
+	unsigned long long offset; /* of the page that was asked about, in the file */
+	char access[5];
+} asked;
+
+/* Returns how many mappings have PATH in their line. Describes the one with ADDRESS in `asked`. */
+static int scan_maps(const char *path, uintptr_t address)
+{
+	FILE *maps = fopen("/proc/self/maps", "re");
+	char line[4096];
+	int count = 0;
+
+	assert_non_null(maps);
+	while (fgets(line, sizeof(line), maps) != NULL) {
+		char *at;
+		uintptr_t start = (uintptr_t)strtoull(line, &at, 16);
+		uintptr_t end = (uintptr_t)strtoull(at + 1, &at, 16);
+
+		count += strstr(line, path) != NULL;
+		if (address < start || address >= end)
+			continue;
+		memcpy(asked.access, at + 1, 4);
+		asked.offset = strtoull(at + 6, NULL, 16) + (address - start);
+	}
+	assert_int_equal(fclose(maps), 0);
+	return count;
+}
+
 /* The pages seem to be in memory, also those that are lost a moment later. */
 int mincore(void *start, size_t bytes, unsigned char *pages)
 {
 	size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
 
-	(void)start;
+	(void)scan_maps("", (uintptr_t)start);
 	memset(pages, 1, (bytes + page_bytes - 1) / page_bytes);
 	return 0;
 }
@@ -70,12 +101,11 @@ static int tear_down(void **state)
 
 GROUP(set_up, tear_down);
 
-static struct ary_file *make_file(struct scene *scene, const char *name, uint64_t map_bytes)
+static struct ary_file *make_file(struct scene *scene, const char *name)
 {
 	struct ary_file *file;
 
 	assert_int_equal(ary_file_open(scene->dir, name, ARY_OPEN_CREATE_NEW, &file, NULL), ARY_OK);
-	ary_file_map(file, map_bytes);
 	return file;
 }
 
@@ -100,14 +130,17 @@ static void expect(struct scene *scene, struct ary_file *file, uint64_t offset, 
 	memset(got, 0xee, sizeof(got));
 	assert_int_equal(ary_file_read_cached(file, offset, got, size, &got_bytes, NULL), ARY_OK);
 	assert_int_equal(got_bytes, expected);
-	assert_memory_equal(got, scene->content + offset, expected);
+	if (expected > 0)
+		assert_memory_equal(got, scene->content + offset, expected);
+	assert_int_equal(asked.offset, offset - offset % scene->page_bytes);
+	assert_string_equal(asked.access, "---s");
 }
 
-TEST(reads_as_a_file_that_is_not_mapped)
+TEST(reads_what_the_file_has)
 {
 	struct scene *scene = *state;
 	size_t end = PAGES * scene->page_bytes;
-	struct ary_file *file = make_file(scene, "whole", end);
+	struct ary_file *file = make_file(scene, "whole");
 
 	expect(scene, file, 0, 100, 0);
 	write_pages(scene, file, 0, PAGES);
@@ -117,11 +150,11 @@ TEST(reads_as_a_file_that_is_not_mapped)
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
 
-TEST(grows_within_its_map_and_beyond_it)
+TEST(reads_what_is_appended)
 {
 	struct scene *scene = *state;
 	size_t page = scene->page_bytes;
-	struct ary_file *file = make_file(scene, "grows", 2 * page);
+	struct ary_file *file = make_file(scene, "grows");
 
 	for (size_t pages = 1; pages <= PAGES; pages++) {
 		write_pages(scene, file, pages - 1, pages);
@@ -137,7 +170,7 @@ TEST(what_is_cut_off_is_gone)
 {
 	struct scene *scene = *state;
 	size_t page = scene->page_bytes;
-	struct ary_file *file = make_file(scene, "cut", PAGES * page);
+	struct ary_file *file = make_file(scene, "cut");
 
 	write_pages(scene, file, 0, PAGES);
 	assert_int_equal(ary_file_truncate(file, page + 10, NULL), ARY_OK);
@@ -146,6 +179,22 @@ TEST(what_is_cut_off_is_gone)
 	write_pages(scene, file, 1, 3);
 	expect(scene, file, 2 * page, 100, 100);
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
+}
+
+TEST(maps_double_and_end_with_the_file)
+{
+	enum { MIB = 1 << 20 };
+	struct scene *scene = *state;
+	struct ary_file *file = make_file(scene, "doubles");
+
+	assert_int_equal(scan_maps("/doubles", 0), 0);
+	for (uint64_t offset = MIB - 100; offset < UINT64_C(64) * MIB; offset += MIB)
+		expect(scene, file, offset, 100, 0);
+	assert_int_equal(scan_maps("/doubles", 0), SIZE_MAX > UINT32_MAX ? 7 : 0);
+	expect(scene, file, UINT64_C(64) * MIB - 99, 100, 0);
+	assert_int_equal(scan_maps("/doubles", 0), SIZE_MAX > UINT32_MAX ? 8 : 0);
+	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
+	assert_int_equal(scan_maps("/doubles", 0), 0);
 }
 
 TEST(many_files_come_and_go)
@@ -158,7 +207,7 @@ TEST(many_files_come_and_go)
 	for (int round = 0; round < 3; round++) {
 		for (int i = 0; i < FILES; i++) {
 			snprintf(name, sizeof(name), "many%d.%d", round, i);
-			files[i] = make_file(scene, name, PAGES * page);
+			files[i] = make_file(scene, name);
 			write_pages(scene, files[i], 0, PAGES);
 		}
 		for (int i = 0; i < FILES; i++)
@@ -171,9 +220,11 @@ TEST(many_files_come_and_go)
 TEST(more_than_there_are_addresses_is_not_mapped)
 {
 	struct scene *scene = *state;
-	struct ary_file *file = make_file(scene, "huge", UINT64_C(1) << 62);
+	struct ary_file *file = make_file(scene, "huge");
 
 	write_pages(scene, file, 0, 1);
+	expect(scene, file, UINT64_C(1) << 62, 100, 0);
+	assert_int_equal(scan_maps("/huge", 0), 0);
 	expect(scene, file, 10, 100, 100);
 	assert_int_equal(ary_file_close(file, NULL), ARY_OK);
 }
@@ -189,8 +240,9 @@ TEST(many_maps_leave_addresses_to_memory)
 
 	for (int i = 0; i < FILES; i++) {
 		snprintf(name, sizeof(name), "wide%d", i);
-		files[i] = make_file(scene, name, bytes);
+		files[i] = make_file(scene, name);
 		write_pages(scene, files[i], 0, 1);
+		expect(scene, files[i], bytes - 100, 100, 0);
 		expect(scene, files[i], 10, 100, 100);
 	}
 	void *memory = mmap(NULL, 2 * bytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE,
