@@ -86,6 +86,7 @@ void ary_api_release_call(struct ary_call *call)
 		call->free_work(call->work);
 	if (call->usage.subject != NULL)
 		ary_rate_release(&call->usage);
+	ary_call_keep_spares(call);
 	ary_response_release(&call->response);
 	ary_form_destroy(call->form);
 	free(call->match_seqs);

@@ -13,6 +13,13 @@ static atomic_ulong fail_countdown;
 static atomic_bool fail_forever;
 static atomic_bool failed;
 
+static _Thread_local unsigned long long own_count;
+
+unsigned long long ary_alloc_count(void)
+{
+	return own_count;
+}
+
 void ary_alloc_fail_at(unsigned long n, int forever)
 {
 	if (n > 0)
@@ -44,6 +51,7 @@ void *ary_alloc(size_t size)
 {
 	void *pointer = calloc(1, size > 0 ? size : 1);
 
+	own_count++;
 	ARY_CHECK(pointer != NULL);
 	return pointer;
 }
@@ -57,6 +65,7 @@ bool ary_alloc_try_fails(void)
 {
 	bool fails = must_fail();
 
+	own_count++;
 	if (fails)
 		atomic_store(&failed, true);
 	return fails;
@@ -79,18 +88,25 @@ char *ary_strdup(const char *text)
 {
 	char *copy = strdup(text);
 
+	own_count++;
 	ARY_CHECK(copy != NULL);
 	return copy;
 }
 
-/* Not inline: with a constant SIZE, the compiler would replace memset by a slow x86 string
- * instruction. */
-void ary_block_clear(void *block, size_t size)
+/* Never inlined or specialised, not even by LTO: with a constant SIZE, gcc would replace the call
+ * by a slow x86 string instruction. */
+#if __has_attribute(noipa)
+#define OPAQUE __attribute__((noipa))
+#else
+#define OPAQUE
+#endif
+
+OPAQUE void ary_block_clear(void *block, size_t size)
 {
 	memset(block, 0, size);
 }
 
-void ary_block_copy(void *to, const void *from, size_t size)
+OPAQUE void ary_block_copy(void *to, const void *from, size_t size)
 {
 	memcpy(to, from, size);
 }

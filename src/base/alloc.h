@@ -46,6 +46,9 @@ bool ary_alloc_try_fails(void);
  * threads. */
 void ary_alloc_fail_at(unsigned long n, int forever);
 
+/* For tests: how often the calling thread has called an allocator of this file. */
+unsigned long long ary_alloc_count(void);
+
 /* For tests: whether an allocation was made to fail since ary_alloc_fail_at turned injection on. */
 bool ary_alloc_failed(void);
 

@@ -112,6 +112,15 @@ ARY_MUST_CHECK bool ary_bytes_prefix_end(struct ary_bytes prefix, struct ary_buf
 /* Returns a view of the bytes in BUF, borrowed until BUF changes. */
 struct ary_bytes ary_buf_view(const struct ary_buf *buf);
 
+/* Returns the memory of BUF as an owned buffer of size 0. BUF has no memory afterwards. */
+static inline struct ary_buf ary_buf_take(struct ary_buf *buf)
+{
+	struct ary_buf taken = {.data = buf->data, .capacity = buf->capacity};
+
+	*buf = (struct ary_buf){0};
+	return taken;
+}
+
 /* Frees the bytes; BUF is then empty and can be used again. Most buffers of a request are empty, so
  * this is inline and skips free() for them. */
 static inline void ary_buf_release(struct ary_buf *buf)

@@ -25,8 +25,8 @@ struct posix_file {
 	int fd;
 	char *path;
 	struct posix_map *_Atomic map; /* owned: the longest map for mincore; NULL: none yet */
-	atomic_bool lacks_nowait;     /* RWF_NOWAIT was refused for this file */
-	atomic_bool is_random;	      /* readahead is off */
+	atomic_bool lacks_nowait;      /* RWF_NOWAIT was refused for this file */
+	atomic_bool is_random;	       /* readahead is off */
 };
 
 /* Whether to retry a system call that has just failed: only after EINTR. Gives up at the hundredth

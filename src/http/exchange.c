@@ -405,6 +405,7 @@ static enum MHD_Result handle_head(struct exchange *exchange, const char *method
 	call = &request->call;
 	ary_call_init(call);
 	call->http_context = exchange;
+	call->spares = &request->spares;
 	call->client_fd = exchange->deadline.fd;
 	call->find_cached = find_cached;
 	call->await_key = exchange->shared->watchers != NULL ? await_key : NULL;

@@ -57,6 +57,8 @@ void ary_finalize_end(struct ary_exchanges *shared, struct ary_http_request *req
 {
 	struct ary_outcome outcome = {.status = ARY_STATUS_CLIENT_GONE};
 
+	if (request->is_charged)
+		ary_reply_discharge(&request->call.response, ary_api_flight_bytes(shared->api));
 	if (request->is_counted)
 		return;
 	if (request->abort_status > 0)
@@ -145,6 +147,7 @@ void ary_finalize_response(struct ary_exchanges *shared, struct ary_http_request
 			ary_api_refuse_body(shared->api, call, ARY_BUSY);
 			ARY_CHECK(ary_reply_charge(&call->response, false, flight_bytes));
 		}
+		request->is_charged = true;
 	}
 	ary_finalize_count(shared, request);
 }

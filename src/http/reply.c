@@ -21,7 +21,7 @@
 /* A generated response (not a stored value) up to this size is never refused for lack of memory. */
 enum { COMPOSED_BYTES = 64 * 1024 };
 
-/* Holds a body while libmicrohttpd sends it. */
+/* Holds a streamed body while libmicrohttpd sends it: a large value, or a body with a source. */
 struct held {
 	struct ary_buf owned;
 	struct ary_value value;
@@ -112,6 +112,11 @@ bool ary_reply_charge(const struct ary_response *response, bool is_read,
 	return true;
 }
 
+void ary_reply_discharge(const struct ary_response *response, struct ary_budget *flight_bytes)
+{
+	ary_budget_give(flight_bytes, held_bytes(response));
+}
+
 static uint64_t library_size(size_t size)
 {
 	return size == ARY_BODY_SIZE_UNKNOWN ? MHD_SIZE_UNKNOWN : size;
@@ -128,9 +133,9 @@ static ssize_t refuse_to_read(void *context, uint64_t position, char *data, size
 	return MHD_CONTENT_READER_END_WITH_ERROR;
 }
 
-/* Makes a libmicrohttpd response for a RESPONSE that owns no memory: its body is static, empty or
- * omitted. */
-static struct MHD_Response *make_plain_body(const struct ary_response *response)
+/* Makes a libmicrohttpd response for a RESPONSE whose body is whole in memory, or omitted. The
+ * result borrows the body, or copies it if MUST_COPY. */
+static struct MHD_Response *make_plain_body(const struct ary_response *response, bool must_copy)
 {
 	union {
 		const void *constant;
@@ -140,6 +145,9 @@ static struct MHD_Response *make_plain_body(const struct ary_response *response)
 	if (body.data == NULL && response->body.size > 0)
 		return MHD_create_response_from_callback(library_size(response->body.size), 1,
 							 refuse_to_read, NULL, NULL);
+	if (must_copy)
+		return MHD_create_response_from_buffer(response->body.size, body.data,
+						       MHD_RESPMEM_MUST_COPY);
 	return MHD_create_response_from_buffer_with_free_callback_cls(response->body.size,
 								      body.data, free_nothing,
 								      NULL);
@@ -286,32 +294,16 @@ static ssize_t read_source(void *context, uint64_t position, char *data, size_t 
 	return (ssize_t)size;
 }
 
-/* Makes a libmicrohttpd response with the body BODY. HELD owns the memory of BODY while it is
- * sent. */
-static struct MHD_Response *make_held_body(struct held *held, struct ary_bytes body)
+static bool is_streamed(const struct ary_response *response)
 {
-	union {
-		const void *constant;
-		void *data;
-	} bytes = {.constant = body.data};
-
-	if (held->source.next != NULL) {
-		held->part = ary_buf_view(&held->owned);
-		return MHD_create_response_from_callback(library_size(body.size), BLOCK_BYTES,
-							 read_source, held, release_held);
-	}
-	if (held->has_value && ary_value_is_large(&held->value))
-		return MHD_create_response_from_callback(body.size,
-							 block_bytes_of(&held->value, body),
-							 read_large, held, release_held);
-	return MHD_create_response_from_buffer_with_free_callback_cls(body.size, bytes.data,
-								      release_held, held);
+	return response->source.next != NULL ||
+	       (response->has_value && ary_value_is_large(&response->value));
 }
 
-/* Moves the memory of RESPONSE's body to *OUT, because the body is still being sent after RESPONSE
- * is released. */
+/* Moves the memory of RESPONSE's body to *OUT, and with it the charge to the budget. */
 static void hold(struct ary_response *response, struct held *out)
 {
+	out->charged_bytes = held_bytes(response);
 	out->owned = response->owned;
 	out->value = response->value;
 	out->has_value = response->has_value;
@@ -322,22 +314,28 @@ static void hold(struct ary_response *response, struct held *out)
 	response->source = (struct ary_body_source){0};
 }
 
-/* Makes a libmicrohttpd response from RESPONSE's body, and moves the body's memory into it.
- * INITIAL->charged_bytes is what the body was charged to the memory budget. That amount is given
- * back when the body is freed. */
-static struct MHD_Response *make_body(struct ary_response *response, const struct held *initial)
+/* Makes a libmicrohttpd response that takes the streamed body of RESPONSE. */
+static struct MHD_Response *make_streamed_body(struct ary_response *response,
+					       struct ary_budget *flight_bytes,
+					       const struct ary_reply_progress *progress)
 {
+	struct held *held = ary_try_alloc(sizeof(*held));
+	struct ary_bytes body = response->body;
 	struct MHD_Response *made;
-	struct held *held;
 
-	if (!response->has_value && response->owned.data == NULL && response->source.next == NULL)
-		return make_plain_body(response);
-	held = ary_try_alloc(sizeof(*held));
 	if (held == NULL)
 		return NULL;
-	*held = *initial;
+	*held = (struct held){.flight_bytes = flight_bytes, .progress = *progress};
 	hold(response, held);
-	made = make_held_body(held, response->body);
+	if (held->source.next != NULL) {
+		held->part = ary_buf_view(&held->owned);
+		made = MHD_create_response_from_callback(library_size(body.size), BLOCK_BYTES,
+							 read_source, held, release_held);
+	} else {
+		made = MHD_create_response_from_callback(body.size,
+							 block_bytes_of(&held->value, body),
+							 read_large, held, release_held);
+	}
 	if (made == NULL)
 		release_held(held);
 	return made;
@@ -393,35 +391,12 @@ static const char *request_id(const struct ary_response *response)
 	return "-";
 }
 
-/* Makes a libmicrohttpd response from RESPONSE, which is empty afterwards. NULL on failure. */
-static struct MHD_Response *make(struct ary_response *response, const struct held *initial)
-{
-	struct MHD_Response *made = NULL;
-
-	if (response->status)
-		made = make_body(response, initial);
-	/* Memory that RESPONSE still holds has not moved into libmicrohttpd's response. Give it
-	 * back to the budget. */
-	if (initial->charged_bytes > 0)
-		ary_budget_give(initial->flight_bytes, held_bytes(response));
-	if (made != NULL && !add_fields(made, response)) {
-		MHD_destroy_response(made);
-		made = NULL;
-	}
-	if (made == NULL)
-		ary_diag(ARY_DIAG_ERROR, "reply_failed", "request_id=%s status=%u",
-			 request_id(response), response->status);
-	ary_response_release(response);
-	return made;
-}
-
 /* Whether RESPONSE may go into the reply cache. A response with `Connection: close` cannot be
- * reused on another connection. Nor can a large value, whose body is read for one connection. */
+ * reused on another connection. Nor can a streamed body, which is read for one connection. */
 static bool is_cacheable(const struct ary_response *response, const struct ary_reply_cache *replies)
 {
-	return response->value_seq != 0 && !response->close &&
-	       !(response->has_value && ary_value_is_large(&response->value)) &&
-	       ary_reply_cache_fits(replies, held_bytes(response) + response->text.size,
+	return response->value_seq != 0 && !response->close && !is_streamed(response) &&
+	       ary_reply_cache_fits(replies, (uint64_t)response->body.size + response->text.size,
 				    response->field_count);
 }
 
@@ -429,30 +404,32 @@ enum MHD_Result ary_reply_queue(struct MHD_Connection *connection, struct ary_re
 				struct ary_budget *flight_bytes, struct ary_reply_cache *replies,
 				struct ary_reply_progress progress)
 {
-	unsigned status = response->status;
-	struct ary_reply_cache_entry cached = {
+	bool caches = is_cacheable(response, replies) &&
+		      ary_reply_cache_admit(replies, response->value_seq);
+	struct MHD_Response *made = NULL;
+
+	if (response->status != 0)
+		made = is_streamed(response) ? make_streamed_body(response, flight_bytes, &progress)
+					     : make_plain_body(response, caches);
+	if (made == NULL || !add_fields(made, response)) {
+		if (made != NULL)
+			MHD_destroy_response(made);
+		ary_diag(ARY_DIAG_ERROR, "reply_failed", "request_id=%s status=%u",
+			 request_id(response), response->status);
+		return queue_bare(connection);
+	}
+	if (!caches)
+		return queue_made(connection, response->status, made);
+	const struct ary_reply_cache_entry cached = {
 		.seq = response->value_seq,
 		.modified_ms = response->modified_ms,
 		.has_last_modified = response->has_last_modified,
 		.body_bytes = response->body.size,
+		.made = made,
 	};
-	bool caches = is_cacheable(response, replies) && ary_reply_cache_admit(replies, cached.seq);
-	struct held initial = {.flight_bytes = flight_bytes, .progress = progress};
-	struct MHD_Response *made;
-	enum MHD_Result result;
 
-	if (caches)
-		ary_budget_give(flight_bytes, held_bytes(response));
-	initial.charged_bytes = caches ? 0 : held_bytes(response);
-	made = make(response, &initial);
-	if (made == NULL)
-		return queue_bare(connection);
-	if (!caches)
-		return queue_made(connection, status, made);
-	result = MHD_queue_response(connection, status, made);
-	cached.made = made;
 	ary_reply_cache_put(replies, &cached);
-	return result;
+	return MHD_queue_response(connection, response->status, made);
 }
 
 enum MHD_Result ary_reply_queue_cached(struct MHD_Connection *connection,

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Turns an ary_response into a response of libmicrohttpd, and queues it.
  *
- * The headers are copied. The memory of the body is handed over. While libmicrohttpd has that
- * memory, it stays charged to the budget of bytes in flight. The reply cache has a limit of its
- * own, and is not charged here.
+ * The headers are copied. libmicrohttpd borrows a body that is whole in memory, until the request
+ * ends. It takes a streamed body. Either is charged to the budget of bytes in flight meanwhile. The
+ * reply cache keeps copies, and has a limit of its own.
  * Threads: the loop's. */
 #ifndef ARY_HTTP_REPLY_H
 #define ARY_HTTP_REPLY_H
@@ -34,6 +34,9 @@ void ary_reply_drop_body(struct ary_response *response);
 ARY_MUST_CHECK bool ary_reply_charge(const struct ary_response *response, bool is_read,
 				     struct ary_budget *flight_bytes);
 
+/* Gives back to FLIGHT_BYTES the charge for the memory that RESPONSE still holds. */
+void ary_reply_discharge(const struct ary_response *response, struct ary_budget *flight_bytes);
+
 /* Callbacks on the loop's thread while a large value, or a body of unknown size, is sent. The body
  * is read in parts, with backpressure: the next part is read only after the client has taken the
  * previous one. */
@@ -50,13 +53,13 @@ struct ary_reply_progress {
 	struct ary_api *api; /* borrowed; says whether a shutdown has cancelled reads */
 };
 
-/* Queues RESPONSE on CONNECTION. Takes the memory of RESPONSE, on failure too, so RESPONSE is empty
- * afterwards. A response that cannot be sent is replaced by a bare 500. Returns MHD_NO if nothing
- * could be queued; the connection must then be closed.
+/* Queues RESPONSE on CONNECTION, and borrows its body until the request ends. A response that
+ * cannot be sent is replaced by a bare 500. Returns MHD_NO if nothing could be queued; the
+ * connection must then be closed. The cache REPLIES may keep a copy.
  *
- * The caller has charged the memory of RESPONSE to the budget FLIGHT_BYTES. The charge is given
- * back when that memory is freed, after the client has received the reply or has disconnected. If
- * the cache REPLIES keeps the reply, the charge is given back at once. */
+ * The caller has charged the memory of RESPONSE to the budget FLIGHT_BYTES, and calls
+ * ary_reply_discharge when the request ends. A streamed body moves out of RESPONSE, with its
+ * charge. */
 enum MHD_Result ary_reply_queue(struct MHD_Connection *connection, struct ary_response *response,
 				struct ary_budget *flight_bytes, struct ary_reply_cache *replies,
 				struct ary_reply_progress progress);

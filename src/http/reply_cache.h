@@ -17,8 +17,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The most memory that a cached reply may take, including its head and the record that holds its
- * body. Larger replies are not cached. */
+/* The most memory that a cached reply may take, including its head. Larger replies are not
+ * cached. */
 enum { ARY_REPLY_CACHE_ENTRY_BYTES_MAX = 4096 };
 
 struct ary_reply_cache_entry {

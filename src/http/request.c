@@ -16,6 +16,7 @@ enum { FIELDS_FIRST = 16 };
 static void destroy(struct ary_http_request *request)
 {
 	ary_buf_release(&request->target);
+	ary_call_spares_release(&request->spares);
 	free(request->fields);
 	free(request);
 }
@@ -41,6 +42,7 @@ struct ary_http_request *ary_request_pool_get(struct ary_request_pool *pool)
 	request->has_target = false;
 	request->has_call = false;
 	request->is_counted = false;
+	request->is_charged = false;
 	request->abort_status = 0;
 	request->arrived_ns = 0;
 	return request;

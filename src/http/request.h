@@ -29,6 +29,7 @@ struct ary_http_request {
 	bool has_target;
 	bool has_call;	       /* `call` is initialised */
 	bool is_counted;       /* the request has been counted in the metrics (http/finalize.h) */
+	bool is_charged;       /* the body of the response counts in the bytes in flight */
 	unsigned abort_status; /* HTTP status sent by ary_body_abort; or 0 */
 	uint64_t arrived_ns;   /* when the request had fully arrived or was refused; 0: not yet */
 	struct ary_field *fields; /* private: the header fields of `call` */
@@ -40,6 +41,7 @@ struct ary_http_request {
 	struct ary_key_wait key_wait;
 	struct MHD_Response *cached; /* the reply found in the reply cache, if any; borrowed */
 	struct ary_body body;	     /* receives the request body */
+	struct ary_call_spares spares;
 	struct ary_call call;
 };
 

@@ -170,6 +170,7 @@ static void respond_value(struct ary_api *api, struct ary_call *call, struct ary
 	struct ary_response *response = &call->response;
 
 	ary_response_release(response);
+	ary_call_use_spare_text(call);
 	response->status = 200;
 	response->value_seq = is_cacheable(api, call, value) ? value->seq : 0;
 	ary_response_add_etag(response, value->seq);
@@ -239,6 +240,7 @@ static void respond_not_modified(struct ary_api *api, struct ary_call *call,
 	struct ary_response *response = &call->response;
 
 	ary_response_release(response);
+	ary_call_use_spare_text(call);
 	response->status = 304;
 	ary_response_add_etag(response, value->seq);
 	ary_response_add_last_modified(api, response, value->time_ms);
@@ -276,13 +278,18 @@ static enum ary_status read_value(struct ary_api *api, struct ary_call *call,
 {
 	struct ary_store *store = ary_api_store(api);
 	struct lookup lookup = {.call = call};
+	struct ary_read_reuse reuse = {.context = &lookup};
 	enum ary_status status;
 
-	if (call->find_cached == NULL || ary_cold_read_is_deferred(call) ||
-	    !is_plain_get(api, call))
+	if (ary_cold_read_is_deferred(call))
 		return ary_cold_read_get(store, call, call->key, value, err);
-	lookup.now_ms = ary_wall_ms(api->options.env);
-	status = ary_store_get_cached(store, call->key, find_cached, &lookup, value, err);
+	if (call->spares != NULL)
+		reuse.buffers = &call->spares->value;
+	if (call->find_cached != NULL && is_plain_get(api, call)) {
+		reuse.holds = find_cached;
+		lookup.now_ms = ary_wall_ms(api->options.env);
+	}
+	status = ary_read_reusing(store, call->key, &reuse, value, err);
 	if (status == ARY_OK && value->line.data == NULL) {
 		call->response.status = 200;
 		call->response.value_seq = value->seq;
@@ -395,6 +402,7 @@ bool ary_kv_reserve_headers(struct ary_call *call)
 				3 * call->key.size;
 	size_t origin_bytes = origin != NULL ? 2 * origin->size : 0;
 
+	ary_call_use_spare_text(call);
 	return ary_buf_reserve(&call->response.text,
 			       FIXED_HEADER_BYTES + location_bytes + origin_bytes);
 }

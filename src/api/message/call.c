@@ -10,11 +10,38 @@
  * ready within this time. */
 enum { HALF_CLOSED_MS = 250 };
 
+enum { SPARE_TEXT_BYTES_MAX = 1024 };
+
 void ary_call_init(struct ary_call *call)
 {
 	/* The response's header array, a quarter of the struct, need not be cleared, because
 	 * `field_count` is 0. */
 	ary_block_clear(call, offsetof(struct ary_call, response.fields));
+}
+
+void ary_call_use_spare_text(struct ary_call *call)
+{
+	if (call->spares != NULL && call->response.text.data == NULL)
+		call->response.text = ary_buf_take(&call->spares->text);
+}
+
+void ary_call_keep_spares(struct ary_call *call)
+{
+	struct ary_call_spares *spares = call->spares;
+	struct ary_response *response = &call->response;
+
+	if (spares == NULL)
+		return;
+	if (response->has_value)
+		ary_read_buffers_keep(&spares->value, &response->value);
+	if (spares->text.data == NULL && response->text.capacity <= SPARE_TEXT_BYTES_MAX)
+		spares->text = ary_buf_take(&response->text);
+}
+
+void ary_call_spares_release(struct ary_call_spares *spares)
+{
+	ary_read_buffers_release(&spares->value);
+	ary_buf_release(&spares->text);
 }
 
 void ary_call_wake(void *context)

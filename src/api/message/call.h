@@ -23,6 +23,7 @@
 #include "base/charclass.h"
 #include "base/hash.h"
 #include "cluster/read_index.h"
+#include "store/core/read.h"
 #include "store/core/read_pool.h"
 #include "store/store.h"
 
@@ -284,6 +285,13 @@ enum ary_jwks_wait {
 	ARY_JWKS_WAIT_CANCELLED, /* the client cannot wait longer, or the set is no longer in use */
 };
 
+/* Owned buffers that one call leaves to the next, so that a warm GET of a small value allocates
+ * nothing. All zero: there are none. */
+struct ary_call_spares {
+	struct ary_read_buffers value;
+	struct ary_buf text; /* for the `text` of a response */
+};
+
 struct ary_jwks_source;
 struct ary_route;
 struct ary_action;
@@ -304,6 +312,8 @@ struct ary_call {
 	/* Set by api: the body may have any length, and the http layer gives it to ary_api_take as
 	 * it arrives. `body` stays empty. */
 	bool is_streamed;
+
+	struct ary_call_spares *spares; /* set by http, or NULL; borrowed */
 
 	void *http_context; /* private to the http layer */
 	int client_fd;	    /* set by http: the socket of the client; 0: there is none */
@@ -406,6 +416,15 @@ struct ary_call {
 /* Initializes CALL as empty. Free its contents with ary_api_release_call, and initialize it again
  * before reuse. */
 void ary_call_init(struct ary_call *call);
+
+/* Gives the response of CALL the spare buffer for its headers, unless it has a buffer already. */
+void ary_call_use_spare_text(struct ary_call *call);
+
+/* Moves the small buffers of CALL's response to its `spares`. CALL may only be released
+ * afterwards. */
+void ary_call_keep_spares(struct ary_call *call);
+
+void ary_call_spares_release(struct ary_call_spares *spares);
 
 /* Completion callbacks that resume a call which is suspended (parked). For ary_call_wake, CONTEXT
  * is the call. For ary_call_wake_on_write, the `context` of WRITE is the call. */

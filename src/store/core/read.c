@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* The read path: looks the key up in the index, reads the record from its segment, and verifies its
  * checksum. */
+#include "store/core/read.h"
+
 #include <inttypes.h>
 
 #include "base/alloc.h"
@@ -11,7 +13,6 @@
 #include "store/core/replicator.h"
 #include "store/core/state.h"
 #include "store/core/upload.h"
-#include "store/store.h"
 
 bool ary_listed_ref_segment(struct ary_store *store, struct ary_bytes key, struct ary_entry *entry,
 			    struct ary_segment **segment)
@@ -77,14 +78,11 @@ uint64_t ary_store_seq_of(struct ary_store *store, struct ary_bytes key)
 	return ary_index_get(store->index, key, &entry) ? entry.seq : 0;
 }
 
-/* The options of one read. `holds` tells whether the caller has already cached the value, so that
- * it need not be read; see ary_store_get_cached. */
 struct read_options {
 	bool may_block;
 	/* the key's index entry from a scan, used for the first try; NULL: look the key up */
 	const struct ary_entry *listed;
-	ary_store_holds holds;
-	void *context;
+	struct ary_read_reuse reuse;
 };
 
 /* Sets the `upload` of VALUE, a large value of KEY. It stays NULL if KEY has changed meanwhile. */
@@ -105,6 +103,7 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 			       const struct read_options *options, struct ary_value *out,
 			       bool *gone_out, struct ary_error *err)
 {
+	const struct ary_read_reuse *reuse = &options->reuse;
 	struct ary_entry entry;
 	struct ary_segment *segment;
 	*gone_out = false;
@@ -114,8 +113,7 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	/* Skip the read if the caller has cached the value with this seq. A value with a TTL is
 	 * always read, because it may have expired. */
-	if (!entry.has_ttl && options->holds != NULL &&
-	    options->holds(options->context, entry.seq)) {
+	if (!entry.has_ttl && reuse->holds != NULL && reuse->holds(reuse->context, entry.seq)) {
 		ary_block_clear(out, sizeof(*out));
 		out->seq = entry.seq;
 		return ARY_OK;
@@ -124,6 +122,10 @@ static enum ary_status try_get(struct ary_store *store, struct ary_bytes key,
 		return ary_fail(err, ARY_NOT_FOUND, "Key not found");
 	struct ary_value value;
 	ary_block_clear(&value, sizeof(value));
+	if (reuse->buffers != NULL) {
+		value.line = ary_buf_take(&reuse->buffers->line);
+		value.scratch = ary_buf_take(&reuse->buffers->scratch);
+	}
 	enum ary_status status =
 		ary_listed_read(segment, key, &entry, options->may_block, &value, err);
 	ary_segment_unref(segment);
@@ -173,8 +175,29 @@ enum ary_status ary_store_get_cached(struct ary_store *store, struct ary_bytes k
 				     ary_store_holds holds, void *context, struct ary_value *out,
 				     struct ary_error *err)
 {
-	return get(store, key, &(struct read_options){.holds = holds, .context = context}, out,
-		   err);
+	return get(store, key, &(struct read_options){.reuse = {holds, context, NULL}}, out, err);
+}
+
+enum ary_status ary_read_reusing(struct ary_store *store, struct ary_bytes key,
+				 const struct ary_read_reuse *reuse, struct ary_value *out,
+				 struct ary_error *err)
+{
+	return get(store, key, &(struct read_options){.reuse = *reuse}, out, err);
+}
+
+void ary_read_buffers_keep(struct ary_read_buffers *buffers, struct ary_value *value)
+{
+	if (buffers->line.data != NULL || value->line.data == NULL ||
+	    value->line.capacity + value->scratch.capacity > ARY_READ_BUFFERS_BYTES_MAX)
+		return;
+	buffers->line = ary_buf_take(&value->line);
+	buffers->scratch = ary_buf_take(&value->scratch);
+}
+
+void ary_read_buffers_release(struct ary_read_buffers *buffers)
+{
+	ary_buf_release(&buffers->line);
+	ary_buf_release(&buffers->scratch);
 }
 
 enum ary_status ary_store_get_listed(struct ary_store *store, struct ary_bytes key,
