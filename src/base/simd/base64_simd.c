@@ -38,14 +38,9 @@ ARY_INLINE ary_lanes sextets_of(ary_lanes digits)
 	return digits + lanes_look_up(lanes_table(offsets), range);
 }
 
-/* Returns 0xff in the lanes of TEXT that are not base64 digits. */
-ARY_INLINE ary_lanes non_digits_in(ary_lanes text)
-{
-	static const uint8_t alphabet[16] = {0xa8, 0xf8, 0xf8, 0xf8, 0xf8, 0xf8, 0xf8, 0xf8,
-					     0xf8, 0xf8, 0xf0, 0x54, 0x50, 0x50, 0x50, 0x54};
-
-	return (ary_lanes)(lanes_in_set(text, lanes_table(alphabet)) == 0);
-}
+/* The base64 digits, as a bitmap for lanes_in_set. */
+static const uint8_t alphabet[16] = {0xa8, 0xf8, 0xf8, 0xf8, 0xf8, 0xf8, 0xf8, 0xf8,
+				     0xf8, 0xf8, 0xf0, 0x54, 0x50, 0x50, 0x50, 0x54};
 
 #if defined(__x86_64__)
 
@@ -70,7 +65,17 @@ ARY_INLINE void encode_step(const uint8_t *bytes, uint8_t *out)
 	lanes_store(out, digits_of((ary_lanes)(even | odd)));
 }
 
-/* Decodes 32 digits to 24 bytes. Returns 0xff in the lanes that are not base64 digits. */
+/* Returns nonzero in the lanes of TEXT that are not base64 digits. Two instructions shorter than
+ * with lanes_in_set: VPSHUFB ignores bits 4 to 6 of an index, and gives 0 if bit 7 is set. */
+ARY_INLINE ary_lanes non_digits_in(ary_lanes text)
+{
+	static const uint8_t bits[16] = {1, 2, 4, 8, 16, 32, 64, 128, 1, 1, 1, 1, 1, 1, 1, 1};
+	__m256i row = _mm256_shuffle_epi8((__m256i)lanes_table(alphabet), (__m256i)text);
+
+	return ~(ary_lanes)row & lanes_look_up(lanes_table(bits), text >> 4);
+}
+
+/* Decodes 32 digits to 24 bytes. Returns nonzero in the lanes that are not base64 digits. */
 ARY_INLINE ary_lanes decode_step(const uint8_t *text, uint8_t *out)
 {
 	static const uint8_t order[16] = {2, 1, 0, 6, 5, 4, 10, 9, 8, 14, 13, 12};
@@ -104,6 +109,11 @@ ARY_INLINE void encode_step(const uint8_t *bytes, uint8_t *out)
 	vst4q_u8(out, digits);
 }
 
+ARY_INLINE ary_lanes non_digits_in(ary_lanes text)
+{
+	return (ary_lanes)(lanes_in_set(text, lanes_table(alphabet)) == 0);
+}
+
 ARY_INLINE ary_lanes decode_step(const uint8_t *text, uint8_t *out)
 {
 	uint8x16x4_t in = vld4q_u8(text);
@@ -121,6 +131,10 @@ ARY_INLINE ary_lanes decode_step(const uint8_t *text, uint8_t *out)
 }
 
 #endif
+
+/* The decoder prefetches its output this many steps ahead, once for each run of steps. The buffer
+ * for a large value is seldom in the cache, and each store would wait. */
+enum { RUN_STEPS = 64 / STEP_BYTES, PREFETCH_STEPS = 2048 / STEP_BYTES };
 
 /* Returns how many SIMD steps of STEP_BYTES each fit into SIZE bytes, with SLACK_BYTES left
  * over. */
@@ -142,8 +156,15 @@ ARY_KERNEL size_t ary_simd_base64_decode(struct ary_bytes text, uint8_t *out)
 {
 	size_t steps = steps_in(text.size / 4 * 3);
 	ary_lanes non_digits = {0};
+	size_t i = 0;
 
-	for (size_t i = 0; i < steps; i++)
+	for (; i + PREFETCH_STEPS < steps; i += RUN_STEPS) {
+		__builtin_prefetch(out + (i + PREFETCH_STEPS) * STEP_BYTES, 1);
+		ARY_UNROLLED(j, RUN_STEPS)
+			non_digits |= decode_step(text.data + (i + j) * STEP_DIGITS,
+						  out + (i + j) * STEP_BYTES);
+	}
+	for (; i < steps; i++)
 		non_digits |= decode_step(text.data + i * STEP_DIGITS, out + i * STEP_BYTES);
 	return lanes_any(non_digits) ? 0 : steps * STEP_DIGITS;
 }
