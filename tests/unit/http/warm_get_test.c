@@ -112,15 +112,18 @@ TEST(a_range_allocates_only_its_first_counter)
 	assert_int_equal(exchange(head, "", "206", "lai"), 0);
 }
 
-/* The escaped line and the decoded value together exceed ARY_READ_BUFFERS_BYTES_MAX. */
-TEST(the_buffers_of_a_long_value_are_not_kept)
+TEST(only_small_buffers_are_kept)
 {
-	char value[1001] = "";
+	for (size_t more = 0; more <= 1; more++) {
+		struct ary_read_buffers buffers = {0};
+		struct ary_value value = {0};
 
-	memset(value, '"', sizeof(value) - 1);
-	put(4, value);
-	for (int i = 0; i < 2; i++)
-		assert_true(get(4, value) > 0);
-	assert_true(get(1, values[1]) > 0);
-	assert_int_equal(get(1, values[1]), 0);
+		assert_true(ary_buf_reserve(&value.line, ARY_READ_BUFFERS_BYTES_MAX / 2));
+		assert_true(ary_buf_reserve(&value.scratch, ARY_READ_BUFFERS_BYTES_MAX / 2 + more));
+		ary_read_buffers_keep(&buffers, &value);
+		assert_int_equal(buffers.line.capacity + buffers.scratch.capacity,
+				 more == 0 ? ARY_READ_BUFFERS_BYTES_MAX : 0);
+		ary_value_release(&value);
+		ary_read_buffers_release(&buffers);
+	}
 }
