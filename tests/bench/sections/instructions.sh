@@ -3,15 +3,20 @@
 # shellcheck disable=SC2034,SC2154 # the parts set variables for each other
 # Instructions of a request, counted by valgrind: the same on a busy machine as on an idle one, so
 # that a change of a hundredth is seen. Only what runs in the process counts, not the kernel.
+# Comparisons use the program's own count, because most of the total is libmicrohttpd's memset.
 
 packages_of[instructions]=valgrind
 counted_requests=200
 callgrind=(valgrind -q --tool=callgrind --compress-strings=no --compress-pos=no)
 
-# What is behind # is not sent, and makes curl repeat itself.
+# The keys of the warm-up and of the counted requests, as globs of curl. What is behind # is not
+# sent, and makes curl repeat itself.
+warming_keys="bench#[1-$counted_requests]"
+counted_keys=$warming_keys
+
+# send_requests KEYS SERVER CURL-ARGUMENT...
 send_requests() {
-	answers -f "${@:2}" "${url_of[$1]}/keys/bench#[1-$counted_requests]" ||
-		fail_server "$1" "does not answer"
+	answers -f "${@:3}" "${url_of[$2]}/keys/$1" || fail_server "$2" "does not answer"
 }
 
 # tell_valgrind SERVER OPTION
@@ -26,9 +31,9 @@ tell_valgrind() {
 count_requests() {
 	local case=$1 name=$2 functions=$root_of_build/functions/$1-$2.tsv
 	# The first requests make what is made only once.
-	send_requests "${@:2}"
+	send_requests "$warming_keys" "${@:2}"
 	tell_valgrind "$name" --zero
-	send_requests "${@:2}"
+	send_requests "$counted_keys" "${@:2}"
 	tell_valgrind "$name" --dump
 	awk -v requests="$counted_requests" -f "$here/lib/callgrind.awk" \
 		"$work/callgrind.${pid_of[$name]}.1" | sort -t $'\t' -k 3,3gr >"$functions"
@@ -57,11 +62,33 @@ count_method() {
 	stop_servers
 }
 
+# has_last_modified SERVER KEY: a value gets that header only when it is a second old.
+has_last_modified() {
+	answers -fI "${url_of[$1]}/keys/$2" && grep -q '^Last-Modified:' "$work/answer"
+}
+
+# GETs that miss the reply cache, because each key is read once.
+count_misses() {
+	local beneath=("${callgrind[@]}" "--callgrind-out-file=$work/callgrind.%p") name
+	local warming_keys="warming/[1-$counted_requests]"
+	local counted_keys="counted/[1-$counted_requests]"
+	is_wanted 'uncached GET' || return 0
+	start_ours --threads 1
+	for name in "${ours[@]}"; do
+		send_requests "$counted_keys" "$name" "${small_put[@]}"
+		send_requests "$warming_keys" "$name" "${small_put[@]}"
+		wait_until "$name" has_last_modified "$name" "warming/$counted_requests"
+		count_requests 'uncached GET' "$name"
+	done
+	stop_servers
+}
+
 section_instructions() {
 	local small_put=(-X PUT -H 'Content-Type:' -d "$(printf %0100d 7)")
 	can_have 'the section' valgrind || return 0
 	mkdir -p "$root_of_build/functions"
 	count_method GET libmicrohttpd
+	count_misses
 	count_method PUT inline-sync "${small_put[@]}"
 }
 
@@ -70,15 +97,16 @@ print_instructions() {
 	paragraph <<-END
 		## Instructions per request (\`instructions\`)
 
-		Callgrind counts $counted_requests requests for one key of 100 B on one connection,
-		without the kernel; \`memset\` counts once per byte. Other load hardly matters, so
-		small changes of the code show. \`build/bench/functions\` gets the count of each
-		function.
+		Callgrind counts $counted_requests requests for 100 B on one connection, without
+		the kernel. The reply cache answers \`GET\`, and \`uncached GET\` reads each key
+		once. Compare the program's own count: most of the total is the \`memset\` of
+		libmicrohttpd, which counts once per byte. Other load hardly matters, so small
+		changes of the code show. \`build/bench/functions\` gets the count of each function.
 	END
 	begin_table '' "${shown[@]}" libmicrohttpd inline-sync
-	for method in GET PUT; do
-		figure_row "$method" "$method" instructions
-		figure_row '... in the program itself' "$method" 'own instructions'
-		figure_row '... in `memset`' "$method" 'memset instructions'
+	for method in GET 'uncached GET' PUT; do
+		figure_row "$method, in the program itself" "$method" 'own instructions'
+		figure_row '... with its libraries' "$method" instructions
+		figure_row '... of that in `memset`' "$method" 'memset instructions'
 	done
 }

@@ -134,7 +134,7 @@ print_users() {
 	END
 	begin_table '' aryavarth file-token calm
 	figure_row 'GET: processor time, us' 'GET with a JWT' cpu
-	figure_row 'GET: instructions' 'counted JWT' instructions
+	figure_row 'GET: instructions of the program itself' 'counted JWT' 'own instructions'
 	figure_row 'MiB of memory for 250,000 tokens' 'many JWTs' 'a quarter'
 	figure_row '... for a million' 'many JWTs' 'all tokens'
 	figure_row 'flood: p99 of the others, ms' 'beside a flood' p99
