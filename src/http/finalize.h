@@ -40,8 +40,9 @@ void ary_finalize_response(struct ary_exchanges *shared, struct ary_http_request
 /* Counts REQUEST, whose response is final, in the metrics and the access log. */
 void ary_finalize_count(struct ary_exchanges *shared, struct ary_http_request *request);
 
-/* Call when REQUEST is over. If it was not counted yet, because the client left or the body was
- * aborted, counts it in the metrics and the access log. */
+/* Call when REQUEST is over. Gives back the charge for its response. If REQUEST was not counted
+ * yet, because the client left or the body was aborted, counts it in the metrics and the access
+ * log. */
 void ary_finalize_end(struct ary_exchanges *shared, struct ary_http_request *request);
 
 #endif

@@ -4,6 +4,7 @@
  * Each loop has a LIFO pool of these objects, because the object freed last is still in the CPU
  * cache. An object per connection would be cold at the next request: libmicrohttpd zeroes the
  * connection's memory after each request, which evicts other data from the cache.
+ * An object keeps the small buffers of its last call (`spares`), at most 5 KiB.
  * Threads: the loop's; while a request waits for its reply, its call belongs to other threads. */
 #ifndef ARY_HTTP_REQUEST_H
 #define ARY_HTTP_REQUEST_H
