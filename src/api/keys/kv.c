@@ -289,7 +289,7 @@ static enum ary_status read_value(struct ary_api *api, struct ary_call *call,
 		reuse.holds = find_cached;
 		lookup.now_ms = ary_wall_ms(api->options.env);
 	}
-	status = ary_read_reusing(store, call->key, &reuse, value, err);
+	status = ary_read_reuse_get(store, call->key, &reuse, value, err);
 	if (status == ARY_OK && value->line.data == NULL) {
 		call->response.status = 200;
 		call->response.value_seq = value->seq;

@@ -23,7 +23,6 @@
 #include "base/charclass.h"
 #include "base/hash.h"
 #include "cluster/read_index.h"
-#include "store/core/read.h"
 #include "store/core/read_pool.h"
 #include "store/store.h"
 

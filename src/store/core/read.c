@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The read path: looks the key up in the index, reads the record from its segment, and verifies its
  * checksum. */
-#include "store/core/read.h"
-
 #include <inttypes.h>
 
 #include "base/alloc.h"
@@ -10,9 +8,11 @@
 #include "log/record.h"
 #include "store/core/apply.h"
 #include "store/core/listed.h"
+#include "store/core/read_pool.h"
 #include "store/core/replicator.h"
 #include "store/core/state.h"
 #include "store/core/upload.h"
+#include "store/store.h"
 
 bool ary_listed_ref_segment(struct ary_store *store, struct ary_bytes key, struct ary_entry *entry,
 			    struct ary_segment **segment)
@@ -178,9 +178,9 @@ enum ary_status ary_store_get_cached(struct ary_store *store, struct ary_bytes k
 	return get(store, key, &(struct read_options){.reuse = {holds, context, NULL}}, out, err);
 }
 
-enum ary_status ary_read_reusing(struct ary_store *store, struct ary_bytes key,
-				 const struct ary_read_reuse *reuse, struct ary_value *out,
-				 struct ary_error *err)
+enum ary_status ary_read_reuse_get(struct ary_store *store, struct ary_bytes key,
+				   const struct ary_read_reuse *reuse, struct ary_value *out,
+				   struct ary_error *err)
 {
 	return get(store, key, &(struct read_options){.reuse = *reuse}, out, err);
 }

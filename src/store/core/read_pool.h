@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The reader threads: a thread pool for cold reads, so that no event loop waits for the disk. An
- * event loop reads only from the page cache, and submits a job if it gets WOULD_BLOCK.
+/* How event loops read. A warm read is served from the page cache, and reuses what earlier reads
+ * have left. For a cold read, the loop gets WOULD_BLOCK, and submits a job to a pool of reader
+ * threads. So no event loop waits for the disk.
  *
  * A job holds a slot from the start of its run until its owner has taken the result. So the slots
  * also limit the memory of results. Threads start when they are first needed.
@@ -14,8 +15,39 @@
 #include <sys/queue.h>
 
 #include "env/thread.h"
+#include "store/store.h"
 
-struct ary_store;
+/* ---- Warm reads ---- */
+
+/* The most memory that a struct ary_read_buffers keeps. */
+enum { ARY_READ_BUFFERS_BYTES_MAX = 4096 };
+
+/* The owned buffers of a released value, for the next read. All zero: there are none. */
+struct ary_read_buffers {
+	struct ary_buf line;
+	struct ary_buf scratch;
+};
+
+struct ary_read_reuse {
+	/* Says whether the caller has cached the value with SEQ. If so, nothing is read, and the
+	 * result has only the seq. Not called for a value with a TTL. May be NULL. */
+	bool (*holds)(void *context, uint64_t seq);
+	void *context;
+	struct ary_read_buffers *buffers; /* the value takes them; may be NULL */
+};
+
+/* As ary_store_get_cached, with what REUSE offers. So a small value needs no allocation. */
+ARY_MUST_CHECK enum ary_status ary_read_reuse_get(struct ary_store *store, struct ary_bytes key,
+						  const struct ary_read_reuse *reuse,
+						  struct ary_value *out, struct ary_error *err);
+
+/* Moves the buffers of VALUE to BUFFERS, if they are small and BUFFERS has none. VALUE may only be
+ * released afterwards. */
+void ary_read_buffers_keep(struct ary_read_buffers *buffers, struct ary_value *value);
+
+void ary_read_buffers_release(struct ary_read_buffers *buffers);
+
+/* ---- Cold reads ---- */
 
 /* The kinds of read jobs; each has its own queue. Jobs for listings and feeds may use only a few of
  * the pool's slots, so they cannot starve reads of one record. Within that limit they have
