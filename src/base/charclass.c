@@ -64,19 +64,35 @@ static bool is_word_above(const uint8_t *bytes, uint8_t least)
 	return !has_less(word, least) && !has_less(word ^ eight_of(0x7f), 1);
 }
 
+/* Every x86-64 and arm64 processor has such vectors, so they need no run-time dispatch. */
+typedef uint8_t short_vector __attribute__((vector_size(16)));
+
+/* As ary_bytes_are_above, for BYTES that fill a vector. */
+static bool are_vectors_above(struct ary_bytes bytes, uint8_t least)
+{
+	const size_t last = bytes.size - sizeof(short_vector);
+	short_vector vector, is_above;
+	uint64_t words[2];
+
+	/* The last vector may overlap the one before it. */
+	memcpy(&vector, bytes.data + last, sizeof(vector));
+	is_above = (short_vector)((vector >= least) & (vector != 0x7f));
+	for (size_t i = 0; i < last; i += sizeof(vector)) {
+		memcpy(&vector, bytes.data + i, sizeof(vector));
+		is_above &= (short_vector)((vector >= least) & (vector != 0x7f));
+	}
+	memcpy(words, &is_above, sizeof(words));
+	return (words[0] & words[1]) == UINT64_MAX;
+}
+
 bool ary_bytes_are_above(struct ary_bytes bytes, uint8_t least)
 {
-	size_t i = 0;
-
-	if (bytes.size >= WORD_BYTES) {
-		for (; bytes.size - i > WORD_BYTES; i += WORD_BYTES) {
-			if (!is_word_above(bytes.data + i, least))
-				return false;
-		}
-		/* The last word may overlap the one before it. */
-		return is_word_above(bytes.data + bytes.size - WORD_BYTES, least);
-	}
-	for (; i < bytes.size; i++) {
+	if (bytes.size >= sizeof(short_vector))
+		return are_vectors_above(bytes, least);
+	if (bytes.size >= WORD_BYTES)
+		return is_word_above(bytes.data, least) &&
+		       is_word_above(bytes.data + bytes.size - WORD_BYTES, least);
+	for (size_t i = 0; i < bytes.size; i++) {
 		if (bytes.data[i] < least || bytes.data[i] == 0x7f)
 			return false;
 	}
