@@ -57,10 +57,10 @@ static void expect_least_in(struct ary_bytes bytes, uint8_t *text, uint8_t least
 	}
 }
 
-/* Texts shorter than a word, that end with one, and behind one. */
+/* Texts shorter than a word, and of each length up to three vectors and a byte. */
 static void expect_least(uint8_t least, uint8_t filler)
 {
-	uint8_t text[25];
+	uint8_t text[49];
 
 	memset(text, filler, sizeof(text));
 	for (size_t size = 0; size <= sizeof(text); size++)
