@@ -24,7 +24,7 @@ cost_goal() {
 print_read_goals() {
 	local kind
 	cost_goal 'GET 100 B, one key' libmicrohttpd 1.20
-	cost_goal 'GET 100 B' libmicrohttpd 1.5
+	cost_goal 'GET 100 B' libmicrohttpd 1.4
 	cost_goal 'GET 1 KB JSON' nginx 1.0
 	for kind in JSON Hindi binary; do
 		cost_goal "GET 16 KB $kind" nginx 2.0
@@ -39,11 +39,20 @@ print_read_goals() {
 
 print_user_goals() {
 	cost_goal 'GET with a JWT' file-token 1.2
-	goal 'GET with a JWT: instructions / file-token' most 1.2 \
-		'counted JWT' instructions file-token
+	goal 'GET with a JWT: own instructions / file-token' most 1.2 \
+		'counted JWT' 'own instructions' file-token
 	goal 'memory for a million JWTs / for 250,000' most 1.1 'many JWTs' growth
 	goal 'errors of the others beside a flood' most 0 'beside a flood' errors
 	goal 'p99 of the others beside a flood / without' most 3 'beside a flood' p99 calm
+}
+
+# These goals need --before.
+print_instruction_goals() {
+	local method
+	for method in GET 'uncached GET' PUT; do
+		goal "$method: own instructions / before" most 1.05 \
+			"$method" 'own instructions' before
+	done
 }
 
 print_goals() {
@@ -65,4 +74,5 @@ print_goals() {
 	goal 'cache: hit ratio / that of LRU' least 0.9 'cache, zipfian' 'of LRU'
 	print_user_goals
 	print_tail_goals
+	[[ ${shown[*]} != *before ]] || print_instruction_goals
 }

@@ -113,5 +113,5 @@ print_memory() {
 	figure_row 'seconds until it serves' 'keys without TTL' start
 	figure_row 'seconds until it serves, with TTLs' 'keys with TTL' start
 	figure_row 'MiB more at most, to store and read a value of 1 GiB' 'one large value' peak
-	figure_row '... with the mapped pages of the log' 'one large value' 'resident peak'
+	figure_row '... with the pages of the program' 'one large value' 'resident peak'
 }
