@@ -154,12 +154,6 @@ enum ary_status ary_file_write_bulk(struct ary_file *file, uint64_t offset, stru
 	return status == ARY_OK ? ary_file_write_back(file, offset, bytes.size, err) : status;
 }
 
-void ary_file_map(struct ary_file *file, uint64_t bytes)
-{
-	if (file->env->ops->file_map != NULL)
-		file->env->ops->file_map(file, bytes);
-}
-
 uint64_t ary_wall_ms(struct ary_env *env)
 {
 	return env->ops->wall_ms(env);

@@ -78,8 +78,6 @@ struct ary_env_ops {
 	enum ary_status (*file_sync)(struct ary_file *file, struct ary_error *err);
 	/* Waits for the writes to the disk that are in flight, and starts the next ones. */
 	enum ary_status (*file_write_back)(struct ary_file *file, struct ary_error *err);
-	/* May be NULL: the implementation does not map files. */
-	void (*file_map)(struct ary_file *file, uint64_t bytes);
 
 	uint64_t (*wall_ms)(struct ary_env *env);
 	uint64_t (*monotonic_ns)(struct ary_env *env);
@@ -213,14 +211,6 @@ ARY_MUST_CHECK enum ary_status ary_file_write_back(struct ary_file *file, uint64
 /* ary_file_write_at, and then ary_file_write_back. */
 ARY_MUST_CHECK enum ary_status ary_file_write_bulk(struct ary_file *file, uint64_t offset,
 						   struct ary_bytes bytes, struct ary_error *err);
-
-/* Maps the first BYTES of FILE into memory if the system can, including those that the file does
- * not have yet. If the file system lacks RWF_NOWAIT, a short ary_file_read_cached copies from that
- * map.
- * Nothing else changes: a read that would have failed still fails in the same way.
- * Call it at most once, right after the file was opened and before other threads use it. From then
- * on the file must be written only through FILE. */
-void ary_file_map(struct ary_file *file, uint64_t bytes);
 
 /* Milliseconds since 1970; may jump either way. For display and expiry, never for ordering. */
 uint64_t ary_wall_ms(struct ary_env *env);

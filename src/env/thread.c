@@ -222,16 +222,15 @@ static void *run(void *context)
 	return NULL;
 }
 
-/* Creates the thread with all signals except SIGBUS blocked. A thread inherits the mask of its
- * creator, so no signal can reach it even briefly. SIGBUS comes from the thread's own page faults
- * (posix_map.c), and would end the program if it were blocked. */
+/* Creates the thread with all signals blocked. A thread inherits the mask of its creator, so no
+ * signal can reach it even briefly. */
 static int create_blocked(struct ary_thread *thread)
 {
 	sigset_t all;
 	sigset_t before;
 	int result;
 
-	ARY_CHECK(sigfillset(&all) == 0 && sigdelset(&all, SIGBUS) == 0);
+	ARY_CHECK(sigfillset(&all) == 0);
 	ARY_CHECK(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
 	result = pthread_create(&thread->thread, NULL, run, thread);
 	ARY_CHECK(pthread_sigmask(SIG_SETMASK, &before, NULL) == 0);

@@ -78,7 +78,7 @@ void ary_wait_group_leave(struct ary_wait_group *group);
 /* Waits until no operation is in flight. False: TIMEOUT_MS passed first. */
 bool ary_wait_group_wait(struct ary_wait_group *group, uint64_t timeout_ms);
 
-/* A named thread that runs FUNCTION(CONTEXT) once. All signals except SIGBUS are blocked in it. */
+/* A named thread that runs FUNCTION(CONTEXT) once. All signals are blocked in it. */
 struct ary_thread {
 	pthread_t thread;
 	void (*function)(void *context);

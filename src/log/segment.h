@@ -31,15 +31,10 @@ ARY_MUST_CHECK enum ary_status ary_segment_open(struct ary_dir *dir, uint64_t nu
 
 /* Reopens the file of SEGMENT, which ary_segment_open has opened in DIR, for reading and writing.
  * Segments are opened read-only at first, because an overlay file system copies every file that is
- * opened for writing. The file is no longer mapped afterwards. Call this while no other thread uses
- * SEGMENT. */
+ * opened for writing. Call this while no other thread uses SEGMENT. */
 ARY_MUST_CHECK enum ary_status ary_segment_make_writable(struct ary_segment *segment,
 							 struct ary_dir *dir,
 							 struct ary_error *err);
-
-/* Memory-maps the first BYTES of the file for reads (env.h, ary_file_map); 0: no mapping. Call it
- * at most once, right after the file was created, opened or made writable. */
-void ary_segment_map(struct ary_segment *segment, uint64_t bytes);
 
 struct ary_segment *ary_segment_ref(struct ary_segment *segment);
 

@@ -128,9 +128,6 @@ struct ary_store_options {
 	/* Preallocation: how many bytes (newlines) are written in advance after a segment's end, so
 	 * that the next fsyncs need not store a new file size. 0: none. */
 	uint64_t preallocate_bytes;
-	/* How much of each segment is memory-mapped, for short reads on file systems without
-	 * RWF_NOWAIT. 0: nothing. */
-	uint64_t map_bytes_max;
 	/* The file SNAPSHOT, a checkpoint of the index, is written only if the next open would
 	 * otherwise have to read at least this much of the log. 0: SNAPSHOT is neither written nor
 	 * used. */
@@ -198,16 +195,9 @@ struct ary_value {
 ARY_MUST_CHECK enum ary_status ary_store_get(struct ary_store *store, struct ary_bytes key,
 					     struct ary_value *out, struct ary_error *err);
 
-/* Returns whether the caller has already cached the value with SEQ. The store holds no lock during
- * the call. */
-typedef bool (*ary_store_holds)(void *context, uint64_t seq);
-
 /* As ary_store_get, but for event loops: fails with WOULD_BLOCK if the record is not in the page
- * cache.
- * HOLDS (may be NULL) says whether the caller has cached the value already. If so, nothing is read,
- * and OUT gets only the seq. HOLDS is not called for a value that has an expiry time. */
+ * cache. */
 ARY_MUST_CHECK enum ary_status ary_store_get_cached(struct ary_store *store, struct ary_bytes key,
-						    ary_store_holds holds, void *context,
 						    struct ary_value *out, struct ary_error *err);
 
 void ary_value_release(struct ary_value *value);

@@ -14,14 +14,12 @@ from probed import Probed
 from topologies import ELECTION
 from traffic import DAY_SECONDS, SEGMENT_BYTES, compact, expect_value, put, serials
 
-# Pages of the log are no memory of the server, but count as resident if they are mapped.
-UNMAPPED = ("--map-bytes-max", "0")
 SMALL_SEGMENTS = ("--rotate-bytes", str(SEGMENT_BYTES), "--preallocate-bytes", "0")
 # For servers whose clock is not stepped. They would keep all of the test for days.
 NO_HISTORY = ("--history", "0", "--tombstone-seconds", "0")
 # So that each run compacts at the same moments.
 NO_AUTOMATIC_COMPACTION = ("--compact-stale-bytes", "0")
-STEADY = (*UNMAPPED, *SMALL_SEGMENTS, *NO_HISTORY, *NO_AUTOMATIC_COMPACTION)
+STEADY = (*SMALL_SEGMENTS, *NO_HISTORY, *NO_AUTOMATIC_COMPACTION)
 RESTART_SLACK_BYTES = 4 * MIB
 # The steps of the warm-up for moves, and the limit of store/placement/takeovers.c.
 MOVES, TAKEOVERS_MAX = 10, 100
@@ -107,7 +105,7 @@ def live_as_node(life):
 
 
 def live_as_cache(life):
-    node = life.server("cache", "--cache-bytes", "1MiB", *UNMAPPED).serve()
+    node = life.server("cache", "--cache-bytes", "1MiB").serve()
     traffic.warm_index(node)
 
     def evictions():

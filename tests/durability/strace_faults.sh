@@ -24,8 +24,6 @@ stride=$((61 * one_in_few))
 
 command -v strace >/dev/null || { echo "skipped: no strace here"; exit 77; }
 strace -o /dev/null true 2>/dev/null || { echo "skipped: no tracing here"; exit 77; }
-# What is read from memory makes no call that could fail; tests of the environment lose its pages.
-export ARYAVARTH_MAP_BYTES_MAX=0
 # A leak checker traces too, and two tracers are one too many.
 export LSAN_OPTIONS=detect_leaks=0
 

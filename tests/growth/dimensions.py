@@ -15,7 +15,7 @@ import traceback
 
 from bounds import LEVEL, LINEAR, TIMES, find_excess
 from counted import Counted, CountingSite
-from lives import NO_AUTOMATIC_COMPACTION, SMALL_SEGMENTS, UNMAPPED
+from lives import NO_AUTOMATIC_COMPACTION, SMALL_SEGMENTS
 from nodes import ADMIN, json_lines, token_line
 from topologies import ELECTION
 from traffic import SEGMENT_BYTES, begin, expect_value, put, read_until
@@ -28,7 +28,7 @@ BOUNDS = {
                      "connect", "put for all watchers"], (LINEAR, LEVEL))}
 REQUESTS = 30  # of each kind
 # No timer ends a job.
-COMMON = (*UNMAPPED, "--gather-us-max", "0", "--shutdown-timeout-ms", "10m")
+COMMON = ("--gather-us-max", "0", "--shutdown-timeout-ms", "10m")
 # By default, the size of a store decides whether it gets a hint file.
 OPTIONS = (*COMMON, "--checkpoint-bytes-min", "1T")
 WITH_HINT_FILE = (*COMMON, "--checkpoint-bytes-min", "1")

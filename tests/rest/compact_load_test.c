@@ -65,7 +65,7 @@ static void expect(struct rest *rest, const char *name, size_t number, size_t ve
 	rest_expect_value(rest, target, value, sizeof(value));
 }
 
-/* The most memory that the server has had so far, mapped pages included. */
+/* The most memory that the server has had so far. */
 static long peak_kib(const struct server *server)
 {
 	static const char what[] = "VmHWM:";

@@ -159,7 +159,7 @@ static long memory_kib(const struct server *server)
 	return kib;
 }
 
-/* Mapped pages count; a sanitizer's own memory is not ours to bound. */
+/* A sanitizer's own memory is not ours to bound. */
 TEST(largest_value_takes_the_memory_of_a_few_chunks)
 {
 	struct rest *rest = *state;

@@ -164,7 +164,7 @@ static void flip(struct scene *scene)
 		  (uint8_t)(1 + sim_draw(&scene->random, 255)));
 }
 
-/* Segments are mapped, and each line that is read is verified. SNAPSHOT is not mapped. */
+/* Each line that is read from a segment is verified. SNAPSHOT is not mapped. */
 static void check_maps(const struct scene *scene)
 {
 	char path[TEXT_BYTES];

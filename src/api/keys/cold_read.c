@@ -11,7 +11,7 @@ enum ary_status ary_cold_read_get(struct ary_store *store, const struct ary_call
 				  struct ary_error *err)
 {
 	return call->cold.has_slot ? ary_store_get(store, key, out, err)
-				   : ary_store_get_cached(store, key, NULL, NULL, out, err);
+				   : ary_store_get_cached(store, key, out, err);
 }
 
 enum ary_step ary_cold_read_defer(struct ary_call *call, enum ary_read_class class,

@@ -38,7 +38,6 @@ void ary_local_options(const struct ary_config *config, struct ary_store_options
 	out->batch_bytes_max = config->batch_bytes_max;
 	out->gather_us_max = config->gather_us_max;
 	out->preallocate_bytes = config->preallocate_bytes;
-	out->map_bytes_max = config->map_bytes_max;
 	out->checkpoint_bytes_min = config->checkpoint_bytes_min;
 }
 
@@ -93,9 +92,7 @@ enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use
 	options.create = use == ARY_LOCAL_CREATE;
 	options.progress = show_replay;
 	options.no_expiry_writes = use == ARY_LOCAL_READ;
-	/* A command reads few values before it exits, so skip mmap and the scrub (the background
-	 * verification of segments). */
-	options.map_bytes_max = 0;
+	/* A command exits soon, so skip the scrub (the background verification of segments). */
 	options.scrub = false;
 	if (use == ARY_LOCAL_READ || use == ARY_LOCAL_COMPACT)
 		options.compact_stale_bytes = 0;

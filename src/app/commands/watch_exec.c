@@ -107,7 +107,7 @@ enum ary_status ary_watch_exec_run(struct ary_watch_exec *runner, const struct a
 				   struct ary_error *err)
 {
 	const char *variables[VARIABLES];
-	struct ary_process *process;
+	struct ary_process *process = NULL;
 	enum ary_status status;
 	size_t at = 0;
 	int code;

@@ -153,7 +153,7 @@ enum ary_status ary_address_set_parse(const char *text, struct ary_address_set *
 	enum ary_status status = ARY_OK;
 
 	for (char *at = copy, *next; status == ARY_OK && at != NULL; at = next) {
-		struct ary_server_url url;
+		struct ary_server_url url = {.base = NULL};
 
 		next = find_divider(at, is_plain);
 		if (next != NULL)

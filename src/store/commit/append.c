@@ -44,7 +44,6 @@ static enum ary_status create_segment(struct ary_store *store, struct ary_segmen
 	if (status != ARY_OK)
 		return status;
 	store->committer.has_slot = false;
-	ary_store_map(store, segment);
 	status = ary_store_sync_dir(store, store->dir, err);
 	if (status != ARY_OK) {
 		ary_segment_unref(segment);

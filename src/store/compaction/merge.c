@@ -362,8 +362,6 @@ static enum ary_status create_output(struct work *work, struct ary_error *err)
 		status = ary_segment_create(store->dir, newest_number(work), true, slot,
 					    &work->output, err);
 	}
-	if (status == ARY_OK)
-		ary_store_map(store, work->output);
 	return status;
 }
 

@@ -172,10 +172,9 @@ enum ary_status ary_store_get(struct ary_store *store, struct ary_bytes key, str
 }
 
 enum ary_status ary_store_get_cached(struct ary_store *store, struct ary_bytes key,
-				     ary_store_holds holds, void *context, struct ary_value *out,
-				     struct ary_error *err)
+				     struct ary_value *out, struct ary_error *err)
 {
-	return get(store, key, &(struct read_options){.reuse = {holds, context, NULL}}, out, err);
+	return get(store, key, &(struct read_options){.may_block = false}, out, err);
 }
 
 enum ary_status ary_read_reuse_get(struct ary_store *store, struct ary_bytes key,

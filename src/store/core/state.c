@@ -13,17 +13,6 @@ uint64_t ary_store_version(const struct ary_store *store)
 	return store->is_sharded ? ARY_FORMAT_VERSION_SHARDED : ARY_FORMAT_VERSION;
 }
 
-/* The memory map is as long as the segment may become, and no longer, to save address space. Only a
- * single long value can make a segment outgrow its map. */
-void ary_store_map(struct ary_store *store, struct ary_segment *segment)
-{
-	const struct ary_store_options *options = &store->options;
-	uint64_t grown = ary_max_u64(options->rotate_bytes, options->merge_bytes_max) +
-			 options->batch_bytes_max;
-	uint64_t wanted = ary_max_u64(ary_segment_bytes(segment), grown);
-	ary_segment_map(segment, wanted < options->map_bytes_max ? wanted : options->map_bytes_max);
-}
-
 /* Whether FAULT keeps the store from being opened again. That is so if the data is damaged and the
  * store is not replicated. A cluster node can start despite damage, because its peers have intact
  * copies. */

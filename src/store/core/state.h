@@ -291,10 +291,6 @@ struct ary_store {
  * The caller closes all three, also after a failure. */
 ARY_MUST_CHECK enum ary_status ary_store_open_dirs(struct ary_store *store, struct ary_error *err);
 
-/* Maps SEGMENT into memory (mmap) for reads, up to `map_bytes_max`. Call this right after SEGMENT
- * is created or opened. */
-void ary_store_map(struct ary_store *store, struct ary_segment *segment);
-
 /* Syncs DIR, one of the store's directories. If the file system does not sync directories, this
  * logs a warning once and returns OK. Threads: any. */
 ARY_MUST_CHECK enum ary_status ary_store_sync_dir(struct ary_store *store, struct ary_dir *dir,

@@ -97,7 +97,6 @@ static enum ary_status open_segment(void *context, uint64_t number, struct ary_s
 					 ary_segment_table_new_slot(&store->segments), out, err);
 		if (status != ARY_OK)
 			return status;
-		ary_store_map(store, *out);
 		recovery->current = ary_segment_table_append(&store->segments, *out);
 	}
 	*out = ary_segment_ref(recovery->current->segment);
@@ -389,7 +388,6 @@ static enum ary_status repair(const struct recovery *recovery,
 	enum ary_status status = ary_segment_make_writable(segment, store->dir, err);
 	if (status != ARY_OK)
 		return status;
-	ary_store_map(store, segment);
 	status = ary_segment_repair(segment, report->durable_bytes, report->end, err);
 	if (status == ARY_UNCERTAIN) {
 		err->status = ARY_IO;

@@ -222,7 +222,6 @@ static void add_segments(struct validation *work)
 	size_t next = 0;
 	for (size_t i = 0; i < work->skipped_end; i++) {
 		uint64_t number = work->inventory->segments[i];
-		ary_store_map(work->store, work->segments[i]);
 		struct ary_segment_entry *entry =
 			ary_segment_table_append(&work->store->segments, work->segments[i]);
 		work->segments[i] = NULL;

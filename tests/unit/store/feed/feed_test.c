@@ -282,7 +282,6 @@ TEST(reader_goes_on_after_a_lack_of_memory)
 
 TEST(reader_goes_on_after_a_failed_read)
 {
-	store.options.map_bytes_max = 0;
 	try_failures(fail_read);
 }
 

@@ -267,7 +267,6 @@ TEST(an_unknown_outcome_is_that_of_the_whole_round_and_is_not_tried_again)
 
 TEST(a_full_disk_or_a_failed_read_changes_nothing)
 {
-	store.options.map_bytes_max = 0;
 	store_test_reopen(&store);
 	assert_int_equal(run(add_increment("n")), ARY_OK);
 	fault_env_fail(store.faults, (struct fault){.kind = FAULT_FILE_READ, .nth = 1});
