@@ -34,9 +34,17 @@ enum { KEEPALIVE_S = 1 };
 /* The timeout after ary_link_allow_pauses: the other node may wait this long for its disk. */
 enum { PAUSE_MS_MAX = 30000 };
 
+/* A receive takes up to this many bytes from the socket, so that a small frame with its head costs
+ * one system call. */
+enum { READ_AHEAD_BYTES = 4096 };
+
 struct ary_link {
 	int fd;
-	bool has_timed_out; /* in the handshake */
+	bool has_timed_out;	 /* in the handshake */
+	bool is_corked;		 /* sent bytes go to `backlog`, and not to the socket */
+	struct ary_buf backlog;	 /* bytes for the socket, encrypted already */
+	struct ary_bytes unread; /* in `read_ahead` */
+	uint8_t read_ahead[READ_AHEAD_BYTES];
 #ifdef ARY_HAS_CLUSTER
 	gnutls_session_t session; /* NULL: not encrypted */
 	gnutls_psk_client_credentials_t client;
@@ -118,6 +126,46 @@ static enum ary_status open_socket(const struct ary_address *address, uint64_t t
 	return ARY_OK;
 }
 
+/* As send(2), for the link at CONTEXT. */
+static ssize_t push(void *context, const void *data, size_t size)
+{
+	struct ary_link *link = context;
+
+	if (!link->is_corked)
+		return send(link->fd, data, size, MSG_NOSIGNAL);
+	if (ary_buf_append(&link->backlog, (struct ary_bytes){data, size}))
+		return (ssize_t)size;
+	errno = ENOMEM;
+	return -1;
+}
+
+/* Moves up to SIZE bytes from the struct ary_bytes at CONTEXT to DATA. Returns their number. */
+static ssize_t pull_bytes(void *context, void *data, size_t size)
+{
+	struct ary_bytes *rest = context;
+
+	size = size < rest->size ? size : rest->size;
+	memcpy(data, rest->data, size);
+	*rest = ary_bytes_skip(*rest, size);
+	return (ssize_t)size;
+}
+
+/* As recv(2), for the link at CONTEXT. */
+static ssize_t pull(void *context, void *data, size_t size)
+{
+	struct ary_link *link = context;
+
+	if (link->unread.size == 0) {
+		if (size >= sizeof(link->read_ahead))
+			return recv(link->fd, data, size, 0);
+		ssize_t got = recv(link->fd, link->read_ahead, sizeof(link->read_ahead), 0);
+		if (got <= 0)
+			return got;
+		link->unread = (struct ary_bytes){link->read_ahead, (size_t)got};
+	}
+	return pull_bytes(&link->unread, data, size);
+}
+
 /* ---- Encryption ---- */
 
 #ifdef ARY_HAS_CLUSTER
@@ -191,8 +239,12 @@ static enum ary_status begin_encryption(struct ary_link *link, const struct ary_
 	do
 		code = gnutls_handshake(link->session);
 	while (code < 0 && gnutls_error_is_fatal(code) == 0);
-	if (code == 0)
+	if (code == 0) {
+		gnutls_transport_set_ptr(link->session, link);
+		gnutls_transport_set_push_function(link->session, push);
+		gnutls_transport_set_pull_function(link->session, pull);
 		return ARY_OK;
+	}
 	link->has_timed_out = code == GNUTLS_E_TIMEDOUT;
 	/* Report a timeout or a closed connection as IO, not as a wrong key. To detect a close, ask
 	 * the socket, because GnuTLS has many different error codes for a truncated message. */
@@ -215,17 +267,7 @@ static void release(struct ary_link *link)
 		gnutls_psk_free_server_credentials(link->server);
 }
 
-/* The transport of a trial handshake, which reads the bytes at CONTEXT, and cannot answer. */
-static ssize_t pull_peeked(gnutls_transport_ptr_t context, void *data, size_t size)
-{
-	struct ary_bytes *rest = context;
-
-	size = size < rest->size ? size : rest->size;
-	memcpy(data, rest->data, size);
-	*rest = ary_bytes_skip(*rest, size);
-	return (ssize_t)size;
-}
-
+/* A trial handshake cannot answer. */
 static ssize_t refuse_push(gnutls_transport_ptr_t context, const void *data, size_t size)
 {
 	(void)context;
@@ -254,7 +296,7 @@ static bool offers_key(int fd, const struct ary_link_key *key)
 	int code = open_session(&trial, key, false);
 	if (code == 0) {
 		gnutls_transport_set_ptr(trial.session, &rest);
-		gnutls_transport_set_pull_function(trial.session, pull_peeked);
+		gnutls_transport_set_pull_function(trial.session, pull_bytes);
 		gnutls_transport_set_push_function(trial.session, refuse_push);
 		gnutls_handshake_set_timeout(trial.session, 0);
 		code = gnutls_handshake(trial.session);
@@ -275,7 +317,7 @@ static ssize_t send_some(struct ary_link *link, const void *data, size_t size)
 	ssize_t sent;
 
 	if (link->session == NULL)
-		return send(link->fd, data, size, MSG_NOSIGNAL);
+		return push(link, data, size);
 	do {
 		errno = 0;
 		sent = gnutls_record_send(link->session, data, size);
@@ -291,7 +333,7 @@ static ssize_t receive_some(struct ary_link *link, void *data, size_t size)
 	ssize_t got;
 
 	if (link->session == NULL)
-		return recv(link->fd, data, size, 0);
+		return pull(link, data, size);
 	do {
 		errno = 0;
 		got = gnutls_record_recv(link->session, data, size);
@@ -327,12 +369,12 @@ static bool offers_key(int fd, const struct ary_link_key *key)
 
 static ssize_t send_some(struct ary_link *link, const void *data, size_t size)
 {
-	return send(link->fd, data, size, MSG_NOSIGNAL);
+	return push(link, data, size);
 }
 
 static ssize_t receive_some(struct ary_link *link, void *data, size_t size)
 {
-	return recv(link->fd, data, size, 0);
+	return pull(link, data, size);
 }
 
 #endif
@@ -406,13 +448,12 @@ enum ary_status ary_link_accept(int fd, const struct ary_link_keys *keys, uint64
 			   out);
 }
 
-enum ary_status ary_link_send(struct ary_link *link, const void *data, size_t size,
-			      struct ary_error *err)
+/* Sends all SIZE bytes. IS_RAW: they are encrypted already. */
+static enum ary_status send_all(struct ary_link *link, const uint8_t *rest, size_t size,
+				bool is_raw, struct ary_error *err)
 {
-	const uint8_t *rest = data;
-
 	while (size > 0) {
-		ssize_t sent = send_some(link, rest, size);
+		ssize_t sent = is_raw ? push(link, rest, size) : send_some(link, rest, size);
 
 		if (sent < 0 && errno == EINTR)
 			continue;
@@ -422,6 +463,41 @@ enum ary_status ary_link_send(struct ary_link *link, const void *data, size_t si
 		size -= (size_t)sent;
 	}
 	return ARY_OK;
+}
+
+enum ary_status ary_link_send(struct ary_link *link, const void *data, size_t size,
+			      struct ary_error *err)
+{
+	ARY_CHECK(link->backlog.size == 0);
+	return send_all(link, data, size, false, err);
+}
+
+void ary_link_send_now(struct ary_link *link, const void *data, size_t size)
+{
+	struct ary_buf *backlog = &link->backlog;
+
+	link->is_corked = true;
+	if (ary_link_send(link, data, size, NULL) != ARY_OK)
+		ary_link_shutdown(link);
+	link->is_corked = false;
+	ssize_t sent = send(link->fd, backlog->data, backlog->size, MSG_NOSIGNAL | MSG_DONTWAIT);
+	if (sent <= 0)
+		return;
+	backlog->size -= (size_t)sent;
+	memmove(backlog->data, backlog->data + sent, backlog->size);
+}
+
+bool ary_link_has_backlog(const struct ary_link *link)
+{
+	return link->backlog.size > 0;
+}
+
+enum ary_status ary_link_flush(struct ary_link *link, struct ary_error *err)
+{
+	size_t size = link->backlog.size;
+
+	link->backlog.size = 0;
+	return send_all(link, link->backlog.data, size, true, err);
 }
 
 enum ary_status ary_link_receive(struct ary_link *link, void *data, size_t size,
@@ -472,6 +548,7 @@ void ary_link_close(struct ary_link *link)
 	if (link == NULL)
 		return;
 	release(link);
+	ary_buf_release(&link->backlog);
 	ary_net_close(link->fd);
 	free(link);
 }

@@ -50,6 +50,15 @@ ARY_MUST_CHECK enum ary_status ary_link_accept(int fd, const struct ary_link_key
 ARY_MUST_CHECK enum ary_status ary_link_send(struct ary_link *link, const void *data, size_t size,
 					     struct ary_error *err);
 
+/* Sends a few bytes without blocking. The bytes that the socket does not take become the backlog of
+ * LINK, which must be flushed before the next send. After a failure, the next flush or send
+ * fails. */
+void ary_link_send_now(struct ary_link *link, const void *data, size_t size);
+bool ary_link_has_backlog(const struct ary_link *link);
+
+/* Sends the backlog of LINK, if there is one. Blocks and fails as ary_link_send. */
+ARY_MUST_CHECK enum ary_status ary_link_flush(struct ary_link *link, struct ary_error *err);
+
 /* Receives exactly SIZE bytes. Has no timeout, except the one that ary_link_accept sets. Fails with
  * IO, also at EOF. */
 ARY_MUST_CHECK enum ary_status ary_link_receive(struct ary_link *link, void *data, size_t size,

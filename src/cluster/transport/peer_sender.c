@@ -108,16 +108,24 @@ static bool must_close_locked(const struct ary_peer_sender *sender) ARY_REQUIRES
 	return sender->must_reconnect || sender->is_paused || sender->stopping;
 }
 
+static bool has_work_locked(const struct ary_peer_sender *sender) ARY_REQUIRES(&sender->lock)
+{
+	return sender->pending.size > 0 || ary_link_has_backlog(sender->link) ||
+	       must_close_locked(sender);
+}
+
 /* Waits for queued frames, and moves them to FRAMES, which must be empty. Returns false if the
  * caller must close the connection after it has sent FRAMES. */
 static bool take_pending(struct ary_peer_sender *sender, struct ary_outbox *frames)
 {
 	ary_mutex_lock(&sender->lock);
-	while (sender->pending.size == 0 && !must_close_locked(sender)) {
+	sender->is_waiting = true;
+	while (!has_work_locked(sender)) {
 		if (!ary_cond_wait_ms(&sender->changed, &sender->lock, POLL_MS))
 			sender->must_reconnect = sender->must_reconnect ||
 						 ary_link_is_closed(sender->link);
 	}
+	sender->is_waiting = false;
 	struct ary_outbox empty = *frames;
 	*frames = sender->pending;
 	sender->pending = empty;
@@ -155,7 +163,8 @@ static void run_sender(void *context)
 			continue;
 		}
 		bool goes_on = take_pending(sender, &frames);
-		bool is_broken = ary_outbox_send(&frames, sender->link, &err) != ARY_OK ||
+		bool is_broken = ary_link_flush(sender->link, &err) != ARY_OK ||
+				 ary_outbox_send(&frames, sender->link, &err) != ARY_OK ||
 				 (!goes_on && ary_link_is_closed(sender->link));
 		if (is_broken || !goes_on)
 			close_link(sender, is_broken);
@@ -176,6 +185,19 @@ bool ary_peer_sender_send(struct ary_peer_sender *sender, struct ary_bytes frame
 		ary_cond_signal(&sender->changed);
 	ary_mutex_unlock(&sender->lock);
 	return is_taken;
+}
+
+bool ary_peer_sender_send_now(struct ary_peer_sender *sender, struct ary_bytes frames)
+{
+	ary_mutex_lock(&sender->lock);
+	bool is_free = sender->is_waiting && !has_work_locked(sender);
+	if (is_free) {
+		ary_link_send_now(sender->link, frames.data, frames.size);
+		if (ary_link_has_backlog(sender->link))
+			ary_cond_signal(&sender->changed);
+	}
+	ary_mutex_unlock(&sender->lock);
+	return is_free || ary_peer_sender_send(sender, frames, NULL);
 }
 
 void ary_peer_sender_note_loss(struct ary_peer_sender *sender)

@@ -24,6 +24,7 @@ struct ary_peer_sender {
 	uint64_t connection;   /* counts the attempts to connect, and so identifies `link` */
 	/* How long to pause after the next failed connect; 0: the shortest pause. */
 	uint64_t retry_ms;
+	bool is_waiting; /* the thread waits for frames, so the holder of `lock` may use `link` */
 	bool must_reconnect; /* the thread is to close `link` and connect again */
 	/* the connection was closed on purpose and is being reopened; the frames in `pending` are
 	 * kept */
@@ -54,7 +55,8 @@ bool ary_peer_sender_is_idle(struct ary_peer_sender *sender);
 bool ary_peer_sender_send(struct ary_peer_sender *sender, struct ary_bytes frames,
 			  struct ary_shared_frames *shared);
 
-/* These four implement the ary_peers functions of the same names; see peers.h. */
+/* These five implement the ary_peers functions of the same names; see peers.h. */
+bool ary_peer_sender_send_now(struct ary_peer_sender *sender, struct ary_bytes frames);
 void ary_peer_sender_note_loss(struct ary_peer_sender *sender);
 uint64_t ary_peer_sender_connection(struct ary_peer_sender *sender);
 void ary_peer_sender_resend_hello(struct ary_peer_sender *sender);

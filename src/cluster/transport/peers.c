@@ -344,6 +344,11 @@ bool ary_peers_send(struct ary_peers *peers, size_t to, struct ary_bytes frames)
 	return ary_peer_sender_send(&peers->outgoing[to], frames, NULL);
 }
 
+bool ary_peers_send_now(struct ary_peers *peers, size_t to, struct ary_bytes frames)
+{
+	return ary_peer_sender_send_now(&peers->outgoing[to], frames);
+}
+
 bool ary_peers_send_shared(struct ary_peers *peers, size_t to, struct ary_shared_frames *shared)
 {
 	return ary_peer_sender_send(&peers->outgoing[to], (struct ary_bytes){NULL, 0}, shared);

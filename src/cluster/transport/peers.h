@@ -7,7 +7,7 @@
  * Invariants:
  * - Frames on one connection arrive in order. Frames can be lost when a connection breaks, and the
  *   transport never resends them.
- * - Sending only queues a frame, and never waits for the network.
+ * - Sending never waits for the network.
  * - Each node, this one included, has a *peer index*. A node of --peers keeps its index as long as
  *   this process runs. The index of any other node is free for reuse after ary_peers_forget.
  *
@@ -78,6 +78,10 @@ void ary_peers_stop(struct ary_peers *peers);
 /* Queues FRAMES (borrowed), one or more whole frames, for peer TO. False: they are dropped, because
  * there is no connection, or the queue is full. */
 bool ary_peers_send(struct ary_peers *peers, size_t to, struct ary_bytes frames);
+
+/* As ary_peers_send, for small FRAMES. If the connection is idle, the caller writes them to the
+ * socket itself, without blocking. That saves the wake-up of the connection's thread. */
+bool ary_peers_send_now(struct ary_peers *peers, size_t to, struct ary_bytes frames);
 
 /* As ary_peers_send, but takes a reference to SHARED instead of copying large frames. */
 bool ary_peers_send_shared(struct ary_peers *peers, size_t to, struct ary_shared_frames *shared);

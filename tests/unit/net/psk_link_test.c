@@ -86,6 +86,82 @@ TEST(a_link_goes_on_with_new_keys)
 	ary_net_close(other.fd);
 }
 
+enum { NUMBERS_MAX = 1000000 };
+
+struct counter {
+	struct other *other;
+	uint32_t count; /* how many numbers have arrived in order */
+};
+
+static void receive_numbers(void *context)
+{
+	struct counter *counter = context;
+	const struct other *other = counter->other;
+	uint32_t number;
+
+	while ((other->session != NULL ? gnutls_record_recv(other->session, &number, sizeof(number))
+				       : recv(other->fd, &number, sizeof(number), MSG_WAITALL)) ==
+		       sizeof(number) &&
+	       number == counter->count)
+		counter->count++;
+}
+
+/* Takes LINK. OTHER reads nothing until the socket is full. */
+static void expect_backlog_in_order(struct ary_link *link, struct other *other)
+{
+	struct counter counter = {.other = other};
+	struct ary_thread thread = {0};
+	uint32_t number = 0;
+
+	for (; !ary_link_has_backlog(link); number++) {
+		assert_true(number < NUMBERS_MAX);
+		ary_link_send_now(link, &number, sizeof(number));
+	}
+	assert_true(number > 1);
+	assert_int_equal(ary_thread_start(&thread, "other", receive_numbers, &counter, NULL),
+			 ARY_OK);
+	assert_int_equal(ary_link_flush(link, NULL), ARY_OK);
+	assert_int_equal(ary_link_send(link, &number, sizeof(number), NULL), ARY_OK);
+	ary_link_shutdown(link);
+	ary_thread_join(&thread);
+	assert_int_equal(counter.count, number + 1);
+	ary_link_send_now(link, &number, sizeof(number));
+	assert_int_equal(ary_link_flush(link, NULL), ARY_IO);
+	ary_link_close(link);
+	ary_net_close(other->fd);
+}
+
+TEST(a_full_socket_leaves_a_backlog)
+{
+	struct ary_link *link;
+	int fds[2];
+
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
+	assert_int_equal(ary_link_accept(fds[1], &(struct ary_link_keys){.has_key = false},
+					 TIMEOUT_MS, &link, NULL),
+			 ARY_OK);
+	expect_backlog_in_order(link, &(struct other){.fd = fds[0]});
+}
+
+TEST(a_full_socket_leaves_an_encrypted_backlog)
+{
+	struct other other = {.fd = -1};
+	struct ary_thread thread = {0};
+	struct ary_link *link;
+	int fds[2];
+
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
+	other.fd = fds[0];
+	open_session(&other, &keys.also);
+	assert_int_equal(ary_thread_start(&thread, "other", run_other, &other, NULL), ARY_OK);
+	assert_int_equal(ary_link_accept(fds[1], &keys, TIMEOUT_MS, &link, NULL), ARY_OK);
+	ary_thread_join(&thread);
+	assert_int_equal(ary_link_receive(link, (char[8]){0}, 8, NULL), ARY_OK);
+	expect_backlog_in_order(link, &other);
+	gnutls_deinit(other.session);
+	gnutls_psk_free_client_credentials(other.credentials);
+}
+
 TEST(another_key_is_refused)
 {
 	static const struct ary_link_key other_key = {{3, 2, 1}};

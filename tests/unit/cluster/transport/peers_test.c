@@ -23,8 +23,9 @@ struct node {
 	_Atomic size_t bytes;  /* of the last frame that came */
 	_Atomic size_t losses; /* how often it heard that replies are lost */
 	_Atomic size_t replies;
-	size_t forgotten;  /* how many peers it has forgotten */
-	_Atomic int stage; /* see replies_end_before_the_connections */
+	_Atomic size_t growths; /* frames that were longer than the one before */
+	size_t forgotten;	/* how many peers it has forgotten */
+	_Atomic int stage;	/* see replies_end_before_the_connections */
 };
 
 enum { STAGE_NONE, STAGE_ASKED, STAGE_REPLIES, STAGE_REPLIED, STAGE_PAUSES };
@@ -63,8 +64,8 @@ static bool take(void *context, size_t from, enum ary_frame_kind kind, struct ar
 
 	if (kind == ARY_FRAME_HELLO)
 		atomic_fetch_add(&node->hellos, 1);
-	else
-		atomic_store(&node->bytes, body.size);
+	else if (atomic_exchange(&node->bytes, body.size) < body.size)
+		atomic_fetch_add(&node->growths, 1);
 	if (kind == ARY_FRAME_LOST)
 		atomic_fetch_add(&node->losses, 1);
 	if (kind == ARY_FRAME_WRITE_DONE)
@@ -173,6 +174,27 @@ TEST(frames_of_any_size_arrive)
 	send_frame(nodes, 100);
 	send_frame(nodes, ARY_FRAME_BYTES_MAX);
 	send_frame(nodes, 200);
+	for (size_t i = 0; i < NODES; i++)
+		ary_peers_stop(nodes[i].peers);
+}
+
+/* No frame may overtake one that is queued, or that the thread of the connection is sending. */
+TEST(frames_that_are_sent_at_once_keep_their_order)
+{
+	enum { FRAMES = 4000, QUEUED_ONE_IN = 100 };
+	struct node nodes[NODES] = {{.stage = STAGE_NONE}, {.stage = STAGE_NONE}};
+
+	start_both(nodes);
+	for (size_t size = 1; size <= FRAMES; size++) {
+		struct ary_buf frame = make_frame(size);
+
+		assert_true((size % QUEUED_ONE_IN == 0 ? ary_peers_send : ary_peers_send_now)(
+			nodes[0].peers, 1, ary_buf_view(&frame)));
+		ary_buf_release(&frame);
+	}
+	for (int i = 0; i < TRIES_MAX && atomic_load(&nodes[1].growths) < FRAMES; i++)
+		ary_thread_sleep(PAUSE_MS);
+	assert_int_equal(atomic_load(&nodes[1].growths), FRAMES);
 	for (size_t i = 0; i < NODES; i++)
 		ary_peers_stop(nodes[i].peers);
 }
