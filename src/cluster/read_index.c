@@ -75,7 +75,7 @@ static void send_numbers(struct ary_read_index *reads, size_t peer, enum ary_fra
 	struct ary_buf frame = {0};
 
 	if (ary_wire_put_numbers(&frame, kind, numbers, count))
-		(void)ary_peers_send(reads->cluster->peers, peer, ary_buf_view(&frame));
+		(void)ary_peers_send_now(reads->cluster->peers, peer, ary_buf_view(&frame));
 	ary_buf_release(&frame);
 }
 
@@ -136,19 +136,29 @@ static void start_round_locked(struct ary_read_index *reads, struct ary_read **r
 	}
 }
 
-void ary_read_index_begin(struct ary_read_index *reads, struct ary_read *read)
+void ary_read_index_begin_batch(struct ary_read_index *reads, struct ary_read *batch)
 {
+	uint64_t timeout_ms = TIMEOUT_ELECTIONS * reads->cluster->options.election_ms;
+	uint64_t deadline_ms = now_ms(reads) + timeout_ms;
 	struct ary_read *ready = NULL;
 
-	read->seq = 0;
-	read->deadline_ms = now_ms(reads) + TIMEOUT_ELECTIONS * reads->cluster->options.election_ms;
+	for (struct ary_read *read = batch; read != NULL; read = read->next) {
+		read->seq = 0;
+		read->deadline_ms = deadline_ms;
+	}
 	ary_mutex_lock(&reads->lock);
-	push(&reads->waiting, read);
+	move(&batch, &reads->waiting);
 	start_round_locked(reads, &ready);
 	ary_mutex_unlock(&reads->lock);
 	finish(ready, ARY_OK);
 	if (atomic_load(&reads->cluster->is_broken))
 		ary_read_index_tick(reads, UINT64_MAX);
+}
+
+void ary_read_index_begin(struct ary_read_index *reads, struct ary_read *read)
+{
+	read->next = NULL;
+	ary_read_index_begin_batch(reads, read);
 }
 
 void ary_read_index_leader_changed(struct ary_read_index *reads)

@@ -30,8 +30,8 @@ struct ary_read {
 	void *context;
 	/* OK: the store can be read now. NOT_LEADER: there is no leader, or no quorum. */
 	enum ary_status status;
+	struct ary_read *next; /* links a batch; private to read_index.c after the begin */
 	/* The remaining fields are private to read_index.c. */
-	struct ary_read *next;
 	uint64_t seq; /* the read index: the read waits until this seq is applied */
 	uint64_t deadline_ms;
 };
@@ -61,6 +61,9 @@ void ary_read_index_release(struct ary_read_index *reads);
 
 /* Begins READ (borrowed until its `done`, which may be called before this returns). */
 void ary_read_index_begin(struct ary_read_index *reads, struct ary_read *read);
+
+/* As ary_read_index_begin, for each read of the list BATCH. They all get the same round. */
+void ary_read_index_begin_batch(struct ary_read_index *reads, struct ary_read *batch);
 
 /* Call this when the leader or the term has changed. Restarts the ReadIndex round in progress. */
 void ary_read_index_leader_changed(struct ary_read_index *reads);

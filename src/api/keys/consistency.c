@@ -15,6 +15,12 @@
 #include "cluster/replica.h"
 #include "store/core/visibility.h"
 
+/* The reads that this thread has launched since ary_consistency_begin_batch. */
+static _Thread_local struct {
+	bool is_open;
+	struct ary_read *reads;
+} batch;
+
 static bool is_replicated(struct ary_api *api)
 {
 	struct ary_replica *replica = atomic_load(&api->replica);
@@ -90,7 +96,25 @@ void ary_consistency_launch(struct ary_api *api, struct ary_call *call)
 {
 	call->read.done = wake_call;
 	call->read.context = call;
-	ary_replica_read(atomic_load(&api->replica), &call->read);
+	call->read.next = batch.reads;
+	batch.reads = &call->read;
+	if (!batch.is_open)
+		ary_consistency_end_batch(api);
+}
+
+void ary_consistency_begin_batch(void)
+{
+	batch.is_open = true;
+}
+
+void ary_consistency_end_batch(struct ary_api *api)
+{
+	struct ary_read *reads = batch.reads;
+
+	batch.is_open = false;
+	batch.reads = NULL;
+	if (reads != NULL)
+		ary_replica_read(atomic_load(&api->replica), reads);
 }
 
 bool ary_consistency_wait_again(struct ary_api *api, struct ary_call *call)
@@ -141,13 +165,15 @@ static bool has_owner_seq(const struct ary_call *call)
 
 void ary_consistency_add_seq(struct ary_api *api, struct ary_call *call)
 {
+	uint8_t digits[ARY_U64_DIGITS_MAX];
+
 	if (!is_replicated(api) || has_owner_seq(call))
 		return;
 	if (call->visible_seq == 0)
 		ary_consistency_note_seq(api, call);
 	/* Send at least the seq of the call's own write. The leader may have committed that write,
 	 * although this node has not applied it yet. */
-	ary_response_field(&call->response, "Aryavarth-Seq", "%llu",
-			   (unsigned long long)ary_max_u64(call->visible_seq, call->write.seq));
+	size_t size = ary_format_u64(ary_max_u64(call->visible_seq, call->write.seq), digits);
+	ary_response_plain(&call->response, "Aryavarth-Seq", (struct ary_bytes){digits, size});
 	call->response.value_seq = 0;
 }

@@ -19,6 +19,12 @@ enum ary_step ary_consistency_check(struct ary_api *api, struct ary_call *call);
 /* Starts the ReadIndex wait. CALL is woken when the wait ends, with the result in call->read. */
 void ary_consistency_launch(struct ary_api *api, struct ary_call *call);
 
+/* The waits that a thread launches between these two calls start together at the second one, and
+ * share one ReadIndex round. An event loop makes one batch of each iteration, because it could not
+ * reply before its next iteration anyway. */
+void ary_consistency_begin_batch(void);
+void ary_consistency_end_batch(struct ary_api *api);
+
 /* Call this after the ReadIndex wait. Returns GO_ON if CALL may read, or RESPOND if the wait failed
  * or the caller is no longer authorized. */
 enum ary_step ary_consistency_finish(struct ary_api *api, struct ary_call *call);

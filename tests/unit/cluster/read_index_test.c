@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Promise: a former member's confirmation of the leader's term does not count for the node that
- * gets its peer index. */
+ * gets its peer index. A batch of reads shares a round, but none that has begun before it. */
 /* Tier: tsan */
 #include "cluster/read_index.h"
 
@@ -84,4 +84,28 @@ TEST(confirmation_of_a_former_member_does_not_count)
 	confirm(1);
 	assert_true(is_done);
 	assert_int_equal(read.status, ARY_OK);
+}
+
+TEST(a_batch_shares_the_next_round)
+{
+	enum { BATCHES = 2, READS = 3 };
+	static bool is_done[BATCHES][READS];
+	static struct ary_read reads[BATCHES][READS];
+
+	for (size_t batch = 0; batch < BATCHES; batch++) {
+		for (size_t i = 0; i < READS; i++)
+			reads[batch][i] = (struct ary_read){.done = note_done,
+							    .context = &is_done[batch][i],
+							    .next = i + 1 < READS
+									    ? &reads[batch][i + 1]
+									    : NULL};
+		ary_read_index_begin_batch(&cluster->read_index, reads[batch]);
+	}
+	for (size_t round = 0; round < BATCHES; round++) {
+		confirm(1);
+		confirm(2);
+		for (size_t batch = 0; batch < BATCHES; batch++)
+			for (size_t i = 0; i < READS; i++)
+				assert_int_equal(is_done[batch][i], batch <= round);
+	}
 }
