@@ -7,9 +7,11 @@
 
 #include "api/proxy/addresses.h"
 #include "api/proxy/proxy_headers.h"
+#include "api/proxy/spares.h"
 #include "api/proxy/verdict.h"
 #include "base/alloc.h"
 #include "base/diag.h"
+#include "base/number.h"
 #include "env/thread.h"
 
 struct ary_failover {
@@ -17,6 +19,7 @@ struct ary_failover {
 	struct ary_upstream *transport;
 	struct ary_env *env;
 	struct ary_addresses *addresses;
+	struct ary_spares jobs;
 	struct ary_mutex lock; /* serializes the writers of `stats.durations` */
 	struct ary_failover_stats stats;
 };
@@ -25,9 +28,9 @@ struct ary_failover {
 struct job {
 	struct ary_upstream_request request; /* must be first */
 	struct ary_failover *failover;
-	uint64_t store;	      /* the shard ID; 0: unknown */
-	struct ary_buf route; /* the addresses, each followed by a NUL */
-	/* the addresses in `route`, in the order of the attempts; set by the first `submit` */
+	uint64_t store; /* the shard ID; 0: unknown */
+	/* The addresses in `request.route`, where a NUL follows each, in the order of the attempts.
+	 * The first `submit` sets them. */
 	const char *urls[ARY_PLACEMENT_URLS_MAX];
 	size_t count;
 	size_t tried;
@@ -115,14 +118,15 @@ static bool append_fields(const struct job *job, struct ary_bytes path, struct a
 {
 	enum { OWN_BYTES = 128 };
 	const struct ary_buf *fields = &job->request.fields;
+	uint8_t digits[ARY_U64_DIGITS_MAX];
+	const struct ary_bytes store = {digits, ary_format_u64(job->store, digits)};
 	bool waits = !job->request.is_last && job->count > 1;
 	bool fits = ary_buf_reserve(out, fields->size + path.size + OWN_BYTES) &&
 		    (path.size == 0 || append_line(out, "X-Forwarded-Prefix: /", path)) &&
 		    ary_buf_append(out, ary_buf_view(fields));
 
 	if (fits && job->store != 0)
-		fits = ary_buf_printf(out, "Aryavarth-Store: %" PRIu64, job->store) &&
-		       ary_buf_append_nul(out) &&
+		fits = append_line(out, "Aryavarth-Store: ", store) &&
 		       append_line(out, "Aryavarth-Store-Passes: ",
 				   ary_proxy_headers_find(fields, "Aryavarth-Passes"));
 	return fits && append_line(out, "Expect:", ary_bytes_of(waits ? " 100-continue" : ""));
@@ -305,11 +309,12 @@ static void on_wake(void *context)
 
 static struct ary_upstream_request *create(struct ary_upstream *ops)
 {
-	struct job *job = ary_try_alloc_zeroed(sizeof(*job));
+	struct ary_failover *failover = (struct ary_failover *)(void *)ops;
+	struct job *job = job_of(ary_spares_get(&failover->jobs));
 
 	if (job == NULL)
 		return NULL;
-	job->failover = (struct ary_failover *)(void *)ops;
+	job->failover = failover;
 	job->request.upstream = ops;
 	return &job->request;
 }
@@ -324,8 +329,8 @@ static void submit(struct ary_upstream_request *request)
 		submit_attempt(job);
 		return;
 	}
-	for (size_t at = 0; at < job->route.size; at += strlen(job->urls[job->count++]) + 1)
-		job->urls[job->count] = (const char *)job->route.data + at;
+	for (size_t at = 0; at < request->route.size; at += strlen(job->urls[job->count++]) + 1)
+		job->urls[job->count] = (const char *)request->route.data + at;
 	if (job->count > 1)
 		ary_addresses_sort(job->failover->addresses, job->store, job->urls, job->count);
 	atomic_fetch_add(&job->failover->stats.in_flight, 1);
@@ -342,10 +347,8 @@ static void destroy(struct ary_upstream_request *request)
 	}
 	if (job->attempt != NULL)
 		job->attempt->upstream->destroy(job->attempt);
-	ary_upstream_request_release(request);
-	ary_buf_release(&job->route);
 	ary_buf_release(&job->failures);
-	free(job);
+	ary_spares_put(&job->failover->jobs, request);
 }
 
 struct ary_failover *ary_failover_create(struct ary_env *env, struct ary_upstream *transport)
@@ -356,6 +359,7 @@ struct ary_failover *ary_failover_create(struct ary_env *env, struct ary_upstrea
 	failover->transport = transport;
 	failover->env = env;
 	failover->addresses = ary_addresses_create();
+	ary_spares_init(&failover->jobs, sizeof(struct job));
 	ary_mutex_init(&failover->lock);
 	return failover;
 }
@@ -365,6 +369,7 @@ void ary_failover_destroy(struct ary_failover *failover)
 	if (failover == NULL)
 		return;
 	ary_addresses_destroy(failover->addresses);
+	ary_spares_release(&failover->jobs);
 	ary_mutex_release(&failover->lock);
 	free(failover);
 }
@@ -383,13 +388,13 @@ bool ary_failover_set_route(struct ary_upstream_request *outgoing,
 			    const struct ary_placement *placement)
 {
 	struct job *job = job_of(outgoing);
-	bool fits = append_line(&job->route, "", ary_placement_url(placement, 0));
+	bool fits = append_line(&outgoing->route, "", ary_placement_url(placement, 0));
 
 	job->store = placement->store;
 	for (size_t i = 1; fits && i < ARY_PLACEMENT_URLS_MAX; i++) {
 		struct ary_bytes url = ary_placement_url(placement, i);
 
-		fits = url.size == 0 || append_line(&job->route, "", url);
+		fits = url.size == 0 || append_line(&outgoing->route, "", url);
 	}
 	return fits;
 }
@@ -400,7 +405,7 @@ bool ary_failover_copy_route(struct ary_upstream_request *outgoing,
 	struct job *job = job_of(outgoing);
 
 	job->store = const_job_of(other)->store;
-	return ary_buf_append(&job->route, ary_buf_view(&const_job_of(other)->route));
+	return ary_buf_append(&outgoing->route, ary_buf_view(&other->route));
 }
 
 enum ary_problem_kind ary_failover_explain(const struct ary_upstream_request *outgoing,

@@ -240,6 +240,8 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call)
 	 * already begun. */
 	if (outgoing->body_bytes == ARY_LENGTH_UNKNOWN)
 		outgoing->body_bytes = call->body.size;
+	/* Only a plain read may outlive its connection: all others look at the client's socket. */
+	call->is_brief = ary_upstream_is_read(outgoing) && !outgoing->is_endless;
 	return begin_chunk(api, call);
 }
 

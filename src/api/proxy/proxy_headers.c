@@ -11,49 +11,66 @@
 /* The most headers copied from a reply. Leaves room for the headers that this server adds. */
 enum { FIELDS_MAX = ARY_RESPONSE_FIELDS_MAX + ARY_RESPONSE_MORE_MAX - 12 };
 
-static const char *const hop_fields[] = {
-	"Connection",
-	"Keep-Alive",
-	"Proxy-Authenticate",
-	"Proxy-Authentication-Info",
-	"Proxy-Authorization",
-	"Proxy-Connection",
-	"TE",
-	"Trailer",
-	"Upgrade",
-	NULL,
+#define NAME(literal) {(const uint8_t *)(literal), sizeof(literal) - 1}
+
+static const struct ary_bytes hop_fields[] = {
+	NAME("Connection"),
+	NAME("Keep-Alive"),
+	NAME("Proxy-Authenticate"),
+	NAME("Proxy-Authentication-Info"),
+	NAME("Proxy-Authorization"),
+	NAME("Proxy-Connection"),
+	NAME("TE"),
+	NAME("Trailer"),
+	NAME("Upgrade"),
+	{NULL, 0},
 };
 
 /* Reply headers that are not copied: this server sends its own, or they describe the other shard's
  * host. */
-static const char *const own_reply_fields[] = {
-	"Transfer-Encoding",
-	"Date",
-	"X-Request-Id",
-	"Server-Timing",
-	"Timing-Allow-Origin",
-	"Access-Control-Allow-Credentials",
-	"Access-Control-Allow-Origin",
-	"Access-Control-Expose-Headers",
-	"Alt-Svc",
-	"Strict-Transport-Security",
-	ARY_IDENTITY_MISMATCH,
-	NULL,
+static const struct ary_bytes own_reply_fields[] = {
+	NAME("Transfer-Encoding"),
+	NAME("Date"),
+	NAME("X-Request-Id"),
+	NAME("Server-Timing"),
+	NAME("Timing-Allow-Origin"),
+	NAME("Access-Control-Allow-Credentials"),
+	NAME("Access-Control-Allow-Origin"),
+	NAME("Access-Control-Expose-Headers"),
+	NAME("Alt-Svc"),
+	NAME("Strict-Transport-Security"),
+	NAME(ARY_IDENTITY_MISMATCH),
+	{NULL, 0},
 };
 
 /* Header names that are dropped from the Vary of a proxied reply, because the other shard does not
  * get the client's values of these headers. This server adds the names to Vary itself if its
  * response depends on them. */
-static const char *const own_vary_names[] = {"Origin", "X-Forwarded-Prefix", NULL};
+static const struct ary_bytes own_vary_names[] = {
+	NAME("Origin"),
+	NAME("X-Forwarded-Prefix"),
+	{NULL, 0},
+};
 
-static const char *const path_fields[] = {"Location", "Content-Location", "Link", NULL};
+static const struct ary_bytes path_fields[] = {
+	NAME("Location"),
+	NAME("Content-Location"),
+	NAME("Link"),
+	{NULL, 0},
+};
+
+static bool is_same(struct ary_bytes a, struct ary_bytes b)
+{
+	return a.size == b.size &&
+	       strncasecmp((const char *)a.data, (const char *)b.data, a.size) == 0;
+}
 
 /* The entry of NAMES that equals NAME, or NULL. */
-static const char *find(struct ary_bytes name, const char *const *names)
+static const char *find(struct ary_bytes name, const struct ary_bytes *names)
 {
-	while (*names != NULL && !ary_bytes_are_caseless(name, *names))
+	while (names->data != NULL && !is_same(name, *names))
 		names++;
-	return *names;
+	return (const char *)names->data;
 }
 
 /* Whether LIST, whose items are separated by commas, has NAME. */
@@ -62,8 +79,7 @@ static bool has_item(struct ary_bytes list, struct ary_bytes name)
 	while (list.size > 0) {
 		struct ary_bytes item = ary_bytes_trim(ary_bytes_cut(list, ',', &list));
 
-		if (item.size > 0 && item.size == name.size &&
-		    strncasecmp((const char *)item.data, (const char *)name.data, name.size) == 0)
+		if (item.size > 0 && is_same(item, name))
 			return true;
 	}
 	return false;
@@ -95,13 +111,10 @@ bool ary_proxy_headers_is_hop(const struct ary_call *call, const struct ary_fiel
 
 /* ---- The reply ---- */
 
-/* Takes the next header off *HEAD, and returns its name. */
+/* Takes the next header off *HEAD, and returns its name. *VALUE_OUT is not trimmed. */
 static struct ary_bytes take_field(struct ary_bytes *head, struct ary_bytes *value_out)
 {
-	struct ary_bytes name = ary_bytes_cut(ary_bytes_cut(*head, '\0', head), ':', value_out);
-
-	*value_out = ary_bytes_trim(*value_out);
-	return name;
+	return ary_bytes_cut(ary_bytes_cut(*head, '\0', head), ':', value_out);
 }
 
 struct ary_bytes ary_proxy_headers_find(const struct ary_buf *lines, const char *name)
@@ -110,7 +123,7 @@ struct ary_bytes ary_proxy_headers_find(const struct ary_buf *lines, const char 
 
 	while (head.size > 0)
 		if (ary_bytes_are_caseless(take_field(&head, &value), name))
-			return value;
+			return ary_bytes_trim(value);
 	return head;
 }
 
@@ -130,7 +143,7 @@ static bool collect_connection(struct ary_bytes head, struct ary_buf *out)
 	bool fits = true;
 
 	while (fits && head.size > 0)
-		if (ary_bytes_are_caseless(take_field(&head, &value), "Connection"))
+		if (is_same(take_field(&head, &value), ary_bytes_of("Connection")))
 			fits = ary_buf_append(out, value) && ary_buf_append(out, ary_bytes_of(","));
 	return fits;
 }
@@ -182,13 +195,14 @@ bool ary_proxy_headers_copy(struct ary_call *call, const struct ary_upstream_req
 		struct ary_bytes name = take_field(&head, &value);
 		const char *path_field = find(name, path_fields);
 
-		if (ary_bytes_are_caseless(name, "Content-Length")) {
+		value = ary_bytes_trim(value);
+		if (is_same(name, ary_bytes_of("Content-Length"))) {
 			if (!ary_parse_u64(value, length))
 				*length = ARY_LENGTH_UNKNOWN;
 		} else if (find(name, hop_fields) != NULL || find(name, own_reply_fields) != NULL ||
 			   has_item(ary_buf_view(&connection), name)) {
 			continue;
-		} else if (ary_bytes_are_caseless(name, "Vary")) {
+		} else if (is_same(name, ary_bytes_of("Vary"))) {
 			add_vary(response, value);
 		} else if (path_field != NULL) {
 			add_path(call, path_field, value, owner_path);

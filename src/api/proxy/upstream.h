@@ -26,7 +26,8 @@ struct ary_upstream_request {
 
 	/* The following fields are the request. The api layer sets them before the first `submit`.
 	 * Their strings are NUL-terminated. */
-	struct ary_buf url; /* base URL of the other shard */
+	struct ary_buf route; /* only for failover.h: all addresses of the other shard */
+	struct ary_buf url;   /* base URL of the other shard */
 	struct ary_buf target;
 	struct ary_buf fields; /* all request headers, at least one, each as `Name: value` */
 	enum ary_method method;
@@ -75,6 +76,7 @@ static inline bool ary_upstream_is_read(const struct ary_upstream_request *reque
 /* Frees the buffers of REQUEST. For the `destroy` of an upstream client. */
 static inline void ary_upstream_request_release(struct ary_upstream_request *request)
 {
+	ary_buf_release(&request->route);
 	ary_buf_release(&request->url);
 	ary_buf_release(&request->target);
 	ary_buf_release(&request->fields);

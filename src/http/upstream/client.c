@@ -42,12 +42,13 @@ static void begin_turn(struct ary_upstream_transfer *transfer)
 	/* Restart the timeout, and have the loop check this transfer: it may have made progress
 	 * while the api layer owned the request. */
 	ary_upstream_transfer_touch(transfer);
-	if (transfer->is_paused && transfer->curl != NULL) {
+	if (transfer->is_paused && transfer->handle != NULL) {
 		transfer->is_paused = false;
-		curl_easy_pause(transfer->curl, CURLPAUSE_CONT);
+		curl_easy_pause(transfer->handle->curl, CURLPAUSE_CONT);
 	}
-	if (transfer->headers != NULL)
+	if (transfer->has_started)
 		return;
+	transfer->has_started = true;
 	LIST_INSERT_HEAD(&loop->transfers, transfer, link);
 	transfer->is_listed = true;
 	if (!ary_upstream_transfer_start(transfer))
@@ -85,9 +86,7 @@ static void end_turn(struct ary_upstream_transfer *transfer)
 
 static void free_transfer(struct ary_upstream_transfer *transfer)
 {
-	free(transfer->headers);
-	ary_upstream_request_release(&transfer->request);
-	free(transfer);
+	ary_spares_put(&transfer->loop->spare_transfers, &transfer->request);
 }
 
 static void handle_touched(struct ary_upstream_loop *loop)
@@ -212,6 +211,7 @@ static bool turn(struct ary_upstream_loop *loop)
 	ary_mutex_unlock(&loop->lock);
 
 	loop->now_ms = ary_monotonic_ms(ary_env_posix());
+	loop->pool.waits++;
 	if (next_ca.size > 0)
 		ary_upstream_replace_ca(loop, next_ca);
 	for (size_t i = 0; i < count; i++)
@@ -248,7 +248,8 @@ static struct ary_upstream_transfer *transfer_of(struct ary_upstream_request *re
 
 static struct ary_upstream_request *create(struct ary_upstream *ops)
 {
-	struct ary_upstream_transfer *transfer = ary_try_alloc_zeroed(sizeof(*transfer));
+	struct ary_upstream_transfer *transfer =
+		transfer_of(ary_spares_get(&loop_of(ops)->spare_transfers));
 
 	if (transfer == NULL)
 		return NULL;
@@ -311,6 +312,8 @@ enum ary_status ary_upstream_start(struct ary_upstream **out, struct ary_error *
 	}
 	loop->ops = (struct ary_upstream){create, submit, destroy};
 	loop->curl_ms = UINT64_MAX;
+	loop->pool.poller = &loop->poller;
+	ary_spares_init(&loop->spare_transfers, sizeof(struct ary_upstream_transfer));
 	ary_mutex_init(&loop->lock);
 	*out = &loop->ops;
 	return ARY_OK;
@@ -356,6 +359,7 @@ void ary_upstream_stop(struct ary_upstream *upstream)
 	ary_wake_signal(&loop->poller.wake);
 	if (loop->has_thread)
 		ary_thread_join(&loop->thread);
+	ary_spares_release(&loop->spare_transfers);
 	ary_mutex_release(&loop->lock);
 	ary_poller_release(&loop->poller);
 	ary_buf_release(&loop->next_ca);

@@ -9,6 +9,7 @@
 #include <curl/curl.h>
 #include <sys/queue.h>
 
+#include "api/proxy/spares.h"
 #include "env/thread.h"
 #include "http/upstream/client.h"
 #include "http/upstream/pool.h"
@@ -21,11 +22,17 @@ enum ary_upstream_turn {
 	ARY_TURN_NOBODY,
 };
 
-/* A polled socket: either libcurl's, or the socket of the client whose request is proxied. */
-struct ary_upstream_socket {
-	int fd; /* -1: libcurl does not use it any more */
-	struct ary_upstream_socket *next_gone;
-	struct ary_upstream_transfer *transfer; /* set for a client's socket; NULL for libcurl's */
+/* A libcurl handle. It serves one transfer after the other, because it is expensive to create. The
+ * method and the URL are set only if they differ from those of the transfer before. */
+struct ary_upstream_handle {
+	CURL *curl;
+	struct ary_upstream_transfer *transfer; /* NULL: the handle is spare */
+	struct ary_buf url;			/* the URL that `curl` has */
+	CURLU *parsed_url;			/* NULL: libcurl must parse `url` */
+	bool is_plain_get;			/* `curl` has the method GET, and no body */
+	/* An array of struct curl_slist: the request headers. The texts are in `request.fields`. */
+	struct ary_buf headers;
+	char reason[CURL_ERROR_SIZE];
 };
 
 struct ary_upstream_transfer {
@@ -46,23 +53,21 @@ struct ary_upstream_transfer {
 	 * set. */
 	struct ary_upstream_socket client;
 	bool has_client_left; /* in this turn; the client may only have half-closed */
-	CURL *curl;	      /* NULL: the transfer has ended */
-	uint64_t ca_version;  /* the loop's, when the transfer got `curl` */
-	/* the request headers for libcurl, allocated as one array; the texts are in
-	 * `request.fields` */
-	struct curl_slist *headers;
-	struct ary_bytes chunk; /* request body bytes that libcurl has not read yet */
+	bool has_started;
+	struct ary_upstream_handle *handle; /* NULL: the transfer has not started, or has ended */
+	uint64_t ca_version;		    /* the loop's, when the transfer got `handle` */
+	struct ary_bytes chunk;		    /* request body bytes that libcurl has not read yet */
 	bool is_last;
 	unsigned times_sent;
 	bool must_restart;  /* libcurl has chosen a stale connection, and has sent nothing */
 	uint64_t active_ms; /* when the other shard last received or sent something */
 	bool is_paused;	    /* libcurl is paused until the api layer calls `submit` again */
+	bool has_reply;	    /* the head of a reply has arrived, perhaps of an interim one */
 	bool is_short;	    /* the reply is small enough to be buffered whole */
 	bool has_begun;	    /* the api layer was told that the reply has begun to arrive */
 	bool has_ended;
 	bool has_succeeded;
 	struct ary_error error; /* valid if `has_ended` */
-	char reason[CURL_ERROR_SIZE];
 };
 
 enum { ARY_UPSTREAM_SPARE_MAX = 64 };
@@ -71,6 +76,7 @@ struct ary_upstream_loop {
 	struct ary_upstream ops; /* must be first */
 	struct ary_poller poller;
 	struct ary_thread thread;
+	struct ary_spares spare_transfers; /* any thread may use these */
 
 	struct ary_mutex lock; /* guards the fields from here to `queued` */
 	bool has_thread;
@@ -86,12 +92,9 @@ struct ary_upstream_loop {
 	uint64_t trusted_version_min; /* earlier versions may have a CA that `ca` lacks */
 	CURLM *multi;
 	struct ary_pool pool;
-	/* Idle libcurl handles. They are reused, because they are expensive to create. */
-	CURL *spare[ARY_UPSTREAM_SPARE_MAX];
+	struct ary_upstream_handle *spare[ARY_UPSTREAM_SPARE_MAX];
 	size_t spare_count;
 	LIST_HEAD(ary_transfer_list, ary_upstream_transfer) transfers;
-	/* closed sockets; freed once their pending events are handled */
-	struct ary_upstream_socket *gone;
 	struct ary_upstream_transfer *touched; /* transfers with activity in this iteration */
 	uint64_t now_ms;
 	uint64_t curl_ms; /* when libcurl wants to be called */

@@ -46,10 +46,16 @@ void ary_upstream_transfer_touch(struct ary_upstream_transfer *transfer)
 	loop->touched = transfer;
 }
 
+/* The transfer of the handle CONTEXT. */
+static struct ary_upstream_transfer *transfer_of(void *context)
+{
+	return ((struct ary_upstream_handle *)context)->transfer;
+}
+
 /* Gives libcurl the next bytes of the body. */
 static size_t read_body(char *out, size_t size, size_t count, void *context)
 {
-	struct ary_upstream_transfer *transfer = context;
+	struct ary_upstream_transfer *transfer = transfer_of(context);
 	struct ary_bytes *chunk = &transfer->chunk;
 	size_t copied = size * count < chunk->size ? size * count : chunk->size;
 
@@ -78,15 +84,16 @@ static void end_head(struct ary_upstream_transfer *transfer)
 	curl_off_t length = -1;
 	long status = 0;
 
-	curl_easy_getinfo(transfer->curl, CURLINFO_RESPONSE_CODE, &status);
-	curl_easy_getinfo(transfer->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
+	curl_easy_getinfo(transfer->handle->curl, CURLINFO_RESPONSE_CODE, &status);
+	curl_easy_getinfo(transfer->handle->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
+	transfer->has_reply = true;
 	if (status >= 200)
 		request->status = (unsigned)status;
 	else
 		request->head.size = 0;
 	/* A new connection looks up the shard's name again. */
 	if (is_misdirected(request))
-		curl_easy_setopt(transfer->curl, CURLOPT_FORBID_REUSE, 1L);
+		curl_easy_setopt(transfer->handle->curl, CURLOPT_FORBID_REUSE, 1L);
 	transfer->is_short = request->method == ARY_HEAD ||
 			     (length >= 0 && length <= SHORT_BYTES_MAX);
 }
@@ -94,7 +101,7 @@ static void end_head(struct ary_upstream_transfer *transfer)
 /* Collects a header line of the reply. Ignores the status line and trailers. */
 static size_t write_header(char *data, size_t size, size_t count, void *context)
 {
-	struct ary_upstream_transfer *transfer = context;
+	struct ary_upstream_transfer *transfer = transfer_of(context);
 	struct ary_buf *head = &transfer->request.head;
 	struct ary_bytes line = {(const uint8_t *)data, size * count};
 
@@ -113,7 +120,7 @@ static size_t write_header(char *data, size_t size, size_t count, void *context)
 
 static size_t write_body(char *data, size_t size, size_t count, void *context)
 {
-	struct ary_upstream_transfer *transfer = context;
+	struct ary_upstream_transfer *transfer = transfer_of(context);
 	struct ary_buf *body = &transfer->request.body;
 	struct ary_bytes bytes = {(const uint8_t *)data, size * count};
 
@@ -135,43 +142,32 @@ static bool is_write(const struct ary_upstream_transfer *transfer)
 static int count_sending(void *context, char *their_address, char *our_address, int their_port,
 			 int our_port)
 {
-	struct ary_upstream_transfer *transfer = context;
+	struct ary_upstream_transfer *transfer = transfer_of(context);
 
 	(void)their_address;
 	(void)our_address;
 	(void)their_port;
-	transfer->must_restart = transfer->times_sent == 0 &&
-				 ary_pool_is_stale(&transfer->loop->pool, transfer->curl, our_port);
+	transfer->must_restart =
+		transfer->times_sent == 0 &&
+		ary_pool_is_stale(&transfer->loop->pool, transfer->handle->curl, our_port);
 	if (transfer->must_restart || (is_write(transfer) && transfer->times_sent > 0))
 		return CURL_PREREQFUNC_ABORT;
 	transfer->times_sent++;
 	return CURL_PREREQFUNC_OK;
 }
 
-/* libcurl's socket callback: polls FD for WHAT. KNOWN is our state for FD, or NULL if FD is new. If
- * epoll cannot add the socket, its transfer times out. An error is never returned, because libcurl
- * would then abort all transfers. */
-static int watch(CURL *curl, curl_socket_t fd, int what, void *context, void *known)
+/* libcurl's socket callback. An error is never returned, because libcurl would then abort all
+ * transfers. CURL may be an internal handle of libcurl. */
+static int watch(CURL *curl, curl_socket_t fd, int what, void *context, void *assigned)
 {
 	struct ary_upstream_loop *loop = context;
-	unsigned wants = ((what & CURL_POLL_IN) != 0 ? ARY_WANT_READ : 0U) |
-			 ((what & CURL_POLL_OUT) != 0 ? ARY_WANT_WRITE : 0U);
-	struct ary_upstream_socket *socket = known;
+	struct ary_upstream_handle *handle = NULL;
 
-	(void)curl;
-	if (what == CURL_POLL_REMOVE && socket != NULL) {
-		ary_poller_forget(&loop->poller, fd);
-		socket->fd = -1;
-		socket->next_gone = loop->gone;
-		loop->gone = socket;
-	} else if (what != CURL_POLL_REMOVE) {
-		if (socket == NULL)
-			socket = ARY_NEW(struct ary_upstream_socket);
-		socket->fd = fd;
-		bool is_watched = ary_poller_want(&loop->poller, fd, socket, wants, known != NULL);
-		(void)is_watched;
-		curl_multi_assign(loop->multi, fd, socket);
-	}
+	(void)assigned;
+	if (what == CURL_POLL_REMOVE)
+		curl_easy_getinfo(curl, CURLINFO_PRIVATE, &handle);
+	ary_pool_watch(&loop->pool, fd, what,
+		       handle != NULL && handle->transfer != NULL && handle->transfer->has_reply);
 	return 0;
 }
 
@@ -186,18 +182,15 @@ static int set_timer(CURLM *multi, long delay_ms, void *context)
 
 /* ---- Starting and ending transfers ---- */
 
-/* Creates a libcurl handle with the options common to all transfers. It ignores environment
- * variables such as http_proxy, which are meant for the command-line client. Returns NULL if out of
- * memory. */
-static CURL *make_handle(struct ary_upstream_loop *loop)
+/* Sets the options common to all transfers. HANDLE ignores environment variables such as
+ * http_proxy, which are meant for the command-line client. */
+static void set_common_options(struct ary_upstream_handle *handle)
 {
-	CURL *curl = curl_easy_init();
+	CURL *curl = handle->curl;
 
-	if (curl == NULL)
-		return NULL;
 	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
 	curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-	curl_easy_setopt(curl, CURLOPT_PROXY, "");
+	curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
 	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
 	/* libcurl does each DNS lookup in a separate thread. Without QUICK_EXIT, it joins that
 	 * thread when the request ends, and all other requests stall until the name server has
@@ -212,17 +205,51 @@ static CURL *make_handle(struct ary_upstream_loop *loop)
 	curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, write_header);
 	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, write_body);
 	curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, count_sending);
-	ary_pool_attach(&loop->pool, curl);
-	if (loop->ca.size == 0 || ary_trust_set(curl, &loop->ca))
-		return curl;
-	curl_easy_cleanup(curl);
-	return NULL;
+	curl_easy_setopt(curl, CURLOPT_READDATA, handle);
+	curl_easy_setopt(curl, CURLOPT_HEADERDATA, handle);
+	curl_easy_setopt(curl, CURLOPT_WRITEDATA, handle);
+	curl_easy_setopt(curl, CURLOPT_PREREQDATA, handle);
+	curl_easy_setopt(curl, CURLOPT_PRIVATE, handle);
+	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, handle->reason);
 }
 
-static void set_method(CURL *curl, const struct ary_upstream_request *request)
+static void destroy_handle(struct ary_upstream_handle *handle)
+{
+	curl_easy_cleanup(handle->curl);
+	curl_url_cleanup(handle->parsed_url);
+	ary_buf_release(&handle->url);
+	ary_buf_release(&handle->headers);
+	free(handle);
+}
+
+/* Returns owned. NULL: out of memory. */
+static struct ary_upstream_handle *create_handle(struct ary_upstream_loop *loop)
+{
+	struct ary_upstream_handle *handle = ary_try_alloc_zeroed(sizeof(*handle));
+
+	if (handle == NULL)
+		return NULL;
+	handle->curl = curl_easy_init();
+	if (handle->curl == NULL ||
+	    (loop->ca.size > 0 && !ary_trust_set(handle->curl, &loop->ca))) {
+		destroy_handle(handle);
+		return NULL;
+	}
+	set_common_options(handle);
+	ary_pool_attach(&loop->pool, handle->curl);
+	return handle;
+}
+
+static void set_method(struct ary_upstream_handle *handle,
+		       const struct ary_upstream_request *request)
 {
 	bool has_length = request->body_bytes != ARY_LENGTH_UNKNOWN;
+	bool was_plain_get = handle->is_plain_get;
+	CURL *curl = handle->curl;
 
+	handle->is_plain_get = request->method == ARY_GET && !request->has_body;
+	if (handle->is_plain_get && was_plain_get)
+		return;
 	/* Resets the method that an earlier request has set on this handle. */
 	curl_easy_setopt(curl, CURLOPT_HTTPGET, 1L);
 	/* Always sets the method, because libcurl makes any request with a body a PUT. */
@@ -238,52 +265,69 @@ static void set_method(CURL *curl, const struct ary_upstream_request *request)
 	}
 }
 
-/* Builds libcurl's list of the request headers, without copying them. */
-static bool list_headers(struct ary_upstream_transfer *transfer)
+/* Gives libcurl the header lines in FIELDS, without copying them. False: out of memory. */
+static bool set_headers(struct ary_upstream_handle *handle, const struct ary_buf *fields)
 {
-	const struct ary_buf *fields = &transfer->request.fields;
-	char *text = (char *)fields->data;
+	struct ary_buf *headers = &handle->headers;
+	const uint8_t *before = headers->data;
 	size_t count = 0;
 
-	for (size_t i = 0; i < fields->size; i++)
-		count += fields->data[i] == '\0';
-	ARY_CHECK(count > 0);
-	transfer->headers = ary_try_alloc(count * sizeof(*transfer->headers));
-	for (size_t i = 0; transfer->headers != NULL && i < count; i++, text += strlen(text) + 1)
-		transfer->headers[i] = (struct curl_slist){text, &transfer->headers[i + 1]};
-	if (transfer->headers != NULL)
-		transfer->headers[count - 1].next = NULL;
-	return transfer->headers != NULL;
+	ARY_CHECK(fields->size > 0);
+	headers->size = 0;
+	for (size_t at = 0; at < fields->size; count++) {
+		struct curl_slist item = {(char *)fields->data + at, NULL};
+
+		if (!ary_buf_append(headers, (struct ary_bytes){(uint8_t *)&item, sizeof(item)}))
+			return false;
+		at += strlen(item.data) + 1;
+	}
+	struct curl_slist *list = (void *)headers->data;
+	for (size_t i = 1; i < count; i++)
+		list[i - 1].next = &list[i];
+	if (headers->data != before)
+		curl_easy_setopt(handle->curl, CURLOPT_HTTPHEADER, list);
+	return true;
 }
 
-/* Gives TRANSFER a libcurl handle, and starts that. False: out of memory. */
-static bool add_handle(struct ary_upstream_transfer *transfer)
+/* Gives libcurl URL in parsed form, or it would parse URL for each request. A URL that cannot be
+ * parsed is left to libcurl, which reports why. False: out of memory. */
+static bool set_url(struct ary_upstream_handle *handle, const struct ary_buf *url)
 {
-	const struct ary_upstream_request *request = &transfer->request;
-	struct ary_upstream_loop *loop = transfer->loop;
-	CURL *curl = loop->spare_count > 0 ? loop->spare[--loop->spare_count] : make_handle(loop);
-
-	transfer->curl = curl;
-	transfer->ca_version = loop->ca_version;
-	if (curl == NULL)
-		return false;
-	set_method(curl, request);
-	curl_easy_setopt(curl, CURLOPT_HTTPHEADER, transfer->headers);
-	curl_easy_setopt(curl, CURLOPT_READDATA, transfer);
-	curl_easy_setopt(curl, CURLOPT_HEADERDATA, transfer);
-	curl_easy_setopt(curl, CURLOPT_WRITEDATA, transfer);
-	curl_easy_setopt(curl, CURLOPT_PREREQDATA, transfer);
-	curl_easy_setopt(curl, CURLOPT_PRIVATE, transfer);
-	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, transfer->reason);
-	return curl_easy_setopt(curl, CURLOPT_URL, (const char *)request->url.data) == CURLE_OK &&
-	       curl_easy_setopt(curl, CURLOPT_REQUEST_TARGET, (const char *)request->target.data) ==
-		       CURLE_OK &&
-	       curl_multi_add_handle(loop->multi, curl) == CURLM_OK;
+	if (ary_bytes_equal(ary_buf_view(url), ary_buf_view(&handle->url)))
+		return true;
+	CURLU *parsed = curl_url();
+	/* libcurl 7.88 drops the zone of an IPv6 address when it copies a parsed URL. */
+	if (memchr(url->data, '%', url->size) != NULL ||
+	    curl_url_set(parsed, CURLUPART_URL, (const char *)url->data, 0) != CURLUE_OK) {
+		curl_url_cleanup(parsed);
+		parsed = NULL;
+	}
+	curl_easy_setopt(handle->curl, CURLOPT_CURLU, parsed);
+	curl_url_cleanup(handle->parsed_url);
+	handle->parsed_url = parsed;
+	handle->url.size = 0;
+	return curl_easy_setopt(handle->curl, CURLOPT_URL, (const char *)url->data) == CURLE_OK &&
+	       ary_buf_append(&handle->url, ary_buf_view(url));
 }
 
 bool ary_upstream_transfer_start(struct ary_upstream_transfer *transfer)
 {
-	return list_headers(transfer) && add_handle(transfer);
+	const struct ary_upstream_request *request = &transfer->request;
+	struct ary_upstream_loop *loop = transfer->loop;
+	struct ary_upstream_handle *handle =
+		loop->spare_count > 0 ? loop->spare[--loop->spare_count] : create_handle(loop);
+
+	transfer->handle = handle;
+	transfer->ca_version = loop->ca_version;
+	if (handle == NULL)
+		return false;
+	handle->transfer = transfer;
+	handle->reason[0] = '\0';
+	set_method(handle, request);
+	return set_headers(handle, &request->fields) && set_url(handle, &request->url) &&
+	       curl_easy_setopt(handle->curl, CURLOPT_REQUEST_TARGET,
+				(const char *)request->target.data) == CURLE_OK &&
+	       curl_multi_add_handle(loop->multi, handle->curl) == CURLM_OK;
 }
 
 /* Whether the handle of TRANSFER may serve another request. libcurl keeps state from a transfer
@@ -298,14 +342,15 @@ static bool is_reusable(const struct ary_upstream_transfer *transfer)
 static void remove_handle(struct ary_upstream_transfer *transfer)
 {
 	struct ary_upstream_loop *loop = transfer->loop;
+	struct ary_upstream_handle *handle = transfer->handle;
 
-	curl_multi_remove_handle(loop->multi, transfer->curl);
-	curl_easy_setopt(transfer->curl, CURLOPT_ERRORBUFFER, NULL);
+	curl_multi_remove_handle(loop->multi, handle->curl);
+	handle->transfer = NULL;
 	if (is_reusable(transfer) && loop->spare_count < ARY_UPSTREAM_SPARE_MAX)
-		loop->spare[loop->spare_count++] = transfer->curl;
+		loop->spare[loop->spare_count++] = handle;
 	else
-		curl_easy_cleanup(transfer->curl);
-	transfer->curl = NULL;
+		destroy_handle(handle);
+	transfer->handle = NULL;
 }
 
 void ary_upstream_transfer_detach(struct ary_upstream_transfer *transfer)
@@ -313,7 +358,7 @@ void ary_upstream_transfer_detach(struct ary_upstream_transfer *transfer)
 	if (transfer->is_listed)
 		LIST_REMOVE(transfer, link);
 	transfer->is_listed = false;
-	if (transfer->curl != NULL)
+	if (transfer->handle != NULL)
 		remove_handle(transfer);
 }
 
@@ -326,11 +371,12 @@ void ary_upstream_transfer_end(struct ary_upstream_transfer *transfer, enum ary_
 			   transfer->chunk.size == 0 && status != ARY_CANCELLED;
 
 	transfer->has_succeeded = status == ARY_OK;
-	ary_upstream_transfer_detach(transfer);
 	transfer->has_ended = true;
+	/* REASON may be in the handle, which the detach frees. */
 	if (status != ARY_OK)
 		(void)ary_fail(&transfer->error, may_be_done ? ARY_UNCERTAIN : status, "%s: %s",
 			       (const char *)transfer->request.url.data, reason);
+	ary_upstream_transfer_detach(transfer);
 	ary_upstream_transfer_touch(transfer);
 }
 
@@ -339,9 +385,8 @@ void ary_upstream_transfer_end(struct ary_upstream_transfer *transfer, enum ary_
 static void restart(struct ary_upstream_transfer *transfer)
 {
 	transfer->must_restart = false;
-	transfer->reason[0] = '\0';
 	remove_handle(transfer);
-	if (!add_handle(transfer))
+	if (!ary_upstream_transfer_start(transfer))
 		ary_upstream_transfer_end(transfer, ARY_NO_MEMORY, "no memory for a request");
 }
 
@@ -359,7 +404,7 @@ bool ary_upstream_transfer_is_untrusted(const struct ary_upstream_transfer *tran
 static void free_spare(struct ary_upstream_loop *loop)
 {
 	while (loop->spare_count > 0)
-		curl_easy_cleanup(loop->spare[--loop->spare_count]);
+		destroy_handle(loop->spare[--loop->spare_count]);
 }
 
 void ary_upstream_replace_ca(struct ary_upstream_loop *loop, struct ary_buf ca)
@@ -397,18 +442,24 @@ void ary_upstream_handle_event(struct ary_upstream_loop *loop, const struct ary_
 	const struct ary_upstream_socket *socket = event->context;
 	int count;
 
-	if (socket->fd >= 0)
+	if (ary_pool_accept_event(&loop->pool, event))
 		curl_multi_socket_action(loop->multi, socket->fd, what, &count);
 }
 
-static void free_gone(struct ary_upstream_loop *loop)
+/* Ends or restarts the transfer of HANDLE, which libcurl has completed with CODE. */
+static void complete(const struct ary_upstream_handle *handle, CURLcode code)
 {
-	while (loop->gone != NULL) {
-		struct ary_upstream_socket *socket = loop->gone;
+	struct ary_upstream_transfer *transfer = handle->transfer;
 
-		loop->gone = socket->next_gone;
-		free(socket);
-	}
+	if (transfer->must_restart)
+		restart(transfer);
+	else if (code == CURLE_OK)
+		ary_upstream_transfer_end(transfer, ARY_OK, NULL);
+	else
+		ary_upstream_transfer_end(transfer,
+					  code == CURLE_OUT_OF_MEMORY ? ARY_NO_MEMORY : ARY_IO,
+					  handle->reason[0] ? handle->reason
+							    : curl_easy_strerror(code));
 }
 
 /* Lets libcurl handle its due timeouts, and ends the transfers that it has completed. The timeouts
@@ -416,7 +467,7 @@ static void free_gone(struct ary_upstream_loop *loop)
 void ary_upstream_run_curl(struct ary_upstream_loop *loop)
 {
 	enum { RUNS_MAX = 8 };
-	struct ary_upstream_transfer *transfer;
+	struct ary_upstream_handle *handle;
 	CURLMsg *message;
 	int count;
 
@@ -425,19 +476,9 @@ void ary_upstream_run_curl(struct ary_upstream_loop *loop)
 		curl_multi_socket_action(loop->multi, CURL_SOCKET_TIMEOUT, 0, &count);
 	}
 	while ((message = curl_multi_info_read(loop->multi, &count)) != NULL) {
-		CURLcode code = message->data.result;
-
-		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &transfer);
-		if (transfer->must_restart)
-			restart(transfer);
-		else if (code == CURLE_OK)
-			ary_upstream_transfer_end(transfer, ARY_OK, NULL);
-		else
-			ary_upstream_transfer_end(
-				transfer, code == CURLE_OUT_OF_MEMORY ? ARY_NO_MEMORY : ARY_IO,
-				transfer->reason[0] ? transfer->reason : curl_easy_strerror(code));
+		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &handle);
+		complete(handle, message->data.result);
 	}
-	free_gone(loop);
 }
 
 void ary_upstream_close_curl(struct ary_upstream_loop *loop)
@@ -445,6 +486,5 @@ void ary_upstream_close_curl(struct ary_upstream_loop *loop)
 	free_spare(loop);
 	curl_multi_cleanup(loop->multi);
 	ary_pool_release(&loop->pool);
-	free_gone(loop);
 	curl_global_cleanup();
 }

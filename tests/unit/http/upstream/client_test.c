@@ -11,11 +11,13 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "api/proxy/identity.h"
+#include "base/alloc.h"
 #include "env/env.h"
 #include "env/thread.h"
 #include "lib/http/stub.h"
@@ -176,6 +178,149 @@ TEST(a_body_does_not_change_the_method)
 		assert_ptr_equal(strstr(scene.head, lines[method]), scene.head);
 		ask(&scene, method, NULL, ARY_OK);
 		assert_ptr_equal(strstr(scene.head, lines[method]), scene.head);
+	}
+	end(&scene);
+}
+
+/* Sends a request with METHOD, a body and a token, whose connection and handle are then reused. */
+static void ask_with_secrets(struct scene *scene, enum ary_method method)
+{
+	struct ary_upstream_request *outgoing = compose(scene, method);
+
+	put(&outgoing->fields, "Authorization: Bearer secret");
+	put(&outgoing->fields, "Range: bytes=0-1");
+	for (int i = 0; i < 10 * (int)method; i++)
+		put(&outgoing->fields, "X-More: secret");
+	outgoing->has_body = true;
+	outgoing->chunk = ary_bytes_of(method == ARY_HEAD ? "" : "secret");
+	outgoing->body_bytes = outgoing->chunk.size;
+	carry(scene, outgoing);
+	assert_int_equal(outgoing->status, 200);
+	assert_non_null(strstr(scene->head, "Bearer secret"));
+	scene->upstream->destroy(outgoing);
+}
+
+/* Sends a GET to the stub of TO, with the upstream client of SCENE. Nothing else may arrive. */
+static void expect_plain_get(struct scene *scene, struct scene *to)
+{
+	struct ary_upstream_request *outgoing = compose(scene, ARY_GET);
+	char text[200];
+
+	outgoing->url.size = outgoing->target.size = outgoing->fields.size = 0;
+	snprintf(text, sizeof(text), "http://127.0.0.1:%d", stub_port(to->stub));
+	put(&outgoing->url, text);
+	put(&outgoing->target, "/b");
+	put(&outgoing->fields, "Accept: a/b");
+	stub_respond(&to->reply, "200 OK", "", "b");
+	stub_sync(to->stub);
+	carry(scene, outgoing);
+	stub_sync(to->stub);
+	snprintf(text, sizeof(text), "GET /b HTTP/1.1\r\nHost: 127.0.0.1:%d\r\nAccept: a/b\r\n\r\n",
+		 stub_port(to->stub));
+	assert_string_equal(to->head, text);
+	assert_true(ary_bytes_equal(ary_buf_view(&outgoing->body), ary_bytes_of("b")));
+	assert_null(memmem(outgoing->head.data, outgoing->head.size, "secret", 6));
+	scene->upstream->destroy(outgoing);
+}
+
+TEST(a_request_has_nothing_of_the_one_before)
+{
+	struct scene scene, other;
+
+	begin(&scene);
+	begin(&other);
+	for (enum ary_method method = ARY_GET; method <= ARY_DELETE; method++) {
+		for (int i = 0; i < 2; i++) {
+			stub_respond(&scene.reply, "200 OK", "Set-Cookie: secret=1\r\n",
+				     method == ARY_HEAD ? "" : "secret");
+			ask_with_secrets(&scene, method);
+			expect_plain_get(&scene, i == 0 ? &scene : &other);
+			expect_plain_get(&scene, &scene);
+		}
+	}
+	assert_int_equal(scene.connections, 1);
+	end(&other);
+	end(&scene);
+}
+
+/* The stub speaks no TLS, and a zone makes an IPv4 address invalid. */
+TEST(a_url_that_fails_does_not_fall_back_to_the_one_before)
+{
+	static const char *const hosts[] = {"https://127.0.0.1", "http://[",
+					    "http://[127.0.0.1%lo]"};
+	struct scene scene;
+
+	begin(&scene);
+	stub_respond(&scene.reply, "200 OK", "", "");
+	for (unsigned i = 0; i < sizeof(hosts) / sizeof(hosts[0]); i++) {
+		ask(&scene, ARY_GET, NULL, ARY_OK);
+		struct ary_upstream_request *outgoing = compose(&scene, ARY_GET);
+		outgoing->url.size = 0;
+		assert_true(ary_buf_printf(&outgoing->url, "%s:%d%c", hosts[i],
+					   stub_port(scene.stub), '\0'));
+		outgoing->timeout_ms = 1;
+		carry(&scene, outgoing);
+		assert_int_equal(outgoing->error.status, ARY_IO);
+		assert_true(outgoing->is_unsent);
+		scene.upstream->destroy(outgoing);
+	}
+	end(&scene);
+}
+
+static atomic_int poll_changes, polled_sockets;
+
+/* Replaces the function of the C library, and counts. */
+int epoll_ctl(int poller, int operation, int fd, struct epoll_event *event)
+{
+	atomic_fetch_add(&poll_changes, 1);
+	atomic_fetch_add(&polled_sockets,
+			 (operation == EPOLL_CTL_ADD) - (operation == EPOLL_CTL_DEL));
+	return (int)syscall(SYS_epoll_ctl, poller, operation, fd, event);
+}
+
+/* The reply of SCENE has a pause, so that libcurl waits for its socket. */
+static void respond_slowly(struct scene *scene)
+{
+	scene->reply = (struct stub_reply){.text = "HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n",
+					   .drips = 1,
+					   .drip_ms = 2};
+}
+
+TEST(a_warm_request_allocates_nothing_and_leaves_the_poller_alone)
+{
+	struct scene scene;
+
+	begin(&scene);
+	respond_slowly(&scene);
+	ask(&scene, ARY_GET, NULL, ARY_OK);
+	atomic_store(&poll_changes, 0);
+	ary_alloc_fail_at(1, true);
+	for (int i = 0; i < 20; i++)
+		ask(&scene, ARY_GET, NULL, ARY_OK);
+	assert_false(ary_alloc_failed());
+	ary_alloc_fail_at(0, false);
+	/* If the first reply has come before libcurl had to wait for it, the socket was polled for
+	 * its connect only. It is then removed, and added again. */
+	assert_in_range(atomic_load(&poll_changes), 0, 2);
+	end(&scene);
+}
+
+/* Its EOF would wake the thread again and again. */
+TEST(an_idle_connection_that_closes_is_not_polled)
+{
+	uint64_t end_ms = ary_monotonic_ms(ary_env_posix()) + TIMEOUT_MS;
+	struct scene scene;
+
+	begin(&scene);
+	respond_slowly(&scene);
+	scene.reply.closes = true;
+	atomic_store(&polled_sockets, 0);
+	for (int i = 0; i < 3; i++) {
+		ask(&scene, ARY_GET, NULL, ARY_OK);
+		while (atomic_load(&polled_sockets) > 0) {
+			assert_true(ary_monotonic_ms(ary_env_posix()) < end_ms);
+			ary_thread_sleep(1);
+		}
 	}
 	end(&scene);
 }
