@@ -88,8 +88,25 @@ take_failover_turn() {
 	await_node "$name$leader"
 }
 
+# start_direct OPTION...: for each of ours, a single server that has the keys itself. Sets $direct
+# to their names.
+start_direct() {
+	local name
+	direct=()
+	for name in "${ours[@]}"; do
+		direct+=("$(direct_of "$name")")
+		begin_ours "${direct[-1]}" "${program_of[$name]}" "$@"
+		await_ours "${direct[-1]}"
+		fill "${direct[-1]}" "keys=$((keys / 10))"
+	done
+}
+
+direct_of() {
+	[[ $1 = aryavarth ]] && echo direct || echo "direct-$1"
+}
+
 measure_cluster() {
-	local name servers="${ours[*]} etcd"
+	local name direct servers="${ours[*]} etcd"
 	for name in "${ours[@]}"; do
 		start_cluster "$name"
 	done
@@ -99,15 +116,16 @@ measure_cluster() {
 	done
 	settings_of[etcd]+=" keys=$((keys / 200))"
 	fill_all etcd
-	warm_up "$servers" "keys=$((keys / 10))"
-	compare 'three nodes, GET 100 B' "$servers" "keys=$((keys / 10))"
+	start_direct --compact-stale-bytes 0
+	warm_up "${direct[*]} $servers" "keys=$((keys / 10))"
+	compare 'three nodes, GET 100 B' "${direct[*]} $servers" "keys=$((keys / 10))"
 	compare 'three nodes, PUT 100 B' "$servers" "keys=$((keys / 10))" writes=100
 	rounds=$((rounds < 3 ? rounds : 3)) in_rounds take_failover_turn failover "${ours[*]}"
 	stop_servers
 }
 
 measure_proxying() {
-	local case='GET 100 B, proxied to its shard' name
+	local case='GET 100 B, proxied to its shard' name direct
 	is_wanted "$case" || return 0
 	start_ours
 	for name in "${ours[@]}"; do
@@ -119,8 +137,9 @@ measure_proxying() {
 		fill "$name-owner" "keys=$((keys / 10))"
 		served_by[$name]+=" ${pid_of[$name-owner]}"
 	done
-	warm_up "${ours[*]}" "keys=$((keys / 10))"
-	compare "$case" "${ours[*]}" "keys=$((keys / 10))"
+	start_direct
+	warm_up "${direct[*]} ${ours[*]}" "keys=$((keys / 10))"
+	compare "$case" "${direct[*]} ${ours[*]}" "keys=$((keys / 10))"
 	stop_servers
 }
 
@@ -130,14 +149,19 @@ section_cluster() {
 }
 
 print_cluster() {
+	local name direct=()
+	for name in "${shown[@]}"; do
+		direct+=("$(direct_of "$name")")
+	done
 	paragraph <<-END
 		## Clusters and shards (\`cluster\`)
 
 		All nodes share one host and one disk, and the processor time is their sum. 64
 		connections ask the leader, or a shard that does not own the key. Reads are
 		linearizable. Aryavarth has 100,000 keys, with compaction off, and etcd has 5,000.
+		The server \`direct\` is one node that has the keys itself.
 		Failover: after a \`kill -9\` of our leader, a follower acknowledges the next write
 		in $(figure failover aryavarth wait) ms.
 	END
-	print_costs cluster etcd
+	print_costs cluster "${direct[@]}" etcd
 }
