@@ -41,9 +41,9 @@ struct ary_cluster *ary_replica_cluster(const struct ary_replica *replica)
 	return replica->cluster;
 }
 
-void ary_replica_read(struct ary_replica *replica, struct ary_read *read)
+void ary_replica_read(struct ary_replica *replica, struct ary_read *batch)
 {
-	ary_read_index_begin(&replica->cluster->read_index, read);
+	ary_read_index_begin_batch(&replica->cluster->read_index, batch);
 }
 
 void ary_replica_destroy(struct ary_replica *replica)

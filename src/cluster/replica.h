@@ -27,9 +27,9 @@ struct ary_replica *ary_replica_clustered(struct ary_store *store, struct ary_cl
 /* Returns the cluster, borrowed; NULL if the store is standalone. */
 struct ary_cluster *ary_replica_cluster(const struct ary_replica *replica);
 
-/* ReadIndex: calls the `done` of READ once the store has every write that any node acknowledged
- * before this call; see cluster/read_index.h. Only for a cluster. */
-void ary_replica_read(struct ary_replica *replica, struct ary_read *read);
+/* ReadIndex: calls the `done` of each read in the list BATCH once the store has every write that
+ * any node acknowledged before this call; see cluster/read_index.h. Only for a cluster. */
+void ary_replica_read(struct ary_replica *replica, struct ary_read *batch);
 
 /* Frees REPLICA (NULL is fine). No write may be in flight. */
 void ary_replica_destroy(struct ary_replica *replica);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/keys/consistency.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/diag.h"
@@ -180,7 +181,9 @@ static void turn(struct ary_loop *loop, int wait_ms)
 	take_connections(loop);
 	ary_deadlines_expire(&exchanges->deadlines, exchanges->now_ms);
 	ary_waiters_resume(&exchanges->waiters);
+	ary_consistency_begin_batch();
 	ARY_CHECK(MHD_run(loop->daemon) == MHD_YES);
+	ary_consistency_end_batch(exchanges->api);
 	ary_deadlines_drop_gone(&exchanges->deadlines, exchanges->now_ms);
 	ary_loop_slots_age(&exchanges->slots, exchanges->now_ms);
 	if (exchanges->has_changed)

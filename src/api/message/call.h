@@ -316,9 +316,9 @@ struct ary_call {
 
 	void *http_context; /* private to the http layer */
 	int client_fd;	    /* set by http: the socket of the client; 0: there is none */
-	/* Set by the api layer when it returns ARY_STEP_PARK: the wait is short, only for a commit
-	 * or a ReadIndex. The api layer does not read `request` before `wake`, so the connection
-	 * may close meanwhile. */
+	/* Set by the api layer when it returns ARY_STEP_PARK: the wait is short, only for a commit,
+	 * a ReadIndex or a proxied read. The api layer does not read `request` before `wake`, so
+	 * the connection may close meanwhile. */
 	bool is_brief;
 	/* Set by http, or NULL. Returns whether the reply cache has a response for the value with
 	 * SEQ that may be sent at NOW_MS. Only ary_api_begin calls this, for a GET whose response

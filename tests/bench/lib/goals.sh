@@ -11,6 +11,7 @@ goal() {
 		'BEGIN { exit !(sense == "most" ? x <= limit : x >= limit) }' && verdict=met
 	printf '| %s | at %s %s |' "$1" "$2" "$3"
 	for name in "${shown[@]}"; do
+		[[ ${6-} != direct ]] || versus=/$(direct_of "$name")
 		printf ' %s |' "$(figure "$4" "$name$versus" "$5")"
 	done
 	echo " $verdict |"
@@ -35,6 +36,8 @@ print_read_goals() {
 	cost_goal 'multi-get of 100 keys' Redis 2.0
 	cost_goal 'list of 100 keys, 996 prefixes' 11-prefixes 2.0
 	cost_goal 'count, 996 prefixes' 11-prefixes 2.0
+	cost_goal 'GET 100 B, proxied to its shard' direct 3.5
+	cost_goal 'three nodes, GET 100 B' direct 1.4
 }
 
 print_user_goals() {

@@ -392,7 +392,8 @@ TEST(script_makes_every_call_of_the_seam)
 		print_message("%s: %lu calls\n", fault_rows[i].name, calls);
 	}
 	for (size_t i = 0; i < FAULT_OPERATIONS; i++)
-		assert_true(seen[i] != (i == FAULT_OPERATION_CACHED || i == FAULT_OPERATION_WRITE_BACK));
+		assert_true(seen[i] !=
+			    (i == FAULT_OPERATION_CACHED || i == FAULT_OPERATION_WRITE_BACK));
 }
 
 TEST(broken_disk_loses_nothing)
