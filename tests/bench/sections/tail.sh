@@ -186,7 +186,7 @@ await_expiry() {
 }
 
 task_expiry() {
-	local total at_us=$(($(now_us) + 2000000 + keys * 8))
+	local total at_us=$(($(now_us) + 2000000 + keys * 20))
 	total=$(($(stat_of "$1" expired) + keys))
 	write_extra "$keys" $((at_us / 1000))
 	post_extra "$1"
