@@ -200,7 +200,6 @@ TEST(maps_double_and_end_with_the_file)
 TEST(many_files_come_and_go)
 {
 	struct scene *scene = *state;
-	size_t page = scene->page_bytes;
 	struct ary_file *files[FILES];
 	char name[32];
 
