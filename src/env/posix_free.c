@@ -10,12 +10,14 @@
 #include "env/posix_private.h"
 
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
+
+/* The `f_type` of overlayfs. */
+static const uint32_t OVERLAY_TYPE = 0x794c7630;
 
 static bool is_large(const struct stat *status)
 {
@@ -35,7 +37,7 @@ static bool may_be_copied(int fd)
 {
 	struct statfs system;
 
-	return fstatfs(fd, &system) != 0 || system.f_type == OVERLAYFS_SUPER_MAGIC;
+	return fstatfs(fd, &system) != 0 || (uint32_t)system.f_type == OVERLAY_TYPE;
 }
 
 void ary_posix_free_in_steps(int fd)

@@ -114,7 +114,7 @@ void ary_segment_unref(struct ary_segment *segment)
 	free(segment);
 }
 
-bool ary_segment_is_shared(const struct ary_segment *segment)
+bool ary_segment_has_other_refs(const struct ary_segment *segment)
 {
 	return atomic_load(&segment->refs) > 1;
 }

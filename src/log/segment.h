@@ -42,7 +42,7 @@ struct ary_segment *ary_segment_ref(struct ary_segment *segment);
 void ary_segment_unref(struct ary_segment *segment);
 
 /* Whether SEGMENT has a reference besides that of the caller. */
-bool ary_segment_is_shared(const struct ary_segment *segment);
+bool ary_segment_has_other_refs(const struct ary_segment *segment);
 
 uint64_t ary_segment_number(const struct ary_segment *segment);
 uint32_t ary_segment_slot(const struct ary_segment *segment);

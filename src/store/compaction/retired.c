@@ -11,8 +11,8 @@ static struct ary_segment **segments_of(const struct ary_retired *retired, size_
 void ary_retired_add(struct ary_retired *retired, struct ary_segment *segment)
 {
 	const struct ary_bytes item = {(const uint8_t *)&segment, sizeof(struct ary_segment *)};
-	if (ary_segment_bytes(segment) <= ARY_FREE_STEP_BYTES || !ary_segment_is_shared(segment) ||
-	    !ary_buf_append(&retired->segments, item))
+	if (ary_segment_bytes(segment) <= ARY_FREE_STEP_BYTES ||
+	    !ary_segment_has_other_refs(segment) || !ary_buf_append(&retired->segments, item))
 		ary_segment_unref(segment);
 }
 
@@ -21,7 +21,7 @@ void ary_retired_close_unused(struct ary_retired *retired)
 	size_t count, kept = 0;
 	struct ary_segment **segments = segments_of(retired, &count);
 	for (size_t i = 0; i < count; i++) {
-		if (ary_segment_is_shared(segments[i]))
+		if (ary_segment_has_other_refs(segments[i]))
 			segments[kept++] = segments[i];
 		else
 			ary_segment_unref(segments[i]);

@@ -232,9 +232,10 @@ rewrite_aof() {
 }
 
 compact_etcd() {
+	local body
 	answers -f -d '{}' "${url_of[etcd]}/v3/maintenance/status" &&
-		answers -f -d "$(jq '{revision: .header.revision, physical: true}' "$work/answer")" \
-			"${url_of[etcd]}/v3/kv/compaction"
+		body=$(jq '{revision: .header.revision, physical: true}' "$work/answer") &&
+		answers -f -d "$body" "${url_of[etcd]}/v3/kv/compaction"
 }
 
 task_compaction() {
@@ -416,12 +417,13 @@ print_tail() {
 		$tail_rounds_max rounds. The slowest fsync is the lower bound of its bucket in
 		\`/metrics\`.
 
-		The backup is a full one, to the same disk. The history query exports a tenth of the
-		keys at an earlier revision. The hash table grows by an import of 100,000 or a million keys.
-		The deleted prefix has a million keys, and a million keys expire within one second.
-		The compaction is a full one; Redis rewrites its AOF, and etcd compacts all
-		revisions. For it and \`SNAPSHOT\`, large values fill the log to nine times the
-		index. The follower has lost its segments, and shares the host with the two other nodes.
+		The backup is a full one, to the same disk. The history query exports a tenth of
+		the keys at an earlier revision. The hash table grows by an import of 100,000 or a
+		million keys. The deleted prefix has a million keys, and a million keys expire
+		within one second. The compaction is a full one; Redis rewrites its AOF, and etcd
+		compacts all revisions. For it and \`SNAPSHOT\`, large values fill the log to nine
+		times the index. The follower has lost its segments, and shares the host with the
+		two other nodes.
 	END
 	print_latencies GET
 	print_latencies PUT
