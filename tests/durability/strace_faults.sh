@@ -34,10 +34,11 @@ export LSAN_OPTIONS=detect_leaks=0
 # all such calls matter: the process id in LOCK, a new log that can wait, a closing mark on a full
 # disk, the look for more behind the end of a file, the name of WATERMARK, the lock of the folder
 # beside that of LOCK, NODE, without which a new store has no number yet, and the removal of caches
-# that nobody reads. A command that only reads does without OPTIONS.
+# that nobody reads. A command that only reads does without OPTIONS, and any without TIMELINES. The
+# look at a file before it is closed or removed only decides whether it is freed in steps.
 exit_table='
-openat                  EIO,ENOSPC,EINTR+       0,3  0,3  3
-newfstatat,fstat,statx  EIO,ENOSPC,EINTR+       3    0,3  3
+openat                  EIO,ENOSPC,EINTR+       0,3  0,3  0,3
+newfstatat,fstat,statx  EIO,ENOSPC,EINTR+       0,3  0,3  0,3
 getdents64,fcntl        EIO,ENOSPC,EINTR+       3    3    3
 flock                   EIO,ENOSPC,EINTR+       0,3  0,3  0,3
 mkdir,mkdirat           EIO,ENOSPC,EINTR+       -    3    -
@@ -60,8 +61,8 @@ close,fstatfs           EIO,ENOSPC,EINTR,EINTR+ 0    0    0
 http_table='
 openat                        EIO,EINTR+             200     201         204         200,500     0
 openat                        ENOSPC                 200     201         204         200,507     0
-newfstatat,fstat,statx        EIO,EINTR+             200     201         204         500         0
-newfstatat,fstat,statx        ENOSPC                 200     201         204         507         0
+newfstatat,fstat,statx        EIO,EINTR+             200     201         204         200,500     0
+newfstatat,fstat,statx        ENOSPC                 200     201         204         200,507     0
 renameat                      EIO,EINTR+             200     201,503     204         503         3
 renameat                      ENOSPC                 200     201         204         507         0
 unlinkat                      EIO,ENOSPC,EINTR+      200     201         204         200         0
