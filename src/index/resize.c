@@ -78,7 +78,8 @@ void ary_index_expect_keys(struct ary_index *index, uint64_t keys)
 	 * otherwise need a rehash shortly before the bulk load ends. */
 	uint64_t capacity = (each + each / 16) * 5 / 4 + SPARE_SLOTS;
 
-	if (keys == 0 || capacity > UINT32_MAX)
+	/* A small index leaves most stripes without slots. */
+	if (capacity < CAPACITY_MIN || capacity > UINT32_MAX)
 		return;
 	for (unsigned i = 0; i < ARY_INDEX_STRIPES; i++) {
 		if (!resize(index, &index->stripes[i], (uint32_t)capacity))
