@@ -61,7 +61,8 @@ make_tarball() {
 	# shellcheck disable=SC2016 # for the loader
 	local rpath='-Wl,--disable-new-dtags,-rpath,\$$ORIGIN/../lib:/opt/aryavarth/lib'
 	rm -rf "$dir"/aryavarth-*
-	configure_tree "$dir/build" --disable-tests --with-cluster --with-jose --prefix=/
+	configure_tree "$dir/build" --disable-tests --with-cluster --with-jose --prefix=/ \
+		'CFLAGS=-O2 -g -flto=auto'
 	say "building $name"
 	run_make "$dir/build" LDFLAGS="$rpath"
 	make -s -C "$dir/build" install-strip LDFLAGS="$rpath" DESTDIR="../$name"

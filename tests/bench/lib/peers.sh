@@ -81,7 +81,7 @@ build_tools() {
 
 # Sets the programs that are measured. --before may name a commit, which is built once.
 find_programs() {
-	local hash flags='-O2 -g'
+	local hash flags='-O2 -g -flto=auto' # as the packages
 	if [[ -z $program ]]; then
 		configure_tree "$root_of_build" "CFLAGS=$flags" &&
 			run_make "$root_of_build" aryavarth || fail "the build failed"
