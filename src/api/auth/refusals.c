@@ -2,24 +2,21 @@
 #include "api/auth/refusals.h"
 
 #include <inttypes.h>
-#include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "api/auth/issuers.h"
 #include "api/message/context.h"
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/diag.h"
-#include "base/hash.h"
 #include "base/number.h"
 
 enum { STEP_MS = 30000, STEPS = 10, MESSAGE_INTERVAL_MS = 60000 };
 
-/* A lock-free counter with a sliding window. */
-struct counter {
-	_Atomic uint64_t total;
-	/* A ring buffer. The high 32 bits of each item are the number of its step, and last for
-	 * 4000 years. The low ones are the count of that step. */
-	_Atomic uint64_t steps[STEPS];
+struct step {
+	uint64_t number;
+	struct ary_jwt_counts counts;
 };
 
 /* Limits the log messages for one reason of one issuer. */
@@ -29,19 +26,19 @@ struct throttle {
 };
 
 struct tally {
-	_Atomic uint64_t last_use;
-	struct counter accepted;
-	struct counter refused[ARY_JWT_REASON_COUNT];
-	_Atomic uint64_t suspect_in_a_row;
+	uint8_t name[ARY_ISSUER_NAME_BYTES_MAX];
+	size_t name_size;
+	uint64_t last_use;
+	struct ary_jwt_counts total;
+	struct step steps[STEPS]; /* a ring buffer */
+	uint64_t suspect_in_a_row;
 	struct throttle throttles[ARY_JWT_REASON_COUNT];
 };
 
 struct ary_refusals {
-	struct ary_mutex lock; /* guards the throttles, and changes of `name_hashes` */
-	_Atomic uint64_t name_hashes[ARY_ISSUERS_MAX]; /* of the issuer of each of `tallies` */
-	struct tally tallies[ARY_ISSUERS_MAX];
-	struct tally unnamed; /* for the empty name */
-	_Atomic uint64_t uses;
+	struct ary_mutex lock; /* guards all below */
+	uint64_t uses;
+	struct tally tallies[1 + ARY_ISSUERS_MAX]; /* the first is for the empty name */
 };
 
 struct ary_refusals *ary_refusals_create(void)
@@ -68,105 +65,55 @@ static bool is_suspect(enum ary_jwt_reason reason, struct ary_bytes issuer)
 	       reason == ARY_JWT_ALGORITHM;
 }
 
-/* Another thread may have read the clock later, and so have begun a later step in the same slot. */
-static void increment(struct counter *counter, uint64_t now_ms)
-{
-	uint64_t number = now_ms / STEP_MS;
-	_Atomic uint64_t *step = &counter->steps[number % STEPS];
-	uint64_t old = atomic_load(step);
-
-	while (!atomic_compare_exchange_weak(step, &old, ary_max_u64(old, number << 32) + 1))
-		continue;
-	counter->total++;
-}
-
-static uint64_t count_recent(const struct counter *counter, uint64_t now_ms)
-{
-	uint64_t sum = 0;
-
-	for (size_t i = 0; i < STEPS; i++) {
-		uint64_t step = counter->steps[i];
-
-		if ((step >> 32) + STEPS > now_ms / STEP_MS)
-			sum += (uint32_t)step;
-	}
-	return sum;
-}
-
-static void reset(struct counter *counter)
-{
-	counter->total = 0;
-	for (size_t i = 0; i < STEPS; i++)
-		counter->steps[i] = 0;
-}
-
-/* Returns the tally whose name has HASH, or NULL. */
-static struct tally *look_up(struct ary_refusals *refusals, uint64_t hash)
-{
-	for (size_t i = 0; i < ARY_ISSUERS_MAX; i++) {
-		if (refusals->name_hashes[i] == hash) {
-			refusals->tallies[i].last_use = ++refusals->uses;
-			return &refusals->tallies[i];
-		}
-	}
-	return NULL;
-}
-
-/* Gives the least recently used tally to the name with HASH. A request that is just being counted
- * for the old name may count for the new one. */
-static struct tally *replace_oldest_locked(struct ary_refusals *refusals, uint64_t hash)
+/* Returns the tally of ISSUER, which is new if there was none. */
+static struct tally *find_tally_locked(struct ary_refusals *refusals, struct ary_bytes issuer)
 	ARY_REQUIRES(refusals->lock)
 {
-	struct tally *oldest = refusals->tallies;
+	struct tally *oldest = &refusals->tallies[1];
 
-	for (size_t i = 1; i < ARY_ISSUERS_MAX; i++) {
-		if (refusals->tallies[i].last_use < oldest->last_use)
-			oldest = &refusals->tallies[i];
+	for (size_t i = 0; i <= ARY_ISSUERS_MAX; i++) {
+		struct tally *tally = &refusals->tallies[i];
+
+		if (ary_bytes_equal(issuer, (struct ary_bytes){tally->name, tally->name_size})) {
+			tally->last_use = ++refusals->uses;
+			return tally;
+		}
+		if (i > 0 && tally->last_use < oldest->last_use)
+			oldest = tally;
 	}
-	reset(&oldest->accepted);
-	for (size_t reason = 0; reason < ARY_JWT_REASON_COUNT; reason++) {
-		reset(&oldest->refused[reason]);
-		oldest->throttles[reason] = (struct throttle){0};
-	}
-	oldest->suspect_in_a_row = 0;
-	oldest->last_use = ++refusals->uses;
-	refusals->name_hashes[oldest - refusals->tallies] = hash;
+	ARY_CHECK(issuer.size <= sizeof(oldest->name));
+	*oldest = (struct tally){.name_size = issuer.size, .last_use = ++refusals->uses};
+	memcpy(oldest->name, issuer.data, issuer.size);
 	return oldest;
 }
 
-/* Returns the tally of ISSUER, which is new if there was none. */
-static struct tally *find_tally(struct ary_api *api, struct ary_bytes issuer)
+/* Another thread may have read the clock later, and so have begun a later step in the same slot. */
+static struct ary_jwt_counts *counts_at(struct tally *tally, uint64_t now_ms)
 {
-	struct ary_refusals *refusals = api->refusals;
+	uint64_t number = now_ms / STEP_MS;
+	struct step *step = &tally->steps[number % STEPS];
 
-	if (issuer.size == 0)
-		return &refusals->unnamed;
-	uint64_t hash = ary_hash(&api->token_secret, issuer);
-	struct tally *tally = look_up(refusals, hash);
-
-	if (tally != NULL)
-		return tally;
-	ary_mutex_lock(&refusals->lock);
-	tally = look_up(refusals, hash);
-	if (tally == NULL)
-		tally = replace_oldest_locked(refusals, hash);
-	ary_mutex_unlock(&refusals->lock);
-	return tally;
+	if (step->number < number)
+		*step = (struct step){.number = number};
+	return &step->counts;
 }
 
 static void count_accepted(struct tally *tally, uint64_t now_ms)
 {
-	increment(&tally->accepted, now_ms);
-	if (tally->suspect_in_a_row > 0)
-		tally->suspect_in_a_row = 0;
+	tally->total.accepted++;
+	counts_at(tally, now_ms)->accepted++;
+	tally->suspect_in_a_row = 0;
 }
 
 void ary_refusals_note_accepted(struct ary_api *api, struct ary_bytes issuer)
 {
+	struct ary_refusals *refusals = api->refusals;
 	uint64_t now_ms = ary_monotonic_ms(api->options.env);
 
-	count_accepted(find_tally(api, issuer), now_ms);
-	count_accepted(&api->refusals->unnamed, now_ms);
+	ary_mutex_lock(&refusals->lock);
+	count_accepted(find_tally_locked(refusals, issuer), now_ms);
+	count_accepted(&refusals->tallies[0], now_ms);
+	ary_mutex_unlock(&refusals->lock);
 }
 
 /* Whether a message is due. If so, sets *OMITTED_OUT to the number since the last one. */
@@ -188,14 +135,15 @@ void ary_refusals_note(struct ary_api *api, enum ary_jwt_reason reason, struct a
 	uint64_t now_ms = ary_monotonic_ms(api->options.env), omitted = 0;
 	struct ary_bytes name = issuer.size > 0 ? issuer : ary_bytes_of("-");
 	bool suspect = is_suspect(reason, issuer);
-	struct tally *tally = find_tally(api, issuer);
 	char quoted[ARY_DIAG_QUOTED_BYTES];
 
-	increment(&tally->refused[reason], now_ms);
-	tally->suspect_in_a_row += suspect;
 	ary_mutex_lock(&refusals->lock);
+	struct tally *tally = find_tally_locked(refusals, issuer);
 	bool is_due = passes(&tally->throttles[reason], now_ms, &omitted);
 
+	tally->total.refused[reason]++;
+	counts_at(tally, now_ms)->refused[reason]++;
+	tally->suspect_in_a_row += suspect;
 	ary_mutex_unlock(&refusals->lock);
 	if (is_due)
 		ary_diag(suspect ? ARY_DIAG_WARN : ARY_DIAG_INFO, "jwt_refused",
@@ -204,19 +152,29 @@ void ary_refusals_note(struct ary_api *api, enum ary_jwt_reason reason, struct a
 			 ary_diag_quote(detail, quoted));
 }
 
+static void add_counts(struct ary_jwt_counts *sum, const struct ary_jwt_counts *counts)
+{
+	sum->accepted += counts->accepted;
+	for (size_t i = 0; i < ARY_JWT_REASON_COUNT; i++)
+		sum->refused[i] += counts->refused[i];
+}
+
 struct ary_refusals_summary ary_refusals_summarize(struct ary_api *api, struct ary_bytes issuer)
 {
-	uint64_t now_ms = ary_monotonic_ms(api->options.env);
-	const struct tally *tally = find_tally(api, issuer);
-	struct ary_refusals_summary summary = {
-		.total.accepted = tally->accepted.total,
-		.recent.accepted = count_recent(&tally->accepted, now_ms),
-		.suspect_in_a_row = tally->suspect_in_a_row,
-	};
+	struct ary_refusals *refusals = api->refusals;
+	uint64_t now = ary_monotonic_ms(api->options.env) / STEP_MS;
 
+	ary_mutex_lock(&refusals->lock);
+	const struct tally *tally = find_tally_locked(refusals, issuer);
+	struct ary_refusals_summary summary = {.total = tally->total,
+					       .suspect_in_a_row = tally->suspect_in_a_row};
+
+	for (size_t i = 0; i < STEPS; i++) {
+		if (tally->steps[i].number + STEPS > now)
+			add_counts(&summary.recent, &tally->steps[i].counts);
+	}
+	ary_mutex_unlock(&refusals->lock);
 	for (unsigned reason = 0; reason < ARY_JWT_REASON_COUNT; reason++) {
-		summary.total.refused[reason] = tally->refused[reason].total;
-		summary.recent.refused[reason] = count_recent(&tally->refused[reason], now_ms);
 		if (is_suspect((enum ary_jwt_reason)reason, issuer))
 			summary.suspect += summary.recent.refused[reason];
 	}

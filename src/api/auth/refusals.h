@@ -35,7 +35,7 @@ void ary_refusals_destroy(struct ary_refusals *refusals);
 void ary_refusals_note(struct ary_api *api, enum ary_jwt_reason reason, struct ary_bytes issuer,
 		       const char *detail);
 
-/* Notes a request with a valid JWT of ISSUER. Takes a lock only if ISSUER is new. */
+/* Notes a request with a valid JWT of ISSUER. */
 void ary_refusals_note_accepted(struct ary_api *api, struct ary_bytes issuer);
 
 struct ary_refusals_summary ary_refusals_summarize(struct ary_api *api, struct ary_bytes issuer);
