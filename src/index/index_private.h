@@ -15,8 +15,8 @@
 #include "index/radix_sort.h"
 
 enum {
-	/* The writer rehashes one stripe at a time, and writes wait meanwhile. With so many, that
-	 * takes about 0.3 ms for ten million keys. */
+	/* The writer rehashes one stripe at a time, and writes wait meanwhile. With so many, a
+	 * stripe has ten thousand of ten million keys. */
 	ARY_INDEX_STRIPES = 1024,
 	/* The size of a hash table slot: an entry's handle, and one byte of its hash (the tag). */
 	ARY_STRIPE_SLOT_BYTES = sizeof(uint32_t) + sizeof(uint8_t),

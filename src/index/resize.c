@@ -6,7 +6,7 @@
 #include "index/index_private.h"
 
 enum {
-	CAPACITY_MIN = 16,
+	CAPACITY_MIN = 8,
 	/* Extra free slots in each stripe, however many keys it has. */
 	SPARE_SLOTS = 4,
 	PREFETCH_SLOTS = 16,
@@ -96,6 +96,8 @@ void ary_index_shrink_stripes(struct ary_index *index, uint32_t slots_per_key, u
 			&index->stripes[index->shrink_next++ % ARY_INDEX_STRIPES];
 		uint32_t needed = stripe->count + stripe->count / 2 + SPARE_SLOTS;
 
+		if (needed < CAPACITY_MIN)
+			needed = CAPACITY_MIN;
 		if (stripe->capacity / slots_per_key <= stripe->count || needed >= stripe->capacity)
 			continue;
 		if (!resize(index, stripe, needed))

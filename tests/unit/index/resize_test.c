@@ -26,6 +26,23 @@ static struct ary_bytes key_of(const uint64_t *number)
 	return (struct ary_bytes){(const uint8_t *)number, sizeof(*number)};
 }
 
+TEST(stripe_of_the_least_size_does_not_shrink)
+{
+	const struct ary_hash_secret secret = fixed_secret();
+	struct ary_index *index = ary_index_create(&secret);
+	struct ary_entry entry = {.seq = 1}, old;
+	const uint64_t number = 1;
+	bool had;
+
+	assert_int_equal(ary_index_put(index, key_of(&number), &entry, &had, &old), ARY_OK);
+	uint64_t bytes = index->stripe_bytes;
+
+	assert_true(ary_index_remove(index, key_of(&number), &old));
+	ary_index_shrink_stripes(index, 1, UINT64_MAX);
+	assert_int_equal(index->stripe_bytes, bytes);
+	ary_index_destroy(index);
+}
+
 TEST(table_grows_and_shrinks_in_steps)
 {
 	const struct ary_hash_secret secret = fixed_secret();
