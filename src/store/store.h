@@ -195,11 +195,6 @@ struct ary_value {
 ARY_MUST_CHECK enum ary_status ary_store_get(struct ary_store *store, struct ary_bytes key,
 					     struct ary_value *out, struct ary_error *err);
 
-/* As ary_store_get, but for event loops: fails with WOULD_BLOCK if the record is not in the page
- * cache. */
-ARY_MUST_CHECK enum ary_status ary_store_get_cached(struct ary_store *store, struct ary_bytes key,
-						    struct ary_value *out, struct ary_error *err);
-
 void ary_value_release(struct ary_value *value);
 
 /* Returns the seq of KEY's last Set, or 0 if KEY is missing or was removed. An expired value keeps

@@ -10,8 +10,10 @@ enum ary_status ary_cold_read_get(struct ary_store *store, const struct ary_call
 				  struct ary_bytes key, struct ary_value *out,
 				  struct ary_error *err)
 {
+	static const struct ary_read_reuse nothing;
+
 	return call->cold.has_slot ? ary_store_get(store, key, out, err)
-				   : ary_store_get_cached(store, key, out, err);
+				   : ary_read_reuse_get(store, key, &nothing, out, err);
 }
 
 enum ary_step ary_cold_read_defer(struct ary_call *call, enum ary_read_class class,

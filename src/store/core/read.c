@@ -171,12 +171,6 @@ enum ary_status ary_store_get(struct ary_store *store, struct ary_bytes key, str
 	return get(store, key, &(struct read_options){.may_block = true}, out, err);
 }
 
-enum ary_status ary_store_get_cached(struct ary_store *store, struct ary_bytes key,
-				     struct ary_value *out, struct ary_error *err)
-{
-	return get(store, key, &(struct read_options){.may_block = false}, out, err);
-}
-
 enum ary_status ary_read_reuse_get(struct ary_store *store, struct ary_bytes key,
 				   const struct ary_read_reuse *reuse, struct ary_value *out,
 				   struct ary_error *err)

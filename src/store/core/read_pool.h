@@ -36,7 +36,8 @@ struct ary_read_reuse {
 	struct ary_read_buffers *buffers; /* the value takes them; may be NULL */
 };
 
-/* As ary_store_get_cached, with what REUSE offers. So a small value needs no allocation. */
+/* As ary_store_get, but for event loops: fails with WOULD_BLOCK if the record is not in the page
+ * cache. With what REUSE offers, a small value needs no allocation. */
 ARY_MUST_CHECK enum ary_status ary_read_reuse_get(struct ary_store *store, struct ary_bytes key,
 						  const struct ary_read_reuse *reuse,
 						  struct ary_value *out, struct ary_error *err);
