@@ -127,8 +127,8 @@ static enum ary_status write_table(struct build *build, struct ary_error *err)
 	size_t written;
 	enum ary_status status = open_file(build, &file, err);
 	if (status == ARY_OK)
-		status = ary_file_write_at(file, offset + sizeof(build->header),
-					   build->entries.data, build->entries.size, &written, err);
+		status = ary_file_write_bulk(file, offset + sizeof(build->header),
+					     ary_buf_view(&build->entries), err);
 	if (status == ARY_OK)
 		status = ary_file_write_at(file, offset, &build->header, sizeof(build->header),
 					   &written, err);
