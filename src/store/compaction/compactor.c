@@ -433,16 +433,12 @@ static uint64_t archive_wait_ms(struct ary_store *store)
 	return wait_ms == UINT64_MAX ? wait_ms : ary_min_u64(wait_ms + 1, ARCHIVE_CHECK_MS);
 }
 
-/* Waits until a compaction run begins, a segment is sealed, an archive file expires, or the retired
- * segments must be checked. Sets *IS_RUN_OUT to whether a run has begun. Returns false if the
- * compaction thread must end. */
-static bool wait_for_work(struct ary_store *store, bool *is_run_out)
+/* Waits until a compaction run begins, a segment is sealed, or the thread must end. Returns false
+ * if WAIT_MS have passed first. */
+static bool await_wake(struct ary_store *store, uint64_t wait_ms)
 {
 	struct ary_compactor *compactor = store->compactor;
-	uint64_t wait_ms = archive_wait_ms(store);
 	bool has_timed_out = false;
-	if (!ary_retired_is_empty(&compactor->retired))
-		wait_ms = ary_min_u64(wait_ms, RETIRED_CHECK_MS);
 	ary_mutex_lock(&compactor->lock);
 	while (compactor->report.state != ARY_COMPACTION_RUNNING && !compactor->stopping &&
 	       !atomic_load(&store->snapshot_due) && !has_timed_out) {
@@ -452,6 +448,20 @@ static bool wait_for_work(struct ary_store *store, bool *is_run_out)
 			has_timed_out =
 				!ary_cond_wait_ms(&compactor->work, &compactor->lock, wait_ms);
 	}
+	ary_mutex_unlock(&compactor->lock);
+	return !has_timed_out;
+}
+
+/* Waits for a wake-up, or until an archive file expires. Closes retired segments meanwhile. Sets
+ * *IS_RUN_OUT to whether a run has begun. Returns false if the compaction thread must end. */
+static bool wait_for_work(struct ary_store *store, bool *is_run_out)
+{
+	struct ary_compactor *compactor = store->compactor;
+	while (!ary_retired_is_empty(&compactor->retired) &&
+	       archive_wait_ms(store) > RETIRED_CHECK_MS && !await_wake(store, RETIRED_CHECK_MS))
+		ary_retired_close_unused(&compactor->retired);
+	(void)await_wake(store, archive_wait_ms(store));
+	ary_mutex_lock(&compactor->lock);
 	bool should_continue = !compactor->stopping;
 	*is_run_out = compactor->report.state == ARY_COMPACTION_RUNNING;
 	/* Start the rate limiter (`pacer`), which writing SNAPSHOT needs. If a compaction is
