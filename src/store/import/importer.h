@@ -29,7 +29,8 @@
  * an `if_seq`, it counts as a conflict instead.
  *
  * Threads: one at a time for each importer. Only ary_importer_wait blocks.
- * Limits: an importer has up to 2048 writes and 2 MiB in flight, or one line that is longer. */
+ * Limits: an importer has up to 2048 writes and 2 MiB in flight, or one line that is longer. It
+ * yields after 128 writes. */
 #ifndef ARY_STORE_IMPORT_IMPORTER_H
 #define ARY_STORE_IMPORT_IMPORTER_H
 
@@ -89,7 +90,7 @@ struct ary_importer_options {
 
 enum ary_importer_state {
 	ARY_IMPORTER_TAKEN,  /* all bytes were consumed */
-	ARY_IMPORTER_FULL,   /* backpressure: wait with ary_importer_await, then call again */
+	ARY_IMPORTER_FULL,   /* backpressure, or a yield: call ary_importer_await, then retry */
 	ARY_IMPORTER_FAILED, /* see ary_importer_report; no write is in flight any more */
 };
 

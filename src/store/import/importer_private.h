@@ -20,6 +20,8 @@
 
 enum {
 	ARY_IMPORTER_WRITES_MAX = 2048,
+	/* After so many writes, the importer yields: an event loop serves its other clients. */
+	ARY_IMPORTER_STEP_WRITES = 128,
 	ARY_IMPORTER_BYTES_MAX = 2 * 1024 * 1024, /* total size of the writes in flight */
 	/* Longer values are stored in parts. */
 	ARY_IMPORTER_PLAIN_BYTES_MAX = 1024 * 1024,
@@ -200,6 +202,7 @@ struct ary_importer {
 	/* Used by pipeline.c. */
 	uint64_t sent_count;
 	uint64_t sent_bytes;
+	uint64_t step_begin; /* `sent_count` at the last ary_importer_await */
 	uint64_t seen_count; /* `results.count` and `results.bytes` when they were last polled */
 	uint64_t seen_bytes;
 	struct ary_importer_slot *free;

@@ -40,7 +40,8 @@ bool ary_importer_has_room(struct ary_importer *importer)
 {
 	if (!has_room(importer))
 		poll_results(importer);
-	return has_room(importer);
+	return has_room(importer) &&
+	       importer->sent_count - importer->step_begin < ARY_IMPORTER_STEP_WRITES;
 }
 
 bool ary_importer_is_idle(struct ary_importer *importer)
@@ -252,6 +253,11 @@ void ary_importer_await(struct ary_importer *importer, void (*wake)(void *contex
 	uint64_t left_count = drains ? 0 : ARY_IMPORTER_WRITES_MAX / 2;
 	uint64_t left_bytes = drains ? 0 : ARY_IMPORTER_BYTES_MAX / 2;
 
+	importer->step_begin = importer->sent_count;
+	if (!drains && has_room(importer)) {
+		wake(context);
+		return;
+	}
 	ary_mutex_lock(&results->lock);
 	results->wake_count = importer->sent_count - ary_min_u64(importer->sent_count, left_count);
 	results->wake_bytes = importer->sent_bytes - ary_min_u64(importer->sent_bytes, left_bytes);
