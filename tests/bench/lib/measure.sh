@@ -72,12 +72,17 @@ fill_all() {
 	done
 }
 
+# hold FOLDER: locks its files in the page cache, until the process `hold` is stopped.
+hold() {
+	start hold "$tools/load" hold "$1"
+	wait_until hold grep -qs held "$work/hold.out"
+}
+
 # warm_up 'SERVER...' SETTING...: locks all data in the page cache until stop_servers, and gives
 # each server a short turn that does not count.
 warm_up() {
 	local name running
-	start hold "$tools/load" hold "$data"
-	wait_until hold grep -qs held "$work/hold.out"
+	hold "$data"
 	list_running "$1"
 	for name in "${running[@]}"; do
 		load run "$name" "${@:2}" ms=200 seed=0

@@ -8,6 +8,7 @@ data=                     # a folder in it: what the servers store
 declare -A pid_of=()      # server -> its process
 declare -A served_by=()   # server -> its process and those behind it, all of which it costs
 lasting_pid=              # a process that a section's clean_up_NAME stops, after the servers
+wait_seconds=60           # how long a server may take to answer, or to become idle
 ticks_a_second=$(getconf CLK_TCK)
 
 # What went wrong, as the last line.
@@ -46,11 +47,11 @@ fail_server() {
 	fail "$1 $2"
 }
 
-# wait_until NAME COMMAND...: COMMAND succeeds, within 60 seconds and while server NAME runs.
+# wait_until NAME COMMAND...: COMMAND succeeds, within $wait_seconds and while server NAME runs.
 wait_until() {
 	local name=$1 tries
 	shift
-	for ((tries = 0; tries < 1200; tries++)); do
+	for ((tries = 0; tries < wait_seconds * 20; tries++)); do
 		is_running "$name" || fail_server "$name" "ended at its start"
 		"$@" && return
 		sleep 0.05
@@ -115,7 +116,7 @@ cpu_us() {
 # await_idle NAME MILLISECONDS: until the server has used at most a thirtieth of a processor for so
 # long, so that its background work is done.
 await_idle() {
-	local deadline=$((SECONDS + 60)) earlier now
+	local deadline=$((SECONDS + wait_seconds)) earlier now
 	now=$(cpu_us "$1")
 	while ((SECONDS < deadline)); do
 		earlier=$now

@@ -8,6 +8,8 @@
 packages_of[tail]='redis-server etcd-server'
 tail_rounds_max=3
 tail_us_min=1500000        # a task is repeated until it has run for so long
+tail_connections=256       # for each method; with too few, the load would not be open-loop
+expiry_lead_us=            # the time for importing the keys that will expire
 declare -A keys_of=() rate_of=()
 stores=()
 
@@ -35,12 +37,13 @@ under_load() {
 	list_syncs "$name" >"$work/syncs"
 	# shellcheck disable=SC2086 # settings have no spaces
 	start open "$tools/load" open "seed=$RANDOM" "keys=${keys_of[$name]}" writes=50 ms=3600000 \
-		"rate=${rate_of[$name]}" ${settings_of[$name]}
+		"rate=${rate_of[$name]}" "connections=$tail_connections" ${settings_of[$name]}
 	wait_until open grep -qs running "$work/open.err"
 	"${@:2}"
 	kill -USR1 "${pid_of[open]}" && wait "${pid_of[open]}" ||
 		fail_showing "$work/open.err" "$name did not answer as it should"
 	unset 'pid_of[open]' 'served_by[open]'
+	stop hold
 	awk -v OFS='\t' 'NR == FNR { from[$1] = $2; to[$1] = $3; next }
 		{ for (task in from) if ($2 >= from[task] && $2 < to[task]) print task, $1, $3 }' \
 		FS='\t' "$work/windows" FS=' ' "$work/open.out" >>"$work/latencies"
@@ -92,16 +95,24 @@ take_tail_turn() {
 	sample_latencies "${name%-"$size"}" "$size"
 }
 
-# Some virtual machines evict idle pages, although they have free memory.
-warm_and_rest() {
-	find "$data/$1" -type f -exec cat {} + >/dev/null 2>&1 || :
+# rest SERVER: until it is idle, and the disk has nothing left to do from earlier turns.
+rest() {
 	await_idle "$1" 30
+	sync -f "$data"
+}
+
+# warm_and_rest SERVER: also locks its files in the page cache, until the end of the next load.
+warm_and_rest() {
+	await_idle "$1" 30
+	hold "$data/$1"
+	rest "$1"
 }
 
 # find_rate SERVER OTHER...: all of them get a third of what SERVER can do.
 find_rate() {
 	local name
 	load run "$1" "keys=${keys_of[$1]}" writes=50 ms=2000
+	stop hold
 	for name; do
 		rate_of[$name]=$((requests * 1000000 / took_us / 3))
 	done
@@ -174,24 +185,32 @@ task_delete() {
 }
 
 has_expired_all() {
-	[[ $(stat_of "$1" expired) = "$2" ]]
+	answers -f "${url_of[$1]}/stats" && grep -qE "\"expired\": ?$2\b" "$work/answer"
 }
 
 # await_expiry SERVER MICROSECONDS TOTAL
 await_expiry() {
 	local left_us=$(($2 - $(now_us)))
-	((left_us > 0)) || fail "$1 has taken too long to import the keys that expire"
-	sleep "${left_us}e-6"
+	((left_us <= 0)) || sleep "${left_us}e-6"
 	counts_for expiry wait_until "$1" has_expired_all "$1" "$3"
 }
 
+# If the keys expire before the load could begin, the turn is repeated with more time.
 task_expiry() {
-	local total at_us=$(($(now_us) + 2000000 + keys * 20))
+	local total at_us
+	: "${expiry_lead_us:=$((2000000 + keys * 8))}"
+	at_us=$(($(now_us) + expiry_lead_us))
 	total=$(($(stat_of "$1" expired) + keys))
 	write_extra "$keys" $((at_us / 1000))
 	post_extra "$1"
 	warm_and_rest "$1"
-	under_load "$1" await_expiry "$1" "$at_us" "$total"
+	if (($(now_us) + 500000 < at_us)); then
+		under_load "$1" await_expiry "$1" "$at_us" "$total"
+	else
+		stop hold
+		expiry_lead_us=$((expiry_lead_us * 3 / 2))
+		wait_until "$1" has_expired_all "$1" "$total"
+	fi
 }
 
 count_snapshots() {
@@ -238,8 +257,11 @@ compact_etcd() {
 		answers -f -d "$body" "${url_of[etcd]}/v3/kv/compaction"
 }
 
+# The files are only read, not locked: the server could not free a file that is locked.
 task_compaction() {
-	warm_and_rest "$1"
+	await_idle "$1" 30
+	find "$data/$1" -type f -exec cat {} + >/dev/null 2>&1 || :
+	rest "$1"
 	case $1 in
 	Redis) under_load Redis counts_for compaction rewrite_aof ;;
 	etcd) under_load etcd counts_for compaction compact_etcd ;;
@@ -258,28 +280,33 @@ task_copy() {
 	follower=$((leader % 3 + 1))
 	stop "$1$follower"
 	rm -r "${data:?}/$1$follower/logs"
-	cat "$data/$1$leader"/logs/*.log >/dev/null
+	warm_and_rest "$1$leader"
 	under_load "$1" counts_for 'copy by a follower' rejoin "$1" "$follower"
 }
 
 # ---- The section ----
 
+# Each size is filled once, into $work/SIZE. All servers of that size begin with a copy.
 start_stores() {
 	local name size
 	for size in small:$((keys / 10)) large:$((keys * 10)); do
+		begin_ours "${size%:*}" "${program_of[${ours[-1]}]}"
+		await_ours "${size%:*}"
+		fill_all "${size%:*}" "keys=${size#*:}"
+		stop "${size%:*}"
+		mv "$data/${size%:*}" "$work"
 		for name in "${ours[@]/%/-${size%:*}}"; do
 			stores+=("$name")
 			program_of[$name]=${program_of[${name%-*}]}
 			keys_of[$name]=${size#*:}
-			start_store "$name"
-			fill_all "$name" "keys=${size#*:}"
-			is_wanted copy || continue
-			stop "$name"
-			cp -r "$data/$name" "$work/$name-node"
+			cp -r "$work/${size%:*}" "$data/$name"
 			start_store "$name"
 		done
 	done
-	await_idle aryavarth-large 100
+	for name in "${stores[@]}"; do
+		await_idle "$name" 100
+	done
+	warm_and_rest aryavarth-large
 	find_rate aryavarth-large "${stores[@]}"
 }
 
@@ -312,12 +339,17 @@ measure_single_nodes() {
 }
 
 measure_copies() {
-	local name
+	local name leader
 	is_wanted copy || return 0
 	for name in "${stores[@]}"; do
-		mv "$work/$name-node" "$data/${name}1"
+		cp -r "$work/${name##*-}" "$data/${name}1"
 		start_cluster "$name"
 	done
+	for name in "${stores[@]}"; do
+		await_idle "$name" 100
+	done
+	find_our_leader aryavarth-large
+	warm_and_rest "aryavarth-large$leader"
 	find_rate aryavarth-large "${stores[@]}"
 	in_rounds take_tail_turn copy "${stores[*]}" task_copy
 	stop_servers
@@ -339,7 +371,7 @@ sample_growth() {
 }
 
 section_tail() {
-	local rounds=$((rounds < tail_rounds_max ? rounds : tail_rounds_max))
+	local rounds=$((rounds < tail_rounds_max ? rounds : tail_rounds_max)) wait_seconds=600
 	((keys <= 1000000)) || fail "the large store has ten times --keys, and at most ten million"
 	measure_single_nodes
 	sample single aryavarth planned "${rate_of[aryavarth-large]}"
@@ -410,7 +442,8 @@ print_tail() {
 
 		The load is open-loop: requests are planned at a fixed rate, and a latency counts
 		from the planned time. Half are GETs, and half are durable PUTs of 100 B, of uniform
-		keys. The rate is a third of what the server can do:
+		keys, each half on $tail_connections connections. The files are in the page cache.
+		The rate is a third of what the server can do:
 		$(figure single aryavarth planned) a second for Aryavarth, and
 		$(figure cluster aryavarth planned) for its cluster. Only requests during the task
 		count. A short task is repeated until it has run for 1.5 s. There are at most
