@@ -15,7 +15,7 @@
 #include "lib/test.h"
 
 enum { KEYS = 8, PART_BYTES = 300, LARGE_BYTES = 2 * PART_BYTES + 1 };
-enum { TRIES_MIN = 10, TRIES_MAX = 5000, JUMP_CALLS_MAX = 20 };
+enum { TRIES_MIN = 10, TRIES_MAX = 5000, JUMP_CALLS_MAX = 20, PASSES_MAX = 20 };
 
 /* The seqs that two restored values had in their stores. */
 #define FIRST_SOURCE_SEQ UINT64_C(1000)
@@ -240,6 +240,13 @@ static bool fail_at(unsigned long nth, const struct fault *fault)
 	return has_failed;
 }
 
+/* Fails each of the calls before number END that may belong to the leader's own Jump. */
+static void fail_at_the_end(unsigned long end, const struct fault *fault)
+{
+	for (unsigned long i = 1; i < end && i <= JUMP_CALLS_MAX + one_in(); i++)
+		(void)fail_at(end - i, fault);
+}
+
 /* From the first call on, until a run is through before the one that should fail. */
 static void fail_everywhere(const struct fault *fault)
 {
@@ -248,9 +255,12 @@ static void fail_everywhere(const struct fault *fault)
 	failed_restores = 0;
 	while (fail_at(nth, fault))
 		nth += one_in();
-	/* The leader's own Jump is at the end. A sample must not skip any of its calls. */
-	for (unsigned long i = 1; one_in() > 1 && i < nth && i <= JUMP_CALLS_MAX + one_in(); i++)
-		(void)fail_at(nth - i, fault);
+	/* A sample must not skip any call of the Jump. */
+	if (one_in() > 1)
+		fail_at_the_end(nth, fault);
+	/* The number of earlier calls varies from run to run, so a pass may miss the Jump. */
+	for (int pass = 0; pass < PASSES_MAX && failed_restores < 2; pass++)
+		fail_at_the_end(nth, fault);
 	print_message(
 		"the last call that failed was before number %lu; %lu runs failed in the restore\n",
 		nth, failed_restores);
