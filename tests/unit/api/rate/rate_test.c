@@ -247,9 +247,12 @@ TEST(lines_are_slowed_down_to_the_rate)
 
 TEST(objects_without_newlines_are_slowed_down_too)
 {
+	/* The last step may overdraw. It has up to 4 KiB, or so many objects of 39 bytes. */
+	enum { STEP_OBJECTS = 106 };
+
 	begin_changes("", 1000, "", "");
 	assert_int_equal(api_request_send(fixture, &request), 200);
-	assert_in_range(paused_ms, (1000 - 200) * 50, (1000 - 100) * 50);
+	assert_in_range(paused_ms, (1000 - 100 - STEP_OBJECTS) * 50, (1000 - 100) * 50);
 }
 
 TEST(pause_that_is_cut_short_names_the_first_line_that_is_not_applied)
