@@ -87,10 +87,10 @@ print_page() {
 		## Method
 
 		The servers take turns on loopback, with the same keys, values and single-threaded
-		client (`tests/bench/load`), which checks every reply. The load is closed-loop: each
-		connection waits for its reply, so a p99 is that of a saturated server. Figures are
-		medians of the rounds. A ratio is the median of each round's ratio. KB and MB are
-		powers of 1024.
+		client (`tests/bench/load`), which checks every reply. Outside `tail`, the load is
+		closed-loop: each connection waits for its reply, so a p99 is that of a saturated
+		server. Figures are medians of the rounds. A ratio is the median of each round's
+		ratio. KB and MB are powers of 1024.
 
 		Processor time (CPU time), in microseconds (us), is the steadiest figure. It counts
 		user and system time of all threads and processes of a server, until the server is

@@ -7,7 +7,7 @@
 
 packages_of[tail]='redis-server etcd-server'
 tail_rounds_max=3
-tail_us_min=1500000        # a task is repeated until it has run for so long
+tail_us_min=3000000        # a task is repeated until it has run for so long
 tail_connections=256       # for each method; with too few, the load would not be open-loop
 expiry_lead_us=            # the time for importing the keys that will expire
 declare -A keys_of=() rate_of=()
@@ -269,8 +269,11 @@ task_compaction() {
 	esac
 }
 
-rejoin() {
-	begin_node "$1" "$2"
+# replace_disk SERVER NUMBER: the recipe of docs/CLUSTER.md for a node with a new, empty disk.
+replace_disk() {
+	local address=${peer_address_of[$1$2]}
+	"${program_of[$1]}" cluster replace "$address" "$address" --server "${url_of[$1]}" \
+		>"$work/replace" 2>&1 || fail_showing "$work/replace" "$1 cannot replace a node"
 	await_node "$1$2"
 }
 
@@ -279,9 +282,10 @@ task_copy() {
 	find_our_leader "$1"
 	follower=$((leader % 3 + 1))
 	stop "$1$follower"
-	rm -r "${data:?}/$1$follower/logs"
+	rm -r "${data:?}/$1$follower"
+	begin_node "$1" "$follower"
 	warm_and_rest "$1$leader"
-	under_load "$1" counts_for 'copy by a follower' rejoin "$1" "$follower"
+	under_load "$1" counts_for 'copy by a follower' replace_disk "$1" "$follower"
 }
 
 # ---- The section ----
@@ -442,20 +446,21 @@ print_tail() {
 
 		The load is open-loop: requests are planned at a fixed rate, and a latency counts
 		from the planned time. Half are GETs, and half are durable PUTs of 100 B, of uniform
-		keys, each half on $tail_connections connections. The files are in the page cache.
-		The rate is a third of what the server can do:
-		$(figure single aryavarth planned) a second for Aryavarth, and
-		$(figure cluster aryavarth planned) for its cluster. Only requests during the task
-		count. A short task is repeated until it has run for 1.5 s. There are at most
-		$tail_rounds_max rounds. The slowest fsync is the lower bound of its bucket in
-		\`/metrics\`.
+		keys. Each half has $tail_connections connections. The rate is a third of what the
+		server can do: $(figure single aryavarth planned) a second for Aryavarth, and
+		$(figure cluster aryavarth planned) for its cluster. The files are in the page
+		cache. The row \`nothing\` shows the pauses of the host itself.
+
+		Only requests during the task count. A short task is repeated until it has run for
+		3 s. There are at most $tail_rounds_max rounds. The slowest fsync is the lower bound
+		of its bucket in \`/metrics\`.
 
 		The backup is a full one, to the same disk. The history query exports a tenth of
 		the keys at an earlier revision. The hash table grows by an import of 100,000 or a
 		million keys. The deleted prefix has a million keys, and a million keys expire
 		within one second. The compaction is a full one; Redis rewrites its AOF, and etcd
 		compacts all revisions. For it and \`SNAPSHOT\`, large values fill the log to nine
-		times the index. The follower has lost its segments, and shares the host with the
+		times the index. The follower has a new, empty disk, and shares the host with the
 		two other nodes.
 	END
 	print_latencies GET
