@@ -6,7 +6,7 @@
 #include "index/index_private.h"
 
 enum {
-	CAPACITY_MIN = 8,
+	CAPACITY_MIN = 11,
 	/* Extra free slots in each stripe, however many keys it has. */
 	SPARE_SLOTS = 4,
 	PREFETCH_SLOTS = 16,
