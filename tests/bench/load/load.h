@@ -13,7 +13,7 @@ enum { LOAD_KEY_BYTES_MAX = 64, LOAD_STAMP_BYTES = 16, LOAD_HEAD_BYTES_MAX = 409
 /* main.c explains each setting. */
 struct load_settings {
 	const char *protocol, *prefix, *kind, *distribution, *token, *tokens;
-	uint64_t port, tls, keys, bytes, ttl, connections, ms, writes, pause_us, rate, seed;
+	uint64_t port, tls, keys, bytes, ttl, connections, ms, writes, pause_us, rate, seed, timing;
 };
 
 /* A request for one key. The buffers have load_buffer_bytes. */

@@ -7,7 +7,8 @@
  *   load each SETTING...   the same, but reads each key once
  *   load open SETTING...   requests at a fixed rate, from "running" on standard error until SIGUSR1
  *                          or the time is over; prints a line for each: GET or PUT, its planned
- *                          time in microseconds since 1970, and its latency in microseconds
+ *                          time in microseconds since 1970, its latency, and the time of its fsync (0:
+ *                          unknown)
  *   load print SETTING...  prints a write for each key, for POST /changes or `redis-cli --pipe`
  *   load files SETTING...  writes a file for each key, below the current folder
  *   load hold FOLDER...    keeps their files in the page cache, from "held" until it is killed
@@ -25,6 +26,7 @@
  *   distribution  uniform or zipfian; seed chooses the sequence
  *   writes        percent of the requests
  *   rate          for `open`: requests a second; reads and writes have `connections` each
+ *   timing        1: a PUT over HTTP asks for Server-Timing
  *   connections, ms, pause_us    how many, for how long, and the pause before each request */
 #include <errno.h>
 #include <fcntl.h>
@@ -75,6 +77,7 @@ static const struct setting {
 	{"writes", NULL, &load_settings.writes, 0, 100},
 	{"pause_us", NULL, &load_settings.pause_us, 0, 999999},
 	{"rate", NULL, &load_settings.rate, 1, 10000000},
+	{"timing", NULL, &load_settings.timing, 0, 1},
 	{"seed", NULL, &load_settings.seed, 0, UINT32_MAX},
 };
 

@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/prctl.h>
 #include <sys/queue.h>
 #include <time.h>
@@ -76,14 +77,24 @@ static void make_idle(struct lane *lane, struct planned *request)
 	STAILQ_INSERT_TAIL(&lane->idle, request, link);
 }
 
+/* Returns the metric `sync` of the reply's Server-Timing; 0 if it has none. */
+static double sync_us(const struct load_exchange *exchange)
+{
+	static const char name[] = "sync;dur=";
+	const char *metric = exchange->is_write ? strstr(exchange->reply, name) : NULL;
+
+	return metric != NULL ? 1000 * strtod(metric + strlen(name), NULL) : 0;
+}
+
 static void on_readable(struct loop *loop, struct planned *request)
 {
 	bool is_write = request->connection.exchange.is_write;
 
 	if (!load_receive(&request->connection, loop->protocol))
 		return;
-	printf("%s %" PRIu64 " %" PRIu64 "\n", is_write ? "PUT" : "GET",
-	       loop->epoch_us + request->planned_us, load_now_us() - request->planned_us);
+	printf("%s %" PRIu64 " %" PRIu64 " %.0f\n", is_write ? "PUT" : "GET",
+	       loop->epoch_us + request->planned_us, load_now_us() - request->planned_us,
+	       sync_us(&request->connection.exchange));
 	loop->in_flight--;
 	make_idle(&loop->lanes[is_write], request);
 }

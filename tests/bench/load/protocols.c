@@ -49,6 +49,8 @@ void load_add_head(struct load_exchange *exchange, size_t body_size)
 	load_add(exchange, " HTTP/1.1\r\nHost: 127.0.0.1\r\n");
 	if (load_token(exchange->key) != NULL)
 		load_add(exchange, "Authorization: Bearer %s\r\n", load_token(exchange->key));
+	if (exchange->is_write && load_settings.timing > 0)
+		load_add(exchange, "Prefer: server-timing\r\n");
 	if (body_size > 0)
 		load_add(exchange, "Content-Length: %zu\r\n", body_size);
 	load_add(exchange, "\r\n");

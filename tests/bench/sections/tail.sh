@@ -24,20 +24,14 @@ stat_of() {
 	answers -f "${url_of[$1]}/stats" && jq -r ".$2" "$work/answer"
 }
 
-# Lines "SECONDS COUNT" of our histogram of fsyncs.
-list_syncs() {
-	[[ $1 = Redis || $1 = etcd ]] || curl -s --noproxy '*' "${url_of[$1]}/metrics" |
-		sed -n 's/^aryavarth_sync_duration_seconds_bucket{le="\(.*\)"}/\1/p'
-}
-
 # under_load SERVER COMMAND...: COMMAND calls `counts_for` for the times that count.
 under_load() {
 	local name=$1
 	: >"$work/windows"
-	list_syncs "$name" >"$work/syncs"
 	# shellcheck disable=SC2086 # settings have no spaces
 	start open "$tools/load" open "seed=$RANDOM" "keys=${keys_of[$name]}" writes=50 ms=3600000 \
-		"rate=${rate_of[$name]}" "connections=$tail_connections" ${settings_of[$name]}
+		"rate=${rate_of[$name]}" "connections=$tail_connections" timing=1 \
+		${settings_of[$name]}
 	wait_until open grep -qs running "$work/open.err"
 	"${@:2}"
 	kill -USR1 "${pid_of[open]}" && wait "${pid_of[open]}" ||
@@ -45,12 +39,8 @@ under_load() {
 	unset 'pid_of[open]' 'served_by[open]'
 	stop hold
 	awk -v OFS='\t' 'NR == FNR { from[$1] = $2; to[$1] = $3; next }
-		{ for (task in from) if ($2 >= from[task] && $2 < to[task]) print task, $1, $3 }' \
+		{ for (task in from) if ($2 >= from[task] && $2 < to[task]) print task, $1, $3, $4 }' \
 		FS='\t' "$work/windows" FS=' ' "$work/open.out" >>"$work/latencies"
-	# The lower bound of the highest bucket that has grown.
-	list_syncs "$name" | paste -d ' ' "$work/syncs" - |
-		awk '$4 - $2 > grown { grown = $4 - $2; least = bound } { bound = $1 }
-			END { print least * 1000 }' >>"$work/slowest-syncs"
 }
 
 # counts_for TASK COMMAND...: the requests that are planned while COMMAND runs count for TASK.
@@ -70,15 +60,16 @@ sample_latencies() {
 	function at(name, share) { print task, method " " name, us[int(share * (n - 1) + 1.5)] }
 	function flush() {
 		if (n > 0) { at("p50", 0.5); at("p99", 0.99); at("p99.9", 0.999); at("max", 1) }
-		n = 0
+		if (sync > 0) print task, "slowest fsync", sync
+		if (sync > 0) print task, "PUT beyond fsync", us[n] - sync
+		n = sync = 0
 	}
 	$1 != task || $2 != method { flush(); task = $1; method = $2 }
 	{ us[++n] = $3 }
+	$4 > sync { sync = $4 }
 	END { flush() }' | while IFS=$'\t' read -r task figure us; do
 		sample "$task, $size" "$server" "$figure" "$us / 1000"
-		[[ $figure != 'PUT max' ]] || sample "$task, $size" "$server" 'PUT beyond fsync' \
-			"$us / 1000 - $(sort -g "$work/slowest-syncs" | tail -n 1)"
-		[[ $figure != *@(p99.9|max) ]] || printf '    %-60s %9.2f ms\n' \
+		[[ $figure != @(*p99.9|*max|slowest*) ]] || printf '    %-60s %9.2f ms\n' \
 			"$task, round $round, $server, $size, $figure:" "${us}e-3"
 	done
 }
@@ -87,7 +78,6 @@ sample_latencies() {
 take_tail_turn() {
 	local name=$2 counted_us=0 size=small
 	: >"$work/latencies"
-	: >"$work/slowest-syncs"
 	while ((counted_us < tail_us_min)); do
 		"$3" "$name"
 	done
@@ -111,7 +101,7 @@ warm_and_rest() {
 # find_rate SERVER OTHER...: all of them get a third of what SERVER can do.
 find_rate() {
 	local name
-	load run "$1" "keys=${keys_of[$1]}" writes=50 ms=2000
+	load run "$1" "keys=${keys_of[$1]}" writes=50 timing=1 ms=2000
 	stop hold
 	for name; do
 		rate_of[$name]=$((requests * 1000000 / took_us / 3))
@@ -221,9 +211,12 @@ has_more_snapshots() {
 	(($(count_snapshots "$1") > $2))
 }
 
-# A full compaction removes SNAPSHOT, so a new one follows it.
+# A full compaction removes SNAPSHOT, so a new one follows it. The stale record makes the compaction
+# seal the active segment too, or the sealed ones might be too few for a SNAPSHOT.
 compact_and_await_snapshot() {
 	local snapshots
+	answers -f -X PUT -d x "${url_of[$1]}/keys/stale" &&
+		answers -f -X DELETE "${url_of[$1]}/keys/stale" || fail_server "$1" "does not answer"
 	snapshots=$(count_snapshots "$1")
 	counts_for compaction answers -f -X POST "${url_of[$1]}/compact?full"
 	counts_for SNAPSHOT wait_until "$1" has_more_snapshots "$1" "$snapshots"
@@ -452,8 +445,8 @@ print_tail() {
 		cache. The row \`nothing\` shows the pauses of the host itself.
 
 		Only requests during the task count. A short task is repeated until it has run for
-		3 s. There are at most $tail_rounds_max rounds. The slowest fsync is the lower bound
-		of its bucket in \`/metrics\`.
+		3 s. There are at most $tail_rounds_max rounds. The slowest fsync is the highest
+		\`sync\` in the \`Server-Timing\` of a PUT.
 
 		The backup is a full one, to the same disk. The history query exports a tenth of
 		the keys at an earlier revision. The hash table grows by an import of 100,000 or a
