@@ -7,8 +7,8 @@
  *   load each SETTING...   the same, but reads each key once
  *   load open SETTING...   requests at a fixed rate, from "running" on standard error until SIGUSR1
  *                          or the time is over; prints a line for each: GET or PUT, its planned
- *                          time in microseconds since 1970, its latency, and the time of its fsync (0:
- *                          unknown)
+ *                          time in microseconds since 1970, its latency, and the duration of its
+ *                          fsync (0: unknown)
  *   load print SETTING...  prints a write for each key, for POST /changes or `redis-cli --pipe`
  *   load files SETTING...  writes a file for each key, below the current folder
  *   load hold FOLDER...    keeps their files in the page cache, from "held" until it is killed

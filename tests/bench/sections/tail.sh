@@ -39,7 +39,7 @@ under_load() {
 	unset 'pid_of[open]' 'served_by[open]'
 	stop hold
 	awk -v OFS='\t' 'NR == FNR { from[$1] = $2; to[$1] = $3; next }
-		{ for (task in from) if ($2 >= from[task] && $2 < to[task]) print task, $1, $3, $4 }' \
+		{ for (t in from) if ($2 >= from[t] && $2 < to[t]) print t, $1, $3, $4 }' \
 		FS='\t' "$work/windows" FS=' ' "$work/open.out" >>"$work/latencies"
 }
 
@@ -216,7 +216,7 @@ has_more_snapshots() {
 compact_and_await_snapshot() {
 	local snapshots
 	answers -f -X PUT -d x "${url_of[$1]}/keys/stale" &&
-		answers -f -X DELETE "${url_of[$1]}/keys/stale" || fail_server "$1" "does not answer"
+		answers -f -X DELETE "${url_of[$1]}/keys/stale" || fail_server "$1" "has failed"
 	snapshots=$(count_snapshots "$1")
 	counts_for compaction answers -f -X POST "${url_of[$1]}/compact?full"
 	counts_for SNAPSHOT wait_until "$1" has_more_snapshots "$1" "$snapshots"
