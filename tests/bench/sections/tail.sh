@@ -8,6 +8,7 @@
 packages_of[tail]='redis-server etcd-server'
 tail_rounds_max=3
 tail_us_min=3000000        # a task is repeated until it has run for so long
+tail_settle_us=400000      # the load runs for so long before a task begins
 tail_connections=256       # for each method; with too few, the load would not be open-loop
 expiry_lead_us=            # the time for importing the keys that will expire
 declare -A keys_of=() rate_of=()
@@ -33,6 +34,8 @@ under_load() {
 		"rate=${rate_of[$name]}" "connections=$tail_connections" timing=1 \
 		${settings_of[$name]}
 	wait_until open grep -qs running "$work/open.err"
+	# The server accepts the connections first, and that pause belongs to no task.
+	sleep "${tail_settle_us}e-6"
 	"${@:2}"
 	kill -USR1 "${pid_of[open]}" && wait "${pid_of[open]}" ||
 		fail_showing "$work/open.err" "$name did not answer as it should"
@@ -194,7 +197,7 @@ task_expiry() {
 	write_extra "$keys" $((at_us / 1000))
 	post_extra "$1"
 	warm_and_rest "$1"
-	if (($(now_us) + 500000 < at_us)); then
+	if (($(now_us) + tail_settle_us + 500000 < at_us)); then
 		under_load "$1" await_expiry "$1" "$at_us" "$total"
 	else
 		stop hold
@@ -442,7 +445,7 @@ print_tail() {
 		keys. Each half has $tail_connections connections. The rate is a third of what the
 		server can do: $(figure single aryavarth planned) a second for Aryavarth, and
 		$(figure cluster aryavarth planned) for its cluster. The files are in the page
-		cache. The row \`nothing\` shows the pauses of the host itself.
+		cache. The row \`nothing\` has no background task.
 
 		Only requests during the task count. A short task is repeated until it has run for
 		3 s. There are at most $tail_rounds_max rounds. The slowest fsync is the highest
