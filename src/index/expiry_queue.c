@@ -488,22 +488,35 @@ void ary_expiry_queue_put_back(struct ary_expiry_queue *queue, uint32_t number)
 	ary_mutex_unlock(&queue->lock);
 }
 
-void ary_expiry_queue_rebase(struct ary_expiry_queue *queue, struct ary_instant now,
-			     ary_expiry_queue_filter filter, void *context)
+/* Updates the tree once for all timers of BLOCK. */
+static void rebase_block(struct ary_expiry_queue *queue, uint32_t block, struct ary_instant now,
+			 ary_expiry_queue_filter filter, void *context)
 {
+	const uint64_t now_ms = now.ms[ARY_CLOCK_STORE];
+	const struct ary_expiry_block *timers = block_at(queue, block);
+
 	ary_mutex_lock(&queue->lock);
-	for (uint32_t number = 0; number < queue->used; number++) {
-		if (!is_queued(queue, number) || !filter(context, *handle_at(queue, number)))
+	for (uint32_t bits = timers->queued; bits != 0; bits &= bits - 1) {
+		uint32_t index = (uint32_t)__builtin_ctz(bits);
+
+		if (!filter(context, timers->handles[index]))
 			continue;
-		struct ary_expiry_timer timer = ary_expiry_queue_read(queue, number);
+		struct ary_expiry_timer timer = read_timer(timers, index);
 		uint64_t *ms = timer.expiry.ms;
-		uint64_t now_ms = now.ms[ARY_CLOCK_STORE];
 		uint64_t left_ms = ary_max_u64(ms[ARY_CLOCK_STORE], now_ms) - now_ms;
 
 		ms[ARY_CLOCK_STEADY] = now.ms[ARY_CLOCK_STEADY] + left_ms;
-		change(queue, number, &timer);
+		write_timer(queue, block * BLOCK_TIMERS + index, &timer);
 	}
+	set_leaf(queue, block, earliest_of(timers));
 	ary_mutex_unlock(&queue->lock);
+}
+
+void ary_expiry_queue_rebase(struct ary_expiry_queue *queue, struct ary_instant now,
+			     ary_expiry_queue_filter filter, void *context)
+{
+	for (uint32_t block = 0; block < block_count(queue); block++)
+		rebase_block(queue, block, now, filter, context);
 }
 
 /* ---- Statistics ---- */

@@ -107,7 +107,7 @@ typedef bool (*ary_expiry_queue_filter)(void *context, uint32_t handle);
 
 /* Recomputes when each queued timer that FILTER accepts expires by the monotonic clock. The new
  * expiry is NOW's monotonic time, plus the timer's remaining TTL by the store's clock. Visits all
- * timers. */
+ * timers, but holds the lock only for one block at a time. */
 void ary_expiry_queue_rebase(struct ary_expiry_queue *queue, struct ary_instant now,
 			     ary_expiry_queue_filter filter, void *context);
 
