@@ -2036,7 +2036,7 @@ paths:
         After a successful `full` compaction, no file of this node has a value that was deleted or overwritten before
         the request. If the node cannot ensure that, the request fails with 503: the node has no leader, or a client is
         still reading such a value that is large. With `consistency=stale` a node needs no leader, but may miss the
-        latest deletes.
+        latest deletes. An export or a change feed that began before the delete may still send the value.
 
         A compaction that fails loses no data.
       parameters:
@@ -4113,7 +4113,7 @@ components:
       in: query
       required: false
       allowEmptyValue: true
-      description: Rewrite every segment that has a stale record, even if that frees little space.
+      description: Rewrite every segment that has a stale record, and delete all history.
       schema:
         type: boolean
     Peer:

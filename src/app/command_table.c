@@ -121,7 +121,7 @@ static const struct ary_command commands[] = {
 	    "that were overwritten or deleted, or have expired. Prints a summary, with one name "
 	    "and its number per line. If the server is compacting already, the command waits for "
 	    "that. The server continues even if you stop the command.",
-	  .examples = "aryavarth compact --full\n", .if_too_many = DIR_IS_AN_OPTION },
+	  .examples = "aryavarth compact\n", .if_too_many = DIR_IS_AN_OPTION },
 	{ .name = "verify", .bit = ARY_FOR_VERIFY, .arguments = "", .run = ary_cmd_verify,
 	  .help = "check every record of the store, and change nothing",
 	  .more = "Prints a line for each segment: its name, bytes, lines, values set, keys "

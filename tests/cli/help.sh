@@ -36,6 +36,9 @@ for option in dir durability rotate-bytes max-value-bytes; do
 	check "help set tells --$option" grep -q -e "--$option" "$work/out"
 done
 check "help set does not tell --listen" [ "$(grep -c -e --listen "$work/out")" -eq 0 ]
+expect 0 help compact
+tr -s ' \n' ' ' <"$work/out" >"$work/words"
+check "help compact warns that --full deletes history" grep -q 'delete all history' "$work/words"
 
 expect 0 help --man
 cp "$work/out" "$work/aryavarth.1"
