@@ -342,7 +342,7 @@ enum ary_status ary_history_files_read(struct ary_history_files *files,
 	if (file->lines.end > 0 && status == ARY_OK)
 		status = ary_record_decode(ary_buf_view(line), scratch, out, err);
 	if (file->lines.end == 0 || drop_if_damaged(files, location->slot, status))
-		status = ary_fail(err, ARY_FORGOTTEN, "the file is damaged, or was removed");
+		status = ary_fail(err, ARY_FORGOTTEN, "this history was dropped meanwhile");
 	ary_history_files_unpin(files, location->slot);
 	if (status != ARY_OK)
 		return ary_error_wrap(err, status, "%s, offset %" PRIu64, file->name,
