@@ -65,6 +65,7 @@ print_goals() {
 	cost_goal 'PUT 256 KB binary' Redis 1.3
 	goal 'PUT 100 B: requests a second / inline-sync' least 5 'PUT 100 B' rate inline-sync
 	goal 'PUT 100 B: requests a second / webdis' least 1.2 'PUT 100 B' rate webdis
+	cost_goal 'YCSB A, zipfian' Redis 1.5
 	goal 'one counter: increments a second / PUTs' least 0.7 'one counter' rate PUTs
 	[[ ${shown[*]} != *before ]] || cost_goal 'PUT 100 B' before 1.05
 	goal 'p99 of a key in memory beside 16 cold readers, ms' most 1 'cold GET' 'warm p99'

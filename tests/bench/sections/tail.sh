@@ -458,6 +458,9 @@ print_tail() {
 		compacts all revisions. For it and \`SNAPSHOT\`, large values fill the log to nine
 		times the index. The follower has a new, empty disk, and shares the host with the
 		two other nodes.
+
+		These figures vary several times over between rounds. The task, the servers and the
+		client can saturate a few processors, and then requests queue whenever the host slows.
 	END
 	print_latencies GET
 	print_latencies PUT
