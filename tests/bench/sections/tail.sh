@@ -460,7 +460,8 @@ print_tail() {
 		two other nodes.
 
 		These figures vary several times over between rounds. The task, the servers and the
-		client can saturate a few processors, and then requests queue whenever the host slows.
+		client can saturate a few processors, and then requests queue whenever the host
+		slows.
 	END
 	print_latencies GET
 	print_latencies PUT
