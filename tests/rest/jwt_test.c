@@ -119,7 +119,7 @@ static void await_message(struct app *app, const char *text)
 	}
 }
 
-/* Opens the change feed as a user of ISSUER. On a slow machine, a short-lived token may get 401. */
+/* Opens the change feed as a user of ISSUER. On a slow host, a short-lived token may get 401. */
 static void follow(struct app *app, const char *issuer, uint64_t valid_ms, struct stream *stream)
 {
 	char header[TEXT_BYTES], headers[TEXT_BYTES + 2];

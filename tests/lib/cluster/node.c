@@ -56,7 +56,7 @@ static enum ary_status wait_for_quorum(void *context, struct ary_error *err)
 {
 	struct node *node = context;
 
-	return node->loses ? ary_fail(err, ARY_UNCERTAIN, "another machine leads") : ARY_OK;
+	return node->loses ? ary_fail(err, ARY_UNCERTAIN, "another node is the leader") : ARY_OK;
 }
 
 static void stop(void *context)

@@ -96,7 +96,7 @@ static enum ary_status wait_for_quorum(void *context, struct ary_error *err)
 		return ARY_OK;
 	}
 	node->is_leader = false;
-	return ary_fail(err, ARY_UNCERTAIN, "another machine leads");
+	return ary_fail(err, ARY_UNCERTAIN, "another node is the leader");
 }
 
 static void stop(void *context)

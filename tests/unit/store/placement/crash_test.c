@@ -121,7 +121,7 @@ TEST(power_failure_leaves_no_store_that_does_not_know_its_placements)
 	assert_int_equal(take(store, &given).status, ARY_OK);
 	steps = 2;
 	assert_int_equal(ary_store_write(store, &write), ARY_OK);
-	/* cppcheck-suppress redundantAssignment ; the machine has called it meanwhile */
+	/* cppcheck-suppress redundantAssignment ; the simulated host has called it */
 	sim.hook = NULL;
 	assert_int_equal(ary_store_close(store, NULL), ARY_OK);
 	sim_env_release(&sim);
