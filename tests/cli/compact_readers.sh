@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Promise: a compaction frees large segments by truncating them, but never one that somebody can
 # still read. A slow download, a slow export and a copy of hard links all stay whole. The space
-# comes back when the last client is done.
+# comes back when the last client is done. A full compaction cuts off a slow read of the history,
+# which is no error of the server.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -10,11 +11,13 @@
 cd "$work" || exit 1
 
 # read_slowly NAME TARGET: downloads TARGET into NAME, but pauses after one byte until `resume` is
-# there. Sets $reader.
+# there, or the test has ended. Sets $reader. Leaves NAME.failed if curl fails.
 read_slowly() {
-	command curl -sSf "$server_url$2" | {
+	{ command curl -sSf "$server_url$2" || : >"$1.failed"; } | {
 		dd bs=1 count=1 2>/dev/null
-		wait_for test -e resume
+		while [ -d "$work" ] && [ ! -e resume ]; do
+			sleep 0.1
+		done
 		cat
 	} >"$1" &
 	reader=$!
@@ -59,4 +62,17 @@ check "the linked segment is closed" wait_for has_freed_segments
 check "the hard link keeps its size" [ -n "$(find linked -size +16M -links 1)" ]
 stop_server TERM
 check "the server stops cleanly" [ "$status" -eq 0 ]
+
+rm resume
+serve --dir imported
+revision=$(curl -s "$server_url/changes?after=now" | jq .seq)
+expect 0 rm large --server "$server_url"
+expect 0 compact --server "$server_url"
+read_slowly past "/changes?at=$revision"
+compact
+: >resume
+wait $reader
+check "the client learns that the history is incomplete" [ -e past.failed ]
+check "the server warns" grep -q 'level=warn event=past_cut_off.*dropped meanwhile' "$work/serve"
+stop_server TERM
 finish

@@ -102,12 +102,15 @@ static void prepare(void *context, void (*wake)(void *wake_context), void *wake_
 static bool take_chunk(void *context, struct ary_buf *out, bool *is_end_out)
 {
 	struct stream *stream = context;
+	const struct ary_error *err = &stream->request.err;
 	struct ary_buf before = *out;
 
 	if (ary_grant_is_revoked(stream->grant))
 		return false;
-	if (stream->request.err.status != ARY_OK) {
-		ary_diag_failure(ARY_DIAG_ERROR, "past_cut_off", &stream->request.err);
+	if (err->status != ARY_OK) {
+		/* History is dropped by design, and damage has a log message of its own. */
+		ary_diag_failure(err->status == ARY_FORGOTTEN ? ARY_DIAG_WARN : ARY_DIAG_ERROR,
+				 "past_cut_off", err);
 		return false;
 	}
 	*out = stream->chunk;
