@@ -65,7 +65,8 @@ static bool is_word_above(const uint8_t *bytes, uint8_t least)
 }
 
 /* Every x86-64 and arm64 processor has such vectors, so they need no run-time dispatch. */
-typedef uint8_t short_vector __attribute__((vector_size(16)));
+enum { SHORT_VECTOR_BYTES = 16 };
+typedef uint8_t short_vector __attribute__((vector_size(SHORT_VECTOR_BYTES)));
 
 /* As ary_bytes_are_above, for BYTES that fill a vector. */
 static bool are_vectors_above(struct ary_bytes bytes, uint8_t least)
@@ -87,7 +88,7 @@ static bool are_vectors_above(struct ary_bytes bytes, uint8_t least)
 
 bool ary_bytes_are_above(struct ary_bytes bytes, uint8_t least)
 {
-	if (bytes.size >= sizeof(short_vector))
+	if (bytes.size >= SHORT_VECTOR_BYTES)
 		return are_vectors_above(bytes, least);
 	if (bytes.size >= WORD_BYTES)
 		return is_word_above(bytes.data, least) &&

@@ -72,7 +72,7 @@ static unsigned count_less(const struct ary_tree *tree, const struct ary_leaf *l
 /* Descends to both ends of the range at once, and adds up the subtrees between the two paths. */
 uint64_t ary_tree_count(struct ary_tree *tree, struct ary_bytes from, struct ary_bytes to)
 {
-	uint32_t low = tree->root, high = tree->root;
+	uint32_t low = tree->root, high = low;
 	size_t low_shared = 0, high_shared = 0;
 	uint64_t keys = 0;
 

@@ -101,10 +101,10 @@ static inline bool ary_placement_is_hidden(const struct ary_placement *placement
 	/* A placement that an operator has added by hand has neither `move` nor `claimed`. It must
 	 * not hide the local keys: if the owner's URL in it is wrong, a backup of this shard is the
 	 * only way to reach them. */
-	bool is_left_over = placement->state == ARY_PLACEMENT_AWAY && placement->copied == 0 &&
-			    (placement->move > 0 || placement->claimed > placement->since);
+	bool is_old_copy = placement->state == ARY_PLACEMENT_AWAY && placement->copied == 0 &&
+			   (placement->move > 0 || placement->claimed > placement->since);
 
-	return placement->state == ARY_PLACEMENT_COPYING || is_left_over;
+	return placement->state == ARY_PLACEMENT_COPYING || is_old_copy;
 }
 
 /* All placements, sorted by prefix. All zero: there are none. */

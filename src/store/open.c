@@ -165,10 +165,10 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 		status = ary_placements_open(store, err);
 	if (status == ARY_OK)
 		status = ary_marker_update(store, err);
-	if (status == ARY_OK)
+	if (status == ARY_OK) {
 		ary_store_id_ensure(store, &node);
-	if (status == ARY_OK)
 		status = ary_timeline_open(store, err);
+	}
 	if (status == ARY_OK && options->replicator != NULL)
 		status = ary_raft_log_join(store, err);
 	if (status == ARY_OK) {

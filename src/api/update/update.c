@@ -244,6 +244,7 @@ static void respond_stored(struct ary_call *call)
 	response->owned = update->result;
 	response->body = ary_buf_view(&response->owned);
 	update->result = (struct ary_buf){0};
+	/* cppcheck-suppress knownConditionTrueFalse ; it thinks that ARY_CHECK never returns */
 	ary_response_constant(response, "Content-Type", is_counter ? ARY_TYPE_TEXT : ARY_TYPE_JSON);
 	ary_response_constant(response, "X-Content-Type-Options", "nosniff");
 }

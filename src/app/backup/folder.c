@@ -275,7 +275,7 @@ static bool recover(void *context, const char *name)
 	struct listing *listing = context;
 	struct ary_backup_folder *folder = listing->folder;
 	const char *rest = strstr(name, INTENT);
-	struct ary_backup_file wanted;
+	struct ary_backup_file wanted = {0};
 	uint64_t offset;
 
 	if (rest == NULL || !ary_parse_u64(ary_bytes_of(rest + strlen(INTENT)), &offset))

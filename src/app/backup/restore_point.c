@@ -161,10 +161,10 @@ static enum ary_status search_file(struct ary_dir *dir, const struct ary_backup_
 					     .context = search};
 	const struct ary_point_in_time *at = search->at;
 	enum ary_status status = ary_backup_file_verify(dir, file, &scan, err);
-	bool is_later = at != NULL && !at->is_seq && search->found.end == 0 &&
-			file->begun_ms > at->number;
+	bool begins_later = at != NULL && !at->is_seq && search->found.end == 0 &&
+			    file->begun_ms > at->number;
 
-	return search->has_reached || is_later ? ARY_OK : status;
+	return search->has_reached || begins_later ? ARY_OK : status;
 }
 
 /* Says how to restore the newest intact state of the files from FIRST on. False: there is none. */

@@ -272,7 +272,7 @@ enum ary_status ary_key_sets_parse(struct ary_key_sets *sets, struct ary_bytes t
 	enum ary_status status;
 
 	SLIST_FOREACH(set, &sets->list, link)
-	set->is_named = false;
+		set->is_named = false;
 	status = ary_tokens_parse_with_keys(text, &loader, &tokens, err);
 	/* Only now, or each retry of a refused text would cause a fetch. */
 	if (status == ARY_OK && sets->is_watching && ary_key_sets_watch(sets, err) != ARY_OK) {
@@ -282,7 +282,7 @@ enum ary_status ary_key_sets_parse(struct ary_key_sets *sets, struct ary_bytes t
 	if (status != ARY_OK)
 		return status;
 	SLIST_FOREACH(set, &sets->list, link)
-	set->is_used = set->is_named;
+		set->is_used = set->is_named;
 	*out = tokens;
 	return ARY_OK;
 }

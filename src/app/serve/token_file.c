@@ -79,7 +79,9 @@ static bool reload(void *context, const struct ary_file_contents *contents)
 	if (status != ARY_OK && strcmp(err.text, file->retried.text) != 0)
 		ary_diag_failure(ARY_DIAG_ERROR, "tokens_refused", &err);
 	is_final = status != ARY_NO_MEMORY && status != ARY_NOT_FOUND;
-	file->retried = is_final ? (struct ary_error){.status = ARY_OK} : err;
+	if (is_final)
+		err = (struct ary_error){.status = ARY_OK};
+	file->retried = err;
 	return is_final;
 }
 

@@ -368,6 +368,7 @@ int ary_supervisor_take_signal(void)
 {
 	int number = last_signal;
 
+	/* cppcheck-suppress duplicateConditionalAssign ; a signal may have come since the read */
 	if (number != 0)
 		last_signal = 0;
 	return number;

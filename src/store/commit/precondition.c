@@ -391,10 +391,11 @@ void ary_commit_note_failure(_Atomic uint64_t *failed_position, uint64_t positio
 
 void ary_write_pin(struct ary_write *write, const uint64_t *seq)
 {
-	write->if_none_match =
-		(struct ary_match_set){.kind = *seq == 0 ? ARY_MATCH_ANY : ARY_MATCH_NONE};
-	write->if_match = *seq == 0 ? (struct ary_match_set){.kind = ARY_MATCH_NONE}
-				    : (struct ary_match_set){ARY_MATCH_LIST, seq, 1};
+	write->if_match = write->if_none_match = (struct ary_match_set){.kind = ARY_MATCH_NONE};
+	if (*seq == 0)
+		write->if_none_match.kind = ARY_MATCH_ANY;
+	else
+		write->if_match = (struct ary_match_set){ARY_MATCH_LIST, seq, 1};
 }
 
 struct ary_write ary_write_of(const struct ary_change *change)

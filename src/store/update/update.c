@@ -122,7 +122,7 @@ static void abandon(struct queue *queue, struct update_list *failed)
 	struct ary_update *update;
 
 	STAILQ_FOREACH(update, &queue->waiting, link)
-	fail(update->write, ARY_SHUTDOWN, "the store is closing");
+		fail(update->write, ARY_SHUTDOWN, "the store is closing");
 	STAILQ_CONCAT(failed, &queue->waiting);
 	remove_queue(queue);
 }
@@ -184,8 +184,7 @@ static void end_round(struct ary_write *write)
 
 	if (!is_lost)
 		STAILQ_CONCAT(&done, &queue->applied);
-	STAILQ_FOREACH(update, &done, link)
-	{
+	STAILQ_FOREACH(update, &done, link) {
 		ary_update_round_report(&queue->round, update->write);
 		answered++;
 	}

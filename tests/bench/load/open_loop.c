@@ -28,7 +28,8 @@ struct planned {
 struct lane {
 	uint64_t rate; /* requests a second */
 	uint64_t sent;
-	STAILQ_HEAD(, planned) idle; /* they take turns, or the server would close the unused */
+	/* They take turns, or the server would close the unused. */
+	STAILQ_HEAD(planned_list, planned) idle;
 };
 
 struct loop {

@@ -17,7 +17,7 @@ static const struct ary_server_options defaults = {
 };
 
 /* What the library has taken when all but a target of TARGET_BYTES is at its limit. */
-static size_t taken(const struct ary_server_options *options, size_t target_bytes)
+static size_t space_taken(const struct ary_server_options *options, size_t target_bytes)
 {
 	size_t fields = (size_t)options->header_fields_max;
 	size_t line = sizeof("OPTIONS  HTTP/1.1\r\n\r\n");
@@ -32,12 +32,12 @@ static void expect_room_for_writes(const struct ary_server_options *options)
 	size_t total = ary_header_space_total(options);
 	struct ary_call call = {.method = ARY_PUT, .key = {.size = key}};
 
-	assert_true(ary_header_space_fits_write(&call, total - taken(options, 6 + 3 * key)));
+	assert_true(ary_header_space_fits_write(&call, total - space_taken(options, 6 + 3 * key)));
 	call.key.size = 0;
 	assert_true(ary_header_space_fits_write(
-		&call, total - taken(options, (size_t)options->target_bytes_max)));
+		&call, total - space_taken(options, (size_t)options->target_bytes_max)));
 	call.method = ARY_DELETE;
-	assert_true(ary_header_space_fits_write(&call, total - taken(options, 6 + 3 * key)));
+	assert_true(ary_header_space_fits_write(&call, total - space_taken(options, 6 + 3 * key)));
 }
 
 TEST(heads_at_their_limits_leave_room_for_writes)
@@ -66,7 +66,7 @@ TEST(heads_at_their_limits_leave_room_for_writes)
 /* 4 KiB in the form in which they are stored, in which a name takes 13 bytes less. */
 TEST(heads_at_their_limits_leave_room_for_metadata)
 {
-	size_t left = ary_header_space_total(&defaults) - taken(&defaults, 6 + 3 * 1024);
+	size_t left = ary_header_space_total(&defaults) - space_taken(&defaults, 6 + 3 * 1024);
 
 	assert_true(left >= 2048 + 4096 + 64 * 16);
 }

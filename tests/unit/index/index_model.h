@@ -41,6 +41,7 @@ static inline struct model *model_create(uint64_t seed, size_t size,
 								  unsigned number))
 {
 	struct ary_hash_secret secret = fixed_secret();
+	/* cppcheck-suppress shadowVariable ; some tests have a global one, declared later */
 	struct model *model = ARY_NEW(struct model);
 
 	model->random.state = seed;

@@ -63,8 +63,8 @@ static enum ary_status load_one(const struct ary_option *option, char *word, str
 	char *words[] = {word, server};
 	uint64_t command = option->commands & (0u - option->commands);
 
-	return ary_config_load(command, option->commands & ARY_FOR_SERVER ? 2 : 1, words, out,
-			       NULL);
+	return ary_config_load(command, (option->commands & ARY_FOR_SERVER) != 0 ? 2 : 1, words,
+			       out, NULL);
 }
 
 TEST(every_default_is_accepted_as_a_flag)

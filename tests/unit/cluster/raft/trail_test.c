@@ -67,8 +67,7 @@ static bool gets_snapshot(uint64_t last, uint64_t trimmed, uint64_t seq)
 	(void)stub_driver_elect(&node, consensus);
 	report(&node, consensus, seq, last);
 	ary_raft_stop(consensus);
-	if (node.snapshot_seq == 0)
-		assert_int_equal(node.append.seq, seq);
+	assert_true(node.snapshot_seq > 0 || node.append.seq == seq);
 	return node.snapshot_seq > 0;
 }
 

@@ -41,11 +41,11 @@ EACH(begin, end);
 /* Sends TEXT, which has ' for ", as PUT /places does. IF_SEQ 0: without If-Match. */
 static struct ary_write put(struct store_test *test, uint64_t if_seq, const char *text)
 {
-	struct ary_placement_step step;
+	struct ary_placement_step parsed;
 	struct ary_write write = {
 		.op = ARY_WRITE_SET,
 		.key = ary_bytes_of(ARY_PLACEMENT_KEY),
-		.step = &step,
+		.step = &parsed,
 	};
 	char json[1000];
 	size_t size = 0;
@@ -53,11 +53,11 @@ static struct ary_write put(struct store_test *test, uint64_t if_seq, const char
 	for (; text[size] != '\0'; size++)
 		json[size] = (char)(text[size] == '\'' ? '"' : text[size]);
 	json[size] = '\0';
-	assert_int_equal(ary_placement_step_read(ary_bytes_of(json), &step, NULL), ARY_OK);
+	assert_int_equal(ary_placement_step_read(ary_bytes_of(json), &parsed, NULL), ARY_OK);
 	if (if_seq > 0)
 		ary_write_pin(&write, &if_seq);
 	(void)ary_store_write(test->store, &write);
-	ary_placement_step_release(&step);
+	ary_placement_step_release(&parsed);
 	return (struct ary_write){.status = write.status, .seq = write.seq, .error = write.error};
 }
 
