@@ -65,7 +65,7 @@ figure() {
 # Prints standard input with its paragraphs filled anew, between empty lines.
 paragraph() {
 	echo
-	awk -v RS= '{ gsub(/\n/, " "); print (NR > 1 ? "\n" : "") $0 }' | fold -s -w 130 |
+	awk -v RS= '{ gsub(/\n/, " "); print (NR > 1 ? "\n" : "") $0 }' | fold -s -w 100 |
 		sed 's/ *$//'
 	echo
 }

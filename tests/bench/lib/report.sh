@@ -40,10 +40,8 @@ print_losses() {
 	done | grep . || echo 'In none of the cases that were measured.'
 }
 
-print_results() {
+print_sections() {
 	local section
-	print_losses
-	print_goals
 	for section in "${all_sections[@]}"; do
 		[[ ! -s $kept/$section.samples ]] || "print_$section"
 	done
@@ -51,47 +49,51 @@ print_results() {
 	awk '!seen[$0]++' "$kept"/*.about
 }
 
-# build/bench/results.md, which also shows the program of --before.
+# build/bench/results.md, which also shows the goals, and the program of --before.
 make_results() {
 	read_medians "$kept"/*.samples
 	shown=(aryavarth)
 	! grep -q $'\tbefore\t' "$kept"/*.samples || shown+=(before)
-	print_results | cat -s >"$root_of_build/results.md"
+	{ print_losses && print_goals && print_sections; } | cat -s >"$root_of_build/results.md"
 }
 
-# headline TEXT CASE PEER
+# headline TEXT CASE PEER [NAME-OF-PEER]
 headline() {
-	printf '| %s | %s | %s | %s |\n' "$1" "$(figure "$2" aryavarth rate)" \
-		"$(figure "$2" aryavarth cpu)" "$(figure "$2" "$3" cpu) ($3)"
+	printf '| %s | %s | %s µs | %s: %s µs |\n' "$1" "$(figure "$2" aryavarth rate)" \
+		"$(figure "$2" aryavarth cpu)" "${4:-$3}" "$(figure "$2" "$3" cpu)"
 }
 
 # The figures that README.md shows too.
 print_headlines() {
-	echo '| | requests a second | processor time, us | another server, us |'
+	echo '| request, to a random key | requests a second | CPU time per request |' \
+		'CPU time of another server |'
 	echo '|---|--:|--:|--:|'
 	headline 'GET of 100 B, a million keys' 'GET 100 B' Redis
 	headline 'GET of 1 KB of JSON, a million keys' 'GET 1 KB JSON' nginx
 	headline 'GET of 256 KB, a thousand keys' 'GET 256 KB binary' nginx
 	headline 'durable PUT of 100 B, a million keys' 'PUT 100 B' Redis
-	headline 'durable PUT of 100 B on three nodes, 100,000 keys' 'three nodes, PUT 100 B' etcd
+	headline 'durable PUT of 100 B on three nodes, 100,000 keys' 'three nodes, PUT 100 B' \
+		etcd 'etcd, by its JSON gateway'
 }
 
 print_page() {
 	paragraph <<-'END'
 		# Benchmarks
 
-		[`script/bench --report`](PERFORMANCE.md) writes this page. Rates vary between runs
-		and hosts, so compare only within a table.
+		This page compares Aryavarth with Redis, etcd and nginx, and says
+		[where it loses](#where-aryavarth-loses). The client and all servers shared
+		[one host](#measured-on). Rates vary between runs and hosts, so compare only within
+		a table. To measure your own host, see [Performance](PERFORMANCE.md).
 	END
 	print_headlines
 	paragraph <<-'END'
 		## Method
 
-		The servers take turns on loopback, with the same keys, values and single-threaded
-		client (`tests/bench/load`), which checks every reply. Outside `tail`, the load is
-		closed-loop: each connection waits for its reply, so a p99 is that of a saturated
-		server. Figures are medians of the rounds. A ratio is the median of each round's
-		ratio. KB and MB are powers of 1024.
+		`script/bench --report` writes this page. The servers take turns on loopback, with
+		the same keys, values and single-threaded client. The client checks every reply.
+		Outside `tail`, the load is closed-loop: each connection waits for its reply, so a
+		p99 is that of a saturated server. Figures are medians of the rounds. A ratio is the
+		median of each round's ratio. KB and MB are powers of 1024.
 
 		Processor time (CPU time), in microseconds (us), is the steadiest figure. It counts
 		user and system time of all threads and processes of a server, until the server is
@@ -100,7 +102,8 @@ print_page() {
 		which costs it more than gRPC. Options are the defaults unless a section names
 		others.
 	END
-	print_results
+	print_losses
+	print_sections
 }
 
 # put_between MARK FILE: standard input takes the place of what FILE has between its two lines

@@ -158,8 +158,7 @@ print_cold() {
 		The server has default options and $(figure "$case" aryavarth keys) values of
 		1 KB, which take $(figure "$case" aryavarth store) MiB. A memory cgroup limits it to
 		$(figure "$case" aryavarth limit) MiB. The disk is ext4 on a loop device with direct
-		I/O, over a FUSE file that answers each read 1 ms late
-		(\`tests/bench/slow_disk.c\`). With \`dd\`, a read takes
+		I/O, over a FUSE file that answers each read 1 ms late. With \`dd\`, a read takes
 		$(figure "$case" disk latency) ms, and 16 readers get $(figure "$case" disk rate) a
 		second. 16 connections read uniformly. One more reads a key that is in memory, with
 		a pause of 1 ms before each request. Turns are three times as long as elsewhere.
