@@ -67,7 +67,9 @@ serve_cluster() {
 	# Every test has loopback addresses of its own, on which every port is free.
 	net=127.$(($$ % 250 + 1)).$(($$ / 250 % 250))
 	"$aryavarth" cluster-key >peer.key
-	sed -n "s/^ *\(aryavarth serve .* --peers .*\)/\1/p" "$1" |
+	# The page's first such command, which may have several lines.
+	sed -e :a -e '/\\$/{N;s/\\\n *//;ba' -e '}' "$1" |
+		sed -n "s/^ *\(aryavarth serve .* --peers .*\)/\1/p" | sed -n 1p |
 		sed -e "s/a\.example/$net.1/g; s/b\.example/$net.2/g; s/c\.example/$net.3/g" \
 			-e 's/--listen 0.0.0.0:8080 --tokens tokens/--listen 127.0.0.1:0/' \
 			>serve.sh
@@ -95,15 +97,7 @@ run_page() {
 	run_blocks page.md
 }
 
-# Ends what the page has left in the background: all that runs in its folder. Otherwise `watch`
-# would look for its server for ever, and one day find that of another test at the same port.
-end_rest() {
-	find /proc -maxdepth 2 -path '/proc/[0-9]*/cwd' -lname "$work/page" 2>/dev/null |
-		while IFS=/ read -r _ _ process _; do
-			kill "$process" 2>/dev/null
-		done
-}
-trap 'cd "$work"; end_rest; stop_all' EXIT
+trap 'cd "$work"; end_processes_in "$work/page"; stop_all' EXIT
 
 # People see curl's progress; it is no part of the output.
 echo silent >"$work/.curlrc"
@@ -119,6 +113,8 @@ all=0
 for file in "$top"/README.md "$top"/docs/*.md; do
 	grep -q '^```sh$' "$file" || continue
 	page=${file#"$top/"}
+	# It starts its own servers, in tutorial.sh.
+	[ "$page" != docs/TUTORIAL.md ] || continue
 	[ "$page" = "${only_page:-$page}" ] || continue
 	[ "$page" = "${only_page:-README.md}" ] || is_due || continue
 	[ "$page" != docs/CLUSTER.md ] || can_share || continue
@@ -154,7 +150,7 @@ for file in "$top"/README.md "$top"/docs/*.md; do
 	check "$page: there are lines to run" [ "$compared" -gt 0 ]
 	all=$((all + compared))
 	cd "$work" || exit 1
-	end_rest
+	end_processes_in "$work/page"
 	# shellcheck disable=SC2086 # one word a process
 	[ -z "$copy_pid" ] || wait $copy_pid
 	rm -r "$work/page"

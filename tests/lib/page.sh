@@ -110,3 +110,12 @@ $more"
 	done 3<block
 	compare
 }
+
+# Ends what a page has left in the background: all that runs in its folder $1. Otherwise `watch`
+# would look for its server for ever, and one day find that of another test at the same port.
+end_processes_in() {
+	find /proc -maxdepth 2 -path '/proc/[0-9]*/cwd' -lname "$1" 2>/dev/null |
+		while IFS=/ read -r _ _ process _; do
+			kill "$process" 2>/dev/null
+		done
+}

@@ -1,0 +1,36 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+# Promise: each line of docs/TUTORIAL.md prints what the page shows, from the first server to the
+# failover. The page itself kills its servers and loses its disk. Only the IP address differs.
+# Tier: tsan
+# shellcheck source=tests/lib/shell.sh
+. "$(dirname "$0")/../lib/shell.sh"
+# shellcheck source=tests/lib/page.sh
+. "$(dirname "$0")/../lib/page.sh"
+# shellcheck source=tests/lib/own_host.sh
+. "$(dirname "$0")/../lib/own_host.sh"
+
+page=docs/TUTORIAL.md
+host=$(own_host)
+mkdir "$work/bin" "$work/page"
+ln -s "$aryavarth" "$work/bin/aryavarth"
+# People see curl's progress; it is no part of the output.
+echo silent >"$work/.curlrc"
+export PATH="$work/bin:$PATH" CURL_HOME="$work" ARYAVARTH_LISTEN="$host:8080"
+# On a busy host, the leader would change again and again.
+export ARYAVARTH_PEER_ELECTION_MS=3000
+
+# Where the page sleeps, the test waits for the event that the page means.
+is_watched() {
+	command curl -s -u "me:$(cat me.token)" "http://$host:8080/metrics" |
+		grep -q '^aryavarth_watchers [1-9]'
+}
+
+cd "$work/page" || exit 1
+trap 'cd "$work"; end_processes_in "$work/page"; stop_all' EXIT
+sed -e "s/127\.0\.0\.1/$host/g" -e 's/^sleep 1$/wait_for is_watched/' \
+	-e 's/^sleep 4$/wait_for grep -q expire changes.txt/' "$top/$page" >page.md
+can_share || sed -i '/^## 6\. /,$d' page.md
+run_blocks page.md
+check "there are lines to run" [ "$compared" -ge 40 ]
+finish
