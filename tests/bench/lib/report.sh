@@ -37,7 +37,8 @@ print_losses() {
 		print_loss "$peer" start more 'A slower start'
 		print_loss "$peer" space more 'More disk space'
 		print_loss "$peer" written more 'More bytes written'
-	done | grep . || echo 'In none of the cases that were measured.'
+	done | fold -s -w 98 | sed 's/ *$//; s/^[^-]/  &/' | grep . ||
+		echo 'In none of the cases that were measured.'
 }
 
 print_sections() {
@@ -80,8 +81,8 @@ print_page() {
 	paragraph <<-'END'
 		# Benchmarks
 
-		This page compares Aryavarth with Redis, etcd and nginx, and says
-		[where it loses](#where-aryavarth-loses). The client and all servers shared
+		This page compares Aryavarth with Redis, etcd and nginx. It also says where
+		Aryavarth [loses](#where-aryavarth-loses). The client and all servers shared
 		[one host](#measured-on). Rates vary between runs and hosts, so compare only within
 		a table. To measure your own host, see [Performance](PERFORMANCE.md).
 	END
