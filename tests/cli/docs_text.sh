@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Promise: the files and headings that the docs name are there, README.md leads to each page and has
 # the figures of docs/BENCHMARKS.md, INSTALL.md has the libraries of configure.ac, the manifests
-# have its version, a search finds the field's words, and the docs stay short.
+# have its version, a search finds the field's words, prose has at most 100 columns, "Details" come
+# last, and no user's page names a test.
 # Tier: plain
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -76,5 +77,26 @@ JWT OpenID Connect
 LIMITS quota
 END
 
-check "README.md is short" [ "$(wc -l <"$top/README.md")" -le 120 ]
+# layout_faults PAGE...: prints what is wrong. Code, tables and a line of one word cannot be wrapped.
+layout_faults() {
+	LC_ALL=C awk '
+		FNR == 1 { is_code = has_details = 0 }
+		/^ *```/ { is_code = !is_code }
+		is_code { next }
+		/^## / && has_details { print FILENAME ":" FNR ": a section follows Details" }
+		$0 == "## Details" { has_details = 1 }
+		{ gsub(/[\200-\277]/, "") }
+		length > 100 && NF > 1 && !/^(    |[|])/ { print FILENAME ":" FNR ": too long" }' "$@"
+}
+printf '## Details\n## More\n%099d µ\n%098d µ\n| %0100d |\n' 0 0 0 >layout.md
+check "faults of the layout are found" [ "$(layout_faults layout.md | wc -l)" -eq 2 ]
+layout_faults "$@" "$top"/CHANGELOG.md "$top"/examples/README.md | grep . &&
+	fail "the layout has faults"
+
+for page in "$top"/README.md "$top"/CHANGELOG.md "$top"/docs/*.md; do
+	case ${page##*/} in
+	ARCHITECTURE.md | FORMAT.md | PERFORMANCE.md | STYLE.md | TESTING.md) ;;
+	*) grep -n 'tests/[a-z]' "$page" && fail "${page##*/} is for users, but names a test" ;;
+	esac
+done
 finish
