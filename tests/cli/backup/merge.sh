@@ -87,8 +87,9 @@ ask 200 -X PUT -d right "$url_a/keys/job?lock"
 ask 200 -X PUT -d stray "$url_b/keys/job?lock"
 mkdir bin
 ln -s "$aryavarth" bin/aryavarth
-sed -n '/^      .*saved.jsonl/{s|\(http://\)\{0,1\}b.example:8080|'"$url_b"'|; s|/backup|f|; p}' \
-	"$top/docs/BACKUP.md" >recipe
+sed -e ':join' -e '/\\$/{N; s/\\\n *//; b join' -e '}' "$top/docs/BACKUP.md" |
+	sed -n '/^    .*saved.jsonl/{s|\(http://\)\{0,1\}b.example:8080|'"$url_b"'|; s|/backup|f|; p}' \
+		>recipe
 head -n 2 recipe | PATH=$work/bin:$PATH sh -e >out 2>err || fail "the recipe: $(cat err)"
 kill -9 "$pid_b"
 wait "$pid_b" 2>/dev/null
