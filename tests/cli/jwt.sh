@@ -1,15 +1,31 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # Promise: the server does not start with a wrong JWK set. The timer of docs/JWT.md installs only a
-# whole set, wherever it is interrupted.
+# whole set, wherever it is interrupted. The page's sign-in without a provider prints what it shows.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
 # shellcheck source=tests/lib/recipe.sh
 . "$(dirname "$0")/../lib/recipe.sh"
+# shellcheck source=tests/lib/page.sh
+. "$(dirname "$0")/../lib/page.sh"
 
 need_jwts
 cd "$work" || exit 1
+
+# The first block is not fenced as `sh`, because docs.sh also runs without libjose. The test's own
+# server, on a free port, takes the place of the page's.
+mkdir trial
+cd trial || exit 1
+page=docs/JWT.md
+# shellcheck disable=SC2016 # for the page
+sed -e 's/^```shell$/```sh/' -e 's/^aryavarth \(serve .*\) 2>server.log &$/\1/' -e '/^sleep 1$/d' \
+	-e 's/^url=.*/url=$server_url/' -e 's/^curl /curl -sS /' "$top/$page" >page.md
+run_blocks page.md
+check "$page has a sign-in to run" [ "$compared" -ge 10 ]
+stop_server TERM
+cd "$work" || exit 1
+
 mkdir etc bin
 sed -n 's/^    \(issuer\|app\) /\1 /p' "$top/docs/JWT.md" | head -n 4 |
 	sed 's|https://[^ ]*/openid-configuration$|app.jwks|' >etc/tokens
