@@ -93,6 +93,8 @@ expect 0 watch --server "$url" --after 0 --limit 1 --exec "'$aryavarth' get gree
 
 # Probes have a port without TLS, where nothing else is.
 probes=http://$(sed -n 's/.*event=listening_for_probes address=\([^ ]*\).*/\1/p' serve)
+check "the log describes that port" \
+	grep -q 'event=listening_for_probes .* threads=1 connections_max=64 tls=false' serve
 check "a probe" [ "$(curl -s "$probes/readyz")" = ok ]
 check "no key there" [ "$(curl -s -o /dev/null -w '%{http_code}' "$probes/keys/large")" = 421 ]
 

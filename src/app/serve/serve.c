@@ -153,8 +153,10 @@ static enum ary_status start_when_free(struct serve *serve, bool is_for_probes,
 	bool is_v6 = strchr(bound.host, ':') != NULL;
 	ary_diag(ARY_DIAG_INFO, is_for_probes ? "listening_for_probes" : "listening",
 		 "address=%s%s%s:%u threads=%u connections_max=%u tls=%s", is_v6 ? "[" : "",
-		 bound.host, is_v6 ? "]" : "", (unsigned)bound.port, options->loops,
-		 options->connections_max, options->credentials != NULL ? "true" : "false");
+		 bound.host, is_v6 ? "]" : "", (unsigned)bound.port,
+		 is_for_probes ? 1 : options->loops,
+		 is_for_probes ? ARY_PROBE_CONNECTIONS_MAX : options->connections_max,
+		 !is_for_probes && options->credentials != NULL ? "true" : "false");
 	return ARY_OK;
 }
 
