@@ -256,10 +256,11 @@ static const struct ary_command commands[] = {
 	    "directory, the same --peer-key, and the cluster's addresses and its own in --peers. "
 	    "Then run 'add ADDRESS', with --copy for a read replica. 'remove ADDRESS' removes a "
 	    "node. 'replace ADDRESS NEW-ADDRESS' adds the new node, and then removes the old one. "
-	    "If a node has lost its disk, give its address twice. 'lead ADDRESS' transfers "
-	    "leadership to that node, for example before maintenance of the leader. If the quorum "
-	    "is lost for good, 'recover DIR' prepares the directory of a surviving node to start a "
-	    "new cluster. See CLUSTER.md in the docs.",
+	    "If a node has lost its disk, give its address twice. 'add' and 'replace' return while "
+	    "the new node still copies the store: stop no other node until --check succeeds. "
+	    "'lead ADDRESS' transfers leadership to that node, for example before maintenance of "
+	    "the leader. If the quorum is lost for good, 'recover DIR' prepares the directory of a "
+	    "surviving node to start a new cluster. See CLUSTER.md in the docs.",
 	  .examples = "aryavarth cluster --server 127.0.0.1:8080\n"
 		      "aryavarth cluster --check >/dev/null || echo 'not healthy'\n"
 		      "aryavarth cluster --json | jq -r .leader\n",
