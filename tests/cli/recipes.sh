@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Promise: the recipes for a rate limit, sessions, a job on one host and an optimistic transaction
 # do what docs/RECIPES.md says, also if the server is killed or loses its disk between their lines.
+# These and the recipe for a lock need no line of another recipe.
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
@@ -30,9 +31,19 @@ lose_disk() {
 	start
 }
 
+# block HEADING [N]: prints the first or Nth block of that recipe, for this server.
+block() {
+	recipe RECIPES.md "$1" sh "${2:-1}" | sed "s|127.0.0.1:8080|$address|"
+}
+
 # line HEADING N: runs line N of that recipe.
 line() {
-	eval "$(recipe RECIPES.md "$1" sh | sed -n "$2p")" >said 2>&1
+	eval "$(block "$1" | sed -n "$2p")" >said 2>&1
+}
+
+# define HEADING: runs that recipe up to the end of its function.
+define() {
+	eval "$(block "$1" | sed '/^}/q')"
 }
 
 fails() {
@@ -41,47 +52,105 @@ fails() {
 
 start
 
+# ---- Each recipe is complete ----
+
+for heading in Sessions 'A rate limit' 'A lock' 'A job on one host at a time' \
+	'An optimistic transaction'; do
+	block "$heading" >alone
+	check "$heading: the lines run in a new shell" sh -eu alone >said
+done
+lose_disk
+
 # ---- A rate limit ----
 
-line 'A rate limit' 2
-clients=
-for client in 1 2 3 4 5 6 7 8; do
-	allow ann && echo "$client" >>served &
-	clients="$clients $!"
+# crowd USER: eight clients ask at once. Prints how many are served.
+crowd() {
+	for client in 1 2 3 4 5 6 7 8; do
+		allow "$1" && echo "$client" &
+	done | wc -l
+}
+
+# try_limit USER OTHER
+try_limit() {
+	check "two of eight clients at once are served" [ "$(crowd "$1")" -eq 2 ]
+	stop_server KILL
+	check "nobody is served without the server" fails allow "$2"
+	start
+	check "the count survives a kill" fails allow "$1"
+	check "another user has another count" allow "$2"
+	expect 0 expire "rate/$1" 1 --server "$kv"
+	check "the next window begins" wait_for allow "$1"
+}
+
+# header USER NAME: prints that header of the user's counter.
+header() {
+	command curl -sIo /dev/null -w "%header{$2}" "$kv/keys/rate/$1"
+}
+
+# The increment alone.
+eval "$(block 'A rate limit' 2)"
+try_limit amy ben
+expect 0 set rate/cat 2 --server "$kv"
+check "a full counter without a TTL refuses" fails allow cat
+check "the increment alone gives it no TTL" [ -z "$(header cat aryavarth-expires)" ]
+
+define 'A rate limit'
+try_limit ann bob
+check "the repair serves nobody" [ "$(crowd cat)" -eq 0 ]
+check "the counter gets a TTL" [ -n "$(header cat aryavarth-expires)" ]
+etag=$(header cat etag)
+check "the count stays" fails allow cat
+check "a refusal does not extend the window" [ "$(header cat etag)" = "$etag" ]
+
+expect 0 set rate/dan 1 --server "$kv"
+check "a counter without a TTL serves what it has left" [ "$(crowd dan)" -eq 1 ]
+check "and gets a TTL when it is full" [ -n "$(header dan aryavarth-expires)" ]
+
+# With a window of a second, a user who keeps asking is served again, whatever the PUT has stored.
+eval "$(block 'A rate limit' | sed -e 's/ttl=1m/ttl=1/' -e '/^}/q')"
+for value in 2 99 text ''; do
+	curl -fsS -X PUT -d "$value" "$kv/keys/rate/eve"
+	check "the value '$value' refuses" fails allow eve
+	check "the limit recovers from '$value'" wait_for allow eve
 done
-# shellcheck disable=SC2086 # these are words
-wait $clients
-check "two of eight clients at once are served" [ "$(wc -l <served)" -eq 2 ]
-stop_server KILL
-check "nobody is served without the server" fails allow bob
-start
-check "the count survives a kill" fails allow ann
-check "another user has another count" allow bob
-expect 0 expire rate/ann 1 --server "$kv"
-check "the next window begins" wait_for allow ann
+
+# A slow client: the counter is replaced between its HEAD and its PATCH.
+define 'A rate limit'
+expect 0 set rate/fay 2 --server "$kv"
+(
+	# shellcheck disable=SC2317 # the recipe calls it
+	curl() {
+		case $* in *PATCH*) expect 0 set rate/fay 2 --ttl 1h --server "$kv" ;; esac
+		header fay etag >newer
+		command curl "$@"
+	}
+	allow fay
+)
+check "the slow client tries to repair" [ -n "$(header fay aryavarth-expires)" ]
+check "a late repair leaves a newer counter alone" [ "$(header fay etag)" = "$(cat newer)" ]
 
 # ---- Sessions ----
 
 is_refused() {
-	line Sessions 3
+	line Sessions 4
 	grep -q 404 said
 }
 
-line Sessions 1
-check "log in" line Sessions 2
+line Sessions 2
+check "log in" line Sessions 3
 restart
-line Sessions 3
+line Sessions 4
 check "the session survives a kill" grep -q '"user":"ann"' said
-check "log out" line Sessions 4
+check "log out" line Sessions 5
 restart
 check "a late request does not bring the session back" is_refused
-check "log in again" line Sessions 2
+check "log in again" line Sessions 3
 lose_disk
 check "nor does one after a lost disk" is_refused
 
 # ---- A job on one host at a time ----
 
-job=$(recipe RECIPES.md 'A job on one host at a time' sh | sed 's/ -- .*//')
+job=$(block 'A job on one host at a time' | sed -n 's/ -- .*//p')
 # run_job TTL: a job that runs until it is stopped.
 run_job() {
 	rm -f running
@@ -105,11 +174,11 @@ run_job 3
 lose_disk
 wait "$job_pid"
 check "a job whose lock was on a lost disk is stopped" [ $? -eq 3 ]
-check "the next run gets the lock" line 'A job on one host at a time' 1
+check "the next run gets the lock" line 'A job on one host at a time' 2
 
 # ---- An optimistic transaction ----
 
-eval "$(recipe RECIPES.md 'An optimistic transaction' sh | sed '/^}/q')"
+define 'An optimistic transaction'
 balances() {
 	curl -fsS "$kv/keys?key=a&key=b&include=value" | command jq -r '[.keys[].value] | join(" ")'
 }
