@@ -451,7 +451,7 @@ x-undescribed:
         $ref: '#/components/responses/Unavailable'
 x-library-answers:
   description: |
-    Responses that the HTTP library sends itself, before the server sees the request. docs/HTTP.md has examples. `body`
+    Responses that the HTTP library sends itself, before the server sees the request. `body`
     is a regular expression.
   answers:
     - statuses: [400, 413, 414, 431, 505]
