@@ -164,7 +164,7 @@ bool ary_transcode_utf16(struct ary_buf *text)
 	if (!ary_bytes_are_utf16(input))
 		return true;
 	while (status == ARY_OK && input.size > 0) {
-		struct ary_bytes chunk;
+		struct ary_bytes chunk = {0};
 
 		status = take_text(&transcoder, &input, &chunk, NULL);
 		if (status == ARY_OK && !ary_buf_append(&utf8, chunk))

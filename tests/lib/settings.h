@@ -27,7 +27,9 @@ static inline unsigned one_in(void)
  * it tries all. */
 static inline unsigned one_in_few(void)
 {
-	return one_in() > 15 ? one_in() / 5 : 1;
+	unsigned fifth = one_in() / 5;
+
+	return fifth > 0 && one_in() > 15 ? fifth : 1;
 }
 
 /* Returns how many of a test's few CASES are in the sample: at least one. */

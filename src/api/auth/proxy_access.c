@@ -8,6 +8,7 @@
 #include "api/message/problem.h"
 #include "api/message/route.h"
 #include "api/message/uri.h"
+#include "base/check.h"
 #include "base/number.h"
 
 #define HEADER "Aryavarth-Permissions: "
@@ -83,6 +84,8 @@ static bool append_items(const struct ary_call *call, enum ary_permission permis
 	const struct ary_prefixes *keys = ary_access_keys(call, permission);
 	bool fits = true;
 
+	/* Only a call with a grant is filtered. */
+	ARY_CHECK(keys != NULL);
 	for (size_t i = 0; fits && i < keys->count; i++) {
 		struct ary_bytes own = ary_buf_view(&keys->items[i].text);
 		bool is_implied = permission != ARY_PERMISSION_WRITE &&

@@ -455,8 +455,8 @@ void ary_batch_finish(struct ary_api *api, struct ary_call *call)
 		return;
 	}
 	respond_done(call);
+	call->write.durability = batch->first->durability;
 	for (const struct ary_write *write = batch->first; write != NULL; write = write->batch_next)
 		call->write.seq = ary_max_u64(call->write.seq, write->seq);
-	call->write.durability = batch->first->durability;
 	ary_kv_add_durability(call);
 }

@@ -13,6 +13,7 @@
 #include "api/message/response.h"
 #include "api/message/uri.h"
 #include "base/alloc.h"
+#include "base/check.h"
 #include "store/core/scan_prefixes.h"
 #include "store/core/visibility.h"
 #include "store/import/importer.h"
@@ -127,6 +128,7 @@ static enum ary_status step(struct ary_walk *walk, struct ary_error *err)
 
 	if (status != ARY_OK)
 		return status;
+	ARY_CHECK(removal != NULL);
 	if (removal->taken == removal->found.size && !removal->is_scanned && !scan(walk))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a delete");
 	state = remove_found(removal);

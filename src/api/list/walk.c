@@ -80,11 +80,12 @@ static const struct ary_prefixes *allowed_keys(const struct ary_walk *walk)
 static struct ary_key_range shown_range(const struct ary_walk *walk)
 {
 	const struct ary_prefixes *keys = allowed_keys(walk);
-	struct ary_key_range range = walk->query.range;
+	const struct ary_key_range *whole = &walk->query.range;
+	struct ary_key_range range = *whole;
 
-	if (keys != NULL && range.to.size > 0 &&
-	    !ary_prefixes_round_down(keys, range.to, &range.to))
-		range.to = range.from;
+	if (keys != NULL && whole->to.size > 0 &&
+	    !ary_prefixes_round_down(keys, whole->to, &range.to))
+		range.to = whole->from;
 	return range;
 }
 

@@ -62,7 +62,7 @@ bool ary_quota_rules(const struct ary_call *call, struct ary_bytes key, struct a
 	for (size_t i = 0; fits && i <= call->proxy_grant_count; i++) {
 		const struct ary_grant *grant = ary_proxy_limits_source(call, i);
 
-		if (ary_proxy_limits_cover(grant, key))
+		if (grant != NULL && ary_proxy_limits_cover(grant, key))
 			fits = append_set(grant, (uint16_t)i, key, out);
 	}
 	return fits;

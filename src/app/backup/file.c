@@ -189,7 +189,7 @@ static enum ary_status verify_line(struct cursor *cursor, const struct ary_line 
 				   struct ary_error *err)
 {
 	const struct ary_backup_file *file = cursor->file;
-	struct ary_change change;
+	struct ary_change change = {0};
 
 	if (line->kind != ARY_LINE_WHOLE)
 		return ary_fail(err, ARY_CORRUPT, "the line is cut off");

@@ -311,7 +311,7 @@ static bool consider(void *context, const char *name)
 	struct ary_backup_shard other = {.id = search->shard->id};
 	char start[sizeof("shard--") + ARY_U64_DIGITS_MAX];
 	size_t size = (size_t)snprintf(start, sizeof(start), "shard-%" PRIu64 "-", other.id);
-	struct ary_backup_folder folder;
+	struct ary_backup_folder folder = {0};
 
 	if (strncmp(name, start, size) != 0 ||
 	    !ary_parse_u64(ary_bytes_of(name + size), &other.store) ||

@@ -323,13 +323,14 @@ static enum ary_exit recover(const struct ary_config *config)
 enum ary_exit ary_cmd_cluster(const struct ary_config *config)
 {
 	static const char *const changes[] = {"add", "remove", "replace", "lead"};
-	const char *word = config->argument_count > 0 ? config->arguments[0] : NULL;
+	bool has_change = config->argument_count > 0;
+	const char *word = has_change ? config->arguments[0] : "";
 
-	if (config->cluster_copy && (word == NULL || strcmp(word, "add") != 0))
+	if (config->cluster_copy && strcmp(word, "add") != 0)
 		return ary_complain(ARY_EXIT_USAGE, "--copy belongs to 'cluster add ADDRESS'");
-	if (config->cluster_check && word != NULL)
+	if (config->cluster_check && has_change)
 		return ary_complain(ARY_EXIT_USAGE, "--check takes no change; run it afterwards");
-	if (word == NULL) {
+	if (!has_change) {
 		enum ary_exit code = send_request(config, ARY_GET, "/cluster");
 
 		/* With --check, a node that does not answer counts as unhealthy. */

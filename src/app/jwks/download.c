@@ -39,6 +39,7 @@ static enum ary_status check_url(const char *url, bool *is_local, struct ary_err
 	char *host = NULL, *user = NULL;
 	enum ary_status status = ARY_OK;
 
+	*is_local = false;
 	if (parts == NULL)
 		return fail_memory(err);
 	if (curl_url_set(parts, CURLUPART_URL, url, 0) != CURLUE_OK ||

@@ -8,6 +8,7 @@
 #include "app/client/connection.h"
 #include "app/options/console.h"
 #include "base/alloc.h"
+#include "base/check.h"
 #include "index/index.h"
 #include "log/lock_mark.h"
 
@@ -64,6 +65,7 @@ static enum ary_status add(struct ary_restore_locks *locks, struct ary_bytes key
 
 	if (status != ARY_OK)
 		return status;
+	ARY_CHECK(locks->all != NULL);
 	struct ary_restore_lock *lock = &locks->all[locks->count++];
 	*lock = (struct ary_restore_lock){.seq = 0};
 	if (!ary_buf_append(&lock->key, key) ||

@@ -113,8 +113,10 @@ static bool debounce(struct ary_file_watcher *watcher, struct ary_file_contents 
 			release(&next);
 			continue;
 		}
-		release(contents);
+		struct ary_file_contents previous = *contents;
+
 		*contents = next;
+		release(&previous);
 	}
 	return true;
 }

@@ -70,10 +70,10 @@ void ary_endpoint_inherit_credentials(struct ary_endpoint *server,
 	server->url = server->addresses.urls[current_index(server)];
 }
 
-static bool is_healthier(struct ary_health a, struct ary_health b)
+static bool is_healthier(const struct ary_health *a, const struct ary_health *b)
 {
-	return a.state != b.state ? a.state < b.state
-				  : a.state != ARY_HEALTH_GOOD && a.turn < b.turn;
+	return a->state != b->state ? a->state < b->state
+				    : a->state != ARY_HEALTH_GOOD && a->turn < b->turn;
 }
 
 size_t ary_endpoint_select(struct ary_endpoint *server, const bool *is_tried)
@@ -87,7 +87,7 @@ size_t ary_endpoint_select(struct ary_endpoint *server, const bool *is_tried)
 		struct ary_health health = ary_health_of(addresses->urls[i].base);
 
 		if ((is_tried == NULL || !is_tried[i]) &&
-		    (best == addresses->count || is_healthier(health, best_health))) {
+		    (best == addresses->count || is_healthier(&health, &best_health))) {
 			best = i;
 			best_health = health;
 		}

@@ -255,7 +255,7 @@ static enum ary_status read_part(struct ary_value *value, uint64_t number, bool 
 				 struct ary_span target, struct ary_bytes *out,
 				 struct ary_error *err)
 {
-	struct ary_record record;
+	struct ary_record record = {0};
 	/* A part of a historical value may be in an archive file, and opening that file may
 	 * block. */
 	if (value->part_source != NULL && !may_block)

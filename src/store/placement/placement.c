@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/diag.h"
 #include "store/placement/placement_private.h"
 
@@ -161,6 +162,7 @@ void ary_placements_install(struct ary_store *store, struct ary_placements *tabl
 {
 	struct ary_placements_state *state = store->placements;
 
+	ARY_CHECK(table != NULL);
 	ary_mutex_lock(&state->lock);
 	struct ary_placements *before = state->table;
 	state->table = table;
@@ -356,7 +358,7 @@ void ary_placements_mark_changed(struct ary_store *store)
 static enum ary_status install_map(struct ary_store *store, struct ary_bytes text, uint64_t seq,
 				   struct ary_error *err)
 {
-	struct ary_placements *table;
+	struct ary_placements *table = NULL;
 	enum ary_status status = ary_placements_parse(text, seq, &table, err);
 
 	if (status == ARY_OK)

@@ -426,6 +426,8 @@ enum ary_status ary_snapshot_load(struct ary_store *store, struct ary_snapshot *
 	struct ary_bytes rest = {snapshot->footer, (size_t)head->footer_bytes};
 	(void)consume(&rest, head->segment_count * sizeof(struct ary_snapshot_segment));
 	const struct ary_term_run *terms = consume(&rest, head->term_count * sizeof(*terms));
+	if (terms == NULL)
+		return ary_fail(err, ARY_CORRUPT, "the footer of SNAPSHOT is too short");
 	ary_clock_note_last(store, head->last_ms);
 	ary_clock_note_record(store, head->latest_ms);
 	ary_visibility_raise_purged(store, head->purged_seq);

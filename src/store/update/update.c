@@ -14,6 +14,7 @@
 #include <sys/queue.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/number.h"
 #include "store/core/state.h"
 #include "store/update/round.h"
@@ -220,9 +221,10 @@ static bool may_join(const struct ary_write *first, const struct ary_write *writ
 static size_t fill_round(struct queue *queue, struct update_list *taken, bool is_read)
 {
 	struct update_list passed = STAILQ_HEAD_INITIALIZER(passed);
-	const struct ary_write *first = STAILQ_FIRST(taken)->write;
 	size_t count = 0;
 
+	ARY_CHECK(!STAILQ_EMPTY(taken));
+	const struct ary_write *first = STAILQ_FIRST(taken)->write;
 	do {
 		struct ary_update *update = STAILQ_FIRST(taken);
 

@@ -404,6 +404,7 @@ TEST(key_with_a_ttl_takes_at_most_80_bytes)
 		if (number % 1024 == 0)
 			expect_small(number + 1);
 	}
+	assert_true(all > 0);
 	print_message("%u bytes a key beside its name\n",
 		      (unsigned)(memory_bytes() / all - name_bytes));
 }

@@ -165,6 +165,7 @@ TEST(a_line_that_was_edited_into_a_large_value_is_damage)
 			    "{\"upload\":1,\"count\":1,\"part_bytes\":9,\"size\":9}",
 			    (unsigned long long)seq, spaces, "");
 	}
+	assert_non_null(line.data);
 	memcpy(log.data + offset, line.data, log.size - offset);
 	file_write(test->path, "0.log", ary_buf_view(&log));
 	struct ary_error err;

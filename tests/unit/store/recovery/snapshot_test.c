@@ -294,7 +294,8 @@ static void watch_call(void *context, enum fault_kind kind, const char *name)
 
 	if (is_log && (kind == FAULT_FILE_WRITE || kind == FAULT_FILE_SYNC))
 		atomic_store(&watch->is_dirty, kind == FAULT_FILE_WRITE);
-	if (kind != FAULT_DIR_RENAME || strcmp(name, ARY_FILENAME_SNAPSHOT_TEMPORARY) != 0)
+	if (kind != FAULT_DIR_RENAME || name == NULL ||
+	    strcmp(name, ARY_FILENAME_SNAPSHOT_TEMPORARY) != 0)
 		return;
 	atomic_store(&watch->was_dirty, atomic_load(&watch->is_dirty));
 	atomic_store(&watch->has_name, true);
