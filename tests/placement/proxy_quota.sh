@@ -39,6 +39,14 @@ gets 204 ann DELETE keys/p/ann/1
 gets 400 ann PUT keys/p/ann/1?colour=red -d 1
 says /problems/unknown-parameter
 
+# Limits without a line for the key allow nothing, through the proxies as at the owner.
+for url in "$url_c" "$url_a"; do
+	for token in root ann; do
+		gets 413 $token POST 'keys/p/ann/1?incr' \
+			-H 'Aryavarth-Permissions: write=,limit=0:::p/ann/other'
+	done
+done
+
 gets 413 both PUT keys/p/both/1 -d "$(bytes 11)"
 gets 201 both PUT keys/p/both/1 -d "$(bytes 10)"
 is_full both PUT keys/p/both/2 -d 1

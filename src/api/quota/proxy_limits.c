@@ -100,6 +100,10 @@ static bool append_source(const struct ary_grant *grant, size_t source, struct a
 		fits = fits && ary_percent_encode(prefix, out);
 		last = &line->limits;
 	}
+	/* Limits without a line for NAME allow nothing. The owner must learn that too. */
+	if (last == NULL && ary_proxy_limits_cover(grant, name))
+		return fits && ary_buf_printf(out, "," ARY_PROXY_LIMIT "=%zu:0:0:", source) &&
+		       ary_percent_encode(name, out);
 	return fits;
 }
 
@@ -110,11 +114,9 @@ bool ary_proxy_limits_append(const struct ary_call *call, struct ary_buf *out)
 
 	for (size_t i = 0; fits && i <= call->proxy_grant_count; i++) {
 		const struct ary_grant *grant = ary_proxy_limits_source(call, i);
-		size_t before = out->size;
 
 		if (must_send(call, grant))
-			fits = append_source(grant, source, name_of(call), out);
-		source += out->size > before;
+			fits = append_source(grant, source++, name_of(call), out);
 	}
 	return fits;
 }
