@@ -92,14 +92,14 @@ for key in get head unchanged named job.lock; do
 	check "$key stays" has_key $key
 done
 has_key listed && fail "a list or a feed counts as a read"
-# On one connection, the reply cache answers from the third GET on.
-put small hot
+# On one connection, the reply cache answers from the third GET on. The hot key is an old one, which
+# the hand meets once in a lap. It may meet a new one at the end of a lap, and again at once.
 set -- -qs
 for round in $(seq 40); do
-	set -- "$@" -o /dev/null "$url_a/keys/hot" --next -o /dev/null -T small \
+	set -- "$@" -o /dev/null "$url_a/keys/get" --next -o /dev/null -T small \
 		"$url_a/keys/second${round}_[1-5]" --next
 done
-command curl "$@" -fs -o /dev/null "$url_a/keys/hot" >/dev/null || fail "a hot key is evicted"
+command curl "$@" -fs -o /dev/null "$url_a/keys/get" >/dev/null || fail "a hot key is evicted"
 ask 200 "$url_a/keys/far/1"
 ask 200 "$url_a/metrics"
 check "the metric counts" grep -q '^aryavarth_cache_evictions_total [1-9]' body
