@@ -77,7 +77,7 @@ JWT OpenID Connect
 LIMITS quota
 END
 
-# layout_faults PAGE...: prints what is wrong. Code, tables and a line of one word cannot be wrapped.
+# layout_faults PAGE...: prints what is wrong. Code, tables and a single word cannot be wrapped.
 layout_faults() {
 	LC_ALL=C awk '
 		FNR == 1 { is_code = has_details = 0 }
@@ -86,7 +86,8 @@ layout_faults() {
 		/^## / && has_details { print FILENAME ":" FNR ": a section follows Details" }
 		$0 == "## Details" { has_details = 1 }
 		{ gsub(/[\200-\277]/, "") }
-		length > 100 && NF > 1 && !/^(    |[|])/ { print FILENAME ":" FNR ": too long" }' "$@"
+		/^(    |[|])/ { next }
+		length > 100 && NF > 1 { print FILENAME ":" FNR ": too long" }' "$@"
 }
 printf '## Details\n## More\n%099d µ\n%098d µ\n| %0100d |\n' 0 0 0 >layout.md
 check "faults of the layout are found" [ "$(layout_faults layout.md | wc -l)" -eq 2 ]

@@ -88,8 +88,8 @@ ask 200 -X PUT -d stray "$url_b/keys/job?lock"
 mkdir bin
 ln -s "$aryavarth" bin/aryavarth
 sed -e ':join' -e '/\\$/{N; s/\\\n *//; b join' -e '}' "$top/docs/BACKUP.md" |
-	sed -n '/^    .*saved.jsonl/{s|\(http://\)\{0,1\}b.example:8080|'"$url_b"'|; s|/backup|f|; p}' \
-		>recipe
+	grep '^    .*saved.jsonl' |
+	sed -E "s|(http://)?b.example:8080|$url_b|; s|/backup|f|" >recipe
 head -n 2 recipe | PATH=$work/bin:$PATH sh -e >out 2>err || fail "the recipe: $(cat err)"
 kill -9 "$pid_b"
 wait "$pid_b" 2>/dev/null
