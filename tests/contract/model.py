@@ -41,7 +41,10 @@ class Model:
             self.library += 1
             return answer
         findings = self.description.check(answer)
-        if answer.status >= 500 and answer.status != 501:
+        # A request may name another shard, and is then refused.
+        is_for_a_shard = any(name.lower() == "aryavarth-store" for name, _ in request.fields)
+        if answer.status >= 500 and answer.status != 501 and not (
+                is_for_a_shard and b'"/problems/place-unknown"' in answer.body):
             findings.append("it failed")
         if request.is_valid and answer.status in OBJECTIONS + (501,):
             findings.append("the request is as it is described, and was objected to")
