@@ -70,6 +70,10 @@ static void send_all(struct ary_raft *raft, const struct raft_update *update,
 		ary_indexes_from_lib(&raft->indexes, &message, received);
 		if (message.kind == ARY_RAFT_APPEND_ENTRIES_RESULT && received != NULL)
 			correct_result(raft, &message, received);
+		/* libraft answers a pre-vote with the candidate's term, even if it refuses because
+		 * that term is stale. A candidate with the longest log could then never win. */
+		if (message.kind == ARY_RAFT_REQUEST_VOTE_RESULT && !message.is_granted)
+			message.term = ary_max_u64(message.term, raft_current_term(&raft->lib));
 		/* libraft's results have no commit index. During a group commit, send only the
 		 * applied seq. Otherwise a client could read a new value on a follower, and then
 		 * the old value on this leader. */

@@ -6,7 +6,8 @@
  * forgets a silent leader. A standby votes if a candidate asks for that. A leader that has
  * restarted sends a snapshot before it has committed anything. A follower that rejects what it has
  * acknowledged still gets later entries. A follower whose entries conflict with the leader's sends
- * the leader back to its commit index in one step. */
+ * the leader back to its commit index in one step. A refused pre-vote tells a candidate of a higher
+ * term. */
 /* Tier: asan */
 #include "cluster/raft/raft.h"
 #include "lib/cluster/stub_driver.h"
@@ -136,6 +137,34 @@ static bool grants_vote(struct stub_node *node, struct ary_raft *consensus, uint
 	assert_int_equal(ary_raft_receive(consensus, now_ms, &request, NULL), ARY_OK);
 	assert_int_equal(node->ballot.kind, ARY_RAFT_REQUEST_VOTE_RESULT);
 	return node->ballot.is_granted;
+}
+
+/* Otherwise two nodes refuse each other for ever: one has the higher term, one the longer log. */
+TEST(candidate_learns_a_higher_term_from_its_pre_vote)
+{
+	const struct ary_raft_message election = {.kind = ARY_RAFT_REQUEST_VOTE,
+						  .peer_id = 3,
+						  .term = 5,
+						  .seq = 1,
+						  .seq_term = 1,
+						  .version = 2};
+	struct stub_node ahead = {.term = 1, .last = 1, .committed = 1};
+	struct stub_node behind = {.term = 1, .last = 1, .committed = 1};
+	struct ary_raft *voter = start(&ahead);
+	struct ary_raft *candidate = start(&behind);
+	uint64_t now_ms = ary_raft_due_ms(candidate);
+
+	assert_int_equal(ary_raft_receive(voter, 1, &election, NULL), ARY_OK);
+	assert_int_equal(ary_raft_tick(candidate, now_ms, NULL), ARY_OK);
+	assert_true(behind.vote.is_pre_vote);
+	behind.vote.peer_id = STUB_OTHER;
+	assert_int_equal(ary_raft_receive(voter, 1, &behind.vote, NULL), ARY_OK);
+	assert_false(ahead.ballot.is_granted);
+	assert_int_equal(ary_raft_receive(candidate, now_ms, &ahead.ballot, NULL), ARY_OK);
+	assert_int_equal(behind.term, 5);
+	assert_int_equal(ahead.term, 5);
+	ary_raft_stop(candidate);
+	ary_raft_stop(voter);
 }
 
 TEST(node_that_defers_votes_once_the_leader_is_silent)
