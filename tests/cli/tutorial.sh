@@ -26,10 +26,17 @@ is_watched() {
 		grep -q '^aryavarth_watchers [1-9]'
 }
 
+# Otherwise the shell would report the killed job amid the output of a later line.
+crash() {
+	kill -9 "$1" || return
+	wait "$1" || :
+} 2>/dev/null
+
 cd "$work/page" || exit 1
 trap 'cd "$work"; end_processes_in "$work/page"; stop_all' EXIT
 sed -e "s/127\.0\.0\.1/$host/g" -e 's/^sleep 1$/wait_for is_watched/' \
-	-e 's/^sleep 4$/wait_for grep -q expire changes.txt/' "$top/$page" >page.md
+	-e 's/^sleep 4$/wait_for grep -q expire changes.txt/' -e 's/^kill -9 /crash /' \
+	"$top/$page" >page.md
 can_share || sed -i '/^## 6\. /,$d' page.md
 run_blocks page.md
 check "there are lines to run" [ "$compared" -ge 40 ]

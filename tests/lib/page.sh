@@ -41,8 +41,6 @@ matches() {
 compare() {
 	[ -n "$command" ] || return
 	[ "$result" -eq 0 ] || fail "$page: $command: exit status $result"
-	# The shell reports a killed job whenever it notices that.
-	sed -i '/: line [0-9]*: *[0-9]* Killed /d' printed
 	matches shown printed || {
 		fail "$page: $command"
 		sed 's/^/  shown:   /' shown
