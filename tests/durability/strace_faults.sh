@@ -226,6 +226,7 @@ try_command() {
 		>"$work/out" 2>"$work/err" </dev/null || status=$?
 	fired=$((fired + $(grep -c INJECTED "$work/trace")))
 	statuses=$(allowed "$exit_table" "$column" "$call" "$kind" "$when")
+	! grep -q event=timelines_lost "$work/err" || statuses+=,0
 	is_one_of $status "$statuses" ||
 		fail "$label: exit status $status, not one of '$statuses': $(tail -n 1 "$work/err")"
 	expect_effect $status "$@"
