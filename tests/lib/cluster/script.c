@@ -10,8 +10,6 @@
 #include "lib/cluster/writes.h"
 #include "lib/store/compaction.h"
 #include "log/filename.h"
-#include "store/compaction/compactor_private.h"
-#include "store/recovery/snapshot.h"
 
 enum {
 	EXHAUSTIVE_MAX = 200,
@@ -209,8 +207,6 @@ static enum sim_verdict hook(void *context, struct sim_call *call)
 	struct script *script = context;
 	struct sim_node *node = &script->node;
 
-	if (is_beside(call) && node->store != NULL)
-		node->store->options.snapshot_ratio = UINT32_MAX;
 	/* After a compaction's job, the commit thread may still be sealing a segment. This hook and
 	 * the model are for one thread at a time. */
 	if (!node->failed && (is_beside(call) || is_archiving(call)) && call->op != SIM_OP_UNLINK)
@@ -249,14 +245,9 @@ static bool meet_fault(struct sim_node *node)
 	return sim_node_open(node);
 }
 
-/* As lib/crash/script.c does it, and for the same reason. */
 static bool write_snapshot(struct sim_node *node)
 {
-	atomic_store(&node->store->snapshot_due, false);
-	node->store->options.snapshot_ratio = 0;
-	ary_snapshot_write_if_due(node->store, &node->store->compactor->pacer,
-				  &node->store->compactor->stopping);
-	node->store->options.snapshot_ratio = UINT32_MAX;
+	compaction_write_snapshot(node->store);
 	return !node->failed;
 }
 

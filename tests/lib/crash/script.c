@@ -10,10 +10,9 @@
 #include "lib/crash/writes.h"
 #include "lib/store/compaction.h"
 #include "store/commit/commit.h"
-#include "store/compaction/compactor_private.h"
+#include "store/compaction/compactor.h"
 #include "store/core/state.h"
 #include "store/feed/store_id.h"
-#include "store/recovery/snapshot.h"
 
 /* As `snapshot_ratio`: SNAPSHOT is written only when the script wants it. */
 static const uint64_t SNAPSHOT_NEVER = UINT32_MAX;
@@ -148,18 +147,11 @@ static void cut_here(struct script *script, const struct sim_call *call)
 		crash_check_kill(&script->check, call->sim);
 }
 
-static bool is_snapshot(const struct sim_call *call)
-{
-	return call->name != NULL && strcmp(call->name, ARY_FILENAME_SNAPSHOT_TEMPORARY) == 0;
-}
-
 /* Runs before every call that changes something. */
 static enum sim_verdict hook(void *context, struct sim_call *call)
 {
 	struct script *script = context;
 
-	if (is_snapshot(call) && script->store != NULL)
-		script->store->options.snapshot_ratio = SNAPSHOT_NEVER;
 	if (script->sync_under_way)
 		crash_writes_note_durable(script, script->sync_covers);
 	script->sync_under_way = false;
@@ -271,6 +263,8 @@ static bool close_and_open(struct script *script)
 	struct ary_error err = {.status = ARY_OK};
 
 	crash_writes_close_upload(script);
+	/* Only the close may find that SNAPSHOT is due. */
+	ary_compactor_stop(script->store);
 	script->store->options.snapshot_ratio = 0;
 	enum ary_status status = ary_store_close(script->store, &err);
 
@@ -345,18 +339,6 @@ static void compact(struct script *script)
 		crash_check_fail(&script->check, "a compaction: %s", report.error.text);
 }
 
-/* Writes SNAPSHOT now. The thread that does so in a running store would do it beside other calls,
- * and the states of a disk that changes meanwhile cannot be enumerated. So that thread must not
- * find that another one pays. */
-static void write_snapshot(struct script *script)
-{
-	atomic_store(&script->store->snapshot_due, false);
-	script->store->options.snapshot_ratio = 0;
-	ary_snapshot_write_if_due(script->store, &script->store->compactor->pacer,
-				  &script->store->compactor->stopping);
-	script->store->options.snapshot_ratio = SNAPSHOT_NEVER;
-}
-
 /* Advances the wall clock, so that some values expire. If all their Expire lines are durable, the
  * clock may then be set back. */
 static void pass_time(struct script *script)
@@ -391,7 +373,7 @@ static bool do_step(struct script *script)
 	if (kind >= 82 || kind < 3)
 		compact(script);
 	else if (kind >= 78)
-		write_snapshot(script);
+		compaction_write_snapshot(script->store);
 	else
 		write_some(script, kind >= 66 ? 2 + sim_draw(&script->random, BATCH_MAX - 1) : 1);
 	script->fail_sync = 0;

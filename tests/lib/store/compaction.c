@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "lib/store/compaction.h"
 
+#include "base/check.h"
+#include "store/compaction/compactor.h"
+#include "store/compaction/compactor_private.h"
+#include "store/core/state.h"
+#include "store/recovery/snapshot.h"
+
 static void note_done(struct ary_compaction_request *request)
 {
 	struct compaction *compaction = request->context;
@@ -44,4 +50,16 @@ struct ary_compaction_report compaction_run(struct ary_store *store, bool full)
 	struct ary_compaction_report report = compaction_await(&compaction);
 	compaction_release(&compaction);
 	return report;
+}
+
+void compaction_write_snapshot(struct ary_store *store)
+{
+	const atomic_bool cancelled = false;
+	uint64_t ratio = store->options.snapshot_ratio;
+
+	ary_compactor_stop(store);
+	store->options.snapshot_ratio = 0;
+	ary_snapshot_write_if_due(store, &store->compactor->pacer, &cancelled);
+	store->options.snapshot_ratio = ratio;
+	ARY_CHECK(ary_compactor_start(store, NULL) == ARY_OK);
 }

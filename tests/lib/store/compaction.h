@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* A compaction that a test asks for and waits for.
+/* Work of the compaction thread that a test asks for and waits for.
  *
  * Threads: any. */
 #ifndef ARY_TESTS_LIB_STORE_COMPACTION_H
@@ -27,5 +27,9 @@ struct ary_compaction_report compaction_await(struct compaction *compaction);
 
 /* Compacts STORE, waits, and returns the report. */
 struct ary_compaction_report compaction_run(struct ary_store *store, bool full);
+
+/* Writes SNAPSHOT in the calling thread, whatever `snapshot_ratio` says. The compaction thread is
+ * stopped meanwhile, so that it cannot write the same file. No compaction may be running. */
+void compaction_write_snapshot(struct ary_store *store);
 
 #endif
