@@ -524,3 +524,9 @@ const struct crash_bug_row *crash_bugs(size_t *count_out)
 	*count_out = sizeof(rows) / sizeof(rows[0]);
 	return rows;
 }
+
+bool crash_bug_is_rare(crash_bug bug)
+{
+	return bug == snapshot_before_active || bug == merge_before_active ||
+	       bug == merge_without_expire_lines || bug == no_checksum;
+}

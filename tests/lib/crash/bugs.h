@@ -16,4 +16,7 @@ struct crash_bug_row {
 /* Returns the static table of all seeded bugs, which has *COUNT_OUT rows. */
 const struct crash_bug_row *crash_bugs(size_t *count_out);
 
+/* Whether it may take dozens of scripts to find BUG. */
+bool crash_bug_is_rare(crash_bug bug);
+
 #endif

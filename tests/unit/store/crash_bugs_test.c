@@ -10,6 +10,7 @@
 #include "base/diag.h"
 #include "lib/crash/bugs.h"
 #include "lib/crash/script.h"
+#include "lib/sanitizer.h"
 #include "lib/settings.h"
 #include "lib/sim/thread_use.h"
 #include "lib/test.h"
@@ -39,6 +40,11 @@ TEST(each_bug_is_found)
 
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
 	for (size_t i = seed % step; i < count; i += step) {
+		/* With real threads, the search can take over half an hour. */
+		if (SANITIZED && crash_bug_is_rare(rows[i].bug)) {
+			print_message("skipped: with real threads, %s\n", rows[i].name);
+			continue;
+		}
 		struct crash_stats stats = {.scripts = 0};
 		char why[ORACLE_WHY_BYTES];
 		uint64_t scripts = find(rows[i].bug, seed, &stats, why);
