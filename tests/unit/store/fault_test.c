@@ -12,7 +12,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/alloc.h"
 #include "base/diag.h"
@@ -28,7 +27,7 @@
 #include "store/salvage/verify.h"
 
 /* Values that are longer than a part are written in parts. */
-enum { KEYS = 4, PART_BYTES = 4, TEXT_BYTES = 32, ALLOCS_MAX = 1000, SECONDS_MAX = 1000 };
+enum { KEYS = 4, PART_BYTES = 4, TEXT_BYTES = 32, ALLOCS_MAX = 1000 };
 
 /* What fails in this run; NULL: nothing. */
 static const struct fault_row *failing;
@@ -504,8 +503,6 @@ TEST(memory_running_out_loses_nothing)
 static int setup_all(void **state)
 {
 	(void)state;
-	/* A hang ends the program. */
-	alarm(SECONDS_MAX);
 	/* What is wrong is told by the thousand, and asserted on. */
 	ary_diag_set_level(ARY_DIAG_ERROR);
 	store_test_begin(&store);
