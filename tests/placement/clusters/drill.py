@@ -231,7 +231,7 @@ def start_shards(site):
     for node in first.nodes:
         node.command.append(AWAIT_DATA)
     for prefix, shard in zip(["b/", "c/"], others):
-        shard.leader()
+        shard.leader().persist("GET", "/readyz?exclude=data").expect(200)
         site.move(prefix, shard)
     site.revive()
 
