@@ -58,8 +58,13 @@ for (const hasLocks of [true, false]) {
     }
     setNetwork('down')
     for (const [i, tab] of tabs.entries()) await add(tab, `hers ${i}`)
+    // In one task, because each retry of the store would notice the new user.
+    const switchAndAdd = jwt => {
+      localStorage.jwt = jwt
+      return store.add(store.prefix, 'too early')
+    }
+    await assert.rejects(first.evaluate(switchAndAdd, jwtOf('bob')), /user has changed/)
     await setJwt(first, jwtOf('bob'))
-    await assert.rejects(add(first, 'too early'), /user has changed/)
     await add(first, 'his')
     setNetwork('up')
     for (const tab of tabs) await shows(tab, 'his')
@@ -307,7 +312,10 @@ await checkPage('the drafts of other tabs are all kept, and stop a sign-out', as
   for (const tab of others) await tab.close()
   await hasNoDraftLock(first)
   await assert.rejects(signOut(), /page was closed/)
-  for (const tab of [first, watcher]) await shows(tab, 'tab 0', 'tab 1')
+  // Either draft may get the key, and the other one a copy.
+  const values = await valuesOf(first)
+  assert.deepEqual([...values].sort(), ['tab 0', 'tab 1'])
+  await shows(watcher, ...values)
 })
 
 await checkPage('two offline tabs that set one item keep both values', async first => {
