@@ -18,7 +18,7 @@ async function show(reply, output) {
     output.append(part.value)
     if (output.textContent.length - start < TEXT_MAX) continue
     output.textContent = output.textContent.slice(0, start + TEXT_MAX) + '\n...'
-    return parts.cancel()
+    return
   }
 }
 
@@ -50,7 +50,8 @@ function formOf({method, path, body, type}) {
   form.onsubmit = async event => {
     event.preventDefault()
     sending?.abort()
-    const {signal} = (sending = new AbortController())
+    const request = (sending = new AbortController())
+    const {signal} = request
     output.hidden = false
     output.textContent = 'Sending...'
     try {
@@ -63,6 +64,7 @@ function formOf({method, path, body, type}) {
     } catch (error) {
       if (!signal.aborted) output.append(`\n${error.message}`)
     }
+    request.abort() // The reply may go on beyond TEXT_MAX.
   }
   return form
 }

@@ -31,21 +31,17 @@ function changeOf(event) {
 }
 
 /**
- * Yields the changes in each chunk of an event stream. Closes the stream when the caller leaves.
+ * Yields the changes in each chunk of an event stream.
  * @param {Response} reply
  */
 async function* readChanges({body}) {
   if (!body) return
   const text = body.pipeThrough(new TextDecoderStream()).getReader()
-  try {
-    for (let rest = '', part; !(part = await within(text.read())).done; ) {
-      const lines = (rest + part.value).split('\n')
-      rest = lines.pop() ?? ''
-      const events = lines.filter(line => line.startsWith('data: '))
-      yield events.map(line => changeOf(JSON.parse(line.slice(6))))
-    }
-  } finally {
-    text.cancel().catch(() => {})
+  for (let rest = '', part; !(part = await within(text.read())).done; ) {
+    const lines = (rest + part.value).split('\n')
+    rest = lines.pop() ?? ''
+    const events = lines.filter(line => line.startsWith('data: '))
+    yield events.map(line => changeOf(JSON.parse(line.slice(6))))
   }
 }
 
@@ -96,23 +92,40 @@ class Watch {
 
   /**
    * Asks for events, because they leave out long values. The server sends one every 15 seconds.
+   * Aborts the request when the caller leaves. If only the body is cancelled, Firefox keeps the
+   * connection until the next event.
+   * @param {string} path
+   */
+  async *#stream(path) {
+    const request = new AbortController()
+    const abort = () => request.abort()
+    const options = {headers: {Accept: 'text/event-stream'}, signal: request.signal}
+    this.#signal.addEventListener('abort', abort)
+    try {
+      yield* readChanges(await within(this.#host.ask(path, options)))
+    } finally {
+      this.#signal.removeEventListener('abort', abort)
+      abort()
+    }
+  }
+
+  /**
    * Resolves to the Mark that ends a poll or names other shards.
    * @param {string | undefined} readable
    * @param {boolean} isPoll
    */
   async #read(readable, isPoll) {
-    const {cache, ask, encodeKey, onConnect, onAlive} = this.#host
+    const {cache, encodeKey, onConnect, onAlive} = this.#host
     const last = cache?.mark ?? this.#polled
     const isKnown = last?.store !== undefined && last.readable === readable
     const after = isKnown ? `&after=${last.seq}&store=${last.store}` : cache ? '' : '&after=now'
     this.#signal.throwIfAborted()
     this.#prefix = onConnect()
     const path = `changes?follow&prefix=${encodeKey(this.#prefix)}${after}`
-    const options = {headers: {Accept: 'text/event-stream'}, signal: this.#signal}
     /** @type {Change[]} */
     const changes = after ? [] : [{cmd: 'Reset'}]
     let isEmpty = true
-    for await (const more of readChanges(await within(ask(path, options)))) {
+    for await (const more of this.#stream(path)) {
       for (const change of more) changes.push(change)
       onAlive()
       const mark = changes.at(-1)

@@ -41,8 +41,8 @@ const site = http.createServer(({url}, reply) => {
   reply.end(files[url]?.())
 })
 
-// Stands in front of the server. `fate` is up, down or hanging.
-export const network = {fate: 'up', requests: []}
+// Stands in front of the server. `fate` is up, down or hanging. `open` counts unfinished replies.
+export const network = {fate: 'up', requests: [], open: 0}
 const proxy = http.createServer((request, reply) => {
   const {method, url, headers, socket} = request
   if (network.fate !== 'up') return network.fate === 'down' && socket.destroy()
@@ -51,7 +51,11 @@ const proxy = http.createServer((request, reply) => {
     answer.pipe(reply.writeHead(answer.statusCode, answer.headers))
   })
   onward.on('error', () => socket.destroy())
-  reply.on('close', () => onward.destroy())
+  network.open++
+  reply.on('close', () => {
+    network.open--
+    onward.destroy()
+  })
   request.pipe(onward)
 })
 

@@ -4,7 +4,9 @@
 // tests/clients/browse/run runs this with the program and a folder for stores.
 /* global store, openStore */
 import assert from 'node:assert/strict'
-import {checkPage, newTab, open, server, setJwt, setNetwork, stores, valuesOf} from './app.mjs'
+import {
+  checkPage, network, newTab, open, server, setJwt, setNetwork, stores, valuesOf
+} from './app.mjs'
 import {jwtOf} from './issuer.mjs'
 import {finish, until} from './lib.mjs'
 
@@ -54,6 +56,7 @@ await checkPage('a store polls quietly, and streams once a slot is free', async 
   })
   await until('the fourth poll', () => polls.length > 3)
   assert.equal(await page.evaluate(() => window.draws), 0)
+  await until('the end of every poll', () => network.open === 3)
   await server.put('elsewhere', 'news')
   await page.waitForFunction(() => window.draws > 0)
   await page.evaluate(() => window.all.forEach(one => one.close()))

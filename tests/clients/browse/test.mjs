@@ -468,6 +468,22 @@ await check('/docs sends each operation, and asks for a token if one is needed',
   await guarded.kill()
 })
 
+await check('/docs aborts a request whose reply is too long to show', async () => {
+  for (const n of [1, 2, 3]) await put(`keys/endless/${n}`, 'x'.repeat(40000))
+  const page = await open('/docs')
+  await page.evaluate(() => {
+    const {fetch} = window
+    window.fetch = (url, options) => fetch(url, (window.sent = options))
+  })
+  const follow = operation(page, 'getChanges')
+  await tryIt(follow)
+  await follow.getByLabel('Path').fill('/changes?follow&prefix=endless/')
+  await follow.getByRole('button').click()
+  await follow.getByText(/x\s\.\.\.$/).waitFor()
+  assert(await page.evaluate(() => window.sent.signal.aborted))
+  await page.context().close()
+})
+
 await check('a link into /docs unfolds what it names', async () => {
   const page = await open('/docs#headKey')
   await operation(page, 'headKey').getByText('Try it').waitFor()
