@@ -351,8 +351,9 @@ sweep_sizes() {
 		label="${*:3} with files of at most $bytes bytes"
 		begin torn
 		status=0
-		prlimit --fsize=$bytes "$aryavarth" "${@:3}" >/dev/null 2>&1 </dev/null ||
-			status=$?
+		# Under script/coverage, the limit would tear the shared files of counts.
+		GCOV_PREFIX=$work/counts prlimit --fsize=$bytes "$aryavarth" "${@:3}" \
+			>/dev/null 2>&1 </dev/null || status=$?
 		is_one_of "$status" 0,3 || fail "$label: exit status $status"
 		[[ $status = 0 ]] || fired=$((fired + 1))
 		doubt=
