@@ -98,13 +98,16 @@ static void sort(struct store_history *known)
 enum ary_status store_history_read(struct ary_store *store, struct store_history *out,
 				   struct ary_error *err)
 {
-	const struct ary_segment_table *logs = &store->segments;
+	struct ary_segment_table *logs = &store->segments;
 	struct ary_archive history;
 	enum ary_status status = ARY_OK;
 	*out = (struct store_history){.count = 0};
+	/* An Expire record may make the commit thread begin a segment meanwhile. */
+	ary_rwlock_read(&logs->lock);
 	for (size_t i = 0; i < logs->count && status == ARY_OK; i++)
 		status = take_file(out, ary_segment_file(logs->ordered[i]->segment), "a log",
 				   atomic_load(&logs->ordered[i]->bytes), err);
+	ary_rwlock_unlock(&logs->lock);
 	if (status == ARY_OK)
 		status = ary_archive_open(store, 0, &history, err);
 	if (status != ARY_OK)
