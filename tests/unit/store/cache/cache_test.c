@@ -21,7 +21,7 @@ enum {
 	VALUE_BYTES = SIZE / 20,
 	/* More than the log of the cache may have. */
 	FLOOD_WRITES = 12 * MIB / VALUE_BYTES,
-	DEADLINE_MS = 60000,
+	DEADLINE_MS = 400000, /* enough for a flood under valgrind */
 };
 
 static struct store_test test;
