@@ -37,6 +37,8 @@ CACHE = ("--cache-bytes", "2GiB", "--durability", "always")
 # Heartbeats are counted, so they are rare. But a node that starts waits for the next one.
 CLUSTER = (*ELECTION, "--peer-heartbeat-ms", "200", *NO_AUTOMATIC_COMPACTION)
 KEYS_PER_SEGMENT = 5
+# Each upload waits for a sync, so on a disk a longer import could outlast the client's timeout.
+UPLOADS_PER_REQUEST = 1000
 # The server ends a long poll after this time at the latest.
 LONG_POLL_SECONDS = 50
 # A long poll that is silent for this long after its write has not been woken.
@@ -157,10 +159,12 @@ def large_values(site, size):
     """An import keeps a value in parts, however short it is. Half of the values are replaced."""
     node = Counted(site, *OPTIONS, *NO_AUTOMATIC_COMPACTION).serve()
     add_ballast(node)
-    post(node, [change for i in range(1, size * 3 // 2) for change in (
-        {"cmd": "Part", "upload": i, "part": 0, "value_b64": "MQ=="},
-        {"cmd": "Set", "key": f"large/{i % size:08}",
-         "parts": {"upload": i, "count": 1, "part_bytes": 1, "size": 1}})])
+    uploads = range(1, size * 3 // 2)
+    for first in range(0, len(uploads), UPLOADS_PER_REQUEST):
+        post(node, [change for i in uploads[first:first + UPLOADS_PER_REQUEST] for change in (
+            {"cmd": "Part", "upload": i, "part": 0, "value_b64": "MQ=="},
+            {"cmd": "Set", "key": f"large/{i % size:08}",
+             "parts": {"upload": i, "count": 1, "part_bytes": 1, "size": 1}})])
     count_both_starts(node)
     with node.count("get of a large value"):
         for i in range(REQUESTS):
