@@ -2325,7 +2325,7 @@ paths:
         '401':
           $ref: '#/components/responses/TokenRequired'
         '403':
-          $ref: '#/components/responses/NotAllowed'
+          $ref: '#/components/responses/Forbidden'
         '404':
           $ref: '#/components/responses/NoSuchResource'
         '409':

@@ -40,6 +40,12 @@ class Lacking(unittest.TestCase):
         self.expect("has no operationId",
                     lambda document: get(document).update(operationId="getKey"))
 
+    def test_a_post_from_a_foreign_origin(self):
+        def forget(document):
+            responses = document["paths"]["/cluster"]["post"]["responses"]
+            responses["403"] = {"$ref": "#/components/responses/NotAllowed"}
+        self.expect("POST /cluster: lacks the problem foreign-origin", forget)
+
     def test_an_example(self):
         def parts(document):
             return document["components"]
