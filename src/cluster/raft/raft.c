@@ -45,12 +45,17 @@ static void note_change(struct ary_raft *raft, uint64_t seq, const struct ary_me
 
 /* ---- One step ---- */
 
-/* Corrects the `seq` of RESULT, which is libraft's reply to RECEIVED. */
-static void correct_result(const struct ary_raft *raft, struct ary_raft_message *result,
-			   const struct ary_raft_message *received)
+/* Translates RESULT, which is libraft's reply to RECEIVED, to seqs, and corrects its `seq`. */
+static void translate_result(const struct ary_raft *raft, struct ary_raft_message *result,
+			     const struct ary_raft_message *received)
 {
-	/* libraft leaves the last log index unset in its reply to a stale leader. */
-	if (received->term < result->term)
+	bool is_leader_stale = received->term < result->term;
+
+	/* libraft leaves the last log index uninitialized in its reply to a stale leader. */
+	if (is_leader_stale)
+		result->seq = 0;
+	ary_indexes_from_lib(&raft->indexes, result, received);
+	if (is_leader_stale)
 		result->seq = raft->last;
 	/* After a conflict, libraft has the leader go back by one entry. Each such step costs a
 	 * round trip and a full pipeline, and a new leader begins again. So name the commit index,
@@ -67,9 +72,10 @@ static void send_all(struct ary_raft *raft, const struct raft_update *update,
 		struct ary_raft_message message;
 
 		ary_raft_message_from_lib(&update->messages.batch[i], &message);
-		ary_indexes_from_lib(&raft->indexes, &message, received);
 		if (message.kind == ARY_RAFT_APPEND_ENTRIES_RESULT && received != NULL)
-			correct_result(raft, &message, received);
+			translate_result(raft, &message, received);
+		else
+			ary_indexes_from_lib(&raft->indexes, &message, received);
 		/* libraft answers a pre-vote with the candidate's term, even if it refuses because
 		 * that term is stale. A candidate with the longest log could then never win. */
 		if (message.kind == ARY_RAFT_REQUEST_VOTE_RESULT && !message.is_granted)
