@@ -36,6 +36,7 @@ TEST(each_bug_is_found)
 	size_t count;
 	const struct crash_bug_row *rows = crash_bugs(&count);
 	size_t step = one_in() < count ? one_in() : count;
+	size_t tried = 0;
 	size_t missed = 0;
 
 	print_message("ARYAVARTH_SEED=%llu\n", (unsigned long long)seed);
@@ -49,6 +50,7 @@ TEST(each_bug_is_found)
 		char why[ORACLE_WHY_BYTES];
 		uint64_t scripts = find(rows[i].bug, seed, &stats, why);
 
+		tried++;
 		missed += scripts == 0;
 		print_message("%-50s %s after %llu scripts, %zu states: %s\n", rows[i].name,
 			      scripts > 0 ? "found" : "MISSED", (unsigned long long)stats.scripts,
@@ -56,5 +58,7 @@ TEST(each_bug_is_found)
 		crash_set_release(&stats.images);
 		crash_set_release(&stats.checks);
 	}
+	if (tried == 0)
+		skip();
 	assert_int_equal(missed, 0);
 }

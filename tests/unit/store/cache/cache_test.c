@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/sanitizer.h"
 #include "lib/sim/hold.h"
 #include "lib/store/files.h"
 #include "lib/store/fixture.h"
@@ -21,7 +22,7 @@ enum {
 	VALUE_BYTES = SIZE / 20,
 	/* More than the log of the cache may have. */
 	FLOOD_WRITES = 12 * MIB / VALUE_BYTES,
-	DEADLINE_MS = 400000, /* enough for a flood under valgrind */
+	DEADLINE_MS = SANITIZED ? 400000 : 60000, /* for a flood */
 };
 
 static struct store_test test;
