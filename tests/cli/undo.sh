@@ -43,6 +43,12 @@ keys() {
 	"$aryavarth" export --server "$server_url" | without_uploads
 }
 
+# scan_history COMMAND ARGUMENT...: the command succeeds on the server. The server sends nothing
+# while it searches, which under TSan can outlast the default timeout.
+scan_history() {
+	expect 0 "$@" --server "$server_url" --timeout-ms 10m
+}
+
 without_uploads() {
 	sed 's/"upload":[0-9]*,//'
 }
@@ -106,15 +112,15 @@ ask 400 "/changes?limit=10"
 
 # ---- Commands, on a server and in a directory ----
 now=$(last)
-expect 0 undo --server "$server_url" --at "$good" --dry-run
+scan_history undo --at "$good" --dry-run
 check "the lines are printed" sh -c \
 	'[ "$(grep -c . out)" = 2 ] && grep -q "\"notes/3\"" out && grep -q "\"other\"" out'
 [ "$(last)" = "$now" ] || fail "a dry run has changed something"
-expect 0 undo --server "$server_url" --at "$good"
+scan_history undo --at "$good"
 printed 'sets 2\nremoves 0\nconflicts 0\n'
 keys >after
 same "all is as it was" before after
-expect 0 undo --server "$server_url" --at "$good"
+scan_history undo --at "$good"
 printed 'sets 0\nremoves 0\nconflicts 0\n'
 expect 0 get --server "$server_url" --at "$now" notes/3
 printed mine
@@ -122,7 +128,7 @@ expect 0 get --server "$server_url" --versions notes/3
 sed 's/.*"cmd":\("[A-Z][a-z]*"\),\("size":[0-9]*\)\{0,1\}.*/\1 \2/' out | head -n 3 >earlier
 printf '"Set" "size":%d\n"Set" "size":4\n"Rm" \n' $((${#long} + 7)) >wanted
 same "the versions, the newest first" wanted earlier
-expect 0 export --server "$server_url" --at "$good"
+scan_history export --at "$good"
 without_uploads <out >earlier
 same "the state of that time" before earlier
 expect 1 get --server "$server_url" --at 1 notes/2
@@ -145,8 +151,8 @@ ask 404 '/keys/notes/3?at=2020-01-01'
 ask 404 '/keys/notes/3?at=2020-01-01T10:00:00+02:00'
 ask 200 "/keys/notes/3?at=%22$good%22"
 expect 1 get --server "$server_url" --at '2020-01-01 10:00:00.123456+02:00' notes/3
-expect 0 undo --server "$server_url" --at 1h30m --dry-run
-expect 0 undo --server "$server_url" --at "\"$good\"" --dry-run
+scan_history undo --at 1h30m --dry-run
+scan_history undo --at "\"$good\"" --dry-run
 ask 404 "/keys/notes/new?at=$good"
 ask 206 "/keys/notes/large?at=$good" -r 5-9
 ask 400 '/keys/notes/3?at=soon'
