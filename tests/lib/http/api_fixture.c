@@ -77,6 +77,11 @@ void api_fixture_serve_with(struct api_fixture *fixture, enum ary_durability dur
 	ary_api_set_serving(fixture->api, fixture->replica);
 }
 
+void api_fixture_stop_clock(struct api_fixture *fixture)
+{
+	fault_env_set_wall_ms(fixture->faults, ary_wall_ms(ary_env_posix()));
+}
+
 void api_fixture_destroy(struct api_fixture *fixture)
 {
 	if (fixture->replica != NULL) {

@@ -49,6 +49,10 @@ int api_fixture_setup(void **state);
 int api_fixture_setup_without_syncs(void **state); /* for tests that write very often */
 int api_fixture_teardown(void **state);
 
+/* Stops the wall clock, for a test that compares the headers of two responses. A value gains
+ * Last-Modified a second after its write. */
+void api_fixture_stop_clock(struct api_fixture *fixture);
+
 /* A request and, once sent, its response. */
 struct api_request {
 	struct ary_call call;

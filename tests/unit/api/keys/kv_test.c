@@ -192,6 +192,7 @@ TEST(head_is_get_without_its_body_sent)
 {
 	struct api_request get, head;
 
+	api_fixture_stop_clock(*state);
 	assert_int_equal(status_with(*state, "PUT /keys/k", NULL, NULL), 201);
 	assert_int_equal(send_with(*state, &get, "GET /keys/k", NULL, NULL), 200);
 	assert_int_equal(send_with(*state, &head, "HEAD /keys/k", NULL, NULL), 200);

@@ -126,6 +126,7 @@ TEST(a_part_says_where_it_lies)
 	struct api_request whole, part;
 	char etag[ETAG_BYTES];
 
+	api_fixture_stop_clock(*state);
 	put_digits(*state, etag);
 	assert_int_equal(ask(*state, &whole, "GET", NULL, NULL), 200);
 	assert_int_equal(ask(*state, &part, "GET", "bytes=2-5", NULL), 206);
