@@ -77,9 +77,9 @@ void api_fixture_serve_with(struct api_fixture *fixture, enum ary_durability dur
 	ary_api_set_serving(fixture->api, fixture->replica);
 }
 
-void api_fixture_stop_clock(struct api_fixture *fixture)
+void api_fixture_skip_a_minute(struct api_fixture *fixture)
 {
-	fault_env_set_wall_ms(fixture->faults, ary_wall_ms(ary_env_posix()));
+	fault_env_set_wall_ms(fixture->faults, ary_wall_ms(ary_env_posix()) + 60000);
 }
 
 void api_fixture_destroy(struct api_fixture *fixture)

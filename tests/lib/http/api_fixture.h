@@ -49,9 +49,9 @@ int api_fixture_setup(void **state);
 int api_fixture_setup_without_syncs(void **state); /* for tests that write very often */
 int api_fixture_teardown(void **state);
 
-/* Stops the wall clock, for a test that compares the headers of two responses. A value gains
- * Last-Modified a second after its write. */
-void api_fixture_stop_clock(struct api_fixture *fixture);
+/* Stops the wall clock a minute ahead. A value gains Last-Modified a second after its write, so
+ * call this after the write to get the same headers in every response. */
+void api_fixture_skip_a_minute(struct api_fixture *fixture);
 
 /* A request and, once sent, its response. */
 struct api_request {

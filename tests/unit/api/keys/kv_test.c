@@ -192,10 +192,11 @@ TEST(head_is_get_without_its_body_sent)
 {
 	struct api_request get, head;
 
-	api_fixture_stop_clock(*state);
 	assert_int_equal(status_with(*state, "PUT /keys/k", NULL, NULL), 201);
+	api_fixture_skip_a_minute(*state);
 	assert_int_equal(send_with(*state, &get, "GET /keys/k", NULL, NULL), 200);
 	assert_int_equal(send_with(*state, &head, "HEAD /keys/k", NULL, NULL), 200);
+	assert_non_null(api_request_field(&head, "Last-Modified"));
 	assert_int_equal(head.call.response.field_count, get.call.response.field_count);
 	assert_int_equal(head.call.response.body.size, get.call.response.body.size);
 	assert_string_equal(api_request_field(&head, "ETag"), api_request_field(&get, "ETag"));

@@ -126,12 +126,13 @@ TEST(a_part_says_where_it_lies)
 	struct api_request whole, part;
 	char etag[ETAG_BYTES];
 
-	api_fixture_stop_clock(*state);
 	put_digits(*state, etag);
+	api_fixture_skip_a_minute(*state);
 	assert_int_equal(ask(*state, &whole, "GET", NULL, NULL), 200);
 	assert_int_equal(ask(*state, &part, "GET", "bytes=2-5", NULL), 206);
 	assert_true(ary_bytes_equal(part.call.response.body, ary_bytes_of("2345")));
 	assert_string_equal(api_request_field(&part, "Content-Range"), "bytes 2-5/10");
+	assert_non_null(api_request_field(&whole, "Last-Modified"));
 	/* All that the whole is said to be, too. */
 	for (size_t i = 0; i < whole.call.response.field_count; i++) {
 		const struct ary_response_field *field = ary_response_at(&whole.call.response, i);
