@@ -46,7 +46,7 @@ esac
 END
 refuses Redis "the second page is an error"
 
-for row in 'b,\0344' 'b,1,2' 'b' 'b,"open'; do
+for row in 'b,\0344' 'b,1,2' 'b' 'b,"open' 'a,2'; do
 	printf 'key,value\na,1\n%b\n' "$row" >table.csv
 	refuses 'A CSV file' "it has the row $row"
 done
@@ -57,6 +57,9 @@ for records in '[{"name":"a"},{"id":1}]' '{"name":"a"}\n{"id":1}'; do
 	printf '%b\n' "$records" >sample-users.json
 	refuses 'JSON records' "an id is missing in $records"
 done
+echo '[{"id":2},{"id":1},{"id":"2"}]' >sample-users.json
+refuses 'JSON records' "an id is repeated"
+check "the error names the key" grep -q 'user/2 is repeated' said
 printf '{"id":1}\n{"id":2,"tags":[[3]]}\n' >sample-users.json
 check "a record on each line is imported" imports 'JSON records'
 check "unchanged" [ "$(curl -qsS "$server_url/keys/user/2")" = '{"id":2,"tags":[[3]]}' ]
