@@ -41,9 +41,9 @@ is_running() {
 	kill -0 "${pid_of[$1]}" 2>/dev/null
 }
 
-# The last words of server $1, and the end of the run.
+# The last words of server $1 or of its nodes, and the end of the run.
 fail_server() {
-	tail -n 20 "$work/$1.out" "$work/$1.err" >&2
+	tail -n 20 "$work/$1"*.{out,err} >&2
 	fail "$1 $2"
 }
 
@@ -114,15 +114,16 @@ cpu_us() {
 }
 
 # await_idle NAME MILLISECONDS: until the server has used at most a thirtieth of a processor for so
-# long, so that its background work is done.
+# long, so that its background work is done. A cluster may use that much per node, for heartbeats.
 await_idle() {
-	local deadline=$((SECONDS + wait_seconds)) earlier now
+	local deadline=$((SECONDS + wait_seconds)) earlier now pids
+	read -ra pids <<<"${served_by[$1]}"
 	now=$(cpu_us "$1")
 	while ((SECONDS < deadline)); do
 		earlier=$now
 		sleep "$2e-3"
 		now=$(cpu_us "$1")
-		(((now - earlier) * 30 > $2 * 1000)) || return 0
+		(((now - earlier) * 30 > $2 * 1000 * ${#pids[@]})) || return 0
 	done
 	fail_server "$1" "does not become idle"
 }
