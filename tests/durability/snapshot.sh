@@ -101,17 +101,12 @@ check "the first log is longer than what tells it from others" \
 cp "data/logs/$first" intact
 printf '#' | dd of="data/logs/$first" bs=1 seek=1000 conv=notrunc 2>/dev/null
 serve
-tries=0
-while [ "$(curl -s -o /dev/null -w '%{http_code}' "$server_url/readyz")" = 200 ] &&
-	[ $tries -lt 300 ]; do
-	tries=$((tries + 1))
-	sleep 0.1
-done
+check "the damage is logged" wait_for has serve "event=damage_found error=\"$first: damaged"
+ask 503 "$server_url/readyz"
 code=$(curl -s -o answer -w '%{http_code}' -X PUT -d x "$server_url/keys/k")
 check "a write is answered 503" [ "$code" = 503 ]
 check "and why" grep -q "$first: damaged at offset" answer
 check "a read is answered" [ "$(curl -s "$server_url/keys/after5")" = 'after 5' ]
-check "it says so" grep -q "event=damage_found error=\"$first: damaged" serve
 stop_server TERM 3
 expect 3 get after5
 complained "$first: damaged at offset"

@@ -56,14 +56,14 @@ static enum ary_status pace_line(void *context, const struct ary_scan_line *line
 static void report_failure(struct ary_store *store, const struct ary_error *err)
 {
 	bool is_damage = err->status == ARY_CORRUPT;
-	ary_diag_failure(ARY_DIAG_ERROR, is_damage ? "damage_found" : "proof_failed", err);
-	if (!is_damage)
-		return;
-	ary_replicator_report_damage(store, err);
-	/* Only a single-node store becomes read-only. A replicated store stays writable until it is
-	 * reopened, and is then repaired from its peers. */
-	if (store->options.replicator == NULL)
+	/* Writes end first, so that none is accepted after the message. Only a single-node store
+	 * becomes read-only. A replicated store stays writable until it is reopened, and is then
+	 * repaired from its peers. */
+	if (is_damage && store->options.replicator == NULL)
 		ary_store_set_read_only(store, err);
+	ary_diag_failure(ARY_DIAG_ERROR, is_damage ? "damage_found" : "proof_failed", err);
+	if (is_damage)
+		ary_replicator_report_damage(store, err);
 }
 
 /* Verifies one segment. CORRUPT if it is damaged. CANCELLED if the thread must stop. Other errors:

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "env/thread.h"
+#include "lib/sim/hold.h"
 #include "lib/store/files.h"
 #include "lib/store/fixture.h"
 #include "lib/test.h"
@@ -18,6 +19,8 @@ EACH(store_test_setup, store_test_teardown);
 
 enum { KEYS = 300, WAIT_TRIES = 12000, WAIT_MS = 5 };
 
+static _Thread_local bool is_own_thread;
+
 /* Waits until all is proved, or damage is found; whether that was. */
 static bool await_damage(struct store_test *test)
 {
@@ -26,9 +29,8 @@ static bool await_damage(struct store_test *test)
 	return store_test_stats(test).read_only;
 }
 
-/* The scrub finds the damage that an open without SNAPSHOT would have refused, in a sealed segment
- * as in the last one. The store becomes read-only. */
-static void find_damage(struct store_test *test, uint64_t rotate_bytes)
+/* Makes a closed store with damage in a segment that its SNAPSHOT lists. */
+static void make_damaged(struct store_test *test, uint64_t rotate_bytes)
 {
 	test->options.checkpoint_bytes_min = LISTED_BYTES_MIN;
 	test->options.rotate_bytes = rotate_bytes;
@@ -36,6 +38,13 @@ static void find_damage(struct store_test *test, uint64_t rotate_bytes)
 	store_test_fill(test, KEYS);
 	store_test_close(test);
 	file_flip(test->path, "0.log", 200, 1);
+}
+
+/* The scrub finds the damage that an open without SNAPSHOT would have refused, in a sealed segment
+ * as in the last one. The store becomes read-only. */
+static void find_damage(struct store_test *test, uint64_t rotate_bytes)
+{
+	make_damaged(test, rotate_bytes);
 	store_test_open(test);
 	assert_true(store_test_stats(test).recovered_records < KEYS);
 	assert_true(await_damage(test));
@@ -63,6 +72,35 @@ TEST(damage_to_what_was_not_read_is_found)
 TEST(damage_to_the_last_log_is_found)
 {
 	find_damage(*state, 1 << 20);
+}
+
+static void hold_other_threads(void *context, enum fault_kind kind, const char *name)
+{
+	if (!is_own_thread)
+		hold_hook(context, kind, name);
+}
+
+/* The removal syncs the directory, which can take long on a busy or failing disk. */
+TEST(writes_are_refused_while_the_scrub_removes_the_snapshot)
+{
+	struct store_test *test = *state;
+	struct hold hold;
+
+	make_damaged(test, 10000);
+	is_own_thread = true;
+	hold_init(&hold, FAULT_DIR_UNLINK, ARY_FILENAME_SNAPSHOT);
+	hold_set(&hold, true);
+	fault_env_set_hook(test->faults, hold_other_threads, &hold);
+	store_test_open(test);
+	hold_await(&hold);
+	enum ary_status status = store_test_write(test, "k", "v");
+
+	hold_set(&hold, false);
+	assert_int_equal(ary_store_close(test->store, NULL), ARY_READ_ONLY);
+	test->store = NULL;
+	fault_env_set_hook(test->faults, NULL, NULL);
+	hold_release(&hold);
+	assert_int_equal(status, ARY_READ_ONLY);
 }
 
 /* How many files this process has open that have no name any more. */
@@ -130,8 +168,6 @@ TEST(proof_is_in_nobodys_way)
 	assert_false(store_test_stats(test).read_only);
 	store_test_expect_filled(test, KEYS);
 }
-
-static _Thread_local bool is_own_thread;
 
 /* Fails the scrub's read of 0.log. Any read by another thread than the test's is the scrub's. */
 static void fail_proof(void *context, enum fault_kind kind, const char *name)
