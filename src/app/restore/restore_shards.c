@@ -12,9 +12,14 @@
 #include "app/restore/targets.h"
 #include "app/shards/repair.h"
 #include "base/alloc.h"
+#include "env/thread.h"
 
-/* How often a shard is sent. The death of a cluster's leader ends one attempt. */
-enum { ATTEMPTS = 3 };
+/* Exponential backoff. The death of a cluster's leader can end several attempts, because each
+ * follower forwards writes to the leader until it has noticed. */
+enum {
+	ATTEMPTS = 5,	/* to send one shard */
+	PAUSE_MS = 500, /* before the second attempt; doubles with each later one */
+};
 
 /* The backup of one shard. */
 struct part {
@@ -348,6 +353,7 @@ static enum ary_exit send_shard(const struct restore *restore, size_t i)
 					    "the cause, and run the same command again",
 					    id);
 		ary_warn("sending shard %" PRIu64 " again", id);
+		ary_thread_sleep((uint64_t)PAUSE_MS << (attempt - 1));
 	}
 }
 
