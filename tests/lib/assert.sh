@@ -182,6 +182,25 @@ ask() {
 	has_status "$@"
 }
 
+# ask_retrying STATUS ARGUMENT...: as ask, but with up to 100 tries. On a busy host, a cluster may
+# have to elect a new leader first, so 503 is tried again. So is a write with an unknown outcome. If
+# it was stored, the next response to a PUT is 204, and to a DELETE 404. A refused connection is
+# also tried again, as a node that reopens its store closes its port.
+ask_retrying() {
+	local code tries is_unknown=
+	for ((tries = 0; tries < 100; tries++)); do
+		request "${@:2}"
+		case $code:$1:$is_unknown in
+		"$1:$1:"* | 204:201:yes | 404:204:yes) return 0 ;;
+		503:* | '000 curl: (7) '*) ;;
+		500:*) grep -q outcome-unknown "$work/body" && is_unknown=yes || break ;;
+		*) break ;;
+		esac
+		sleep 0.1
+	done
+	has_status "$@"
+}
+
 # is_body TEXT: the last response has this body.
 is_body() {
 	equals 'the body' "$(<"$work/body")" "$1"
