@@ -441,7 +441,7 @@ async function check(promise, where, ...given) {
     results.passed++
   } catch (error) {
     results.failed++
-    console.log(`FAILED: ${promise.name}, ${where}\n${error.stack}`)
+    console.log('FAILED: %s, %s\n%O', promise.name, where, error)
   }
 }
 

@@ -20,7 +20,8 @@ export async function check(name, work) {
     passed++
   } catch (error) {
     failed++
-    console.log(`FAILED: ${name}\n${error.stack}`)
+    // Unlike its stack, the error also prints its cause. fetch() gives its reason only there.
+    console.log('FAILED: %s\n%O', name, error)
   }
 }
 
@@ -43,6 +44,10 @@ export async function freePort() {
   listener.close()
   return port
 }
+
+// For all servers that the test starts. On a busy host, Node may open a connection long before it
+// sends a request, and fetch() fails if the server has closed that connection meanwhile.
+process.env.ARYAVARTH_HEADER_TIMEOUT_MS = '1h'
 
 const running = new Set()
 process.on('exit', () => running.forEach(child => child.kill('SIGKILL')))
