@@ -16,6 +16,7 @@
 set -o posix
 
 top=${abs_top_srcdir:-$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)}
+start_folder=$PWD
 work=$(mktemp -d "${TMPDIR:-/tmp}/aryavarth-test.XXXXXX") || exit 1
 # Failures are lines of a file, so that those in a subshell or a pipeline count too. A try of
 # wait_for has its own file, $try_failures.
@@ -63,7 +64,9 @@ show() {
 # fail_unhandled STATUS: the trap for ERR. `check` reports its command itself, with the values.
 fail_unhandled() {
 	[[ ${FUNCNAME[1]-} != check ]] || return 0
-	fail "exit status $1: $(sed -n "${BASH_LINENO[0]}s/^\s*//p" "${BASH_SOURCE[1]}" 2>&1 || :)"
+	local file=${BASH_SOURCE[1]}
+	[[ $file = /* ]] || file=$start_folder/$file
+	fail "exit status $1: $(sed -n "${BASH_LINENO[0]}s/^\s*//p" "$file" 2>&1 || :)"
 }
 set -E
 trap 'fail_unhandled $?' ERR

@@ -57,6 +57,7 @@ is_caught 'start a; signal KILL a; stop TERM a' 'is 137, not 0'
 # A failure that nothing handles, wherever it happens.
 passes 'false || :; ! false; false && :; if false; then :; fi; [ "$(count a /dev/null)" = 0 ]'
 is_caught 'grep -q a /dev/null' 'exit status 1: grep -q a /dev/null'
+is_caught 'cd / && false' 'exit status 1: cd / && false'
 is_caught 'check first true && false'
 is_caught 'f() { false; true; }; f'
 is_caught 'f() { false; true; }; check "each statement counts" f' 'each statement counts'
