@@ -500,7 +500,7 @@ class Replica {
       const isLast = latest.id === write.id
       if (latest.isBlind) return isLast ? undefined : latest
       const earlier = [...latest.earlier, write.value] // After undo(), WRITE is not among them.
-      const value = isLast ? merged : merge(earlier, latest.value, entry.value)
+      const value = isLast ? merged : mergeWithoutReading(earlier, latest.value, entry.value)
       if (value === CLASH) return latest // It is sent next, and then merged.
       if (isSame(value, entry.value)) return undefined
       return newWrite(value, {...entry, kept: write.kept, isNew: latest.isNew}, latest.term)

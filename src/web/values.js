@@ -2,7 +2,7 @@
 // The second part of /aryavarth.js: how values are read, merged, cloned, linked and rewritten.
 /* exported isSame, unwrap, itemOfEntry, baseOf, setBase, urlOf, isLater, keptOf */
 /* exported merge, parseValue, readValue, seqOf, pathOf, bodyOf, keptOfReply, snapshotOf */
-/* exported isOfOtherType, withoutOtherFiles */
+/* exported isOfOtherType, withoutOtherFiles, mergeWithoutReading */
 
 const BASE = Symbol('the value that an item had before the page could change it')
 
@@ -158,6 +158,16 @@ async function withoutOtherFiles(values, theirs) {
   }
   return Promise.all(values.map(async value => ((await isOtherFile(value)) ? undefined : value)))
 }
+
+/**
+ * As merge(), for a caller that cannot wait for withoutOtherFiles(). A file clashes unless that
+ * very object is in EARLIER, because only its bytes could tell whether it has changed.
+ * @param {unknown[]} earlier
+ * @param {unknown} mine
+ * @param {unknown} theirs
+ */
+const mergeWithoutReading = (earlier, mine, theirs) =>
+  isFile(theirs) && !earlier.includes(theirs) ? CLASH : merge(earlier, mine, theirs)
 
 /**
  * Whether THEIRS is one of VALUES, read back as another type. A text file comes back as a text, and

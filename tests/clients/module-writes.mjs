@@ -267,19 +267,34 @@ const cases = {
     }
   },
 
-  async 'a remove of a file loses against a change of its bytes'() {
+  async 'a remove of a file loses against a change of its bytes, also if it is repeated'() {
     const png = (key, ...bytes) => putTyped(key, Buffer.from(bytes), 'image/png')
     const store = await openStore('r/', {copy: false})
     const versions = {changed: [255, 2], longer: [255, 1, 1], same: [255, 1]}
-    for (const [name, bytes] of Object.entries(versions)) {
-      const key = 'r/' + name
-      const seq = Number((await png(key, 255, 1)).headers.get('ETag').slice(1, -1))
-      const value = await store.get(key)
-      await png(key, ...bytes)
-      await store.remove({key, seq, value})
+    for (const prefix of ['r/once/', 'r/twice/']) {
+      for (const [name, bytes] of Object.entries(versions)) {
+        const key = prefix + name
+        const seq = Number((await png(key, 255, 1)).headers.get('ETag').slice(1, -1))
+        const item = {key, seq, value: await store.get(key)}
+        await png(key, ...bytes)
+        if (prefix === 'r/twice/')
+          intercept('DELETE', 'keys/' + key, send => store.remove(item).then(send))
+        await store.remove(item)
+      }
+      await store.flush()
+      const left = [...(await storedBytes(server, prefix)).keys()]
+      assert.deepEqual(left, [prefix + 'changed', prefix + 'longer'])
     }
-    await store.flush()
-    assert.deepEqual([...(await storedBytes(server, 'r/')).keys()], ['r/changed', 'r/longer'])
+  },
+
+  async 'a remove during an upload deletes the file, also if the response is lost'() {
+    const store = await openStore('s/')
+    for (const finish of [send => send(), loseReply]) {
+      intercept('PUT', 'keys/s/', send => store.remove(store.list()[0]).then(() => finish(send)))
+      await store.add('s/', Uint8Array.of(255))
+      await store.flush()
+    }
+    await leaves(store, {})
   },
 
   async 'flush() waits for the writes that were made before a sign-in'() {
