@@ -425,8 +425,8 @@ class Replica {
   }
 
   // Notes the revision after which WRITE is first sent. A later attempt looks in the history of the
-  // key: if the first change after that revision is WRITE, only the reply was lost.
-  async #hasArrived(key, {id, page, value, seq, sentAfter}) {
+  // key: if WRITE is there, only the reply was lost.
+  async #hasArrived(key, {id, page, value, seq, sentAfter, isBlind}, body) {
     const ask = (path, expected = [], options) =>
       within(this.#ask(path, options, 403, 409, 410, 500, ...expected))
     if (sentAfter === undefined) {
@@ -437,11 +437,10 @@ class Replica {
       return false
     }
     const {versions = []} = await (await ask(this.#path(key) + '?history&limit=1000')).json()
-    const first = versions.filter(version => version.seq > sentAfter).pop()
-    if (first?.cmd !== 'Set') return first?.cmd === 'Rm' && value === undefined
-    if (isFile(value)) return true
-    const reply = await ask(`${this.#path(key)}?at=${first.seq}`, [404], {cache: 'no-store'})
-    return reply.ok && isSame(value, await this.#store.decode(reply))
+    return isInHistory({value, sentAfter, isBlind, size: body?.size}, versions, async at => {
+      const reply = await ask(`${this.#path(key)}?at=${at}`, [404], {cache: 'no-store'})
+      return reply.ok ? this.#store.decode(reply) : undefined
+    })
   }
 
   // A write from a time when token() named nobody is the owner's only if no other user came since.
@@ -452,9 +451,10 @@ class Replica {
     await this.#edit(key, latest => (latest?.term === term ? {...latest, ...verdict} : latest))
   }
 
-  async #sendOne(key, write, isForced) {
+  async #sendOne(key, write, lostRaces = 0) {
     if (write.term) return this.#checkAuthor(key, write)
     const {value, isBlind} = write
+    const isForced = lostRaces === 3 // So busy a key may refuse every compare-and-swap.
     const replace = next => this.#edit(key, latest => (latest?.id === write.id ? next : latest))
     const chances = this.#quotaChances
     let hasBeenTaken = false
@@ -464,7 +464,7 @@ class Replica {
       const head = isBlind && (await this.#head(key))
       const seq = head ? (head.ok ? seqOf(head) : 0) : write.seq
       const sent = {...write, seq}
-      if (await this.#hasArrived(key, sent))
+      if (await this.#hasArrived(key, sent, body))
         return await this.#settle(key, sent, await this.#load(key), true)
       for (const field of await this.#headersToKeep(key, sent, body, head)) headers.set(...field)
       if (!this.#outbox.has(key)) return // The user has given it up meanwhile.
@@ -473,11 +473,11 @@ class Replica {
       const signal = AbortSignal.timeout(40000 + Math.ceil((body?.size ?? 0) / 50))
       const mayBeMissing = value === undefined && (!seq || isForced)
       const reply = await this.#ask(path, {method, body, signal, headers}, 412, mayBeMissing && 404)
-      // A busy key would refuse each further compare-and-swap too.
-      if (isBlind && !isForced && reply.status === 412) return this.#sendOne(key, write, true)
+      const isStored = reply.status !== 412
+      if (isBlind && !isForced && !isStored) return this.#sendOne(key, write, lostRaces + 1)
       hasBeenTaken = true
-      const arrived = {seq: seqOf(reply), value}
-      await this.#settle(key, sent, reply.status === 412 ? await this.#load(key) : arrived)
+      const entry = isStored ? {seq: seqOf(reply), value} : await this.#load(key)
+      await this.#settle(key, sent, entry, isStored)
     } catch (error) {
       if (error.status === 401 && !this.host.owner.label) {
         this.#is.declined ||= !(await this.host.signInToWrite(error))
@@ -496,13 +496,13 @@ class Replica {
   async #settle(key, write, entry, hasArrived) {
     const merged = hasArrived ? entry.value : await this.#merge(key, write, entry.value)
     const decide = latest => {
-      if (!latest) return undefined // The user has given it up.
-      const isLast = latest.id === write.id
+      const isLast = latest?.id === write.id
+      if (!latest || (isLast && hasArrived)) return undefined // It is given up, or done.
       if (latest.isBlind) return isLast ? undefined : latest
       const earlier = [...latest.earlier, write.value] // After undo(), WRITE is not among them.
       const value = isLast ? merged : mergeWithoutReading(earlier, latest.value, entry.value)
       if (value === CLASH) return latest // It is sent next, and then merged.
-      if (isSame(value, entry.value)) return undefined
+      if (isSame(value, entry.value) && !recreates(latest, value)) return undefined
       return newWrite(value, {...entry, kept: write.kept, isNew: latest.isNew}, latest.term)
     }
     const cmd = entry.value === undefined ? 'Rm' : 'Set'

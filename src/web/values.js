@@ -2,7 +2,7 @@
 // The second part of /aryavarth.js: how values are read, merged, cloned, linked and rewritten.
 /* exported isSame, unwrap, itemOfEntry, baseOf, setBase, urlOf, isLater, keptOf */
 /* exported merge, parseValue, readValue, seqOf, pathOf, bodyOf, keptOfReply, snapshotOf */
-/* exported isOfOtherType, withoutOtherFiles, mergeWithoutReading */
+/* exported isOfOtherType, withoutOtherFiles, mergeWithoutReading, recreates */
 
 const BASE = Symbol('the value that an item had before the page could change it')
 
@@ -275,6 +275,14 @@ async function urlOf(blob) {
  */
 const isLater = ({status}) =>
   status === undefined || [401, 404, 408, 429].includes(status) || status >= 500
+
+/**
+ * Whether WRITE sets VALUE after a queued remove. It must be sent even if the key has that value,
+ * because it drops the key's TTL and metadata.
+ * @param {{value: unknown, isNew?: boolean}} write
+ * @param {unknown} value
+ */
+const recreates = (write, value) => write.isNew && value !== undefined && isSame(write.value, value)
 
 /** The header that keeps --default-ttl away from a key that has no TTL. */
 const NO_TTL = ['Aryavarth-TTL', 'none']

@@ -25,6 +25,7 @@ const traps = new Set()
 const realFetch = fetch
 globalThis.fetch = (url, options = {}) => {
   const send = () => realFetch(url, options)
+  if (options.headers?.Authorization === 'Bearer for-root') return send() // the other client
   const isMeant = ({method, path}) => method === (options.method ?? 'GET') && url.includes(path)
   const trap = [...traps].find(isMeant)
   return traps.delete(trap) ? trap.handle(send) : send()
@@ -36,6 +37,12 @@ const intercept = (method, path, handle) => traps.add({method, path, handle})
 async function loseReply(send) {
   await send()
   throw new TypeError('fetch failed')
+}
+
+// Another client changes KEY before each of the next COUNT such requests.
+function loseRaces(count, method, key) {
+  for (let i = 0; i < count; i++)
+    intercept(method, 'keys/' + key, send => server.put(key, 'theirs').then(send))
 }
 
 const openStore = (prefix, options) =>
@@ -72,8 +79,8 @@ const cases = {
 
   async 'without a cache, a write by key wins over a change on its way'() {
     const store = await openStore('c/', {copy: false})
-    intercept('PUT', 'keys/c/set', send => server.put('c/set', 'theirs').then(send))
-    intercept('DELETE', 'keys/c/gone', send => server.put('c/gone', 'theirs').then(send))
+    loseRaces(1, 'PUT', 'c/set')
+    loseRaces(1, 'DELETE', 'c/gone')
     await store.set('c/set', 'mine')
     await store.remove('c/gone')
     await leaves(store, {set: 'mine'})
@@ -95,19 +102,45 @@ const cases = {
 
   async 'without a cache, a write by key takes effect on a key that always changes'() {
     const store = await openStore('o/', {copy: false})
-    let rivals = 0
-    const changeFirst = (method, key) =>
-      intercept(method, 'keys/' + key, async send => {
-        await server.put(key, 'theirs')
-        if (++rivals < 20) changeFirst(method, key)
-        return send()
-      })
-    changeFirst('PUT', 'o/set')
-    changeFirst('DELETE', 'o/gone')
+    loseRaces(20, 'PUT', 'o/set')
+    loseRaces(20, 'DELETE', 'o/gone')
     await store.set('o/set', 'mine')
     await store.remove('o/gone')
     await leaves(store, {set: 'mine'})
-    assert.equal(rivals, 4)
+    assert.equal([...traps].filter(({path}) => path.startsWith('keys/o/')).length, 2 * (20 - 4))
+  },
+
+  async 'without a cache, a delayed request undoes no later write after a lost race'() {
+    const store = await openStore('t/', {copy: false})
+    let sendLate
+    loseRaces(1, 'PUT', 't/1')
+    intercept('PUT', 'keys/t/1', send => loseReply(() => (sendLate = send)))
+    for (const value of ['first', 'later']) await store.set('t/1', value).then(() => store.flush())
+    await sendLate()
+    await leaves(store, {1: 'later'})
+  },
+
+  async 'without a cache, a write on a busy key is not repeated after a lost response'() {
+    const store = await openStore('u/', {copy: false})
+    for (const [method, key] of [['PUT', 'u/set'], ['DELETE', 'u/gone']]) {
+      loseRaces(3, method, key)
+      intercept(method, 'keys/' + key, async send => {
+        for (const value of ['longer', 'same']) await server.put(key, value)
+        return loseReply(() => send().then(() => server.put(key, 'later')))
+      })
+    }
+    await store.set('u/set', 'mine')
+    await store.remove('u/gone')
+    await leaves(store, {set: 'later', gone: 'later'})
+  },
+
+  async 'without a cache, a lost request is repeated after the changes of others'() {
+    const store = await openStore('v/', {copy: false})
+    for (const [method, key] of [['PUT', 'v/set'], ['DELETE', 'v/gone']])
+      intercept(method, 'keys/' + key, () => loseReply(() => server.put(key, 'same')))
+    await store.set('v/set', 'mine')
+    await store.remove('v/gone')
+    await leaves(store, {set: 'mine'})
   },
 
   async 'without a cache, a write of an item has conflicts'() {
@@ -254,13 +287,17 @@ const cases = {
     for (const copy of [true, false]) {
       const prefix = `q/${copy}/`
       const fields = {'Aryavarth-Meta-By': 'ben', 'Aryavarth-TTL': '9000'}
-      for (const name of ['queued', 'sent']) await putTyped(prefix + name, 'a', 'text/csv', fields)
+      const names = ['queued', 'sent', 'same']
+      for (const name of names) await putTyped(prefix + name, 'a', 'text/csv', fields)
       const store = await openStore(prefix, {copy})
       intercept('DELETE', `keys/${prefix}sent`, send => store.set(prefix + 'sent', 'b').then(send))
       await store.remove(prefix + 'sent')
-      await Promise.all([store.remove(prefix + 'queued'), store.set(prefix + 'queued', 'b')])
-      await leaves(store, {queued: 'b', sent: 'b'})
-      for (const name of ['queued', 'sent']) {
+      const recreate = key => Promise.all([store.remove(key), store.set(key, 'b')])
+      await recreate(prefix + 'queued')
+      intercept('PUT', `keys/${prefix}same`, send => recreate(prefix + 'same').then(send))
+      await store.set(prefix + 'same', 'b')
+      await leaves(store, {queued: 'b', sent: 'b', same: 'b'})
+      for (const name of names) {
         const {headers} = await server.ask('keys/' + prefix + name)
         assert.deepEqual([headers.get(EXPIRES), headers.get('Aryavarth-Meta-By')], [null, null])
       }
