@@ -406,8 +406,9 @@ static void expect_found(struct scene *scene, struct location location)
 	const char *const words[] = {"export", "--dir", server->store, NULL};
 	struct program program;
 
+	assert_int_equal(truncate(server->messages, 0), 0);
 	if (starts(scene)) {
-		while (!has_reported(scene, location))
+		while (count_messages(scene, "event=damage_found") == 0)
 			test_sleep_ms(5);
 		assert_true(count_refused(scene) <= 1);
 		assert_int_not_equal(client_put_status(scene->rest->client, "/keys/new", "1"), 201);
@@ -433,7 +434,6 @@ TEST(flipped_byte_of_a_log_is_found)
 	for (uint64_t i = 0; i < flips; i++) {
 		struct location location = draw_location(scene);
 
-		assert_int_equal(truncate(server->messages, 0), 0);
 		if (i % 2 == 1) {
 			assert_true(starts(scene));
 			flip_log(scene, location);
