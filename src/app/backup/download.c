@@ -90,9 +90,9 @@ static enum ary_status keep_own_keys(struct ary_backup_download *download, struc
 					    ary_buf_view(&download->map), err);
 }
 
-enum ary_status ary_backup_download_run(struct ary_backup_download *download,
-					const struct ary_backup_source *source,
-					struct ary_error *err)
+static enum ary_status attempt(struct ary_backup_download *download,
+			       const struct ary_backup_source *source, bool *broke_off_out,
+			       struct ary_error *err)
 {
 	const struct ary_change_query query = {
 		.after = download->is_increment ? download->seq_min : 0,
@@ -109,7 +109,7 @@ enum ary_status ary_backup_download_run(struct ary_backup_download *download,
 		status = ary_backup_source_read_map(source, &download->map, err);
 	if (status != ARY_OK)
 		return status;
-	status = ary_backup_source_read(source, &query, take_line, download, err);
+	status = ary_backup_source_read(source, &query, take_line, download, broke_off_out, err);
 	ary_console_clear_progress();
 	if (download->err.status != ARY_OK) {
 		*err = download->err;
@@ -118,6 +118,23 @@ enum ary_status ary_backup_download_run(struct ary_backup_download *download,
 	if (status == ARY_OK)
 		status = check_end(download, err);
 	return status == ARY_OK ? keep_own_keys(download, err) : status;
+}
+
+enum ary_status ary_backup_download_run(struct ary_backup_download *download,
+					const struct ary_backup_source *source,
+					struct ary_error *err)
+{
+	const struct ary_backup_download initial = *download;
+	bool broke_off = false;
+	enum ary_status status = attempt(download, source, &broke_off, err);
+
+	if (!broke_off || !download->is_increment)
+		return status;
+	/* The server aborts an increment that would need a Reset, as when a compaction purges a
+	 * tombstone meanwhile. Only a new request gets the 409 that calls for a full backup. */
+	ary_backup_download_release(download);
+	*download = initial;
+	return attempt(download, source, NULL, err);
 }
 
 void ary_backup_download_release(struct ary_backup_download *download)

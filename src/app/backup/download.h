@@ -33,7 +33,8 @@ struct ary_backup_download {
 /* Runs DOWNLOAD from SOURCE, and shows progress. Release DOWNLOAD in any case. OK: `file` has
  * intact lines of all keys but those of other shards, and ends with a Mark. CONFLICT if the store
  * is another one, or is behind `seq_min`. FORGOTTEN or DIVERGED if an increment is not possible.
- * DENIED if the token may not read all keys. Other errors are those of SOURCE and of the file. */
+ * DENIED if the token may not read all keys. Other errors are those of SOURCE and of the file.
+ * An increment whose reply breaks off is repeated once. */
 ARY_MUST_CHECK enum ary_status ary_backup_download_run(struct ary_backup_download *download,
 						       const struct ary_backup_source *source,
 						       struct ary_error *err);

@@ -25,7 +25,7 @@ static enum ary_status open_server(const struct ary_backup_source *source, struc
 
 enum ary_status ary_backup_source_read(const struct ary_backup_source *source,
 				       const struct ary_change_query *query, ary_change_visit visit,
-				       void *context, struct ary_error *err)
+				       void *context, bool *broke_off_out, struct ary_error *err)
 {
 	struct ary_change_stream changes = {.complete = false};
 	enum ary_status status;
@@ -42,6 +42,8 @@ enum ary_status ary_backup_source_read(const struct ary_backup_source *source,
 		status = explain_conflict(&changes.transfer);
 	else if (ary_reply_is(&changes.transfer.reply, ARY_PROBLEM_AWAITING_DATA))
 		status = ARY_NOT_FOUND;
+	if (broke_off_out != NULL)
+		*broke_off_out = changes.broke_off;
 	ary_change_stream_close(&changes);
 	return status;
 }
@@ -61,7 +63,7 @@ enum ary_status ary_backup_source_read_mark(const struct ary_backup_source *sour
 	const struct ary_change_query query = {.after = ARY_CHANGE_NOW};
 
 	*out = (struct ary_change){.op = ARY_CHANGE_NONE};
-	enum ary_status status = ary_backup_source_read(source, &query, note_mark, out, err);
+	enum ary_status status = ary_backup_source_read(source, &query, note_mark, out, NULL, err);
 	if (status == ARY_OK && out->op != ARY_CHANGE_MARK)
 		return ary_fail(err, ARY_DENIED, "the token may not read all keys");
 	return status;

@@ -158,6 +158,9 @@ static enum ary_status get(struct ary_change_stream *changes, const struct ary_c
 	changes->should_stop = query->should_stop;
 	changes->is_history = query->history_param != NULL;
 	status = ary_transfer_run(&changes->transfer, &changes->server, &request, err);
+	/* A proxy may hide that the server aborted its reply, so check for the final Mark. */
+	changes->broke_off = status == ARY_OK ? !changes->complete || changes->pending.size > 0
+					      : ary_transfer_broke_off(&changes->transfer);
 	if (changes->stopped != ARY_OK)
 		return stop_error(changes, err);
 	if (status != ARY_OK)
@@ -166,8 +169,7 @@ static enum ary_status get(struct ary_change_stream *changes, const struct ary_c
 	if (status == ARY_UNSUPPORTED)
 		return ary_fail(err, status, "%s; the server is older than this command",
 				err->text);
-	/* A proxy may hide that the server aborted its reply, so check for the final Mark. */
-	if (status == ARY_OK && (!changes->complete || changes->pending.size > 0))
+	if (status == ARY_OK && changes->broke_off)
 		return ary_fail(err, changes->lines > 0 ? ARY_IO : ARY_CORRUPT,
 				"%.100s: the response broke off", changes->server.url.base);
 	return status;

@@ -45,7 +45,7 @@ enum ary_status ary_restore_replay_check(const struct ary_config *config, struct
 	const struct ary_backup_source source = {.config = config, .store = store};
 	struct target target = {.has_keys = false};
 	enum ary_status status =
-		ary_backup_source_read(&source, &query, inspect_line, &target, err);
+		ary_backup_source_read(&source, &query, inspect_line, &target, NULL, err);
 
 	ary_buf_release(&target.scratch);
 	/* A shard whose restore was interrupted has no feed, but takes the restore again. */

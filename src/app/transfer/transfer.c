@@ -406,6 +406,12 @@ bool ary_transfer_has_timed_out(const struct ary_transfer *transfer)
 		(transfer->has_stalled || transfer->result == CURLE_OPERATION_TIMEDOUT));
 }
 
+bool ary_transfer_broke_off(const struct ary_transfer *transfer)
+{
+	return transfer->result == CURLE_RECV_ERROR || transfer->result == CURLE_PARTIAL_FILE ||
+	       transfer->result == CURLE_GOT_NOTHING;
+}
+
 /* Turns libcurl's result and the HTTP status into the status of the transfer. */
 static enum ary_status finish(struct ary_transfer *transfer, struct ary_error *err)
 {

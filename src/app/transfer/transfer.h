@@ -126,6 +126,9 @@ uint64_t ary_transfer_failover_ms(const struct ary_endpoint *server);
  * soon as the sink gets its first byte. */
 bool ary_transfer_is_ours(const struct ary_transfer *transfer);
 
+/* Whether the connection was closed or reset before the end of the reply. */
+bool ary_transfer_broke_off(const struct ary_transfer *transfer);
+
 /* Returns the revision in the reply's ETag; 0: there is none. */
 uint64_t ary_transfer_etag(const struct ary_transfer *transfer);
 
