@@ -195,6 +195,24 @@ static bool is_undo(const struct ary_change_query *query)
 	return query->history_param != NULL && strcmp(query->history_param, "undo") == 0;
 }
 
+static bool refuse_line(void *context, struct ary_bytes line)
+{
+	(void)context;
+	(void)line;
+	return false;
+}
+
+/* The server aborts a feed with a store ID instead of sending a Reset, and gives the reason only to
+ * a new request. Sets ERR to that reason, if there is one. */
+static void explain_abort(struct ary_change_stream *changes, const struct ary_change_query *query,
+			  struct ary_error *err)
+{
+	struct ary_error reason;
+
+	if (ary_change_stream_get(changes, query, refuse_line, NULL, &reason) == ARY_CONFLICT)
+		*err = reason;
+}
+
 enum ary_exit ary_change_stream_read(const struct ary_config *config,
 				     const struct ary_change_query *query, ary_change_visit visit,
 				     void *context, struct ary_change *mark_out)
@@ -207,6 +225,8 @@ enum ary_exit ary_change_stream_read(const struct ary_config *config,
 	if (status != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", err.text);
 	status = ary_change_stream_get(&changes, query, visit, context, &err);
+	if (changes.broke_off && query->store_id != 0)
+		explain_abort(&changes, query, &err);
 	if (status == ARY_OK && mark_out != NULL)
 		*mark_out = changes.mark;
 	if (status == ARY_OK && changes.mark.partial)

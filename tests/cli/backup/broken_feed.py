@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """broken_feed.py PROGRAM: see broken_feed.sh."""
 import contextlib
+import json
 import pathlib
 import socket
 import struct
@@ -57,10 +58,13 @@ class Backups:
         except ConnectionResetError:
             client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
 
-    def back_up(self, faults, *options, status=0):
+    def run(self, faults, *words, status):
         self.faults = faults
-        return self.site.run("backup", "--server", f"{HOST}:{self.listener.getsockname()[1]}",
-                             *options, str(self.folder), statuses=[status])
+        return self.site.run(*words, "--server", f"{HOST}:{self.listener.getsockname()[1]}",
+                             statuses=[status])
+
+    def back_up(self, faults, *options, status=0):
+        return self.run(faults, "backup", *options, str(self.folder), status=status)
 
     def contents(self):
         return [path.read_bytes() for path in sorted(self.folder.glob("backup-*"))]
@@ -113,8 +117,19 @@ def timeout_is_not_repeated(backups):
     expect_equal(wait_for("the server responds", lambda: backups.statuses), [200])
 
 
+def export_names_the_cause_of_a_break(backups):
+    mark = json.loads(backups.contents()[0].splitlines()[-1])
+    words = "export", "--changes", "--after", str(mark["seq"]), "--store", str(mark["store"])
+    for faults, cause in (([close_in_body, stall], "transfer closed"),
+                          ([backups.purge_tombstone], "no longer available")):
+        done = backups.run(faults, *words, status=3)
+        assert cause in done.stderr, done.said
+        expect_equal(done.stdout.count(b'"key/0"'), 1)
+
+
 for test in (compaction_during_an_increment_causes_a_full_backup, repeated_increment_is_saved_once,
-             second_break_fails_and_changes_no_backup, timeout_is_not_repeated):
+             second_break_fails_and_changes_no_backup, timeout_is_not_repeated,
+             export_names_the_cause_of_a_break):
     print(test.__name__, flush=True)
     with Site(sys.argv[1], has_tokens=False) as site:
         test(Backups(site))
