@@ -60,19 +60,6 @@ struct ary_picker_segment ary_picker_segment_of(const struct ary_segment_entry *
 	};
 }
 
-size_t ary_picker_skip_recent(const struct ary_picker_segment *segments, size_t count,
-			      uint64_t free_bytes, uint64_t bytes_min)
-{
-	uint64_t skipped_max = 0;
-	uint64_t skipped = 0;
-	for (size_t i = 0; i < count; i++)
-		skipped_max += segments[i].live;
-	skipped_max = ary_max_u64(ary_min_u64(skipped_max, free_bytes), bytes_min);
-	while (count > 0 && skipped < skipped_max && !segments[count - 1].merged)
-		skipped += segments[--count].bytes;
-	return count;
-}
-
 /* Whether dropping BYTES of SEGMENT is worth a merge. */
 static bool is_enough(const struct picker *picker, const struct ary_picker_segment *segment,
 		      uint64_t bytes)

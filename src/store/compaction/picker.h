@@ -71,16 +71,6 @@ struct ary_pick {
 struct ary_picker_segment ary_picker_segment_of(const struct ary_segment_entry *entry,
 						uint64_t retain_ms);
 
-/* Excludes the newest segments from compaction, because other nodes may need their records to catch
- * up. SEGMENTS has COUNT items, oldest first. Returns how many of them may still be compacted.
- *
- * Goes from the newest segment backwards, until the excluded segments reach a target size or a
- * merged segment comes. The target is the size of the live data, but at most FREE_BYTES and at
- * least BYTES_MIN. That is enough for a node that copies the store, if the cluster writes less than
- * half as fast as the node copies. */
-size_t ary_picker_skip_recent(const struct ary_picker_segment *segments, size_t count,
-			      uint64_t free_bytes, uint64_t bytes_min);
-
 /* Picks the merges for COUNT SEGMENTS, which are ordered oldest first. The caller releases OUT. */
 void ary_picker_pick(const struct ary_picker_segment *segments, size_t count,
 		     const struct ary_picker_limits *limits, struct ary_pick *out);

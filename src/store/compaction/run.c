@@ -9,6 +9,7 @@
 #include "store/commit/append.h"
 #include "store/commit/commit.h"
 #include "store/compaction/audit.h"
+#include "store/compaction/catch_up.h"
 #include "store/compaction/compactor_private.h"
 #include "store/compaction/merge.h"
 #include "store/compaction/picker.h"
@@ -74,27 +75,6 @@ static void note_unreadable(struct ary_compactor *compactor, const struct ary_se
 		compactor->unreadable[compactor->unreadable_count++] = entry->slot;
 }
 
-/* In a cluster, compaction skips at least this many bytes at the end of the log, so that other
- * nodes can catch up from them; see ary_picker_skip_recent. */
-static const uint64_t SKIPPED_BYTES_MIN = UINT64_C(256) << 20;
-
-/* Removes the newest segments from the candidates of RUN: a segment that ends with uncommitted
- * entries, and recent segments that other nodes may need to catch up. */
-static void skip_recent(struct run *run)
-{
-	struct ary_store *store = run->store;
-	const struct ary_committer *committer = &store->committer;
-	if (run->count > 0 && !ary_raft_log_is_committed(store))
-		run->count--;
-	/* Do not spare the recent segments on a full disk, or if the compaction was requested:
-	 * freeing space then matters more than letting other nodes catch up. */
-	if (run->effort != ARY_EFFORT_AUTOMATIC || committer->full_logged)
-		return;
-	ary_append_refresh_space(store, ary_monotonic_ns(store->options.env));
-	run->count = ary_picker_skip_recent(run->usage, run->count, committer->space_free_bytes,
-					    SKIPPED_BYTES_MIN);
-}
-
 /* Runs the picker on the current segment table. Threads: the commit thread's. */
 static void pick_segments(struct run *run)
 {
@@ -111,8 +91,9 @@ static void pick_segments(struct run *run)
 			run->skips_unreadable &&
 			was_unreadable(run->store->compactor, run->candidates[i]);
 	}
-	if (run->store->is_replicated)
-		skip_recent(run);
+	bool spares_nothing = run->effort != ARY_EFFORT_AUTOMATIC ||
+			      run->store->committer.full_logged;
+	run->count = ary_catch_up_spare(run->store, run->usage, run->count, spares_nothing);
 	if (run->count > 0 && !table->ordered[run->count - 1]->sealed &&
 	    ary_segment_entry_stale_bytes(table->ordered[run->count - 1], run->retain_ms) == 0)
 		run->count--;

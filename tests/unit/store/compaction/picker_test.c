@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/test.h"
+#include "store/compaction/catch_up.h"
 #include "store/compaction/picker.h"
 
 enum { LOGS_MAX = 8, TEXT_BYTES = 128 };
@@ -159,8 +160,8 @@ TEST(recent_logs_are_spared)
 
 		while (count < LOGS_MAX && spared[i].logs[count].bytes > 0)
 			count++;
-		size_t left = ary_picker_skip_recent(spared[i].logs, count, spared[i].free_bytes,
-						     spared[i].bytes_min);
+		size_t left = ary_catch_up_skip_recent(spared[i].logs, count, spared[i].free_bytes,
+						       spared[i].bytes_min);
 		if (left != spared[i].left)
 			fail_msg("%s: %zu are left, not %zu", spared[i].name, left, spared[i].left);
 	}
