@@ -4,60 +4,74 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "env/variable.h"
 
-enum { PENDING_BYTES_MAX = 256 * 1024, NAME_BYTES = 40 };
+enum { PENDING_BYTES_MAX = 256 * 1024 };
 
-/* Writes the path of the temporary directory to OUT, followed by "/.". Without that suffix,
- * ary_dir_open would refuse a symbolic link. */
-static bool write_path(struct ary_buf *out)
+/* Appends the path of NAME in the temporary directory to OUT, and a NUL. */
+static bool write_path(const char *name, struct ary_buf *out)
 {
 	char *path = ary_variable_read("TMPDIR");
-	bool is_written = ary_buf_printf(out, "%s/.%c", path != NULL ? path : "/tmp", '\0');
+	bool is_written = ary_buf_printf(out, "%s/%s%c", path != NULL ? path : "/tmp", name, '\0');
 
 	free(path);
 	return is_written;
 }
 
-/* Creates a file in DIR and unlinks it. */
-static enum ary_status create(struct ary_dir *dir, struct ary_file **out, struct ary_error *err)
+/* Creates the file of TEMP in DIR. Unlinks it, unless IS_NAMED. */
+static enum ary_status create(struct ary_temp_file *temp, struct ary_dir *dir, bool is_named,
+			      struct ary_error *err)
 {
-	char name[NAME_BYTES];
 	uint64_t number;
 	enum ary_status status = ary_random(ary_env_posix(), &number, sizeof(number), err);
 
 	if (status != ARY_OK)
 		return status;
-	(void)snprintf(name, sizeof(name), "aryavarth-%016" PRIx64, number);
-	status = ary_file_open(dir, name, ARY_OPEN_CREATE_NEW, out, err);
-	if (status != ARY_OK)
+	(void)snprintf(temp->name, sizeof(temp->name), "aryavarth-%016" PRIx64, number);
+	status = ary_file_open(dir, temp->name, ARY_OPEN_CREATE_NEW, &temp->file, err);
+	if (status != ARY_OK || is_named)
 		return status;
-	status = ary_dir_unlink(dir, name, err);
+	status = ary_dir_unlink(dir, temp->name, err);
 	if (status != ARY_OK)
-		(void)ary_file_close(*out, NULL);
+		(void)ary_file_close(temp->file, NULL);
+	return status;
+}
+
+static enum ary_status open_file(bool is_named, struct ary_temp_file *out, struct ary_error *err)
+{
+	struct ary_buf path = {.size = 0};
+	struct ary_temp_file temp = {.size = 0};
+	struct ary_dir *dir = NULL;
+	enum ary_status status;
+
+	/* Without the dot, ary_dir_open would refuse a symbolic link. */
+	if (!write_path(".", &path))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a temporary file");
+	status = ary_dir_open(ary_env_posix(), (const char *)path.data, false, &dir, err);
+	if (status == ARY_OK)
+		status = create(&temp, dir, is_named, err);
+	if (status == ARY_OK && is_named)
+		temp.dir = dir;
+	else
+		ary_dir_close(dir);
+	if (status == ARY_OK)
+		*out = temp;
+	else
+		ary_error_wrap(err, status, "a temporary file is needed (TMPDIR)");
+	ary_buf_release(&path);
 	return status;
 }
 
 enum ary_status ary_temp_file_open(struct ary_temp_file *out, struct ary_error *err)
 {
-	struct ary_buf path = {.size = 0};
-	struct ary_file *file = NULL;
-	struct ary_dir *dir = NULL;
-	enum ary_status status;
+	return open_file(false, out, err);
+}
 
-	if (!write_path(&path))
-		return ary_fail(err, ARY_NO_MEMORY, "no memory for a temporary file");
-	status = ary_dir_open(ary_env_posix(), (const char *)path.data, false, &dir, err);
-	if (status == ARY_OK)
-		status = create(dir, &file, err);
-	if (status == ARY_OK)
-		*out = (struct ary_temp_file){.file = file};
-	else
-		ary_error_wrap(err, status, "a temporary file is needed (TMPDIR)");
-	ary_dir_close(dir);
-	ary_buf_release(&path);
-	return status;
+enum ary_status ary_temp_file_open_named(struct ary_temp_file *out, struct ary_error *err)
+{
+	return open_file(true, out, err);
 }
 
 /* Writes the `pending` bytes to the file. */
@@ -109,8 +123,41 @@ enum ary_status ary_temp_file_clear(struct ary_temp_file *temp, struct ary_error
 	return ary_file_truncate(temp->file, 0, err);
 }
 
+enum ary_status ary_temp_file_complete(struct ary_temp_file *temp, const char *suffix,
+				       struct ary_buf *path_out, struct ary_error *err)
+{
+	char name[ARY_TEMP_FILE_NAME_BYTES];
+	enum ary_status status = temp->pending.size > 0 ? flush(temp, err) : ARY_OK;
+
+	if (status != ARY_OK)
+		return status;
+	(void)snprintf(name, sizeof(name), "%.32s%.31s", temp->name, suffix);
+	status = ary_file_sync(temp->file, err);
+	if (status == ARY_OK)
+		status = ary_dir_rename(temp->dir, temp->name, name, err);
+	if (status == ARY_OK) {
+		memcpy(temp->name, name, sizeof(name));
+		status = ary_dir_sync_if_able(temp->dir, err);
+	}
+	if (status != ARY_OK)
+		return ary_error_wrap(err, status, "a temporary file cannot be saved (TMPDIR)");
+	if (!write_path(name, path_out))
+		return ary_fail(err, ARY_NO_MEMORY, "no memory for a temporary file");
+	return ARY_OK;
+}
+
+void ary_temp_file_keep(struct ary_temp_file *temp)
+{
+	ary_dir_close(temp->dir);
+	temp->dir = NULL;
+}
+
 void ary_temp_file_close(struct ary_temp_file *temp)
 {
+	if (temp->dir != NULL)
+		(void)ary_dir_unlink_if_there(temp->dir, temp->name, NULL);
+	ary_dir_close(temp->dir);
+	temp->dir = NULL;
 	(void)ary_file_close(temp->file, NULL);
 	temp->file = NULL;
 	ary_buf_release(&temp->pending);

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* The command undo. It first spools all undo lines (the writes that restore the old state) to a
  * temporary file, and applies them only if they are complete. In a store with shards, it does so
- * for each shard that owns keys with the prefix. */
+ * for each shard that owns keys with the prefix.
+ *
+ * The store may drop its history to make room for these very writes. The file is then the only copy
+ * of the old values. So it is synced before the first write, and removed only after the last. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -18,6 +21,7 @@
 
 struct undo {
 	struct ary_temp_file lines;
+	struct ary_buf path;	/* of `lines`, with a NUL; empty until the plan is complete */
 	struct ary_error err;	/* error in writing `lines` */
 	struct ary_change mark; /* ends the lines; `seq` is the store's revision before the undo */
 };
@@ -35,6 +39,34 @@ static bool save_line(void *context, struct ary_bytes line)
 	struct undo *undo = context;
 
 	return ary_temp_file_append(&undo->lines, line, &undo->err) == ARY_OK;
+}
+
+static enum ary_status complete_plan(struct undo *undo, struct ary_error *err)
+{
+	return ary_temp_file_complete(&undo->lines, "-undo.jsonl", &undo->path, err);
+}
+
+/* Closes the plan's file, if it is open. Keeps and names a complete plan, unless IS_APPLIED. */
+static void close_plan(struct undo *undo, bool is_applied)
+{
+	if (!is_applied && undo->path.size > 0) {
+		ary_temp_file_keep(&undo->lines);
+		ary_warn("the undo plan is kept in %s; to finish the undo, pass that file to "
+			 "'aryavarth import'",
+			 (const char *)undo->path.data);
+	}
+	ary_temp_file_close(&undo->lines);
+	ary_buf_release(&undo->path);
+}
+
+/* Warns of an explicitly empty --prefix, which often comes from an unset variable. AT is the point
+ * in time before the undo; NULL for a dry run. */
+static void warn_of_empty_prefix(const struct ary_config *config, const char *at)
+{
+	if (config->is_set[ARY_OPTION_prefix] && *config->prefix == '\0')
+		ary_warn("--prefix is empty, so this undo covers all keys%s%s",
+			 at != NULL ? "; to reverse it, run the same command with --at " : "",
+			 at != NULL ? at : "");
 }
 
 /* Tells the user how to go back to AT, but only if standard error is a terminal. */
@@ -67,6 +99,7 @@ static enum ary_exit apply_undo(const struct ary_config *config, struct ary_stor
 {
 	const struct ary_import_source lines = {.config = config, .lines = &undo->lines};
 	struct ary_importer_report report;
+	char before[ARY_U64_DIGITS_MAX + 1];
 	enum ary_exit code =
 		ary_history_lines_read(config, store, true, save_line, undo, &undo->mark);
 
@@ -74,6 +107,10 @@ static enum ary_exit apply_undo(const struct ary_config *config, struct ary_stor
 		return ary_complain(ARY_EXIT_STORE, "%s", undo->err.text);
 	if (code != ARY_EXIT_OK)
 		return code;
+	if (complete_plan(undo, &undo->err) != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s", undo->err.text);
+	(void)snprintf(before, sizeof(before), "%" PRIu64, undo->mark.seq);
+	warn_of_empty_prefix(config, before);
 	code = ary_import_lines(&lines, store, &report);
 	if (code != ARY_EXIT_OK) {
 		/* Some lines may have been applied. */
@@ -91,12 +128,10 @@ static enum ary_exit run(const struct ary_config *config, struct ary_store *stor
 {
 	if (config->dry_run)
 		return ary_history_lines_read(config, store, true, print_line, undo, &undo->mark);
-	if (ary_temp_file_open(&undo->lines, &undo->err) != ARY_OK)
+	if (ary_temp_file_open_named(&undo->lines, &undo->err) != ARY_OK)
 		return ary_complain(ARY_EXIT_STORE, "%s", undo->err.text);
 	undo->err.status = ARY_OK;
-	enum ary_exit code = apply_undo(config, store, undo);
-	ary_temp_file_close(&undo->lines);
-	return code;
+	return apply_undo(config, store, undo);
 }
 
 /* ---- A store with shards ---- */
@@ -181,14 +216,15 @@ static enum ary_status apply_shard(struct sharded *sharded, struct ary_shard_cli
 	struct undo *undo = &sharded->undo;
 	const struct ary_import_source lines = {.config = sharded->topology.config,
 						.lines = &undo->lines};
-	enum ary_status status = ary_temp_file_open(&undo->lines, &report->error);
+	enum ary_status status = ary_temp_file_open_named(&undo->lines, &report->error);
 
 	if (status != ARY_OK)
 		return status;
 	status = read_shard(sharded, shard, save_line, &report->error);
 	if (status == ARY_OK)
+		status = complete_plan(undo, &report->error);
+	if (status == ARY_OK)
 		status = ary_import_send(&lines, &shard->server, report);
-	ary_temp_file_close(&undo->lines);
 	return status;
 }
 
@@ -202,6 +238,7 @@ static bool run_shard(struct sharded *sharded, struct ary_shard_client *shard)
 
 	if (status != ARY_OK && ary_console_good())
 		ary_warn("%s", report.error.text);
+	close_plan(&sharded->undo, status == ARY_OK);
 	if (status != ARY_OK && !is_dry)
 		printf("shard %s failed\n", ary_shard_name(shard));
 	if (status != ARY_OK || is_dry)
@@ -222,6 +259,8 @@ static enum ary_exit run_owners(struct sharded *sharded)
 	char begun[ARY_DATE_RFC3339_BYTES];
 
 	ary_date_format_rfc3339(ary_wall_ms(ary_env_posix()), begun);
+	if (!topology->config->dry_run)
+		warn_of_empty_prefix(topology->config, begun);
 	for (size_t i = 0; i < topology->count; i++)
 		if (sharded->is_owner[i] && !run_shard(sharded, topology->shards[i]))
 			is_done = false;
@@ -265,12 +304,15 @@ enum ary_exit ary_cmd_undo(const struct ary_config *config)
 	code = ary_history_lines_parse_at(config, &when);
 	if (code != ARY_EXIT_OK)
 		return code;
+	if (config->dry_run)
+		warn_of_empty_prefix(config, NULL);
 	/* Each shard counts its own revisions, so a revision is for one shard. */
 	if (!when.is_seq && ary_fan_out_is_needed(config, ary_bytes_of(config->prefix)))
 		return run_shards(config, when.number);
 	code = ary_local_open(config, config->dry_run ? ARY_LOCAL_READ : ARY_LOCAL_WRITE, &store);
 	if (code == ARY_EXIT_OK)
 		code = ary_local_close(store, run(config, store, &undo));
+	close_plan(&undo, code == ARY_EXIT_OK);
 	/* A time is for all shards, but the token could not find the others. A warning has said
 	 * so. */
 	return code == ARY_EXIT_OK && config->on_server && !when.is_seq && undo.mark.elsewhere
