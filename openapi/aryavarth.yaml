@@ -1723,7 +1723,8 @@ paths:
 
         **Point-in-time read**: `at` returns a `Set` for each key that existed at that time. These lines restore the
         keys on a new server. `at` and `undo` need the permission `write`. `at` accepts no other parameters than
-        `prefix` and `consistency`. `undo` also accepts `limit` and `next`.
+        `prefix` and `consistency`. `undo` also accepts `limit` and `next`. During a long search, both send empty lines
+        as heartbeats. If the search then fails, the response ends without a `Mark`.
 
         `--watchers-max` limits the number of clients that read the feed. Beyond that limit, and while the server starts
         or stops, the response is 503. Beyond `--user-streams` it is 429. `EventSource` gives up after any error status,

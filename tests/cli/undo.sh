@@ -32,12 +32,6 @@ keys() {
 	"$aryavarth" export --server "$server_url" | without_uploads
 }
 
-# scan_history COMMAND ARGUMENT...: the command succeeds on the server. The server sends nothing
-# while it searches, which under TSan can outlast the default timeout.
-scan_history() {
-	expect 0 "$@" --server "$server_url" --timeout-ms 10m
-}
-
 without_uploads() {
 	sed 's/"upload":[0-9]*,//'
 }
@@ -88,12 +82,12 @@ check "nothing happens twice: $(cat body)" grep -q '"conflicts":'$((notes + 2)),
 next=
 while :; do
 	ask 200 "$server_url/changes?undo=$good&prefix=notes/&limit=$((notes * 7 / 20))&next=$next"
-	sed '/"cmd":"Mark"/d' body >>paged
+	sed '/"cmd":"Mark"/d; /^$/d' body >>paged
 	next=$(tail -n 1 body | sed -n 's/.*"cmd":"Mark".*"next":"\([^"]*\)".*/\1/p')
 	[ -n "$next" ] || break
 done
 ask 200 "$server_url/changes?undo=$good&prefix=notes/"
-grep -v '"cmd":"Mark"' body >whole
+sed '/"cmd":"Mark"/d; /^$/d' body >whole
 same "the pages are the whole" whole paged
 ask 400 "$server_url/changes?undo=$good&next=other"
 ask 400 "$server_url/changes?undo=$good&limit=0"
@@ -101,15 +95,15 @@ ask 400 "$server_url/changes?limit=10"
 
 # ---- Commands, on a server and in a directory ----
 now=$(last)
-scan_history undo --at "$good" --dry-run
+expect 0 undo --server "$server_url" --at "$good" --dry-run
 check "two lines are printed" [ "$(count . out)" = 2 ]
 has out '"notes/3"' '"other"'
 [ "$(last)" = "$now" ] || fail "a dry run has changed something"
-scan_history undo --at "$good"
+expect 0 undo --server "$server_url" --at "$good"
 printed 'sets 2\nremoves 0\nconflicts 0\n'
 keys >after
 same "all is as it was" before after
-scan_history undo --at "$good"
+expect 0 undo --server "$server_url" --at "$good"
 printed 'sets 0\nremoves 0\nconflicts 0\n'
 expect 0 get --server "$server_url" --at "$now" notes/3
 printed mine
@@ -117,7 +111,7 @@ expect 0 get --server "$server_url" --versions notes/3
 sed 's/.*"cmd":\("[A-Z][a-z]*"\),\("size":[0-9]*\)\{0,1\}.*/\1 \2/' out | head -n 3 >earlier
 printf '"Set" "size":%d\n"Set" "size":4\n"Rm" \n' $((${#long} + 7)) >wanted
 same "the versions, the newest first" wanted earlier
-scan_history export --at "$good"
+expect 0 export --server "$server_url" --at "$good"
 without_uploads <out >earlier
 same "the state of that time" before earlier
 expect 1 get --server "$server_url" --at 1 notes/2
@@ -140,8 +134,8 @@ ask 404 "$server_url/keys/notes/3?at=2020-01-01"
 ask 404 "$server_url/keys/notes/3?at=2020-01-01T10:00:00+02:00"
 ask 200 "$server_url/keys/notes/3?at=%22$good%22"
 expect 1 get --server "$server_url" --at '2020-01-01 10:00:00.123456+02:00' notes/3
-scan_history undo --at 1h30m --dry-run
-scan_history undo --at "\"$good\"" --dry-run
+expect 0 undo --server "$server_url" --at 1h30m --dry-run
+expect 0 undo --server "$server_url" --at "\"$good\"" --dry-run
 ask 404 "$server_url/keys/notes/new?at=$good"
 ask 206 "$server_url/keys/notes/large?at=$good" -r 5-9
 ask 400 "$server_url/keys/notes/3?at=soon"

@@ -8,12 +8,19 @@
 #include "api/message/uri.h"
 #include "api/rate/subjects.h"
 
+bool ary_history_request_is_abandoned(const struct ary_history_request *request)
+{
+	return ary_call_is_abandoned(request->call,
+				     ary_monotonic_ms(request->env) - request->launched_ms);
+}
+
+/* The abandon check of a query. Also lets the queued queries send their heartbeats. */
 static bool is_abandoned(void *context)
 {
 	const struct ary_history_request *request = context;
 
-	return ary_call_is_abandoned(request->call,
-				     ary_monotonic_ms(request->env) - request->launched_ms);
+	ary_history_worker_note_delay(request->store);
+	return ary_history_request_is_abandoned(request);
 }
 
 /* Runs the request's `find` on the history thread, and wakes the call. If ERR is set, the history
@@ -38,7 +45,10 @@ static void run_query(struct ary_history_query *query, const atomic_bool *stoppe
 	}
 	request->err.status = status;
 	ary_history_close(history);
-	request->call->wake(request->call);
+	if (request->on_end != NULL)
+		request->on_end(request);
+	else
+		request->call->wake(request->call);
 }
 
 void ary_history_request_launch(struct ary_api *api, struct ary_call *call)

@@ -4,7 +4,7 @@
  *
  * Invariants:
  * - A query may read many segments, so it runs on the history thread (store/history/worker.h) while
- *   its call is parked.
+ *   its call is parked. A long undo or export goes on after its response has begun.
  * - A query needs write permission, which is checked again when the query has finished. */
 #ifndef ARY_API_HISTORY_QUERY_H
 #define ARY_API_HISTORY_QUERY_H
@@ -23,12 +23,18 @@ struct ary_history_request {
 	/* Runs the query, on the history thread. */
 	enum ary_status (*find)(struct ary_history_request *request, struct ary_history *history,
 				struct ary_error *err);
+	/* Optional. Is called when the query has ended, instead of waking the call. `find` may then
+	 * wake the call early, once it has replaced the abandon check, which uses the call. */
+	void (*on_end)(struct ary_history_request *request);
 	struct ary_history_point since; /* result: where the retained history begins */
 	struct ary_error err;		/* the result of `find`; its status may be OK */
 };
 
 /* Submits CALL's query to the history thread. call->work must be a struct ary_history_request. */
 void ary_history_request_launch(struct ary_api *api, struct ary_call *call);
+
+/* Whether the client of REQUEST has disconnected. Its call must still be parked. */
+bool ary_history_request_is_abandoned(const struct ary_history_request *request);
 
 /* Whether the history query of CALL has succeeded, and the client is still authorized. If not, CALL
  * has an error response. */

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "api/auth/authorize.h"
 #include "api/auth/tokens.h"
 #include "api/history/query.h"
 #include "api/message/context.h"
@@ -13,13 +14,25 @@
 #include "api/rate/rate.h"
 #include "base/alloc.h"
 #include "base/diag.h"
+#include "env/thread.h"
 #include "store/history/undo.h"
 
 /* The maximum number of keys in one page of an undo. */
 enum { PAGE_KEYS_MAX = 1000000 };
 
+/* A client gets a heartbeat after it has waited this long for its next byte. A shard that proxies
+ * the request waits only ARY_FAILOVER_TIMEOUT_MS. */
+enum { HEARTBEAT_MS = 2000 };
+
+/* Resumes the call or the response that waits for a chunk. All zero: none waits. */
+struct waiter {
+	void (*wake)(void *context);
+	void *context;
+};
+
 /* A response body that is produced in chunks. The call owns it until the response begins; then the
- * response owns it. */
+ * response owns it. While `is_producing`, only the history thread uses `changes`, `chunk`, `is_end`
+ * and the results in `request`. If the owner leaves meanwhile, that thread frees the stream. */
 struct stream {
 	struct ary_history_request request; /* must be first */
 	struct ary_history_changes_options options;
@@ -30,9 +43,14 @@ struct stream {
 	struct ary_history_changes *changes; /* NULL after the last chunk */
 	struct ary_undo_reservation reservation;
 	struct ary_buf chunk;
-	bool is_end;			  /* `chunk` is the last chunk */
-	void (*wake)(void *wake_context); /* called when `chunk` is ready */
-	void *wake_context;
+	bool is_end;   /* `chunk` is the last chunk */
+	bool is_taken; /* the event loop has taken `chunk`, and not yet asked for the next one */
+	bool has_sent; /* the event loop got some bytes when it was last woken */
+	struct ary_mutex lock; /* guards the fields below */
+	struct waiter waiter;
+	uint64_t heartbeat_ms; /* when the next heartbeat is due, by the monotonic clock */
+	bool is_producing;     /* a chunk is being made, or is queued for the history thread */
+	bool is_orphaned;      /* the owner has left */
 };
 
 static void close_changes(struct stream *stream)
@@ -42,24 +60,97 @@ static void close_changes(struct stream *stream)
 	ary_undo_reserve_give(&stream->reservation);
 }
 
-static void free_stream(void *context)
+static void free_stream(struct stream *stream)
 {
-	struct stream *stream = context;
-
 	close_changes(stream);
 	ary_grant_unref(stream->grant);
 	ary_buf_release(&stream->prefix);
 	ary_buf_release(&stream->next);
 	ary_buf_release(&stream->chunk);
+	ary_mutex_release(&stream->lock);
 	free(stream);
 }
 
-/* ---- The body ---- */
+/* Frees the stream in CONTEXT for its owner, or leaves that to end_chunk. */
+static void close_stream(void *context)
+{
+	struct stream *stream = context;
+
+	ary_mutex_lock(&stream->lock);
+	bool is_in_use = stream->is_producing;
+	stream->is_orphaned = true;
+	ary_mutex_unlock(&stream->lock);
+	if (!is_in_use)
+		free_stream(stream);
+}
+
+/* ---- Producing the body, on the history thread ---- */
+
+static void wake_call(void *context)
+{
+	struct ary_call *call = context;
+
+	call->wake(call);
+}
+
+static bool is_heartbeat_due_locked(const struct stream *stream) ARY_REQUIRES(&stream->lock)
+{
+	return ary_monotonic_ms(stream->request.env) >= stream->heartbeat_ms;
+}
+
+/* Wakes the event loop without a chunk, if a heartbeat is due. */
+static void request_heartbeat(struct ary_history_query *query)
+{
+	struct stream *stream = (struct stream *)(void *)query;
+	struct waiter waiter = {NULL, NULL};
+
+	ary_mutex_lock(&stream->lock);
+	if (is_heartbeat_due_locked(stream)) {
+		waiter = stream->waiter;
+		stream->waiter = (struct waiter){NULL, NULL};
+	}
+	ary_mutex_unlock(&stream->lock);
+	if (waiter.wake != NULL)
+		waiter.wake(waiter.context);
+}
+
+/* The abandon check of a stream. Also drives its heartbeats, and those of the queued streams. Once
+ * the response has begun, a heartbeat that cannot be sent shows that the client has left. */
+static bool is_abandoned(void *context)
+{
+	struct stream *stream = context;
+
+	ary_history_worker_note_delay(stream->request.store);
+	request_heartbeat(&stream->request.query);
+	ary_mutex_lock(&stream->lock);
+	bool is_parked = stream->waiter.wake == wake_call;
+	bool is_orphaned = stream->is_orphaned;
+	ary_mutex_unlock(&stream->lock);
+	return is_parked ? ary_history_request_is_abandoned(&stream->request) : is_orphaned;
+}
+
+/* Hands `chunk`, or the error in REQUEST, to the event loop. After a refusal, on any thread. */
+static void end_chunk(struct ary_history_request *request)
+{
+	struct stream *stream = (struct stream *)(void *)request;
+
+	ary_mutex_lock(&stream->lock);
+	struct waiter waiter = stream->waiter;
+	bool is_orphaned = stream->is_orphaned;
+	stream->waiter = (struct waiter){NULL, NULL};
+	stream->is_producing = false;
+	ary_mutex_unlock(&stream->lock);
+	if (is_orphaned)
+		free_stream(stream);
+	if (waiter.wake != NULL)
+		waiter.wake(waiter.context);
+}
 
 /* Fills `chunk`. Frees the memory of the undo before the client has the last chunk, so that its
  * request for the next page finds that memory. */
 static enum ary_status read_changes(struct stream *stream, struct ary_error *err)
 {
+	ary_history_changes_set_abandon_check(stream->changes, is_abandoned, stream);
 	enum ary_status status =
 		ary_history_changes_next(stream->changes, &stream->chunk, &stream->is_end, err);
 
@@ -68,7 +159,7 @@ static enum ary_status read_changes(struct stream *stream, struct ary_error *err
 	return status;
 }
 
-/* Produces the next chunk of the response body. Runs on the history thread. */
+/* Produces the next chunk of the response body. */
 static void make_chunk(struct ary_history_query *query, const atomic_bool *stopped,
 		       const struct ary_error *err)
 {
@@ -76,47 +167,87 @@ static void make_chunk(struct ary_history_query *query, const atomic_bool *stopp
 
 	(void)stopped;
 	stream->request.err = *err;
-	if (err->status == ARY_OK)
+	if (err->status == ARY_OK && is_abandoned(stream))
+		(void)ary_fail(&stream->request.err, ARY_BUSY, "the client has disconnected");
+	else if (err->status == ARY_OK)
 		stream->request.err.status = read_changes(stream, &stream->request.err);
-	stream->wake(stream->wake_context);
+	end_chunk(&stream->request);
 }
+
+/* ---- Sending the body, on the event loop ---- */
 
 static void prepare(void *context, void (*wake)(void *wake_context), void *wake_context)
 {
 	struct stream *stream = context;
+	struct ary_history_query *query = &stream->request.query;
+	bool needs_chunk = stream->is_taken && !stream->is_end;
 
-	stream->chunk.size = 0;
-	if (stream->is_end) {
+	ary_mutex_lock(&stream->lock);
+	bool must_wait = needs_chunk || stream->is_producing;
+	stream->is_producing = must_wait;
+	if (must_wait)
+		stream->waiter = (struct waiter){wake, wake_context};
+	if (stream->has_sent)
+		stream->heartbeat_ms = ary_monotonic_ms(stream->request.env) + HEARTBEAT_MS;
+	ary_mutex_unlock(&stream->lock);
+	if (needs_chunk) {
+		stream->is_taken = false;
+		query->answer = make_chunk;
+		query->on_delay = request_heartbeat;
+		query->is_continuation = true;
+		ary_history_worker_submit(stream->request.store, query);
+	} else if (!must_wait) {
 		wake(wake_context);
-		return;
 	}
-	stream->wake = wake;
-	stream->wake_context = wake_context;
-	stream->request.query.answer = make_chunk;
-	stream->request.query.is_continuation = true;
-	ary_history_worker_submit(stream->request.store, &stream->request.query);
 }
 
-/* Swaps the prepared chunk into OUT. Aborts the response if producing the chunk failed, or if the
- * client's permissions have changed. */
+/* Whether the event loop was woken for a heartbeat, and the chunk is still not ready. */
+static bool is_pending(struct stream *stream)
+{
+	ary_mutex_lock(&stream->lock);
+	bool is_producing = stream->is_producing;
+	ary_mutex_unlock(&stream->lock);
+	return is_producing;
+}
+
+/* Replaces the bytes in OUT with `chunk` if IS_READY. Without any lines, OUT gets a heartbeat if
+ * one is due. Returns false if there is no memory. */
+static bool take_bytes(struct stream *stream, bool is_ready, struct ary_buf *out)
+{
+	out->size = 0;
+	if (is_ready) {
+		struct ary_buf empty = *out;
+
+		*out = stream->chunk;
+		stream->chunk = empty;
+		stream->is_taken = true;
+	}
+	ary_mutex_lock(&stream->lock);
+	bool needs_heartbeat = out->size == 0 && !(is_ready && stream->is_end) &&
+			       is_heartbeat_due_locked(stream);
+	ary_mutex_unlock(&stream->lock);
+	stream->has_sent = out->size > 0 || needs_heartbeat;
+	return !needs_heartbeat || ary_buf_append(out, ary_bytes_of("\n"));
+}
+
+/* Puts the prepared chunk or a heartbeat into OUT. Aborts the response if producing the chunk
+ * failed, or if the client's permissions have changed. */
 static bool take_chunk(void *context, struct ary_buf *out, bool *is_end_out)
 {
 	struct stream *stream = context;
 	const struct ary_error *err = &stream->request.err;
-	struct ary_buf before = *out;
+	bool is_ready = !is_pending(stream);
 
 	if (ary_grant_is_revoked(stream->grant))
 		return false;
-	if (err->status != ARY_OK) {
+	if (is_ready && err->status != ARY_OK) {
 		/* History is dropped by design, and damage has a log message of its own. */
 		ary_diag_failure(err->status == ARY_FORGOTTEN ? ARY_DIAG_WARN : ARY_DIAG_ERROR,
 				 "past_cut_off", err);
 		return false;
 	}
-	*out = stream->chunk;
-	stream->chunk = before;
-	*is_end_out = stream->is_end;
-	return true;
+	*is_end_out = is_ready && stream->is_end;
+	return take_bytes(stream, is_ready, out);
 }
 
 /* ---- The request ---- */
@@ -141,6 +272,10 @@ static enum ary_status begin_changes(struct ary_history_request *request,
 
 	if (status != ARY_OK)
 		return status;
+	ary_mutex_lock(&stream->lock);
+	stream->is_producing = true;
+	stream->heartbeat_ms = request->launched_ms + HEARTBEAT_MS;
+	ary_mutex_unlock(&stream->lock);
 	return read_changes(stream, err);
 }
 
@@ -184,7 +319,10 @@ enum ary_step ary_undo_begin(struct ary_api *api, struct ary_call *call)
 	if (stream == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	call->work = stream;
-	call->free_work = free_stream;
+	call->free_work = close_stream;
+	ary_mutex_init(&stream->lock);
+	stream->waiter = (struct waiter){wake_call, call};
+	stream->request.on_end = end_chunk;
 	stream->request.find = begin_changes;
 	stream->options.budget = ary_api_flight_bytes(api);
 	stream->options.bytes_max = ary_rate_stream_bytes_max(call);
@@ -204,21 +342,28 @@ void ary_undo_finish(struct ary_api *api, struct ary_call *call)
 	struct stream *stream = call->work;
 	struct ary_response *response = &call->response;
 	struct ary_error err;
+	struct ary_buf body = {0};
+	bool is_ready = !is_pending(stream);
 
-	if (!ary_history_request_succeeded(api, call))
+	if (is_ready ? !ary_history_request_succeeded(api, call)
+		     : ary_access_recheck(api, call) != ARY_STEP_GO_ON)
 		return;
 	if (ary_grant_is_revoked(stream->grant)) {
 		(void)ary_fail(&err, ARY_BUSY, "the permissions of the caller have just changed");
 		(void)ary_problem_respond_status(call, ARY_BUSY, &err);
 		return;
 	}
-	ary_respond_owned(response, 200, "application/x-ndjson", &stream->chunk);
+	if (!take_bytes(stream, is_ready, &body)) {
+		(void)ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
+		return;
+	}
+	ary_respond_owned(response, 200, "application/x-ndjson", &body);
 	ary_response_constant(response, "Cache-Control", "no-store");
 	ary_response_constant(response, "X-Accel-Buffering", "no");
-	if (stream->is_end)
+	if (is_ready && stream->is_end)
 		return;
 	call->work = NULL;
-	response->source = (struct ary_body_source){take_chunk, free_stream, stream, prepare};
+	response->source = (struct ary_body_source){take_chunk, close_stream, stream, prepare};
 	response->body.size = ARY_BODY_SIZE_UNKNOWN;
 	/* Close after HEAD: the HTTP library sends a final chunk even for HEAD. */
 	response->close = call->method == ARY_HEAD;

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Undo: GET /changes?undo=TIME streams the changes that would restore the state at TIME. GET
  * /changes?at=TIME streams that whole state. Backpressure: the history thread produces the next
- * chunk of the body only when the client has taken the previous one. */
+ * chunk of the body only when the client has taken the previous one.
+ *
+ * Heartbeats: a chunk may take minutes. Meanwhile the history thread wakes the event loop now and
+ * then, which sends an empty line. The first heartbeat begins the response with 200, so it comes
+ * only after the point in time was accepted. A later failure aborts the body before its Mark. */
 #ifndef ARY_API_HISTORY_UNDO_H
 #define ARY_API_HISTORY_UNDO_H
 

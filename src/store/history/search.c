@@ -120,6 +120,8 @@ static enum ary_status search_table(struct search *search, const struct ary_hist
 			next++;
 		if (stopped != NULL && atomic_load(stopped))
 			return ary_fail(err, ARY_SHUTDOWN, "the server is shutting down");
+		if (ary_history_files_note_read(search->files, 0, err) != ARY_OK)
+			return ARY_BUSY;
 		status = ary_key_index_find(key_index, number, hash, &search->bucket, err);
 		/* If several searched keys share this hash, their entries are mixed. Then visit all
 		 * entries, not only the newest `wanted`. */

@@ -192,8 +192,22 @@ struct scan {
 	bool is_over;
 };
 
-/* A scan calls `is_abandoned` once in this many lines. */
-enum { ABANDON_CHECK_LINES = 1024 };
+/* `is_abandoned` is called once in ABANDON_CHECK_BYTES. A short read counts as 1 KiB. */
+enum { ABANDON_CHECK_BYTES = 1024 * 1024, READ_BYTES_MIN = 1024 };
+
+enum ary_status ary_history_files_note_read(struct ary_history_files *files, uint64_t bytes,
+					    struct ary_error *err)
+{
+	if (files->is_abandoned == NULL)
+		return ARY_OK;
+	files->unchecked_bytes += ary_max_u64(bytes, READ_BYTES_MIN);
+	if (files->unchecked_bytes < ABANDON_CHECK_BYTES)
+		return ARY_OK;
+	files->unchecked_bytes = 0;
+	if (files->is_abandoned(files->abandoned_context))
+		return ary_fail(err, ARY_BUSY, "the client has disconnected");
+	return ARY_OK;
+}
 
 static bool is_change(enum ary_op op)
 {
@@ -208,10 +222,8 @@ static enum ary_status visit_line(struct scan *scan, const struct ary_line *line
 	struct ary_record record;
 	if (scan->files->stopped != NULL && atomic_load(scan->files->stopped))
 		return ary_fail(err, ARY_SHUTDOWN, "the server is shutting down");
-	if (scan->files->is_abandoned != NULL &&
-	    ++scan->files->lines_read % ABANDON_CHECK_LINES == 0 &&
-	    scan->files->is_abandoned(scan->files->abandoned_context))
-		return ary_fail(err, ARY_BUSY, "the client has disconnected");
+	if (ary_history_files_note_read(scan->files, line->bytes.size, err) != ARY_OK)
+		return ARY_BUSY;
 	if (line->kind != ARY_LINE_WHOLE)
 		return ary_fail(err, ARY_CORRUPT, "%s: damaged at offset %" PRIu64, name,
 				line->offset);
@@ -334,7 +346,9 @@ enum ary_status ary_history_files_read(struct ary_history_files *files,
 				       struct ary_error *err)
 {
 	const struct ary_history_source *file = &files->files[location->slot];
-	enum ary_status status = ary_history_files_pin(files, location->slot, err);
+	enum ary_status status = ary_history_files_note_read(files, location->size, err);
+	if (status == ARY_OK)
+		status = ary_history_files_pin(files, location->slot, err);
 	if (status != ARY_OK)
 		return status;
 	if (file->lines.end > 0)

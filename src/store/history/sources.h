@@ -49,7 +49,7 @@ struct ary_history_files {
 	/* Says whether to give up a long scan; see ary_history_set_abandon_check. May be NULL. */
 	bool (*is_abandoned)(void *context);
 	void *abandoned_context;
-	uint64_t lines_read;
+	uint64_t unchecked_bytes; /* read since the last call of `is_abandoned` */
 };
 
 /* Opens the files that history queries read: takes references to the segments of STORE, and lists
@@ -70,6 +70,10 @@ void ary_history_files_unref(struct ary_history_files *files);
 ARY_MUST_CHECK enum ary_status ary_history_files_pin(struct ary_history_files *files, size_t number,
 						     struct ary_error *err);
 void ary_history_files_unpin(struct ary_history_files *files, size_t number);
+
+/* Counts one read of BYTES, and now and then calls `is_abandoned`. BUSY if that returns true. */
+ARY_MUST_CHECK enum ary_status ary_history_files_note_read(struct ary_history_files *files,
+							   uint64_t bytes, struct ary_error *err);
 
 /* Finds where to start reading file NUMBER for the changes after SEQ. Sets *OUT to the offset of a
  * line shortly before the first such change. See ary_line_search. */

@@ -207,6 +207,13 @@ void ary_history_changes_close(struct ary_history_changes *changes)
 	free(changes);
 }
 
+void ary_history_changes_set_abandon_check(struct ary_history_changes *changes,
+					   bool (*is_abandoned)(void *context), void *context)
+{
+	changes->files->is_abandoned = is_abandoned;
+	changes->files->abandoned_context = context;
+}
+
 static enum ary_status put_line(const struct ary_change *change, struct ary_buf *out,
 				struct ary_error *err)
 {
@@ -292,8 +299,11 @@ static enum ary_status collect(struct ary_history_changes *changes, struct ary_e
 		status = ary_changed_keys_begin(keys, changes->store->options.env, err);
 	if (status == ARY_OK)
 		status = ary_changed_keys_add(keys, changes->files, seq + 1, last, err);
-	if (status == ARY_OK && changes->later != NULL)
+	if (status == ARY_OK && changes->later != NULL) {
+		changes->later->is_abandoned = changes->files->is_abandoned;
+		changes->later->abandoned_context = changes->files->abandoned_context;
 		status = ary_changed_keys_add(keys, changes->later, last + 1, UINT64_MAX, err);
+	}
 	if (status == ARY_OK)
 		status = ary_changed_keys_find_old(keys, changes->files, seq, err);
 	if (status == ARY_OK && !is_all_known(changes))

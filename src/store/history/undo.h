@@ -60,6 +60,10 @@ ARY_MUST_CHECK enum ary_status ary_history_changes_open(
 /* Takes CHANGES (NULL is fine). */
 void ary_history_changes_close(struct ary_history_changes *changes);
 
+/* As ary_history_set_abandon_check, for CHANGES that have outlived their history. */
+void ary_history_changes_set_abandon_check(struct ary_history_changes *changes,
+					   bool (*is_abandoned)(void *context), void *context);
+
 /* Appends the next lines to OUT, until OUT has about 256 KiB. A call may append less, or nothing.
  * Sets *IS_END_OUT if these lines are the last; they end with a Mark then. FORGOTTEN if a
  * compaction has dropped needed history meanwhile. CORRUPT, IO, NO_MEMORY, SHUTDOWN. After a

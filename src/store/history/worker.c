@@ -94,6 +94,18 @@ void ary_history_worker_submit(struct ary_store *store, struct ary_history_query
 		query->answer(query, &worker->stopped, &err);
 }
 
+void ary_history_worker_note_delay(struct ary_store *store)
+{
+	struct ary_history_worker *worker = store->history;
+	struct ary_history_query *query;
+	ary_mutex_lock(&worker->lock);
+	STAILQ_FOREACH(query, &worker->waiting, link) {
+		if (query->on_delay != NULL)
+			query->on_delay(query);
+	}
+	ary_mutex_unlock(&worker->lock);
+}
+
 void ary_history_worker_stop(struct ary_store *store)
 {
 	struct ary_history_worker *worker = store->history;

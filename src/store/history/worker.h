@@ -29,6 +29,9 @@ struct ary_history_query {
 	 *   refused. A refusal may come before ary_history_worker_submit returns. */
 	void (*answer)(struct ary_history_query *query, const atomic_bool *stopped,
 		       const struct ary_error *err);
+	/* Optional. Called now and then while this query waits behind another one, on the worker
+	 * thread. The queue is locked, so this must not submit a query. */
+	void (*on_delay)(struct ary_history_query *query);
 	uint64_t caller;      /* identifies who asks; 0: the query keeps its place in the queue */
 	bool is_continuation; /* continues an earlier query, so the queue limit does not apply */
 	STAILQ_ENTRY(ary_history_query) link; /* private */
@@ -38,6 +41,9 @@ struct ary_history_query {
 struct ary_history_worker *ary_history_worker_create(void);
 
 void ary_history_worker_submit(struct ary_store *store, struct ary_history_query *query);
+
+/* Calls `on_delay` of each queued query. The running query calls this while it works. */
+void ary_history_worker_note_delay(struct ary_store *store);
 
 /* Asks the running query to stop, and refuses all queued and later queries with SHUTDOWN. */
 void ary_history_worker_stop(struct ary_store *store);
