@@ -2030,7 +2030,8 @@ paths:
       description: |
         Frees disk space by rewriting segments of the log without their stale records. It rewrites each segment whose
         stale share is at least a quarter of `--compact-percent`. With `full` it rewrites every segment that has a stale
-        record. Reads and writes continue meanwhile.
+        record. Reads and writes continue meanwhile. Without `full`, a node of a cluster spares the segments that
+        another member still needs to catch up.
 
         The server responds when the compaction has finished. If a compaction is already running, the request waits for
         it. If that compaction rewrites less than the request asks for, the request waits for the next one. With

@@ -250,6 +250,11 @@ void ary_cluster_broadcast_progress(struct ary_cluster *cluster, uint64_t now_ms
  * Returns false if BODY is invalid. */
 bool ary_cluster_handle_progress(struct ary_cluster *cluster, size_t from, struct ary_bytes body);
 
+/* Raises the store's replicated seq to the lowest match index of all members. A follower takes them
+ * from the leader's progress report. The seq stays while a match index is unknown, as that of a new
+ * member is during its snapshot install. Threads: the commit thread. */
+void ary_cluster_advance_replicated_seq(struct ary_cluster *cluster);
+
 /* Returns a text that says why no write can be stored now. The text is static. */
 const char *ary_cluster_unavailable_reason(struct ary_cluster *cluster);
 

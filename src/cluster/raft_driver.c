@@ -312,6 +312,7 @@ static void start(void *context, struct ary_store *store)
 	 * learn that id. */
 	enum ary_status status = ary_cluster_bootstrap(cluster, store, &err);
 	atomic_store(&cluster->store, store);
+	ary_raft_log_set_replicated_seq(store, 0);
 	if (status == ARY_OK)
 		status = start_raft(cluster, &err);
 	if (status == ARY_OK)
@@ -425,6 +426,7 @@ static uint64_t run(void *context)
 	ary_forwards_tick(&cluster->forwards, now);
 	ary_read_index_tick(&cluster->read_index, now);
 	ary_cluster_broadcast_progress(cluster, now);
+	ary_cluster_advance_replicated_seq(cluster);
 	ary_cluster_advance_catch_up(cluster);
 	ary_peer_health_check(cluster, now);
 	ary_clock_skew_tick(cluster, now);

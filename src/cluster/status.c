@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/number.h"
 #include "cluster/cluster_private.h"
 #include "store/feed/feed.h"
+#include "store/raftlog/raft_log.h"
 
 enum {
 	/* How often the leader broadcasts its progress report. */
@@ -203,6 +205,28 @@ static void add_progress_locked(const struct ary_cluster *cluster, size_t peer,
 				       (view->ids[peer] == view->leader &&
 					reported_stall_locked(cluster) == ARY_STALL_LEADER_FULL);
 	}
+}
+
+void ary_cluster_advance_replicated_seq(struct ary_cluster *cluster)
+{
+	struct ary_store *store = atomic_load(&cluster->store);
+
+	ary_mutex_lock(&cluster->lock);
+	uint64_t seq = cluster->view.committed;
+	for (size_t peer = 0; peer < ARY_PEERS_MAX; peer++) {
+		/* A node that is replaced at its own address is no member for a moment. */
+		bool is_member = cluster->view.ids[peer] != 0 ||
+				 ary_membership_is_adding(&cluster->membership, peer);
+
+		if (!is_member || peer == cluster->options.peers.self)
+			continue;
+		struct ary_cluster_member member = {.seq = 0};
+		add_progress_locked(cluster, peer, &member);
+		seq = ary_min_u64(seq, member.seq);
+	}
+	ary_mutex_unlock(&cluster->lock);
+	if (seq > ary_raft_log_replicated_seq(store))
+		ary_raft_log_set_replicated_seq(store, seq);
 }
 
 /* Whether the node at PEER has another id than the member at that address. A node draws a new id if

@@ -179,7 +179,7 @@ class Cluster:
         self.site.nodes.remove(replica)
 
     def compact(self):
-        """A linearizable read first, so that the follower lacks nothing that is dropped."""
+        """A linearizable read first, so that the follower lacks nothing that would be spared."""
         self.follower.ask("GET", "/keys/none").expect(404)
         for node in self.voters:
             compact(node)

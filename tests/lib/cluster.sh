@@ -93,7 +93,7 @@ await_health() {
 }
 
 # Waits until all three nodes have the committed entries, by a linearizable read at each. A follower
-# that lacks entries which the leader compacts would copy the store, and lose its history.
+# that lacks entries which a full compaction drops would copy the store, and lose its history.
 catch_up() {
 	for catch_up_url in "$url_1" "$url_2" "$url_3"; do
 		check "$catch_up_url has caught up" ask_retrying 200 "$catch_up_url/keys?count"

@@ -2,36 +2,139 @@
 #include "store/compaction/catch_up.h"
 
 #include "base/number.h"
-#include "store/commit/append.h"
-#include "store/core/hooks.h"
-#include "store/core/state.h"
+#include "store/commit/commit.h"
+#include "store/compaction/compactor_private.h"
+#include "store/raftlog/raft_log.h"
 
-/* Compaction skips at least this many bytes at the end of the log. */
-static const uint64_t SKIPPED_BYTES_MIN = UINT64_C(256) << 20;
+enum {
+	/* Spared stale bytes may take 1/ROOM_DIVISOR of the space that the live data leaves. */
+	ROOM_DIVISOR = 4,
+	/* A snapshot install is cheaper than a replay of more stale bytes than the live data has.
+	 * But the node loses its history, so a small store counts as having this size. */
+	LIVE_BYTES_MIN = 256 << 20,
+	/* Fewer stale bytes in spared segments are not worth a compaction of their own. */
+	DEFERRED_BYTES_MIN = 1 << 20,
+	/* How long a requested compaction waits: for several of the leader's progress reports. */
+	WAIT_MS_MAX = 2000,
+	POLL_MS = 10,
+};
 
-size_t ary_catch_up_skip_recent(const struct ary_picker_segment *segments, size_t count,
-				uint64_t free_bytes, uint64_t bytes_min)
+static uint64_t capacity_bytes(const struct ary_store *store)
 {
-	uint64_t skipped_max = 0;
-	uint64_t skipped = 0;
-	for (size_t i = 0; i < count; i++)
-		skipped_max += segments[i].live;
-	skipped_max = ary_max_u64(ary_min_u64(skipped_max, free_bytes), bytes_min);
-	while (count > 0 && skipped < skipped_max && !segments[count - 1].merged)
-		skipped += segments[--count].bytes;
-	return count;
+	return ary_min_u64(store->committer.space_free_bytes, UINT64_MAX / 2) +
+	       atomic_load(&store->segments.bytes);
 }
 
-size_t ary_catch_up_spare(struct ary_store *store, const struct ary_picker_segment *segments,
-			  size_t count, bool spares_nothing)
+static uint64_t spared_bytes_max(const struct ary_store *store)
 {
+	uint64_t live_bytes = atomic_load(&store->segments.live_bytes);
+	uint64_t room_bytes = capacity_bytes(store);
+	room_bytes -= ary_min_u64(room_bytes, live_bytes + store->options.disk_reserve_bytes);
+	return ary_min_u64(room_bytes / ROOM_DIVISOR, ary_max_u64(live_bytes, LIVE_BYTES_MIN));
+}
+
+/* Returns the seq of the last entry, committed or not, in the segments up to I. */
+static uint64_t last_seq(const struct ary_store *store, size_t i)
+{
+	const struct ary_segment_table *table = &store->segments;
+	if (i + 1 == table->count)
+		return store->committer.seq;
+	uint64_t next = table->ordered[i + 1]->seq_first;
+	return next > 0 ? next - 1 : store->committer.seq_stored;
+}
+
+/* Whether a member lacks entries of segment I, and could catch up from that segment. */
+static bool is_needed(const struct ary_store *store, size_t i)
+{
+	const struct ary_segment_entry *entry = store->segments.ordered[i];
+	bool has_gaps = entry->merged || (entry->sealed && !entry->is_replicated);
+	return !has_gaps && last_seq(store, i) > ary_raft_log_replicated_seq(store);
+}
+
+size_t ary_catch_up_spare(const struct ary_store *store, bool spares_nothing)
+{
+	const struct ary_segment_table *table = &store->segments;
+	size_t count = table->count;
 	if (!store->is_replicated)
 		return count;
-	if (count > 0 && !ary_raft_log_is_committed(store))
-		count--;
-	if (spares_nothing)
-		return count;
-	ary_append_refresh_space(store, ary_monotonic_ns(store->options.env));
-	return ary_catch_up_skip_recent(segments, count, store->committer.space_free_bytes,
-					SKIPPED_BYTES_MIN);
+	uint64_t bytes_max = spares_nothing ? 0 : spared_bytes_max(store);
+	uint64_t bytes = 0;
+	while (count > 0 && bytes < bytes_max && is_needed(store, count - 1))
+		bytes += ary_segment_entry_stale_bytes(table->ordered[--count], UINT64_MAX);
+	return count == table->count && !ary_raft_log_is_committed(store) ? count - 1 : count;
+}
+
+/* Returns the stale bytes of the segments from FIRST on of which at least PERCENT is stale. */
+static uint64_t gain_bytes(struct ary_store *store, size_t first, uint64_t percent)
+{
+	uint64_t retain_ms = ary_compactor_retain_ms(store, ARY_EFFORT_AUTOMATIC);
+	uint64_t bytes = 0;
+	for (size_t i = first; i < store->segments.count; i++) {
+		const struct ary_segment_entry *entry = store->segments.ordered[i];
+		uint64_t stale_bytes = ary_segment_entry_stale_bytes(entry, retain_ms);
+		if (stale_bytes >= atomic_load(&entry->bytes) / 100 * percent)
+			bytes += stale_bytes;
+	}
+	return bytes;
+}
+
+void ary_catch_up_defer(struct ary_store *store)
+{
+	uint64_t bytes_min = ary_min_u64(store->options.compact_stale_bytes, DEFERRED_BYTES_MIN);
+	size_t first = ary_catch_up_spare(store, false);
+	if (bytes_min == 0 || gain_bytes(store, first, store->options.compact_percent) < bytes_min)
+		return;
+	/* Only the oldest spared segment is sealed, so an absent member causes no small ones. */
+	if (!store->segments.ordered[first]->sealed)
+		store->committer.wants_seal = true;
+	ary_raft_log_compact_at(store, last_seq(store, first));
+}
+
+void ary_catch_up_note_empty_run(struct ary_store *store)
+{
+	uint64_t seq = ary_raft_log_replicated_seq(store);
+	if (store->is_replicated && seq != store->compactor->replicated_seq)
+		store->committer.quiet_stale_bytes = 0;
+	else
+		ary_catch_up_defer(store);
+	store->compactor->replicated_seq = seq;
+}
+
+struct wait {
+	uint64_t seq;
+	uint64_t percent;
+	bool is_done;
+};
+
+/* Commit thread job: checks once whether a requested compaction gains by waiting. */
+static void check_members(struct ary_store *store, struct ary_job *job)
+{
+	struct wait *wait = job->context;
+	size_t first = ary_catch_up_spare(store, false);
+	wait->is_done = first == store->segments.count ||
+			(first > 0 && last_seq(store, first - 1) >= wait->seq) ||
+			store->committer.full_logged || atomic_load(&store->read_only);
+	if (wait->is_done || store->segments.ordered[first]->sealed)
+		return;
+	if (gain_bytes(store, first, wait->percent) > 0)
+		store->committer.wants_seal = true;
+	else
+		wait->is_done = ary_raft_log_replicated_seq(store) >= wait->seq;
+}
+
+void ary_catch_up_wait(struct ary_store *store, uint64_t seq, uint64_t percent)
+{
+	uint64_t wait_ms = ary_min_u64(store->options.purge_wait_ms, WAIT_MS_MAX);
+	if (store->options.replicator == NULL || wait_ms == 0)
+		return;
+	uint64_t deadline_ms = ary_monotonic_ms(store->options.env) + wait_ms;
+	struct wait wait = {.seq = seq, .percent = percent};
+	struct ary_job job = {.run = check_members, .context = &wait};
+	ary_commit_run_job(store, &job);
+	while (!wait.is_done && !ary_pacer_is_stopped(&store->compactor->pacer) &&
+	       ary_monotonic_ms(store->options.env) < deadline_ms) {
+		ary_replicator_wake(store);
+		ary_thread_sleep(POLL_MS);
+		ary_commit_run_job(store, &job);
+	}
 }

@@ -1,27 +1,36 @@
 /* SPDX-License-Identifier: MIT */
-/* Log retention in a cluster: compaction spares the records that other nodes need to catch up.
+/* Log retention in a cluster: compaction spares the segments with entries that a member lacks, so
+ * that the member can catch up without a snapshot install. These are the entries after the
+ * replicated seq (store/raftlog/raft_log.h).
  *
- * Threads: the commit thread's. */
+ * Segments are spared whole. Under load, some member always lacks the end of the active segment. So
+ * a compaction has that segment sealed first, and merges it when all members have its last entry.
+ *
+ * Limits: segments are spared from the newest backwards, until their stale bytes reach a limit that
+ * follows the volume and the live data. A member that lacks more needs a snapshot install. The
+ * spared segments then have the writes that are made during that install.
+ *
+ * Threads: the commit thread's, except for ary_catch_up_wait. */
 #ifndef ARY_STORE_COMPACTION_CATCH_UP_H
 #define ARY_STORE_COMPACTION_CATCH_UP_H
 
-#include "store/compaction/picker.h"
+#include "store/core/state.h"
 
-struct ary_store;
+/* Returns how many of STORE's oldest segments may be compacted. With SPARES_NOTHING, only a segment
+ * with uncommitted entries is left out. Has no side effects. */
+size_t ary_catch_up_spare(const struct ary_store *store, bool spares_nothing);
 
-/* Excludes the newest segments from compaction, because other nodes may need their records to catch
- * up. SEGMENTS has COUNT items, oldest first. Returns how many of them may still be compacted.
- *
- * Goes from the newest segment backwards, until the excluded segments reach a target size or a
- * merged segment comes. The target is the size of the live data, but at most FREE_BYTES and at
- * least BYTES_MIN. That is enough for a node that copies the store, if the cluster writes less than
- * half as fast as the node copies. */
-size_t ary_catch_up_skip_recent(const struct ary_picker_segment *segments, size_t count,
-				uint64_t free_bytes, uint64_t bytes_min);
+/* Call this when the picker has found nothing to merge. If spared segments are worth a merge, the
+ * compactor checks again as soon as all members have the oldest one. */
+void ary_catch_up_defer(struct ary_store *store);
 
-/* Returns how many of STORE's oldest segments may be compacted. SEGMENTS describes all COUNT of
- * them. With SPARES_NOTHING, only a segment with uncommitted entries is left out. */
-size_t ary_catch_up_spare(struct ary_store *store, const struct ary_picker_segment *segments,
-			  size_t count, bool spares_nothing);
+/* Call this after a run that has picked no segment. If members may have caught up during the run,
+ * lets the compactor check again at once. Otherwise acts as ary_catch_up_defer. */
+void ary_catch_up_note_empty_run(struct ary_store *store);
+
+/* Prepares a requested compaction: waits briefly until the segments with the entries up to SEQ are
+ * no longer spared. Has the active segment sealed if PERCENT of it is stale. Threads: the
+ * compaction thread's. */
+void ary_catch_up_wait(struct ary_store *store, uint64_t seq, uint64_t percent);
 
 #endif

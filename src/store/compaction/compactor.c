@@ -9,6 +9,7 @@
 #include "base/number.h"
 #include "store/archive/retention.h"
 #include "store/commit/commit.h"
+#include "store/compaction/catch_up.h"
 #include "store/compaction/compactor_private.h"
 #include "store/compaction/run.h"
 #include "store/core/rate_limit.h"
@@ -183,10 +184,12 @@ void ary_compactor_consider(struct ary_store *store)
 	ary_mutex_unlock(&compactor->lock);
 	if (!may_start)
 		return;
-	if (ary_compaction_run_is_worthwhile(store))
+	if (ary_compaction_run_is_worthwhile(store)) {
 		(void)request_run(store, ARY_EFFORT_AUTOMATIC);
-	else
-		store->committer.quiet_stale_bytes = stale_bytes;
+		return;
+	}
+	store->committer.quiet_stale_bytes = stale_bytes;
+	ary_catch_up_defer(store);
 }
 
 static void answer(struct ary_compaction_request *request, enum ary_status status, const char *why)
@@ -487,6 +490,8 @@ static void consider_again(struct ary_store *store, struct ary_job *job)
 {
 	const bool *selected = job->context;
 	store->committer.quiet_stale_bytes = *selected ? 0 : count_stale_bytes(store);
+	if (!*selected)
+		ary_catch_up_note_empty_run(store);
 	ary_compactor_consider(store);
 }
 

@@ -23,6 +23,8 @@ struct ary_compactor {
 	 * segment has, each of which needs a table in the history's key index. Commit thread
 	 * only. */
 	uint64_t active_block;
+	/* The replicated seq after the last run that picked no segment. Commit thread only. */
+	uint64_t replicated_seq;
 	struct ary_mutex lock; /* guards all fields below, except the atomic counters */
 	struct ary_cond work;  /* signalled when a run begins, and to end the thread */
 	struct ary_compaction_request *waiting; /* requests for the current or the next run */

@@ -56,7 +56,6 @@ struct ary_picker_segment ary_picker_segment_of(const struct ary_segment_entry *
 		.dead = ary_segment_entry_dead_bytes(entry),
 		.marks = atomic_load(&entry->mark_bytes),
 		.active = !entry->sealed,
-		.merged = entry->merged,
 	};
 }
 

@@ -42,7 +42,6 @@ struct ary_picker_segment {
 	/* the active segment: merged only for its own stale bytes, never as a cheap neighbour */
 	bool active;
 	bool unreadable; /* a merge could not read the segment; never picked */
-	bool merged;	 /* a merge has made this segment, so it lacks some records */
 };
 
 struct ary_picker_limits {

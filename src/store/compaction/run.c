@@ -91,9 +91,8 @@ static void pick_segments(struct run *run)
 			run->skips_unreadable &&
 			was_unreadable(run->store->compactor, run->candidates[i]);
 	}
-	bool spares_nothing = run->effort != ARY_EFFORT_AUTOMATIC ||
-			      run->store->committer.full_logged;
-	run->count = ary_catch_up_spare(run->store, run->usage, run->count, spares_nothing);
+	bool spares_nothing = run->effort == ARY_EFFORT_FULL || run->store->committer.full_logged;
+	run->count = ary_catch_up_spare(run->store, spares_nothing);
 	if (run->count > 0 && !table->ordered[run->count - 1]->sealed &&
 	    ary_segment_entry_stale_bytes(table->ordered[run->count - 1], run->retain_ms) == 0)
 		run->count--;
@@ -317,6 +316,9 @@ enum ary_status ary_compaction_run(struct ary_store *store, enum ary_compaction_
 		*err = purge_error;
 		return status;
 	}
+	if (effort == ARY_EFFORT_REQUESTED)
+		ary_catch_up_wait(store, store->compactor->started_seq,
+				  store->options.compact_percent / REQUESTED_DIVISOR);
 	/* First compact without the segments that earlier merges could not read; then with them.
 	 * Otherwise they would block all merges of their neighbours for ever. */
 	run.skips_unreadable = *unreadable_count > 0;

@@ -143,6 +143,29 @@ void ary_raft_log_describe(const struct ary_store *store, struct ary_replicated_
 		out->base = ary_max_u64(out->base, out->terms[0].first);
 }
 
+/* ---- Log retention ---- */
+
+uint64_t ary_raft_log_replicated_seq(const struct ary_store *store)
+{
+	return store->committer.raft_log->replicated_seq;
+}
+
+void ary_raft_log_set_replicated_seq(struct ary_store *store, uint64_t seq)
+{
+	struct ary_raft_log *raft_log = store->committer.raft_log;
+	raft_log->replicated_seq = seq;
+	if (raft_log->compact_seq == 0 || seq < raft_log->compact_seq)
+		return;
+	raft_log->compact_seq = 0;
+	store->committer.quiet_stale_bytes = 0;
+	store->callbacks.consider_compaction(store);
+}
+
+void ary_raft_log_compact_at(struct ary_store *store, uint64_t seq)
+{
+	store->committer.raft_log->compact_seq = seq;
+}
+
 /* ---- Appending ---- */
 
 enum ary_status ary_raft_log_put_first_line(struct ary_store *store, struct ary_append *append,

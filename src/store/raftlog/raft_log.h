@@ -101,6 +101,17 @@ bool ary_raft_log_can_write(struct ary_store *store);
  * already expired stay expired. */
 void ary_raft_log_become_leader(struct ary_store *store);
 
+/* ---- Log retention ----
+ * All members are known to have the entries up to the *replicated seq*. Compaction spares the later
+ * ones (store/compaction/catch_up.h). The seq is UINT64_MAX until a replicator sets it. */
+
+uint64_t ary_raft_log_replicated_seq(const struct ary_store *store);
+void ary_raft_log_set_replicated_seq(struct ary_store *store, uint64_t seq);
+
+/* Makes the compactor check for work when the replicated seq reaches SEQ. Replaces the SEQ of an
+ * earlier call. */
+void ary_raft_log_compact_at(struct ary_store *store, uint64_t seq);
+
 /* ---- For opening a store ---- */
 
 /* Sets *OUT to the highest Raft commit index that a Mark record in SEGMENT states. If no Mark

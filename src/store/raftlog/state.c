@@ -9,7 +9,9 @@
 
 struct ary_raft_log *ary_raft_log_create(void)
 {
-	return ARY_NEW(struct ary_raft_log);
+	struct ary_raft_log *raft_log = ARY_NEW(struct ary_raft_log);
+	raft_log->replicated_seq = UINT64_MAX;
+	return raft_log;
 }
 
 void ary_raft_log_destroy(struct ary_raft_log *raft_log)

@@ -126,6 +126,6 @@ replica_stops
 diverge
 put other 5
 ask_retrying 204 -X DELETE "$url_1/keys/other1" || fail "delete"
-expect 0 compact --server "$url_1"
+expect 0 compact --full --server "$url_1"
 replica_stops
 finish

@@ -37,7 +37,7 @@ roll_back first
 
 put second
 stop KILL 2
-expect 0 compact --server "$url_1"
+check "a full compaction" ask_retrying 200 -X POST "$url_1/compact?full&consistency=stale"
 roll_back second
 put third
 check "there was no election" [ "$(count event=leader log1)" -eq 1 ]

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "lib/test.h"
-#include "store/compaction/catch_up.h"
 #include "store/compaction/picker.h"
 
 enum { LOGS_MAX = 8, TEXT_BYTES = 128 };
@@ -124,46 +123,6 @@ TEST(logs_that_pay_are_chosen)
 		if (strcmp(steps, rows[i].steps) != 0)
 			fail_msg("%s: \"%s\", not \"%s\"", rows[i].name, steps, rows[i].steps);
 		ary_pick_release(&pick);
-	}
-}
-
-/* The picker spares recent segments, which a node that copies the store may need. */
-TEST(recent_logs_are_spared)
-{
-	static const struct {
-		const char *name;
-		struct ary_picker_segment logs[LOGS_MAX];
-		uint64_t free_bytes;
-		uint64_t bytes_min;
-		size_t left;
-	} spared[] = {
-		{"none", {{0}}, 9000, 100, 0},
-		{"as many bytes as are live",
-		 {LOG(900, 0), LOG(100, 400), LOG(0, 500), LOG(0, 500)},
-		 9000,
-		 0,
-		 2},
-		{"whole logs", {LOG(900, 0), LOG(101, 399), LOG(0, 500), LOG(0, 500)}, 9000, 0, 1},
-		{"no more than are free", {LOG(900, 0), LOG(0, 500), LOG(0, 500)}, 500, 0, 2},
-		{"at least so many", {LOG(10, 0), LOG(0, 500), LOG(0, 500)}, 9000, 501, 1},
-		{"even if fewer are free", {LOG(10, 0), LOG(0, 500), LOG(0, 500)}, 0, 501, 1},
-		{"all", {LOG(10, 0), LOG(0, 500), LOG(0, 500)}, 9000, 2000, 0},
-		{"none before a merge, which lacks records",
-		 {LOG(900, 0), {.bytes = 9, .live = 9, .merged = true}, LOG(0, 500)},
-		 9000,
-		 2000,
-		 2},
-	};
-
-	for (size_t i = 0; i < sizeof(spared) / sizeof(spared[0]); i++) {
-		size_t count = 0;
-
-		while (count < LOGS_MAX && spared[i].logs[count].bytes > 0)
-			count++;
-		size_t left = ary_catch_up_skip_recent(spared[i].logs, count, spared[i].free_bytes,
-						       spared[i].bytes_min);
-		if (left != spared[i].left)
-			fail_msg("%s: %zu are left, not %zu", spared[i].name, left, spared[i].left);
 	}
 }
 
