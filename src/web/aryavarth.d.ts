@@ -97,7 +97,10 @@ export interface Store {
   remove(target: Target): Promise<void>
   /** Stores a value, a file or bytes under a new key, and resolves to that key. */
   add(folder: string, value: unknown): Promise<string>
-  /** Adds BY, or 1, to a counter, and resolves to the sum. It is neither queued nor repeated. */
+  /**
+   * Adds BY, or 1, to a counter, and resolves to the sum. It is neither queued nor repeated. A sum
+   * that is no safe integer is stored, but rejects with a RangeError whose `sum` is a BigInt.
+   */
   incr(target: string | Item, by?: number): Promise<number>
   /** Resolves once the server has every queued change. Rejects if it refuses one. */
   flush(): Promise<void>

@@ -253,10 +253,8 @@ class Replica {
     return state + (size ? `, ${size} not saved yet` : '')
   }
 
-  async #load(key) {
-    const reply = await within(this.#ask(this.#path(key), {cache: 'no-store'}, 404))
-    return {seq: seqOf(reply), value: reply.ok ? await this.#store.decode(reply) : undefined}
-  }
+  #read = key => within(this.#ask(this.#path(key), {cache: 'no-store'}, 404))
+  #load = async key => entryOfReply(await this.#read(key), this.#store)
 
   async get(key) {
     const value = this.#item(key)?.value
@@ -349,7 +347,7 @@ class Replica {
     if (!rival) return
     const mine = {...newWrite(value, seen, term), refused: DRAFT_REFUSAL}
     const enqueue = chosen => isSame(chosen, rival.value) || this.#enqueue(key, rival, chosen, term)
-    await this.#tables.keepDraft(key, mine, this.#merge(key, mine, rival.value).then(enqueue))
+    await this.#tables.keepDraft(key, mine, this.#merge(key, mine, rival).then(enqueue))
   }
 
   #checkKey(key) {
@@ -372,7 +370,7 @@ class Replica {
     if (!reply.ok) throw await errorOfReply(reply)
     const sum = (await reply.text()).trim()
     this.#tellStored(key, typeof this.#copy.get(key)?.value === 'number' ? Number(sum) : sum, reply)
-    return Number(sum)
+    return exactSum(sum)
   }
 
   // DECIDE gets the latest write of KEY, from whichever page, and returns what is to be sent now.
@@ -466,6 +464,7 @@ class Replica {
       const sent = {...write, seq}
       if (await this.#hasArrived(key, sent, body))
         return await this.#settle(key, sent, await this.#load(key), true)
+      if (this.#store.encode === encodeValue) await checkRounding(sent, () => this.#load(key))
       for (const field of await this.#headersToKeep(key, sent, body, head)) headers.set(...field)
       if (!this.#outbox.has(key)) return // The user has given it up meanwhile.
       if (!isForced) headers.set(...(seq ? ['If-Match', `"${seq}"`] : ['If-None-Match', '*']))
@@ -494,13 +493,13 @@ class Replica {
 
   // The server has ENTRY now. That is WRITE, or what somebody else has stored since.
   async #settle(key, write, entry, hasArrived) {
-    const merged = hasArrived ? entry.value : await this.#merge(key, write, entry.value)
+    const merged = hasArrived ? entry.value : await this.#merge(key, write, entry)
     const decide = latest => {
       const isLast = latest?.id === write.id
       if (!latest || (isLast && hasArrived)) return undefined // It is given up, or done.
       if (latest.isBlind) return isLast ? undefined : latest
       const earlier = [...latest.earlier, write.value] // After undo(), WRITE is not among them.
-      const value = isLast ? merged : mergeWithoutReading(earlier, latest.value, entry.value)
+      const value = isLast ? merged : mergeWithoutReading(earlier, latest.value, entry)
       if (value === CLASH) return latest // It is sent next, and then merged.
       if (isSame(value, entry.value) && !recreates(latest, value)) return undefined
       return newWrite(value, {...entry, kept: write.kept, isNew: latest.isNew}, latest.term)
@@ -510,15 +509,16 @@ class Replica {
     await this.#edit(key, decide, {isResponse: true, changes})
   }
 
-  async #merge(key, {value: mine, earlier, kept, term}, theirs) {
-    const value = merge(await withoutOtherFiles(earlier, theirs), mine, theirs)
+  async #merge(key, {value: mine, earlier, kept, term}, entry) {
+    const theirs = entry.value
+    const value = mergeWithStored(await withoutOtherFiles(earlier, theirs), mine, entry)
     if (value !== CLASH) return value
     if (await isOfOtherType([mine, ...earlier], theirs)) return mine
     if (mine === undefined) return theirs // A change wins over a removal.
     if (theirs === undefined) return mine
     const versions = structuredClone({key, mine, theirs, base: earlier[0]})
     const chosen = await this.#store.conflict?.(versions)
-    if (chosen !== undefined) return this.#snapshot(chosen)
+    if (chosen !== undefined) return isUnchanged(chosen, entry) ? theirs : this.#snapshot(chosen)
     // Both stay. A user who goes on typing changes the same copy.
     const last = this.#conflictCopies.get(key)
     const goesOn = last && earlier.some(value => isSame(value, last.value))

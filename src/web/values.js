@@ -160,14 +160,28 @@ async function withoutOtherFiles(values, theirs) {
 }
 
 /**
- * As merge(), for a caller that cannot wait for withoutOtherFiles(). A file clashes unless that
- * very object is in EARLIER, because only its bytes could tell whether it has changed.
+ * As merge(), with a value of the server. If that has rounded numbers, any change clashes: the
+ * result would round them, and a change of their last digits cannot be seen.
  * @param {unknown[]} earlier
  * @param {unknown} mine
- * @param {unknown} theirs
+ * @param {{value: unknown, rounded?: string[]}} theirs
+ */
+function mergeWithStored(earlier, mine, {value, rounded}) {
+  const merged = merge(earlier, mine, value)
+  return rounded?.length && !isSame(merged, value) ? CLASH : merged
+}
+
+/**
+ * As mergeWithStored(), for a caller that cannot wait for withoutOtherFiles(). A file clashes
+ * unless that very object is in EARLIER, because only its bytes could show a change.
+ * @param {unknown[]} earlier
+ * @param {unknown} mine
+ * @param {{value: unknown, rounded?: string[]}} theirs
  */
 const mergeWithoutReading = (earlier, mine, theirs) =>
-  isFile(theirs) && !earlier.includes(theirs) ? CLASH : merge(earlier, mine, theirs)
+  isFile(theirs.value) && !earlier.includes(theirs.value)
+    ? CLASH
+    : mergeWithStored(earlier, mine, theirs)
 
 /**
  * Whether THEIRS is one of VALUES, read back as another type. A text file comes back as a text, and

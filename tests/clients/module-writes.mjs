@@ -20,6 +20,12 @@ function putTyped(key, body, type, fields) {
   return server.ask('keys/' + key, {method: 'PUT', body, headers})
 }
 
+// Stores JSON, and resolves to the item as a page would have read it.
+async function putItem(key, json) {
+  const etag = (await putTyped(key, json, 'application/json')).headers.get('ETag')
+  return {key, seq: Number(etag.slice(1, -1)), value: JSON.parse(json)}
+}
+
 // The network between the module and the server.
 const traps = new Set()
 const realFetch = fetch
@@ -203,6 +209,59 @@ const cases = {
     const value = [new Date(0), new URL('a:b'), Buffer.from('a'), instance, NaN, {a: undefined}, {}]
     await store.set('i/1', value)
     await leaves(store, {1: JSON.stringify(value)})
+  },
+
+  async 'a merge that would round a number is a conflict'() {
+    const rounded = ['9007199254740993', '[-18446744073709551615]', '0.1234567890123456789']
+    rounded.push('1e400')
+    const exact = ['9007199254740992', '1e21', '0.10000000000000001', '"\\"9007199254740993"']
+    const conflicts = new Set()
+    const conflict = ({key, theirs}) => (conflicts.add(key), theirs)
+    const store = await openStore('w/', {copy: false, conflict})
+    const wanted = {}
+    for (const [i, id] of [...rounded, ...exact].entries()) {
+      for (const isTyping of [false, true]) {
+        const name = `${i}-${isTyping}`
+        const item = await putItem('w/' + name, '{"id":9007199254740992,"a":0}')
+        const theirs = `{"id":${id},"a":0}`
+        await putItem(item.key, theirs)
+        const type = a => store.set(item, {...item.value, a})
+        if (isTyping) intercept('PUT', 'keys/' + item.key, send => type(2).then(send))
+        await type(isTyping ? 1 : 2)
+        wanted[name] = rounded.includes(id) ? theirs : JSON.stringify({id: JSON.parse(id), a: 2})
+      }
+    }
+    await leaves(store, wanted)
+    assert.equal(conflicts.size, 2 * rounded.length)
+  },
+
+  async 'a write that would round a stored integer is refused'() {
+    const json = '{"ids":[9007199254740993]}'
+    const conflict = ({mine, theirs}) => ({...theirs, ...mine})
+    for (const copy of [true, false]) {
+      const key = `x/${copy}/1`
+      const {value} = await putItem(key, json)
+      const store = await openStore(`x/${copy}/`, {copy, conflict})
+      for (const [target, mine] of [[key, {...value, a: 1}], [{key}, {a: 1}]]) {
+        await store.undo(key)
+        await store.set(target, mine)
+        await assert.rejects(store.flush(), /round the stored number 9007199254740993/)
+        assert.equal(await (await server.ask('keys/' + key)).text(), json)
+      }
+      await store.set(key, {ids: [1e21]})
+      await leaves(store, {1: '{"ids":[1e+21]}'})
+    }
+  },
+
+  async 'incr() gives no rounded sum'() {
+    const store = await openStore('y/')
+    for (const sign of [1, -1]) {
+      const limit = sign * Number.MAX_SAFE_INTEGER
+      assert.equal(await store.incr('y/' + sign, limit), limit)
+      const sum = BigInt(limit) + BigInt(2 * sign)
+      await assert.rejects(store.incr('y/' + sign, 2 * sign), {name: 'RangeError', sum})
+      assert.equal(await store.get('y/' + sign), String(sum))
+    }
   },
 
   async 'get() gives the documented types, with and without a cache'() {

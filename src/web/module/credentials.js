@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A part of /aryavarth.js: where a token comes from, and whose it is.
-/* global within, backoffMs, Sleeper, errorOfReply, newName */
+/* global JSON_LITERALS, within, backoffMs, Sleeper, errorOfReply, newName */
 /* exported SessionCredentials, AppCredentials */
 
 /**
@@ -153,9 +153,7 @@ class SessionCredentials {
  * @param {string} json
  */
 const quoteWholeNumbers = json =>
-  json.replace(/"(?:[^"\\]|\\.)*"|[-\d][-+.\deE]*/g, part =>
-    /^-?\d+$/.test(part) ? `"${part}"` : part
-  )
+  json.replace(JSON_LITERALS, part => (/^-?\d+$/.test(part) ? `"${part}"` : part))
 
 /**
  * The issuer and subject of a JWT, unverified. Undefined for other tokens.
