@@ -422,23 +422,23 @@ class Replica {
     return reply?.ok ? keptOfReply(reply, value) : kept
   }
 
-  // Notes the revision after which WRITE is first sent. A later attempt looks in the history of the
-  // key: if WRITE is there, only the reply was lost.
-  async #hasArrived(key, {id, page, value, seq, sentAfter, isBlind}, body) {
+  // Notes the revision after which WRITE is sent. A later attempt looks in the history of the key:
+  // if WRITE is there, only the reply was lost.
+  async #hasArrived(key, write, seq, body) {
     const ask = (path, expected = [], options) =>
       within(this.#ask(path, options, 403, 409, 410, 500, ...expected))
-    if (sentAfter === undefined) {
-      const now = () => ask(`changes?after=now&prefix=${this.#store.encodeKey(key)}`, [429, 503])
-      sentAfter = seq || (await (await now()).json()).seq
-      const sent = {sentAfter, page, refused: undefined} // The tables may have a quota's refusal.
-      await this.#edit(key, latest => (latest?.id === id ? {...latest, ...sent} : latest))
-      return false
-    }
-    const {versions = []} = await (await ask(this.#path(key) + '?history&limit=1000')).json()
-    return isInHistory({value, sentAfter, isBlind, size: body?.size}, versions, async at => {
+    const load = async at => {
       const reply = await ask(`${this.#path(key)}?at=${at}`, [404], {cache: 'no-store'})
       return reply.ok ? this.#store.decode(reply) : undefined
-    })
+    }
+    if (write.sentAfter !== undefined) {
+      const {versions = []} = await (await ask(this.#path(key) + '?history&limit=1000')).json()
+      if (await isInHistory(write, body?.size, versions, load)) return true
+    }
+    const now = () => ask(`changes?after=now&prefix=${this.#store.encodeKey(key)}`, [429, 503])
+    const sentAfter = write.sentAfter ?? (seq || (await (await now()).json()).seq)
+    const sent = {sentAfter, page: write.page, refused: undefined} // Clears a quota's refusal.
+    await this.#edit(key, latest => (latest?.id === write.id ? {...latest, ...sent} : latest))
   }
 
   // A write from a time when token() named nobody is the owner's only if no other user came since.
@@ -462,7 +462,7 @@ class Replica {
       const head = isBlind && (await this.#head(key))
       const seq = head ? (head.ok ? seqOf(head) : 0) : write.seq
       const sent = {...write, seq}
-      if (await this.#hasArrived(key, sent, body))
+      if (await this.#hasArrived(key, write, seq, body))
         return await this.#settle(key, sent, await this.#load(key), true)
       if (this.#store.encode === encodeValue) await checkRounding(sent, () => this.#load(key))
       for (const field of await this.#headersToKeep(key, sent, body, head)) headers.set(...field)

@@ -149,6 +149,30 @@ const cases = {
     await leaves(store, {set: 'mine'})
   },
 
+  async 'without a cache, a search of the history loads at most 16 versions, each once'() {
+    const store = await openStore('z/', {copy: false})
+    const putOthers = async (key, count) => {
+      for (let i = 0; i < count; i++) await server.put(key, 'same')
+    }
+    let loads = 0
+    for (let i = 0; i < 99; i++) intercept('GET', 'keys/z/lost?at=', send => (loads++, send()))
+    intercept('PUT', 'keys/z/lost', () => loseReply(() => putOthers('z/lost', 20)))
+    loseRaces(2, 'PUT', 'z/lost')
+    // The next search begins after those 20 versions, and so finds this write.
+    const storeAndChange = (key, send) => loseReply(() => send().then(() => server.put(key, 'new')))
+    intercept('PUT', 'keys/z/lost', send => storeAndChange('z/lost', send))
+    await store.set('z/lost', 'mine')
+    for (const count of [15, 16]) {
+      const key = 'z/' + count
+      const sendLast = send => putOthers(key, count).then(() => storeAndChange(key, send))
+      loseRaces(3, 'PUT', key)
+      intercept('PUT', 'keys/' + key, sendLast)
+      await store.set(key, 'mine')
+    }
+    await leaves(store, {lost: 'new', 15: 'new', 16: 'mine'})
+    assert.equal(loads, 16 + 1)
+  },
+
   async 'without a cache, a write of an item has conflicts'() {
     const etag = (await server.put('e/changed', 'seen')).headers.get('ETag')
     const item = {key: 'e/changed', seq: Number(etag.slice(1, -1)), value: 'seen'}
