@@ -5,6 +5,8 @@
 # Tier: tsan
 # shellcheck source=tests/lib/shell.sh
 . "$(dirname "$0")/../lib/shell.sh"
+# shellcheck source=tests/lib/placement.sh
+. "$(dirname "$0")/../lib/placement.sh"
 
 cd "$work" || exit 1
 mkdir plans
@@ -57,4 +59,18 @@ for mode in directory server; do
 	check "$mode: an applied plan is removed" [ -z "$(ls plans)" ]
 done
 stop_server TERM
+
+# ---- With shards, only the plan of a shard that fails is kept ----
+"$aryavarth" set --dir storea large - <large
+start a --max-value-bytes 1000
+start b
+move b/ "$url_a" "$url_b"
+sleep 0.01 # Times have milliseconds.
+good=$(date -u +%Y-%m-%dT%H:%M:%S.%3NZ)
+sleep 0.01
+expect 0 rm --server "$url_a" large
+expect 0 set --server "$url_a" b/new 1
+expect 1 undo --server "$url_a" --at "$good"
+complained "the undo plan is kept in $(echo "$TMPDIR"/*);"
+expect 1 get --server "$url_a" b/new
 finish

@@ -195,7 +195,8 @@ class Undo(Command):
         self.assertEqual(self.a.ask("GET", "/keys/m/y").body, LARGE)
         self.command(0, "undo", "--at", good, node=self.c)
         self.assertEqual(list(self.changed()), ["m/y"])
-        self.assertIn("sets 0\n", self.command(0, "undo", "--at", "0s"))
+        self.assertIn("sets 0\n", self.command(0, "undo", "--at", "0s", "--prefix", ""))
+        self.assertRegex(self.said, "covers all keys; to reverse it.* --at .*Z")
 
     def test_a_token_that_cannot_read_the_routes_is_told_what_stays(self):
         self.command(1, "undo", "--at", self.spoil(), "--prefix", "a/", token=LIMITED)
