@@ -6,23 +6,17 @@
 #include "base/simd/simd.h"
 
 /* CRC is linear: the table entry of a byte is the XOR of the entries of its bits. So the compiler
- * can expand eight numbers to a table of 256, and no code has to fill it at startup. */
-#define BIT(n, bit, value) (((n) & (bit)) != 0 ? (value) : 0u)
-#define ENTRY(n, a, b, c, d, e, f, g, h) \
-	(BIT(n, 0x80, a) ^ BIT(n, 0x40, b) ^ BIT(n, 0x20, c) ^ BIT(n, 0x10, d) ^ \
-	 BIT(n, 0x08, e) ^ BIT(n, 0x04, f) ^ BIT(n, 0x02, g) ^ BIT(n, 0x01, h))
-#define FOUR(n, ...) \
-	ENTRY(n, __VA_ARGS__), ENTRY((n) + 1, __VA_ARGS__), \
-	ENTRY((n) + 2, __VA_ARGS__), ENTRY((n) + 3, __VA_ARGS__)
-#define SIXTEEN(n, ...) \
-	FOUR(n, __VA_ARGS__), FOUR((n) + 4, __VA_ARGS__), \
-	FOUR((n) + 8, __VA_ARGS__), FOUR((n) + 12, __VA_ARGS__)
-#define QUARTER(n, ...) \
-	SIXTEEN(n, __VA_ARGS__), SIXTEEN((n) + 16, __VA_ARGS__), \
-	SIXTEEN((n) + 32, __VA_ARGS__), SIXTEEN((n) + 48, __VA_ARGS__)
-#define SLICE(...) \
-	QUARTER(0, __VA_ARGS__), QUARTER(64, __VA_ARGS__), \
-	QUARTER(128, __VA_ARGS__), QUARTER(192, __VA_ARGS__)
+ * can expand eight numbers to a table of 256, and no code has to fill it at startup. BITS_N lists
+ * the entries for all values of the N lowest bits. SUM is the entry of the higher bits. */
+#define BITS_1(sum, bit) (sum), (sum) ^ (bit)
+#define BITS_2(sum, bit, ...) BITS_1(sum, __VA_ARGS__), BITS_1((sum) ^ (bit), __VA_ARGS__)
+#define BITS_3(sum, bit, ...) BITS_2(sum, __VA_ARGS__), BITS_2((sum) ^ (bit), __VA_ARGS__)
+#define BITS_4(sum, bit, ...) BITS_3(sum, __VA_ARGS__), BITS_3((sum) ^ (bit), __VA_ARGS__)
+#define BITS_5(sum, bit, ...) BITS_4(sum, __VA_ARGS__), BITS_4((sum) ^ (bit), __VA_ARGS__)
+#define BITS_6(sum, bit, ...) BITS_5(sum, __VA_ARGS__), BITS_5((sum) ^ (bit), __VA_ARGS__)
+#define BITS_7(sum, bit, ...) BITS_6(sum, __VA_ARGS__), BITS_6((sum) ^ (bit), __VA_ARGS__)
+#define BITS_8(sum, bit, ...) BITS_7(sum, __VA_ARGS__), BITS_7((sum) ^ (bit), __VA_ARGS__)
+#define SLICE(...) BITS_8(0u, __VA_ARGS__)
 
 /* The tables for slicing-by-8: slices[k][byte] is the effect of BYTE on the checksum if k more
  * bytes follow it. Each table is built from eight constants, one for each bit of BYTE. The very
