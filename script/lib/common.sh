@@ -136,7 +136,8 @@ configure_tree() {
 # run_make DIR MAKE-ARGUMENT...: runs make in DIR, and shows its progress instead of each file.
 run_make() (
 	set -o pipefail
-	make=(make -s -C "$@")
+	# Without -r, make tries its built-in rules on thousands of files.
+	make=(make -rs -C "$@")
 	# Without -o, a dry run takes config.h for new, and with it every object.
 	total=$("${make[@]}" -n -o config.h 2>/dev/null |
 		grep -cE '^echo "  (CC|CCLD|AR|GEN) ') || :

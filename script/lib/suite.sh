@@ -62,7 +62,7 @@ in_memory() {
 
 # print_make DIR TEXT MAKE-ARGUMENT...: prints the words of TEXT, which has variables of make.
 print_make() {
-	make -s -C "$1" --eval="printed: ; @: \$(info $2)" printed "${@:3}" |
+	make -rs -C "$1" --eval="printed: ; @: \$(info $2)" printed "${@:3}" |
 		tr -s ' \t' '\n' | sed '/^$/d'
 }
 

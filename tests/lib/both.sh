@@ -20,14 +20,15 @@ seq_at() {
 # run_at PLACE STATUS ARGUMENT...: as `expect`, with $input. An argument @KEY stands for the
 # revision of KEY.
 run_at() {
+	local word arguments=()
 	place=$1
 	wanted_status=$2
 	shift 2
 	for word; do
-		shift
 		case $word in @?*) word=$(seq_at "$place" "${word#@}") ;; esac
-		set -- "$@" "$word"
+		arguments+=("$word")
 	done
+	set -- "${arguments[@]}"
 	status=0
 	"$aryavarth" "$place" "$@" >"$work/out" 2>"$work/err" <"$input" || status=$?
 	[ "$status" -eq "$wanted_status" ] ||
