@@ -9,6 +9,9 @@
 #include "app/options/console.h"
 #include "log/record.h"
 
+/* A download that takes longer than the time between two purges of tombstones would never end. */
+enum { PASSES_MAX = 5 };
+
 enum ary_status ary_change_stream_open(const struct ary_config *config, const char *url,
 				       uint64_t timeout_ms, struct ary_change_stream *out,
 				       struct ary_error *err)
@@ -54,6 +57,17 @@ static bool make_path(const struct ary_change_query *query, struct ary_buf *out)
 	       ary_buf_append_nul(out);
 }
 
+/* Counts LINE if it restarts the download. False: there were too many restarts. A token with
+ * several prefixes gets a Reset for each, and those count as one. */
+static bool count_restart(struct ary_change_stream *changes, struct ary_bytes line)
+{
+	bool is_reset = ary_feed_line_is(line, "Reset");
+
+	changes->restarts += is_reset && changes->lines > 0 && !changes->is_after_reset;
+	changes->is_after_reset = is_reset;
+	return changes->restarts < PASSES_MAX;
+}
+
 static bool handle_line(struct ary_change_stream *changes, struct ary_bytes line)
 {
 	/* An empty line is a heartbeat: the server has found no change for a long time. */
@@ -65,6 +79,10 @@ static bool handle_line(struct ary_change_stream *changes, struct ary_bytes line
 	if (changes->lines == 0 && !ary_record_intact(line) &&
 	    !(changes->is_history && ary_bytes_start_with(line, ary_bytes_of("{\"cmd\":")))) {
 		changes->stopped = ARY_CORRUPT;
+		return false;
+	}
+	if (!changes->is_watch && !count_restart(changes, line)) {
+		changes->stopped = ARY_FORGOTTEN;
 		return false;
 	}
 	changes->lines++;
@@ -127,6 +145,11 @@ static enum ary_status stop_error(const struct ary_change_stream *changes, struc
 	case ARY_CORRUPT:
 		return ary_fail(err, ARY_CORRUPT, "%.100s: " ARY_OTHER_SERVER,
 				changes->server.url.base);
+	case ARY_FORGOTTEN:
+		return ary_fail(err, ARY_FORGOTTEN,
+				"%.60s: compactions purged tombstones during each of %d downloads; "
+				"pause 'compact --full', or raise --tombstone-seconds",
+				changes->server.url.base, PASSES_MAX);
 	case ARY_NO_MEMORY:
 		return ary_fail(err, ARY_NO_MEMORY, "no memory for a change");
 	default:
@@ -151,6 +174,8 @@ static enum ary_status get(struct ary_change_stream *changes, const struct ary_c
 	request.path = (const char *)changes->path.data;
 	changes->pending.size = 0;
 	changes->lines = 0;
+	changes->restarts = 0;
+	changes->is_watch = query->follow;
 	changes->complete = false;
 	changes->stopped = ARY_OK;
 	changes->visit = visit;

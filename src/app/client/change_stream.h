@@ -52,7 +52,10 @@ struct ary_change_stream {
 	ary_change_visit visit;
 	void *context;
 	bool (*should_stop)(void);
-	bool is_history;	 /* the request is a history query */
+	bool is_history; /* the request is a history query */
+	bool is_watch;
+	bool is_after_reset;	 /* the last line was a Reset */
+	unsigned restarts;	 /* how often a Reset has discarded lines of this reply */
 	uint64_t lines;		 /* lines received in this reply */
 	bool complete;		 /* the last line was a Mark */
 	enum ary_status stopped; /* why this client aborted the reply; OK: it did not */
@@ -72,7 +75,8 @@ ARY_MUST_CHECK enum ary_status ary_change_stream_open_at(const struct ary_endpoi
 /* Requests the changes that QUERY selects, and calls VISIT (may be NULL) for each line. Returns OK
  * if the reply ended properly, with a Mark line. CANCELLED if VISIT or `should_stop` stopped the
  * reply. CORRUPT if the reply is not from Aryavarth. CONFLICT if the server's store ID is not that
- * of QUERY. IO if the reply broke off. Other errors are those of ary_transfer_run. */
+ * of QUERY. IO if the reply broke off. FORGOTTEN if Resets keep restarting a reply that is no
+ * watch. Other errors are those of ary_transfer_run. */
 ARY_MUST_CHECK enum ary_status ary_change_stream_get(struct ary_change_stream *changes,
 						     const struct ary_change_query *query,
 						     ary_change_visit visit, void *context,

@@ -38,6 +38,8 @@ enum feed_pass {
 	PASS_FULL,
 	/* as PASS_NONE, but the next read of the log must emit every change (PASS_FULL) */
 	PASS_FULL_DUE,
+	/* as PASS_NONE, but the consumer has no data, so the next pass is an initial one */
+	PASS_INITIAL_DUE,
 };
 
 /* A large value whose parts are being emitted, before its Set. */
@@ -171,6 +173,19 @@ static bool is_purged(const struct ary_feed *feed)
 	return atomic_load(&feed->store->purged_seq) > ary_max_u64(feed->seq, feed->baseline_seq);
 }
 
+/* Handles is_purged. A consumer without data needs no tombstone, and no key up to `seq` is for it.
+ * So its feed keeps its position, or frequent purges could keep it from reaching its first key. */
+static void handle_purge(struct ary_feed *feed, struct ary_feed_item *out)
+{
+	if (feed->has_emitted) {
+		reset(feed, out);
+		return;
+	}
+	ary_log_cursor_release(&feed->cursor);
+	feed->cursor.has_position = false;
+	feed->pass = PASS_INITIAL_DUE;
+}
+
 /* While keys migrate to this shard, feeds skip them. Restarts FEED if this shard has since become
  * the owner of keys that FEED skipped. The placement table changes before the visible seq does, so
  * the new ownership is noticed before any later change is emitted. */
@@ -211,7 +226,7 @@ static enum ary_status begin_full_pass(struct ary_feed *feed, struct ary_feed_it
 	feed->end_seq = ary_min_u64(announced_seq, feed->limit);
 	feed->is_exact = announced_seq <= feed->limit;
 	if (is_purged(feed))
-		reset(feed, out);
+		handle_purge(feed, out);
 	return ARY_OK;
 }
 
@@ -253,11 +268,12 @@ static enum ary_status begin_pass(struct ary_feed *feed, struct ary_feed_item *o
 		return ARY_OK;
 	}
 	feed->is_marked = false;
-	if (feed->pass == PASS_FULL_DUE || (feed->seq > 0 && seq - feed->seq <= FULL_CHANGES_MAX))
+	feed->is_initial = feed->seq == 0 || feed->pass == PASS_INITIAL_DUE;
+	if (feed->pass == PASS_FULL_DUE ||
+	    (!feed->is_initial && seq - feed->seq <= FULL_CHANGES_MAX))
 		return begin_full_pass(feed, out, err);
 	feed->pass = PASS_COALESCING;
 	feed->end_seq = ary_min_u64(seq, feed->limit);
-	feed->is_initial = feed->seq == 0;
 	if (feed->is_initial)
 		feed->baseline_seq = ary_max_u64(purged_seq, feed->end_seq);
 	return ARY_OK;
@@ -287,7 +303,7 @@ static enum ary_status pin_next_segment(struct ary_feed *feed, struct ary_feed_i
 	if (status != ARY_OK)
 		return status;
 	if (is_purged(feed))
-		reset(feed, out);
+		handle_purge(feed, out);
 	else if (feed->cursor.count == 0)
 		end_pass(feed, out);
 	return ARY_OK;
@@ -489,7 +505,8 @@ static enum ary_status step(struct ary_feed *feed, struct ary_feed_item *out, si
 {
 	if (feed->large.upload != NULL)
 		return next_of_large(feed, out, err);
-	if (feed->pass == PASS_NONE || feed->pass == PASS_FULL_DUE)
+	if (feed->pass == PASS_NONE || feed->pass == PASS_FULL_DUE ||
+	    feed->pass == PASS_INITIAL_DUE)
 		return begin_pass(feed, out, err);
 	if (feed->pass == PASS_COALESCING && feed->cursor.count == 0)
 		return pin_next_segment(feed, out, err);

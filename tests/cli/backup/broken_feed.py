@@ -58,6 +58,21 @@ class Backups:
         except ConnectionResetError:
             client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
 
+    def purge_in_each_pass(self, count):
+        """Returns a fault that purges a tombstone in each of the first COUNT passes of a feed."""
+        def fault(server, client):
+            purges, last = 0, b""
+            with contextlib.suppress(ConnectionError):
+                while data := server.recv(65536):
+                    client.sendall(data)
+                    if b'"key/0"' in last + data and purges < count:
+                        purges += 1
+                        self.node.ask("PUT", "/keys/brief", "").expect(201)
+                        self.node.ask("DELETE", "/keys/brief").expect(204)
+                        self.site.run("compact", "--full", "--server", self.node.address)
+                    last = (last + data)[-len('"key/0'):]
+        return fault
+
     def run(self, faults, *words, status):
         self.faults = faults
         return self.site.run(*words, "--server", f"{HOST}:{self.listener.getsockname()[1]}",
@@ -127,9 +142,21 @@ def export_names_the_cause_of_a_break(backups):
         expect_equal(done.stdout.count(b'"key/0"'), 1)
 
 
+def full_download_has_five_attempts(backups):
+    backups.node.ask("DELETE", "/keys/gone").expect(204)
+    backups.site.run("compact", "--full", "--server", backups.node.address)
+    before = backups.contents()
+    for done in (backups.back_up([relay, backups.purge_in_each_pass(5)], status=3),
+                 backups.run([backups.purge_in_each_pass(5)], "export", "--changes", status=3)):
+        assert "purged tombstones during each of 5 downloads" in done.stderr, done.said
+    expect_equal(backups.contents(), before)
+    backups.back_up([relay, backups.purge_in_each_pass(4)])
+    backups.check_restore()
+
+
 for test in (compaction_during_an_increment_causes_a_full_backup, repeated_increment_is_saved_once,
              second_break_fails_and_changes_no_backup, timeout_is_not_repeated,
-             export_names_the_cause_of_a_break):
+             export_names_the_cause_of_a_break, full_download_has_five_attempts):
     print(test.__name__, flush=True)
     with Site(sys.argv[1], has_tokens=False) as site:
         test(Backups(site))

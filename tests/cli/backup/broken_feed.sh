@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Promise: `backup` repeats an increment once if its response breaks off. So it makes a full backup
 # if a compaction purges tombstones during the download, as it does if they were purged before.
-# `export --changes --store` fails then, and says why.
+# `export --changes --store` fails then, and says why. So does a download of all keys that purges
+# restart five times.
 # Tier: tsan_soak
 # shellcheck source=tests/lib/python.sh
 . "$(dirname "$0")/../../lib/python.sh"

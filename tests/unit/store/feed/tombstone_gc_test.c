@@ -17,6 +17,7 @@
 #include "lib/store/lines.h"
 #include "lib/test.h"
 #include "store/core/state.h"
+#include "store/feed/feed.h"
 
 EACH(store_test_setup, store_test_teardown);
 
@@ -91,6 +92,30 @@ TEST(full_compaction_drops_them_at_once)
 	assert_int_equal(store_test_compact_full(test).status, ARY_OK);
 	assert_false(store_has_seq(test->path, removed));
 	assert_int_equal(test->store->purged_seq, removed);
+}
+
+TEST(purges_do_not_keep_a_feed_from_its_first_key)
+{
+	struct store_test *test = *state;
+	struct ary_feed_item item = {.kind = ARY_FEED_PAUSE};
+	static char value[60000];
+	int calls = 0;
+
+	store_test_open(test);
+	memset(value, 'v', sizeof(value) - 1);
+	for (char key[] = "A"; *key <= 'Z'; ++*key)
+		store_test_set(test, key, value);
+	uint64_t seq = store_test_set(test, "wanted", "1");
+	struct ary_feed *feed = ary_feed_open(test->store, 0, ary_bytes_of("wanted"), true);
+	for (; item.kind == ARY_FEED_PAUSE && calls < 10; calls++) {
+		ary_feed_suspend(feed);
+		come_and_go(test, "a");
+		assert_int_equal(store_test_compact_full(test).status, ARY_OK);
+		assert_int_equal(ary_feed_next(feed, &item, NULL), ARY_OK);
+	}
+	ary_feed_close(feed);
+	assert_true(calls > 1);
+	assert_int_equal(item.seq, seq);
 }
 
 TEST(full_disk_drops_them_at_once)
