@@ -1855,6 +1855,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/Durability'
         - $ref: '#/components/parameters/Move'
+        - $ref: '#/components/parameters/Restoring'
         - $ref: '#/components/parameters/AryavarthDurability'
       requestBody:
         required: true
@@ -2766,7 +2767,8 @@ paths:
       description: |
         Checks `replay` (the log has been read), `log` (writes are accepted), `disk` (there is space) and `drain` (the
         server is not stopping). A shard also checks `places` (it has its placement map), and a server with
-        `--await-data` checks `data` (the store is not new). Failed checks are always listed. In a cluster, a line that
+        `--await-data` checks `data` (the store is not new). `data` also fails during an unfinished restore.
+        Failed checks are always listed. In a cluster, a line that
         begins with `[!]` names each node whose clock differs by a second or more. Clock skew does not fail the probe.
       responses:
         '200':
@@ -2845,7 +2847,8 @@ paths:
       description: |
         Checks `replay` (the log has been read), `log` (writes are accepted), `disk` (there is space) and `drain` (the
         server is not stopping). A shard also checks `places` (it has its placement map), and a server with
-        `--await-data` checks `data` (the store is not new). Failed checks are always listed. In a cluster, a line that
+        `--await-data` checks `data` (the store is not new). `data` also fails during an unfinished restore.
+        Failed checks are always listed. In a cluster, a line that
         begins with `[!]` names each node whose clock differs by a second or more. Clock skew does not fail the probe.
       responses:
         '200':
@@ -4103,6 +4106,17 @@ components:
         type: integer
         minimum: 1
       example: 900
+    Restoring:
+      name: restoring
+      in: query
+      required: false
+      allowEmptyValue: true
+      description: |
+        For `aryavarth restore`: a line may set the restore flag, the key `aryavarth:restoring`. Until that key is deleted,
+        requests for other keys get 503 `awaiting-data`. The key needs the permission `write` for all keys. Without
+        this parameter, a line that sets the key changes nothing.
+      schema:
+        type: boolean
     Run:
       name: run
       in: query

@@ -20,6 +20,7 @@
 #include "api/message/response.h"
 #include "api/message/route.h"
 #include "api/message/trace.h"
+#include "api/proxy/await_data.h"
 #include "api/proxy/failover.h"
 #include "api/proxy/identity.h"
 #include "api/rate/rate.h"
@@ -313,6 +314,9 @@ enum ary_step ary_api_finish(struct ary_api *api, struct ary_call *call)
 	if (call->awaits_read_index) {
 		enum ary_step step = ary_consistency_finish(api, call);
 
+		/* A follower may have learned only now that a restore has begun. */
+		if (step == ARY_STEP_GO_ON && !call->is_second_read_index)
+			step = ary_await_data_check(api, call);
 		if (step == ARY_STEP_GO_ON && !call->is_second_read_index)
 			step = run_action(api, call);
 		if (step != ARY_STEP_GO_ON)

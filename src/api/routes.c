@@ -54,7 +54,7 @@ static const char *const full_parameters[] = {"full", "consistency", NULL};
 static const char *const change_parameters[] = {"add",	"remove", "replace", "by",
 						"lead", "copy",	  NULL};
 static const char *const run_parameters[] = {"run", NULL};
-static const char *const lines_parameters[] = {"durability", "move", NULL};
+static const char *const lines_parameters[] = {"durability", "move", "restoring", NULL};
 static const char *const changes_parameters[] = {"after", "prefix",	 "follow",	"store",
 						 "undo",  "at",		 "lastEventId", "limit",
 						 "next",  "consistency", "timeline",	NULL};

@@ -125,10 +125,11 @@ static const struct ary_command commands[] = {
 	{ .name = "verify", .bit = ARY_FOR_VERIFY, .arguments = "", .run = ary_cmd_verify,
 	  .help = "check every record of the store, and change nothing",
 	  .more = "Prints a line for each segment: its name, bytes, lines, values set, keys "
-	    "deleted, and ok or what is wrong with it. Then come totals, and the verdict: ok or "
-	    "damaged. An incomplete last line (a torn tail) is normal after a crash: it was never "
+	    "deleted, and ok or what is wrong with it. Then come totals, and the verdict: ok, "
+	    "damaged, or incomplete after an interrupted restore. "
+	    "An incomplete last line (a torn tail) is normal after a crash: it was never "
 	    "acknowledged, and is cut off when the store is opened. Exits with 3 if a segment is "
-	    "damaged or missing.",
+	    "damaged or missing, or a restore has not finished.",
 	  .examples = "aryavarth verify --dir /srv/store\n", .if_too_many = DIR_IS_AN_OPTION },
 	{ .name = "salvage", .bit = ARY_FOR_SALVAGE, .arguments = "DIR NEW-DIR",
 	  .run = ary_cmd_salvage, .arguments_min = 2, .arguments_max = 2,
@@ -187,6 +188,8 @@ static const struct ary_command commands[] = {
 	    "each line before it changes anything. Refuses a store that has keys, unless --merge "
 	    "is given. A merge stops if it would hide keys that other shards own, unless --force "
 	    "is given. Prints a summary, with one name and its number per line. "
+	    "An empty store serves no keys until its restore has finished. If the command is "
+	    "interrupted, run it again. "
 	    "To restore shards, give the addresses URLS of an empty store for each lost shard, in "
 	    "place of --server. OLD is the shard's ID or an old address; leave it out if URLS has "
 	    "an old address. The command names the shards that are missing, ends with a repair of "

@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/number.h"
+#include "change/restoring.h"
 #include "index/expiry_queue.h"
 #include "store/archive/archive.h"
 #include "store/archive/table.h"
@@ -166,6 +167,8 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 	if (status == ARY_OK)
 		status = ary_marker_update(store, err);
 	if (status == ARY_OK) {
+		atomic_store(&store->is_restoring,
+			     ary_store_seq_of(store, ary_bytes_of(ARY_RESTORING_KEY)) != 0);
 		ary_store_id_ensure(store, &node);
 		status = ary_timeline_open(store, err);
 	}

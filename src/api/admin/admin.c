@@ -241,8 +241,9 @@ static void check_store(struct ary_api *api, struct report *report)
 	if (ary_placements_exist(ary_api_store(api)))
 		add_check(report, "places",
 			  ary_placements_are_known(ary_api_store(api)) ? NULL : ARY_PLACEMENT_HINT);
-	if (api->options.awaits_data && !report->omits_data)
-		add_check(report, "data", ary_await_data_is_due(api) ? ARY_AWAIT_DATA_HINT : NULL);
+	bool is_due = ary_await_data_is_due(api);
+	if ((api->options.awaits_data || is_due) && !report->omits_data)
+		add_check(report, "data", is_due ? ary_await_data_hint(api) : NULL);
 }
 
 /* Adds the cluster's readiness check to REPORT, if this node is in a cluster. Returns false if that

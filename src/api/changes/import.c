@@ -125,8 +125,7 @@ static enum ary_status admit(void *context, const struct ary_change *line, uint6
 
 	job->awaits_data = job->awaits_data &&
 			   !(allows_all(job) && ary_await_data_is_ended_by(line));
-	/* In a blank store, a line that needs some revision of its key changes nothing. */
-	if (job->awaits_data && line->if_seq == 0)
+	if (job->awaits_data && !ary_await_data_admits(job->api, line, allows_all(job)))
 		return ary_fail(err, ARY_UNPLACED,
 				"only the lines of a backup are accepted, with a "
 				"token that may write all keys");
@@ -184,13 +183,15 @@ static enum ary_step begin(struct ary_api *api, struct ary_call *call, struct ar
 	if (job == NULL)
 		return ary_problem_respond_status(call, ARY_NO_MEMORY, NULL);
 	step = ary_placement_read_move(api, call, &options.move);
+	if (step == ARY_STEP_GO_ON)
+		step = ary_query_flag(call, "restoring", &options.may_set_restoring);
 	if (step != ARY_STEP_GO_ON) {
 		free(job);
 		return step;
 	}
 	job->api = api;
 	job->call = call;
-	job->awaits_data = ary_await_data_is_due(api);
+	job->awaits_data = ary_await_data_refuses_keys(api);
 	options.budget = budget;
 	options.key_bytes_max = key_bytes_max;
 	options.allows = allows;
@@ -415,8 +416,8 @@ enum ary_step ary_changes_take(struct ary_api *api, struct ary_call *call, struc
 	enum ary_step step;
 
 	if (begins_array(call, *data))
-		return ary_await_data_is_due(api) ? ary_await_data_refuse(call)
-						  : ary_batch_collect(api, call);
+		return ary_await_data_refuses_keys(api) ? ary_await_data_refuse(api, call)
+							: ary_batch_collect(api, call);
 	do {
 		struct ary_bytes front = *data;
 

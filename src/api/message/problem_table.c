@@ -361,9 +361,11 @@ static const struct ary_problem problems[ARY_PROBLEM_COUNT] = {
 	[ARY_PROBLEM_AWAITING_DATA] = {
 		"awaiting-data", 503, 60, "Store awaits data",
 		"The store is new, and the server has --await-data. So it does not serve keys "
-		"that may belong to a lost disk or to other shards. The request had no effect.",
+		"that may belong to a lost disk or to other shards. Or a restore has not "
+		"finished, so the store may lack keys. The request had no effect.",
 		"Mount the right disk, run 'aryavarth restore', or move a prefix here. To begin "
-		"with an empty store, make its first write without --await-data."},
+		"with an empty store, make its first write without --await-data. Repeat a "
+		"restore that was interrupted."},
 	[ARY_PROBLEM_JWKS_UNAVAILABLE] = {
 		"jwks-unavailable", 503, 5, "JWK set unavailable",
 		"The server lacks the key that has signed the JWT. It cannot fetch the issuer's "

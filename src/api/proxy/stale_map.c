@@ -48,9 +48,10 @@ bool ary_stale_map_is_suspected(struct ary_api *api, const struct ary_call *call
 		return true;
 	store = ary_api_store(api);
 	hops = ary_call_has(call, ARY_FIELD_ARYAVARTH_PASSES) ? ary_proxy_headers_hops(call) : 0;
+	if (ary_await_data_applies(api, call) && knows_leader(api->cluster))
+		return true;
 	if (!ary_placements_exist(store))
-		return hops > 0 ||
-		       (ary_await_data_applies(api, call) && knows_leader(api->cluster));
+		return hops > 0;
 	if (hops == 0)
 		return call->route->has_key &&
 		       ary_placements_check(store, call->key) == ARY_UNPLACED &&

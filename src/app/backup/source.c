@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "app/backup/source.h"
 
+#include <stdio.h>
+
 #include "app/backup/file.h"
 #include "app/commands/export.h"
 #include "log/placement_map.h"
@@ -69,12 +71,13 @@ enum ary_status ary_backup_source_read_mark(const struct ary_backup_source *sour
 	return status;
 }
 
-static enum ary_status get_remote_map(const struct ary_backup_source *source, struct ary_buf *out,
-				      struct ary_error *err)
+static enum ary_status get_remote(const struct ary_backup_source *source, const char *key,
+				  struct ary_buf *out, struct ary_error *err)
 {
+	char path[64];
 	const struct ary_transfer_request request = {
 		.method = ARY_GET,
-		.path = "/keys/" ARY_PLACEMENT_KEY,
+		.path = path,
 		.sink = ary_transfer_append,
 		.sink_context = out,
 	};
@@ -84,31 +87,41 @@ static enum ary_status get_remote_map(const struct ary_backup_source *source, st
 
 	if (status != ARY_OK)
 		return status;
+	snprintf(path, sizeof(path), "/keys/%s", key);
 	status = ary_transfer_run(&transfer, &server, &request, err);
+	if (ary_reply_is(&transfer.reply, ARY_PROBLEM_SHARD_UNREACHABLE) ||
+	    ary_reply_is(&transfer.reply, ARY_PROBLEM_AWAITING_DATA))
+		status = ARY_UNPLACED;
 	ary_transfer_release(&transfer);
 	ary_endpoint_close(&server);
 	return status;
 }
 
-static enum ary_status get_local_map(struct ary_store *store, struct ary_buf *out,
-				     struct ary_error *err)
+static enum ary_status get_local(struct ary_store *store, const char *key, struct ary_buf *out,
+				 struct ary_error *err)
 {
 	struct ary_value value;
-	enum ary_status status = ary_store_get(store, ary_bytes_of(ARY_PLACEMENT_KEY), &value, err);
+	enum ary_status status = ary_store_get(store, ary_bytes_of(key), &value, err);
 
 	if (status != ARY_OK)
 		return status;
 	if (!ary_buf_append(out, value.value))
-		status = ary_fail(err, ARY_NO_MEMORY, "no memory for the placement map");
+		status = ary_fail(err, ARY_NO_MEMORY, "no memory for %s", key);
 	ary_value_release(&value);
 	return status;
+}
+
+enum ary_status ary_backup_source_get(const struct ary_backup_source *source, const char *key,
+				      struct ary_buf *out, struct ary_error *err)
+{
+	return source->store != NULL ? get_local(source->store, key, out, err)
+				     : get_remote(source, key, out, err);
 }
 
 enum ary_status ary_backup_source_read_map(const struct ary_backup_source *source,
 					   struct ary_buf *out, struct ary_error *err)
 {
-	enum ary_status status = source->store != NULL ? get_local_map(source->store, out, err)
-						       : get_remote_map(source, out, err);
+	enum ary_status status = ary_backup_source_get(source, ARY_PLACEMENT_KEY, out, err);
 
 	return status == ARY_NOT_FOUND ? ARY_OK : status;
 }

@@ -32,6 +32,13 @@ ARY_MUST_CHECK enum ary_status ary_backup_source_read_mark(const struct ary_back
 							   struct ary_change *out,
 							   struct ary_error *err);
 
+/* Appends the value of KEY, a short name that needs no escapes, to OUT. UNPLACED if its owner is
+ * unknown, is unreachable or awaits data. Otherwise fails like ary_transfer_run or
+ * ary_store_get. */
+ARY_MUST_CHECK enum ary_status ary_backup_source_get(const struct ary_backup_source *source,
+						     const char *key, struct ary_buf *out,
+						     struct ary_error *err);
+
 /* Appends the value of ARY_PLACEMENT_KEY to OUT, or nothing if the store lacks that key. Unlike GET
  * /places, this needs only the permission read. Fails like ary_transfer_run or ary_store_get. */
 ARY_MUST_CHECK enum ary_status ary_backup_source_read_map(const struct ary_backup_source *source,

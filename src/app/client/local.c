@@ -6,7 +6,9 @@
 
 #include "app/options/console.h"
 #include "base/diag.h"
+#include "change/restoring.h"
 #include "env/latch.h"
+#include "store/feed/blank.h"
 #include "store/placement/placement.h"
 
 /* How long a full compaction waits until it can purge a deleted value. A Raft election or a running
@@ -79,6 +81,20 @@ static bool may_surprise(const struct ary_config *config)
 	return status == ARY_NOT_FOUND;
 }
 
+/* Refuses to read *STORE if it has the restore flag, and then closes it. A write only gets a
+ * warning, because it may make room for the restore, or clear the flag. */
+static enum ary_exit check_restored(enum ary_local_use use, struct ary_store **store)
+{
+	if (use == ARY_LOCAL_RESTORE || !ary_store_is_restoring(*store))
+		return ARY_EXIT_OK;
+	ary_warn(ARY_RESTORING_HINT);
+	if (use != ARY_LOCAL_READ)
+		return ARY_EXIT_OK;
+	enum ary_exit code = ary_local_close(*store, ARY_EXIT_STORE);
+	*store = NULL;
+	return code;
+}
+
 enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use use,
 			     struct ary_store **out)
 {
@@ -89,7 +105,7 @@ enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use
 	if (config->on_server)
 		return ARY_EXIT_OK;
 	ary_local_options(config, &options);
-	options.create = use == ARY_LOCAL_CREATE;
+	options.create = use == ARY_LOCAL_CREATE || use == ARY_LOCAL_RESTORE;
 	options.progress = show_replay;
 	options.no_expiry_writes = use == ARY_LOCAL_READ;
 	/* A command exits soon, so skip the scrub (the background verification of segments). */
@@ -104,7 +120,7 @@ enum ary_exit ary_local_open(const struct ary_config *config, enum ary_local_use
 				 "--server a running server",
 				 config->dir);
 		warn_uncommitted(config, *out);
-		return ARY_EXIT_OK;
+		return check_restored(use, out);
 	case ARY_NOT_FOUND:
 		/* With `create`, NOT_FOUND means that the parent directory is missing. */
 		if (options.create)

@@ -29,7 +29,8 @@ enum ary_local_use {
 	ARY_LOCAL_READ,	   /* appends nothing to the log, not even Expire records */
 	ARY_LOCAL_COMPACT, /* for the command `compact`: no compaction starts automatically */
 	ARY_LOCAL_WRITE,
-	ARY_LOCAL_CREATE, /* like ARY_LOCAL_WRITE, but creates a missing store */
+	ARY_LOCAL_CREATE,  /* like ARY_LOCAL_WRITE, but creates a missing store */
+	ARY_LOCAL_RESTORE, /* like ARY_LOCAL_CREATE, but does not warn of the restore flag */
 };
 
 /* Opens the store in CONFIG's directory. *OUT is set, and owned, only if the result is ARY_EXIT_OK.

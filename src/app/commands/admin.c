@@ -10,6 +10,7 @@
 #include "app/transfer/transfer.h"
 #include "app/command.h"
 #include "app/options/console.h"
+#include "change/restoring.h"
 #include "store/salvage/verify.h"
 
 /* ---- stats ---- */
@@ -174,7 +175,10 @@ static void print_totals(const struct ary_verify_report *report)
 	print_number("history_files", report->archive_files);
 	print_number("bad_history_files", report->bad_archive_files);
 	print_number("bad_logs", report->bad_segments);
-	printf("verdict %s\n", report->bad_segments == 0 ? "ok" : "damaged");
+	if (report->bad_segments > 0)
+		puts("verdict damaged");
+	else
+		puts(report->is_restoring ? "verdict incomplete" : "verdict ok");
 }
 
 static void show_progress(void *context, uint64_t done_bytes, uint64_t total_bytes)
@@ -206,7 +210,8 @@ enum ary_exit ary_cmd_verify(const struct ary_config *config)
 	ary_console_progress("verifying", report.bytes, report.bytes);
 	print_totals(&report);
 	if (report.bad_segments == 0)
-		return ARY_EXIT_OK;
+		return report.is_restoring ? ary_complain(ARY_EXIT_STORE, ARY_RESTORING_HINT)
+					   : ARY_EXIT_OK;
 	return ary_complain(ARY_EXIT_STORE, "%s; " ARY_SALVAGE_HINT, report.first.text);
 }
 

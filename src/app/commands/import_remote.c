@@ -72,7 +72,7 @@ static enum ary_status send_all(struct sender *sender, struct ary_endpoint *serv
 {
 	const struct ary_transfer_request request = {
 		.method = ARY_POST,
-		.path = "/changes",
+		.path = sender->source.sets_restoring ? "/changes?restoring" : "/changes",
 		.source = supply_lines,
 		.source_context = sender,
 		.type = ary_bytes_of("application/x-ndjson"),

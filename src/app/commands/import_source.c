@@ -309,6 +309,7 @@ void ary_import_source_close(struct ary_import_source *source)
 		.slice = source->slice,
 		.map_line = source->map_line,
 		.is_only_map = source->is_only_map,
+		.sets_restoring = source->sets_restoring,
 		.is_repeatable = source->is_repeatable,
 		.is_for_check = source->is_for_check,
 	};

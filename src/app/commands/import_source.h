@@ -48,6 +48,7 @@ struct ary_import_source {
 	const struct ary_import_slice *slice; /* the same; at most one of the two is set */
 	struct ary_bytes map_line;	      /* from ary_import_check; may be empty */
 	bool is_only_map;		      /* read `map_line` instead of the inputs */
+	bool sets_restoring;		      /* `map_line` sets the restore flag instead */
 	bool is_repeatable;		      /* it does no harm to apply `lines` twice */
 	bool is_for_check; /* validation pass: skip inputs that can be read only once */
 	uint64_t bytes;	   /* read so far */

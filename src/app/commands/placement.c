@@ -122,7 +122,8 @@ static bool print_owner(struct ary_shard_client *shard, struct ary_bytes prefix,
 	putchar('\n');
 	if (!ary_reply_is(&shard->transfer.reply, ARY_PROBLEM_AWAITING_DATA))
 		return true;
-	ary_warn("%s: " ARY_AWAIT_DATA_HINT, shard->server.url.base);
+	ary_warn("%s: %s", shard->server.url.base,
+		 ary_reply_text(&shard->transfer.reply, "detail", ARY_AWAIT_DATA_HINT));
 	return false;
 }
 

@@ -6,6 +6,7 @@
 #include "app/backup/source.h"
 #include "app/client/remote.h"
 #include "app/options/console.h"
+#include "change/restoring.h"
 
 enum { NAMED_KEYS_MAX = 20 };
 
@@ -22,7 +23,7 @@ static bool note_key(void *context, struct ary_bytes key, uint64_t seq)
 
 	(void)seq;
 	if (placement == NULL || placement->state == ARY_PLACEMENT_HERE ||
-	    ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)))
+	    ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) || ary_restoring_is_key(key))
 		return true;
 	if (keys->count++ < NAMED_KEYS_MAX)
 		ary_console_name("Another shard owns this key", key);
@@ -86,7 +87,7 @@ enum ary_exit ary_restore_merge_prepare(const struct ary_config *config, struct 
 	if (!may_hide && locks->count == 0)
 		return ARY_EXIT_OK;
 	enum ary_status status = ary_backup_source_read_mark(&target, &mark, &err);
-	/* A store that awaits data has no keys. */
+	/* A store that awaits data has no keys of clients. */
 	if (status == ARY_NOT_FOUND)
 		return ARY_EXIT_OK;
 	if (status != ARY_OK && status != ARY_UNPLACED)

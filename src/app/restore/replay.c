@@ -38,16 +38,31 @@ static bool inspect_line(void *context, struct ary_bytes line)
 	return !target->has_keys;
 }
 
-enum ary_status ary_restore_replay_check(const struct ary_config *config, struct ary_store *store,
-					 struct ary_error *err)
+static enum ary_status inspect(const struct ary_backup_source *source, uint64_t after,
+			       struct target *target, struct ary_error *err)
 {
-	const struct ary_change_query query = {.after = config->merge ? ARY_CHANGE_NOW : 0};
-	const struct ary_backup_source source = {.config = config, .store = store};
-	struct target target = {.has_keys = false};
+	const struct ary_change_query query = {.after = after};
 	enum ary_status status =
-		ary_backup_source_read(&source, &query, inspect_line, &target, NULL, err);
+		ary_backup_source_read(source, &query, inspect_line, target, NULL, err);
 
-	ary_buf_release(&target.scratch);
+	ary_buf_release(&target->scratch);
+	return status;
+}
+
+/* Checks SOURCE as if it had no restore flag. */
+static enum ary_status check_keys(const struct ary_backup_source *source, bool *is_empty_out,
+				  struct ary_error *err)
+{
+	const struct ary_config *config = source->config;
+	struct target target = {.has_keys = false};
+	enum ary_status status = inspect(source, 0, &target, err);
+
+	*is_empty_out = status == ARY_NOT_FOUND || (status == ARY_OK && !target.mark.elsewhere);
+	/* Only a Mark shows whether the token is for all keys. */
+	if (config->merge && target.has_keys) {
+		target = (struct target){.has_keys = false};
+		status = inspect(source, ARY_CHANGE_NOW, &target, err);
+	}
 	/* A shard whose restore was interrupted has no feed, but takes the restore again. */
 	if (config->merge && (status == ARY_UNPLACED || target.has_keys))
 		return ARY_OK;
@@ -65,6 +80,21 @@ enum ary_status ary_restore_replay_check(const struct ary_config *config, struct
 		return ary_fail(err, ARY_CONFLICT,
 				"the store is a shard; restore into a new store, or add --merge");
 	return ARY_OK;
+}
+
+enum ary_status ary_restore_replay_check(const struct ary_config *config, struct ary_store *store,
+					 struct ary_restore_flag *flag_out, struct ary_error *err)
+{
+	const struct ary_backup_source source = {.config = config, .store = store};
+	enum ary_status status = check_keys(&source, &flag_out->is_due, err);
+
+	if (status == ARY_OK)
+		return ary_restore_flag_read(flag_out, &source, err);
+	struct ary_error ignored;
+	bool is_repeated = status == ARY_CONFLICT &&
+			   ary_restore_flag_read(flag_out, &source, &ignored) == ARY_OK &&
+			   flag_out->is_set;
+	return is_repeated ? ARY_OK : status;
 }
 
 void ary_restore_replay_warn_if_cache(const struct ary_config *config, struct ary_store *store)

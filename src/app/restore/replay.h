@@ -7,6 +7,7 @@
 
 #include "app/backup/restore_point.h"
 #include "app/commands/import.h"
+#include "app/restore/flag.h"
 #include "app/restore/locks.h"
 
 /* The lines of a backup, ready to be imported. Do not move this. */
@@ -14,6 +15,7 @@ struct ary_restore_replay {
 	struct ary_import_slice lines;
 	struct ary_buf map_line; /* the first line with the map of a shard; may be empty */
 	struct ary_restore_locks locks;
+	struct ary_restore_flag flag; /* of the target */
 };
 
 /* Sets OUT to the lines of POINT, whose file is in DIR, and validates them. Close OUT in any case.
@@ -26,9 +28,11 @@ enum ary_exit ary_restore_replay_open(const struct ary_config *config, struct ar
 void ary_restore_replay_close(struct ary_restore_replay *replay);
 
 /* Checks STORE, or CONFIG's server if STORE is NULL. Fails with CONFLICT if it must not get a
- * backup, with DENIED if it would take only some of its lines, and like ary_backup_source_read. */
+ * backup, with DENIED if it would take only some of its lines, and like ary_backup_source_read.
+ * Fills FLAG_OUT, which is zeroed. A store with the restore flag may have keys. */
 ARY_MUST_CHECK enum ary_status ary_restore_replay_check(const struct ary_config *config,
 							struct ary_store *store,
+							struct ary_restore_flag *flag_out,
 							struct ary_error *err);
 
 /* Warns if STORE, or CONFIG's server if STORE is NULL, evicts keys. */

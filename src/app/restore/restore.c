@@ -24,26 +24,35 @@ static bool is_refusal(enum ary_status status)
 }
 
 /* Says what to do after a restore has failed with STATUS. */
-static const char *advise(const struct ary_config *config, enum ary_status status)
+static const char *advise(const struct ary_config *config, const struct ary_restore_flag *flag,
+			  enum ary_status status)
 {
 	if (is_refusal(status))
 		return "the store will refuse it again until the cause is removed";
-	return config->merge ? "to finish it, run the same command again"
-			     : "to finish it, run the same command with --merge";
+	return config->merge || flag->is_set ? "to finish it, run the same command again"
+					     : "to finish it, run the same command with --merge";
 }
 
 static enum ary_exit replay(const struct ary_import_source *lines, struct ary_store *store,
+			    const struct ary_restore_point *point, struct ary_restore_flag *flag,
 			    struct ary_importer_report *report)
 {
+	const struct ary_backup_source target = {.config = lines->config, .store = store};
+
 	ary_restore_replay_warn_if_cache(lines->config, store);
+	if (ary_restore_flag_set(flag, &target, point, &report->error) != ARY_OK)
+		return ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", report->error.text);
 	enum ary_exit code = ary_import_lines(lines, store, report);
+	if (code == ARY_EXIT_OK && ary_restore_flag_clear(flag, &target, &report->error) != ARY_OK)
+		code = ary_complain(ARY_EXIT_STORE, "%s", report->error.text);
 	/* With --merge, an earlier run may have begun the restore. */
-	if (code != ARY_EXIT_OK && report->applied == 0 &&
+	if (code != ARY_EXIT_OK && report->applied == 0 && !flag->is_set &&
 	    (!lines->config->merge || is_refusal(report->error.status)))
 		return code;
 	if (code != ARY_EXIT_OK)
-		return ary_complain(code, "the restore is incomplete; %s",
-				    advise(lines->config, report->error.status));
+		return ary_complain(code, "the restore is incomplete%s; %s",
+				    flag->is_set ? ", so the store serves no keys" : "",
+				    advise(lines->config, flag, report->error.status));
 	if (report->is_of_shard)
 		ary_import_warn_shard(lines->config, store);
 	return ARY_EXIT_OK;
@@ -56,8 +65,10 @@ static enum ary_exit check(const struct ary_config *config, struct ary_store *st
 {
 	struct ary_placement_map map = {.count = 0};
 	struct ary_error err;
-	enum ary_status status = ary_restore_replay_check(config, store, &err);
+	enum ary_status status = ary_restore_replay_check(config, store, &backup->flag, &err);
 
+	if (status == ARY_OK && !config->merge)
+		status = ary_restore_flag_check(&backup->flag, point, &err);
 	if (status == ARY_OK && config->merge && backup->map_line.size > 0)
 		status = ary_backup_file_read_map(dir, point->file, &point->state, &map, &err);
 	if (status != ARY_OK)
@@ -81,11 +92,11 @@ static enum ary_exit restore(const struct ary_config *config, struct ary_dir *di
 						.map_line = ary_buf_view(&backup.map_line)};
 
 	if (code == ARY_EXIT_OK)
-		code = ary_local_open(config, ARY_LOCAL_CREATE, &store);
+		code = ary_local_open(config, ARY_LOCAL_RESTORE, &store);
 	if (code == ARY_EXIT_OK)
 		code = check(config, store, dir, point, &backup);
 	if (code == ARY_EXIT_OK)
-		code = replay(&lines, store, &report);
+		code = replay(&lines, store, point, &backup.flag, &report);
 	code = ary_local_close(store, code);
 	ary_restore_replay_close(&backup);
 	if (code == ARY_EXIT_OK)

@@ -222,11 +222,18 @@ static enum ary_exit prepare(struct restore *restore, size_t i)
 	struct ary_config on_target = restore->config;
 	enum ary_exit code = ary_restore_replay_open(&restore->config, part->folder.dir,
 						     &part->point, &part->replay);
+	const struct ary_restore_target *target = &restore->targets[i];
+	struct ary_error err;
 
-	if (code != ARY_EXIT_OK || !on_target.merge)
+	if (code != ARY_EXIT_OK)
 		return code;
-	on_target.server = restore->targets[i].urls;
-	code = ary_restore_merge_prepare(&on_target, NULL, &restore->maps[i], &part->replay.locks);
+	on_target.server = target->urls;
+	if (on_target.merge)
+		code = ary_restore_merge_prepare(&on_target, NULL, &restore->maps[i],
+						 &part->replay.locks);
+	else if (target->state == ARY_RESTORE_TARGET_NEW &&
+		 ary_restore_flag_check(&target->flag, &part->point, &err) != ARY_OK)
+		code = ary_complain(ARY_EXIT_STORE, "%s; nothing was restored", err.text);
 	return code == ARY_EXIT_OK ? code
 				   : ary_complain(code, "that is the target of shard %" PRIu64,
 						  restore->manifest->shards[i].id);
@@ -315,15 +322,21 @@ static enum ary_status send_map(const struct ary_config *config, struct ary_plac
 
 /* Sends shard I to CONFIG's server. Prints errors, and sets `error` of REPORT to their cause. */
 static bool try_shard(const struct restore *restore, size_t i, const struct ary_config *config,
-		      struct ary_importer_report *report)
+		      struct ary_restore_flag *flag, struct ary_importer_report *report)
 {
 	const struct ary_import_source lines = {.config = config,
 						.slice = &restore->parts[i].replay.lines};
 	uint64_t id = restore->manifest->shards[i].id;
-	enum ary_status status = send_map(config, restore->maps[i], id, false, &report->error);
+	const struct ary_backup_source target = {.config = config};
+	enum ary_status status =
+		ary_restore_flag_set(flag, &target, &restore->parts[i].point, &report->error);
 
+	if (status == ARY_OK)
+		status = send_map(config, restore->maps[i], id, false, &report->error);
 	if (status == ARY_OK && ary_import_lines(&lines, NULL, report) != ARY_EXIT_OK)
 		return false;
+	if (status == ARY_OK)
+		status = ary_restore_flag_clear(flag, &target, &report->error);
 	if (status == ARY_OK)
 		status = send_map(config, restore->maps[i], id, true, &report->error);
 	if (status != ARY_OK)
@@ -335,13 +348,14 @@ static enum ary_exit send_shard(const struct restore *restore, size_t i)
 {
 	uint64_t id = restore->manifest->shards[i].id;
 	struct ary_config config = restore->config;
+	struct ary_restore_flag flag = restore->targets[i].flag;
 
 	config.server = restore->targets[i].urls;
 	ary_restore_replay_warn_if_cache(&config, NULL);
 	for (unsigned attempt = 1;; attempt++) {
 		struct ary_importer_report report = {.lines = 0};
 
-		if (try_shard(restore, i, &config, &report)) {
+		if (try_shard(restore, i, &config, &flag, &report)) {
 			printf("shard %" PRIu64 "\n", id);
 			ary_restore_replay_print(&restore->parts[i].point, &report);
 			return ARY_EXIT_OK;

@@ -99,9 +99,22 @@ static enum ary_restore_target_state state_of(const struct ary_shard_client *sto
 					       : ARY_RESTORE_TARGET_DONE;
 }
 
-/* Checks that STORE may be TARGET. */
+/* Reads the restore flag of TARGET, a shard at CONFIG's server. A repair may have given the shard
+ * its map, but with the flag it does not serve. */
+static enum ary_status read_flag(const struct ary_config *config, struct ary_restore_target *target,
+				 struct ary_error *err)
+{
+	const struct ary_backup_source source = {.config = config};
+	enum ary_status status = ary_restore_flag_read(&target->flag, &source, err);
+
+	if (target->flag.is_set)
+		target->state = ARY_RESTORE_TARGET_BEGUN;
+	return status;
+}
+
+/* Checks that STORE may be TARGET, and reads its restore flag. */
 static enum ary_status check_store(const struct ary_config *config, struct ary_shard_client *store,
-				   const struct ary_restore_target *target, struct ary_error *err)
+				   struct ary_restore_target *target, struct ary_error *err)
 {
 	struct ary_config on_target = *config;
 
@@ -115,6 +128,11 @@ static enum ary_status check_store(const struct ary_config *config, struct ary_s
 		return ary_fail(
 			err, ARY_CONFLICT,
 			"the addresses lead to different stores; start the nodes as one cluster");
+	enum ary_status status = target->state != ARY_RESTORE_TARGET_NEW
+					 ? read_flag(&on_target, target, err)
+					 : ARY_OK;
+	if (status != ARY_OK)
+		return status;
 	if (target->state == ARY_RESTORE_TARGET_BEGUN && *config->restore_at != '\0' &&
 	    !config->merge)
 		return ary_fail(
@@ -126,7 +144,7 @@ static enum ary_status check_store(const struct ary_config *config, struct ary_s
 	if (store->map.count > 0)
 		return ary_fail(err, ARY_CONFLICT,
 				"the store is another shard; restore into an empty store");
-	return ary_restore_replay_check(&on_target, NULL, err);
+	return ary_restore_replay_check(&on_target, NULL, &target->flag, err);
 }
 
 /* Looks for SHARD at its old addresses, in any store but that with the ID EXCEPT. */

@@ -8,6 +8,7 @@
 
 #include "app/backup/manifest.h"
 #include "app/command.h"
+#include "app/restore/flag.h"
 
 enum ary_restore_target_state {
 	ARY_RESTORE_TARGET_MISSING, /* no argument names the shard, and it does not serve */
@@ -21,6 +22,7 @@ struct ary_restore_target {
 	/* Owned; those of the argument. NULL: none names the shard. */
 	char *urls;
 	enum ary_restore_target_state state;
+	struct ary_restore_flag flag;
 	uint64_t store;					  /* the store ID; 0: MISSING */
 	char living_url[ARY_PLACEMENT_URL_BYTES_MAX + 1]; /* where a shard without `urls` serves */
 };

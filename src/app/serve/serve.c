@@ -327,7 +327,8 @@ static void log_serving(const struct serve *serve)
 		 stats.recovered_records, stats.recovered_torn_bytes, stats.recovery_ms,
 		 ary_durability_name(stats.durability));
 	if (ary_await_data_is_due(serve->api))
-		ary_diag(ARY_DIAG_WARN, "awaiting_data", "hint=\"" ARY_AWAIT_DATA_HINT "\"");
+		ary_diag(ARY_DIAG_WARN, "awaiting_data", "hint=\"%s\"",
+			 ary_await_data_hint(serve->api));
 	notify_systemd();
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "change/restoring.h"
 #include "log/lock_mark.h"
 #include "store/core/state.h"
 #include "store/placement/placement.h"
@@ -155,7 +156,7 @@ static bool choose(struct ary_hand *hand, const struct candidate *candidate, str
 	const struct ary_bytes key = {hand->keys.data + candidate->key_offset, candidate->key_size};
 	uint64_t part_bytes;
 	if (ary_store_seq_of(store, key) != candidate->seq ||
-	    ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) ||
+	    ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) || ary_restoring_is_key(key) ||
 	    ary_placements_check(store, key) != ARY_OK ||
 	    !ary_parts_measure(&store->parts, candidate->seq, &part_bytes) || is_lock(store, key))
 		return false;

@@ -10,6 +10,7 @@
 #ifndef ARY_STORE_COMMIT_PRECONDITION_H
 #define ARY_STORE_COMMIT_PRECONDITION_H
 
+#include "change/restoring.h"
 #include "store/commit/append.h"
 #include "store/core/state.h"
 
@@ -62,12 +63,13 @@ struct ary_write ary_commit_restore_marker(uint64_t source_seq);
 bool ary_commit_is_restore_marker(const struct ary_write *write);
 
 /* Whether WRITE may use the disk reserve. Removals may, and so may the steps of a migration: a
- * shard with a full disk must be able to give a prefix away. */
+ * shard with a full disk must be able to give a prefix away. So may the restore flag, which
+ * precedes the placement map of a restored shard. */
 static inline bool ary_commit_uses_reserve(const struct ary_store *store,
 					   const struct ary_write *write)
 {
 	return write->op == ARY_WRITE_REMOVE || write->step != NULL ||
-	       store->committer.is_enabling_sharding;
+	       ary_restoring_is_key(write->key) || store->committer.is_enabling_sharding;
 }
 
 #endif

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/number.h"
+#include "change/restoring.h"
 #include "log/placement_map.h"
 #include "store/commit/pending_private.h"
 #include "store/core/state.h"
@@ -127,12 +128,14 @@ static int64_t count_indexed(struct check *check, struct ary_bytes prefix)
 	struct ary_store *store = check->store;
 	bool has_map = atomic_load(&store->is_sharded) &&
 		       ary_bytes_start_with(ary_bytes_of(ARY_PLACEMENT_KEY), prefix);
+	bool has_flag = atomic_load(&store->is_restoring) &&
+			ary_bytes_start_with(ary_bytes_of(ARY_RESTORING_KEY), prefix);
 
 	check->end.size = 0;
 	if (ary_bytes_prefix_end(prefix, &check->end))
 		return (int64_t)ary_index_count_range(store->index, prefix,
 						      ary_buf_view(&check->end)) -
-		       has_map;
+		       has_map - has_flag;
 	check->lacks_memory = true;
 	return 0;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/core/apply.h"
 
+#include "change/restoring.h"
 #include "store/core/state.h"
 
 /* OLD is an index entry that was overwritten or removed. Counts its record as stale, and releases
@@ -32,6 +33,10 @@ enum ary_status ary_apply_put_keys(struct ary_store *store, struct ary_index_put
 {
 	if (count == 0)
 		return ARY_OK;
+	for (size_t i = 0; i < count; i++) {
+		if (ary_restoring_is_key(puts[i].key))
+			atomic_store(&store->is_restoring, true);
+	}
 	begin_change(store);
 	enum ary_status status = ary_index_put_many(store->index, puts, count);
 	end_change(store);
@@ -50,6 +55,8 @@ void ary_apply_remove_key(struct ary_store *store, struct ary_bytes key)
 	end_change(store);
 	if (had)
 		retire(store, &old);
+	if (ary_restoring_is_key(key))
+		atomic_store(&store->is_restoring, false);
 }
 
 void ary_apply_await_batch(struct ary_store *store)

@@ -2,13 +2,14 @@
 #include "store/core/scan_prefixes.h"
 
 #include "base/number.h"
+#include "change/restoring.h"
 #include "log/placement_map.h"
 
 bool ary_store_key_in_prefixes(const struct ary_prefixes *filter, struct ary_bytes key)
 {
 	if (filter == NULL)
 		return true;
-	if (ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)))
+	if (ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) || ary_restoring_is_key(key))
 		key.size = 0;
 	return ary_prefixes_contain(filter, key);
 }

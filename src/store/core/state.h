@@ -272,6 +272,7 @@ struct ary_store {
 
 	_Atomic bool is_sharded;     /* sharding was turned on: format version 3 or 4 */
 	_Atomic bool wants_sharding; /* a migration step was submitted before `is_sharded` */
+	_Atomic bool is_restoring;   /* the index has the restore flag (restoring.h) */
 	_Atomic bool has_snapshot;   /* SNAPSHOT may exist */
 	_Atomic bool is_damaged;     /* a damaged line was read, so there must be no SNAPSHOT */
 	_Atomic bool snapshot_due;   /* a segment was sealed since SNAPSHOT was last considered */

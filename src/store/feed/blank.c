@@ -50,3 +50,8 @@ bool ary_store_is_blank(struct ary_store *store)
 {
 	return !ary_store_has_keys(store) && !ary_store_has_tombstones(store) && !has_purged(store);
 }
+
+bool ary_store_is_restoring(const struct ary_store *store)
+{
+	return atomic_load(&store->is_restoring);
+}

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
+#include "change/restoring.h"
 #include "store/core/log_cursor.h"
 #include "store/core/scan_prefixes.h"
 #include "store/core/state.h"
@@ -343,7 +344,7 @@ static bool is_wanted(const struct ary_feed *feed, const struct ary_record *reco
 {
 	struct ary_entry entry;
 	bool is_removal = record->op == ARY_OP_RM || record->op == ARY_OP_EXPIRE;
-	if ((!is_removal && record->op != ARY_OP_SET) ||
+	if ((!is_removal && record->op != ARY_OP_SET) || ary_restoring_is_key(record->key) ||
 	    !ary_bytes_start_with(record->key, feed->prefix) ||
 	    !ary_store_key_in_prefixes(feed->filter, record->key))
 		return false;

@@ -9,6 +9,7 @@
 #include "base/number.h"
 #include "change/change.h"
 #include "change/feed_line.h"
+#include "change/restoring.h"
 #include "log/lock_mark.h"
 #include "store/core/scan_prefixes.h"
 #include "store/core/state.h"
@@ -233,6 +234,9 @@ static bool exists(uint64_t expires_ms, uint64_t time_ms)
  * keys. */
 static bool is_foreign(const struct ary_history_changes *changes, struct ary_bytes key)
 {
+	/* The restore flag is no data, in any store. */
+	if (ary_restoring_is_key(key))
+		return true;
 	return changes->placements != NULL &&
 	       (ary_placements_find(changes->placements, key)->state != ARY_PLACEMENT_HERE ||
 		ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)));

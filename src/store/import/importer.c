@@ -9,6 +9,7 @@
 
 #include "base/alloc.h"
 #include "base/number.h"
+#include "change/restoring.h"
 #include "store/commit/precondition.h"
 #include "store/core/scan_prefixes.h"
 #include "store/core/state.h"
@@ -285,7 +286,9 @@ static enum ary_status apply_write(struct ary_importer *importer, const struct a
 	if (status == ARY_OK && importer->options.admit != NULL)
 		status = importer->options.admit(importer->options.allows_context, line,
 						 importer->loose_bytes, &importer->quota, err);
-	bool is_done = false;
+	/* The restore flag in another store's log is not about this store. */
+	bool is_done = ary_restoring_is_key(line->key) && !importer->options.may_set_restoring &&
+		       (line->op == ARY_CHANGE_SET || line->seq > 0);
 	if (status == ARY_OK && line->op != ARY_CHANGE_PART &&
 	    ary_bytes_equal(line->key, ary_bytes_of(ARY_PLACEMENT_KEY)))
 		status = apply_map(importer, line, &is_done, err);

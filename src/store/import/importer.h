@@ -84,6 +84,7 @@ struct ary_importer_options {
 	 * is ignored. The importer copies the name. */
 	struct ary_bytes by;
 	uint64_t move; /* the number of the shard migration that the writes belong to; 0: none */
+	bool may_set_restoring; /* else a Set of the restore flag changes nothing */
 	/* Optional, and empty. Gets the first line with the placement map of a sharded store. */
 	struct ary_buf *map_line;
 };

@@ -220,9 +220,9 @@ static inline bool ary_importer_allows_all(const struct ary_importer *importer)
 	return options->allows_all == NULL || options->allows_all(options->allows_context);
 }
 
-/* Whether the import must leave KEY unchanged, both by its lines and by its Resets. Only the key of
- * the placement map is protected, and only if the store is sharded or the caller may not write all
- * keys. */
+/* Whether the import must leave KEY unchanged, both by its lines and by its Resets. The placement
+ * map is protected if the store is sharded, or the caller may not write all keys. Resets also spare
+ * the restore flag. */
 bool ary_importer_is_protected(const struct ary_importer *importer, struct ary_bytes key);
 
 /* Whether the Reset of a migration must leave KEY, because the shard owns it by a longer prefix. */

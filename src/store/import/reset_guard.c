@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "change/restoring.h"
 #include "log/placement_map.h"
 #include "store/import/importer_private.h"
 
@@ -66,7 +67,8 @@ static bool note_key(void *context, struct ary_bytes key, uint64_t seq)
 {
 	bool *is_found = context;
 	(void)seq;
-	*is_found = !ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY));
+	*is_found = !ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) &&
+		    !ary_restoring_is_key(key);
 	return !*is_found;
 }
 

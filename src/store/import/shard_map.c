@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Imports the placement map in the backup of a shard. The map may have changed since the backup, so
  * the store only remembers it, and does not know which keys it owns (store/placement/restore.c). */
+#include "change/restoring.h"
 #include "log/placement_map.h"
 #include "store/core/state.h"
 #include "store/import/importer_private.h"
@@ -9,6 +10,8 @@
 bool ary_importer_is_protected(const struct ary_importer *importer, struct ary_bytes key)
 {
 	const struct ary_store *store = importer->options.store;
+	if (ary_restoring_is_key(key))
+		return true;
 	return store != NULL && ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) &&
 	       (store->is_sharded || importer->has_restored_shard ||
 		!ary_importer_allows_all(importer));

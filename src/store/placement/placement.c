@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/diag.h"
+#include "change/restoring.h"
 #include "store/placement/placement_private.h"
 
 static const struct ary_placement all_local = {.state = ARY_PLACEMENT_HERE};
@@ -208,8 +209,9 @@ static const struct ary_placement *find(const struct ary_placements *table, stru
 const struct ary_placement *ary_placements_find(const struct ary_placements *table,
 						struct ary_bytes key)
 {
-	return ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) ? &all_local
-								     : find(table, key);
+	return ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) || ary_restoring_is_key(key)
+		       ? &all_local
+		       : find(table, key);
 }
 
 enum ary_status ary_placements_check(struct ary_store *store, struct ary_bytes key)

@@ -2,6 +2,7 @@
 /* The placement map of a restored shard. Its backup may be older than a migration, so the shard
  * owns nothing until it gets a whole map. Meanwhile it remembers the shard ID and the map of its
  * backup, for `aryavarth places --repair`. */
+#include "change/restoring.h"
 #include "store/placement/placement_private.h"
 
 static bool note_key(void *context, struct ary_bytes key, uint64_t seq)
@@ -9,7 +10,7 @@ static bool note_key(void *context, struct ary_bytes key, uint64_t seq)
 	struct ary_error *err = context;
 
 	(void)seq;
-	if (ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)))
+	if (ary_bytes_equal(key, ary_bytes_of(ARY_PLACEMENT_KEY)) || ary_restoring_is_key(key))
 		return true;
 	(void)ary_fail(err, ARY_CONFLICT,
 		       "the map gives away keys that this shard has, such as '%.*s'; name their "

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/salvage/verify.h"
 
+#include "change/restoring.h"
 #include "log/filename.h"
 #include "store/archive/check.h"
 #include "store/archive/table.h"
@@ -18,6 +19,16 @@ static enum ary_status open_segment(void *context, uint64_t number, struct ary_s
 {
 	const struct verify *verify = context;
 	return ary_segment_open(verify->store.dir, number, 0, out, err);
+}
+
+static enum ary_status note_record(void *context, const struct ary_scan_line *line,
+				   struct ary_error *err)
+{
+	struct verify *verify = context;
+	(void)err;
+	if (ary_restoring_is_key(line->record->key))
+		verify->report.is_restoring = line->record->op == ARY_OP_SET;
+	return ARY_OK;
 }
 
 /* Adds SEGMENT to the totals. Lets the log reader continue even if SEGMENT is damaged. */
@@ -54,6 +65,7 @@ static enum ary_status read_segments(struct verify *verify, struct ary_error *er
 		.inventory = &inventory,
 		.with_values = true,
 		.open = open_segment,
+		.on_record = note_record,
 		.on_report = add_segment,
 		.context = verify,
 		.progress = verify->options->progress,

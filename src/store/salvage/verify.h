@@ -31,6 +31,7 @@ struct ary_verify_report {
 	uint64_t foreign_files;	    /* files with unknown names among the segments */
 	uint64_t archive_files;	    /* archive files read; the totals above exclude them */
 	uint64_t bad_archive_files; /* damaged archive files; the store still opens */
+	bool is_restoring;	    /* the store has the restore flag */
 	struct ary_error first;	    /* the error of the first segment that is not OK, if any */
 };
 

@@ -293,10 +293,10 @@ rm -r new
 expect 0 restore --dir new b
 expect 0 get --dir new large
 check "a large value comes back" cmp -s out large
-for advice in 'with --merge:' 'again:--merge'; do
+for option in '' --merge; do
 	check "a restore may find no room" sh -c "trap '' XFSZ; ulimit -f 10000
-		! '$aryavarth' restore --dir cramped ${advice#*:} b 2>err"
-	complained "incomplete.*run the same command ${advice%:*}"
+		! '$aryavarth' restore --dir cramped $option b 2>err"
+	complained "incomplete.*run the same command again"
 done
 
 # ---- The scrub of a large file, and a clock that jumps ----

@@ -34,6 +34,7 @@ expect 0 backup --server "$url_a" f
 # This store refuses the large value, which comes between the lock and its release.
 start b --max-value-bytes 1MiB
 expect 3 restore --server "$url_b" f
+expect 0 rm --server "$url_b" aryavarth:restoring
 holds_text "$url_b" kept.lock earlier
 stop TERM b
 expect 0 restore --dir storeb --merge f
