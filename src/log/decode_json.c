@@ -434,9 +434,10 @@ static enum ary_status read_archive_ref(const struct ary_fields *fields,
 }
 
 /* Reads the archive fields of a Seal into a struct at the beginning of the scratch buffer. That
- * overwrites nothing, because a Seal has no strings that borrow from the buffer. */
+ * overwrites nothing, because a Seal has no other strings that borrow from the buffer. */
 static enum ary_status read_archive(const struct ary_fields *fields, struct ary_record *record)
 {
+	static const struct ary_field_names except = {"except", "except_b64"};
 	struct ary_record_archive archive = {.has_since = ary_fields_has(fields, "since")};
 	enum ary_status status = ARY_OK;
 
@@ -453,12 +454,11 @@ static enum ary_status read_archive(const struct ary_fields *fields, struct ary_
 		status = read_archive_ref(fields, &archive.newest);
 	if (status != ARY_OK)
 		return status;
-	fields->scratch->size = 0;
-	if (!ary_buf_append(fields->scratch,
-			    (struct ary_bytes){(uint8_t *)&archive, sizeof(archive)}))
-		return ary_fail(fields->err, ARY_NO_MEMORY, "no memory to decode a line");
-	record->archive = (const void *)fields->scratch->data;
-	return ARY_OK;
+	fields->scratch->size = sizeof(archive);
+	if (ary_fields_has(fields, except.text) || ary_fields_has(fields, except.base64))
+		status = ary_fields_bytes(fields, except, &archive.except);
+	record->archive = memcpy(fields->scratch->data, &archive, sizeof(archive));
+	return status;
 }
 
 static enum ary_status read_seal(const struct ary_fields *fields, struct ary_record *record)
@@ -573,7 +573,7 @@ enum ary_status ary_record_decode_json(struct ary_bytes line, bool with_value,
 	json_t *root = NULL;
 
 	/* Decoded text is never longer than the line, so SCRATCH will not move. */
-	if (!ary_buf_reserve(scratch, line.size))
+	if (!ary_buf_reserve(scratch, line.size + sizeof(struct ary_record_archive)))
 		return ary_fail(err, ARY_NO_MEMORY, "no memory to decode a line");
 	enum ary_status status = ary_fields_parse(line, &fields, &root);
 	if (status != ARY_OK)

@@ -328,6 +328,13 @@ static uint8_t *put_mark(uint8_t *out, const struct ary_record *record)
 	return out;
 }
 
+static uint8_t *put_except(uint8_t *out, struct ary_bytes except)
+{
+	uint8_t *end = try_text_field(out, ",\"except\":\"", except);
+
+	return end != NULL ? end : put_base64_field(out, ",\"except_b64\":\"", except);
+}
+
 /* Writes the archive fields of a Seal, which locate the records that compaction has dropped. */
 static uint8_t *put_archive(uint8_t *out, const struct ary_record_archive *archive)
 {
@@ -337,6 +344,8 @@ static uint8_t *put_archive(uint8_t *out, const struct ary_record_archive *archi
 		out = put_number_field(out, ",\"since\":", archive->since);
 		out = put_time_field(out, ",\"since_time\":", archive->since_ms);
 	}
+	if (archive->except.size > 0)
+		out = put_except(out, archive->except);
 	if (archive->log_bytes > 0)
 		out = put_number_field(out, ",\"log_bytes\":", archive->log_bytes);
 	if (archive->newest.seq == 0)
@@ -421,7 +430,8 @@ static uint64_t value_bytes_max(uint64_t size)
 uint64_t ary_record_line_bytes_max(const struct ary_record *record)
 {
 	uint64_t texts = (uint64_t)record->key.size + record->durability.size + record->by.size +
-			 record->timelines.size;
+			 record->timelines.size +
+			 (record->archive != NULL ? record->archive->except.size : 0);
 
 	return FRAME_BYTES + texts * ARY_JSON_ESCAPE_BYTES_MAX +
 	       ary_attributes_bytes_max(&record->attributes) + record->members.size +

@@ -150,6 +150,9 @@ struct ary_record_archive {
 	bool has_since;
 	uint64_t since;
 	uint64_t since_ms;
+	/* Only in the Seal of a merged segment: the horizons of excepted prefixes
+	 * (store/archive/horizons.h). Empty: absent. */
+	struct ary_bytes except;
 	/* In the Seal of a merged segment: the newest archive file. In the Seal of an archive file:
 	 * the archive file before it. */
 	struct ary_archive_ref newest;

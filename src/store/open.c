@@ -22,6 +22,7 @@
 #include "store/compaction/audit.h"
 #include "store/compaction/compactor.h"
 #include "store/core/state.h"
+#include "store/datadir/except_list.h"
 #include "store/feed/store_id.h"
 #include "store/history/worker.h"
 #include "store/placement/write_guard.h"
@@ -155,7 +156,9 @@ static enum ary_status open_store(const struct ary_store_options *options, bool 
 	if (opened_read_only)
 		set_opened_read_only(store);
 	uint64_t start_ns = ary_monotonic_ns(options->env);
-	enum ary_status status = ary_store_open_dirs(store, err);
+	enum ary_status status = ary_except_list_check(options->history_except, err);
+	if (status == ARY_OK)
+		status = ary_store_open_dirs(store, err);
 	if (status == ARY_OK)
 		status = ary_store_id_read(store, &node, err);
 	if (status == ARY_OK)

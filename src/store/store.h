@@ -107,6 +107,9 @@ struct ary_store_options {
 	/* How long the archive (store/archive/archive.h) keeps the records that a compaction has
 	 * dropped. 0: it keeps none. */
 	uint64_t history_ms;
+	/* The prefixes whose records are not archived, separated by commas
+	 * (store/datadir/except_list.h). Borrowed until the close. NULL: none. */
+	const char *history_except;
 	/* Size limit of the archive. If 0, the limit is automatic: the peak size of the log during
 	 * the last `history_ms`, plus a margin. In either case the archive takes at most half of
 	 * the free disk space. */

@@ -122,6 +122,7 @@ enum ary_status ary_archive_open(struct ary_store *store, uint64_t after, struct
 	ary_archive_table_lock(store);
 	archive.since = store->archive->since;
 	archive.since_ms = store->archive->since_ms;
+	archive.horizons = store->archive->horizons;
 	ary_mutex_unlock(&store->archive->lock);
 	drop_old(&archive);
 	*out = archive;

@@ -5,8 +5,9 @@
  *
  * Invariants:
  * - The archive and the segments together have every change after the seq `since`, the history
- *   horizon. So they have the state at that seq and at each later one. The exception is the values
- *   of keys that have migrated to another shard (store/compaction/migrated.h).
+ *   horizon. So they have the state at that seq and at each later one. The exceptions are the
+ *   values of keys that have migrated to another shard (store/compaction/migrated.h), and the
+ *   prefixes that have a later horizon (horizons.h).
  * - Lines move only from the segments to the archive. After a crash some lines are in both. See
  *   store/archive/table.h.
  *
@@ -22,6 +23,7 @@
 #include "log/filename.h"
 #include "log/record.h"
 #include "store/archive/early_drop.h"
+#include "store/archive/horizons.h"
 #include "store/store.h"
 
 /* A complete archive file. It has Set, Part, Rm and Expire lines with rising seqs from offset 0 to
@@ -65,6 +67,7 @@ struct ary_archive {
 	size_t count;
 	uint64_t since;	   /* all changes after this seq are known; 0: nothing is lost */
 	uint64_t since_ms; /* the time of record `since`, or a later time; 0 if `since` is 0 */
+	struct ary_horizons horizons; /* of excepted prefixes */
 };
 
 /* Lists the archive files that a read at revision AFTER may need: those whose `seq` is above AFTER.

@@ -11,8 +11,8 @@
 #include "store/archive/table_private.h"
 #include "store/datadir/inventory.h"
 
-/* Upper bound for the size of a Seal line. */
-enum { SEAL_BYTES_MAX = 1024 };
+/* Upper bound for the size of a Seal line. Escapes may double the size of its field `except`. */
+enum { SEAL_BYTES_MAX = 1024 + 2 * ARY_HORIZONS_FIELD_BYTES_MAX };
 
 enum ary_status ary_archive_dir_open(struct ary_env *env, const char *path, bool create,
 				     struct ary_dir **out, struct ary_error *err)
@@ -93,6 +93,7 @@ struct seal {
 	 * it is missing. */
 	bool is_at_stated_offset;
 	struct ary_record_archive archive; /* all zero: the Seal has no archive fields */
+	struct ary_horizons horizons;
 };
 
 /* Reads the last line of FILE, which must be a Seal. */
@@ -127,6 +128,7 @@ static enum ary_status read_seal(struct ary_file *file, struct seal *out)
 		};
 		if (record.archive != NULL)
 			out->archive = *record.archive;
+		ary_horizons_read(&out->archive, &out->horizons);
 	}
 	ary_buf_release(&scratch);
 	return status;
@@ -151,6 +153,7 @@ static struct ary_archive_ref read_last_merge(struct ary_store *store)
 		raise_since_locked(store, table->opened_seq, table->opened_ms);
 		return none;
 	}
+	table->horizons = seal.horizons;
 	if (seal.archive.has_since)
 		raise_since_locked(store, seal.archive.since, seal.archive.since_ms);
 	else
@@ -309,6 +312,25 @@ bool ary_archive_table_raise_since(struct ary_store *store, uint64_t seq, uint64
 	raise_since_locked(store, seq, time_ms);
 	ary_mutex_unlock(&store->archive->lock);
 	return has_risen;
+}
+
+void ary_archive_table_seal_horizons(struct ary_store *store, struct ary_horizons_update *update,
+				     struct ary_horizon to, struct ary_record_archive *seal)
+{
+	ary_archive_table_lock(store);
+	ary_horizons_seal(update, &store->archive->horizons, store->options.history_except, to,
+			  seal);
+	ary_mutex_unlock(&store->archive->lock);
+}
+
+void ary_archive_table_set_horizons(struct ary_store *store,
+				    const struct ary_horizons_update *update)
+{
+	ary_archive_table_lock(store);
+	store->archive->horizons = update->horizons;
+	if (update->general.seq > store->archive->since)
+		raise_since_locked(store, update->general.seq, update->general.time_ms);
+	ary_mutex_unlock(&store->archive->lock);
 }
 
 enum ary_status ary_archive_dir(struct ary_store *store, bool create, struct ary_dir **out,

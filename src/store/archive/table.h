@@ -9,7 +9,7 @@
  *
  * `since` is the highest seq up to which changes may be missing. It rises in these cases:
  * - A merge drops lines without archiving them. `since` becomes the last seq that the merge has
- *   taken into account.
+ *   taken into account. Excepted prefixes have their own horizons instead (horizons.h).
  * - A file is removed, by a compaction (retention.h) or from outside. `since` becomes the first
  *   number in the file's name. All lines of the file were replaced up to that seq.
  * - An earlier version of the program made the last merge, which does not say what it dropped.

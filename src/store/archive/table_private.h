@@ -3,6 +3,7 @@
 #ifndef ARY_STORE_ARCHIVE_TABLE_PRIVATE_H
 #define ARY_STORE_ARCHIVE_TABLE_PRIVATE_H
 
+#include "store/archive/horizons.h"
 #include "store/archive/table.h"
 
 /* The list of archive files, and the history horizon; see table.h. */
@@ -29,6 +30,7 @@ struct ary_archive_table {
 	size_t capacity;
 	uint64_t since; /* the history horizon; every entry has a higher seq */
 	uint64_t since_ms;
+	struct ary_horizons horizons; /* of excepted prefixes */
 };
 
 /* Locks the table, and loads it on first use. */
@@ -48,5 +50,13 @@ void ary_archive_table_add(struct ary_store *store, const struct ary_archive_ent
 /* Raises the history horizon `since` to SEQ: changes up to SEQ may now be missing. TIME_MS is the
  * time of record SEQ. Returns whether the horizon has risen. */
 bool ary_archive_table_raise_since(struct ary_store *store, uint64_t seq, uint64_t time_ms);
+
+/* As ary_horizons_seal, with the horizons and options of STORE. */
+void ary_archive_table_seal_horizons(struct ary_store *store, struct ary_horizons_update *update,
+				     struct ary_horizon to, struct ary_record_archive *seal);
+
+/* Publishes the results of UPDATE to readers. */
+void ary_archive_table_set_horizons(struct ary_store *store,
+				    const struct ary_horizons_update *update);
 
 #endif

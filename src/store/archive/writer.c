@@ -195,6 +195,8 @@ enum ary_status ary_archive_writer_seal(struct ary_archive_writer *writer, uint6
 						   .since_ms = time_ms};
 	else if (writer->entry.ref.seq > 0)
 		out->newest = writer->entry.ref;
+	ary_archive_table_seal_horizons(store, &writer->omitted,
+					(struct ary_horizon){.seq = seq, .time_ms = time_ms}, out);
 	return status;
 }
 
@@ -208,6 +210,7 @@ void ary_archive_writer_commit(struct ary_archive_writer *writer)
 		ary_archive_table_raise_since(writer->store, writer->seq, writer->time_ms);
 	else if (writer->entry.ref.seq > 0)
 		ary_archive_table_add(writer->store, &writer->entry);
+	ary_archive_table_set_horizons(writer->store, &writer->omitted);
 }
 
 void ary_archive_writer_release(struct ary_archive_writer *writer)

@@ -12,6 +12,7 @@
 
 #include "log/scan.h"
 #include "store/archive/early_drop.h"
+#include "store/archive/horizons.h"
 #include "store/archive/table.h"
 #include "store/core/rate_limit.h"
 
@@ -43,6 +44,7 @@ struct ary_archive_writer {
 	struct ary_archive_entry entry;
 	uint64_t seq;	  /* the merge has taken all writes up to this seq into account */
 	uint64_t time_ms; /* time of the record with `seq` */
+	struct ary_horizons_update omitted; /* the caller notes the excepted lines here */
 };
 
 /* Initialises WRITER for one merge. IS_WANTED says whether to archive the lines that the merge

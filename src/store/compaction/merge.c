@@ -176,34 +176,34 @@ static bool is_tombstone(const struct ary_record *record)
 }
 
 /* Whether the new segment needs RECORD, a tombstone. */
-static bool is_tombstone_needed(struct work *work, const struct ary_record *record)
+static bool is_tombstone_needed(struct ary_store *store, const struct ary_merge *merge,
+				const struct ary_record *record, uint64_t *purged_seq)
 {
-	const struct ary_merge *merge = work->merge;
 	struct ary_entry entry;
 	/* If the key has a later value, that value hides the older ones, and watchers get it
 	 * instead of the tombstone. */
-	if (ary_index_get(work->store->index, record->key, &entry) && entry.seq > record->seq)
+	if (ary_index_get(store->index, record->key, &entry) && entry.seq > record->seq)
 		return false;
 	bool may_hide = !merge->is_lowest && record->seq > merge->clean_seq;
 	if (may_hide || record->time_ms >= merge->retain_ms)
 		return true;
-	work->purged_seq = record->seq;
+	*purged_seq = record->seq;
 	return false;
 }
 
-/* Whether RECORD is still live, and so must be copied to the new segment. */
-static bool is_needed(struct work *work, const struct ary_record *record)
+bool ary_merge_keeps(struct ary_store *store, const struct ary_merge *merge,
+		     const struct ary_record *record, uint64_t *purged_seq)
 {
 	struct ary_entry entry;
 	if (is_tombstone(record))
-		return is_tombstone_needed(work, record);
+		return is_tombstone_needed(store, merge, record, purged_seq);
 	if (record->op == ARY_OP_PART)
-		return ary_parts_is_live(&work->store->parts, record->upload, record->part);
+		return ary_parts_is_live(&store->parts, record->upload, record->part);
 	if (record->op == ARY_OP_TERM)
-		return record->seq >= atomic_load(&work->store->term_seq);
+		return record->seq >= atomic_load(&store->term_seq);
 	if (record->op == ARY_OP_MEMBERS)
-		return record->seq >= atomic_load(&work->store->members_seq);
-	return record->op == ARY_OP_SET && ary_index_get(work->store->index, record->key, &entry) &&
+		return record->seq >= atomic_load(&store->members_seq);
+	return record->op == ARY_OP_SET && ary_index_get(store->index, record->key, &entry) &&
 	       entry.seq == record->seq;
 }
 
@@ -217,7 +217,7 @@ static enum ary_status copy_line(void *context, const struct ary_scan_line *line
 	atomic_fetch_add_explicit(&compactor->scanned_bytes, line->line.size, memory_order_relaxed);
 	ary_pacer_throttle(work->store, &compactor->pacer, line->line.size);
 	work->seal_seq = line->record->seq;
-	if (!is_needed(work, line->record)) {
+	if (!ary_merge_keeps(work->store, work->merge, line->record, &work->purged_seq)) {
 		atomic_fetch_add_explicit(&compactor->records_dropped, 1, memory_order_relaxed);
 		return ary_migrated_archive(&work->migrated, &work->archive, line, err);
 	}

@@ -56,4 +56,9 @@ ARY_MUST_CHECK enum ary_status ary_merge_run(struct ary_store *store, const stru
 					     struct ary_segment_entry **unreadable_out,
 					     struct ary_error *err);
 
+/* Whether MERGE must copy RECORD to its new segment. If RECORD is a dropped tombstone that a change
+ * feed may need, sets *PURGED_SEQ to its seq. */
+bool ary_merge_keeps(struct ary_store *store, const struct ary_merge *merge,
+		     const struct ary_record *record, uint64_t *purged_seq);
+
 #endif

@@ -5,6 +5,9 @@
 
 #include "base/number.h"
 #include "store/compaction/compactor_private.h"
+#include "store/datadir/except_list.h"
+#include "store/history/jumps.h"
+#include "store/history/search.h"
 #include "store/history/sources.h"
 #include "store/placement/placement.h"
 
@@ -20,19 +23,50 @@ static bool is_migrated_set(struct ary_store *store, const struct ary_record *re
 	return ary_placements_is_hidden(store, record->key);
 }
 
+struct upload {
+	uint64_t id;
+	uint32_t except_bit; /* 0: the value is migrated */
+};
+
 static int compare_uploads(const void *a, const void *b)
 {
-	const uint64_t *left = a;
-	const uint64_t *right = b;
+	const struct upload *left = a;
+	const struct upload *right = b;
 
-	return *left < *right ? -1 : *left > *right;
+	return left->id < right->id ? -1 : left->id > right->id;
 }
 
-static bool has_upload(const struct ary_migrated *migrated, uint64_t upload)
+/* Whether the stale Parts of upload ID are omitted. If so, sets *EXCEPT_BIT_OUT. */
+static bool find_upload(const struct ary_migrated *migrated, struct ary_store *store, uint64_t id,
+			uint32_t *except_bit_out)
 {
-	return migrated->uploads.size > 0 &&
-	       bsearch(&upload, migrated->uploads.data, migrated->uploads.size / sizeof(upload),
-		       sizeof(upload), compare_uploads) != NULL;
+	const struct upload wanted = {.id = id};
+	const struct upload *found = NULL;
+
+	if (migrated->uploads.size > 0)
+		found = bsearch(&wanted, migrated->uploads.data,
+				migrated->uploads.size / sizeof(wanted), sizeof(wanted),
+				compare_uploads);
+	if (found == NULL)
+		return ary_parts_is_omitted(&store->parts, id, except_bit_out);
+	*except_bit_out = found->except_bit;
+	return true;
+}
+
+/* Whether the archive gets nothing at all for RECORD. If so, notes in WRITER what is missing. */
+static bool omit(struct ary_migrated *migrated, struct ary_archive_writer *writer,
+		 const struct ary_record *record)
+{
+	uint32_t bit = ary_except_list_match(writer->store->options.history_except, record->key);
+
+	if (record->op == ARY_OP_PART ? !find_upload(migrated, writer->store, record->upload, &bit)
+				      : bit == 0)
+		return false;
+	if (record->batch > record->seq)
+		migrated->summary.batch_seq = record->seq;
+	writer->omitted.except_bits |= bit;
+	writer->omitted.summary = migrated->summary;
+	return true;
 }
 
 /* Encodes the placeholder for SET into `migrated->line`. */
@@ -51,7 +85,7 @@ enum ary_status ary_migrated_archive(struct ary_migrated *migrated,
 {
 	const struct ary_record *record = line->record;
 
-	if (record->op == ARY_OP_PART && has_upload(migrated, record->upload))
+	if (writer->is_wanted && omit(migrated, writer, record))
 		return ARY_OK;
 	if (!is_migrated_set(writer->store, record))
 		return ary_archive_writer_add(writer, line, err);
@@ -77,7 +111,11 @@ struct stale_part {
 
 struct search {
 	struct ary_store *store;
+	const struct ary_merge *merge;
 	struct ary_migrated *migrated;
+	uint64_t archived_bytes; /* of the lines that the archive will get */
+	/* no line with a lower seq is omitted; UINT64_MAX: none is */
+	uint64_t first_seq;
 	struct ary_buf parts; /* a struct stale_part for each one in the inputs */
 	uint64_t last_upload; /* the highest upload of `parts` */
 	bool is_input;	      /* the segment that is being read is an input of the merge */
@@ -105,33 +143,50 @@ static enum ary_status visit_part(struct search *search, const struct ary_histor
 	return search->is_input ? note(&search->parts, &part, sizeof(part), err) : ARY_OK;
 }
 
+/* Counts the bytes that the archive gets for LINE, a change of a key that is not excepted. */
+static enum ary_status count_change(struct search *search, const struct ary_history_line *line,
+				    bool is_migrated, struct ary_error *err)
+{
+	enum ary_status status = ARY_OK;
+	uint64_t purged_seq = 0;
+
+	if (is_migrated) {
+		status = encode_placeholder(search->migrated, line->record, err);
+		search->archived_bytes += search->migrated->line.size;
+	} else if (!ary_merge_keeps(search->store, search->merge, line->record, &purged_seq)) {
+		search->archived_bytes += line->location.size;
+	}
+	return status;
+}
+
 static enum ary_status visit(void *context, const struct ary_history_line *line,
 			     struct ary_error *err)
 {
 	struct search *search = context;
-	struct ary_migrated *migrated = search->migrated;
+	struct ary_store *store = search->store;
 	const struct ary_record *record = line->record;
 	enum ary_status status = ARY_OK;
 
-	ary_pacer_throttle(search->store, &search->store->compactor->pacer, line->location.size);
+	ary_pacer_throttle(store, &store->compactor->pacer, line->location.size);
 	if (record->op == ARY_OP_PART)
 		return visit_part(search, line, err);
-	if (!is_migrated_set(search->store, record))
-		return ARY_OK;
-	if (record->large.count > 0)
-		status = note(&migrated->uploads, &record->large.upload, sizeof(uint64_t), err);
-	if (status != ARY_OK || !search->is_input)
+	uint32_t bit = ary_except_list_match(store->options.history_except, record->key);
+	const struct upload upload = {record->large.upload, bit};
+	bool is_migrated = is_migrated_set(store, record);
+
+	if (record->large.count > 0 && (bit != 0 || is_migrated))
+		status = note(&search->migrated->uploads, &upload, sizeof(upload), err);
+	if (status != ARY_OK || !search->is_input || bit != 0)
 		return status;
-	status = encode_placeholder(migrated, record, err);
-	migrated->bytes += line->location.size -
-			   ary_min_u64(line->location.size, migrated->line.size);
-	return status;
+	return count_change(search, line, is_migrated, err);
 }
 
-/* Reads the inputs of MERGE among FILES, and the segments after them while `goes_on` is set. */
+/* Reads the inputs of the merge among FILES, and the segments after them while `goes_on` is set.
+ * NOT_FOUND if the inputs end before `first_seq`. */
 static enum ary_status read_segments(struct search *search, struct ary_history_files *files,
-				     const struct ary_merge *merge, struct ary_error *err)
+				     struct ary_error *err)
 {
+	const struct ary_merge *merge = search->merge;
 	struct ary_history_extent all = {.file = files->archive.count,
 					 .to = UINT64_MAX,
 					 .last = UINT64_MAX};
@@ -139,8 +194,10 @@ static enum ary_status read_segments(struct search *search, struct ary_history_f
 
 	while (all.file < files->count && files->files[all.file].slot != merge->inputs[0]->slot)
 		all.file++;
-	for (size_t end = all.file + merge->count;
-	     status == ARY_OK && all.file < files->count && (all.file < end || search->goes_on);
+	size_t end = all.file + merge->count;
+	if (end > files->count || files->files[end - 1].seq_end < search->first_seq)
+		return ARY_NOT_FOUND;
+	for (; status == ARY_OK && all.file < files->count && (all.file < end || search->goes_on);
 	     all.file++) {
 		search->is_input = all.file < end;
 		search->goes_on = search->goes_on && search->is_input;
@@ -149,24 +206,42 @@ static enum ary_status read_segments(struct search *search, struct ary_history_f
 	return status;
 }
 
-/* Sorts the uploads that SEARCH has found, and adds the bytes of their parts. */
-static void add_parts(const struct search *search)
+/* Returns how many bytes of the inputs go neither to the new segment nor to the archive. */
+static uint64_t count_omitted(const struct search *search)
 {
-	struct ary_migrated *migrated = search->migrated;
 	const struct stale_part *parts = (const void *)search->parts.data;
+	uint64_t written = search->merge->kept_bytes + search->archived_bytes;
+	uint64_t bytes = 0;
+	uint32_t bit;
 
-	if (migrated->uploads.size == 0)
-		return;
-	qsort(migrated->uploads.data, migrated->uploads.size / sizeof(uint64_t), sizeof(uint64_t),
-	      compare_uploads);
 	for (size_t i = 0; i < search->parts.size / sizeof(*parts); i++)
-		if (has_upload(migrated, parts[i].upload))
-			migrated->bytes += parts[i].bytes;
+		if (!find_upload(search->migrated, search->store, parts[i].upload, &bit))
+			written += parts[i].bytes;
+	for (size_t i = 0; i < search->merge->count; i++)
+		bytes += atomic_load(&search->merge->inputs[i]->bytes);
+	return bytes - ary_min_u64(bytes, written);
 }
 
-/* Whether the search is worth its time: some keys are hidden, and the inputs of MERGE began before
+/* Searches FILES for the last restore, while they still have the lines that will be omitted. */
+static enum ary_status summarize(struct ary_history_files *files, struct ary_horizons_summary *out,
+				 struct ary_error *err)
+{
+	struct ary_history_stamp restored;
+	struct ary_history_stamp last;
+	enum ary_status status = ary_history_jumps_find_restore(files, &restored, err);
+
+	if (status == ARY_OK)
+		status = ary_history_search_seq(files, files->last, &last, err);
+	if (status == ARY_OK)
+		*out = (struct ary_horizons_summary){.searched_seq = last.seq,
+						     .restored_seq = restored.seq,
+						     .restored_ms = restored.time_ms};
+	return status;
+}
+
+/* Whether the inputs of MERGE may have migrated values: some keys are hidden, and they began before
  * the placement map last changed. Later segments have hidden values only during a copy. */
-static bool may_have_any(struct ary_store *store, const struct ary_merge *merge)
+static bool may_have_migrated(struct ary_store *store, const struct ary_merge *merge)
 {
 	struct ary_placements *table = ary_placements_hold(store);
 	bool is_older = merge->inputs[0]->seq_first <= ary_placements_seq(table);
@@ -179,22 +254,48 @@ static bool may_have_any(struct ary_store *store, const struct ary_merge *merge)
 	return has_hidden && is_older;
 }
 
+/* Returns the lowest seq that a Part of an abandoned upload may have in the inputs of MERGE, or
+ * UINT64_MAX. */
+static uint64_t find_abandoned(struct ary_store *store, const struct ary_merge *merge)
+{
+	uint64_t dropped_seq = UINT64_MAX;
+
+	for (size_t i = 0; i < merge->count; i++) {
+		const struct ary_segment_entry *input = merge->inputs[i];
+
+		dropped_seq =
+			ary_min_u64(dropped_seq, ary_max_u64(input->seq_first, input->cleaned));
+	}
+	return ary_parts_first_omitted(&store->parts, dropped_seq);
+}
+
 enum ary_status ary_migrated_find(struct ary_migrated *migrated, struct ary_store *store,
 				  const struct ary_merge *merge, struct ary_error *err)
 {
-	struct search search = {.store = store, .migrated = migrated};
+	struct search search = {.store = store, .merge = merge, .migrated = migrated};
 	struct ary_history_files *files = NULL;
+	bool has_excepted = ary_except_list_text(store->options.history_except).size > 0;
 
-	if (!merge->wants_archive || !may_have_any(store, merge))
+	if (!merge->wants_archive)
+		return ARY_OK;
+	if (!has_excepted && !may_have_migrated(store, merge))
+		search.first_seq = find_abandoned(store, merge);
+	if (search.first_seq == UINT64_MAX)
 		return ARY_OK;
 	enum ary_status status =
 		ary_history_files_open(store, &store->compactor->pacer.stopped, &files, err);
 	if (status == ARY_OK)
-		status = read_segments(&search, files, merge, err);
+		status = read_segments(&search, files, err);
+	if (migrated->uploads.size > 0)
+		qsort(migrated->uploads.data, migrated->uploads.size / sizeof(struct upload),
+		      sizeof(struct upload), compare_uploads);
+	if (status == ARY_OK)
+		migrated->bytes = count_omitted(&search);
+	if (status == ARY_OK && has_excepted)
+		status = summarize(files, &migrated->summary, err);
 	ary_history_files_unref(files);
-	add_parts(&search);
 	ary_buf_release(&search.parts);
 	if (status == ARY_SHUTDOWN)
 		return ary_fail(err, ARY_CANCELLED, "the compaction was cancelled");
-	return status == ARY_CORRUPT || status == ARY_IO ? ARY_OK : status;
+	return status == ARY_NO_MEMORY || status == ARY_BUSY ? status : ARY_OK;
 }

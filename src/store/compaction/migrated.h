@@ -1,24 +1,31 @@
 /* SPDX-License-Identifier: MIT */
-/* Keeps migrated values out of the archive, so that a migration frees disk space. A value is
- * *migrated* if it is stale, and its key is hidden (ary_placements_is_hidden). No history query can
- * need it: only a later migration brings the key back, and the key's history then begins anew.
+/* Decides which of the lines that a merge drops are omitted from the archive:
  *
- * The archive gets a placeholder for the Set (store/archive/archive.h), and none of its Parts. A
- * Part has no key, and precedes its Set. So the inputs of a merge are read once before it, and the
- * later segments as far as their uploads reach. That also tells how much room the archive needs.
+ * - All lines of excepted keys (store/archive/horizons.h).
+ * - The Parts of an upload that was abandoned without a Set.
+ * - Migrated values, so that a migration frees disk space. A value is *migrated* if it is stale,
+ *   and its key is hidden (ary_placements_is_hidden). No history query can need it: only a later
+ *   migration brings the key back, and the key's history then begins anew. The archive gets a
+ *   placeholder for the Set (store/archive/archive.h), and none of its Parts.
  *
- * Threads: the compaction thread's. Memory: 16 bytes for each stale Part of the inputs. */
+ * A Part has no key, and precedes its Set. So the inputs of a merge are read once before it, and
+ * the later segments as far as their uploads reach. That also tells how much room the archive
+ * needs. The store also remembers its latest abandoned and excepted uploads (store/core/parts.h).
+ * A Part that neither source explains is archived.
+ *
+ * Threads: the compaction thread's. Memory: 16 bytes for each stale Part and omitted upload. */
 #ifndef ARY_STORE_COMPACTION_MIGRATED_H
 #define ARY_STORE_COMPACTION_MIGRATED_H
 
 #include "store/archive/writer.h"
 #include "store/compaction/merge.h"
 
-/* The migrated values in the inputs of one merge. All zero: none were found. */
+/* The omitted lines in the inputs of one merge. All zero: none were found. */
 struct ary_migrated {
-	uint64_t bytes;		/* how much smaller the archive file is without them */
-	struct ary_buf uploads; /* private: the sorted uint64_t IDs of the large ones */
-	struct ary_buf line;	/* private: the last placeholder */
+	uint64_t bytes;			     /* how much smaller the archive file is without them */
+	struct ary_buf uploads;		     /* private: the large values among them, sorted */
+	struct ary_buf line;		     /* private: the last placeholder */
+	struct ary_horizons_summary summary; /* private */
 };
 
 /* Fills MIGRATED, which must be all zero, for MERGE. Release it in any case. NO_MEMORY, BUSY,
@@ -28,7 +35,7 @@ ARY_MUST_CHECK enum ary_status ary_migrated_find(struct ary_migrated *migrated,
 						 const struct ary_merge *merge,
 						 struct ary_error *err);
 
-/* As ary_archive_writer_add, but leaves out the value of LINE if it is migrated. */
+/* As ary_archive_writer_add, but omits what the archive does not need. */
 ARY_MUST_CHECK enum ary_status ary_migrated_archive(struct ary_migrated *migrated,
 						    struct ary_archive_writer *writer,
 						    const struct ary_scan_line *line,

@@ -7,8 +7,10 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/number.h"
 #include "store/core/hooks.h"
 #include "store/core/state.h"
+#include "store/datadir/except_list.h"
 
 enum { BUCKETS_MIN = 16, LOCATIONS_MIN = 4 };
 
@@ -20,6 +22,7 @@ void ary_parts_init(struct ary_parts *parts)
 	ary_mutex_init(&parts->lock);
 	parts->bucket_count = BUCKETS_MIN;
 	parts->buckets = ary_alloc(BUCKETS_MIN * sizeof(struct ary_parts_link *));
+	parts->omitted = ary_alloc(ARY_PARTS_OMITTED_MAX * sizeof(*parts->omitted));
 }
 
 static void free_upload(struct ary_upload *upload)
@@ -108,9 +111,25 @@ static void remove_locked(struct ary_parts *parts, struct ary_parts_link *link)
 	link->number = 0;
 }
 
+/* Remembers UPLOAD, which is being dropped, if the archive does not need its parts. A Part has no
+ * key, so a merge could not tell. */
+static void note_omitted_locked(struct ary_parts *parts, const struct ary_upload *upload)
+	ARY_REQUIRES(&parts->lock)
+{
+	bool is_abandoned = upload->by_set.number == 0 && !upload->is_recovered;
+	if (upload->location_count == 0 || (!is_abandoned && upload->except_bit == 0))
+		return;
+	parts->omitted[parts->omitted_count++ % ARY_PARTS_OMITTED_MAX] = (struct ary_parts_omitted){
+		.upload = upload->by_upload.number,
+		.dropped_seq = atomic_load(&upload->store->counters.seq),
+		.except_bit = upload->except_bit,
+	};
+}
+
 static void unlink_locked(struct ary_parts *parts, struct ary_upload *upload)
 	ARY_REQUIRES(&parts->lock)
 {
+	note_omitted_locked(parts, upload);
 	remove_locked(parts, &upload->by_upload);
 	remove_locked(parts, &upload->by_set);
 	if (parts->bucket_count > BUCKETS_MIN &&
@@ -139,6 +158,7 @@ void ary_parts_release(struct ary_parts *parts)
 	}
 	ary_mutex_unlock(&parts->lock);
 	free(parts->buckets);
+	free(parts->omitted);
 	ary_mutex_release(&parts->lock);
 }
 
@@ -193,12 +213,14 @@ bool ary_parts_put(struct ary_upload *upload, uint64_t seq, uint64_t number,
 	return is_new;
 }
 
-void ary_parts_attach(struct ary_upload *upload, uint64_t seq, const struct ary_record_large *large)
+void ary_parts_attach(struct ary_upload *upload, uint64_t seq, struct ary_bytes key,
+		      const struct ary_record_large *large)
 {
 	struct ary_parts *parts = &upload->store->parts;
 	ary_mutex_lock(&parts->lock);
 	add_locked(parts, upload, &upload->by_set, seq);
 	upload->large = *large;
+	upload->except_bit = ary_except_list_match(upload->store->options.history_except, key);
 	upload->is_current = true;
 	upload->refs++;
 	ary_mutex_unlock(&parts->lock);
@@ -357,6 +379,31 @@ bool ary_parts_is_live(struct ary_parts *parts, uint64_t seq, uint64_t number)
 	return is_live;
 }
 
+bool ary_parts_is_omitted(struct ary_parts *parts, uint64_t seq, uint32_t *except_bit_out)
+{
+	uint64_t i = 0;
+	ary_mutex_lock(&parts->lock);
+	uint64_t count = ary_min_u64(parts->omitted_count, ARY_PARTS_OMITTED_MAX);
+	while (i < count && parts->omitted[i].upload != seq)
+		i++;
+	if (i < count)
+		*except_bit_out = parts->omitted[i].except_bit;
+	ary_mutex_unlock(&parts->lock);
+	return i < count;
+}
+
+uint64_t ary_parts_first_omitted(struct ary_parts *parts, uint64_t dropped_seq)
+{
+	uint64_t first = UINT64_MAX;
+	ary_mutex_lock(&parts->lock);
+	for (uint64_t i = 0; i < ary_min_u64(parts->omitted_count, ARY_PARTS_OMITTED_MAX); i++) {
+		if (parts->omitted[i].dropped_seq >= dropped_seq)
+			first = ary_min_u64(first, parts->omitted[i].upload);
+	}
+	ary_mutex_unlock(&parts->lock);
+	return first;
+}
+
 struct ary_upload *ary_parts_find(struct ary_parts *parts, uint64_t seq)
 {
 	ary_mutex_lock(&parts->lock);
@@ -438,6 +485,7 @@ struct ary_upload *ary_parts_hold_new(struct ary_store *store, struct ary_upload
 	upload = ary_parts_new(store, seq);
 	if (upload == NULL)
 		return NULL;
+	upload->is_recovered = true;
 	upload->due_next = *held;
 	*held = upload;
 	return upload;

@@ -11,7 +11,7 @@
  * does, and recovery's loader calls only ary_parts_retire. Any thread may look up uploads, and take
  * and release references. The lock is held briefly, and never during I/O. Its holder takes no
  * other lock.
- * Memory: 16 bytes for each part, and about 220 for each upload. */
+ * Memory: 48 KiB, 16 bytes for each part, and about 220 for each upload. */
 #ifndef ARY_STORE_CORE_PARTS_H
 #define ARY_STORE_CORE_PARTS_H
 
@@ -58,6 +58,11 @@ struct ary_upload {
 	uint64_t location_count;
 	uint64_t location_capacity;
 	uint64_t refs;
+	/* the prefix of `history_except` that the key has (store/datadir/except_list.h); 0: none,
+	 * or the key is unknown */
+	uint32_t except_bit;
+	/* Recovery found the upload. So its Set may be in the archive. */
+	bool is_recovered;
 	bool is_current; /* the Set that refers to this upload is its key's current value */
 	/* the store's seq when the upload's Set was replaced or removed; 0: it was not */
 	uint64_t retired_seq;
@@ -76,12 +81,23 @@ struct ary_upload {
 	uint64_t admitted_bytes; /* for admission control (struct ary_store_callbacks) */
 };
 
+/* A dropped upload whose parts the archive does not need. */
+struct ary_parts_omitted {
+	uint64_t upload;
+	uint64_t dropped_seq; /* the store's seq at the drop */
+	uint32_t except_bit;  /* 0: the upload was abandoned without a Set */
+};
+
+enum { ARY_PARTS_OMITTED_MAX = 2048 };
+
 struct ary_parts {
 	struct ary_mutex lock;
 	struct ary_parts_link **buckets; /* a chained hash table, by seq */
 	uint64_t bucket_count;		 /* a power of two */
 	_Atomic uint64_t link_count;
-	struct ary_upload *due; /* unreferenced uploads, for the commit thread to drop */
+	struct ary_upload *due;		   /* unreferenced uploads, for the commit thread to drop */
+	struct ary_parts_omitted *omitted; /* a ring buffer of ARY_PARTS_OMITTED_MAX; owned */
+	uint64_t omitted_count;		   /* of all that were ever added */
 };
 
 void ary_parts_init(struct ary_parts *parts);
@@ -105,8 +121,8 @@ bool ary_parts_put(struct ary_upload *upload, uint64_t seq, uint64_t number,
 		   const struct ary_location *location);
 
 /* Attaches UPLOAD, the parts of a large value, to the Set record with SEQ. That Set holds a
- * reference to UPLOAD until ary_parts_retire is called. */
-void ary_parts_attach(struct ary_upload *upload, uint64_t seq,
+ * reference to UPLOAD until ary_parts_retire is called. KEY is that of the Set; empty: unknown. */
+void ary_parts_attach(struct ary_upload *upload, uint64_t seq, struct ary_bytes key,
 		      const struct ary_record_large *large);
 
 /* Notes that the Set with SEQ is no longer its key's value. Releases its upload, if it has one. */
@@ -147,6 +163,14 @@ bool ary_parts_visit(struct ary_parts *parts, ary_parts_visitor visit, void *con
 /* Whether part NUMBER of the upload whose first part has SEQ is live, so that a merge must keep
  * it. */
 bool ary_parts_is_live(struct ary_parts *parts, uint64_t seq, uint64_t number);
+
+/* Whether the dropped upload with SEQ is remembered as abandoned, or as the value of an excepted
+ * key. If so, sets *EXCEPT_BIT_OUT as in struct ary_parts_omitted. */
+bool ary_parts_is_omitted(struct ary_parts *parts, uint64_t seq, uint32_t *except_bit_out);
+
+/* Returns the lowest seq of such an upload that was dropped at DROPPED_SEQ or later, or
+ * UINT64_MAX. */
+uint64_t ary_parts_first_omitted(struct ary_parts *parts, uint64_t dropped_seq);
 
 /* Returns a new reference to the upload of the Set with SEQ. NULL: that Set is no longer its key's
  * value. */

@@ -157,7 +157,7 @@ void ary_upload_note_stored(const struct ary_store *store, const struct ary_writ
 	advance(store, write, seq, &upload->stored);
 	if (write->op == ARY_WRITE_SET) {
 		const struct ary_record_large large = large_of(store, state);
-		ary_parts_attach(upload, seq, &large);
+		ary_parts_attach(upload, seq, write->key, &large);
 	} else {
 		ARY_CHECK(ary_parts_put(upload, state->upload, state->count - 1, location));
 	}

@@ -44,6 +44,7 @@ static bool is_wanted(const struct ary_changed_keys *keys, struct ary_bytes key)
 {
 	return ary_bytes_start_with(key, keys->prefix) &&
 	       ary_store_key_in_prefixes(keys->only, key) &&
+	       (keys->except == NULL || !ary_prefixes_contain(keys->except, key)) &&
 	       ary_bytes_compare(key, ary_buf_view(&keys->from)) >= 0 &&
 	       (keys->to.size == 0 || ary_bytes_compare(key, ary_buf_view(&keys->to)) < 0);
 }

@@ -17,8 +17,9 @@
 
 struct ary_changed_keys {
 	/* Set by the caller. */
-	struct ary_bytes prefix;	 /* borrowed */
-	const struct ary_prefixes *only; /* prefix filter; borrowed; NULL: all keys */
+	struct ary_bytes prefix;	   /* borrowed */
+	const struct ary_prefixes *only;   /* prefix filter; borrowed; NULL: all keys */
+	const struct ary_prefixes *except; /* the keys to skip; borrowed; NULL: none */
 	uint64_t max;
 	uint64_t bytes_max;	   /* of `bytes`; must have room for a key; 0: no limit */
 	struct ary_budget *budget; /* memory budget; borrowed; NULL: no limit */

@@ -68,6 +68,21 @@ enum ary_status ary_history_begin_at(struct ary_history *history, uint64_t seq,
 	return status;
 }
 
+uint64_t ary_history_begin_at_prefix(struct ary_history *history, struct ary_bytes key)
+{
+	struct ary_horizon horizon = ary_horizons_find(&history->files->archive.horizons, key);
+	if (horizon.seq > history->since.seq)
+		history->since =
+			(struct ary_history_point){.seq = horizon.seq, .time_ms = horizon.time_ms};
+	return horizon.seq;
+}
+
+enum ary_status ary_history_refuse_excepted(struct ary_error *err)
+{
+	return ary_fail(err, ARY_FORGOTTEN,
+			"the history of that time was not kept, because of --history-except");
+}
+
 /* Checks that this shard owns KEY. If KEY migrated here, raises the history horizon to that
  * migration. Sets *MIGRATED_SEQ_OUT to the seq of the migration, or to 0 if KEY was always here. */
 static enum ary_status check_placement(struct ary_history *history, struct ary_bytes key,
@@ -177,6 +192,14 @@ static enum ary_status find_time(struct ary_history *history, uint64_t time_ms,
 	 * history horizon `since` may be gone. So the result is at least the horizon. */
 	if (time_ms >= archive->since_ms)
 		seq = ary_max_u64(seq, archive->since);
+	struct ary_horizon horizon;
+	for (size_t i = 0; ary_horizons_next(&archive->horizons, &i, &horizon);) {
+		if (time_ms >= horizon.time_ms)
+			seq = ary_max_u64(seq, horizon.seq);
+	}
+	/* The first change of a restore may have been omitted. */
+	if (time_ms >= archive->horizons.summary.restored_ms)
+		seq = ary_max_u64(seq, archive->horizons.summary.restored_seq);
 	if (seq < restored)
 		return refuse_before_restore(seq >= archive->since ? seq : 0, err);
 	struct ary_history_point at = {.seq = seq, .time_ms = time_ms};
@@ -184,6 +207,29 @@ static enum ary_status find_time(struct ary_history *history, uint64_t time_ms,
 	if (status == ARY_OK)
 		*out = at;
 	return status;
+}
+
+/* Completes AT, a revision whose change may have been omitted from the archive. BEFORE is the seq
+ * of the last known change before AT. A record names only the end of its batch, so it may be
+ * unknown whether AT includes the next batch: FORGOTTEN. */
+static enum ary_status resolve_omitted(struct ary_history *history, uint64_t before,
+				       struct ary_history_point *at, struct ary_error *err)
+{
+	const struct ary_archive *archive = &history->files->archive;
+	struct ary_history_stamp next;
+	enum ary_status status = ary_history_search_after(history->files, at->seq, &next, err);
+	if (status != ARY_OK)
+		return status;
+	at->latest_ms = next.seq > 0 ? next.time_ms : atomic_load(&history->store->last_ms);
+	/* A batch has no gaps. So if it has AT, it also has the omitted line just before NEXT. */
+	if (next.batch == 0 || next.batch - at->seq >= ARY_BATCH_WRITES_MAX ||
+	    next.seq - 1 > archive->horizons.summary.batch_seq || at->seq == archive->since)
+		return ARY_OK;
+	history->since = (struct ary_history_point){.seq = next.seq, .time_ms = next.time_ms};
+	return ary_fail(err, ARY_FORGOTTEN,
+			"revision %" PRIu64 " was not kept, and may be part of a transaction; "
+			"ask for %" PRIu64 " (before it) or %" PRIu64 " (after it)",
+			at->seq, ary_max_u64(before, archive->since), next.batch);
 }
 
 enum ary_status ary_history_resolve(struct ary_history *history,
@@ -199,9 +245,14 @@ enum ary_status ary_history_resolve(struct ary_history *history,
 	enum ary_status status = ary_history_search_seq(files, when->number, &change, err);
 	if (status == ARY_OK)
 		status = ary_history_jumps_check(files, when->number, change.seq, err);
+	struct ary_history_point at = {.seq = ary_max_u64(when->number, change.batch),
+				       .time_ms = change.time_ms,
+				       .is_revision = true};
+	if (status == ARY_OK && ary_max_u64(change.seq, change.batch) < at.seq &&
+	    change.seq < ary_horizons_latest(&files->archive.horizons).seq)
+		status = resolve_omitted(history, change.seq, &at, err);
 	if (status == ARY_OK)
-		*out = (struct ary_history_point){.seq = ary_max_u64(when->number, change.batch),
-						  .time_ms = change.time_ms};
+		*out = at;
 	return status;
 }
 
@@ -286,6 +337,7 @@ enum ary_status ary_history_versions(struct ary_history *history, struct ary_byt
 	struct ary_buf scratch = {0};
 	uint64_t migrated_seq;
 	uint64_t restored;
+	(void)ary_history_begin_at_prefix(history, key);
 	enum ary_status status = check_placement(history, key, &migrated_seq, err);
 	if (status == ARY_OK)
 		status = begin_at_restore(history, &restored, err);
@@ -345,11 +397,16 @@ static enum ary_status get_version(struct ary_history_files *files, const struct
 		ary_history_value_read(files, &versions->items[0].location, &value, err);
 	if (status != ARY_OK)
 		return status;
-	if (value.attributes.expires_ms == 0 || value.attributes.expires_ms > at->time_ms) {
+	uint64_t expires_ms = value.attributes.expires_ms;
+	if (expires_ms == 0 || expires_ms > ary_max_u64(at->time_ms, at->latest_ms)) {
 		ary_block_copy(out, &value, sizeof(value));
 		return ARY_OK;
 	}
 	ary_value_release(&value);
+	if (expires_ms > at->time_ms)
+		return ary_fail(err, ARY_FORGOTTEN,
+				"the value expired near that revision, whose time was not kept; "
+				"ask for a time instead");
 	return ary_fail(err, ARY_NOT_FOUND, "the value had expired");
 }
 
@@ -384,11 +441,27 @@ static enum ary_status check_ambiguity(struct ary_history *history, struct ary_b
 	return status;
 }
 
+/* AT is before the horizon of a prefix of KEY, so any version may be missing. Fails with FORGOTTEN
+ * unless AT is the very revision of a version that is still there. */
+static enum ary_status check_excepted(struct ary_history *history, struct ary_bytes key,
+				      const struct ary_history_point *at, struct ary_error *err)
+{
+	struct versions versions = {.wanted = 1};
+	if (!at->is_revision)
+		return ary_history_refuse_excepted(err);
+	enum ary_status status = find_versions(history->files, key, at->seq, &versions, err);
+	if (status == ARY_OK && (versions.count == 0 || versions.items[0].seq != at->seq))
+		status = ary_history_refuse_excepted(err);
+	free(versions.items);
+	return status;
+}
+
 enum ary_status ary_history_get(struct ary_history *history, struct ary_bytes key,
 				const struct ary_history_point *at, struct ary_value *out,
 				struct ary_error *err)
 {
 	uint64_t migrated_seq = 0;
+	uint64_t excepted_seq = ary_history_begin_at_prefix(history, key);
 	enum ary_status status = check_placement(history, key, &migrated_seq, err);
 	if (status == ARY_OK && at->seq < migrated_seq)
 		return ary_fail(err, ARY_FORGOTTEN, "another shard owned the key at that time");
@@ -399,6 +472,7 @@ enum ary_status ary_history_get(struct ary_history *history, struct ary_bytes ke
 	if (at->seq < history->files->archive.since)
 		return ary_fail(err, ARY_FORGOTTEN,
 				"the key has changed since that time, or has no value");
-	status = check_ambiguity(history, key, at, err);
+	status = at->seq < excepted_seq ? check_excepted(history, key, at, err)
+					: check_ambiguity(history, key, at, err);
 	return status == ARY_OK ? ary_history_read(history->files, key, at, out, err) : status;
 }

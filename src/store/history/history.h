@@ -43,6 +43,12 @@ struct ary_history_point {
 	uint64_t ambiguous_seq;
 	/* if `ambiguous_seq` is set: queries for this time or later are not ambiguous */
 	uint64_t unambiguous_ms;
+	/* The client has named `seq`. If it has named a time, changes of excepted keys may be
+	 * missing between `seq` and that time. */
+	bool is_revision;
+	/* Not 0 if the change `seq` may have been omitted from the archive. Its time is then
+	 * between `time_ms` and this. */
+	uint64_t latest_ms;
 };
 
 /* Opens a history reader on STORE (borrowed until close). Once *STOPPED is true, all functions
@@ -61,7 +67,8 @@ void ary_history_close(struct ary_history *history);
 
 /* Returns the history horizon for the keys queried so far: all their changes after this point are
  * known. Its seq is 0 if the history is complete. The result can be later than the archive's own
- * horizon, for two reasons:
+ * horizon, for three reasons:
+ * - An excepted prefix has its own horizon (store/archive/horizons.h).
  * - The history of migrated keys begins when this shard took them over.
  * - For queries by timestamp and for version lists, the history begins with the last restore of a
  *   backup. */
@@ -71,7 +78,8 @@ struct ary_history_point ary_history_since(const struct ary_history *history);
  * If WHEN is a seq inside a batch, the point includes the whole batch.
  * INVALID if the store has not reached the seq WHEN, or has jumped over it.
  * FORGOTTEN if a backup was restored after the time WHEN, or if the first change after WHEN has a
- * timestamp in the future.
+ * timestamp in the future. Also if the change with the seq WHEN was omitted from the archive, and
+ * may have begun a batch.
  * Other errors: CORRUPT, IO, NO_MEMORY, SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_resolve(struct ary_history *history,
 						   const struct ary_point_in_time *when,

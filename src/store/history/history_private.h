@@ -20,6 +20,13 @@ struct ary_history {
 ARY_MUST_CHECK enum ary_status ary_history_begin_at(struct ary_history *history, uint64_t seq,
 						    struct ary_error *err);
 
+/* Raises the horizon of HISTORY to that of the excepted prefixes of KEY. Returns the seq of their
+ * horizon, or 0. */
+uint64_t ary_history_begin_at_prefix(struct ary_history *history, struct ary_bytes key);
+
+/* Fails a query with FORGOTTEN because its time is before the horizon of an excepted prefix. */
+ARY_MUST_CHECK enum ary_status ary_history_refuse_excepted(struct ary_error *err);
+
 /* Returns the last seq that was certainly written at or before the point in time AT. It is below
  * `at->seq` if the clock was set back, so that the last changes may have come after AT. */
 static inline uint64_t ary_history_unambiguous_seq(const struct ary_history_point *at)

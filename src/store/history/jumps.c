@@ -37,6 +37,14 @@ enum ary_status ary_history_jumps_check(struct ary_history_files *files, uint64_
 	if (status != ARY_OK || after - before < ARY_SEQ_JUMP_MIN ||
 	    after - seq < ARY_SEQ_JUMP_SLACK)
 		return status;
+	/* Omitted lines may have filled some of the gap, or all of it. */
+	if (before < ary_horizons_latest(&files->archive.horizons).seq)
+		return before > 0 && seq - before < ARY_SEQ_JUMP_SLACK
+			       ? ARY_OK
+			       : ary_fail(err, ARY_FORGOTTEN,
+					  "it is no longer known whether this store had a revision "
+					  "%" PRIu64 "; ask for a time instead",
+					  seq);
 	return ary_fail(err, ARY_INVALID,
 			"this store has no revision %" PRIu64 ": its revisions jumped from %" PRIu64
 			" to %" PRIu64 "; write a time like 2h or 2026-12-15T14:30Z",
@@ -97,11 +105,16 @@ static enum ary_status step(struct ary_history_files *files, struct ary_history_
 enum ary_status ary_history_jumps_find_restore(struct ary_history_files *files,
 					       struct ary_history_stamp *out, struct ary_error *err)
 {
+	const struct ary_horizons_summary *summary = &files->archive.horizons.summary;
 	struct ary_history_worker *worker = files->store->history;
 	enum ary_status status = ARY_OK;
 	ary_mutex_lock(&worker->lock);
 	struct ary_history_restore known = worker->restore;
 	ary_mutex_unlock(&worker->lock);
+	if (summary->searched_seq > known.searched)
+		known = (struct ary_history_restore){.searched = summary->searched_seq,
+						     .seq = summary->restored_seq,
+						     .time_ms = summary->restored_ms};
 	known.searched = ary_max_u64(known.searched, files->archive.since);
 	while (status == ARY_OK && known.searched + ARY_SEQ_JUMP_MIN <= files->last)
 		status = step(files, &known, err);

@@ -9,6 +9,9 @@
  * - The gap of a shard migration comes with a placement change, or while a prefix is copied.
  * - Any other gap is a restore.
  *
+ * Lines that are omitted from the archive leave gaps too. So a merge searches for restores before
+ * it omits lines, and records the result (store/archive/horizons.h).
+ *
  * Threads: one at a time for each reader. */
 #ifndef ARY_STORE_HISTORY_JUMPS_H
 #define ARY_STORE_HISTORY_JUMPS_H
@@ -22,8 +25,8 @@ ARY_MUST_CHECK enum ary_status ary_history_jumps_find_restore(struct ary_history
 							      struct ary_error *err);
 
 /* Checks that the store may have had the revision SEQ: fails with INVALID if a seq jump skipped it.
- * BEFORE is the seq of the last change at or before SEQ, or 0. Also fails with CORRUPT, IO,
- * NO_MEMORY or SHUTDOWN. */
+ * BEFORE is the seq of the last change at or before SEQ, or 0. FORGOTTEN if omitted lines leave
+ * that open. Also fails with CORRUPT, IO, NO_MEMORY or SHUTDOWN. */
 ARY_MUST_CHECK enum ary_status ary_history_jumps_check(struct ary_history_files *files,
 						       uint64_t seq, uint64_t before,
 						       struct ary_error *err);

@@ -17,6 +17,7 @@
 #include "store/feed/feed.h"
 #include "store/feed/store_id.h"
 #include "store/history/changed_keys.h"
+#include "store/history/excepted.h"
 #include "store/history/history_private.h"
 #include "store/history/value.h"
 #include "store/placement/placement.h"
@@ -38,6 +39,7 @@ struct ary_history_changes {
 	struct ary_placements *placements;
 	struct ary_history_changes_options options;
 	struct ary_history_point at;
+	struct ary_prefixes excepted; /* the prefixes that are left out, for lack of history */
 	/* For an export: reads the values that have not changed since the point in time. NULL once
 	 * all are read, and for an undo. */
 	struct ary_feed *feed;
@@ -142,6 +144,7 @@ enum ary_status ary_history_changes_open(struct ary_history *history,
 {
 	struct ary_history_point at = {.seq = 0};
 	struct ary_buf first = {0};
+	struct ary_prefixes excepted = {.count = 0};
 	enum ary_status status = options->next.size > 0
 					 ? parse_cursor(options->next, &at, &first, err)
 					 : ary_history_resolve(history, &options->when, &at, err);
@@ -153,6 +156,8 @@ enum ary_status ary_history_changes_open(struct ary_history *history,
 	uint64_t moved_seq = ary_placements_history_since(placements, options->prefix, false);
 	if (status == ARY_OK)
 		status = ary_history_begin_at(history, moved_seq, err);
+	if (status == ARY_OK)
+		status = ary_excepted_find(history, options, &at, &excepted, err);
 	if (status == ARY_OK && at.seq < ary_history_since(history).seq)
 		status = at.seq < kept_seq ? ary_fail(err, ARY_FORGOTTEN, INCOMPLETE)
 					   : refuse_moved(placements, options, moved_seq, err);
@@ -164,6 +169,7 @@ enum ary_status ary_history_changes_open(struct ary_history *history,
 	if (changes == NULL) {
 		ary_placements_release(placements);
 		ary_buf_release(&first);
+		ary_prefixes_release(&excepted);
 		return status != ARY_OK ? status
 					: ary_fail(err, ARY_NO_MEMORY, "no memory for changes");
 	}
@@ -172,6 +178,8 @@ enum ary_status ary_history_changes_open(struct ary_history *history,
 	changes->placements = placements;
 	changes->options = *options;
 	changes->at = at;
+	changes->excepted = excepted;
+	changes->keys.except = &changes->excepted;
 	changes->keys.prefix = options->prefix;
 	changes->keys.only = options->only;
 	changes->keys.max = options->keys_max > 0 ? options->keys_max : KEYS_MAX;
@@ -192,6 +200,11 @@ enum ary_status ary_history_changes_open(struct ary_history *history,
 	return ARY_OK;
 }
 
+const struct ary_prefixes *ary_history_changes_excepted(const struct ary_history_changes *changes)
+{
+	return &changes->excepted;
+}
+
 void ary_history_changes_close(struct ary_history_changes *changes)
 {
 	if (changes == NULL)
@@ -203,6 +216,7 @@ void ary_history_changes_close(struct ary_history_changes *changes)
 	ary_history_files_unref(changes->later);
 	ary_history_files_unref(changes->files);
 	ary_placements_release(changes->placements);
+	ary_prefixes_release(&changes->excepted);
 	ary_buf_release(&changes->key);
 	ary_buf_release(&changes->scratch);
 	free(changes);
@@ -245,14 +259,16 @@ static bool is_foreign(const struct ary_history_changes *changes, struct ary_byt
 /* ---- Exporting the values that have not changed since the point in time ---- */
 
 /* Appends LINE, a Set or Part from the log, to OUT without its seq and time. Skips the line if its
- * key is not this shard's, or if its value had expired at the requested point in time. */
+ * key is left out, or if its value had expired at the requested point in time. */
 static enum ary_status put_unchanged(struct ary_history_changes *changes, struct ary_bytes line,
 				     struct ary_buf *out, struct ary_error *err)
 {
 	struct ary_change change;
 	enum ary_status status = ary_change_decode(line, &changes->scratch, &change, err);
 	if (status != ARY_OK || (change.op != ARY_CHANGE_PART && change.op != ARY_CHANGE_SET) ||
-	    (change.op == ARY_CHANGE_SET && is_foreign(changes, change.key)) ||
+	    (change.op == ARY_CHANGE_SET &&
+	     (is_foreign(changes, change.key) ||
+	      ary_prefixes_contain(&changes->excepted, change.key))) ||
 	    !exists(change.attributes.expires_ms, changes->at.time_ms))
 		return status;
 	return put_line(&change, out, err);
@@ -282,8 +298,15 @@ static enum ary_status open_later(struct ary_history_changes *changes, struct ar
 {
 	if (changes->options.is_undo || changes->later != NULL)
 		return ARY_OK;
-	return ary_history_files_open(changes->store, changes->files->stopped, &changes->later,
-				      err);
+	uint64_t last = changes->files->last;
+	enum ary_status status = ary_history_files_open(changes->store, changes->files->stopped,
+							&changes->later, err);
+	/* One change of each key is enough, and only a purge of tombstones drops the last one. */
+	if (status == ARY_OK && atomic_load(&changes->store->purged_seq) > last &&
+	    ary_excepted_has_more(&changes->later->archive.horizons, &changes->options,
+				  &changes->excepted, last))
+		return ary_history_refuse_excepted(err);
+	return status;
 }
 
 /* Whether the history is still complete: no needed archive file was lost during the search. */
@@ -508,19 +531,19 @@ static enum ary_status put_mark(const struct ary_history_changes *changes, struc
 	const struct ary_history_changes_options *options = &changes->options;
 	struct ary_buf next = {0};
 	bool fits = encode_cursor(changes, &next);
+	bool is_filtered = options->only != NULL &&
+			   !ary_prefixes_contain(options->only, options->prefix);
 	const struct ary_feed_mark mark = {
 		.seq = options->is_undo ? changes->files->last : changes->at.seq,
 		.time_ms = options->is_undo ? ary_clock_now_ms(changes->store)
 					    : changes->at.time_ms,
 		.store = ary_store_id(changes->store, NULL),
-		.is_partial = options->only != NULL &&
-			      !ary_prefixes_contain(options->only, options->prefix),
+		.is_partial = is_filtered || changes->excepted.count > 0,
 		.has_elsewhere = !ary_placements_are_local_within(changes->placements,
 								  options->prefix, options->only),
 		.next = ary_buf_view(&next),
 	};
-	if (!options->is_undo && options->prefix.size == 0 && mark.has_elsewhere &&
-	    !mark.is_partial)
+	if (!options->is_undo && options->prefix.size == 0 && mark.has_elsewhere && !is_filtered)
 		fits = fits && put_unknown_placement(out);
 	fits = fits && ary_feed_line_mark(&mark, out);
 	ary_buf_release(&next);

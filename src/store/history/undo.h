@@ -12,7 +12,8 @@
  * have not changed since the point in time, in log order. Then come the old values of the keys that
  * have changed by now. A key that is written in between may come twice, with the same value.
  *
- * Keys that another shard owns are left out, and so is the placement map.
+ * Keys that another shard owns are left out, and so is the placement map. So are the excepted
+ * prefixes whose history begins after the point in time; the Mark then has `partial`.
  *
  * Threads: one at a time. Memory: a line, and that of changed_keys.h. If the changed keys do not
  * fit into that memory, they are split into ranges, and the changes are read again for each
@@ -56,6 +57,10 @@ struct ary_history_changes_options {
 ARY_MUST_CHECK enum ary_status ary_history_changes_open(
 	struct ary_history *history, const struct ary_history_changes_options *options,
 	struct ary_history_changes **out, struct ary_error *err);
+
+/* Returns the excepted prefixes that CHANGES leaves out, borrowed until the close. Each has keys
+ * that match the option `only`. */
+const struct ary_prefixes *ary_history_changes_excepted(const struct ary_history_changes *changes);
 
 /* Takes CHANGES (NULL is fine). */
 void ary_history_changes_close(struct ary_history_changes *changes);

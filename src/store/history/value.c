@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/number.h"
 #include "store/core/state.h"
 #include "store/core/upload.h"
 
@@ -47,7 +48,7 @@ static enum ary_status visit_part(void *context, const struct ary_history_line *
 }
 
 /* Locates the parts of the large value that SET refers to. A missing part is CORRUPT, unless SET is
- * at or below the history horizon; then it is FORGOTTEN. */
+ * at or below its key's history horizon; then it is FORGOTTEN. */
 static enum ary_status find_parts(struct ary_history_files *files, const struct ary_record *set,
 				  struct ary_part_source **out, struct ary_error *err)
 {
@@ -66,7 +67,9 @@ static enum ary_status find_parts(struct ary_history_files *files, const struct 
 	parts->count = large->count;
 	enum ary_status status =
 		ary_history_files_scan_seqs(files, large->upload, set->seq, visit_part, parts, err);
-	if (status == ARY_OK && parts->found < parts->count && set->seq <= files->archive.since)
+	uint64_t since = ary_max_u64(files->archive.since,
+				     ary_horizons_find(&files->archive.horizons, set->key).seq);
+	if (status == ARY_OK && parts->found < parts->count && set->seq <= since)
 		status = ary_fail(err, ARY_FORGOTTEN, "the parts of the value are no longer kept");
 	if (status == ARY_OK && parts->found < parts->count)
 		status = ary_fail(err, ARY_CORRUPT,

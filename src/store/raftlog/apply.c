@@ -202,7 +202,7 @@ static enum ary_status apply_set(struct ary_store *store, const struct ary_recor
 		upload = ary_parts_find(&store->parts, record->large.upload);
 		if (upload == NULL || upload->large.count > 0)
 			return ARY_CORRUPT;
-		ary_parts_attach(upload, record->seq, &record->large);
+		ary_parts_attach(upload, record->seq, record->key, &record->large);
 	}
 	ary_segment_table_count_live(&store->segments, store->committer.active, location->size);
 	atomic_fetch_add(&store->counters.sets, 1);

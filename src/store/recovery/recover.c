@@ -160,7 +160,7 @@ static enum ary_status load_parts(struct recovery *recovery, const struct ary_sc
 		atomic_fetch_add(&recovery->current->live_bytes, line->line.size);
 		(void)ary_parts_put(upload, record->upload, record->part, &location);
 	} else {
-		ary_parts_attach(upload, record->seq, &record->large);
+		ary_parts_attach(upload, record->seq, record->key, &record->large);
 	}
 	return ARY_OK;
 }

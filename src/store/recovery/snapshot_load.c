@@ -411,7 +411,7 @@ static enum ary_status load_uploads(struct ary_store *store, const struct ary_sn
 		if (status != ARY_OK || item->set_seq == 0 ||
 		    !is_set_skipped(snapshot, item->set_seq))
 			continue;
-		ary_parts_attach(upload, item->set_seq, &item->large);
+		ary_parts_attach(upload, item->set_seq, ary_bytes_of(""), &item->large);
 		if (found == item->large.count)
 			ary_validator_parts_complete(&reader->parts, item->upload);
 	}
